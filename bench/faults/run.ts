@@ -143,13 +143,11 @@ const scoreOne = async (wanted: Wanted, lab: string): Promise<Score | undefined>
   }
 };
 
-/** A trial that is not counted fails the run, and so does a miss of a fixed one. In CI, that gets a second try. */
+/** A trial that is not counted fails the run, and so does a miss of a fixed one. */
 const work = async (lab: string): Promise<void> => {
-  const fails = (score: Score | undefined): boolean => score === undefined || (flags.fixed && isMiss(score));
   for (let next = waiting.shift(); next !== undefined && !stop.signal.aborted; next = waiting.shift()) {
-    let score = await scoreOne(next, lab);
-    if (fails(score) && process.env.CI === 'true') score = await scoreOne(next, lab);
-    if (fails(score)) process.exitCode = 1;
+    const score = await scoreOne(next, lab);
+    if (score === undefined || (flags.fixed && isMiss(score))) process.exitCode = 1;
     if (score !== undefined) scores.push({ ...score, cluster: next.cluster });
   }
 };

@@ -1,11 +1,12 @@
 /** Gives the stories access to the three lab hosts: as root on each host, and from a console beside them. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, onTestFinished } from 'vitest';
+import { sayYes } from '../e2e/answer.ts';
 import { launch, type ProcessSession, program } from '../e2e/driver.ts';
-import { labDirectory, labScript, ownLab } from './script.ts';
+import { HANG_MS, labDirectory, labScript, ownLab } from './script.ts';
 
 export const nodes = ['node01', 'node02', 'node03'] as const;
 export type Node = (typeof nodes)[number];
@@ -21,9 +22,9 @@ const services = [
 /** Removes the frame and the line breaks of a dialog. */
 export const plain = (text: string): string => text.replace(/[│\s]+/g, ' ');
 
-/** Runs a command of the lab, which breaks or mends something. */
+/** Runs a command of the lab, which breaks or repairs something. */
 export const lab = async (...words: readonly string[]): Promise<string> =>
-  (await execa(labScript, words, { stdin: 'ignore', env: ownLab(), timeout: 60_000 })).stdout;
+  (await execa(labScript, words, { stdin: 'ignore', env: ownLab(), timeout: HANG_MS })).stdout;
 
 /** Runs a command as root on the host, without the network. Returns its output, whatever its exit code. */
 export const onHost = async (node: Node, ...command: readonly string[]): Promise<string> => {
@@ -31,9 +32,30 @@ export const onHost = async (node: Node, ...command: readonly string[]): Promise
     stdin: 'ignore',
     env: ownLab(),
     reject: false,
-    timeout: 60_000,
+    timeout: HANG_MS,
   });
   return end.stdout.trim();
+};
+
+/** The same for a shell script. */
+export const sh = (node: Node, script: string): Promise<string> => onHost(node, 'sh', '-c', script);
+
+/** Adds lines to a service's unit, in a drop-in file that outlives a reboot. */
+export const dropIn = (node: Node, unit: string, lines: string): Promise<string> =>
+  onHost(
+    node,
+    'sh',
+    '-c',
+    'mkdir -p "$0"; echo "$1" >"$0/story.conf"; systemctl daemon-reload',
+    `/etc/systemd/system/${unit}.service.d`,
+    lines,
+  );
+
+/** Makes the next start of a service wait, until the returned function is called. */
+export const holdStart = async (node: Node, unit: string): Promise<() => Promise<string>> => {
+  const wait = "sh -c 'until [ -e /run/go ]; do sleep .1; done'";
+  await dropIn(node, unit, `[Service]\nExecStartPre=${wait}\nTimeoutStartSec=infinity`);
+  return () => onHost(node, 'touch', '/run/go');
 };
 
 /** Reads one property of a unit from systemd on the host. */
@@ -51,11 +73,12 @@ const statesOn = async (node: Node): Promise<readonly string[]> => [
 
 /** Waits until systemd on the host reports every service as active. A Type=notify service answers before that. */
 export const allActiveOn = (node: Node): Promise<void> =>
-  expect.poll(() => statesOn(node), { timeout: 60_000, interval: 200 }).toEqual(['active']);
+  expect.poll(() => statesOn(node)).toEqual(['active']);
 
 /** The reported status of a service, an instance or a node. */
 type Standing = Readonly<Record<string, unknown>>;
-export type Told = {
+/** The output of `status --json`. */
+export type Status = {
   readonly verdict: string;
   readonly headline: { readonly sentence: string; readonly cause?: string };
   readonly counts: Readonly<Record<string, number>>;
@@ -65,17 +88,20 @@ export type Told = {
 };
 export type AuditLine = Readonly<Record<string, unknown>>;
 
+/** An operator's place beside the hosts, with its own configuration, state and audit file. */
 export type Desk = {
   /** Opens the built console in a terminal, and quits it when the story ends. */
   readonly open: (columns?: number, rows?: number) => Promise<ProcessSession>;
-  /** The same under a shell, which keeps the terminal open when the console is killed. */
+  /** Opens it, and waits until it shows the healthy PlasmaCloud and has an ssh connection to each host. */
+  readonly openHealthy: () => Promise<ProcessSession>;
+  /** Opens it under a shell, which keeps the terminal open when the console is killed. */
   readonly openUnderShell: () => Promise<ProcessSession>;
   /** Runs the program to its end, without a terminal. */
   readonly run: (
     ...words: readonly string[]
   ) => Promise<{ readonly exitCode: number; readonly stdout: string }>;
   /** `plasmatop status --json`. */
-  readonly status: () => Promise<Told>;
+  readonly status: () => Promise<Status>;
   /** The records of this story's own audit file. */
   readonly audit: () => readonly AuditLine[];
 };
@@ -87,6 +113,8 @@ type DeskOptions = {
   readonly poll?: string;
   /** The setting `ssh.sudoAsks`. */
   readonly sudoAsks?: boolean;
+  /** Further variables of the console's environment. */
+  readonly env?: Readonly<Record<string, string>>;
 };
 
 export const ownDirectory = (): string => {
@@ -95,8 +123,8 @@ export const ownDirectory = (): string => {
   return directory;
 };
 
-/** Creates an operator's place beside the hosts, with its own configuration and audit file. */
-export const desk = ({ as = 'ops', poll = '', sudoAsks = false }: DeskOptions = {}): Desk => {
+/** The place of an operator who watches PlasmaCloud on all three hosts. */
+export const desk = ({ as = 'ops', poll = '', sudoAsks = false, env }: DeskOptions = {}): Desk => {
   const directory = ownDirectory();
   const auditFile = join(directory, 'audit.jsonl');
   const configFile = join(directory, 'plasmatop.yaml');
@@ -108,7 +136,7 @@ export const desk = ({ as = 'ops', poll = '', sudoAsks = false }: DeskOptions = 
     .replace(/^audit: .*$/m, `audit: { file: ${auditFile} }`)
     .replace(/^(ssh: \{)/m, sudoAsks ? '$1 sudoAsks: true,' : '$1');
   writeFileSync(configFile, `${audited}${poll === '' ? '' : `poll: ${poll}\n`}`);
-  return deskWith(['--config', configFile], auditFile, { XDG_STATE_HOME: directory });
+  return deskWith(['--config', configFile], auditFile, { XDG_STATE_HOME: directory, ...env });
 };
 
 /** The place of an operator who has no configuration, only the names of the nodes, or what is in the directory. */
@@ -120,14 +148,35 @@ export const bareDesk = (
   return deskWith(flags, join(directory, 'plasmatop', 'audit.jsonl'), env);
 };
 
-/** The place of an operator with a configuration that the story has written. */
-export const configDesk = (configFile: string): Desk =>
-  deskWith(['--config', configFile], join(dirname(configFile), 'audit.jsonl'));
+/**
+ * The place of an operator with this configuration, which lacks the sections `ssh` and `audit`. `files` lie beside it,
+ * by name, and may replace the ssh_config. `ssh`: further settings of that section.
+ */
+export const configDesk = (config: string, files: Readonly<Record<string, string>> = {}, ssh = ''): Desk => {
+  const directory = ownDirectory();
+  const all = {
+    ssh_config: sshConfig(),
+    ...files,
+    'plasmatop.yaml': `${config}\nssh: { config: ssh_config, ${ssh} }\naudit: { file: audit.jsonl }\n`,
+  };
+  for (const [name, text] of Object.entries(all)) writeFileSync(join(directory, name), text, { mode: 0o600 });
+  const flags = ['--config', join(directory, 'plasmatop.yaml')];
+  return deskWith(flags, join(directory, 'audit.jsonl'), { XDG_STATE_HOME: directory });
+};
+
+/** The place of an operator who watches these services, as a topology lists them, on one host. */
+export const servicesDesk = (node: string, services: readonly object[]): Desk =>
+  configDesk(`topology: topology.yaml\nnodes: [${node}]`, {
+    'topology.yaml': JSON.stringify({ name: 'shop', services }),
+  });
+
+/** The text of the ssh_config that leads to the hosts. */
+export const sshConfig = (): string => readFileSync(join(labDirectory(), 'ssh_config'), 'utf8');
 
 const deskWith = (
   flags: readonly string[],
   auditFile: string,
-  ownEnv: Readonly<Record<string, string>> = {},
+  ownEnv: Readonly<Record<string, string>>,
 ): Desk => {
   const console = [labScript, 'jump', process.execPath, program, ...flags] as const;
   const env = { ...ownLab(), ...ownEnv };
@@ -137,35 +186,31 @@ const deskWith = (
       stdin: 'ignore',
       env,
       reject: false,
-      timeout: 120_000,
+      timeout: HANG_MS,
     });
     return { exitCode: exitCode ?? -1, stdout };
   };
-  const begin = (
-    command: readonly [string, ...string[]],
-    [columns, rows]: readonly [number, number],
-    leave: (session: ProcessSession) => Promise<unknown>,
-  ): ProcessSession => {
+  const begin = (command: readonly [string, ...string[]], columns = 100, rows = 36): ProcessSession => {
     const session = launch({ args: [], command, columns, rows, env });
     onTestFinished(async ({ task }) => {
       if (task.result?.state === 'fail') process.stderr.write(`${session.text()}\n`);
-      await leave(session);
+      session.kill();
+      await session.exited;
       session.dispose();
     });
-    return session;
+    return { ...session, until: (what) => session.until(what, HANG_MS) };
   };
   return {
-    open: async (columns = 100, rows = 36) =>
-      begin(console, [columns, rows], (session) => {
-        session.press('ctrl-c');
-        // After ssh has had the terminal, keys are ignored until there is a pause.
-        const again = setInterval(() => session.press('ctrl-c'), 3000);
-        return session.exited.finally(() => clearInterval(again));
-      }),
-    openUnderShell: async () =>
-      begin(['sh', '-c', '"$@"; read never', 'sh', ...console], [100, 36], async () => {}),
+    open: async (columns, rows) => begin(console, columns, rows),
+    openHealthy: async () => {
+      const session = begin(console);
+      await session.until(healthy);
+      await untilConnected(session);
+      return session;
+    },
+    openUnderShell: async () => begin(['sh', '-c', '"$@"; read never', 'sh', ...console]),
     run,
-    status: async () => JSON.parse((await run('status', '--json')).stdout) as Told,
+    status: async () => JSON.parse((await run('status', '--json')).stdout) as Status,
     audit: () => {
       try {
         const lines = readFileSync(auditFile, 'utf8').split('\n').filter(Boolean);
@@ -177,44 +222,29 @@ const deskWith = (
   };
 };
 
-/** Removes every fault, turns every host on, waits until all services are active, and trusts the current host keys. */
-export const calm = async (): Promise<void> => {
-  await Promise.all(
-    nodes.map(async (node) => {
-      await lab('clear', node);
-      await lab('on', node);
-      const up = () => onHost(node, 'systemctl', 'is-system-running', '--wait');
-      await expect.poll(up, { timeout: 60_000, interval: 200 }).toMatch(/running|degraded|maintenance/);
-      // This also ends the rescue mode that a failed story has left.
-      await onHost(node, 'sh', '-c', 'systemctl reset-failed; systemctl start multi-user.target');
-      await allActiveOn(node);
-    }),
-  );
-  await lab('trust');
+/** Waits until the console has the answer of systemd on each host, without which it refuses actions. Ends in the tree. */
+export const untilConnected = async (session: ProcessSession): Promise<void> => {
+  await session.press('2');
+  // The bar of memory comes from the same answer as the states of the units.
+  await session.until((text) => nodes.every((node) => new RegExp(`${node} .* ssh up .*\\d %`).test(text)));
+  await session.press('1');
 };
 
-/**
- * Presses the key until the dialog opens, which is not possible before the first data from systemd has arrived. It
- * waits 10 s after each press: on a busy machine, a second one would close the dialog that the first is about to open.
- */
-export const asked = async (session: ProcessSession, key: string, title: string): Promise<string> => {
-  for (let presses = 1; ; presses += 1) {
-    if (!session.text().includes(title)) session.press(key);
-    try {
-      return await session.until((text) => text.includes(title), 10_000);
-    } catch (error) {
-      if (presses === 4) throw error;
-    }
-  }
+/** Presses the key of an action, and says yes to the confirmation with this title. Returns its text, on one line. */
+export const confirm = async (session: ProcessSession, key: string, title: string): Promise<string> => {
+  await session.press(key);
+  const text = await session.until((screen) => screen.includes(title));
+  await sayYes(session);
+  return plain(text);
 };
 
-/** Runs `status --json` until its headline matches. The pause between the runs leaves time to the hosts. */
-export const statusSays = async (desk: Desk, sentence: RegExp): Promise<Told> => {
-  let told: Told | undefined;
+/** Runs `status --json` until its headline matches, and returns that output. */
+export const statusSays = async (desk: Desk, sentence: RegExp): Promise<Status> => {
+  let status: Status | undefined;
   const look = async (): Promise<string> => {
-    told = await desk.status();
-    return told.headline.sentence;
+    status = await desk.status();
+    return status.headline.sentence;
   };
-  await expect.poll(look, { timeout: 60_000, interval: 500 }).toMatch(sentence);
-  return told as Told;
+  await expect.poll(look).toMatch(sentence);
+  return status as Status;
 };

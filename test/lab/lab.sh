@@ -35,7 +35,7 @@ usage: npm run lab -- COMMAND
   ssh NODE [COMMAND…]        as the operator, the way the console goes
   jump COMMAND…              run something beside the hosts
   exec NODE COMMAND…         the back door: root on the host, without its network
-  fault NODE KIND UNIT [MSG] fail | unhealthy | hang | crash | deaf | expired | learner | stale; of the next start or answer
+  fault NODE KIND UNIT [MSG] fail | unhealthy | hang | crash | deaf | expired; of the next start or answer
   clear NODE [KIND UNIT]     take faults away
   kill NODE UNIT [SIGNAL]    by systemd on the host (KILL)
   cut NODE [drop|link]       packets vanish silently, or the cable is out
@@ -47,7 +47,8 @@ usage: npm run lab -- COMMAND
   reboot NODE                in order
   off NODE | on NODE         power off in order, and on again
   yank NODE                  power loss; on again with: on NODE
-  firstboot NODE             wiped and booted anew
+  firstboot NODE [KIND UNIT [MSG]]
+                             wiped and booted anew, with this fault from the start
   rekey NODE                 wiped and booted anew with another host key
   kernel check               say why no host can have a kernel of its own here, if so
   kernel on|off NODE         one more host, such as node04, on a kernel of its own (user-mode Linux) with kernel/*.service
@@ -86,7 +87,7 @@ case $command in
   refuse) stop_all "$1" ;;
   heal) heal_link "$1" ;;
   reboot) back_door "$1" systemctl reboot ;;
-  off | on | yank | firstboot | rekey) beside "$1" "_$command" ;;
+  off | on | yank | firstboot | rekey) beside "$1" "_$command" "${@:2}" ;;
   kernel)
     case ${1:-} in
       check) why_no_kernel ;;
@@ -115,6 +116,8 @@ case $command in
   _firstboot)
     power_off "$1"
     wipe "$1"
+    mount_node "$1"
+    [ $# -eq 1 ] || fault "$@"
     boot "$1"
     ;;
   _rekey)

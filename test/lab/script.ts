@@ -1,8 +1,11 @@
-/** Locates the lab's script, and the lab of each test worker. */
+/** Locates the lab's script and the lab of each test worker, and sets the stories' time limit. */
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 export const labScript = fileURLToPath(new URL('lab.sh', import.meta.url));
+
+/** The only time limit of the stories: a command or a wait that takes this long hangs. No story asserts a speed. */
+export const HANG_MS = 90_000;
 
 /** What runs on the hosts. Each cluster has its own stories. */
 const folder = ['shop', 'archive'].find((name) => name === process.env.LAB_CLUSTER);

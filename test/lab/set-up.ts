@@ -1,4 +1,4 @@
-/** Starts the labs before the stories and removes them afterwards, also when stories fail. */
+/** Checks that a lab can run and fetches its packages before the stories, and removes the labs afterwards. */
 import { spawnSync } from 'node:child_process';
 import { execa } from 'execa';
 import type { TestProject } from 'vitest/node';
@@ -11,19 +11,6 @@ declare module 'vitest' {
   }
 }
 
-/** Runs the same command for every lab. True if all of them succeed. */
-const runForAll = async (...words: readonly string[]): Promise<boolean> => {
-  const ends = storyLabs.map((name) =>
-    execa(labScript, words, {
-      stdio: 'inherit',
-      reject: false,
-      // Daemons start in a fifth of the real time, unless LAB_SCALE is set.
-      env: { LAB_SCALE: process.env.LAB_SCALE ?? '0.2', LAB_NAME: name },
-    }),
-  );
-  return (await Promise.all(ends)).every(({ failed }) => !failed);
-};
-
 export default async (project: TestProject): Promise<(() => Promise<void>) | undefined> => {
   const check = spawnSync(labScript, ['check'], { encoding: 'utf8' });
   const why = check.status === 0 ? '' : check.stdout.trim() || String(check.error ?? check.stderr);
@@ -34,13 +21,9 @@ export default async (project: TestProject): Promise<(() => Promise<void>) | und
     process.stderr.write(`plasmatop: ${text}\n`);
     return undefined;
   }
-  // Removes what a killed run left behind, which would be in the way.
-  await runForAll('down');
-  if (!(await runForAll('up', '3'))) {
-    await runForAll('down');
-    throw new Error('a lab did not come up; its own words are above');
-  }
+  await execa(labScript, ['fetch'], { stdio: 'inherit' });
   return async () => {
-    await runForAll('down');
+    for (const LAB_NAME of storyLabs)
+      await execa(labScript, ['down'], { stdio: 'inherit', env: { LAB_NAME } });
   };
 };

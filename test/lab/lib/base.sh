@@ -22,10 +22,10 @@ alone() {
   flock --close "$1" "$here/lab.sh" "${@:2}"
 }
 
-# beside NODE COMMAND: runs one command at a time per host, on several hosts at once, and none during `up` or `down`.
+# beside NODE COMMAND [WORD…]: runs one command at a time per host, on several hosts at once, and none during `up` or `down`.
 beside() {
   [ -d "$lab/nodes/$1" ] || die "there is no $1 here: npm run lab -- status lists the hosts that are up"
-  flock --shared --close "$lab/lock" flock --close "$lab/nodes/$1/lock" "$here/lab.sh" "$2" "$1"
+  flock --shared --close "$lab/lock" flock --close "$lab/nodes/$1/lock" "$here/lab.sh" "$2" "$1" "${@:3}"
 }
 
 # Identifies the current boot of this machine or container. Recorded process ids are valid only until the next boot.

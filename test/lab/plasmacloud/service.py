@@ -5,7 +5,6 @@
   service.py join NAME    a one-shot that waits for the local daemon and joins its cluster
   service.py setup NAME   the same for the first account
   service.py check        a one-shot that asks every daemon
-  service.py sample NAME  prints a daemon's state five times a second, as systemd and the daemon itself report it
 
 Faults are files in CTL, written from outside:
   fail-UNIT       fails at its start, and logs the text of the file
@@ -14,8 +13,6 @@ Faults are files in CTL, written from outside:
   crash-UNIT      crashes within a second, and removes the file
   deaf-UNIT       answers no DNS query
   expired-UNIT    serves an expired certificate from its next start on
-  learner-UNIT    the hosts that the file names have no vote; it must be the same on each host of the group
-  stale-UNIT      a leader that loses the other members does not notice, and still reports itself as the leader
 """
 import http.server
 import json
@@ -24,7 +21,6 @@ import signal
 import socket
 import ssl
 import struct
-import subprocess
 import sys
 import threading
 import time
@@ -90,7 +86,7 @@ def ask_local(name):
 
 
 class Raft:
-    """The first voter that answers is the leader, if more than half of all voters answer."""
+    """The first host that answers is the leader, if more than half of all hosts answer."""
 
     alive = [NODE]
     leader = None
@@ -104,11 +100,7 @@ class Raft:
                 if peer != NODE and cls.answers(context, address):
                     alive.append(peer)
             alive.sort()
-            voters = cls.voters()
-            up = [peer for peer in alive if peer in voters]
-            leader = up[0] if len(up) * 2 > len(voters) else None
-            if leader is None and cls.leader == NODE and fault("stale", Health.name) is not None:
-                leader = NODE
+            leader = alive[0] if len(alive) * 2 > len(PEERS) else None
             if leader != cls.leader:
                 log(5, f"raft: leader {leader} members {','.join(alive)}")
             cls.alive, cls.leader = alive, leader
@@ -124,16 +116,8 @@ class Raft:
         except OSError:
             return False
 
-    @staticmethod
-    def voters():
-        """All hosts that have a vote, up or down."""
-        learners = (fault("learner", Health.name) or "").split(",")
-        return [peer for peer in PEERS or [NODE] if peer not in learners]
-
     @classmethod
     def role(cls):
-        if NODE not in cls.voters():
-            return "learner"
         if cls.leader is None:
             return "candidate"
         return "leader" if cls.leader == NODE else "follower"
@@ -166,7 +150,7 @@ class Health(http.server.BaseHTTPRequestHandler):
             return self.reply(500 if bad else 200, "[-]lab failed" if bad else "ok", "text/plain; charset=utf-8")
         answer = {"status": "unhealthy" if bad else "healthy"}
         if self.name in CONSENSUS:
-            answer |= {"raft": Raft.role(), "cluster_size": len(Raft.voters())}
+            answer |= {"raft": Raft.role(), "cluster_size": len(PEERS)}
             if Raft.leader is None:
                 answer["status"], bad = "degraded", True
         else:
@@ -292,19 +276,6 @@ def once(unit, name, tries, done):
     log(5, f"{unit}: {done}")
 
 
-def sample(name):
-    """Prints a line per sample: time, systemd's state, the daemon's role. Ends when its output is no longer read."""
-    while True:
-        began = time.time()
-        unit = subprocess.run(["systemctl", "is-active", name], capture_output=True, text=True).stdout.strip()
-        try:
-            said = json.loads(ask_local(name))
-        except OSError:
-            said = {}
-        print(json.dumps({"at": began, "active": unit, "raft": said.get("raft")}), flush=True)
-        time.sleep(0.2)
-
-
 def check():
     unit, bad = "cluster-health-check", 0
     for name in DAEMONS:
@@ -332,7 +303,5 @@ if __name__ == "__main__":
         once(f"{names[0]}-cluster-join", names[0], 30, f"joined the cluster as {NODE}")
     elif role == "setup":
         once(f"{names[0]}-initial-setup", names[0], 60, "created the first organisation and its admin")
-    elif role == "sample":
-        sample(names[0])
     else:
         check()

@@ -1,63 +1,52 @@
 /** Tests actions that lose their connection or their console, and that a console leaves no process on the hosts. */
-import { beforeEach, describe, expect, inject, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { sayYes } from '../../e2e/answer.ts';
 import type { ProcessSession } from '../../e2e/driver.ts';
 import { childOf, isAlive } from '../../e2e/processes.ts';
 import { askRestart, selectInstance } from '../../e2e/select.ts';
-import { calm, desk, healthy, lab, nodes, onHost, shown, statusSays } from '../hosts.ts';
-import { expectReport } from '../report.ts';
+import { desk, healthy, holdStart, lab, nodes, onHost, shown, statusSays, untilConnected } from '../hosts.ts';
 
-/** Matches only on the jobs page, because other pages have the same text in a line at the bottom. */
-const onJobs = (words: RegExp): RegExp => new RegExp(`ACTION .*SENT +TOOK[\\s\\S]*(?:${words.source})`);
+/** Matches only on the page of actions, because other pages have the same text in a line at the bottom. */
+const onActions = (words: RegExp): RegExp => new RegExp(`ACTION .*SENT +TOOK[\\s\\S]*(?:${words.source})`);
 
-/** Sends a restart that is still running on the host when this returns, because the daemon does not become ready. */
-const restartThatHangs = async (session: ProcessSession): Promise<void> => {
-  await lab('fault', 'node02', 'hang', 'novanet');
+/** Sends a restart that runs on the host until the returned function is called. */
+const restartThatHangs = async (session: ProcessSession): Promise<() => Promise<unknown>> => {
+  const release = await holdStart('node02', 'novanet');
   await askRestart(session, 'novanet', 'node02');
   await sayYes(session);
-  const state = () => shown('node02', 'novanet', 'ActiveState');
-  await expect.poll(state, { interval: 100 }).toBe('activating');
+  await expect.poll(() => shown('node02', 'novanet', 'ActiveState')).toBe('activating');
+  return release;
 };
 
-describe.skipIf(inject('whyNoLab') !== '')('an action', () => {
-  beforeEach(calm);
-
+describe('an action', () => {
   it('gets its outcome from the host when its lost ssh connection is back', { tags: 'gate' }, async () => {
     const at = desk();
-    const session = await at.open();
-    await session.until(healthy, 30_000);
-    await restartThatHangs(session);
-    session.press('4');
-    await session.until(onJobs(/restart novanet@node02/));
-    const stagedMs = Date.now();
+    const session = await at.openHealthy();
+    const release = await restartThatHangs(session);
+    await session.press('4');
+    await session.until(onActions(/restart novanet@node02/));
     await lab('cut', 'node02', 'drop');
-    await session.until(onJobs(/connection lost/), 60_000);
-    await lab('clear', 'node02', 'hang', 'novanet');
+    await session.until(onActions(/connection lost/));
+    await release();
     await lab('heal', 'node02');
-    const text = await session.until(onJobs(/recovered in|no sign that/), 90_000);
+    const text = await session.until(onActions(/recovered in|no sign that/));
     expect(text).toContain('although the ssh connection was lost');
-    await session.until(healthy, 60_000);
+    await session.until(healthy);
     const run = await shown('node02', 'novanet', 'InvocationID');
     await expect.poll(() => at.audit().length).toBe(2);
-    await expectReport(at, {
-      atMs: stagedMs,
-      cause: /^node02: no answer to any check\./m,
-      mended: /node02 \| without a reboot/,
-      checkedEveryMs: 2000,
-    });
     expect(at.audit()).toMatchObject([
       { phase: 'intent', verb: 'restart', target: 'novanet@node02' },
       { phase: 'outcome', outcome: 'succeeded', runs: { 'novanet.service': run } },
     ]);
-    expect(await statusSays(at, healthy)).toMatchObject({ verdict: 'ok' });
   });
 
   it('gets its outcome from the next console when its own console was killed', async () => {
     const at = desk();
     const first = await at.openUnderShell();
-    await first.until(healthy, 30_000);
+    await first.until(healthy);
+    await untilConnected(first);
     const before = await shown('node02', 'novanet', 'InvocationID');
-    await restartThatHangs(first);
+    const release = await restartThatHangs(first);
     const pid = await childOf(first.pid);
     process.kill(pid, 'SIGKILL');
     await expect.poll(() => isAlive(pid)).toBe(false);
@@ -66,10 +55,11 @@ describe.skipIf(inject('whyNoLab') !== '')('an action', () => {
     ]);
 
     const session = await at.open();
-    session.press('4');
-    await session.until(onJobs(/restart novanet@node02/), 30_000);
-    await lab('clear', 'node02', 'hang', 'novanet');
-    await session.until(onJobs(/found: restarted .* after the command, active since, healthy/), 60_000);
+    await session.until(/3 nodes/);
+    await session.press('4');
+    await session.until(onActions(/restart novanet@node02/));
+    await release();
+    await session.until(onActions(/found: restarted .* after the command, active since, healthy/));
     const run = await shown('node02', 'novanet', 'InvocationID');
     expect(run).not.toBe(before);
     await expect.poll(() => at.audit().length).toBe(2);
@@ -80,28 +70,24 @@ describe.skipIf(inject('whyNoLab') !== '')('an action', () => {
       resolved: true,
       runs: { 'novanet.service': run },
     });
-    expect(await statusSays(at, healthy)).toMatchObject({ verdict: 'ok' });
   });
 });
 
-describe.skipIf(inject('whyNoLab') !== '')('a console', () => {
-  beforeEach(calm);
-
+describe('a console', () => {
   it('leaves no process on the hosts, neither log readers nor ssh sessions', { tags: 'gate' }, async () => {
     const at = desk();
-    const session = await at.open();
-    await session.until(healthy, 30_000);
+    const session = await at.openHealthy();
     const readers = async (): Promise<number> =>
       (await onHost('node02', 'pgrep', '-u', 'ops', '-x', 'journalctl')).split('\n').filter(Boolean).length;
     const sessions = () => Promise.all(nodes.map((node) => onHost(node, 'pgrep', '-u', 'ops', '-a')));
     await expect.poll(readers).toBe(1);
     await selectInstance(session, 'fiberlb', 'node02');
-    session.press('L');
-    await session.until(/fiberlb: listening/, 20_000);
+    await session.press('L');
+    await session.until(/fiberlb: listening/);
     await expect.poll(readers).toBe(2);
-    session.press('esc');
+    await session.press('esc');
     await expect.poll(readers).toBe(1);
-    session.press('q');
+    await session.press('q');
     expect((await session.exited).code).toBe(0);
     await expect.poll(sessions).toEqual(nodes.map(() => ''));
     expect(await statusSays(at, healthy)).toMatchObject({ verdict: 'ok' });

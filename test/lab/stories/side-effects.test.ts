@@ -1,12 +1,7 @@
-/** Tests that plans say what systemd really does along with an action. */
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { beforeEach, describe, expect, inject, it, onTestFinished } from 'vitest';
-import { calm, configDesk, type Desk, onHost, ownDirectory, shown } from '../hosts.ts';
-import { labDirectory } from '../script.ts';
+import { describe, expect, it } from 'vitest';
+import { type Desk, servicesDesk, sh, shown } from '../hosts.ts';
 
 const NODE = 'node01';
-const sh = (script: string): Promise<string> => onHost(NODE, 'sh', '-c', script);
 
 /** Installs and starts units, each with these further lines. `watched`: the names that the topology has. */
 const deskWith = async (
@@ -15,36 +10,23 @@ const deskWith = async (
 ): Promise<Desk> => {
   const paths = Object.keys(files);
   const names = paths.map((path) => path.slice(path.lastIndexOf('/') + 1)).join(' ');
-  onTestFinished(async () => {
-    // Without their files, the units refuse nothing and uphold nothing.
-    await sh(`for unit in ${names}; do systemctl disable -q $unit; done; rm -f ${paths.join(' ')}
-      systemctl daemon-reload; for unit in ${names}; do systemctl stop $unit; done; systemctl reset-failed`);
-  });
   const writes = Object.entries(files).map(
     ([path, lines]) =>
       `printf '[Service]\\nExecStart=/bin/sleep infinity\\n[Install]\\nWantedBy=multi-user.target\\n${lines}\\n' >${path}`,
   );
   await sh(
+    NODE,
     `${writes.join('; ')}; systemctl enable -q ${paths.join(' ')}; for unit in ${names}; do systemctl start $unit; done`,
   );
-  const directory = ownDirectory();
-  const services = watched.map((name) => ({ name, unit: `${name}.service` }));
-  const config = {
-    topology: 'topology.yaml',
-    nodes: [NODE],
-    ssh: { config: join(labDirectory(), 'ssh_config') },
-    audit: { file: join(directory, 'audit.jsonl') },
-  };
-  writeFileSync(join(directory, 'topology.yaml'), JSON.stringify({ name: 'shop', services }));
-  writeFileSync(join(directory, 'plasmatop.yaml'), JSON.stringify(config));
-  return configDesk(join(directory, 'plasmatop.yaml'));
+  return servicesDesk(
+    NODE,
+    watched.map((name) => ({ name, unit: `${name}.service` })),
+  );
 };
 
 const etc = (name: string): string => `/etc/systemd/system/${name}.service`;
 
-describe.skipIf(inject('whyNoLab') !== '')('an action that reaches further', () => {
-  beforeEach(calm);
-
+describe('an action that reaches further', () => {
   it('is planned with what systemd stops, starts again, reboots and refuses', async () => {
     const at = await deskWith(
       {

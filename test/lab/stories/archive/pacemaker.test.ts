@@ -1,16 +1,15 @@
 /** Tests the console beside a real Pacemaker, which decides where archive-web runs. */
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
-import { beforeEach, describe, expect, inject, it, onTestFinished } from 'vitest';
-import { bareDesk, type Desk, lab, type Node, nodes, onHost, shown, statusSays } from '../../hosts.ts';
+import { describe, expect, it } from 'vitest';
+import { bareDesk, type Desk, type Node, nodes, onHost, shown, statusSays } from '../../hosts.ts';
 import { ownLab } from '../../script.ts';
 
 const healthy = /All 6 services on 3 nodes are healthy/;
 const faults = fileURLToPath(new URL('../../archive/faults.sh', import.meta.url));
 
-/** Stages an event of the archive's README until the story ends. */
+/** Stages an event of the archive's README. */
 const stage = async (name: string): Promise<void> => {
-  onTestFinished(async () => void (await execa(faults, ['undo', name], { env: ownLab() })));
   await execa(faults, ['stage', name], { env: ownLab() });
 };
 
@@ -32,18 +31,16 @@ const front = async (): Promise<{ readonly holder: Node; readonly other: Node }>
   return { holder, other: holder === 'node01' ? 'node02' : 'node01' };
 };
 
-describe.skipIf(inject('whyNoLab') !== '')('a unit that Pacemaker places', { timeout: 300_000 }, () => {
-  beforeEach(() => expect.poll(() => lab('settled'), { timeout: 100_000, interval: 1000 }).toBe(''));
-
+describe('a unit that Pacemaker places', () => {
   it('moves without a fault, and is neither started nor restarted on a plain yes', async () => {
     const { holder, other } = await front();
     const at = bareDesk();
     const screen = await at.open(120);
-    await screen.until(new RegExp(`on ${holder}, by Pacemaker`), 60_000);
+    await screen.until(new RegExp(`on ${holder}, by Pacemaker`));
 
     await stage('B1');
-    await screen.until((text) => healthy.test(text) && text.includes(`on ${other}, by Pacemaker`), 60_000);
-    screen.press('3');
+    await screen.until((text) => healthy.test(text) && text.includes(`on ${other}, by Pacemaker`));
+    await screen.press('3');
     await screen.until(new RegExp(`moved from ${holder} to ${other}`));
 
     const hazards = [expect.stringContaining('Pacemaker')];
@@ -63,18 +60,17 @@ describe.skipIf(inject('whyNoLab') !== '')('a unit that Pacemaker places', { tim
     const at = bareDesk();
     await statusSays(at, healthy);
     await stage('A2');
-    await expect.poll(holders, { timeout: 60_000, interval: 500 }).toEqual([]);
+    await expect.poll(holders).toEqual([]);
 
     const screen = await at.open(120);
-    await screen.until(/archive-web is down .*: Pacemaker runs it on no node/, 60_000);
+    await screen.until(/archive-web is down .*: Pacemaker runs it on no node/);
     await screen.until(/ask Pacemaker about archive-web/);
-    screen.press('F');
+    await screen.press('F');
     await screen.until(/the console can do no step/);
   });
 
   it('is a fault when somebody starts a second copy', async () => {
     const { other } = await front();
-    onTestFinished(async () => void (await onHost(other, 'systemctl', 'stop', 'archive-web')));
     await onHost(other, 'systemctl', 'start', 'archive-web');
     await statusSays(bareDesk(), /archive-web runs more than once: on node01 and node02/);
   });

@@ -1,6 +1,6 @@
 /** Tests on a real Patroni and a real HAProxy that a plain yes loses no order and no port. */
-import { beforeEach, describe, expect, inject, it, onTestFinished } from 'vitest';
-import { bareDesk, lab, type Node, nodes, onHost, shown, statusSays } from '../../hosts.ts';
+import { describe, expect, it } from 'vitest';
+import { bareDesk, lab, type Node, nodes, onHost, sh, shown, statusSays } from '../../hosts.ts';
 
 const healthy = /All \d+ services on 3 nodes are healthy/;
 const sql = (node: Node, query: string): Promise<string> =>
@@ -15,26 +15,23 @@ const primary = async (): Promise<Node> => {
     found = nodes[(await Promise.all(nodes.map(feeds))).indexOf('2')];
     return found;
   };
-  await expect.poll(look, { timeout: 90_000, interval: 500 }).toBeDefined();
+  await expect.poll(look).toBeDefined();
   return found as Node;
 };
 
-describe.skipIf(inject('whyNoLab') !== '')('a plain yes', () => {
-  beforeEach(async () => void (await primary()));
-
+describe('a plain yes', () => {
   it('does not restart a primary whose replicas receive nothing', async () => {
     const leader = await primary();
-    const hba = async (script: string): Promise<void> => {
-      await onHost(leader, 'sed', '-i', script, '/var/lib/postgresql/15/shop/pg_hba.conf');
-      await sql(leader, 'select pg_reload_conf()');
-    };
-    onTestFinished(() => hba('/reject/d'));
-    await hba('1i host replication all 10.77.0.0/24 reject');
+    await sh(
+      leader,
+      "sed -i '1i host replication all 10.77.0.0/24 reject' /var/lib/postgresql/15/shop/pg_hba.conf",
+    );
+    await sql(leader, 'select pg_reload_conf()');
     const cutOff = async () => {
       await sql(leader, 'select pg_terminate_backend(pid) from pg_stat_replication');
       return feeds(leader);
     };
-    await expect.poll(cutOff, { timeout: 30_000 }).toBe('0');
+    await expect.poll(cutOff).toBe('0');
     await sql(
       leader,
       'create table if not exists orders (at timestamptz); insert into orders values (now())',
@@ -58,19 +55,8 @@ describe.skipIf(inject('whyNoLab') !== '')('a plain yes', () => {
   });
 
   it('carries a wrong port to one HAProxy only', async () => {
-    const edit = (from: number, to: number) =>
-      Promise.all(
-        nodes
-          .slice(0, 2)
-          .map((node) =>
-            onHost(node, 'sed', '-i', `s/bind \\*:${from}/bind *:${to}/`, '/etc/haproxy/haproxy.cfg'),
-          ),
-      );
-    onTestFinished(async () => {
-      await edit(5001, 5000);
-      await onHost('node01', 'systemctl', 'restart', 'haproxy');
-    });
-    await edit(5000, 5001);
+    for (const node of ['node01', 'node02'] as const)
+      await sh(node, "sed -i 's/bind \\*:5000/bind *:5001/' /etc/haproxy/haproxy.cfg");
     const before = await shown('node02', 'haproxy', 'InvocationID');
     const { exitCode, stdout } = await bareDesk().run('restart', 'haproxy', '--rolling', '--yes');
     expect(stdout).toContain('/etc/haproxy/haproxy.cfg is newer than the process on node01, node02');

@@ -1,12 +1,10 @@
 /** Tests the console on a cluster whose nodes only a real Prometheus knows, with the exporters of Debian. */
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { execa, type ResultPromise } from 'execa';
-import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { sayYes } from '../../../e2e/answer.ts';
-import { asked, configDesk, lab, onHost } from '../../hosts.ts';
-import { labDirectory, labScript, ownLab } from '../../script.ts';
+import { execa } from 'execa';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { configDesk, confirm, dropIn, lab, onHost, ownDirectory, sh } from '../../hosts.ts';
+import { labScript, ownLab } from '../../script.ts';
 
 const TOPOLOGY = `
 name: shop
@@ -32,133 +30,111 @@ scrape_configs:
       - { target_label: __address__, replacement: '127.0.0.1:9115' }
 `;
 
-describe.skipIf(inject('whyNoLab') !== '')('a cluster that Prometheus watches', () => {
-  let directory: string;
-  const running = new Map<string, ResultPromise>();
-  const run = (name: string, ...flags: readonly string[]): void => {
-    const words = ['jump', name, ...flags];
-    running.set(name, execa(labScript, words, { env: ownLab(), stdio: 'ignore', reject: false }));
+const wellKnown = /All 3 services on 3 nodes work/;
+
+/** Starts Prometheus and its prober beside the hosts. They end with the story. */
+const watchedCluster = () => {
+  const directory = ownDirectory();
+  const run = (name: string, config: string, ...flags: readonly string[]) => {
+    const file = join(directory, `${name}.yml`);
+    writeFileSync(file, config);
+    const child = execa(labScript, ['jump', name, `--config.file=${file}`, ...flags], {
+      env: ownLab(),
+      stdio: 'ignore',
+      reject: false,
+    });
+    const stop = async (): Promise<void> => {
+      child.kill();
+      await child;
+    };
+    onTestFinished(stop);
+    return stop;
   };
-  const end = async (name: string): Promise<void> => {
-    running.get(name)?.kill();
-    await running.get(name);
-  };
-  const startPrometheus = (): void =>
+  const start = () =>
     run(
       'prometheus',
-      `--config.file=${join(directory, 'prometheus.yml')}`,
-      `--storage.tsdb.path=${join(directory, 'data')}`,
+      PROMETHEUS,
+      `--storage.tsdb.path=${directory}/data`,
       '--web.listen-address=127.0.0.1:9090',
     );
-  const write = (name: string, text: string): void => {
-    writeFileSync(join(directory, name), text);
-    chmodSync(join(directory, name), 0o600);
+  run('prometheus-blackbox-exporter', 'modules: { ssh: { prober: tcp, timeout: 800ms } }');
+  const config =
+    'cluster: shop\ntopology: topology.yaml\nprometheus: { url: "http://127.0.0.1:9090", group: rack, scrape: 1s }';
+  return {
+    at: configDesk(config, { 'topology.yaml': TOPOLOGY }),
+    stopPrometheus: start(),
+    startPrometheus: start,
   };
-  const wellKnown = /All 3 services on 3 nodes work/;
+};
 
-  beforeAll(() => {
-    directory = mkdtempSync(join(tmpdir(), 'plasmatop-prometheus-'));
-    write('topology.yaml', TOPOLOGY);
-    write('prometheus.yml', PROMETHEUS);
-    write('blackbox.yml', 'modules: { ssh: { prober: tcp, timeout: 800ms } }\n');
-    write(
-      'plasmatop.yaml',
-      [
-        'cluster: shop',
-        'topology: topology.yaml',
-        'prometheus: { url: "http://127.0.0.1:9090", group: rack, scrape: 1s }',
-        `ssh: { config: ${join(labDirectory(), 'ssh_config')} }`,
-        `audit: { file: ${join(directory, 'audit.jsonl')} }`,
-      ].join('\n'),
-    );
-    run('prometheus-blackbox-exporter', `--config.file=${join(directory, 'blackbox.yml')}`);
-    startPrometheus();
-  });
-  afterAll(async () => {
-    for (const name of running.keys()) await end(name);
-    rmSync(directory, { recursive: true, force: true });
-  });
-
+describe('a cluster that Prometheus watches', () => {
   it('tells what is wrong with units, exporters and nodes, each in its own words', async () => {
-    const session = await configDesk(join(directory, 'plasmatop.yaml')).open();
-    await session.until(wellKnown, 30_000);
+    const session = await watchedCluster().at.open();
+    await session.until(wellKnown);
 
     await onHost('node02', 'systemctl', 'stop', 'nginx');
-    await session.until(/NGINX is stopped on node02/, 15_000);
+    await session.until(/NGINX is stopped on node02/);
     await onHost('node02', 'systemctl', 'start', 'nginx');
-    await session.until(wellKnown, 15_000);
+    await session.until(wellKnown);
 
     // systemd forgets a stopped unit that nothing wants, and the exporter then has no series of it.
     await onHost('node01', 'systemctl', 'disable', '--now', 'dnsmasq');
-    await session.until(/dnsmasq is not reported on node01/, 15_000);
+    await session.until(/dnsmasq is not reported on node01/);
     await onHost('node01', 'systemctl', 'enable', '--now', 'dnsmasq');
-    await session.until(wellKnown, 15_000);
+    await session.until(wellKnown);
 
     await onHost('node03', 'systemctl', 'stop', 'prometheus-node-exporter');
-    await session.until(/node03 has no exporter that answers/i, 15_000);
+    await session.until(/node03 has no exporter that answers/i);
     await onHost('node03', 'systemctl', 'start', 'prometheus-node-exporter');
-    await session.until(wellKnown, 15_000);
+    await session.until(wellKnown);
 
     await lab('cut', 'node03');
-    await session.until(/node03 does not answer/i, 20_000);
+    await session.until(/node03 does not answer/i);
     await lab('heal', 'node03');
-    await session.until(wellKnown, 20_000);
+    await session.until(wellKnown);
   });
 
   it('does not call a unit that reloads an outage', async () => {
-    const at = configDesk(join(directory, 'plasmatop.yaml'));
-    await onHost(
+    const { at } = watchedCluster();
+    await expect.poll(async () => (await at.run('status')).stdout).toMatch(wellKnown);
+    await dropIn(
       'node01',
-      'sh',
-      '-c',
-      'mkdir -p /run/systemd/system/nginx.service.d; printf "[Service]\\nExecReload=\\nExecReload=/bin/sleep 60\\n" >/run/systemd/system/nginx.service.d/slow.conf; systemctl daemon-reload; systemctl reload --no-block nginx',
+      'nginx',
+      '[Service]\nExecReload=\nExecReload=sleep infinity\nTimeoutStartSec=infinity',
     );
+    await sh('node01', 'systemctl reload --no-block nginx');
     const active = 'node_systemd_unit_state{name="nginx.service",state="active",instance="node01:9100"}';
-    const value = async (): Promise<string> =>
-      (
-        await execa(labScript, ['jump', 'promtool', 'query', 'instant', 'http://127.0.0.1:9090', active], {
-          env: ownLab(),
-          reject: false,
-        })
-      ).stdout;
-    try {
-      await expect.poll(value, { timeout: 15_000 }).toMatch(/=> 0 /);
-      expect(await at.run('status')).toMatchObject({
-        exitCode: 0,
-        stdout: expect.stringMatching(wellKnown) as unknown,
-      });
-    } finally {
-      await onHost(
-        'node01',
-        'sh',
-        '-c',
-        'rm -r /run/systemd/system/nginx.service.d; systemctl daemon-reload; systemctl restart nginx',
-      );
-    }
+    await expect
+      .poll(() => lab('jump', 'promtool', 'query', 'instant', 'http://127.0.0.1:9090', active))
+      .toMatch(/=> 0 /);
+    expect(await at.run('status')).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringMatching(wellKnown) as unknown,
+    });
   });
 
   it('keeps what it knows while Prometheus is away, and says so', async () => {
-    const session = await configDesk(join(directory, 'plasmatop.yaml')).open();
-    await session.until(wellKnown, 30_000);
-    await end('prometheus');
-    await session.until(/Prometheus does not answer: connect ECONNREFUSED/, 20_000);
+    const { at, stopPrometheus, startPrometheus } = watchedCluster();
+    const session = await at.open();
+    await session.until(wellKnown);
+    await stopPrometheus();
+    await session.until(/Prometheus does not answer: connect ECONNREFUSED/);
     expect(session.text()).toMatch(/etcd +all 3 work/);
     startPrometheus();
-    await session.until((text) => wellKnown.test(text) && !/does not answer/.test(text), 40_000);
+    await session.until((text) => wellKnown.test(text) && !/does not answer/.test(text));
   });
 
   it('watches an opened node directly, and acts on that alone', async () => {
-    const at = configDesk(join(directory, 'plasmatop.yaml'));
+    const { at } = watchedCluster();
     const session = await at.open();
-    await session.until(wellKnown, 30_000);
+    await session.until(wellKnown);
     await onHost('node02', 'systemctl', 'stop', 'nginx');
-    await session.until(/✖ node02 .*NGINX is stopped/, 15_000);
-    session.press('enter');
-    await session.until(/Node node02[\s\S]*nginx +down +.*stopped/, 30_000);
-    await asked(session, 'r', 'Restart nginx on node02');
-    await sayYes(session);
-    await session.until(/restart nginx@node02 +succeeded|recovered in/, 30_000);
-    await session.until(/Node node02[\s\S]*nginx +ok/, 15_000);
+    await session.until(/✖ node02 .*NGINX is stopped/);
+    await session.press('enter');
+    await session.until(/Node node02[\s\S]*nginx +down +.*stopped/);
+    await confirm(session, 'r', 'Restart nginx on node02');
+    await session.until(/restart nginx@node02 +succeeded|recovered in/);
+    await session.until(/Node node02[\s\S]*nginx +ok/);
     const outcomes = at.audit().filter(({ phase }) => phase === 'outcome');
     expect(outcomes).toMatchObject([{ verb: 'restart', target: 'nginx@node02', outcome: 'succeeded' }]);
   });

@@ -1,9 +1,8 @@
 /** Tests the questions of a quiet day. Each takes at most four keys; words typed in the palette count as one. */
-import { expect, inject, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { sayYes } from '../../../e2e/answer.ts';
-import { bareDesk, nodes, onHost } from '../../hosts.ts';
+import { bareDesk, dropIn, onHost, sh } from '../../hosts.ts';
 
-const DROP_INS = '/run/systemd/system/nginx.service.d';
 const BROKEN = '/etc/nginx/conf.d/broken.conf';
 /** Holds more memory than any service of the shop. */
 const HOG = 'import signal; held = b"x" * (400 << 20); signal.pause()';
@@ -11,33 +10,27 @@ const HOG = 'import signal; held = b"x" * (400 << 20); signal.pause()';
 const workers = () =>
   Promise.all((['node01', 'node02'] as const).map((node) => onHost(node, 'pgrep', '-nf', 'nginx: worker')));
 
-it.skipIf(inject('whyNoLab') !== '')('answers the questions of a quiet day in one console', async () => {
-  const heal = 'systemctl reset-failed; systemctl start multi-user.target';
-  await Promise.all(nodes.map((node) => onHost(node, 'sh', '-c', heal)));
-  onTestFinished(async () => {
-    const undo = `rm -rf ${DROP_INS} ${BROKEN}; systemctl stop hog; systemctl daemon-reload; systemctl reload nginx; systemctl reset-failed`;
-    await Promise.all(nodes.map((node) => onHost(node, 'sh', '-c', undo)));
-  });
+it('answers the questions of a quiet day in one console', async () => {
   await onHost('node02', 'systemd-run', '--unit=hog', 'python3', '-c', HOG);
   const at = bareDesk();
   const screen = await at.open(120, 40);
   const first = /All \d+ services on 3 nodes are healthy[\s\S]*▸ nginx +● ok/;
-  await screen.until(first, 60_000);
+  await screen.until(first);
   const fromTree = async (...keys: readonly string[]): Promise<void> => {
-    screen.press('1');
+    await screen.press('1');
     await screen.until(/▸ etcd/);
-    screen.press(...keys);
+    await screen.press(...keys);
   };
   // An Enter that comes with the text would count as pasted.
   const choose = async (words: string): Promise<void> => {
     await fromTree(':', words);
     await screen.until(new RegExp(`: ${words}▏.*\\n❯${words} `));
-    screen.press('enter');
+    await screen.press('enter');
     await screen.until((text) => !text.includes(`: ${words}▏`));
   };
   const compare = async (answer: RegExp): Promise<void> => {
     await choose('nginx');
-    screen.press('U');
+    await screen.press('U');
     await screen.until(answer);
   };
 
@@ -49,12 +42,7 @@ it.skipIf(inject('whyNoLab') !== '')('answers the questions of a quiet day in on
   await screen.until(/SINCE *\n.*hog\.service +\S running +node02 +4\d\d MiB/);
 
   await compare(/It is the same on both nodes/);
-  await onHost(
-    'node02',
-    'sh',
-    '-c',
-    `mkdir ${DROP_INS}; printf '[Service]\\nNice=5\\n' >${DROP_INS}/nice.conf; systemctl daemon-reload`,
-  );
+  await dropIn('node02', 'nginx', '[Service]\nNice=5');
   await compare(/Not the same on both nodes: node01 \| node02[\s\S]*\+ ?Nice=5/);
 
   const reload = async (end: RegExp): Promise<void> => {
@@ -67,7 +55,7 @@ it.skipIf(inject('whyNoLab') !== '')('answers the questions of a quiet day in on
   await reload(/2 of 2 done/);
   const after = await workers();
   expect(after.filter((pid, index) => pid === before[index])).toEqual([]);
-  await onHost('node01', 'sh', '-c', `echo nonsense >${BROKEN}`);
+  await sh('node01', `echo nonsense >${BROKEN}`);
   await reload(/stopped: node01: exit 1[\s\S]*not\s+started\s+node02/);
   const outcomes = () => at.audit().filter(({ phase }) => phase === 'outcome');
   await expect.poll(outcomes).toMatchObject([
@@ -79,7 +67,7 @@ it.skipIf(inject('whyNoLab') !== '')('answers the questions of a quiet day in on
 
   await fromTree('2', 'j', 'm');
   await screen.until(/Maintenance on node02/);
-  screen.press('enter');
+  await screen.press('enter');
   await screen.until(/node02 · maintenance until/);
   const { maintenance } = JSON.parse((await at.run('status', '--json')).stdout) as {
     maintenance: readonly { target: string; untilMs: number }[];

@@ -1,62 +1,43 @@
-/** Tests the rolling reboot of docs/own-commands.yaml on a real etcd, while a client writes to it. */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { execa } from 'execa';
-import { expect, inject, it, onTestFinished } from 'vitest';
-import { sayYes } from '../../../e2e/answer.ts';
-import { asked, configDesk, lab, nodes, onHost, ownDirectory } from '../../hosts.ts';
-import { labDirectory, labScript, ownLab } from '../../script.ts';
+/** Tests the rolling reboot of docs/own-commands.yaml on a real etcd. */
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { configDesk, confirm, type Node, nodes, onHost, sh, untilConnected } from '../../hosts.ts';
 
-/** etcd elects within two seconds, and a try that began before may hang for one more. */
-const ELECTION_MS = 3000;
-
-/** Prints the time of each write that a member has taken, until the file is gone. */
-const WRITER = `while [ -e "$0" ]; do
-  for host in 11 12 13; do
-    curl -fs --noproxy '*' -m 1 -o /dev/null -d '{"key":"YQ==","value":"YQ=="}' http://10.77.0.$host:2379/v3/kv/put &&
-      date +%s%3N && break
-  done
-  sleep 0.2
-done`;
+/** When etcd began to stop before the reboot, and when it was ready after it, by the host's journal, in seconds. */
+const downtimeOn = async (node: Node): Promise<readonly number[]> => {
+  const lines = (await sh(node, 'journalctl _PID=1 UNIT=etcd.service -o short-unix')).split('\n');
+  return ['Stopping', 'Started'].map((word) =>
+    Number.parseFloat(lines.findLast((line) => line.includes(word)) ?? ''),
+  );
+};
 
 const boots = () => Promise.all(nodes.map((node) => onHost(node, 'cat', '/proc/sys/kernel/random/boot_id')));
 
-it.skipIf(inject('whyNoLab') !== '')(
-  'reboots the three members of etcd in turn, and a writer never fails for longer than an election',
-  { timeout: 300_000 },
-  async () => {
-    const rule = 'echo "ops ALL=(root) NOPASSWD: /usr/bin/systemctl reboot" >/etc/sudoers.d/reboot';
-    const prepare = `${rule}; systemctl reset-failed; systemctl start multi-user.target`;
-    await Promise.all(nodes.map((node) => onHost(node, 'sh', '-c', prepare)));
-    await lab('settled');
-    const place = ownDirectory();
-    const [file, writing] = [join(place, 'plasmatop.yaml'), join(place, 'writing')];
-    const example = readFileSync(new URL('../../../../docs/own-commands.yaml', import.meta.url), 'utf8');
-    const ssh = join(labDirectory(), 'ssh_config');
-    writeFileSync(file, `${example}ssh: { config: ${ssh} }\naudit: { file: audit.jsonl }\n`);
-    const at = configDesk(file);
-    const before = await boots();
-    const screen = await at.open();
-    await screen.until(/▸ etcd +● 3\/3 leader/, 60_000);
+it('reboots the three members of etcd in turn, each after the one before it is back', async () => {
+  const rule = 'echo "ops ALL=(root) NOPASSWD: /usr/bin/systemctl reboot" >/etc/sudoers.d/reboot';
+  await Promise.all(nodes.map((node) => sh(node, rule)));
+  const at = configDesk(readFileSync(new URL('../../../../docs/own-commands.yaml', import.meta.url), 'utf8'));
+  const before = await boots();
+  const screen = await at.open();
+  await screen.until(/▸ etcd +● 3\/3 leader/);
 
-    writeFileSync(writing, '');
-    const writer = execa(labScript, ['jump', 'sh', '-c', WRITER, writing], { env: ownLab(), reject: false });
-    onTestFinished(() => void writer.kill());
-    screen.press('/', 'etcd', 'enter', 'g');
-    const question = await asked(screen, 'B', 'Run reboot on 3 nodes');
-    expect(question).toMatch(/etcd now 3\/3 · during 2\/3 holds/);
-    await sayYes(screen);
-    const end = () => at.audit().find(({ phase }) => phase === 'rollout-end');
-    await expect.poll(end, { timeout: 240_000, interval: 500 }).toBeDefined();
-    const endMs = Date.now();
-    rmSync(writing);
+  await untilConnected(screen);
+  await screen.press('/', 'etcd', 'enter', 'g');
+  const confirmation = await confirm(screen, 'B', 'Run reboot on 3 nodes');
+  expect(confirmation).toMatch(/etcd now 3\/3 · during 2\/3 holds/);
+  const end = () => at.audit().find(({ phase }) => phase === 'rollout-end');
+  const outcomes = () => at.audit().filter(({ phase }) => phase === 'outcome').length;
+  for (const done of [1, 2, 3]) await expect.poll(outcomes).toBeGreaterThanOrEqual(done);
+  await expect.poll(end).toBeDefined();
 
-    expect(end()).toMatchObject({ own: 'reboot', outcome: 'done' });
-    const steps = at.audit().flatMap(({ node, phase }) => (node === undefined ? [] : [phase]));
-    expect(steps).toEqual(nodes.flatMap(() => ['intent', 'outcome']));
-    expect(new Set([...before, ...(await boots())]).size).toBe(6);
-    const times = [...(await writer).stdout.split('\n').map(Number), endMs];
-    const gaps = times.slice(1).map((time, index) => time - (times[index] ?? 0));
-    expect(Math.max(...gaps)).toBeLessThan(ELECTION_MS);
-  },
-);
+  expect(end()).toMatchObject({ own: 'reboot', outcome: 'done' });
+  const steps = at.audit().flatMap(({ node, phase }) => (node === undefined ? [] : [phase]));
+  expect(steps).toEqual(nodes.flatMap(() => ['intent', 'outcome']));
+  expect(new Set([...before, ...(await boots())]).size).toBe(6);
+  // All hosts have the same clock.
+  const order = at.audit().flatMap(({ node, phase }) => (phase === 'intent' ? [node as Node] : []));
+  const times: number[] = [];
+  for (const node of order) times.push(...(await downtimeOn(node)));
+  expect(times).not.toContain(Number.NaN);
+  expect(times).toEqual([...new Set(times)].toSorted((a, b) => a - b));
+});

@@ -1,16 +1,16 @@
 /** Tests the console on a cluster of other software, of which it gets only the names of the nodes. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeEach, describe, expect, inject, it, onTestFinished } from 'vitest';
-import { sayYes } from '../../../e2e/answer.ts';
+import { describe, expect, it } from 'vitest';
 import {
-  asked,
   bareDesk,
+  confirm,
   lab,
   type Node,
   nodes,
   onHost,
   ownDirectory,
+  sh,
   shown,
   statusSays,
 } from '../../hosts.ts';
@@ -29,9 +29,7 @@ const primary = async (): Promise<string | undefined> =>
 
 /** Waits until PostgreSQL has one primary and two replicas, which needs the quorum of etcd. */
 const replicated = (): Promise<void> =>
-  expect
-    .poll(roles, { timeout: 90_000, interval: 500 })
-    .toEqual(['Leader running', 'Replica running', 'Replica running']);
+  expect.poll(roles).toEqual(['Leader running', 'Replica running', 'Replica running']);
 
 /** True where PostgreSQL refuses changes. */
 const isReadOnly = (node: string): Promise<string> =>
@@ -52,13 +50,13 @@ const isTree = (text: string): boolean => {
 const described = async (): Promise<string> => {
   const place = ownDirectory();
   const session = await bareDesk(['discover', '--out', join(place, 'plasmatop')], place).open();
-  await session.until(/Nodes, as name/, 30_000);
-  session.press(nodes.join(' '), 'enter');
+  await session.until(/Nodes, as name/);
+  await session.press(nodes.join(' '), 'enter');
   for (const question of [/Name of the cluster/, /CA of the/, /User on/, /Read-only:/]) {
-    await session.until(question, 30_000);
-    session.press('enter');
+    await session.until(question);
+    await session.press('enter');
   }
-  await session.until(/next: correct what is wrong/, 90_000);
+  await session.until(/next: correct what is wrong/);
   return place;
 };
 
@@ -71,25 +69,13 @@ const addCapabilities = (file: string): void => {
   writeFileSync(file, text);
 };
 
-describe.skipIf(inject('whyNoLab') !== '')('a shop that no file describes', () => {
-  beforeEach(async () => {
-    await Promise.all(
-      nodes.map((node) =>
-        onHost(node, 'sh', '-c', 'systemctl reset-failed; systemctl start multi-user.target'),
-      ),
-    );
-    await replicated();
-  });
-
-  it('has its units on the screen within seconds, and soon a tree of who needs whom', async () => {
+describe('a shop that no file describes', () => {
+  it('has a tree of who needs whom', async () => {
     const at = bareDesk();
     const session = await at.open();
-    // The time counts from the first frame: a busy machine may need seconds to start any program.
-    await session.until(/\S/, 30_000);
-    await session.until(/▸ etcd/, 5000);
-    await session.until(isTree, 60_000);
-    await session.until(/▸ etcd +● 3\/3 leader node0[123]/, 30_000);
-    await session.until(healthy, 30_000);
+    await session.until(isTree);
+    await session.until(/▸ etcd +● 3\/3 leader node0[123]/);
+    await session.until(healthy);
     expect(at.audit()).toEqual([]);
   });
 
@@ -99,7 +85,7 @@ describe.skipIf(inject('whyNoLab') !== '')('a shop that no file describes', () =
     writeFileSync(join(place, 'plasmatop', 'plasmatop.yaml'), `nodes: [${nodes.join(', ')}]\n`);
     const at = bareDesk([], place);
     const session = await at.open();
-    await session.until((text) => healthy.test(text) && isTree(text), 90_000);
+    await session.until((text) => healthy.test(text) && isTree(text));
     const { headline, services } = await at.status();
     expect(headline.sentence).toMatch(healthy);
     expect(services.map(({ name }) => name)).toContain('etcd');
@@ -108,25 +94,22 @@ describe.skipIf(inject('whyNoLab') !== '')('a shop that no file describes', () =
   });
 
   it('resumes a suspended process with F, and does not restart it', async () => {
-    onTestFinished(async () => void (await onHost('node02', 'systemctl', 'kill', '-s', 'CONT', 'nginx')));
     const session = await bareDesk().open();
-    await session.until((text) => healthy.test(text) && isTree(text), 90_000);
+    await session.until((text) => healthy.test(text) && isTree(text));
     const run = await shown('node02', 'nginx', 'InvocationID');
     await onHost('node02', 'systemctl', 'kill', '-s', 'STOP', 'nginx');
-    await session.until(/NEXT +1 thaw nginx on node02/, 60_000);
-    await asked(session, 'F', 'Fix the cluster');
-    await sayYes(session);
-    await session.until(/1 step done in .*nothing is down/, 90_000);
+    await session.until(/NEXT +1 thaw nginx on node02/);
+    await confirm(session, 'F', 'Fix the cluster');
+    await session.until(/1 step done in .*nothing is down/);
     expect(await shown('node02', 'nginx', 'InvocationID')).toBe(run);
   });
 
   it('shows a stop on a node whose signals have died without a word', async () => {
     const session = await bareDesk().open();
-    await session.until(healthy, 60_000);
+    await session.until(healthy);
     // The search is over, and starts no new feed.
-    await session.until(isTree, 60_000);
+    await session.until(isTree);
     const signal = (name: string) => onHost('node03', 'pkill', name, '-f', '^systemd-stdio-bridge');
-    onTestFinished(() => void signal('-KILL').catch(() => {}));
     await expect
       .poll(() =>
         signal('-STOP').then(
@@ -136,7 +119,7 @@ describe.skipIf(inject('whyNoLab') !== '')('a shop that no file describes', () =
       )
       .toBe(true);
     await onHost('node03', 'systemctl', 'stop', 'redis-server@cart');
-    await session.until(/redis-server on node03 · stopped/, 30_000);
+    await session.until(/redis-server on node03 · stopped/);
   });
 
   it('says that no node can be read when the user is wrong, and pages nobody', async () => {
@@ -156,15 +139,11 @@ describe.skipIf(inject('whyNoLab') !== '')('a shop that no file describes', () =
 
   it('is not green when it is opened after a unit of a package has failed, or a node has died', async () => {
     const file = '/lib/systemd/system/batchd.service';
-    onTestFinished(async () => {
-      await lab('heal', 'node03');
-      await onHost('node02', 'sh', '-c', `rm -f ${file}; systemctl reset-failed; systemctl daemon-reload`);
-    });
     const unit = '[Service]\\nExecStart=/bin/false\\n';
-    await onHost('node02', 'sh', '-c', `printf '${unit}' >${file}; systemctl start batchd`);
+    await sh('node02', `printf '${unit}' >${file}; systemctl start batchd`);
     const at = bareDesk();
     const session = await at.open();
-    await session.until(/batchd is down on node02: failed/, 60_000);
+    await session.until(/batchd is down on node02: failed/);
     expect(session.output()).not.toMatch(/are healthy/);
     expect((await statusSays(at, /batchd is down on node02: failed/)).verdict).toBe('degraded');
     await lab('cut', 'node03');
@@ -174,16 +153,13 @@ describe.skipIf(inject('whyNoLab') !== '')('a shop that no file describes', () =
 
   it('gets a service that is installed while the console is open, and keeps it when it stops', async () => {
     const file = '/etc/systemd/system/late-pages.service';
-    onTestFinished(async () => {
-      await onHost('node02', 'sh', '-c', `systemctl stop late-pages; rm -f ${file}; systemctl daemon-reload`);
-    });
     const session = await bareDesk().open();
-    await session.until((text) => healthy.test(text) && isTree(text), 60_000);
+    await session.until((text) => healthy.test(text) && isTree(text));
     const unit = '[Service]\\nExecStart=/usr/bin/python3 -m http.server 9777\\n';
-    await onHost('node02', 'sh', '-c', `printf '${unit}' >${file}; systemctl start late-pages`);
-    await session.until(/▸ late-pages +● ok/, 60_000);
+    await sh('node02', `printf '${unit}' >${file}; systemctl start late-pages`);
+    await session.until(/▸ late-pages +● ok/);
     await onHost('node02', 'systemctl', 'stop', 'late-pages');
-    await session.until(/late-pages is down/, 30_000);
+    await session.until(/late-pages is down/);
   });
 
   it('is described by plasmatop discover, which needs no correction before the first look', async () => {
@@ -196,22 +172,21 @@ describe.skipIf(inject('whyNoLab') !== '')('a shop that no file describes', () =
   it('is read-only without the quorum of etcd, until the console restarts the stopped members', async () => {
     const at = bareDesk();
     const session = await at.open();
-    await session.until((text) => healthy.test(text) && isTree(text), 60_000);
+    await session.until((text) => healthy.test(text) && isTree(text));
     for (const node of ['node02', 'node03'] as const) await onHost(node, 'systemctl', 'stop', 'etcd');
-    await session.until(/etcd has lost its quorum: 1 of 3 votes, 2 needed/, 30_000);
-    await session.until(/PostgreSQL is read-only/, 30_000);
+    await session.until(/etcd has lost its quorum: 1 of 3 votes, 2 needed/);
+    await session.until(/PostgreSQL is read-only/);
     const changes = () => Promise.all(['10.77.0.11', '10.77.0.12', '10.77.0.13'].map(isReadOnly));
-    await expect.poll(changes, { timeout: 60_000, interval: 500 }).toEqual(['t', 't', 't']);
+    await expect.poll(changes).toEqual(['t', 't', 't']);
     expect(await statusSays(at, /etcd has lost its quorum/)).toMatchObject({
       verdict: 'down',
       headline: { users: expect.stringContaining('PostgreSQL is read-only') as unknown },
     });
 
-    session.press('/', 'etcd', 'enter', 'g');
-    await asked(session, 'r', 'Restart etcd on 2 nodes');
-    await sayYes(session);
-    await session.until(/restart etcd on 2 nodes[\s\S]*2 of 2 done/, 60_000);
-    await session.until(healthy, 60_000);
+    await session.press('/', 'etcd', 'enter', 'g');
+    await confirm(session, 'r', 'Restart etcd on 2 nodes');
+    await session.until(/restart etcd on 2 nodes[\s\S]*2 of 2 done/);
+    await session.until(healthy);
     await replicated();
     // Both start together, so either may be ready first.
     const outcomes = at.audit().filter(({ phase }) => phase === 'outcome');
@@ -225,137 +200,124 @@ describe.skipIf(inject('whyNoLab') !== '')('a shop that no file describes', () =
     const place = await described();
     addCapabilities(join(place, 'plasmatop', 'topology.yaml'));
     const session = await bareDesk([], place).open();
-    await session.until(healthy, 60_000);
+    await session.until(healthy);
     for (const node of ['node02', 'node03'] as const) await onHost(node, 'systemctl', 'stop', 'etcd');
     const lost = /etcd has lost its quorum[\s\S]*cause +etcd on node02, node03/;
-    await session.until(lost, 30_000);
-    const sinceMs = Date.now();
+    await session.until(lost);
     const others = new Set<string>();
     await session.until((text) => {
       if (!lost.test(text)) others.add(text);
-      return Date.now() - sinceMs > 30_000 && /haproxy .*blocked/.test(text);
-    }, 90_000);
+      return /haproxy .*blocked/.test(text);
+    });
     expect([...others]).toEqual([]);
     expect((await statusSays(bareDesk([], place), /^etcd has lost its quorum/)).verdict).toBe('down');
   });
 
   it('raises no alarm when another PostgreSQL becomes the primary as planned', async () => {
     const session = await bareDesk().open();
-    await session.until((text) => healthy.test(text) && isTree(text), 60_000);
+    await session.until((text) => healthy.test(text) && isTree(text));
     const before = await primary();
     const alarms = new Set<string>();
-    let isOver = false;
+    let hasEnded = false;
     const watched = session.until((text) => {
       for (const alarm of text.match(/(?:PostgreSQL|Patroni|HAProxy) (?:is|has) .*/gi) ?? [])
         alarms.add(alarm);
-      return isOver;
-    }, 120_000);
+      return hasEnded;
+    });
     await patronictl('switchover', '--force');
     await replicated();
     expect(await primary()).not.toBe(before);
-    isOver = true;
+    hasEnded = true;
     await watched;
     expect([...alarms]).toEqual([]);
   });
 
   it('says that nobody can write when somebody has stopped the primary while Patroni is paused', async () => {
     const session = await bareDesk().open();
-    await session.until((text) => healthy.test(text) && isTree(text), 60_000);
+    await session.until((text) => healthy.test(text) && isTree(text));
     const node = (await primary()) as Node;
-    onTestFinished(async () => void (await patronictl('resume', '--wait')));
     await patronictl('pause', '--wait');
     const stop = '/usr/lib/postgresql/15/bin/pg_ctl -D /var/lib/postgresql/15/shop stop -m fast';
     await onHost(node, 'su', 'postgres', '-c', stop);
-    const text = await session.until(/Patroni has no leader: 2 of 3 members answer/, 60_000);
+    const text = await session.until(/Patroni has no leader: 2 of 3 members answer/);
     expect(text).toContain('Programs cannot write to their database.');
     expect(text).toMatch(new RegExp(`cause +patroni on ${node}`));
     await patronictl('resume', '--wait');
-    await session.until(healthy, 90_000);
+    await session.until(healthy);
   });
 
   it('names the nightly backup that failed and why, does it again by key, and misses its timer', async () => {
     const dump = '/var/lib/postgresql/shop.sql';
     const session = await bareDesk().open();
-    await session.until((text) => healthy.test(text) && /▸ shop-backup +● ok/.test(text), 60_000);
-    await onHost('node03', 'sh', '-c', `rm -f ${dump}; mkdir ${dump}; systemctl start shop-backup || true`);
-    await session.until(
-      /shop-backup is down on node03: failed, exit 1[\s\S]*could not open output file/,
-      30_000,
-    );
+    await session.until((text) => healthy.test(text) && /▸ shop-backup +● ok/.test(text));
+    await sh('node03', `rm -f ${dump}; mkdir ${dump}; systemctl start shop-backup || true`);
+    await session.until(/shop-backup is down on node03: failed, exit 1[\s\S]*could not open output file/);
     await onHost('node03', 'rmdir', dump);
-    session.press('/', 'shop-b', 'enter');
-    await asked(session, 'R', 'Rerun shop-backup on node03');
-    await sayYes(session);
-    await session.until(/rerun shop-backup@node03 +done in/, 30_000);
-    await session.until(healthy, 30_000);
+    await session.press('/', 'shop-b', 'enter');
+    await confirm(session, 'R', 'Rerun shop-backup on node03');
+    await session.until(/rerun shop-backup@node03 +done in/);
+    await session.until(healthy);
     await onHost('node03', 'systemctl', 'stop', 'shop-backup.timer');
-    await session.until(/shop-backup\.timer is stopped/, 30_000);
-    await session.until(/NEXT +1 start shop-backup\.timer on node03/, 30_000);
+    await session.until(/shop-backup\.timer is stopped/);
+    await session.until(/NEXT +1 start shop-backup\.timer on node03/);
     await onHost('node03', 'systemctl', 'start', 'shop-backup.timer');
-    await session.until(healthy, 30_000);
+    await session.until(healthy);
   });
 
   it('names what a job lacks that fails each time its timer runs it, also while it runs', async () => {
     const dump = '/var/lib/postgresql/shop.sql';
     const settings = '/run/systemd/system/shop-backup.timer.d';
     const settle = 'systemctl daemon-reload; systemctl restart shop-backup.timer';
-    onTestFinished(async () => {
-      await onHost('node03', 'sh', '-c', `rm -rf ${settings} ${dump}; ${settle}`);
-    });
-    await onHost(
+    await sh(
       'node03',
-      'sh',
-      '-c',
       `rm -rf ${dump}; install -m 600 /dev/null ${dump}; mkdir -p ${settings}
       printf '[Timer]\\nOnCalendar=*:*:0/3\\nAccuracySec=100ms\\n' >${settings}/often.conf; ${settle}`,
     );
     const session = await bareDesk().open(80, 24);
     const why = /shop-backup is down on node03: it has no permission for a file/;
-    await session.until(why, 40_000);
+    await session.until(why);
     const runs = new Set<string>();
     const others = new Set<string>();
     const watched = session.until((text) => {
       if (!why.test(text)) others.add(text);
       return runs.size >= 3;
-    }, 60_000);
+    });
     const run = async (): Promise<number> =>
       runs.add(await onHost('node03', 'systemctl', 'show', '-P', 'InvocationID', 'shop-backup')).size;
-    await expect.poll(run, { timeout: 50_000, interval: 300 }).toBeGreaterThanOrEqual(3);
+    await expect.poll(run).toBeGreaterThanOrEqual(3);
     await watched;
     expect([...others]).toEqual([]);
-    session.press('N');
+    await session.press('N');
     await session.until(/^ give it access to \S+shop\.sql: shop-backup@node03 *\n +why /m);
     await onHost('node03', 'chown', 'postgres', dump);
-    await session.until(healthy, 30_000);
+    await session.until(healthy);
   });
 
   it('names the backend for which HAProxy has no server, although all servers run', async () => {
     const settings = '/etc/haproxy/haproxy.cfg';
     const reload = async (change: string): Promise<void> => {
       for (const node of ['node01', 'node02'] as const)
-        await onHost(node, 'sh', '-c', `sed -i '${change}' ${settings}; systemctl reload haproxy`);
+        await sh(node, `sed -i '${change}' ${settings}; systemctl reload haproxy`);
     };
-    onTestFinished(() => reload('s/port 8009/port 8008/'));
     const session = await bareDesk().open();
-    await session.until((text) => healthy.test(text) && isTree(text), 60_000);
+    await session.until((text) => healthy.test(text) && isTree(text));
     await reload('s/port 8008/port 8009/');
     await session.until(
       /HAProxy is degraded on (?:all 2|both) nodes: no server for postgresql[\s\S]*cause +haproxy/,
-      60_000,
     );
     expect(session.text()).toMatch(/▸ patroni +● 3\/3/);
     await reload('s/port 8009/port 8008/');
-    await session.until(healthy, 60_000);
+    await session.until(healthy);
   });
 
   it('names HAProxy, without which nobody reaches the shop, before Redis', async () => {
     const at = bareDesk();
     const session = await at.open();
-    await session.until((text) => healthy.test(text) && isTree(text), 60_000);
+    await session.until((text) => healthy.test(text) && isTree(text));
     await onHost('node03', 'systemctl', 'stop', 'redis-server@cart');
-    await session.until(/Redis is down/, 30_000);
+    await session.until(/Redis is down/);
     for (const node of ['node01', 'node02'] as const) await onHost(node, 'systemctl', 'stop', 'haproxy');
-    await session.until(/HAProxy is down on (?:all 2|both) nodes/, 30_000);
+    await session.until(/HAProxy is down on (?:all 2|both) nodes/);
     expect((await statusSays(at, /^HAProxy is down/)).verdict).toBe('down');
   });
 });

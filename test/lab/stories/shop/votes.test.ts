@@ -1,22 +1,19 @@
-/** Tests on a real etcd that a plain yes is not enough where its votes are easy to miscount, and a rollout. */
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { beforeEach, describe, expect, inject, it, onTestFinished } from 'vitest';
-import { sayYes } from '../../../e2e/answer.ts';
+import { describe, expect, it } from 'vitest';
 import { childOf } from '../../../e2e/processes.ts';
 import {
-  asked,
   bareDesk,
   configDesk,
+  confirm,
   type Desk,
   lab,
   type Node,
   nodes,
   onHost,
-  ownDirectory,
+  sh,
   shown,
+  sshConfig,
+  untilConnected,
 } from '../../hosts.ts';
-import { labDirectory } from '../../script.ts';
 
 const etcdctl = (...words: readonly string[]): Promise<string> => onHost('node01', 'etcdctl', ...words);
 
@@ -24,11 +21,11 @@ const etcdctl = (...words: readonly string[]): Promise<string> => onHost('node01
 const working = (count: number): Promise<void> => {
   const health = async (): Promise<number> => {
     const answers = await Promise.all(
-      nodes.map((node) => onHost(node, 'sh', '-c', 'etcdctl --command-timeout 1s endpoint health 2>&1')),
+      nodes.map((node) => sh(node, 'etcdctl --command-timeout 1s endpoint health 2>&1')),
     );
     return answers.filter((answer) => answer.includes('is healthy')).length;
   };
-  return expect.poll(health, { timeout: 60_000, interval: 500 }).toBe(count);
+  return expect.poll(health).toBe(count);
 };
 
 /** Says yes to a restart of etcd on node02, which must not be enough. Returns the forecast of the votes. */
@@ -44,16 +41,7 @@ const refusedVotes = async (at: Desk): Promise<unknown> => {
   return plan.quorum[0];
 };
 
-describe.skipIf(inject('whyNoLab') !== '')('a restart of one member of etcd', () => {
-  beforeEach(async () => {
-    await Promise.all(
-      nodes.map((node) =>
-        onHost(node, 'sh', '-c', 'systemctl reset-failed; systemctl start multi-user.target'),
-      ),
-    );
-    await working(3);
-  });
-
+describe('a restart of one member of etcd', () => {
   it('needs no name while all three are sound', async () => {
     const { stdout } = await bareDesk().run('restart', 'etcd@node02', '--dry-run', '--json');
     const plan = JSON.parse(stdout.split('\n')[0] ?? '');
@@ -62,16 +50,14 @@ describe.skipIf(inject('whyNoLab') !== '')('a restart of one member of etcd', ()
   });
 
   it('needs the name while another one is cut off from its peers', async () => {
-    onTestFinished(async () => void (await lab('heal', 'node03')));
     await lab('apart', 'node03');
     const metrics = () => lab('jump', 'curl', '-s', 'http://10.77.0.13:2379/metrics');
-    await expect.poll(metrics, { timeout: 30_000, interval: 500 }).toContain('etcd_server_has_leader 0');
+    await expect.poll(metrics).toContain('etcd_server_has_leader 0');
     await working(2);
     expect(await refusedVotes(bareDesk())).toMatchObject({ now: 2, during: 1, expected: 3 });
   });
 
   it('needs the name while the first one hangs, although the services are found only then', async () => {
-    onTestFinished(async () => void (await lab('kill', 'node01', 'etcd.service', 'CONT')));
     await lab('kill', 'node01', 'etcd.service', 'STOP');
     await working(2);
     expect(await refusedVotes(bareDesk())).toMatchObject({ now: 2, during: 1, expected: 3 });
@@ -79,49 +65,35 @@ describe.skipIf(inject('whyNoLab') !== '')('a restart of one member of etcd', ()
 
   it('needs the name while a fourth one is on a dead node', async () => {
     // etcd takes a new member only after all have been connected for five seconds.
-    let added = '';
-    const add = async (): Promise<string> => {
-      added = await etcdctl('member', 'add', 'node04', '--peer-urls=http://10.77.0.14:2380');
-      return added;
-    };
-    await expect.poll(add, { timeout: 30_000, interval: 1000 }).toMatch(/^Member/);
-    onTestFinished(async () => void (await etcdctl('member', 'remove', added.split(/\s+/)[1] ?? '')));
-    const place = ownDirectory();
-    const known = readFileSync(join(labDirectory(), 'ssh_config'), 'utf8');
-    writeFileSync(join(place, 'ssh_config'), `Host node04\n  HostName 10.77.0.14\n${known}`);
-    const file = join(place, 'plasmatop.yaml');
-    writeFileSync(
-      file,
-      `ssh: { config: ssh_config }\naudit: { file: audit.jsonl }\nnodes: [${nodes.join(', ')}, { name: node04, address: 10.77.0.14 }]\n`,
-    );
-    expect(await refusedVotes(configDesk(file))).toMatchObject({ now: 3, during: 2, expected: 4, needed: 3 });
+    const add = () => etcdctl('member', 'add', 'node04', '--peer-urls=http://10.77.0.14:2380');
+    await expect.poll(add).toMatch(/^Member/);
+    const at = configDesk(`nodes: [${nodes.join(', ')}, { name: node04, address: 10.77.0.14 }]`, {
+      ssh_config: `Host node04\n  HostName 10.77.0.14\n${sshConfig()}`,
+    });
+    expect(await refusedVotes(at)).toMatchObject({ now: 3, during: 2, expected: 4, needed: 3 });
   });
 
   it('is followed by the others in the next console, if kill -9 has cut off the rollout', async () => {
-    // The notes of a killed console would hold up the next story's action for a minute.
-    onTestFinished(async () => {
-      await Promise.all(nodes.map((node) => onHost(node, 'sh', '-c', 'rm -rf /dev/shm/plasmatop*')));
-    });
     const at = bareDesk();
     const sent = (): readonly Node[] =>
       at.audit().flatMap(({ phase, node }) => (phase === 'intent' ? [node as Node] : []));
     const runs = () => Promise.all(nodes.map((node) => shown(node, 'etcd', 'InvocationID')));
     const before = await runs();
     const first = await at.openUnderShell();
-    await first.until(/▸ etcd +● 3\/3 leader/, 60_000);
-    first.press('/', 'etcd', 'enter', 'g');
-    await asked(first, 'r', 'Restart etcd on 3 nodes');
-    await sayYes(first);
-    await expect.poll(runs, { timeout: 60_000, interval: 100 }).not.toEqual(before);
+    await first.until(/▸ etcd +● 3\/3 leader/);
+    await untilConnected(first);
+    await first.press('/', 'etcd', 'enter', 'g');
+    await confirm(first, 'r', 'Restart etcd on 3 nodes');
+    await expect.poll(runs).not.toEqual(before);
     process.kill(await childOf(first.pid), 'SIGKILL');
 
     const next = await at.open();
     // The step that was under way is looked up, and is then no longer among those that are left.
     const left = nodes.length - sent().length;
-    await next.until(new RegExp(`was cut off: (?:node0\\d(?: and )?){${left}} left. C continues.`), 60_000);
-    await asked(next, 'C', `Restart etcd on ${left} node`);
-    await sayYes(next);
-    await next.until(new RegExp(`${left} of ${left} done`), 90_000);
+    await next.until(new RegExp(`was cut off: (?:node0\\d(?: and )?){${left}} left. C continues.`));
+    await untilConnected(next);
+    await confirm(next, 'C', `Restart etcd on ${left} node`);
+    await next.until(new RegExp(`${left} of ${left} done`));
     expect(sent().toSorted()).toEqual(nodes);
   });
 });
