@@ -5,7 +5,8 @@ import { desk, healthy, onHost } from '../hosts.ts';
 
 describe('a console on a jump host that is too busy', () => {
   it('reports a healthy cluster as healthy, and names a service that stops', async () => {
-    const session = await desk().openHealthy();
+    // Other stories keep their intervals; this one is about stretching them.
+    const session = await desk({ env: { PLASMATOP_TEST_NO_STRETCH: '0' } }).openHealthy();
     const feed = starve(session.pid);
     onTestFinished(feed);
     const busy = /This host is too busy: each node is checked every \d+ s/;

@@ -31,11 +31,12 @@ describe('the quorum', { tags: 'gate' }, () => {
 
   it('is kept when an operator restarts a member while another operator does', async () => {
     // Each operator has a separate audit file, as on two hosts: only the notes on the nodes tell of the other's action.
-    const restart = (node: Node) => desk().run('restart', `chainfire@${node}`, '--confirm', 'chainfire');
+    const restart = (node: Node, ...answer: string[]) =>
+      desk().run('restart', `chainfire@${node}`, ...answer);
     const release = await holdStart('node03', 'chainfire');
-    const first = restart('node03');
+    const first = restart('node03', '--confirm', 'chainfire');
     await expect.poll(() => shown('node03', 'chainfire', 'SubState')).toBe('start-pre');
-    const second = await restart('node02');
+    const second = await restart('node02', '--yes');
     expect(second.stdout).toMatch(/ has been restarting chainfire@node03 for /);
     expect(second.exitCode).not.toBe(0);
     expect((await downtimeOn('node02')).fromUs).toBe(0);

@@ -109,15 +109,8 @@ describe('a shop that no file describes', () => {
     await session.until(healthy);
     // The search is over, and starts no new feed.
     await session.until(isTree);
-    const signal = (name: string) => onHost('node03', 'pkill', name, '-f', '^systemd-stdio-bridge');
-    await expect
-      .poll(() =>
-        signal('-STOP').then(
-          () => true,
-          () => false,
-        ),
-      )
-      .toBe(true);
+    // pkill fails until the process runs.
+    await expect.poll(() => lab('exec', 'node03', 'pkill', '-STOP', '-f', '^systemd-stdio-bridge')).toBe('');
     await onHost('node03', 'systemctl', 'stop', 'redis-server@cart');
     await session.until(/redis-server on node03 · stopped/);
   });
