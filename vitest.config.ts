@@ -40,6 +40,7 @@ export default defineConfig({
   test: {
     projects: [
       tier({ name: 'unit', include: [UNIT], env: { TEST_CASES: 'few', TEST_IO: 'none' }, ...computing }),
+      tier({ name: 'sim', include: ['test/sim/**/*.test.ts'], ...computing }),
       tier({ name: 'smoke', include: ['test/smoke/*.test.ts'], ...waiting }),
       tier({
         name: 'deep',
@@ -53,8 +54,6 @@ export default defineConfig({
         name: 'e2e',
         include: ['test/e2e/**/*.test.ts'],
         globalSetup: ['test/e2e/steady-setup.ts'],
-        // They share the machine with servers, terminals and each other. The report names what needed a second try.
-        retry: process.env.CI === 'true' ? 1 : 0,
         ...waiting,
       }),
     ],

@@ -3,6 +3,7 @@
  * beside that of judging. The other hours are copies of it with later times. Then it opens the recording and jumps to
  * moments, as multiples of a plain read of one file. The cluster's time is simulated; the files are real.
  */
+
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,6 +11,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { fileName, readFileName } from '../src/history/recording/format.ts';
 import { openRecording } from '../src/history/recording/reader.ts';
 import { createRecorder } from '../src/history/recording/writer.ts';
+import { systemClock } from '../src/lib/clock.ts';
 import type { Observation } from '../src/model/observation.ts';
 import { watchedUnits } from '../src/model/topology/graph.ts';
 import { reduce } from '../src/state/reduce.ts';
@@ -30,7 +32,7 @@ const directory = mkdtempSync(join(tmpdir(), 'plasmatop-recording-'));
 let nowMs = START;
 const recorder = createRecorder({
   directory,
-  clock: { now: () => nowMs, monotonic: () => nowMs, served: () => nowMs },
+  clock: { ...systemClock, now: () => nowMs, monotonic: () => nowMs, served: () => nowMs },
   limits: () => ({ hours: 24, megabytes: 10_000 }),
   pid: process.pid,
   onStopped: (reason) => console.error(reason),

@@ -30,7 +30,7 @@ const lost = (session: Session): Promise<string> =>
 /** Says yes to whatever the dialog asks for. */
 const goOn = async (session: Session): Promise<void> => {
   const asked = await session.until(/Type chainfire to go on|Go on\?/);
-  if (!asked.includes('Go on?')) session.press('chainfire');
+  if (!asked.includes('Go on?')) session.type('chainfire');
   await sayYes(session);
 };
 
@@ -43,7 +43,7 @@ const PICTURES: Readonly<Record<string, Picture>> = {
     play: async (session, hold) => {
       await lost(session);
       hold(5000);
-      session.press('r');
+      session.type('r');
       await session.until(/Ctrl-Y yes/);
       hold(4000);
       await goOn(session);
@@ -51,12 +51,12 @@ const PICTURES: Readonly<Record<string, Picture>> = {
       hold(1500);
       await session.until(/2 bring up node03[\s\S]*2 of 2 done/, 120_000);
       hold(4000);
-      session.press('N', 'enter');
+      session.type('N', 'enter');
       await session.until(/Ctrl-Y yes/);
       hold(3000);
       await goOn(session);
       await session.until(/bring up 2 nodes/);
-      session.press('1');
+      session.type('1');
       await session.until(/are healthy[\s\S]*SERVICE[\s\S]*bring up 2 nodes .* done/, 120_000);
       hold(4000);
     },
@@ -69,9 +69,9 @@ const PICTURES: Readonly<Record<string, Picture>> = {
     play: async (session) => {
       await lost(session);
       // The service at fault, unfolded, with a failed node's page beside it.
-      session.press('g', 'right');
+      session.type('g', 'right');
       await session.until(/▾ chainfire/);
-      session.press('down', 'down');
+      session.type('down', 'down');
       await session.until(/❯\W+node02 .* [2-9] restarts/);
     },
   },
@@ -89,7 +89,7 @@ const PICTURES: Readonly<Record<string, Picture>> = {
     rows: 28,
     play: async (session) => {
       await lost(session);
-      session.press('g', 'r');
+      session.type('g', 'r');
       await session.until(/Type chainfire to go on|Ctrl-Y yes/);
     },
   },
@@ -100,10 +100,10 @@ const PICTURES: Readonly<Record<string, Picture>> = {
     rows: 24,
     play: async (session) => {
       await lost(session);
-      session.press('g', 'r');
+      session.type('g', 'r');
       await goOn(session);
       await session.until(/0 of 2/);
-      session.press('4');
+      session.type('4');
       await session.until(/[12] of 2[\s\S]*recovered in/, 120_000);
     },
   },
@@ -114,7 +114,7 @@ const PICTURES: Readonly<Record<string, Picture>> = {
     rows: 30,
     play: async (session) => {
       await lost(session);
-      session.press('6');
+      session.type('6');
       await session.until(/CAPABILITY/);
     },
   },
@@ -125,7 +125,7 @@ const PICTURES: Readonly<Record<string, Picture>> = {
     rows: 30,
     play: async (session) => {
       await session.until(/All 9 services on 3 nodes are healthy/, 60_000);
-      session.press('g', 'w');
+      session.type('g', 'w');
       await session.until(/quorum/i);
     },
   },
@@ -136,7 +136,7 @@ const PICTURES: Readonly<Record<string, Picture>> = {
     rows: 24,
     play: async (session) => {
       await lost(session);
-      session.press('g', 'L');
+      session.type('g', 'L');
       await session.until(/node0\d[\s\S]*exit-code/, 60_000);
     },
   },
@@ -174,7 +174,7 @@ const take = async (name: string, { args, columns, rows, play, title }: Picture)
     );
     process.stdout.write(`── ${name}\n${session.text()}\n`);
   } finally {
-    session.press('ctrl-c');
+    session.type('ctrl-c');
     await session.exited;
     session.dispose();
   }

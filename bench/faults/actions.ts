@@ -73,18 +73,18 @@ const endOfFix = (operator: Operator): string | undefined => {
 
 /** Presses F and says yes. `mayType`: it also types the name, if that is asked for. */
 export const fix = async (session: ProcessSession, operator: Operator, mayType: boolean): Promise<Done> => {
-  session.press('F');
+  session.type('F');
   await pass(READING_MS);
   const [, name] = /Type (\S+) to go on/u.exec(session.text()) ?? [];
   const isPlain = name === undefined && session.text().includes('Ctrl-Y');
   if (!isPlain && !(name !== undefined && mayType)) {
-    session.press('esc');
+    session.type('esc');
     return { hasRun: false, isPlain, said: name === undefined ? 'not offered' : 'needs the name' };
   }
-  session.press(...(name === undefined ? [YES] : [name, 'enter']));
+  session.type(...(name === undefined ? [YES] : [name, 'enter']));
   await pass(READING_MS);
   if (!auditOf(operator).includes('rollout-begin')) {
-    session.press('esc');
+    session.type('esc');
     return { hasRun: false, isPlain: false, said: 'it did not begin' };
   }
   const untilMs = performance.now() + FIX_MS;

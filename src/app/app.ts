@@ -15,7 +15,7 @@ import type { LoadedConfig } from '../config/load.ts';
 import { type MoreUnit, withUnit } from '../config/more-units.ts';
 import type { Config } from '../config/types.ts';
 import { stayingNodes } from '../diagnose/facts/fold-facts.ts';
-import { type Clock, localZone } from '../lib/clock.ts';
+import { type CancelTimer, type Clock, localZone } from '../lib/clock.ts';
 import { debugNote } from '../lib/debug-channel.ts';
 import type { Action, ActionRequest, Plan } from '../model/action.ts';
 import { actionName } from '../model/actions/action-name.ts';
@@ -23,8 +23,9 @@ import type { NodeName } from '../model/inventory.ts';
 import type { LinkState, Observation } from '../model/observation.ts';
 import type { RolloutPlan, RolloutRequest } from '../model/rollout.ts';
 import type { KnownRoutes } from '../observe/checks/routes.ts';
+import { type Network, systemNetwork } from '../observe/network.ts';
 import { createInbox } from '../observe/poll/inbox.ts';
-import { createLinks, type LinkNode, type Links } from '../observe/ssh/control.ts';
+import type { LinkNode, Links } from '../observe/ssh/control.ts';
 import { createSeenLines, type SeenLines } from '../observe/systemd/journal-intake.ts';
 import { createLogSessions } from '../observe/systemd/log-sessions.ts';
 import { type EffectHandlers, runEffect } from '../state/events.ts';
@@ -42,6 +43,10 @@ export type AppOptions = {
   readonly clock: Clock;
   /** In [0, 1). */
   readonly random: () => number;
+  /** Absent: the real ssh and the real checks. */
+  readonly network?: Network;
+  /** The load of this host is not measured, so poll intervals are never stretched. */
+  readonly ignoresOwnLoad?: boolean;
   readonly source: Mode['source'];
   /** Where the directory for the ControlMaster sockets is created. */
   readonly runtimeDir: string;
@@ -103,6 +108,7 @@ export type App = {
 /** Creates everything, but starts nothing yet. */
 export const createApp = (options: AppOptions): App => {
   const { config: first, clock, random, source, runtimeDir, onObserved, onMoment, askPassword } = options;
+  const { network = systemNetwork } = options;
   const password = createSudoPassword(askPassword ?? (async () => undefined));
   let config = first;
   /** A valid configuration that is applied as soon as nothing blocks it. */
@@ -130,10 +136,10 @@ export const createApp = (options: AppOptions): App => {
   });
 
   // The state does not change before start(), so that whoever subscribes until then misses nothing.
-  const load = createLoadMeter(clock, () => session.behindMs());
+  const load = options.ignoresOwnLoad ? undefined : createLoadMeter(clock, () => session.behindMs());
   const judgeNow = (all: readonly Observation[]): readonly Observation[] => {
     const before = store.getState();
-    const observations = dispatchObserved(store, all, { nowMs: clock.now(), load: load() });
+    const observations = dispatchObserved(store, all, { nowMs: clock.now(), load: load?.() });
     onMoment?.(observations, before, store.getState());
     // Only once: a starved process pauses again and again, and more polls would starve it more.
     const isPaused = ({ options }: AppState): boolean => options.lag?.pausedMs !== undefined;
@@ -163,7 +169,14 @@ export const createApp = (options: AppOptions): App => {
   };
   const openLinks = (of: Config): Links | undefined =>
     of.ssh.enabled
-      ? createLinks({ nodes: linkNodes(of), ssh: of.ssh, runtimeDir, clock, onState: onLink, onFewSessions })
+      ? network.createLinks({
+          nodes: linkNodes(of),
+          ssh: of.ssh,
+          runtimeDir,
+          clock,
+          onState: onLink,
+          onFewSessions,
+        })
       : undefined;
   let links = openLinks(config);
   /** The journal lines that the facts already contain. Like the facts, they are kept when a new session begins. */
@@ -175,7 +188,7 @@ export const createApp = (options: AppOptions): App => {
   };
   const knownRoutes: KnownRoutes = new WeakMap();
   const newSession = (): ClusterSession =>
-    createSession({ config, gate, store, inbox, links, knownRoutes, seen, clock, random, password });
+    createSession({ config, gate, store, inbox, links, network, knownRoutes, seen, clock, random, password });
   let session = newSession();
   const logs = createLogSessions({
     link: (node) => links?.link(node),
@@ -195,7 +208,7 @@ export const createApp = (options: AppOptions): App => {
     consoleEffects: () => consoleEffects,
   });
   const unsubscribe = store.onEffect((effect) => runEffect(handlers, effect));
-  let ticking: NodeJS.Timeout | undefined;
+  let stopTicking: CancelTimer | undefined;
   let watchesUnresolved = false;
   /** Parts of earlier configurations that are still shutting down. */
   const leaving = new Set<Promise<unknown>>();
@@ -239,7 +252,7 @@ export const createApp = (options: AppOptions): App => {
       const staying = stayingNodes({ before: before.inventory.nodes, now: config.inventory.nodes });
       for (const name of seenLines.keys()) if (!staying.has(name)) seenLines.delete(name);
       session = newSession();
-      if (ticking !== undefined) session.start();
+      if (stopTicking !== undefined) session.start();
       if (watchesUnresolved) session.watchUnresolved();
       logs.rebind();
     }
@@ -318,7 +331,7 @@ export const createApp = (options: AppOptions): App => {
         // A delivery of waiting observations also updates the time, so no tick is needed then.
         if (!inbox.flush()) judgeNow([]);
       };
-      ticking = setInterval(tick, TICK_MS);
+      stopTicking = clock.every(TICK_MS, tick);
     },
     config: () => config,
     reload,
@@ -345,7 +358,7 @@ export const createApp = (options: AppOptions): App => {
       unsubscribePending();
       inbox.stop();
       logs.close();
-      clearInterval(ticking);
+      stopTicking?.();
       unsubscribe();
       const [unfinished] = await Promise.all([session.stop(links?.close), ...leaving]);
       return unfinished;

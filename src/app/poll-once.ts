@@ -16,6 +16,7 @@ import type { CheckTarget, NodeName } from '../model/inventory.ts';
 import type { Observation, ProbeResult } from '../model/observation.ts';
 import { expectedTargets } from '../model/topology/graph.ts';
 import { isFailing } from '../model/unit.ts';
+import type { Network } from '../observe/network.ts';
 import { isAboutFault } from '../observe/poll/collectors.ts';
 import { type NodeCollector, nodeCollectors } from '../observe/poll/node-collector.ts';
 import { createPoller } from '../observe/poll/poller.ts';
@@ -35,6 +36,7 @@ const SSH_MAX_MS = 60_000;
 
 export type OnceOptions = {
   readonly clock: Clock;
+  readonly network?: Network;
   /** In [0, 1). */
   readonly random: () => number;
   readonly stopped: AbortSignal;
@@ -52,7 +54,7 @@ export const pollOnce = async (
 ): Promise<Cluster> => {
   const { topology, inventory } = config;
   const { clock, random, stopped } = context;
-  const { createProber } = await import('../observe/checks/prober.ts');
+  const { createProber } = context.network ?? (await import('../observe/checks/prober.ts'));
   const prober = createProber({
     tls: config.tls,
     credentials: config.credentials,

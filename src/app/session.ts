@@ -24,8 +24,8 @@ import { unitOn } from '../model/lookup.ts';
 import type { LinkState } from '../model/observation.ts';
 import type { FixRequest, RolloutPlan, RolloutRequest } from '../model/rollout.ts';
 import { stableMs } from '../model/topology/check-schedule.ts';
-import { createProber } from '../observe/checks/prober.ts';
 import type { KnownRoutes } from '../observe/checks/routes.ts';
+import type { Network } from '../observe/network.ts';
 import type { Inbox } from '../observe/poll/inbox.ts';
 import { nodeCollectors } from '../observe/poll/node-collector.ts';
 import { createPoller } from '../observe/poll/poller.ts';
@@ -57,6 +57,7 @@ export type SessionOptions = {
   readonly inbox: Inbox;
   /** Undefined when ssh is off in the configuration. */
   readonly links: Links | undefined;
+  readonly network: Network;
   /** Like the connections, it outlives a session. */
   readonly knownRoutes: KnownRoutes;
   /** The journal lines that earlier sessions have already added to the facts. */
@@ -110,6 +111,7 @@ export const createSession = ({
   store,
   inbox,
   links,
+  network,
   knownRoutes,
   seen,
   clock,
@@ -122,7 +124,7 @@ export const createSession = ({
   const cluster = () => store.getState().cluster;
   const facts = () => store.getState().facts;
   const subscribe = (listener: () => void) => store.subscribe(() => listener());
-  const prober = createProber({
+  const prober = network.createProber({
     tls: config.tls,
     credentials: config.credentials,
     timeoutMs: poll.timeoutMs,
@@ -369,13 +371,15 @@ export const createSession = ({
               return actions;
             }),
             LAST_RECORDS_MS,
+            undefined,
+            clock,
           )
         : undefined;
       stopFiring();
       await poller.stop();
-      const shellsEnded = waitAtMost(shells.settled(), LAST_RECORDS_MS);
+      const shellsEnded = waitAtMost(shells.settled(), LAST_RECORDS_MS, undefined, clock);
       const [unfinished] = await Promise.all([unseen, prober.close(), also?.(), shellsEnded]);
-      await waitAtMost(audit.settled(), LAST_RECORDS_MS);
+      await waitAtMost(audit.settled(), LAST_RECORDS_MS, undefined, clock);
       return unfinished?.kind === 'value' ? unfinished.value : [];
     },
   };

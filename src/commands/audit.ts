@@ -119,7 +119,7 @@ const lookUp = async (
     app.start();
     app.watchUnresolved();
     const isDone = (): boolean => actions().filter(isAnswered).length === ids.size;
-    await untilState(app.store, isDone, firstDataMs(config), context.stopped);
+    await untilState(app.store, isDone, firstDataMs(config), context);
     return new Map(actions().map(({ id, words }) => [id, words]));
   });
 };

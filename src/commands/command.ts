@@ -1,7 +1,9 @@
 /** What a command is, what it is given so that it does not use `process` itself, and how it fails. */
+
 import type { Clock } from '../lib/clock.ts';
 import { formatProblems, type Problem } from '../model/problem.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
+import type { Network } from '../observe/network.ts';
 import type { everywhere, Flags, FlagValues, Row, SharedFlags, ValueType } from './command-line/flags.ts';
 
 /** `Own`: the flags of the command. `Word`: the type of its arguments. */
@@ -18,6 +20,8 @@ export type CommandContext<Own extends Flags = Record<never, never>, Word = stri
   readonly stderr: NodeJS.WriteStream;
   readonly clock: Clock;
   readonly random: () => number;
+  /** Absent: the real ssh and the real checks. */
+  readonly network?: Network;
   /** Aborted by the first SIGINT, SIGTERM or SIGHUP. */
   readonly stopped: AbortSignal;
   /** Passes uncaught errors to `handler`. Undefined restores the default, which prints the error and exits. */

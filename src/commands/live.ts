@@ -3,7 +3,6 @@
 import { tmpdir } from 'node:os';
 import type { App, AppOptions } from '../app/app.ts';
 import type { Config } from '../config/types.ts';
-import { afterServed } from '../lib/served.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { createLinks, type Links } from '../observe/ssh/control.ts';
 import type { AppState } from '../state/state.ts';
@@ -13,19 +12,24 @@ import type { CommandContext } from './command.ts';
 /** Opens the ssh connections to the nodes that have ssh, or to `only` these. The caller closes them. */
 export const connect = (
   { ssh, inventory }: Config,
-  { clock }: Pick<CommandContext, 'clock'>,
+  { clock, network }: Pick<CommandContext, 'clock' | 'network'>,
   only?: readonly NodeName[],
   onState: Parameters<typeof createLinks>[0]['onState'] = () => {},
 ): Links => {
   const nodes = inventory.nodes.flatMap(({ name, ssh: target }) =>
     target === undefined || only?.includes(name) === false ? [] : [{ name, target }],
   );
-  return createLinks({ nodes, ssh, runtimeDir: tmpdir(), clock, onState });
+  return (network?.createLinks ?? createLinks)({ nodes, ssh, runtimeDir: tmpdir(), clock, onState });
 };
 
 /** The connections to all nodes; undefined when ssh is off in the configuration. */
-export const openLinks = (config: Config, context: Pick<CommandContext, 'clock'>): Links | undefined =>
-  config.ssh.enabled ? connect(config, context) : undefined;
+export const openLinks = (
+  config: Config,
+  context: Pick<CommandContext, 'clock' | 'network'>,
+): Links | undefined => (config.ssh.enabled ? connect(config, context) : undefined);
+
+/** Tests share their machine with each other, and that load is not their subject. */
+export const ignoresOwnLoad = (env: CommandContext['env']): boolean => env.PLASMATOP_TEST_NO_STRETCH === '1';
 
 /**
  * Lends an app to `work`, which starts it, and stops it afterwards. Its connections use ssh's batch mode: there may be
@@ -33,11 +37,12 @@ export const openLinks = (config: Config, context: Pick<CommandContext, 'clock'>
  */
 export const withApp = async <Result>(
   options: Pick<AppOptions, 'config' | 'askPassword' | 'onObserved' | 'onMoment'>,
-  { clock, random }: Pick<CommandContext, 'clock' | 'random'>,
+  { clock, random, network, env }: CommandContext,
   work: (app: App) => Promise<Result>,
 ): Promise<Result> => {
   const { createApp } = await import('../app/app.ts');
-  const app = createApp({ ...options, clock, random, source: 'live', runtimeDir: tmpdir() });
+  const runtime = { clock, random, network, ignoresOwnLoad: ignoresOwnLoad(env) };
+  const app = createApp({ ...options, ...runtime, source: 'live', runtimeDir: tmpdir() });
   try {
     return await work(app);
   } finally {
@@ -74,7 +79,7 @@ export const untilState = (
   store: AppStore,
   holds: (state: AppState) => boolean,
   timeoutMs: number,
-  stopped: AbortSignal,
+  { clock, stopped }: Pick<CommandContext, 'clock' | 'stopped'>,
 ): Promise<'holds' | 'timeout' | 'stopped'> =>
   new Promise((resolve) => {
     const end = (result: 'holds' | 'timeout' | 'stopped'): void => {
@@ -88,7 +93,7 @@ export const untilState = (
     };
     const onStopped = (): void => end('stopped');
     const unsubscribe = store.subscribe(check);
-    const endDeadline = afterServed(timeoutMs, () => end('timeout'));
+    const endDeadline = clock.afterServed(timeoutMs, () => end('timeout'));
     stopped.addEventListener('abort', onStopped, { once: true });
     if (stopped.aborted) onStopped();
     else check(store.getState());

@@ -25,10 +25,14 @@ type KeyboardOptions = {
   readonly drawn: () => Promise<void>;
   /** False for a terminal that prints escape codes as text. */
   readonly hasCodes: boolean;
+  /** Writes `KEYS_DRAWN` after each read. */
+  readonly acksKeys?: boolean;
 };
 
 const PASTE_ON = '\u001b[?2004h';
 const PASTE_OFF = '\u001b[?2004l';
+/** Tells a test that the keys of one read are handled and drawn. It sets a mode that no terminal has. */
+const KEYS_DRAWN = '\u001b[?7717h';
 /** How long to wait for the rest of a key's sequence before an Esc counts as the Esc key. */
 const ESC_MS = 20;
 
@@ -72,7 +76,14 @@ const createQuietDetector = (store: StateStore, drawn: () => Promise<void>) => {
   };
 };
 
-export const createKeyboard = ({ store, stdin, stdout, drawn, hasCodes }: KeyboardOptions): Keyboard => {
+export const createKeyboard = ({
+  store,
+  stdin,
+  stdout,
+  drawn,
+  hasCodes,
+  acksKeys,
+}: KeyboardOptions): Keyboard => {
   let stop: (() => void) | undefined;
   const listen = (): (() => void) => {
     const decoder = createDecoder();
@@ -98,6 +109,11 @@ export const createKeyboard = ({ store, stdin, stdout, drawn, hasCodes }: Keyboa
         });
       }
       quiet.onKey();
+      if (acksKeys && keys.length > 0)
+        void drawn().then(
+          () => stdout.write(KEYS_DRAWN),
+          () => {},
+        );
     };
     const onData = (chunk: string): void => {
       escTimer.stop();

@@ -8,7 +8,7 @@ import { useStore } from './use-store.ts';
  * Passes keys to the key table, which turns them into commands and actions. Ink's `useInput` cannot: it hands on the
  * rest of a key that a slow link has split as text, and does not tell which keys came together.
  */
-export const useKeys = ({ isActive = true } = {}): void => {
+export const useKeys = ({ isActive = true, acksKeys = false } = {}): void => {
   const store = useStore();
   const stdin = useStdin().stdin as NodeJS.ReadStream;
   const { stdout } = useStdout();
@@ -16,8 +16,8 @@ export const useKeys = ({ isActive = true } = {}): void => {
   // Not a passive effect: the terminal must be free the moment that another program gets it.
   useLayoutEffect(() => {
     if (!isActive) return;
-    const keyboard = createKeyboard({ store, stdin, stdout, drawn, hasCodes: 'isTTY' in stdout });
+    const keyboard = createKeyboard({ store, stdin, stdout, drawn, acksKeys, hasCodes: 'isTTY' in stdout });
     keyboard.take();
     return keyboard.release;
-  }, [isActive, store, stdin, stdout, drawn]);
+  }, [isActive, acksKeys, store, stdin, stdout, drawn]);
 };

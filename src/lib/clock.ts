@@ -1,5 +1,8 @@
-/** Provides the time. Code outside this folder takes a Clock as a parameter and does not read the time itself. */
-import { servedMs } from './served.ts';
+/** Provides the time and timers. Code takes a Clock as a parameter, so that a test can run it in virtual time. */
+import { afterServed, servedMs } from './served.ts';
+
+/** Cancels a timer. Does nothing if the timer has fired or was cancelled. */
+export type CancelTimer = () => void;
 
 export type Clock = {
   /** Wall clock, ms since the epoch. */
@@ -8,12 +11,30 @@ export type Clock = {
   readonly monotonic: () => number;
   /** Monotonic time in ms that pauses while this process cannot run, to measure how long others take. */
   readonly served: () => number;
+  /** Calls `then` once, after `ms`. */
+  readonly after: (ms: number, then: () => void) => CancelTimer;
+  /** Calls `then` every `ms`, for the first time after `ms`. */
+  readonly every: (ms: number, then: () => void) => CancelTimer;
+  /** Like `after`, in `served` time: a deadline does not pass while an answer that came in time is still unread. */
+  readonly afterServed: (ms: number, then: () => void) => CancelTimer;
+  /** A signal that aborts after `ms`. */
+  readonly timeout: (ms: number) => AbortSignal;
 };
 
 export const systemClock: Clock = {
   now: () => Date.now(),
   monotonic: () => performance.now(),
   served: servedMs,
+  after: (ms, then) => {
+    const timer = setTimeout(then, ms);
+    return () => clearTimeout(timer);
+  },
+  every: (ms, then) => {
+    const timer = setInterval(then, ms);
+    return () => clearInterval(timer);
+  },
+  afterServed,
+  timeout: (ms) => AbortSignal.timeout(ms),
 };
 
 /** How many minutes the local time zone is ahead of UTC at that moment. */

@@ -170,8 +170,8 @@ describe('an action from the command line', () => {
       const before = await runOf(cluster, 'node03', 'fiberlb');
       const screen = ask('restart', 'fiberlb@node03');
       await screen.until(/Go on\? \[y\/N\]/);
-      screen.press(key);
-      if (key === 'n') screen.press('enter');
+      screen.type(key);
+      if (key === 'n') screen.type('enter');
       expect((await screen.exited).code).toBe(77);
       expect(screen.text()).toMatch(/unconfirmed: .*nothing was sent/);
       expect(await runOf(cluster, 'node03', 'fiberlb')).toBe(before);
@@ -180,7 +180,7 @@ describe('an action from the command line', () => {
     it('takes y for yes', async () => {
       const screen = ask('restart', 'fiberlb@node03');
       await screen.until(/Go on\? \[y\/N\]/);
-      screen.press('y', 'enter');
+      screen.type('y', 'enter');
       await screen.until(/succeeded after/);
       expect((await screen.exited).code).toBe(0);
     });
@@ -188,9 +188,9 @@ describe('an action from the command line', () => {
     it('ignores an answer that was typed before the question', async () => {
       const before = await runOf(cluster, 'node03', 'fiberlb');
       const screen = ask('restart', 'fiberlb@node03');
-      screen.press('y', 'enter', 'yes', 'enter', 'y');
+      screen.type('y', 'enter', 'yes', 'enter', 'y');
       await screen.until(/Go on\? \[y\/N\]/);
-      screen.press('enter');
+      screen.type('enter');
       expect((await screen.exited).code).toBe(77);
       expect(await runOf(cluster, 'node03', 'fiberlb')).toBe(before);
     });
@@ -199,7 +199,7 @@ describe('an action from the command line', () => {
       const before = await runOf(cluster, 'node03', 'fiberlb');
       const screen = ask('restart', 'fiberlb@node03');
       await screen.until(/Go on\? \[y\/N\]/);
-      screen.press('ctrl-c');
+      screen.type('ctrl-c');
       expect((await screen.exited).code).toBe(130);
       expect(screen.text()).toMatch(/nothing was sent/);
       expect(await runOf(cluster, 'node03', 'fiberlb')).toBe(before);
@@ -213,7 +213,7 @@ describe('an action from the command line', () => {
       const screen = askOf(slow, 'restart', 'plasmavmc@node01', '--yes');
       await screen.until(/plasmavmc@node01 +running/);
       await journal.says(/Starting plasmavmc/);
-      screen.press('ctrl-c');
+      screen.type('ctrl-c');
       expect((await screen.exited).code).toBe(130);
       expect(screen.text()).toMatch(
         /cancelled after 0:\d\d: .*no longer watched; systemd continues what was sent/,
@@ -309,13 +309,13 @@ describe('an action that breaks a quorum', () => {
     const before = await runOf(cluster, 'node01', 'chainfire');
     const wrong = ask();
     await wrong.until(/This breaks the quorum\. Type chainfire to go on:/);
-    wrong.press('y', 'enter');
+    wrong.type('y', 'enter');
     expect((await wrong.exited).code).toBe(77);
     wrong.dispose();
     expect(await runOf(cluster, 'node01', 'chainfire')).toBe(before);
     const right = ask();
     await right.until(/Type chainfire to go on:/);
-    right.press('chainfire', 'enter');
+    right.type('chainfire', 'enter');
     await right.until(/succeeded after/);
     expect((await right.exited).code).toBe(0);
     right.dispose();

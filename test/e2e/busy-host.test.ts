@@ -19,7 +19,7 @@ it('a console on a busy host says so first, blames no node, and still reports a 
   await cluster.ssh('node02', 'sudo -n systemctl stop novanet');
   expect(await session.until(/NovaNET is down on node02: stopped/)).toContain('This host is too busy');
   feed();
-  session.press('3');
+  session.type('3');
   const events = await session.until(/novanet@node02 .*down/);
   // Any other bad status would come from our own delay.
   const ills = events.split('\n').filter((line) => /→ (?:degraded|down|unknown)/.test(line));

@@ -36,7 +36,7 @@ describe('terminals', () => {
       [['?'], /HELP/],
       [['1'], /SERVICE/],
     ] as const) {
-      made.press(...keys);
+      made.type(...keys);
       await made.until(shown);
     }
     return made;
@@ -96,7 +96,7 @@ describe('terminals', () => {
     // This message comes first, and may have scrolled off the screen.
     expect(made.output()).toMatch(says);
     expect(made.output()).not.toContain('\u001b');
-    made.press('ctrl-c');
+    made.type('ctrl-c');
     expect((await made.exited).code).toBe(130);
   });
 

@@ -78,7 +78,7 @@ const environment = (): Record<string, string> => ({
 const open = async ({ command, setUp }: Shell): Promise<Session> => {
   const session = launch({ args: [], command, columns: 100, rows: 20, cwd: directory, env: environment() });
   await session.until(/\S/u);
-  session.press(`${setUp}\r`);
+  session.type(`${setUp}\r`);
   await session.until((text) => text.trimEnd() === '>');
   return session;
 };
@@ -112,12 +112,12 @@ describe.each(SHELLS)('$name', (shell) => {
     const session = await open(shell);
     try {
       for (const [typed, line] of CASES) {
-        session.press(`plasmatop ${typed}`);
+        session.type(`plasmatop ${typed}`);
         await session.until((text) => text.includes(`> plasmatop ${typed}`));
-        session.press('tab');
+        session.type('tab');
         await session.until((text) => text.split('\n')[0]?.startsWith(`> plasmatop ${line}`) ?? false);
         // Ctrl-U clears the line. A command would not do: text typed while it runs is echoed before the prompt.
-        session.press('\u0015');
+        session.type('\u0015');
         await session.until((text) => text.trimEnd() === '>');
       }
     } finally {
@@ -128,7 +128,7 @@ describe.each(SHELLS)('$name', (shell) => {
   it.skipIf(shell.why !== undefined)('lists all matches at the second tab', async () => {
     const session = await open(shell);
     try {
-      session.press('plasmatop re', 'tab', 'tab');
+      session.type('plasmatop re', 'tab', 'tab');
       await session.until((now) => now.includes('restart') && now.includes('report'));
     } finally {
       session.dispose();
@@ -138,7 +138,7 @@ describe.each(SHELLS)('$name', (shell) => {
   it.skipIf(shell.why !== undefined)('adds nothing without a match, and executes no node name', async () => {
     const session = await open(shell);
     try {
-      session.press('plasmatop --config hostile.yaml start ', 'tab', 'x', 'tab', 'y');
+      session.type('plasmatop --config hostile.yaml start ', 'tab', 'x', 'tab', 'y');
       const after = await session.until(/start xy/u);
       expect(after.trim()).toBe('> plasmatop --config hostile.yaml start xy');
       expect(existsSync(join(directory, 'pwned'))).toBe(false);

@@ -59,23 +59,23 @@ describe('the console in an incident', () => {
   });
 
   it('selects the stopped service, shows what a restart would do, and sends nothing after a no', async () => {
-    session.press('g');
+    session.type('g');
     await session.until(/❯.*chainfire/);
-    session.press('right', 'down', 'down');
+    session.type('right', 'down', 'down');
     await session.until(/❯.*node02 +✖ down/);
-    session.press('r');
+    session.type('r');
     const dialog = await session.until(/Restart chainfire on node02/);
     // The command may be wrapped anywhere.
     expect(dialog).toMatch(/ssh -F \S+ssh_config\W+node02 --\W+sudo -n\W+systemctl\W+restart/);
     expect(dialog).toContain('chainfire.service');
     expect(dialog).toMatch(/flaredb/);
-    session.press('enter');
+    session.type('enter');
     await session.until((now) => !now.includes('Restart chainfire on node02'));
     expect(await cluster.audit()).toEqual([]);
   });
 
   it('restarts the service, tracks it until it is healthy, and writes two audit records', async () => {
-    session.press('r');
+    session.type('r');
     await session.until(/Restart chainfire on node02/);
     await sayYes(session);
     await session.until(/recovered in/, 60_000);
@@ -93,11 +93,11 @@ describe('the console in an incident', () => {
 
   it('lists the failure of the service in the events view', async () => {
     // Esc and 3 in one go would be read as Alt-3.
-    session.press('esc');
+    session.type('esc');
     await session.until((now) => !now.includes('recovered in'));
-    session.press('3');
+    session.type('3');
     await session.until(/chainfire@node02 .*down/);
-    session.press('1');
+    session.type('1');
     await session.until(/SERVICE/);
   });
 
@@ -114,20 +114,20 @@ describe('the console in an incident', () => {
       // Until the program redraws, the emulator shows the rest of the old frame.
       await session.until(drawn);
     }
-    session.press(
+    session.type(
       '\u001b[200~rm -rf /\r\u0000\u001b]52;c;x\u0007\u001b[201~',
       '\u001b[999;999H',
       '\u0000\u0001',
       '語',
     );
-    session.press('/', 'iam');
+    session.type('/', 'iam');
     await session.until((text) => row(text, 'iam') !== '' && row(text, 'novanet') === '');
-    session.press('esc');
+    session.type('esc');
     await session.until((text) => row(text, 'novanet') !== '');
   });
 
   it('restores the terminal at q', async () => {
-    session.press('q');
+    session.type('q');
     expect(await session.exited).toEqual({ code: 0, signal: undefined });
     expect(session.alternate()).toBe(false);
     expect(session.cursorShown()).toBe(true);

@@ -16,16 +16,16 @@ it.each(['SIGHUP', 'SIGKILL'])(
     const first = launch({ args, columns: 100, rows: 30 });
     onTestFinished(() => first.dispose());
     await first.until(/All 9 services on 3 nodes are healthy/);
-    first.press('g', 'down', 'up');
+    first.type('g', 'down', 'up');
     await first.until(/❯.*chainfire/);
-    first.press('r');
+    first.type('r');
     await first.until(/Restart chainfire on 3 nodes/);
     await sayYes(first);
     await first.until(/restart chainfire on 3 nodes +0 of 3.*node02 now/);
     // The pause keeps the rollout where it is, however slow the machine is.
-    first.press('4');
+    first.type('4');
     await first.until(/P pause/);
-    first.press('P');
+    first.type('P');
     await first.until(/paused; node0\d next/, RESTART_MS);
     const restarted = async (): Promise<readonly unknown[]> =>
       (await cluster.audit()).filter(({ phase }) => phase === 'intent').map(({ node }) => node);
@@ -40,7 +40,7 @@ it.each(['SIGHUP', 'SIGKILL'])(
       text.replace(/\s+/g, ' ').includes(`${CUT_OFF}: ${left.join(' and ')} left. C continues.`),
     );
     await next.until(/All 9 services on 3 nodes are healthy/);
-    next.press('C');
+    next.type('C');
     await next.until(new RegExp(`Restart chainfire on ${left.length} node`));
     await sayYes(next);
     await next.until((text) => /\d done in/.test(text) && !text.includes(CUT_OFF), RESTART_MS);

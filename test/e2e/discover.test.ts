@@ -42,7 +42,7 @@ it('asks again after a wrong answer, and keeps the answers if no node can be ask
     [/Read-only: refuse every action/, 'y'],
   ] as const) {
     await session.until(question);
-    session.press(answer, 'enter');
+    session.type(answer, 'enter');
   }
   expect(await session.exited).toMatchObject({ code: 69 });
   expect(session.text()).toContain('no node could be asked over ssh');
@@ -64,10 +64,10 @@ it('asks nothing that a flag says, and needs no file for services whose topology
     PATH: `${cwd}${delimiter}${process.env.PATH}`,
   });
   await session.until(/Nodes, as name/);
-  session.press('node01 node02 node03', 'enter');
+  session.type('node01 node02 node03', 'enter');
   for (const question of [/CA of the certificates/, /User on/]) {
     await session.until(question);
-    session.press('enter');
+    session.type('enter');
   }
   expect(await session.exited).toMatchObject({ code: 0 });
   expect(session.text()).toContain('the nodes run PlasmaCloud, whose topology is built in');
@@ -99,7 +99,7 @@ it('asks nothing if a flag is wrong', async () => {
 it('writes nothing after Ctrl-C', async () => {
   const session = open();
   await session.until(/Nodes, as name/);
-  session.press('ctrl-c');
+  session.type('ctrl-c');
   expect(await session.exited).toMatchObject({ code: 130 });
   expect(readdirSync(cwd)).toEqual([]);
 });

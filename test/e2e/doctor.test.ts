@@ -206,7 +206,7 @@ describe('doctor on a healthy cluster', () => {
   it('runs on a terminal, and leaves no ssh client or socket behind after Ctrl-C', async () => {
     const session = launch({ args: ['doctor', '--config', steady.configFile] });
     await session.until(/terminal +80x24, xterm-256color/);
-    session.press('ctrl-c');
+    session.type('ctrl-c');
     expect(await session.exited).toMatchObject({ code: 130 });
     expect(await sshClientsOf(session.pid)).toEqual([]);
     expect(await socketDirectoriesOf(session.pid)).toEqual([]);

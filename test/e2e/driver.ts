@@ -2,35 +2,18 @@
  * Drives the built program in a real pty, and reads its screen through a terminal emulator. Tests wait for a state of
  * the screen; a wait that times out reports the whole screen.
  */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+
 import type { Socket } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type IPty, spawn } from '@lydell/node-pty';
 import xterm from '@xterm/headless';
+import { named } from '../helpers/keys.ts';
 import { PATIENCE_MS } from '../helpers/patience.ts';
+import { usedStateHome } from '../helpers/state-home.ts';
 import { openPty, runInPty } from './own-pty.ts';
 
 export const repository = fileURLToPath(new URL('../../', import.meta.url));
 export const program = fileURLToPath(new URL('../../bin/plasmatop.js', import.meta.url));
-
-/** The bytes of the named keys. Any other text is typed as it is. */
-const named: Readonly<Record<string, string>> = {
-  enter: '\r',
-  esc: '\u001b',
-  up: '\u001b[A',
-  down: '\u001b[B',
-  right: '\u001b[C',
-  left: '\u001b[D',
-  tab: '\t',
-  backspace: '\u007f',
-  'ctrl-c': '\u0003',
-  'ctrl-y': '\u0019',
-  'ctrl-z': '\u001a',
-  pgup: '\u001b[5~',
-  pgdn: '\u001b[6~',
-};
 
 export type Exit = { readonly code: number; readonly signal: number | undefined };
 
@@ -44,7 +27,10 @@ export type Session = {
   readonly cursorShown: () => boolean;
   /** Resolves with the screen's text as soon as it matches. */
   readonly until: (what: RegExp | ((text: string) => boolean), timeoutMs?: number) => Promise<string>;
-  readonly press: (...keys: readonly string[]) => void;
+  /** Presses each key once, and resolves with the screen's text when the console has handled and drawn the last. */
+  readonly press: (...keys: readonly string[]) => Promise<string>;
+  /** Types without waiting: for a shell, a prompt, a child program, the screen reader, or keys that must come together. */
+  readonly type: (...keys: readonly string[]) => void;
   readonly resize: (columns: number, rows: number) => void;
   readonly exited: Promise<Exit>;
   /** All bytes written so far. */
@@ -75,24 +61,6 @@ export type LaunchOptions = OpenOptions & {
   readonly command?: readonly [string, ...string[]];
 };
 
-let stateHomes: string | undefined;
-
-/**
- * A new state directory of an account that has seen the hint for new users. Tests use it instead of the user's own. Each
- * console has one of its own: all simulated clusters have the same name, and a console tells what others have recorded.
- */
-export const usedStateHome = (): string => {
-  if (stateHomes === undefined) {
-    const all = mkdtempSync(join(tmpdir(), 'pt-state-'));
-    process.once('exit', () => rmSync(all, { recursive: true, force: true }));
-    stateHomes = all;
-  }
-  const directory = mkdtempSync(join(stateHomes, 'home-'));
-  mkdirSync(join(directory, 'plasmatop'), { mode: 0o700 });
-  writeFileSync(join(directory, 'plasmatop', 'hint-shown'), '', { mode: 0o600 });
-  return directory;
-};
-
 const environment = (extra: Readonly<Record<string, string>>): Record<string, string> => {
   const kept = Object.entries(process.env).filter(
     ([name, value]) =>
@@ -103,9 +71,14 @@ const environment = (extra: Readonly<Record<string, string>>): Record<string, st
     XDG_STATE_HOME: usedStateHome(),
     TERM: 'xterm-256color',
     COLORTERM: 'truecolor',
+    PLASMATOP_TEST_ACK_KEYS: '1',
+    PLASMATOP_TEST_NO_STRETCH: '1',
     ...extra,
   };
 };
+
+/** The console sets this mode when it has handled and drawn the keys of one read. */
+const KEYS_DRAWN_MODE = 7717;
 
 /** The connection to the program's terminal. */
 type Line = {
@@ -122,6 +95,11 @@ const emulate = (columns: number, rows: number) => {
   const notify = (): void => {
     for (const listener of [...listeners]) listener();
   };
+  let acks = 0;
+  terminal.parser.registerCsiHandler({ prefix: '?', final: 'h' }, ([mode]) => {
+    if (mode === KEYS_DRAWN_MODE) acks += 1;
+    return false;
+  });
   let output = '';
   let hidden = false;
   let ended: Exit | undefined;
@@ -191,7 +169,18 @@ const emulate = (columns: number, rows: number) => {
         until,
         alternate: () => terminal.buffer.active.type === 'alternate',
         cursorShown: () => !hidden,
-        press: (...keys: readonly string[]) => {
+        press: async (...keys: readonly string[]) => {
+          for (const key of keys) {
+            const before = acks;
+            line.write(named[key] ?? key);
+            // A key that quits, or lends the terminal, leaves no screen to draw on.
+            await until(
+              () => acks > before || ended !== undefined || terminal.buffer.active.type === 'normal',
+            );
+          }
+          return text();
+        },
+        type: (...keys: readonly string[]) => {
           for (const key of keys) line.write(named[key] ?? key);
         },
         resize: (newColumns: number, newRows: number) => {

@@ -1,12 +1,14 @@
 /** Runs each example of `--help` as it is written, by bash in a pty, against the simulated cluster. */
+
 import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { COMMANDS, loadCommand } from '../../src/commands/command-line/list.ts';
+import { usedStateHome } from '../helpers/state-home.ts';
 import { type DemoCluster, startQuickCluster } from './demo-cluster.ts';
-import { launch, program, usedStateHome } from './driver.ts';
+import { launch, program } from './driver.ts';
 
 /** What happens in an example that does more than print and end with exit code 0. */
 type Course = {
@@ -120,7 +122,7 @@ describe.each(COMMANDS)('plasmatop %s', async (name) => {
     try {
       if (course.until !== undefined) {
         await session.until(course.until);
-        session.press(course.press ?? '');
+        session.type(course.press ?? '');
       }
       const { code } = await session.exited;
       expect(code, session.text()).toBe(course.code ?? 0);

@@ -19,9 +19,9 @@ describe('the walk through a first boot', () => {
     await session.until(/chainfire ●●● 3 of 3/);
     await session.until(/▾ node0\d .* holds things up/);
     await session.until(/Ready after \d:\d\d[\s\S]*EXPECTED +FASTEST +SLOWEST/, 60_000);
-    session.press('g', 'j', 'enter');
+    session.type('g', 'j', 'enter');
     await session.until(/▾ node02[\s\S]*● chainfire +█+/);
-    session.press('1');
+    session.type('1');
     await session.until((text) => HEALTHY.test(text) && !text.includes('Ready after'));
     // Everything that was written counts, not only the last screen.
     for (const alarm of ['✖', '⊘', 'lost its quorum', 'down on', 'is down', 'are down', ' fail.', ' fails'])
@@ -36,14 +36,14 @@ describe('the walk through a first boot', () => {
     );
     // Between two of systemd's own tries, a rerun could meet a step that runs.
     await session.until(/waiting for flaredb-cluster-join on node03: failed, exit 1/, 60_000);
-    session.press('n');
+    session.type('n');
     await session.until(/❯✖ flaredb-cluster-join/);
-    session.press('S');
+    session.type('S');
     await sayYes(session);
     await session.until(/shell on node03[\s\S]*\$ *$/m);
-    session.press('exit', 'enter');
+    session.type('exit', 'enter');
     await session.until(/❯✖ flaredb-cluster-join/);
-    session.press('R');
+    session.type('R');
     await session.until(/Rerun flaredb-cluster-join on node03[\s\S]*restart/);
     await sayYes(session);
     await session.until(/rerun flaredb-cluster-join@node03 [\s\S]*done in <?\d+ s, exit 0/);

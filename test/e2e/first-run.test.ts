@@ -30,7 +30,7 @@ describe('the first console of an account', () => {
     await session.until(HEALTHY);
   };
   const leave = async (): Promise<void> => {
-    session.press('q');
+    session.type('q');
     expect(await session.exited).toEqual({ code: 0, signal: undefined });
   };
 
@@ -39,7 +39,7 @@ describe('the first console of an account', () => {
     await open(state);
     expect(session.text()).toContain(HINT);
     // A key without a function counts, too.
-    session.press('%');
+    session.type('%');
     await session.until((text) => !text.includes('To begin'));
     expect(session.text()).toMatch(HEALTHY);
     await leave();
@@ -59,7 +59,7 @@ describe('the first console of an account', () => {
     expect(session.screen().at(-1)).toBe(` ${SHORT}`);
     // The last service is still in the last row.
     expect(session.screen().at(-2)).toContain('k8shost');
-    session.press('%');
+    session.type('%');
     await session.until(/L logs.*\? help$/u);
     expect(session.screen().at(-2)).toContain('k8shost');
     await leave();
@@ -84,7 +84,7 @@ describe('the first console of an account', () => {
     for (const _ of [1, 2]) {
       session = launch({ args: ['demo'], env: { XDG_STATE_HOME: home } });
       await session.until((text) => HEALTHY.test(text) && text.includes(HINT));
-      session.press('j');
+      session.type('j');
       await session.until((text) => !text.includes('To begin'));
       await leave();
     }

@@ -59,23 +59,23 @@ describe('hostile answers', () => {
       screen.resize(columns, lines);
       // The pages of the instances show the last answer, the certificate and the texts from systemd.
       for (const name of names) {
-        screen.press('/', '\u0015', name, 'enter', 'g', 'right', 'down', 'enter');
+        screen.type('/', '\u0015', name, 'enter', 'g', 'right', 'down', 'enter');
         await screen.until(new RegExp(`${name} on node01|─ ${name}@node01 `));
-        screen.press('G');
+        screen.type('G');
         await screen.until(/About |of \d+|Depends|if it stops|round trip/);
-        screen.press('1');
+        screen.type('1');
         await screen.until((text) => text.includes('❯') && text.includes(name));
         expect(brokenLines(screen)).toEqual([]);
       }
-      screen.press('2');
+      screen.type('2');
       await screen.until(/NODE/);
-      screen.press('3');
+      screen.type('3');
       await screen.until(/TIME +AGE|─ events ─/);
       expect(brokenLines(screen)).toEqual([]);
-      screen.press('1');
+      screen.type('1');
       await screen.until(/SERVICE|only|filter/);
     }
-    screen.press('q');
+    screen.type('q');
     expect((await screen.exited).code).toBe(0);
     expect(readTerminal(screen.output())).toEqual({ foreign: [], copied: [] });
   }, 300_000);

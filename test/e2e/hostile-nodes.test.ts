@@ -35,23 +35,23 @@ const open = async (configFile: string): Promise<ProcessSession> => {
 /** Moves the cursor from the first row of the nodes down to this node. */
 const downTo = async (session: ProcessSession, name: string, from: number): Promise<void> => {
   for (const next of names.slice(from, names.indexOf(name) + 1)) {
-    session.press('down');
+    session.type('down');
     await session.until(new RegExp(`❯\\W*${next} `));
   }
 };
 
 const onNode = async (session: ProcessSession, name: string): Promise<void> => {
-  session.press('2');
+  session.type('2');
   await session.until(/NODE +STATE/);
-  session.press('g');
+  session.type('g');
   await session.until(new RegExp(`❯${names[0]} `));
   await downTo(session, name, 1);
 };
 
 const onInstance = async (session: ProcessSession, name: string): Promise<void> => {
-  session.press('1', '/', '\u0015', 'x-unit', 'enter', 'g');
+  session.type('1', '/', '\u0015', 'x-unit', 'enter', 'g');
   const text = await session.until(/❯..[▸▾] x-unit[\s\S]* enter open/);
-  if (text.includes('─▸ x-unit')) session.press('right');
+  if (text.includes('─▸ x-unit')) session.type('right');
   await session.until(/❯..▾ x-unit/);
   await downTo(session, name, 0);
 };
@@ -79,14 +79,14 @@ describe('hostile nodes', () => {
 
     // The description of a unit, its status text and its log.
     await onInstance(session, 'n-texts');
-    session.press('enter');
+    session.type('enter');
     await session.until(/x-unit on n-texts[\s\S]*active \(running\).* for 1 h[\s\S]*says +·LIVE/);
-    session.press('G');
+    session.type('G');
     await session.until(/end of the hostile lines/);
-    session.press('y');
-    session.press('L');
+    session.type('y');
+    session.type('L');
     await session.until(/LOG [\s\S]*Started ·LIVE[\s\S]*end of the hostile lines/);
-    session.press('q');
+    session.type('q');
 
     // With a clock two hours off, ages and the order of the lines are right, and the console reports the offset.
     for (const [name, way] of [
@@ -94,19 +94,19 @@ describe('hostile nodes', () => {
       ['n-behind', 'behind'],
     ] as const) {
       await onInstance(session, name);
-      session.press('enter');
+      session.type('enter');
       await session.until(new RegExp(`x-unit on ${name}[\\s\\S]*active \\(running\\).* for 1 h`));
       await session.until(new RegExp(`${name} +its clock is 2 h ${way}; its lines are in the right order`));
-      session.press('L');
+      session.type('L');
       await session.until(
         new RegExp(`LOG [\\s\\S]*${name} +its clock is 2 h ${way}; its lines are in the right order`),
       );
-      session.press('q');
+      session.type('q');
     }
     await onInstance(session, 'n-texts');
-    session.press('g', 'L');
+    session.type('g', 'L');
     await session.until(/first ahead[\s\S]*middle behind[\s\S]*last ahead[\s\S]*Started ·LIVE/);
-    session.press('q', 'q');
+    session.type('q', 'q');
     expect((await session.exited).code).toBe(0);
     const { foreign, copied } = readTerminal(session.output());
     expect(foreign).toEqual([]);

@@ -1,10 +1,12 @@
 /** Runs a subcommand in this process: same arguments, output and exit code, at half the cost of a separate process. */
+
 import { homedir } from 'node:os';
 import { Readable, Writable } from 'node:stream';
 import { runArgs } from '../../src/commands/run-words.ts';
 import { systemClock } from '../../src/lib/clock.ts';
+import { usedStateHome } from '../helpers/state-home.ts';
 import type { ProgramEnd } from './demo-cluster.ts';
-import { repository, usedStateHome } from './driver.ts';
+import { repository } from './driver.ts';
 
 const LONGEST_MS = 120_000;
 
@@ -30,7 +32,11 @@ const sink = (): { readonly stream: NodeJS.WriteStream; readonly text: () => str
 export const runInside = async (words: readonly string[]): Promise<ProgramEnd> => {
   const [out, err] = [sink(), sink()];
   const environment = {
-    ...{ env: { ...process.env, XDG_STATE_HOME: usedStateHome() }, cwd: repository, home: homedir() },
+    ...{
+      env: { ...process.env, XDG_STATE_HOME: usedStateHome(), PLASMATOP_TEST_NO_STRETCH: '1' },
+      cwd: repository,
+      home: homedir(),
+    },
     ...{ stdout: out.stream, stderr: err.stream },
   };
   const exitCode = await runArgs(words, {

@@ -20,16 +20,16 @@ const echo = (session: Session, typed: string, from: number): Promise<number> =>
 /** Types a word into the filter and removes it. Returns the ms from each letter to its echo. */
 export const timeWord = async (session: Session): Promise<readonly number[]> => {
   const samples: number[] = [];
-  session.press('/');
+  session.type('/');
   await session.until(/enter keep/);
   let typed = '';
   for (const letter of LETTERS) {
     typed += letter;
     const from = session.output().length;
-    session.press(letter);
+    session.type(letter);
     samples.push(await echo(session, typed, from));
   }
-  session.press('esc');
+  session.type('esc');
   await session.until((text) => !text.includes(typed));
   return samples;
 };

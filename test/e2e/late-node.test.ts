@@ -59,14 +59,14 @@ describe('checks that time out while ssh answers', () => {
     const home = await session.until(new RegExp(`node02 ${LATE}`));
     expect(home).toMatch(/cause {2}node02 · slow link, filtered ports, or the node hangs · /);
     expect(home).toMatch(/ {2}●/);
-    session.press('3');
+    session.type('3');
     await session.until(/node02 .*answers ssh, but none of 10/);
-    session.press('N');
+    session.type('N');
     await session.until(/measure the link to node02: ping, mtr/);
-    session.press('1');
+    session.type('1');
     await session.until(/SERVICE/);
     await selectInstance(session, 'novanet', 'node02');
-    session.press('enter');
+    session.type('enter');
     const page = (await session.until(/ssh answered/)).replaceAll(/\s+/gu, ' ');
     expect(page).toMatch(/ssh answered \d+ s ago, and systemd reports 9 units active/);
     expect(page).toMatch(/10 checks without an answer within 900 ms, on tcp .* 9 got a connection/);

@@ -46,7 +46,7 @@ describe('a console with an unreachable node', () => {
   it('ends at once at q', async () => {
     const session = open(cluster.configFile);
     await session.until(/node02 is unreachable/);
-    session.press('q');
+    session.type('q');
     expect(await expectPromptEnd(session)).toBe(0);
   });
 
@@ -73,19 +73,19 @@ describe('a console on a healthy cluster', () => {
     try {
       const session = open(variant.configFile);
       await session.until(HEALTHY);
-      session.press('/', 'k8shost', 'enter');
+      session.type('/', 'k8shost', 'enter');
       await session.until(/filter k8shost/);
-      session.press('g', 'right', 'down', 'down');
+      session.type('g', 'right', 'down', 'down');
       await session.until(/❯\W+node02/);
-      session.press('r');
+      session.type('r');
       await session.until(/Restart k8shost on node02/);
       await sayYes(session);
       await session.until((text) => !text.includes('Restart k8shost on node02'));
-      session.press('4');
+      session.type('4');
       await session.until(/restart k8shost@node02.*(?:runs on node02|not green)/s);
-      session.press('q', 'q');
+      session.type('q', 'q');
       await session.until(/restart k8shost@node02 is still running; Ctrl-C quits/);
-      session.press('ctrl-c');
+      session.type('ctrl-c');
       expect(await expectPromptEnd(session)).toBe(0);
       expect(session.text()).toMatch(
         /restart k8shost@node02: no longer watched; .*systemd continues what was sent/,
@@ -144,7 +144,7 @@ it('the next demo removes the files of a killed demo', async () => {
   sessions.push(second);
   await second.until(/Serving/);
   expect(existsSync(directory)).toBe(false);
-  second.press('ctrl-c');
+  second.type('ctrl-c');
   expect((await second.exited).code).toBe(130);
   expect(isAlive(second.pid)).toBe(false);
 });
@@ -160,7 +160,7 @@ it('a console with a closed standard input prints lines, and ends at Ctrl-C', as
     sessions.push(session);
     await session.until(/^[\d-]+ \d\d:\d\d:\d\d {2}ok {2}All 9 services/m);
     expect(session.alternate()).toBe(false);
-    session.press('ctrl-c');
+    session.type('ctrl-c');
     expect((await session.exited).code).toBe(130);
   } finally {
     await cluster.stop();

@@ -31,40 +31,40 @@ describe('the pager for an action', () => {
     await askRestart(session, 'fiberlb', 'node02');
     await sayYes(session);
     await session.until((text) => !text.includes('Restart fiberlb on node02'));
-    session.press('4');
+    session.type('4');
     await session.until(/outcome +recovered/);
     return session;
   };
   const pagesOf = (pid: number): string[] =>
     readdirSync(tmpdir()).filter((name) => name.startsWith(`plasmatop-page-${pid}-`));
   const quit = async (session: ProcessSession): Promise<void> => {
-    session.press('1', 'q');
+    session.type('1', 'q');
     expect((await session.exited).code).toBe(0);
   };
 
   it('is less by default, handles Ctrl-C itself, and leaves no file behind', async () => {
     const session = await open({ PAGER: '', LESS: '' });
     const masters = await sshMastersOf(session.pid);
-    session.press('o');
+    session.type('o');
     const text = await session.until(/fiberlb +listening on/);
     expect(text).toMatch(
       /^restart fiberlb@node02\n\nran +ssh .*systemctl reset-failed.*\nran +ssh .*node02 .*systemctl restart/m,
     );
     expect(pagesOf(session.pid)).toHaveLength(1);
     const before = session.output().length;
-    session.press('ctrl-c');
+    session.type('ctrl-c');
     // less answers Ctrl-C with a bell or its prompt.
     await session.until(() => session.output().length > before);
     // less is still running, and in its secure mode: it refuses to start a shell. A key that arrives with the signal
     // may be lost, so it is pressed again.
     const refused = (): boolean => {
       const isSaid = session.text().includes('Command not available');
-      if (!isSaid) session.press('!');
+      if (!isSaid) session.type('!');
       return isSaid;
     };
     await expect.poll(refused, { interval: 1000 }).toBe(true);
     expect(isAlive(session.pid)).toBe(true);
-    session.press('\r', 'q');
+    session.type('\r', 'q');
     await session.until((now) => /^─ .*4 actions/m.test(now) && now.includes('ACTION'));
     expect(pagesOf(session.pid)).toEqual([]);
     expect(await sshMastersOf(session.pid)).toEqual(masters);
@@ -77,15 +77,15 @@ describe('the pager for an action', () => {
     const session = await open({
       PAGER: 'echo "these words"; head -1 <"$1"; read line; echo "$line" >&2; :',
     });
-    session.press('o');
+    session.type('o');
     await session.until(/^these words\nrestart fiberlb@node02$/m);
     // The first line ends the pager; the rest would quit the console.
-    session.press('go\rqq\u0003q');
+    session.type('go\rqq\u0003q');
     await session.until(/ACTION/);
     await untilHeard(session);
-    session.press('?');
+    session.type('?');
     await session.until(/HELP/);
-    session.press('q');
+    session.type('q');
     await session.until(/ACTION/);
     await quit(session);
     expect(alternateEntries(session.output())).toBe(2);
@@ -93,7 +93,7 @@ describe('the pager for an action', () => {
 
   it('is reported when it cannot be started', async () => {
     const session = await open({ PAGER: '/nowhere/pager' });
-    session.press('o');
+    session.type('o');
     await session.until(/cannot start the pager: .*\/nowhere\/pager.*set PAGER/);
     await untilHeard(session);
     await quit(session);
@@ -101,7 +101,7 @@ describe('the pager for an action', () => {
 
   it('ends with the console', async () => {
     const session = await open({ PAGER: 'less', LESS: '' });
-    session.press('o');
+    session.type('o');
     await session.until(/fiberlb +listening on/);
     session.kill('SIGTERM');
     expect((await session.exited).code).toBe(143);
@@ -118,7 +118,7 @@ it('SIGTSTP returns the terminal to the shell, and fg brings the console back', 
   });
   sessions.push(session);
   await session.until(/shell>/);
-  session.press('"$NODE" "$PROGRAM" --config "$CONFIG"\r');
+  session.type('"$NODE" "$PROGRAM" --config "$CONFIG"\r');
   await session.until(HEALTHY);
   const pid = await childOf(session.pid);
   for (const round of [1, 2]) {
@@ -127,14 +127,14 @@ it('SIGTSTP returns the terminal to the shell, and fg brings the console back', 
     expect(session.alternate()).toBe(false);
     expect(session.cursorShown()).toBe(true);
     // The echo shows that the terminal is in cooked mode and that only the shell reads.
-    session.press(`echo over"written" ${round}\r`);
+    session.type(`echo over"written" ${round}\r`);
     await session.until(new RegExp(`^overwritten ${round}`, 'm'));
-    session.press('fg\r');
+    session.type('fg\r');
     await session.until((text) => HEALTHY.test(text) && !text.includes('overwritten'));
     expect(session.screen()[0]).toMatch(/^ demo +3 nodes/);
     expect(session.alternate()).toBe(true);
   }
-  session.press('q');
+  session.type('q');
   await session.until((text) => text.trimEnd().endsWith('shell>'));
   expect(alternateEntries(session.output())).toBe(3);
 });
@@ -147,28 +147,28 @@ it('Ctrl-Z stops the console and the script around it, and fg redraws the page a
   });
   sessions.push(session);
   await session.until(/shell>/);
-  session.press('cooked=$(stty -a)\r');
+  session.type('cooked=$(stty -a)\r');
   // A script that starts the console must stop, too, before the shell gets the terminal.
-  session.press('sh -c \'"$0" "$@"; :\' "$NODE" "$PROGRAM" --config "$CONFIG"\r');
+  session.type('sh -c \'"$0" "$@"; :\' "$NODE" "$PROGRAM" --config "$CONFIG"\r');
   await session.until(HEALTHY);
-  session.press('?');
+  session.type('?');
   await session.until(/HELP/);
   // The keys after Ctrl-Z were typed for the shell.
-  session.press('\u001aqq');
+  session.type('\u001aqq');
   await session.until(/Stopped/);
   expect(session.alternate()).toBe(false);
   expect(session.cursorShown()).toBe(true);
-  session.press('[ "$cooked" = "$(stty -a)" ] && echo same modes"" here\r');
+  session.type('[ "$cooked" = "$(stty -a)" ] && echo same modes"" here\r');
   await session.until(/^same modes here/m);
   session.resize(100, 30);
-  session.press('fg\r');
+  session.type('fg\r');
   await session.until((text) => /HELP/.test(text) && /^─ .*─{10}$/m.test(text));
   expect(session.screen().find((line) => line.startsWith('─ '))).toHaveLength(100);
   expect(session.alternate()).toBe(true);
   // A key counts from the first redrawn frame on.
-  session.press('q');
+  session.type('q');
   await session.until((text) => HEALTHY.test(text) && !/HELP/.test(text));
-  session.press('q');
+  session.type('q');
   await session.until((text) => text.trimEnd().endsWith('shell>'));
   expect(alternateEntries(session.output())).toBe(2);
 });
@@ -184,11 +184,11 @@ it('the console continues after a stop signal when no shell could continue it', 
   await session.until(
     (text) => AWAY_AND_BACK.test(session.output()) && session.alternate() && HEALTHY.test(text),
   );
-  session.press('ctrl-z');
+  session.type('ctrl-z');
   await session.until(/there is no shell that could continue the console/);
   expect(session.alternate()).toBe(true);
-  session.press('?');
+  session.type('?');
   await session.until(/HELP/);
-  session.press('q', 'q');
+  session.type('q', 'q');
   expect((await session.exited).code).toBe(0);
 });

@@ -37,23 +37,23 @@ describe('plasmatop', () => {
     });
     try {
       await session.until(/shell>/);
-      session.press('"$NODE" "$PROGRAM" --config "$CONFIG"\r');
+      session.type('"$NODE" "$PROGRAM" --config "$CONFIG"\r');
       await session.until(HEALTHY);
       const pid = await childOf(session.pid);
       process.kill(pid, 'SIGSTOP');
       await session.until(/Stopped/);
-      session.press('echo over"written"\r');
+      session.type('echo over"written"\r');
       await session.until(/^overwritten/m);
-      session.press('fg\r');
+      session.type('fg\r');
       await session.until((text) => HEALTHY.test(text) && !text.includes('overwritten'));
       expect(session.alternate()).toBe(true);
       expect(session.cursorShown()).toBe(false);
       // The terminal is in raw mode again: keys arrive one by one and are not echoed.
-      session.press('?');
+      session.type('?');
       await session.until(/HELP/);
-      session.press('q');
+      session.type('q');
       await session.until(/SERVICE/);
-      session.press('q');
+      session.type('q');
       await session.until((text) => text.trimEnd().endsWith('shell>'));
       expect(session.alternate()).toBe(false);
     } finally {
@@ -113,13 +113,13 @@ describe('plasmatop', () => {
 
   it('takes two megabytes of pasted text as text for the filter', async () => {
     const session = await open();
-    session.press('/');
+    session.type('/');
     await session.until(/enter keep/);
-    session.press(`\u001b[200~${'rm -rf / \r\n'.repeat(180_000)}\u001b[201~`);
+    session.type(`\u001b[200~${'rm -rf / \r\n'.repeat(180_000)}\u001b[201~`);
     await session.until(/rm -rf/);
-    session.press('esc');
+    session.type('esc');
     await session.until((text) => !text.includes('rm -rf') && HEALTHY.test(text));
-    session.press('q');
+    session.type('q');
     expect((await session.exited).code).toBe(0);
   });
 });

@@ -30,31 +30,31 @@ it('L on an instance shows its log and new lines, and no journal process remains
   const session = console_(cluster.configFile);
   await session.until(/All 9 services on 3 nodes are healthy/);
   const before = await journals(session);
-  session.press('l', 'j', 'j');
+  session.type('l', 'j', 'j');
   await session.until(/❯\W+node02/);
-  session.press('L');
+  session.type('L');
   await session.until(/LOG chainfire on node02 .*following[\s\S]*listening on :2379/);
   await cluster.ssh('node02', 'systemctl kill -s SEGV chainfire');
   await session.until(/warning chainfire\.service: Failed with result/);
   expect(await journals(session)).toBe(before + 1);
 
-  session.press('l', 'l', 'l', 'l');
+  session.type('l', 'l', 'l', 'l');
   await session.until((text) => /error\+ · following/.test(text) && !text.includes('listening on'));
-  session.press('l', 'b');
+  session.type('l', 'b');
   await session.until(/node02 +no journal of the boot before is kept/);
-  session.press('b', 'i');
+  session.type('b', 'i');
   await session.until(/this run · following/);
-  session.press('i');
+  session.type('i');
   await session.until((text) => !text.includes('this run ·') && text.includes('listening on :2379'));
 
-  session.press('/', 'listening');
+  session.type('/', 'listening');
   await session.until(/\/ listening▏/);
-  session.press('enter');
+  session.type('enter');
   await session.until(/\/listening \d+[\s\S]*❯\d\d:\d\d:\d\d\.\d{3} listening on/);
-  session.press('&');
+  session.type('&');
   await session.until((text) => /only \/listening/.test(text) && !text.includes('Failed with result'));
 
-  session.press('q');
+  session.type('q');
   await session.until(/❯\W+node02/);
   await expect.poll(() => journals(session)).toBe(before);
   expect(session.text()).toMatch(/ SERVICE +STATE/);
@@ -66,11 +66,11 @@ it('L on a service merges the logs of all its nodes, marks a reboot, and saves t
   onTestFinished(() => rmSync(state, { recursive: true, force: true }));
   const session = console_(cluster.configFile, { XDG_STATE_HOME: state });
   await session.until(/All 9 services on 3 nodes are healthy/);
-  session.press('j', 'L');
+  session.type('j', 'L');
   await session.until(/LOG \S+ {2}3 nodes .*following[\s\S]*node01[\s\S]*node02[\s\S]*node03/);
   await cluster.ssh('node02', 'reboot');
   await session.until(/-- node02 rebooted --/, 60_000);
-  session.press('s');
+  session.type('s');
   await session.until(/save +\d+ lines: \S+/);
   const [name = ''] = readdirSync(join(state, 'plasmatop', 'logs'));
   const file = join(state, 'plasmatop', 'logs', name);
@@ -79,7 +79,7 @@ it('L on a service merges the logs of all its nodes, marks a reboot, and saves t
   expect(saved).toContain('\n-- node02 rebooted --\n');
   expect(saved).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z node0\d \S+\.service /);
   expect(statSync(file).mode & 0o777).toBe(0o600);
-  session.press('b');
+  session.type('b');
   await session.until(/boot before · read/);
 });
 
@@ -92,7 +92,7 @@ it('the logs view works when the configuration turns off following the journals'
   const session = console_(variant.configFile);
   await session.until(/All 9 services on 3 nodes are healthy/);
   expect(await journals(session)).toBe(0);
-  session.press('L');
+  session.type('L');
   await session.until(/LOG chainfire .*following[\s\S]*listening on :2379/);
   expect(await journals(session)).toBe(3);
 });
@@ -102,9 +102,9 @@ it('o shows the lines in the pager, and then returns to the logs view', async ()
   const session = console_(cluster.configFile, { PAGER: 'head -n 1' });
   await session.until(/All 9 services on 3 nodes are healthy/);
   const LOG = /LOG chainfire .*following[\s\S]*listening on :2379/;
-  session.press('L');
+  session.type('L');
   await session.until(LOG);
-  session.press('o');
+  session.type('o');
   // The pager ends at once, so its screen may never be visible. The recorded output shows it.
   const BETWEEN = /\u001b\[\?1049l[\s\S]*T[\d:.]+Z node0\d chainfire\.service [\s\S]*\u001b\[\?1049h/;
   await session.until((text) => BETWEEN.test(session.output()) && session.alternate() && LOG.test(text));
@@ -177,9 +177,9 @@ it('the logs view lets no escape code of a unit through, on the screen or in a s
   });
   const session = console_(configFile, { XDG_STATE_HOME: directory });
   await session.until(/ one /);
-  session.press('L');
+  session.type('L');
   await session.until(/error before .* after[\s\S]*harmless/);
-  session.press('w', 's');
+  session.type('w', 's');
   await session.until(/save +2 lines/);
   expect(session.output()).not.toContain('EVIL\u0007');
   expect(session.output()).not.toContain('RVZJTA==');
@@ -212,19 +212,19 @@ it('the logs view can be paused in a flood of lines, and shows how many were dro
   });
   const session = console_(configFile);
   await session.until(/ one /);
-  session.press('L');
+  session.type('L');
   await session.until(/LOG one .*\d+ dropped · following[\s\S]*flood \d+/, 120_000);
-  session.press('f');
+  session.type('f');
   const standing = await session.until(/paused, [1-9]\d* new/);
   const rows = (text: string): readonly string[] => text.match(/^.*flood \d+$/gmu) ?? [];
   const later = await session.until((text) => !text.includes(/paused, \d+ new/u.exec(standing)?.[0] ?? ''));
   expect(rows(standing).length).toBeGreaterThan(10);
   expect(rows(later)).toEqual(rows(standing));
-  session.press('G');
+  session.type('G');
   await session.until((text) => /· following/.test(text) && rows(text)[0] !== rows(standing)[0]);
-  session.press('?');
+  session.type('?');
   await session.until(/In this view/);
-  session.press('q', 'q');
+  session.type('q', 'q');
   await session.until(/ SERVICE +STATE/);
 }, 200_000);
 
@@ -278,7 +278,7 @@ it('plasmatop logs -f goes on until it is interrupted', async () => {
   await session.until(
     /node03 fiberlb\.service systemd: Stopping fiberlb[\s\S]*node03 fiberlb\.service listening on :9092/,
   );
-  session.press('ctrl-c');
+  session.type('ctrl-c');
   expect((await session.exited).code).toBe(130);
   expect(await sshClientsOf(session.pid)).toEqual([]);
 });

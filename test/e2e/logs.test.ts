@@ -10,16 +10,16 @@ it('the page of an instance shows the log line about the crash of its unit', asy
   const session = openConsole({ args: ['--config', cluster.configFile], columns: 100, rows: 50 });
   try {
     await session.until(/All 9 services on 3 nodes are healthy/);
-    session.press('/', 'fiberlb', 'enter');
+    session.type('/', 'fiberlb', 'enter');
     await session.until(/filter fiberlb/);
-    session.press('g', 'right', 'down', 'down');
+    session.type('g', 'right', 'down', 'down');
     await session.until(/❯\W+node02/);
-    session.press('enter');
+    session.type('enter');
     await session.until(/fiberlb on node02.*Log\n.*listening on :9092/s);
     await cluster.ssh('node02', 'systemctl kill -s SEGV fiberlb');
     const text = await session.until(/Main process exited, code=(?:killed|dumped), status=11/);
     expect(text).toMatch(/ \d\d:\d\d:\d\d {2}fiberlb.service: Main process exited/);
-    session.press('q', 'q');
+    session.type('q', 'q');
   } finally {
     session.dispose();
     await cluster.stop();
@@ -34,7 +34,7 @@ it('the console follows no journal when the configuration says so, and the node 
   const session = launch({ args: ['--config', variant.configFile], columns: 100, rows: 50 });
   try {
     await session.until(/All 9 services on 3 nodes are healthy/);
-    session.press('2', 'enter');
+    session.type('2', 'enter');
     await session.until(/journal +not followed, as the configuration says/);
     // Polling still finds the stopped service.
     await cluster.ssh('node01', 'systemctl stop fiberlb');

@@ -40,7 +40,7 @@ it('tells of a lost quorum, and ends it with one key and one yes', async () => {
 
     // systemd may still be trying both.
     await session.until(/F fix/);
-    session.press('F');
+    session.type('F');
     await session.until(/Fix the cluster/);
     await sayYes(session);
     await session.until(/All 9 services on 3 nodes are healthy[\s\S]*nothing is down/, 90_000);

@@ -83,7 +83,7 @@ describe('an action whose console is killed', () => {
     const both = [open(configFile), open(configFile)];
     for (const session of both) {
       await session.until(/restart novanet@node02/);
-      session.press('4');
+      session.type('4');
       const text = await session.until(/^ +ACTION [\s\S]*found: restarted [\s\S]*healthy/m);
       expect(text).toMatch(/● restart novanet@node02/);
     }
@@ -96,7 +96,7 @@ describe('an action whose console is killed', () => {
     expect(records[1]?.runs).toEqual({ 'novanet.service': await invocationOf('novanet.service') });
     // A finished action does not keep the console open.
     for (const session of both) {
-      session.press('1', 'q');
+      session.type('1', 'q');
       expect((await session.exited).code).toBe(0);
     }
   });
@@ -129,16 +129,16 @@ describe('an action whose console is killed', () => {
     appendFileSync(fileOf(auditFile), `${JSON.stringify(intent)}\n`, { mode: 0o600 });
     const session = open(configFile);
     await session.until(HEALTHY);
-    session.press('4');
+    session.type('4');
     // Wait for the page: the last line of the view before it contains the first half, too.
     await session.until(/did not run: nothing has changed[\s\S]*by +alice/);
     // The dialog for another action on the same target shows it.
-    session.press('1');
+    session.type('1');
     const dialog = await askRestart(session, 'iam', 'node02');
     expect(dialog.replace(/[│\s]+/g, ' ')).toContain(
       'recent alice restarted iam@node02 2 m ago: did not run',
     );
-    session.press('n');
+    session.type('n');
   });
 });
 
@@ -170,7 +170,7 @@ describe('an action of another console', () => {
     await session.until(HEALTHY);
     await askRestart(other, 'fiberlb', 'node02');
     await sayYes(other);
-    session.press('4');
+    session.type('4');
     await session.until(new RegExp(`running in another console \\(pid ${other.pid}, `));
     await other.until(/recovered in/, 60_000);
     await session.until(/recovered in/);
@@ -179,7 +179,7 @@ describe('an action of another console', () => {
       { phase: 'outcome', outcome: 'succeeded' },
     ]);
     expect(recordsIn(auditFile)[1]).not.toHaveProperty('resolved');
-    session.press('q', 'q');
+    session.type('q', 'q');
     expect((await session.exited).code).toBe(0);
   });
 });

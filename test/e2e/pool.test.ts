@@ -43,7 +43,7 @@ it('shows a pool of workers as one service, and restarts only those that have fa
     const before = await runs();
     await ssh(demo, ['node01', 'sudo', 'systemctl', 'kill', '--signal=KILL', 'worker@2.service']);
     await session.until(/1 of 3 units: worker@2/);
-    session.press('r');
+    session.type('r');
     await session.until(/worker@2, not the other 2/);
     await sayYes(session);
     await session.until(/recovered in/);

@@ -213,7 +213,7 @@ const WAY: Readonly<
   units: ['view-units'],
   detail: ['open'],
   'what-if': ['what-if'],
-  reading: ['differences'],
+  'remote-page': ['differences'],
   steps: ['next-steps'],
   logs: ['logs'],
   'logs-search': ['logs', 'logs-search'],
@@ -482,10 +482,10 @@ describe('plasmatop in read-only mode', () => {
       await session.until(/READ-ONLY/);
       await session.until(/flaredb-cluster-join|SERVICE/);
       for (const chord of new Set(PRESSES.filter(({ binding }) => binding.risk).map((one) => one.chord))) {
-        session.press(chord);
+        session.type(chord);
         await session.until((text) => /READ-ONLY/.test(text));
       }
-      session.press('ctrl-c');
+      session.type('ctrl-c');
       await session.exited;
       const lines = launch({
         args: [],

@@ -44,9 +44,9 @@ describe('a console that requires a reason', () => {
     const dialog = await askRestart(session, 'fiberlb', 'node02');
     expect(dialog).toMatch(/why +\S? *│/);
     expect(dialog).not.toContain('Go on?');
-    session.press('new certificate');
+    session.type('new certificate');
     await session.until(/why +new certificate/);
-    session.press('enter');
+    session.type('enter');
     await session.until(/Go on\?/);
     await sayYes(session);
     await session.until(/restart fiberlb@node02.*recovered in/s);
@@ -61,17 +61,17 @@ describe('a console that requires a reason', () => {
     await open();
     const before = await runOf('fiberlb');
     await askRestart(session, 'fiberlb', 'node02');
-    session.press('enter');
+    session.type('enter');
     await session.until(/a reason is required/);
-    session.press('y');
+    session.type('y');
     await session.until(/why +y/);
-    session.press('esc');
+    session.type('esc');
     await session.until((text) => !text.includes('Restart fiberlb on node02'));
-    session.press('S');
+    session.type('S');
     await session.until(/Shell on node02/);
-    session.press('enter');
+    session.type('enter');
     await session.until(/a reason is required/);
-    session.press('esc');
+    session.type('esc');
     await session.until((text) => !text.includes('Shell on node02'));
     expect(await runOf('fiberlb')).toBe(before);
     expect(existsSync(files.auditFile)).toBe(false);
@@ -79,16 +79,16 @@ describe('a console that requires a reason', () => {
 
   it('opens a shell with a reason, and records the reason', async () => {
     await open();
-    session.press('2', 'down');
+    session.type('2', 'down');
     await session.until(/❯node02.*ssh up/);
-    session.press('S');
+    session.type('S');
     await session.until(/Shell on node02/);
-    session.press('look at the disk');
+    session.type('look at the disk');
     await session.until(/look at the disk/);
-    session.press('enter');
+    session.type('enter');
     await sayYes(session);
     await session.until(/ops@node02:~\$ *$/m);
-    session.press('exit\r');
+    session.type('exit\r');
     await session.until(/shell on node02 ended \(0\)/);
     expect(records()).toMatchObject([
       { phase: 'intent', verb: 'shell', reason: 'look at the disk' },

@@ -46,21 +46,21 @@ describe('actions that must not run', () => {
       const screen = await open(...flags);
       expect(screen.screen()[0]).toContain('READ-ONLY');
       await selectInstance(screen, 'fiberlb', 'node02');
-      screen.press('r');
+      screen.type('r');
       const text = await screen.until(/^ read-only: nothing can be changed/m);
       expect(text).not.toContain('Restart fiberlb on node02');
       // No other key gets through, and no text typed blindly.
-      screen.press('y', 'enter', 'esc');
+      screen.type('y', 'enter', 'esc');
       await screen.until((now) => /▾ fiberlb/.test(now) && !/^ (?:read-only: |copied: )/m.test(now));
-      screen.press('esc');
+      screen.type('esc');
       await screen.until((now) => !now.includes('filter fiberlb'));
-      screen.press('2', 'right', 'r');
+      screen.type('2', 'right', 'r');
       await screen.until((now) => /NODE +STATE/.test(now) && /^ read-only: nothing can be/m.test(now));
-      screen.press('y');
+      screen.type('y');
       await screen.until(/^ copied: /m);
-      screen.press('4');
+      screen.type('4');
       await screen.until(/^ +No actions yet\.$/m);
-      screen.press('q', 'q');
+      screen.type('q', 'q');
       expect((await screen.exited).code).toBe(0);
       expect(existsSync(variant.auditFile)).toBe(false);
       expect([await life('fiberlb'), await journal()]).toEqual(before);
@@ -85,11 +85,11 @@ describe('actions that must not run', () => {
     await askRestart(screen, 'fiberlb', 'node02');
     await sayYes(screen);
     await screen.until((text) => !text.includes('Restart fiberlb on node02'));
-    screen.press('4');
+    screen.type('4');
     // Wait for the page: the last line of the view before it is cut off.
     const text = await screen.until(/^ +ACTION [\s\S]*nothing ran: /m);
     expect(text).toMatch(reason);
-    screen.press('q', 'q');
+    screen.type('q', 'q');
     expect((await screen.exited).code).toBe(0);
     expect(await life('fiberlb')).toBe(before);
     rmSync(variant.auditFile, { recursive: true, force: true });

@@ -41,7 +41,7 @@ describe('a change of the ssh settings', () => {
   it('keeps an open log open over the new connection, and repeats no line', async () => {
     await open();
     await selectInstance(session, 'fiberlb', 'node02');
-    session.press('L');
+    session.type('L');
     await session.until(/LOG fiberlb on node02 .*following[\s\S]*listening on/);
     await cluster.ssh('node02', 'logger -t fiberlb x; systemctl kill -s SEGV fiberlb');
     await session.until(/fiberlb\.service: Failed with result[\s\S]*listening on/);
@@ -59,7 +59,7 @@ describe('a change of the ssh settings', () => {
   it('keeps the log on the page of an instance, and continues it', async () => {
     await open();
     await selectInstance(session, 'novanet', 'node03');
-    session.press('enter');
+    session.type('enter');
     await session.until(/novanet on node03[\s\S]*listening on/);
     await cluster.ssh('node03', 'systemctl kill -s SEGV novanet');
     await session.until(/novanet\.service: Failed with result/);
@@ -78,7 +78,7 @@ describe('a change of the ssh settings', () => {
     await cluster.ssh('node02', 'sudo systemctl stop fiberlb');
     await session.until(/FiberLB is down on node02: stopped/);
     await selectInstance(session, 'fiberlb', 'node02');
-    session.press('enter');
+    session.type('enter');
     await session.until(/fiberlb on node02[\s\S]*Unit\n[\s\S]*inactive/);
     change('sudo: true', 'sudo: true, enabled: false');
     await session.until(/the changed configuration holds now/);
@@ -88,11 +88,11 @@ describe('a change of the ssh settings', () => {
       /fiberlb on node02 +✖ down[\s\S]*refused[\s\S]*No ssh to this node: no data from systemd/,
     );
     expect(session.text()).not.toMatch(/inactive|stopped|\n Log/);
-    session.press('q');
+    session.type('q');
     await session.until(/SERVICE +STATE/);
-    session.press('esc');
+    session.type('esc');
     await session.until((text) => !text.includes('filter fiberlb'));
-    session.press('2');
+    session.type('2');
     await session.until((text) => text.split('no ssh').length - 1 === 3);
     change('sudo: true, enabled: false', 'sudo: true');
     await session.until((text) => text.split('ssh up').length - 1 === 3);

@@ -32,7 +32,7 @@ describe('a changed configuration', () => {
 
   it('adds a node, and keeps the cursor and the data of the other nodes', async () => {
     await open();
-    session.press('down', 'down', 'down');
+    session.type('down', 'down', 'down');
     await session.until(/❯..▸ iam/);
     change((text) => text.replace('poll:', '  - { name: node04, address: 127.0.0.9, ssh: false }\npoll:'));
     const text = await session.until(/demo {2}4 nodes/);
@@ -51,9 +51,9 @@ describe('a changed configuration', () => {
     change((text) => `${text}adress: 5\nreadOny: true\n`);
     await session.until(/old configuration kept: plasmatop.yaml:\d+: adress: unknown key "adress"/);
     expect(session.text()).toMatch(HEALTHY);
-    session.press('?');
+    session.type('?');
     await session.until(/readOny: unknown key "readOny"\s+remedy: did you mean readOnly\?/);
-    session.press('?');
+    session.type('?');
     // Editors save a file this way: they put a new one in its place.
     writeFileSync(`${files.configFile}.new`, `${good}banner: STAGING\n`, { mode: 0o600 });
     renameSync(`${files.configFile}.new`, files.configFile);
@@ -65,7 +65,7 @@ describe('a changed configuration', () => {
     expect(session.output()).not.toContain('38;5;75');
     change((text) => `${text}theme: colour-blind\nkeys: { help: H }\n`);
     await session.until(/H help/);
-    session.press('H');
+    session.type('H');
     await session.until(/HELP/);
     await session.until(() => /38;5;75m|38;2;95;175;255m/u.test(session.output()));
   });
@@ -76,16 +76,16 @@ describe('a changed configuration', () => {
     change((text) => `${text}readOnly: true\n`);
     await session.until(/READ-ONLY/);
     await session.until(/takes effect when the confirmation is answered/);
-    session.press('ctrl-y');
+    session.type('ctrl-y');
     await session.until(/read-only: nothing can be changed from here/);
-    session.press('n');
+    session.type('n');
     await session.until((text) => !text.includes('takes effect when'));
     expect(session.text()).toContain('READ-ONLY');
     expect(existsSync(files.auditFile)).toBe(false);
     change((text) => text.replace('readOnly: true\n', ''));
     await session.until((text) => !text.includes('READ-ONLY'));
     // The cursor is where it was.
-    session.press('r');
+    session.type('r');
     await session.until(/Restart fiberlb on node02/);
     await sayYes(session);
     await session.until(/restart fiberlb@node02.*recovered in/s);
@@ -105,11 +105,11 @@ describe('a changed configuration', () => {
   it('is read at once from the palette, and the result is shown each time', async () => {
     await open();
     const reload = async (): Promise<void> => {
-      session.press(':');
+      session.type(':');
       await session.until(/^─ : ▏/mu);
-      session.press('yaml');
+      session.type('yaml');
       await session.until(/❯read plasmatop\.yaml again/u);
-      session.press('enter');
+      session.type('enter');
     };
     await reload();
     await session.until(/^ the configuration is unchanged$/mu);

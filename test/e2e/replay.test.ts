@@ -54,25 +54,25 @@ describe('a console that was killed', () => {
     const session = open('replay');
     await session.until(/PAST \d{4}-\d\d-\d\d \d\d:\d\d:\d\d/u);
     // It begins while all is well; the trouble came later.
-    session.press('b');
+    session.type('b');
     await session.until(/iam@node02 was the first/u);
     // Forward to the last change, which the killed console had just shown.
     while (!/nothing changes after this/u.test(session.text())) {
       const before = session.text();
-      session.press('>');
+      session.type('>');
       await session.until((text) => text !== before);
     }
     expect(session.text()).toMatch(/PAUSED/u);
     // The refused check may have come before the news from systemd.
     expect(session.text()).toMatch(/iam .*✖/u);
-    session.press('r');
+    session.type('r');
     await session.until(/this is the past: nothing can be changed/u);
     while (!HEALTHY.test(session.text())) {
       const before = session.text();
-      session.press('<');
+      session.type('<');
       await session.until((text) => text !== before);
     }
-    session.press('q');
+    session.type('q');
     expect(await session.exited).toEqual({ code: 0, signal: undefined });
     session.dispose();
   });
@@ -99,24 +99,24 @@ describe('a console that was killed', () => {
   it('tells an operator who comes late how it began, while the console goes on watching', async () => {
     const session = open();
     await session.until(/iam .*stopped/u);
-    session.press('b');
+    session.type('b');
     await session.until(/iam@node02 was the first/u);
     expect(session.text()).toMatch(/PAST \d{4}-/u);
-    session.press('<');
+    session.type('<');
     // Before the first change, all was well.
     await session.until(
       (text) => /PAST/u.test(text) && HEALTHY.test(text.split('\n').slice(0, 3).join('\n')),
     );
-    session.press('r');
+    session.type('r');
     await session.until(/this is the past: nothing can be changed; 0 returns to now/u);
     const present = (text: string) => text.split('\n').find((line) => line.includes('0 returns'));
     const before = present(session.text());
     await cluster.ssh('node02', 'sudo -n systemctl start iam');
     await session.until((text) => ![undefined, before].includes(present(text)));
-    session.press('0');
+    session.type('0');
     await session.until((text) => !/PAST/u.test(text) && / live$/mu.test(text));
     expect(session.text()).not.toMatch(/iam .*stopped/u);
-    session.press('q');
+    session.type('q');
     expect(await session.exited).toEqual({ code: 0, signal: undefined });
     session.dispose();
   });

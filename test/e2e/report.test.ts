@@ -41,7 +41,7 @@ it('is made of what a console saw and of what was done', async () => {
       for (const node of ['node02', 'node03']) await cluster.run('start', node, '--yes');
       expect(session.text()).toContain('All 9 services on 3 nodes are healthy');
     }, 120_000);
-    session.press('q');
+    session.type('q');
     await session.exited;
   } finally {
     session.dispose();
@@ -74,7 +74,7 @@ it('names who stopped and started a service by hand, from the sudo log of its no
     await session.until(/cause .*iam on node02[\s\S]* (?:[6-9]|\d\d) s ago/u);
     await byHand('start');
     await session.until(/iam-initial-setup on node02 was not restarted/u);
-    session.press('q');
+    session.type('q');
     await session.exited;
   } finally {
     session.dispose();

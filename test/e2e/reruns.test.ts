@@ -27,16 +27,16 @@ describe('a first-boot step that fails', () => {
 
   it('is shown in the first-boot view of its node', async () => {
     await session.until(/3 nodes/);
-    session.press('5');
+    session.type('5');
     // Wait until systemd has given up: between its retries, a rerun could meet a step that runs.
     await session.until(/waiting for flaredb-cluster-join on node03: failed, exit 1/);
-    session.press('n');
+    session.type('n');
     await session.until(/❯✖ flaredb-cluster-join/);
     expect(await shown(cluster, 'node03', STEP, 'Result')).toBe('exit-code');
   });
 
   it('has a rerun dialog that shows both commands, and sends nothing after a no', async () => {
-    session.press('R');
+    session.type('R');
     const dialog = await session.until(/Rerun flaredb-cluster-join on node03/);
     const plain = dialog.replace(/[│\s]+/g, ' ');
     expect(plain).toMatch(
@@ -46,14 +46,14 @@ describe('a first-boot step that fails', () => {
       /runs ssh -F \S+ node03 -- sudo -n systemctl restart --no-block -- flaredb-cluster-j/,
     );
     expect(plain).toContain('also restarts nothing');
-    session.press('n');
+    session.type('n');
     await session.until((text) => !text.includes('Rerun flaredb-cluster-join'));
     expect(await cluster.audit()).toEqual([]);
   });
 
   it('succeeds in a rerun, on the node and in the audit', async () => {
     const before = await shown(cluster, 'node03', STEP, 'InvocationID');
-    session.press('R');
+    session.type('R');
     await session.until(/Rerun flaredb-cluster-join on node03/);
     await sayYes(session);
     // Units that waited for the step may follow on a line of their own.
@@ -81,7 +81,7 @@ describe('a first-boot step that fails', () => {
   });
 
   it('has its rerun listed in the actions view with both commands', async () => {
-    session.press('4');
+    session.type('4');
     const text = await session.until(/outcome +done in/);
     expect(text).toMatch(/ran +ssh -F/);
     expect(text).toMatch(/then +ssh -F/);
@@ -105,9 +105,9 @@ describe('a node whose services a stop took down', () => {
 
   it('has nothing to bring up while all services are healthy', async () => {
     await session.until(healthy);
-    session.press('2', 'j');
+    session.type('2', 'j');
     await session.until(row);
-    session.press('u');
+    session.type('u');
     await session.until(/nothing is down on node02/);
     expect(session.text()).not.toContain('Bring up node02');
   });
@@ -117,7 +117,7 @@ describe('a node whose services a stop took down', () => {
     await cluster.ssh('node02', 'sudo systemctl start chainfire');
     expect(await shown(cluster, 'node02', 'iam.service', 'ActiveState')).toBe('inactive');
     await session.until(/u bring up/);
-    session.press('u');
+    session.type('u');
     const dialog = await session.until(/Bring up node02/);
     const plain = dialog.replace(/[│\s]+/g, ' ');
     expect(plain).toMatch(

@@ -9,24 +9,24 @@ it('is recognised, offers a shell and a bring-up, and comes back over the standi
   const session = openConsole({ args: ['--config', cluster.configFile], columns: 120, rows: 40 });
   try {
     await session.until(/All 9 services on 3 nodes are healthy/);
-    session.press('2', 'down');
+    session.type('2', 'down');
     await session.until(/❯node02.*ssh up/);
     await cluster.ssh('node02', 'sudo -n systemctl isolate rescue.target');
     await session.until(/❯node02.*no data/);
     expect((await cluster.ssh('node02', 'true')).exitCode).toBe(255);
 
     // No restart helps here, so none is proposed.
-    session.press('N');
+    session.type('N');
     const steps = await session.until(/bring up node02.*the node is in rescue mode/);
     expect(steps).not.toMatch(/restart|fix ssh/);
-    session.press('esc', '2');
+    session.type('esc', '2');
     await session.until(/❯node02.*no data/);
-    session.press('S');
+    session.type('S');
     await session.until(/Shell on node02/);
-    session.press('n');
+    session.type('n');
     await session.until((text) => !text.includes('Shell on node02'));
 
-    session.press('u');
+    session.type('u');
     await session.until(/Bring up node02/);
     await sayYes(session);
     await session.until(/brought back chainfire[\s\S]* in\s+\d+ s/);

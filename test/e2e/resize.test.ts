@@ -31,7 +31,7 @@ it('the console draws the same frame after two hundred sizes', async () => {
   session.resize(80, 24);
   await session.until((text) => withoutTimes(text) === before);
   expect(wrapped(session)).toEqual([]);
-  session.press('q');
+  session.type('q');
   expect((await session.exited).code).toBe(0);
 });
 
@@ -63,6 +63,6 @@ it('the console redraws everything when the terminal lost its lines but has its 
   expect(session.text()).not.toMatch(HOME);
   session.kill('SIGWINCH');
   await session.until((text) => withoutTimes(text) === before);
-  session.press('?');
+  session.type('?');
   await session.until(/HELP/);
 });

@@ -15,9 +15,9 @@ const ofPhase = (records: readonly AuditLine[], phase: string): readonly AuditLi
 /** Opens the restart dialog on the row of a service, which covers all its nodes. */
 const roll = async (session: Session): Promise<void> => {
   await session.until(healthy);
-  session.press('g', 'down', 'up');
+  session.type('g', 'down', 'up');
   await session.until(/❯.*chainfire/);
-  session.press('r');
+  session.type('r');
   await session.until(/Restart chainfire on 3 nodes/);
 };
 
@@ -47,7 +47,7 @@ describe('a rolling restart', () => {
     const dialog = await session.until(/Go on\?/);
     expect(dialog).toMatch(/1 node02 follower {2}2 node03 follower {2}3 node01 leader, last/);
     expect(dialog).toMatch(/chainfire now 3\/3 · during 2\/3 holds/);
-    session.press('enter');
+    session.type('enter');
     await session.until((now) => !now.includes('Restart chainfire on 3 nodes'));
     expect(await cluster.audit()).toEqual([]);
   });
@@ -58,7 +58,7 @@ describe('a rolling restart', () => {
       await roll(session);
       await sayYes(session);
       await session.until(/restart chainfire on 3 nodes +0 of 3/);
-      session.press('4');
+      session.type('4');
       const lost: string[] = [];
       await session.until((now) => {
         if (/lost its quorum/.test(now)) lost.push(now);
@@ -105,7 +105,7 @@ describe('a rolling restart whose second node does not come back', () => {
       await roll(session);
       await sayYes(session);
       await session.until(/restart chainfire on 3 nodes +0 of 3/);
-      session.press('4');
+      session.type('4');
       await session.until(/stopped: node03/, RESTART_MS);
       const records = await ended(cluster);
       expect(ofPhase(records, 'intent').map(({ target }) => target)).toEqual([

@@ -78,10 +78,10 @@ describe('the demo scenario', () => {
         'systemd would stop chainfire and not start it again: ConditionPathExists=/etc/chainfire/config.toml is not met';
       try {
         await session.until(/All 9 services on 3 nodes are healthy/);
-        session.press('l', 'j', 'j', 'r');
+        session.type('l', 'j', 'j', 'r');
         await session.until((text) => text.replace(/[│\s]+/gu, ' ').includes(`condition ${says}`));
         await session.until(/Type chainfire to go on/);
-        session.press('n');
+        session.type('n');
       } finally {
         session.dispose();
       }
@@ -126,16 +126,16 @@ describe('the demo scenario', () => {
       const session = openConsole({ args: ['--config', cluster.configFile], columns: 100, rows: 30 });
       try {
         await session.until(/All 9 services on 3 nodes are healthy/);
-        session.press('2');
+        session.type('2');
         await session.until(/node02.*no sudo/);
         expect(session.text()).toMatch(/node03.*ssh up/);
-        session.press('down', 'r');
+        session.type('down', 'r');
         await session.until(/this account may not run anything with sudo on node02: see docs\/rights\.md/);
-        session.press('down');
+        session.type('down');
         await session.until(/sudo: restart and rerun ok; start, stop, reset-failed, bring-up and/);
-        session.press('x');
+        session.type('x');
         await session.until(/this account may not run sudo systemctl stop on node03/);
-        session.press('r');
+        session.type('r');
         await session.until(/Restart all services on node03/);
       } finally {
         session.dispose();
@@ -167,14 +167,14 @@ describe('the demo scenario', () => {
       const session = openConsole({ args: ['--config', asOps], columns: 100, rows: 30 });
       try {
         await session.until(/All 9 services on 3 nodes are healthy/);
-        session.press('2');
+        session.type('2');
         await session.until(/node02.*no right/);
         expect(session.text()).toMatch(/node03.*ssh up/);
-        session.press('down', 'r');
+        session.type('down', 'r');
         await session.until(/only root may run systemctl restart on node02, there is no polkit/);
-        session.press('down');
+        session.type('down');
         await session.until(/rights +polkit does not allow this account to control/);
-        session.press('r');
+        session.type('r');
         await session.until(/rights +polkit on node03 may refuse it: only a try shows/);
       } finally {
         session.dispose();

@@ -41,23 +41,23 @@ describe('a console for a screen reader', () => {
     expect((await cluster.ssh('node02', 'sudo systemctl stop fiberlb')).exitCode).toBe(0);
     await hear(/FiberLB.* on node02/i);
     await hear(/^fiberlb on node02 is down.*$/m);
-    session.press(':');
+    session.type(':');
     await hear(/Palette: type what to look for/);
-    session.press('rest fiber n2');
+    session.type('rest fiber n2');
     await hear(/^rest fiber n2: restart fiberlb on node02, key r; 1 of 1\r?$/m);
-    session.press('enter');
+    session.type('enter');
     await hear(/^Restart fiberlb on node02\r?$/m);
     await hear(/^runs, ssh .*node02 -- sudo -n systemctl .*restart -- fiberlb\.service\r?$/m);
     await hear(/^Keys: n for no \(default\)\.\r?$/m);
     await hear(/^Ctrl-Y for yes, run it\.\r?$/m);
-    session.press('ctrl-y');
+    session.type('ctrl-y');
     await hear(HEALTHY);
     await hear(/^restart fiberlb on node02: succeeded, recovered in .*$/m);
-    session.press('2');
+    session.type('2');
     await hear(/^Nodes: 3 rows\.\r?$/m);
-    session.press('down');
+    session.type('down');
     await hear(/^node02 ok.*; row 2 of 3\r?$/m);
-    session.press('q', 'q');
+    session.type('q', 'q');
     expect(await session.exited).toEqual({ code: 0, signal: undefined });
     const output = session.output();
     // Only appended lines: no alternate screen, no cursor movement, no drawn symbols and no mouse.
@@ -69,9 +69,9 @@ describe('a console for a screen reader', () => {
   it('has no mouse reports on the normal screen either', async () => {
     session = openConsole({ args: ['--config', cluster.configFile] });
     await session.until(HEALTHY);
-    session.press('?');
+    session.type('?');
     await session.until(/HELP/);
-    session.press('ctrl-c');
+    session.type('ctrl-c');
     await session.exited;
     expect(session.output()).toContain('\u001b[?1049h');
     expect(session.output()).not.toMatch(MOUSE);

@@ -40,12 +40,12 @@ describe('a shell on a node', () => {
     });
     cleanups.push(session.dispose);
     await session.until(HEALTHY);
-    session.press('2', 'down');
+    session.type('2', 'down');
     await session.until(/❯node02.*ssh up/);
     return session;
   };
   const enter = async (session: ProcessSession): Promise<void> => {
-    session.press('S');
+    session.type('S');
     await sayYes(session);
     await session.until(PROMPT);
     expect(session.text()).toContain('plasmatop: shell on node02, exit or Ctrl-D to return');
@@ -53,7 +53,7 @@ describe('a shell on a node', () => {
     expect(session.cursorShown()).toBe(true);
   };
   const quit = async (session: ProcessSession): Promise<void> => {
-    session.press('1', 'q');
+    session.type('1', 'q');
     expect((await session.exited).code).toBe(0);
   };
   const records = ({ auditFile }: Variant): unknown[] =>
@@ -77,13 +77,13 @@ describe('a shell on a node', () => {
     const before = rows(await session.until(isHealthy));
     const masters = await sshMastersOf(session.pid);
     await enter(session);
-    session.press('systemctl is-active chainfire; echo ki""mono\r');
+    session.type('systemctl is-active chainfire; echo ki""mono\r');
     await session.until(/^active\nkimono$/m);
     // These are keys of the console, and Ctrl-C, which is a signal elsewhere.
-    session.press('q!rS', 'ctrl-c');
+    session.type('q!rS', 'ctrl-c');
     await session.until(/q!rS\^C/);
     expect(isAlive(session.pid)).toBe(true);
-    session.press('exit 3\r');
+    session.type('exit 3\r');
     const text = await session.until(/shell on node02 ended \(3\) after 0:\d\d/);
     expect(session.alternate()).toBe(true);
     expect(session.cursorShown()).toBe(false);
@@ -91,9 +91,9 @@ describe('a shell on a node', () => {
     expect(session.screen()[0]).toMatch(/^ demo +3 nodes .* live$/);
     expect(rows(await session.until(isHealthy))).toEqual(before);
     expect(await sshMastersOf(session.pid)).toEqual(masters);
-    session.press('?');
+    session.type('?');
     await session.until(/HELP/);
-    session.press('q');
+    session.type('q');
     await session.until(BACK);
     await quit(session);
     expect(alternateEntries(session.output())).toBe(2);
@@ -119,10 +119,10 @@ describe('a shell on a node', () => {
     await enter(session);
     const written = session.output().length;
     await cluster.ssh('node03', 'sudo systemctl stop k8shost');
-    session.press('hostname\r');
+    session.type('hostname\r');
     await session.until(/^node02$/m);
     expect(session.output().slice(written)).not.toContain('NODE');
-    session.press('exit\r');
+    session.type('exit\r');
     await session.until(/node03 +(?:✖ down|◐ degraded)/);
     await cluster.ssh('node03', 'sudo systemctl start k8shost');
     await session.until(HEALTHY);
@@ -135,9 +135,9 @@ describe('a shell on a node', () => {
     for (let step = 0; step < 50; step += 1)
       session.resize(40 + ((step * 37) % 100), 15 + ((step * 23) % 40));
     session.resize(120, 40);
-    session.press('hostname\r');
+    session.type('hostname\r');
     await session.until(/^node02$/m);
-    session.press('exit\r');
+    session.type('exit\r');
     await session.until(/shell on node02 ended \(0\)/);
     const lines = session.screen();
     expect(lines.filter((line) => /^─.*─$/.test(line) && line.length === 120)).toHaveLength(2);
@@ -157,7 +157,7 @@ describe('a shell on a node', () => {
     expect(session.alternate()).toBe(true);
     await session.until(/❯node02.*ssh (?:fails|connecting)/);
     await untilHeard(session);
-    session.press('S');
+    session.type('S');
     await session.until(/no shell on node02: |ssh to node02 is still connecting/);
     await quit(session);
     expect(alternateEntries(session.output())).toBe(2);
@@ -201,7 +201,7 @@ describe('a shell on a node', () => {
     const session = launch({ args: [], command: ['sh', '-c', '"$@"; stty -a', 'sh', ...console] });
     cleanups.push(session.dispose);
     await session.until(HEALTHY);
-    session.press('2', 'down');
+    session.type('2', 'down');
     await session.until(/❯node02.*ssh up/);
     await enter(session);
     const clients = await sshClientsOf(await childOf(session.pid));
@@ -210,13 +210,13 @@ describe('a shell on a node', () => {
     await session.until(/shell on node02: ssh was ended by SIGKILL/);
     // The next shell finds the terminal in cooked mode: its lines begin in the first column.
     await untilHeard(session);
-    session.press('S');
+    session.type('S');
     await sayYes(session);
     await session.until((text) => text.split('This is node02').length === 3 && PROMPT.test(text));
     expect(session.text().match(/^This is node02/gm)).toHaveLength(2);
-    session.press('exit\r');
+    session.type('exit\r');
     await session.until(/shell on node02 ended \(0\)/);
-    session.press('q', 'q');
+    session.type('q', 'q');
     await session.exited;
     expect(session.text()).toMatch(/(?<!-)\bicanon\b/);
     expect(session.text()).toMatch(/(?<!-)\becho\b/);
@@ -225,7 +225,7 @@ describe('a shell on a node', () => {
   it.each(['xterm', 'screen-256color', 'linux'])('works on TERM=%s', async (TERM) => {
     const session = await open(variant(), { env: { TERM } });
     await enter(session);
-    session.press('exit\r');
+    session.type('exit\r');
     await session.until(/shell on node02 ended \(0\)/);
     await session.until(BACK);
     await quit(session);
@@ -235,7 +235,7 @@ describe('a shell on a node', () => {
   it('is refused in a read-only console', async () => {
     const files = variant();
     const session = await open(files, { args: ['--read-only'] });
-    session.press('S');
+    session.type('S');
     await session.until(/read-only: nothing can be changed/);
     expect(session.alternate()).toBe(true);
     await quit(session);
@@ -247,13 +247,13 @@ describe('a shell on a node', () => {
     const files = variant();
     mkdirSync(files.auditFile);
     const session = await open(files);
-    session.press('S');
+    session.type('S');
     await sayYes(session);
     await session.until(/no shell: the audit cannot be written/);
     await untilHeard(session);
-    session.press('?');
+    session.type('?');
     await session.until(/HELP/);
-    session.press('q');
+    session.type('q');
     await session.until(BACK);
     await quit(session);
     expect(alternateEntries(session.output())).toBe(1);
@@ -261,9 +261,9 @@ describe('a shell on a node', () => {
 
   it('asks for one node when the selected row has several', async () => {
     const session = await open(variant());
-    session.press('1');
+    session.type('1');
     await session.until(/SERVICE/);
-    session.press('S');
+    session.type('S');
     await session.until(/this row has 3 nodes; choose one/);
     await quit(session);
   });

@@ -47,18 +47,18 @@ describe('ssh trouble', () => {
     const session = open(configFile);
     await session.until(HEALTHY);
     expect(session.alternate()).toBe(true);
-    session.press('2');
+    session.type('2');
     // Failing connections are tried again and again, so one may be connecting at this moment.
     await session.until((text) =>
       ['node01', 'node02', 'node03'].every((node) => new RegExp(`${node} .*ssh fails`).test(text)),
     );
-    session.press('enter');
+    session.type('enter');
     const page = await session.until((text) => /ssh fails: /.test(text) && !/NODE +STATE +SSH/.test(text));
     expect(page).toContain('Permission denied (publickey)');
     expect(page).toContain('check user and key');
-    session.press('1');
+    session.type('1');
     await selectInstance(session, 'chainfire', 'node01');
-    session.press('r');
+    session.type('r');
     const refused = await session.until(/Restart chainfire on node01/);
     expect(refused).toMatch(/no ssh to node01: .*Permission denied/);
   });
@@ -68,7 +68,7 @@ describe('ssh trouble', () => {
     const { configFile } = variant({ ssh: way.edit });
     const session = open(configFile);
     await session.until(HEALTHY);
-    session.press('2', 'down');
+    session.type('2', 'down');
     await session.until(/❯node02.*ssh up/);
     way.cut('node03');
     await session.until(/❯node02.*ssh fails/);
@@ -86,7 +86,7 @@ describe('ssh trouble', () => {
     const session = open(configFile);
     await session.until(HEALTHY);
     await selectInstance(session, 'fiberlb', 'node02');
-    session.press('r');
+    session.type('r');
     await session.until(/Restart fiberlb on node02/);
     const journal = await journalOf(cluster, 'node02');
     await sayYes(session);
@@ -94,7 +94,7 @@ describe('ssh trouble', () => {
     await journal.says(/Stopping fiberlb/);
     way.cut();
     await session.until((text) => !text.includes('Restart fiberlb on node02'));
-    session.press('4');
+    session.type('4');
     await session.until(/connection lost/);
     // The connection returns, and with it the data that shows the restart of the unit.
     way.cut('node02');
@@ -117,11 +117,11 @@ describe('ssh trouble', () => {
       const session = open(configFile);
       await session.until(/continue connecting \(yes\/no/);
       expect(session.alternate()).toBe(false);
-      session.press('yes\r');
+      session.type('yes\r');
       await session.until(HEALTHY);
       expect(session.alternate()).toBe(true);
       expect(readFileSync(knownHostsFile, 'utf8')).toMatch(/^node02 ssh-ed25519/m);
-      session.press('2');
+      session.type('2');
       await session.until(/node02.*ssh up/);
     });
 
@@ -129,9 +129,9 @@ describe('ssh trouble', () => {
       const { configFile, knownHostsFile } = unknown();
       const session = open(configFile);
       await session.until(/continue connecting \(yes\/no/);
-      session.press('no\r');
+      session.type('no\r');
       await session.until(HEALTHY);
-      session.press('2', 'down');
+      session.type('2', 'down');
       // The first message may be that of the interrupted try.
       await session.until((text) =>
         [/❯node02.*ssh fails/, /node01.*ssh up/, /Host key verification failed/].every((what) =>

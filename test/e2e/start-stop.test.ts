@@ -22,7 +22,7 @@ const asked = async (session: Session, key: string, title: string): Promise<stri
   const isFree = (text: string): boolean => /\? help$/.test(text.trimEnd());
   for (;;) {
     await session.until(isFree);
-    session.press(key);
+    session.type(key);
     const text = await session.until((now) => now.includes(title) || !isFree(now));
     if (text.includes(title)) return text;
   }
@@ -43,7 +43,7 @@ describe('a service that is stopped', () => {
 
   it('is stopped only after its name is typed, and the dialog shows what else stops and how to undo it', async () => {
     await session.until(healthy);
-    session.press('l', 'j', 'j');
+    session.type('l', 'j', 'j');
     await session.until(/❯\W+node02/);
     const dialog = plain(await asked(session, 'x', 'Stop chainfire on node02'));
     expect(dialog).toMatch(/runs ssh -F \S+ node02 -- sudo -n systemctl stop -- chainfire\.service/);
@@ -51,9 +51,9 @@ describe('a service that is stopped', () => {
     expect(dialog).toContain('to undo bring up node02, or start only chainfire');
     expect(dialog).toContain('quorum chainfire now 3/3 · during 2/3 holds · after 2/3, 2 needed');
     // One key is not enough.
-    session.press('y', 'enter');
+    session.type('y', 'enter');
     await session.until(/type chainfire to go on/);
-    session.press('esc');
+    session.type('esc');
     await session.until((text) => !text.includes('Stop chainfire'));
     expect(await cluster.audit()).toEqual([]);
     expect(await state(cluster, 'node02', 'chainfire.service')).toBe('active');
@@ -61,7 +61,7 @@ describe('a service that is stopped', () => {
 
   it('is down together with everything that requires it', async () => {
     await asked(session, 'x', 'Stop chainfire on node02');
-    session.press(...'chainfire');
+    session.type(...'chainfire');
     await session.until(/to go on: chainfire/);
     await sayYes(session);
     await session.until(/stopped in <?\d+ s; flaredb, iam and 3 steps stopped with it/);
@@ -82,7 +82,7 @@ describe('a service that is stopped', () => {
 
   it('is started alone, as the dialog says', async () => {
     await session.until(/✖ down +stopped/);
-    session.press('x');
+    session.type('x');
     await session.until(/it is already down/);
     const dialog = plain(await asked(session, 's', 'Start chainfire on node02'));
     expect(dialog).toMatch(/runs ssh -F \S+ node02 -- sudo -n systemctl start -- chainfire\.service/);
@@ -94,9 +94,9 @@ describe('a service that is stopped', () => {
   });
 
   it('has its dependants back after a start of iam, which also starts flaredb', async () => {
-    session.press('2');
+    session.type('2');
     await session.until(/❯node01/);
-    session.press('j', 'l', 'l', 'l');
+    session.type('j', 'l', 'l', 'l');
     await session.until(/─ iam ─/);
     const dialog = plain(await asked(session, 's', 'Start iam on node02'));
     expect(dialog).toContain('also starts flaredb');
@@ -121,11 +121,11 @@ describe('a whole node', () => {
 
   it('is stopped with one command that names all its services', async () => {
     await session.until(healthy);
-    session.press('2', 'j');
+    session.type('2', 'j');
     await session.until(/❯node02/);
     const dialog = plain(await asked(session, 'x', 'Stop all services on node02'));
     expect(dialog).toMatch(/systemctl stop -- chainfire\.service flaredb\.service .*k8shost\.service/);
-    session.press(...'node02');
+    session.type(...'node02');
     await session.until(/to go on: node02/);
     await sayYes(session);
     await session.until(/● stop node02[\s\S]*stopped in <?\d+ s; 3 steps stopped with it/);
@@ -164,7 +164,7 @@ describe('a service that systemd no longer restarts', () => {
 
   it('has its failed state cleared, and is not started', async () => {
     await session.until(/SERVICE/);
-    session.press('2', 'j', 'l');
+    session.type('2', 'j', 'l');
     await session.until(/❯node02/);
     const failed = async (): Promise<boolean> =>
       (await state(cluster, 'node02', 'chainfire.service')) === 'failed';

@@ -40,22 +40,22 @@ it('the restart dialog names who acted with sudo on the node, and leaves out wha
   await session.until((text) =>
     /recent alice restarted chainfire@node02 \d+ [sm] ago, with sudo on the node/u.test(squeeze(text)),
   );
-  session.press('n');
+  session.type('n');
   await session.until((text) => !text.includes('Restart chainfire on'));
 
   // The dialog for another unit of the node names neither alice nor the restart from this console.
-  session.press('esc', 'esc');
+  session.type('esc', 'esc');
   await askRestart(session, 'iam', 'node02');
   await session.until((text) => !/│ pending/u.test(text));
   await sayYes(session);
   await session.until(/restart iam@node02.*recovered in/su);
   await cluster.ssh('bob@node02', 'sudo -n systemctl reset-failed iam');
-  session.press('esc');
+  session.type('esc');
   await session.until((seen) => !seen.includes('esc dismisses'));
-  session.press('r');
+  session.type('r');
   await session.until(/Restart iam on node02/);
   // The answer that shows Bob's action would also show ours.
   const text = squeeze(await session.until((seen) => /recent +bob reset iam@node02/u.test(squeeze(seen))));
   expect(text).not.toMatch(/ops restarted|alice/u);
-  session.press('n');
+  session.type('n');
 });

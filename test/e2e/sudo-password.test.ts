@@ -14,18 +14,18 @@ it('asks before the first action, and keeps the password for the next one', asyn
   const session = launch({ args: ['--config', configFile] });
   try {
     await session.until(/All 9 services on 3 nodes are healthy/);
-    session.press('2', 'down', 'l');
+    session.type('2', 'down', 'l');
     await session.until(/❯node02/);
-    session.press('r');
+    session.type('r');
     await session.until(/Restart chainfire on node02/);
     await sayYes(session);
     await session.until(/sudo on node02 asks for your password: *$/m);
     expect(session.alternate()).toBe(false);
-    session.press(...'hunter2', 'enter');
+    session.type(...'hunter2', 'enter');
     await session.until(/restart chainfire@node02[\s\S]*recovered in/);
     expect(session.alternate()).toBe(true);
 
-    session.press('r');
+    session.type('r');
     await session.until(/Restart chainfire on node02/);
     await sayYes(session);
     await session.until((text) => !text.includes('Go on?'));

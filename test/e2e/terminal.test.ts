@@ -29,7 +29,7 @@ describe('the end of the console', () => {
 
   it('by Ctrl-C restores the terminal', async () => {
     const session = await open();
-    session.press('ctrl-c');
+    session.type('ctrl-c');
     expect((await session.exited).code).toBe(0);
     expectRestored(session);
   });
@@ -53,14 +53,14 @@ describe('the end of the console', () => {
     });
     try {
       await session.until(/shell>/);
-      session.press('cooked=$(stty -a)\r');
+      session.type('cooked=$(stty -a)\r');
       for (const [end, how] of ['q', 'ctrl-c', 'SIGTERM', 'SIGHUP', 'SIGINT'].entries()) {
-        session.press('"$NODE" "$PROGRAM" --config "$CONFIG"\r');
+        session.type('"$NODE" "$PROGRAM" --config "$CONFIG"\r');
         await session.until((text) => session.alternate() && /SERVICE/.test(text));
         if (how.startsWith('SIG')) process.kill(await childOf(session.pid), how);
-        else session.press(how);
+        else session.type(how);
         await session.until((text) => !session.alternate() && text.trimEnd().endsWith('shell>'));
-        session.press(`[ "$cooked" = "$(stty -a)" ] && echo same modes"" ${end}\r`);
+        session.type(`[ "$cooked" = "$(stty -a)" ] && echo same modes"" ${end}\r`);
         await session.until(new RegExp(`^same modes ${end}`, 'm'));
         expect(session.alternate()).toBe(false);
         expect(session.cursorShown()).toBe(true);
@@ -93,7 +93,7 @@ describe('the end of the console', () => {
   it('leaves no ssh client behind', async () => {
     const session = await open();
     await session.until(/healthy/);
-    session.press('q');
+    session.type('q');
     await session.exited;
     const { execa } = await import('execa');
     const { stdout } = await execa('ps', ['-eo', 'pid,args']);

@@ -94,7 +94,7 @@ describe('a healthy cluster', () => {
     files = variantOf(cluster, { config: changed(/2379: \d+/gu, () => `2379: ${CLOSED_PORT}`) });
     session = openConsole({ args: ['--config', files.configFile], columns: 80, rows: 24 });
     await session.until(/\? Chainfire cannot be checked/);
-    session.press('N');
+    session.type('N');
     await session.until(/NEXT {2}1 step, manual[\s\S]*correct the port of chainfire/);
     expect(session.text()).not.toMatch(/restart \w+ on/u);
   });

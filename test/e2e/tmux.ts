@@ -1,10 +1,12 @@
 /** Runs the built program in a real tmux with its own server, without the operator's configuration. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa, execaSync } from 'execa';
+import { usedStateHome } from '../helpers/state-home.ts';
 import { waitFor } from '../helpers/wait-for.ts';
-import { program, usedStateHome } from './driver.ts';
+import { program } from './driver.ts';
 
 /** Why tmux cannot be used here; undefined if it can. */
 export const whyNoTmux = (): string | undefined => {

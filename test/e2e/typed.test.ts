@@ -52,12 +52,12 @@ describe('typed text', () => {
     const part = fc.record({ text, gapMs: fc.constantFrom(0, 0, 60, 450) });
     for (const { text: words, gapMs } of fc.sample(part, { seed: 7, numRuns: 60 })) {
       for (const piece of gapMs === 0 ? [words] : words) {
-        session.press(piece);
+        session.type(piece);
         // This is the speed of typing, not a wait for the screen.
         await pause(gapMs);
       }
     }
-    session.press('ctrl-c');
+    session.type('ctrl-c');
     expect((await session.exited).code).toBe(0);
     expect(hasSent()).toBe(false);
   });
@@ -65,7 +65,7 @@ describe('typed text', () => {
   it('goes into the filter when the / arrives together with an Esc before it', async () => {
     await open();
     await askRestart(session, 'fiberlb', 'node02');
-    session.press('\u001b/recovery');
+    session.type('\u001b/recovery');
     // The text is appended to the filter.
     await session.until(/^ \/ fiberlbrecovery/m);
     expect(hasSent()).toBe(false);
@@ -75,11 +75,11 @@ describe('typed text', () => {
     await open();
     mkdirSync(files.auditFile);
     await selectInstance(session, 'fiberlb', 'node02');
-    session.press('S');
+    session.type('S');
     await sayYes(session);
     await session.until(/^ typing is ignored until you pause +no shell: the audit/m);
     await untilHeard(session);
-    session.press('?');
+    session.type('?');
     await session.until(/HELP/);
   });
 });

@@ -39,7 +39,7 @@ it('the events begin with what the journals tell of the time before the console'
   const session = open();
   await session.until(/All 9 services on 3 nodes are healthy/u);
   expect(session.text()).not.toContain('journal');
-  session.press('3');
+  session.type('3');
   const text = await session.until(/iam@node02 .*journal: failed, killed by SIGKILL/u);
   expect(text).toMatch(/journal: started[\s\S]*iam@node02 .*journal: failed, killed/u);
 });
@@ -51,12 +51,12 @@ it('a console that comes late says what was the first, and the report has it, to
   await session.until(/iam .*stopped/u);
   // What is recorded reaches the disk a moment later.
   await waitFor(() => {
-    session.press('b');
+    session.type('b');
     expect(session.text()).toMatch(/PAST \d{4}-/u);
   });
   // The trouble may include the failure of the story before.
   await session.until(/journals: iam@node02 was the first at \d\d:\d\d:\d\d: (?:stopped|failed)/u);
-  session.press('3');
+  session.type('3');
   await session.until(/PAST[\s\S]*iam@node02 .*journal: stopped/u);
 
   const { exitCode, stdout, stderr } = await runProgram(['report', '--config', cluster.configFile], {

@@ -12,7 +12,7 @@ const walker = (page: string, session: Session) => {
   return async (key: string, shows: RegExp): Promise<string> => {
     expect(text).toContain(`\`${key}\``);
     await untilHeard(session);
-    session.press(key);
+    session.type(key);
     return session.until(shows);
   };
 };
@@ -44,7 +44,7 @@ it('README: the first screen and the keys of an outage', async () => {
   await press('esc', /\? help$/u);
   await press('?', /r restart[\s\S]*esc back/u);
   await press('q', TREE);
-  session.press('q');
+  session.type('q');
   expect(await session.exited).toMatchObject({ code: 0 });
 });
 

@@ -57,7 +57,7 @@ describe.skipIf(why !== '').each(['bookworm', 'trixie'])('the package on Debian 
   it('opens the console', options, async () => {
     const session = launch({ args: [], command: inside('plasmatop', '--config', demo.configFile) });
     await session.until(HEALTHY);
-    session.press('q');
+    session.type('q');
     expect(await session.exited).toEqual({ code: 0, signal: undefined });
     session.dispose();
   });
@@ -68,9 +68,9 @@ describe.skipIf(why !== '').each(['bookworm', 'trixie'])('the package on Debian 
       command: inside('bash', '--norc', '--noprofile', '-i'),
       columns: 100,
     });
-    session.press("source /usr/share/bash-completion/completions/plasmatop; PS1='> '; clear", 'enter');
+    session.type("source /usr/share/bash-completion/completions/plasmatop; PS1='> '; clear", 'enter');
     await session.until(/^>$/mu);
-    session.press('plasmatop systemctl res', 'tab');
+    session.type('plasmatop systemctl res', 'tab');
     await session.until(/^> plasmatop systemctl reset-failed/mu);
     session.dispose();
   });

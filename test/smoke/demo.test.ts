@@ -30,7 +30,7 @@ it('names the remedy for a command that does not exist', async () => {
 it('shows the demo, and gives the terminal back', async () => {
   const session = open('demo');
   await session.until(HEALTHY);
-  session.press('q');
+  session.type('q');
   expect(await session.exited).toEqual({ code: 0, signal: undefined });
   expect([session.alternate(), session.cursorShown()]).toEqual([false, true]);
 });
@@ -47,9 +47,9 @@ it('names a service that was stopped, starts it on a key, and writes the audit',
   await session.until(HEALTHY);
   await cluster.ssh('node02', 'sudo systemctl stop k8shost');
   await session.until(/K8sHost is down on node02/u);
-  session.press('n');
+  session.type('n');
   await session.until(/❯.*(?:k8shost|node02)/u);
-  session.press('r');
+  session.type('r');
   await session.until(/Restart k8shost on node02/u);
   await sayYes(session);
   await session.until(/recovered in/u);

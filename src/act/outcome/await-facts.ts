@@ -38,7 +38,7 @@ export const awaitFacts = <End>(
     let wallAheadMs = clock.now() - clock.monotonic();
 
     const end = (result: End | 'cancelled'): void => {
-      clearInterval(timer);
+      stopTicking();
       unsubscribe();
       signal.removeEventListener('abort', check);
       resolve(result);
@@ -63,7 +63,7 @@ export const awaitFacts = <End>(
         pollNow();
       }
     };
-    const timer = setInterval(check, TICK_MS);
+    const stopTicking = clock.every(TICK_MS, check);
     const unsubscribe = subscribe(check);
     signal.addEventListener('abort', check, { once: true });
     check();

@@ -210,7 +210,7 @@ export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => 
     });
   };
   turn();
-  const timer = setInterval(turn, options.intervalMs ?? INTERVAL_MS);
+  const stopTurning = clock.every(options.intervalMs ?? INTERVAL_MS, turn);
   const unsubscribe = options.subscribe(() => {
     if (shown.size > 0) check();
   });
@@ -218,7 +218,7 @@ export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => 
     entries: () => entries,
     close: () => {
       closed = true;
-      clearInterval(timer);
+      stopTurning();
       unsubscribe();
     },
   };

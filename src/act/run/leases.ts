@@ -136,7 +136,7 @@ export const createLeases = (options: LeaseOptions): Leases => {
       if (isOpen) {
         ours.delete(noted.name);
         // From now on the action is listed among those of others, so the list is refreshed at once.
-        await waitAtMost(refresh(), MORE_MS);
+        await waitAtMost(refresh(), MORE_MS, undefined, clock);
         return;
       }
       // Nodes that did not answer may have the note all the same, so it is removed there, too.
@@ -144,14 +144,14 @@ export const createLeases = (options: LeaseOptions): Leases => {
         await writing;
         await run(link, removeCommand(noted.name));
       });
-      await waitAtMost(Promise.all(removed), MORE_MS);
+      await waitAtMost(Promise.all(removed), MORE_MS, undefined, clock);
     };
 
     const [first, ...rest] = links();
     // One node first: if two consoles begin at the same time, that node's answer lets only one of them continue.
     if (first !== undefined) await note(first);
     if (isFree()) {
-      await waitAtMost(Promise.all(rest.map(note)), held.size > 0 ? MORE_MS : ANSWER_MS);
+      await waitAtMost(Promise.all(rest.map(note)), held.size > 0 ? MORE_MS : ANSWER_MS, undefined, clock);
     }
     if (isFree()) return { nodes: held.size, end };
     await end(false);

@@ -43,19 +43,22 @@ export type ScreenOptions = {
   readonly theme: ThemeOptions;
   readonly stdin: NodeJS.ReadStream;
   readonly stdout: NodeJS.WriteStream;
+  /** For tests: see `KEYS_DRAWN`. */
+  readonly acksKeys?: boolean;
 };
 
 type ConsoleProps = {
   readonly control: TerminalControl;
   /** No other program has the terminal. */
   readonly isHeld: boolean;
+  readonly acksKeys?: boolean;
   readonly onResize: () => void;
 };
 
-const Console = ({ control, isHeld, onResize }: ConsoleProps) => {
+const Console = ({ control, isHeld, acksKeys, onResize }: ConsoleProps) => {
   const { suspendTerminal } = useApp();
   const size = useWindowSize();
-  useKeys({ isActive: isHeld });
+  useKeys({ isActive: isHeld, acksKeys });
   useLayoutEffect(() => control.begin(suspendTerminal), [control, suspendTerminal]);
   // biome-ignore lint/correctness/useExhaustiveDependencies: each resize, also to the same size, gives a new object
   useLayoutEffect(onResize, [size]);
@@ -88,7 +91,7 @@ export const warmUp = ({ store, theme }: Pick<ScreenOptions, 'store' | 'theme'>)
   void renderLines(<App />, { state: store.getState(), theme: createTheme(theme) });
 
 /** Draws in the alternate screen until closed. */
-export const openScreen = ({ store, theme: first, stdin, stdout }: ScreenOptions): DrawnScreen => {
+export const openScreen = ({ store, theme: first, stdin, stdout, acksKeys }: ScreenOptions): DrawnScreen => {
   let options = first;
   let theme = createTheme(options);
   let isHeld = true;
@@ -97,7 +100,7 @@ export const openScreen = ({ store, theme: first, stdin, stdout }: ScreenOptions
   const stream = createFrameStream(stdout, (frame) => (theme.ascii ? asciiOnly(frame, theme.isUtf8) : frame));
   const tree = () => (
     <Providers store={store} theme={theme} onDrawError={debugError}>
-      <Console control={control} isHeld={isHeld} onResize={stream.redraw} />
+      <Console control={control} isHeld={isHeld} acksKeys={acksKeys} onResize={stream.redraw} />
     </Providers>
   );
   // After its end, Ink would mount the app anew, which takes the keyboard.

@@ -66,10 +66,10 @@ const untilSeen = async (
   { store, config }: App,
   verb: Verb,
   needed: readonly NodeName[],
-  stopped: AbortSignal,
+  context: CommandContext,
 ): Promise<string | undefined> => {
   const isSeen = ({ cluster }: AppState): boolean => isLookedAt(cluster, new Map(), true, needed);
-  const seen = await untilState(store, isSeen, firstDataMs(config()), stopped);
+  const seen = await untilState(store, isSeen, firstDataMs(config()), context);
   if (seen === 'timeout' && !isLookedAt(store.getState().cluster, new Map(), true))
     return missingText(store.getState());
   // The plan can object to missing rights only once they are known, even if all other data came earlier.
@@ -77,13 +77,13 @@ const untilSeen = async (
     (answer: 'rights' | 'processStats') =>
     ({ facts }: AppState): boolean =>
       needed.every((node) => facts.links.get(node)?.state !== 'up' || facts[answer].has(node));
-  if (asksRights(config())) await untilState(store, has('rights'), ANSWER_MS, stopped);
+  if (asksRights(config())) await untilState(store, has('rights'), ANSWER_MS, context);
   // Only the process stats show a suspended process.
-  if (verb === 'thaw') await untilState(store, has('processStats'), ANSWER_MS, stopped);
+  if (verb === 'thaw') await untilState(store, has('processStats'), ANSWER_MS, context);
   // Only its next answer shows whether a replica of a busy primary keeps up.
   const isCompared = ({ cluster }: AppState): boolean =>
     ![...cluster.instances.values()].some(({ replica }) => replica?.standing === 'new' && replica.owes);
-  await untilState(store, isCompared, 3 * config().poll.intervalMs, stopped);
+  await untilState(store, isCompared, 3 * config().poll.intervalMs, context);
   return undefined;
 };
 
@@ -126,7 +126,7 @@ export const planAndRun = async (app: App, order: Order, context: CommandContext
   const isJson = context.flags.json;
   app.start();
   const needed = targets.map(({ node }) => node);
-  const missing = await untilSeen(app, asked, needed, stopped);
+  const missing = await untilSeen(app, asked, needed, context);
   const { verb, why } = chooseVerb(app.store.getState().cluster, asked, targets);
 
   const options = { verb, title, targets, utcOffsetMinutes, ascii: config.ui.ascii };

@@ -25,6 +25,7 @@ import { createScreenStore } from '../../state/screen-store.ts';
 import type { Mode } from '../../state/state.ts';
 import type { StateStore } from '../../state/store.ts';
 import { type CommandContext, exitCode } from '../command.ts';
+import { ignoresOwnLoad } from '../live.ts';
 import { loadWithInk } from '../load-ink.ts';
 import { lookBackOn } from './look-back.ts';
 import { notifyOn } from './notify.ts';
@@ -62,6 +63,8 @@ export const runConsole = async (
     config,
     clock,
     random,
+    network: context.network,
+    ignoresOwnLoad: ignoresOwnLoad(env),
     source,
     runtimeDir: tmpdir(),
     onMoment: recording.onMoment,
@@ -176,7 +179,7 @@ const onTerminal = async (
         stdout,
         hasCodes: canPlaceCursor(env.TERM),
       })
-    : await openDrawnScreen(view, theme, { stdin, stdout });
+    : await openDrawnScreen(view, theme, context);
 
   const lender = createForegroundRunner(screen, context);
   asking.ask = lender.askHidden;
@@ -317,14 +320,15 @@ const LEAVE = '\u001b[?25h\u001b[?1049l';
 const openDrawnScreen = async (
   store: StateStore,
   theme: ThemeOptions,
-  { stdin, stdout }: Pick<CommandContext, 'stdin' | 'stdout'>,
+  { stdin, stdout, env }: CommandContext,
 ): Promise<Screen> => {
   const { cluster, nodes } = store.getState().inventory;
   // Keys pressed meanwhile wait for Ink. In cooked mode the terminal would echo them.
   stdin.setRawMode(true);
   stdout.write(`${ENTER} ${cluster.replace(/[^ -~]/gu, '?')}  ${plural(nodes.length, 'node')}`);
   try {
-    return (await loadScreen()).openScreen({ store, theme, stdin, stdout });
+    const acksKeys = env.PLASMATOP_TEST_ACK_KEYS === '1';
+    return (await loadScreen()).openScreen({ store, theme, stdin, stdout, acksKeys });
   } catch (error) {
     stdin.setRawMode(false);
     stdout.write(LEAVE);

@@ -214,7 +214,7 @@ export const showAsFound = (
         app.store,
         ({ facts }) => found.nodes.every(({ node }) => facts.units.has(node)),
         SNAPSHOTS_MS,
-        stopped,
+        context,
       );
     }
     if (isPlasmaCloud && !stopped.aborted) {

@@ -15,7 +15,6 @@ import {
   waitState,
 } from '../../diagnose/wait/state.ts';
 import { utcOffsetMinutes } from '../../lib/clock.ts';
-import { afterServed } from '../../lib/served.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { nodeByName } from '../../model/lookup.ts';
@@ -130,7 +129,7 @@ export const command = defineCommand({
     const { for: word = 'ready', timeout: timeoutMs = TIMEOUT_MS } = context.flags;
     const beganMs = clock.monotonic();
     // Nodes that nothing describes may not be powered on yet.
-    const config = await searchConfig(context, AbortSignal.any([stopped, AbortSignal.timeout(timeoutMs)]));
+    const config = await searchConfig(context, AbortSignal.any([stopped, clock.timeout(timeoutMs)]));
     const searchMs = config.needsDiscovery ? clock.monotonic() - beganMs : 0;
     // A time limit of 0 means a single look.
     const hasSearchFailed = config.needsDiscovery && config.topology.services.length === 0;
@@ -208,7 +207,7 @@ const untilItHolds = (
     const onTime = (): void => finish('timeout', exitCode.timeout, app.store.getState().cluster);
     // A given --timeout is kept exactly. With --timeout 0 delays of this process itself do not count.
     const deadline = timeoutMs === 0 ? undefined : setTimeout(onTime, timeoutMs);
-    const endDeadline = timeoutMs === 0 ? afterServed(firstDataMs(config), onTime) : undefined;
+    const endDeadline = timeoutMs === 0 ? clock.afterServed(firstDataMs(config), onTime) : undefined;
     if (stopped.aborted) onStopped();
     else {
       stopped.addEventListener('abort', onStopped, { once: true });

@@ -20,7 +20,7 @@ const NXDOMAIN = 3;
 const TTL_SECONDS = 5;
 
 /** The answer to one query; undefined when it is not a query. */
-const dnsAnswer = (query: Buffer, spec: Check<'dns'>): Buffer | undefined => {
+export const dnsAnswer = (query: Buffer, spec: Check<'dns'>): Buffer | undefined => {
   let packet: Packet;
   try {
     packet = decode(query);

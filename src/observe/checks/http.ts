@@ -74,7 +74,7 @@ type Exchange = {
   readonly read: (reply: HttpReply) => { readonly answer?: Answer; readonly failure?: ProbeFailure };
 };
 
-const exchangeOf = (spec: ExchangeSpec): Exchange =>
+export const exchangeOf = (spec: ExchangeSpec): Exchange =>
   spec.kind === 'grpc'
     ? {
         request: grpcRequest(spec),

@@ -138,7 +138,7 @@ export const createNodeCollector = (
     confirm: async (signal) => {
       const [atMs, sinceMs] = [clock.now(), clock.monotonic() - snapshotMs];
       const asking = stillHolds() ? signalFeed?.()?.confirm() : undefined;
-      const pong = asking && (await waitAtMost(asking, PONG_WAIT_MS, signal));
+      const pong = asking && (await waitAtMost(asking, PONG_WAIT_MS, signal, clock));
       if (pong?.kind !== 'value' || !pong.value || !stillHolds() || last === undefined) return undefined;
       const monotonicMs = last.monotonicMs && Math.round(last.monotonicMs + sinceMs);
       return { ok: true, snapshot: completed({ ...last, atMs, monotonicMs }) };

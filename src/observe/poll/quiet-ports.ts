@@ -105,7 +105,7 @@ export const sparingPorts = ({ probe, link, intervalMs, clock }: QuietOptions): 
     const last = accepted.get(target.id);
     if (last !== undefined && clock.monotonic() - last.atMs < periodOf(target)) {
       // A slow answer may come from a slow network, which only a connection can measure.
-      const told = await waitAtMost(Promise.all([locals, last.locals]), slowMs, signal);
+      const told = await waitAtMost(Promise.all([locals, last.locals]), slowMs, signal, clock);
       const [now, then] = told.kind === 'value' ? told.value : [];
       if (now !== undefined && now === then)
         return { ...last.result, atMs, answer: { kind: 'tcp', isListed: true } };

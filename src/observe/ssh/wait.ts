@@ -1,5 +1,5 @@
 /** Waits for a promise with a time limit and an abort signal. */
-import { afterServed } from '../../lib/served.ts';
+import { type Clock, systemClock } from '../../lib/clock.ts';
 
 export type WaitResult<T> =
   | { readonly kind: 'value'; readonly value: T }
@@ -14,11 +14,12 @@ export const waitAtMost = async <T>(
   promise: Promise<T>,
   ms: number,
   signal?: AbortSignal,
+  clock: Clock = systemClock,
 ): Promise<WaitResult<T>> => {
   let endDeadline: (() => void) | undefined;
   let onAbort: (() => void) | undefined;
   const late = new Promise<WaitResult<T>>((resolve) => {
-    endDeadline = afterServed(ms, () => resolve({ kind: 'late' }));
+    endDeadline = clock.afterServed(ms, () => resolve({ kind: 'late' }));
   });
   const aborted = new Promise<WaitResult<T>>((resolve) => {
     onAbort = () => resolve({ kind: 'aborted' });

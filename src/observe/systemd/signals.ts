@@ -1,7 +1,6 @@
 /** Receives systemd's signals from a node's system bus, over ssh through `systemd-stdio-bridge`. Needs no rights. */
 import { unreadText } from '../../diagnose/facts/readable.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { afterServed } from '../../lib/served.ts';
 import { tryRead } from '../../lib/try-read.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Observation, UnitFacts } from '../../model/observation.ts';
@@ -82,7 +81,7 @@ const readBus = ({ command, live, fail }: FeedSession, options: BusOptions): (()
   /** Behind a flood of signals the answer may be late, so any data counts. */
   const awaitData = (): void => {
     endPatience?.();
-    endPatience = pong && afterServed(PONG_MS, giveUp);
+    endPatience = pong && clock.afterServed(PONG_MS, giveUp);
   };
   const ping = (): Promise<boolean> => {
     pingTimer?.refresh();

@@ -1,9 +1,11 @@
 /** Tests a whole demo as a real cluster: its configuration, HTTPS, DNS and ssh, and that it leaves nothing behind. */
+
 import { existsSync, statSync } from 'node:fs';
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { systemClock } from '../../../src/lib/clock.ts';
 import { expectedTargets } from '../../../src/model/topology/graph.ts';
 import { waitFor } from '../../helpers/wait-for.ts';
 import { seededRandom, topology } from '../../unit/demo/worlds.ts';
@@ -158,7 +160,12 @@ test('cert-expiry: one certificate is refused, another expires in some days', as
 
 test('world time follows the clock at the given speed', async () => {
   let monotonicMs = 0;
-  const clock = { now: () => Date.now(), monotonic: () => monotonicMs, served: () => monotonicMs };
+  const clock = {
+    ...systemClock,
+    now: () => Date.now(),
+    monotonic: () => monotonicMs,
+    served: () => monotonicMs,
+  };
   const demo = await startTestDemo({ scenario: 'quorum-loss', speed: 10, clock });
   expect((await get(demo, 'node02', 2379, '/health')).status).toBe(200);
   monotonicMs = 500;

@@ -1,10 +1,16 @@
 import { expect, it } from 'vitest';
 import { createLoadMeter } from '../../../src/app/own-load.ts';
+import { systemClock } from '../../../src/lib/clock.ts';
 
 /** For `lostMs` of the time that passes, the process cannot run. `cpuMs` is the CPU time that it uses. */
 const started = () => {
   const time = { atMs: 0, lostMs: 0, cpuMs: 0 };
-  const clock = { now: () => time.atMs, monotonic: () => time.atMs, served: () => time.atMs - time.lostMs };
+  const clock = {
+    ...systemClock,
+    now: () => time.atMs,
+    monotonic: () => time.atMs,
+    served: () => time.atMs - time.lostMs,
+  };
   const read = createLoadMeter(
     clock,
     () => 0,

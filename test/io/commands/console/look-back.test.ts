@@ -1,4 +1,5 @@
 /** A live console that shows the past: what it records is real, and so are the keys. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,6 +10,7 @@ import { createIncident } from '../../../../src/history/incident/incident.ts';
 import { openRecording } from '../../../../src/history/recording/reader.ts';
 import { lastTroubleIn } from '../../../../src/history/recording/troubles.ts';
 import { createRecorder } from '../../../../src/history/recording/writer.ts';
+import { systemClock } from '../../../../src/lib/clock.ts';
 import type { Action } from '../../../../src/model/action.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
 import { type Effect, runEffect } from '../../../../src/state/events.ts';
@@ -29,7 +31,7 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 const openConsole = () => {
   const { topology, inventory, options, targets } = worldOf();
   let nowMs = START;
-  const clock = { now: () => nowMs, monotonic: () => nowMs, served: () => nowMs };
+  const clock = { ...systemClock, now: () => nowMs, monotonic: () => nowMs, served: () => nowMs };
   const store = createAppStore({
     ...{ topology, inventory, options, nowMs, timeZone: 0 },
     mode: { readOnly: false, source: 'live' },

@@ -198,6 +198,7 @@ describe('connections', () => {
   it('are renewed after ten seconds, and after a minute with a full handshake', async () => {
     let aheadMs = 0;
     const clock: Clock = {
+      ...systemClock,
       now: () => systemClock.now() + aheadMs,
       monotonic: () => systemClock.monotonic() + aheadMs,
       served: systemClock.served,

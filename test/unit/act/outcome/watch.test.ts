@@ -1,7 +1,9 @@
 /** Tests the recovery watch while the wall clock is changed. The polls advance a fake clock, so no time passes. */
+
 import { afterEach, expect, it } from 'vitest';
 import { type WatchEnd, watchRecovery } from '../../../../src/act/outcome/await-facts.ts';
 import { type RecoveryStatus, recoveryStatusOf } from '../../../../src/act/outcome/recovery-status.ts';
+import { systemClock } from '../../../../src/lib/clock.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
 import { healthyWorld, inventoryOf, type World } from '../world.ts';
 
@@ -29,7 +31,12 @@ const watching = () => {
     pollNow: () => {
       polls += 1;
     },
-    clock: { now: () => time.wallMs, monotonic: () => time.monotonicMs, served: () => time.monotonicMs },
+    clock: {
+      ...systemClock,
+      now: () => time.wallMs,
+      monotonic: () => time.monotonicMs,
+      served: () => time.monotonicMs,
+    },
     stableMs: STABLE_MS,
     timeoutMs: 30_000,
     signal: abort.signal,

@@ -1,4 +1,5 @@
 /** Runs the plan, its keys and the fix against the simulated cluster. */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { changedSince } from '../../../../src/act/plan/changed.ts';
@@ -8,6 +9,7 @@ import { rolloutText } from '../../../../src/act/plan/rollout-text.ts';
 import { plannedSteps } from '../../../../src/act/plan/steps.ts';
 import { fixActions, planSeveral } from '../../../../src/act/rollout/fix.ts';
 import { createRollouts } from '../../../../src/act/rollout/run.ts';
+import { systemClock } from '../../../../src/lib/clock.ts';
 import type { Action, Plan } from '../../../../src/model/action.ts';
 import { actionName } from '../../../../src/model/actions/action-name.ts';
 import { unitOn } from '../../../../src/model/lookup.ts';
@@ -59,7 +61,7 @@ const fix = async ({ state, wait, run }: Incident, meanwhile = (): void => {}) =
       return () => listeners.delete(listener);
     },
     pollNow: (node) => void (node === plan.targets[0]?.node && pass(2)),
-    clock: { now, monotonic: now, served: now },
+    clock: { ...systemClock, now, monotonic: now, served: now },
     audit: { write: async () => ({ ok: true }) },
     onRollout: (rollout) => said.push(rolloutText(rollout)),
     runner: { objections: () => [], execute },

@@ -4,6 +4,7 @@ import type { AuditRecord } from '../../../../src/act/audit/model.ts';
 import type { AuditResult } from '../../../../src/act/audit-file/audit.ts';
 import { planRollout } from '../../../../src/act/rollout/plan.ts';
 import { createRollouts, type Rollouts } from '../../../../src/act/rollout/run.ts';
+import { systemClock } from '../../../../src/lib/clock.ts';
 import type { Action, ActionOutcome, Plan } from '../../../../src/model/action.ts';
 import { instanceId, type NodeName } from '../../../../src/model/inventory.ts';
 import type { Rollout, RolloutPlan, RolloutRequest } from '../../../../src/model/rollout.ts';
@@ -110,7 +111,7 @@ export const rolling = ({
         look();
       });
     },
-    clock: { now: () => nowMs, monotonic: () => nowMs, served: () => nowMs },
+    clock: { ...systemClock, now: () => nowMs, monotonic: () => nowMs, served: () => nowMs },
     audit: {
       write: async (record) => {
         records.push(record);

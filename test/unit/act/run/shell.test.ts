@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { AuditRecord } from '../../../../src/act/audit/model.ts';
 import type { AuditResult } from '../../../../src/act/audit-file/audit.ts';
 import { type ChildEnd, createShells, type ShellsOptions } from '../../../../src/act/run/shell.ts';
+import { systemClock } from '../../../../src/lib/clock.ts';
 import type { ShellRoute } from '../../../../src/observe/ssh/types.ts';
 
 const way: ShellRoute = { ok: true, words: ['ssh', '-tt', '--', 'node02'], lost: async () => undefined };
@@ -19,7 +20,7 @@ const bench = (change: Partial<ShellsOptions> = {}, end: ChildEnd = { kind: 'exi
       },
     },
     cluster: 'test',
-    clock: { now: () => nowMs, monotonic: () => nowMs, served: () => nowMs },
+    clock: { ...systemClock, now: () => nowMs, monotonic: () => nowMs, served: () => nowMs },
     readOnly: false,
     ...change,
   });

@@ -1,6 +1,7 @@
 /** A console that records, without a screen. Its time goes on only when it polls. */
 
 import { createRecorder, type RecorderOptions } from '../../../../src/history/recording/writer.ts';
+import { systemClock } from '../../../../src/lib/clock.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
 import { reduce } from '../../../../src/state/reduce.ts';
 import type { AppState } from '../../../../src/state/state.ts';
@@ -18,7 +19,7 @@ export const recordingConsole = (
   const news: string[] = [];
   const recorder = createRecorder({
     ...{ pid: 1, limits: () => ({ hours: 24, megabytes: 200 }) },
-    clock: { now: () => nowMs, monotonic: () => nowMs, served: () => nowMs },
+    clock: { ...systemClock, now: () => nowMs, monotonic: () => nowMs, served: () => nowMs },
     onStopped: (reason) => stopped.push(reason),
     onNews: (text) => news.push(text),
     ...options,

@@ -1,0 +1,16 @@
+/** The bytes of the named keys. Any other text is typed as it is. */
+export const named: Readonly<Record<string, string>> = {
+  enter: '\r',
+  esc: '\u001b',
+  up: '\u001b[A',
+  down: '\u001b[B',
+  right: '\u001b[C',
+  left: '\u001b[D',
+  tab: '\t',
+  backspace: '\u007f',
+  'ctrl-c': '\u0003',
+  'ctrl-y': '\u0019',
+  'ctrl-z': '\u001a',
+  pgup: '\u001b[5~',
+  pgdn: '\u001b[6~',
+};

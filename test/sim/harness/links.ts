@@ -1,0 +1,214 @@
+/** The twin of the ssh connections: commands run in the demo's shell on the simulated world, without a socket. */
+import { PassThrough } from 'node:stream';
+import { Bridge, isBridge } from '../../../src/demo/bus/bridge.ts';
+import type { Runner } from '../../../src/demo/servers/runner.ts';
+import type { Output, Shell } from '../../../src/demo/shell/reply.ts';
+import { ScriptRun } from '../../../src/demo/shell/session.ts';
+import { pause } from '../../../src/lib/pause.ts';
+import type { NodeName } from '../../../src/model/inventory.ts';
+import type { LinkState, SshFailure } from '../../../src/model/observation.ts';
+import { remoteCommand } from '../../../src/model/text/shell-quote.ts';
+import { CANCELLED, CLOSING } from '../../../src/observe/ssh/connection.ts';
+import type { Links, LinksOptions } from '../../../src/observe/ssh/control.ts';
+import type { Link, OpenEnd, RunResult } from '../../../src/observe/ssh/types.ts';
+
+export type SentCommand = { readonly node: NodeName; readonly line: string; readonly input?: string };
+
+/** What the connections of all consoles of one test share. */
+export type Wires = {
+  readonly runner: Runner;
+  /** Every command that has reached a node, oldest first. */
+  readonly sent: SentCommand[];
+  /** The nodes that ssh cannot reach, and why. Their services go on answering. */
+  readonly cut: Map<NodeName, SshFailure>;
+  /** Answers in place of the node; undefined leaves it to the node. Without a `code`, the command hangs. */
+  intercept?: (command: SentCommand) => Output | undefined;
+};
+
+type TwinOptions = Pick<LinksOptions, 'nodes' | 'clock' | 'onState'>;
+
+const ROUND_TRIP_MS = 10;
+/** How often a connection checks that its node is there. */
+const ALIVE_MS = 1000;
+export const UNREACHABLE: SshFailure = {
+  kind: 'timeout',
+  detail: 'no answer from the node',
+  remedy: 'check its power and its network',
+};
+const REFUSED: SshFailure = { kind: 'refused', detail: 'connection refused', remedy: 'start sshd there' };
+
+const simulatedLink = (node: NodeName, wires: Wires, { clock, onState }: TwinOptions) => {
+  const { runner } = wires;
+  let state: LinkState = { state: 'none' };
+  let stopChecking: (() => void) | undefined;
+  /** How to end each command that is running. */
+  const running = new Set<(failure: SshFailure) => void>();
+
+  const shell = (): Shell | undefined => {
+    const { power, manager } = runner.world.node(node) ?? {};
+    if (power !== 'up' || manager === undefined) return undefined;
+    return { world: runner.world, node, manager, user: 'ops', wallMs: (ms) => runner.wallMs(ms) };
+  };
+  const obstacle = (): SshFailure | undefined => {
+    const { power, manager } = runner.world.node(node) ?? {};
+    if (power === 'gone') return UNREACHABLE;
+    return wires.cut.get(node) ?? (power === 'up' && !manager?.isRescue ? undefined : REFUSED);
+  };
+  const check = (): void => {
+    const failure = obstacle();
+    if (state.state === (failure ? 'failed' : 'up')) return;
+    const sinceMs = clock.now();
+    state = failure ? { state: 'failed', sinceMs, failure } : { state: 'up', sinceMs };
+    if (failure) for (const fail of [...running]) fail(failure);
+    onState(node, state);
+  };
+  const connect = async (): Promise<SshFailure | undefined> => {
+    await Promise.resolve();
+    stopChecking ??= clock.every(ALIVE_MS, check);
+    if (state.state === 'none') check();
+    return state.state === 'failed' ? state.failure : undefined;
+  };
+
+  /** Passes on the output of a command, now and after each change of the world. Returns the function that ends this. */
+  const follow = (command: SentCommand, take: (output: Output) => void): (() => void) => {
+    wires.sent.push(command);
+    runner.sync();
+    const intercepted = wires.intercept?.(command);
+    if (intercepted !== undefined) {
+      take(intercepted);
+      return () => {};
+    }
+    const script = new ScriptRun(command.line, shell);
+    const poll = (): void => {
+      const output = script.poll();
+      if (output.code !== undefined) stop();
+      take(output);
+    };
+    const stop = runner.subscribe(poll);
+    poll();
+    runner.sync();
+    return stop;
+  };
+
+  const runLine: Link['runLine'] = async (
+    line,
+    { timeoutMs, input, signal = new AbortController().signal },
+  ) => {
+    const startedMs = clock.monotonic();
+    const failed = (failure: SshFailure, sent: boolean): RunResult => ({
+      ok: false,
+      failure,
+      sent,
+      durationMs: clock.monotonic() - startedMs,
+    });
+    await connect();
+    await pause(ROUND_TRIP_MS, signal);
+    if (signal.aborted) return failed(CANCELLED, false);
+    if (state.state === 'failed') return failed(state.failure, false);
+    const { promise, resolve } = Promise.withResolvers<RunResult>();
+    const fail = (failure: SshFailure): void => resolve(failed(failure, true));
+    const cancel = (): void => fail(CANCELLED);
+    const endDeadline = clock.afterServed(timeoutMs, () => fail(UNREACHABLE));
+    running.add(fail);
+    signal.addEventListener('abort', cancel);
+    let [stdout, stderr] = ['', ''];
+    const stop = follow({ node, line, input }, ({ out, err, code: exitCode }) => {
+      stdout += out;
+      stderr += err;
+      const durationMs = clock.monotonic() - startedMs;
+      if (exitCode !== undefined)
+        resolve({ ok: true, exitCode, stdout, stderr: stderr.trim(), truncated: false, durationMs });
+    });
+    return promise.finally(() => {
+      stop();
+      endDeadline();
+      running.delete(fail);
+      signal.removeEventListener('abort', cancel);
+    });
+  };
+
+  const open: Link['open'] = async (words) => {
+    if (state.state !== 'up') return { ok: false, failure: UNREACHABLE };
+    const line = remoteCommand(words);
+    const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
+    const { promise, resolve } = Promise.withResolvers<OpenEnd>();
+    const fail = (failure: SshFailure): void => resolve({ kind: 'failed', failure });
+    let errors = '';
+    const exit = (exitCode: number): void => resolve({ kind: 'exited', exitCode, stderr: errors.trim() });
+    const bridgeToBus = (): (() => void) => {
+      wires.sent.push({ node, line });
+      const write = (bytes: Uint8Array) => void (stdout.writable && stdout.write(bytes));
+      const bridge = new Bridge({ shell, write, end: exit });
+      stdin.on('data', (bytes: Buffer) => bridge.feed(bytes));
+      return runner.subscribe(() => bridge.check());
+    };
+    running.add(fail);
+    const stop = isBridge(line)
+      ? bridgeToBus()
+      : follow({ node, line }, ({ out, err, code }) => {
+          errors += err;
+          stdout.write(out);
+          stderr.write(err);
+          if (code !== undefined) exit(code);
+        });
+    const ended = promise.finally(() => {
+      stop();
+      running.delete(fail);
+      stdout.end();
+      stderr.end();
+    });
+    return { ok: true, command: { stdin, stdout, stderr, ended, close: () => fail(CANCELLED) } };
+  };
+
+  const link: Link = {
+    node,
+    state: () => state,
+    isIndirect: async () => false,
+    run: (command, options) => runLine(remoteCommand(command), options),
+    runLine,
+    spareChannels: () => 3,
+    open,
+    forward: async () => ({ ok: false, failure: REFUSED }),
+  };
+  const close = (): void => {
+    stopChecking?.();
+    stopChecking = () => {};
+    state = { state: 'failed', sinceMs: clock.now(), failure: CLOSING };
+    for (const fail of [...running]) fail(CLOSING);
+  };
+  return { ...link, connect, close };
+};
+
+export const simulatedLinks = (wires: Wires, options: TwinOptions): Links => {
+  const links = new Map<NodeName, ReturnType<typeof simulatedLink>>();
+  const update: Links['update'] = (nodes) => {
+    for (const [name, link] of links) {
+      if (nodes.some((node) => node.name === name)) continue;
+      link.close();
+      links.delete(name);
+    }
+    for (const { name } of nodes) if (!links.has(name)) links.set(name, simulatedLink(name, wires, options));
+  };
+  const states = () => new Map([...links].map(([name, link]) => [name, link.state()]));
+  update(options.nodes);
+  return {
+    link: (node) => links.get(node),
+    shell: () => ({ ok: false, reason: 'a simulated connection has no shell' }),
+    states,
+    hasGivenUp: () => false,
+    preflight: async () => {
+      await Promise.all([...links.values()].map((link) => link.connect()));
+      return states();
+    },
+    underWay: async () => {},
+    logIn: async () => {},
+    testLogin: async (node) => ({
+      failure: await links.get(node)?.connect(),
+      certified: false,
+      durationMs: 0,
+    }),
+    update,
+    noteResponse: () => {},
+    close: async () => update([]),
+  };
+};

@@ -1,0 +1,252 @@
+/**
+ * Runs the whole program, from its command line to its screen, against the demo's world in virtual time. There is no
+ * socket and no pty. The files are real: configuration, audit log and recordings.
+ */
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { PassThrough, Writable } from 'node:stream';
+import xterm from '@xterm/headless';
+import { expect, onTestFinished, vi } from 'vitest';
+import { stringify } from 'yaml';
+import { runArgs } from '../../../src/commands/run-words.ts';
+import { builtinTopology } from '../../../src/config/topology/builtin.ts';
+import { Runner } from '../../../src/demo/servers/runner.ts';
+import { buildScenario, type ScenarioName } from '../../../src/demo/sim/scenarios.ts';
+import { World } from '../../../src/demo/sim/world.ts';
+import type { NodeName } from '../../../src/model/inventory.ts';
+import type { Network } from '../../../src/observe/network.ts';
+import { named } from '../../helpers/keys.ts';
+import { usedStateHome } from '../../helpers/state-home.ts';
+import { simulatedLinks, type Wires } from './links.ts';
+import { simulatedProber } from './prober.ts';
+import { startVirtualTime } from './virtual-time.ts';
+
+export const HEALTHY = /All \d+ services on \d+ nodes? are healthy/u;
+
+type Settings = Readonly<Record<string, unknown>>;
+
+export type ClusterOptions = {
+  readonly nodes?: number;
+  readonly scenario?: ScenarioName;
+  /** Sections of plasmatop.yaml. Each replaces the default section of its name. */
+  readonly config?: Settings;
+};
+
+export type ProgramOptions = {
+  readonly columns?: number;
+  readonly rows?: number;
+  readonly env?: Readonly<Record<string, string>>;
+};
+
+/** The same numbers in every run. */
+const seededRandom = (): (() => number) => {
+  let seed = 1;
+  return () => {
+    seed = (seed * 48_271) % 2_147_483_647;
+    return seed / 2_147_483_647;
+  };
+};
+
+/** Keeps what is written, and passes it on. */
+const output = (onText: (text: string) => void = () => {}) => {
+  let all = '';
+  const stream = new Writable({
+    write: (chunk: Buffer, _encoding, done) => {
+      all += chunk;
+      onText(String(chunk));
+      done();
+    },
+  });
+  return { stream: stream as NodeJS.WriteStream, text: () => all };
+};
+
+/** Simulates a cluster until the test ends. Any number of consoles and commands can run against it. */
+export const simulate = ({ nodes = 3, scenario = 'steady', config = {} }: ClusterOptions = {}) => {
+  const clock = startVirtualTime();
+  const random = seededRandom();
+  const topology = builtinTopology();
+  const names = Array.from({ length: nodes }, (_, index) => `node${String(index + 1).padStart(2, '0')}`);
+  const world = new World({
+    topology,
+    nodes: names,
+    random,
+    scenario: buildScenario(scenario, topology, names),
+  });
+  const runner = new Runner({ world, clock, speed: 1 });
+  const wires: Wires = { runner, sent: [], cut: new Map() };
+  const network: Network = {
+    createLinks: (options) => simulatedLinks(wires, options),
+    createProber: (options) => simulatedProber(runner, options),
+  };
+  const directory = mkdtempSync(join(tmpdir(), 'pt-sim-'));
+  const stateHome = usedStateHome();
+  const [configFile, auditFile] = [join(directory, 'plasmatop.yaml'), join(directory, 'audit.jsonl')];
+  /** Writes plasmatop.yaml anew, with these sections in place of the default ones. */
+  const configure = (settings: Settings): void => {
+    const defaults = {
+      cluster: 'demo',
+      topology: topology.name,
+      nodes: world.nodes().map(({ name, services }) => ({ name, address: '127.0.0.1', ssh: name, services })),
+      ssh: { sudo: true },
+      audit: { file: auditFile },
+    };
+    writeFileSync(configFile, stringify({ ...defaults, ...settings }, { aliasDuplicateObjects: false }), {
+      mode: 0o600,
+    });
+  };
+  configure(config);
+  runner.sync();
+
+  const programs: { readonly stop: () => Promise<number> }[] = [];
+  onTestFinished(async () => {
+    try {
+      for (const { stop } of programs) await stop();
+    } finally {
+      runner.stop();
+      vi.useRealTimers();
+      rmSync(directory, { recursive: true, force: true });
+    }
+  });
+
+  const begin = (
+    words: readonly string[],
+    streams: Pick<NodeJS.Process, 'stdin' | 'stdout' | 'stderr'>,
+    env = {},
+  ) => {
+    const stopping = new AbortController();
+    const own = {
+      PATH: process.env.PATH,
+      LANG: 'C.UTF-8',
+      TERM: 'xterm-256color',
+      XDG_STATE_HOME: stateHome,
+    };
+    const environment = { env: { ...own, ...env }, cwd: directory, home: directory, ...streams };
+    const runtime = { clock, random, network, stopped: stopping.signal };
+    const exited = runArgs([...words, '--config', configFile], {
+      ...environment,
+      version: 'simulated',
+      begin: () => ({ ...environment, ...runtime, takeCrashes: () => {}, takeInterrupts: () => {} }),
+    });
+    /** Ends the program as a signal does, and resolves with its exit code. */
+    const stop = (): Promise<number> => {
+      stopping.abort();
+      return clock.resolve(exited);
+    };
+    programs.push({ stop });
+    return { exited, stop };
+  };
+
+  /** Starts a command without a terminal. It goes on while the test lets time pass. */
+  const start = (...words: readonly string[]) => {
+    const [out, err] = [output(), output()];
+    const streams = { stdin: new PassThrough().end(), stdout: out.stream, stderr: err.stream };
+    const { exited, stop } = begin(words, streams as never);
+    /** Lets time pass until the command has ended. */
+    const ended = async () => ({
+      exitCode: await clock.resolve(exited, 3_600_000),
+      stdout: out.text().trimEnd(),
+      stderr: err.text().trimEnd(),
+    });
+    return { ended, stop, stdout: out.text, stderr: err.text };
+  };
+
+  /** Starts the console, or the command in `words`, on an emulated terminal. */
+  const open = async (
+    words: readonly string[] = [],
+    { columns = 120, rows = 40, env }: ProgramOptions = {},
+  ) => {
+    const terminal = new xterm.Terminal({
+      cols: columns,
+      rows,
+      allowProposedApi: true,
+      convertEol: true,
+      logLevel: 'off',
+    });
+    // The public `write` would wait for a timer.
+    const core: { writeSync: (text: string) => void } = Reflect.get(terminal, '_core');
+    const out = output((text) => core.writeSync(text));
+    const stdout = Object.assign(out.stream, { isTTY: true, columns, rows, getColorDepth: () => 1 });
+    const noop = () => stdin;
+    const stdin: PassThrough = Object.assign(new PassThrough(), {
+      isTTY: true,
+      setRawMode: noop,
+      ref: noop,
+      unref: noop,
+    });
+    const program = begin(words, { stdin, stdout, stderr: stdout } as never, env);
+    const text = (): string => {
+      const { active } = terminal.buffer;
+      const line = (row: number) =>
+        active
+          .getLine(active.viewportY + row)
+          ?.translateToString()
+          .trimEnd();
+      return Array.from({ length: rows }, (_, row) => line(row)).join('\n');
+    };
+    await clock.settle();
+    return {
+      ...program,
+      text,
+      /** All bytes written so far. */
+      output: out.text,
+      /** Presses each key once, at the pace of a person. Returns the screen after the last. */
+      press: async (...keys: readonly string[]): Promise<string> => {
+        for (const key of keys) {
+          stdin.write(named[key] ?? key);
+          await clock.advance(50);
+        }
+        return text();
+      },
+      /** Lets time pass until the screen matches, and returns it. */
+      until: (what: RegExp | string, limitMs?: number): Promise<string> =>
+        clock.until(() => {
+          const now = text();
+          if (typeof what === 'string' ? now.includes(what) : what.test(now)) return now;
+          throw new Error(`not on the screen: ${what}\n${now}`);
+        }, limitMs),
+    };
+  };
+
+  return {
+    clock,
+    world,
+    wires,
+    directory,
+    configure,
+    start,
+    open,
+    /** Runs a command to its end, without a terminal. */
+    run: (...words: readonly string[]) => start(...words).ended(),
+    /** Runs a shell line on a node as the operator would from another terminal. It must succeed. */
+    onNode: async (node: NodeName, line: string): Promise<string> => {
+      const options = { nodes: [{ name: node, target: node }], clock, onState: () => {} };
+      const links = simulatedLinks({ runner, sent: [], cut: new Map() }, options);
+      const ran = await clock.resolve(
+        Promise.resolve(links.link(node)?.runLine(line, { timeoutMs: 120_000 })),
+      );
+      await links.close();
+      expect(ran).toMatchObject({ ok: true, exitCode: 0 });
+      return ran?.ok ? ran.stdout : '';
+    },
+    /** The records of the audit log. */
+    audit: (): readonly Record<string, unknown>[] =>
+      (existsSync(auditFile) ? readFileSync(auditFile, 'utf8') : '')
+        .split('\n')
+        .filter(Boolean)
+        .map((line) => JSON.parse(line)),
+  };
+};
+
+export type Simulation = ReturnType<typeof simulate>;
+export type Screen = Awaited<ReturnType<Simulation['open']>>;
+
+/** Simulates a cluster, and opens the console on it. A steady cluster is shown as healthy before this resolves. */
+export const openSimulated = async (
+  options: ClusterOptions & ProgramOptions & { readonly args?: readonly string[] } = {},
+) => {
+  const simulation = simulate(options);
+  const screen = await simulation.open(options.args, options);
+  if (options.scenario === undefined) await screen.until(HEALTHY);
+  return { ...simulation, screen };
+};

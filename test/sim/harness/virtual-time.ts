@@ -1,0 +1,107 @@
+/** Virtual time for one test. Timers fire only when the test lets time pass, and real I/O takes no virtual time. */
+import { setImmediate as turn } from 'node:timers/promises';
+import { vi } from 'vitest';
+import { type Clock, systemClock } from '../../../src/lib/clock.ts';
+
+export type VirtualClock = Clock & {
+  /** Lets `ms` pass. After each timer, all that it began runs to its end. */
+  readonly advance: (ms: number) => Promise<void>;
+  /** Lets time pass until `look` does not throw, and returns its result. After `limitMs` it fails with the last error. */
+  readonly until: <Result>(look: () => Result, limitMs?: number) => Promise<Result>;
+  /** Lets time pass until the promise settles. */
+  readonly resolve: <Result>(promise: Promise<Result>, limitMs?: number) => Promise<Result>;
+  /** Waits for real I/O, and lets no time pass. */
+  readonly settle: () => Promise<void>;
+  /** Freezes the program for `ms`, as a busy host does: its timers fire late, and `served` time stands still. */
+  readonly starve: (ms: number) => Promise<void>;
+};
+
+const START = new Date('2026-03-02T03:00:00Z');
+const LIMIT_MS = 180_000;
+/** How often `until` looks. */
+const STEP_MS = 100;
+
+/** Node's names of work that ends by itself in real time: file access, child processes, and the next turn. */
+const REAL_WORK = /Req|^Immediate$|^ProcessWrap$/u;
+
+type ModuleState = {
+  readonly resolvingModules: ReadonlySet<string>;
+  readonly evaluatedModules: { readonly idToModuleMap: ReadonlyMap<string, Record<string, unknown>> };
+};
+
+/** `vi.dynamicImportSettled` asks the same, but waits a real millisecond first, and this is asked after each timer. */
+const isImporting = (): boolean => {
+  const state: ModuleState = Reflect.get(globalThis, '__vitest_worker__');
+  const modules = [...state.evaluatedModules.idToModuleMap.values()];
+  return state.resolvingModules.size > 0 || modules.some(({ promise, evaluated }) => promise && !evaluated);
+};
+
+const settle = async (): Promise<void> => {
+  for (;;) {
+    await turn();
+    if (isImporting()) await vi.dynamicImportSettled();
+    else if (!process.getActiveResourcesInfo().some((name) => REAL_WORK.test(name))) return;
+  }
+};
+
+/** Replaces the timers and clocks of this process, until `vi.useRealTimers` is called. */
+export const startVirtualTime = (): VirtualClock => {
+  const timers = ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval'] as const;
+  vi.useFakeTimers({ now: START, toFake: [...timers, 'Date', 'performance'] });
+  let lostMs = 0;
+  const monotonic = (): number => performance.now() + lostMs;
+
+  const advance = async (ms: number): Promise<void> => {
+    let hasPassed = false;
+    setTimeout(() => {
+      hasPassed = true;
+    }, ms);
+    await settle();
+    while (!hasPassed) {
+      vi.advanceTimersToNextTimer();
+      await settle();
+    }
+  };
+
+  const until: VirtualClock['until'] = async (look, limitMs = LIMIT_MS) => {
+    await settle();
+    for (let passedMs = 0; ; passedMs += STEP_MS) {
+      try {
+        return look();
+      } catch (error) {
+        if (passedMs >= limitMs) throw error;
+      }
+      await advance(STEP_MS);
+    }
+  };
+
+  return {
+    ...systemClock,
+    monotonic,
+    served: () => performance.now(),
+    afterServed: systemClock.after,
+    timeout: (ms) => {
+      const controller = new AbortController();
+      setTimeout(() => controller.abort(), ms);
+      return controller.signal;
+    },
+    advance,
+    until,
+    settle,
+    resolve: async (promise, limitMs = LIMIT_MS) => {
+      let hasSettled = false;
+      void Promise.allSettled([promise]).then(() => {
+        hasSettled = true;
+      });
+      await until(() => {
+        if (!hasSettled) throw new Error(`no end within ${limitMs} ms of virtual time`);
+      }, limitMs);
+      return promise;
+    },
+    starve: async (ms) => {
+      lostMs += ms;
+      vi.setSystemTime(Date.now() + ms);
+      await settle();
+    },
+  };
+};

@@ -1,0 +1,24 @@
+/** Tests the console through the loss of a quorum and its fix. */
+import { expect, it } from 'vitest';
+import { HEALTHY, openSimulated, simulate } from './harness/simulated.ts';
+
+it('names a lost quorum, and fixes it with one key and one confirmation', async () => {
+  const { screen, onNode, audit } = await openSimulated();
+  for (const node of ['node02', 'node03']) await onNode(node, 'sudo systemctl stop chainfire');
+  await screen.until(/lost its quorum/u);
+  await screen.press('F');
+  await screen.until(/Ctrl-Y yes/u);
+  await screen.press('ctrl-y');
+  await screen.until(HEALTHY);
+  expect(audit()).toContainEqual(expect.objectContaining({ phase: 'intent', node: 'node02' }));
+});
+
+it('says the same in `status`', async () => {
+  const { run, onNode } = simulate();
+  expect(await run('status')).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(HEALTHY) });
+  for (const node of ['node02', 'node03']) await onNode(node, 'sudo systemctl stop chainfire');
+  expect(await run('status')).toMatchObject({
+    exitCode: 2,
+    stdout: expect.stringMatching(/lost its quorum/u),
+  });
+});
