@@ -33,7 +33,7 @@ const WATCH_MS = 10_000;
  */
 const ROUNDS = { console: 20, command: 2, files: 15 } as const;
 
-export const nodesOf = ({ inventory }: Config) =>
+const nodesOf = ({ inventory }: Config) =>
   inventory.nodes.map(({ name, address, via }) => ({ name, address, via }));
 
 /** What the answers to the prober depend on. */

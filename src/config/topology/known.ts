@@ -204,7 +204,7 @@ export const learnSoftware = (folders: readonly string[]): readonly Problem[] =>
 export const baseName = (unit: string): string => unit.replace(/(?:@.{0,255})?\.[a-z]+$/u, '');
 
 /** The operator's first. */
-export const allSoftware = (): readonly KnownSoftware[] =>
+const allSoftware = (): readonly KnownSoftware[] =>
   own.length === 0 ? shippedSoftware() : [...own, ...shippedSoftware()];
 
 /** The software that runs as this unit: by the name of the unit, else by the program that it runs. */

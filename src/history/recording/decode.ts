@@ -29,14 +29,14 @@ import {
 import { inventorySchema, lagSchema, optionsSchema, topologySchema } from './schema/topology.ts';
 import { zoneIn, zoneSchema } from './zone.ts';
 
-export const headerSchema = z.object({
+const headerSchema = z.object({
   topology: topologySchema,
   inventory: inventorySchema,
   options: optionsSchema,
   ...zoneSchema.shape,
 });
 
-export const startSchema = z.object({
+const startSchema = z.object({
   atMs: z.number(),
   facts: factsSchema,
   memory: memorySchema,
@@ -53,7 +53,7 @@ const numbers = z
   )
   .default([]);
 
-export const momentSchema = z.object({
+const momentSchema = z.object({
   t: z.number(),
   r: numbers,
   u: numbers,
@@ -80,7 +80,7 @@ const firstOf = (line: string): unknown => {
   return value;
 };
 
-export const headerOf = (line: string): z.infer<typeof headerSchema> =>
+const headerOf = (line: string): z.infer<typeof headerSchema> =>
   checked(headerSchema, cleaned(firstOf(line)));
 
 const factsOf = (
@@ -128,7 +128,7 @@ const remembered = ({ instances, services, nodes, series }: Memory, blank: Clust
 });
 
 /** The newest observation of each subject at the start, as it is written. `start` fits `startSchema`. */
-export const subjectsIn = (start: unknown, targets: readonly CheckTarget[]): Map<string, unknown> => {
+const subjectsIn = (start: unknown, targets: readonly CheckTarget[]): Map<string, unknown> => {
   const { facts } = start as {
     readonly facts: {
       readonly checks: readonly { readonly results: readonly unknown[]; readonly last?: number }[];

@@ -30,7 +30,7 @@ type TwinOptions = Pick<LinksOptions, 'nodes' | 'clock' | 'onState'>;
 const ROUND_TRIP_MS = 10;
 /** How often a connection checks that its node is there. */
 const ALIVE_MS = 1000;
-export const UNREACHABLE: SshFailure = {
+const UNREACHABLE: SshFailure = {
   kind: 'timeout',
   detail: 'no answer from the node',
   remedy: 'check its power and its network',

@@ -2,10 +2,8 @@
 
 import { beginFile } from '../../../../src/history/recording/encode.ts';
 import type { Recorded } from '../../../../src/history/recording/moment.ts';
-import { subjectName } from '../../../../src/model/cause.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
-import { formatAge } from '../../../../src/model/text/durations.ts';
 import { reduce } from '../../../../src/state/reduce.ts';
 import type { AppState } from '../../../../src/state/state.ts';
 import { createAppStore } from '../../../../src/state/store.ts';
@@ -57,28 +55,3 @@ export const judgementOf = ({ atMs, facts, instances, services, nodes, ...cluste
     word: word.replace(/^\d+ ms$/u, 'fast'),
   })),
 });
-
-/** The judgement with places instead of names, to compare clusters that differ only in these. */
-export const withoutNames = (cluster: Cluster) => {
-  const { atMs, verdict, counts, instances, services, nodes, causes, capabilities } = cluster;
-  const places = new Map(
-    [nodes, services, instances].flatMap((all) => [...all.keys()].map((id, place) => [id, place] as const)),
-  );
-  /** A step has no place of its own, but its node has. */
-  const placeOf = (id: string) => places.get(id) ?? places.get(id.replace(/^.*@/u, ''));
-  return {
-    ...{ verdict, counts, capabilities: capabilities.map(({ state }) => state) },
-    nodes: [...nodes.values()].map((one) => [one.verdict, one.reachable, one.sinceMs, one.reason?.kind]),
-    services: [...services.values()].map((one) => [one.verdict, one.quorum?.standing, one.sinceMs]),
-    instances: [...instances.values()].map((one) => [
-      ...[one.verdict, one.reason?.kind, one.sinceMs, one.raft, one.unit?.sub],
-      one.blockedBy && placeOf(one.blockedBy.service),
-    ]),
-    causes: causes.map((cause) => ({
-      ...{ kind: cause.kind, verdict: cause.verdict, obstacle: cause.obstacle },
-      // A copy has the dates of certificates only as exactly as the screen says them.
-      changed: cause.isOlder ? formatAge(atMs - cause.changed.fromMs) : cause.changed,
-      ...{ subjects: cause.subjects.map(subjectName).map(placeOf), explains: cause.explains.map(placeOf) },
-    })),
-  };
-};
