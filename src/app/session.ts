@@ -29,7 +29,7 @@ import type { Network } from '../observe/network.ts';
 import type { Inbox } from '../observe/poll/inbox.ts';
 import { nodeCollectors } from '../observe/poll/node-collector.ts';
 import { createPoller } from '../observe/poll/poller.ts';
-import { sparingPorts } from '../observe/poll/quiet-ports.ts';
+import { withQuietPorts } from '../observe/poll/quiet-ports.ts';
 import type { Links } from '../observe/ssh/control.ts';
 import { waitAtMost } from '../observe/ssh/wait.ts';
 import { inspectUnits } from '../observe/systemd/inspect.ts';
@@ -150,7 +150,7 @@ export const createSession = ({
   const tasks = pollTasks({
     config,
     nodes,
-    probe: sparingPorts({ probe: prober.probe, link, intervalMs: poll.intervalMs, clock }),
+    probe: withQuietPorts({ probe: prober.probe, link, intervalMs: poll.intervalMs, clock }),
     clock,
     observe,
     push: inbox.push,

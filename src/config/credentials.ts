@@ -1,5 +1,5 @@
 /**
- * Reads what the checks and the questions to Prometheus present: certificates, keys and HTTP headers. The files are read
+ * Reads what the checks and the queries to Prometheus present: certificates, keys and HTTP headers. The files are read
  * once, at loading, so that an invalid one is reported before anything starts.
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto';

@@ -38,11 +38,11 @@ export const watchFiles = ({
   let known: string | undefined;
   let last: string | undefined;
   let timer: NodeJS.Timeout | undefined;
-  let isOver = false;
+  let isClosed = false;
   let polls = 0;
   const pollOnce = async (): Promise<void> => {
     const now = (await Promise.all(files().map(signOf))).join('\n');
-    if (isOver) return;
+    if (isClosed) return;
     known ??= now;
     polls = isUnsettled() ? polls + 1 : 0;
     if ((now !== known && now === last) || polls >= UNSETTLED_POLLS) {
@@ -55,7 +55,7 @@ export const watchFiles = ({
   };
   void pollOnce();
   return () => {
-    isOver = true;
+    isClosed = true;
     clearTimeout(timer);
   };
 };

@@ -6,7 +6,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 
 /** Undefined when the operator gave none, or there is no terminal to ask on. Never rejects. */
-export type AskPassword = (question: string) => Promise<string | undefined>;
+export type AskPassword = (prompt: string) => Promise<string | undefined>;
 
 export type SudoPassword = {
   /** The input for the commands of an action on the link's node, or why nothing can be sent. Never rejects. */

@@ -89,7 +89,7 @@ export const runConsole = async (
       if (isWaiting && !config.ui.screenReader && canPlaceCursor(env.TERM))
         warmUp({ store: app.store, theme: themeOf(config, context) });
       await loggedIn;
-      // The first questions leave before the first frame takes this thread.
+      // The first collectors start before the first frame takes this thread.
       await setImmediate();
     }
     if (stopped.aborted) return exitCode.ok;
@@ -284,7 +284,7 @@ const logIn = async (
 ): Promise<void> => {
   const onLine = (line: string): void => void stderr.write(`plasmatop: ${line}\n`);
   await lender.lend(async () => links?.logIn({ onLine, signal: stopped }));
-  // A question may have ended while a code was being typed.
+  // The prompt of ssh may have timed out while a code was being typed.
   store.dispatch({ kind: 'returned', isSudden: true });
   const [refused] = [...(links?.states() ?? [])].flatMap(([node, link]) =>
     link.state === 'failed' && needsPerson(link) ? [`no login to ${node}: ${link.failure.detail}`] : [],

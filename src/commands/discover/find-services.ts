@@ -183,7 +183,7 @@ export const showAsFound = (
   };
   const end = new AbortController();
   const stopped = end.signal;
-  /** The questions to the nodes leave at once. */
+  /** The commands for the nodes leave at once. */
   const begin = (app: App) => {
     const isCalmFor = (node: NodeName, ms: number) =>
       hasNoSignalSince(app.signalFeed(node), context.clock.monotonic() - ms);

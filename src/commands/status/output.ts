@@ -79,7 +79,7 @@ const askedLines = (cluster: Cluster, { subjects, explains }: RootCause): readon
     instance === undefined || !unitDiagnosticsOf(instance, cluster)?.sockets
       ? []
       : diagnosticsRows(instance, cluster);
-  const rows = asked.map(([question, answer]) => [`      ${question}`, answer]);
+  const rows = asked.map(([label, answer]) => [`      ${label}`, answer]);
   return rows.length === 0 ? [] : [`    asked about ${instance?.id}`, ...alignColumns(rows)];
 };
 

@@ -88,7 +88,7 @@ const hasSamples = (check: WrittenCheck, { answer }: ProbeResult): boolean =>
 
 /**
  * It passes or fails as this check does, or tells at least its role, as a member without a leader does. Of
- * several questions to a program with a protocol of its own, only the expected answer shows the right one.
+ * several checks to a program with a protocol of its own, only the expected answer shows the right one.
  */
 const isTelling = (check: WrittenCheck, result: ProbeResult): boolean =>
   result.ok ||
@@ -431,7 +431,7 @@ const unlessHanging = async (
   let hasAnswered = false;
   let silence: ProbeResult | undefined;
   const probe: Prober['probe'] = async (target, stopped) => {
-    // Each further question would take as long.
+    // Each further check would take as long.
     if (silence !== undefined) return silence;
     const result = await prober.probe(target, stopped);
     if (target.spec.kind === 'tcp') return result;

@@ -69,15 +69,15 @@ const REFUSED_LOOKS = 30;
 /** A program may open a port without a signal of systemd. So even a calm node is asked at one of so many looks. */
 const CALM_LOOKS = 6;
 
-/** Undefined if the node gave no whole answer. `isShared`: false for a question that takes its time. */
+/** Undefined if the node gave no whole answer. `isShared`: false for a command that takes its time. */
 const answerOf = async <T>(
   link: Link | undefined,
-  question: string,
+  command: string,
   parse: (text: string) => T | undefined,
   signal: AbortSignal,
   isShared = true,
 ): Promise<T | undefined> => {
-  const ended = await link?.runLine(question, {
+  const ended = await link?.runLine(command, {
     timeoutMs: ANSWER_MS,
     signal,
     maxBytes: ANSWER_BYTES,
@@ -127,7 +127,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
   /** Members that gave no answer. They are asked again when there is news. */
   const mute = new Set<string>();
   const unitsOf = async (name: NodeName): Promise<readonly FoundUnit[] | undefined> => {
-    // The long question comes last: behind it, each short one would give up waiting and start its own ssh.
+    // The long command comes last: behind it, each short one would give up waiting and start its own ssh.
     const [ofAccount = [], units] = await Promise.all([
       answerOf(link(name), userUnitsLine, parseUserUnits, signal),
       answerOf(link(name), unitsLine, parseUnits, signal),

@@ -155,20 +155,20 @@ const sudo: Command = (shell, args) => {
   if (rest.length === 0) return args.includes('-v') ? done('') : failed('usage: sudo -n command\n', 1);
   const allowed = shell.world.scenario.sudoers?.get(shell.node);
   const may = allowed === undefined || (rest[0] === 'systemctl' && allowed.includes(rest[1] ?? ''));
-  const isQuestion = args.slice(0, from).includes('-l');
+  const isListing = args.slice(0, from).includes('-l');
   const path = `/usr/bin/${(rest[0] ?? '').replace(PATH, '')}`;
-  const command = `${isQuestion ? 'list ' : ''}${[path, ...rest.slice(1)].join(' ')}`;
+  const command = `${isListing ? 'list ' : ''}${[path, ...rest.slice(1)].join(' ')}`;
   const log = (refusal: string): void => {
     const where = `PWD=/home/${user} ; USER=root ; COMMAND=${command}`;
     shell.manager.logSession('sudo', `${user.padStart(8)} : ${refusal}${where}`, shell.world.nowMs);
   };
   // `sudo -l` needs no password for an account that may run some command without one.
-  if (!may && !(isQuestion && allowed.length > 0)) {
+  if (!may && !(isListing && allowed.length > 0)) {
     log('a password is required ; ');
     return failed('sudo: a password is required\n', 1);
   }
   log('');
-  if (isQuestion) return may ? done(`/usr/bin/${rest.join(' ')}\n`) : done('', 1);
+  if (isListing) return may ? done(`/usr/bin/${rest.join(' ')}\n`) : done('', 1);
   return runCommand({ ...shell, user: 'root' }, rest);
 };
 

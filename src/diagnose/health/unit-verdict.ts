@@ -208,12 +208,12 @@ const idle = (service: Service, unit: UnitFacts, snapshot: NodeUnits): UnitVerdi
   if (by !== undefined) return { ...down({ kind: 'skipped', by }), explainable: false };
   // A unit that is disabled at boot is not started by the boot target either.
   if (isDisabled(unit)) return down({ kind: 'stopped', how: 'disabled' });
-  const isOver = isBootOver(snapshot);
-  const inactive = isOver ? inactiveReasonOf(unit, service.requires, snapshot) : undefined;
+  const hasBooted = isBootOver(snapshot);
+  const inactive = hasBooted ? inactiveReasonOf(unit, service.requires, snapshot) : undefined;
   if (inactive?.kind !== 'left-behind') {
     if (unit.inactiveEnterMs || isUnloaded(unit))
       return down({ kind: 'stopped', how: 'stopped', end: endOf(unit) });
-    return down({ kind: 'stopped', how: isOver && wasDropped(unit) ? 'dropped' : 'not-since-boot' });
+    return down({ kind: 'stopped', how: hasBooted && wasDropped(unit) ? 'dropped' : 'not-since-boot' });
   }
   return {
     ...down({ kind: 'left-behind', of: 'service' }),

@@ -126,7 +126,7 @@ export const spanOf = (
   const standing = before !== undefined && isTrouble(before.verdict) ? before.faulty : [];
   const isNew = ({ verdict, faulty }: HeadlineSpan): boolean =>
     isTrouble(verdict) && (standing.length === 0 || faulty.some((name) => !standing.includes(name)));
-  const isOver = (one: HeadlineSpan): boolean =>
+  const hasEnded = (one: HeadlineSpan): boolean =>
     one.verdict === 'ok' ||
     (standing.length > 0 && one.verdict === before?.verdict && one.broken <= before.broken && !isNew(one));
   // Between a fault and what it has left, all may look well for one poll.
@@ -135,6 +135,6 @@ export const spanOf = (
   const after = all.slice(all.findLastIndex(isLikeWorst) + 1);
   return {
     fromMs: all.find((one) => one.fromMs >= onsetMs && one.fromMs < worstMs && isNew(one))?.fromMs ?? worstMs,
-    toMs: after.find((one, at) => isOver(one) && holds(one, after[at + 1]))?.fromMs,
+    toMs: after.find((one, at) => hasEnded(one) && holds(one, after[at + 1]))?.fromMs,
   };
 };

@@ -6,7 +6,7 @@ export type Span = { readonly fromMs: number; readonly toMs?: number; readonly i
 /** What begins so soon after its last end is the same one again. */
 export const SAME_MS = 30_000;
 
-type Run<Value> = { value: Value; fromMs: number; lastMs: number; isOver: boolean; isCut?: true };
+type Run<Value> = { value: Value; fromMs: number; lastMs: number; hasEnded: boolean; isCut?: true };
 
 export const createTracker = <Value extends object>() => {
   const runs = new Map<string, Run<Value>[]>();
@@ -21,28 +21,30 @@ export const createTracker = <Value extends object>() => {
     ): void => {
       for (const [id, value] of present) {
         const last = runs.get(id)?.at(-1);
-        if (last !== undefined && (!last.isOver || nowMs - last.lastMs < SAME_MS)) {
-          Object.assign(last, { value: merge(last.value, value), lastMs: nowMs, isOver: false });
+        if (last !== undefined && (!last.hasEnded || nowMs - last.lastMs < SAME_MS)) {
+          Object.assign(last, { value: merge(last.value, value), lastMs: nowMs, hasEnded: false });
         } else
-          runs.set(id, [...(runs.get(id) ?? []), { value, fromMs: nowMs, lastMs: nowMs, isOver: false }]);
+          runs.set(id, [...(runs.get(id) ?? []), { value, fromMs: nowMs, lastMs: nowMs, hasEnded: false }]);
       }
       for (const [id, run] of lastRuns()) {
-        if (!run.isOver && !present.has(id)) Object.assign(run, { lastMs: nowMs, isOver: !isUnclear(id) });
+        if (!run.hasEnded && !present.has(id))
+          Object.assign(run, { lastMs: nowMs, hasEnded: !isUnclear(id) });
       }
     },
     /** Nothing is known from here on. */
     end: (): void => {
-      for (const [, run] of lastRuns()) if (!run.isOver) Object.assign(run, { isOver: true, isCut: true });
+      for (const [, run] of lastRuns())
+        if (!run.hasEnded) Object.assign(run, { hasEnded: true, isCut: true });
     },
     /** Oldest first. */
     all: (): readonly (Value & Span & { readonly id: string })[] =>
       [...runs]
         .flatMap(([id, all]) =>
-          all.map(({ value, fromMs, lastMs, isOver, isCut }) => ({
+          all.map(({ value, fromMs, lastMs, hasEnded, isCut }) => ({
             ...value,
             id,
             fromMs,
-            ...(isOver ? { toMs: lastMs } : {}),
+            ...(hasEnded ? { toMs: lastMs } : {}),
             ...(isCut && { isCut }),
           })),
         )

@@ -140,7 +140,7 @@ export const openRecording = async (
   const within = ({ fromMs = Number.NEGATIVE_INFINITY, toMs = Number.POSITIVE_INFINITY }: Range = {}) => ({
     spans: spans.filter(({ startMs, untilMs }) => untilMs >= fromMs && startMs <= toMs),
     has: (atMs: number): boolean => atMs >= fromMs && atMs <= toMs,
-    isOver: (atMs: number): boolean => atMs > toMs,
+    isAfterRange: (atMs: number): boolean => atMs > toMs,
   });
 
   return {
@@ -150,10 +150,10 @@ export const openRecording = async (
     toMs: Math.max(...writers.map(({ endMs }) => endMs)),
     covers: (atMs) => spans.some(({ afterMs, untilMs }) => atMs > afterMs && atMs <= untilMs),
     moments: async function* (range) {
-      const { spans: chosen, has, isOver } = within(range);
+      const { spans: chosen, has, isAfterRange } = within(range);
       for (const span of chosen) {
         for await (const moment of momentsIn(span, () => range?.fromMs ?? Number.NEGATIVE_INFINITY)) {
-          if (isOver(moment.nowMs)) break;
+          if (isAfterRange(moment.nowMs)) break;
           if (has(moment.nowMs)) yield moment;
         }
       }

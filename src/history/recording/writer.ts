@@ -179,7 +179,7 @@ export const createRecorder = (options: RecorderOptions): Recorder => {
 
   let last: Cluster | undefined;
   /** The file is long enough. Or it cannot go on, because the configuration has changed, or moments were left out. */
-  const isOver = ({ startMs, out }: OpenFile, { cluster }: Recorded): boolean => {
+  const needsNewFile = ({ startMs, out }: OpenFile, { cluster }: Recorded): boolean => {
     const ageMs = clock.now() - startMs;
     return (
       cluster !== last ||
@@ -192,7 +192,7 @@ export const createRecorder = (options: RecorderOptions): Recorder => {
   return {
     record: (observations, before, after) => {
       if (isStopped || isFull()) return;
-      if (file === undefined || isOver(file, before)) file = open(before, after.nowMs);
+      if (file === undefined || needsNewFile(file, before)) file = open(before, after.nowMs);
       last = after.cluster;
       file.waiting += file.encoder.moment(observations, before, after);
       const hasNews =

@@ -44,7 +44,7 @@ export type VerbSpec = {
   readonly namesJobs?: true;
   /** The command is about systemd itself. The units only show whether it has worked. */
   readonly namesNothing?: true;
-  /** sudo is not asked about it in advance, because it logs each question. A try shows the right. */
+  /** sudo is not asked about it in advance, because it logs each `sudo -l`. A try shows the right. */
   readonly isUnasked?: true;
   /** It interrupts nothing, but may break the service: several targets always take turns. */
   readonly rolls?: true;

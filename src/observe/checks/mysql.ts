@@ -39,7 +39,7 @@ const QUIT = message(0, Buffer.from([1]));
 const ROLE_VARIABLES = ['read_only', 'wsrep_on', 'slave_running', 'slave_heartbeat_period'];
 
 /** Neither query needs a right. */
-const questions = (names: readonly string[]): readonly Buffer[] => {
+const queries = (names: readonly string[]): readonly Buffer[] => {
   const wanted = [...new Set([...ROLE_VARIABLES, ...names.filter((name) => /^\w{1,64}$/u.test(name))])];
   const list = wanted.map((name) => `'${name}'`).join(', ');
   return ['variables', 'status'].map((which) =>
@@ -80,7 +80,7 @@ const parts = (received: Buffer): readonly [readonly Message[], readonly Message
 const mysqlReplies = (received: Buffer, names: readonly string[]): readonly Buffer[] => {
   const [before, after] = parts(received);
   const empty = before.filter(isEnd).map(({ number }) => message((number + 1) % 256, Buffer.alloc(0)));
-  return after === undefined ? empty : [...empty, ...questions(names), QUIT];
+  return after === undefined ? empty : [...empty, ...queries(names), QUIT];
 };
 
 /** Two tables with two ends each. */

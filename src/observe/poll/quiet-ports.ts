@@ -76,10 +76,10 @@ type Accepted = {
 };
 
 /** Returns a `probe` that connects only where the node's word is not enough. A failure is always that of a connection. */
-export const sparingPorts = ({ probe, link, intervalMs, clock }: QuietOptions): Prober['probe'] => {
+export const withQuietPorts = ({ probe, link, intervalMs, clock }: QuietOptions): Prober['probe'] => {
   const accepted = new Map<CheckId, Accepted>();
   const periodOf = createPeriods();
-  /** The newest question to each node, which serves all its checks until `untilMs`. */
+  /** The newest request to each node, which serves all its checks until `untilMs`. */
   const asked = new Map<NodeName, { untilMs: number; readonly answer: Promise<Listeners | undefined> }>();
 
   const listenersOf = (node: NodeName, signal: AbortSignal): Promise<Listeners | undefined> | undefined => {
@@ -89,11 +89,11 @@ export const sparingPorts = ({ probe, link, intervalMs, clock }: QuietOptions): 
     const known = asked.get(node);
     if (known !== undefined && nowMs < known.untilMs) return known.answer;
     const answer = askListeners(way, signal).then((found) => {
-      question.untilMs = nowMs + (found === 'untold' ? UNTOLD_MS : intervalMs / 2);
+      request.untilMs = nowMs + (found === 'untold' ? UNTOLD_MS : intervalMs / 2);
       return typeof found === 'string' ? undefined : found;
     });
-    const question = { untilMs: Number.POSITIVE_INFINITY, answer };
-    asked.set(node, question);
+    const request = { untilMs: Number.POSITIVE_INFINITY, answer };
+    asked.set(node, request);
     return answer;
   };
 

@@ -77,7 +77,7 @@ const REMEDIES: Readonly<Record<number, string>> = {
   401: 'give it a token or password: prometheus.headers names a file with "Authorization: …"',
   403: 'give it a token or password: prometheus.headers names a file with "Authorization: …"',
   404: 'check prometheus.url: Mimir has the API under /prometheus, VictoriaMetrics under /select/0/prometheus',
-  422: 'Prometheus refuses questions of this size: load the rules of "plasmatop metrics --rules"',
+  422: 'Prometheus refuses queries of this size: load the rules of "plasmatop metrics --rules"',
 };
 
 const refusal = (status: number, body: unknown, mask: Mask): Trouble => {

@@ -8,7 +8,7 @@ import { waitAtMost } from './wait.ts';
  * After this many refusals in a row the other nodes are not asked about: a wrong key is usually wrong on every node.
  */
 const REFUSALS_IN_ROW = 3;
-/** How long the nodes behind a jump host get to tell whether they have questions of their own. */
+/** How long the nodes behind a jump host get to tell whether they have prompts of their own. */
 const BEHIND_MS = 10_000;
 
 /** When each login was last asked about, as a serial number. */
@@ -50,7 +50,7 @@ export const askAll = async (
     onLine(`${name}: ${login.problem()?.detail}`);
     onLine(`${name}: ssh asks now; a security key may want to be touched`);
     const now = await login.connect(person);
-    // Ctrl-C cancels all remaining questions, not only this one.
+    // Ctrl-C cancels all remaining prompts, not only this one.
     if (now.state === 'failed' && now.failure.kind === 'cancelled') return;
     refusals = now.state === 'up' ? 0 : refusals + 1;
     const behind = nodes.map((node) => [...before(node.login), node].map((one) => one.login));

@@ -67,9 +67,9 @@ export type Preflight = {
   /** True when ssh can use the terminal to ask for a password or to confirm a host key. */
   readonly interactive: boolean;
   readonly write: (line: string) => void;
-  /** Limit for all connects without questions together, ms. */
+  /** Limit for all connects without prompts together, ms. */
   readonly timeoutMs?: number;
-  /** Cancels the running attempts and questions, and asks no more. */
+  /** Cancels the running attempts and prompts, and asks no more. */
   readonly signal?: AbortSignal;
 };
 
@@ -92,7 +92,7 @@ export type Links = {
   readonly underWay: () => Promise<void>;
   /** Tries the logins again that wait for a person. ssh asks on the terminal, once for all nodes behind a jump host. */
   readonly logIn: (person: Person) => Promise<void>;
-  /** Logs in over a connection of its own, by the same way, and tells how; asks no questions. */
+  /** Logs in over a connection of its own, by the same way, and tells how; shows no prompts. */
   readonly testLogin: (node: NodeName, signal: AbortSignal) => Promise<LoginResult>;
   /**
    * Changes the set of nodes: known ones keep their connection, removed ones are disconnected, and new ones connect

@@ -1,6 +1,6 @@
 /**
  * Logs in to each jump host once, for all hosts behind it. Left to itself, ssh starts another ssh for each of them, to
- * which BatchMode does not apply: without a terminal it answers every question with an empty word, until the account is
+ * which BatchMode does not apply: without a terminal it answers every prompt with an empty word, until the account is
  * locked.
  */
 import { access, constants, writeFile } from 'node:fs/promises';
@@ -114,7 +114,7 @@ const NO_ASKPASS: SshFailure = {
 };
 
 /** For a ProxyCommand that cannot be shared. Undefined if the script cannot run: ssh takes that for an empty answer. */
-const withoutQuestions = async (to: SshEndpoint, command: string): Promise<SshEndpoint | undefined> => {
+const withoutPrompts = async (to: SshEndpoint, command: string): Promise<SshEndpoint | undefined> => {
   const askpass = `${to.controlPath}.ask`;
   try {
     await writeFile(askpass, NO_PERSON, { mode: 0o700 });
@@ -186,7 +186,7 @@ export const createJumps = ({ endpointFor, clock }: JumpsOptions): Jumps => {
     if (hop === undefined) {
       if (proxyCommand === undefined) return to;
       // The proxy of SSSD logs in nowhere.
-      return (await withoutQuestions(to, proxyCommand)) ?? (proxied ? NO_ASKPASS : to);
+      return (await withoutPrompts(to, proxyCommand)) ?? (proxied ? NO_ASKPASS : to);
     }
 
     const key = JSON.stringify(hop);

@@ -136,7 +136,7 @@ const asRefusal = (failure: SshFailure, stderr: string): SshFailure =>
 
 const CANCELLED: SshFailure = { kind: 'cancelled', detail: 'stopped before it was through', remedy: '' };
 
-/** Logs in once, runs `true` and reports how; never rejects and asks no questions. */
+/** Logs in once, runs `true` and reports how; never rejects and shows no prompts. */
 export const testLogin = async (
   endpoint: SshEndpoint,
   clock: Clock,

@@ -25,7 +25,7 @@ export type Login = {
   readonly problem: () => SshFailure | undefined;
   /** The login was refused, and only a person can start another attempt. */
   readonly hasGivenUp: () => boolean;
-  /** Connects unless already connected, also after a refusal. ssh asks questions only if there is a person. */
+  /** Connects unless already connected, also after a refusal. ssh prompts only if there is a person. */
   readonly connect: (person?: Person) => Promise<LinkState>;
   /**
    * Resolves to undefined when there is a connection, otherwise to the reason why not. It waits for an attempt that is
@@ -152,7 +152,7 @@ export const createLogin = (deps: LoginDeps): Login => {
     }
     const started = await startInTurn(endpoint, signal, person);
     if (!started.ok) {
-      // A question that was not answered has changed nothing.
+      // A prompt that was not answered has changed nothing.
       if (person === undefined || started.failure.kind !== 'cancelled' || before === undefined)
         return fail(started.failure);
       fail(before);
@@ -166,7 +166,7 @@ export const createLogin = (deps: LoginDeps): Login => {
   };
 
   const connect: Login['connect'] = async (person) => {
-    // The current attempt may not be allowed to ask questions: wait for its end, then start one that is.
+    // The current attempt may not be allowed to prompt: wait for its end, then start one that is.
     const under = connecting && (await connecting);
     if (closing.signal.aborted || person?.signal?.aborted) return state;
     if (connection?.alive() || (under !== undefined && person === undefined)) return state;

@@ -49,11 +49,11 @@ export type MasterOptions = {
   readonly signal: AbortSignal;
   /** Given if ssh may ask on the terminal. Receives its output until the login is through, by lines and sanitised. */
   readonly onLine?: ((line: string) => void) | undefined;
-  /** Called when a login without questions turns out to wait for a step in the browser. It then gets more time. */
+  /** Called when a login without prompts turns out to wait for a step in the browser. It then gets more time. */
   readonly onApproval: (why: SshFailure) => void;
 };
 
-/** ssh shares the terminal here, so Ctrl-C at its question ends it directly. */
+/** ssh shares the terminal here, so Ctrl-C at its prompt ends it directly. */
 const INTERRUPTED: SshFailure = { kind: 'cancelled', detail: 'interrupted on the terminal', remedy: '' };
 
 const exists = (path: string): Promise<boolean> =>

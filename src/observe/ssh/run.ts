@@ -13,7 +13,7 @@ let isListening = false;
 
 /**
  * Options for execa that start a separate session. Otherwise a Ctrl-C or Ctrl-\ meant for a program in the foreground
- * would end every connection. An ssh that asks questions on the terminal must not use them.
+ * would end every connection. An ssh that prompts on the terminal must not use them.
  */
 export const DETACHED = { detached: true } as const;
 

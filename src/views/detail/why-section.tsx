@@ -67,13 +67,13 @@ export const WhySection = ({ instance }: { readonly instance: InstanceState }) =
   );
 };
 
-/** What its node has answered to the second question. */
+/** The diagnostics that were collected from the node. */
 export const AskedSection = ({ instance }: { readonly instance: InstanceState }) => {
   const asked = diagnosticsRows(instance, shown(useAppState()).cluster);
   return asked.length === 0 ? null : (
     <Section title={`Asked on ${instance.node}`}>
-      {asked.map(([question, answer]) => (
-        <Field key={question} label={question}>
+      {asked.map(([label, answer]) => (
+        <Field key={label} label={label}>
           {answer}
         </Field>
       ))}

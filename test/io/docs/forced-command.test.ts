@@ -128,7 +128,7 @@ describe('the forced command', () => {
     ['who wrote to the log of sudo', remoteCommand(accountsCommand(['0'])), /^root:/],
     ['its ports', partsLine(LISTENERS_PARTS), /ran ss -n -t state listening/],
     [
-      'the second question',
+      'the diagnostics',
       partsLine(diagnosticsParts(units, [process.pid], ['localhost'])),
       /TasksMax[\s\S]*ran ss[\s\S]*STREAM/,
     ],

@@ -48,7 +48,7 @@ const checkFactsSchema = z.object({
   ),
 });
 
-/** An older recording lacks the answers to newer questions. */
+/** An older recording lacks the answers of newer collectors. */
 const latestAnswers = Object.fromEntries(
   ANSWER_NAMES.map((name) => [
     name,

@@ -4,7 +4,7 @@ import { targetOf } from '../../../../src/config/discovery/choose-checks.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createProber } from '../../../../src/observe/checks/prober.ts';
 import { RENEW_MS } from '../../../../src/observe/checks/renewal.ts';
-import { sparingPorts } from '../../../../src/observe/poll/quiet-ports.ts';
+import { withQuietPorts } from '../../../../src/observe/poll/quiet-ports.ts';
 import { linksTo } from '../../../helpers/open-links.ts';
 import { createServers } from '../../../helpers/servers.ts';
 import { answer, type SshServerOptions, startSshServer } from '../../../helpers/ssh-server.ts';
@@ -25,7 +25,7 @@ const watch = async (node: SshServerOptions = {}, intervalMs?: number) => {
     random: Math.random,
   });
   let [nowMs, connects] = [0, 0];
-  const probe = sparingPorts({
+  const probe = withQuietPorts({
     probe: (...check) => {
       connects += 1;
       return prober.probe(...check);

@@ -1,4 +1,4 @@
-/** Puts the second question to this machine, over a real sshd. */
+/** Collects the diagnostics of this machine, over a real sshd. */
 
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';

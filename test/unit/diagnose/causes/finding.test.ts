@@ -1,4 +1,4 @@
-/** The answers to the second question name the cause, and decide the step. */
+/** The diagnostics of a node name the cause, and decide the step. */
 import { expect, test } from 'vitest';
 import { diagnosticsRows } from '../../../../src/diagnose/clues/diagnostics.ts';
 import { nextSteps } from '../../../../src/diagnose/clues/next-steps.ts';
