@@ -162,19 +162,19 @@ export const mayRunEntries = ({
     ? [{ label: 'possible', text: 'now: the reason for the refusal is gone', tone: 'ok' }]
     : listed('refused', plan.refusals, 'down');
 
-/** "iam has hit its start limit: reset-failed clears it first"; undefined unless a command of the plans does that. */
-const clearedLimitText = (plans: readonly Plan[], facts: ClusterFacts): string | undefined => {
+/** Names a start limit that a command of the plans clears. It is no warning, so it stands after votes and users. */
+export const clearedLimitEntries = (plans: readonly Plan[], facts: ClusterFacts): readonly Entry[] => {
   const [unit] = plans.flatMap(({ target, commands }) => {
     const cleared = commands.slice(0, -1).flat();
     const units = facts.units.get(target.node)?.units ?? [];
     return units.filter((one) => hitStartLimit(one) && cleared.includes(systemdName(one.unit)));
   });
-  return unit && `${unitLabel(unit.unit)} has hit its start limit: reset-failed clears it first`;
+  return plainWhen('limit', unit && `the start limit of ${unitLabel(unit.unit)} is cleared first`, 'plain');
 };
 
-/** Warns of a start limit that the account has no right to clear, or names one that is cleared. */
+/** Warns of a start limit that the account has no right to clear. */
 export const limitEntries = (plans: readonly Plan[], facts: ClusterFacts, nowMs: number): readonly Entry[] =>
-  plainWhen('limit', startLimitDoubt(plans, facts, nowMs) ?? clearedLimitText(plans, facts), 'degraded');
+  plainWhen('limit', startLimitDoubt(plans, facts, nowMs), 'degraded');
 
 /** Warns of units that systemd would not start now. `isNamed`: the node is said, too. */
 export const skipEntries = (plans: readonly Plan[], isNamed = false): readonly Entry[] =>
@@ -246,6 +246,7 @@ export const entriesOf = (
   const doubt = plainWhen('rights', rightsDoubt(node, rights), 'degraded');
   const skips = [...skipEntries([plan]), ...warningEntries([plan], state.cluster)];
   const limit = limitEntries([plan], state.facts, state.cluster.atMs);
+  const cleared = clearedLimitEntries([plan], state.facts);
   const safer = plainWhen('safer', saferThan(plan, state.cluster), 'degraded');
   if (!isBrief) {
     return [
@@ -263,6 +264,7 @@ export const entriesOf = (
       ...recent,
       ...along,
       ...safer,
+      ...cleared,
     ];
   }
   const matters = [...skips, ...behind, ...limit, ...pending, ...quorum, ...users, ...recent, ...safer];

@@ -13,6 +13,7 @@ import { listNames } from '../../model/text/name-lists.ts';
 import type { Topology } from '../../model/topology.ts';
 import type { AppState, RolloutDialog } from '../../state/state.ts';
 import {
+  clearedLimitEntries,
   effectEntries,
   hazardEntries,
   isQuorumAtStake,
@@ -203,5 +204,6 @@ export const rolloutEntries = (
         ...effectEntries(plans),
         ...safer,
         ...gate,
+        ...clearedLimitEntries(plans, facts),
       ];
 };

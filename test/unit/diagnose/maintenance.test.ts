@@ -72,7 +72,7 @@ const verdictWithoutMaintenance = (world: World) => judged(world).headline.verdi
 describe('maintenance', () => {
   it('pages nobody and has no steps, but is not green, and runs out', async () => {
     const before = broken(['fiberlb@node02']);
-    expect(statusText(judged(before))).toMatch(/\n {2}1 .*\n +plasmatop restart chainfire@node02\n/u);
+    expect(statusText(judged(before))).toMatch(/\n {2}1 .*\n +plasmatop restart fiberlb@node02\n/u);
     const world = await withWindow(before, NODE02);
     const cluster = judged(world);
     expect(cluster.headline).toMatchObject({ verdict: 'degraded', verdictWithoutMaintenance: 'ok' });

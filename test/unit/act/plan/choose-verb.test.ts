@@ -4,7 +4,7 @@ import { planAction } from '../../../../src/act/plan/plan.ts';
 import type { ActionTarget, Verb } from '../../../../src/model/action.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { limitEntries } from '../../../../src/views/confirm/confirm-entries.ts';
+import { clearedLimitEntries } from '../../../../src/views/confirm/confirm-entries.ts';
 import { healthyWorld, inventoryOf } from '../world.ts';
 
 const NOW = 1_800_000_000_000;
@@ -96,14 +96,11 @@ describe('the verb that a target needs', () => {
   it('says that it clears a start limit, of its own units alone', () => {
     const cluster = clusterWith({ 'fiberlb.service': FAILED, 'iam.service': DEAD });
     const said = (name: string) =>
-      limitEntries(
+      clearedLimitEntries(
         [planAction({ verb: 'start', target: service(name), cluster, sudo: true })],
         cluster.facts,
-        NOW,
       );
-    expect(said('fiberlb')).toMatchObject([
-      { text: 'fiberlb has hit its start limit: reset-failed clears it first' },
-    ]);
+    expect(said('fiberlb')).toMatchObject([{ text: 'the start limit of fiberlb is cleared first' }]);
     expect(said('iam')).toEqual([]);
   });
 

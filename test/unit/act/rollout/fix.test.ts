@@ -266,7 +266,7 @@ it('starts no unit that was stopped as maintenance', () => {
     by: 'mara',
     untilMs: Infinity,
   } as const;
-  const facts = { ...cluster.facts, planned: new Map([['node03', [work]]]) };
+  const facts = { ...cluster.facts, maintenance: new Map([['node03', [work]]]) };
   const { steps, leftOut } = planSeveral({ verb: 'fix', cluster: { ...cluster, facts }, sudo: false });
   expect(shown?.plan.starts).toContain('flaredb.service');
   expect(steps.flatMap(({ plan }) => plan.starts)).not.toContain('flaredb.service');
