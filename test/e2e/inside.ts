@@ -25,16 +25,16 @@ const sink = (): { readonly stream: NodeJS.WriteStream; readonly text: () => str
   };
 };
 
-/**
- * Runs without a terminal. Tests that end the program by a signal, set its environment or check what it leaves behind
- * need `runProgram`.
- */
-export const runInside = async (words: readonly string[]): Promise<ProgramEnd> => {
+/** Runs without a terminal. Tests that end the program by a signal or check what it leaves behind need `runProgram`. */
+export const runInside = async (
+  words: readonly string[],
+  { cwd = repository, env = {} }: { readonly cwd?: string; readonly env?: NodeJS.ProcessEnv } = {},
+): Promise<ProgramEnd> => {
   const [out, err] = [sink(), sink()];
   const environment = {
     ...{
-      env: { ...process.env, XDG_STATE_HOME: usedStateHome(), PLASMATOP_TEST_NO_STRETCH: '1' },
-      cwd: repository,
+      env: { ...process.env, XDG_STATE_HOME: usedStateHome(), PLASMATOP_TEST_NO_STRETCH: '1', ...env },
+      cwd,
       home: homedir(),
     },
     ...{ stdout: out.stream, stderr: err.stream },

@@ -1,168 +1,155 @@
-/** Tests every way to leave the console. Nothing stays behind, and actions that continue are named. */
-import { existsSync, readFileSync } from 'node:fs';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+/** Tests every way in which the program ends: the terminal is as it was before, and nothing stays behind. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, writeFileSync } from 'node:fs';
+import type { Socket } from 'node:net';
+import { dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { expect, it, onTestFinished } from 'vitest';
+import { createServers } from '../helpers/servers.ts';
 import { waitFor } from '../helpers/wait-for.ts';
-import { sayYes } from './answer.ts';
-import { type DemoCluster, startDemoCluster } from './demo-cluster.ts';
-import { launch, type ProcessSession, program } from './driver.ts';
-import { childOf, isAlive, socketDirectoriesOf, sshClientsOf, sshMastersOf } from './processes.ts';
-import { variantOf } from './variant.ts';
+import { program } from './driver.ts';
+import {
+  consoleOn,
+  expectNormalScreen,
+  HEALTHY,
+  ownBash,
+  ownCluster,
+  ownConsole,
+  ownDirectory,
+  ownSession,
+  untilNothingLeft,
+} from './owned.ts';
+import { childOf, socketDirectoriesOf, sshClientsOf, sshMastersOf } from './processes.ts';
 
-const HEALTHY = /All 9 services on 3 nodes are healthy/;
-/** An exit that waits for an unreachable node takes longer than this; any other exit ends long before it. */
-const AT_ONCE_MS = 4000;
-
-const sessions: ProcessSession[] = [];
-afterEach(() => {
-  for (const session of sessions.splice(0)) session.dispose();
-});
-const open = (configFile: string, ...args: string[]): ProcessSession => {
-  const session = launch({ args: ['--config', configFile, ...args], columns: 100, rows: 30 });
-  sessions.push(session);
-  return session;
+/** A node that accepts connections and stays silent. ssh waits for it longer than a test may take. */
+const silentNode = async () => {
+  const servers = createServers();
+  onTestFinished(servers.closeAll);
+  const connections = new Set<Socket>();
+  const { port } = await servers.tcp((socket) => {
+    connections.add(socket);
+    socket.resume().on('close', () => connections.delete(socket));
+  });
+  const configFile = join(ownDirectory(), 'plasmatop.yaml');
+  const nodes = [{ name: 'node01', address: '127.0.0.1', ssh: '127.0.0.1', services: ['iam'] }];
+  const ssh = { options: [`Port=${port}`, 'ConnectTimeout=600'] };
+  writeFileSync(configFile, JSON.stringify({ topology: 'plasmacloud', nodes, ssh }), { mode: 0o600 });
+  return { configFile, connections };
 };
 
-/** Resolves with the exit code. Fails if the exit takes long or leaves something behind. */
-const expectPromptEnd = async (session: ProcessSession): Promise<number> => {
-  const late = new Promise<never>((_, reject) => {
-    setTimeout(() => reject(new Error(`still running\n${session.text()}`)), AT_ONCE_MS).unref();
-  });
-  const { code } = await Promise.race([session.exited, late]);
-  expect(await sshClientsOf(session.pid)).toEqual([]);
-  expect(socketDirectoriesOf(session.pid)).toEqual([]);
-  expect(session.alternate()).toBe(false);
-  expect(session.cursorShown()).toBe(true);
-  return code;
-};
-
-describe('a console with an unreachable node', () => {
-  let cluster: DemoCluster;
-  beforeAll(async () => {
-    cluster = await startDemoCluster('--scenario', 'node-loss', '--speed', '20');
-    await waitFor(async () => expect((await cluster.run('status')).stdout).toMatch(/unreachable/));
-  });
-  afterAll(() => cluster?.stop());
-
-  it('ends at once at q', async () => {
-    const session = open(cluster.configFile);
-    await session.until(/node02 is unreachable/);
-    session.type('q');
-    expect(await expectPromptEnd(session)).toBe(0);
-  });
-
-  it('ends at a signal before the screen has opened', async () => {
-    const session = open(cluster.configFile);
-    await waitFor(async () => expect(await sshClientsOf(session.pid)).not.toEqual([]));
-    expect(session.alternate()).toBe(false);
-    session.kill('SIGTERM');
-    expect(await expectPromptEnd(session)).toBe(143);
-    expect(session.output()).not.toContain('\u001b[?1049h');
-  });
+it('a key or a signal ends the console without waiting for a silent node, and the shell gets its modes back', async () => {
+  const bash = await ownBash(await silentNode());
+  const ends = { q: 0, 'ctrl-c': 0, SIGTERM: 143, SIGHUP: 129, SIGINT: 130 };
+  for (const [how, code] of Object.entries(ends)) {
+    bash.type('$CONSOLE\r');
+    await bash.until(/SERVICE/u);
+    const pid = await childOf(bash.pid);
+    if (how.startsWith('SIG')) process.kill(pid, how);
+    else await bash.press(how);
+    expect(await bash.untilRestored(), how).toBe(code);
+    expectNormalScreen(bash);
+    await untilNothingLeft(pid);
+  }
 });
 
-describe('a console on a healthy cluster', () => {
-  let cluster: DemoCluster;
-  beforeAll(async () => {
-    // The cluster runs at real speed, so that the action still runs when the console ends.
-    cluster = await startDemoCluster();
-  });
-  afterAll(() => cluster?.stop());
+it('a signal ends the console and doctor while they log in', async () => {
+  const node = await silentNode();
+  const words = consoleOn(node);
+  for (const command of [words, [...words, 'doctor'] as const]) {
+    const session = ownSession({ command });
+    await waitFor(() => expect(node.connections.size).toBeGreaterThan(0));
+    session.kill('SIGINT');
+    expect((await session.exited).code).toBe(130);
+    expectNormalScreen(session);
+    await untilNothingLeft(session.pid);
+    await waitFor(() => expect(node.connections.size).toBe(0));
+  }
+});
 
-  it('stays open at q while an action runs, and Ctrl-C shows and records that the action continues', async () => {
-    const variant = variantOf(cluster);
-    try {
-      const session = open(variant.configFile);
-      await session.until(HEALTHY);
-      session.type('/', 'k8shost', 'enter');
-      await session.until(/filter k8shost/);
-      session.type('g', 'right', 'down', 'down');
-      await session.until(/❯\W+node02/);
-      session.type('r');
-      await session.until(/Restart k8shost on node02/);
-      await sayYes(session);
-      await session.until((text) => !text.includes('Restart k8shost on node02'));
-      session.type('4');
-      await session.until(/restart k8shost@node02.*(?:runs on node02|not green)/s);
-      session.type('q', 'q');
-      await session.until(/restart k8shost@node02 is still running; Ctrl-C quits/);
-      session.type('ctrl-c');
-      expect(await expectPromptEnd(session)).toBe(0);
-      expect(session.text()).toMatch(
-        /restart k8shost@node02: no longer watched; .*systemd continues what was sent/,
-      );
-      const lines = readFileSync(variant.auditFile, 'utf8').trim().split('\n');
-      expect(lines.map((line) => JSON.parse(line) as unknown)).toMatchObject([
-        { phase: 'intent', unit: 'k8shost.service' },
-        { phase: 'outcome', outcome: 'cancelled' },
-      ]);
-    } finally {
-      variant.remove();
-    }
-  });
+it('a crash, while the screen loads or as soon as it is there, restores the terminal and keeps the error', async () => {
+  const command = consoleOn(await ownCluster());
+  for (const entry of [1, 2]) {
+    const bomb = `const { stdout } = process, write = stdout.write.bind(stdout);
+      let entries = 0;
+      stdout.write = (text, ...rest) => {
+        if (String(text).includes('\\u001b[?1049h') && ++entries === ${entry})
+          setImmediate(() => { throw new Error('the bomb of the test'); });
+        return write(text, ...rest);
+      };`;
+    const NODE_OPTIONS = `--import data:text/javascript,${encodeURIComponent(bomb)}`;
+    const session = ownSession({ command, env: { NODE_OPTIONS } });
+    expect((await session.exited).code).toBe(1);
+    expectNormalScreen(session);
+    expect(session.output()).toContain('the bomb of the test');
+  }
+});
 
-  it('leaves no ssh connections behind after kill -9', async () => {
-    // Started from a shell, as usual. If the first process of the terminal ended, the ssh clients would, too.
-    const shell = launch({
-      args: [],
-      command: [
-        'sh',
-        '-c',
-        '"$@"; read never',
-        'sh',
-        process.execPath,
-        program,
-        '--config',
-        cluster.configFile,
-      ],
-    });
-    sessions.push(shell);
-    await shell.until(HEALTHY);
-    const other = open(cluster.configFile);
-    await other.until(HEALTHY);
-    const killed = await childOf(shell.pid);
-    expect(await sshMastersOf(killed)).toHaveLength(3);
-    process.kill(killed, 'SIGKILL');
-    await waitFor(async () => expect(await sshClientsOf(killed)).toEqual([]));
-    await waitFor(() => expect(socketDirectoriesOf(killed)).toEqual([]));
-    // The connections of a running console are not touched.
-    expect(await sshMastersOf(other.pid)).toHaveLength(3);
-    expect(socketDirectoriesOf(other.pid)).toHaveLength(1);
-  });
+it('the console ends when its terminal goes away, even if no signal says so', async () => {
+  const shell = await ownConsole(await ownCluster(), { script: 'trap "" HUP; "$@"; :' });
+  const pid = await childOf(shell.pid);
+  expect(await sshClientsOf(pid)).not.toEqual([]);
+  shell.hangUp();
+  await untilNothingLeft(pid);
+});
+
+it('kill -9 leaves no ssh connection behind, and does not touch those of another console', async () => {
+  const cluster = await ownCluster();
+  // If the first process of the terminal ended, the ssh clients would, too.
+  const shell = await ownConsole(cluster, { script: '"$@"; read never' });
+  const other = await ownConsole(cluster);
+  const killed = await childOf(shell.pid);
+  await waitFor(async () => expect(await sshMastersOf(killed)).toHaveLength(3));
+  process.kill(killed, 'SIGKILL');
+  await untilNothingLeft(killed);
+  expect(await sshMastersOf(other.pid)).toHaveLength(3);
+  expect(socketDirectoriesOf(other.pid)).toHaveLength(1);
 });
 
 it('the next demo removes the files of a killed demo', async () => {
-  const first = launch({ args: ['demo', '--headless'], columns: 200 });
-  sessions.push(first);
-  const directoryIn = (text: string): string | undefined =>
-    /^config +(\S+)\/plasmatop\.yaml$/m.exec(text)?.[1];
-  const directory = directoryIn(await first.until(/Serving/)) ?? '';
+  const options = { args: ['demo', '--headless'], columns: 200, env: { TMPDIR: ownDirectory() } };
+  const killed = ownSession(options);
+  const directory = dirname(/^config +(\S+)$/mu.exec(await killed.until(/Serving/u))?.[1] ?? '');
+  killed.kill('SIGKILL');
+  await killed.exited;
   expect(existsSync(directory)).toBe(true);
-  first.kill('SIGKILL');
-  await first.exited;
-  expect(existsSync(directory)).toBe(true);
-  const second = launch({ args: ['demo', '--headless'], columns: 200 });
-  sessions.push(second);
-  await second.until(/Serving/);
+  const next = ownSession(options);
+  await next.until(/Serving/u);
   expect(existsSync(directory)).toBe(false);
-  second.type('ctrl-c');
-  expect((await second.exited).code).toBe(130);
-  expect(isAlive(second.pid)).toBe(false);
+  next.type('ctrl-c');
+  expect((await next.exited).code).toBe(130);
 });
 
 it('a console with a closed standard input prints lines, and ends at Ctrl-C', async () => {
-  const cluster = await startDemoCluster();
-  try {
-    const session = launch({
-      args: [],
-      command: ['sh', '-c', 'exec "$@" <&-', 'sh', process.execPath, program, '--config', cluster.configFile],
-      columns: 120,
-    });
-    sessions.push(session);
-    await session.until(/^[\d-]+ \d\d:\d\d:\d\d {2}ok {2}All 9 services/m);
-    expect(session.alternate()).toBe(false);
-    session.type('ctrl-c');
-    expect((await session.exited).code).toBe(130);
-  } finally {
-    await cluster.stop();
-  }
+  const session = await ownConsole(await ownCluster(), { script: 'exec "$@" <&-', columns: 120 });
+  expect(session.text()).toMatch(/^[\d-]+ \d\d:\d\d:\d\d {2}ok {2}All 9 services/mu);
+  expect(session.output()).not.toContain('\u001b');
+  session.type('ctrl-c');
+  expect((await session.exited).code).toBe(130);
+});
+
+it('the program ends without an error message when the reader of its output goes away', async () => {
+  const cluster = await ownCluster();
+  const start = (...words: readonly string[]) => {
+    const child = spawn(process.execPath, [program, ...words, '--config', cluster.configFile]);
+    onTestFinished(() => void child.kill());
+    const ended = Promise.all([once(child, 'exit'), text(child.stderr)]);
+    const closeOutput = (): void => void child.stdout.destroy();
+    return { child, ended, closeOutput };
+  };
+  const help = start('--help');
+  help.closeOutput();
+  expect(await help.ended).toEqual([[0, null], '']);
+
+  const { child, ended, closeOutput } = start();
+  let lines = '';
+  child.stdout.on('data', (chunk) => {
+    lines += chunk;
+  });
+  await waitFor(() => expect(lines).toMatch(HEALTHY));
+  closeOutput();
+  // The change makes the console write a line that nothing reads.
+  await cluster.ssh('node03', 'sudo systemctl stop k8shost');
+  expect(await ended).toEqual([[0, null], '']);
+  await untilNothingLeft(child.pid ?? 0);
 });

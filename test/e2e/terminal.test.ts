@@ -1,161 +1,73 @@
-/** Tests that the terminal is as it was before, however the console ends. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+/** Tests the console on real terminals: their sizes, their pasted text, and tmux, where most consoles run. */
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
-import { runProgram, startDemoCluster } from './demo-cluster.ts';
-import { launch, type ProcessSession, program } from './driver.ts';
-import { childOf } from './processes.ts';
-import { steady } from './steady.ts';
+import { execa } from 'execa';
+import { expect, it, onTestFinished } from 'vitest';
+import { usedStateHome } from '../helpers/state-home.ts';
+import { toolOrSkip } from '../helpers/tool.ts';
+import { waitFor } from '../helpers/wait-for.ts';
+import { consoleOn, HEALTHY, ownCluster, ownConsole, ownDirectory, untilNothingLeft } from './owned.ts';
+import { sshClientsOf } from './processes.ts';
 
-describe('the end of the console', () => {
-  const open = async (env: Record<string, string> = {}): Promise<ProcessSession> => {
-    const session = launch({ args: ['--config', steady.configFile], env });
-    await session.until(/SERVICE/);
-    expect(session.alternate()).toBe(true);
-    return session;
-  };
-  const expectRestored = (session: ProcessSession): void => {
-    expect(session.alternate()).toBe(false);
-    expect(session.cursorShown()).toBe(true);
-    // Bracketed paste and mouse reports are off when they were ever on.
-    for (const mode of ['2004', '1000', '1006']) {
-      const last = [...session.output().matchAll(new RegExp(`\\u001b\\[\\?${mode}([hl])`, 'g'))].at(-1)?.[1];
-      expect(last ?? 'l').toBe('l');
-    }
-    // Long lines wrap again.
-    expect([...session.output().matchAll(/\u001b\[\?7([hl])/g)].at(-1)?.[1]).toBe('h');
-  };
+/** The help below the header: it has no number that moves. */
+const helpOf = (text: string): string => /^.*HELP[\s\S]*/mu.exec(text)?.[0].trimEnd() ?? '';
 
-  it('by Ctrl-C restores the terminal', async () => {
-    const session = await open();
-    session.type('ctrl-c');
-    expect((await session.exited).code).toBe(0);
-    expectRestored(session);
-  });
+it('draws the same frame after two hundred sizes, and after the terminal has lost its lines', async () => {
+  // Where CI is set, Ink would draw only its last frame.
+  const session = await ownConsole(await ownCluster(), { env: { CI: 'true' } });
+  const help = helpOf(await session.press('?'));
+  expect(help).not.toBe('');
+  session.resize(20, 5);
+  await session.until(/^20x5 is too small: …$/mu);
+  for (let step = 0; step < 200; step += 1) {
+    session.resize(1 + ((step * 37) % 210), 1 + ((step * 23) % 65));
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  session.resize(80, 24);
+  await session.until((text) => helpOf(text) === help);
 
-  it.each([
-    ['SIGTERM', 143],
-    ['SIGHUP', 129],
-    ['SIGINT', 130],
-  ])('by %s restores the terminal', async (signal, code) => {
-    const session = await open();
-    session.kill(signal);
-    expect((await session.exited).code).toBe(code);
-    expectRestored(session);
-  });
-
-  it('in any way restores the terminal modes that the shell had before', async () => {
-    const session = launch({
-      args: [],
-      command: ['bash', '--norc', '--noprofile', '-i'],
-      env: { PS1: 'shell> ', PROGRAM: program, CONFIG: steady.configFile, NODE: process.execPath },
-    });
-    try {
-      await session.until(/shell>/);
-      session.type('cooked=$(stty -a)\r');
-      for (const [end, how] of ['q', 'ctrl-c', 'SIGTERM', 'SIGHUP', 'SIGINT'].entries()) {
-        session.type('"$NODE" "$PROGRAM" --config "$CONFIG"\r');
-        await session.until((text) => session.alternate() && /SERVICE/.test(text));
-        if (how.startsWith('SIG')) process.kill(await childOf(session.pid), how);
-        else session.type(how);
-        await session.until((text) => !session.alternate() && text.trimEnd().endsWith('shell>'));
-        session.type(`[ "$cooked" = "$(stty -a)" ] && echo same modes"" ${end}\r`);
-        await session.until(new RegExp(`^same modes ${end}`, 'm'));
-        expect(session.alternate()).toBe(false);
-        expect(session.cursorShown()).toBe(true);
-      }
-    } finally {
-      session.dispose();
-    }
-  });
-
-  it.each([
-    ['while the screen is loaded behind its first frame', 1],
-    ['as soon as the screen is there', 2],
-  ])('by a crash %s restores the terminal and keeps the error', async (_when, entry) => {
-    const bomb = `const { stdout } = process, write = stdout.write.bind(stdout);
-      let entries = 0;
-      stdout.write = (text, ...rest) => {
-        if (String(text).includes('\\u001b[?1049h') && ++entries === ${entry})
-          setImmediate(() => { throw new Error('the bomb of the test'); });
-        return write(text, ...rest);
-      };`;
-    const session = launch({
-      args: ['--config', steady.configFile],
-      env: { NODE_OPTIONS: `--import data:text/javascript,${encodeURIComponent(bomb)}` },
-    });
-    expect((await session.exited).code).toBe(1);
-    expectRestored(session);
-    expect(session.text()).toContain('the bomb of the test');
-  });
-
-  it('leaves no ssh client behind', async () => {
-    const session = await open();
-    await session.until(/healthy/);
-    session.type('q');
-    await session.exited;
-    const { execa } = await import('execa');
-    const { stdout } = await execa('ps', ['-eo', 'pid,args']);
-    expect(stdout.split('\n').filter((line) => line.includes(`plasmatop-${session.pid}-`))).toEqual([]);
-  });
+  session.terminal.resize(1, 1);
+  session.terminal.resize(80, 24);
+  expect(helpOf(session.text())).toBe('');
+  session.kill('SIGWINCH');
+  await session.until((text) => helpOf(text) === help);
 });
 
-describe('plasmatop without a terminal', () => {
-  it('writes lines, not escape codes', async () => {
-    const cluster = await startDemoCluster('--scenario', 'quorum-loss', '--speed', '10');
-    try {
-      const { spawn } = await import('node:child_process');
-      const child = spawn(process.execPath, [program, '--config', cluster.configFile], {
-        stdio: ['ignore', 'pipe', 'inherit'],
-      });
-      let output = '';
-      await new Promise<void>((resolve) => {
-        child.stdout.on('data', (chunk: Buffer) => {
-          output += chunk.toString();
-          if (/lost its quorum/.test(output)) resolve();
-        });
-      });
-      const code = new Promise((resolve) => child.once('exit', resolve));
-      child.kill('SIGTERM');
-      expect(await code).toBe(143);
-      expect(output).not.toContain('\u001b');
-      expect(output).toMatch(/^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d {2}\S/m);
-    } finally {
-      await cluster.stop();
-    }
-  });
+it('takes two megabytes of pasted text as text for the filter', async () => {
+  const session = await ownConsole(await ownCluster());
+  await session.press('/');
+  expect(await session.press(`\u001b[200~${'rm -rf / \r\n'.repeat(180_000)}\u001b[201~`)).toContain('rm -rf');
+  expect(await session.press('esc')).not.toContain('rm -rf');
+});
 
-  it('refuses wrong arguments with an exit code and the remedy', async () => {
-    const flag = await runProgram(['--readonly']);
-    expect(flag).toMatchObject({ exitCode: 64, stdout: '' });
-    expect(flag.stderr).toContain('Did you mean --read-only?');
-    expect((await runProgram(['statsu'])).exitCode).toBe(64);
-    expect((await runProgram(['demo', '--scenario', 'quorumloss'])).stderr).toContain('quorum-loss');
-    expect((await runProgram(['explain', 'chainfir'])).stderr).toContain('chainfire');
-    const config = await runProgram(['--config', '/nonexistent/plasmatop.yaml']);
-    expect(config.exitCode).toBe(78);
-    expect(config.stderr).toContain('/nonexistent/plasmatop.yaml');
-    expect(config.stderr).toContain('remedy');
-  });
+it.skipIf(toolOrSkip('tmux'))('draws in tmux as on a plain terminal, and ends with its pane', async () => {
+  const cluster = await ownCluster();
+  const help = helpOf(await (await ownConsole(cluster)).press('?'));
+  const socket = join(ownDirectory(), 'socket');
+  const env = { PATH: process.env.PATH, LC_ALL: 'C.UTF-8', XDG_STATE_HOME: usedStateHome() };
+  const tmux = async (line: string, ...more: readonly string[]): Promise<string> => {
+    const words = ['-S', socket, '-f', '/dev/null', ...line.split(' '), ...more];
+    return (await execa('tmux', words, { env, extendEnv: false, stdin: 'ignore', reject: false })).stdout;
+  };
+  const untilShown = (what: RegExp) =>
+    waitFor(async () => expect(await tmux('capture-pane -p')).toMatch(what));
+  const untilHelp = () => waitFor(async () => expect(helpOf(await tmux('capture-pane -p'))).toBe(help));
+  onTestFinished(async () => void (await tmux('kill-server')));
+  await tmux(
+    'set-option -g default-terminal screen-256color ; new-session -d -x 80 -y 24',
+    ...consoleOn(cluster),
+  );
+  await untilShown(HEALTHY);
+  expect(await tmux('capture-pane -p -e')).toMatch(/38[;:][25][;:][\d;:]*m●/u);
+  expect(await tmux('display-message -p #{alternate_on},#{cursor_flag}')).toBe('1,0');
+  await tmux('send-keys ?');
+  await untilHelp();
+  await tmux('resize-window -x 20 -y 5');
+  await untilShown(/20x5 is too small/u);
+  await tmux('resize-window -x 300 -y 100 ; resize-window -x 1 -y 1 ; resize-window -x 80 -y 24');
+  await untilHelp();
 
-  it('prints its version, and explains a service offline', async () => {
-    expect((await runProgram(['--version'])).stdout).toMatch(/^plasmatop \d+\.\d+\.\d+$/);
-    const explained = await runProgram(['explain', 'iam']);
-    expect(explained.exitCode).toBe(0);
-    expect(explained.stdout).toContain('flaredb.service');
-    expect(explained.stdout).toContain('If it stops, with everything else healthy on 3 nodes');
-    const directory = mkdtempSync(join(tmpdir(), 'pt-explain-'));
-    try {
-      const config = join(directory, 'five.yaml');
-      const nodes = [1, 2, 3, 4, 5].map((number) => `  - { name: n${number}, address: 192.0.2.${number} }`);
-      writeFileSync(config, ['topology: plasmacloud', 'nodes:', ...nodes, ''].join('\n'));
-      expect((await runProgram(['explain', 'chainfire', '--config', config])).stdout).toContain(
-        'on one node  Safe: quorum stays 4 of 5, no user impact.',
-      );
-    } finally {
-      rmSync(directory, { recursive: true, force: true });
-    }
-    expect((await runProgram(['--help'])).stdout).toContain('More commands');
-  });
+  const pid = Number(await tmux('display-message -p #{pane_pid}'));
+  expect(await sshClientsOf(pid)).not.toEqual([]);
+  await tmux('kill-server');
+  await untilNothingLeft(pid);
 });

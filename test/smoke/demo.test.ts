@@ -1,55 +1,45 @@
-/** Runs the built program against the demo, as a new user does. test/e2e has the details of each step. */
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+/** Runs the built program against the demo, as a new user does. test/sim and test/e2e have the details of each step. */
+import { readdirSync } from 'node:fs';
+import { expect, it } from 'vitest';
 import { sayYes } from '../e2e/answer.ts';
-import { type DemoCluster, runProgram, startDemoCluster } from '../e2e/demo-cluster.ts';
-import { launch, type ProcessSession } from '../e2e/driver.ts';
+import { runProgram } from '../e2e/demo-cluster.ts';
+import {
+  expectNormalScreen,
+  HEALTHY,
+  ownCluster,
+  ownConsole,
+  ownDirectory,
+  ownSession,
+} from '../e2e/owned.ts';
 
-const HEALTHY = /All 9 services on 3 nodes are healthy/u;
-
-const open = (...args: readonly string[]): ProcessSession => {
-  const session = launch({ args, columns: 80, rows: 24 });
-  onTestFinished(session.dispose);
-  return session;
-};
-
-let cluster: DemoCluster;
-beforeAll(async () => {
-  cluster = await startDemoCluster('--speed', '5');
-});
-afterAll(() => cluster?.stop());
-
-const status = (...args: readonly string[]) =>
-  runProgram(['status', '--config', cluster.configFile, ...args]);
-
-it('names the remedy for a command that does not exist', async () => {
-  const { exitCode, stderr } = await runProgram(['stauts']);
-  expect(exitCode).toBe(64);
-  expect(stderr).toContain('status');
+it('prints its version, and names the remedy for a command that does not exist', async () => {
+  expect((await runProgram(['--version'])).stdout).toMatch(/^plasmatop \d+\.\d+\.\d+$/u);
+  expect(await runProgram(['stauts'])).toMatchObject({
+    exitCode: 64,
+    stderr: expect.stringContaining('status'),
+  });
 });
 
-it('shows the demo, and gives the terminal back', async () => {
-  const session = open('demo');
-  await session.until(HEALTHY);
-  session.type('q');
+it('shows the demo with the hint for new users, writes no state, and gives the terminal back', async () => {
+  const XDG_STATE_HOME = ownDirectory();
+  const session = ownSession({ args: ['demo'], env: { XDG_STATE_HOME } });
+  expect(await session.until(HEALTHY)).toContain('To begin');
+  expect(session.output()).toContain('\u001b[38;2;');
+  await session.press('q');
   expect(await session.exited).toEqual({ code: 0, signal: undefined });
-  expect([session.alternate(), session.cursorShown()]).toEqual([false, true]);
+  expectNormalScreen(session);
+  expect(readdirSync(XDG_STATE_HOME)).toEqual([]);
 });
 
-it('tells a script that the cluster is healthy', async () => {
-  const wait = ['wait', '--for', 'healthy', '--config', cluster.configFile];
-  expect(await runProgram(wait)).toMatchObject({ exitCode: 0 });
-  // A busy machine may miss the time limit of a single look.
-  await expect.poll(async () => JSON.parse((await status('--json')).stdout).verdict).toBe('ok');
-});
-
-it('names a service that was stopped, starts it on a key, and writes the audit', async () => {
-  const session = open('--config', cluster.configFile);
-  await session.until(HEALTHY);
+it('names a service that was stopped, restarts it on a key, writes the audit, and tells a script', async () => {
+  const cluster = await ownCluster('--speed', '5');
+  const run = (...words: readonly string[]) => runProgram([...words, '--config', cluster.configFile]);
+  const session = await ownConsole(cluster);
   await cluster.ssh('node02', 'sudo systemctl stop k8shost');
   await session.until(/K8sHost is down on node02/u);
-  session.type('n');
-  await session.until(/❯.*(?:k8shost|node02)/u);
-  session.type('r');
+  const refused = await run('restart', 'k8shost@node02', '--yes', '--read-only');
+  expect(refused).toMatchObject({ exitCode: 77, stderr: expect.stringContaining('read-only') });
+  await session.press('/', 'k8shost', 'enter', 'g', 'r');
   await session.until(/Restart k8shost on node02/u);
   await sayYes(session);
   await session.until(/recovered in/u);
@@ -57,13 +47,5 @@ it('names a service that was stopped, starts it on a key, and writes the audit',
     { phase: 'intent', node: 'node02', unit: 'k8shost.service' },
     { phase: 'outcome', outcome: 'succeeded' },
   ]);
-});
-
-it('changes nothing when it is read-only', async () => {
-  const before = await cluster.audit();
-  const words = ['restart', 'k8shost@node01', '--yes', '--read-only', '--config', cluster.configFile];
-  const { exitCode, stderr } = await runProgram(words);
-  expect(exitCode).not.toBe(0);
-  expect(stderr).toContain('read-only');
-  expect(await cluster.audit()).toEqual(before);
+  expect(await run('wait', '--for', 'healthy')).toMatchObject({ exitCode: 0 });
 });

@@ -104,7 +104,7 @@ const doctor = async (context: CommandContext<typeof flags>): Promise<number> =>
     if (text !== undefined) stdout.write(`${text.sectionText(section, options)}\n`);
   };
   const links = connect(config, context, wanted);
-  const prober = createProber({
+  const prober = (context.network?.createProber ?? createProber)({
     tls: config.tls,
     credentials: config.credentials,
     timeoutMs: config.poll.timeoutMs,

@@ -23,6 +23,8 @@ export type Wires = {
   readonly cut: Map<NodeName, SshFailure>;
   /** Answers in place of the node; undefined leaves it to the node. Without a `code`, the command hangs. */
   intercept?: (command: SentCommand) => Output | undefined;
+  /** Changes what a node prints on its standard output. */
+  rewrite?: (out: string, command: SentCommand) => string;
 };
 
 type TwinOptions = Pick<LinksOptions, 'nodes' | 'clock' | 'onState'>;
@@ -82,7 +84,7 @@ const simulatedLink = (node: NodeName, wires: Wires, { clock, onState }: TwinOpt
     const poll = (): void => {
       const output = script.poll();
       if (output.code !== undefined) stop();
-      take(output);
+      take({ ...output, out: wires.rewrite?.(output.out, command) ?? output.out });
     };
     const stop = runner.subscribe(poll);
     poll();

@@ -6,6 +6,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough, Writable } from 'node:stream';
+import { WriteStream } from 'node:tty';
 import xterm from '@xterm/headless';
 import { expect, onTestFinished, vi } from 'vitest';
 import { stringify } from 'yaml';
@@ -166,7 +167,9 @@ export const simulate = ({ nodes = 3, scenario = 'steady', config = {} }: Cluste
     // The public `write` would wait for a timer.
     const core: { writeSync: (text: string) => void } = Reflect.get(terminal, '_core');
     const out = output((text) => core.writeSync(text));
-    const stdout = Object.assign(out.stream, { isTTY: true, columns, rows, getColorDepth: () => 1 });
+    // Colours take time to draw: only a test that names its terminal gets them.
+    const getColorDepth = () => (env?.TERM ? WriteStream.prototype.getColorDepth(env) : 1);
+    const stdout = Object.assign(out.stream, { isTTY: true, columns, rows, getColorDepth });
     const noop = () => stdin;
     const stdin: PassThrough = Object.assign(new PassThrough(), {
       isTTY: true,

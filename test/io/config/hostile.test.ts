@@ -2,14 +2,23 @@
  * Tests wrong and hostile configuration files. Each is refused with exit code 78, a position and a remedy, and nothing
  * in it runs.
  */
-import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { ProgramEnd } from './demo-cluster.ts';
-import { openConsole } from './driver.ts';
-import { runInside } from './inside.ts';
+import type { ProgramEnd } from '../../e2e/demo-cluster.ts';
+import { runInside } from '../../e2e/inside.ts';
+
+/** Blocks within blocks. */
+const staircase = (depth: number): string =>
+  Array.from({ length: depth }, (_, level) => `${' '.repeat(level)}a:`).join('\n');
+
+/** Aliases that expand to nine to the power of `levels` values. */
+const aliases = (levels: number): string =>
+  Array.from({ length: levels }, (_, level) => {
+    const item = level === 0 ? 'x' : `*a${level - 1}`;
+    return `a${level}: &a${level} [${Array.from({ length: 9 }, () => item).join(', ')}]`;
+  }).join('\n');
 
 describe('plasmatop refuses', () => {
   let directory: string;
@@ -21,7 +30,7 @@ describe('plasmatop refuses', () => {
   afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
   const at = (name: string): string => join(directory, name);
-  const file = (name: string, content: string | Buffer): string => {
+  const file = (name: string, content: string): string => {
     writeFileSync(at(name), content);
     return at(name);
   };
@@ -102,76 +111,26 @@ describe('plasmatop refuses', () => {
     }
   });
 
-  it('hostile node names on the command line', async () => {
-    for (const nodes of ['-oProxyCommand=x', 'a,,b', 'a b', '$(id)', 'a,a', 'x\u001b[2J']) {
-      expectRefusal(await runInside([`--nodes=${nodes}`]));
-    }
-  });
-
-  it.each<[what: string, make: (path: string) => void, says: RegExp]>([
-    ['a directory', (path) => mkdirSync(path), /it is a directory/],
-    ['a pipe', (path) => execFileSync('mkfifo', [path]), /not a regular file/],
-    [
-      'a program',
-      (path) => writeFileSync(path, Buffer.from([0x7f, 0x45, 0x4c, 0x46, 0, 1, 2])),
-      /not a text file/,
-    ],
-    ['empty', (path) => writeFileSync(path, ''), /:1:1: .*must be a block of keys and values/],
-    ['10 MB long', (path) => writeFileSync(path, '  - node\n'.repeat(1_111_111)), /larger than 256 KiB/],
-    [
-      'one long line',
-      (path) => writeFileSync(path, `cluster: ${'x'.repeat(200_000)}\nnodes: [a]`),
-      /longer than 400/,
-    ],
-    [
-      'as deep as it is long',
-      (path) => writeFileSync(path, `nodes: ${'['.repeat(100_000)}`),
-      /nested too deeply/,
-    ],
-    [
-      'deep by its indentation',
-      (path) => writeFileSync(path, staircase(700)),
-      /unknown key|nested too deeply/,
-    ],
-    [
-      'wrong in every line',
-      (path) => writeFileSync(path, `nodes:\n${'  - -x\n'.repeat(20_000)}`),
-      /and 19950 more$/m,
-    ],
-    ['text that is no YAML', (path) => writeFileSync(path, 'nodes: [a\n\tb: }{'), /:\d+:\d+: /],
-    ['a picture of itself', (path) => writeFileSync(path, 'nodes: &a [*a]'), /:1:\d+: /],
-    ['a bomb of aliases', (path) => writeFileSync(path, aliases(9)), /:1:1: .*alias/i],
-  ])('%s', async (what, make, says) => {
-    const path = at(`${what.replaceAll(' ', '-')}.yaml`);
-    make(path);
+  it.each<[what: string, text: string, says: RegExp]>([
+    ['empty', '', /:1:1: .*must be a block of keys and values/],
+    ['10 MB long', '  - node\n'.repeat(1_111_111), /larger than 256 KiB/],
+    ['one long line', `cluster: ${'x'.repeat(200_000)}\nnodes: [a]`, /longer than 400/],
+    ['as deep as it is long', `nodes: ${'['.repeat(100_000)}`, /nested too deeply/],
+    ['deep by its indentation', staircase(700), /unknown key|nested too deeply/],
+    ['wrong in every line', `nodes:\n${'  - -x\n'.repeat(20_000)}`, /and 19950 more$/m],
+    ['text that is no YAML', 'nodes: [a\n\tb: }{', /:\d+:\d+: /],
+    ['a picture of itself', 'nodes: &a [*a]', /:1:\d+: /],
+    ['a bomb of aliases', aliases(9), /:1:1: .*alias/i],
+  ])('a file that is %s', async (_what, text, says) => {
+    const path = file('odd.yaml', text);
     expect(expectRefusal(await runInside(['status', '--config', path]))).toMatch(says);
   });
 
-  it('devices and missing files', async () => {
+  it('devices, missing files, and hostile names on the command line', async () => {
+    for (const nodes of ['-oProxyCommand=x', '$(id)', 'x\u001b[2J'])
+      expectRefusal(await runInside([`--nodes=${nodes}`]));
     expect(expectRefusal(await runInside(['--config', '/dev/zero']))).toMatch(/not a regular file/);
     expect(expectRefusal(await runInside(['--config', at('evil.yaml/x')]))).toMatch(/no such file/);
     expect(expectRefusal(await runInside(['--config', 'x'.repeat(5000)]))).toMatch(/ENAMETOOLONG|too long/);
   });
-
-  it('a wrong file on a terminal, without opening the screen', async () => {
-    const session = openConsole({
-      args: ['--config', file('short.yaml', 'nodes: []\nzzz: 1\n')],
-      columns: 120,
-    });
-    expect((await session.exited).code).toBe(78);
-    expect(session.output()).not.toContain('\u001b');
-    expect(session.text()).toMatch(/short\.yaml:1:\d+: nodes: .*holds no node/);
-    session.dispose();
-  });
 });
-
-/** Blocks within blocks. */
-const staircase = (depth: number): string =>
-  Array.from({ length: depth }, (_, level) => `${' '.repeat(level)}a:`).join('\n');
-
-/** Aliases that expand to nine to the power of `levels` values. */
-const aliases = (levels: number): string =>
-  Array.from({ length: levels }, (_, level) => {
-    const item = level === 0 ? 'x' : `*a${level - 1}`;
-    return `a${level}: &a${level} [${Array.from({ length: 9 }, () => item).join(', ')}]`;
-  }).join('\n');

@@ -1,11 +1,11 @@
-/** What the files in the current folder make the built program run. The programs in them only create a marker. */
+/** What the files in the current folder make the program run. The programs in them only create a marker. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
-import { runProgram } from './demo-cluster.ts';
+import { runInside } from '../../e2e/inside.ts';
 
 let cwd = '';
 beforeEach(() => {
@@ -14,7 +14,7 @@ beforeEach(() => {
   return () => rmSync(cwd, { recursive: true, force: true });
 });
 
-const run = (...args: string[]) => runProgram(args, { cwd, env: { XDG_STATE_HOME: join(cwd, 'state') } });
+const run = (...args: string[]) => runInside(args, { cwd, env: { XDG_STATE_HOME: join(cwd, 'state') } });
 const hasRun = (): boolean => existsSync(join(cwd, 'marker'));
 const configure = (): void =>
   writeFileSync(
@@ -26,7 +26,9 @@ it('runs nothing of a configuration in the current folder until it is trusted', 
   configure();
   const refused = await run('status', '--read-only');
   expect(refused).toMatchObject({ exitCode: 78, stderr: expect.stringContaining('plasmatop trust') });
-  expect(hasRun()).toBe(false);
+  chmodSync(join(cwd, 'ssh_config'), 0o666);
+  expect(await run('trust')).toMatchObject({ exitCode: 78, stderr: expect.stringContaining('chmod o-w') });
+  chmodSync(join(cwd, 'ssh_config'), 0o644);
 
   const trusted = await run('trust');
   expect(trusted.stdout).toContain(
@@ -35,12 +37,6 @@ it('runs nothing of a configuration in the current folder until it is trusted', 
   expect(hasRun()).toBe(false);
   await run('status');
   expect(hasRun()).toBe(true);
-});
-
-it('does not trust what others can change', async () => {
-  configure();
-  chmodSync(join(cwd, 'ssh_config'), 0o666);
-  expect(await run('trust')).toMatchObject({ exitCode: 78, stderr: expect.stringContaining('chmod o-w') });
 });
 
 it('is not fooled by a file that is removed as soon as it is read', async () => {

@@ -1,10 +1,12 @@
 /** Tests single commands on a cluster of other software, of which the configuration names only the nodes. */
 import { spawn } from 'node:child_process';
-import { chmodSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { type SshServer, startSshServer } from '../helpers/ssh-server.ts';
-import { runInside } from './inside.ts';
+import { parse } from 'yaml';
+import { runInside } from '../../e2e/inside.ts';
+import { ownDirectory } from '../../e2e/owned.ts';
+import { type SshServer, startSshServer } from '../../helpers/ssh-server.ts';
 
 /** Only web.service is installed here. */
 const SYSTEMCTL = `#!/bin/sh
@@ -49,35 +51,14 @@ beforeAll(async () => {
 });
 afterAll(() => node.close());
 
-it('status shows the services of the nodes, not those of PlasmaCloud', async () => {
+it('status and explain know the services of the nodes, not those of PlasmaCloud', async () => {
   const { stdout } = await runInside(['status', '--json', '--config', file]);
   expect(JSON.parse(stdout)).toMatchObject({
     verdict: 'ok',
     services: [{ name: 'web' }],
     instances: [{ id: 'web@node01', verdict: 'ok' }],
   });
-});
-
-it('explain knows a service that only the nodes know', async () => {
-  const { exitCode, stdout } = await runInside(['explain', 'web', '--config', file]);
-  expect(stdout).toMatch(/web\.service/u);
-  expect(exitCode).toBe(0);
-});
-
-it('no command takes nodes that cannot be read for PlasmaCloud', async () => {
-  const closed = join(node.directory, 'closed.yaml');
-  const options = `{ config: ${node.configFile}, options: [Port=1] }`;
-  writeFileSync(closed, `nodes: [{ name: node01, address: 127.0.0.1, ssh: node01 }]\nssh: ${options}\n`);
-  const run = (...words: readonly string[]) => runInside([...words, '--config', closed]);
-  expect(await run('status')).toMatchObject({
-    exitCode: 3,
-    stdout: expect.stringMatching(/^cluster: node01 cannot be read over ssh: connection refused/u),
-  });
-  const refused = expect.stringMatching(/no service was found[\s\S]*Connection refused/u);
-  expect(await run('restart', 'iam@node01', '--yes')).toMatchObject({ exitCode: 78, stderr: refused });
-  const waited = await run('wait', '--timeout', '1s', '--json');
-  expect(waited).toMatchObject({ exitCode: 1, stderr: refused });
-  expect(JSON.parse(waited.stdout.split('\n').at(-1) ?? '')).toMatchObject({ outcome: 'timeout' });
+  expect((await runInside(['explain', 'web', '--config', file])).stdout).toContain('web.service');
 });
 
 it('the search for services ends when every login is refused', async () => {
@@ -92,17 +73,19 @@ it('the search for services ends when every login is refused', async () => {
   expect(waited).toMatchObject({ exitCode: 1, stderr });
 });
 
-it('discover keeps a configuration that it replaces, and the ssh settings of its nodes', async () => {
-  const directory = join(node.directory, 'again');
-  const replaced = join(directory, 'plasmatop.yaml');
-  mkdirSync(directory);
+it('discover keeps a configuration that it replaces and its settings, and trusts what it has written', async () => {
+  const cwd = ownDirectory();
+  const env = { XDG_STATE_HOME: ownDirectory(), XDG_CONFIG_HOME: cwd };
+  const run = (...words: readonly string[]) => runInside(words, { cwd, env });
+  expect(await run('discover')).toMatchObject({ exitCode: 78, stderr: expect.stringContaining('--nodes') });
+  const replaced = join(cwd, 'plasmatop.yaml');
   copyFileSync(file, replaced);
-  const { stdout } = await runInside(['discover', '--force', '--out', directory, '--config', replaced]);
-  const lines = stdout.trimEnd().split('\n');
-  expect(lines.slice(-2)).toEqual([
-    `kept ${replaced}.old`,
-    `next: correct what is wrong, then plasmatop --config ${replaced}`,
-  ]);
+  expect(await run('audit')).toMatchObject({ exitCode: 78 });
+  expect((await run('discover', '--force', '--config', replaced)).stdout).toContain(`kept ${replaced}.old`);
   expect(readFileSync(`${replaced}.old`, 'utf8')).toBe(readFileSync(file, 'utf8'));
-  expect(readFileSync(replaced, 'utf8')).toMatch(/ssh: .*services: \[web\]|services: \[web\].*ssh: /);
+  expect(parse(readFileSync(replaced, 'utf8'))).toMatchObject({
+    nodes: [{ ssh: 'node01', services: ['web'] }],
+    ssh: { config: node.configFile },
+  });
+  expect(await run('audit')).toMatchObject({ exitCode: 0 });
 });

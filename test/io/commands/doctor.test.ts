@@ -1,0 +1,93 @@
+/** Runs `plasmatop doctor` with the real ssh client and real TLS. test/sim has what it finds out on the nodes. */
+import { chmodSync } from 'node:fs';
+import { expect, it, onTestFinished } from 'vitest';
+import * as z from 'zod';
+import { runInside } from '../../e2e/inside.ts';
+import { ownCluster } from '../../e2e/owned.ts';
+import { variantOf } from '../../e2e/variant.ts';
+
+/** The shape in docs/doctor.md. It is strict, so that an undocumented field fails the test. */
+const findings = z.array(
+  z.strictObject({
+    check: z.string(),
+    state: z.enum(['ok', 'warning', 'failed', 'skipped']),
+    words: z.string().min(1),
+    ms: z.number().optional(),
+    remedy: z.string().min(1).optional(),
+  }),
+);
+const report = z.strictObject({
+  schema: z.literal(1),
+  cluster: z.string(),
+  verdict: z.enum(['ok', 'warning', 'failed']),
+  here: findings,
+  nodes: z.array(z.strictObject({ name: z.string(), findings })),
+});
+
+type Edits = NonNullable<Parameters<typeof variantOf>[1]>;
+
+/** Examines a cluster through edited files. Each finding is one line: `node check: state: words; remedy`. */
+const examine = async (scenario: string, edits: Edits = {}, mode = 0o600) => {
+  const { configFile, remove } = variantOf(await ownCluster('--scenario', scenario), {
+    ...edits,
+    config: (text, directory) =>
+      (edits.config?.(text, directory) ?? text).replace('interval: 2s', 'interval: 60s, timeout: 30s'),
+  });
+  onTestFinished(remove);
+  chmodSync(configFile, mode);
+  const { exitCode, stdout } = await runInside(['doctor', '--json', '--config', configFile]);
+  const { here, nodes } = report.parse(JSON.parse(stdout));
+  const lines = [{ name: 'here', findings: here }, ...nodes].flatMap(({ name, findings }) =>
+    findings.map(({ check, state, words, remedy = '' }) => `${name} ${check}: ${state}: ${words}; ${remedy}`),
+  );
+  return { exitCode, text: lines.join('\n') };
+};
+
+it('names the key, the host key and the validity of the certificates', async () => {
+  const { text } = await examine('cert-expiry');
+  expect(text).not.toMatch(/^(?:here|node01) [\w .]+: (?!ok)/mu);
+  for (const line of [
+    /^node01 ssh: ok: ops@127\.0\.0\.1:\d+;/mu,
+    /^node01 key: ok: ED25519 SHA256:\S+ of \S+\/id_ed25519;/mu,
+    /^node01 host key: ok: ssh-ed25519 SHA256:\S+, known from \S+known_hosts:1;/mu,
+    /^node01 chainfire: ok: health, port \d+, certificate for \d{2,} more days;/mu,
+    /^node02 chainfire: failed: .*certificate expired.*renew the certificate/mu,
+    /^node03 chainfire: warning: .*certificate for \d more days/mu,
+  ])
+    expect(text).toMatch(line);
+});
+
+it('has a remedy for each login that fails, and still checks the endpoints', async () => {
+  const { exitCode, text } = await examine('steady', {
+    ssh: (config) => config.replace('Host node01\n', 'Host node01\n  PubkeyAuthentication no\n'),
+    // node02 gets the key of node03, which then has none.
+    knownHosts: (known) => known.replace(/^node02 .*\nnode03 /mu, 'node02 '),
+  });
+  expect(exitCode).toBe(2);
+  expect(text).toMatch(/^node01 ssh: failed: .*; install your key there: ssh-copy-id -F/mu);
+  expect(text).toMatch(/^node02 host key: failed: .*ssh-keygen -f \S+known_hosts -R 'node02'/mu);
+  expect(text).toMatch(/^node03 host key: failed: .*ssh -F \S+ssh_config node03/mu);
+  expect(text).toMatch(/^node02 chainfire: ok/mu);
+  expect(text).not.toContain(' sudo:');
+});
+
+it('has a remedy for each mistake of the configuration, and accepts a node without ssh', async () => {
+  const config = (text: string): string =>
+    text
+      .replace(/(- name: node01\n {4}address: )\S+/u, '$1nowhere.invalid')
+      .replace(/(- name: node02[\s\S]*?ports: \{ 2379: )\d+/u, '$11')
+      .replace('ssh: node03', 'ssh: false')
+      .replace(/tls: \{ ca: \S+ /u, 'tls: { ')
+      .replace(/audit: .*/u, 'audit: { file: /dev/null/audit.jsonl }');
+  const { text } = await examine('steady', { config }, 0o664);
+  for (const line of [
+    /^here config: warning: .*; chmod go-w /mu,
+    /^here audit: failed/mu,
+    /^node01 name: failed: cannot resolve nowhere\.invalid.*correct "address:" of node01/mu,
+    /^node01 endpoints: skipped/mu,
+    /^node02 chainfire: failed: .*nothing listens there/mu,
+    /^node03 ssh: ok: not used/mu,
+    /^node03 chainfire: failed: .*tls\.ca/mu,
+  ])
+    expect(text).toMatch(line);
+});

@@ -1,0 +1,209 @@
+/**
+ * Runs `status` against endpoints and ssh servers that attack it. Each is reported as it is, and none of its control
+ * characters is printed. Silence and slow answers are tested with the checks and the ssh connections themselves.
+ */
+import { randomBytes } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import type { Socket } from 'node:net';
+import { join } from 'node:path';
+import { decode, encode } from 'dns-packet';
+import type { ServerChannel } from 'ssh2';
+import { expect, it, onTestFinished } from 'vitest';
+import { runInside } from '../../e2e/inside.ts';
+import { ownDirectory } from '../../e2e/owned.ts';
+import { createServers } from '../../helpers/servers.ts';
+import { answer, startSshServer } from '../../helpers/ssh-server.ts';
+import { ATTACK, unprintable } from '../../helpers/terminal-bytes.ts';
+import { createTestCa } from '../../helpers/tls.ts';
+
+type Reply = (socket: Socket) => void;
+
+/** Runs `status` as text and as JSON on these files, and returns the JSON. JSON is YAML. */
+const statusOf = async (services: readonly object[], config: object, files: Record<string, string>) => {
+  const cwd = ownDirectory();
+  const common = { title: 'Hostile', level: 1, purpose: 'attacks', type: 'simple', start: '1s' };
+  const topology = {
+    name: 'hostile',
+    title: 'Hostile',
+    levels: [{ number: 1, title: 'All', description: 'hostile' }],
+    services: services.map((service) => ({ ...common, ...service })),
+  };
+  const poll = { interval: '60s', timeout: '30s' };
+  for (const [name, text] of Object.entries({
+    ...files,
+    'topology.yaml': JSON.stringify(topology),
+    'plasmatop.yaml': JSON.stringify({ topology: 'topology.yaml', poll, ...config }),
+  }))
+    writeFileSync(join(cwd, name), text, { mode: 0o600 });
+  const status = (...flags: string[]) =>
+    runInside(['status', '--config', 'plasmatop.yaml', ...flags], { cwd });
+  const [text, json] = await Promise.all([status(), status('--json')]);
+  expect(json.stderr).toBe('');
+  expect(unprintable(`${text.stdout}${text.stderr}${json.stdout}`)).toEqual([]);
+  expect(json.stdout).not.toContain('\\u001b');
+  return JSON.parse(json.stdout);
+};
+
+/** Writes `begin`, and then `more` without end, as fast as the client reads. */
+const flood =
+  (begin: string | Buffer, more: string | Buffer): Reply =>
+  (socket) => {
+    const block = Buffer.concat(Array(Math.ceil(16_000 / more.length)).fill(Buffer.from(more)));
+    const pour = (): void => void socket.write(block, (error) => error || setImmediate(pour));
+    socket.write(begin, pour);
+  };
+const send =
+  (bytes: string | Buffer): Reply =>
+  (socket) =>
+    socket.end(bytes);
+const http = (body: string, head = '200 OK'): string =>
+  `HTTP/1.1 ${head}\r\ncontent-length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
+
+const CHUNKED = 'HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n';
+const TOO_LARGE = /^down answer too large/u;
+
+/** What comes after the TLS handshake, and the verdict with its reason. */
+const ANSWERS: Record<string, [Reply, RegExp]> = {
+  body: [send(http(ATTACK)), /^degraded not JSON/u],
+  fields: [send(http(JSON.stringify({ status: ATTACK, error: ATTACK, [ATTACK]: 1 }), '503 No')), / 503/u],
+  reason: [send(http('ok', `599 ${ATTACK}`)), / 599/u],
+  location: [send(http('', `302 Found\r\nlocation: /${ATTACK}`)), /^down not HTTP/u],
+  // Header values may contain bytes from 0x80 on, and the C1 control characters are among them.
+  encoding: [send(http('{}', '200 OK\r\ncontent-encoding: \u202e\u009b5m')), /^degraded compressed with/u],
+  chunks: [flood(CHUNKED, `1000\r\n${'x'.repeat(0x1000)}\r\n`), TOO_LARGE],
+  extension: [flood(`${CHUNKED}2;`, 'x'), TOO_LARGE],
+  headers: [flood('HTTP/1.1 200 OK\r\n', 'x: y\r\n'), TOO_LARGE],
+  hints: [flood('', 'HTTP/1.1 103 Early Hints\r\nlink: </x>\r\n\r\n'), TOO_LARGE],
+  words: [flood('HTTP/1.1 200 ', 'O'), TOO_LARGE],
+  // The second answer was not requested, and must never count.
+  eager: [send(http('{"status":"broken"}') + http('{"status":"healthy"}')), /^degraded says broken/u],
+  upgrade: [send('HTTP/1.1 101 On\r\nupgrade: x\r\nconnection: upgrade\r\n\r\n'), /^down answers with 100/u],
+  prototype: [send(http('{"__proto__":{"status":"healthy"},"status":"broken"}')), /^degraded says broken/u],
+  deep: [send(http(`{"status":"healthy","a":${'['.repeat(30_000)}${']'.repeat(30_000)}}`)), /^ok/u],
+};
+
+const tlsRecord = (type: number, bytes: readonly number[]): Buffer =>
+  Buffer.from([type, 3, 3, bytes.length >> 8, bytes.length & 0xff, ...bytes]);
+const [CHANGE_CIPHER, ALERT, HANDSHAKE] = [20, 21, 22];
+const SSL3_HELLO = [2, 0, 0, 38, 3, 0, ...Array(32).fill(7), 0, 0xc0, 0x2f, 0];
+
+/** What answers the first message of the TLS handshake. */
+const HANDSHAKES: Record<string, [Reply, RegExp]> = {
+  garbage: [send(ATTACK.repeat(100)), /^down answers, but not with TLS/u],
+  ssl3: [send(tlsRecord(HANDSHAKE, SSL3_HELLO)), /^down offers no version of/u],
+  alert: [send(tlsRecord(ALERT, [2, 0x50])), /^down broken TLS/u],
+  warnings: [flood('', tlsRecord(ALERT, [1, 0x5a])), /^down broken TLS/u],
+  ciphers: [flood('', tlsRecord(CHANGE_CIPHER, [1])), /^down broken TLS/u],
+};
+
+it('gives each hostile endpoint its verdict', async () => {
+  const servers = createServers();
+  onTestFinished(servers.closeAll);
+  const ca = await createTestCa();
+  const certificate = await ca.issue();
+  const services: object[] = [];
+  const expected: Record<string, unknown> = {};
+  const fields = [{ name: 'status', role: 'status', equals: 'healthy' }];
+  const health = { kind: 'https', json: true, path: '/health', fields };
+  const add = (name: string, { port }: { port: number }, says: RegExp, check: object = health): void => {
+    services.push({ name, unit: `${name}.service`, checks: [{ id: 'check', port, ...check }] });
+    expected[name] = expect.stringMatching(says);
+  };
+  const onData = (reply: Reply) => (socket: Socket) =>
+    socket.on('error', () => {}).once('data', () => reply(socket));
+  for (const [name, [reply, says]] of Object.entries(ANSWERS))
+    add(name, await servers.tls(certificate, onData(reply)), says);
+  for (const [name, [reply, says]] of Object.entries(HANDSHAKES))
+    add(name, await servers.tcp(onData(reply)), says);
+  const forged = await ca.issue({ subject: `CN=${ATTACK}`, names: ['other.example'] });
+  add('subject', await servers.tls(forged, () => {}), /^down certificate has the wrong/u);
+  const alias = { type: 'CNAME', name: 'health.local', data: '\u202e\u009b31m\u001b[2J.example' } as const;
+  add(
+    'alias',
+    await servers.udp((query, reply) =>
+      reply(encode({ ...decode(query), type: 'response', answers: [alias] })),
+    ),
+    /^degraded health.local is an alias/u,
+    { kind: 'dns', query: 'health.local', address: '127.0.0.1' },
+  );
+
+  const nodes = [{ name: 'node01', address: '127.0.0.1', ssh: false }];
+  const tls = { ca: 'ca.pem', serverName: 'localhost' };
+  const { instances } = await statusOf(services, { nodes, tls }, { 'ca.pem': ca.cert });
+  const verdicts = instances.map(({ service, verdict, reason }: Record<string, string>) => [
+    service,
+    `${verdict} ${reason}`,
+  ]);
+  expect(Object.fromEntries(verdicts)).toEqual(expected);
+});
+
+/** An honest snapshot of systemd, with an attack in every text that others can set. */
+const SNAPSHOT = `plasmatop:begin
+100.00 300.00
+plasmatop:manager
+Version=252
+SystemState=running
+plasmatop:units
+Id=web.service
+LoadState=loaded
+ActiveState=active
+SubState=running
+StatusText=${ATTACK.replace('\u2028', '')}
+
+plasmatop:jobs
+No jobs running.
+plasmatop:end
+`;
+const MEGABYTES = `${ATTACK}\r\n`.repeat(25_000);
+
+/** What answers each command, and the state of the connection or its failure. */
+const COMMANDS: Record<string, [(channel: ServerChannel) => void, RegExp]> = {
+  motd: [(to) => answer(to, 0, `Welcome ${ATTACK}\r\n${SNAPSHOT}bye ${ATTACK}`, ATTACK), /^up$/u],
+  errors: [(to) => to.stderr.write(MEGABYTES, () => answer(to, 0, SNAPSHOT)), /^up$/u],
+  chatty: [(to) => to.write(MEGABYTES, () => answer(to, 0, SNAPSHOT)), /more came than is kept/u],
+  drop: [(to) => to.write(SNAPSHOT.slice(0, 150), () => to.close()), /the answer was cut short/u],
+  refusal: [(to) => answer(to, 1, '', `Failed to connect to bus: ${ATTACK}\n`), /connect to bus: ·LIVE/u],
+};
+
+const uint32 = (value: number): Buffer => Buffer.from(value.toString(16).padStart(8, '0'), 'hex');
+/** SSH_MSG_DISCONNECT with this text, unencrypted, as it is sent before the key exchange. */
+const disconnect = (text: Buffer): Buffer => {
+  const payload = Buffer.concat([Buffer.from([1]), uint32(2), uint32(text.length), text, uint32(0)]);
+  const padding = 16 - ((payload.length + 5) % 8);
+  const head = Buffer.concat([uint32(payload.length + padding + 1), Buffer.from([padding])]);
+  return Buffer.concat([Buffer.from('SSH-2.0-EVIL\r\n'), head, payload, randomBytes(padding)]);
+};
+
+/** What a server sends instead of the beginning of an SSH connection. */
+const GREETINGS: Record<string, [string | Buffer, RegExp]> = {
+  noise: [`${ATTACK}\r\n`.repeat(3000), /No SSH version received/u],
+  version: [`SSH-1.5-${ATTACK}\r\n`, /Protocol major versions differ/u],
+  goodbye: [disconnect(Buffer.from(ATTACK)), /Received disconnect/u],
+};
+
+it('says of each hostile node whether it can be read', async () => {
+  const servers = createServers();
+  onTestFinished(servers.closeAll);
+  const hosts: string[] = [];
+  for (const [name, [reply]] of Object.entries(COMMANDS)) {
+    const server = await startSshServer({ banner: ATTACK, exec: (_command, channel) => reply(channel) });
+    onTestFinished(server.close);
+    hosts.push(readFileSync(server.configFile, 'utf8').replace('Host node01', `Host ${name}`));
+  }
+  for (const [name, [greeting]] of Object.entries(GREETINGS)) {
+    const { port } = await servers.tcp((socket) => socket.write(greeting));
+    hosts.push(`Host ${name}\n  HostName 127.0.0.1\n  Port ${port}\n`);
+  }
+  const attacks = Object.entries({ ...COMMANDS, ...GREETINGS });
+  const config = {
+    nodes: attacks.map(([name]) => ({ name, address: '127.0.0.1', ssh: name })),
+    ssh: { config: 'ssh_config', options: ['ConnectTimeout=30'] },
+  };
+  const { nodes } = await statusOf([{ name: 'web', unit: 'web.service' }], config, {
+    ssh_config: hosts.join('\n'),
+  });
+  type Node = { name: string; link: { state: string; failure?: { detail: string } } };
+  expect(nodes.map(({ name, link }: Node) => [name, link.failure?.detail ?? link.state])).toEqual(
+    attacks.map(([name, [, says]]) => [name, expect.stringMatching(says)]),
+  );
+});

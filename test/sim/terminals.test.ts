@@ -1,0 +1,65 @@
+/** Tests the console on every kind of terminal, and its hint for new users. Colour only repeats what words say. */
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { HEALTHY, openSimulated, simulate } from './harness/simulated.ts';
+
+const SMALL = { columns: 80, rows: 24 };
+
+/** The parameters of all codes for a foreground or background colour: basic, bright, one of 256, or true colour. */
+const coloursIn = (output: string): readonly string[] =>
+  [...output.matchAll(/\u001b\[((?:[34][0-8]|9[0-7]|10[0-7])(?:;[\d;]+)?)m/gu)].map(([, code]) => code ?? '');
+
+const TERM = 'xterm-256color';
+
+it.each<[Record<string, string>, string[], RegExp | undefined]>([
+  [{ TERM, COLORTERM: 'truecolor' }, [], /^[34]8;2;/u],
+  [{ TERM: 'screen-256color' }, [], /^[34]8;5;/u],
+  [{ TERM: 'linux' }, ['--ascii'], /^[39]\d$/u],
+  [{ TERM, NO_COLOR: '1' }, [], undefined],
+  [{ TERM, FORCE_COLOR: '3' }, ['--no-color'], undefined],
+])('%j with %j shows the same facts, in the colours that it has', async (env, args, colour) => {
+  const { screen } = await openSimulated({ ...SMALL, scenario: 'quorum-loss', env, args });
+  const isAscii = args.includes('--ascii');
+  const [down, blocked] = isAscii ? 'X#' : '✖⊘';
+  await screen.until(
+    new RegExp(`chainfire +${down} no quorum.*flaredb +${blocked} blocked +by chainfire`, 'su'),
+  );
+  await screen.press('right', 'down', 'enter', '2', '3', '?');
+  const colours = coloursIn(screen.output());
+  expect(colours.length > 0).toBe(colour !== undefined);
+  expect(colours.filter((code) => !colour?.test(code))).toEqual([]);
+  expect(/\P{ASCII}/u.test(screen.output())).toBe(!isAscii);
+});
+
+it.each([
+  ['dumb', 'TERM=dumb'],
+  ['', 'TERM is not set'],
+])('TERM=%j gets lines of text, and the reason why there is no screen', async (TERM, says) => {
+  const { screen } = await openSimulated({ env: { TERM } });
+  expect(screen.output()).toContain(`${says}: this terminal cannot show the screen`);
+  expect(screen.output()).toMatch(/^[\d-]+ \d\d:\d\d:\d\d {2}ok {2}All 9 services/mu);
+  expect(screen.output()).not.toContain('\u001b');
+});
+
+it('shows a hint to an account once, until a key is pressed, and none if it cannot remember that', async () => {
+  const { open, directory } = simulate();
+  const openWith = async (XDG_STATE_HOME: string) => {
+    const screen = await open([], { ...SMALL, env: { XDG_STATE_HOME } });
+    await screen.until(HEALTHY);
+    return screen;
+  };
+  const state = join(directory, 'state');
+  const first = await openWith(state);
+  expect(first.text()).toContain('To begin: ? shows all keys');
+  // A key without a function counts, too.
+  expect(await first.press('%')).not.toContain('To begin');
+  await first.stop();
+  const modeOf = (path: string): number => statSync(join(state, path)).mode & 0o777;
+  expect(['.', 'plasmatop', 'plasmatop/hint-shown'].map(modeOf)).toEqual([0o700, 0o700, 0o600]);
+  for (const home of [state, join(directory, 'plasmatop.yaml')]) {
+    const screen = await openWith(home);
+    expect(screen.output()).not.toMatch(/To begin|hint-shown/u);
+    await screen.stop();
+  }
+});

@@ -1,0 +1,93 @@
+/** Tests actions whose console has ended before them: the next console or `audit --open` finds out the result. */
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { HEALTHY, openSimulated, type Simulation, simulate } from './harness/simulated.ts';
+
+/** A number that no process can have. */
+const DEAD = 2 ** 30;
+
+/** Writes the audit log anew, as a process with this pid would have left it. */
+const leave = (
+  { directory }: Simulation,
+  records: readonly object[],
+  pid: number,
+  file = 'audit.jsonl',
+): void => {
+  rmSync(join(directory, 'audit.jsonl'));
+  const lines = records.map((record) => `${JSON.stringify({ ...record, pid, pidStart: undefined })}\n`);
+  writeFileSync(join(directory, file), lines.join(''), { mode: 0o600 });
+};
+
+/** Restarts iam on node02, and returns the intent and the outcome. */
+const restart = async ({ run, audit }: Simulation) => {
+  await run('restart', 'iam@node02', '--yes');
+  return audit();
+};
+
+it('the next consoles show the result of a killed one, and only one of them records it', async () => {
+  const cluster = simulate();
+  const [intent = {}] = await restart(cluster);
+  leave(cluster, [intent], DEAD);
+  for (const screen of [await cluster.open(), await cluster.open()]) {
+    await screen.press('4');
+    await screen.until(/● restart iam@node02.*found: restarted .*healthy/su);
+  }
+  const invocation = (await cluster.onNode('node02', 'systemctl show -P InvocationID -- iam.service')).trim();
+  expect(cluster.audit()).toMatchObject([
+    { phase: 'intent' },
+    { id: intent.id, outcome: 'succeeded', resolved: true, runs: { 'iam.service': invocation } },
+  ]);
+});
+
+it('audit --open finds out the result on the nodes', async () => {
+  const cluster = simulate();
+  leave(cluster, (await restart(cluster)).slice(0, 1), DEAD);
+  expect((await cluster.run('audit', '--open')).stdout).toMatch(
+    /iam@node02 +- +found: restarted .* healthy/u,
+  );
+  expect(await cluster.run('audit', '--open')).toMatchObject({ stdout: '' });
+  expect(cluster.audit()).toMatchObject([{ phase: 'intent' }, { outcome: 'succeeded', resolved: true }]);
+});
+
+it('an action that was never sent is shown as not run, even if logrotate has put its record aside', async () => {
+  const cluster = simulate();
+  cluster.wires.intercept = ({ line }) =>
+    /systemctl restart/u.test(line) ? { out: '', err: '', code: 1 } : undefined;
+  leave(cluster, (await restart(cluster)).slice(0, 1), DEAD, 'audit-20260301.jsonl');
+  await cluster.clock.advance(120_000);
+  const screen = await cluster.open();
+  await screen.until(HEALTHY);
+  await screen.press('4');
+  await screen.until(/did not run: nothing has changed/u);
+  await screen.press('1', '/', 'iam', 'enter', 'g', 'right', 'down', 'down', 'r');
+  await screen.until(/recent .*restarted iam@node02 2 m ago: did not run/u);
+});
+
+it('an action of a console that still runs is left to that console', async () => {
+  const cluster = simulate();
+  const records = await restart(cluster);
+  leave(cluster, records.slice(0, 1), process.ppid);
+  const screen = await cluster.open();
+  await screen.press('4');
+  await screen.until(`running in another console (pid ${process.ppid}, `);
+  leave(cluster, records, process.ppid);
+  await screen.until(/recovered in/u);
+  expect(cluster.audit()).toHaveLength(2);
+});
+
+it('the console stays open at q while its action runs, and Ctrl-C shows and records that the action goes on', async () => {
+  const { screen, clock, audit, wires } = await openSimulated({ columns: 100, rows: 30 });
+  await screen.press('/', 'k8shost', 'enter', 'g', 'right', 'down', 'down', 'r');
+  await screen.until(/Ctrl-Y yes/u);
+  await screen.press('ctrl-y');
+  await clock.until(() => expect(wires.sent.map(({ line }) => line).join()).toContain('systemctl restart'));
+  await screen.press('4', 'q', 'q');
+  await screen.until(/restart k8shost@node02 is still running; Ctrl-C quits/u, 0);
+  await screen.press('ctrl-c');
+  expect(await clock.resolve(screen.exited)).toBe(0);
+  expect(screen.output()).toMatch(
+    /restart k8shost@node02: no longer watched; .*systemd continues what was sent/u,
+  );
+  expect(audit()).toMatchObject([{ phase: 'intent' }, { phase: 'outcome', outcome: 'cancelled' }]);
+});
