@@ -44,8 +44,8 @@ const COURSES: Readonly<Record<string, Course>> = {
   'wait --for flaredb-cluster-join@node03 --json': { hasFailed: true, code: 2, says: /"failed"/u },
 };
 
-/** These open real sockets, or depend on the ssh of this host. Their own tests run them. */
-const ELSEWHERE = /^(?:demo|discover|doctor|metrics(?! --rules))/u;
+/** These open real sockets, depend on this host, or take no configuration. Their own tests run them. */
+const ELSEWHERE = /^(?:demo|discover|doctor|trust|completion|source|metrics(?! --rules))/u;
 
 const examples = (await Promise.all(COMMANDS.map(loadCommand)))
   .flatMap(({ examples }) => examples.map(([line]) => line.replace(/^plasmatop ?/u, '')))
@@ -55,6 +55,7 @@ it.each(examples)('plasmatop %s', async (line) => {
   const { shows, code = 0, says = /^/u, after, hasFailed } = COURSES[line] ?? {};
   const { run, start, open, onNode, clock } = simulate(hasFailed && { scenario: 'join-failure' });
   if (hasFailed) await clock.advance(600_000);
+  if (line.startsWith('maintenance remove')) await run('maintenance', 'add', 'node02', '--for', '1h');
   if (after) await onNode('node02', `sudo systemctl ${after}`);
   if (/^(?:replay|report)/u.test(line)) {
     const recorder = start('record');

@@ -16,13 +16,13 @@ it('shows the texts of systemd, of the journal and of health checks without thei
   const honest = world.answer.bind(world);
   vi.spyOn(world, 'answer').mockImplementation((node, service, spec) =>
     service === 'k8shost'
-      ? { status: 503, body: JSON.stringify({ status: ATTACK, error: ATTACK, [ATTACK]: ATTACK }) }
+      ? { status: 200, body: JSON.stringify({ status: ATTACK, error: ATTACK, [ATTACK]: ATTACK }) }
       : honest(node, service, spec),
   );
   const screen = await open();
-  await screen.until(/k8shost.*503/u);
+  await screen.until(/k8shost.*says ·LIVE/u);
   await screen.press('/', 'k8shost', 'enter', 'g', 'right', 'down', 'enter');
-  await screen.until(/k8shost on node01.*says +·LIVE/su);
+  await screen.until(/k8shost on node01.*says {2,}·LIVE/su);
   await screen.press('G', 'y', 'L');
   await screen.until(/LOG .*·LIVE/su);
   await screen.press('y', '2', '3');
