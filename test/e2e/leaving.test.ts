@@ -131,7 +131,9 @@ it('a console with a closed standard input prints lines, and ends at Ctrl-C', as
 it('the program ends without an error message when the reader of its output goes away', async () => {
   const cluster = await ownCluster();
   const start = (...words: readonly string[]) => {
-    const child = spawn(process.execPath, [program, ...words, '--config', cluster.configFile]);
+    const child = spawn(process.execPath, [program, ...words, '--config', cluster.configFile], {
+      env: { PATH: process.env.PATH, XDG_STATE_HOME: ownDirectory() },
+    });
     onTestFinished(() => void child.kill());
     const ended = Promise.all([once(child, 'exit'), text(child.stderr)]);
     const closeOutput = (): void => void child.stdout.destroy();

@@ -14,13 +14,16 @@ it('shows the texts of systemd, of the journal and of health checks without thei
       .replaceAll('"MESSAGE":"', `"MESSAGE":"${IN_JSON}`)
       .replace(/^\{/u, `${ATTACK} no JSON\n${'['.repeat(5000)}\nnull\n{`);
   const honest = world.answer.bind(world);
-  vi.spyOn(world, 'answer').mockImplementation((node, service, spec) =>
-    service === 'k8shost'
-      ? { status: 200, body: JSON.stringify({ status: ATTACK, error: ATTACK, [ATTACK]: ATTACK }) }
-      : honest(node, service, spec),
-  );
+  const bodies: Record<string, string> = {
+    k8shost: ATTACK,
+    fiberlb: JSON.stringify({ status: ATTACK, error: ATTACK, [ATTACK]: ATTACK }),
+  };
+  vi.spyOn(world, 'answer').mockImplementation((node, service, spec) => {
+    const answer = honest(node, service, spec);
+    return { ...answer, body: bodies[service] ?? answer.body };
+  });
   const screen = await open();
-  await screen.until(/k8shost.*says ·LIVE/u);
+  await screen.until(/fiberlb +\S degraded.*k8shost +\S degraded/su);
   await screen.press('/', 'k8shost', 'enter', 'g', 'right', 'down', 'enter');
   await screen.until(/k8shost on node01.*says {2,}·LIVE/su);
   await screen.press('G', 'y', 'L');
