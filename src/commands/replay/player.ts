@@ -1,12 +1,12 @@
 /** Plays a recording in a store: at the speed of time, step by step, or from another time on. */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { actsOf } from '../../history/incident/acts.ts';
 import { createBeginning, isTrouble } from '../../history/incident/troubled-times.ts';
 import type { Moment } from '../../history/recording/moment.ts';
 import type { Recording } from '../../history/recording/reader.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { reasonIn } from '../../lib/error-code.ts';
+import { pause } from '../../lib/pause.ts';
 import { subjectName } from '../../model/cause.ts';
 import type { ClusterEvent } from '../../model/cluster.ts';
 import { lastTimeOfDay } from '../../model/text/clock-time.ts';
@@ -153,10 +153,10 @@ export const createPlayer = ({ open, store, clock, speed, sayOlder, toNow }: Pla
     if (isHeld()) await continued(signal);
     let [shownMs, shownAt] = [atMs, clock.monotonic()];
     for await (const moment of recording.moments({ fromMs: atMs + 1 })) {
-      if (signal.aborted) return;
       const waitMs = Math.min(GAP_MS, Math.max(0, moment.nowMs - shownMs)) / speed;
       const dueAt = shownAt + waitMs;
-      await sleep(Math.max(0, dueAt - clock.monotonic()), undefined, { signal });
+      await pause(Math.max(0, dueAt - clock.monotonic()), signal);
+      if (signal.aborted) return;
       const wasHeld = isHeld();
       if (wasHeld) await continued(signal);
       if (signal.aborted) return;

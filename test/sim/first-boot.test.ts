@@ -1,0 +1,101 @@
+/** Tests a first boot: in the console, as docs/first-boot.md describes it, and with `plasmatop wait`. */
+import { describe, expect, it } from 'vitest';
+import { HEALTHY, openSimulated, simulate } from './harness/simulated.ts';
+
+const lastLine = (text: string): string => text.split('\n').at(-1) ?? '';
+
+describe('the console', () => {
+  const SMALL = { columns: 80, rows: 24 };
+
+  it('opens the view without a key, shows no failure on the way, and ends in a table', async () => {
+    const { screen } = await openSimulated({ ...SMALL, scenario: 'first-boot' });
+    await screen.until(/█.* \d+ of 45 steps done, ready in about \d:\d\d/u);
+    await screen.until(/waiting for flaredb on node0\d: starting 0:\d\d of 0:15/u);
+    await screen.until(/Ready after \d:\d\d.*EXPECTED +FASTEST +SLOWEST/su);
+    expect(await screen.press('g', 'j', 'enter')).toMatch(/▾ node02.*● chainfire +█+/su);
+    await screen.press('1');
+    await screen.until(HEALTHY);
+    expect(screen.output()).not.toMatch(/[✖⊘]|lost its quorum|down on|(?:is|are) down| fail[.s]/u);
+  });
+
+  it('leads from a step that fails to its rerun', async () => {
+    const simulation = simulate({ scenario: 'join-failure' });
+    await simulation.clock.advance(200_000);
+    const screen = await simulation.open([], SMALL);
+    await screen.until(/FlareDB has not joined on node03/u);
+    await screen.press('5');
+    await screen.until(/flaredb-cluster-join fail\w+, exit 1.*ERROR join refused by leader/su);
+    expect(await screen.press('n')).toContain('❯✖ flaredb-cluster-join');
+    await screen.press('r');
+    await screen.until(/flaredb-cluster-join on node03.*restart.*Ctrl-Y yes/su);
+    await screen.press('ctrl-y');
+    await screen.until(/flaredb-cluster-join@node03 .*done in <?\d+ s, exit 0/su);
+    await screen.until(HEALTHY);
+  });
+});
+
+describe('wait', () => {
+  /** The units in order, without iam: it is up when it answers, but no step waits to see that. */
+  const CHAIN = 'chainfire chainfire-cluster-join flaredb flaredb-cluster-join iam-initial-setup cluster-health-check ready'.split(' ');
+
+  it('reports each step in the documented order, until the cluster is ready', async () => {
+    const { stdout, ...end } = await simulate({ scenario: 'first-boot' }).run('wait', '--for', 'ready');
+    expect(end).toEqual({ exitCode: 0, stderr: '' });
+    expect(lastLine(stdout)).toMatch(/^ready after \d:\d\d: 3 nodes, slowest \S+ on node0\d 0:\d\d$/u);
+    for (const node of ['node01', 'node02', 'node03']) {
+      const done = [...stdout.matchAll(new RegExp(`^\\S+ +${node} +(\\S+) +done`, 'gmu'))].map(([, unit = '']) => unit);
+      expect(done.filter((unit) => CHAIN.includes(unit))).toEqual(CHAIN);
+    }
+    expect(stdout).toMatch(/ - +chainfire quorum +held +\d of 3 votes/u);
+  });
+
+  it('ends at its timeout with the missing unit, and the unit that blocks it', async () => {
+    const { run } = simulate({ scenario: 'first-boot' });
+    const text = await run('wait', '--for', 'k8shost@node02', '--timeout', '5s');
+    expect(lastLine(text.stdout)).toMatch(/^timeout after 0:05: missing k8shost on node02 .*held by chainfire on node02 \(starting/u);
+    const json = await run('wait', '--timeout', '2s', '--json');
+    expect(JSON.parse(lastLine(json.stdout))).toMatchObject({ kind: 'end', outcome: 'timeout', heldBy: { name: 'chainfire' } });
+    expect([text.exitCode, json.exitCode]).toEqual([1, 1]);
+  });
+
+  it('ends with a remedy that works when a step has failed for good, and not while systemd tries again', async () => {
+    const { run, onNode } = simulate({ scenario: 'join-failure' });
+    const { stdout, exitCode } = await run('wait');
+    expect(exitCode).toBe(2);
+    expect(stdout).toMatch(/flaredb-cluster-join +failing +exit 1.*flaredb-cluster-join +failed +exit 1, \d restarts/su);
+    const [, remedy = ''] = /^failed after .* node03 -- '(.*)'$/u.exec(lastLine(stdout)) ?? [];
+    await onNode('node03', remedy);
+    expect(await run('wait', '--for', 'flaredb-cluster-join@node03')).toMatchObject({ exitCode: 0 });
+  });
+
+  it.each([
+    ['--for healthy', 0, /^healthy after \d:\d\d: 3 nodes$/mu],
+    ['--for iam@node02', 0, /^iam@node02 after \d:\d\d: ok on 1 node$/mu],
+    ['--for iam-initial-setup', 0, /^iam-initial-setup after \d:\d\d: done on 3 nodes$/mu],
+    ['--timeout 0', 0, /^ready after \d:\d\d: 3 nodes$/mu],
+    ['--for chainfir', 64, /did you mean chainfire\?/u],
+  ])('%s exits with %d on a healthy cluster', async (words, code, text) => {
+    const { stdout, stderr, exitCode } = await simulate().run('wait', ...words.split(' '));
+    expect([exitCode, stdout + stderr]).toEqual([code, expect.stringMatching(text)]);
+  });
+
+  it('waits for healthy without ssh, but not for ready, and names a node that it leaves out', async () => {
+    const { run, configure } = simulate({ config: { ssh: { enabled: false } } });
+    expect(await run('wait', '--for', 'healthy')).toMatchObject({ exitCode: 0 });
+    expect(await run('wait')).toMatchObject({ exitCode: 78, stderr: expect.stringContaining('ready needs ssh') });
+    configure({ nodes: [{ name: 'node01' }, { name: 'node02' }, { name: 'node03', ssh: false }] });
+    expect(await run('wait')).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('they have no ssh: node03') });
+  });
+
+  it('goes on until a cut connection is back', async () => {
+    const { start, wires, clock } = simulate();
+    wires.cut.set('node03', { kind: 'closed', detail: 'connection closed', remedy: '' });
+    const wait = start('wait');
+    await clock.until(() => expect(wait.stdout()).toMatch(/node03 +node +unseen/u));
+    wires.cut.clear();
+    expect(await wait.ended()).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringMatching(/node03 +node +seen +15 of 15 done.*ready after/su),
+    });
+  });
+});

@@ -1,0 +1,60 @@
+/** Tests how the console's header, and the views below it, follow the cluster, its connections and this host. */
+import { expect, it } from 'vitest';
+import { HEALTHY, openSimulated } from './harness/simulated.ts';
+
+const SMALL = { columns: 100, rows: 24 };
+
+it('follows a stop and a start by the signals of systemd, although the next poll is an hour away', async () => {
+  const { screen, onNode } = await openSimulated({ ...SMALL, config: { poll: { interval: '1h' } } });
+  expect(screen.text()).toMatch(/^ demo {2}3 nodes {2}● 27 +\d\d:\d\d:\d\d {2}live$/mu);
+  await onNode('node02', 'sudo systemctl stop k8shost');
+  await screen.until(/▸ k8shost .*✖ stopped/u, 5000);
+  await onNode('node02', 'sudo systemctl start k8shost');
+  await screen.until(HEALTHY, 30_000);
+  await onNode('node02', 'sudo systemctl stop chainfire');
+  expect(await screen.until(/Chainfire is down on node02.*▸ flaredb [^\n]*⊘/su, 5000)).not.toContain('lost its quorum');
+  expect(await screen.press('3')).toMatch(/chainfire@node02 .*down/u);
+});
+
+it('says first that this host is too busy, blames no node for it, and still reports a stopped service', async () => {
+  const { screen, clock, world } = await openSimulated(SMALL);
+  const starve = async (seconds: number): Promise<void> => {
+    for (let second = 0; second < seconds; second += 1) {
+      await clock.starve(750);
+      await clock.advance(250);
+    }
+  };
+  await starve(40);
+  expect(screen.text()).toMatch(/too busy: each node is checked every \d+ s\..*\n.*All 9 services on 3 nodes are healthy/u);
+  world.request('node02', 'stop', 'novanet.service');
+  await starve(30);
+  expect(screen.text()).toMatch(/This host is too busy.*NovaNET is down on node02: stopped/su);
+  const faults = (await screen.press('3')).split('\n').filter((line) => /→. (?:degraded|down|unknown)/u.test(line));
+  expect(faults).toContainEqual(expect.stringContaining('novanet@node02'));
+  expect(faults.filter((line) => !/novanet/iu.test(line))).toEqual([]);
+  await clock.until(() => expect(screen.text()).not.toContain('too busy'));
+});
+
+it('names a slow service', async () => {
+  const { screen } = await openSimulated({ ...SMALL, scenario: 'slow' });
+  await screen.until('LightningStor is slow on node02.');
+});
+
+it('shows drift below the verdict of a healthy cluster', async () => {
+  const { screen } = await openSimulated({ columns: 80, rows: 24, scenario: 'drift' });
+  await screen.until(/are healthy.*\n.*drift {2}flaredb requires chainfire: missing on node02.*· \+1 more/u);
+});
+
+it('stays healthy while ssh fails, shows the remedy, and refuses a restart there', async () => {
+  const { screen, wires, audit } = await openSimulated(SMALL);
+  wires.cut.set('node02', { kind: 'auth', detail: 'Permission denied (publickey)', remedy: 'check user and key' });
+  await screen.press('2', 'down');
+  expect(await screen.until(/❯node02.*ssh fails/u)).toMatch(HEALTHY);
+  expect(await screen.press('enter')).toMatch(/ssh fails: .*Permission denied.*check user and key/su);
+  await screen.press('1', 'g', 'right', 'down', 'down', 'r');
+  await screen.until(/Restart chainfire on node02.*no ssh to node02: .*Permission denied/su);
+  await screen.press('ctrl-y', 'esc', '2');
+  expect(audit()).toEqual([]);
+  wires.cut.clear();
+  await screen.until(/node02.*ssh up/u);
+});

@@ -1,0 +1,134 @@
+/** Tests the log on the page of an instance, the logs view, and `plasmatop logs`. */
+import { mkdtempSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { HEALTHY, openSimulated, type Simulation, simulate } from './harness/simulated.ts';
+
+const SIZE = { columns: 100, rows: 30 };
+const NEW_SSH_SETTINGS = { ssh: { sudo: true, options: ['ConnectTimeout=6'] } };
+
+/** Opens the console. `saved` reads the one log that it has saved. */
+const openSaving = async ({ open, directory }: Simulation) => {
+  const home = mkdtempSync(join(directory, 'state-'));
+  const screen = await open([], { ...SIZE, env: { XDG_STATE_HOME: home } });
+  await screen.until(HEALTHY);
+  const logs = join(home, 'plasmatop', 'logs');
+  return { screen, saved: () => readFileSync(join(logs, readdirSync(logs)[0] ?? ''), 'utf8') };
+};
+
+describe('the console', () => {
+  it('follows the log on the page of an instance, also over a new connection', async () => {
+    const { screen, onNode, configure } = await openSimulated({ columns: 100, rows: 60 });
+    await screen.press('/', 'fiberlb', 'enter', 'g', 'right', 'down', 'down', 'enter');
+    await screen.until(/fiberlb on node02.*Log\n.*listening on :9092/su);
+    configure(NEW_SSH_SETTINGS);
+    await screen.until('the changed configuration holds now');
+    await onNode('node02', 'sudo systemctl kill -s SEGV fiberlb');
+    const page = await screen.until(/ \d\d:\d\d:\d\d {2}fiberlb.service: Main process exited/u);
+    expect(page.match(/listening on :9092/gu)).toHaveLength(1);
+  });
+
+  it('follows, pauses, filters and searches the log of an instance', async () => {
+    const { screen, onNode } = await openSimulated(SIZE);
+    await screen.press('l', 'j', 'j', 'L');
+    await screen.until(/LOG chainfire on node02 .*following.*listening on :2379/su);
+    await screen.press('f');
+    await onNode('node02', 'sudo systemctl kill -s SEGV chainfire');
+    expect(await screen.until(/paused, [1-9]\d* new/u)).not.toContain('Failed with result');
+    expect(await screen.press('G')).toMatch(/· following.*warning chainfire\.service: Failed with result/su);
+    await screen.press('l', 'l', 'l', 'l');
+    expect(await screen.until('error+ · following')).not.toContain('listening on');
+    await screen.press('l', 'b');
+    await screen.until(/node02 +no journal of the boot before is kept/u);
+    await screen.press('b', 'i');
+    await screen.until('this run · following');
+    await screen.press('i');
+    await screen.until('listening on :2379');
+    expect(await screen.press('/', 'listening', 'enter')).toMatch(/\/listening \d+.*❯[\d:.]+ listening on/su);
+    expect(await screen.press('&')).not.toContain('Failed with result');
+    expect(await screen.press('q')).toMatch(/❯\W+node02/u);
+  });
+
+  it('merges the logs of all nodes, marks a reboot, and saves the lines', async () => {
+    const simulation = simulate();
+    const { screen, saved } = await openSaving(simulation);
+    await screen.press('j', 'L');
+    await screen.until(/LOG \S+ {2}3 nodes .*following.*node01.*node02.*node03/su);
+    simulation.world.reboot('node02');
+    await screen.until('-- node02 rebooted --');
+    expect(await screen.press('s')).toMatch(/save +\d+ lines: \S+/u);
+    expect(saved()).toMatch(/^[\dT:.-]+Z node0\d \S+\.service .*\n-- node02 rebooted --\n/su);
+  });
+
+  it('follows no journal if the configuration says so, except in the logs view', async () => {
+    const { screen, wires, onNode } = await openSimulated({ columns: 100, rows: 50, config: { ssh: { follow: false } } });
+    const followers = () => wires.sent.filter(({ line }) => /--follow|systemd-stdio-bridge/u.test(line));
+    expect(await screen.press('2', 'enter')).toMatch(/journal +not followed, as the configuration says/u);
+    await onNode('node01', 'sudo systemctl stop fiberlb');
+    await screen.until('FiberLB is down on node01: stopped');
+    expect(followers()).toEqual([]);
+    await screen.press('1', 'g', 'L');
+    await screen.until(/LOG chainfire .*following.*listening on :2379/su);
+    expect(followers()).toHaveLength(3);
+  });
+
+  it('lets no escape code of a unit through to the screen or a file, and counts a line that is too long', async () => {
+    const attack = '\u001b]52;c;RVZJTA==\u0007\u001b[2J\u009b31m\u001b]0;EVIL\u0007\u001b[?1049l\u202eEVIL\u2066\u200b';
+    const simulation = simulate({ nodes: 1 });
+    const { screen, saved } = await openSaving(simulation);
+    const entry = { __REALTIME_TIMESTAMP: `${Date.now()}000`, _SYSTEMD_UNIT: 'chainfire.service', PRIORITY: '3' };
+    const out = [`before ${attack} after`, 'x'.repeat(70_000), 'harmless']
+      .map((MESSAGE, index) => `${JSON.stringify({ ...entry, __CURSOR: `i=${index}`, MESSAGE })}\n`)
+      .join('');
+    simulation.wires.intercept = ({ line }) => (line.includes('--follow') ? { out, err: '' } : undefined);
+    await screen.press('L');
+    await screen.until(/1 dropped.*error before .* after.*harmless/su);
+    expect(await screen.press('w', 's')).toMatch(/save +\d lines/u);
+    expect(screen.output()).not.toMatch(/RVZJTA==|\u001b\]0;|\?1049l|[\u0007\u0080-\u009f\u202e\u2066\u200b]/u);
+    expect(saved()).toMatch(/^[\x20-\x7e\u00b7\n]+$/u);
+  });
+
+  it('searches all journals from the palette, and from the search of a log', async () => {
+    const { screen, world } = await openSimulated(SIZE);
+    for (const { name } of world.nodes()) world.request(name, 'stop', 'fiberlb.service');
+    await screen.press(':', 'grep', 'enter', 'STOPPING fiberlb', 'enter');
+    await screen.until(/last 24 h · 3 lines.*node03 fiberlb +Stopping fiberlb/su);
+    await screen.press('q', 'L', '/', '(.*', 'tab');
+    await screen.until('No line has this text.');
+  });
+});
+
+describe('plasmatop logs', () => {
+  it.each([
+    ['chainfire --since 90d12h', 6],
+    ['--since 999d --grep LISTENING.on.:(2379|8080)', 6],
+  ])('%s prints the lines of all nodes in the order of time', async (words, least) => {
+    const { stdout, ...end } = await simulate().run('logs', ...words.split(' '));
+    expect(end).toEqual({ exitCode: 0, stderr: '' });
+    const lines = stdout.split('\n').map((line) => line.split(' '));
+    expect(lines.length).toBeGreaterThanOrEqual(least);
+    expect(lines.map(([time]) => time)).toEqual(lines.map(([time]) => time).toSorted());
+    expect(new Set(lines.map(([, node]) => node))).toEqual(new Set(['node01', 'node02', 'node03']));
+  });
+
+  it.each([
+    [['node01', '-b', '-1'], 3, /^[^\n]*node01: no journal of the boot before is kept/u],
+    [['chainfir'], 64, /did you mean chainfire\?/u],
+    [['iam', '--node', 'node02', '-n', '1', '--json'], 0, /^\{"schema":1,"kind":"line",.*"node02".*\}$/u],
+    [['iam', '--since', '999d', '--grep', 'listening', '-n', '1'], 0, /^[^\n]*:8080[^\n]*older matches are left out/u],
+    [['node02', '--grep', "'; reboot; '"], 0, /no line/u],
+    [['node02', '--grep', '('], 3, /Bad pattern/u],
+    [['--grep', 'a\nb'], 64, /--grep/u],
+  ])('%j exits with %d', async (words, code, text) => {
+    const { stdout, stderr, exitCode } = await simulate().run('logs', ...words);
+    expect([exitCode, stdout + stderr]).toEqual([code, expect.stringMatching(text)]);
+  });
+
+  it('-f goes on printing', async () => {
+    const { start, onNode, clock } = simulate();
+    const { stdout } = start('logs', 'fiberlb', '-f');
+    await clock.until(() => expect(stdout()).toContain('node01 fiberlb.service listening on :9092'));
+    await onNode('node03', 'sudo systemctl restart fiberlb');
+    await clock.until(() => expect(stdout()).toMatch(/node03 fiberlb\.service systemd: Stopping.*listening on/su));
+  });
+});

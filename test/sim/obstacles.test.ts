@@ -1,0 +1,83 @@
+/** Tests actions that meet an obstacle: missing rights, an unmet condition, a lost connection, the console's end. */
+import { expect, it } from 'vitest';
+import { HEALTHY, openSimulated, simulate } from './harness/simulated.ts';
+
+const SIZE = { columns: 100, rows: 30 };
+
+it.each([
+  [true, /node02.*no sudo/u, 'this account may not run anything with sudo on node02', 'x', 'this account may not run sudo systemctl stop on node03'],
+  [false, /node02.*no right/u, 'only root may run systemctl restart on node02, there is no polkit', 'r', 'polkit on node03 may refuse it: only a try shows'],
+])('with sudo: %s, the console says what the account may not do', async (sudo, row, refusal, key, onNode03) => {
+  const { screen, audit } = await openSimulated({ ...SIZE, scenario: 'no-sudo', config: { ssh: { sudo } } });
+  await screen.until(HEALTHY);
+  await screen.press('2');
+  expect(await screen.until(row)).toMatch(/node03.*ssh up/u);
+  expect(await screen.press('down', 'r')).toContain(refusal);
+  await screen.press('down', key);
+  await screen.until(onNode03);
+  expect(audit()).toEqual([]);
+});
+
+it.each([
+  ['node02', 2, /^refused: .*no right to `systemctl restart -- fiberlb\.service` on node02/mu],
+  ['node03', 1, /^failed .*Interactive authentication required/mu],
+])('a restart without sudo on %s exits with %d', async (node, exitCode, text) => {
+  const { run } = simulate({ scenario: 'no-sudo', config: { ssh: { sudo: false } } });
+  const end = await run('restart', `fiberlb@${node}`, '--yes');
+  expect(end).toMatchObject({ exitCode, stdout: expect.stringMatching(text) });
+});
+
+it('a unit that would not start again needs its typed name, and its restart fails', async () => {
+  const { run } = simulate({ scenario: 'missing-file' });
+  const unmet = 'ConditionPathExists=/etc/chainfire/config.toml';
+  expect(await run('restart', 'chainfire@node02', '--yes')).toMatchObject({
+    exitCode: 77,
+    stdout: expect.stringContaining(`systemd would stop chainfire and not start it again: ${unmet} is not met`),
+  });
+  expect(await run('restart', 'chainfire@node02', '--confirm', 'chainfire')).toMatchObject({
+    exitCode: 1,
+    stdout: expect.stringContaining(`systemd did not start it: ${unmet} is not met`),
+  });
+  expect((await run('start', 'node02', '--dry-run')).stdout).toContain(`chainfire has an unmet ${unmet}`);
+});
+
+it('a check that runs once an hour does not delay the result of an action', async () => {
+  const { run, onNode, clock } = simulate({ config: { services: { fiberlb: { interval: '1h' } } } });
+  await onNode('node02', 'sudo systemctl stop fiberlb');
+  const beganMs = clock.now();
+  expect(await run('start', 'fiberlb@node02', '--yes')).toMatchObject({ exitCode: 0, stderr: '' });
+  expect(clock.now() - beganMs).toBeLessThan(60_000);
+});
+
+it('a connection that is lost during a restart does not lose its result', async () => {
+  const { screen, wires, clock, audit } = await openSimulated(SIZE);
+  await screen.press(':', 'rest chain n2', 'enter');
+  await screen.until('Ctrl-Y yes');
+  await screen.press('ctrl-y');
+  await clock.until(() => expect(wires.sent.map(({ line }) => line).join()).toMatch(/sudo -n systemctl \S* ?restart -- chainfire/u));
+  wires.cut.set('node02', { kind: 'closed', detail: 'connection closed', remedy: '' });
+  await screen.press('4');
+  await screen.until('connection lost');
+  wires.cut.clear();
+  await screen.until('although the ssh connection was lost');
+  expect(audit()).toMatchObject([{ phase: 'intent' }, { phase: 'outcome', outcome: 'succeeded' }]);
+});
+
+it('the next console says first what is left of a rollout, and one key goes on with it', async () => {
+  const { screen, open, audit } = await openSimulated(SIZE);
+  const restarted = () => audit().flatMap(({ phase, node }) => (phase === 'intent' ? [node] : []));
+  await screen.press('r');
+  await screen.until(/Restart chainfire on 3 nodes.*Ctrl-Y yes/su);
+  await screen.press('ctrl-y');
+  await screen.until(/0 of 3.*node02 now/u);
+  await screen.press('4', 'P');
+  await screen.until('paused; node03 next');
+  await screen.stop();
+  const next = await open([], SIZE);
+  await next.until(/restart chainfire on 3 nodes was cut off: node03 and node01 left\. C continues\..*are healthy/su);
+  await next.press('C');
+  await next.until(/Restart chainfire on 2 nodes.*Ctrl-Y yes/su);
+  await next.press('ctrl-y');
+  expect(await next.until(/\d done in/u)).not.toContain('cut off');
+  expect(restarted()).toEqual(['node02', 'node03', 'node01']);
+});

@@ -1,0 +1,76 @@
+/** Tests the ways into the past: a recording, the nodes' journals where nobody recorded, and the report of both. */
+import { expect, it } from 'vitest';
+import { HEALTHY, openSimulated, simulate } from './harness/simulated.ts';
+
+const SMALL = { columns: 100, rows: 24 };
+
+it('replays a recording step by step without changing anything, and looks back from a live console', async () => {
+  const { start, open, onNode, clock, wires } = simulate();
+  const recorder = start('record');
+  await clock.advance(10_000);
+  await onNode('node02', 'sudo systemctl stop iam');
+  await clock.advance(10_000);
+  expect(recorder.stdout()).toContain('Recording into');
+  await recorder.stop();
+
+  wires.sent.length = 0;
+  const replay = await open(['replay'], SMALL);
+  await replay.until(/PAST 2026-03-02 03:00:\d\d.*are healthy/su);
+  await replay.until(/iam .*stopped/u);
+  expect(await replay.press('b')).toMatch(/PAUSED.*iam@node02 was the first/su);
+  expect(await replay.press('r')).toContain('this is the past: nothing can be changed');
+  expect(await replay.press('<')).toMatch(HEALTHY);
+  expect(await replay.press('>')).not.toMatch(HEALTHY);
+  await replay.press('q');
+  expect(await clock.resolve(replay.exited)).toBe(0);
+  expect(wires.sent).toEqual([]);
+
+  const live = await open([], SMALL);
+  await live.until(/iam .*stopped/u);
+  await live.press('b');
+  await live.until(/PAST .*iam@node02 was the first/su);
+  expect(await live.press('r')).toContain('this is the past: nothing can be changed; 0 returns to now');
+  await onNode('node02', 'sudo systemctl start iam');
+  await clock.advance(3000);
+  const now = await live.press('0');
+  expect(now).toMatch(/ live$/mu);
+  expect(now).not.toMatch(/PAST|iam .*stopped/u);
+});
+
+it('takes from the journals what happened while nobody recorded', async () => {
+  const { open, run, onNode, clock } = simulate();
+  await onNode('node02', 'sudo systemctl kill -s KILL fiberlb');
+  await clock.advance(600_000);
+  await onNode('node02', 'sudo systemctl stop iam');
+  await clock.advance(60_000);
+  const { stdout } = await run('report');
+  expect(stdout).toMatch(/^## What nobody recorded.*^\| [\d:]+ \| iam@node02 \| stopped \|$/msu);
+  const screen = await open([], SMALL);
+  await screen.until(/iam .*stopped/u);
+  await screen.press('3');
+  await screen.until(/journal: started.*fiberlb@node02 .*journal: failed, killed by SIGKILL/su);
+  await clock.advance(3000);
+  await screen.press('b');
+  await screen.until(/PAST .*journals: iam@node02 was the first at \d\d:\d\d:\d\d: stopped/su);
+});
+
+it('reports who stopped a service by hand, and the action that ended the incident', async () => {
+  const { screen, run, onNode, clock } = await openSimulated(SMALL);
+  await onNode('node02', 'sudo -n systemctl stop fiberlb');
+  await clock.advance(15_000);
+  await run('start', 'fiberlb@node02', '--yes', '--reason', 'ticket <i>4711</i>');
+  await screen.until(HEALTHY);
+  await screen.stop();
+  const { stdout, ...end } = await run('report', '--since', '1h');
+  expect(end).toEqual({ exitCode: 0, stderr: '' });
+  expect(stdout).toMatch(/^An action stopped fiberlb@node02: stop fiberlb@node02, by ops with sudo on the node/mu);
+  expect(stdout).toMatch(/^\| until the cluster was well \| \d+ s \|$/mu);
+  expect(stdout).toMatch(/\| start fiberlb@node02 \| ticket \\<i\\>4711\\<\/i\\> \| .*recovered in/u);
+  expect(await run('report', '--out', 'incident.html')).toMatchObject({ exitCode: 0 });
+  expect(await run('report', '--out', 'incident.html')).toMatchObject({ exitCode: 73 });
+});
+
+it('refuses to replay from a time that is none', async () => {
+  const end = await simulate().run('replay', '--from', '25:00');
+  expect(end).toMatchObject({ exitCode: 64, stderr: expect.stringContaining('25:00 is not a time of day') });
+});

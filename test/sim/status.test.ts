@@ -1,0 +1,96 @@
+/** Tests what `plasmatop status` says of the demo's scenarios, and of faults on the way to the nodes. */
+import { expect, it, vi } from 'vitest';
+import type { ScenarioName } from '../../src/demo/sim/scenarios.ts';
+import { schemaJudge } from '../helpers/schema-judge.ts';
+import { HEALTHY, type Simulation, simulate } from './harness/simulated.ts';
+
+const judge = schemaJudge('status');
+
+/** The output of `status --json`. It must match the published schema. */
+const jsonOf = async ({ run }: Simulation) => {
+  const json = JSON.parse((await run('status', '--json')).stdout);
+  expect(judge(json)).toEqual([]);
+  return json;
+};
+
+it('describes a healthy cluster in JSON', async () => {
+  const json = await jsonOf(simulate());
+  expect(json).toMatchObject({ schema: 1, cluster: 'demo', verdict: 'ok', counts: { ok: 27, down: 0 } });
+  expect(judge({ ...json, verdict: 'fine' })).not.toEqual([]);
+});
+
+it.each<[ScenarioName, number, number, RegExp]>([
+  ['quorum-loss', 60, 2, /lost its quorum: 1 of 3 votes, 2 needed.*Running VMs are not affected.*cause {2}chainfire on node02, node03/su],
+  ['node-loss', 30, 1, /^(?!.*lost its quorum).*node0\d is unreachable/su],
+  ['split-brain', 30, 2, /two leaders/iu],
+  ['join-failure', 200, 1, /FlareDB has not joined on node03.*cause {2}flaredb-cluster-join on node03 · .*join refused by leader.*flaredb@node03 +degraded +not joined/su],
+  ['drift', 0, 0, /Drift from the topology.*k8shost requires flaredb on node02: not in the topology/su],
+])('explains %s after %d s, and exits with %d', async (scenario, seconds, exitCode, text) => {
+  const simulation = simulate({ scenario });
+  await simulation.clock.advance(seconds * 1000);
+  expect(await simulation.run('status')).toMatchObject({ stdout: expect.stringMatching(text), exitCode });
+  expect((await jsonOf(simulation)).drift).toHaveLength(scenario === 'drift' ? 2 : 0);
+});
+
+it('gives one cause for the units that stay down after a stop and a start of what they need', async () => {
+  const { run, onNode, clock } = simulate();
+  await onNode('node02', 'sudo systemctl stop chainfire; sudo systemctl start chainfire');
+  await clock.advance(20_000);
+  const { stdout, exitCode } = await run('status');
+  expect(stdout).toMatch(/5 units on node02 were not restarted after chainfire restarted/u);
+  expect(stdout).toMatch(/flaredb \+4 on node02 · not restarted/u);
+  expect(exitCode).toBe(1);
+});
+
+it('gives one cause for a node that answers ssh but no check, and blames this host if all do so', async () => {
+  const simulation = simulate();
+  const { world, run } = simulation;
+  const endpoint = world.endpoint.bind(world);
+  const spy = vi.spyOn(world, 'endpoint');
+  spy.mockImplementation((node, service) => (node === 'node02' ? { kind: 'silent' } : endpoint(node, service)));
+  expect(await run('status')).toMatchObject({
+    exitCode: 1,
+    stdout: expect.stringMatching(/node02 answers ssh, but none of its 10 checks.*<- node02: ssh answered /su),
+  });
+  expect(await jsonOf(simulation)).toMatchObject({
+    causes: [{ kind: 'path', subjects: ['node02'], overdue: { checks: 10 }, explains: { length: 9 } }],
+    counts: { ok: 18, unknown: 0 },
+    next: { 0: { words: 'measure the link to node02: ping, mtr', clears: 9 } },
+  });
+  spy.mockReturnValue({ kind: 'silent' });
+  expect(await run('status')).toMatchObject({
+    exitCode: 3,
+    stdout: expect.stringMatching(/cause {2}all 3 nodes · link from this host: slow or filtered · /u),
+  });
+});
+
+it('calls nothing down if all ports refuse while the units are active', async () => {
+  const { world, run } = simulate();
+  vi.spyOn(world, 'endpoint').mockReturnValue({ kind: 'closed' });
+  const { stdout, exitCode } = await run('status');
+  expect(stdout).toContain('Every port on all 3 nodes refuses, but systemd reports active units.');
+  expect(stdout).not.toMatch(/\b(?:down|lost|blocked)\b/u);
+  expect(exitCode).toBe(3);
+});
+
+it('is ok behind a dead jump host, and shows the failure of ssh', async () => {
+  const { world, wires, run } = simulate();
+  for (const { name } of world.nodes())
+    wires.cut.set(name, { kind: 'refused', detail: 'connection refused', remedy: '', atJump: true });
+  const { stdout, exitCode } = await run('status');
+  expect(stdout).toMatch(HEALTHY);
+  expect(stdout).toContain('ssh to all 3 nodes fails at the jump host · connection refused');
+  expect(exitCode).toBe(0);
+});
+
+it('fails a slow check after its own timeout, and only that one', async () => {
+  const simulation = simulate({ scenario: 'slow' });
+  const failing = async (): Promise<readonly unknown[]> =>
+    (await jsonOf(simulation)).instances
+      .flatMap(({ checks }: { checks: unknown[] }) => checks)
+      .filter(({ verdict }: { verdict: string }) => verdict === 'failing');
+  await simulation.clock.advance(10_000);
+  expect(await failing()).toEqual([]);
+  simulation.configure({ services: { lightningstor: { timeout: '400ms' } } });
+  expect(await failing()).toMatchObject([{ id: expect.stringMatching(/^lightningstor@node02/u), reason: 'timeout' }]);
+});
