@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { execa } from 'execa';
-import { escapeMarkup } from '../../src/views/svg.ts';
+import { escapeMarkup } from '../../../src/views/svg.ts';
 
 export type Seen = {
   /** How far the page goes beyond its window on the right. */

@@ -1,0 +1,164 @@
+/** Tests what the built program does with real ssh clients while it watches: in the console, `wait` and `metrics`. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { execa } from 'execa';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { loadConfig } from '../../src/config/load.ts';
+import { openRecording } from '../../src/history/recording/reader.ts';
+import { readPrometheus } from '../helpers/prometheus-text.ts';
+import { usedStateHome } from '../helpers/state-home.ts';
+import { startDemoCluster } from './demo-cluster.ts';
+import { launch, program } from './driver.ts';
+import { socketDirectoriesOf, sshClientsOf, sshMastersOf } from './processes.ts';
+
+const HEALTHY = /All 9 services on 3 nodes are healthy/u;
+
+/** Starts a cluster for this test. */
+const ownCluster = async (...args: readonly string[]) => {
+  const cluster = await startDemoCluster(...args);
+  onTestFinished(cluster.stop);
+  const { configFile } = cluster;
+  const pathOf = (name: string): string => join(dirname(configFile), name);
+  const read = (name: string): string => readFileSync(pathOf(name), 'utf8');
+  return {
+    ...cluster,
+    read,
+    /** Replaces text in one of the cluster's files. */
+    edit: (name: string, from: string | RegExp, to: string) => writeFileSync(pathOf(name), read(name).replace(from, to)),
+    /** Starts the console, or the command in `words`, in a pty. */
+    open: (words: readonly string[] = [], env = {}) => {
+      const session = launch({ args: [...words, '--config', configFile], columns: 100, rows: 50, env });
+      onTestFinished(session.dispose);
+      return session;
+    },
+  };
+};
+
+describe('the console', () => {
+  it('shows a stop by the signals of systemd, restarts the service, and restores the terminal', async () => {
+    const cluster = await ownCluster('--speed', '20');
+    cluster.edit('plasmatop.yaml', 'interval: 2s', 'interval: 1h, timeout: 30s');
+    const session = cluster.open();
+    // The first frame was drawn before Ink was loaded. Nothing of it may remain.
+    await session.until(/^ demo {2}3 nodes {2}● 27 +\d\d:\d\d:\d\d {2}live\n.*are healthy/u);
+    expect([session.alternate(), session.cursorShown()]).toEqual([true, false]);
+    await cluster.ssh('node02', 'sudo systemctl stop fiberlb');
+    await session.until(/FiberLB is down on node02: stopped/u);
+    await session.press(':', 'rest fiber n2', 'enter');
+    await session.until(/Restart fiberlb on node02.*Ctrl-Y yes/su);
+    await session.press('ctrl-y');
+    await session.until(/recovered in/u);
+    await session.press('q');
+    expect(await session.exited).toEqual({ code: 0, signal: undefined });
+    expect(await cluster.audit()).toMatchObject([
+      { phase: 'intent', node: 'node02', unit: 'fiberlb.service', verb: 'restart' },
+      { phase: 'outcome', outcome: 'succeeded', exitCode: 0 },
+    ]);
+    expect([session.alternate(), session.cursorShown()]).toEqual([false, true]);
+    // The codes that switch on mouse reports.
+    expect(session.output()).not.toMatch(/\u001b\[\?(?:9|100[0-7]|101[56])h/u);
+  });
+
+  it('keeps a log open over new ssh settings, shows it in the pager, and ends the clients that it no longer needs', async () => {
+    const cluster = await ownCluster('--speed', '20');
+    cluster.edit('plasmatop.yaml', 'sudo: true', 'sudo: true, follow: false');
+    const session = cluster.open([], { PAGER: 'head -n 1; read line </dev/tty; :' });
+    const followers = async () => (await sshClientsOf(session.pid)).filter((line) => line.includes('--follow'));
+    await session.until(HEALTHY);
+    await session.press('l', 'j', 'j', 'L');
+    await session.until(/LOG chainfire on node02 .*following.*listening on/su);
+    cluster.edit('plasmatop.yaml', 'sudo: true', 'sudo: true, options: [ConnectTimeout=31]');
+    const isNew = (line: string): boolean => line.includes('ConnectTimeout=31');
+    await expect.poll(async () => (await sshMastersOf(session.pid)).map(isNew)).toEqual([true, true, true]);
+    await cluster.ssh('node02', 'sudo systemctl stop chainfire');
+    const log = await session.until(/Stopped chainfire/iu);
+    expect(log.match(/listening on/gu)).toHaveLength(1);
+    expect(log).not.toContain('lines may be missing');
+    expect(await followers()).toHaveLength(1);
+    await session.press('o');
+    await session.until(/Z node02 chainfire\.service /u);
+    session.type('enter');
+    await session.until((text) => text.includes('LOG chainfire') && !text.includes('typing is ignored'));
+    await session.press('q');
+    await expect.poll(followers).toEqual([]);
+    cluster.edit('plasmatop.yaml', 'sudo: true', 'enabled: false');
+    await expect.poll(() => sshClientsOf(session.pid)).toEqual([]);
+  });
+
+  it('that is killed in a rollout leaves a recording, from which the next one knows what is left', async () => {
+    const cluster = await ownCluster();
+    const home = usedStateHome();
+    const env = { XDG_STATE_HOME: home };
+    const first = cluster.open([], env);
+    await first.until(HEALTHY);
+    await first.press('r');
+    await first.until(/Restart chainfire on 3 nodes.*Ctrl-Y yes/su);
+    await first.press('ctrl-y');
+    const loaded = loadConfig({ env, cwd: home, home, file: cluster.configFile });
+    const recorded = async () => {
+      const recording = await openRecording(loaded.ok ? [loaded.config.record.directory] : []);
+      return (await recording.at(recording.toMs))?.rollouts;
+    };
+    await expect.poll(recorded).toHaveLength(1);
+    first.kill('SIGKILL');
+    await first.exited;
+    await cluster.open([], env).until(/restart chainfire on 3 nodes was cut off: .* left\. C continues\./u);
+  });
+
+  it('lets ssh ask about an unknown host key before the screen opens: a signal ends it, no goes on, yes connects', async () => {
+    const cluster = await ownCluster();
+    cluster.edit('ssh_config', 'StrictHostKeyChecking yes', 'StrictHostKeyChecking ask');
+    cluster.edit('known_hosts', /^node02 .*\n/mu, '');
+    const atPrompt = async () => {
+      const session = cluster.open();
+      await session.until(/continue connecting \(yes\/no/u);
+      expect(session.alternate()).toBe(false);
+      return session;
+    };
+    const stopped = await atPrompt();
+    stopped.kill('SIGTERM');
+    expect((await stopped.exited).code).toBe(143);
+    for (const [answer, row] of [['no', /node02.*ssh fails/u], ['yes', /node02.*ssh up/u]] as const) {
+      const session = await atPrompt();
+      session.type(answer, 'enter');
+      await session.until(HEALTHY);
+      await session.press('2');
+      await session.until(row);
+      expect(cluster.read('known_hosts').includes('node02')).toBe(answer === 'yes');
+      await session.press('ctrl-c');
+    }
+  });
+});
+
+it('wait names what is missing at Ctrl-C, ends with 141 when its reader goes away, and leaves nothing behind', async () => {
+  const cluster = await ownCluster('--scenario', 'first-boot');
+  const session = cluster.open(['wait']);
+  await session.until(/ starting/u);
+  session.type('ctrl-c');
+  expect((await session.exited).code).toBe(130);
+  expect(session.text()).toMatch(/stopped after \d:\d\d: missing /u);
+  expect([...(await sshClientsOf(session.pid)), ...socketDirectoriesOf(session.pid)]).toEqual([]);
+
+  const piped = execa(process.execPath, [program, 'wait', '--config', cluster.configFile], { reject: false, buffer: false });
+  piped.stdout.destroy();
+  expect((await piped).exitCode).toBe(141);
+  expect(await sshClientsOf(piped.pid ?? 0)).toEqual([]);
+});
+
+it('metrics serves the expiry of real certificates, warns of an open address, and leaves nothing behind', async () => {
+  const cluster = await ownCluster('--scenario', 'cert-expiry');
+  const session = cluster.open(['metrics', '--listen', '[::]:0']);
+  const text = await session.until(/anyone who can reach this address.*Serving http:\/\/\[::\]:\d+\/metrics/su);
+  const url = `http://[::1]:${/:(\d+)\/metrics/u.exec(text)?.[1]}`;
+  const expired = async () => {
+    const families = readPrometheus(await (await fetch(`${url}/metrics`)).text());
+    const { samples = [] } = families.get('plasmatop_certificate_expiry_timestamp_seconds') ?? {};
+    return samples.map(({ value }) => value < Date.now() / 1000).toSorted();
+  };
+  await expect.poll(expired).toEqual([false, false, true]);
+  await expect.poll(async () => (await fetch(`${url}/healthz`)).status).toBe(200);
+  expect((await cluster.run('status')).stdout).toMatch(/certificate.*expired/iu);
+  session.kill('SIGTERM');
+  expect((await session.exited).code).toBe(143);
+  expect([...(await sshClientsOf(session.pid)), ...socketDirectoriesOf(session.pid)]).toEqual([]);
+});

@@ -1,0 +1,38 @@
+/** Tests what `plasmatop metrics` serves. Its socket is real. */
+import { once } from 'node:events';
+import { get } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { expect, it } from 'vitest';
+import { readPrometheus, seriesValue } from '../helpers/prometheus-text.ts';
+import { simulate } from './harness/simulated.ts';
+
+it('follows the cluster into a lost quorum, and refuses an address that is taken', async () => {
+  const { start, run, clock, world } = simulate();
+  const exporter = start('metrics', '--listen', '127.0.0.1:0');
+  await clock.advance(5000);
+  const [, address = ''] = /^Serving http:\/\/(\S+)\/metrics/u.exec(exporter.stdout()) ?? [];
+  const scrape = async () => {
+    const [response] = await once(get(`http://${address}/metrics`), 'response');
+    expect(response.headers['content-type']).toBe('text/plain; version=0.0.4; charset=utf-8');
+    const families = readPrometheus(await text(response));
+    return (name: string, labels: Record<string, string>) => seriesValue(families, `plasmatop_${name}`, labels);
+  };
+  const [service, node] = ['chainfire', 'node02'];
+  const healthy = await scrape();
+  expect(healthy('cluster_verdict', { verdict: 'ok' })).toBe(1);
+  expect(healthy('link_state', { node, state: 'up' })).toBe(1);
+  expect(healthy('probes_total', { service, node })).toBeGreaterThan(0);
+  expect(healthy('unit_looks_total', { node })).toBeGreaterThan(0);
+
+  for (const stopped of [node, 'node03']) world.request(stopped, 'stop', 'chainfire.service');
+  await clock.advance(20_000);
+  const lost = await scrape();
+  expect(lost('quorum_standing', { service, standing: 'lost' })).toBe(1);
+  expect(lost('quorum_votes', { service })).toBe(1);
+  expect(lost('capability_state', { capability: 'create-vms', state: 'lost' })).toBe(1);
+  expect(exporter.stderr()).toBe('');
+  expect(await run('metrics', '--listen', address)).toMatchObject({
+    exitCode: 69,
+    stderr: expect.stringContaining(`${address} is taken`),
+  });
+});
