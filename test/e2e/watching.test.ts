@@ -24,7 +24,8 @@ const ownCluster = async (...args: readonly string[]) => {
     ...cluster,
     read,
     /** Replaces text in one of the cluster's files. */
-    edit: (name: string, from: string | RegExp, to: string) => writeFileSync(pathOf(name), read(name).replace(from, to)),
+    edit: (name: string, from: string | RegExp, to: string) =>
+      writeFileSync(pathOf(name), read(name).replace(from, to)),
     /** Starts the console, or the command in `words`, in a pty. */
     open: (words: readonly string[] = [], env = {}) => {
       const session = launch({ args: [...words, '--config', configFile], columns: 100, rows: 50, env });
@@ -63,7 +64,8 @@ describe('the console', () => {
     const cluster = await ownCluster('--speed', '20');
     cluster.edit('plasmatop.yaml', 'sudo: true', 'sudo: true, follow: false');
     const session = cluster.open([], { PAGER: 'head -n 1; read line </dev/tty; :' });
-    const followers = async () => (await sshClientsOf(session.pid)).filter((line) => line.includes('--follow'));
+    const followers = async () =>
+      (await sshClientsOf(session.pid)).filter((line) => line.includes('--follow'));
     await session.until(HEALTHY);
     await session.press('l', 'j', 'j', 'L');
     await session.until(/LOG chainfire on node02 .*following.*listening on/su);
@@ -118,7 +120,10 @@ describe('the console', () => {
     const stopped = await atPrompt();
     stopped.kill('SIGTERM');
     expect((await stopped.exited).code).toBe(143);
-    for (const [answer, row] of [['no', /node02.*ssh fails/u], ['yes', /node02.*ssh up/u]] as const) {
+    for (const [answer, row] of [
+      ['no', /node02.*ssh fails/u],
+      ['yes', /node02.*ssh up/u],
+    ] as const) {
       const session = await atPrompt();
       session.type(answer, 'enter');
       await session.until(HEALTHY);
@@ -139,7 +144,10 @@ it('wait names what is missing at Ctrl-C, ends with 141 when its reader goes awa
   expect(session.text()).toMatch(/stopped after \d:\d\d: missing /u);
   expect([...(await sshClientsOf(session.pid)), ...socketDirectoriesOf(session.pid)]).toEqual([]);
 
-  const piped = execa(process.execPath, [program, 'wait', '--config', cluster.configFile], { reject: false, buffer: false });
+  const piped = execa(process.execPath, [program, 'wait', '--config', cluster.configFile], {
+    reject: false,
+    buffer: false,
+  });
   piped.stdout.destroy();
   expect((await piped).exitCode).toBe(141);
   expect(await sshClientsOf(piped.pid ?? 0)).toEqual([]);
@@ -148,7 +156,9 @@ it('wait names what is missing at Ctrl-C, ends with 141 when its reader goes awa
 it('metrics serves the expiry of real certificates, warns of an open address, and leaves nothing behind', async () => {
   const cluster = await ownCluster('--scenario', 'cert-expiry');
   const session = cluster.open(['metrics', '--listen', '[::]:0']);
-  const text = await session.until(/anyone who can reach this address.*Serving http:\/\/\[::\]:\d+\/metrics/su);
+  const text = await session.until(
+    /anyone who can reach this address.*Serving http:\/\/\[::\]:\d+\/metrics/su,
+  );
   const url = `http://[::1]:${/:(\d+)\/metrics/u.exec(text)?.[1]}`;
   const expired = async () => {
     const families = readPrometheus(await (await fetch(`${url}/metrics`)).text());

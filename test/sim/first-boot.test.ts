@@ -26,7 +26,7 @@ describe('the console', () => {
     await screen.press('5');
     await screen.until(/flaredb-cluster-join fail\w+, exit 1.*ERROR join refused by leader/su);
     expect(await screen.press('n')).toContain('❯✖ flaredb-cluster-join');
-    await screen.press('r');
+    await screen.press('R');
     await screen.until(/flaredb-cluster-join on node03.*restart.*Ctrl-Y yes/su);
     await screen.press('ctrl-y');
     await screen.until(/flaredb-cluster-join@node03 .*done in <?\d+ s, exit 0/su);
@@ -36,14 +36,19 @@ describe('the console', () => {
 
 describe('wait', () => {
   /** The units in order, without iam: it is up when it answers, but no step waits to see that. */
-  const CHAIN = 'chainfire chainfire-cluster-join flaredb flaredb-cluster-join iam-initial-setup cluster-health-check ready'.split(' ');
+  const CHAIN =
+    'chainfire chainfire-cluster-join flaredb flaredb-cluster-join iam-initial-setup cluster-health-check ready'.split(
+      ' ',
+    );
 
   it('reports each step in the documented order, until the cluster is ready', async () => {
     const { stdout, ...end } = await simulate({ scenario: 'first-boot' }).run('wait', '--for', 'ready');
     expect(end).toEqual({ exitCode: 0, stderr: '' });
     expect(lastLine(stdout)).toMatch(/^ready after \d:\d\d: 3 nodes, slowest \S+ on node0\d 0:\d\d$/u);
     for (const node of ['node01', 'node02', 'node03']) {
-      const done = [...stdout.matchAll(new RegExp(`^\\S+ +${node} +(\\S+) +done`, 'gmu'))].map(([, unit = '']) => unit);
+      const done = [...stdout.matchAll(new RegExp(`^\\S+ +${node} +(\\S+) +done`, 'gmu'))].map(
+        ([, unit = '']) => unit,
+      );
       expect(done.filter((unit) => CHAIN.includes(unit))).toEqual(CHAIN);
     }
     expect(stdout).toMatch(/ - +chainfire quorum +held +\d of 3 votes/u);
@@ -52,9 +57,15 @@ describe('wait', () => {
   it('ends at its timeout with the missing unit, and the unit that blocks it', async () => {
     const { run } = simulate({ scenario: 'first-boot' });
     const text = await run('wait', '--for', 'k8shost@node02', '--timeout', '5s');
-    expect(lastLine(text.stdout)).toMatch(/^timeout after 0:05: missing k8shost on node02 .*held by chainfire on node02 \(starting/u);
+    expect(lastLine(text.stdout)).toMatch(
+      /^timeout after 0:05: missing k8shost on node02 .*held by chainfire on node02 \(starting/u,
+    );
     const json = await run('wait', '--timeout', '2s', '--json');
-    expect(JSON.parse(lastLine(json.stdout))).toMatchObject({ kind: 'end', outcome: 'timeout', heldBy: { name: 'chainfire' } });
+    expect(JSON.parse(lastLine(json.stdout))).toMatchObject({
+      kind: 'end',
+      outcome: 'timeout',
+      heldBy: { name: 'chainfire' },
+    });
     expect([text.exitCode, json.exitCode]).toEqual([1, 1]);
   });
 
@@ -62,7 +73,9 @@ describe('wait', () => {
     const { run, onNode } = simulate({ scenario: 'join-failure' });
     const { stdout, exitCode } = await run('wait');
     expect(exitCode).toBe(2);
-    expect(stdout).toMatch(/flaredb-cluster-join +failing +exit 1.*flaredb-cluster-join +failed +exit 1, \d restarts/su);
+    expect(stdout).toMatch(
+      /flaredb-cluster-join +failing +exit 1.*flaredb-cluster-join +failed +exit 1, \d restarts/su,
+    );
     const [, remedy = ''] = /^failed after .* node03 -- '(.*)'$/u.exec(lastLine(stdout)) ?? [];
     await onNode('node03', remedy);
     expect(await run('wait', '--for', 'flaredb-cluster-join@node03')).toMatchObject({ exitCode: 0 });
@@ -82,9 +95,15 @@ describe('wait', () => {
   it('waits for healthy without ssh, but not for ready, and names a node that it leaves out', async () => {
     const { run, configure } = simulate({ config: { ssh: { enabled: false } } });
     expect(await run('wait', '--for', 'healthy')).toMatchObject({ exitCode: 0 });
-    expect(await run('wait')).toMatchObject({ exitCode: 78, stderr: expect.stringContaining('ready needs ssh') });
+    expect(await run('wait')).toMatchObject({
+      exitCode: 78,
+      stderr: expect.stringContaining('ready needs ssh'),
+    });
     configure({ nodes: [{ name: 'node01' }, { name: 'node02' }, { name: 'node03', ssh: false }] });
-    expect(await run('wait')).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('they have no ssh: node03') });
+    expect(await run('wait')).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringContaining('they have no ssh: node03'),
+    });
   });
 
   it('goes on until a cut connection is back', async () => {

@@ -12,7 +12,9 @@ it('follows a stop and a start by the signals of systemd, although the next poll
   await onNode('node02', 'sudo systemctl start k8shost');
   await screen.until(HEALTHY, 30_000);
   await onNode('node02', 'sudo systemctl stop chainfire');
-  expect(await screen.until(/Chainfire is down on node02.*▸ flaredb [^\n]*⊘/su, 5000)).not.toContain('lost its quorum');
+  expect(await screen.until(/Chainfire is down on node02.*▸ flaredb [^\n]*⊘/su, 5000)).not.toContain(
+    'lost its quorum',
+  );
   expect(await screen.press('3')).toMatch(/chainfire@node02 .*down/u);
 });
 
@@ -20,16 +22,20 @@ it('says first that this host is too busy, blames no node for it, and still repo
   const { screen, clock, world } = await openSimulated(SMALL);
   const starve = async (seconds: number): Promise<void> => {
     for (let second = 0; second < seconds; second += 1) {
-      await clock.starve(750);
-      await clock.advance(250);
+      await clock.starve(900);
+      await clock.advance(100);
     }
   };
-  await starve(40);
-  expect(screen.text()).toMatch(/too busy: each node is checked every \d+ s\..*\n.*All 9 services on 3 nodes are healthy/u);
+  await starve(20);
+  expect(screen.text()).toMatch(
+    /too busy: each node is checked every \d+ s\..*\n.*All 9 services on 3 nodes are healthy/u,
+  );
   world.request('node02', 'stop', 'novanet.service');
-  await starve(30);
+  await starve(15);
   expect(screen.text()).toMatch(/This host is too busy.*NovaNET is down on node02: stopped/su);
-  const faults = (await screen.press('3')).split('\n').filter((line) => /→. (?:degraded|down|unknown)/u.test(line));
+  const faults = (await screen.press('3'))
+    .split('\n')
+    .filter((line) => /→\S? (?:degraded|down|unknown)/u.test(line));
   expect(faults).toContainEqual(expect.stringContaining('novanet@node02'));
   expect(faults.filter((line) => !/novanet/iu.test(line))).toEqual([]);
   await clock.until(() => expect(screen.text()).not.toContain('too busy'));
@@ -47,7 +53,11 @@ it('shows drift below the verdict of a healthy cluster', async () => {
 
 it('stays healthy while ssh fails, shows the remedy, and refuses a restart there', async () => {
   const { screen, wires, audit } = await openSimulated(SMALL);
-  wires.cut.set('node02', { kind: 'auth', detail: 'Permission denied (publickey)', remedy: 'check user and key' });
+  wires.cut.set('node02', {
+    kind: 'auth',
+    detail: 'Permission denied (publickey)',
+    remedy: 'check user and key',
+  });
   await screen.press('2', 'down');
   expect(await screen.until(/❯node02.*ssh fails/u)).toMatch(HEALTHY);
   expect(await screen.press('enter')).toMatch(/ssh fails: .*Permission denied.*check user and key/su);

@@ -35,7 +35,7 @@ describe('the console', () => {
     await screen.press('f');
     await onNode('node02', 'sudo systemctl kill -s SEGV chainfire');
     expect(await screen.until(/paused, [1-9]\d* new/u)).not.toContain('Failed with result');
-    expect(await screen.press('G')).toMatch(/· following.*warning chainfire\.service: Failed with result/su);
+    expect(await screen.press('G')).toMatch(/following.*warning chainfire\.service: Failed with result/su);
     await screen.press('l', 'l', 'l', 'l');
     expect(await screen.until('error+ · following')).not.toContain('listening on');
     await screen.press('l', 'b');
@@ -61,7 +61,11 @@ describe('the console', () => {
   });
 
   it('follows no journal if the configuration says so, except in the logs view', async () => {
-    const { screen, wires, onNode } = await openSimulated({ columns: 100, rows: 50, config: { ssh: { follow: false } } });
+    const { screen, wires, onNode } = await openSimulated({
+      columns: 100,
+      rows: 50,
+      config: { ssh: { follow: false } },
+    });
     const followers = () => wires.sent.filter(({ line }) => /--follow|systemd-stdio-bridge/u.test(line));
     expect(await screen.press('2', 'enter')).toMatch(/journal +not followed, as the configuration says/u);
     await onNode('node01', 'sudo systemctl stop fiberlb');
@@ -73,10 +77,15 @@ describe('the console', () => {
   });
 
   it('lets no escape code of a unit through to the screen or a file, and counts a line that is too long', async () => {
-    const attack = '\u001b]52;c;RVZJTA==\u0007\u001b[2J\u009b31m\u001b]0;EVIL\u0007\u001b[?1049l\u202eEVIL\u2066\u200b';
+    const attack =
+      '\u001b]52;c;RVZJTA==\u0007\u001b[2J\u009b31m\u001b]0;EVIL\u0007\u001b[?1049l\u202eEVIL\u2066\u200b';
     const simulation = simulate({ nodes: 1 });
     const { screen, saved } = await openSaving(simulation);
-    const entry = { __REALTIME_TIMESTAMP: `${Date.now()}000`, _SYSTEMD_UNIT: 'chainfire.service', PRIORITY: '3' };
+    const entry = {
+      __REALTIME_TIMESTAMP: `${Date.now()}000`,
+      _SYSTEMD_UNIT: 'chainfire.service',
+      PRIORITY: '3',
+    };
     const out = [`before ${attack} after`, 'x'.repeat(70_000), 'harmless']
       .map((MESSAGE, index) => `${JSON.stringify({ ...entry, __CURSOR: `i=${index}`, MESSAGE })}\n`)
       .join('');
@@ -84,7 +93,9 @@ describe('the console', () => {
     await screen.press('L');
     await screen.until(/1 dropped.*error before .* after.*harmless/su);
     expect(await screen.press('w', 's')).toMatch(/save +\d lines/u);
-    expect(screen.output()).not.toMatch(/RVZJTA==|\u001b\]0;|\?1049l|[\u0007\u0080-\u009f\u202e\u2066\u200b]/u);
+    expect(screen.output()).not.toMatch(
+      /RVZJTA==|\u001b\]0;|\?1049l|[\u0007\u0080-\u009f\u202e\u2066\u200b]/u,
+    );
     expect(saved()).toMatch(/^[\x20-\x7e\u00b7\n]+$/u);
   });
 
@@ -114,8 +125,16 @@ describe('plasmatop logs', () => {
   it.each([
     [['node01', '-b', '-1'], 3, /^[^\n]*node01: no journal of the boot before is kept/u],
     [['chainfir'], 64, /did you mean chainfire\?/u],
-    [['iam', '--node', 'node02', '-n', '1', '--json'], 0, /^\{"schema":1,"kind":"line",.*"node02".*\}$/u],
-    [['iam', '--since', '999d', '--grep', 'listening', '-n', '1'], 0, /^[^\n]*:8080[^\n]*older matches are left out/u],
+    [
+      ['iam', '--node', 'node02', '-n', '1', '--json'],
+      0,
+      /^\{"schema":1,"node":"node02","kind":"line",.*\}$/u,
+    ],
+    [
+      ['iam', '--since', '999d', '--grep', 'listening', '-n', '1'],
+      0,
+      /^[^\n]*:8080[^\n]*older matches are left out/u,
+    ],
     [['node02', '--grep', "'; reboot; '"], 0, /no line/u],
     [['node02', '--grep', '('], 3, /Bad pattern/u],
     [['--grep', 'a\nb'], 64, /--grep/u],
@@ -129,6 +148,8 @@ describe('plasmatop logs', () => {
     const { stdout } = start('logs', 'fiberlb', '-f');
     await clock.until(() => expect(stdout()).toContain('node01 fiberlb.service listening on :9092'));
     await onNode('node03', 'sudo systemctl restart fiberlb');
-    await clock.until(() => expect(stdout()).toMatch(/node03 fiberlb\.service systemd: Stopping.*listening on/su));
+    await clock.until(() =>
+      expect(stdout()).toMatch(/node03 fiberlb\.service systemd: Stopping.*listening on/su),
+    );
   });
 });

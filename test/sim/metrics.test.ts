@@ -2,11 +2,14 @@
 import { once } from 'node:events';
 import { get } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { readPrometheus, seriesValue } from '../helpers/prometheus-text.ts';
 import { simulate } from './harness/simulated.ts';
 
 it('follows the cluster into a lost quorum, and refuses an address that is taken', async () => {
+  // The build defines it.
+  vi.stubGlobal('PLASMATOP_VERSION', '1.0.0');
+  onTestFinished(() => void vi.unstubAllGlobals());
   const { start, run, clock, world } = simulate();
   const exporter = start('metrics', '--listen', '127.0.0.1:0');
   await clock.advance(5000);
@@ -15,7 +18,8 @@ it('follows the cluster into a lost quorum, and refuses an address that is taken
     const [response] = await once(get(`http://${address}/metrics`), 'response');
     expect(response.headers['content-type']).toBe('text/plain; version=0.0.4; charset=utf-8');
     const families = readPrometheus(await text(response));
-    return (name: string, labels: Record<string, string>) => seriesValue(families, `plasmatop_${name}`, labels);
+    return (name: string, labels: Record<string, string>) =>
+      seriesValue(families, `plasmatop_${name}`, labels);
   };
   const [service, node] = ['chainfire', 'node02'];
   const healthy = await scrape();

@@ -5,18 +5,37 @@ import { HEALTHY, openSimulated, simulate } from './harness/simulated.ts';
 const SIZE = { columns: 100, rows: 30 };
 
 it.each([
-  [true, /node02.*no sudo/u, 'this account may not run anything with sudo on node02', 'x', 'this account may not run sudo systemctl stop on node03'],
-  [false, /node02.*no right/u, 'only root may run systemctl restart on node02, there is no polkit', 'r', 'polkit on node03 may refuse it: only a try shows'],
-])('with sudo: %s, the console says what the account may not do', async (sudo, row, refusal, key, onNode03) => {
-  const { screen, audit } = await openSimulated({ ...SIZE, scenario: 'no-sudo', config: { ssh: { sudo } } });
-  await screen.until(HEALTHY);
-  await screen.press('2');
-  expect(await screen.until(row)).toMatch(/node03.*ssh up/u);
-  expect(await screen.press('down', 'r')).toContain(refusal);
-  await screen.press('down', key);
-  await screen.until(onNode03);
-  expect(audit()).toEqual([]);
-});
+  [
+    true,
+    /node02.*no sudo/u,
+    'this account may not run anything with sudo on node02',
+    'x',
+    'this account may not run sudo systemctl stop on node03',
+  ],
+  [
+    false,
+    /node02.*no right/u,
+    'only root may run systemctl restart on node02, there is no polkit',
+    'r',
+    'polkit on node03 may refuse it: only a try shows',
+  ],
+])(
+  'with sudo: %s, the console says what the account may not do',
+  async (sudo, row, refusal, key, onNode03) => {
+    const { screen, audit } = await openSimulated({
+      ...SIZE,
+      scenario: 'no-sudo',
+      config: { ssh: { sudo } },
+    });
+    await screen.until(HEALTHY);
+    await screen.press('2');
+    expect(await screen.until(row)).toMatch(/node03.*ssh up/u);
+    expect(await screen.press('down', 'r')).toContain(refusal);
+    await screen.press('down', key);
+    await screen.until(onNode03);
+    expect(audit()).toEqual([]);
+  },
+);
 
 it.each([
   ['node02', 2, /^refused: .*no right to `systemctl restart -- fiberlb\.service` on node02/mu],
@@ -32,13 +51,17 @@ it('a unit that would not start again needs its typed name, and its restart fail
   const unmet = 'ConditionPathExists=/etc/chainfire/config.toml';
   expect(await run('restart', 'chainfire@node02', '--yes')).toMatchObject({
     exitCode: 77,
-    stdout: expect.stringContaining(`systemd would stop chainfire and not start it again: ${unmet} is not met`),
+    stdout: expect.stringContaining(
+      `systemd would stop chainfire and not start it again: ${unmet} is not met`,
+    ),
   });
   expect(await run('restart', 'chainfire@node02', '--confirm', 'chainfire')).toMatchObject({
     exitCode: 1,
     stdout: expect.stringContaining(`systemd did not start it: ${unmet} is not met`),
   });
-  expect((await run('start', 'node02', '--dry-run')).stdout).toContain(`chainfire has an unmet ${unmet}`);
+  expect((await run('start', 'node02', '--dry-run')).stdout).toContain(
+    `systemd would not start chainfire: ${unmet}`,
+  );
 });
 
 it('a check that runs once an hour does not delay the result of an action', async () => {
@@ -54,7 +77,9 @@ it('a connection that is lost during a restart does not lose its result', async 
   await screen.press(':', 'rest chain n2', 'enter');
   await screen.until('Ctrl-Y yes');
   await screen.press('ctrl-y');
-  await clock.until(() => expect(wires.sent.map(({ line }) => line).join()).toMatch(/sudo -n systemctl \S* ?restart -- chainfire/u));
+  await clock.until(() =>
+    expect(wires.sent.map(({ line }) => line).join()).toMatch(/sudo -n systemctl \S* ?restart -- chainfire/u),
+  );
   wires.cut.set('node02', { kind: 'closed', detail: 'connection closed', remedy: '' });
   await screen.press('4');
   await screen.until('connection lost');
@@ -66,18 +91,20 @@ it('a connection that is lost during a restart does not lose its result', async 
 it('the next console says first what is left of a rollout, and one key goes on with it', async () => {
   const { screen, open, audit } = await openSimulated(SIZE);
   const restarted = () => audit().flatMap(({ phase, node }) => (phase === 'intent' ? [node] : []));
-  await screen.press('r');
-  await screen.until(/Restart chainfire on 3 nodes.*Ctrl-Y yes/su);
+  await screen.press('/', 'fiberlb', 'enter', 'g', 'r');
+  await screen.until(/Restart fiberlb on 3 nodes.*Ctrl-Y yes/su);
   await screen.press('ctrl-y');
-  await screen.until(/0 of 3.*node02 now/u);
+  await screen.until(/0 of 3.*node01 now/u);
   await screen.press('4', 'P');
-  await screen.until('paused; node03 next');
+  await screen.until('paused; node02 next');
   await screen.stop();
   const next = await open([], SIZE);
-  await next.until(/restart chainfire on 3 nodes was cut off: node03 and node01 left\. C continues\..*are healthy/su);
+  await next.until(
+    /are healthy.*restart fiberlb on 3 nodes was cut off: node02 and node03 left\. C continues/su,
+  );
   await next.press('C');
-  await next.until(/Restart chainfire on 2 nodes.*Ctrl-Y yes/su);
+  await next.until(/Restart fiberlb on 2 nodes.*Ctrl-Y yes/su);
   await next.press('ctrl-y');
   expect(await next.until(/\d done in/u)).not.toContain('cut off');
-  expect(restarted()).toEqual(['node02', 'node03', 'node01']);
+  expect(restarted()).toEqual(['node01', 'node02', 'node03']);
 });

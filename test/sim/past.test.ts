@@ -63,9 +63,11 @@ it('reports who stopped a service by hand, and the action that ended the inciden
   await screen.stop();
   const { stdout, ...end } = await run('report', '--since', '1h');
   expect(end).toEqual({ exitCode: 0, stderr: '' });
-  expect(stdout).toMatch(/^An action stopped fiberlb@node02: stop fiberlb@node02, by ops with sudo on the node/mu);
+  expect(stdout).toMatch(
+    /^An action stopped fiberlb@node02: stop fiberlb@node02, by ops with sudo on the node/mu,
+  );
   expect(stdout).toMatch(/^\| until the cluster was well \| \d+ s \|$/mu);
-  expect(stdout).toMatch(/\| start fiberlb@node02 \| ticket \\<i\\>4711\\<\/i\\> \| .*recovered in/u);
+  expect(stdout).toMatch(/\| start fiberlb@node02 \| ticket \\<i\\>4711\\<\/i\\> \| up in 5 s/u);
   expect(await run('report', '--out', 'incident.html')).toMatchObject({ exitCode: 0 });
   expect(await run('report', '--out', 'incident.html')).toMatchObject({ exitCode: 73 });
 });

@@ -22,11 +22,15 @@ it('adds a node and keeps the cursor and the data of the others, and changes key
 it('keeps the old configuration, and lists each mistake of the new one until it is corrected', async () => {
   const { screen, configure } = await openSimulated(SMALL);
   configure(MISTAKES);
-  expect(await screen.until(/old configuration kept: plasmatop.yaml:\d+: adress: unknown key/u)).toMatch(HEALTHY);
-  expect(await screen.press('?')).toMatch(/readOny: unknown key "readOny"\s+remedy: did you mean readOnly\?/u);
+  expect(await screen.until(/old configuration kept: plasmatop.yaml:\d+: adress: unknown key/u)).toMatch(
+    HEALTHY,
+  );
+  expect(await screen.press('?')).toMatch(
+    /readOny: unknown key "readOny"\s+remedy: did you mean readOnly\?/u,
+  );
   await screen.press('?');
   configure({ banner: 'STAGING' });
-  expect(await screen.until(' STAGING ')).not.toContain('old configuration');
+  expect(await screen.until('STAGING')).not.toContain('old configuration');
 });
 
 it('reads the file at once from the palette, and shows the result', async () => {

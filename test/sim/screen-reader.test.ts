@@ -19,7 +19,10 @@ it.each([
   await hear(/^fiberlb on node02 is down/mu);
   await hear(/Palette: type what to look for/u, ':');
   await hear(/^rest fiber n2: restart fiberlb on node02, key r; 1 of 1$/mu, 'rest fiber n2');
-  await hear(/^Restart fiberlb on node02$.*^runs, ssh .*restart -- fiberlb\.service$.*^Ctrl-Y for yes, run it\.$/msu, 'enter');
+  await hear(
+    /^Restart fiberlb on node02$.*^runs, ssh .*restart -- fiberlb\.service$.*^Ctrl-Y for yes, run it\.$/msu,
+    'enter',
+  );
   await hear(/^restart fiberlb on node02: succeeded, recovered in /mu, 'ctrl-y');
   await hear(/^Nodes: 3 rows\.$.*^node02 ok.*; row 2 of 3$/msu, '2', 'down');
   // No alternate screen, no cursor movement, no mouse and no drawn symbols.

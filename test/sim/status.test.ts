@@ -20,11 +20,21 @@ it('describes a healthy cluster in JSON', async () => {
 });
 
 it.each<[ScenarioName, number, number, RegExp]>([
-  ['quorum-loss', 60, 2, /lost its quorum: 1 of 3 votes, 2 needed.*Running VMs are not affected.*cause {2}chainfire on node02, node03/su],
+  [
+    'quorum-loss',
+    60,
+    2,
+    /lost its quorum: 1 of 3 votes, 2 needed.*Running VMs are not affected.*cause {2}chainfire on node02, node03/su,
+  ],
   ['node-loss', 30, 1, /^(?!.*lost its quorum).*node0\d is unreachable/su],
   ['split-brain', 30, 2, /two leaders/iu],
-  ['join-failure', 200, 1, /FlareDB has not joined on node03.*cause {2}flaredb-cluster-join on node03 · .*join refused by leader.*flaredb@node03 +degraded +not joined/su],
-  ['drift', 0, 0, /Drift from the topology.*k8shost requires flaredb on node02: not in the topology/su],
+  [
+    'join-failure',
+    200,
+    1,
+    /FlareDB has not joined on node03.*cause {2}flaredb-cluster-join on node03 · .*join refused by leader.*flaredb@node03 +degraded +not joined/su,
+  ],
+  ['drift', 10, 0, /Drift from the topology.*k8shost requires flaredb on node02: not in the topology/su],
 ])('explains %s after %d s, and exits with %d', async (scenario, seconds, exitCode, text) => {
   const simulation = simulate({ scenario });
   await simulation.clock.advance(seconds * 1000);
@@ -47,10 +57,14 @@ it('gives one cause for a node that answers ssh but no check, and blames this ho
   const { world, run } = simulation;
   const endpoint = world.endpoint.bind(world);
   const spy = vi.spyOn(world, 'endpoint');
-  spy.mockImplementation((node, service) => (node === 'node02' ? { kind: 'silent' } : endpoint(node, service)));
+  spy.mockImplementation((node, service) =>
+    node === 'node02' ? { kind: 'silent' } : endpoint(node, service),
+  );
   expect(await run('status')).toMatchObject({
     exitCode: 1,
-    stdout: expect.stringMatching(/node02 answers ssh, but none of its 10 checks.*<- node02: ssh answered /su),
+    stdout: expect.stringMatching(
+      /node02 answers ssh, but none of its 10 checks.*<- node02: ssh answered /su,
+    ),
   });
   expect(await jsonOf(simulation)).toMatchObject({
     causes: [{ kind: 'path', subjects: ['node02'], overdue: { checks: 10 }, explains: { length: 9 } }],
@@ -92,5 +106,7 @@ it('fails a slow check after its own timeout, and only that one', async () => {
   await simulation.clock.advance(10_000);
   expect(await failing()).toEqual([]);
   simulation.configure({ services: { lightningstor: { timeout: '400ms' } } });
-  expect(await failing()).toMatchObject([{ id: expect.stringMatching(/^lightningstor@node02/u), reason: 'timeout' }]);
+  expect(await failing()).toMatchObject([
+    { id: expect.stringMatching(/^lightningstor@node02/u), reason: 'timeout' },
+  ]);
 });

@@ -3,10 +3,10 @@ import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
+import { runInside } from '../../e2e/inside.ts';
 import { createServers } from '../../helpers/servers.ts';
 import { startSshd } from '../../helpers/sshd.ts';
 import { toolOrSkip } from '../../helpers/tool.ts';
-import { runInside } from '../../e2e/inside.ts';
 
 const servers = createServers();
 afterEach(() => servers.closeAll());
@@ -67,7 +67,9 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a node that only ssh reaches'
       nodes: [{ via: 'ssh' }],
     });
     const text = await runInside(['status', '--config', file]);
-    expect(text.stdout.includes('Checked over ssh, the only way there: node01')).toBe(choices.written === undefined);
+    expect(text.stdout.includes('Checked over ssh, the only way there: node01')).toBe(
+      choices.written === undefined,
+    );
     const { stdout } = await runInside(['doctor', '--config', file]);
     expect(stdout).toMatch(/✓ store +port, port \d+, over ssh/u);
     expect(stdout).toMatch(/✓ name +node01\.invalid is not known here/u);

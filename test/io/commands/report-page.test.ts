@@ -12,7 +12,12 @@ const [NAME, REASON] = ['<b>demo</b>', 'ticket <i>4711</i>'];
 
 describe.skipIf(toolOrSkip('chromium'))('the page of a report', () => {
   it('can be read and searched on a phone and a desk, and shows markup in names and reasons as text', async () => {
-    const { screen, run, clock, directory } = await openSimulated({ scenario: 'quorum-loss', config: { cluster: NAME }, columns: 80, rows: 24 });
+    const { screen, run, clock, directory } = await openSimulated({
+      scenario: 'quorum-loss',
+      config: { cluster: NAME },
+      columns: 80,
+      rows: 24,
+    });
     await screen.until('Chainfire has lost its quorum');
     await clock.advance(30_000);
     await run('restart', 'chainfire@node02', '--yes', '--reason', REASON);
@@ -25,7 +30,9 @@ describe.skipIf(toolOrSkip('chromium'))('the page of a report', () => {
       expect({ beyond, isFound }).toEqual({ beyond: 0, isFound: true });
       for (const words of ['Why did it happen?', NAME, REASON]) expect(text).toContain(words);
       for (const tag of ['b', 'i', 'script', 'link', 'img', 'a']) expect(tags).not.toContain(tag);
-      expect(pictures.map(({ label }) => label)).toContainEqual(expect.stringContaining('has lost its quorum'));
+      expect(pictures.map(({ label }) => label)).toContainEqual(
+        expect.stringContaining('has lost its quorum'),
+      );
       expect(pictures.filter((picture) => picture.font <= 11 || picture.width <= 0.8 * width)).toEqual([]);
     }
   });

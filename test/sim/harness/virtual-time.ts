@@ -49,7 +49,15 @@ export const startVirtualTime = (): VirtualClock => {
   const timers = ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval'] as const;
   vi.useFakeTimers({ now: START, toFake: [...timers, 'Date', 'performance'] });
   let lostMs = 0;
-  const monotonic = (): number => performance.now() + lostMs;
+  const served = (): number => performance.now() - lostMs;
+  const afterServed: Clock['afterServed'] = (ms, callback) => {
+    const lostBeforeMs = lostMs;
+    let cancel = systemClock.after(ms, () => {
+      if (lostMs === lostBeforeMs) callback();
+      else cancel = afterServed(lostMs - lostBeforeMs, callback);
+    });
+    return () => cancel();
+  };
 
   const advance = async (ms: number): Promise<void> => {
     let hasPassed = false;
@@ -77,9 +85,9 @@ export const startVirtualTime = (): VirtualClock => {
 
   return {
     ...systemClock,
-    monotonic,
-    served: () => performance.now(),
-    afterServed: systemClock.after,
+    monotonic: () => performance.now(),
+    served,
+    afterServed,
     timeout: (ms) => {
       const controller = new AbortController();
       setTimeout(() => controller.abort(), ms);
@@ -100,7 +108,9 @@ export const startVirtualTime = (): VirtualClock => {
     },
     starve: async (ms) => {
       lostMs += ms;
-      vi.setSystemTime(Date.now() + ms);
+      // Vitest does not offer the `jump` of its fake timers: what is due meanwhile fires once, at the end.
+      const fakeTimers: { jump: (ms: number) => void } = Reflect.get(setTimeout, 'clock');
+      fakeTimers.jump(ms);
       await settle();
     },
   };

@@ -19,7 +19,11 @@ const serve = async () => {
   onTestFinished(listening.close);
   const { port } = listening.address;
   const url = `http://127.0.0.1:${port}`;
-  return { url, open: () => connect(port, '127.0.0.1'), scrape: async () => (await fetch(`${url}/metrics`)).text() };
+  return {
+    url,
+    open: () => connect(port, '127.0.0.1'),
+    scrape: async () => (await fetch(`${url}/metrics`)).text(),
+  };
 };
 
 it('serves no other path than the documented ones, and no method that writes', async () => {
