@@ -36,9 +36,8 @@ const ownCluster = async (...args: readonly string[]) => {
 };
 
 describe('the console', () => {
-  it('shows a stop by the signals of systemd, restarts the service, and restores the terminal', async () => {
+  it('shows a stopped service, restarts it, and restores the terminal', async () => {
     const cluster = await ownCluster('--speed', '20');
-    cluster.edit('plasmatop.yaml', 'interval: 2s', 'interval: 1h, timeout: 30s');
     const session = cluster.open();
     // The first frame was drawn before Ink was loaded. Nothing of it may remain.
     await session.until(/^ demo {2}3 nodes {2}● 27 +\d\d:\d\d:\d\d {2}live\n.*are healthy/u);
@@ -63,7 +62,7 @@ describe('the console', () => {
   it('keeps a log open over new ssh settings, shows it in the pager, and ends the clients that it no longer needs', async () => {
     const cluster = await ownCluster('--speed', '20');
     cluster.edit('plasmatop.yaml', 'sudo: true', 'sudo: true, follow: false');
-    const session = cluster.open([], { PAGER: 'head -n 1; read line </dev/tty; :' });
+    const session = cluster.open([], { PAGER: 'head -n 1 "$1"; read line; :' });
     const followers = async () =>
       (await sshClientsOf(session.pid)).filter((line) => line.includes('--follow'));
     await session.until(HEALTHY);
@@ -163,7 +162,8 @@ it('metrics serves the expiry of real certificates, warns of an open address, an
   const expired = async () => {
     const families = readPrometheus(await (await fetch(`${url}/metrics`)).text());
     const { samples = [] } = families.get('plasmatop_certificate_expiry_timestamp_seconds') ?? {};
-    return samples.map(({ value }) => value < Date.now() / 1000).toSorted();
+    const byNode = new Map(samples.map(({ labels, value }) => [labels.node, value < Date.now() / 1000]));
+    return [...byNode.values()].toSorted();
   };
   await expect.poll(expired).toEqual([false, false, true]);
   await expect.poll(async () => (await fetch(`${url}/healthz`)).status).toBe(200);

@@ -161,13 +161,13 @@ it('an opened unit need not run, even if it must on other nodes', () => {
   const loaded = load('nodes: [a]\ntopology: plasmacloud');
   if (!loaded.ok) throw new Error(formatProblems(loaded.problems));
   const { topology } = withUnit(loaded.config, { unit: 'cron.service', nodes: ['a'] });
-  const services = topology.services.map((one) => ({ ...one, action: false }));
+  const services = topology.services.map((one) => ({ ...one, job: false }));
   const next = withUnit(
     { ...loaded.config, topology: { ...topology, services } },
     { unit: 'cron.service', nodes: ['a'] },
   );
   const here = next.topology.services.filter(({ name }) => next.inventory.nodes[0]?.services.includes(name));
-  expect(here.filter(({ unit }) => unit === 'cron.service')).toMatchObject([{ action: true }]);
+  expect(here.filter(({ unit }) => unit === 'cron.service')).toMatchObject([{ job: true }]);
 });
 
 it.each([
