@@ -108,7 +108,7 @@ export const failureOf = ({ spec }: CheckTarget, result: ProbeResult): ProbeFail
   return readAnswer(spec, result).reason?.kind === 'answer' ? 'body' : undefined;
 };
 
-export const sampleOf = ({ atMs, phases }: ProbeResult, failure: ProbeFailureKind | undefined): Sample => {
+const sampleOf = ({ atMs, phases }: ProbeResult, failure: ProbeFailureKind | undefined): Sample => {
   const { totalMs, lateMs } = phases;
   return {
     atMs,

@@ -7,14 +7,14 @@ import type { Action } from '../../model/action.ts';
 import { actionSchema } from '../../model/action.ts';
 import type { CheckFacts, Cluster, ClusterEvent, ClusterFacts, OwnLag } from '../../model/cluster.ts';
 import type { CheckTarget, Inventory } from '../../model/inventory.ts';
-import type { ProbeResult } from '../../model/observation.ts';
+import type { Observation, ProbeResult } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { expectedTargets } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
 import { FORMAT, VERSION } from './format.ts';
 import { knownSubjects, RESULTS, type Recorded } from './moment.ts';
-import { createObservationReader, type Observed } from './observations.ts';
-import { changed, checked, cleaned, cleanerOf, parsed, Unreadable } from './parse.ts';
+import { createObservationReader } from './observations.ts';
+import { changed, checked, cleaned, parsed, Unreadable } from './parse.ts';
 import { withRollouts } from './rollouts.ts';
 import {
   eventSchema,
@@ -36,22 +36,18 @@ const headerSchema = z.object({
   ...zoneSchema.shape,
 });
 
+const eventsSchema = z.array(eventSchema);
+
 const startSchema = z.object({
   atMs: z.number(),
   facts: factsSchema,
   memory: memorySchema,
-  events: z.array(eventSchema),
+  events: eventsSchema,
   actions: z.array(actionSchema),
   rollouts: z.array(rolloutSchema),
 });
 
-/** Most of a file is such lists: the schema of an array would take longer than everything else. */
-const numbers = z
-  .custom<readonly number[]>(
-    (value) => Array.isArray(value) && value.every((one) => typeof one === 'number'),
-    'must be a list of numbers',
-  )
-  .default([]);
+const numbers = z.array(z.number()).default([]);
 
 const momentSchema = z.object({
   t: z.number(),
@@ -59,7 +55,7 @@ const momentSchema = z.object({
   u: numbers,
   l: lagSchema.nullable().optional(),
   m: z.unknown().optional(),
-  /** Observations, events, jobs and rollouts: cleaned before they are checked. */
+  /** Observations, events, actions and rollouts: cleaned before they are checked. */
   o: z.array(z.unknown()).default([]),
   e: z.array(z.unknown()).default([]),
   j: z.array(z.unknown()).default([]),
@@ -154,7 +150,7 @@ type Begin = {
 };
 
 const begin = (header: z.infer<typeof headerSchema>, line: string): Begin => {
-  const value = cleanerOf(line)(parsed(line));
+  const value = cleaned(parsed(line));
   const start = checked(startSchema, value);
   const topology: Topology = header.topology;
   const { inventory, options } = header;
@@ -189,7 +185,8 @@ const begin = (header: z.infer<typeof headerSchema>, line: string): Begin => {
 };
 
 /** What is written of one moment. */
-export type Written = Observed & {
+export type Written = {
+  readonly observations: readonly Observation[];
   readonly atMs: number;
   readonly changes: readonly ClusterEvent[];
   readonly actions: readonly Action[];
@@ -203,8 +200,6 @@ export type OpenedFile = {
   readonly start: Recorded;
   /** Must be called for each moment, oldest first: each is written as the difference to those before. */
   readonly read: (line: string) => Written;
-  /** Reads moments that need no judgement of their own: the same facts, in a fraction of the time. */
-  readonly readTogether: (lines: readonly string[]) => readonly Written[];
   /** What the judgement of the last moment that was read has left for the next one. */
   readonly remembered: () => Cluster;
 };
@@ -212,38 +207,23 @@ export type OpenedFile = {
 /** Reads the first two lines. Throws `Unreadable`, as `read` does. */
 export const openFile = ([first = '', second = '']: readonly string[]): OpenedFile => {
   const { state, raw, blank, memory } = begin(headerOf(first), second);
-  const observations = createObservationReader(state.facts, state.inventory, raw);
+  const readObservations = createObservationReader(state.facts, state.inventory, raw);
   let known = memory;
-
-  const momentOf = (line: string) => {
-    const written = checked(momentSchema, parsed(line));
-    const clean = cleanerOf(line);
-    if (written.m !== undefined) known = clean(changed(known, written.m));
-    return { ...written, clean };
-  };
-  const writtenOf = (
-    { t, l, e, j, p, clean }: ReturnType<typeof momentOf>,
-    observed: Observed = { observations: [] },
-  ): Written => ({
-    ...observed,
-    atMs: t,
-    changes: e.length === 0 ? [] : eventsOf(checked(z.array(eventSchema), clean(e))),
-    actions: j.length === 0 ? [] : checked(z.array(actionSchema), clean(j)),
-    rollouts: p.length === 0 ? [] : checked(z.array(rolloutSchema), clean(p)),
-    lag: l,
-  });
 
   return {
     start: state,
-    remembered: () => remembered(checked(memorySchema, known), blank),
+    remembered: () => remembered(checked(memorySchema, cleaned(known)), blank),
     read: (line) => {
-      const moment = momentOf(line);
-      return writtenOf(moment, observations.read(moment));
-    },
-    readTogether: (lines) => {
-      const moments = lines.map(momentOf);
-      const observed = observations.readTogether(moments);
-      return moments.map((moment, index) => writtenOf(moment, observed[index]));
+      const { m, l, e, j, p, ...entries } = checked(momentSchema, parsed(line));
+      if (m !== undefined) known = changed(known, m);
+      return {
+        observations: readObservations(entries),
+        atMs: entries.t,
+        changes: eventsOf(checked(eventsSchema, cleaned(e))),
+        actions: checked(startSchema.shape.actions, cleaned(j)),
+        rollouts: checked(startSchema.shape.rollouts, cleaned(p)),
+        lag: l,
+      };
     },
   };
 };
@@ -255,7 +235,7 @@ const ownerSchema = z.object({
 /** Whose file it is, without reading more of it: many are opened at once. Throws `Unreadable` if it is none. */
 export const ownerOf = ([first = '']: readonly string[]): {
   readonly cluster: string;
-  /** The id of the cluster; its name in an older file. */
+  /** The id of the cluster; its name if it has none. */
   readonly owner: string;
   readonly nodes: number;
 } => {
@@ -284,7 +264,7 @@ export function* changesIn(lines: readonly string[]): Generator<ClusterEvent> {
   for (const line of lines.slice(2)) {
     if (!line.includes(HAS_CHANGES)) continue;
     const { e } = checked(momentSchema, parsed(line));
-    yield* eventsOf(checked(z.array(eventSchema), cleaned(e))).toReversed();
+    yield* eventsOf(checked(eventsSchema, cleaned(e))).toReversed();
   }
 }
 

@@ -19,6 +19,7 @@ import type {
 } from '../../model/cluster.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { LogLine, NodeUnits, Observation, ProbeResult } from '../../model/observation.ts';
+import { pick } from '../../model/pick.ts';
 import { share } from '../../model/share.ts';
 import { deltaOf } from './delta.ts';
 import { FORMAT, VERSION } from './format.ts';
@@ -27,98 +28,27 @@ import { writtenRollout } from './rollouts.ts';
 import type { Memory, WrittenCheck } from './schema/facts.ts';
 import { writtenZone } from './zone.ts';
 
-const ofInstance = (state: InstanceState) => {
-  const { id, service, node, verdict, sinceMs, downSinceMs } = state;
-  const { raft, raftSinceMs, clusterSize, replica, provenMs } = state;
-  return {
-    id,
-    service,
-    node,
-    verdict,
-    sinceMs,
-    downSinceMs,
-    raft,
-    raftSinceMs,
-    clusterSize,
-    replica,
-    provenMs,
-  };
-};
-
-const ofService = ({ name, verdict, sinceMs, quorum, placed, lacks, blockedBy, recovers }: ServiceState) => ({
-  name,
-  verdict,
-  sinceMs,
-  quorum,
-  placed,
-  lacks,
-  blockedBy,
-  recovers,
+const ofInstance = (state: InstanceState) => ({
+  ...pick(state, 'id', 'service', 'node', 'verdict', 'sinceMs', 'downSinceMs'),
+  ...pick(state, 'raft', 'raftSinceMs', 'clusterSize', 'replica', 'provenMs'),
 });
 
-const ofNode = ({ name, verdict, sinceMs, reachable, power, wokeMs, refusingSinceMs, steps }: NodeState) => ({
-  name,
-  verdict,
-  sinceMs,
-  reachable,
-  power,
-  wokeMs,
-  refusingSinceMs,
-  steps: steps.map((step) => ({
-    name: step.name,
-    unit: step.unit,
-    state: step.state,
-    sinceMs: step.sinceMs,
-  })),
+const ofService = (state: ServiceState) =>
+  pick(state, 'name', 'verdict', 'sinceMs', 'quorum', 'placed', 'lacks', 'blockedBy', 'recovers');
+
+const ofNode = (state: NodeState) => ({
+  ...pick(state, 'name', 'verdict', 'sinceMs', 'reachable', 'power', 'wokeMs', 'refusingSinceMs'),
+  steps: state.steps.map((step) => pick(step, 'name', 'unit', 'state', 'sinceMs')),
 });
 
-type Fields = Readonly<Record<string, unknown>>;
-
-/** All that is kept of the state is as before. */
-const isKept = (kept: Fields, state: Fields): boolean => {
-  for (const name in kept) if (kept[name] !== state[name]) return false;
-  return true;
-};
-
-/**
- * Most of a judgement is taken over from the one before. Then the same list is returned, so that nothing in it needs to
- * be compared. This runs for every moment, so it creates objects only for what is new.
- */
-const following = <State extends Fields, Kept extends Fields>(pick: (state: State) => Kept) => {
-  const states: State[] = [];
-  let list: readonly Kept[] = [];
-  return (now: ReadonlyMap<string, State>): readonly Kept[] => {
-    let next: Kept[] | undefined = now.size === list.length ? undefined : list.slice(0, now.size);
-    let place = 0;
-    for (const state of now.values()) {
-      if (state !== states[place]) {
-        states[place] = state;
-        const before = list[place];
-        const kept = before !== undefined && isKept(before, state) ? before : share(before, pick(state));
-        if (kept !== before) {
-          next ??= [...list];
-          next[place] = kept;
-        }
-      }
-      place += 1;
-    }
-    states.length = place;
-    if (next !== undefined) list = next;
-    return list;
-  };
-};
-
-/** Picks from a judgement what the next one takes from it. The function must be given the judgements in their order. */
-const createMemory = () => {
-  const [instances, services, nodes] = [following(ofInstance), following(ofService), following(ofNode)];
-  return (cluster: Cluster) =>
-    ({
-      instances: instances(cluster.instances),
-      services: services(cluster.services),
-      nodes: nodes(cluster.nodes),
-      series: cluster.series,
-    }) satisfies Record<keyof Memory, unknown>;
-};
+/** Picks from a judgement what the next one takes from it. */
+const memoryOf = ({ instances, services, nodes, series }: Cluster) =>
+  ({
+    instances: [...instances.values()].map(ofInstance),
+    services: [...services.values()].map(ofService),
+    nodes: [...nodes.values()].map(ofNode),
+    series,
+  }) satisfies Record<keyof Memory, unknown>;
 
 const EVENTS_KEPT = 100;
 const ACTIONS_KEPT = 20;
@@ -128,10 +58,6 @@ const PASSES_KEPT = 4;
 
 const json = (value: unknown): string =>
   JSON.stringify(value, (_, inner: unknown) => (inner instanceof Map ? [...inner] : inner));
-
-/** Most of a file is such lists, and `json` calls a function for each number. */
-const numbers = (name: string, list: readonly number[]): string =>
-  list.length === 0 ? '' : `,"${name}":[${list.join(',')}]`;
 
 const checkOf = ({ target, history, ...facts }: CheckFacts) => {
   const results: ProbeResult[] = [];
@@ -188,21 +114,10 @@ const isLikeLatency = (before: ProbeResult, result: ProbeResult, { spec }: Check
   return Math.abs(old - now) < LATENCY_MS || Math.max(old, now) < LATENCY_FACTOR * Math.min(old, now);
 };
 
-/** These differ from one result to the next, and are compared on their own. */
-const VARIES: readonly string[] = ['atMs', 'phases', 'answer'] satisfies readonly (keyof ProbeResult)[];
-
-/** All other fields are equal. This runs for every result, so it creates no objects. */
-const isAlike = (before: ProbeResult, result: ProbeResult): boolean => {
-  const old: Readonly<Record<string, unknown>> = before;
-  const now: Readonly<Record<string, unknown>> = result;
-  for (const name in now) {
-    if (!VARIES.includes(name) && old[name] !== now[name] && share(old[name], now[name]) !== old[name]) {
-      return false;
-    }
-  }
-  for (const name in old) if (now[name] === undefined && old[name] !== undefined) return false;
-  return true;
-};
+/** The results are equal, apart from their time, their latency and their answer. */
+const isAlike = (before: ProbeResult, result: ProbeResult): boolean =>
+  deltaOf(before, { ...result, atMs: before.atMs, phases: before.phases, answer: before.answer }) ===
+  undefined;
 
 /** The result says what the one before said. Other texts in its answer may differ, as long as it is read the same. */
 const isRepeat = (before: ProbeResult, result: ProbeResult, target: CheckTarget): boolean => {
@@ -232,7 +147,7 @@ const withoutOutput = ({ wordsToKeep, ...action }: Action): Action => ({
   words: wordsToKeep ?? action.words,
 });
 
-/** True if the job has changed in more than the seconds in its text. */
+/** True if the action has changed in more than the seconds in its text. */
 const isNews = (action: Action, written: Action | undefined): boolean =>
   written === undefined ||
   (action !== written &&
@@ -274,7 +189,6 @@ export const beginFile = (state: Recorded): Begun => {
   });
   const written = new Map(actions.map((action) => [action.id, action]));
   const writtenRollouts = new Map(rollouts.map((one) => [one.id, one]));
-  const memoryOf = createMemory();
   let memory = memoryOf(cluster);
   let { lag } = options;
 
@@ -321,7 +235,7 @@ export const beginFile = (state: Recorded): Begun => {
         Object.assign(check, { last: observation.result, writtenIn: moment });
       }
     }
-    return { again: `${numbers('r', results)}${numbers('u', snapshots)}`, others };
+    return { results, snapshots, others };
   };
 
   return {
@@ -361,8 +275,16 @@ export const beginFile = (state: Recorded): Begun => {
         const forgotten = memory;
         memory = memoryOf(after.cluster);
         const learned = deltaOf(forgotten, memory);
-        const { again, others } = pack(observations, after.nowMs, wasSetBack(before.facts, observations));
-        const rest = json({
+        const { results, snapshots, others } = pack(
+          observations,
+          after.nowMs,
+          wasSetBack(before.facts, observations),
+        );
+        const line = json({
+          // The reader finds the time without parsing the line, so it comes first.
+          t: after.nowMs,
+          ...(results.length > 0 && { r: results }),
+          ...(snapshots.length > 0 && { u: snapshots }),
           ...(others.length > 0 && { o: others }),
           ...(learned && { m: learned }),
           ...(hasLag && { l: lag ?? null }),
@@ -370,7 +292,7 @@ export const beginFile = (state: Recorded): Begun => {
           ...(news.length > 0 && { j: news.map(withoutOutput) }),
           ...(progress.length > 0 && { p: progress.toReversed() }),
         });
-        return `{"t":${after.nowMs}${again}${rest === '{}' ? '' : ','}${rest.slice(1)}\n`;
+        return `${line}\n`;
       },
     },
   };

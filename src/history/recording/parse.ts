@@ -26,13 +26,6 @@ export const cleaned = (value: unknown, name = ''): unknown => {
   );
 };
 
-/** Without such a character, and without an escape for one, a line has nothing to clean. */
-const SUSPICIOUS = /[^\x20-\x7e]|\\[^"\\/]/u;
-
-/** Cleans what a line says. Most lines say only numbers. */
-export const cleanerOf = (line: string): typeof cleaned =>
-  SUSPICIOUS.test(line) ? cleaned : (value) => value;
-
 export const parsed = (line: string): unknown => {
   try {
     return JSON.parse(line);

@@ -1,9 +1,7 @@
 /** Judges the moments of a recording again, as they were judged then. Pure. */
 import { observe } from '../../diagnose/facts/fold-facts.ts';
-import { observeRepeated } from '../../diagnose/facts/repeated.ts';
 import { judge } from '../../diagnose/judge.ts';
-import type { ClusterFacts, JudgeOptions } from '../../model/cluster.ts';
-import type { Observation } from '../../model/observation.ts';
+import type { JudgeOptions } from '../../model/cluster.ts';
 import { openFile, timeIn, type Written } from './decode.ts';
 import type { Moment, Recorded } from './moment.ts';
 import { withRollouts } from './rollouts.ts';
@@ -24,18 +22,6 @@ const withLag = (options: JudgeOptions, lag: Written['lag']): JudgeOptions => {
   return lag === null ? rest : { ...rest, lag };
 };
 
-const factsAfter = (before: ClusterFacts, moments: readonly Written[]): ClusterFacts => {
-  let facts = before;
-  let waiting: Observation[] = [];
-  for (const { observations, again } of moments) {
-    waiting.push(...observations);
-    if (again === undefined) continue;
-    facts = observeRepeated(observe(facts, waiting), again);
-    waiting = [];
-  }
-  return observe(facts, waiting);
-};
-
 /** The state with everything of these moments, before the last one is judged. */
 const advance = (state: Recorded, moments: readonly Written[]): Recorded => {
   const actions = moments.reduce((known, one) => withActions(known, one.actions), state.actions);
@@ -43,7 +29,10 @@ const advance = (state: Recorded, moments: readonly Written[]): Recorded => {
   return {
     ...state,
     nowMs: moments.at(-1)?.atMs ?? state.nowMs,
-    facts: factsAfter(state.facts, moments),
+    facts: observe(
+      state.facts,
+      moments.flatMap((one) => one.observations),
+    ),
     options: moments.reduce((options, { lag }) => withLag(options, lag), state.options),
     events: changes.length === 0 ? state.events : [...changes, ...state.events].slice(0, EVENTS_KEPT),
     actions,
@@ -60,13 +49,13 @@ export function* momentsOf(
   lines: readonly string[],
   fromMs: number = Number.NEGATIVE_INFINITY,
 ): Generator<Moment> {
-  const { start, read, readTogether, remembered } = openFile(lines);
+  const { start, read, remembered } = openFile(lines);
   const moments = lines.slice(2);
   const first = moments.findIndex((line) => !(timeIn(line) < fromMs));
   if (first === -1) return;
   let state = start;
   if (first > 0) {
-    state = advance(state, readTogether(moments.slice(0, first)));
+    state = advance(state, moments.slice(0, first).map(read));
     state = { ...state, cluster: remembered() };
   }
   for (const line of moments.slice(first)) {
