@@ -157,7 +157,7 @@ for (let round = 0; round < ROUNDS; round += 1) {
   ends.push(
     await timed(() => recording.at(START + Math.floor(Math.random() * HOURS * 12) * 300_000 + 299_000)),
   );
-  changes.push(await timed(() => recording.lastChange(START + Math.random() * lengthMs)));
+  changes.push(await timed(() => recording.changesBack(START + Math.random() * lengthMs).next()));
 }
 rmSync(directory, { recursive: true });
 

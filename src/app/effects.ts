@@ -46,9 +46,8 @@ export const effectHandlers = (parts: EffectParts): EffectHandlers => {
   return {
     plan: ({ request }) => session().showPlan(request),
     'plan-rollout': ({ request }) => session().showRollout(request),
-    'run-plan': (effect) => session().runner?.execute(effect.plan, reasonIn(effect)) ?? refuseWithoutSsh(),
-    'run-rollout': (effect) =>
-      session().rollouts?.execute(effect.plan, reasonIn(effect)) ?? refuseWithoutSsh(),
+    'run-plan': ({ plan, reason }) => session().runner?.execute(plan, { reason }) ?? refuseWithoutSsh(),
+    'run-rollout': ({ plan, reason }) => session().rollouts?.execute(plan, { reason }) ?? refuseWithoutSsh(),
     'steer-rollout': ({ id, how }) => session().rollouts?.[how](id),
     'cancel-action': ({ id }) => session().runner?.cancel(id),
     maintenance: ({ request }) => session().recordMaintenance(request),
@@ -81,6 +80,3 @@ export const effectHandlers = (parts: EffectParts): EffectHandlers => {
     'watch-unit': toConsole,
   };
 };
-
-/** The operator's reason, if one was given. */
-const reasonIn = ({ reason }: { readonly reason?: string }) => (reason === undefined ? {} : { reason });

@@ -1,6 +1,6 @@
 /** Runs the console's tasks until each has answered, for a command that reports and ends. */
 
-import { judgeOptionsOf } from '../config/judge-options.ts';
+import { judgeOptionsOf, probeOptionsOf } from '../config/judge-options.ts';
 import type { Config } from '../config/types.ts';
 import { sampleNodesOf } from '../diagnose/clues/clues.ts';
 import { emptyFacts, failureOf, observe } from '../diagnose/facts/fold-facts.ts';
@@ -56,9 +56,7 @@ export const pollOnce = async (
   const { clock, random, stopped } = context;
   const { createProber } = context.network ?? (await import('../observe/checks/prober.ts'));
   const prober = createProber({
-    tls: config.tls,
-    credentials: config.credentials,
-    timeoutMs: config.poll.timeoutMs,
+    ...probeOptionsOf(config),
     clock,
     random,
     link: (node) => links?.link(node),

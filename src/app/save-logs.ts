@@ -3,7 +3,7 @@ import { mkdir, open, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { LogRow } from '../diagnose/logs/model.ts';
 import { rowLine } from '../diagnose/logs/text.ts';
-import { codeOf } from '../lib/error-code.ts';
+import { codeOf, reasonIn } from '../lib/error-code.ts';
 
 /** How many file names are tried for logs saved within the same second. */
 const NAMES_TRIED = 100;
@@ -16,17 +16,6 @@ export type SaveOptions = {
   /** ms since the epoch. */
   readonly nowMs: number;
 };
-
-const REASONS: Readonly<Record<string, string>> = {
-  ENOSPC: 'the disk is full',
-  EDQUOT: 'your quota is used up',
-  EACCES: 'no right to write there',
-  EPERM: 'no right to write there',
-  EROFS: 'that file system is read-only',
-};
-
-const reasonOf = (error: unknown): string =>
-  REASONS[codeOf(error)] ?? (error instanceof Error ? error.message : String(error));
 
 /** Creates a new file that only its owner can read. */
 const openNew = async (directory: string, stem: string) => {
@@ -60,6 +49,6 @@ export const saveLogs = async ({ directory, title, rows, nowMs }: SaveOptions): 
       await made.file.close().catch(() => {});
       await unlink(made.path).catch(() => {});
     }
-    return `not saved, ${reasonOf(error)}: ${made?.path ?? directory}`;
+    return `not saved, ${reasonIn(error)}: ${made?.path ?? directory}`;
   }
 };

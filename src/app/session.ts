@@ -15,6 +15,7 @@ import { createRunner, type Runner } from '../act/run/run.ts';
 import type { RunnerOptions } from '../act/run/runner-options.ts';
 import { createShells, type Shells } from '../act/run/shell.ts';
 import type { SudoPassword } from '../act/run/sudo-password.ts';
+import { probeOptionsOf } from '../config/judge-options.ts';
 import type { Config } from '../config/types.ts';
 import type { Clock } from '../lib/clock.ts';
 import { watchFiles } from '../lib/file-watch.ts';
@@ -124,15 +125,7 @@ export const createSession = ({
   const cluster = () => store.getState().cluster;
   const facts = () => store.getState().facts;
   const subscribe = (listener: () => void) => store.subscribe(() => listener());
-  const prober = network.createProber({
-    tls: config.tls,
-    credentials: config.credentials,
-    timeoutMs: poll.timeoutMs,
-    clock,
-    random,
-    link,
-    knownRoutes,
-  });
+  const prober = network.createProber({ ...probeOptionsOf(config), clock, random, link, knownRoutes });
 
   const nodes = nodeCollectors(config, link, {
     clock,

@@ -58,18 +58,6 @@ export const readConfig = (context: CommandContext, discovered?: LoadOptions['di
   throw refusal('only Prometheus knows the nodes of this configuration', remedy, exitCode.config);
 };
 
-/** Adds the services that are found on nodes which nothing describes. There are none if no node could be asked. */
-const withFoundServices = async (
-  config: Config,
-  links: Links | undefined,
-  context: CommandContext,
-): Promise<Config> => {
-  if (!config.needsDiscovery) return config;
-  const { findOnce } = await import('./discover/find-services.ts');
-  const discovered = await findOnce(config, links, context);
-  return discovered === undefined ? config : readConfig(context, discovered);
-};
-
 const isEmpty = (config: Config): boolean => config.topology.services.length === 0;
 
 /** Why no service is known, in lines for the operator. */
@@ -91,19 +79,19 @@ export const searchConfig = async (
 ): Promise<Config> => {
   const written = readConfig(context);
   if (!written.needsDiscovery) return written;
+  const { RETRY_MS, search } = await import('./discover/find-services.ts');
   const links = openLinks(written, context);
   try {
-    let config = await withFoundServices(written, links, context);
+    let config = readConfig(context, await search(written, links, context));
     const why = noServices(links);
     if (isEmpty(config)) context.stderr.write(why);
-    const { RETRY_MS } = await import('./discover/find-services.ts');
     while (isEmpty(config) && !patience.aborted) {
       if (links?.hasGivenUp()) {
         if (noServices(links) !== why) context.stderr.write(noServices(links));
         break;
       }
       await pause(RETRY_MS, patience);
-      if (!patience.aborted) config = await withFoundServices(written, links, context);
+      if (!patience.aborted) config = readConfig(context, await search(written, links, context));
     }
     return config;
   } finally {

@@ -32,43 +32,31 @@ import {
   type ValueType,
   wholeNumber,
 } from './command-line/flags.ts';
-import { connect, loginMs } from './live.ts';
+import { connect, loginMs, untilAborted } from './live.ts';
 import { loadConfigFor } from './load-config.ts';
-import { asciiOnly } from './output.ts';
+import { asciiOnly, droppingWriter } from './output.ts';
 import { hasSsh, readNodeWord, readTargets } from './targets.ts';
 
 const LATE_MS = 1000;
 /** The first lines of all nodes are sorted together. A node that has not answered by then is not waited for. */
 const FIRST_MS = 3000;
 const TEXT_CHARS = 2000;
-const RUN_ID = /^[0-9a-f]{32}$/u;
 const LINES = 100;
 /** With --since all lines are wanted, up to this limit. */
 const LINES_SINCE = 20_000;
 const LINES_GREP = 1000;
 const PATTERN_CHARS = 500;
 
-/** The names of each level, by journalctl's number for it. */
-const LEVELS = [
-  'emerg emergency',
-  'alert',
-  'crit critical',
-  'err error',
-  'warning warn',
-  'notice',
-  'info',
-  'debug',
-].map((names) => names.split(' '));
+/** The names of the levels, by journalctl's number for each. */
+const LEVELS = ['emerg', 'alert', 'crit', 'err', 'warning', 'notice', 'info', 'debug'];
 
 const level: ValueType<number> = {
   placeholder: 'LEVEL',
   read: (typed) => {
-    const number = LEVELS.findIndex((names, at) => names.includes(typed) || typed === String(at));
-    return number >= 0
-      ? number
-      : new NotA('a level', `Choose one of: ${LEVELS.map(([name]) => name).join(', ')}, or 0 to 7.`);
+    const number = LEVELS.findIndex((name, at) => typed === name || typed === String(at));
+    return number >= 0 ? number : new NotA('a level', `Choose one of: ${LEVELS.join(', ')}, or 0 to 7.`);
   },
-  offers: LEVELS.flat().map((name) => [name, '']),
+  offers: LEVELS.map((name) => [name, '']),
 };
 
 /** Its syntax is left to the nodes: PCRE2 knows more than JavaScript. */
@@ -94,7 +82,6 @@ const flags = {
   since: { type: time, help: 'only lines since then; see below' },
   priority: { type: level, short: 'p', help: 'only this level and more severe ones: err, warning, info, …' },
   boot: { type: wholeNumber(-9999, 0), short: 'b', help: 'which boot: 0 is this one, -1 the previous one' },
-  invocation: { help: 'only lines of the present run of each unit' },
   ...onNode,
   ...nodes,
   ...jsonLines,
@@ -149,7 +136,7 @@ export const narrowJournal = (
   nowMs: number,
 ) => {
   const fromMs = since?.(nowMs);
-  const ask = ({ units, runs }: LogPart, atMs: number): JournalAsk => ({
+  const ask = ({ units }: LogPart, atMs: number): JournalAsk => ({
     units,
     follow,
     lines,
@@ -157,7 +144,6 @@ export const narrowJournal = (
     since: fromMs === undefined ? undefined : `-${Math.max(0, Math.ceil((atMs - fromMs) / 1000))}s`,
     priority,
     boot,
-    invocations: runs,
   });
   return { lines, ask };
 };
@@ -166,8 +152,7 @@ const logs = async (context: Context): Promise<number> => {
   const { stderr, clock, flags } = context;
   if (flags.follow && flags.boot) throw refusal('an earlier boot cannot be followed', 'Remove -f or -b.');
   const { grep } = flags;
-  if (grep !== undefined && (flags.follow || flags.invocation))
-    throw refusal('--grep does not go with -f or --invocation', 'Remove one of them.');
+  if (grep !== undefined && flags.follow) throw refusal('--grep does not go with -f', 'Remove one of them.');
   const narrowed = narrowJournal(flags, clock.now());
   const config = await loadConfigFor(context);
   const { parts: wanted, leftOut } = chooseJournals(
@@ -184,7 +169,7 @@ const logs = async (context: Context): Promise<number> => {
   const links = connect(config, context, names, (node, state) => sessions?.onLink(node, state));
   try {
     const snapshots = await takeSnapshots(links, wanted, context);
-    const parts = (flags.invocation ? withRuns(wanted, snapshots, context) : wanted).map((part) => ({
+    const parts = wanted.map((part) => ({
       ...part,
       units: realNames(snapshots.get(part.node), part.units),
     }));
@@ -198,10 +183,7 @@ const logs = async (context: Context): Promise<number> => {
       const isWhole = await search(grep, reader, context);
       return isWhole && leftOut.length === 0 ? exitCode.ok : exitCode.unknown;
     }
-    if (!flags.follow) {
-      const isWhole = await readOnce(reader, context);
-      return isWhole && parts.length === wanted.length ? exitCode.ok : exitCode.unknown;
-    }
+    if (!flags.follow) return (await readOnce(reader, context)) ? exitCode.ok : exitCode.unknown;
     return await followUntilStopped(reader, context, (opened) => {
       sessions = opened;
     });
@@ -260,21 +242,6 @@ const takeSnapshots = async (
   );
   return new Map((await Promise.all(snapshots)).flat());
 };
-
-const withRuns = (
-  parts: readonly LogPart[],
-  snapshots: Snapshots,
-  { stderr }: CommandContext,
-): readonly LogPart[] =>
-  parts.flatMap((part) => {
-    const isOwn = unitSet(part.units);
-    const runs = (snapshots.get(part.node)?.units ?? []).flatMap(({ unit, invocation }) =>
-      isOwn.has(unit) && invocation !== undefined && RUN_ID.test(invocation) ? [invocation] : [],
-    );
-    if (runs.length > 0) return [{ ...part, runs }];
-    stderr.write(`plasmatop: ${part.node}: no run of the unit is known\n`);
-    return [];
-  });
 
 const complain = (
   { stderr }: CommandContext,
@@ -375,66 +342,48 @@ const newest = (rows: readonly LogRow[], count: number): readonly LogRow[] => {
 };
 
 /** Prints each new line until a signal comes. */
-const followUntilStopped = (
+const followUntilStopped = async (
   { links, config, parts, lines, ask, merge, print }: JournalReader,
   context: CommandContext,
   opened: (sessions: LogSessions) => void,
-): Promise<number> =>
-  new Promise((resolve) => {
-    const { clock, stdout, stderr, stopped } = context;
-    const sourceByNode = new Map<NodeName, LogSource>();
-    let first: LogBatch[] | undefined = [];
-    let unread = 0;
+): Promise<number> => {
+  const { clock, stdout, stderr, stopped } = context;
+  const sourceByNode = new Map<NodeName, LogSource>();
+  let first: LogBatch[] | undefined = [];
+  const writeLines = droppingWriter(stdout, stderr);
+  const write = (rows: readonly LogRow[]): void => writeLines(print(rows), rows.length);
+  const begin = (): void => {
+    clearTimeout(timer);
+    const rows = merge(first ?? []);
+    first = undefined;
+    write(newest(rows, lines));
+  };
+  const timer = setTimeout(begin, FIRST_MS);
 
-    const write = (rows: readonly LogRow[]): void => {
-      // Lines are dropped while the reader does not read, so that they do not pile up in memory.
-      if (stdout.writableNeedDrain) {
-        unread += rows.length;
-        return;
+  const sessions = createLogSessions({
+    link: (node) => links.link(node),
+    sudo: () => config.ssh.sudo,
+    clock,
+    ask: (_, part) => ask(part, clock.now()),
+    deliver: ({ batches, sources }) => {
+      for (const [node, source] of sources) {
+        if (source.state === 'failed') complain(context, node, source);
+        sourceByNode.set(node, source);
       }
-      if (unread > 0)
-        stderr.write(`plasmatop: ${unread} lines were dropped, because the output was read too slowly\n`);
-      unread = 0;
-      if (rows.length > 0) stdout.write(print(rows));
-    };
-    const begin = (): void => {
-      clearTimeout(timer);
-      const rows = merge(first ?? []);
-      first = undefined;
-      write(newest(rows, lines));
-    };
-    const timer = setTimeout(begin, FIRST_MS);
-
-    const sessions = createLogSessions({
-      link: (node) => links.link(node),
-      sudo: () => config.ssh.sudo,
-      clock,
-      ask: (_, part) => ask(part, clock.now()),
-      deliver: ({ batches, sources }) => {
-        for (const [node, source] of sources) {
-          if (source.state === 'failed') complain(context, node, source);
-          sourceByNode.set(node, source);
-        }
-        if (first === undefined) write(merge(batches));
-        else {
-          first.push(...batches);
-          const ready = [...sourceByNode.values()].filter(({ state }) => state !== 'opening').length;
-          if (ready === parts.length) begin();
-        }
-      },
-    });
-    opened(sessions);
-    const end = (): void => {
-      clearTimeout(timer);
-      if (first !== undefined) begin();
-      resolve(exitCode.ok);
-    };
-    if (stopped.aborted) end();
-    else {
-      stopped.addEventListener('abort', end, { once: true });
-      sessions.open({ session: 1, mode: 'boot', parts });
-    }
+      if (first === undefined) write(merge(batches));
+      else {
+        first.push(...batches);
+        const ready = [...sourceByNode.values()].filter(({ state }) => state !== 'opening').length;
+        if (ready === parts.length) begin();
+      }
+    },
   });
+  opened(sessions);
+  if (!stopped.aborted) sessions.open({ session: 1, mode: 'boot', parts });
+  await untilAborted(stopped);
+  if (first !== undefined) begin();
+  return exitCode.ok;
+};
 
 export const command = defineCommand({
   words: { usage: '[TARGET…]', type: text('TARGET', 'targets'), many: true },

@@ -19,6 +19,24 @@ export const lineWriter =
     if (stdout.writable) stdout.write(line);
   };
 
+/**
+ * Writes `count` lines to `stdout`. They are dropped while its reader does not read, so that they do not pile up in
+ * memory; `notices` then gets their number.
+ */
+export const droppingWriter = (stdout: NodeJS.WriteStream, notices: NodeJS.WriteStream) => {
+  let dropped = 0;
+  return (text: string, count = 1): void => {
+    if (stdout.writableNeedDrain) {
+      dropped += count;
+      return;
+    }
+    if (dropped > 0)
+      notices.write(`plasmatop: ${dropped} lines were dropped, because the output was read too slowly\n`);
+    dropped = 0;
+    if (count > 0) stdout.write(text);
+  };
+};
+
 /** A line of a stream of JSON objects. The field `v` counts breaking changes. */
 export const jsonLine = (atMs: number, fields: object): string =>
   `${JSON.stringify({ v: 1, ts: new Date(atMs).toISOString(), ...fields })}\n`;

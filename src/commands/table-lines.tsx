@@ -1,4 +1,4 @@
-/** Prints a table for a command without a screen. It imports Ink: load it through `loadWithInk`. */
+/** Prints a table for a command without a screen. It imports Ink, which is slow to load. */
 import { Box, renderToString } from 'ink';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 import { GAP, Table } from '../views/parts/table.tsx';

@@ -9,15 +9,13 @@ import type { Inventory, NodeName } from '../model/inventory.ts';
 import { nodesTagged, tagInWord, tagText } from '../model/inventory.ts';
 import { nodeByName } from '../model/lookup.ts';
 import { plural, sentenceList } from '../model/text/durations.ts';
-import { serviceByName, serviceByUnit, stepByName } from '../model/topology/graph.ts';
+import { isStep, serviceByName, serviceByUnit, stepByName } from '../model/topology/graph.ts';
 import { topologyAt } from '../model/topology/same-unit.ts';
 import { hasSeveralUnits } from '../model/topology/service-units.ts';
 import type { Service, Step, Topology } from '../model/topology.ts';
 import { refusal } from './command.ts';
 
 type Described = Pick<Config, 'topology' | 'inventory'>;
-
-export const isStep = (of: Service | Step): of is Step => 'remainAfterExit' in of;
 
 /** The names of all services, then those of the first-boot steps. */
 export const unitWords = ({ services, firstBoot }: Topology): readonly string[] =>

@@ -8,7 +8,7 @@ import { basename, join } from 'node:path';
 import * as z from 'zod';
 import { tryRead } from '../lib/try-read.ts';
 import { type ClusterNode, type Inventory, THIS_HOST } from '../model/inventory.ts';
-import { type Environment, recordingsDirectory } from './paths.ts';
+import { type Environment, statePath } from './paths.ts';
 import { NO_OTHERS, readSafeText, saveState } from './safe-file.ts';
 import { type RouteSettings, sshRoutes } from './ssh-route.ts';
 import type { Config } from './types.ts';
@@ -60,7 +60,7 @@ export const withIdentity = (
   const own = new Set(nodes.map(({ id }) => id));
   const whole = new Set(written.map(idOf));
   const nodeIds = own.isSubsetOf(whole) ? whole : own;
-  const id = knownId(nodeIds, recordingsDirectory(environment)) ?? hashOf([...nodeIds].toSorted());
+  const id = knownId(nodeIds, statePath(environment, 'recordings')) ?? hashOf([...nodeIds].toSorted());
   return { inventory: { ...watched, id, nodes }, nodeIds: [...nodeIds] };
 };
 

@@ -1,4 +1,4 @@
-/** Derives the options for judging the cluster from the configuration. */
+/** Derives the options for checking and judging the cluster from the configuration. */
 
 import type { JudgeOptions } from '../model/cluster.ts';
 import type { Config } from './types.ts';
@@ -16,4 +16,11 @@ export const judgeOptionsOf = ({ poll, ignoredUnits }: Config): JudgeOptions => 
   firstPollMs: FIRST_POLL_MS,
   certificateWarnMs: CERTIFICATE_WARN_MS,
   ...(ignoredUnits.length > 0 && { ignoredUnits }),
+});
+
+/** The options of a prober that the configuration decides. */
+export const probeOptionsOf = ({ tls, credentials, poll: { timeoutMs } }: Config) => ({
+  tls,
+  credentials,
+  timeoutMs,
 });

@@ -11,15 +11,7 @@ import { buildInventory, inventoryOfFlag, sameUnits } from './inventory.ts';
 import { readKeys } from './keys.ts';
 import { type NamedNodes, type NodeFlags, namedNodes, withEntries } from './named-nodes.ts';
 import { readCommands } from './own-commands.ts';
-import {
-  candidateFiles,
-  defaultAuditFile,
-  type Environment,
-  knownFolders,
-  logsDirectory,
-  recordingsDirectory,
-  requestedFile,
-} from './paths.ts';
+import { candidateFiles, type Environment, knownFolders, requestedFile, statePath } from './paths.ts';
 import { SSH_CONFIG_MAX_KIB } from './read-text.ts';
 import { explainRemoved } from './removed-settings.ts';
 import { NO_OTHERS, namedFiles, readSafeText, type SafeText } from './safe-file.ts';
@@ -119,7 +111,7 @@ type SourceFile = SafeText & { readonly path: string; readonly needsTrust: boole
 
 const findFile = (options: LoadOptions): { readonly ok: true; readonly file?: SourceFile } | Refused => {
   const requested = requestedFile(options.file, options);
-  const fixed = requested?.path ?? options.found;
+  const fixed = requested ?? options.found;
   const [here = '', ...usual] = candidateFiles(options);
   const candidates = fixed === undefined ? [here, ...usual] : [fixed];
   for (const path of candidates) {
@@ -337,13 +329,16 @@ const assemble = (
     record: {
       enabled: recordHours > 0,
       hours: recordHours || DEFAULT_RECORD_HOURS,
-      directory: join(recordingsDirectory(options), identified.id),
+      directory: join(statePath(options, 'recordings'), identified.id),
       nodeIds,
     },
     // A flag can switch read-only mode on, but not off.
     readOnly: options.readOnly || written.readOnly,
-    logs: { directory: logsDirectory(options) },
-    audit: { ...audit, file: audit.file === undefined ? defaultAuditFile(options) : locate(audit.file) },
+    logs: { directory: statePath(options, 'logs') },
+    audit: {
+      ...audit,
+      file: audit.file === undefined ? statePath(options, 'audit.jsonl') : locate(audit.file),
+    },
     ...(commands.length > 0 && { commands }),
   };
   if (problems.length > 0) return { ok: false, problems: sortProblems(problems) };

@@ -14,15 +14,9 @@ const xdg = (value: string | undefined, fallback: string): string =>
   value !== undefined && isAbsolute(value) ? value : fallback;
 
 /** The file named by flag or environment; it must exist. */
-export const requestedFile = (
-  flag: string | undefined,
-  { env, cwd }: Environment,
-): { readonly path: string; readonly by: string } | undefined => {
-  if (flag !== undefined) return { path: resolve(cwd, flag), by: '--config' };
-  const variable = env.PLASMATOP_CONFIG;
-  return variable === undefined || variable === ''
-    ? undefined
-    : { path: resolve(cwd, variable), by: '$PLASMATOP_CONFIG' };
+export const requestedFile = (flag: string | undefined, { env, cwd }: Environment): string | undefined => {
+  const named = flag ?? (env.PLASMATOP_CONFIG || undefined);
+  return named === undefined ? undefined : resolve(cwd, named);
 };
 
 /** The files to try when none was named; the first that exists is used. */
@@ -38,28 +32,15 @@ export const knownFolders = (environment: Environment): string[] =>
     .slice(1)
     .map((file) => join(dirname(file), 'known'));
 
-const stateDirectory = ({ env, home }: Environment): string =>
-  join(xdg(env.XDG_STATE_HOME, join(home, '.local', 'state')), 'plasmatop');
-
-/** `$XDG_STATE_HOME/plasmatop/audit.jsonl`. */
-export const defaultAuditFile = (environment: Environment): string =>
-  join(stateDirectory(environment), 'audit.jsonl');
-
-/** `$XDG_STATE_HOME/plasmatop/hint-shown`: exists once a console has run for this account. */
-export const hintMarker = (environment: Environment): string =>
-  join(stateDirectory(environment), 'hint-shown');
-
-/** `$XDG_STATE_HOME/plasmatop/trusted`: one file for each configuration that the operator has trusted. */
-export const trustDirectory = (environment: Environment): string =>
-  join(stateDirectory(environment), 'trusted');
-
-/** `$XDG_STATE_HOME/plasmatop/clusters`: one file for each cluster whose services were found. */
-export const memoryDirectory = (environment: Environment): string =>
-  join(stateDirectory(environment), 'clusters');
-
-/** `$XDG_STATE_HOME/plasmatop/recordings`: one folder for each cluster, named by its id. */
-export const recordingsDirectory = (environment: Environment): string =>
-  join(stateDirectory(environment), 'recordings');
-
-/** `$XDG_STATE_HOME/plasmatop/logs`: logs that the operator saved. */
-export const logsDirectory = (environment: Environment): string => join(stateDirectory(environment), 'logs');
+/**
+ * A path in `$XDG_STATE_HOME/plasmatop`:
+ * - `hint-shown` exists once a console has run for this account.
+ * - `trusted` has one file for each configuration that the operator has trusted.
+ * - `clusters` has one file for each cluster whose services were found.
+ * - `recordings` has one folder for each cluster, named by its id.
+ * - `logs` has the logs that the operator saved.
+ */
+export const statePath = (
+  { env, home }: Environment,
+  name: 'audit.jsonl' | 'hint-shown' | 'trusted' | 'clusters' | 'recordings' | 'logs',
+): string => join(xdg(env.XDG_STATE_HOME, join(home, '.local', 'state')), 'plasmatop', name);

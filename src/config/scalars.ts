@@ -37,19 +37,6 @@ const SSH_OPTIONS = [
   'User',
 ];
 
-/** ssh options that plasmatop sets itself because its connections depend on them, lower case. */
-const SET_BY_US = new Set([
-  'batchmode',
-  'controlmaster',
-  'controlpath',
-  'controlpersist',
-  'forkafterauthentication',
-  'remotecommand',
-  'requesttty',
-  'sessiontype',
-  'stdinnull',
-]);
-
 /** Letters, digits and `_.:-`, starting with a letter or digit: safe in ids, on command lines and in file names. */
 export const isNodeName = (name: string): boolean => NODE_NAME.test(name);
 
@@ -83,7 +70,6 @@ const sshOptionFault = (
     };
   }
   const name = key.toLowerCase();
-  if (SET_BY_US.has(name)) return { message: 'is set by plasmatop itself', remedy: 'remove it' };
   if (/^StrictHostKeyChecking=(?:yes|ask)$/iu.test(option)) return undefined;
   if (!SSH_OPTIONS.some((allowed) => allowed.toLowerCase() === name)) {
     return {
@@ -186,17 +172,16 @@ export const portsSchema = z
  */
 const MAX_IN_ROW = 20;
 
-const notACount = withRemedy('is not a count', `write how many failures in a row, from 1 to ${MAX_IN_ROW}`);
-const tooManyPolls = withRemedy(
-  'is more polls than are remembered',
-  `write how many failures in a row, from 1 to ${MAX_IN_ROW}, or a longer interval`,
+const notACount = withRemedy(
+  `is not a count from 1 to ${MAX_IN_ROW}`,
+  'to wait longer, use a longer interval',
 );
 
 /** A number of failed polls in a row. */
 export const fallSchema = z
   .int({ error: notACount })
   .min(1, { error: notACount })
-  .max(MAX_IN_ROW, { error: tooManyPolls });
+  .max(MAX_IN_ROW, { error: notACount });
 
 const notHours = withRemedy(
   'is not a number of hours',

@@ -7,7 +7,7 @@ import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { remoteCommand } from '../model/text/shell-quote.ts';
 import type { CheckSpec, Topology } from '../model/topology.ts';
-import { type Environment, trustDirectory } from './paths.ts';
+import { type Environment, statePath } from './paths.ts';
 import { NO_OTHERS, readSafeText } from './safe-file.ts';
 import type { ConfigFile } from './schema.ts';
 import { shippedSoftware } from './topology/known.ts';
@@ -111,7 +111,7 @@ export const trustNeeded = (
 
 /** A copy in another folder is not trusted: its relative paths mean other files. */
 const recordOf = (file: string, environment: Environment): string =>
-  join(trustDirectory(environment), sha256(file));
+  join(statePath(environment, 'trusted'), sha256(file));
 
 const recordText = (file: string, { digest }: Trust): string => `${digest} ${file}\n`;
 

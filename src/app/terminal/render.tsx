@@ -9,7 +9,6 @@ import { debugError } from '../../lib/debug-channel.ts';
 import type { StateStore } from '../../state/store.ts';
 import { App } from '../../views/app.tsx';
 import { Providers } from '../../views/providers.tsx';
-import { renderLines } from '../../views/render-lines.tsx';
 import { asciiOnly } from '../../views/text.ts';
 import { createFrameStream } from './frame-stream.ts';
 import { createTerminalControl, drainStdin, releaseStdin, type TerminalControl } from './terminal-control.ts';
@@ -85,10 +84,6 @@ const resizeOnSignal = (stdout: NodeJS.WriteStream): (() => void) => {
     process.off('SIGWINCH', onSignal);
   };
 };
-
-/** Renders a frame that nobody sees, while ssh logs in: Ink's first frame takes several times as long as later ones. */
-export const warmUp = ({ store, theme }: Pick<ScreenOptions, 'store' | 'theme'>): void =>
-  void renderLines(<App />, { state: store.getState(), theme: createTheme(theme) });
 
 /** Draws in the alternate screen until closed. */
 export const openScreen = ({ store, theme: first, stdin, stdout, acksKeys }: ScreenOptions): DrawnScreen => {

@@ -1,6 +1,6 @@
 /** Runs an app until it ends: as the console on a terminal, elsewhere as a stream of lines. */
 
-import { mkdir, open } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
@@ -12,7 +12,7 @@ import { createJournals } from '../../app/journals.ts';
 import type { Screen } from '../../app/terminal/render.tsx';
 import { canPlaceCursor } from '../../app/terminal/terminal-control.ts';
 import { serveUnitLists } from '../../app/unit-lists.ts';
-import { type Environment, hintMarker } from '../../config/paths.ts';
+import { type Environment, statePath } from '../../config/paths.ts';
 import type { Config } from '../../config/types.ts';
 import { colorModeFor, type ThemeOptions } from '../../hooks/screen/theme.ts';
 import { actionName } from '../../model/actions/action-name.ts';
@@ -26,7 +26,6 @@ import type { Mode } from '../../state/state.ts';
 import type { StateStore } from '../../state/store.ts';
 import { type CommandContext, exitCode } from '../command.ts';
 import { ignoresOwnLoad } from '../live.ts';
-import { loadWithInk } from '../load-ink.ts';
 import { lookBackOn } from './look-back.ts';
 import { notifyOn } from './notify.ts';
 import { showInPager } from './pager.ts';
@@ -81,13 +80,9 @@ export const runConsole = async (
         timeoutMs: PREFLIGHT_MS,
         signal: stopped,
       });
-      follow?.prepare?.(app);
       // Ink loads while ssh waits for the nodes.
       await app.links?.underWay();
-      const { warmUp } = await loadScreen();
-      const isWaiting = [...(app.links?.states().values() ?? [])].some(({ state }) => state === 'connecting');
-      if (isWaiting && !config.ui.screenReader && canPlaceCursor(env.TERM))
-        warmUp({ store: app.store, theme: themeOf(config, context) });
+      await loadScreen();
       await loggedIn;
       // The first collectors start before the first frame takes this thread.
       await setImmediate();
@@ -116,11 +111,10 @@ export const runConsole = async (
  * otherwise appear at every start. Never rejects.
  */
 const isFirstRun = async (environment: Environment): Promise<boolean> => {
-  const path = hintMarker(environment);
+  const path = statePath(environment, 'hint-shown');
   try {
     await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-    const marker = await open(path, 'wx', 0o600);
-    await marker.close();
+    await writeFile(path, '', { flag: 'wx', mode: 0o600 });
     return true;
   } catch {
     return false;
@@ -270,7 +264,7 @@ const openShell = async (
 ): Promise<void> => {
   const after = returnOnce(store);
   const run = (words: readonly [string, ...string[]], says: string) =>
-    lender.run([words], { says, after: (ended) => after(isSudden(ended)) });
+    lender.run(words, { says, after: (ended) => after(isSudden(ended)) });
   const { text, tone } = await shells.open(node, run, reason);
   // Not called yet if no shell was started.
   after(true);
@@ -336,4 +330,4 @@ const openDrawnScreen = async (
   }
 };
 
-const loadScreen = () => loadWithInk(() => import('../../app/terminal/render.tsx'));
+const loadScreen = () => import('../../app/terminal/render.tsx');

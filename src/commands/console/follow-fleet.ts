@@ -1,5 +1,3 @@
-/** Keeps a console up to date whose nodes only Prometheus knows, and watches a node directly once it is opened. */
-import { isDeepStrictEqual } from 'node:util';
 import type { App } from '../../app/app.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { NodeEntry } from '../../config/schema.ts';
@@ -7,9 +5,8 @@ import { judgeFleet } from '../../diagnose/fleet/judge.ts';
 import { pause } from '../../lib/pause.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { sentenceList } from '../../model/text/durations.ts';
-import { createPrometheusClient, type PrometheusClient } from '../../observe/prometheus/client.ts';
+import { createPrometheusClient } from '../../observe/prometheus/client.ts';
 import { openedNodes } from '../../observe/prometheus/opened-node.ts';
-import type { PrometheusConfig } from '../../observe/prometheus/queries.ts';
 import type { CommandContext } from '../command.ts';
 import { type Follow, followFiles, type LoadWith } from './watch-files.ts';
 
@@ -30,20 +27,14 @@ export const followFleet =
     const loadWith = (found: string | undefined, nodes: Iterable<NodeEntry>): LoadedConfig =>
       load(found, { topology: app.config().topology, nodes: [...nodes] });
     const reload = (found?: string): LoadedConfig => loadWith(found, opened.values());
-    let client: { readonly of: PrometheusConfig; readonly client: PrometheusClient } | undefined;
-    /** A changed configuration may name another Prometheus. */
-    const clientOf = (prometheus: PrometheusConfig): PrometheusClient => {
-      if (client !== undefined && isDeepStrictEqual(client.of, prometheus)) return client.client;
-      void client?.client.close();
-      client = { of: prometheus, client: createPrometheusClient(prometheus) };
-      return client.client;
-    };
-
     const lookOnce = async (): Promise<number> => {
       const { prometheus, topology, cluster } = app.config();
       if (prometheus === undefined) return MOST_PACE_MS;
       const begunMs = clock.monotonic();
-      const looked = await clientOf(prometheus).look({ prometheus, topology, cluster });
+      // A changed configuration may name another Prometheus, so no client is kept.
+      const client = createPrometheusClient(prometheus);
+      const looked = await client.look({ prometheus, topology, cluster });
+      await client.close();
       if (end.signal.aborted) return 0;
       const { fleet: before } = store.getState();
       if (looked.ok) {
@@ -101,7 +92,6 @@ export const followFleet =
       stop: () => {
         end.abort();
         files.stop();
-        void client?.client.close();
       },
     };
   };

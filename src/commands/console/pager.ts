@@ -2,6 +2,7 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ChildEnd } from '../../act/run/shell.ts';
+import { reasonIn } from '../../lib/error-code.ts';
 import { abandonedDirectories, makeProcessDirectory } from '../../lib/process-alive.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { ForegroundRunner, Words } from './run-in-foreground.ts';
@@ -10,17 +11,11 @@ const PREFIX = 'plasmatop-page';
 /** Characters that make a command line need a shell; git uses the same rule. */
 const NEEDS_SHELL = /[|&;<>()$`\\"' \t\n*?[#~=%]/u;
 
-/**
- * The commands that show `file` in the pager `wanted`. If none is set there are two, and the first that exists is used.
- */
-export const pagerArgs = (wanted: string | undefined, file: string): readonly Words[] => {
-  if (wanted === undefined || wanted.trim() === '')
-    return [
-      ['less', file],
-      ['more', file],
-    ];
+/** The command that shows `file` in the pager `wanted`, or in less if none is set. */
+export const pagerArgs = (wanted: string | undefined, file: string): Words => {
+  const pager = wanted?.trim() || 'less';
   // The file is passed as an argument, so that the shell parses only what the operator wrote.
-  return NEEDS_SHELL.test(wanted) ? [['sh', '-c', `${wanted} "$@"`, wanted, file]] : [[wanted, file]];
+  return NEEDS_SHELL.test(pager) ? ['sh', '-c', `${pager} "$@"`, pager, file] : [pager, file];
 };
 
 /** A file name made from the title, because pagers show it. It has no character that means something to a shell. */
@@ -68,10 +63,7 @@ export const showInPager = async (
     });
     return problemOf(end);
   } catch (error) {
-    return sanitiseLine(
-      `cannot write the text for the pager: ${error instanceof Error ? error.message : String(error)}`,
-      200,
-    );
+    return sanitiseLine(`cannot write the text for the pager: ${reasonIn(error)}`, 200);
   } finally {
     await remove();
   }

@@ -1,12 +1,12 @@
 /** Runs a program in the foreground of the console's terminal, and restores the terminal's modes afterwards. */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { text } from 'node:stream/consumers';
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import type { ChildEnd } from '../../act/run/shell.ts';
 import type { Screen } from '../../app/terminal/render.tsx';
 import { readHidden } from '../ask.ts';
 import type { CommandContext } from '../command.ts';
 
 const KILL_AFTER_MS = 500;
+const CLOSING: ChildEnd = { kind: 'not-started', reason: 'the console is closing' };
 
 export type Words = readonly [string, ...string[]];
 
@@ -19,8 +19,8 @@ export type ForegroundRun = {
 };
 
 export type ForegroundRunner = {
-  /** Runs the first candidate that can be started, until it ends. Never rejects. */
-  readonly run: (candidates: readonly Words[], loan?: ForegroundRun) => Promise<ChildEnd>;
+  /** Runs a program until it ends. Never rejects. */
+  readonly run: (words: Words, loan?: ForegroundRun) => Promise<ChildEnd>;
   /** Leaves the terminal to `work`; undefined if that was not possible. Never rejects. */
   readonly lend: <Result>(work: () => Promise<Result>) => Promise<Result | undefined>;
   /** Asks for a line that is not shown; undefined when the operator cancelled. Never rejects. */
@@ -49,10 +49,7 @@ export const createForegroundRunner = (
 
   const toItsEnd = ([file, ...words]: Words, env: Env): Promise<ChildEnd> =>
     new Promise((resolve) => {
-      if (closing) {
-        resolve({ kind: 'not-started', reason: 'the console is closing' });
-        return;
-      }
+      if (closing) return resolve(CLOSING);
       child = spawn(file, words, { stdio: 'inherit', env });
       child.once('error', (error: NodeJS.ErrnoException) =>
         resolve({
@@ -67,10 +64,12 @@ export const createForegroundRunner = (
 
   const lend: ForegroundRunner['lend'] = async (work) => {
     if (closing) return undefined;
+    // Ctrl-C and Ctrl-\ may signal every process on the terminal, but they are meant for the child.
     takeInterrupts(() => {});
     try {
       return await screen.runInForeground(async () => {
-        const modes = await terminalModes();
+        const modes = terminalModes();
+        // A program that was killed has not restored the modes.
         return work().finally(() => restoreModes(modes));
       });
     } catch {
@@ -92,48 +91,26 @@ export const createForegroundRunner = (
         child = undefined;
         return typed;
       }),
-    run: async (candidates, { says, env = {}, after } = {}) => {
-      // Ctrl-C and Ctrl-\ may signal every process on the terminal, but they are meant for the child.
-      takeInterrupts(() => {});
-      try {
-        return await screen.runInForeground(async () => {
-          if (says !== undefined) stdout.write(`${says}\n`);
-          const modes = await terminalModes();
-          let ended: ChildEnd = { kind: 'not-started', reason: 'nothing to start' };
-          for (const words of candidates) {
-            ended = await toItsEnd(words, { ...own, ...env });
-            child = undefined;
-            if (ended.kind !== 'not-started') break;
-          }
-          // A program that was killed has not restored the modes.
-          await restoreModes(modes);
-          await after?.(ended);
-          return ended;
-        });
-      } catch (error) {
-        return { kind: 'not-started', reason: error instanceof Error ? error.message : String(error) };
-      } finally {
-        takeInterrupts(undefined);
-      }
-    },
+    run: async (words, { says, env = {}, after } = {}) =>
+      (await lend(async () => {
+        if (says !== undefined) stdout.write(`${says}\n`);
+        const ended = await toItsEnd(words, { ...own, ...env });
+        child = undefined;
+        await after?.(ended);
+        return ended;
+      })) ?? CLOSING,
   };
 };
 
 /** The terminal's modes as `stty -g` prints them; empty when it fails. */
-const terminalModes = async (): Promise<string> => {
-  const stty = spawn('stty', ['-g'], { stdio: ['inherit', 'pipe', 'ignore'] });
-  stty.once('error', () => {});
-  const settings = (await text(stty.stdout).catch(() => '')).trim();
-  return /^[\da-f:=a-z]+$/iu.test(settings) ? settings : '';
+const terminalModes = (): string => {
+  const { status, stdout } = spawnSync('stty', ['-g'], {
+    stdio: ['inherit', 'pipe', 'ignore'],
+    encoding: 'utf8',
+  });
+  return status === 0 ? stdout.trim() : '';
 };
 
-const restoreModes = (modes: string): Promise<void> =>
-  new Promise((resolve) => {
-    if (modes === '') {
-      resolve();
-      return;
-    }
-    const stty = spawn('stty', [modes], { stdio: ['inherit', 'ignore', 'ignore'] });
-    stty.once('error', () => resolve());
-    stty.once('exit', () => resolve());
-  });
+const restoreModes = (modes: string): void => {
+  if (modes !== '') spawnSync('stty', [modes], { stdio: ['inherit', 'ignore', 'ignore'] });
+};

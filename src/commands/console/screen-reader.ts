@@ -20,10 +20,7 @@ const PAGE_ROWS = 12;
 
 /** Reads out the current state, then each change, until closed. */
 export const openScreenReader = ({ store, stdin, stdout, hasCodes }: ScreenReaderOptions): Screen => {
-  let finish: () => void = () => {};
-  const ended = new Promise<void>((resolve) => {
-    finish = resolve;
-  });
+  const { promise: ended, resolve: finish } = Promise.withResolvers<void>();
   let isAway = false;
   const say = (lines: readonly string[]): void => {
     if (lines.length > 0 && !isAway) stdout.write(`${lines.join('\n')}\n`);

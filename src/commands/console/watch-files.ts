@@ -18,11 +18,8 @@ export type Following = Partial<EffectHandlers<'reload' | 'watch-node' | 'travel
   readonly stop: () => void;
 };
 
-/**
- * Starts to keep a running app up to date: from its files, Prometheus, a search or a recording. `prepare` may be called
- * before the app runs, and changes nothing in it.
- */
-export type Follow = ((app: App) => Following) & { readonly prepare?: (app: App) => void };
+/** Starts to keep a running app up to date: from its files, Prometheus, a search or a recording. */
+export type Follow = (app: App) => Following;
 
 /** Reloads the configuration when its files change, and at once when the operator asks for it. */
 export const followFiles = (app: App, load: (found?: string) => LoadedConfig): Following => {

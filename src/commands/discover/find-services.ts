@@ -126,13 +126,16 @@ const builtinUnits = (): ReadonlySet<string> => new Set(builtinTopology().servic
 export const isBuiltin = (found: DiscoveryResult, isComplete = true): boolean =>
   hasUnits(found, builtinUnits(), isComplete);
 
-/** What was found in the end, or at the first whole answer if that `isEnough`; undefined when no node could be asked. */
+/**
+ * What a single command needs to know of the nodes: what was found in the end, or at the first whole answer if that
+ * `isEnough`. It has no services when no node could be asked; undefined when the built-in topology describes them.
+ */
 export const search = async (
   config: Config,
   links: Links | undefined,
   context: CommandContext,
-  isEnough?: (found: DiscoveryResult) => Promise<boolean>,
-): Promise<DiscoveryResult | 'builtin' | undefined> => {
+  isEnough?: (found: Discovered) => Promise<boolean>,
+): Promise<Discovered | undefined> => {
   let last: DiscoveryResult | undefined;
   let asks = isEnough;
   for await (const found of findServices(
@@ -140,25 +143,14 @@ export const search = async (
     { rounds: ROUNDS.command },
     context,
   )) {
-    if (isBuiltin(found, last !== undefined)) return 'builtin';
+    if (isBuiltin(found, last !== undefined)) return undefined;
     last = found;
     const isUnread = found.silent.length > 0 || found.nodes.some(({ hidesSockets }) => hidesSockets);
     if (isUnread || found.draft.services.length === 0 || isAsking(found)) continue;
-    if (await asks?.(withRemembered(found, config, context))) return found;
+    if (await asks?.(describe(withRemembered(found, config, context)))) break;
     asks = undefined;
   }
-  return last && withRemembered(last, config, context);
-};
-
-/** What a single command needs to know of the nodes; undefined when the built-in topology describes them. */
-export const findOnce = async (
-  config: Config,
-  links: Links | undefined,
-  context: CommandContext,
-): Promise<Discovered | undefined> => {
-  const found = await search(config, links, context);
-  if (found === 'builtin') return undefined;
-  return found === undefined ? NOTHING_YET : describe(found);
+  return last === undefined ? NOTHING_YET : describe(withRemembered(last, config, context));
 };
 
 /**
@@ -183,8 +175,9 @@ export const showAsFound = (
   };
   const end = new AbortController();
   const stopped = end.signal;
-  /** The commands for the nodes leave at once. */
-  const begin = (app: App) => {
+
+  /** Returns false when no node could be asked. */
+  const watch = async (app: App): Promise<boolean> => {
     const isCalmFor = (node: NodeName, ms: number) =>
       hasNoSignalSince(app.signalFeed(node), context.clock.monotonic() - ms);
     const rest = findServices(
@@ -192,15 +185,7 @@ export const showAsFound = (
       { rounds: ROUNDS.console, watchMs: WATCH_MS, isCalmFor },
       { ...context, stopped },
     );
-    const first = rest.next();
-    // Nobody may be waiting yet.
-    first.catch(() => {});
-    return { first, rest };
-  };
-  let begun: ReturnType<typeof begin> | undefined;
-  /** Returns false when no node could be asked. */
-  const watch = async (app: App, { first, rest } = begin(app)): Promise<boolean> => {
-    const { done, value } = await first;
+    const { done, value } = await rest.next();
     if (done) return false;
     // A single node says too little of any other cluster.
     let isPlasmaCloud = isBuiltin(value, false);
@@ -224,8 +209,6 @@ export const showAsFound = (
     return true;
   };
   const searchUntilFound = async (app: App): Promise<void> => {
-    // The operator may have typed a password since that search began.
-    if (begun !== undefined && (await watch(app, begun))) return;
     while (!stopped.aborted && !(await watch(app))) await pause(RETRY_MS, stopped);
   };
   const follow = (app: App) => {
@@ -237,9 +220,6 @@ export const showAsFound = (
     };
     return { ...files, stop };
   };
-  const prepare = (app: App): void => {
-    begun = begin(app);
-  };
   return {
     first: () => {
       const first = reload();
@@ -247,6 +227,6 @@ export const showAsFound = (
       if (!first.ok) throw new Error(formatProblems(first.problems));
       return first.config;
     },
-    follow: Object.assign(follow, { prepare }),
+    follow,
   };
 };

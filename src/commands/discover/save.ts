@@ -12,27 +12,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
-import { configSchema } from '../../config/schema.ts';
-import { parseYaml } from '../../config/topology/source.ts';
 import { reasonIn } from '../../lib/error-code.ts';
 import { exitCode, type Refusal, refusal } from '../command.ts';
-
-const WRITTEN: readonly string[] = ['topology', 'nodes'];
-const WRITTEN_OF_NODES: readonly string[] = ['name', 'address', 'services', 'ports'];
-
-/**
- * The names of the settings that discovery does not write, for the whole cluster and for single nodes. There are none in
- * a text that is no valid configuration.
- */
-const settingsOf = (text: string): readonly string[] => {
-  const parsed = parseYaml({ text, schema: configSchema });
-  if (!parsed.ok) return [];
-  const { nodes = [] } = parsed.value;
-  // The schema adds the defaults, which nobody has to take over.
-  const common = Object.keys(parsed.written ?? {}).filter((key) => !WRITTEN.includes(key));
-  const ofNodes = nodes.flatMap(Object.keys).filter((key) => !WRITTEN_OF_NODES.includes(key));
-  return [...common, ...new Set(ofNodes.map((key) => `${key} of nodes`))];
-};
 
 /** Never replaces an earlier copy. */
 const copy = (path: string): string => {
@@ -62,11 +43,7 @@ export const checkPlace = (path: string, force: boolean): void => {
  */
 const keepFormer = (path: string, text: string): readonly string[] => {
   const former = existsSync(path) ? readFileSync(path, 'utf8') : text;
-  if (former === text) return [];
-  const kept = settingsOf(text);
-  const settings = settingsOf(former).filter((name) => !kept.includes(name));
-  const lacks = settings.length > 0 ? `: take over what the new file lacks (${settings.join(', ')})` : '';
-  return [`kept ${copy(path)}${lacks}`];
+  return former === text ? [] : [`kept ${copy(path)}`];
 };
 
 /** Readable by all: it holds no secret, and others on the host may want to watch with it. */

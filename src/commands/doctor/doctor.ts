@@ -2,7 +2,7 @@
 
 import { tmpdir } from 'node:os';
 import PQueue from 'p-queue';
-import { judgeOptionsOf } from '../../config/judge-options.ts';
+import { judgeOptionsOf, probeOptionsOf } from '../../config/judge-options.ts';
 import type { Config } from '../../config/types.ts';
 import type { CheckTarget, ClusterNode } from '../../model/inventory.ts';
 import { pick } from '../../model/pick.ts';
@@ -13,7 +13,6 @@ import { type CommandContext, defineCommand, exitCode } from '../command.ts';
 import { json, nodes, onNode } from '../command-line/flags.ts';
 import { connect } from '../live.ts';
 import { searchConfig } from '../load-config.ts';
-import { loadWithInk } from '../load-ink.ts';
 import { readNodeWord } from '../targets.ts';
 import { endpointFinding } from './endpoint.ts';
 import { type Finding, type Section, skipped, worstOf } from './finding.ts';
@@ -98,21 +97,14 @@ const doctor = async (context: CommandContext<typeof flags>): Promise<number> =>
   const { stdout, clock, random, stopped } = context;
   const wanted = context.flags.node?.flatMap((word) => readNodeWord(word, config.inventory));
   const chosen = config.inventory.nodes.filter(({ name }) => wanted?.includes(name) ?? true);
-  const text = context.flags.json ? undefined : await loadWithInk(() => import('./output.ts'));
+  const text = context.flags.json ? undefined : await import('./output.ts');
   const options = { ascii: config.ui.ascii, columns: stdout.columns || undefined };
   const report = (section: Section): void => {
     if (text !== undefined) stdout.write(`${text.sectionText(section, options)}\n`);
   };
   const links = connect(config, context, wanted);
-  const prober = (context.network?.createProber ?? createProber)({
-    tls: config.tls,
-    credentials: config.credentials,
-    timeoutMs: config.poll.timeoutMs,
-    clock,
-    random,
-    link: links.link,
-  });
-  const endpoints = new PQueue({ concurrency: ENDPOINTS_AT_ONCE });
+const prober = (context.network?.createProber ?? createProber)({ ...probeOptionsOf(config), clock, random, link: links.link });
+const endpoints = new PQueue({ concurrency: ENDPOINTS_AT_ONCE });
   const queue = new PQueue({ concurrency: NODES_AT_ONCE });
   const all: Doctor = { config, context, links, prober, endpoints };
   const nodeSections = chosen.map((node) => queue.add(() => sectionOf(all, node)));

@@ -10,7 +10,6 @@ import type { Topology } from '../../model/topology.ts';
 import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from '../command.ts';
 import { text } from '../command-line/flags.ts';
 import { hasConfig, loadConfigFor } from '../load-config.ts';
-import { loadWithInk } from '../load-ink.ts';
 import { unitWords } from '../targets.ts';
 
 /** The number of nodes to assume when no configuration names any. */
@@ -45,7 +44,7 @@ export const command = defineCommand({
   run: async (context) => {
     const { stdout, flags } = context;
     const { topology, inventory } = await chooseTopology(context);
-    const { explainAll, explainService } = await loadWithInk(() => import('./topology.ts'));
+    const { explainAll, explainService } = await import('./topology.ts');
     const options = { ascii: flags.ascii, inventory, columns: stdout.columns || Number.POSITIVE_INFINITY };
     const [name] = context.words;
     const text = name === undefined ? explainAll(topology, options) : explainService(topology, name, options);

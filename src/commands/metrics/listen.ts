@@ -55,13 +55,8 @@ export const listenTrouble = (
         `${where} is taken`,
         `Another "plasmatop metrics" may be running: ss -ltnp 'sport = :${port}' shows it. Or name another port with --listen.`,
       ];
-    case 'EACCES':
-      return [`${where} may not be listened on`, 'Name a port from 1024 on with --listen.'];
     case 'EADDRNOTAVAIL':
       return [`${host} is no address of this machine`, 'Name one with --listen; ip address shows them.'];
-    case 'ENOTFOUND':
-    case 'EAI_AGAIN':
-      return [`${host} is not known to the resolver`, 'Name an address, as in --listen 127.0.0.1:9808.'];
     default:
       return [`${where} cannot be listened on: ${code}`, 'Name another one with --listen.'];
   }

@@ -35,8 +35,8 @@ export type PlayerOptions = {
 type Arrival = 'there' | 'missing' | 'failed' | 'busy';
 
 export type Player = {
-  /** Goes on from this moment, which was found for the time `wantedMs`. */
-  readonly play: (recording: Recording, from: Moment, wantedMs: number) => void;
+  /** Goes on from this moment. */
+  readonly play: (recording: Recording, from: Moment) => void;
   /** Shows another moment, and stays there. */
   readonly travel: (to: Destination) => Promise<Arrival>;
   /** Handles the effect `travel`: as `travel`, but it may also lead back to now. */
@@ -57,6 +57,10 @@ const numbered = (event: ClusterEvent): ClusterEvent => ({
 /** The last moment before a change. Moments have whole milliseconds. */
 const before = (changeMs: number | undefined): number | undefined =>
   changeMs === undefined ? undefined : Math.ceil(changeMs) - 1;
+
+/** The time of the first of these changes; the others are not read. */
+const firstTime = async (changes: AsyncGenerator<ClusterEvent>): Promise<number | undefined> =>
+  (await changes.next()).value?.atMs;
 
 /** When the trouble at this time began, or the last one before it. */
 const beginningOf = async (recording: Recording, atMs: number): Promise<number | undefined> => {
@@ -182,8 +186,8 @@ export const createPlayer = ({ open, store, clock, speed, sayOlder, toNow }: Pla
   const timeOf = async (recording: Recording, to: Destination): Promise<number | undefined> => {
     const { nowMs, held, timeZone } = store.getState();
     const shownMs = held?.nowMs ?? nowMs;
-    if (to === 'change-before') return before(await recording.lastChange(shownMs));
-    if (to === 'change-after') return recording.nextChange(shownMs);
+    if (to === 'change-before') return before(await firstTime(recording.changesBack(shownMs)));
+    if (to === 'change-after') return firstTime(recording.changes({ fromMs: Math.floor(shownMs) + 1 }));
     // A replay begins before the trouble that it was opened for.
     if (to === 'beginning')
       return (await beginningOf(recording, shownMs)) ?? beginningOf(recording, recording.toMs);
@@ -243,11 +247,10 @@ export const createPlayer = ({ open, store, clock, speed, sayOlder, toNow }: Pla
   return {
     travel,
     onTravel,
-    play: (recording, from, wantedMs) => {
+    play: (recording, from) => {
       playFrom(recording, from, false);
       const [problem] = recording.problems;
       if (problem !== undefined) say(`a part cannot be read: ${problem}`);
-      warnOfGap(from, wantedMs);
     },
     stop: () => {
       stopNotices();

@@ -3,38 +3,10 @@
 import { resolve } from 'node:path';
 import type { Config } from '../../config/types.ts';
 import type { Moment } from '../../history/recording/moment.ts';
-import type { Recording } from '../../history/recording/reader.ts';
 import { reasonIn } from '../../lib/error-code.ts';
-import { lastTimeOfDay, parseClock } from '../../model/text/clock-time.ts';
-import { formatDateTime } from '../../model/text/durations.ts';
 import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from '../command.ts';
-import { file, NotA, opening, speed, type ValueType } from '../command-line/flags.ts';
+import { file, opening, speed } from '../command-line/flags.ts';
 import { tryConfig } from '../load-config.ts';
-
-/** A time of day, as it was written and as ms since midnight. */
-type TimeOfDay = { readonly text: string; readonly ofDayMs: number };
-
-const timeOfDay: ValueType<TimeOfDay> = {
-  placeholder: '03:00',
-  read: (text) => {
-    const ofDayMs = parseClock(text);
-    return ofDayMs === undefined
-      ? new NotA('a time of day', 'Write hours and minutes, as in --from 03:00')
-      : { text, ofDayMs };
-  },
-};
-
-/** The last time in the recording at which it was this time of day. */
-const findStart = async ({ text, ofDayMs }: TimeOfDay, recording: Recording): Promise<number> => {
-  const zone = (await recording.at(recording.toMs))?.timeZone ?? 0;
-  const startMs = lastTimeOfDay(ofDayMs, recording, zone);
-  if (startMs !== undefined) return startMs;
-  const span = [recording.fromMs, recording.toMs].map((atMs) => formatDateTime(atMs, zone));
-  throw refusal(
-    `--from ${text}: nothing was recorded at that time`,
-    `The recording holds ${span.join(' to ')}`,
-  );
-};
 
 /** The operator's own settings for the screen, with the cluster of the recording. */
 const configOf = (own: Config, { topology, inventory }: Moment): Config => {
@@ -61,28 +33,23 @@ const loadOwn = (context: CommandContext): Config => {
   return loaded.config;
 };
 
-const firstMoment = async (recording: Recording, atMs: number): Promise<Moment | undefined> => {
-  const before = await recording.at(atMs);
-  if (before !== undefined) return before;
-  for await (const moment of recording.moments({ fromMs: atMs })) return moment;
-  return undefined;
-};
-
 export const command = defineCommand({
   words: { usage: '[FILE|DIRECTORY]', type: file },
   flags: {
-    from: { type: timeOfDay, help: 'begin at this time of day (default: the beginning)' },
     speed: { type: speed, help: 'speed of time (default 1)' },
     ...opening,
   },
   without: ['topology', 'read-only'],
   examples: [
-    ['plasmatop replay', 'what open consoles have seen; < and > step through the changes'],
+    [
+      'plasmatop replay',
+      'what open consoles have seen; < and > step through the changes, :@03:10 goes to a time',
+    ],
     ['plasmatop replay copied/ --speed 10', 'files from another host, ten times as fast'],
   ],
   run: async (context) => {
     const { clock, cwd } = context;
-    const { from, speed = 1 } = context.flags;
+    const { speed = 1 } = context.flags;
     const own = loadOwn(context);
     const path = resolve(cwd, context.words[0] ?? own.record.directory);
     const { openRecording } = await import('../../history/recording/reader.ts');
@@ -90,8 +57,7 @@ export const command = defineCommand({
       const remedy = 'An open console records by itself; name a file or a directory for another recording';
       throw refusal(`${path}: ${reasonIn(error)}`, remedy, exitCode.noInput);
     });
-    const startMs = from === undefined ? recording.fromMs : await findStart(from, recording);
-    const first = await firstMoment(recording, startMs);
+    const { value: first } = await recording.moments().next();
     if (first === undefined) {
       const reason = recording.problems[0] ?? 'it holds no moment';
       throw refusal(`${path}: ${reason}`, 'Name another recording', exitCode.noInput);
@@ -102,7 +68,7 @@ export const command = defineCommand({
     ]);
     return runConsole(configOf(own, first), 'past', context, ({ store }) => {
       const player = createPlayer({ open: async () => recording, store, clock, speed });
-      player.play(recording, first, startMs);
+      player.play(recording, first);
       return { travel: player.onTravel, stop: player.stop };
     });
   },

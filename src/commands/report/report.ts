@@ -27,7 +27,6 @@ import { type KeyMoment, type ReportInput, reportBlocks, reportTitle } from '../
 import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from '../command.ts';
 import { file, nodes, TIMES, time } from '../command-line/flags.ts';
 import { tryConfig } from '../load-config.ts';
-import { loadWithInk } from '../load-ink.ts';
 import { AROUND_MS, isWithin, readJournals, withManualActs } from './journals.ts';
 
 /** A node that was out of reach has its ssh connection again so much later, and shows only then whether it had booted. */
@@ -64,7 +63,7 @@ const readIncident = async (
   }
   const found = incident(span);
   if (found === undefined) return undefined;
-  const { screenOf } = await loadWithInk(() => import('./screen.ts'));
+  const { screenOf } = await import('./screen.ts');
   const picture = (moment: Moment | undefined, what: string): readonly KeyMoment[] =>
     moment === undefined ? [] : [{ atMs: moment.nowMs, what, screen: screenOf(moment) }];
   const { fromMs, wellMs } = found;
@@ -117,14 +116,6 @@ const deliver = async (text: string, { stdout, stderr }: CommandContext, file?: 
           exitCode.cannotCreate,
         )
       : refusal(`${file} cannot be written: ${reasonIn(error)}`, '', exitCode.cannotCreate);
-  }
-};
-
-const open = async (path: string, nowMs: number): Promise<Recording | { readonly reason: string }> => {
-  try {
-    return await openRecording([path], { nowMs });
-  } catch (error) {
-    return { reason: reasonIn(error) };
   }
 };
 
@@ -186,10 +177,10 @@ const report = async (context: CommandContext<typeof flags>): Promise<number> =>
   const loaded = tryConfig(context);
   if (!loaded.ok && named === undefined) throw wrongConfig(loaded.problems);
   const config = loaded.ok ? loaded.config : undefined;
-  const opened = await open(
-    named === undefined ? (config?.record.directory ?? '') : resolve(cwd, named),
-    clock.now(),
-  );
+  const path = named === undefined ? (config?.record.directory ?? '') : resolve(cwd, named);
+  const opened = await openRecording([path], { nowMs: clock.now() }).catch((error: unknown) => ({
+    reason: reasonIn(error),
+  }));
   const recording = 'reason' in opened ? undefined : opened;
   const missed: Unrecorded =
     config === undefined || named !== undefined

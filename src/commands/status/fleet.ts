@@ -9,7 +9,7 @@ import { alignColumns } from '../../model/text/columns.ts';
 import { createPrometheusClient } from '../../observe/prometheus/client.ts';
 import type { PrometheusConfig } from '../../observe/prometheus/queries.ts';
 import { type CommandContext, exitCode, refusal } from '../command.ts';
-import { verdictExit } from './output.ts';
+import { VERDICT_EXITS } from './output.ts';
 
 /** More nodes than these are only counted in the text. */
 const NODES_SHOWN = 50;
@@ -70,5 +70,5 @@ export const fleetStatus = async (
   const fleet = judgeFleet({ topology, labels: { node, group }, answers: looked.answers });
   const isJson = context.flags.json;
   context.stdout.write(isJson ? fleetJson(fleet, cluster, looked.ageMs) : fleetText(fleet, config));
-  return verdictExit(fleet.verdict);
+  return VERDICT_EXITS[fleet.verdict];
 };

@@ -32,22 +32,14 @@ import { exitCode } from '../command.ts';
 const CHAINS_COMPARED = 12;
 
 /** Exit code of `plasmatop status`: blocked counts as down, starting and late as degraded. */
-export const verdictExit = (verdict: Verdict): number => {
-  switch (verdict) {
-    case 'ok':
-      return exitCode.ok;
-    case 'degraded':
-    case 'starting':
-    case 'late':
-      return exitCode.degraded;
-    case 'down':
-    case 'blocked':
-      return exitCode.down;
-    case 'unknown':
-      return exitCode.unknown;
-    default:
-      return verdict satisfies never;
-  }
+export const VERDICT_EXITS: Readonly<Record<Verdict, number>> = {
+  ok: exitCode.ok,
+  degraded: exitCode.degraded,
+  starting: exitCode.degraded,
+  late: exitCode.degraded,
+  down: exitCode.down,
+  blocked: exitCode.down,
+  unknown: exitCode.unknown,
 };
 
 /**

@@ -1,14 +1,42 @@
 /** `plasmatop status [--json]`: polls everything once, and reports the state as text and as exit code. */
 
-import { type OnceOptions, pollOnce } from '../../app/poll-once.ts';
+/**
+ * Polls nodes that nothing describes. Who needs whom takes longest to find, and matters only at a fault. So the first
+ * poll uses what is at hand sooner, and counts only if all is well.
+ */
+import type { OnceOptions } from '../../app/poll-once.ts';
+import { pollOnce } from '../../app/poll-once.ts';
+import type { Discovered } from '../../config/discovery/describe.ts';
 import type { Config } from '../../config/types.ts';
 import { localZone } from '../../lib/clock.ts';
-import { defineCommand } from '../command.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { Links } from '../../observe/ssh/control.ts';
+import { type CommandContext, defineCommand } from '../command.ts';
 import { json, nodes, nodeWords } from '../command-line/flags.ts';
 import { openLinks } from '../live.ts';
 import { readConfig } from '../load-config.ts';
 import { statusJson } from './json.ts';
-import { statusText, verdictExit } from './output.ts';
+import { statusText, VERDICT_EXITS } from './output.ts';
+
+const pollUndescribed = async (
+  written: Config,
+  links: Links | undefined,
+  context: CommandContext,
+  poll: (config: Config, options?: Partial<OnceOptions>) => Promise<Cluster>,
+): Promise<Cluster> => {
+  const { search } = await import('../discover/find-services.ts');
+  let well: Cluster | undefined;
+  const isWell = async (found: Discovered): Promise<boolean> => {
+    const trouble = new AbortController();
+    const stopped = AbortSignal.any([context.stopped, trouble.signal]);
+    const onTrouble = () => trouble.abort();
+    const cluster = await poll(readConfig(context, found), { stopped, onTrouble });
+    if (!stopped.aborted && cluster.headline.verdict === 'ok' && cluster.causes.length === 0) well = cluster;
+    return well !== undefined;
+  };
+  const found = await search(written, links, context, isWell);
+  return well ?? poll(readConfig(context, found));
+};
 
 export const command = defineCommand({
   words: nodeWords,
@@ -38,12 +66,12 @@ export const command = defineCommand({
       void links?.preflight({ interactive: false, write: () => {}, signal: context.stopped });
       await links?.underWay();
       const cluster = written.needsDiscovery
-        ? await (await import('./undescribed.ts')).pollUndescribed(written, links, context, poll)
+        ? await pollUndescribed(written, links, context, poll)
         : await poll(written);
       context.stdout.write(
         context.flags.json ? statusJson(cluster) : statusText(cluster, localZone(cluster.atMs)),
       );
-      return verdictExit(cluster.headline.verdictWithoutMaintenance ?? cluster.headline.verdict);
+      return VERDICT_EXITS[cluster.headline.verdictWithoutMaintenance ?? cluster.headline.verdict];
     } finally {
       await links?.close();
     }

@@ -20,12 +20,13 @@ import type { NodeName } from '../../model/inventory.ts';
 import { nodeByName } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { remoteSequence, shellQuote, sshCommandLine } from '../../model/text/shell-quote.ts';
+import { isStep } from '../../model/topology/graph.ts';
 import { type CommandContext, defineCommand, exitCode, refusal } from '../command.ts';
 import { duration, jsonLines, nodes, text } from '../command-line/flags.ts';
 import { firstDataMs, withApp } from '../live.ts';
 import { searchConfig } from '../load-config.ts';
 import { lineWriter } from '../output.ts';
-import { hasSsh, isStep, placeUnit, readUnitWord, unitWords } from '../targets.ts';
+import { hasSsh, placeUnit, readUnitWord, unitWords } from '../targets.ts';
 import { jsonWriter, textWriter, type WaitEnd, type WaitWriter } from './output.ts';
 
 type NamedGoal = {

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { tryRead } from '../../lib/try-read.ts';
-import { type Environment, memoryDirectory } from '../paths.ts';
+import { type Environment, statePath } from '../paths.ts';
 import { NO_OTHERS, readSafeText, saveState } from '../safe-file.ts';
 import { describe, isAsking } from './describe.ts';
 import { memorySchema, withMemory } from './memory.ts';
@@ -17,7 +17,7 @@ export const remember = (
   nowMs: number,
   clusterId = '',
 ): DiscoveryResult => {
-  const file = join(memoryDirectory(environment), `${clusterId}.json`);
+  const file = join(statePath(environment, 'clusters'), `${clusterId}.json`);
   const read = readSafeText(file, NO_OTHERS, MAX_KIB);
   const recalled = tryRead(() => {
     const both = withMemory(

@@ -3,7 +3,7 @@
 import type { NodeName } from '../../model/inventory.ts';
 import { MANAGERS } from '../../model/managers.ts';
 import { plural } from '../../model/text/durations.ts';
-import { dataFolder, isDispensable } from '../../model/topology/graph.ts';
+import { closure, dataFolder, isDispensable } from '../../model/topology/graph.ts';
 import { isUserUnit, systemdName } from '../../model/topology/service-units.ts';
 import { PEER_PORT } from '../../model/topology.ts';
 import { isRunning } from '../../model/unit.ts';
@@ -76,18 +76,13 @@ const systemdTies = ({ services, minor = [] }: Draft): ReadonlyMap<string, Ties>
   const all = [...services, ...minor.filter(({ isJob }) => !isJob)];
   const kept = new Map<string, Ties>(all.map(({ unit }) => [unit.unit, NO_TIES]));
   const below = (unit: string): readonly string[] => Object.values(kept.get(unit) ?? {}).flat();
-  const leadsTo = (from: string, to: string, seen = new Set<string>()): boolean => {
-    if (from === to) return true;
-    if (seen.has(from)) return false;
-    seen.add(from);
-    return below(from).some((next) => leadsTo(next, to, seen));
-  };
   for (const by of ['requires', 'wants'] as const) {
     for (const { unit } of services) {
       for (const name of unit[by]) {
         const own = kept.get(unit.unit);
         if (own === undefined || !kept.has(name) || below(unit.unit).includes(name)) continue;
-        if (!leadsTo(name, unit.unit)) kept.set(unit.unit, { ...own, [by]: [...own[by], name] });
+        if (!closure([name], below).includes(unit.unit))
+          kept.set(unit.unit, { ...own, [by]: [...own[by], name] });
       }
     }
   }
@@ -213,7 +208,7 @@ const serviceLines = (
 export const topologyText = (found: DiscoveryResult, name: string): string => {
   const { draft, nodes } = found;
   const head = [
-    `# DiscoveryResult on ${nodes.map(({ node }) => node).join(', ')}. Please correct what is wrong; docs/topology.md explains each key.`,
+    `# Found on ${nodes.map(({ node }) => node).join(', ')}. Please correct what is wrong; docs/topology.md explains each key.`,
     ...gapsIn(found).map((gap) => `# Not found: ${gap}.`),
     `name: ${inlineYaml(name)}`,
     '# To name what users do: capabilities: [{ id: login, title: Logins }], and capabilities: [login] inside an impact.',

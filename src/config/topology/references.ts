@@ -2,6 +2,7 @@
 
 import type { BodyField } from '../../model/checks/check-kind.ts';
 import { comparedWith, fieldsOf } from '../../model/checks/kinds.ts';
+import { isStep } from '../../model/topology/graph.ts';
 import {
   fits,
   hasSeveralUnits,
@@ -230,8 +231,6 @@ const missingFor = ({ role, equals, oneOf, service }: BodyField): string | undef
 };
 
 type Unit = Service | Step;
-
-const isStep = (unit: Unit): unit is Step => 'remainAfterExit' in unit;
 
 const RELATIONS = ['after', 'requires', 'wants', 'before'] as const;
 

@@ -18,7 +18,7 @@ import { instanceAt } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
 import type { Topology } from '../../model/topology.ts';
-import { createTracker, SAME_MS, type Span, type Tally, tallyOf } from './tracker.ts';
+import { createTracker, SAME_MS, type Span } from './tracker.ts';
 import { createUnitTimes } from './unit-times.ts';
 
 /** A unit of the cause stopped. */
@@ -212,7 +212,7 @@ export const createSeenCauses = () => {
   /** Of all causes so far, by name. */
   const subjects = new Map<string, Subject>();
   /** What each cause was said to be, and for how long: a unit that fails also starts, again and again. */
-  const whys = new Map<string, Tally>();
+  const whys = new Map<string, Map<string, number>>();
   /** The end of the process that each of these texts is about. */
   const ends = new Map<string, ProcessEnd | undefined>();
   let last: { readonly atMs: number; readonly causes: readonly RootCause[] } | undefined;
@@ -256,7 +256,8 @@ export const createSeenCauses = () => {
 
   /** What was true for most of the time. The first failure comes before it if the unit then failed in another way. */
   const whyIn = ({ id, where, why, first }: Run): string => {
-    const most = whys.get(`${id} ${where}`)?.most() ?? why;
+    const [most = why] =
+      [...(whys.get(`${id} ${where}`) ?? [])].toSorted(([, one], [, other]) => other - one)[0] ?? [];
     const usual = ends.get(most);
     return first === undefined || usual === undefined || first.id === usual.id
       ? most
@@ -307,8 +308,11 @@ export const createSeenCauses = () => {
       watchedMs = Math.min(watchedMs, facts.startedAtMs);
       const found = new Map<string, Seen>();
       const causes = cluster.causes.filter(isFault);
-      for (const cause of last?.causes ?? [])
-        tallyOf(whys, `${cause.id} ${whereOf(cause)}`).add(whyOf(cause), nowMs - (last?.atMs ?? nowMs));
+      for (const cause of last?.causes ?? []) {
+        const [key, why] = [`${cause.id} ${whereOf(cause)}`, whyOf(cause)];
+        const lastedMs = whys.get(key) ?? new Map<string, number>();
+        whys.set(key, lastedMs.set(why, (lastedMs.get(why) ?? 0) + nowMs - (last?.atMs ?? nowMs)));
+      }
       last = { atMs: nowMs, causes };
       if (isFirstLook(moment))
         for (const { id, verdict } of cluster.instances.values()) if (verdict === 'ok') worked.add(id);

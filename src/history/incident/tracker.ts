@@ -1,4 +1,4 @@
-/** Follows things that come and go, with the times in which each was there, and adds up amounts by name. */
+/** Follows things that come and go, with the times in which each was there. */
 
 /** `toMs` is absent while it goes on. `isCut`: nothing was recorded from then on, so it may have lasted longer. */
 export type Span = { readonly fromMs: number; readonly toMs?: number; readonly isCut?: true };
@@ -50,24 +50,4 @@ export const createTracker = <Value extends object>() => {
         )
         .toSorted((one, other) => one.fromMs - other.fromMs),
   };
-};
-
-/** Adds up amounts by name, to find what most of them belong to. */
-const createTally = () => {
-  const sums = new Map<string, number>();
-  return {
-    add: (id: string, amount: number): void => {
-      sums.set(id, (sums.get(id) ?? 0) + amount);
-    },
-    most: (): string | undefined => [...sums].toSorted(([, one], [, other]) => other - one)[0]?.[0],
-  };
-};
-
-export type Tally = ReturnType<typeof createTally>;
-
-/** The tally of this name, which is a new one at first. */
-export const tallyOf = (all: Map<string, Tally>, id: string): Tally => {
-  const tally = all.get(id) ?? createTally();
-  all.set(id, tally);
-  return tally;
 };

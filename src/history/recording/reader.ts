@@ -24,12 +24,9 @@ export type Recording = {
   /** Whether a console watched at this time. */
   readonly covers: (atMs: number) => boolean;
   /** The moments of this time, oldest first, each judged again as it was judged then. */
-  readonly moments: (range?: Range) => AsyncGenerator<Moment>;
+  readonly moments: (range?: Range) => AsyncGenerator<Moment, void>;
   /** What the screen showed at this time: the last moment that is not later. Undefined before the first one. */
   readonly at: (atMs: number) => Promise<Moment | undefined>;
-  /** When something had changed last at this time, and when it changes next. Undefined if it never did. */
-  readonly lastChange: (atMs: number) => Promise<number | undefined>;
-  readonly nextChange: (atMs: number) => Promise<number | undefined>;
   /** The changes until this time, newest first. */
   readonly changesBack: (atMs: number) => AsyncGenerator<ClusterEvent>;
   /** All changes of this time, oldest first. Much faster than `moments`, because nothing is judged. */
@@ -171,34 +168,6 @@ export const openRecording = async (
           last = moment;
         }
         if (last !== undefined) return last;
-      }
-      return undefined;
-    },
-    lastChange: async (atMs) => {
-      for (const span of spans.toReversed()) {
-        if (span.afterMs >= atMs) continue;
-        const lines = await readLines(span);
-        const last = changesOf(lines, span).findLast((change) => change.atMs <= atMs);
-        const lastMs = last?.atMs ?? changeBefore(lines, span);
-        if (lastMs !== undefined) return lastMs;
-      }
-      return undefined;
-    },
-    nextChange: async (atMs) => {
-      const later = spans.filter(({ untilMs }) => untilMs > atMs);
-      let step = 1;
-      for (let at = 0; at < later.length; at += 1) {
-        const span = later[at] as Span;
-        const next = changesOf(await readLines(span), span).find((change) => change.atMs > atMs);
-        if (next !== undefined) return next.atMs;
-        // Leaves out quiet hours: if nothing had changed until a later file, nothing changes before it.
-        for (; step > 0; step = Math.floor(step / 2)) {
-          const ahead = later[at + step];
-          const lastMs = ahead && changeBefore(await readLines(ahead), ahead);
-          if (lastMs !== undefined && lastMs <= atMs) break;
-        }
-        at += Math.max(0, step - 1);
-        step = Math.max(1, 2 * step);
       }
       return undefined;
     },

@@ -14,8 +14,6 @@ import { createDirectory, deleteOldest, hasRoom, isFullDisk, newestNumber, prune
 
 /** No file takes more than this share of the space. */
 const FILE_SHARE = 1 / 20;
-/** How long moments without news are collected: to hand them to other threads costs more than what they say. */
-const COLLECT_MS = 1000;
 /** What may wait for a slow disk, in characters. */
 const WAITING_CHARS = 32 * 1024 * 1024;
 /** How often a full disk is looked at again, and how long a file must have been written until it counts as mended. */
@@ -47,9 +45,6 @@ type OpenFile = {
   readonly gzip: Gzip;
   readonly encoder: Encoder;
   readonly startMs: number;
-  /** Lines that were not handed on yet, and when the last ones were. */
-  waiting: string;
-  writtenMs: number;
   /** Set once the file exists. */
   out?: WriteStream;
 };
@@ -61,16 +56,6 @@ type Full = {
   hasRoom: boolean;
   /** When the disk is looked at again, by the monotonic clock. */
   lookAtMs: number;
-};
-
-const handOn = (file: OpenFile, nowMs: number): void => {
-  if (file.waiting !== '') file.gzip.write(file.waiting);
-  Object.assign(file, { waiting: '', writtenMs: nowMs });
-};
-
-/** Writes what is left, and ends the file. */
-const finish = (file: OpenFile | undefined): void => {
-  file?.gzip.end(file.waiting);
 };
 
 /** Creates a recorder that writes nothing before the first moment. */
@@ -167,11 +152,12 @@ export const createRecorder = (options: RecorderOptions): Recorder => {
 
   /** `startMs`: the time of its first moment, which is a little earlier than now. */
   const open = (state: Recorded, startMs: number): OpenFile => {
-    finish(file);
+    file?.gzip.end();
     // Each line can be read as soon as it is written, also after the process was killed.
     const gzip = createGzip({ flush: constants.Z_SYNC_FLUSH });
     const { encoder, lines } = beginFile(state);
-    const opened: OpenFile = { gzip, encoder, startMs, waiting: lines, writtenMs: Number.NEGATIVE_INFINITY };
+    gzip.write(lines);
+    const opened: OpenFile = { gzip, encoder, startMs };
     const written = write(opened).finally(() => unfinished.delete(written));
     unfinished.add(written);
     return opened;
@@ -194,18 +180,12 @@ export const createRecorder = (options: RecorderOptions): Recorder => {
       if (isStopped || isFull()) return;
       if (file === undefined || needsNewFile(file, before)) file = open(before, after.nowMs);
       last = after.cluster;
-      file.waiting += file.encoder.moment(observations, before, after);
-      const hasNews =
-        after.events !== before.events ||
-        after.actions !== before.actions ||
-        after.rollouts !== before.rollouts;
-      const nowMs = clock.monotonic();
-      if (hasNews || nowMs - file.writtenMs >= COLLECT_MS) handOn(file, nowMs);
+      file.gzip.write(file.encoder.moment(observations, before, after));
       if (file.gzip.writableLength > WAITING_CHARS) stop('the disk is too slow');
     },
     close: async () => {
       isStopped = true;
-      finish(file);
+      file?.gzip.end();
       file = undefined;
       await Promise.all(unfinished);
     },

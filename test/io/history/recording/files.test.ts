@@ -66,14 +66,16 @@ describe('a recording on disk', () => {
     const changes = new Set((await all(recording.changes())).map(({ atMs }) => (atMs - START) / MINUTE));
     expect([...changes]).toEqual([1, 63, 64, 363, 364]);
     const at = (minute: number): number => START + minute * MINUTE;
-    const found = async (found: Promise<number | undefined>): Promise<number | undefined> => {
-      const atMs = await found;
+    const found = async (some: AsyncGenerator<{ readonly atMs: number }>): Promise<number | undefined> => {
+      const atMs = (await some.next()).value?.atMs;
       return atMs === undefined ? undefined : (atMs - START) / MINUTE;
     };
     for (const minute of [0, 1, 30, 62, 63, 64, 200, 362, 363, 400, 480]) {
       const order = [...changes];
-      expect(await found(recording.lastChange(at(minute)))).toBe(order.findLast((one) => one <= minute));
-      expect(await found(recording.nextChange(at(minute)))).toBe(order.find((one) => one > minute));
+      expect(await found(recording.changesBack(at(minute)))).toBe(order.findLast((one) => one <= minute));
+      expect(await found(recording.changes({ fromMs: at(minute) + 1 }))).toBe(
+        order.find((one) => one > minute),
+      );
     }
     // Of the files in between, none is needed.
     for (const name of files().slice(20, 60)) writeFileSync(join(directory, name), gzipSync('not\nours\n'));

@@ -58,7 +58,7 @@ describe('a completion candidate', () => {
     expect(await offered('demo', '--scenario=quo')).toEqual(['--scenario=quorum-loss']);
     expect(await offered('audit', '--outcome', 'not')).toEqual(['not-healthy']);
     expect(await offered('audit', '--verb', 'bri')).toEqual(['bring-up']);
-    expect(await offered('logs', 'iam', '-p', 'warn')).toEqual(['warning', 'warn']);
+    expect(await offered('logs', 'iam', '-p', 'warn')).toEqual(['warning']);
     expect(await offered('logs', 'iam', '--node', '')).toEqual(['alpha', 'beta', 'Gamma:1']);
     expect(await offered('wait', '--for', 'hea')).toEqual(['healthy']);
     expect(await offered('--nodes', 'alpha,')).toEqual(['alpha,beta', 'alpha,Gamma:1']);

@@ -7,24 +7,12 @@ import type { ForegroundRun, Words } from '../../../../src/commands/console/run-
 
 describe('the pager command', () => {
   it.each([
-    ['most', [['most', '/tmp/f']]],
-    ['/opt/less', [['/opt/less', '/tmp/f']]],
-    ['less -S', [['sh', '-c', 'less -S "$@"', 'less -S', '/tmp/f']]],
-    ['cat -A | less', [['sh', '-c', 'cat -A | less "$@"', 'cat -A | less', '/tmp/f']]],
-    [
-      '',
-      [
-        ['less', '/tmp/f'],
-        ['more', '/tmp/f'],
-      ],
-    ],
-    [
-      undefined,
-      [
-        ['less', '/tmp/f'],
-        ['more', '/tmp/f'],
-      ],
-    ],
+    ['most', ['most', '/tmp/f']],
+    ['/opt/less', ['/opt/less', '/tmp/f']],
+    ['less -S', ['sh', '-c', 'less -S "$@"', 'less -S', '/tmp/f']],
+    ['cat -A | less', ['sh', '-c', 'cat -A | less "$@"', 'cat -A | less', '/tmp/f']],
+    ['', ['less', '/tmp/f']],
+    [undefined, ['less', '/tmp/f']],
   ])('is built from %j', (wanted, words) => {
     expect(pagerArgs(wanted, '/tmp/f')).toEqual(words);
   });
@@ -44,8 +32,8 @@ describe('a text in the pager', () => {
       isGone = !existsSync(dirname(seen));
     };
     const lender = {
-      run: async ([words]: readonly Words[], loan?: ForegroundRun) => {
-        seen = words?.at(-1) ?? '';
+      run: async (words: Words, loan?: ForegroundRun) => {
+        seen = words.at(-1) ?? '';
         expect(readFileSync(seen, 'utf8')).toBe('one\n');
         expect(statSync(seen).mode & 0o777).toBe(0o600);
         expect(statSync(dirname(seen)).mode & 0o777).toBe(0o700);
@@ -71,6 +59,6 @@ describe('a text in the pager', () => {
       { title: 't', text: '' },
       { lender, pager: 'less', runtimeDir: '/nowhere', after: () => {} },
     );
-    expect(problem).toMatch(/^cannot write the text for the pager: .*ENOENT/);
+    expect(problem).toMatch(/^cannot write the text for the pager: no such file/);
   });
 });
