@@ -92,10 +92,8 @@ export type App = {
   readonly onConfigured: (listener: (config: Config) => void) => () => void;
   /** Starts to look up the results of actions whose end is missing in the audit. They appear in the store as jobs. */
   readonly watchUnresolved: () => void;
-  /** Asks for the unfinished actions of other consoles, which later plans then take into account. */
-  readonly refreshOthers: () => Promise<void>;
-  /** Checks whether the units of these plans could start; later plans take the answer into account. */
-  readonly askObstacles: ClusterSession['askObstacles'];
+  /** Asks what other consoles do, and whether the units of these plans could start; later plans take it into account. */
+  readonly askAbout: ClusterSession['askAbout'];
   /** Runs the collectors of a trigger on one node, for a view. */
   readonly collect: ClusterSession['collect'];
   /**
@@ -350,8 +348,7 @@ export const createApp = (options: AppOptions): App => {
       watchesUnresolved = true;
       session.watchUnresolved();
     },
-    refreshOthers: () => session.refreshOthers(),
-    askObstacles: (plans) => session.askObstacles(plans),
+    askAbout: (plans) => session.askAbout(plans),
     collect,
     stop: async () => {
       pending = undefined;

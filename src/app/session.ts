@@ -93,10 +93,8 @@ export type ClusterSession = {
   /** Asks every check and every systemd now, whatever its interval. */
   readonly pollAll: () => void;
   readonly watchUnresolved: () => void;
-  /** Asks for the unfinished actions of other consoles, which later plans then take into account. */
-  readonly refreshOthers: () => Promise<void>;
-  /** Adds to the facts what would keep the units of these plans from starting, and how far the plans reach. */
-  readonly askObstacles: (plans: readonly Plan[]) => Promise<void>;
+  /** Asks what other consoles do, what would keep the units of these plans from starting, and how far the plans reach. */
+  readonly askAbout: (plans: readonly Plan[]) => Promise<unknown>;
   readonly collect: Collect;
   /**
    * Ends polling and stops watching the running actions, then calls `also`. Resolves with the actions whose end was not
@@ -179,7 +177,7 @@ export const createSession = ({
     await Promise.all(byNode.map(([node, here]) => tasks.collect(node, trigger, { plans: here })));
     inbox.flush();
   };
-  const askObstacles: ClusterSession['askObstacles'] = (plans) => {
+  const askObstacles = (plans: readonly Plan[]): Promise<void> => {
     // A unit file may have been edited a moment ago.
     for (const { target } of plans) tasks.takeSnapshot(target.node);
     return collectFor('plan', plans);
@@ -322,8 +320,7 @@ export const createSession = ({
       });
       onChange();
     },
-    refreshOthers: async () => others?.refresh(),
-    askObstacles,
+    askAbout: (plans) => Promise.all([others?.refresh(), askObstacles(plans)]),
     collect: tasks.collect,
     signalFeed: feeds.signalFeed,
     behindMs: poller.behindMs,

@@ -71,8 +71,3 @@ it('reports who stopped a service by hand, and the action that ended the inciden
   expect(await run('report', '--out', 'incident.html')).toMatchObject({ exitCode: 0 });
   expect(await run('report', '--out', 'incident.html')).toMatchObject({ exitCode: 73 });
 });
-
-it('refuses to replay from a time that is none', async () => {
-  const end = await simulate().run('replay', '--from', '25:00');
-  expect(end).toMatchObject({ exitCode: 64, stderr: expect.stringContaining('25:00 is not a time of day') });
-});

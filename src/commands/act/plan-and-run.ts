@@ -140,10 +140,8 @@ export const planAndRun = async (app: App, order: Order, context: CommandContext
   const nothing = (outcome: ActEnd['outcome'], code: number, words: string): number =>
     end({ outcome, exitCode: code, words: `${words}; nothing was sent` });
 
-  if (missing === undefined && !stopped.aborted) {
-    const plans = targets.map((target) => app.plan({ verb, target }));
-    await Promise.all([app.refreshOthers(), app.askObstacles(plans)]);
-  }
+  if (missing === undefined && !stopped.aborted)
+    await app.askAbout(targets.map((target) => app.plan({ verb, target })));
   if (stopped.aborted) return nothing('stopped', exitCode.unknown, 'stopped while checking the cluster');
   if (missing !== undefined) return nothing('unseen', exitCode.unknown, `no answer in time from ${missing}`);
   const prepared =

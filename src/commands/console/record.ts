@@ -4,6 +4,7 @@ import type { AppOptions } from '../../app/app.ts';
 import { keepIdentity } from '../../config/identity.ts';
 import type { Config } from '../../config/types.ts';
 import type { Recorder } from '../../history/recording/writer.ts';
+import { createRecorder } from '../../history/recording/writer.ts';
 import type { Clock } from '../../lib/clock.ts';
 
 const MEGABYTES_A_DAY = 200;
@@ -30,13 +31,7 @@ export const recordConsole = (
   let recorder: Recorder | undefined;
   let place: string | undefined;
   let noted: Config['inventory'] | undefined;
-  /** The first frame does not wait for it. Each file begins with all that is known, so nothing is lost. */
-  const open = async (directory: string): Promise<void> => {
-    const { createRecorder } = await import('../../history/recording/writer.ts');
-    if (directory !== place) return;
-    const limits = () => limitsFor(config().record.hours);
-    recorder = createRecorder({ clock, directory, limits, pid: process.pid, onStopped, onNews });
-  };
+  const limits = () => limitsFor(config().record.hours);
   return {
     onMoment: (observations, before, after) => {
       const { record, inventory, isFleet } = config();
@@ -47,9 +42,8 @@ export const recordConsole = (
       if (record.directory !== place) {
         // The configuration is now that of another cluster.
         void recorder?.close();
-        recorder = undefined;
         place = record.directory;
-        void open(place);
+        recorder = createRecorder({ clock, directory: place, limits, pid: process.pid, onStopped, onNews });
       }
       recorder?.record(observations, before, after);
     },

@@ -2,7 +2,7 @@
 
 import { defineCommand, wrongConfig } from '../command.ts';
 import { nodes, nodeWords, opening } from '../command-line/flags.ts';
-import { tryConfig } from '../load-config.ts';
+import { readConfig, tryConfig } from '../load-config.ts';
 import { runConsole } from './console.ts';
 import { followFiles, type LoadWith } from './watch-files.ts';
 
@@ -27,7 +27,7 @@ export const command = defineCommand({
     }
     if (!config.needsDiscovery) return runConsole(config, 'live', context, (app) => followFiles(app, load));
     const { showAsFound } = await import('../discover/find-services.ts');
-    const { first, follow } = showAsFound(load, context);
-    return runConsole(first(), 'live', context, follow);
+    const { NOTHING_YET } = await import('../../config/discovery/describe.ts');
+    return runConsole(readConfig(context, NOTHING_YET), 'live', context, showAsFound(load, context));
   },
 });

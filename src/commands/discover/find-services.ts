@@ -11,7 +11,6 @@ import { builtinTopology } from '../../config/topology/builtin.ts';
 import type { Config } from '../../config/types.ts';
 import { pause } from '../../lib/pause.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { formatProblems } from '../../model/problem.ts';
 import { plural } from '../../model/text/durations.ts';
 import { createProber, type Prober } from '../../observe/checks/prober.ts';
 import type { KnownRoutes } from '../../observe/checks/routes.ts';
@@ -153,14 +152,8 @@ export const search = async (
   return last === undefined ? NOTHING_YET : describe(withRemembered(last, config, context));
 };
 
-/**
- * For the console: the configuration with which it opens before any node has answered, and what then shows the services
- * as they are found.
- */
-export const showAsFound = (
-  load: LoadWith,
-  context: CommandContext,
-): { readonly first: () => Config; readonly follow: Follow } => {
+/** For a console that has opened with `NOTHING_YET`: shows the services as they are found. */
+export const showAsFound = (load: LoadWith, context: CommandContext): Follow => {
   let discovered: Discovered | undefined = NOTHING_YET;
   const reload = (found?: string): LoadedConfig => load(found, discovered);
   const show = (app: App, found: DiscoveryResult): void => {
@@ -211,7 +204,7 @@ export const showAsFound = (
   const searchUntilFound = async (app: App): Promise<void> => {
     while (!stopped.aborted && !(await watch(app))) await pause(RETRY_MS, stopped);
   };
-  const follow = (app: App) => {
+  return (app) => {
     void searchUntilFound(app);
     const files = followFiles(app, reload);
     const stop = (): void => {
@@ -219,14 +212,5 @@ export const showAsFound = (
       files.stop();
     };
     return { ...files, stop };
-  };
-  return {
-    first: () => {
-      const first = reload();
-      // It was valid without them, too.
-      if (!first.ok) throw new Error(formatProblems(first.problems));
-      return first.config;
-    },
-    follow,
   };
 };

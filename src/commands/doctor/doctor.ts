@@ -25,8 +25,6 @@ import { prometheusFindings } from './prometheus.ts';
 const NODES_AT_ONCE = 4;
 /** More handshakes at the same time would slow each other down. */
 const ENDPOINTS_AT_ONCE = 6;
-/** A timeout is tried again: one dropped packet is no finding. */
-const TRIES = 2;
 
 type Doctor = {
   readonly config: Config;
@@ -38,9 +36,8 @@ type Doctor = {
 
 const endpointPoll = async ({ prober, config, context }: Doctor, target: CheckTarget): Promise<Finding> => {
   let result = await prober.probe(target, context.stopped);
-  for (let tries = 1; tries < TRIES && !result.ok && result.failure.kind === 'timeout'; tries += 1) {
-    result = await prober.probe(target, context.stopped);
-  }
+  // One dropped packet is no finding.
+  if (!result.ok && result.failure.kind === 'timeout') result = await prober.probe(target, context.stopped);
   return endpointFinding(target, result, context.clock.now(), judgeOptionsOf(config).certificateWarnMs);
 };
 
@@ -103,8 +100,13 @@ const doctor = async (context: CommandContext<typeof flags>): Promise<number> =>
     if (text !== undefined) stdout.write(`${text.sectionText(section, options)}\n`);
   };
   const links = connect(config, context, wanted);
-const prober = (context.network?.createProber ?? createProber)({ ...probeOptionsOf(config), clock, random, link: links.link });
-const endpoints = new PQueue({ concurrency: ENDPOINTS_AT_ONCE });
+  const prober = (context.network?.createProber ?? createProber)({
+    ...probeOptionsOf(config),
+    clock,
+    random,
+    link: links.link,
+  });
+  const endpoints = new PQueue({ concurrency: ENDPOINTS_AT_ONCE });
   const queue = new PQueue({ concurrency: NODES_AT_ONCE });
   const all: Doctor = { config, context, links, prober, endpoints };
   const nodeSections = chosen.map((node) => queue.add(() => sectionOf(all, node)));

@@ -1,6 +1,7 @@
 /** Parses the address of `--listen` and explains why an address cannot be used. Pure. */
 
 import { isIP } from 'node:net';
+import { hostPort } from '../../model/checks/kinds.ts';
 import { NotA, type ValueType } from '../command-line/flags.ts';
 
 export type ListenAddress = { readonly host: string; readonly port: number };
@@ -35,8 +36,7 @@ export const listenAddress: ValueType<ListenAddress> = {
 };
 
 /** The address as it is written in a URL. */
-export const authority = ({ host, port }: ListenAddress): string =>
-  `${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
+export const authority = ({ host, port }: ListenAddress): string => hostPort(host, port);
 
 /** Whether only this machine can connect. */
 export const isLoopback = (host: string): boolean =>

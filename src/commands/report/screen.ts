@@ -12,8 +12,13 @@ import { sayRows } from '../../views/screen-reader/say-view.tsx';
 /** Nobody can press a key in a picture, so none is shown. */
 const NO_KEYS: KeyMap = new Map(BINDINGS.map(({ command }) => [command, []]));
 
+type Shown = Pick<
+  Moment,
+  'topology' | 'inventory' | 'options' | 'nowMs' | 'timeZone' | 'facts' | 'cluster' | 'events'
+>;
+
 /** The home view as it was at this moment. */
-export const screenOf = (moment: Moment): Screen => {
+export const screenOf = (moment: Shown): Screen => {
   const { topology, inventory, options, nowMs, timeZone, facts, cluster, events } = moment;
   const blank = initialState({
     topology,

@@ -85,22 +85,11 @@ const holdsText = ({ goal, inventory }: WriterOptions, { slowest }: WaitEnd): st
 
 const endingText = (options: WriterOptions, end: WaitEnd): string => {
   const after = `after ${formatElapsed(end.afterMs)}`;
-  const missing = `missing ${missingLine(end.missing)}${holderLine(end)}`;
-  switch (end.outcome) {
-    case 'holds':
-      return `${options.title} ${after}: ${holdsText(options, end)}`;
-    case 'failed': {
-      const { failed } = end;
-      return failed === undefined
-        ? `failed ${after}: ${missing}`
-        : `failed ${after}: ${failed.name} on ${failed.node}, ${failed.words}: ${failed.remedy}`;
-    }
-    case 'timeout':
-    case 'stopped':
-      return `${end.outcome} ${after}: ${missing}`;
-    default:
-      return end.outcome satisfies never;
-  }
+  const { outcome, failed } = end;
+  if (outcome === 'holds') return `${options.title} ${after}: ${holdsText(options, end)}`;
+  return failed === undefined
+    ? `${outcome} ${after}: missing ${missingLine(end.missing)}${holderLine(end)}`
+    : `failed ${after}: ${failed.name} on ${failed.node}, ${failed.words}: ${failed.remedy}`;
 };
 
 /** Lines for people: `09:41:07  node03  flaredb  starting  0:07 of 0:15`. */

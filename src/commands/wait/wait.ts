@@ -21,9 +21,10 @@ import { nodeByName } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { remoteSequence, shellQuote, sshCommandLine } from '../../model/text/shell-quote.ts';
 import { isStep } from '../../model/topology/graph.ts';
+import type { AppState } from '../../state/state.ts';
 import { type CommandContext, defineCommand, exitCode, refusal } from '../command.ts';
 import { duration, jsonLines, nodes, text } from '../command-line/flags.ts';
-import { firstDataMs, withApp } from '../live.ts';
+import { firstDataMs, untilState, withApp } from '../live.ts';
 import { searchConfig } from '../load-config.ts';
 import { lineWriter } from '../output.ts';
 import { hasSsh, placeUnit, readUnitWord, unitWords } from '../targets.ts';
@@ -146,75 +147,60 @@ export const command = defineCommand({
 });
 
 /** Writes each change and the end; resolves with the exit code. */
-const untilItHolds = (
+const untilItHolds = async (
   app: App,
   config: Config,
   { title, goal }: NamedGoal,
   timeoutMs: number,
   context: CommandContext,
-): Promise<number> =>
-  new Promise((resolve) => {
-    const { clock, stdout, stopped } = context;
-    const { topology, inventory } = config;
-    const beganMs = clock.monotonic();
-    const beganAtMs = clock.now();
-    const options = { title, goal, topology, inventory, utcOffsetMinutes, ascii: config.ui.ascii };
-    const writer: WaitWriter = context.flags.json ? jsonWriter(options) : textWriter(options);
-    const write = lineWriter(stdout);
+): Promise<number> => {
+  const { clock, stdout, stopped } = context;
+  const { topology, inventory } = config;
+  const beganMs = clock.monotonic();
+  const beganAtMs = clock.now();
+  const options = { title, goal, topology, inventory, utcOffsetMinutes, ascii: config.ui.ascii };
+  const writer: WaitWriter = context.flags.json ? jsonWriter(options) : textWriter(options);
+  const write = lineWriter(stdout);
 
-    let reported: Reported = new Map();
-    let memory: WaitMemory = new Map();
-    let last: WaitOutcome = waitState(app.store.getState().cluster, goal, memory).outcome;
+  let reported: Reported = new Map();
+  let memory: WaitMemory = new Map();
+  const blank = app.store.getState();
+  let last: WaitOutcome = waitState(blank.cluster, goal, memory).outcome;
+  /** Writes what has changed; true when the wait is over. */
+  const step = (state: AppState): boolean => {
+    if (state === blank) return false;
+    const { cluster } = state;
+    const now = waitState(cluster, goal, memory);
+    last = now.outcome;
+    memory = now.memory;
+    const found = changesSince(reported, now.items);
+    reported = found.reported;
+    for (const change of found.changes) write(writer.change(change, cluster.atMs));
+    if (last.kind !== 'not-yet') return true;
+    return timeoutMs === 0 && isLookedAt(cluster, memory, config.ssh.enabled, reachable(cluster));
+  };
+  // A given --timeout is kept exactly. With --timeout 0 delays of this process itself do not count.
+  const timers = timeoutMs === 0 ? clock : { ...clock, afterServed: clock.after };
+  const waiting = untilState(app.store, step, timeoutMs || firstDataMs(config), { clock: timers, stopped });
+  if (!stopped.aborted) app.start();
+  const ended = await waiting;
 
-    const finish = (outcome: WaitEnd['outcome'], code: number, cluster: Cluster): void => {
-      unsubscribe();
-      clearTimeout(deadline);
-      endDeadline?.();
-      stopped.removeEventListener('abort', onStopped);
-      const missing = last.kind === 'holds' ? [] : last.missing;
-      const heldBy = outcome === 'holds' ? undefined : holderOf(cluster, goal, missing);
-      const slowest =
-        outcome === 'holds' && goal.kind === 'ready' ? slowestSince(beganAtMs, cluster) : undefined;
-      const end: WaitEnd = {
-        outcome,
-        afterMs: clock.monotonic() - beganMs,
-        missing,
-        heldBy,
-        slowest,
-        ...(outcome === 'failed' && last.kind === 'failed'
-          ? { failed: { ...last.failure, remedy: remedyLine(last.failure, config) } }
-          : {}),
-      };
-      write(writer.end(end, clock.now()));
-      resolve(code);
-    };
-
-    const step = (cluster: Cluster): void => {
-      const now = waitState(cluster, goal, memory);
-      last = now.outcome;
-      memory = now.memory;
-      const found = changesSince(reported, now.items);
-      reported = found.reported;
-      for (const change of found.changes) write(writer.change(change, cluster.atMs));
-      if (last.kind === 'holds') finish('holds', exitCode.ok, cluster);
-      else if (last.kind === 'failed') finish('failed', exitCode.failed, cluster);
-      else if (timeoutMs === 0 && isLookedAt(cluster, memory, config.ssh.enabled, reachable(cluster))) {
-        finish('timeout', exitCode.timeout, cluster);
-      }
-    };
-
-    const onStopped = (): void => finish('stopped', exitCode.timeout, app.store.getState().cluster);
-    const unsubscribe = app.store.subscribe(({ cluster }) => step(cluster));
-    const onTime = (): void => finish('timeout', exitCode.timeout, app.store.getState().cluster);
-    // A given --timeout is kept exactly. With --timeout 0 delays of this process itself do not count.
-    const deadline = timeoutMs === 0 ? undefined : setTimeout(onTime, timeoutMs);
-    const endDeadline = timeoutMs === 0 ? clock.afterServed(firstDataMs(config), onTime) : undefined;
-    if (stopped.aborted) onStopped();
-    else {
-      stopped.addEventListener('abort', onStopped, { once: true });
-      app.start();
-    }
-  });
+  const { cluster } = app.store.getState();
+  const unmet = ended === 'stopped' ? 'stopped' : 'timeout';
+  const outcome = ended === 'holds' && last.kind !== 'not-yet' ? last.kind : unmet;
+  const missing = last.kind === 'holds' ? [] : last.missing;
+  const end: WaitEnd = {
+    outcome,
+    afterMs: clock.monotonic() - beganMs,
+    missing,
+    heldBy: outcome === 'holds' ? undefined : holderOf(cluster, goal, missing),
+    slowest: outcome === 'holds' && goal.kind === 'ready' ? slowestSince(beganAtMs, cluster) : undefined,
+    failed:
+      last.kind === 'failed' ? { ...last.failure, remedy: remedyLine(last.failure, config) } : undefined,
+  };
+  write(writer.end(end, clock.now()));
+  return outcome === 'holds' ? exitCode.ok : outcome === 'failed' ? exitCode.failed : exitCode.timeout;
+};
 
 /** The nodes that answer: for their systemd it is worth waiting, even if it is late. */
 const reachable = (cluster: Cluster): readonly NodeName[] =>

@@ -44,14 +44,6 @@ export const linesOf = async (path: string): Promise<Lines> => {
   return { lines, problem };
 };
 
-/** The same of a file that has a first line; throws `Unreadable` with the reason if it has none. */
-const someLinesOf = async (path: string): Promise<readonly [string, ...string[]]> => {
-  const { lines, problem = 'it is empty' } = await linesOf(path);
-  const [first, ...rest] = lines;
-  if (first === undefined) throw new Unreadable(problem);
-  return [first, ...rest];
-};
-
 export const filesIn = async (path: string): Promise<readonly string[]> =>
   (await stat(path)).isDirectory() ? (await readdir(path)).map((name) => join(path, name)) : [path];
 
@@ -83,7 +75,8 @@ const endingOf = async ({ path, startMs }: File, known: Endings): Promise<Ending
   const { size } = await stat(path);
   const before = known.get(path);
   if (before?.size === size) return before;
-  const lines = await someLinesOf(path);
+  const { lines, problem = 'it is empty' } = await linesOf(path);
+  if (lines.length === 0) throw new Unreadable(problem);
   const ending = { ...ownerOf(lines), size, endMs: timesIn(lines).at(-1) ?? startMs };
   known.set(path, ending);
   return ending;

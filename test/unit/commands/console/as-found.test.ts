@@ -27,7 +27,7 @@ const opened = () => {
   } as unknown as App;
   const stopped = new AbortController().signal;
   const context = { clock: systemClock, random: Math.random, stopped } as unknown as CommandContext;
-  onTestFinished(showAsFound(() => bad, context).follow(app).stop);
+  onTestFinished(showAsFound(() => bad, context)(app).stop);
   return { bad, reloaded };
 };
 
