@@ -41,10 +41,7 @@ export const command = defineCommand({
   },
   without: ['topology', 'read-only'],
   examples: [
-    [
-      'plasmatop replay',
-      'what open consoles have seen; < and > step through the changes, :@03:10 goes to a time',
-    ],
+    ['plasmatop replay', 'what open consoles have seen; < and > step, :@03:10 goes to a time'],
     ['plasmatop replay copied/ --speed 10', 'files from another host, ten times as fast'],
   ],
   run: async (context) => {
