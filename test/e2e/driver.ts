@@ -102,6 +102,8 @@ const emulate = (columns: number, rows: number) => {
   });
   let output = '';
   let hidden = false;
+  let hasExited = false;
+  /** Set when the emulator has processed the last output, too. */
   let ended: Exit | undefined;
 
   const screen = (): readonly string[] => {
@@ -139,7 +141,7 @@ const emulate = (columns: number, rows: number) => {
     });
 
   return {
-    isEnded: () => ended !== undefined,
+    hasExited: () => hasExited,
     /** Passes the program's output to the emulator. */
     hear: (data: string): void => {
       output += data;
@@ -148,9 +150,10 @@ const emulate = (columns: number, rows: number) => {
     },
     /** Resolves when the emulator has processed the last output, too. */
     end: (exit: Exit): Promise<Exit> => {
-      ended = exit;
+      hasExited = true;
       return new Promise((resolve) =>
         terminal.write('', () => {
+          ended = exit;
           notify();
           resolve(exit);
         }),
@@ -160,7 +163,7 @@ const emulate = (columns: number, rows: number) => {
     session: (line: Line) => {
       // The emulator answers the program's queries (device attributes, modes), as a real terminal does.
       terminal.onData((answer) => {
-        if (!ended) line.write(answer);
+        if (!hasExited) line.write(answer);
       });
       return {
         terminal,
@@ -225,7 +228,7 @@ export const launch = ({
       );
     }),
     dispose: () => {
-      if (!emulator.isEnded()) pty.kill('SIGKILL');
+      if (!emulator.hasExited()) pty.kill('SIGKILL');
       emulator.dispose();
     },
   };

@@ -38,8 +38,8 @@ const silentNode = async () => {
   return { configFile, connections };
 };
 
-it('a key or a signal ends the console without waiting for a silent node, and the shell gets its modes back', async () => {
-  const bash = await ownBash(await silentNode());
+it('a key or a signal ends the console, and the shell gets its modes back', async () => {
+  const bash = await ownBash(await ownCluster());
   const ends = { q: 0, 'ctrl-c': 0, SIGTERM: 143, SIGHUP: 129, SIGINT: 130 };
   for (const [how, code] of Object.entries(ends)) {
     bash.type('$CONSOLE\r');
@@ -53,7 +53,7 @@ it('a key or a signal ends the console without waiting for a silent node, and th
   }
 });
 
-it('a signal ends the console and doctor while they log in', async () => {
+it('the console and doctor do not wait for a silent node, at a signal while they log in or at q', async () => {
   const node = await silentNode();
   const words = consoleOn(node);
   for (const command of [words, [...words, 'doctor'] as const]) {
@@ -65,6 +65,11 @@ it('a signal ends the console and doctor while they log in', async () => {
     await untilNothingLeft(session.pid);
     await waitFor(() => expect(node.connections.size).toBe(0));
   }
+  const session = ownSession({ command: words });
+  await session.until(/SERVICE/u);
+  await session.press('q');
+  expect((await session.exited).code).toBe(0);
+  await untilNothingLeft(session.pid);
 });
 
 it('a crash, while the screen loads or as soon as it is there, restores the terminal and keeps the error', async () => {

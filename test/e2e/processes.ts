@@ -1,4 +1,4 @@
-/** Asks the operating system about the program under test: its ssh clients, its socket directories, its memory. */
+/** Asks the operating system about the program under test: its ssh clients and its socket directories. */
 import { readdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { execa } from 'execa';
@@ -17,10 +17,6 @@ export const sshMastersOf = async (pid: number): Promise<readonly string[]> =>
 /** The directories of sockets that the console with this pid has made in `parent`. */
 export const socketDirectoriesOf = (pid: number, parent = tmpdir()): readonly string[] =>
   readdirSync(parent).filter((name) => name.startsWith(`plasmatop-${pid}-`));
-
-/** Resident memory of a process, MiB. */
-export const residentMiB = async (pid: number): Promise<number> =>
-  Number((await execa('ps', ['-o', 'rss=', '-p', String(pid)])).stdout) / 1024;
 
 /** The only child of a process. */
 export const childOf = async (parent: number): Promise<number> => {
