@@ -48,14 +48,7 @@ export type LogsCommand =
   | 'logs-page';
 
 /** Commands of the palette, and the one that opens it. */
-type PaletteCommand =
-  | 'palette'
-  | 'palette-up'
-  | 'palette-down'
-  | 'palette-page-up'
-  | 'palette-page-down'
-  | 'palette-choose'
-  | 'palette-close';
+type PaletteCommand = 'palette' | 'palette-up' | 'palette-down' | 'palette-choose' | 'palette-close';
 
 /** What choosing a palette entry does. */
 export type Choice =
@@ -88,7 +81,6 @@ export type Command =
   | 'toggle'
   | 'help'
   | 'help-in-full'
-  | 'help-search'
   | PaletteCommand
   | 'filter'
   | 'only-broken'
@@ -110,7 +102,6 @@ export type Command =
   | `own:${string}`
   | 'shell'
   | 'log-in'
-  | 'page-action'
   | 'maintenance'
   | 'hold-rollout'
   | 'continue-rollout'

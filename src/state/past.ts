@@ -31,17 +31,7 @@ export const withLater = (state: AppState, later: readonly ClusterEvent[]): AppS
 
 /** How the operator looks at the cluster: this stays the same on the way into the past and back. */
 const viewOf = (ui: Ui): Partial<Ui> => ({
-  ...pick(
-    ui,
-    'unfolded',
-    'bootNode',
-    'filter',
-    'helpSearch',
-    'helpInFull',
-    'onlyBroken',
-    'treeMode',
-    'byTag',
-  ),
+  ...pick(ui, 'unfolded', 'bootNode', 'filter', 'helpInFull', 'onlyBroken', 'treeMode', 'byTag'),
   // Now may come by itself while the operator types: the letters must not become keys.
   palette: ui.palette,
 });

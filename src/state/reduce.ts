@@ -78,7 +78,6 @@ const undoEsc = (state: AppState, before: AppState): Outcome => {
       'stack',
       'remembered',
       'filter',
-      'helpSearch',
       'helpInFull',
       'onlyBroken',
       'marks',

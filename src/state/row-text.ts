@@ -1,12 +1,11 @@
-/** Renders the selected row as plain text: one line for the clipboard, or an action with its log for a pager. */
+/** Renders the selected row as one line of plain text, for the clipboard or a screen reader. */
 
 import { rolloutName } from '../act/plan/rollout-text.ts';
 import { isFromJournal } from '../diagnose/logs/model.ts';
-import { runLog } from '../diagnose/logs/runs.ts';
 import { reasonText } from '../diagnose/reasons/text.ts';
 import { isAct } from '../history/incident/act-events.ts';
 import { isChange } from '../history/incident/change-events.ts';
-import { actionName, pendingText, targetName, unitLabel } from '../model/actions/action-name.ts';
+import { pendingText, targetName } from '../model/actions/action-name.ts';
 import { instanceAt } from '../model/lookup.ts';
 import { refOf } from '../model/resource-ref.ts';
 import { formatClock } from '../model/text/durations.ts';
@@ -20,7 +19,6 @@ import {
   eventRowsOf,
   eventSubject,
   fleetRowsOf,
-  selectedAction,
   selectedGroup,
   selectedQueued,
   selectedRow,
@@ -121,28 +119,4 @@ const subjectText = (state: AppState, id: string | undefined): string | undefine
     default:
       return undefined;
   }
-};
-
-/** Undefined when no action is selected. */
-export const actionPage = (
-  state: AppState,
-): { readonly title: string; readonly text: string } | undefined => {
-  const action = selectedAction(state);
-  if (action === undefined) return undefined;
-  const { plan, startedAtMs, endedAtMs, runs, words, outcome } = action;
-  const isUnsent = action.isUnsent === true || action.phase === 'waiting';
-  const clock = (atMs: number): string => formatClock(atMs, state.timeZone);
-  const log = runLog(shown(state).facts, plan.target.node, runs ?? new Map());
-  const lines = [
-    actionName(plan),
-    '',
-    ...plan.commandLines.map((line) => `${isUnsent ? 'not sent' : 'ran     '} ${line}`),
-    `${isUnsent ? 'asked' : 'sent '}    ${clock(startedAtMs)}`,
-    ...(endedAtMs === undefined ? [] : [`ended    ${clock(endedAtMs)}`]),
-    `${outcome === undefined ? 'now    ' : 'outcome'}  ${words}`,
-    '',
-    ...(log.length === 0 ? ['No log line of its runs was heard.'] : []),
-    ...log.map(({ atMs, unit, text }) => `${clock(atMs)}  ${unitLabel(unit)}  ${text}`),
-  ];
-  return { title: actionName(plan), text: `${lines.join('\n')}\n` };
 };

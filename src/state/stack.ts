@@ -45,11 +45,11 @@ export const toggle = (state: AppState): AppState => {
   return change === undefined ? open(state) : withUi(state, change);
 };
 
-/** Opens or closes the help, and clears its search. */
+/** Opens the help at its card of keys, or closes it. */
 export const toggleHelp = (state: AppState): AppState =>
   topFrame(state.ui).view === 'help'
-    ? back(withHelpSearch(state, '', false))
-    : push(withUi(withHelpSearch(state, '', false), { helpInFull: false }), frameOf('help'));
+    ? back(state)
+    : push(withUi(state, { helpInFull: false }), frameOf('help'));
 
 /** Changes from the card of keys to a sentence for each, from its top. */
 export const explainKeys = (state: AppState): AppState =>
@@ -57,17 +57,6 @@ export const explainKeys = (state: AppState): AppState =>
     helpInFull: true,
     stack: replaceTop(state.ui, { ...topFrame(state.ui), scroll: 0 }),
   });
-
-/** Sets the search of the help. A new text matches other lines, so the page starts at its top again. */
-export const withHelpSearch = (state: AppState, text: string, editing: boolean): AppState => {
-  const { stack, helpSearch } = state.ui;
-  const top = topFrame(state.ui);
-  const isAsBefore = text === helpSearch.text || top.view !== 'help';
-  return withUi(state, {
-    helpSearch: { text, editing },
-    stack: isAsBefore ? stack : replaceTop(state.ui, { ...top, scroll: 0 }),
-  });
-};
 
 export const unsorted = (state: AppState): AppState => {
   const top = topFrame(state.ui);
@@ -78,7 +67,7 @@ export const unsorted = (state: AppState): AppState => {
 };
 
 /**
- * Goes one step back. In the help, clears the search first. Otherwise closes the top view. On the home view,
+ * Goes one step back. Closes the top view. On the home view,
  * acknowledges ended actions, or else clears the marks, the filter, the switch that hides healthy rows, or the order.
  * At last, it lets the cursor follow the cause again.
  */
@@ -86,7 +75,6 @@ export const back = (before: AppState): AppState => {
   const [first, ...rest] = before.ui.stack;
   const top = rest.at(-1);
   const state = top === undefined || top.view === 'actions' ? noteEnds(before) : before;
-  if (top?.view === 'help' && state.ui.helpSearch.text !== '') return withHelpSearch(state, '', false);
   if (top !== undefined) {
     return withUi(state, {
       stack: [first, ...rest.slice(0, -1)],

@@ -30,10 +30,10 @@ export type ResourceId = string;
 /** The row under the cursor: its id, and its index for when that row is gone. */
 export type Anchor = { readonly id: ResourceId; readonly index: number };
 
-/** One view on the stack, with its own cursor and scroll position. */
 /** A column of numbers. */
 export type Figure = 'memory' | 'cpu' | 'uptime' | 'restarts' | 'disk';
 
+/** One view on the stack, with its own cursor and scroll position. */
 export type ViewState = {
   /** The tree or the nodes are one list, sorted by this. */
   readonly sort?: Figure | undefined;
@@ -124,8 +124,6 @@ export type Ui = {
   /** The node whose boot chart the operator has chosen; empty if the chart was folded. */
   readonly bootNode?: NodeName;
   readonly filter: { readonly text: string; readonly editing: boolean };
-  /** The search in the help. */
-  readonly helpSearch: { readonly text: string; readonly editing: boolean };
   /** The help explains each key; otherwise it shows the card of keys. */
   readonly helpInFull: boolean;
   readonly unitSort: UnitSort;
@@ -277,14 +275,6 @@ export const scrolls = (view: ViewId): boolean =>
 
 /** The view on screen. */
 export const topFrame = (ui: Ui): ViewState => ui.stack.at(-1) ?? ui.stack[0];
-
-/** True while the help shows only its card of keys. */
-export const showsHelpCard = ({ helpInFull, helpSearch }: Ui): boolean =>
-  !helpInFull && !helpSearch.editing && helpSearch.text === '';
-
-/** True while the search input of the help is open and on screen. */
-export const searchesHelp = ({ ui }: AppState): boolean =>
-  ui.helpSearch.editing && topFrame(ui).view === 'help';
 
 /** What the screen shows: the copy held while paused, otherwise the live state. */
 export const shown = (state: AppState): Shown => state.held ?? state;

@@ -61,7 +61,6 @@ export const initialState = (init: AppInit): AppState => {
       remembered: new Map(),
       unfolded: new Set(),
       filter: { text: '', editing: false },
-      helpSearch: { text: '', editing: false },
       helpInFull: false,
       unitSort: 'state',
       onlyBroken: false,

@@ -27,7 +27,7 @@ import {
   singleTarget,
   verbAtBoot,
 } from './rollouts.ts';
-import { actionPage, rowText } from './row-text.ts';
+import { rowText } from './row-text.ts';
 import { nodeToWatch, selectedAction, selectedEvent, selectedQueued, selectedStep } from './rows.ts';
 import { sortByNext } from './sort.ts';
 import {
@@ -40,9 +40,8 @@ import {
   toggleHelp,
   unsorted,
   visibleViews,
-  withHelpSearch,
 } from './stack.ts';
-import { type AppState, type SteerDialog, searchesHelp, topFrame, type ViewId } from './state.ts';
+import { type AppState, type SteerDialog, topFrame, type ViewId } from './state.ts';
 import { runUnitsCommand } from './unit-commands.ts';
 
 /** Longest text of a filter or a search. */
@@ -137,16 +136,12 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
       return withoutEffects(toggleHelp(state));
     case 'help-in-full':
       return withoutEffects(explainKeys(state));
-    case 'help-search':
-      return withoutEffects(withHelpSearch(state, state.ui.helpSearch.text, true));
     case 'palette':
       return withoutEffects(withUi(state, { palette: { text: '', at: undefined } }));
     case 'palette-close':
       return withoutEffects(withUi(state, { palette: undefined }));
     case 'palette-up':
     case 'palette-down':
-    case 'palette-page-up':
-    case 'palette-page-down':
     case 'palette-choose':
       // Only src/state/keys knows the list of entries: it sends the events `palette-at` and `chosen` instead.
       return withoutEffects(state);
@@ -175,12 +170,6 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
       return withoutEffects(withUi(state, { dialog: maintenanceDialog(state) }));
     case 'log-in':
       return { state: withUi(state, { away: true }), effects: [{ kind: 'log-in' }] };
-    case 'page-action': {
-      const page = actionPage(state);
-      return page === undefined
-        ? withoutEffects(state)
-        : { state: withUi(state, { away: true }), effects: [{ kind: 'page', ...page }] };
-    }
     case 'cancel-action':
       return cancelAction(state);
     case 'cancel-queued': {
@@ -228,9 +217,9 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
     case 'dialog-less':
       return withoutEffects(turnDialog(state, -1));
     case 'text-keep':
-      return withoutEffects(endText(state, (text) => text));
+      return withoutEffects(withUi(state, { filter: { ...state.ui.filter, editing: false } }));
     case 'text-drop':
-      return withoutEffects(endText(state, () => ''));
+      return withoutEffects(withUi(state, { filter: { text: '', editing: false } }));
     case 'text-erase':
       return withoutEffects(editText(state, (text) => [...text].slice(0, -1).join('')));
     case 'text-clear':
@@ -257,24 +246,15 @@ export const typeText = (state: AppState, text: string): AppState =>
     : editText(state, (before) => `${before}${text}`);
 
 const editText = (state: AppState, edit: (text: string) => string): AppState => {
-  const { dialog, filter, helpSearch, palette } = state.ui;
+  const { dialog, filter, palette } = state.ui;
   if (dialog !== undefined) return withUi(state, { dialog: editDialog(dialog, edit) });
   if (palette !== undefined) {
     const text = edit(palette.text).replace(UNSEEN, '');
     return withUi(state, { palette: { text, at: undefined }, notice: undefined });
   }
   if (state.logs?.search.typing === true) return editSearch(state, edit);
-  if (searchesHelp(state)) return withHelpSearch(state, edit(helpSearch.text), true);
   if (!filter.editing) return state;
   return withUi(state, { filter: { ...filter, text: edit(filter.text) } });
-};
-
-/** Closes the search input of the help, or the filter's. */
-const endText = (state: AppState, keep: (text: string) => string): AppState => {
-  const { filter, helpSearch } = state.ui;
-  return searchesHelp(state)
-    ? withHelpSearch(state, keep(helpSearch.text), false)
-    : withUi(state, { filter: { text: keep(filter.text), editing: false } });
 };
 
 /** Among the events, the selected one is meant; otherwise the last one. */

@@ -11,9 +11,9 @@ import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { stepByName } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
-import { hasFailed, hasJob, isFailing, isIdle, isInactive, isStopping, wasKilled } from '../../model/unit.ts';
+import { hasFailed, hasJob, isIdle, isInactive, isStopping, wasKilled } from '../../model/unit.ts';
 import type { AuditEntry } from '../audit/model.ts';
-import { runEnd, SETTINGS } from './unit-run.ts';
+import { runEnd } from './unit-run.ts';
 
 /**
  * A run that begins later than this after the command, or than three times the expected duration, may have another
@@ -185,47 +185,8 @@ export const stopOutcome = (lookup: UnresolvedAction, unit: UnitFacts): UnitOutc
     : { kind: 'unclear', why: `${name} was started again` };
 };
 
-export const resetOutcome = (lookup: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
-  const name = unitLabel(unit.unit);
-  if (!isFailing(unit)) {
-    // A new start also clears the failed state.
-    return isOtherRun(lookup, unit)
-      ? { kind: 'unclear', why: `${name} was started again` }
-      : { kind: 'done' };
-  }
-  return unit.invocation === lookup.entry.before.get(unit.unit)
-    ? { kind: 'same' }
-    : { kind: 'unclear', why: `${name} was started again and failed` };
-};
-
-/** systemd keeps no time of a reload. */
-export const reloadOutcome = (_: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
-  const name = unitLabel(unit.unit);
-  if (hasJob(unit)) return { kind: 'open', why: `systemd still has a job for ${name}` };
-  return unit.hasFailedReload
-    ? { kind: 'failed', why: `the last reload of ${name} has failed` }
-    : { kind: 'unclear', why: `a reload leaves no trace in ${name}` };
-};
-
 /** A killed unit counts as failed, which is what was asked for. */
 export const killOutcome = (lookup: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
   const outcome = stopOutcome(lookup, unit);
   return outcome.kind === 'failed' && wasKilled(unit) ? { kind: 'done' } : outcome;
-};
-
-export const settingOutcome = ({ entry: { verb } }: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
-  if (!isVerb(verb) || !SETTINGS[verb]?.isReached(unit)) return { kind: 'same' };
-  const why = SETTINGS[verb].harm?.(unit);
-  if (why !== undefined) return { kind: 'failed', why };
-  // It may run although no file has changed.
-  return verbs[verb].namesNothing ? { kind: 'unclear', why: 'no unit file differs now' } : { kind: 'done' };
-};
-
-/** Which job it was is not known any more: a job may also have ended by itself. */
-export const cancelOutcome = (lookup: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
-  const name = unitLabel(unit.unit);
-  if (hasJob(unit)) return { kind: 'unclear', why: `systemd has a job for ${name}` };
-  return isOtherRun(lookup, unit)
-    ? { kind: 'unclear', why: `${name} was started, so its job may have ended by itself` }
-    : { kind: 'done' };
 };

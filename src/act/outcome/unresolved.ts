@@ -5,7 +5,7 @@
 
 import type { ActionOutcome } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
-import { isVerb, verbs } from '../../model/actions/verbs.ts';
+import { isVerb, type VerbSpec, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Inventory } from '../../model/inventory.ts';
 import { instanceId } from '../../model/inventory.ts';
@@ -19,12 +19,8 @@ import { recoveryStatusOf } from './recovery-status.ts';
 import { factsIn } from './unit-run.ts';
 import {
   type ConcurrentAction,
-  cancelOutcome,
   killOutcome,
-  reloadOutcome,
-  resetOutcome,
   runOutcome,
-  settingOutcome,
   sinceSent,
   stopOutcome,
   type UnresolvedAction,
@@ -82,18 +78,17 @@ export const isUnresolved = (entry: AuditEntry, inventory: Inventory, nowMs: num
   (entry.end === undefined || entry.before.size > 0) &&
   isUnseen(entry);
 
-/** How the present state of a unit is compared with that before the command. */
-const OUTCOMES = {
+/**
+ * How the present state of a unit is compared with that before the command. Only verbs that begin or end a run are
+ * looked up: the others leave no time by which to tell their effect from that of another action.
+ */
+const OUTCOMES: Partial<Record<VerbSpec['tracking'], typeof runOutcome>> = {
   start: runOutcome,
   rerun: runOutcome,
   'bring-up': runOutcome,
   stop: stopOutcome,
-  reset: resetOutcome,
-  reload: reloadOutcome,
   kill: killOutcome,
-  setting: settingOutcome,
-  cancel: cancelOutcome,
-} as const;
+};
 
 const elsewhere = (entry: AuditEntry, { nowMs, host, isRunning }: ResolutionContext): string | undefined => {
   const { writer, end } = entry;
@@ -152,7 +147,8 @@ export const resolutionOf = (entry: AuditEntry, context: ResolutionContext): Res
   if (away !== undefined) return { kind: 'elsewhere', words: away };
   if (!isVerb(entry.verb)) return found('unknown', 'outcome not known');
   const { tracking, needsHealth, did, done = did } = verbs[entry.verb];
-  if (tracking === 'own') return found('unknown', 'outcome not known');
+  const outcomeOf = OUTCOMES[tracking];
+  if (outcomeOf === undefined) return found('unknown', 'outcome not known');
   const snapshot = cluster.facts.units.get(entry.node);
   if (snapshot === undefined || snapshot.atMs < sinceMs) {
     const isUp = isLinkUp(cluster, entry.node);
@@ -181,7 +177,7 @@ export const resolutionOf = (entry: AuditEntry, context: ResolutionContext): Res
     topology,
     concurrent: concurrentActionsOf(entry, context),
   };
-  const outcomes = units.map((unit) => [unit.unit, OUTCOMES[tracking](seen, unit)] as const);
+  const outcomes = units.map((unit) => [unit.unit, outcomeOf(seen, unit)] as const);
   const runs = new Map(
     outcomes.flatMap(([unit, one]) =>
       'run' in one && one.run !== undefined ? [[unit, one.run] as const] : [],

@@ -10,7 +10,6 @@ export type Scope =
   | 'filter'
   | 'palette'
   | 'logs-search'
-  | 'help-search'
   | 'confirm'
   | 'confirm-typed'
   | 'confirm-reason';

@@ -9,7 +9,7 @@ import { awaitedInput, planOf } from '../dialog.ts';
 import type { Command } from '../events.ts';
 import { selectedRollout } from '../rollouts.ts';
 import { selectedAction, selectedGroup, selectedRow } from '../rows.ts';
-import { type AppState, searchesHelp, topFrame } from '../state.ts';
+import { type AppState, topFrame } from '../state.ts';
 import { unitToWatch } from '../unit-commands.ts';
 import type { Binding, Scope } from './binding.ts';
 import { chordLabel } from './chords.ts';
@@ -62,7 +62,6 @@ export const liveScopes = (state: AppState): readonly Scope[] => {
   if (dialog !== undefined) return [SCOPES[awaitedInput(dialog)]];
   if (palette !== undefined) return ['palette'];
   if (state.logs?.search.typing === true && topFrame(state.ui).view === 'logs') return ['logs-search'];
-  if (searchesHelp(state)) return ['help-search'];
   return filter.editing ? ['filter'] : [topFrame(state.ui).view, 'view'];
 };
 

@@ -29,7 +29,7 @@ import {
   selectedSubject,
   selectedUnit,
 } from '../rows.ts';
-import { type AppState, showsHelpCard, topFrame } from '../state.ts';
+import { type AppState, topFrame } from '../state.ts';
 import { siblingsRefusal } from '../units.ts';
 import { stopOf } from '../what-if.ts';
 
@@ -179,9 +179,6 @@ export const needsShell = (state: AppState): true | string => {
 export const hasRefusedLogin = ({ mode, cluster }: AppState): boolean =>
   mode.source !== 'past' && [...cluster.nodes.values()].some(({ link }) => needsPerson(link));
 
-export const needsAction = (state: AppState): true | string =>
-  selectedAction(state) === undefined ? 'no action is selected' : true;
-
 export const needsTags = ({ inventory }: AppState): true | string =>
   isTagged(inventory) ? true : 'no node has a tag: add tags or groups to the configuration';
 
@@ -221,7 +218,7 @@ export const textIsNoYes = ({ ui: { dialog } }: AppState): string => {
 };
 
 export const needsHelpCard = ({ ui }: AppState): true | string =>
-  showsHelpCard(ui) || 'every key is explained already';
+  !ui.helpInFull || 'every key is explained already';
 
 export const needsCutOff = (state: AppState): true | string => {
   const rest = restOfCutOff(state);

@@ -265,21 +265,12 @@ export const paletteIndex = (state: AppState): number =>
     paletteHits(state).findIndex(({ item }) => item.id === state.ui.palette?.at),
   );
 
-const PAGE = 8;
-const STEPS: Partial<Readonly<Record<Command, number>>> = {
-  'palette-up': -1,
-  'palette-down': 1,
-  'palette-page-up': -PAGE,
-  'palette-page-down': PAGE,
-};
-
 /** The event of a palette key; undefined for a command that does not need the list. */
 export const paletteEvent = (state: AppState, command: Command): AppEvent | undefined => {
   const hits = paletteHits(state);
   const index = paletteIndex(state);
-  const step = STEPS[command];
-  if (step !== undefined) {
-    const next = hits[Math.min(Math.max(index + step, 0), hits.length - 1)];
+  if (command === 'palette-up' || command === 'palette-down') {
+    const next = hits[command === 'palette-up' ? index - 1 : index + 1] ?? hits[index];
     return next && { kind: 'palette-at', id: next.item.id };
   }
   if (command !== 'palette-choose') return undefined;

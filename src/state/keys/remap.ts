@@ -8,7 +8,6 @@ export const INPUTS: readonly Scope[] = [
   'filter',
   'palette',
   'logs-search',
-  'help-search',
   'confirm',
   'confirm-typed',
   'confirm-reason',

@@ -6,7 +6,7 @@ import { availability, isRefused, keyLabel, liveBindings, titleOf } from '../../
 import { chordLabel } from '../../state/keys/chords.ts';
 import { isOwnKey } from '../../state/own-commands.ts';
 import { unreadCutOff } from '../../state/rollouts.ts';
-import { type AppState, searchesHelp } from '../../state/state.ts';
+import type { AppState } from '../../state/state.ts';
 import { width } from '../text.ts';
 
 /** That a rollout was cut off, what is left of it, and which key goes on with it; undefined if none was. */
@@ -18,10 +18,8 @@ export const cutOffSentence = (state: AppState): string | undefined => {
 };
 
 /** The text of the open input; undefined if none is open. */
-export const typedText = (state: AppState): string | undefined => {
-  const { filter, helpSearch } = state.ui;
-  if (state.logs?.search.typing === true) return state.logs.search.text;
-  if (searchesHelp(state)) return helpSearch.text;
+export const typedText = ({ logs, ui: { filter } }: AppState): string | undefined => {
+  if (logs?.search.typing === true) return logs.search.text;
   return filter.editing ? filter.text : undefined;
 };
 

@@ -1,13 +1,11 @@
 /** The help: what each key does, why some are off now, and what the marks mean. */
 
 import { Box } from 'ink';
-import { filterOf } from '../../diagnose/tree/filter.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { problemLine } from '../../model/problem.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { showsHelpCard } from '../../state/state.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
 import { Page } from '../parts/page.tsx';
@@ -77,12 +75,6 @@ const KeyCard = () => {
 const ALL_KEYS_FROM_COLUMNS = 60;
 const KEYS_COLUMNS = 17;
 
-const HEADING = (
-  <Cell tone="column" marginRight={2}>
-    HELP
-  </Cell>
-);
-
 const ExplainedKey = ({ labels, sentences, isOn, isWide }: KeyHelp & { readonly isWide: boolean }) => (
   <Box paddingLeft={2}>
     <Cell width={isWide ? KEYS_COLUMNS : 10} tone={isOn ? 'key' : 'faint'}>
@@ -92,79 +84,47 @@ const ExplainedKey = ({ labels, sentences, isOn, isWide }: KeyHelp & { readonly 
   </Box>
 );
 
-const NothingFound = () => {
-  const { text, editing } = useSelector(({ ui }) => ui.helpSearch);
+/** A sentence for each key and mark. */
+const FullHelp = () => {
+  const sections = allSections(useAppState(), useTheme().ascii).filter(({ keys }) => keys.length > 0);
+  const isWide = useViewport().columns >= ALL_KEYS_FROM_COLUMNS;
   return (
-    <Stack paddingTop={1} paddingLeft={2}>
-      <Paragraph>{`No help text contains "${text.trim()}".`}</Paragraph>
-      <KeyHint command={editing ? 'text-drop' : 'back'} tone="plain">
-        clears the search.
-      </KeyHint>
+    <Stack gap={1}>
+      {sections.map(({ title, keys }) => (
+        <Stack key={title}>
+          <Label tone="strong">{title}</Label>
+          {keys.map((key) => (
+            <ExplainedKey key={key.id} {...key} isWide={isWide} />
+          ))}
+        </Stack>
+      ))}
+      <Stack>
+        <Label tone="strong">Marks</Label>
+        {MEANINGS.map(([verdict, meaning]) => (
+          <Box key={verdict} paddingLeft={2}>
+            <Status verdict={verdict} width={isWide ? KEYS_COLUMNS : 12} />
+            <Paragraph>{meaning}</Paragraph>
+          </Box>
+        ))}
+      </Stack>
     </Stack>
   );
 };
 
-/** A sentence for each key and mark that the search finds. */
-const FullHelp = () => {
-  const state = useAppState();
-  const { ascii } = useTheme();
-  const isWide = useViewport().columns >= ALL_KEYS_FROM_COLUMNS;
-  const search = state.ui.helpSearch.text.trim();
-  const matches = filterOf(search) ?? (() => true);
-  const sections = allSections(state, ascii)
-    .map(({ title, keys }) => ({ title, keys: keys.filter(({ searched }) => matches(searched)) }))
-    .filter(({ keys }) => keys.length > 0);
-  const marks = MEANINGS.filter((meaning) => matches(meaning.join(' ')));
-  const found = sections.flatMap(({ keys }) => keys).length + marks.length;
+export const HelpView = () => {
+  const isInFull = useSelector(({ ui }) => ui.helpInFull);
+  const title = (
+    <>
+      <Cell tone="column" marginRight={2}>
+        HELP
+      </Cell>
+      {!isInFull && <KeyHint command="help-in-full">explains keys</KeyHint>}
+    </>
+  );
   return (
-    <Page
-      title={
-        <>
-          {HEADING}
-          {search !== '' && <Label tone="strong">{`/${search} ${found}`}</Label>}
-        </>
-      }
-    >
-      {search === '' && <ConfigProblems />}
-      {found === 0 && <NothingFound />}
-      <Stack gap={1}>
-        {sections.map(({ title, keys }) => (
-          <Stack key={title}>
-            <Label tone="strong">{title}</Label>
-            {keys.map((key) => (
-              <ExplainedKey key={key.id} {...key} isWide={isWide} />
-            ))}
-          </Stack>
-        ))}
-        {marks.length > 0 && (
-          <Stack>
-            <Label tone="strong">Marks</Label>
-            {marks.map(([verdict, meaning]) => (
-              <Box key={verdict} paddingLeft={2}>
-                <Status verdict={verdict} width={isWide ? KEYS_COLUMNS : 12} />
-                <Paragraph>{meaning}</Paragraph>
-              </Box>
-            ))}
-          </Stack>
-        )}
-      </Stack>
+    <Page title={title}>
+      <ConfigProblems />
+      {isInFull ? <FullHelp /> : <KeyCard />}
     </Page>
   );
 };
-
-export const HelpView = () =>
-  useSelector(({ ui }) => showsHelpCard(ui)) ? (
-    <Page
-      title={
-        <>
-          {HEADING}
-          <KeyHint command="help-in-full">explains keys</KeyHint>
-        </>
-      }
-    >
-      <ConfigProblems />
-      <KeyCard />
-    </Page>
-  ) : (
-    <FullHelp />
-  );

@@ -40,8 +40,6 @@ export type KeyHelp = {
   /** What the key does, and why it is off now. */
   readonly sentences: string;
   readonly isOn: boolean;
-  /** All that the search looks at. */
-  readonly searched: string;
 };
 
 type KeySection = { readonly title: string; readonly keys: readonly KeyHelp[] };
@@ -55,17 +53,13 @@ const keySection = (
   title,
   keys: bindings.map((binding, index) => {
     const available = availability(state, binding);
-    const labels = binding.chords.map((chord) => chordLabel(chord, ascii));
     const help = withKeyLabels(state, binding.help, ascii);
-    const sentences = available === true ? help : `${help} Off now: ${available}.`;
-    const now = titleOf(state, binding);
     return {
       id: `${binding.command} ${index}`,
-      labels,
-      title: now,
-      sentences,
+      labels: binding.chords.map((chord) => chordLabel(chord, ascii)),
+      title: titleOf(state, binding),
+      sentences: available === true ? help : `${help} Off now: ${available}.`,
       isOn: available === true,
-      searched: [...labels, ...binding.chords, binding.command, binding.title, now, sentences].join(' '),
     };
   }),
 });

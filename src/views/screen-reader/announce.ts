@@ -141,7 +141,7 @@ const isSameView = (before: AppState, after: AppState): boolean => {
 
 /** What the last key changed on the screen: the dialog, the palette, the view or the selected row. */
 const screenChanges = (before: AppState, after: AppState): readonly string[] => {
-  const { dialog, palette, filter, helpSearch, helpInFull, onlyBroken, treeMode, byTag } = after.ui;
+  const { dialog, palette, filter, helpInFull, onlyBroken, treeMode, byTag } = after.ui;
   const was = before.ui;
   if (dialog !== undefined) {
     const isNew =
@@ -164,8 +164,7 @@ const screenChanges = (before: AppState, after: AppState): readonly string[] => 
     treeMode !== was.treeMode ||
     byTag !== was.byTag;
   if (isSifted && !filter.editing) return sayView(after);
-  const isOtherHelp = helpSearch !== was.helpSearch || helpInFull !== was.helpInFull;
-  if (isOtherHelp && !helpSearch.editing) return sayView(after);
+  if (helpInFull !== was.helpInFull) return sayView(after);
   const rows = rowIds(after, topFrame(after.ui)).length - rowIds(before, topFrame(before.ui)).length;
   if (after.ui.unfolded !== was.unfolded || after.ui.bootNode !== was.bootNode)
     return [`${Math.abs(rows)} rows ${rows < 0 ? 'less' : 'more'}; ${sayRow(after)}`];

@@ -15,7 +15,7 @@ import { replaceTop, withUi } from '../../state/outcome.ts';
 import { selectedRollout } from '../../state/rollouts.ts';
 import { rowText } from '../../state/row-text.ts';
 import { instanceOfSubject, rowIds, selectedRow, selectedSubject } from '../../state/rows.ts';
-import { type AppState, type Dialog, scrolls, shown, showsHelpCard, topFrame } from '../../state/state.ts';
+import { type AppState, type Dialog, scrolls, shown, topFrame } from '../../state/state.ts';
 import { targetOf } from '../../state/subjects.ts';
 import { PromptRows, Title } from '../confirm/confirm.tsx';
 import { dialogEntries, promptFor } from '../confirm/confirmation.ts';
@@ -92,7 +92,7 @@ export const sayView = (state: AppState): readonly string[] => {
   const { name } = VIEWS[view];
   if (view === 'logs') return sayLines(spoken(<CurrentView />, state, { rows: LOG_LINES }));
   if (scrolls(view))
-    return sayLines(spoken(<CurrentView />, state, view === 'help' && showsHelpCard(state.ui) ? NARROW : {}));
+    return sayLines(spoken(<CurrentView />, state, view === 'help' && !state.ui.helpInFull ? NARROW : {}));
   const ids = rowIds(state, topFrame(state.ui));
   if (ids.length === 0) return [`${name}: nothing here.`];
   return [`${name}: ${plural(ids.length, 'row')}.`, ...sayRows(state), `On: ${sayRow(state)}`];

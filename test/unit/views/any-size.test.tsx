@@ -33,7 +33,7 @@ const COMMANDS: readonly Command[] = [
     'view-impact',
     'next-steps',
   ] as const),
-  ...(['open', 'back', 'what-if', 'help', 'help-search', 'only-broken', 'tree-mode', 'pause'] as const),
+  ...(['open', 'back', 'what-if', 'help', 'only-broken', 'tree-mode', 'pause'] as const),
 ];
 
 const bootAt = (toMs: number, options: Parameters<typeof watchBoot>[0]): AppState => {

@@ -14,7 +14,6 @@ const EVERY_SCOPE = [
   'filter',
   'palette',
   'logs-search',
-  'help-search',
   'confirm',
   'confirm-typed',
   'confirm-reason',

@@ -126,22 +126,6 @@ export const PALETTE_KEYS: readonly Binding[] = [
     help: 'Select the previous entry.',
     footer: true,
   },
-  {
-    chords: ['pagedown'],
-    command: 'palette-page-down',
-    kind: 'move',
-    scopes: ['palette'],
-    title: 'page down',
-    help: 'Move down one page.',
-  },
-  {
-    chords: ['pageup'],
-    command: 'palette-page-up',
-    kind: 'move',
-    scopes: ['palette'],
-    title: 'page up',
-    help: 'Move up one page.',
-  },
 ];
 
 export const TYPING_KEYS: readonly Binding[] = [
@@ -162,32 +146,16 @@ export const TYPING_KEYS: readonly Binding[] = [
     footer: true,
   },
   {
-    chords: ['enter'],
-    command: 'text-keep',
-    scopes: ['help-search'],
-    title: 'keep',
-    help: 'Keep the search and return to the help.',
-    footer: true,
-  },
-  {
-    chords: ['esc'],
-    command: 'text-drop',
-    scopes: ['help-search'],
-    title: 'clear',
-    help: 'Clear the search.',
-    footer: true,
-  },
-  {
     chords: ['backspace', 'delete'],
     command: 'text-erase',
-    scopes: ['filter', 'palette', 'logs-search', 'help-search', 'confirm-typed', 'confirm-reason'],
+    scopes: ['filter', 'palette', 'logs-search', 'confirm-typed', 'confirm-reason'],
     title: 'erase',
     help: 'Erase the last character.',
   },
   {
     chords: ['ctrl-u'],
     command: 'text-clear',
-    scopes: ['filter', 'palette', 'logs-search', 'help-search', 'confirm-typed', 'confirm-reason'],
+    scopes: ['filter', 'palette', 'logs-search', 'confirm-typed', 'confirm-reason'],
     title: 'erase all',
     help: 'Erase the whole input.',
   },

@@ -3,7 +3,6 @@ import { MAIN_VIEWS } from '../../main-views.ts';
 import { needsPlaceToRead } from '../../remote-page.ts';
 import { type Binding, LISTS } from '../binding.ts';
 import {
-  needsAction,
   needsHelpCard,
   needsMarkable,
   needsQueuedJob,
@@ -85,23 +84,6 @@ export const LOOKING_KEYS: readonly Binding[] = [
     help: 'Explain every key in a sentence.',
     footer: 'live',
     enabled: needsHelpCard,
-  },
-  {
-    chords: ['/'],
-    command: 'help-search',
-    scopes: ['help'],
-    title: 'search',
-    help: 'Search the keys: by what they do, by their name, or by why they are off.',
-    footer: true,
-  },
-  {
-    chords: ['o'],
-    command: 'page-action',
-    scopes: ['actions'],
-    title: 'in pager',
-    help: 'Open the selected action and all log lines of its runs in $PAGER.',
-    footer: 'live',
-    enabled: needsAction,
   },
   {
     chords: ['c'],

@@ -380,16 +380,9 @@ describe('the lookup of an unresolved action', () => {
     });
   });
 
-  it('recognizes a reset-failed by a unit that is no longer failed', () => {
-    const reset = entryOf({ verb: 'reset-failed' });
-    const failed = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 };
-    expect(finding(reset, worldOf({ [UNIT]: { active: 'inactive', sub: 'dead' } }))).toMatchObject({
-      outcome: 'succeeded',
-    });
-    expect(finding(reset, worldOf({ [UNIT]: failed }))).toMatchObject({ outcome: 'cancelled' });
-    for (const other of [{ ...failed, invocation: 'x' }, newRun]) {
-      expect(finding(reset, worldOf({ [UNIT]: other }))).toMatchObject({ outcome: 'unknown' });
-    }
+  it('does not judge a verb that neither begins nor ends a run', () => {
+    const world = worldOf({ [UNIT]: { active: 'inactive', sub: 'dead' } });
+    expect(finding(entryOf({ verb: 'reset-failed' }), world)).toMatchObject({ outcome: 'unknown' });
   });
 });
 
