@@ -2,17 +2,15 @@
 
 import type { BootEntry, BootState, DriftRow, NodeBoot } from '../diagnose/first-boot/model.ts';
 import { bootProgress } from '../diagnose/first-boot/progress.ts';
-import type { NodeName } from '../model/inventory.ts';
 import { formatTook } from '../model/text/durations.ts';
 import { nodeRanges } from '../model/text/name-lists.ts';
 import { oncePer, shownCluster } from './derived.ts';
 import type { AppState, ResourceId, Ui } from './state.ts';
-import { targetOf, unitSubject } from './subjects.ts';
+import { nodeRowId, targetOf, unitSubject } from './subjects.ts';
 
 /** The boot progress that the screen shows now. */
 export const bootOf = oncePer(shownCluster, (state) => bootProgress(shownCluster(state)));
 
-export const bootNodeId = (node: NodeName): ResourceId => `node:${node}`;
 export const driftId = (row: DriftRow): ResourceId => `drift:${row.unit}`;
 
 /** With at least this many rows, services outside the boot chain get a line each, too. */
@@ -48,7 +46,7 @@ const anchoredRow = ({ ui }: AppState): ResourceId | undefined =>
 /** The row of the node that holds things up; undefined if none does, or the boot is long past. */
 export const holderRow = (state: AppState): ResourceId | undefined => {
   const { past, heldBy } = bootOf(state);
-  return past || heldBy === undefined ? undefined : bootNodeId(heldBy.node);
+  return past || heldBy === undefined ? undefined : nodeRowId(heldBy.node);
 };
 
 /** The node whose chart is shown: the operator's choice, else the one under the cursor's step, else the holder. */
@@ -71,7 +69,7 @@ const REST = 'boot-group:rest';
 /** So many nodes always get a row each. More do if they take at most a third of the rows. */
 const FEW_NODES = 5;
 
-const nodeRow = (boot: NodeBoot): MatrixRow => ({ id: bootNodeId(boot.node), nodes: [boot], kind: 'node' });
+const nodeRow = (boot: NodeBoot): MatrixRow => ({ id: nodeRowId(boot.node), nodes: [boot], kind: 'node' });
 
 const PROBLEMS: readonly BootState[] = [...FAULTS, 'unknown'];
 
@@ -79,7 +77,7 @@ const PROBLEMS: readonly BootState[] = [...FAULTS, 'unknown'];
 export const problemOf = ({ entries }: NodeBoot): BootEntry | undefined =>
   PROBLEMS.flatMap((problem) => entries.find(({ state }) => state === problem) ?? [])[0];
 
-/** The id of the row that the node is folded into, which sorts by the gravity of its problem. */
+/** The id of the row that the node is folded into. The ids sort by the gravity of the problem. */
 const groupId = (boot: NodeBoot): ResourceId => {
   const entry = problemOf(boot);
   return entry === undefined
@@ -147,7 +145,7 @@ const stepText = ({ name, expectedMs, slowest }: DriftRow): string =>
 /** The row as one line of plain text. */
 export const bootText = (state: AppState, id: ResourceId | undefined): string | undefined => {
   const { nodes, drift } = bootOf(state);
-  const node = nodes.find((one) => bootNodeId(one.node) === id);
+  const node = nodes.find((one) => nodeRowId(one.node) === id);
   if (node !== undefined) return nodeText(node);
   const group = matrixRows(state).find((one) => one.id === id)?.nodes;
   if (group !== undefined) {

@@ -23,6 +23,10 @@ export const oncePer = <Value extends object>(
   };
 };
 
+/** Computes a value once for each state: a single frame needs the same rows many times. */
+export const oncePerState = <Value extends object>(compute: (state: AppState) => Value) =>
+  oncePer((state) => state, compute);
+
 export const shownCluster = (state: AppState): Cluster => shown(state).cluster;
 
 /** The units whose dependencies on the nodes differ from the topology. */

@@ -1,45 +1,46 @@
 /** Handles marks: instances that the next action applies to, instead of the selected row. */
 
 import type { ActionTarget } from '../model/action.ts';
-import { type InstanceId, instanceId } from '../model/inventory.ts';
+import { instanceSubject } from '../model/cause.ts';
+import type { InstanceState } from '../model/cluster.ts';
+import type { InstanceId } from '../model/inventory.ts';
+import { instanceId } from '../model/inventory.ts';
 import { refOf } from '../model/resource-ref.ts';
 import { isSystemOrJob, serviceByName } from '../model/topology/graph.ts';
 import { withUi } from './outcome.ts';
 import { selectedSubject } from './rows.ts';
 import { type AppState, topFrame } from './state.ts';
 
+const idOf = ({ service, node }: Pick<InstanceState, 'service' | 'node'>) => instanceId(service, node);
+
 /** The instances that the selected row covers, in the topology's order. */
 const belowSelected = (state: AppState): readonly InstanceId[] => {
   const ref = refOf(selectedSubject(state));
-  return placed(state)
-    .filter(([name, node]) => {
+  return placedInstances(state)
+    .filter(({ service: name, node }) => {
       if (ref?.kind === 'service') return name === ref.service;
       if (ref?.kind === 'node')
         return node === ref.node && !isSystemOrJob(serviceByName(state.topology, name));
       return ref?.kind === 'instance' && name === ref.service && node === ref.node;
     })
-    .map(([name, node]) => instanceId(name, node));
+    .map(idOf);
 };
 
-const placed = ({ topology, inventory }: AppState): readonly (readonly [string, string])[] =>
-  topology.services.flatMap(({ name }) =>
+/** Each service on each of its nodes, in the topology's order. */
+export const placedInstances = ({ topology, inventory }: Pick<AppState, 'topology' | 'inventory'>) =>
+  topology.services.flatMap(({ name: service }) =>
     inventory.nodes
-      .filter(({ services }) => services.includes(name))
-      .map((node) => [name, node.name] as const),
+      .filter(({ services }) => services.includes(service))
+      .map(({ name: node }) => instanceSubject({ service, node })),
   );
 
 export const canMark = (state: AppState): boolean => belowSelected(state).length > 0;
 
 /** Marks all instances that the row covers. If all of them are marked already, removes their marks. */
 export const toggleMarks = (state: AppState): AppState => {
-  const below = belowSelected(state);
-  const marks = new Set(state.ui.marks);
-  const hasAll = below.every((id) => marks.has(id));
-  for (const id of below) {
-    if (hasAll) marks.delete(id);
-    else marks.add(id);
-  }
-  return withUi(state, { marks });
+  const below = new Set(belowSelected(state));
+  const { marks } = state.ui;
+  return withUi(state, { marks: below.isSubsetOf(marks) ? marks.difference(below) : marks.union(below) });
 };
 
 export const dropMarks = (state: AppState): AppState => withUi(state, { marks: new Set() });
@@ -54,6 +55,4 @@ const isMarking = (state: AppState): boolean => {
 export const markedTargets = (state: AppState): readonly ActionTarget[] =>
   !isMarking(state) || state.ui.marks.size === 0
     ? []
-    : placed(state)
-        .filter(([service, node]) => state.ui.marks.has(instanceId(service, node)))
-        .map(([service, node]) => ({ kind: 'instance', service, node }));
+    : placedInstances(state).filter((target) => state.ui.marks.has(idOf(target)));

@@ -86,24 +86,16 @@ export const pinned = (before: AppState, { state, effects }: Outcome): AppState 
 export const withFolded = (state: AppState, id: string, isOpen: boolean): AppState =>
   withUi(selectId(state, id), { unfolded: withFold(state.ui.unfolded, id, isOpen) });
 
-export const fold = (state: AppState): AppState => {
+/** Folds or unfolds the selected row of the tree. If it is so already, goes to its parent, or to its first child. */
+export const fold = (state: AppState, isOpen: boolean): AppState => {
   const rows = treeRowsOf(state);
   const index = rows.findIndex((row) => row.id === selectedRow(state));
-  const row = rows[index];
+  const [row, below] = [rows[index], rows[index + 1]];
   if (row === undefined) return state;
-  if (row.foldable && !row.folded) return withFolded(state, row.id, false);
+  if (row.foldable && row.folded === isOpen) return withFolded(state, row.id, isOpen);
+  if (isOpen) return below !== undefined && below.depth > row.depth ? selectId(state, below.id) : state;
   const above = rows.slice(0, index).findLast((other) => other.depth < row.depth)?.id;
   return selectId(state, parentOf(row.id) ?? above);
-};
-
-export const unfold = (state: AppState): AppState => {
-  const rows = treeRowsOf(state);
-  const index = rows.findIndex((row) => row.id === selectedRow(state));
-  const row = rows[index];
-  if (row === undefined) return state;
-  if (row.foldable && row.folded) return withFolded(state, row.id, true);
-  const below = rows[index + 1];
-  return below !== undefined && below.depth > row.depth ? selectId(state, below.id) : state;
 };
 
 /**

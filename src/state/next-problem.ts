@@ -1,13 +1,15 @@
 /** Moves to the next unhealthy row: in the tree, among the nodes, or in a boot, even inside folded nodes. */
+
 import type { BootEntry, BootState } from '../diagnose/first-boot/model.ts';
 import { worst } from '../diagnose/health/rollup.ts';
 import { nextPlace, nextProblem, type Position } from '../diagnose/tree/rows.ts';
 import type { Verdict } from '../model/cluster.ts';
-import { bootLines, bootNodeId, bootOf, driftId } from './boot.ts';
+import { bootLines, bootOf, driftId } from './boot.ts';
 import { move, selectId } from './move.ts';
 import { type Outcome, withoutEffects, withUi } from './outcome.ts';
 import { nodeRowsOf, selectedRow, treeRowsOf } from './rows.ts';
 import { type AppState, shown, topFrame } from './state.ts';
+import { nodeRowId } from './subjects.ts';
 
 const VERDICTS: Readonly<Record<BootState, Verdict | undefined>> = {
   failed: 'down',
@@ -42,7 +44,7 @@ const atBootProblem = (state: AppState, from: string | undefined): AppState | un
     const lines = bootLines(state, boot);
     // An entry without a line of its own counts towards its node's line.
     const rest = boot.entries.filter((entry) => !lines.some((line) => line.entry === entry));
-    const own = [placeOf(bootNodeId(boot.node), rest), ...lines.map(({ entry, id }) => placeOf(id, [entry]))];
+    const own = [placeOf(nodeRowId(boot.node), rest), ...lines.map(({ entry, id }) => placeOf(id, [entry]))];
     return own.map((place) => ({ ...place, node: boot.node }));
   });
   const id = nextPlace(places, from);

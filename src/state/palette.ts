@@ -9,7 +9,6 @@ import { rowIds } from './rows.ts';
 import { parentOf } from './selection.ts';
 import { back, push, show, unsorted } from './stack.ts';
 import { type AppState, frameOf, type ResourceId, topFrame, type ViewId } from './state.ts';
-import { targetOf } from './subjects.ts';
 import { runCommand } from './ui-reduce.ts';
 import { withFold } from './unfolded.ts';
 
@@ -33,8 +32,8 @@ const revealed = (state: AppState, id: ResourceId, service: ServiceName): AppSta
 };
 
 const place = (state: AppState, id: ResourceId): AppState | undefined => {
-  const target = targetOf(id);
-  switch (target?.kind) {
+  const ref = refOf(id);
+  switch (ref?.kind) {
     case 'node': {
       const there = show(state, 'nodes');
       // The anchor brings the node out of a folded group. It selects the node itself, not one of its services.
@@ -42,15 +41,12 @@ const place = (state: AppState, id: ResourceId): AppState | undefined => {
       return at(withUi(there, { stack: replaceTop(there.ui, frame) }), 'nodes', id);
     }
     case 'step':
-      return at(withUi(state, { bootNode: target.node }), 'first-boot', id);
+      return at(withUi(state, { bootNode: ref.node }), 'first-boot', id);
     case 'instance':
-      return at(revealed(state, id, target.service), 'tree', id);
-    case undefined: {
-      const ref = refOf(id);
-      return ref?.kind === 'service' ? at(revealed(state, id, ref.service), 'tree', id) : undefined;
-    }
+    case 'service':
+      return at(revealed(state, id, ref.service), 'tree', id);
     default:
-      return target satisfies never;
+      return undefined;
   }
 };
 

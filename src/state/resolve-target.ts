@@ -3,10 +3,10 @@
 import { FITS, type FittingState, isOffered } from '../act/plan/eligibility.ts';
 import { deadUnits } from '../diagnose/health/units-to-start.ts';
 import { LONE_LEADER, loneLeader } from '../diagnose/next-steps/alternatives.ts';
-import type { TreeRow } from '../diagnose/tree/rows.ts';
 import type { ActionTarget } from '../model/action.ts';
 import { targetName, targetWord } from '../model/actions/action-name.ts';
 import { type Verb, verbs } from '../model/actions/verbs.ts';
+import { instanceSubject } from '../model/cause.ts';
 import type { InstanceState, Verdict } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { nodeByName } from '../model/lookup.ts';
@@ -18,6 +18,7 @@ import { isUserUnit, unitNames, unitSet, unitsThere } from '../model/topology/se
 import type { ServiceName, UnitName } from '../model/topology.ts';
 import { isFailing } from '../model/unit.ts';
 import { instanceOfSubject, selectedSubject, selectedUnit, treeRowsOf } from './rows.ts';
+import { parentOf } from './selection.ts';
 import { type AppState, type ResourceId, shown, topFrame } from './state.ts';
 import { targetOf, unitSubject } from './subjects.ts';
 
@@ -70,6 +71,22 @@ const noneOf = (
   return { kind: 'none', words: isTried && retried !== undefined ? retried : otherwise };
 };
 
+/** The units that the verb may mean by this target. */
+const unitsNamed = (
+  { topology, inventory }: AppState,
+  verb: Verb,
+  target: ActionTarget,
+): readonly UnitName[] => {
+  if (target.kind !== 'node') {
+    const owner = (target.kind === 'step' ? stepByName : serviceByName)(topology, targetWord(target));
+    return owner === undefined ? [] : unitNames(owner);
+  }
+  const node = nodeByName(inventory, target.node);
+  return (node === undefined ? [] : watchedUnits(topology, node)).filter(
+    (unit) => !isUserUnit(unit) && (verbs[verb].onNode === 'units' || !stepByName(topology, unit)),
+  );
+};
+
 /** The target for a row that names one unit, or a node with all of its units. */
 export const selected = (
   state: AppState,
@@ -77,36 +94,18 @@ export const selected = (
   fits: FittingState,
   target: ActionTarget,
 ): ResolvedTarget => {
-  const { topology, inventory } = state;
-  switch (target.kind) {
-    case 'instance':
-    case 'step': {
-      if (!verbs[verb].targets.includes(target.kind)) {
-        return { kind: 'none', words: `a step runs once: there is nothing to ${verb}` };
-      }
-      const unit =
-        target.kind === 'step' ? stepByName(topology, target.step) : serviceByName(topology, target.service);
-      const names = unit === undefined ? [] : unitNames(unit);
-      const found = fitting(state, verb, target.node, names);
-      if (found === undefined) return UNSEEN;
-      return found.length === 0
-        ? noneOf(state, fits, [target.node], names, fits.not)
-        : { kind: 'selected', target };
-    }
-    case 'node': {
-      if (!verbs[verb].targets.includes('node')) return { kind: 'none', words: 'choose a service first' };
-      const node = nodeByName(inventory, target.node);
-      const here = node === undefined ? [] : watchedUnits(topology, node);
-      const services = here
-        .filter((unit) => !isUserUnit(unit))
-        .filter((unit) => verbs[verb].onNode === 'units' || !stepByName(topology, unit));
-      const found = fitting(state, verb, target.node, services);
-      if (found === undefined) return UNSEEN;
-      return found.length === 0 ? noneOf(state, fits, [target.node], services) : { kind: 'selected', target };
-    }
-    default:
-      return target satisfies never;
-  }
+  const isNode = target.kind === 'node';
+  if (!verbs[verb].targets.includes(target.kind))
+    return {
+      kind: 'none',
+      words: isNode ? 'choose a service first' : `a step runs once: there is nothing to ${verb}`,
+    };
+  const names = unitsNamed(state, verb, target);
+  const found = fitting(state, verb, target.node, names);
+  if (found === undefined) return UNSEEN;
+  return found.length === 0
+    ? noneOf(state, fits, [target.node], names, isNode ? fits.none : fits.not)
+    : { kind: 'selected', target };
 };
 
 /** The target for a service's row: the only instance that the verb applies to, or all such instances. */
@@ -154,12 +153,6 @@ const WORTH: readonly (readonly [readonly Verdict[], string])[] = [
   [['degraded'], 'degraded'],
 ];
 
-const instanceTarget = ({ service, node }: InstanceState): ActionTarget => ({
-  kind: 'instance',
-  service,
-  node,
-});
-
 /** Set when all instances belong to one service. */
 const onNodes = (all: readonly InstanceState[]): Pick<Extract<ResolvedTarget, { kind: 'several' }>, 'of'> => {
   const [first] = all;
@@ -170,14 +163,14 @@ const onNodes = (all: readonly InstanceState[]): Pick<Extract<ResolvedTarget, { 
 const among = (all: readonly InstanceState[], name: (instance: InstanceState) => string): ResolvedTarget => {
   const [first, ...others] = all;
   if (first === undefined) return { kind: 'none' };
-  if (others.length === 0) return { kind: 'only', target: instanceTarget(first), why: 'the only one' };
+  if (others.length === 0) return { kind: 'only', target: instanceSubject(first), why: 'the only one' };
   for (const [verdicts, word] of WORTH) {
     const found = all.filter((instance) => verdicts.includes(instance.verdict));
     const [one] = found;
     if (one === undefined) continue;
     const of = `of ${all.length}`;
     if (found.length === 1)
-      return { kind: 'only', target: instanceTarget(one), why: `the only one ${of} that is ${word}` };
+      return { kind: 'only', target: instanceSubject(one), why: `the only one ${of} that is ${word}` };
     const names = namesIfFew(found.map(name));
     return { kind: 'several', words: `${found.length} ${of} are ${word}${names}`, ...onNodes(found) };
   }
@@ -190,13 +183,8 @@ const among = (all: readonly InstanceState[], name: (instance: InstanceState) =>
 const filtered = (state: AppState, id: ResourceId): readonly InstanceState[] => {
   if (state.ui.filter.text === '' || topFrame(state.ui).view !== 'tree') return [];
   const rows = treeRowsOf(state);
-  const at = rows.findIndex((row) => row.id === id);
-  if (rows[at]?.foldable !== false) return [];
-  const after = rows.slice(at + 1);
-  const end = after.findIndex((row) => row.kind !== 'instance');
-  return after
-    .slice(0, end < 0 ? after.length : end)
-    .flatMap((row: TreeRow) => (row.kind === 'instance' ? [row.instance] : []));
+  if (rows.find((row) => row.id === id)?.foldable !== false) return [];
+  return rows.flatMap((row) => (row.kind === 'instance' && parentOf(row.id) === id ? [row.instance] : []));
 };
 
 /** The target of a restart. */
@@ -204,7 +192,7 @@ const resolveRestart = (state: AppState): ResolvedTarget => {
   const now = shown(state);
   const id = selectedSubject(state);
   const exact = instanceOfSubject(now, id);
-  if (exact !== undefined) return { kind: 'selected', target: instanceTarget(exact) };
+  if (exact !== undefined) return { kind: 'selected', target: instanceSubject(exact) };
   if (id === undefined) return { kind: 'none' };
   const ref = refOf(id);
   const all = [...now.cluster.instances.values()];
@@ -212,11 +200,11 @@ const resolveRestart = (state: AppState): ResolvedTarget => {
     const left = filtered(state, id);
     const [one] = left;
     if (one !== undefined && left.length === 1) {
-      return { kind: 'only', target: instanceTarget(one), why: 'the only one that the filter shows' };
+      return { kind: 'only', target: instanceSubject(one), why: 'the only one that the filter shows' };
     }
     const lone = loneLeader(ref.service, now.cluster);
     if (lone !== undefined && left.length === 0) {
-      return { kind: 'only', target: instanceTarget(lone), why: LONE_LEADER };
+      return { kind: 'only', target: instanceSubject(lone), why: LONE_LEADER };
     }
     return among(
       left.length > 1 ? left : all.filter((instance) => instance.service === ref.service),

@@ -5,7 +5,8 @@ import { isFromJournal } from '../diagnose/logs/model.ts';
 import { reasonText } from '../diagnose/reasons/text.ts';
 import { isAct } from '../history/incident/act-events.ts';
 import { isChange } from '../history/incident/change-events.ts';
-import { pendingText, targetName } from '../model/actions/action-name.ts';
+import { pendingText } from '../model/actions/action-name.ts';
+import { subjectName } from '../model/cause.ts';
 import { instanceAt } from '../model/lookup.ts';
 import { refOf } from '../model/resource-ref.ts';
 import { formatClock } from '../model/text/durations.ts';
@@ -14,11 +15,10 @@ import { bootText } from './boot.ts';
 import { impactText } from './derived.ts';
 import { selectedRollout } from './rollouts.ts';
 import {
-  actionRowId,
-  eventRowId,
-  eventRowsOf,
   eventSubject,
   fleetRowsOf,
+  selectedAction,
+  selectedEvent,
   selectedGroup,
   selectedQueued,
   selectedRow,
@@ -38,7 +38,7 @@ export const rowText = (state: AppState): string | undefined => {
   const { view } = topFrame(state.ui);
   switch (view) {
     case 'events': {
-      const event = eventRowsOf(state).find((other) => eventRowId(other) === id);
+      const event = selectedEvent(state);
       if (event === undefined) return undefined;
       const clock = formatClock(event.atMs, state.timeZone);
       if (isChange(event)) return joined(clock, eventSubject(event), event.change.word, event.reason);
@@ -54,7 +54,7 @@ export const rowText = (state: AppState): string | undefined => {
           );
     }
     case 'actions': {
-      const action = state.actions.find((other) => actionRowId(other) === id);
+      const action = selectedAction(state);
       if (action !== undefined) return `${action.plan.commandLines.join('; ')}  # ${action.words}`;
       const queued = selectedQueued(state);
       if (queued !== undefined) return `${pendingText(queued.job)} on ${queued.node}`;
@@ -80,11 +80,8 @@ export const rowText = (state: AppState): string | undefined => {
       return step && joined(step.words, ' # ', step.why);
     }
     case 'what-if': {
-      const subject = selectedSubject(state);
-      const stop = stopOf(state, subject);
-      if (stop === undefined) return undefined;
-      const name = stop.kind === 'service' ? stop.service : targetName(stop);
-      return `if ${name} stops: ${whatIfOf(state, stop).sentence}`;
+      const stop = stopOf(state, selectedSubject(state));
+      return stop && `if ${subjectName(stop)} stops: ${whatIfOf(state, stop).sentence}`;
     }
     default:
       return subjectText(state, selectedSubject(state));

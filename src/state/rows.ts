@@ -21,7 +21,7 @@ import { listNodes } from '../model/text/name-lists.ts';
 import { serviceByName, stepByName } from '../model/topology/graph.ts';
 import { actionEntries, type QueueRow, queueRowsOf } from './actions.ts';
 import { bootRowIds, holderRow } from './boot.ts';
-import { nextStepId, nextStepsOf, oncePer } from './derived.ts';
+import { nextStepId, nextStepsOf, oncePer, oncePerState } from './derived.ts';
 import { hostFigures, instanceFiguresOf, sortedBy } from './figures.ts';
 import { groupNodes, type NodeGroup } from './node-groups.ts';
 import { locate } from './selection.ts';
@@ -34,7 +34,7 @@ import {
   topFrame,
   type ViewState,
 } from './state.ts';
-import { subjectOf } from './subjects.ts';
+import { nodeRowId, subjectOf } from './subjects.ts';
 import { foldedLevelsOf, unfoldedOf } from './unfolded.ts';
 import { type UnitRow, unitRowSubject, unitRowsOf } from './units.ts';
 
@@ -56,10 +56,6 @@ const actEventsOf = (state: AppState): readonly ActEvent[] => {
     .filter(({ atMs, act }) => atMs <= lastMs && !known.has(act.partOf ?? ''))
     .toSorted((one, other) => other.atMs - one.atMs);
 };
-
-/** Computes a value once for each state: a single frame needs the same rows many times. */
-const oncePerState = <Value extends object>(compute: (state: AppState) => Value) =>
-  oncePer((state) => state, compute);
 
 /** Rows of the tree view. */
 export const treeRowsOf = oncePerState((state): readonly TreeRow[] => {
@@ -167,17 +163,8 @@ export const nodeRowsOf = oncePerState((state): readonly NodeRow[] => {
 export const eventSubject = (event: ClusterEvent): string => {
   if (isChange(event)) return listNodes(event.change.nodes);
   const { subject } = event;
-  switch (subject.kind) {
-    case 'instance':
-      return targetName(subject);
-    case 'node':
-    case 'service':
-      return subject.name;
-    case 'cluster':
-      return 'cluster';
-    default:
-      return subject satisfies never;
-  }
+  if (subject.kind === 'cluster') return 'cluster';
+  return subject.kind === 'instance' ? targetName(subject) : subject.name;
 };
 
 /** The tags of the event's node; empty if the event is not about one node. */
@@ -221,7 +208,6 @@ export const actionRowId = (action: Action): ResourceId => `action:${action.id}`
 export const rolloutRowId = ({ id }: Rollout): ResourceId => `rollout:${id}`;
 export const entryRowId = (entry: Entry): ResourceId =>
   entry.kind === 'action' ? actionRowId(entry.action) : rolloutRowId(entry.rollout);
-export const nodeRowId = (node: string): ResourceId => `node:${node}`;
 
 /** Ids of the rows that the cursor can reach in this view, top to bottom; empty for pages that only scroll. */
 export const rowIds = (state: AppState, frame: ViewState): readonly ResourceId[] => {
@@ -322,9 +308,8 @@ export const selectedSubject = (state: AppState): ResourceId | undefined => {
     case 'events':
       return eventTarget(state, selectedEvent(state));
     case 'actions': {
-      const action = state.actions.find((other) => actionRowId(other) === id);
       const target =
-        action?.plan.target ??
+        selectedAction(state)?.plan.target ??
         selectedQueued(state)?.target ??
         presentTarget(state.rollouts.find((one) => rolloutRowId(one) === id));
       return target && subjectOf(target);
@@ -355,25 +340,13 @@ const presentTarget = (rollout: Rollout | undefined): ActionTarget | undefined =
 };
 
 const eventTarget = ({ topology }: AppState, event: ClusterEvent | undefined): ResourceId | undefined => {
-  if (event === undefined) return undefined;
+  if (event === undefined || event.subject.kind === 'cluster') return undefined;
   const { subject } = event;
-  switch (subject.kind) {
-    case 'instance': {
-      const { service: name, node } = subject;
-      // An action may be on a step, or on a unit that has no page.
-      if (!isAct(event) || serviceByName(topology, name) !== undefined)
-        return `instance:${targetName(subject)}`;
-      return stepByName(topology, name) === undefined ? nodeRowId(node) : `step:${targetName(subject)}`;
-    }
-    case 'node':
-      return nodeRowId(subject.name);
-    case 'service':
-      return `service:${subject.name}`;
-    case 'cluster':
-      return undefined;
-    default:
-      return subject satisfies never;
-  }
+  if (subject.kind !== 'instance') return `${subject.kind}:${subject.name}`;
+  const { service: name, node } = subject;
+  // An action may be on a step, or on a unit that has no page.
+  if (!isAct(event) || serviceByName(topology, name) !== undefined) return subjectOf(subject);
+  return stepByName(topology, name) === undefined ? nodeRowId(node) : `step:${targetName(subject)}`;
 };
 
 /** The instance that a subject names, if it exists. */

@@ -33,9 +33,7 @@ export const initialState = (init: AppInit): AppState => {
   const fleet = init.mode.isFleet ? {} : undefined;
   const cluster = judge({ topology, inventory, facts, options, nowMs });
   return {
-    topology,
-    inventory,
-    options,
+    ...init,
     facts,
     fleet,
     cluster: fleet === undefined ? cluster : withFleet(cluster, fleet, nowMs),
@@ -44,10 +42,7 @@ export const initialState = (init: AppInit): AppState => {
     rollouts: [],
     logs: undefined,
     logSessions: 0,
-    nowMs,
-    mode: init.mode,
     config: undefined,
-    timeZone: init.timeZone,
     held: undefined,
     later: [],
     laterActs: [],

@@ -1,29 +1,18 @@
 /** Converts between row ids and the targets of actions. */
 
 import type { ActionTarget } from '../model/action.ts';
-import { instanceId, type NodeName } from '../model/inventory.ts';
+import { targetName } from '../model/actions/action-name.ts';
+import type { NodeName } from '../model/inventory.ts';
 import { refOf } from '../model/resource-ref.ts';
 import { serviceByUnit, stepByName } from '../model/topology/graph.ts';
 import { topologyAt } from '../model/topology/same-unit.ts';
 import type { UnitName } from '../model/topology.ts';
 import type { AppState, ResourceId } from './state.ts';
 
-/** The row id of a first-boot step on one node. */
-const stepSubject = (step: string, node: NodeName): ResourceId => `step:${step}@${node}`;
-
 /** The row id of an action's target. */
-export const subjectOf = (target: ActionTarget): ResourceId => {
-  switch (target.kind) {
-    case 'instance':
-      return `instance:${instanceId(target.service, target.node)}`;
-    case 'step':
-      return stepSubject(target.step, target.node);
-    case 'node':
-      return `node:${target.node}`;
-    default:
-      return target satisfies never;
-  }
-};
+export const subjectOf = (target: ActionTarget): ResourceId => `${target.kind}:${targetName(target)}`;
+
+export const nodeRowId = (node: NodeName): ResourceId => subjectOf({ kind: 'node', node });
 
 /** The instance, step or node that a row id names; undefined for rows that cover several. */
 export const targetOf = (id: ResourceId | undefined): ActionTarget | undefined => {
@@ -38,7 +27,7 @@ export const unitSubject = (
   node: NodeName,
 ): ResourceId | undefined => {
   const step = stepByName(state.topology, unit);
-  if (step !== undefined) return stepSubject(step.name, node);
+  if (step !== undefined) return subjectOf({ kind: 'step', step: step.name, node });
   const service = serviceByUnit(topologyAt(state, node), unit);
   return service && subjectOf({ kind: 'instance', service: service.name, node });
 };

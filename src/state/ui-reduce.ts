@@ -1,6 +1,7 @@
 /** Applies the commands of keys to the state; whatever reaches beyond the state is returned as an effect. */
 
 import { rolloutName } from '../act/plan/rollout-text.ts';
+import type { ActionRequest } from '../model/action.ts';
 import { actionName } from '../model/actions/action-name.ts';
 import { isVerb, type Verb } from '../model/actions/verbs.ts';
 import { pick } from '../model/pick.ts';
@@ -11,7 +12,7 @@ import { editSearch, runLogsCommand } from './logs/reduce.ts';
 import { MAIN_VIEWS, type MainView } from './main-views.ts';
 import { maintenanceDialog } from './maintenance.ts';
 import { toggleMarks } from './marks.ts';
-import { fold, move, moveColumn, pageStep, toFirst, unfold } from './move.ts';
+import { fold, move, moveColumn, pageStep, toFirst } from './move.ts';
 import { goToNextProblem } from './next-problem.ts';
 import { type Outcome, withoutEffects, withUi } from './outcome.ts';
 import { isOwnKey, type OwnKey, runOwn } from './own-commands.ts';
@@ -107,19 +108,16 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
       return isLeaving ? { state, effects: [{ kind: 'travel', to: 'now' }] } : withoutEffects(after);
     }
     case 'fold':
-      return withoutEffects(fold(state));
     case 'unfold':
-      return withoutEffects(unfold(state));
+      return withoutEffects(fold(state, command === 'unfold'));
     case 'column-left':
       return withoutEffects(moveColumn(state, -1));
     case 'column-right':
       return withoutEffects(moveColumn(state, 1));
     case 'next-steps':
       return withoutEffects(show(state, 'steps'));
-    case 'take-step': {
-      const request = selectedStep(state)?.action;
-      return { state, effects: request === undefined ? [] : [{ kind: 'plan', request }] };
-    }
+    case 'take-step':
+      return planFor(state, selectedStep(state)?.action);
     case 'enable-or-disable':
       return act(state, verbAtBoot(state));
     case 'reload-instead': {
@@ -174,9 +172,7 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
       return cancelAction(state);
     case 'cancel-queued': {
       const target = selectedQueued(state)?.target;
-      return target === undefined
-        ? withoutEffects(state)
-        : { state, effects: [{ kind: 'plan', request: { verb: 'cancel', target } }] };
+      return planFor(state, target && { verb: 'cancel', target });
     }
     case 'hold-rollout':
       return holdRollout(state);
@@ -229,14 +225,15 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
   }
 };
 
+const planFor = (state: AppState, request: ActionRequest | undefined): Outcome =>
+  request === undefined ? withoutEffects(state) : { state, effects: [{ kind: 'plan', request }] };
+
 /** Asks for a plan for the marked rows, or for what the selected row covers or names. */
 const act = (state: AppState, verb: Verb): Outcome => {
   const several = severalOf(state, verb);
   if (several !== undefined) return { state, effects: [{ kind: 'plan-rollout', request: several }] };
   const target = singleTarget(state, verb);
-  return target === undefined
-    ? withoutEffects(state)
-    : { state, effects: [{ kind: 'plan', request: { verb, target } }] };
+  return planFor(state, target && { verb, target });
 };
 
 /** Adds typed text to the open input; without one the text is dropped. */

@@ -2,8 +2,9 @@
 
 import type { Stop, WhatIf } from '../diagnose/what-if/model.ts';
 import { whatIf } from '../diagnose/what-if/what-if.ts';
-import type { Cluster } from '../model/cluster.ts';
+import { subjectName } from '../model/cause.ts';
 import { refOf } from '../model/resource-ref.ts';
+import { oncePer, shownCluster } from './derived.ts';
 import { instanceOfSubject } from './rows.ts';
 import { type AppState, type ResourceId, shown } from './state.ts';
 
@@ -18,20 +19,12 @@ export const stopOf = (state: AppState, id: ResourceId | undefined): Stop | unde
   return ref?.kind === 'node' && now.cluster.nodes.has(ref.node) ? ref : undefined;
 };
 
-const keyOf = (stop: Stop): string =>
-  stop.kind === 'node' ? `node:${stop.node}` : `${stop.service}@${stop.kind === 'service' ? '' : stop.node}`;
-
-const cache = new WeakMap<Cluster, Map<string, WhatIf>>();
+const whatIfsOf = oncePer(shownCluster, () => new Map<string, WhatIf>());
 
 /** The effect of the stop on the state that the screen shows. */
 export const whatIfOf = (state: AppState, stop: Stop): WhatIf => {
-  const { cluster } = shown(state);
-  const known = cache.get(cluster) ?? new Map<string, WhatIf>();
-  cache.set(cluster, known);
-  const key = keyOf(stop);
-  const found = known.get(key);
-  if (found !== undefined) return found;
-  const next = whatIf(cluster, stop);
-  known.set(key, next);
-  return next;
+  const key = `${stop.kind} ${subjectName(stop)}`;
+  const found = whatIfsOf(state).get(key) ?? whatIf(shownCluster(state), stop);
+  whatIfsOf(state).set(key, found);
+  return found;
 };

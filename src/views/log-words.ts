@@ -65,6 +65,3 @@ export const logSkewMs = (state: AppState, node: NodeName): number => {
   const { pushed, units } = shown(state).facts;
   return skewMsOf(pushed.get(node)?.wall, units.get(node));
 };
-
-export const isLinkUp = (state: AppState, node: NodeName): boolean =>
-  shown(state).facts.links.get(node)?.state === 'up';

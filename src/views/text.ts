@@ -6,23 +6,18 @@ import { isNarrow } from './narrow.ts';
 /** Columns that the text takes. It must not contain escape codes. */
 export const width = (text: string): number => (isNarrow(text) ? text.length : stringWidth(text));
 
-/** The text in at most `columns` columns; text that is too long ends in the cut mark. Never splits a wide character. */
-export const clip = (text: string, columns: number, cut = '…'): string => {
+/** The text in at most `columns` columns; text that is too long ends in an ellipsis. Never splits a wide character. */
+export const clip = (text: string, columns: number): string => {
   if (columns <= 0) return '';
   // Blanks at the end that do not fit are dropped without a mark.
   const solid = text.trimEnd();
   if (solid !== text && width(solid) <= columns)
-    return `${solid}${spaces(Math.min(columns, width(text)) - width(solid))}`;
+    return `${solid}${' '.repeat(Math.min(columns, width(text)) - width(solid))}`;
   if (width(text) <= columns) return text;
   // cli-truncate looks for emoji with a pattern that takes as long to compile as the whole first frame takes to paint.
-  if (isNarrow(text) && isNarrow(cut)) return `${text.slice(0, Math.max(0, columns - cut.length))}${cut}`;
-  return cliTruncate(text, columns, { truncationCharacter: cut });
+  if (isNarrow(text)) return `${text.slice(0, columns - 1)}…`;
+  return cliTruncate(text, columns);
 };
-
-const SPACES = ' '.repeat(400);
-/** `count` spaces; none for a negative count. */
-const spaces = (count: number): string =>
-  count <= SPACES.length ? SPACES.slice(0, Math.max(0, count)) : ' '.repeat(count);
 
 const hardSplit = (word: string, columns: number): string[] => {
   const pieces: string[] = [];

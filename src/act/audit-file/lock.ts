@@ -20,25 +20,19 @@ const quietly = async (work: Promise<unknown>): Promise<void> => {
   await work.catch(() => {});
 };
 
-type Holder = { readonly isDead: boolean };
-
-const holderOf = async (path: string, clock: Clock): Promise<Holder | undefined> => {
+/** False also if there is no such lock. */
+const hasDeadHolder = async (path: string, clock: Clock): Promise<boolean> => {
   const [found, text] = await Promise.all([
     stat(path).catch(() => undefined),
     readFile(path, 'utf8').catch(() => ''),
   ]);
-  if (found === undefined) return undefined;
-  const { mtimeMs } = found;
+  if (found === undefined) return false;
   const [, pid = '', start = '', host = ''] = /^(\d{1,10}) (\d*) (\S+)\n$/u.exec(text) ?? [];
-  if (host !== hostname()) return { isDead: clock.now() - mtimeMs > FOREIGN_MS };
-  return { isDead: !isRunning(Number(pid), start === '' ? undefined : start) };
+  if (host !== hostname()) return clock.now() - found.mtimeMs > FOREIGN_MS;
+  return !isRunning(Number(pid), start === '' ? undefined : start);
 };
 
 let made = 0;
-const asideOf = (path: string): string => {
-  made += 1;
-  return `${path}.${process.pid}-${made}`;
-};
 
 const ownLine = (): string => `${process.pid} ${processStart(process.pid) ?? ''} ${hostname()}\n`;
 
@@ -51,11 +45,11 @@ const removeDead = async (path: string, clock: Clock): Promise<void> => {
   try {
     await writeFile(claim, ownLine(), { flag: 'wx' });
   } catch {
-    if ((await holderOf(claim, clock))?.isDead === true) await unlink(claim);
+    if (await hasDeadHolder(claim, clock)) await unlink(claim);
     return;
   }
   try {
-    if ((await holderOf(path, clock))?.isDead === true) await unlink(path);
+    if (await hasDeadHolder(path, clock)) await unlink(path);
   } finally {
     await unlink(claim);
   }
@@ -76,8 +70,9 @@ const tidy = async (path: string): Promise<void> => {
  * Returns the inode of the lock if this process got it, undefined if another one holds it. Throws file system errors.
  */
 const tryLock = async (path: string, clock: Clock): Promise<number | undefined> => {
+  made += 1;
   // Written under another name and then linked, so that a lock file always names its holder.
-  const aside = asideOf(path);
+  const aside = `${path}.${process.pid}-${made}`;
   await writeFile(aside, ownLine(), { flag: 'wx' });
   try {
     const { ino } = await stat(aside);
@@ -88,7 +83,7 @@ const tryLock = async (path: string, clock: Clock): Promise<number | undefined> 
   } finally {
     await quietly(unlink(aside));
   }
-  if ((await holderOf(path, clock))?.isDead === true) await quietly(removeDead(path, clock));
+  if (await hasDeadHolder(path, clock)) await quietly(removeDead(path, clock));
   return undefined;
 };
 

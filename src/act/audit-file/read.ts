@@ -86,6 +86,7 @@ export const readWholeAudit = async (file: string): Promise<AuditRead> => {
 };
 
 const RECENT_BYTES = 1024 ** 2;
+const SINCE_BYTES = 32 * RECENT_BYTES;
 /** The console skips compressed files above this size to save memory; `plasmatop audit` reads them. */
 const RECENT_UNPACKED_BYTES = 64 * 1024 ** 2;
 
@@ -96,7 +97,6 @@ const tailOf = (bytes: Buffer, isWhole: boolean): string => {
 };
 
 const readTail = async (path: string, bytes: number): Promise<string> => {
-  if (bytes <= 0) return '';
   const handle = await open(path, 'r');
   try {
     const { size } = await handle.stat();
@@ -113,40 +113,21 @@ const readTail = async (path: string, bytes: number): Promise<string> => {
   }
 };
 
-/** More than one, because logrotate also rotates empty files. */
-const RECENT_FILES = 3;
-
 /**
- * Reads the newest records: 1 MiB at most, from the audit file and the last rotated ones. Empty when there is no audit.
+ * Reads back to `sinceMs`, `maxBytes` at most. Never rejects: `problem` tells why records may be missing. A missing file
+ * is no problem.
  */
-export const readRecentAudit = async (file: string): Promise<AuditRead> => {
-  const found = await filesOf(file);
-  // Rotation keeps a file's modification time, which is the time of its last record.
-  const kept = found
-    .filter(({ path }) => path !== file)
-    .toSorted((one, other) => other.mtimeMs - one.mtimeMs);
-  const texts: string[] = [];
-  let left = RECENT_BYTES;
-  for (const path of [file, ...kept.slice(0, RECENT_FILES).map((one) => one.path)]) {
-    const text = await readTail(path, left).catch(() => '');
-    left -= Buffer.byteLength(text);
-    texts.unshift(text);
-  }
-  return readAudit(texts.flatMap((text) => text.split('\n')));
-};
-
-const SINCE_BYTES = 32 * RECENT_BYTES;
-
-/** Reads back to `sinceMs`, 32 MiB at most. `problem` tells why records may be missing; a missing file is none. */
 export const readAuditSince = async (
   file: string,
   sinceMs: number,
+  maxBytes = SINCE_BYTES,
 ): Promise<AuditRead & { readonly problem?: string }> => {
+  // Rotation keeps a file's modification time, which is the time of its last record.
   const kept = (await filesOf(file))
     .filter(({ path, mtimeMs }) => path !== file && mtimeMs >= sinceMs)
     .toSorted((one, other) => other.mtimeMs - one.mtimeMs);
   const texts: string[][] = [];
-  let left = SINCE_BYTES;
+  let left = maxBytes;
   let problem: string | undefined;
   const isOld = (line: string): boolean => Date.parse(/"ts":"([^"]*)"/u.exec(line)?.[1] ?? '') < sinceMs;
   for (const path of [file, ...kept.map((one) => one.path)]) {
@@ -160,7 +141,10 @@ export const readAuditSince = async (
     left -= Buffer.byteLength(text);
     if (recent.length < lines.length) break;
     // A tail lacks its first line, so it never uses up all that is left.
-    if (left < RECENT_BYTES) return { ...readAudit(texts.flat()), problem: 'the audit is too long' };
+    if (left < maxBytes / 32) return { ...readAudit(texts.flat()), problem: 'the audit is too long' };
   }
   return { ...readAudit(texts.flat()), problem };
 };
+
+/** The newest records, 1 MiB at most. */
+export const readRecentAudit = (file: string): Promise<AuditRead> => readAuditSince(file, 0, RECENT_BYTES);

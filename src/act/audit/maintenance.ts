@@ -1,25 +1,14 @@
 /** Keeps maintenance in the audit, so that every console with that file sees it. Pure. */
 
-import type { ActionTarget } from '../../model/action.ts';
 import type { Inventory } from '../../model/inventory.ts';
 import { nodeByName } from '../../model/lookup.ts';
 import { DEFAULT_MAINTENANCE_MS, MAX_MAINTENANCE_MS } from '../../model/maintenance.ts';
 import type { Maintenance } from '../../model/maintenance-schema.ts';
 import type { AnswerObservation } from '../../model/observation.ts';
-import { partsOf } from '../../model/resource-ref.ts';
-import { stepByName } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
-import { type AuditEntry, isOfCluster, personOf } from './model.ts';
+import { type AuditEntry, isOfCluster, personOf, recordedTarget } from './model.ts';
 
 type Described = { readonly topology: Topology; readonly inventory: Inventory };
-
-const targetOf = ({ target, node }: AuditEntry, topology: Topology): ActionTarget => {
-  if (target === node) return { kind: 'node', node };
-  const { name } = partsOf(target);
-  return stepByName(topology, name)
-    ? { kind: 'step', step: name, node }
-    : { kind: 'instance', service: name, node };
-};
 
 /** A stop without an end is no longer under way after this time: its console has died. */
 const STOPPING_MS = 300_000;
@@ -57,7 +46,7 @@ export const maintenanceIn = (
     if (verb !== 'begin-maintenance' && !isStop) continue;
     // A stop does not shorten the maintenance that it is part of.
     windows.set(isStop ? `stop ${target}` : target, {
-      target: targetOf(entry, topology),
+      target: recordedTarget(entry, topology),
       by: personOf(user),
       reason: reason ?? (isStop ? 'stopped' : undefined),
       untilMs: Math.min(

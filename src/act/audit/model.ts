@@ -1,9 +1,11 @@
 /** Types of the audit log: the records as they are written, and the entries that are read back. */
-import type { ActionOutcome, QuorumForecast, Verb } from '../../model/action.ts';
+
+import type { ActionOutcome, ActionTarget, QuorumForecast, Verb } from '../../model/action.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
 import { nodeByName } from '../../model/lookup.ts';
 import { partsOf } from '../../model/resource-ref.ts';
-import type { UnitName } from '../../model/topology.ts';
+import { stepByName } from '../../model/topology/graph.ts';
+import type { Topology, UnitName } from '../../model/topology.ts';
 
 /** Who acts: the account, the account before sudo, and the origin of the login (`SSH_CONNECTION`). */
 export type Operator = { readonly name: string; readonly sudoUser?: string; readonly sshConnection?: string };
@@ -164,6 +166,18 @@ export type RecordIdentity = { readonly clusterId?: string; readonly nodeId?: st
 
 /** The node of "chainfire@node03", or of "node03". */
 export const nodeOfTarget = (target: string): NodeName => partsOf(target).node || target;
+
+/** The target that a record or a note names. A name that is no first-boot step counts as a service. */
+export const recordedTarget = (
+  { target, node }: Pick<AuditEntry, 'target' | 'node'>,
+  topology: Topology,
+): ActionTarget => {
+  if (target === node) return { kind: 'node', node };
+  const { name } = partsOf(target);
+  return stepByName(topology, name)
+    ? { kind: 'step', step: name, node }
+    : { kind: 'instance', service: name, node };
+};
 
 type Targeted = { readonly node?: NodeName; readonly targets?: readonly string[] };
 

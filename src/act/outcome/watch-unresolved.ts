@@ -2,14 +2,13 @@
  * Watches the audit for actions whose end was never recorded, looks them up on their nodes and records their result
  * once.
  */
+
 import { stat } from 'node:fs/promises';
 import { isDeepStrictEqual } from 'node:util';
-import type { Clock } from '../../lib/clock.ts';
 import { isRunning } from '../../lib/process-alive.ts';
-import type { Action, ActionOutcome, Verb } from '../../model/action.ts';
+import type { Action, Verb } from '../../model/action.ts';
+import { outcomeSchema } from '../../model/action.ts';
 import { isVerb } from '../../model/actions/verbs.ts';
-import type { Cluster } from '../../model/cluster.ts';
-import type { Inventory } from '../../model/inventory.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
 import type { Topology } from '../../model/topology.ts';
 import { type CutOffRollout, cutOffRollout } from '../audit/cut-off.ts';
@@ -17,25 +16,20 @@ import { type AuditEntry, type AuditRecord, isSameWriter, personOf, type Writer 
 import type { Audit } from '../audit-file/audit.ts';
 import { readRecentAudit } from '../audit-file/read.ts';
 import { recordedPlan } from '../plan/recorded-plan.ts';
+import type { RunnerOptions } from '../run/runner-options.ts';
 import { isUnresolved, isUnseen, type Resolution, resolutionOf } from './unresolved.ts';
 
-export type UnresolvedOptions = {
+export type UnresolvedOptions = Pick<
+  RunnerOptions,
+  'topology' | 'inventory' | 'clock' | 'cluster' | 'subscribe' | 'onAction'
+> & {
   readonly file: string;
   /** When absent, results are shown but not recorded. */
   readonly audit: Pick<Audit, 'writeOnce'> | undefined;
-  readonly topology: Topology;
-  readonly inventory: Inventory;
-  readonly clock: Clock;
-  readonly cluster: () => Cluster;
-  /** Calls back after new facts; returns the unsubscriber. */
-  readonly subscribe: (listener: () => void) => () => void;
-  readonly onAction: (action: Action) => void;
   /** Called after the first read, and when another rollout is cut off or less is left of it. */
   readonly onCutOff?: (rollout: CutOffRollout | undefined) => Promise<void>;
   /** This process. Its own actions are watched by its runner. */
   readonly self: Writer;
-  /** How often the audit file is checked, ms. */
-  readonly intervalMs?: number;
 };
 
 export type UnresolvedWatch = {
@@ -44,18 +38,8 @@ export type UnresolvedWatch = {
   readonly close: () => void;
 };
 
+/** How often the audit file is checked. */
 const INTERVAL_MS = 2000;
-
-const OUTCOMES: Readonly<Record<ActionOutcome, true>> = {
-  succeeded: true,
-  failed: true,
-  'not-healthy': true,
-  timeout: true,
-  refused: true,
-  cancelled: true,
-  unknown: true,
-};
-const isOutcome = (word: string): word is ActionOutcome => Object.hasOwn(OUTCOMES, word);
 
 /** The action of an audit entry; undefined when the entry is not an action with a verb. */
 const actionOf = (
@@ -73,7 +57,7 @@ const actionOf = (
   };
   if (resolution === undefined) {
     if (end === undefined) return undefined;
-    const outcome = isOutcome(end.outcome) ? end.outcome : 'unknown';
+    const outcome = outcomeSchema.safeParse(end.outcome).data ?? 'unknown';
     return { ...lead, phase: 'done', endedAtMs: end.atMs, outcome, words: end.words, runs: end.runs };
   }
   const elsewhere = resolution.kind === 'elsewhere' ? ({ isWatchedElsewhere: true } as const) : {};
@@ -193,7 +177,7 @@ export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => 
     const now = found === undefined ? '' : `${found.ino} ${found.size} ${found.mtimeMs}`;
     if (now !== seen) {
       seen = now;
-      entries = (await readRecentAudit(file).catch(() => ({ entries: [] }))).entries;
+      entries = (await readRecentAudit(file)).entries;
     }
     if (closed) return;
     check();
@@ -210,7 +194,7 @@ export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => 
     });
   };
   turn();
-  const stopTurning = clock.every(options.intervalMs ?? INTERVAL_MS, turn);
+  const stopTurning = clock.every(INTERVAL_MS, turn);
   const unsubscribe = options.subscribe(() => {
     if (shown.size > 0) check();
   });

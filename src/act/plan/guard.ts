@@ -114,24 +114,13 @@ const foreignNodeRefusal = (topology: Topology, target: ActionTarget, known: Clu
 
 /** Refuses a verb that does not apply to this kind of target, and names the one that does. */
 const kindRefusal = ({ verb, target }: GuardInput): string[] => {
-  if (verbs[verb].targets.includes(target.kind)) return [];
-  const what = targetPhrase(target);
-  switch (target.kind) {
-    case 'step':
-      return [
-        verb === 'restart'
-          ? `${what} is a first-boot step: rerun it instead`
-          : `${what} is a first-boot step and runs once: ${verb} does not apply`,
-      ];
-    case 'node':
-      return [
-        `${what} is a whole node: ${verb} works on one service${verbs[verb].targets.includes('step') ? ' or step' : ''}`,
-      ];
-    case 'instance':
-      return [`${what} is one service: ${verb} works on a whole node`];
-    default:
-      return target satisfies never;
-  }
+  const { targets } = verbs[verb];
+  const why = {
+    step: `is a first-boot step${verb === 'restart' ? ': rerun it instead' : ` and runs once: ${verb} does not apply`}`,
+    node: `is a whole node: ${verb} works on one service${targets.includes('step') ? ' or step' : ''}`,
+    instance: `is one service: ${verb} works on a whole node`,
+  };
+  return targets.includes(target.kind) ? [] : [`${targetPhrase(target)} ${why[target.kind]}`];
 };
 
 const unitRefusal = (input: GuardInput): string[] =>

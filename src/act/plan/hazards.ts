@@ -69,9 +69,7 @@ export const peerPortOf = ({ quorum, ports }: Service): number | undefined =>
  * The members may need each other, which is a guess, and the action interrupts one, while another is missing or no
  * majority would be left.
  */
-const probableGroupHazards = (
-  input: ActionContext & AffectedUnits & { readonly running?: readonly Action[] },
-): readonly string[] => {
+const probableGroupHazards = (input: HazardInput): readonly string[] => {
   const { cluster, topology, verb, target, running = [] } = input;
   if (!verbs[verb].interrupts) return [];
   return topology.services.flatMap((service) => {

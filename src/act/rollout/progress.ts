@@ -25,7 +25,7 @@ export type Progress = {
   readonly begin: (plan: Plan) => number;
   readonly end: (plan: Plan, action: Action) => void;
   /** Adds to each step that restarted a leader which node leads now. */
-  readonly note: (leaderOf: (plan: Plan) => NodeName | undefined) => void;
+  readonly note: () => void;
   readonly close: (state: 'stopped' | 'done', words: string) => Rollout;
 };
 
@@ -105,9 +105,9 @@ export const createProgress = (
       return rollout.steps.findIndex((step) => isSame(step.plan, of)) + 1;
     },
     end: (of, action) => withStep(of, (step) => ({ ...planned(step), state: 'ended', action })),
-    note: (leaderNow) => {
+    note: () => {
       for (const step of rollout.steps) {
-        const leader = leaderNow(step.plan);
+        const leader = leaderOf(step.plan);
         const { node } = step.plan.target;
         if (step.state !== 'ended' || !led.delete(targetName(step.plan.target))) continue;
         const note =

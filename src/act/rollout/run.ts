@@ -5,7 +5,6 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { causeText } from '../../diagnose/reasons/cause-text.ts';
-import type { Clock } from '../../lib/clock.ts';
 import type { Action, Plan } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -17,6 +16,7 @@ import type { Audit } from '../audit-file/audit.ts';
 import { awaitFacts } from '../outcome/await-facts.ts';
 import { RECOVERING, stepLabel } from '../plan/rollout-text.ts';
 import type { ExecuteOptions, Runner } from '../run/run.ts';
+import type { RunnerOptions } from '../run/runner-options.ts';
 import { dueStep, fixBaseline, hasOutageEnded, isRecovering, whyNotNow } from './fix.ts';
 import { type Baseline, baselineOf, type Gate, gateStatus } from './health-gate.ts';
 import { inOrder, isHarmless, roleOf } from './order.ts';
@@ -68,15 +68,9 @@ const fixText = (lead: string, rollout: Rollout, cluster: Cluster): string => {
 
 const isDone = (step: RolloutStep): boolean => step.state === 'ended' && step.action.outcome === 'succeeded';
 
-/** "; done node01; not started node03 (leader)". */
-const restText = (plan: RolloutPlan, steps: readonly RolloutStep[]): string => {
-  const done = steps.filter(isDone);
-  const untouched = steps.filter(({ state }) => state === 'waiting' || state === 'skipped');
-  return [
-    done.length === 0 ? '; none done' : `; done ${named(plan, done)}`,
-    ...(untouched.length === 0 ? [] : [`; not started ${named(plan, untouched)}`]),
-  ].join('');
-};
+/** "none done", "done node01, node02". */
+const doneText = ({ plan, steps }: Rollout): string =>
+  steps.some(isDone) ? `done ${named(plan, steps.filter(isDone))}` : 'none done';
 
 /** "node02: restarted, but not healthy after 30 s: down", for each step that did not succeed. */
 const failedPartText = (plan: RolloutPlan, steps: readonly RolloutStep[]): string =>
@@ -88,25 +82,14 @@ const failedPartText = (plan: RolloutPlan, steps: readonly RolloutStep[]): strin
     )
     .join('; ');
 
-/** "3 of 3 done in 0:42". */
-const doneText = (steps: readonly RolloutStep[], tookMs: number): string =>
-  `${steps.length} of ${steps.length} done in ${formatTook(tookMs)}`;
-
 /** "not fixed: chainfire on node02, failed, exit 3". */
 const notFixedText = ({ causes: [cause] }: Cluster): string =>
   `not fixed: ${cause === undefined ? 'something is still down' : `${cause.where}, ${causeText(cause)}`}`;
 
-export type RolloutsOptions = {
+export type RolloutsOptions = Pick<RunnerOptions, 'cluster' | 'subscribe' | 'pollNow' | 'clock'> & {
   /** The cluster's name, for the audit. */
   readonly clusterName: string;
   readonly runner: Pick<Runner, 'execute' | 'objections'>;
-  /** The newest judgement, with its facts. */
-  readonly cluster: () => Cluster;
-  /** Calls back after new facts; returns the unsubscriber. */
-  readonly subscribe: (listener: () => void) => () => void;
-  /** Requests a poll of this node now. */
-  readonly pollNow: (node: NodeName) => void;
-  readonly clock: Clock;
   readonly audit: Pick<Audit, 'write'>;
   readonly onRollout: (rollout: Rollout) => void;
 };
@@ -126,14 +109,6 @@ export type Rollouts = {
   /** Aborts all, and records them as cut off; resolves when each has ended, after its present steps. */
   readonly close: () => Promise<void>;
 };
-
-/**
- * Steps on one node run one after the other: systemd has one job queue, and the runner sends one action at a time to a
- * node.
- */
-const byNode = (steps: readonly RolloutStep[]): readonly (readonly RolloutStep[])[] => [
-  ...Map.groupBy(steps, ({ plan }) => plan.target.node).values(),
-];
 
 export const createRollouts = (options: RolloutsOptions): Rollouts => {
   const { runner, clock, audit } = options;
@@ -168,7 +143,8 @@ export const createRollouts = (options: RolloutsOptions): Rollouts => {
     asked: RolloutAsked,
   ): Promise<readonly Action[]> => {
     const actions: Action[] = [];
-    const chains = byNode(batch).map(async (steps) => {
+    // systemd has one job queue, and the runner sends one action at a time to a node.
+    const chains = [...Map.groupBy(batch, ({ plan }) => plan.target.node).values()].map(async (steps) => {
       for (const { plan } of steps) {
         // A step that still waits behind another one on its node does not begin after a pause or an abort.
         if (progress.asked() !== undefined) return;
@@ -238,7 +214,8 @@ export const createRollouts = (options: RolloutsOptions): Rollouts => {
 
   const stopped = (progress: Progress, why: string): Rollout => {
     const { plan, steps } = progress.now();
-    return progress.close('stopped', `${why}${restText(plan, steps)}`);
+    const rest = steps.some(isWaiting) ? `; not started ${named(plan, steps.filter(isWaiting))}` : '';
+    return progress.close('stopped', `${why}; ${doneText(progress.now())}${rest}`);
   };
 
   const runBatches = async (progress: Progress, asked: RolloutAsked): Promise<Rollout> => {
@@ -266,12 +243,15 @@ export const createRollouts = (options: RolloutsOptions): Rollouts => {
         const gate = await waitAtGate(progress, baseline, gateSinceMs, nodes);
         if (gate === 'interrupted') continue;
         if (gate !== 'open') return stopped(progress, `stopped after ${gate.late}`);
-        progress.note(leaderOf);
+        progress.note();
       }
       const batch = next();
       if (batch.length === 0) {
-        const { steps } = progress.now();
-        return progress.close('done', doneText(steps, clock.monotonic() - begunMs));
+        const { length } = progress.now().steps;
+        return progress.close(
+          'done',
+          `${length} of ${length} done in ${formatTook(clock.monotonic() - begunMs)}`,
+        );
       }
       progress.reorder(waiting(progress));
       progress.say('running', '');
@@ -325,9 +305,7 @@ export const createRollouts = (options: RolloutsOptions): Rollouts => {
       shown.findIndex(({ plan }) => targetName(plan.target) === targetName(target));
     const stop = async (why: string): Promise<Rollout> => {
       await Promise.all(sent);
-      const { plan, steps } = progress.now();
-      const done = steps.filter(isDone);
-      const lead = `${why}; ${done.length === 0 ? 'none done' : `done ${named(plan, done)}`}`;
+      const lead = `${why}; ${doneText(progress.now())}`;
       return progress.close('stopped', fixText(lead, progress.now(), options.cluster()));
     };
     for (;;) {

@@ -58,7 +58,7 @@ export const createOthers = (options: LeaseOptions & { readonly auditFile: strin
   let isClosed = false;
 
   const readAudit = async (): Promise<void> => {
-    const read = await readRecentAudit(auditFile).catch(() => ({ entries: [] }));
+    const read = await readRecentAudit(auditFile);
     audited = openIn(read.entries, options);
     ended = new Set(read.entries.filter((entry) => !isUnseen(entry)).map(({ id }) => id));
   };

@@ -1,4 +1,5 @@
 /** Defines the colours of each theme. A test checks their contrast on the intended background, and colour blindness. */
+import type { ForegroundColorName } from 'chalk';
 import type { ThemeName } from '../../model/appearance.ts';
 
 /** `#rrggbb`, and the same or the nearest of xterm's 256 colours. */
@@ -6,25 +7,12 @@ export type Color = readonly [hex: string, index: number];
 
 export type Hue = 'ok' | 'degraded' | 'starting' | 'late' | 'down';
 
-type Basic =
-  | 'red'
-  | 'green'
-  | 'yellow'
-  | 'blue'
-  | 'magenta'
-  | 'cyan'
-  | 'redBright'
-  | 'yellowBright'
-  | 'blueBright'
-  | 'white'
-  | 'whiteBright';
-
 export type Palette = {
   readonly hues: Readonly<Record<Hue, Color>>;
   /** For blocked, unknown and less important text; without it, the terminal's own faint style is used. */
   readonly muted?: Color;
   /** For terminals with 16 colours, which define their exact values themselves. */
-  readonly basic: Readonly<Record<Hue, Basic>>;
+  readonly basic: Readonly<Record<Hue, ForegroundColorName>>;
   /** By default `SELECTED`. */
   readonly selected?: Selected;
 };
@@ -97,7 +85,7 @@ export const PALETTES: Readonly<Record<ThemeName, Palette>> = {
   },
 };
 
-export type Ground = { readonly ground: Color; readonly text: Color; readonly basic: Basic };
+export type Ground = { readonly ground: Color; readonly text: Color; readonly basic: ForegroundColorName };
 
 /** Marks the time of a recording, so that nobody takes the past for the present. No banner has this colour. */
 export const PAST: Ground = { ground: ['#005f5f', 23], text: WHITE, basic: 'cyan' };

@@ -4,15 +4,20 @@ import { nodeEligibility } from '../../act/plan/eligibility.ts';
 import { hasProvedStep } from '../../act/plan/fix-steps.ts';
 import { rolloutName } from '../../act/plan/rollout-text.ts';
 import { deadUnits } from '../../diagnose/health/units-to-start.ts';
-import type { ActionTarget, Verb } from '../../model/action.ts';
+import type { Verb } from '../../model/action.ts';
 import { actionName } from '../../model/actions/action-name.ts';
 import { verbBarred } from '../../model/actions/permissions.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { isTagged } from '../../model/inventory.ts';
-import { isConnected, isSystemdSilent, needsPerson, nodeByName } from '../../model/lookup.ts';
+import {
+  isConnected,
+  isSystemdSilent,
+  needsPerson,
+  nodeByName,
+  subjectUnitName,
+} from '../../model/lookup.ts';
 import { refOf } from '../../model/resource-ref.ts';
-import { serviceByName, stepByName } from '../../model/topology/graph.ts';
 import { runningEntries } from '../actions.ts';
 import { bootOf } from '../boot.ts';
 import { askedOf, isAnswerable } from '../dialog.ts';
@@ -32,19 +37,6 @@ import {
 import { type AppState, topFrame } from '../state.ts';
 import { siblingsRefusal } from '../units.ts';
 import { stopOf } from '../what-if.ts';
-
-const unitOf = ({ topology }: AppState, target: ActionTarget): string | undefined => {
-  switch (target.kind) {
-    case 'instance':
-      return serviceByName(topology, target.service)?.unit;
-    case 'step':
-      return stepByName(topology, target.step)?.unit;
-    case 'node':
-      return undefined;
-    default:
-      return target satisfies never;
-  }
-};
 
 /** Why the selected row names no target. */
 const whyNoTarget = (
@@ -94,7 +86,10 @@ export const needsTarget =
     const { node } = resolved.target;
     const answer = verb === 'bring-up' ? mayBringUp(state, node) : true;
     if (answer !== true) return answer;
-    return verbBarred(node, state.facts.rights.get(node), verb, unitOf(state, resolved.target)) ?? true;
+    return (
+      verbBarred(node, state.facts.rights.get(node), verb, subjectUnitName(state.cluster, resolved.target)) ??
+      true
+    );
   };
 
 /** Levels, summaries and the cluster as a whole have no unit that systemd could stop. */
@@ -162,18 +157,10 @@ export const needsShell = (state: AppState): true | string => {
   if (resolved.kind === 'none') return resolved.why;
   const link = state.cluster.nodes.get(resolved.node)?.link ?? { state: 'none' };
   if (isConnected(link)) return true;
-  switch (link.state) {
-    case 'up':
-      return true;
-    case 'failed':
-      return `no shell on ${resolved.node}: ${link.failure.detail}`;
-    case 'connecting':
-      return `ssh to ${resolved.node} is still connecting`;
-    case 'none':
-      return `there is no ssh connection to ${resolved.node}`;
-    default:
-      return link satisfies never;
-  }
+  if (link.state === 'failed') return `no shell on ${resolved.node}: ${link.failure.detail}`;
+  return link.state === 'connecting'
+    ? `ssh to ${resolved.node} is still connecting`
+    : `there is no ssh connection to ${resolved.node}`;
 };
 
 export const hasRefusedLogin = ({ mode, cluster }: AppState): boolean =>

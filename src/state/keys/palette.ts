@@ -7,7 +7,9 @@ import { membersOf } from '../../model/lookup.ts';
 import { refOf } from '../../model/resource-ref.ts';
 import { parseClock } from '../../model/text/clock-time.ts';
 import { type Hit, search } from '../../model/text/fuzzy.ts';
+import { oncePerState } from '../derived.ts';
 import type { AppEvent, Choice, Command } from '../events.ts';
+import { placedInstances } from '../marks.ts';
 import { withUi } from '../outcome.ts';
 import { ownOf, ownTargets, ownText } from '../own-commands.ts';
 import { withDetailOf } from '../palette.ts';
@@ -47,20 +49,10 @@ export type PaletteHit = Hit<PaletteEntry>;
 /** "chainfire on node02", "node02", "level 1"; undefined for rows without a name. */
 const subjectLabel = (id: ResourceId | undefined): string | undefined => {
   const ref = refOf(id);
-  switch (ref?.kind) {
-    case 'instance':
-    case 'step':
-    case 'node':
-      return targetPhrase(ref);
-    case 'service':
-      return ref.service;
-    case 'drift':
-      return ref.unit;
-    case 'level':
-      return `level ${ref.level}`;
-    default:
-      return undefined;
-  }
+  if (ref?.kind === 'service') return ref.service;
+  if (ref?.kind === 'drift') return ref.unit;
+  if (ref?.kind === 'level') return `level ${ref.level}`;
+  return ref && 'node' in ref ? targetPhrase(ref) : undefined;
 };
 
 const lowerFirst = (text: string): string => `${text.slice(0, 1).toLowerCase()}${text.slice(1)}`;
@@ -133,11 +125,7 @@ const keyEntries = (state: AppState): readonly PaletteEntry[] => {
 
 /** Every possible target of an action or a log: instances, steps and nodes. */
 const targets = ({ topology, inventory }: AppState): readonly ActionTarget[] => [
-  ...topology.services.flatMap(({ name: service }) =>
-    inventory.nodes
-      .filter(({ services }) => services.includes(service))
-      .map(({ name: node }): ActionTarget => ({ kind: 'instance', service, node })),
-  ),
+  ...placedInstances({ topology, inventory }),
   ...topology.firstBoot.steps.flatMap(({ name: step, service }) =>
     inventory.nodes
       .filter(({ services }) => service === undefined || services.includes(service))
@@ -221,8 +209,6 @@ const weightOf = ({ choice }: PaletteEntry): number =>
 /** The state as it would be without the palette. */
 const beneath = (state: AppState): AppState => withUi(state, { palette: undefined });
 
-const found = new WeakMap<AppState, readonly PaletteHit[]>();
-
 /** "@03:10" goes to that time of a recording. */
 const timeHits = (state: AppState, text: string): readonly PaletteHit[] => {
   const ofDayMs = text.startsWith('@') ? parseClock(text.slice(1)) : undefined;
@@ -239,24 +225,20 @@ const timeHits = (state: AppState, text: string): readonly PaletteHit[] => {
 };
 
 /** The entries that match the typed text, best first; empty while the palette is closed. */
-export const paletteHits = (state: AppState): readonly PaletteHit[] => {
+export const paletteHits = oncePerState((state): readonly PaletteHit[] => {
   const { palette } = state.ui;
   if (palette === undefined) return [];
-  const known = found.get(state);
-  if (known !== undefined) return known;
   const under = beneath(state);
   const near = [...keyEntries(under), ...placeEntries(under)];
   // Without a search text, the list would contain every command for every target.
   const far = palette.text.trim() === '' ? [] : elsewhereEntries(under);
   const shown = new Set(near.map(({ id }) => id));
   const entries = [...near, ...far.filter(({ id }) => !shown.has(id))];
-  const hits = [
+  return [
     ...timeHits(state, palette.text.trim()),
     ...search(palette.text, entries, ({ words }) => words, weightOf),
   ];
-  found.set(state, hits);
-  return hits;
-};
+});
 
 /** Index of the selected entry: the first until the cursor moves. */
 export const paletteIndex = (state: AppState): number =>

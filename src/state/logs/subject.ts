@@ -1,17 +1,16 @@
 /** Determines which units' logs, on which nodes, belong to the selected row. */
 
 import type { LogPart } from '../../diagnose/logs/model.ts';
-import { unitLabel } from '../../model/actions/action-name.ts';
+import { targetPhrase, unitLabel } from '../../model/actions/action-name.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import { refOf } from '../../model/resource-ref.ts';
 import { serviceByName, serviceByUnit, stepByName, watchedUnits } from '../../model/topology/graph.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
 import { unitNames, unitsThere } from '../../model/topology/service-units.ts';
-import type { Step, UnitName } from '../../model/topology.ts';
+import type { ServiceName, UnitName } from '../../model/topology.ts';
 import { realNames } from '../../model/unit.ts';
-import { actionRowId, selectedRow, selectedSubject } from '../rows.ts';
+import { selectedAction, selectedSubject } from '../rows.ts';
 import { type AppState, shown, topFrame } from '../state.ts';
-import { targetOf } from '../subjects.ts';
 import type { LogSubject } from './state.ts';
 
 /** Most nodes read at once: each takes another ssh session and another process here. */
@@ -75,7 +74,7 @@ export const searchSubject = ({ inventory: { nodes } }: AppState, text: string):
 
 /** The log of the selected action: the runs that it started where they are known, otherwise the logs of its units. */
 const actionSubject = (state: AppState): LogSubject | undefined => {
-  const action = state.actions.find((other) => actionRowId(other) === selectedRow(state));
+  const action = selectedAction(state);
   if (action === undefined) return undefined;
   const { node } = action.plan.target;
   const on = state.inventory.nodes.filter(({ name }) => name === node);
@@ -93,9 +92,6 @@ const actionSubject = (state: AppState): LogSubject | undefined => {
   return { ...all, parts: all.parts.map((part) => ({ ...part, runs })), isOfRun: runs.length > 0 };
 };
 
-const stepNodes = (state: AppState, step: Step): readonly ClusterNode[] =>
-  state.inventory.nodes.filter((node) => step.service === undefined || node.services.includes(step.service));
-
 /** The log of the selected row, or why it has none. */
 export const logSubjectOf = (state: AppState): LogSubject | string => {
   const found = rowSubject(state);
@@ -108,35 +104,20 @@ export const logSubjectOf = (state: AppState): LogSubject | string => {
 const rowSubject = (state: AppState): LogSubject | undefined => {
   const { topology, inventory } = state;
   if (topFrame(state.ui).view === 'actions') return actionSubject(state);
-  const id = selectedSubject(state);
-  const target = targetOf(id);
-  const on = inventory.nodes.filter(({ name }) => name === target?.node);
-  switch (target?.kind) {
-    case 'instance': {
-      const service = serviceByName(topology, target.service);
-      return service === undefined
-        ? undefined
-        : subject(state, `${target.service} on ${target.node}`, on, () => unitNames(service));
-    }
-    case 'step': {
-      const unit = stepByName(topology, target.step)?.unit;
-      return unit === undefined
-        ? undefined
-        : subject(state, `${target.step} on ${target.node}`, on, () => [unit]);
-    }
-    case 'node':
-      return subject(state, target.node, on, (node) => watchedUnits(topology, node));
-    case undefined:
-      break;
-    default:
-      return target satisfies never;
+  const ref = refOf(selectedSubject(state));
+  const ofService = (name: ServiceName | undefined) =>
+    inventory.nodes.filter(({ services }) => name === undefined || services.includes(name));
+  if (ref?.kind === 'service') {
+    const service = serviceByName(topology, ref.service);
+    return service && subject(state, service.name, ofService(service.name), () => unitNames(service));
   }
-  const ref = refOf(id);
-  const service = ref?.kind === 'service' ? serviceByName(topology, ref.service) : undefined;
-  if (service !== undefined) {
-    const nodes = inventory.nodes.filter(({ services }) => services.includes(service.name));
-    return subject(state, service.name, nodes, () => unitNames(service));
+  if (ref?.kind === 'drift') {
+    const step = stepByName(topology, ref.unit);
+    return step && subject(state, step.name, ofService(step.service), () => [step.unit]);
   }
-  const step = ref?.kind === 'drift' ? stepByName(topology, ref.unit) : undefined;
-  return step && subject(state, step.name, stepNodes(state, step), () => [step.unit]);
+  if (ref === undefined || !('node' in ref)) return undefined;
+  const on = inventory.nodes.filter(({ name }) => name === ref.node);
+  if (ref.kind === 'node') return subject(state, ref.node, on, (node) => watchedUnits(topology, node));
+  const owner = ref.kind === 'step' ? stepByName(topology, ref.step) : serviceByName(topology, ref.service);
+  return owner && subject(state, targetPhrase(ref), on, () => unitNames(owner));
 };

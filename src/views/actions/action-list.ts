@@ -21,8 +21,7 @@ type ActionSummary = {
   /** Of the words. */
   readonly tone: Tone;
   readonly startedAtMs: number;
-  readonly endedAtMs: number | undefined;
-  readonly isEnded: boolean;
+  readonly endedAtMs?: number;
 };
 
 const actionProgress = ({ outcome, phase, startedAtMs, plan }: Action, nowMs: number): string => {
@@ -31,31 +30,28 @@ const actionProgress = ({ outcome, phase, startedAtMs, plan }: Action, nowMs: nu
   return `${formatElapsed(nowMs - startedAtMs)}${about}`;
 };
 
-const summarizeAction = (action: Action, nowMs: number): ActionSummary => ({
-  verdict: actionVerdict(action),
-  name: actionName(action.plan),
-  progress: actionProgress(action, nowMs),
-  words: action.words,
-  tone: actionTone(action),
-  startedAtMs: action.startedAtMs,
-  endedAtMs: action.endedAtMs,
-  isEnded: action.outcome !== undefined,
-});
-
-const summarizeRollout = (rollout: Rollout): ActionSummary => ({
-  verdict: rolloutVerdict(rollout),
-  name: rolloutName(rollout.plan),
-  // The words of one that is done say how many.
-  progress: rollout.state === 'done' ? '' : progressText(rollout),
-  words: rolloutText(rollout),
-  tone: rolloutTone(rollout),
-  startedAtMs: rollout.startedAtMs,
-  endedAtMs: rollout.endedAtMs,
-  isEnded: rollout.endedAtMs !== undefined,
-});
-
-export const summarize = (entry: Entry, nowMs: number): ActionSummary =>
-  entry.kind === 'action' ? summarizeAction(entry.action, nowMs) : summarizeRollout(entry.rollout);
+export const summarize = (entry: Entry, nowMs: number): ActionSummary => {
+  if (entry.kind === 'action') {
+    const { action } = entry;
+    return {
+      ...action,
+      verdict: actionVerdict(action),
+      name: actionName(action.plan),
+      progress: actionProgress(action, nowMs),
+      tone: actionTone(action),
+    };
+  }
+  const { rollout } = entry;
+  return {
+    ...rollout,
+    verdict: rolloutVerdict(rollout),
+    name: rolloutName(rollout.plan),
+    // The words of one that is done say how many.
+    progress: rollout.state === 'done' ? '' : progressText(rollout),
+    words: rolloutText(rollout),
+    tone: rolloutTone(rollout),
+  };
+};
 
 /** False if no action runs and every outcome is acknowledged, and in the actions view, which has all of it. */
 export const hasActionStatus = (state: AppState): boolean =>

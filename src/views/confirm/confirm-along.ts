@@ -3,7 +3,6 @@
 import type { Plan } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { plural } from '../../model/text/durations.ts';
-import type { Topology } from '../../model/topology.ts';
 import type { AppState } from '../../state/state.ts';
 import { type Detail, type Entry, LABEL_COLUMNS, plainWhen, tookText, unitsText } from './entry.ts';
 
@@ -11,7 +10,7 @@ import { type Detail, type Entry, LABEL_COLUMNS, plainWhen, tookText, unitsText 
 const nothingText = ({ effects }: Plan): string =>
   effects === undefined ? 'nothing' : 'only what is named below';
 
-const takesAlong = (plan: Plan, topology: Topology, detail: Detail, columns: number): string => {
+const takesAlong = ({ plan, detail, names }: AlongOf): string => {
   const { length } = plan.takesAlong;
   const took = tookText(plan);
   if (length === 0) return `${nothingText(plan)}${took}`;
@@ -19,16 +18,14 @@ const takesAlong = (plan: Plan, topology: Topology, detail: Detail, columns: num
   const what = plan.units.length > 1 ? 'these' : 'it';
   const why = length === 1 ? `because it requires ${what}` : `because they require ${what}`;
   const tail = `, ${why}${took}`;
-  return `${unitsText(plan.takesAlong, topology, columns - tail.length)}${tail}`;
+  return `${names(plan.takesAlong, tail.length)}${tail}`;
 };
 
 type AlongOf = {
   readonly plan: Plan;
-  readonly topology: Topology;
   readonly detail: Detail;
   /** Lists the units on one line that also has to hold `rest` other characters. */
   readonly names: (units: readonly string[], rest: number) => string;
-  readonly space: number;
 };
 
 const isOne = (units: readonly string[]): boolean => units.length === 1;
@@ -47,11 +44,11 @@ const leavesEntries = ({ plan, names }: AlongOf): readonly Entry[] => {
 
 /** The effect of a restart on the units that require the restarted one. */
 const restartEntries = (of: AlongOf): readonly Entry[] => {
-  const { plan, topology, detail, names, space } = of;
+  const { plan, names } = of;
   // If the rerun unit fails again, systemd does not start the units that require it.
   const isRisky = plan.verb === 'rerun' && plan.takesAlong.length > 0;
   return [
-    { label: 'also restarts', text: takesAlong(plan, topology, detail, space), tone: 'plain' },
+    { label: 'also restarts', text: takesAlong(of), tone: 'plain' },
     ...plainWhen(
       'if it fails',
       isRisky
@@ -73,34 +70,25 @@ const stopEntries = ({ plan, names }: AlongOf): readonly Entry[] => {
   const staysDown = (plan.hazards ?? plan.effects) ? '' : ': it does not start by itself';
   return [
     ...plainWhen('also stops', along.length === 0 ? undefined : `${names(along, tail.length)}${tail}`),
-    {
-      label: 'to undo',
-      text: isWhole ? `bring up ${target.node}${alone}` : `start it${staysDown}`,
-      tone: 'plain',
-    },
+    ...plainWhen('to undo', isWhole ? `bring up ${target.node}${alone}` : `start it${staysDown}`),
   ];
 };
 
 const startEntries = (of: AlongOf): readonly Entry[] => {
   const { plan, names } = of;
   const tail = tookText(plan);
-  const why = ', which it needs';
-  return [
-    plan.starts.length === 0
-      ? { label: 'also starts', text: `${nothingText(plan)}${tail}`, tone: 'plain' }
-      : {
-          label: 'also starts',
-          text: `${names(plan.starts, why.length + tail.length)}${why}${tail}`,
-          tone: 'plain',
-        },
-    ...leavesEntries(of),
-  ];
+  const why = `, which it needs${tail}`;
+  const text =
+    plan.starts.length === 0 ? `${nothingText(plan)}${tail}` : `${names(plan.starts, why.length)}${why}`;
+  return [...plainWhen('also starts', text), ...leavesEntries(of)];
 };
 
-const bringUpEntries = (plan: Plan, topology: Topology, columns: number): readonly Entry[] => {
+const bringUpEntries = ({ plan, names }: AlongOf): readonly Entry[] => {
   const tail = tookText(plan);
-  const names = unitsText(plan.starts, topology, columns - LABEL_COLUMNS - tail.length);
-  return plainWhen('starts', plan.starts.length === 0 ? undefined : `${names}${tail}`);
+  return plainWhen(
+    'starts',
+    plan.starts.length === 0 ? undefined : `${names(plan.starts, tail.length)}${tail}`,
+  );
 };
 
 /** systemd only forgets the job: it neither stops a process that starts, nor revives one that stops. */
@@ -127,6 +115,7 @@ const cancelEntries = ({ plan, names }: AlongOf): readonly Entry[] => {
 };
 
 const THEN = {
+  'reset-failed': 'you can start it again: it does not start by itself',
   reload: 'it reads its configuration again, and runs on',
   'daemon-reload': 'systemd reads all unit files of the node again; nothing restarts',
   enable: 'it starts at boot, but not now; systemd reads all unit files again',
@@ -142,10 +131,9 @@ export const alongEntries = (
   detail: Detail,
   columns: number,
 ): readonly Entry[] => {
-  const { topology } = state;
-  const space = columns - LABEL_COLUMNS;
-  const names = (units: readonly string[], rest: number): string => unitsText(units, topology, space - rest);
-  const of: AlongOf = { plan, topology, detail, names, space };
+  const names = (units: readonly string[], rest: number): string =>
+    unitsText(units, state.topology, columns - LABEL_COLUMNS - rest);
+  const of: AlongOf = { plan, detail, names };
   switch (plan.verb) {
     case 'restart':
     case 'rerun':
@@ -159,14 +147,6 @@ export const alongEntries = (
       return stopEntries(of);
     case 'start':
       return startEntries(of);
-    case 'reset-failed':
-      return [{ label: 'then', text: 'you can start it again: it does not start by itself', tone: 'plain' }];
-    case 'reload':
-    case 'daemon-reload':
-    case 'enable':
-    case 'disable':
-    case 'thaw':
-      return plainWhen('then', THEN[plan.verb]);
     case 'kill':
       return [
         ...plainWhen('then', THEN.kill),
@@ -175,8 +155,8 @@ export const alongEntries = (
     case 'cancel':
       return cancelEntries(of);
     case 'bring-up':
-      return bringUpEntries(plan, topology, columns);
+      return bringUpEntries(of);
     default:
-      return plan.verb satisfies never;
+      return plainWhen('then', THEN[plan.verb]);
   }
 };

@@ -11,7 +11,15 @@ import { maintenanceRequest } from '../../state/maintenance.ts';
 import type { AppState, Dialog, MaintenanceDialog, SteerDialog, Why } from '../../state/state.ts';
 import { width, wrap } from '../text.ts';
 import { entriesOf } from './confirm-entries.ts';
-import { type Detail, type Entry, inReadingOrder, isAskedFor, LABEL_COLUMNS, NARROW } from './entry.ts';
+import {
+  type Detail,
+  type Entry,
+  inReadingOrder,
+  isAskedFor,
+  LABEL_COLUMNS,
+  NARROW,
+  plainWhen,
+} from './entry.ts';
 import { rolloutEntries } from './rollout-entries.ts';
 
 type EntryPage = {
@@ -145,11 +153,7 @@ const maintenanceEntries = (dialog: MaintenanceDialog): readonly Entry[] => {
   const what = scopes.every(({ runs }) => runs) ? 'this failure, not the next one' : 'its faults';
   return [
     { label: 'silences', text: `${what}; never a lost quorum or service`, tone: 'plain' },
-    {
-      label: 'lasts',
-      text: `${formatAge(forMs)}; for another time, type it first: 3h kernel`,
-      tone: 'plain',
-    },
+    ...plainWhen('lasts', `${formatAge(forMs)}; for another time, type it first: 3h kernel`),
   ];
 };
 

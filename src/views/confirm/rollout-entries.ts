@@ -7,7 +7,7 @@ import { plannedSteps } from '../../act/plan/steps.ts';
 import { saferThanAll } from '../../diagnose/next-steps/alternatives.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { PlannedStep, RolloutPlan, StepRole } from '../../model/rollout.ts';
+import type { PlannedStep, RolloutPlan } from '../../model/rollout.ts';
 import { formatAge, formatElapsed, plural, sentenceList } from '../../model/text/durations.ts';
 import { listNames } from '../../model/text/name-lists.ts';
 import type { Topology } from '../../model/topology.ts';
@@ -37,22 +37,15 @@ import {
 
 const NAMED_MAX = 12;
 
-const ROLES: Readonly<Record<StepRole, string>> = {
-  down: ' down',
-  alone: ' isolated leader',
-  follower: ' follower',
-  leader: ' leader',
-  plain: '',
-};
-
 /** "1 node02 follower  2 node03 follower  3 node01 leader, last"; targets that run side by side share a number. */
 const orderText = (plan: RolloutPlan): string => {
   const { steps, gated, batch } = plan;
   const named = steps.slice(0, NAMED_MAX);
   const one = ({ plan: { target }, role, stage }: PlannedStep, index: number): string => {
     const number = gated ? `${stage ?? Math.floor(index / batch) + 1} ` : '';
+    const hasRole = plan.verb === 'fix' ? role === 'leader' : role !== 'plain';
     const last = gated && role === 'leader' && index === steps.length - 1 ? ', last' : '';
-    return `${number}${stepLabel(plan, target)}${plan.verb === 'fix' && role !== 'leader' ? '' : ROLES[role]}${last}`;
+    return `${number}${stepLabel(plan, target)}${hasRole ? ` ${role === 'alone' ? 'isolated leader' : role}` : ''}${last}`;
   };
   const more = steps.length - named.length;
   const all = [...named.map(one), ...(more > 0 ? [`${more} more`] : [])];
@@ -119,15 +112,10 @@ const batchText = (plan: RolloutPlan): string => {
 const alongEntry = ({ steps, verb }: RolloutPlan, topology: Topology, space: number): readonly Entry[] => {
   const units = [...new Set(steps.flatMap(({ plan }) => plan.takesAlong))];
   const tail = ' there, because they require it';
+  const label = verb === 'kill' ? 'may stop' : verb === 'stop' ? 'also stops' : 'also restarts';
   return units.length === 0
     ? []
-    : [
-        {
-          label: verb === 'kill' ? 'may stop' : verb === 'stop' ? 'also stops' : 'also restarts',
-          text: `${unitsText(units, topology, space - tail.length)}${tail}`,
-          tone: 'plain',
-        },
-      ];
+    : plainWhen(label, `${unitsText(units, topology, space - tail.length)}${tail}`);
 };
 
 /** The entries in reading order. Brief ones may not all fit, and come in the order of their importance. */
@@ -144,11 +132,7 @@ export const rolloutEntries = (
   const doings = [...foreignActionTexts(plans, cluster.atMs), ...acts];
   const recent = listed('recent', doings.slice(0, isBrief ? 1 : 2), 'degraded');
   const order: Entry = { label: 'order', text: orderText(plan), tone: 'plain' };
-  const pace: Entry = {
-    label: 'pace',
-    text: plan.why === '' ? batchText(plan) : `${batchText(plan)}; ${plan.why}`,
-    tone: 'plain',
-  };
+  const pace = plainWhen('pace', plan.why === '' ? batchText(plan) : `${batchText(plan)}; ${plan.why}`);
   const gate = plainWhen('gate', plan.gated && plan.steps.length > 1 ? gateText(plan, detail) : undefined);
   const reasons = [...Map.groupBy(plan.leftOut, ({ why }) => why)].map(
     ([why, all]) => `${listNames(all.map(({ target }) => targetName(target)))}: ${why}`,
@@ -193,7 +177,7 @@ export const rolloutEntries = (
         ...users,
         ...quorum,
         order,
-        ...(detail === 'full' ? [pace] : []),
+        ...(detail === 'full' ? pace : []),
         ...end,
         ...runs,
         ...skips,

@@ -6,20 +6,12 @@ import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { InstanceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import { isLinkUp } from '../../model/lookup.ts';
 import type { LogLine } from '../../model/observation.ts';
 import { isFailing } from '../../model/unit.ts';
 import { shown } from '../../state/state.ts';
 import { LogTail, MissingLog } from '../log-tail.tsx';
-import {
-  clockNotes,
-  instanceLog,
-  isLinkUp,
-  journalOf,
-  logOf,
-  logSkewMs,
-  logTime,
-  logTone,
-} from '../log-words.ts';
+import { clockNotes, instanceLog, journalOf, logOf, logSkewMs, logTime, logTone } from '../log-words.ts';
 import { Stack } from '../parts/boxes.tsx';
 import { Section } from '../parts/page.tsx';
 import { Cell, Paragraph } from '../parts/text.tsx';
@@ -47,7 +39,7 @@ type Props = { readonly title: string; readonly node: NodeName; readonly log: re
 export const LogSection = ({ title, node, log }: Props) => {
   const state = useAppState();
   const { columns } = useViewport();
-  if (log.length === 0 && !isLinkUp(state, node)) return null;
+  if (log.length === 0 && !isLinkUp(shown(state), node)) return null;
   const journal = journalOf(state, node);
   const [clock] = clockNotes(node, logSkewMs(state, node));
   // Equal lines may follow each other, so only its place tells a line from the others.

@@ -6,20 +6,22 @@ import { loadFault, skipAdvice } from '../../model/load-faults.ts';
 import type { NodeUnits, TriggerUnit, UnitFacts } from '../../model/observation.ts';
 import { formatAge, plural } from '../../model/text/durations.ts';
 import { isUserUnit, systemctlText, userUnit } from '../../model/topology/service-units.ts';
-import { hasFailed, isArmed, isChosenAtBoot, isIdle, skippedBy, wasDropped } from '../../model/unit.ts';
+import {
+  elapsedOnNode,
+  hasFailed,
+  isArmed,
+  isChosenAtBoot,
+  isIdle,
+  skippedBy,
+  wasDropped,
+} from '../../model/unit.ts';
 import type { AppState } from '../../state/state.ts';
 
-/** How long the unit has been in its state, by the node's monotonic clock: its wall clock may be wrong. */
-const sinceText = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): string => {
-  const { monotonicMs } = snapshot;
-  const at = unit.stateChangeMs ?? unit.activeEnterMs;
-  if (monotonicMs === undefined || at === undefined || at === 0) return '';
-  return ` for ${formatAge(monotonicMs - at + (nowMs - snapshot.atMs))}`;
+/** "active (running) for 3 h", by the node's monotonic clock: its wall clock may be wrong. */
+export const activeText = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): string => {
+  const ms = elapsedOnNode(snapshot, unit.stateChangeMs ?? unit.activeEnterMs, nowMs);
+  return `${unit.active} (${unit.sub})${ms === undefined ? '' : ` for ${formatAge(ms)}`}`;
 };
-
-/** "active (running) for 3 h" */
-export const activeText = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): string =>
-  `${unit.active} (${unit.sub})${sinceText(unit, snapshot, nowMs)}`;
 
 export const exitText = (unit: UnitFacts): string => {
   const words = resultText(unit);

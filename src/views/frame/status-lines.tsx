@@ -28,11 +28,11 @@ export const ActionStatus = () => {
   const [entry, ...others] = openEntries(state);
   if (entry === undefined || !hasActionStatus(state)) return null;
 
-  const { verdict, name, progress, tone, isEnded, words: all } = summarize(entry, state.nowMs);
+  const { verdict, name, progress, tone, endedAtMs, words: all } = summarize(entry, state.nowMs);
   // The command is not repeated: it was in the confirmation, and is in the actions view.
   const words = entry.kind === 'action' && entry.action.phase === 'running' ? 'command running' : all;
   const more = others.length > 0 && `+${others.length} more`;
-  const canDismiss = isEnded && state.ui.stack.length === 1;
+  const canDismiss = endedAtMs !== undefined && state.ui.stack.length === 1;
   const hints = compact
     ? []
     : [more, canDismiss && backKey && `${backKey} dismisses`, actionsKey && `${actionsKey} actions`];

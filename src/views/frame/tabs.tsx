@@ -5,7 +5,7 @@ import type { Theme } from '../../hooks/screen/theme.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { targetName } from '../../model/actions/action-name.ts';
+import { subjectName } from '../../model/cause.ts';
 import { refOf } from '../../model/resource-ref.ts';
 import { nextStepsOf } from '../../state/derived.ts';
 import { bindingsOf } from '../../state/keys/bindings.ts';
@@ -18,29 +18,16 @@ import { width } from '../text.ts';
 
 type Tab = { readonly label: string; readonly isOpen: boolean };
 
-const subjectName = (id: ResourceId): string => {
+const pageName = (id: ResourceId): string => {
   const ref = refOf(id);
-  switch (ref?.kind) {
-    case 'service':
-      return ref.service;
-    case 'instance':
-    case 'node':
-      return targetName(ref);
-    case 'step':
-      return `step ${targetName(ref)}`;
-    default:
-      return id.replace(':', ' ');
-  }
+  if (ref === undefined || !('node' in ref || ref.kind === 'service')) return id.replace(':', ' ');
+  return ref.kind === 'step' ? `step ${subjectName(ref)}` : subjectName(ref);
 };
 
 /** Name of a view on the stack: the subject of a page without its kind, or the view's own name. */
 const nameOf = ({ view, subject }: ViewState): string => {
   if (view === 'remote-page') return 'files';
-  return view === 'what-if'
-    ? 'what if'
-    : subject === undefined || !isPage(view)
-      ? view
-      : subjectName(subject);
+  return view === 'what-if' ? 'what if' : subject === undefined || !isPage(view) ? view : pageName(subject);
 };
 
 /** What narrows or explains the current list; empty if nothing does. */

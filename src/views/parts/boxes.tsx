@@ -1,7 +1,7 @@
 /** The boxes that views are laid out with. */
 import { Box, type BoxProps, Text } from 'ink';
 import { type ComponentProps, type ReactNode, useMemo } from 'react';
-import type { BarTone, Theme, Tone } from '../../hooks/screen/theme.ts';
+import type { BarTone, Theme } from '../../hooks/screen/theme.ts';
 import { ThemeContext, useTheme } from '../../hooks/use-theme.ts';
 import { useSize, useViewport, ViewportContext } from '../../hooks/use-viewport.ts';
 
@@ -60,10 +60,10 @@ export const Bar = ({
   );
 };
 
-const borderOf = ({ border, styles }: Theme, tone: Tone = 'faint'): BoxProps => ({
+const borderOf = ({ border, styles }: Theme): BoxProps => ({
   borderStyle: border,
-  borderColor: styles[tone].color,
-  borderDimColor: styles[tone].dimColor,
+  borderColor: styles.faint.color,
+  borderDimColor: styles.faint.dimColor,
 });
 
 const Line = (box: BoxProps) => (
@@ -94,11 +94,11 @@ export const Rule = ({ children, right }: RuleProps) => (
   </Row>
 );
 
-type PanelProps = Props & { readonly title?: ReactNode; readonly tone?: Tone };
+type PanelProps = Props & { readonly title?: ReactNode };
 
-/** A box with a border in this tone. The title stands in the top border. */
-export const Panel = ({ title, tone, children, ...box }: PanelProps) => (
-  <Stack {...borderOf(useTheme(), tone)} {...box}>
+/** A box with a border. The title stands in the top border. */
+export const Panel = ({ title, children, ...box }: PanelProps) => (
+  <Stack {...borderOf(useTheme())} {...box}>
     {title && (
       <Row position="absolute" top={-1} left={1} right={1}>
         {title}

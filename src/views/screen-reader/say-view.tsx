@@ -14,7 +14,7 @@ import { paletteHits, paletteIndex } from '../../state/keys/palette.ts';
 import { replaceTop, withUi } from '../../state/outcome.ts';
 import { selectedRollout } from '../../state/rollouts.ts';
 import { rowText } from '../../state/row-text.ts';
-import { instanceOfSubject, rowIds, selectedRow, selectedSubject } from '../../state/rows.ts';
+import { instanceOfSubject, rowIds, selectedAction, selectedRow, selectedSubject } from '../../state/rows.ts';
 import { type AppState, type Dialog, scrolls, shown, topFrame } from '../../state/state.ts';
 import { targetOf } from '../../state/subjects.ts';
 import { PromptRows, Title } from '../confirm/confirm.tsx';
@@ -38,8 +38,8 @@ const spoken = (node: ReactNode, state: AppState, size: Partial<Size> = {}): rea
 const sayLines = (lines: readonly string[]): readonly string[] =>
   lines.map((line) => asciiOnly(screenReaderLine(line), true)).filter((line) => line !== '');
 
-const actionRowText = (state: AppState, id: string | undefined): string | undefined => {
-  const action = state.actions.find((one) => `action:${one.id}` === id);
+const actionRowText = (state: AppState): string | undefined => {
+  const action = selectedAction(state);
   if (action !== undefined) return `${actionName(action.plan)}, ${action.words}`;
   const rollout = selectedRollout(state);
   return rollout && `${rolloutName(rollout.plan)}, ${rollout.words}`;
@@ -49,7 +49,7 @@ const selectedText = (state: AppState): string => {
   const { view, column } = topFrame(state.ui);
   const id = selectedRow(state);
   if (refOf(id)?.kind === 'summary') return 'the rest is ok';
-  const own = view === 'actions' ? actionRowText(state, id) : undefined;
+  const own = view === 'actions' ? actionRowText(state) : undefined;
   // In the nodes view, the cursor may be on one of the row's services.
   const cell =
     view === 'nodes' && column !== undefined && refOf(id)?.kind === 'node' ? cellText(state) : undefined;

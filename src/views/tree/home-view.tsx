@@ -1,4 +1,5 @@
 /** The home view: the tree, the hosts, log and changes below it and, in a wide terminal, a page beside it. */
+
 import { Box } from 'ink';
 import type { PropsWithChildren, ReactNode } from 'react';
 import { isTrouble } from '../../history/incident/troubled-times.ts';
@@ -8,6 +9,7 @@ import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { InstanceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import { isLinkUp } from '../../model/lookup.ts';
 import { refOf } from '../../model/resource-ref.ts';
 import { keyLabel } from '../../state/keys/bindings.ts';
 import { needsRecording } from '../../state/keys/conditions.ts';
@@ -18,7 +20,6 @@ import { RecentEvents, recentEvents } from '../events/events-view.tsx';
 import { Fleet } from '../fleet/fleet-view.tsx';
 import { HourTable } from '../host-hour.tsx';
 import { LogTail } from '../log-tail.tsx';
-import { isLinkUp } from '../log-words.ts';
 import { Panel, Region, Rule, Stack } from '../parts/boxes.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
 import { Preview } from '../parts/page.tsx';
@@ -96,7 +97,7 @@ const BelowTree = () => {
   const nodes = nodesOf(state, instances);
   const { facts, cluster } = shown(state);
   // Without ssh, nothing is known of a host or its logs.
-  if (!nodes.some((node) => isLinkUp(state, node) || facts.hosts.has(node))) return <RecentChanges />;
+  if (!nodes.some((node) => isLinkUp(shown(state), node) || facts.hosts.has(node))) return <RecentChanges />;
   const hasBoth = rows >= 2 * PANE_MIN_ROWS;
   if (!hasBoth && cluster.causes.length === 0) return <RecentChanges />;
   const hostRows = nodes.length + 2;

@@ -16,7 +16,7 @@ import { useCluster } from '../../hooks/use-cluster.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { unitLabel } from '../../model/actions/action-name.ts';
+import { targetPhrase, unitLabel } from '../../model/actions/action-name.ts';
 import { plural } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
@@ -118,18 +118,10 @@ const WEIGHT: Readonly<Record<StopSeverity, string>> = {
   harm: 'harm',
 };
 
-const pageTitle = (stop: Stop): string => {
-  switch (stop.kind) {
-    case 'instance':
-      return `What if ${stop.service} on ${stop.node} stopped?`;
-    case 'service':
-      return `What if ${stop.service} stopped everywhere?`;
-    case 'node':
-      return `What if ${stop.node} stopped?`;
-    default:
-      return stop satisfies never;
-  }
-};
+const pageTitle = (stop: Stop): string =>
+  stop.kind === 'service'
+    ? `What if ${stop.service} stopped everywhere?`
+    : `What if ${targetPhrase(stop)} stopped?`;
 
 const standingAfter = (change: QuorumChange): readonly [string, Tone] => {
   const { was, becomes } = change;

@@ -1,10 +1,18 @@
 /** Keys that change the cluster, after a confirmation. */
 
+import type { Verb } from '../../../model/actions/verbs.ts';
 import { MAIN_VIEWS } from '../../main-views.ts';
 import { maintenanceDialog } from '../../maintenance.ts';
 import { verbAtBoot } from '../../rollouts.ts';
 import { type Binding, LISTS } from '../binding.ts';
 import { needsCutOff, needsFix, needsOwnStep, needsShell, needsTarget } from '../conditions.ts';
+
+/** The key of a verb: it is off in read-only mode, and where the verb has no target. */
+const verbKey = (key: Binding & { readonly command: Verb }): Binding => ({
+  ...key,
+  risk: true,
+  enabled: needsTarget(key.command),
+});
 
 export const ACTING_KEYS: readonly Binding[] = [
   {
@@ -17,47 +25,39 @@ export const ACTING_KEYS: readonly Binding[] = [
     footer: 'live',
     enabled: needsFix,
   },
-  {
+  verbKey({
     chords: ['r'],
     command: 'restart',
     scopes: [...LISTS, 'detail'],
     title: 'restart',
     help: 'Restart the selected service. On the row of a service: its failing nodes, or all of them, one at a time. On the row of a node: its failing service, or all its services. Asks first.',
-    risk: true,
     footer: true,
-    enabled: needsTarget('restart'),
-  },
-  {
+  }),
+  verbKey({
     chords: ['r'],
     command: 'restart',
     scopes: ['first-boot'],
     title: 'restart',
     help: 'Restart the selected service. On the row of a node: its failing service. Asks first.',
-    risk: true,
     footer: 'live',
-    enabled: needsTarget('restart'),
-  },
-  {
+  }),
+  verbKey({
     chords: ['R'],
     command: 'rerun',
     scopes: [...LISTS, 'first-boot', 'detail'],
     title: 'rerun',
     help: 'Run a failed first-boot step or service again. Asks first.',
-    risk: true,
     footer: 'live',
-    enabled: needsTarget('rerun'),
-  },
-  {
+  }),
+  verbKey({
     chords: ['u'],
     command: 'bring-up',
     scopes: [...LISTS, 'first-boot', 'detail'],
     title: 'bring up',
     short: 'bring up',
     help: 'Start every service that should run on this node and is down. Asks first.',
-    risk: true,
     footer: 'live',
-    enabled: needsTarget('bring-up'),
-  },
+  }),
   {
     chords: ['S'],
     command: 'shell',
@@ -81,46 +81,38 @@ export const ACTING_KEYS: readonly Binding[] = [
 
 /** Less frequent actions: the footer shows them only where space is left. */
 export const SELDOM_KEYS: readonly Binding[] = [
-  {
+  verbKey({
     chords: ['s'],
     command: 'start',
     scopes: [...LISTS, 'first-boot', 'detail'],
     title: 'start',
     help: 'Start the selected service or step, or all services of the node that are down. Clears their failed state first. Asks first.',
-    risk: true,
     footer: 'live',
-    enabled: needsTarget('start'),
-  },
-  {
+  }),
+  verbKey({
     chords: ['x'],
     command: 'stop',
     scopes: [...LISTS, 'first-boot', 'detail'],
     title: 'stop',
     help: 'Stop the selected service, or all services of the node, and every service that requires them. Asks first.',
-    risk: true,
     footer: 'live',
-    enabled: needsTarget('stop'),
-  },
-  {
+  }),
+  verbKey({
     chords: ['c'],
     command: 'reset-failed',
     scopes: ['tree', 'nodes', 'events', 'units', 'first-boot', 'detail'],
     title: 'reset failed',
     short: 'reset',
     help: 'Clear the failed state of the selected service or step, or of the whole node (systemctl reset-failed). Asks first.',
-    risk: true,
     footer: 'live',
-    enabled: needsTarget('reset-failed'),
-  },
-  {
+  }),
+  verbKey({
     chords: ['e'],
     command: 'reload',
     scopes: [...LISTS, 'detail'],
     title: 'reload',
     help: 'Let the selected service read its configuration again. On the row of a service: all its nodes, one at a time, until one fails. Asks first.',
-    risk: true,
-    enabled: needsTarget('reload'),
-  },
+  }),
   {
     chords: ['E'],
     command: 'enable-or-disable',
@@ -130,51 +122,41 @@ export const SELDOM_KEYS: readonly Binding[] = [
     risk: true,
     enabled: (state) => needsTarget(verbAtBoot(state))(state),
   },
-  {
+  verbKey({
     chords: [],
     command: 'enable',
     scopes: [...LISTS, 'detail'],
     title: 'enable',
     help: 'Let the selected service start at boot. Asks first.',
-    risk: true,
-    enabled: needsTarget('enable'),
-  },
-  {
+  }),
+  verbKey({
     chords: [],
     command: 'disable',
     scopes: [...LISTS, 'detail'],
     title: 'disable',
     help: 'Keep the selected service from starting at boot. Asks first.',
-    risk: true,
-    enabled: needsTarget('disable'),
-  },
-  {
+  }),
+  verbKey({
     chords: ['K'],
     command: 'kill',
     scopes: [...LISTS, 'detail'],
     title: 'kill',
     help: 'End all processes of the selected service with SIGKILL. Asks first.',
-    risk: true,
-    enabled: needsTarget('kill'),
-  },
-  {
+  }),
+  verbKey({
     chords: [],
     command: 'thaw',
     scopes: [...LISTS, 'detail'],
     title: 'thaw',
     help: 'Let the selected service go on, if it is frozen or suspended. Asks first.',
-    risk: true,
-    enabled: needsTarget('thaw'),
-  },
-  {
+  }),
+  verbKey({
     chords: [],
     command: 'daemon-reload',
     scopes: [...LISTS, 'detail'],
     title: 'daemon-reload',
     help: 'Let systemd read its unit files again, on the selected node or on the nodes of the selected service. Asks first.',
-    risk: true,
-    enabled: needsTarget('daemon-reload'),
-  },
+  }),
   {
     chords: ['m'],
     command: 'maintenance',

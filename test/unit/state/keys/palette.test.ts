@@ -161,10 +161,10 @@ describe('the command palette', () => {
   it('moves with the arrow keys, and selects the first entry again after every letter', () => {
     const { store } = opened('healthy');
     press(store, ['down', 'tab', 'up', 'down']);
-    expect(paletteIndex(store.getState())).toBe(9);
+    expect(paletteIndex(store.getState())).toBe(2);
     type(store, 'i');
     expect(paletteIndex(store.getState())).toBe(0);
-    for (let times = 0; times < 60; times += 1) press(store, ['down']);
+    for (let times = 0; times < paletteHits(store.getState()).length; times += 1) press(store, ['down']);
     expect(paletteIndex(store.getState())).toBe(paletteHits(store.getState()).length - 1);
     press(store, ['esc']);
     expect(isOpen(store)).toBe(false);
