@@ -214,7 +214,7 @@ export type AppEvent =
    * still be typing into the program that ended.
    */
   | { readonly kind: 'returned'; readonly isSudden?: boolean }
-  /** The keyboard has been quiet for as long as the state requires (quiet.ts), counted from the last draw. */
+  /** The keyboard has been quiet for as long as the state requires (`awaitedQuiet`), counted from the last draw. */
   | { readonly kind: 'quiet' }
   /** The previous Esc was the first byte of another key; `before` is the state before that Esc. */
   | { readonly kind: 'esc-undone'; readonly before: AppState }

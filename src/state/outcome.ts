@@ -15,10 +15,15 @@ export const withUi = (state: AppState, change: Partial<Ui>): AppState => ({
   ui: { ...state.ui, ...change },
 });
 
-export const replaceTop = (ui: Ui, frame: ViewState): Ui['stack'] => {
-  const [first, ...rest] = ui.stack;
-  return rest.length === 0 ? [frame] : [first, ...rest.slice(0, -1), frame];
-};
+/** Opens a view on top of the present one. */
+export const push = (state: AppState, frame: ViewState): AppState =>
+  withUi(state, { stack: [...state.ui.stack, frame], pageLines: 0 });
+
+/** The stack without its top view. The home view stays. */
+export const withoutTop = ({ stack: [home, ...above] }: Ui): Ui['stack'] => [home, ...above.slice(0, -1)];
+
+export const replaceTop = (ui: Ui, frame: ViewState): Ui['stack'] =>
+  ui.stack.length === 1 ? [frame] : [...withoutTop(ui), frame];
 
 /** The same state if nothing has changed. */
 export const withBodySize = (state: AppState, { bodyRows, compact, roomy = false }: BodySize): AppState => {

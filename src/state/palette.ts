@@ -1,13 +1,14 @@
 /** Runs the entry chosen in the palette: goes to its row, or sends the same command that a key sends. */
+
 import { refOf } from '../model/resource-ref.ts';
 import { serviceByName } from '../model/topology/graph.ts';
 import type { ServiceName } from '../model/topology.ts';
 import type { Choice, Command } from './events.ts';
 import { selectId } from './move.ts';
-import { type Outcome, replaceTop, withoutEffects, withUi } from './outcome.ts';
+import { type Outcome, push, replaceTop, withoutEffects, withUi } from './outcome.ts';
 import { rowIds } from './rows.ts';
 import { parentOf } from './selection.ts';
-import { back, push, show, unsorted } from './stack.ts';
+import { back, show, unsorted } from './stack.ts';
 import { type AppState, frameOf, type ResourceId, topFrame, type ViewId } from './state.ts';
 import { runCommand } from './ui-reduce.ts';
 import { withFold } from './unfolded.ts';

@@ -1,9 +1,8 @@
 /** Opens the page whose lines are read from the nodes on demand. */
 
 import type { RemotePageKind, RemotePageRequest } from '../model/remote-page.ts';
-import { type Outcome, withoutEffects } from './outcome.ts';
+import { type Outcome, push, withoutEffects } from './outcome.ts';
 import { selectedSubject } from './rows.ts';
-import { push } from './stack.ts';
 import { type AppState, frameOf } from './state.ts';
 import { stopOf } from './what-if.ts';
 

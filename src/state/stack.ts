@@ -1,4 +1,5 @@
 /** Manages the views: which have a tab, how they open and close, and where the cursor was in each. */
+
 import { refOf } from '../model/resource-ref.ts';
 import { isBootOver } from '../model/unit.ts';
 import { noteEnds } from './actions.ts';
@@ -6,7 +7,7 @@ import { toggledBoot } from './boot.ts';
 import { MAIN_VIEWS, type MainView } from './main-views.ts';
 import { dropMarks } from './marks.ts';
 import { moveColumn } from './move.ts';
-import { replaceTop, withUi } from './outcome.ts';
+import { push, replaceTop, withoutTop, withUi } from './outcome.ts';
 import { selectedGroup, selectedRow, selectedSubject } from './rows.ts';
 import {
   type AppState,
@@ -17,14 +18,8 @@ import {
   topFrame,
   type Ui,
   type ViewId,
-  type ViewState,
 } from './state.ts';
 import { stopOf } from './what-if.ts';
-
-export const push = (state: AppState, frame: ViewState): AppState => {
-  const [first, ...rest] = state.ui.stack;
-  return withUi(state, { stack: [first, ...rest, frame], pageLines: 0 });
-};
 
 export const open = (state: AppState): AppState => {
   const group = selectedGroup(state);
@@ -76,11 +71,7 @@ export const back = (before: AppState): AppState => {
   const top = rest.at(-1);
   const state = top === undefined || top.view === 'actions' ? noteEnds(before) : before;
   if (top !== undefined) {
-    return withUi(state, {
-      stack: [first, ...rest.slice(0, -1)],
-      remembered: rememberedRows(state.ui),
-      pageLines: 0,
-    });
+    return withUi(state, { stack: withoutTop(state.ui), remembered: rememberedRows(state.ui), pageLines: 0 });
   }
   if (state !== before) return state;
   if (state.ui.marks.size > 0) return dropMarks(state);

@@ -5,16 +5,18 @@ import type { ActionRequest } from '../model/action.ts';
 import { actionName } from '../model/actions/action-name.ts';
 import { isVerb, type Verb } from '../model/actions/verbs.ts';
 import { pick } from '../model/pick.ts';
+import { sentenceList } from '../model/text/durations.ts';
 import { confirm, editDialog, giveReason, turnDialog, UNSEEN, whyOf } from './dialog.ts';
 import type { Command, Destination } from './events.ts';
+import { HOST_FIGURES, hostFigures, instanceFiguresOf, UNIT_FIGURES } from './figures.ts';
 import { liveBindings } from './keys/bindings.ts';
 import { editSearch, runLogsCommand } from './logs/reduce.ts';
 import { MAIN_VIEWS, type MainView } from './main-views.ts';
 import { maintenanceDialog } from './maintenance.ts';
 import { toggleMarks } from './marks.ts';
-import { fold, move, moveColumn, pageStep, toFirst } from './move.ts';
+import { fold, move, moveColumn, pageStep, selectId, toFirst } from './move.ts';
 import { goToNextProblem } from './next-problem.ts';
-import { type Outcome, withoutEffects, withUi } from './outcome.ts';
+import { type Outcome, replaceTop, withoutEffects, withUi } from './outcome.ts';
 import { isOwnKey, type OwnKey, runOwn } from './own-commands.ts';
 import { openRemotePage } from './remote-page.ts';
 import { resolveShellNode } from './resolve-target.ts';
@@ -29,8 +31,7 @@ import {
   verbAtBoot,
 } from './rollouts.ts';
 import { rowText } from './row-text.ts';
-import { nodeToWatch, selectedAction, selectedEvent, selectedQueued, selectedStep } from './rows.ts';
-import { sortByNext } from './sort.ts';
+import { nodeToWatch, rowIds, selectedAction, selectedEvent, selectedQueued, selectedStep } from './rows.ts';
 import {
   back,
   explainKeys,
@@ -42,7 +43,7 @@ import {
   unsorted,
   visibleViews,
 } from './stack.ts';
-import { type AppState, type SteerDialog, topFrame, type ViewId } from './state.ts';
+import { type AppState, type Figure, type SteerDialog, topFrame, type ViewId } from './state.ts';
 import { runUnitsCommand } from './unit-commands.ts';
 
 /** Longest text of a filter or a search. */
@@ -252,6 +253,30 @@ const editText = (state: AppState, edit: (text: string) => string): AppState => 
   if (state.logs?.search.typing === true) return editSearch(state, edit);
   if (!filter.editing) return state;
   return withUi(state, { filter: { ...filter, text: edit(filter.text) } });
+};
+
+/**
+ * Sorts the tree or the nodes by their next column. A column without any figure is passed over, and a notice says so.
+ * After the last one, the view is as at first.
+ */
+const sortByNext = (state: AppState): Outcome => {
+  const frame = topFrame(state.ui);
+  const isTree = frame.view === 'tree';
+  const order: readonly Figure[] = isTree ? UNIT_FIGURES : HOST_FIGURES;
+  const all = isTree
+    ? [...instanceFiguresOf(state).values()]
+    : state.inventory.nodes.map(({ name }) => hostFigures(state, name));
+  const later = frame.sort === undefined ? order : order.slice(order.indexOf(frame.sort) + 1);
+  const sort = later.find((name) => all.some((figures) => figures[name] !== undefined));
+  const passed = sort === undefined ? later : later.slice(0, later.indexOf(sort));
+  const next = { ...frame, sort, anchor: undefined, column: undefined, scroll: 0 };
+  const sorted = withUi(state, { stack: replaceTop(state.ui, next) });
+  return {
+    // The cursor stays with its row when the order changes, so that a key never acts on another one.
+    state: sort === undefined ? sorted : selectId(sorted, rowIds(sorted, next)[0]),
+    effects: [],
+    ...(passed.length > 0 && { notice: `no figures for ${sentenceList(passed, 'or')}` }),
+  };
 };
 
 /** Among the events, the selected one is meant; otherwise the last one. */

@@ -3,18 +3,16 @@
 import type { Stop, WhatIf } from '../diagnose/what-if/model.ts';
 import { whatIf } from '../diagnose/what-if/what-if.ts';
 import { subjectName } from '../model/cause.ts';
+import { instanceAt } from '../model/lookup.ts';
 import { refOf } from '../model/resource-ref.ts';
 import { oncePer, shownCluster } from './derived.ts';
-import { instanceOfSubject } from './rows.ts';
 import { type AppState, type ResourceId, shown } from './state.ts';
 
 /** The stop of an existing instance, service or node; undefined for anything else. */
 export const stopOf = (state: AppState, id: ResourceId | undefined): Stop | undefined => {
-  if (id === undefined) return undefined;
   const now = shown(state);
-  const instance = instanceOfSubject(now, id);
-  if (instance !== undefined) return { kind: 'instance', service: instance.service, node: instance.node };
   const ref = refOf(id);
+  if (ref?.kind === 'instance') return instanceAt(now.cluster, ref) && ref;
   if (ref?.kind === 'service' && now.cluster.services.has(ref.service)) return ref;
   return ref?.kind === 'node' && now.cluster.nodes.has(ref.node) ? ref : undefined;
 };

@@ -8,12 +8,9 @@ import type { AppState, ConfigStatus, Notice, Reloaded } from '../state/state.ts
 export const keptText = ({ problems: [first] }: Extract<ConfigStatus, { readonly kind: 'bad' }>): string =>
   `old configuration kept: ${first === undefined ? 'it is wrong' : problemLine(first)}`;
 
-const waitingText = ({ until }: Extract<ConfigStatus, { readonly kind: 'waiting' }>): string =>
-  `the new configuration takes effect when ${until}`;
-
 /** Status text for a changed configuration that is not active. */
 export const configStatusText = (status: ConfigStatus): string =>
-  status.kind === 'bad' ? keptText(status) : waitingText(status);
+  status.kind === 'bad' ? keptText(status) : `the new configuration takes effect when ${status.until}`;
 
 /**
  * The reply to an operator who had the configuration read. There is none for a new configuration that applies: every

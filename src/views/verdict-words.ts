@@ -91,25 +91,16 @@ export const actionTone = (action: Action): Tone => {
   return verdict === 'ok' || verdict === 'down' ? verdict : 'plain';
 };
 
+const ROLLOUT_VERDICTS = { running: 'starting', gate: 'starting', paused: 'degraded', done: 'ok' } as const;
+
 /** The verdict whose mark a rollout gets. */
 export const rolloutVerdict = ({ state, steps }: Rollout): Verdict => {
-  switch (state) {
-    case 'running':
-    case 'gate':
-      return 'starting';
-    case 'paused':
-      return 'degraded';
-    case 'done':
-      return 'ok';
-    case 'stopped':
-      // A rollout that was ended by hand, or refused before anything ran, has broken nothing.
-      return steps.some((step) => step.state === 'ended' && actionVerdict(step.action) !== 'ok') ||
-        steps.every((step) => step.state === 'ended')
-        ? 'down'
-        : 'unknown';
-    default:
-      return state satisfies never;
-  }
+  if (state !== 'stopped') return ROLLOUT_VERDICTS[state];
+  const ended = steps.filter((step) => step.state === 'ended');
+  // A rollout that was ended by hand, or refused before anything ran, has broken nothing.
+  const hasFailed =
+    ended.length === steps.length || ended.some(({ action }) => actionVerdict(action) !== 'ok');
+  return hasFailed ? 'down' : 'unknown';
 };
 
 export const rolloutTone = (rollout: Rollout): Tone => {

@@ -142,11 +142,7 @@ export const recentSudoActs = (
       if (about === undefined) return [];
       const ago = formatAge(Math.max(0, nowMs - act.atMs));
       const did = UNIT_VERBS[act.verb] ?? NODE_VERBS[act.verb] ?? `did ${act.verb}:`;
-      return [
-        {
-          atMs: act.atMs,
-          words: `${act.user} ${did} ${whatText(act.node, about)} ${ago} ago, with sudo on the node`,
-        },
-      ];
+      const what = whatText(act.node, about);
+      return { atMs: act.atMs, words: `${act.user} ${did} ${what} ${ago} ago, with sudo on the node` };
     })
     .toSorted((one, other) => other.atMs - one.atMs);

@@ -3,6 +3,7 @@
  * it.
  */
 
+import { isDeepStrictEqual } from 'node:util';
 import type { Action, AwaitedAction, Plan, RolloutPart } from '../../model/action.ts';
 import { actionName, targetName } from '../../model/actions/action-name.ts';
 import { ownWaitMs } from '../../model/actions/own-command.ts';
@@ -70,11 +71,8 @@ export type Runner = {
   readonly close: () => Promise<readonly Action[]>;
 };
 
-const isSameRuns = (one: Action['runs'], other: Action['runs']): boolean =>
-  one?.size === other?.size && [...(one ?? [])].every(([unit, run]) => other?.get(unit) === run);
-
 const isAlike = (one: Action, other: Action): boolean =>
-  one.phase === other.phase && one.words === other.words && isSameRuns(one.runs, other.runs);
+  one.phase === other.phase && one.words === other.words && isDeepStrictEqual(one.runs, other.runs);
 
 const WRITING = 'writing the audit record';
 const TAKEN_BACK = 'cancelled: nothing was sent';

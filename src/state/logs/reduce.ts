@@ -1,10 +1,11 @@
 /** Applies new log lines and keys to the logs view. */
+
 import { appendBatches, EMPTY_LOG } from '../../diagnose/logs/buffer.ts';
 import { EVERY_PRIORITY, findRow, nextPriority } from '../../diagnose/logs/filter-rows.ts';
 import type { LogBatches, LogMode, LogPart } from '../../diagnose/logs/model.ts';
 import { rowLine } from '../../diagnose/logs/text.ts';
 import type { LogsCommand } from '../events.ts';
-import { type Outcome, withoutEffects, withUi } from '../outcome.ts';
+import { type Outcome, push, withoutEffects, withoutTop, withUi } from '../outcome.ts';
 import { type AppState, frameOf, topFrame } from '../state.ts';
 import { footIndex, type LogSubject, type LogsState, logRows } from './state.ts';
 import { logSubjectOf, runsOf, searchSubject } from './subject.ts';
@@ -57,14 +58,8 @@ const begin = (state: AppState, subject: LogSubject, mode: LogMode): Outcome => 
 const openLogs = (state: AppState): Outcome => {
   const subject = logSubjectOf(state);
   if (typeof subject === 'string' || topFrame(state.ui).view === 'logs') return withoutEffects(state);
-  const [first, ...rest] = state.ui.stack;
-  const frame = frameOf('logs', `logs:${subject.title}`);
-  const stack = [first, ...rest, frame] as const;
-  return begin(
-    { ...state, ui: { ...state.ui, stack, pageLines: 0 } },
-    subject,
-    subject.isOfRun ? 'run' : 'boot',
-  );
+  const opened = push(state, frameOf('logs', `logs:${subject.title}`));
+  return begin(opened, subject, subject.isOfRun ? 'run' : 'boot');
 };
 
 /** Lets all nodes search for the text, or asks for one. A log that is open gives way: only one is read at a time. */
@@ -198,10 +193,7 @@ export const runLogsCommand = (state: AppState, command: LogsCommand): Outcome =
       return logs.search.text === '' ? withoutEffects(withLogs(kept, { onlyFound: false })) : find(kept, -1);
     }
     case 'search-drop':
-      if (logs.subject.text === '') {
-        const [first, ...rest] = state.ui.stack;
-        return withoutEffects(withUi(state, { stack: [first, ...rest.slice(0, -1)] }));
-      }
+      if (logs.subject.text === '') return withoutEffects(withUi(state, { stack: withoutTop(state.ui) }));
       return withoutEffects(
         withLogs(state, { search: { text: '', typing: false }, onlyFound: false, found: undefined }),
       );

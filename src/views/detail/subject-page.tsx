@@ -15,10 +15,10 @@ import { fleetRowsOf, instanceOfSubject, selectedSubject } from '../../state/row
 import type { ResourceId } from '../../state/state.ts';
 import { type AppState, shown } from '../../state/state.ts';
 import { HourSection } from '../host-hour.tsx';
-import { Row } from '../parts/boxes.tsx';
+import { type Columns, StaticTable } from '../parts/data-table.tsx';
 import { Background, Field, Page, Section, useIsPreview } from '../parts/page.tsx';
 import { Glyph, Status } from '../parts/status.tsx';
-import { Cell, Label } from '../parts/text.tsx';
+import { Label } from '../parts/text.tsx';
 import { CheckSection } from './check-section.tsx';
 import { DriftWarning, NodeDrift, Note, Title, UnitDrift } from './fields.tsx';
 import { InstanceLogs, NodeLog } from './log-section.tsx';
@@ -123,6 +123,13 @@ const ServicePage = ({ service }: { readonly service: ServiceState }) => {
   );
 };
 
+const SERVICE_COLUMNS: Columns<ServiceState> = [
+  { width: 1, cell: ({ verdict }) => <Glyph verdict={verdict} /> },
+  { width: 13, cell: ({ name }) => name },
+  { width: 9, tone: ({ verdict }) => verdict, cell: ({ verdict }) => verdict },
+  { cell: ({ reason }) => reasonText(reason) },
+];
+
 const LevelPage = ({ level }: { readonly level: LevelState }) => {
   const { services } = useCluster();
   const known = useSelector(({ topology }) => topology.levels.find(({ number }) => number === level.number));
@@ -138,18 +145,10 @@ const LevelPage = ({ level }: { readonly level: LevelState }) => {
         <Note>{known?.description}</Note>
       </Background>
       <Section title="Services">
-        {level.services
-          .flatMap((name) => services.get(name) ?? [])
-          .map(({ name, verdict, reason }) => (
-            <Row key={name} paddingLeft={1} gap={1}>
-              <Glyph verdict={verdict} />
-              <Cell width={13}>{name}</Cell>
-              <Cell width={9} tone={verdict}>
-                {verdict}
-              </Cell>
-              <Label>{reasonText(reason)}</Label>
-            </Row>
-          ))}
+        <StaticTable
+          columns={SERVICE_COLUMNS}
+          items={level.services.flatMap((name) => services.get(name) ?? [])}
+        />
       </Section>
     </Page>
   );

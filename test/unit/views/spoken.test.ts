@@ -109,16 +109,16 @@ describe('the screen-reader mode', () => {
     expect(heard(store, 'enter')[0]).toBe('Tree: 2 rows.');
   });
 
-  it('echoes a help search, then reads its results', () => {
+  it('reads the card of keys, then the sentence for each', () => {
     const store = sampleStore('healthy');
     expect(heard(store, '?').slice(0, 3)).toEqual([
       'HELP, enter explains keys',
       'In this view',
       'F fix, off',
     ]);
-    expect(heard(store, '/', 'q')).toEqual(['typed: ', 'typed: q']);
-    expect(heard(store, 'uorum', 'enter').at(-1)).not.toMatch(DRAWN);
-    expect(heard(store, '/', 'esc')[1]).toBe('HELP, enter explains keys');
+    const explained = heard(store, 'enter').join(' ');
+    expect(explained).toContain('Follow the journal');
+    expect(explained).not.toMatch(DRAWN);
   });
 
   it('reads the first match in the palette with its key and why it is disabled', () => {

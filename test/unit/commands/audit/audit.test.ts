@@ -79,7 +79,7 @@ describe('the audit reader', () => {
     expect(entries.flatMap(({ id, end }) => (end === undefined ? [id] : []))).toEqual(['open', 'new']);
   });
 
-  it('reads only the newest rotated files for recent actions, and skips empty ones', async () => {
+  it('reads the rotated files for recent actions, past empty ones', async () => {
     const file = join(directory(), 'audit.jsonl');
     const put = (name: string, text: string, minute: number): void => {
       writeFileSync(`${file}${name}`, text);
@@ -91,7 +91,7 @@ describe('the audit reader', () => {
     put('-20261124', '', 31);
     put('-20261121', line('a', 1), 1);
     put('', line('d', 40), 40);
-    expect((await readRecentAudit(file)).entries.map(({ id }) => id)).toEqual(['b', 'c', 'd']);
+    expect((await readRecentAudit(file)).entries.map(({ id }) => id)).toEqual(['a', 'b', 'c', 'd']);
   });
 
   it('fails when there is no file, except when only recent actions are read', async () => {
