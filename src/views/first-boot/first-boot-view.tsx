@@ -157,7 +157,7 @@ const Quorums = () => {
   );
 };
 
-const BootProgress = () => {
+const Progress = () => {
   const state = useAppState();
   const { columns, compact } = useViewport();
   const { phase, done, total } = bootOf(state);
@@ -244,7 +244,7 @@ export const FirstBootView = () => {
   const { past, drift } = bootOf(useAppState());
   return (
     <>
-      <BootProgress />
+      <Progress />
       {past ? <PastBoot steps={drift} /> : <Boot />}
     </>
   );
