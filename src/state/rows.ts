@@ -204,7 +204,7 @@ export const eventRowId = (event: ClusterEvent): ResourceId => {
   if (isChange(event)) return `act:${event.change.id}`;
   return isAct(event) ? `act:${event.act.id}` : `event:${event.seq}`;
 };
-export const actionRowId = (action: Action): ResourceId => `action:${action.id}`;
+const actionRowId = (action: Action): ResourceId => `action:${action.id}`;
 export const rolloutRowId = ({ id }: Rollout): ResourceId => `rollout:${id}`;
 export const entryRowId = (entry: Entry): ResourceId =>
   entry.kind === 'action' ? actionRowId(entry.action) : rolloutRowId(entry.rollout);
