@@ -46,9 +46,28 @@ it('names a slow service', async () => {
   await screen.until('LightningStor is slow on node02.');
 });
 
-it('shows drift below the verdict of a healthy cluster', async () => {
-  const { screen } = await openSimulated({ columns: 80, rows: 24, scenario: 'drift' });
-  await screen.until(/are healthy.*\n.*drift {2}flaredb requires chainfire: missing on node02.*· \+1 more/u);
+it.each([
+  ['at once through the bus', { poll: { interval: '1h' } }],
+  ['at the next poll without it', { ssh: { follow: false } }],
+])('shows drift below the verdict when systemd has read the changed file: %s', async (_, config) => {
+  const { screen, world, clock, onNode } = await openSimulated({ ...SMALL, config });
+  world.inject({ kind: 'unit-file', node: 'node02', unit: 'flaredb.service', says: { requires: [] } });
+  await clock.advance(5000);
+  expect(screen.text()).not.toContain('flaredb requires');
+  await onNode('node02', 'sudo systemctl daemon-reload');
+  await screen.until(/are healthy.*\n.*drift {2}flaredb requires chainfire: missing on node02/u, 10_000);
+});
+
+it('stays live without asking for the units of a node whose systemd signals nothing, and asks after a signal', async () => {
+  const { screen, wires, clock, onNode } = await openSimulated({ ...SMALL, nodes: 1 });
+  const asked = () => wires.sent.splice(0).filter(({ line }) => line.includes('list-jobs'));
+  await clock.advance(10_000);
+  expect(asked()).not.toEqual([]);
+  await clock.advance(10_000);
+  expect(asked()).toEqual([]);
+  expect(screen.text()).toMatch(/ live\n.*are healthy/u);
+  await onNode('node01', 'sudo systemctl stop flashdns');
+  await clock.until(() => expect(asked()).not.toEqual([]), 3000);
 });
 
 it('stays healthy while ssh fails, shows the remedy, and refuses a restart there', async () => {

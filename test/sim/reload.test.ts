@@ -88,3 +88,13 @@ it('applies or reports a change without a terminal as well', async () => {
   configure({ banner: 'STAGING' });
   await printed(/configuration {2}the changed configuration holds now/u);
 });
+
+it('watches a unit from the list of all units once a key asks for its restart', async () => {
+  const nodes = [1, 2].map((number) => ({ name: `node0${number}`, services: ['chainfire'] }));
+  const screen = await simulate({ config: { nodes } }).open([], SMALL);
+  await screen.press('7', '/', 'fiberlb node02', 'enter');
+  await screen.until(/❯.*fiberlb/u);
+  await screen.press('r');
+  await screen.until(/Restart fiberlb-2 on node02.*fiberlb\.service/su, 10_000);
+  expect(await screen.press('esc', ':', 'yaml', 'enter')).toContain('the configuration is unchanged');
+});

@@ -141,7 +141,8 @@ const simulatedLink = (node: NodeName, wires: Wires, { clock, onState }: TwinOpt
       wires.sent.push({ node, line });
       const write = (bytes: Uint8Array) => void (stdout.writable && stdout.write(bytes));
       const bridge = new Bridge({ shell, write, end: exit });
-      stdin.on('data', (bytes: Buffer) => bridge.feed(bytes));
+      // No node answers before the write has returned.
+      stdin.on('data', (bytes: Buffer) => queueMicrotask(() => bridge.feed(bytes)));
       return runner.subscribe(() => bridge.check());
     };
     running.add(fail);

@@ -215,6 +215,7 @@ export const simulate = ({ nodes = 3, scenario = 'steady', config = {} }: Cluste
     clock,
     world,
     wires,
+    network,
     directory,
     configure,
     start,

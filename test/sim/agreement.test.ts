@@ -1,0 +1,82 @@
+/** Tests that `status` and the console, each asking the demo's nodes in its own way, know the same and say the same. */
+import { expect, it } from 'vitest';
+import { createApp } from '../../src/app/app.ts';
+import { pollOnce } from '../../src/app/poll-once.ts';
+import { statusJson } from '../../src/commands/status/json.ts';
+import { loadConfig } from '../../src/config/load.ts';
+import { scenarios } from '../../src/demo/sim/scenarios.ts';
+import type { Cluster } from '../../src/model/cluster.ts';
+import { type Simulation, simulate } from './harness/simulated.ts';
+
+/** Every start limit is reached by then, and every first boot is over. */
+const SETTLED_MS = 600_000;
+
+/** Only actions need the rights, and only the console has feeds. */
+const OF_CONSOLE = ['rights', 'pushed'];
+
+type Row = Readonly<Record<string, unknown>>;
+
+/** What is said, without times and latencies; and which node has told which kind of fact. */
+const storyOf = (cluster: Cluster) => {
+  const json = JSON.parse(statusJson(cluster));
+  const lines = (rows: readonly Row[], ...fields: readonly string[]): readonly string[] =>
+    rows.map((row) =>
+      fields
+        .map((field) => row[field] ?? '')
+        .join(' | ')
+        .replace(/[\d.]+ m?s\b/gu, 'N s'),
+    );
+  return {
+    headline: lines([json.headline], 'verdict', 'sentence', 'users'),
+    instances: lines(json.instances, 'id', 'verdict', 'reason'),
+    causes: lines(json.causes, 'where', 'why'),
+    logged: cluster.headline.causes?.map(({ log }) => log),
+    next: lines(json.next, 'words', 'why'),
+    drift: json.drift,
+    facts: Object.entries(cluster.facts).flatMap(([name, known]) =>
+      known instanceof Map && !OF_CONSOLE.includes(name) ? [`${name}: ${[...known.keys()].toSorted()}`] : [],
+    ),
+  };
+};
+
+/** Lets the cluster settle, and returns the story that both then tell. */
+const agreedStory = async ({ clock, network, directory, wires }: Simulation) => {
+  await clock.advance(SETTLED_MS);
+  const loaded = loadConfig({ env: {}, cwd: directory, home: directory, file: 'plasmatop.yaml' });
+  if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));
+  const { config } = loaded;
+  const runtime = { clock, network, random: () => 0.5, runtimeDir: directory };
+  // The demo's units tell nothing of their memory, so only the command shows that it was asked for.
+  const askedForMemory = () =>
+    new Set(wires.sent.splice(0).flatMap(({ node, line }) => (line.includes('MemoryCurrent') ? [node] : [])));
+
+  const nodes = config.inventory.nodes.map(({ name }) => ({ name, target: name }));
+  const links = network.createLinks({ ...runtime, nodes, ssh: config.ssh, onState: () => {} });
+  const stopped = new AbortController().signal;
+  const story = storyOf(
+    await clock.resolve(pollOnce(config, links, { ...runtime, stopped, onFault: expect.fail })),
+  );
+  await links.close();
+  const byStatus = askedForMemory();
+
+  const app = createApp({ ...runtime, config, source: 'demo' });
+  app.start();
+  await clock.advance(10_000);
+  const { cluster } = app.store.getState();
+  await clock.resolve(app.stop());
+  expect(storyOf(cluster)).toEqual(story);
+  return { ...story, memoryAsked: [byStatus, askedForMemory()] };
+};
+
+it.each(scenarios.map(({ name }) => name))('status and the console agree on %s', async (scenario) => {
+  const { memoryAsked } = await agreedStory(simulate({ scenario }));
+  if (scenario === 'quorum-loss') for (const nodes of memoryAsked) expect(nodes).toContain('node02');
+});
+
+it('both name the condition for which systemd has skipped a start, and advise no restart', async () => {
+  const simulation = simulate({ scenario: 'missing-file' });
+  await simulation.onNode('node02', 'sudo -n systemctl restart --no-block -- chainfire.service');
+  const { next } = await agreedStory(simulation);
+  expect(next[0]).toContain('ConditionPathExists=/etc/chainfire/config.toml');
+  expect(next.join('\n')).not.toMatch(/^(?:restart|start|rerun) chainfire/mu);
+});
