@@ -50,12 +50,7 @@ export default defineConfig({
         ...computing,
       }),
       tier({ name: 'io', include: ['test/io/**/*.test.ts'], ...waiting }),
-      tier({
-        name: 'e2e',
-        include: ['test/e2e/**/*.test.ts'],
-        globalSetup: ['test/e2e/steady-setup.ts'],
-        ...waiting,
-      }),
+      tier({ name: 'e2e', include: ['test/e2e/**/*.test.ts'], ...waiting }),
     ],
   },
 });

@@ -9,7 +9,7 @@ import ssh2, { type Connection, type ServerChannel } from 'ssh2';
 const { Server, utils } = ssh2;
 
 /** Tries again when ssh2 cannot read its own new key, which happens about once in 300 times. */
-export const newKeyPair = (): { readonly private: string; readonly public: string } => {
+const newKeyPair = (): { readonly private: string; readonly public: string } => {
   for (;;) {
     const pair = utils.generateKeyPairSync('ed25519');
     if (!(utils.parseKey(pair.private) instanceof Error)) return pair;
