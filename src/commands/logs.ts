@@ -15,8 +15,8 @@ import type { UnitName } from '../model/topology.ts';
 import { realNames } from '../model/unit.ts';
 import type { Links } from '../observe/ssh/control.ts';
 import type { JournalAsk } from '../observe/systemd/journal.ts';
-import { readJournal } from '../observe/systemd/journal.ts';
 import { createJournalIntake } from '../observe/systemd/journal-intake.ts';
+import { readJournal } from '../observe/systemd/journal-query.ts';
 import { searchJournals } from '../observe/systemd/journal-search.ts';
 import { createLogSessions, type LogSessions } from '../observe/systemd/log-sessions.ts';
 import { takeSnapshot } from '../observe/systemd/systemd.ts';
@@ -267,25 +267,13 @@ const readOnce = async (
       cursorsKept: 0,
       textChars: TEXT_CHARS,
     });
-    const entries: LogBatch['entries'][number][] = [];
-    const report = (): void => {
-      for (const entry of intake.drain().entries) entries.push(entry);
-      if (entries.length > lines * 2) entries.splice(0, entries.length - lines);
-    };
-    const { sudo } = config.ssh;
-    const trouble = await readJournal({
-      link,
-      ask: ask(part, clock.now()),
-      sudo,
-      intake,
-      report,
-      signal: stopped,
-    });
+    const how = { sudo: config.ssh.sudo, signal: stopped };
+    const trouble = await readJournal(link, ask(part, clock.now()), intake, how);
     if (trouble !== undefined) {
       isWhole = false;
       complain(context, node, trouble);
     }
-    return [{ node, entries, shed: 0 }];
+    return [{ node, entries: intake.drain().entries, shed: 0 }];
   });
   const batches = (await Promise.all(read)).flat();
   if (stopped.aborted) return false;

@@ -7,7 +7,7 @@ import type { CheckTarget } from '../../src/model/inventory.ts';
 import type { Observation, ProbeResult } from '../../src/model/observation.ts';
 import { remoteCommand } from '../../src/model/text/shell-quote.ts';
 import { expectedTargets, watchedUnits } from '../../src/model/topology/graph.ts';
-import { journalCommand } from '../../src/observe/systemd/journal.ts';
+import { journalctl } from '../../src/observe/systemd/journal.ts';
 import { createJournalIntake } from '../../src/observe/systemd/journal-intake.ts';
 import { parseSnapshot, snapshotCommand } from '../../src/observe/systemd/systemd.ts';
 import type { AppState } from '../../src/state/state.ts';
@@ -93,7 +93,13 @@ export const watchBoot = ({
   const journals = new Map(
     inventory.nodes.map((node) => {
       const units = watchedUnits(topology, node);
-      return [node.name, { intake: createJournalIntake(new Set(units)), command: journalCommand(units) }];
+      return [
+        node.name,
+        {
+          intake: createJournalIntake(new Set(units)),
+          command: journalctl({ units, follow: true, boot: 0, lines: 200 }),
+        },
+      ];
     }),
   );
   const tracked = new Map<string, ReturnType<typeof begin>>();

@@ -5,7 +5,7 @@ import { isHttp } from '../../src/model/checks/kinds.ts';
 import type { ProbeResult } from '../../src/model/observation.ts';
 import type { CheckSpec } from '../../src/model/topology.ts';
 import { readReply } from '../../src/observe/checks/http-answer.ts';
-import { type HandshakeCheck, loadHandshake } from '../../src/observe/checks/prober.ts';
+import { type HandshakeCheck, handshakeOf } from '../../src/observe/checks/prober.ts';
 
 /** The software of the unit with this name; throws if there is none. */
 export const known = (name: string): KnownSoftware => {
@@ -30,7 +30,7 @@ const speaksItsOwn = (check: CheckSpec): check is HandshakeCheck & CheckSpec =>
 /** Reads the answer as the probe of the check does. */
 const readRecorded = async (check: CheckSpec, recorded: Recorded) => {
   if (speaksItsOwn(check))
-    return (await loadHandshake(check)).read(
+    return handshakeOf(check).read(
       'base64' in recorded ? Buffer.from(recorded.base64, 'base64') : Buffer.from(recorded.body),
     );
   if (!isHttp(check) || !('status' in recorded)) throw new Error(`${check.id} does not ask for this`);

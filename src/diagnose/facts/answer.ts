@@ -1,6 +1,6 @@
 /** Reads what a health answer says about its service: its body's fields, compared with the topology, and its certificate. */
 import type { BodyField, JsonScalar } from '../../model/checks/check-kind.ts';
-import { type Answer, fieldsOf, kindOf, valuesOf } from '../../model/checks/kinds.ts';
+import { fieldsOf, kindOf, valuesOf } from '../../model/checks/kinds.ts';
 import type { RaftRole } from '../../model/cluster.ts';
 import type { Certificate, ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
 import type { AnswerFlaw, Reason, ReasonOf } from '../../model/reason.ts';
@@ -181,7 +181,11 @@ const readFields = (
 
 const NO_FIELDS = readFields([], {});
 
-const readAnew = (spec: CheckSpec, result: ProbeResult): AnswerVerdict => {
+/**
+ * Reads a poll that brought an answer, expected or not. A 503 with a JSON body is read like a 200, because the body
+ * says why.
+ */
+export const readAnswer = (spec: CheckSpec, result: ProbeResult): AnswerVerdict => {
   const { answer } = result;
   const values = valuesOf(answer);
   const { flaws, missing, brokenLinks, raft, clusterSize } =
@@ -203,22 +207,6 @@ const readAnew = (spec: CheckSpec, result: ProbeResult): AnswerVerdict => {
       ...quoted,
     },
   };
-};
-
-/** Each result is read four times on its way to the screen, and most have the very answer of the one before. */
-const cache = new WeakMap<Answer, { readonly spec: CheckSpec; readonly verdict: AnswerVerdict }>();
-
-/**
- * Reads a poll that brought an answer, expected or not. A 503 with a JSON body is read like a 200, because the body
- * says why.
- */
-export const readAnswer = (spec: CheckSpec, result: ProbeResult): AnswerVerdict => {
-  if (!result.ok || result.answer.kind !== 'http') return readAnew(spec, result);
-  const known = cache.get(result.answer);
-  if (known?.spec === spec) return known.verdict;
-  const verdict = readAnew(spec, result);
-  cache.set(result.answer, { spec, verdict });
-  return verdict;
 };
 
 /** The fault that an answer names, also if it is that of the first of several checks. */

@@ -5,6 +5,7 @@
 
 import type { ClockReading } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import { isJsonObject, parseJson } from '../../model/json.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { ourTimeAt } from '../facts/node-clock.ts';
 
@@ -147,14 +148,8 @@ export const parseSudoMessage = (
 
 /** The fields of one line of `journalctl -o json`. */
 export const parseFields = (text: string): Readonly<Record<string, unknown>> | undefined => {
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === 'object' && value !== null && !Array.isArray(value)
-      ? (value as Readonly<Record<string, unknown>>)
-      : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = parseJson(text);
+  return isJsonObject(value) ? value : undefined;
 };
 
 const millis = (value: unknown): number | undefined =>

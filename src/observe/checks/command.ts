@@ -6,14 +6,11 @@ import { sanitiseBlock } from '../../model/text/sanitise.ts';
 import { killedAfter, remoteSequence } from '../../model/text/shell-quote.ts';
 import type { OwnSchedule } from '../../model/topology.ts';
 import type { Link, RunResult } from '../ssh/types.ts';
-import { type ProbeFailure, probeFailure, readOrFail } from './failure.ts';
+import { type Outcome, probeFailure, probeResult, readOrFail } from './failure.ts';
 import { BODY_KEPT_CHARS } from './http-answer.ts';
 import { startStopwatch } from './timing.ts';
 
 type Spec = Check<'command'> & OwnSchedule;
-type Outcome =
-  | { readonly answer: TextAnswer; readonly failure?: undefined }
-  | { readonly answer?: TextAnswer; readonly failure: ProbeFailure };
 
 /** Shows that the node has run the line, and not a forced command instead. */
 const BEGIN = 'plasmatop:begin';
@@ -28,7 +25,12 @@ const KILLED = [137, 255];
 const linesIn = (text: string): readonly string[] => text.split(/\r?\n/u).filter((one) => one.trim() !== '');
 
 /** Compares the exit code and the output of a command that has ended by itself. */
-export const readCommand = (spec: Spec, exit: number, stdout: string, stderr: string): Outcome => {
+export const readCommand = (
+  spec: Spec,
+  exit: number,
+  stdout: string,
+  stderr: string,
+): Outcome<TextAnswer> => {
   const [out, errors] = [linesIn(stdout), linesIn(stderr)];
   const lines = [...out, ...errors];
   const lineWith = (source: string): string | undefined => {
@@ -83,8 +85,5 @@ export const probeCommand = async (
     ran === undefined
       ? { failure: probeFailure('not-run', 'not run: ssh is off for the node') }
       : outcomeOf(spec, ran, timeoutMs);
-  const common = { atMs, phases: watch.total() };
-  return outcome.failure === undefined
-    ? { ...common, ok: true, answer: outcome.answer }
-    : { ...common, ...outcome, ok: false };
+  return probeResult({ atMs, phases: watch.total() }, outcome);
 };

@@ -4,24 +4,23 @@
  */
 import { createSocket } from 'node:dgram';
 import { isIP } from 'node:net';
-import { type DecodedPacket, decode, encode, RECURSION_DESIRED, streamEncode } from 'dns-packet';
+import { type DecodedPacket, decode, encode, type Packet, RECURSION_DESIRED, streamEncode } from 'dns-packet';
 import type { Clock } from '../../lib/clock.ts';
 import { SHORT_BYTES } from '../../lib/try-read.ts';
 import type { Check, DnsAnswer } from '../../model/checks/kinds.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { Phases, ProbeResult } from '../../model/observation.ts';
-import { failureOf, overdueFailure, type ProbeFailure, probeFailure, readOrFail } from './failure.ts';
-import { type Reaching, type Route, reach, reachTcp } from './reach.ts';
+import { plural } from '../../model/text/durations.ts';
+import { failureOf, type Outcome, overdueFailure, probeFailure, probeResult, readOrFail } from './failure.ts';
+import type { Handshake } from './handshake.ts';
+import { type Route, reach } from './reach.ts';
+import { probeTcp } from './tcp.ts';
 import { startDeadline, startStopwatch } from './timing.ts';
 
 /** `decode` also returns `rcode`, which its published type lacks. */
 type Decoded = DecodedPacket & { readonly rcode: string };
 
-/** The result of one datagram: an answer, a failure or both. */
-export type DnsOutcome = {
-  readonly answer?: DnsAnswer;
-  readonly failure?: ProbeFailure;
-};
+type DnsOutcome = Outcome<DnsAnswer>;
 
 const MAX_ADDRESSES = 16;
 const HEADER_BYTES = 12;
@@ -79,6 +78,23 @@ export const readDnsAnswer = (message: Buffer, id: number, spec: Check<'dns'>): 
   };
 };
 
+const questionOf = (spec: Check<'dns'>, id: number): Packet => ({
+  type: 'query',
+  id,
+  flags: RECURSION_DESIRED,
+  questions: [{ type: spec.type, name: spec.query, class: 'IN' }],
+});
+
+/** Over TCP, each message follows its length in two bytes. */
+const overTcp = (spec: Check<'dns'>, id: number): Handshake<DnsOutcome> => ({
+  request: streamEncode(questionOf(spec, id)),
+  isWhole: (received) => received.length >= 2 && received.length >= 2 + received.readUInt16BE(0),
+  read: (received) =>
+    readDnsAnswer(received.subarray(2, 2 + received.readUInt16BE(0)), id, spec) ?? {
+      failure: probeFailure('protocol', 'an answer to another question'),
+    },
+});
+
 /** Asks the target for the A record of `spec.query`; never rejects. `random` in [0, 1) gives the id of the question. */
 export const probeDns = (
   target: CheckTarget,
@@ -90,103 +106,65 @@ export const probeDns = (
     readonly route?: Route;
   },
   signal: AbortSignal,
-): Promise<ProbeResult> =>
-  new Promise((resolve) => {
-    const { timeoutMs, clock } = options;
+): Promise<ProbeResult> => {
+  const { timeoutMs, clock, route } = options;
+  const id = Math.floor(options.random() * 0x1_0000);
+  if (route !== undefined) return probeTcp(target, { ...options, handshake: overTcp(spec, id) }, signal);
+  return new Promise((resolve) => {
     const atMs = clock.now();
     const watch = startStopwatch(clock);
     const startedMs = watch.now();
-    const id = Math.floor(options.random() * 0x1_0000);
-    const question = {
-      type: 'query' as const,
-      id,
-      flags: RECURSION_DESIRED,
-      questions: [{ type: spec.type, name: spec.query, class: 'IN' as const }],
-    };
     let resolvedMs: number | undefined;
     let unrelatedReplies = 0;
-    let endStream = (): void => {};
 
-    const end = ({ answer, failure }: DnsOutcome): void => {
+    const end = (outcome: DnsOutcome): void => {
       endDeadline();
       reaching.stop();
-      endStream();
       const nowMs = watch.now();
       const phases: Phases = {
         ...(resolvedMs !== undefined && { dnsMs: resolvedMs - startedMs }),
-        ...(answer !== undefined && { firstByteMs: nowMs - (resolvedMs ?? startedMs) }),
+        ...(outcome.answer !== undefined && { firstByteMs: nowMs - (resolvedMs ?? startedMs) }),
         ...watch.total(),
       };
-      if (failure !== undefined) resolve({ ok: false, atMs, phases, failure, ...(answer && { answer }) });
-      else if (answer !== undefined) resolve({ ok: true, atMs, phases, answer });
+      resolve(probeResult({ atMs, phases }, outcome));
     };
 
-    const read = (message: Buffer): DnsOutcome | undefined =>
-      readOrFail(() => readDnsAnswer(message, id, spec), message.length > SHORT_BYTES);
-
-    /** Over TCP, each message follows its length in two bytes. */
-    const askOverTcp = (route: Route): Reaching =>
-      reachTcp({
-        host: target.host,
-        port: target.port,
-        route,
-        onResolved: () => {},
-        onReached: (socket) => {
-          let received = Buffer.alloc(0);
-          endStream = () => socket.destroy();
-          socket.on('data', (chunk) => {
-            received = Buffer.concat([received, chunk]);
-            const length = received.length < 2 ? Number.POSITIVE_INFINITY : received.readUInt16BE(0);
-            if (received.length < 2 + length) return;
-            const reading = read(received.subarray(2, 2 + length));
-            end(reading ?? { failure: probeFailure('protocol', 'an answer to another question') });
-          });
-          socket.on('end', () =>
-            end({ failure: probeFailure('protocol', 'connection closed without an answer') }),
-          );
-          socket.write(streamEncode(question));
-        },
-        onFailed: (error) => end({ failure: failureOf(error) }),
-      });
-
-    const askOverUdp = (): Reaching =>
-      reach<DnsOutcome>({
-        host: target.host,
-        onResolved: () => {
-          resolvedMs = watch.now();
-        },
-        attempt: ({ address, family }, { onReached, onFailed }) => {
-          const socket = createSocket(family === 6 ? 'udp6' : 'udp4');
-          socket.on('error', onFailed);
-          socket.on('message', (message) => {
-            const reading = read(message);
-            if (reading === undefined) {
-              unrelatedReplies += 1;
-              return;
-            }
-            socket.close();
-            onReached(reading);
-          });
-          // With a connected socket the kernel drops packets from other hosts, and an ICMP "port unreachable" arrives as
-          // an error.
-          socket.connect(target.port, address, (error?: Error) => {
-            // Errors while connecting, such as no route or no permission to broadcast, arrive here and not as events.
-            if (error) onFailed(error);
-            else socket.send(encode(question));
-          });
-          return () => socket.close();
-        },
-        onReached: end,
-        onFailed: (error) => end({ failure: failureOf(error) }),
-      });
-    const reaching = options.route === undefined ? askOverUdp() : askOverTcp(options.route);
+    const reaching = reach<DnsOutcome>({
+      host: target.host,
+      onResolved: () => {
+        resolvedMs = watch.now();
+      },
+      attempt: ({ address, family }, { onReached, onFailed }) => {
+        const socket = createSocket(family === 6 ? 'udp6' : 'udp4');
+        socket.on('error', onFailed);
+        socket.on('message', (message) => {
+          const reading = readOrFail(() => readDnsAnswer(message, id, spec), message.length > SHORT_BYTES);
+          if (reading === undefined) {
+            unrelatedReplies += 1;
+            return;
+          }
+          socket.close();
+          onReached(reading);
+        });
+        // With a connected socket the kernel drops packets from other hosts, and an ICMP "port unreachable" arrives as
+        // an error.
+        socket.connect(target.port, address, (error?: Error) => {
+          // Errors while connecting, such as no route or no permission to broadcast, arrive here and not as events.
+          if (error) onFailed(error);
+          else socket.send(encode(questionOf(spec, id)));
+        });
+        return () => socket.close();
+      },
+      onReached: end,
+      onFailed: (error) => end({ failure: failureOf(error) }),
+    });
 
     const endDeadline = startDeadline(timeoutMs, signal, (why) => {
       if (why === 'timeout' && unrelatedReplies > 0) {
         end({
           failure: probeFailure(
             'protocol',
-            `${unrelatedReplies} ${unrelatedReplies === 1 ? 'answer' : 'answers'}, none to the question asked`,
+            `${plural(unrelatedReplies, 'answer')}, none to the question asked`,
           ),
         });
         return;
@@ -195,3 +173,4 @@ export const probeDns = (
       end({ failure: overdueFailure(why, stage, timeoutMs, reaching.refusal()) });
     });
   });
+};

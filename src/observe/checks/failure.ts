@@ -2,10 +2,22 @@
 import { unreadText } from '../../diagnose/facts/readable.ts';
 import { codeOf } from '../../lib/error-code.ts';
 import { tryRead } from '../../lib/try-read.ts';
-import type { ProbeFailureKind } from '../../model/observation.ts';
+import type { Answer } from '../../model/checks/kinds.ts';
+import type { ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 
 export type ProbeFailure = { readonly kind: ProbeFailureKind; readonly detail: string };
+
+/** What a probe has found: the answer, if one came, and what is wrong, if anything is. */
+export type Outcome<Own = Answer> =
+  | { readonly answer: Own; readonly failure?: undefined }
+  | { readonly answer?: Own; readonly failure: ProbeFailure };
+
+/** `measured`: when the probe began, how long it took, and what it has seen of TLS. */
+export const probeResult = (measured: Omit<ProbeResult, 'ok' | 'answer'>, outcome: Outcome): ProbeResult =>
+  outcome.failure === undefined
+    ? { ...measured, ok: true, answer: outcome.answer }
+    : { ...measured, ...outcome, ok: false };
 
 /** Code of plasmatop's own error for a configured authority, certificate or key that OpenSSL cannot use. */
 export const TLS_MATERIAL_CODE = 'PLASMATOP_TLS_MATERIAL';

@@ -6,7 +6,7 @@
 import type { Check, GrpcAnswer } from '../../model/checks/kinds.ts';
 import { GRPC_STATES } from '../../model/checks/kinds.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { type ProbeFailure, probeFailure } from './failure.ts';
+import { type Outcome, probeFailure } from './failure.ts';
 import type { HttpReply } from './http-answer.ts';
 
 /** A flag for compression and four bytes of length come before each message. */
@@ -44,7 +44,7 @@ const stateOf = (body: Uint8Array): GrpcAnswer['state'] | undefined => {
 export const readGrpcReply = (
   { service }: Check<'grpc'>,
   { status, body, fields = {}, broken }: HttpReply,
-): { readonly answer?: GrpcAnswer; readonly failure?: ProbeFailure } => {
+): Outcome<GrpcAnswer> => {
   if (status !== 200 || fields['content-type']?.startsWith('application/grpc') !== true) {
     return { failure: probeFailure('protocol', `answers with HTTP ${status}, but not with gRPC`) };
   }

@@ -6,7 +6,7 @@ import { type ProbeFailure, probeFailure } from './failure.ts';
 import { BODY_KEPT_CHARS, bodyFailure, isBodyIgnored, valuesIn } from './http-answer.ts';
 
 /** What a check says over one TCP connection, and how it reads the answer. */
-export type Handshake = {
+export type Handshake<Read = { readonly answer: TextAnswer; readonly failure?: ProbeFailure }> = {
   readonly request: Buffer;
   /** All that the service should have got by now, after the request. */
   readonly replies?: (received: Buffer) => readonly Buffer[];
@@ -14,7 +14,7 @@ export type Handshake = {
   readonly isWhole?: (received: Buffer) => boolean;
   /** `read` applies a pattern of the topology. */
   readonly hasOwnPattern?: boolean;
-  readonly read: (received: Buffer) => { readonly answer: TextAnswer; readonly failure?: ProbeFailure };
+  readonly read: (received: Buffer) => Read;
 };
 
 const EXCERPT_CHARS = 50;

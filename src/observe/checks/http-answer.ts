@@ -2,6 +2,7 @@
 import { query } from 'jsonpath-rfc9535';
 import type { BodyRules, JsonScalar, SamplesRule } from '../../model/checks/check-kind.ts';
 import type { Check, HttpAnswer } from '../../model/checks/kinds.ts';
+import { isJsonObject, parseJson } from '../../model/json.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { sanitiseBlock, sanitiseLine } from '../../model/text/sanitise.ts';
 import { type ProbeFailure, probeFailure } from './failure.ts';
@@ -47,17 +48,6 @@ const decodeStrictly = (body: Uint8Array): string | undefined => {
     return undefined;
   }
 };
-
-const parse = (text: string): unknown => {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-};
-
-const isObject = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const scalar = (value: unknown): JsonScalar | undefined => {
   if (typeof value === 'string') return sanitiseLine(value, FIELD_CHARS);
@@ -144,7 +134,7 @@ export const valuesIn = (
     role === 'cluster-size' || role === 'replicas' ? [name] : [],
   );
   if (value !== undefined) {
-    const own = isObject(value) ? scalarFields(value, names) : {};
+    const own = isJsonObject(value) ? scalarFields(value, names) : {};
     const found = paths.flatMap((path) => {
       const scalars = query(value as Parameters<typeof query>[0], path).map(scalar);
       // A program may list its members instead of counting them.
@@ -152,7 +142,7 @@ export const valuesIn = (
       const found = isList ? scalars.length : scalars[0];
       return found === undefined ? [] : [[path, found] as const];
     });
-    return isObject(value) || found.length > 0 ? { ...own, ...Object.fromEntries(found) } : undefined;
+    return isJsonObject(value) || found.length > 0 ? { ...own, ...Object.fromEntries(found) } : undefined;
   }
   if (!readsMetrics(rules)) return undefined;
   const samples = names.concat(rules.samples?.name ?? []).flatMap((name) => {
@@ -206,7 +196,7 @@ export const bodyFailure = (
   if (text === undefined) return probeFailure('body', 'not valid UTF-8');
   if (text.trim() === '') return probeFailure('body', 'empty body');
   const { json, matches, samples, fields } = rules;
-  if (json && !isObject(value))
+  if (json && !isJsonObject(value))
     return probeFailure(
       'body',
       `${value === undefined ? 'not JSON' : 'JSON, but not an object'}: ${excerpt(text)}`,
@@ -231,7 +221,7 @@ export const readReply = (
   const encoding = reply.contentEncoding?.trim().toLowerCase();
   const compressed = encoding !== undefined && encoding !== '' && encoding !== 'identity';
   const text = compressed ? '' : decodeStrictly(reply.body);
-  const value = text === undefined ? undefined : parse(text);
+  const value = text === undefined ? undefined : parseJson(text);
   const values = text === undefined ? undefined : valuesIn(spec, text, value);
   const bodyText = text ?? lenient.decode(reply.body);
   const isMetrics = value === undefined && values !== undefined;

@@ -14,10 +14,10 @@ import {
 import type { buildConnector } from 'undici';
 import type { Clock } from '../../lib/clock.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
-import type { Certificate } from '../../model/observation.ts';
+import type { Certificate, Phases } from '../../model/observation.ts';
 import type { CheckSpec, ServiceName } from '../../model/topology.ts';
 import { readCertificate } from './certificate.ts';
-import { failureOf, type Stage, TLS_MATERIAL_CODE } from './failure.ts';
+import { type Stage, TLS_MATERIAL_CODE } from './failure.ts';
 import { type Reaching, type Route, reachTcp } from './reach.ts';
 
 /** TLS settings for the probes. All texts are PEM. */
@@ -45,8 +45,6 @@ export type Connection = {
   connectMs?: number | undefined;
   tlsMs?: number | undefined;
   certificate?: Certificate | undefined;
-  /** Monotonic time of the last full handshake: that of this connection, or of the session it resumes. */
-  verifiedAtMs: number;
   /** Monotonic time at which this connection was begun. */
   begunMs?: number;
   /** Present while and after the host is reached. */
@@ -58,50 +56,23 @@ export type Connection = {
   onData?: (() => void) | undefined;
 };
 
-/** After this time a full handshake is made again: a resumed session hides a changed certificate. */
-const SESSION_MAX_AGE_MS = 60_000;
 /** The authorities that are installed on this host, and Node's own, most of which are the same. */
 const readKnownCas = (): string[] => [
   ...new Set([...getCACertificates('system'), ...getCACertificates('default')]),
 ];
 
-/**
- * The key exchange of checks that send no secret. Node's own first message carries a post-quantum key, which costs
- * several times the CPU. To name more groups would not do: servers then ask for the strongest, in one more round trip.
- */
-const CHEAP_GROUPS = 'X25519:P-256';
-
-/** A token may be in a header, or in the query of a path. */
-const sendsSecret = (spec: CheckSpec, { headers = {} }: Credentials = {}): boolean =>
-  Object.keys(headers).length > 0 || ('path' in spec && spec.path.includes('?'));
-
-type Groups = 'cheap' | 'all';
-type Verified = Pick<Connection, 'certificate' | 'verifiedAtMs'>;
-type Session = Verified & { readonly ticket: Buffer };
-
 export const usesTls = (spec: CheckSpec): boolean =>
   spec.kind === 'https' || ((spec.kind === 'grpc' || spec.kind === 'tcp') && spec.tls === true);
 
-const keys = new WeakMap<CheckTarget, string>();
-
-/** Key for reusing connections: the same check, route, address and server name. It is kept, because each probe needs it. */
-export const keyOf = (target: CheckTarget): string => {
-  const known = keys.get(target);
-  if (known !== undefined) return known;
-  const { id, via, host, port, serverName } = target;
-  const key = [id, via, host, port, serverName].join(' ');
-  keys.set(target, key);
-  return key;
-};
-
-/** Whether a new client would refuse the certificate of a connection, or of a session to resume. */
-export const hasExpired = ({ certificate }: Verified, clock: Clock, insecure: boolean): boolean =>
-  !insecure && certificate !== undefined && certificate.notAfterMs <= clock.now();
+/** How long each step of connecting took, as far as it came. */
+export const connectPhases = ({ dnsMs, connectMs, tlsMs }: Connection): Omit<Phases, 'totalMs'> => ({
+  ...(dnsMs !== undefined && { dnsMs }),
+  ...(connectMs !== undefined && { connectMs }),
+  ...(tlsMs !== undefined && { tlsMs }),
+});
 
 /** Creates a connector for undici that connects to `target` and keeps `connection` up to date. */
 export type Dialler = (target: CheckTarget, connection: Connection) => buildConnector.connector;
-
-const readNothing = (): object => ({});
 
 const refused = (code: string, message: string): Error => Object.assign(new Error(message), { code });
 
@@ -115,17 +86,11 @@ export type DiallerOptions = {
 /** All connections that present the same share one SecureContext. */
 export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptions): Dialler => {
   const { insecure } = tls;
-  const sessions = new Map<string, Session>();
-  const contexts = {
-    cheap: new Map<Credentials, SecureContext>(),
-    all: new Map<Credentials, SecureContext>(),
-  };
-  /** The checks whose server has refused the cheap groups. */
-  const needsAll = new Set<string>();
-  const secureContext = (service: ServiceName, groups: Groups): SecureContext => {
+  const contexts = new Map<Credentials, SecureContext>();
+  const secureContext = (service: ServiceName): SecureContext => {
     const presented = credentials?.get(service);
     const own = (presented?.ca ?? presented?.cert) === undefined ? tls : (presented ?? tls);
-    const known = contexts[groups].get(own);
+    const known = contexts.get(own);
     if (known !== undefined) return known;
     const ca = own.ca ?? tls.ca;
     const { cert, key } = own.cert === undefined ? tls : own;
@@ -137,35 +102,18 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
         key,
         // As in curl, an authority that is trusted need not be a root.
         allowPartialTrustChain: true,
-        ...(groups === 'cheap' && { ecdhCurve: CHEAP_GROUPS }),
       });
-      contexts[groups].set(own, context);
+      contexts.set(own, context);
       return context;
     } catch (error) {
-      // In FIPS mode there is no X25519.
-      if (groups === 'cheap') {
-        const all = secureContext(service, 'all');
-        contexts.cheap.set(own, all);
-        return all;
-      }
       const reason = error instanceof Error ? error.message : String(error);
       throw refused(TLS_MATERIAL_CODE, `configured ca, cert or key cannot be used: ${reason}`);
     }
   };
 
-  const dial = (target: CheckTarget, connection: Connection, callback: buildConnector.Callback): void => {
-    const key = keyOf(target);
-    const begunMs = clock.monotonic();
-    const known = sessions.get(key);
-    const session =
-      known !== undefined &&
-      begunMs - known.verifiedAtMs <= SESSION_MAX_AGE_MS &&
-      !hasExpired(known, clock, insecure)
-        ? known
-        : undefined;
+  return (target, connection) => (_options, callback) => {
     const { spec } = target;
     const isGrpc = spec.kind === 'grpc';
-    const groups = needsAll.has(key) || sendsSecret(spec, credentials?.get(target.service)) ? 'all' : 'cheap';
     Object.assign(connection, {
       dials: connection.dials + 1,
       stage: isIP(target.host) === 0 ? 'name' : 'connect',
@@ -173,8 +121,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
       connectMs: undefined,
       tlsMs: undefined,
       certificate: undefined,
-      verifiedAtMs: begunMs,
-      begunMs,
+      begunMs: clock.monotonic(),
       socket: undefined,
       error: undefined,
     } satisfies Connection);
@@ -214,18 +161,8 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
         rejectUnauthorized: !insecure,
         // The name is checked below, because Node would check it against `servername`, which cannot be an IP address.
         checkServerIdentity: () => undefined,
-        ...(session !== undefined && { session: session.ticket }),
       });
       adopt(socket);
-
-      // A session is kept only if its certificate was accepted, because the name is not checked when a session is
-      // resumed.
-      let ticket: Buffer | undefined;
-      let passed = false;
-      const keepSession = (): void => {
-        const { certificate, verifiedAtMs } = connection;
-        if (passed && ticket !== undefined) sessions.set(key, { ticket, certificate, verifiedAtMs });
-      };
 
       let peer: PeerCertificate | undefined;
       let settled = false;
@@ -233,53 +170,31 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
         if (settled) return;
         settled = true;
         if (error === undefined) {
-          passed = true;
-          keepSession();
           // HTTP/2 takes the data from below the socket.
           if (!isGrpc) socket.on('readable', () => connection.onData?.());
           callback(null, socket);
           return;
         }
-        sessions.delete(key);
         socket.destroy();
-        // The server may want another group, which it can say in many ways. Once it has, all are offered.
-        if (groups === 'cheap' && failureOf(error).kind === 'protocol') {
-          needsAll.add(key);
-          dial(target, connection, callback);
-          return;
-        }
         callback(error, null);
       };
 
       // 'secure' comes before Node verifies the certificate and, if it is bad, destroys the socket. Only here can the
-      // certificate of a refused node be read. A resumed session has none.
+      // certificate of a refused node be read.
       socket.prependListener('secure', () => {
         connection.tlsMs = lap();
-        const resumed = session !== undefined && socket.isSessionReused();
-        if (resumed) {
-          connection.certificate = session.certificate;
-          connection.verifiedAtMs = session.verifiedAtMs;
-        } else {
-          peer = socket.getPeerCertificate();
-          connection.certificate = readCertificate(peer);
-        }
-        // Node would read it again, with its whole chain, only to hand it to `checkServerIdentity` above.
-        Object.assign(socket, { getPeerCertificate: readNothing });
+        peer = socket.getPeerCertificate();
+        connection.certificate = readCertificate(peer);
       });
       socket.on('secureConnect', () => {
         connection.stage = 'answer';
         settle(insecure || peer === undefined ? undefined : checkServerIdentity(target.serverName, peer));
       });
-      // TLS 1.2 sends its session before the verification, TLS 1.3 sends its tickets after it.
-      socket.on('session', (given) => {
-        ticket = given;
-        keepSession();
-      });
       socket.on('error', settle);
     };
 
     // Throws if the configured certificates cannot be used.
-    const context = !usesTls(spec) ? undefined : secureContext(target.service, groups);
+    const context = !usesTls(spec) ? undefined : secureContext(target.service);
     connection.reaching = reachTcp({
       host: target.host,
       port: target.port,
@@ -297,14 +212,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
         connection.stage = 'tls';
         secure(tcp, context);
       },
-      onFailed: (error) => {
-        sessions.delete(key);
-        // What looked like a refusal of the groups may have been the end of the server.
-        needsAll.delete(key);
-        callback(error as Error, null);
-      },
+      onFailed: (error) => callback(error as Error, null),
     });
   };
-
-  return (target, connection) => (_options, callback) => dial(target, connection, callback);
 };

@@ -7,17 +7,19 @@ import { gunzipSync } from 'node:zlib';
 import { Client, type Dispatcher } from 'undici';
 import { codeOf } from '../../lib/error-code.ts';
 import { SHORT_BYTES } from '../../lib/try-read.ts';
-import type { Answer, Check } from '../../model/checks/kinds.ts';
+import type { Check } from '../../model/checks/kinds.ts';
 import { hostPort } from '../../model/checks/kinds.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { Phases, ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
-import type { OwnSchedule, ServiceName } from '../../model/topology.ts';
+import type { OwnSchedule } from '../../model/topology.ts';
 import { withCertificate } from './certificate.ts';
 import {
   failureOf,
+  type Outcome,
   overdueFailure,
   type ProbeFailure,
   probeFailure,
+  probeResult,
   readOrFail,
   type Stage,
 } from './failure.ts';
@@ -26,10 +28,9 @@ import type { HttpReply } from './http-answer.ts';
 import { hasOwnPattern, narrowed, readReply, readsMetrics } from './http-answer.ts';
 import {
   type Connection,
+  connectPhases,
   createDialler,
   type DiallerOptions,
-  hasExpired,
-  keyOf,
   usesTls,
 } from './http-connect.ts';
 import { createMask, type Mask } from './mask.ts';
@@ -71,7 +72,7 @@ type Exchange = {
     readonly body?: Buffer;
   };
   readonly maxBytes: number;
-  readonly read: (reply: HttpReply) => { readonly answer?: Answer; readonly failure?: ProbeFailure };
+  readonly read: (reply: HttpReply) => Outcome;
 };
 
 export const exchangeOf = (spec: ExchangeSpec): Exchange =>
@@ -93,11 +94,6 @@ export type HttpProbe = {
   readonly close: () => Promise<void>;
 };
 
-type Read = ReturnType<Exchange['read']>;
-
-/** What is the same for each probe of a check. */
-type Plan = Exchange & { readonly mask: Mask };
-
 type Line = {
   readonly key: string;
   readonly server: string;
@@ -105,23 +101,12 @@ type Line = {
   readonly connection: Connection;
   /** How long its last answer took to begin. */
   tripMs?: number;
-  /** Its last short answer, and how that was read. Most services send the same again. */
-  said?: { readonly plan: Plan; readonly status: number; readonly body: string; readonly reading: Read };
 };
 type Head = Pick<HttpReply, 'status' | 'statusText' | 'location' | 'contentEncoding'>;
 
-/** Optional fields are set one by one: to spread them costs more than the request. */
-type Growing<T> = { -readonly [K in keyof T]: T[K] };
-
-const replyOf = (
-  { status, statusText, location, contentEncoding }: Head,
-  fields: HttpReply['fields'],
-  chunks: readonly Buffer[],
-  broken?: ProbeFailure,
-) => {
-  const body = (chunks.length === 1 && chunks[0]) || Buffer.concat(chunks);
-  return { status, statusText, location, contentEncoding, fields, body, broken };
-};
+/** A connection is used again for the same check, route, address and server name. */
+const keyOf = ({ id, via, host, port, serverName }: CheckTarget): string =>
+  [id, via, host, port, serverName].join(' ');
 
 const first = (value: string | string[] | undefined): string | undefined =>
   Array.isArray(value) ? value.join(', ') : value;
@@ -156,30 +141,13 @@ const unpacked = (reply: HttpReply, maxBytes: number): HttpReply => {
 const tooLarge = (maxBytes: number): ProbeFailure =>
   probeFailure('too-large', `body larger than ${maxBytes / 1024} KiB`);
 
-/** A body up to this size is kept until the next one, to compare them. */
-const SAID_BYTES = 1024;
-
-const readOn = (
-  line: Line,
-  spec: ExchangeSpec,
-  plan: Plan,
-  came: HttpReply & { readonly body: Buffer },
-): Read => {
-  const { status, body, broken, contentEncoding } = came;
-  const isPlain =
-    spec.kind !== 'grpc' && (broken ?? contentEncoding) === undefined && body.length <= SAID_BYTES;
-  const text = isPlain ? body.toString('latin1') : undefined;
-  const { said } = line;
-  if (said?.plan === plan && said.status === status && said.body === text) return said.reading;
-  const { read, mask, maxBytes } = plan;
+const readWhole = (spec: ExchangeSpec, came: HttpReply, mask: Mask): Outcome => {
+  const { read, maxBytes } = exchangeOf(spec);
   const whole = unpacked(came, maxBytes);
   const isNarrowed = spec.kind !== 'grpc' && whole.broken === undefined;
   const reply = isNarrowed ? { ...whole, body: narrowed(spec, whole.body) } : whole;
   const mayBeSlow = reply.body.length > SHORT_BYTES || (spec.kind !== 'grpc' && hasOwnPattern(spec));
-  const reading = readOrFail(() => read({ ...reply, body: mask.bytes(Buffer.from(reply.body)) }), mayBeSlow);
-  // After a failure the line is dropped.
-  if (text !== undefined) line.said = { plan, status, body: text, reading };
-  return reading;
+  return readOrFail(() => read({ ...reply, body: mask.bytes(Buffer.from(reply.body)) }), mayBeSlow);
 };
 
 const REDIRECTS = new Set([301, 302, 303, 307, 308]);
@@ -225,20 +193,8 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
   const serial = new Set<string>();
   const periodOf = createPeriods();
 
-  const plans = new Map<ExchangeSpec, Map<ServiceName, Plan>>();
-  const planOf = ({ service }: CheckTarget, spec: ExchangeSpec): Plan => {
-    const known = plans.get(spec)?.get(service);
-    if (known !== undefined) return known;
-    const { headers: own = {} } = credentials?.get(service) ?? {};
-    const { request, ...rest } = exchangeOf(spec);
-    const headers = { 'user-agent': 'plasmatop', ...request.headers, ...own };
-    const plan = { ...rest, request: { ...request, headers }, mask: createMask(own) };
-    plans.set(spec, (plans.get(spec) ?? new Map()).set(service, plan));
-    return plan;
-  };
-
   const openLine = (target: CheckTarget): Line => {
-    const connection: Connection = { dials: 0, stage: 'connect', verifiedAtMs: 0 };
+    const connection: Connection = { dials: 0, stage: 'connect' };
     const client = new Client(originOf(target), {
       connect: connectorFor(target, connection),
       allowH2: false,
@@ -265,7 +221,9 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
     const key = keyOf(target);
     const line = idle.get(key);
     idle.delete(key);
-    if (line === undefined || !hasExpired(line.connection, clock, tls.insecure)) return line;
+    // A new client would refuse a certificate that has expired meanwhile.
+    const notAfterMs = line?.connection.certificate?.notAfterMs ?? Infinity;
+    if (line === undefined || tls.insecure || notAfterMs > clock.now()) return line;
     void drop(line);
     return undefined;
   };
@@ -288,8 +246,9 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
     new Promise((resolve) => {
       const atMs = clock.now();
       const watch = startStopwatch(clock);
-      const plan = planOf(target, spec);
-      const { request, maxBytes, mask } = plan;
+      const { request, maxBytes } = exchangeOf(spec);
+      const { headers: own = {} } = credentials?.get(target.service) ?? {};
+      const mask = createMask(own);
       let line = taken;
       const dialsBefore = line.connection.dials;
       let retried = false;
@@ -307,7 +266,7 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
       };
       const chunks: Buffer[] = [];
       let bytes = 0;
-      let asked = request;
+      let asked = { ...request, headers: { 'user-agent': 'plasmatop', ...request.headers, ...own } };
       let redirects = 0;
 
       const dialled = (): boolean => retried || line.connection.dials > dialsBefore;
@@ -316,20 +275,12 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
         return sentMs === undefined ? line.connection.stage : 'answer';
       };
 
-      const phases = (): Phases => {
-        const nowMs = watch.now();
-        const all: Growing<Phases> = watch.total();
-        if (dialled()) {
-          const { dnsMs, connectMs, tlsMs } = line.connection;
-          if (dnsMs !== undefined) all.dnsMs = dnsMs;
-          if (connectMs !== undefined) all.connectMs = connectMs;
-          if (tlsMs !== undefined) all.tlsMs = tlsMs;
-        }
-        if (headMs === undefined) return all;
-        if (sentMs !== undefined) all.firstByteMs = headMs - sentMs;
-        all.bodyMs = nowMs - headMs;
-        return all;
-      };
+      const phases = (): Phases => ({
+        ...(dialled() && connectPhases(line.connection)),
+        ...(headMs !== undefined && sentMs !== undefined && { firstByteMs: headMs - sentMs }),
+        ...(headMs !== undefined && { bodyMs: watch.now() - headMs }),
+        ...watch.total(),
+      });
 
       /** Ends the exchange. `broken` means that the reply is incomplete. Only a pass keeps the connection. */
       const end = (broken?: ProbeFailure): void => {
@@ -339,26 +290,20 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
         line.connection.onData = undefined;
         const { certificate } = line.connection;
         const took = phases();
-        const reading = head && readOn(line, spec, plan, replyOf(head, fields, chunks, broken));
-        const failure = reading === undefined ? broken : reading.failure;
-        const answer = reading?.answer;
+        const outcome: Outcome | undefined = head
+          ? readWhole(spec, { ...head, fields, body: Buffer.concat(chunks), broken }, mask)
+          : broken && { failure: broken };
         line.tripMs = took.firstByteMs;
-        if ((broken ?? failure) === undefined) giveBack(line);
+        if ((broken ?? outcome?.failure) === undefined) giveBack(line);
         else void drop(line);
-        const result: Growing<ProbeResult> | undefined =
-          failure === undefined
-            ? answer && { atMs, phases: took, ok: true, answer }
-            : {
-                atMs,
-                phases: took,
-                ok: false,
-                ...(answer && { answer }),
-                failure: withCertificate(failure, certificate, target.serverName, clock.now()),
-              };
-        if (result === undefined) return;
-        if (certificate !== undefined) result.certificate = certificate;
-        if (tls.insecure && usesTls(spec)) result.insecure = true;
-        resolve(result);
+        if (outcome === undefined) return;
+        const failure =
+          outcome.failure && withCertificate(outcome.failure, certificate, target.serverName, clock.now());
+        const ofTls = {
+          ...(certificate && { certificate }),
+          ...(tls.insecure && usesTls(spec) && { insecure: true }),
+        };
+        resolve(probeResult({ atMs, phases: took, ...ofTls }, failure ? { ...outcome, failure } : outcome));
       };
 
       /** Stops an endless reply that is neither header nor body; otherwise it would be read until the deadline. */
@@ -402,7 +347,7 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
             head && !ended && redirects < REDIRECTS_MAX ? movedTo(target, spec, asked.path, head) : undefined;
           if (moved === undefined) return end();
           redirects += 1;
-          asked = { ...request, path: moved };
+          asked = { ...asked, path: moved };
           [head, headMs, bytes, chunks.length] = [undefined, undefined, 0, 0];
           ask();
         },

@@ -1,7 +1,4 @@
-/**
- * Probes a target with the method that its check requires. Each method's code is loaded at its first use, not at
- * start-up.
- */
+/** Probes a target with the method that its check requires. */
 
 import PQueue from 'p-queue';
 import { readAnswer } from '../../diagnose/facts/answer.ts';
@@ -13,14 +10,23 @@ import type { CheckTarget, NodeName } from '../../model/inventory.ts';
 import type { ProbeResult } from '../../model/observation.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
+import { probeCommand } from './command.ts';
+import { probeDns } from './dns.ts';
 import { failureOf } from './failure.ts';
 import type { Handshake } from './handshake.ts';
 import type { HttpProbe } from './http.ts';
 import type { Credentials, ProbeTls } from './http-connect.ts';
+import { handshake as ldap } from './ldap.ts';
+import { handshake as line } from './line.ts';
+import { handshake as mongodb } from './mongodb.ts';
+import { handshake as mqtt } from './mqtt.ts';
+import { handshake as mysql } from './mysql.ts';
+import { handshake as postgresql } from './postgresql.ts';
 import type { Route } from './reach.ts';
 import { createRoutes, type KnownRoutes } from './routes.ts';
+import { probeTcp } from './tcp.ts';
 import { startStopwatch } from './timing.ts';
-import type { TlsProbe } from './tls.ts';
+import { createTlsProbe } from './tls.ts';
 
 export type ProberOptions = {
   readonly tls: ProbeTls;
@@ -48,24 +54,14 @@ export type Prober = {
 };
 
 /** The kinds that speak a protocol of their own over one TCP connection. */
-const PROTOCOLS = {
-  ldap: () => import('./ldap.ts'),
-  line: () => import('./line.ts'),
-  mariadb: () => import('./mysql.ts'),
-  mongodb: () => import('./mongodb.ts'),
-  mqtt: () => import('./mqtt.ts'),
-  mysql: () => import('./mysql.ts'),
-  postgresql: () => import('./postgresql.ts'),
-};
+const PROTOCOLS = { ldap, line, mariadb: mysql, mongodb, mqtt, mysql, postgresql };
 
 export type HandshakeCheck = Check<keyof typeof PROTOCOLS>;
 
 /** What this check says, and how it reads the answer. */
-export const loadHandshake = async (check: HandshakeCheck): Promise<Handshake> => {
-  const { handshake } = await PROTOCOLS[check.kind]();
-  // The compiler does not see that the module is the one of this check.
-  return handshake(check as never);
-};
+export const handshakeOf = (check: HandshakeCheck): Handshake =>
+  // The compiler does not see that the protocol is the one of this check.
+  PROTOCOLS[check.kind](check as never);
 
 const NO_SSH: Route = {
   state: () => ({ state: 'none' }),
@@ -80,16 +76,14 @@ const NO_SSH: Route = {
   }),
 };
 
-/** Opens and loads nothing yet. */
+/** Opens nothing yet. */
 export const createProber = (options: ProberOptions): Prober => {
   const { clock, random } = options;
   const routeTo = ({ via, node }: CheckTarget): Route | undefined =>
     via === 'ssh' ? (options.link?.(node) ?? NO_SSH) : undefined;
+  /** Loaded at the first use: undici is large, and many clusters have no such check. */
   let http: Promise<HttpProbe> | undefined;
-  let tls: Promise<TlsProbe> | undefined;
-  // To import a module again costs more than to probe.
-  let dns: Promise<typeof import('./dns.ts')> | undefined;
-  let tcp: Promise<typeof import('./tcp.ts')> | undefined;
+  const probeTls = createTlsProbe({ ...options, routeTo });
 
   const commands = new Map<NodeName, PQueue>();
 
@@ -103,15 +97,8 @@ export const createProber = (options: ProberOptions): Prober => {
         http ??= import('./http.ts').then(({ createHttpProbe }) => createHttpProbe({ ...options, routeTo }));
         return (await http).probe(target, spec, signal);
       case 'dns':
-        dns ??= import('./dns.ts');
-        return (await dns).probeDns(
-          target,
-          spec,
-          { timeoutMs, clock, random, route: routeTo(target) },
-          signal,
-        );
+        return probeDns(target, spec, { timeoutMs, clock, random, route: routeTo(target) }, signal);
       case 'command': {
-        const { probeCommand } = await import('./command.ts');
         const queue = commands.get(target.node) ?? new PQueue();
         const link = options.link?.(target.node);
         queue.concurrency = link?.spareChannels() ?? 1;
@@ -119,15 +106,8 @@ export const createProber = (options: ProberOptions): Prober => {
         return queue.add(() => probeCommand(spec, link, clock, signal));
       }
       default: {
-        if (spec.kind === 'tcp' && spec.tls) {
-          tls ??= import('./tls.ts').then(({ createTlsProbe }) => createTlsProbe({ ...options, routeTo }));
-          return (await tls)(target, timeoutMs, signal);
-        }
-        tcp ??= import('./tcp.ts');
-        const [{ probeTcp }, handshake] = await Promise.all([
-          tcp,
-          spec.kind === 'tcp' ? undefined : loadHandshake(spec),
-        ]);
+        if (spec.kind === 'tcp' && spec.tls) return probeTls(target, timeoutMs, signal);
+        const handshake = spec.kind === 'tcp' ? undefined : handshakeOf(spec);
         return probeTcp(target, { timeoutMs, clock, route: routeTo(target), handshake }, signal);
       }
     }

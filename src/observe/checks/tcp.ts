@@ -6,9 +6,11 @@ import type { CheckTarget } from '../../model/inventory.ts';
 import type { Phases, ProbeResult } from '../../model/observation.ts';
 import {
   failureOf,
+  type Outcome,
   overdueFailure,
   type ProbeFailure,
   probeFailure,
+  probeResult,
   readOrFail,
   type Stage,
 } from './failure.ts';
@@ -24,7 +26,7 @@ type Options = {
   readonly timeoutMs: number;
   readonly clock: Clock;
   readonly route?: Route | undefined;
-  readonly handshake?: Handshake;
+  readonly handshake?: Handshake<Outcome>;
 };
 
 const closedEarly = (): ProbeFailure =>
@@ -33,7 +35,7 @@ const closedEarly = (): ProbeFailure =>
 /** Sends the request and collects the answer. */
 const converse = (
   socket: Socket,
-  { request, replies, isWhole }: Handshake,
+  { request, replies, isWhole }: Handshake<Outcome>,
   onFirstByte: () => void,
   onOver: (received: Buffer, failure?: ProbeFailure) => void,
 ): void => {
@@ -89,14 +91,11 @@ export const probeTcp = (
         firstByteMs !== undefined && { firstByteMs: firstByteMs - connectedMs }),
       ...watch.total(),
     });
-    const end = (result: Pick<ProbeResult, 'answer'> & { readonly failure?: ProbeFailure }): void => {
+    const end = (outcome: Outcome): void => {
       endDeadline();
       reaching.stop();
       socket?.destroy();
-      const { answer, failure } = result;
-      const common = { atMs, phases: phases() };
-      if (failure !== undefined) resolve({ ...common, ok: false, failure, ...(answer && { answer }) });
-      else resolve({ ...common, ok: true, answer: answer ?? { kind: 'tcp' } });
+      resolve(probeResult({ atMs, phases: phases() }, outcome));
     };
     const endDeadline = startDeadline(timeoutMs, signal, (why) =>
       end({ failure: overdueFailure(why, stage, timeoutMs, reaching.refusal()) }),
@@ -114,7 +113,7 @@ export const probeTcp = (
         connectedMs = watch.now();
         socket = reached;
         if (handshake === undefined) {
-          end({});
+          end({ answer: { kind: 'tcp' } });
           return;
         }
         stage = 'answer';

@@ -3,11 +3,11 @@ import type { CheckTarget } from '../../model/inventory.ts';
 import type { ProbeResult } from '../../model/observation.ts';
 import { withCertificate } from './certificate.ts';
 import { failureOf, overdueFailure, type ProbeFailure } from './failure.ts';
-import { type Connection, createDialler, type DiallerOptions } from './http-connect.ts';
+import { type Connection, connectPhases, createDialler, type DiallerOptions } from './http-connect.ts';
 import { startDeadline, startStopwatch } from './timing.ts';
 
 /** Makes the handshake and closes the connection. Rejects only if the configured certificates cannot be used. */
-export type TlsProbe = (target: CheckTarget, timeoutMs: number, signal: AbortSignal) => Promise<ProbeResult>;
+type TlsProbe = (target: CheckTarget, timeoutMs: number, signal: AbortSignal) => Promise<ProbeResult>;
 
 export const createTlsProbe = (options: DiallerOptions): TlsProbe => {
   const { clock, tls } = options;
@@ -16,20 +16,15 @@ export const createTlsProbe = (options: DiallerOptions): TlsProbe => {
     new Promise((resolve) => {
       const atMs = clock.now();
       const watch = startStopwatch(clock);
-      const connection: Connection = { dials: 0, stage: 'connect', verifiedAtMs: 0 };
+      const connection: Connection = { dials: 0, stage: 'connect' };
 
       const end = (failure?: ProbeFailure): void => {
         endDeadline();
         connection.reaching?.stop();
-        const { dnsMs, connectMs, tlsMs, certificate } = connection;
+        const { certificate } = connection;
         const common = {
           atMs,
-          phases: {
-            ...(dnsMs !== undefined && { dnsMs }),
-            ...(connectMs !== undefined && { connectMs }),
-            ...(tlsMs !== undefined && { tlsMs }),
-            ...watch.total(),
-          },
+          phases: { ...connectPhases(connection), ...watch.total() },
           ...(certificate !== undefined && { certificate }),
           ...(tls.insecure && { insecure: true }),
         };

@@ -3,6 +3,7 @@
  * runs them on triggers; a command runs them once.
  */
 
+import { LOG_LINES_KEPT } from '../../diagnose/facts/pushed-events.ts';
 import type { UnitRecord } from '../../diagnose/logs/model.ts';
 import type { SudoAct } from '../../diagnose/logs/sudo-acts.ts';
 import { startLimits } from '../../diagnose/next-steps/start-warnings.ts';
@@ -25,8 +26,8 @@ import { createHostCollector } from '../systemd/ask-host.ts';
 import { createChangesCollector } from '../systemd/changes.ts';
 import { askConditions } from '../systemd/conditions.ts';
 import { createDiagnosticsCollector } from '../systemd/diagnostics.ts';
-import { readLastLines } from '../systemd/journal.ts';
-import { askStarts, askSudoActs } from '../systemd/journal-query.ts';
+import { createJournalIntake } from '../systemd/journal-intake.ts';
+import { askStarts, askSudoActs, readJournal } from '../systemd/journal-query.ts';
 import { askLogSamples } from '../systemd/log-samples.ts';
 import { createManifestCollector } from '../systemd/manifest.ts';
 import { createProcessStatsCollector } from '../systemd/process-stats.ts';
@@ -362,9 +363,16 @@ const log: Collector = {
       const units = (snapshot?.units ?? [])
         .filter((one) => isFailing(one) || hasJustCrashed(one))
         .map(({ unit }) => unit);
-      const read =
-        units.length === 0 ? [] : await readLastLines(link, realNames(snapshot, units), sudo, signal);
-      const lines = read.map((line) => asWatched(snapshot, line));
+      if (units.length === 0) return undefined;
+      const ask = {
+        units: realNames(snapshot, units),
+        follow: false,
+        lines: LOG_LINES_KEPT * units.length,
+        boot: 0,
+      };
+      const intake = createJournalIntake(new Set(ask.units));
+      await readJournal(link, ask, intake, { sudo, signal, timeoutMs: 5000 });
+      const lines = intake.drain().entries.map(({ line }) => asWatched(snapshot, line));
       return lines.length === 0 ? undefined : { kind: 'log', node: node.name, lines, dropped: 0 };
     },
 };

@@ -3,20 +3,13 @@
  * runs a task twice at once. Their number is not limited, so that unreachable nodes cannot delay the others.
  */
 import type { Clock } from '../../lib/clock.ts';
-import {
-  begin,
-  FIRST_CONTACT_SPACING_MS,
-  finish,
-  firstSchedule,
-  pollNow,
-  type Schedule,
-} from './schedule.ts';
+import { waitAtMost } from '../ssh/wait.ts';
 
 export type PollTask = {
   readonly id: string;
   /** Infinity: it runs only when `pollNow` names it. */
   readonly intervalMs: number;
-  /** How many failures in a row pass before the interval grows. */
+  /** Up to this many failures in a row the interval does not grow, so that a fault is confirmed quickly. Default 2. */
   readonly patience?: number;
   /** Called after each run: returns the next interval, for tasks whose interval changes. */
   readonly paceMs?: () => number;
@@ -58,9 +51,33 @@ const INTERVALS_IN_TIME = 2;
 /** How long stop() waits for tasks that ignore their signal. */
 export const STOP_GRACE_MS = 500;
 
+/** The longest time between two polls of a failing task, unless its own interval is longer. */
+export const BACKOFF_CAP_MS = 15_000;
+/** Time between the starts of tasks that are due at once, ms: each may need a TLS handshake. */
+const SPACING_MS = 5;
+const JITTER = 0.1;
+
+/** Time from the start of one run to the start of the next, ms; `random` is in [0, 1). */
+export const delayAfter = (
+  intervalMs: number,
+  failuresInRow: number,
+  random: number,
+  patience = 2,
+): number => {
+  const doublings = Math.max(0, failuresInRow - patience);
+  // The jitter is added on top, so the cap is lowered to stay within BACKOFF_CAP_MS while capped tasks remain spread
+  // out.
+  const backedOff = Math.min(intervalMs * 2 ** doublings, BACKOFF_CAP_MS / (1 + JITTER));
+  return Math.max(intervalMs, backedOff) * (1 - JITTER + 2 * JITTER * random);
+};
+
+/** The state of one task. All times are monotonic ms. */
 type Entry = {
   readonly task: PollTask;
-  schedule: Schedule;
+  intervalMs: number;
+  /** When its next run is due. During a run it is Infinity, unless `pollNow` has asked for another. */
+  dueMs: number;
+  failuresInRow: number;
   /** When the last finished run began; undefined before it, and after a failed run. */
   polledMs?: number | undefined;
   timer?: NodeJS.Timeout;
@@ -77,20 +94,21 @@ export const createPoller = (options: PollerOptions): Poller => {
   let stopping: Promise<void> | undefined;
 
   const arm = (entry: Entry): void => {
-    const { dueMs } = entry.schedule;
+    const { dueMs } = entry;
     if (state !== 'going' || running.has(entry) || dueMs === Infinity) return;
     clearTimeout(entry.timer);
     entry.timer = setTimeout(() => launch(entry), Math.max(0, Math.round(dueMs - clock.monotonic())));
   };
 
   const launch = (entry: Entry): void => {
-    entry.schedule = begin(entry.schedule, clock.monotonic());
+    entry.dueMs = Infinity;
     const controller = new AbortController();
     running.set(entry, { controller, done: runTask(entry, controller.signal) });
   };
 
   const runTask = async (entry: Entry, signal: AbortSignal): Promise<void> => {
     const served = entry.waiters.length;
+    const begunMs = clock.monotonic();
     let ok = false;
     try {
       // Yields first, so that launch() has recorded the run before a task that never yields can end.
@@ -100,11 +118,13 @@ export const createPoller = (options: PollerOptions): Poller => {
       // A task reports its own errors; for the schedule it is one more failure.
     }
     running.delete(entry);
-    entry.polledMs = ok ? entry.schedule.runningSinceMs : undefined;
+    entry.polledMs = ok ? begunMs : undefined;
     const plainMs = entry.task.paceMs?.() ?? entry.task.intervalMs;
     // The interval is not stretched after a failure, so that faults are confirmed as fast as usual.
-    const intervalMs = ok ? plainMs * stretch() : plainMs;
-    entry.schedule = finish({ ...entry.schedule, intervalMs }, ok, clock.monotonic(), random());
+    entry.intervalMs = ok ? plainMs * stretch() : plainMs;
+    entry.failuresInRow = ok ? 0 : entry.failuresInRow + 1;
+    const delayMs = delayAfter(entry.intervalMs, entry.failuresInRow, random(), entry.task.patience);
+    entry.dueMs = Math.min(entry.dueMs, begunMs + delayMs);
     arm(entry);
     for (const resolve of entry.waiters.splice(0, served)) resolve();
   };
@@ -117,12 +137,7 @@ export const createPoller = (options: PollerOptions): Poller => {
     }
     const inFlight = [...running.values()];
     for (const { controller } of inFlight) controller.abort();
-    let grace: NodeJS.Timeout | undefined;
-    const graceOver = new Promise<void>((resolve) => {
-      grace = setTimeout(resolve, STOP_GRACE_MS);
-    });
-    await Promise.race([Promise.all(inFlight.map(({ done }) => done)), graceOver]);
-    clearTimeout(grace);
+    await waitAtMost(Promise.all(inFlight.map(({ done }) => done)), STOP_GRACE_MS);
   };
 
   return {
@@ -130,8 +145,9 @@ export const createPoller = (options: PollerOptions): Poller => {
       if (state !== 'new') return;
       state = 'going';
       for (const [index, task] of options.tasks.entries()) {
-        const schedule = firstSchedule(task.intervalMs, index, clock.monotonic(), task.patience);
-        const entry = { task, schedule, waiters: [] };
+        const { intervalMs } = task;
+        const dueMs = intervalMs === Infinity ? Infinity : clock.monotonic() + index * SPACING_MS;
+        const entry = { task, intervalMs, dueMs, failuresInRow: 0, waiters: [] };
         entries.set(task.id, entry);
         arm(entry);
       }
@@ -144,8 +160,8 @@ export const createPoller = (options: PollerOptions): Poller => {
       if (state !== 'going') return 0;
       const nowMs = clock.monotonic();
       let behindMs = 0;
-      for (const { polledMs = nowMs, schedule } of entries.values()) {
-        behindMs = Math.max(behindMs, nowMs - polledMs - INTERVALS_IN_TIME * schedule.intervalMs);
+      for (const { polledMs = nowMs, intervalMs } of entries.values()) {
+        behindMs = Math.max(behindMs, nowMs - polledMs - INTERVALS_IN_TIME * intervalMs);
       }
       return behindMs;
     },
@@ -155,7 +171,9 @@ export const createPoller = (options: PollerOptions): Poller => {
       const runs = ids
         .flatMap((id) => entries.get(id) ?? [])
         .map((entry, position) => {
-          entry.schedule = pollNow(entry.schedule, nowMs + position * FIRST_CONTACT_SPACING_MS);
+          entry.dueMs = Math.min(entry.dueMs, nowMs + position * SPACING_MS);
+          // The earlier failures say nothing about what has changed since.
+          entry.failuresInRow = 0;
           arm(entry);
           return new Promise<void>((resolve) => entry.waiters.push(resolve));
         });

@@ -4,6 +4,7 @@ import { gunzip } from 'node:zlib';
 import { Agent, request } from 'undici';
 import type { Answers, QueryName, Sample } from '../../diagnose/fleet/model.ts';
 import { hostIn } from '../../diagnose/fleet/read.ts';
+import { isJsonObject, parseJson } from '../../model/json.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { failureOf } from '../checks/failure.ts';
 import { createMask, type Mask } from '../checks/mask.ts';
@@ -57,17 +58,14 @@ export type PrometheusClient = {
 
 const unzip = promisify(gunzip);
 
-const isObject = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
 const clean = (text: unknown): string => sanitiseLine(String(text), LABEL_CHARS);
 
 /** Undefined for anything that is not an instant vector. */
 const samplesIn = (body: unknown): readonly Sample[] | undefined => {
-  const data = isObject(body) && isObject(body.data) ? body.data : {};
+  const data = isJsonObject(body) && isJsonObject(body.data) ? body.data : {};
   if (data.resultType !== 'vector' || !Array.isArray(data.result)) return undefined;
   return data.result.flatMap((series): Sample[] => {
-    if (!isObject(series) || !isObject(series.metric) || !Array.isArray(series.value)) return [];
+    if (!isJsonObject(series) || !isJsonObject(series.metric) || !Array.isArray(series.value)) return [];
     const labels = Object.entries(series.metric).map(([name, value]) => [clean(name), clean(value)] as const);
     return [{ labels: Object.fromEntries(labels), value: Number(series.value[1]) }];
   });
@@ -82,21 +80,13 @@ const REMEDIES: Readonly<Record<number, string>> = {
 
 const refusal = (status: number, body: unknown, mask: Mask): Trouble => {
   const error =
-    isObject(body) && typeof body.error === 'string'
+    isJsonObject(body) && typeof body.error === 'string'
       ? `: ${clean(mask.text(body.error.slice(0, ERROR_CHARS)))}`
       : '';
   return {
     problem: `Prometheus answers ${status}${error}`,
     remedy: REMEDIES[status] ?? 'look into the log of Prometheus, and check prometheus.select',
   };
-};
-
-const parse = (text: string): unknown => {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 };
 
 const LISTS: readonly QueryName[] = [
@@ -137,9 +127,9 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): 
       }
       const raw = Buffer.concat(chunks);
       const isZipped = response.headers['content-encoding'] === 'gzip';
-      const body = parse(String(isZipped ? await unzip(raw, { maxOutputLength: MAX_BYTES }) : raw));
+      const body = parseJson(String(isZipped ? await unzip(raw, { maxOutputLength: MAX_BYTES }) : raw));
       if (response.statusCode !== 200) return { ok: false, ...refusal(response.statusCode, body, mask) };
-      if (isObject(body) && body.isPartial === true) {
+      if (isJsonObject(body) && body.isPartial === true) {
         const problem = 'a part of the stores behind Prometheus does not answer';
         return { ok: false, problem, remedy: 'look into the log of VictoriaMetrics' };
       }

@@ -39,12 +39,6 @@ const aboutFolders = (isBusybox: boolean, folders: readonly string[]): readonly 
     : [{ part: 'folders', words: ['df', '--output=file,target', ...folders], path }];
 };
 
-/** The commands while nothing hangs. `folders`: where the node's services keep their data. */
-export const usualDiskCommands = (folders: readonly string[], isBusybox = false): readonly DiskCommand[] => [
-  ...aboutMounts(isBusybox),
-  ...aboutFolders(isBusybox, folders),
-];
-
 /** The commands that hang, by their words: when each may be asked again (monotonic, ms), and how long it rests. */
 export type Hanging = ReadonlyMap<string, { readonly untilMs: number; readonly restMs: number }>;
 

@@ -1,6 +1,8 @@
 /**
  * Parses one line of `journalctl -o json`. Pure. The text is untrusted: an invalid or incomplete line gives no entry.
  */
+
+import { isJsonObject, parseJson } from '../../model/json.ts';
 import type { LogLine } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { UnitSet } from '../../model/topology/service-units.ts';
@@ -53,9 +55,6 @@ const UNIT_FIELD = /"(_SYSTEMD_|OBJECT_SYSTEMD_|COREDUMP_)?(USER_)?UNIT":"((?:[^
 const MAX_US = 253_402_300_799_000_000;
 
 type Fields = Readonly<Record<string, unknown>>;
-
-const isObject = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const isByte = (value: unknown): value is number =>
   typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= 255;
@@ -129,15 +128,6 @@ const ownerOf = (fields: Fields, units: UnitSet): Owner | undefined => {
   return other === undefined ? undefined : { unit: other, from: 'unit', invocation: undefined };
 };
 
-const parse = (text: string): unknown => {
-  try {
-    // What a login script has printed without a line end stands before the first entry.
-    return JSON.parse(text.slice(Math.max(0, text.indexOf('{"')))) as unknown;
-  } catch {
-    return undefined;
-  }
-};
-
 const jobOf = (fields: Fields, from: LogLine['from']): Pick<JournalEntry, 'job'> => {
   const id = numberOf(fields.JOB_ID, 0xffff_ffff);
   const result = word(fields.JOB_RESULT);
@@ -163,8 +153,9 @@ export const parseJournalLine = (
   units: UnitSet,
   textChars = TEXT_CHARS,
 ): JournalEntry | undefined => {
-  const fields = parse(text);
-  if (!isObject(fields)) return undefined;
+  // What a login script has printed without a line end stands before the first entry.
+  const fields = parseJson(text.slice(Math.max(0, text.indexOf('{"'))));
+  if (!isJsonObject(fields)) return undefined;
   const owner = ownerOf(fields, units);
   const atUs = numberOf(fields.__REALTIME_TIMESTAMP, MAX_US);
   const message = textOf(fields.MESSAGE);

@@ -11,11 +11,13 @@ import {
   withoutForgedSudo,
 } from '../../diagnose/logs/sudo-acts.ts';
 import type { ClockReading } from '../../model/cluster.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { killedAfter } from '../../model/text/shell-quote.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Link, RunOptions } from '../ssh/types.ts';
 import { type FeedTrouble, troubleOf } from './feed.ts';
-import { journalctl, MISSING, refusalAtEnd } from './journal.ts';
+import { type JournalAsk, journalctl, MISSING, refusalAtEnd } from './journal.ts';
+import type { JournalIntake } from './journal-intake.ts';
 import { JOURNAL_FIELDS, parseJournalLine } from './journal-line.ts';
 
 const TIMEOUT_MS = 8000;
@@ -79,6 +81,27 @@ export const queryJournal = async (link: JournalLink, query: JournalQuery): Prom
   });
   if (ran.ok) return ran.stdout;
   if (ran.hasAnswered) query.onUnreadable?.(ran.isRefused === true);
+  return undefined;
+};
+
+/** The operator may ask for any number of lines. */
+const LONG_READ = { timeoutMs: 120_000, maxBytes: 64 * 1024 ** 2 };
+
+/** Puts the newest lines into the intake. Resolves with the reason if the journal could not be read. Never rejects. */
+export const readJournal = async (
+  link: Pick<Link, 'run'>,
+  ask: JournalAsk,
+  intake: JournalIntake,
+  how: Pick<JournalQuery, 'sudo' | 'signal'> & { readonly timeoutMs?: number },
+): Promise<Pick<FeedTrouble, 'detail' | 'remedy'> | undefined> => {
+  const ran = await runJournalctl(link, journalctl({ ...ask, isNewestFirst: true }), {
+    ...LONG_READ,
+    ...how,
+  });
+  if (how.signal?.aborted) return undefined;
+  if (!ran.ok) return { detail: sanitiseLine(ran.trouble.detail, 200), remedy: ran.trouble.remedy };
+  intake.restart(ask.lines);
+  intake.take(Buffer.from(`${ran.stdout.trimEnd().split('\n').reverse().join('\n')}\n`));
   return undefined;
 };
 

@@ -1,16 +1,13 @@
-/** Reads a node's journal: follows it, or reads it once to its end. */
+/** Builds the commands of journalctl, recognises its refusals, and follows a node's journal. */
 import { wallReading } from '../../diagnose/logs/align-clocks.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { pause } from '../../lib/pause.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import type { LogLine, NodeUnits, Observation } from '../../model/observation.ts';
-import { sanitiseLine } from '../../model/text/sanitise.ts';
+import type { NodeUnits, Observation } from '../../model/observation.ts';
 import { isUserUnit, systemdName, unitSet } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { asWatched, realNames } from '../../model/unit.ts';
-import type { Use } from '../ssh/session-limit.ts';
 import type { Link, OpenEnd } from '../ssh/types.ts';
-import { createFeed, type Feed, type FeedSession, type FeedTrouble, troubleOf } from './feed.ts';
+import { createFeed, type Feed, type FeedOptions, type FeedSession, type FeedTrouble } from './feed.ts';
 import { createJournalIntake, type JournalIntake, type SeenLines } from './journal-intake.ts';
 import { JOURNAL_FIELDS } from './journal-line.ts';
 
@@ -80,10 +77,6 @@ export const journalctl = (selection: JournalSelection): string[] => {
     ...matches,
   ];
 };
-
-/** The command that the console's facts come from. */
-export const journalCommand = (units: readonly UnitName[]): string[] =>
-  journalctl({ units, follow: true, boot: 0, lines: BACKLOG });
 
 type Rule = { readonly says: RegExp; readonly detail: string; readonly remedy: string };
 
@@ -189,48 +182,27 @@ const readSession = (
   };
 };
 
-export type FollowOptions = {
-  readonly node: NodeName;
-  readonly link: Pick<Link, 'open' | 'state'>;
+type FollowOptions = Pick<FeedOptions, 'node' | 'link' | 'use' | 'clock' | 'observe'> & {
   readonly ask: JournalAsk;
   readonly sudo: boolean;
-  readonly use?: Use;
-  readonly clock: Clock;
   /** Receives the output. */
   readonly intake: JournalIntake;
   /** Called when the intake may have new lines to drain. */
   readonly report: () => void;
-  readonly observe: (observation: Observation) => void;
 };
 
-/** The commands to try, in order: without sudo first, then with `sudo -n` if that is allowed. */
-const withSudoFallback = (words: readonly string[], sudo: boolean): readonly (readonly string[])[] =>
-  sudo ? [words, ['sudo', '-n', ...words]] : [words];
-
 /** Follows a node's journal until it is closed. `observe` receives the state of the feed. */
-export const followJournal = ({
-  node,
-  link,
-  ask,
-  sudo,
-  use,
-  clock,
-  intake,
-  report,
-  observe,
-}: FollowOptions): Feed =>
-  createFeed({
-    node,
+export const followJournal = ({ ask, sudo, intake, report, ...feed }: FollowOptions): Feed => {
+  const words = journalctl(ask);
+  return createFeed({
+    ...feed,
     feed: 'journal',
-    link,
-    use,
-    commands: withSudoFallback(journalctl(ask), sudo),
+    commands: sudo ? [words, ['sudo', '-n', ...words]] : [words],
     read: (session) => readSession(session, intake, ask.lines, report),
     explain: refusalAtEnd,
     missing: MISSING,
-    clock,
-    observe,
   });
+};
 
 /** Follows one node's journal and reports `log` observations, and `job-end` where systemd logs the end of a job. */
 export const journalFeed = (options: JournalOptions): Feed => {
@@ -258,92 +230,4 @@ export const journalFeed = (options: JournalOptions): Feed => {
   };
   const ask: JournalAsk = { units, follow: true, boot: 0, lines: BACKLOG };
   return followJournal({ node, link, ask, sudo: options.sudo, clock, intake, report, observe });
-};
-
-const DETAIL_CHARS = 200;
-
-type ReadOptions = {
-  readonly link: Pick<Link, 'open'>;
-  readonly ask: JournalAsk;
-  readonly sudo: boolean;
-  readonly intake: JournalIntake;
-  /** Called when the intake may have new lines to drain. */
-  readonly report: () => void;
-  readonly signal: AbortSignal;
-};
-
-export type ReadTrouble = Pick<FeedTrouble, 'detail' | 'remedy'>;
-
-/**
- * Reads everything into the intake. Resolves with the reason when the journal could not be read, with undefined when it
- * was read or the signal aborted.
- */
-export const readJournal = async (options: ReadOptions): Promise<ReadTrouble | undefined> => {
-  const { ask, sudo } = options;
-  let trouble: FeedTrouble | undefined;
-  for (const words of withSudoFallback(journalctl(ask), sudo)) {
-    trouble = await readOnce(words, options);
-    if (trouble?.kind !== 'refused') break;
-  }
-  return (
-    trouble && {
-      detail: sanitiseLine(trouble.detail, DETAIL_CHARS),
-      remedy: sanitiseLine(trouble.remedy, DETAIL_CHARS),
-    }
-  );
-};
-
-/** After sshd has refused a session, another one is closed. sshd needs a moment to notice. The pauses before each retry. */
-const BUSY_PAUSES_MS = [100, 400];
-
-const readOnce = async (
-  words: readonly string[],
-  options: ReadOptions,
-  [pauseMs, ...later] = BUSY_PAUSES_MS,
-): Promise<FeedTrouble | undefined> => {
-  const { link, ask, intake, report, signal } = options;
-  if (signal.aborted) return undefined;
-  const opened = await link.open(words);
-  if (!opened.ok) return troubleOf({ kind: 'failed', failure: opened.failure }, 'journalctl', MISSING);
-  const { command } = opened;
-  intake.restart(ask.lines);
-  command.stdout.on('data', (chunk: Uint8Array) => {
-    // After an abort, another command may already be filling the intake.
-    if (signal.aborted) return;
-    intake.take(chunk);
-    report();
-  });
-  // Drained so that the command cannot block; its end also carries the stderr text.
-  command.stderr.resume();
-  signal.addEventListener('abort', command.close, { once: true });
-  if (signal.aborted) command.close();
-  const drained = new Promise((resolve) => command.stdout.once('close', resolve));
-  const [end] = await Promise.all([command.ended, drained]);
-  signal.removeEventListener('abort', command.close);
-  if (signal.aborted) return undefined;
-  if (pauseMs !== undefined && end.kind === 'failed' && end.failure.kind === 'busy') {
-    await pause(pauseMs, signal);
-    return readOnce(words, options, later);
-  }
-  report();
-  const refusal = refusalAtEnd(end);
-  if (refusal !== undefined) return refusal;
-  return end.kind === 'exited' && end.exitCode === 0 ? undefined : troubleOf(end, 'journalctl', MISSING);
-};
-
-const LAST_LINES = 50;
-const LAST_LINES_MS = 5000;
-
-/** About fifty lines for each of these units, from the present boot; none if the journal cannot be read. */
-export const readLastLines = async (
-  link: Link,
-  units: readonly UnitName[],
-  sudo: boolean,
-  stopped: AbortSignal,
-): Promise<readonly LogLine[]> => {
-  const intake = createJournalIntake(new Set(units));
-  const ask = { units, follow: false, lines: LAST_LINES * units.length, boot: 0 };
-  const signal = AbortSignal.any([stopped, AbortSignal.timeout(LAST_LINES_MS)]);
-  await readJournal({ link, ask, sudo, intake, report: () => {}, signal });
-  return intake.drain().entries.map(({ line }) => line);
 };

@@ -9,8 +9,9 @@ import type { NodeName } from '../../model/inventory.ts';
 import type { FeedState, LinkState } from '../../model/observation.ts';
 import { unitSet } from '../../model/topology/service-units.ts';
 import type { Link } from '../ssh/types.ts';
-import { followJournal, type JournalAsk, readJournal } from './journal.ts';
+import { followJournal, type JournalAsk } from './journal.ts';
 import { createJournalIntake, type JournalIntake } from './journal-intake.ts';
+import { readJournal } from './journal-query.ts';
 import { literalPattern, searchJournals } from './journal-search.ts';
 
 /** How many old lines each node begins with. */
@@ -185,7 +186,7 @@ export const createLogSessions = ({
       let isAsked = false;
       const read = async (): Promise<void> => {
         isAsked = true;
-        const trouble = await readJournal({ link: over, ask, sudo: maySudo, intake, report: soon, signal });
+        const trouble = await readJournal(over, ask, intake, { sudo: maySudo, signal });
         if (signal.aborted) return;
         reportSource(trouble === undefined ? { state: 'read' } : { state: 'failed', ...trouble });
       };

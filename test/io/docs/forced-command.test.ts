@@ -15,9 +15,9 @@ import { LISTENERS_PARTS } from '../../../src/observe/poll/quiet-ports.ts';
 import { LOOK_PARTS } from '../../../src/observe/systemd/ask-host.ts';
 import { CHANGES_COMMAND, RPM_COMMAND } from '../../../src/observe/systemd/changes.ts';
 import { diagnosticsParts } from '../../../src/observe/systemd/diagnostics.ts';
-import { planDisks, usualDiskCommands } from '../../../src/observe/systemd/disk-commands.ts';
+import { planDisks } from '../../../src/observe/systemd/disk-commands.ts';
 import { hostCommand } from '../../../src/observe/systemd/host.ts';
-import { journalCommand } from '../../../src/observe/systemd/journal.ts';
+import { journalctl } from '../../../src/observe/systemd/journal.ts';
 import { accountsCommand, queryCommand } from '../../../src/observe/systemd/journal-query.ts';
 import { literalPattern, searchCommand } from '../../../src/observe/systemd/journal-search.ts';
 import { createManifestCollector } from '../../../src/observe/systemd/manifest.ts';
@@ -34,10 +34,15 @@ const page = readFileSync(new URL('../../../docs/security.md', import.meta.url),
 const filter = /^```sh\n(#!\/bin\/sh\n[\s\S]*?)^```$/m.exec(page)?.[1] ?? '';
 const units = builtinTopology().services.map(({ unit }) => unit);
 
-const singly = (isBusybox: boolean) => {
-  const processes = usualDiskCommands([], isBusybox).map(({ words }) => words.join(' '));
-  return planDisks({ mounts: ['/'], folders: [], isBusybox, processes, hanging: new Map(), nowMs: 0 }).ask;
-};
+const disks = (folders: readonly string[], isBusybox = false, processes: readonly string[] = []) =>
+  planDisks({ mounts: ['/'], folders, isBusybox, processes, hanging: new Map(), nowMs: 0 }).ask;
+
+const singly = (isBusybox: boolean) =>
+  disks(
+    [],
+    isBusybox,
+    disks([], isBusybox).map(({ words }) => words.join(' ')),
+  );
 
 let directory: string;
 beforeAll(() => {
@@ -98,7 +103,11 @@ describe('the forced command', () => {
       /ran systemctl list-units --all[\s\S]*ran systemctl show --all/,
     ],
     ['their memory', remoteCommand(RSS_COMMAND), /ran ps -e -o rss/],
-    ['the journal', remoteCommand(journalCommand(units)), /ran journalctl .*chainfire\.service/],
+    [
+      'the journal',
+      remoteCommand(journalctl({ units, follow: true, boot: 0, lines: 200 })),
+      /ran journalctl .*chainfire\.service/,
+    ],
     [
       'a search for any text',
       remoteCommand(searchCommand({ pattern: literalPattern("it's; $(ü)|"), withinMs: 1, lines: 1 }, [])),
@@ -111,12 +120,12 @@ describe('the forced command', () => {
     ],
     [
       'what a host lacks',
-      hostCommand(usualDiskCommands(['/var/lib', '/tmp'])),
+      hostCommand(disks(['/var/lib', '/tmp'])),
       /MemTotal[\s\S]*stat:cpu [\s\S]*plasmatop:disks[\s\S]*\n\/tmp +\/[\s\S]*ran systemctl list-units/,
     ],
     [
       'its disks, where df is that of busybox',
-      hostCommand(usualDiskCommands(['/var/lib'], true)),
+      hostCommand(disks(['/var/lib'], true)),
       /% \/[\s\S]*\d,\/var\/lib/,
     ],
     ['a unit file', remoteCommand(catCommand({ unit: 'iam.service' })), /ran systemctl cat -- iam\.service/],

@@ -5,7 +5,7 @@ import { afterEach, expect, it } from 'vitest';
 import { checkSchema } from '../../../../src/config/topology/schema.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { Handshake } from '../../../../src/observe/checks/handshake.ts';
-import { createProber, type HandshakeCheck, loadHandshake } from '../../../../src/observe/checks/prober.ts';
+import { createProber, type HandshakeCheck, handshakeOf } from '../../../../src/observe/checks/prober.ts';
 import { probeTcp } from '../../../../src/observe/checks/tcp.ts';
 import { createServers } from '../../../helpers/servers.ts';
 import { target } from '../../../unit/observe/checks/target.ts';
@@ -93,7 +93,7 @@ it.each(['isWhole', 'replies', 'read'])('ends only this check if its own %s thro
   const broken = () => {
     throw new Error('out of range');
   };
-  const handshake = { ...(await loadHandshake(checkSchema.parse(info) as HandshakeCheck)), [part]: broken };
+  const handshake = { ...handshakeOf(checkSchema.parse(info) as HandshakeCheck), [part]: broken };
   const options = { timeoutMs: 3_600_000, clock: systemClock, handshake };
   const { signal } = new AbortController();
   expect(await probeTcp(target(port, checkSchema.parse(info)), options, signal)).toMatchObject({

@@ -141,25 +141,6 @@ describe('connections', () => {
     }
   });
 
-  it('resume the TLS session if the server closes each of them, and the name is still checked', async () => {
-    const resumed: boolean[] = [];
-    const server = await servers.https(good, (request, response) => {
-      resumed.push((request.socket as tls.TLSSocket).isSessionReused());
-      response.setHeader('connection', 'close').end(healthy);
-    });
-    const to = target(server.port, jsonSpec());
-    const prober = proberWith();
-    const first = await look(to, prober);
-    const second = await look(to, prober);
-    expect([first.ok, second.ok]).toEqual([true, true]);
-    expect(resumed).toEqual([false, true]);
-    expect(second.certificate).toEqual(first.certificate);
-    expect(second.phases.tlsMs).toBeGreaterThanOrEqual(0);
-    // A TLS session is valid for one server name only.
-    expect(failureOf(await look({ ...to, serverName: 'node07' }, prober))).toMatch(/^tls-name:/);
-    expect(resumed).toHaveLength(2);
-  });
-
   it('that the server closed while idle are replaced without a failure', async () => {
     const server = await servers.https(good, (_request, response) => response.end(healthy));
     const to = target(server.port, jsonSpec());
@@ -195,7 +176,7 @@ describe('connections', () => {
     expect(requests).toBe(1);
   });
 
-  it('are renewed after ten seconds, and after a minute with a full handshake', async () => {
+  it('are renewed after ten seconds', async () => {
     let aheadMs = 0;
     const clock: Clock = {
       ...systemClock,
@@ -203,11 +184,7 @@ describe('connections', () => {
       monotonic: () => systemClock.monotonic() + aheadMs,
       served: systemClock.served,
     };
-    const resumed: boolean[] = [];
-    const server = await servers.https(good, (request, response) => {
-      resumed.push((request.socket as tls.TLSSocket).isSessionReused());
-      response.end(healthy);
-    });
+    const server = await servers.https(good, (_request, response) => response.end(healthy));
     const to = target(server.port, jsonSpec());
     const prober = proberWith({ clock });
     await look(to, prober);
@@ -216,7 +193,6 @@ describe('connections', () => {
     expect(server.accepted()).toBe(1);
     for (aheadMs of [10_001, 60_001]) expect(failureOf(await look(to, prober))).toBe('none');
     expect(server.accepted()).toBe(3);
-    expect(resumed).toEqual([false, false, true, false]);
     await until(() => server.open() === 1);
   });
 
@@ -689,55 +665,4 @@ describe('the cost of many probes', () => {
     await until(() => server.open() === 0);
     expect(server.accepted()).toBe(100);
   });
-});
-
-describe('the key exchange', () => {
-  /** The size of the first TLS message that a check sends. */
-  const helloBytes = async (path: string, headers?: Record<string, string>): Promise<number> => {
-    const hello = Promise.withResolvers<number>();
-    const { port } = await servers.tcp((socket) =>
-      socket.once('data', ({ length }) => {
-        hello.resolve(length);
-        socket.end('220 ready\r\n');
-      }),
-    );
-    const to = target(port, jsonSpec({ path }));
-    await look(to, proberWith({ credentials: new Map([[to.service, { headers }]]) }));
-    return hello.promise;
-  };
-  const hasPostQuantum = Number.parseFloat(process.versions.openssl) >= 3.5;
-  /** The size of a key of ML-KEM-768. */
-  const KEY_BYTES = 1184;
-
-  it.runIf(hasPostQuantum)('is post-quantum only where a secret may be sent', async () => {
-    expect(await helloBytes('/health')).toBeLessThan(KEY_BYTES);
-    expect(await helloBytes('/health', { authorization: 'Bearer 0123456789' })).toBeGreaterThan(KEY_BYTES);
-    expect(await helloBytes('/health?token=0123456789')).toBeGreaterThan(KEY_BYTES);
-  });
-
-  it.runIf(hasPostQuantum)('is post-quantum for a server that has nothing else', async () => {
-    const { port } = await servers.https({ ...good, ecdhCurve: 'X25519MLKEM768' }, (_, response) =>
-      response.end(healthy),
-    );
-    expect(failureOf(await look(target(port, jsonSpec())))).toBe('none');
-  });
-});
-
-it('reads an answer anew when its body or its status has changed on a kept connection', async () => {
-  const [first, second] = ['{"status":"healthy","raft":"leader"}', '{"status":"healthy","raft":"member"}'];
-  const replies = [
-    [200, first],
-    [200, first],
-    [200, second],
-    [503, second],
-  ] as const;
-  const left = [...replies];
-  const server = await servers.https(good, (_, response) => {
-    const [status = 500, body] = left.shift() ?? [];
-    response.writeHead(status).end(body);
-  });
-  const to = target(server.port, jsonSpec());
-  for (const [status, body] of replies)
-    expect(await look(to)).toMatchObject({ ok: status === 200, answer: { status, body } });
-  expect(server.accepted()).toBe(1);
 });

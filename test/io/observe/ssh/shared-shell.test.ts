@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createLinks } from '../../../../src/observe/ssh/control.ts';
-import { readLastLines } from '../../../../src/observe/systemd/journal.ts';
 import { answer, type Exec, realShell, startSshServer } from '../../../helpers/ssh-server.ts';
 
 const cleanups: (() => unknown)[] = [];
@@ -112,16 +111,4 @@ it('the shell ends with the connection', async () => {
   const { stdout: pid } = (await run('echo $$')) as { readonly stdout: string };
   await links.close();
   await expect.poll(() => existsSync(`/proc/${pid.trim()}`)).toBe(false);
-});
-
-it('the shell gives way to a read of the journal where sshd allows one session', async () => {
-  const { server, link, run } = await connect((command, channel) => {
-    // The server frees a session only when its input has been read.
-    if (command.includes('journalctl')) answer(channel.resume(), 0);
-    else realShell(command, channel);
-  }, 1);
-  await run('true');
-  await readLastLines(link, ['etcd.service'], false, new AbortController().signal);
-  expect(server.commands().at(-1)).toContain('journalctl');
-  expect(await run('echo 1')).toMatchObject({ stdout: '1\n' });
 });

@@ -1,23 +1,14 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { PassThrough } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import type { ServerChannel } from 'ssh2';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { FeedState, JobEnd, LogLine, Observation } from '../../../../src/model/observation.ts';
 import { createLinks } from '../../../../src/observe/ssh/control.ts';
-import type { OpenEnd } from '../../../../src/observe/ssh/types.ts';
 import type { Feed } from '../../../../src/observe/systemd/feed.ts';
-import {
-  type JournalOptions,
-  journalCommand,
-  journalFeed,
-  readJournal,
-  refusalOf,
-} from '../../../../src/observe/systemd/journal.ts';
-import { createJournalIntake } from '../../../../src/observe/systemd/journal-intake.ts';
+import { type JournalOptions, journalFeed, refusalOf } from '../../../../src/observe/systemd/journal.ts';
 import { answer, type Exec, type SshServer, startSshServer } from '../../../helpers/ssh-server.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
 import { ssh, startTestDemo } from '../../demo/demos.ts';
@@ -87,48 +78,6 @@ const line = (index: number, message: unknown = `line ${index}`): string =>
     MESSAGE: message,
   })}\n`;
 const texts = ({ lines }: Heard): readonly string[] => lines.map(({ text }) => text);
-
-it('an aborted read of a journal takes in no more lines', async () => {
-  const [stdout, stderr, ended] = [new PassThrough(), new PassThrough(), Promise.withResolvers<OpenEnd>()];
-  const intake = createJournalIntake(new Set(['a.service']));
-  const giveUp = new AbortController();
-  const ask = { units: ['a.service'], follow: false, lines: 500 };
-  const command = { stdin: new PassThrough(), stdout, stderr, ended: ended.promise, close: () => {} };
-  const link = { open: () => Promise.resolve({ ok: true, command } as const) };
-  const { signal } = giveUp;
-  const reading = readJournal({
-    link,
-    ask,
-    sudo: false,
-    intake,
-    signal,
-    report: () => {},
-  });
-  stdout.write(line(1));
-  await waitFor(() => expect(intake.held()).toBeGreaterThan(0));
-  expect(intake.drain().entries).toHaveLength(1);
-  giveUp.abort();
-  // Half a line. The bytes of the next connection would be appended to it.
-  stdout.end(line(2).slice(0, 40));
-  ended.resolve({ kind: 'exited', exitCode: 0, stderr: '' });
-  expect(await reading).toBeUndefined();
-  expect(intake.held()).toBe(0);
-});
-
-describe('the command that follows a journal', () => {
-  it('names each unit and asks for the last 200 lines of this boot', () => {
-    const words = journalCommand(['a.service', '-b.service']);
-    expect(words.slice(0, 6)).toEqual([
-      'journalctl',
-      '--follow',
-      '--boot',
-      '--output=json',
-      '--no-pager',
-      '--lines=200',
-    ]);
-    expect(words.slice(-2)).toEqual(['--unit=a.service', '--unit=-b.service']);
-  });
-});
 
 describe('a refusal to show the journal', () => {
   it.each([

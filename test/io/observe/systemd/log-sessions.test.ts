@@ -177,10 +177,11 @@ it('a log session continues over another connection, and neither loses nor repea
 }, 60_000);
 
 it('a log session reads the previous boot again over a new connection only if it was incomplete', async () => {
-  const first = await serve((_command, channel) => void channel.write(lines(0, 3)));
-  const second = await serve((_command, channel) => answer(channel, 0, lines(0, 5)));
+  const first = await serve((_command, channel) => void channel.write(line(4)));
+  const newestFirst = [4, 3, 2, 1, 0].map((index) => line(index)).join('');
+  const second = await serve((_command, channel) => answer(channel, 0, newestFirst));
   const { heard, reconnect } = await open(first, 'previous');
-  await waitFor(() => expect(heard.texts()).toHaveLength(3));
+  await waitFor(() => expect(first.commands()).toHaveLength(1));
   await reconnect(second);
   await waitFor(() => expect(heard.source()).toEqual({ state: 'read' }));
   expect(heard.texts()).toEqual([0, 1, 2, 3, 4].map((index) => `line ${index}`));
