@@ -35,7 +35,7 @@ const withoutParent = (
   parents: readonly DownOn[],
   cluster: JudgedCluster,
 ): readonly Contradiction[] => {
-  if (instance.verdict !== 'ok' || parents.length === 0) return [];
+  if (instance.verdict !== 'ok') return [];
   return parents.flatMap(({ name, byNode }): Contradiction[] => {
     const other = byNode.get(instance.node);
     if (other === undefined) return [];
@@ -52,14 +52,15 @@ const withoutParent = (
   });
 };
 
-/** The instance is not down, and its unit is loaded and active if it is known: nothing can contradict. */
-const hasNothingToContradict = ({ unit, verdict }: InstanceState): boolean =>
-  verdict !== 'down' && (unit === undefined || (isUp(unit) && isLoaded(unit)));
-
 /** systemd and the endpoint contradict each other. */
 const withUnit = (instance: InstanceState, cluster: JudgedCluster): readonly Contradiction[] => {
   const { id, unit, verdict, reason, checks } = instance;
-  if (unit === undefined || hasNothingToContradict(instance) || reason?.kind === 'process') return [];
+  if (
+    unit === undefined ||
+    (verdict !== 'down' && isUp(unit) && isLoaded(unit)) ||
+    reason?.kind === 'process'
+  )
+    return [];
   // An answer from before the unit went down is no contradiction.
   const clock = cluster.facts.clocks.get(instance.node) ?? [];
   const answeredMs = nodeTimeAt(clock, lastHealthyMs(instance, cluster));

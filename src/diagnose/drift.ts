@@ -4,7 +4,7 @@
  */
 
 import { unitLabel } from '../model/actions/action-name.ts';
-import type { ClusterNode, Inventory, NodeName } from '../model/inventory.ts';
+import type { Inventory, NodeName } from '../model/inventory.ts';
 import type { UnitRelations } from '../model/observation.ts';
 import { onNodes } from '../model/text/name-lists.ts';
 import { closure, isSystemOrJob, predecessorsOf, watchedUnits } from '../model/topology/graph.ts';
@@ -156,20 +156,14 @@ type DriftInput = {
 
 /** Every dependency that differs, once for all nodes that share it, in the topology's order of units. */
 export const findDrift = ({ topology, inventory, relations }: DriftInput): readonly Drift[] => {
-  const expected = new Map<Topology, ReturnType<typeof expectations>>();
-  const expectedOn = (node: ClusterNode): ReturnType<typeof expectations> => {
-    const own = topologyOn(topology, node);
-    const known = expected.get(own) ?? expectations(own);
-    expected.set(own, known);
-    return known;
-  };
   const having = new Map<UnitName, number>();
   const isDescribed = describedIn(topology);
   const found = inventory.nodes.flatMap((node) => {
     const here = new Set(watchedUnits(topology, node));
+    const expected = expectations(topologyOn(topology, node));
     for (const unit of here) having.set(unit, (having.get(unit) ?? 0) + 1);
     return (relations.get(node.name) ?? []).flatMap((relation) => {
-      const should = here.has(relation.unit) ? expectedOn(node).get(relation.unit) : undefined;
+      const should = here.has(relation.unit) ? expected.get(relation.unit) : undefined;
       const findings = should === undefined ? [] : findingsOf(relation, should, here).filter(isDescribed);
       return findings.map((finding) => ({ finding, node: node.name }));
     });

@@ -3,7 +3,6 @@
 import type { CauseId } from '../model/cause.ts';
 import type {
   Cluster,
-  ClusterFacts,
   InstanceState,
   JudgedCluster,
   LevelState,
@@ -85,16 +84,6 @@ const judgeLevels = (
       services: services.map((service) => service.name),
     };
   });
-
-const newestFact = (facts: ClusterFacts): number | undefined => {
-  let newest: number | undefined;
-  for (const check of facts.checks.values()) {
-    if (check.last !== undefined && check.last.atMs > (newest ?? -Infinity)) newest = check.last.atMs;
-  }
-  for (const snapshot of facts.units.values())
-    if (snapshot.atMs > (newest ?? -Infinity)) newest = snapshot.atMs;
-  return newest;
-};
 
 /** Attaches its cause to each instance that is not healthy, and removes outdated ones. */
 const withCauses = (
@@ -181,7 +170,8 @@ export const judge = (input: JudgeInput): Cluster => {
     previous?.capabilities,
     judgeCapabilities({ topology, services: judgedServices, instances: shown.byId, nodes }),
   );
-  const newestMs = newestFact(facts);
+  const newest = [...[...facts.checks.values()].flatMap(({ last }) => last ?? []), ...facts.units.values()];
+  const newestMs = newest.reduce((most, { atMs }) => Math.max(most, atMs), -Infinity);
   const judged: JudgedCluster = {
     topology,
     inventory,
@@ -195,7 +185,7 @@ export const judge = (input: JudgeInput): Cluster => {
     nodes,
     capabilities,
     counts: share(previous?.counts, countVerdicts(shown.list)),
-    ...(newestMs === undefined ? {} : { dataAgeMs: Math.max(0, nowMs - newestMs) }),
+    ...(newest.length === 0 ? {} : { dataAgeMs: Math.max(0, nowMs - newestMs) }),
     insecure: shown.list.some((instance) => instance.insecure),
   };
   const present = findCauses(judged);

@@ -40,14 +40,8 @@ export const systemClock: Clock = {
 /** How many minutes the local time zone is ahead of UTC at that moment. */
 export const utcOffsetMinutes = (atMs: number): number => -new Date(atMs).getTimezoneOffset();
 
-const MONTH_MS = 30 * 86_400_000;
-
-/** The name of the local time zone. Where clocks are not changed, its offset says the same, and Intl need not load. */
+/** The name of the local time zone; its offset where it has none, as with a rule in TZ. */
 export const localZone = (nowMs: number): string | number => {
-  const offset = utcOffsetMinutes(nowMs);
-  const offsets = Array.from({ length: 25 }, (_, month) => utcOffsetMinutes(nowMs + (month - 12) * MONTH_MS));
-  if (offsets.every((one) => one === offset)) return offset;
-  // A rule in TZ has no name.
   const name: string | undefined = new Intl.DateTimeFormat().resolvedOptions().timeZone;
-  return name === undefined || name === 'Etc/Unknown' ? offset : name;
+  return name === undefined || name === 'Etc/Unknown' ? utcOffsetMinutes(nowMs) : name;
 };

@@ -403,8 +403,6 @@ export type Headline = {
   /** A problem on this host that affects everything shown about the nodes; shown first. */
   readonly here?: string;
   readonly sentence: string;
-  /** The services that the sentence is about; empty if it is about nodes. Undefined if nothing has failed. */
-  readonly about?: readonly ServiceName[];
   readonly users?: string;
   /** On what "healthy" rests, unless every service answers a health check. */
   readonly depth?: string;

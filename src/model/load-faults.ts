@@ -18,9 +18,8 @@ export type LoadFault = {
   readonly advice: (unit: string) => string;
 };
 
-export const LOAD_FAULTS: Readonly<Record<LoadFaultKind, LoadFault>> = {
+export const LOAD_FAULTS: Readonly<Record<LoadFaultKind, Omit<LoadFault, 'kind'>>> = {
   'not-found': {
-    kind: 'not-found',
     word: 'no unit',
     words: 'no such unit',
     remedy: 'deploy it',
@@ -28,7 +27,6 @@ export const LOAD_FAULTS: Readonly<Record<LoadFaultKind, LoadFault>> = {
     advice: (unit) => `deploy ${unit} here, or take the service off this node in the configuration`,
   },
   masked: {
-    kind: 'masked',
     word: 'masked',
     words: 'unit is masked',
     remedy: 'unmask it',
@@ -36,7 +34,6 @@ export const LOAD_FAULTS: Readonly<Record<LoadFaultKind, LoadFault>> = {
     advice: (unit) => `${systemctlText('unmask', unit)}, then start it`,
   },
   'bad-setting': {
-    kind: 'bad-setting',
     word: 'bad unit',
     words: 'unit file has a bad setting',
     remedy: 'fix it',
@@ -44,7 +41,6 @@ export const LOAD_FAULTS: Readonly<Record<LoadFaultKind, LoadFault>> = {
     advice: (unit) => `systemd-analyze verify ${unit} shows it; then systemctl daemon-reload`,
   },
   error: {
-    kind: 'error',
     word: 'bad unit',
     words: 'unit file cannot be read',
     remedy: 'fix it',
@@ -52,7 +48,6 @@ export const LOAD_FAULTS: Readonly<Record<LoadFaultKind, LoadFault>> = {
     advice: (unit) => `systemd-analyze verify ${unit} shows why; then systemctl daemon-reload`,
   },
   'no-manager': {
-    kind: 'no-manager',
     word: 'no linger',
     words: 'systemd does not run for its account',
     remedy: 'loginctl enable-linger',
@@ -60,7 +55,6 @@ export const LOAD_FAULTS: Readonly<Record<LoadFaultKind, LoadFault>> = {
     advice: () => 'loginctl enable-linger starts it, now and at each boot',
   },
   frozen: {
-    kind: 'frozen',
     word: 'frozen',
     words: 'unit is frozen',
     remedy: 'thaw it',
@@ -72,7 +66,7 @@ export const LOAD_FAULTS: Readonly<Record<LoadFaultKind, LoadFault>> = {
 /** Undefined when systemd can run the unit. */
 export const loadFault = (unit: Pick<UnitFacts, 'load' | 'isFrozen'>): LoadFault | undefined => {
   const kind = loadFaultOf(unit);
-  return kind && LOAD_FAULTS[kind];
+  return kind && { kind, ...LOAD_FAULTS[kind] };
 };
 
 /** How the settings' names begin. */

@@ -3,29 +3,19 @@
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null;
 
-/** This runs for every result: most fields are equal at first sight, and need no call of their own. */
 const isSame = (a: unknown, b: unknown): boolean => {
   if (Object.is(a, b)) return true;
   if (!isObject(a) || !isObject(b)) return false;
-  if (Array.isArray(a)) {
-    if (!Array.isArray(b) || a.length !== b.length) return false;
-    for (let index = 0; index < a.length; index += 1) {
-      if (a[index] !== b[index] && !isSame(a[index], b[index])) return false;
-    }
-    return true;
-  }
-  if (a instanceof Map) {
-    if (!(b instanceof Map) || a.size !== b.size) return false;
-    for (const [key, value] of a) if (!b.has(key) || !isSame(value, b.get(key))) return false;
-    return true;
-  }
-  let keys = 0;
-  for (const key in a) {
-    keys += 1;
-    if (a[key] !== b[key] && !isSame(a[key], b[key])) return false;
-  }
-  for (const _ in b) keys -= 1;
-  return keys === 0;
+  if (Array.isArray(a))
+    return Array.isArray(b) && a.length === b.length && a.every((one, index) => isSame(one, b[index]));
+  if (a instanceof Map)
+    return (
+      b instanceof Map &&
+      a.size === b.size &&
+      [...a].every(([key, one]) => b.has(key) && isSame(one, b.get(key)))
+    );
+  const keys = Object.keys(a);
+  return keys.length === Object.keys(b).length && keys.every((key) => isSame(a[key], b[key]));
 };
 
 /** The previous value when the next one is deeply equal to it (plain objects, arrays and maps), else the next one. */
@@ -38,13 +28,7 @@ export const shareMap = <K, V>(
   next: ReadonlyMap<K, V>,
 ): ReadonlyMap<K, V> => {
   if (previous === undefined) return next;
-  const kept = new Map<K, V>();
-  let isWhole = previous.size === next.size;
-  for (const [key, value] of next) {
-    const old = previous.get(key);
-    const chosen = share(old, value);
-    if (chosen !== old) isWhole = false;
-    kept.set(key, chosen);
-  }
+  const kept = new Map([...next].map(([key, value]) => [key, share(previous.get(key), value)]));
+  const isWhole = previous.size === kept.size && [...kept].every(([key, one]) => one === previous.get(key));
   return isWhole ? previous : kept;
 };

@@ -81,7 +81,6 @@ export const runConsole = async (
         signal: stopped,
       });
       // Ink loads while ssh waits for the nodes.
-      await app.links?.underWay();
       await loadScreen();
       await loggedIn;
       // The first collectors start before the first frame takes this thread.

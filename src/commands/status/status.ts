@@ -64,7 +64,6 @@ export const command = defineCommand({
         pollOnce(config, links, { ...context, onFault, ...options });
       // The rest of the program loads while ssh logs in.
       void links?.preflight({ interactive: false, write: () => {}, signal: context.stopped });
-      await links?.underWay();
       const cluster = written.needsDiscovery
         ? await pollUndescribed(written, links, context, poll)
         : await poll(written);

@@ -179,8 +179,6 @@ const readFields = (
   };
 };
 
-const NO_FIELDS = readFields([], {});
-
 /**
  * Reads a poll that brought an answer, expected or not. A 503 with a JSON body is read like a 200, because the body
  * says why.
@@ -188,9 +186,7 @@ const NO_FIELDS = readFields([], {});
 export const readAnswer = (spec: CheckSpec, result: ProbeResult): AnswerVerdict => {
   const { answer } = result;
   const values = valuesOf(answer);
-  const { flaws, missing, brokenLinks, raft, clusterSize } =
-    values === undefined ? NO_FIELDS : readFields(fieldsOf(spec), values);
-  const rest = { brokenLinks, raft, clusterSize };
+  const { flaws, missing, ...rest } = readFields(values === undefined ? [] : fieldsOf(spec), values ?? {});
   if (result.ok && flaws.length === 0)
     return missing === undefined ? rest : { ...rest, reason: { kind: 'no-field', field: missing } };
   const quoted = answer?.kind === 'http' && answer.quote !== undefined && { quote: answer.quote };

@@ -17,9 +17,7 @@ const LEAST_SLACK_MS = 500;
 const LEAST_REPORTED_MS = 3000;
 /** From this share of a core on, this process itself causes the delay, not other work on the host. */
 const FULL_CORE = 0.75;
-/** How many checks are sampled to measure the real poll interval. */
-const CHECKS_ASKED = 60;
-/** How many of the latest polls of each sampled check are used. */
+/** How many of the latest polls of each check are used. */
 const POLLS_COUNTED = 4;
 /** The reported interval changes only when the real one differs from it by more than this factor. */
 const SAME_PACE = 1.5;
@@ -41,11 +39,8 @@ const stretchFor = (lateShare: number, before: number): number => {
  */
 const scheduleMs = ({ checks }: ClusterFacts): number => {
   const gaps: number[] = [];
-  const every = Math.max(1, Math.floor(checks.size / CHECKS_ASKED));
-  let at = 0;
   for (const { history, target } of checks.values()) {
-    at += 1;
-    if (at % every !== 0 || target.spec.intervalMs !== undefined) continue;
+    if (target.spec.intervalMs !== undefined) continue;
     const recent = history.slice(-POLLS_COUNTED);
     const [first, last] = [recent[0], recent.at(-1)];
     if (first === undefined || last === undefined || recent.length < 2) continue;

@@ -75,9 +75,6 @@ export type DriftRow = {
   readonly expectedMs?: number;
   readonly fastestMs?: number;
   readonly slowest?: { readonly node: NodeName; readonly tookMs: number };
-  /** How many nodes have the entry, and on how many it is done. */
-  readonly nodes: number;
-  readonly done: number;
   /** The first node on which it is not done, and why. */
   readonly undone?: { readonly node: NodeName; readonly state: BootState; readonly words: string };
 };

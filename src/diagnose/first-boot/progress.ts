@@ -26,7 +26,7 @@ const driftOf = (nodes: readonly NodeBoot[]): DriftRow[] => {
     const open = entries.find(({ state }) => state !== 'done');
     const undone = open && pick(open, 'node', 'state', 'words');
     const [slowest, fastestMs] = [times[0], times.at(-1)?.tookMs];
-    return { unit, name, expectedMs, fastestMs, slowest, nodes: entries.length, done: done.length, undone };
+    return { unit, name, expectedMs, fastestMs, slowest, undone };
   });
 };
 

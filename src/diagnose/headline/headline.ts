@@ -74,7 +74,6 @@ const worstService = (cluster: JudgedCluster): Headline | undefined => {
   return {
     verdict: cluster.verdict,
     sentence: `${found.title} is ${cluster.verdict}${why}.`,
-    about: [found.name],
   };
 };
 
@@ -322,11 +321,9 @@ const clusterLines = (cluster: JudgedCluster, found: FoundCauses): Headline => {
     const faults = root === undefined ? all : [...new Set([root, ...all])];
     const first = root === undefined || top.causes.includes(root) ? top.causes : [root];
     const recovering = recoveringLine(topology, top);
-    const ofCauses = [...new Set(top.causes.flatMap(({ services }) => services))];
     return {
       verdict: cluster.verdict,
       ...worded(recovering ?? [top.sentence].flat(), users),
-      about: recovering === undefined && top.service !== undefined ? [top.service] : ofCauses,
       ...(top.causes.length > 0 && { cause: causeSummary(first, faults, cluster.atMs) }),
       ...(faults.length > 0 && { causes: causeList(faults, cluster.atMs) }),
     };

@@ -10,7 +10,7 @@ import type {
 } from '../../model/cluster.ts';
 import { plural, sentenceList } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
-import { isSystemOrJob, needsOf, serviceByName } from '../../model/topology/graph.ts';
+import { closure, isSystemOrJob, needsOf, serviceByName } from '../../model/topology/graph.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import { isVoter, isVoting } from '../../model/votes.ts';
 import type { FoundCauses } from '../causes/engine/find.ts';
@@ -26,8 +26,6 @@ import { reasonText, shortText } from '../reasons/text.ts';
 
 export type HeadlineCandidate = CauseHeadline & {
   readonly causes: readonly RootCause[];
-  /** The sentence is about this service, which serves nobody any more. Undefined if it is about the causes. */
-  readonly service?: ServiceName;
 };
 
 const quorumLost = (
@@ -95,7 +93,6 @@ const lostService = (service: PlacedService, found: FoundCauses): HeadlineCandid
   const ofGroup = found.causes.filter((cause) => ruleFor(cause).isOfGroup && cause.services.includes(name));
   const candidate = (headline: CauseHeadline, causes: readonly RootCause[]): HeadlineCandidate => ({
     ...headline,
-    service: name,
     causes: causes.length > 0 ? causes : ofGroup,
   });
   if (quorum?.standing === 'lost')
@@ -110,15 +107,10 @@ const lostService = (service: PlacedService, found: FoundCauses): HeadlineCandid
 const AFFECTED: readonly CapabilityStatus[] = ['lost', 'degraded', 'at-risk'];
 
 /** Adds the services that cannot work without these, directly or through others, though they may still answer. */
-const withDependents = (topology: Topology, lost: readonly ServiceName[]): ReadonlySet<ServiceName> => {
-  const found = new Set(lost);
-  for (const name of found) {
-    for (const service of topology.services) {
-      if (needsOf(topology, service).vital.includes(name)) found.add(service.name);
-    }
-  }
-  return found;
-};
+const withDependents = (topology: Topology, lost: readonly ServiceName[]): readonly ServiceName[] =>
+  closure(lost, (name) =>
+    topology.services.flatMap((one) => (needsOf(topology, one).vital.includes(name) ? one.name : [])),
+  );
 
 /**
  * What the candidate costs users: how many capabilities it takes away, degrades and puts at risk. Of equal losses, that

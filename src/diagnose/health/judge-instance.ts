@@ -204,9 +204,6 @@ const okLabel = (
   return isRecurring(unit) && unit.inactiveEnterMs ? 'done' : 'on call';
 };
 
-/** Optional fields are set one by one: spreading them costs more than the rest of the judgement. */
-type MutableInstance = { -readonly [K in keyof JudgedInstance]: JudgedInstance[K] };
-
 /**
  * A member that never joined its group still answers, but the first-boot step that failed explains more than its
  * answer.
@@ -286,7 +283,7 @@ const lastRole = (facts: readonly CheckFacts[]): RaftRole | undefined =>
  * itself: after the clock was set back, the group would otherwise stay unsettled for as long.
  */
 const raftSince = (
-  { raft, clusterSize, raftSeenMs }: MutableInstance,
+  { raft, clusterSize, raftSeenMs }: Pick<JudgedInstance, 'raft' | 'clusterSize' | 'raftSeenMs'>,
   before: InstanceState | undefined,
 ): number | undefined => {
   const isSame = before?.raft === raft && before?.clusterSize === clusterSize;
@@ -307,37 +304,28 @@ const leadsInName = ({ quorum }: Service, { status, state, raft }: JudgedCheck):
   state.reason?.kind === 'answer' &&
   raft === 'leader';
 
-const addDetails = (
-  result: MutableInstance,
-  input: InstanceInput,
+/** What the instance says of its place in a group; only some of its checks may tell. */
+const membershipOf = (
+  { service, nodeContext, before }: InstanceInput,
+  verdict: InstanceVerdict['verdict'],
   facts: readonly CheckFacts[],
   results: readonly JudgedCheck[],
-): void => {
-  const { snapshot, options, nowMs, nodeContext, before } = input;
-  const seenMs = highest(facts.flatMap(({ last }) => last?.atMs ?? []));
-  if (seenMs !== undefined) {
-    const everyMs = signalsEveryMs(input.service, options);
-    result.ageMs = Math.floor(Math.max(0, nowMs - seenMs) / everyMs) * everyMs;
-  }
-  for (const check of results) {
-    if (check.clusterSize !== undefined) result.clusterSize = check.clusterSize;
-    // A member that keeps crashing has no vote to count on, even while it answers.
-    if (!nodeContext.reachable || result.verdict === 'down' || check.raft === undefined) continue;
-    const isNominal = leadsInName(input.service, check);
-    if (isNominal && results.some(isRefused)) continue;
-    if (isNominal) result.yields = true;
-    result.raft = check.raft;
-    if (check.readAtMs !== undefined) result.raftSeenMs = check.readAtMs;
-  }
-  const sinceMs = result.raft && raftSince(result, before);
-  if (sinceMs !== undefined) result.raftSinceMs = sinceMs;
-  const role = input.service.quorum && (result.raft ?? lastRole(facts));
-  if (role !== undefined && isVotelessRole(role)) result.voteless = true;
-  if (snapshot === undefined || result.unit === undefined) return;
-  const provenMs = provenStart(input, result.unit, result.verdict === 'ok');
-  if (provenMs !== undefined) result.provenMs = provenMs;
-  const upMs = elapsedOnNode(snapshot, result.unit.activeEnterMs, nowMs);
-  if (upMs !== undefined) result.upMs = upMs;
+): Pick<JudgedInstance, 'raft' | 'clusterSize' | 'raftSeenMs' | 'raftSinceMs' | 'yields' | 'voteless'> => {
+  // A member that keeps crashing has no vote to count on, even while it answers.
+  const withRole = (nodeContext.reachable && verdict !== 'down' ? results : []).filter(
+    (check) => check.raft !== undefined && !(leadsInName(service, check) && results.some(isRefused)),
+  );
+  const { raft, readAtMs: raftSeenMs } = withRole.at(-1) ?? {};
+  const clusterSize = results.findLast((check) => check.clusterSize !== undefined)?.clusterSize;
+  const role = service.quorum && (raft ?? lastRole(facts));
+  return {
+    raft,
+    clusterSize,
+    raftSeenMs,
+    raftSinceMs: raft && raftSince({ raft, clusterSize, raftSeenMs }, before),
+    yields: withRole.some((check) => leadsInName(service, check)) || undefined,
+    voteless: (role !== undefined && isVotelessRole(role)) || undefined,
+  };
 };
 
 /** The check's last poll brought back a problem: a wrong answer, or a refusal. */
@@ -384,7 +372,9 @@ const judgeInstance = (input: InstanceInput): JudgedInstance => {
   const notAfterMs = certificateEnd(facts);
   const looked = results.filter((check) => check.status !== 'unseen');
 
-  const result: MutableInstance = {
+  const seenMs = highest(facts.flatMap(({ last }) => last?.atMs ?? []));
+  const everyMs = signalsEveryMs(service, options);
+  return {
     id,
     service: service.name,
     node,
@@ -399,14 +389,16 @@ const judgeInstance = (input: InstanceInput): JudgedInstance => {
     checks: results.map((check) => check.state),
     brokenLinks: results.flatMap((check) => check.brokenLinks),
     insecure: facts.some((one) => one.last?.insecure === true),
+    latencyMs,
+    certificateNotAfterMs: notAfterMs,
+    unit,
+    left: judged.left,
+    unmet: judged.unmet,
+    ageMs: seenMs === undefined ? undefined : Math.floor(Math.max(0, nowMs - seenMs) / everyMs) * everyMs,
+    provenMs: unit && provenStart(input, unit, isOk),
+    upMs: unit && input.snapshot && elapsedOnNode(input.snapshot, unit.activeEnterMs, nowMs),
+    ...membershipOf(input, judged.verdict, facts, results),
   };
-  if (latencyMs !== undefined) result.latencyMs = latencyMs;
-  if (notAfterMs !== undefined) result.certificateNotAfterMs = notAfterMs;
-  if (unit !== undefined) result.unit = unit;
-  if (judged.left !== undefined) result.left = judged.left;
-  if (judged.unmet !== undefined) result.unmet = judged.unmet;
-  addDetails(result, input, facts, results);
-  return result;
 };
 
 type JudgedUnit = { readonly unit: UnitFacts; readonly found: InstanceVerdict | undefined };

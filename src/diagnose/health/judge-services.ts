@@ -175,7 +175,7 @@ const judgeOne = (
   judgedSoFar: ReadonlyMap<ServiceName, JudgedService>,
 ): JudgedService => {
   const { topology, facts, options, nowMs, previous } = input;
-  const { service, requires } = dependencyOrder;
+  const { service } = dependencyOrder;
   const here = placementsIn(places, service.name);
   const alone = here.places.flatMap(({ index }) => instances[index] ?? []);
   const placed = placedOf(input, service, alone);
@@ -193,16 +193,10 @@ const judgeOne = (
           hasUnreadNodes: topology.unreadNodes !== undefined,
           needsLostQuorum: needsLostQuorum(dependencyOrder, (name) => judgedSoFar.get(name)?.state),
         });
-  const isAnyDown = requires.some((name) =>
-    judgedSoFar.get(name)?.members.some((member) => member.verdict === 'down'),
-  );
   const members = here.places.flatMap(({ at }, slot): JudgedInstance | readonly [] => {
     const instance = own[slot];
     if (instance === undefined) return [];
-    if (isStandby(instance)) return instance;
-    // The usual case: nothing needs an explanation, and no dependency is down.
-    if ((!instance.explainable && !isAnyDown) || ourSideFaultOf(instance.reason) !== undefined)
-      return instance;
+    if (isStandby(instance) || ourSideFaultOf(instance.reason) !== undefined) return instance;
     return explained(instance, dependencyOrder, {
       service: (name) => judgedSoFar.get(name)?.state,
       neighbour: (name) => judgedSoFar.get(name)?.members[placementsIn(places, name).slots[at] ?? -1],

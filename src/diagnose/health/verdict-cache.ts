@@ -14,18 +14,6 @@ import type { JudgeInput, NodeContext } from './judge-input.ts';
 import type { JudgedInstance } from './judge-instance.ts';
 import { NO_CONTEXT } from './node-verdict.ts';
 
-/** Walks both maps side by side, because they usually hold the same checks in the same order. */
-const checksThatDiffer = (before: ClusterFacts, facts: ClusterFacts, found: Set<NodeName>): void => {
-  const others = before.checks.values();
-  for (const known of facts.checks.values()) {
-    const { value: other } = others.next();
-    if (other === known) continue;
-    found.add(known.target.node);
-    if (other !== undefined) found.add(other.target.node);
-  }
-  for (const other of others) found.add(other.target.node);
-};
-
 const reportsNetworkFault = ({ processStats }: ClusterFacts): boolean =>
   [...processStats.values()].some(
     ({ unanswered, roundTripMs }) => unanswered.length > 0 || roundTripMs !== undefined,
@@ -42,7 +30,7 @@ export const nodesWithNewFacts = (
   const isOfOthers =
     before.processStats !== facts.processStats && (reportsNetworkFault(before) || reportsNetworkFault(facts));
   if (before.startedAtMs !== facts.startedAtMs || isOfOthers) return new Set(nodes.map(({ name }) => name));
-  if (before.checks !== facts.checks) checksThatDiffer(before, facts, found);
+  for (const [id, known] of facts.checks) if (before.checks.get(id) !== known) found.add(known.target.node);
   const compare = <T>(old: ReadonlyMap<NodeName, T>, now: ReadonlyMap<NodeName, T>): void => {
     if (old === now) return;
     for (const { name } of nodes) if (old.get(name) !== now.get(name)) found.add(name);

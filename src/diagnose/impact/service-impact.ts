@@ -217,13 +217,6 @@ const standingOf = (topology: Topology, state: ServiceState, members: readonly M
   return rest.kind !== 'at-risk' && KINDS.indexOf(rest.kind) < KINDS.indexOf(raft.kind) ? rest : raft;
 };
 
-/** The usual case, in which nothing else needs to be computed. */
-const areAllHealthy = ({ verdict, quorum }: ServiceState, members: readonly InstanceState[]): boolean =>
-  verdict === 'ok' &&
-  (quorum === undefined ||
-    (quorum.standing === 'held' && quorum.votes >= quorum.expected && quorum.faults.length === 0)) &&
-  members.every((member) => member.verdict === 'ok');
-
 const serviceImpactOf = (
   service: Service,
   all: ServiceVerdicts,
@@ -231,12 +224,7 @@ const serviceImpactOf = (
 ): ServiceImpact | undefined => {
   const state = all.services.get(service.name);
   if (state === undefined || state.instances.length === 0) return undefined;
-  const here = membersOf(all, service.name);
-  if (!hasNoData && areAllHealthy(state, here)) {
-    const total = here.length;
-    return { service: service.name, ...WORKS, slow: false, out: [], working: total, total };
-  }
-  const members = here.map((instance): Member => {
+  const members = membersOf(all, service.name).map((instance): Member => {
     const unreachable = isOutOfReach(all, instance.node);
     // A split is a risk of the group and no fault of this member: each side goes on working.
     return {
@@ -296,7 +284,6 @@ const withoutNeeds = (
 
 /** The same impacts, with services made worse whose `needs` are lost, directly or through others. */
 const passedOn = (topology: Topology, impacts: Impacts): Impacts => {
-  if (![...impacts.values()].some(({ kind }) => kind === 'lost')) return impacts;
   const found = new Map(impacts);
   // Each round goes one step further. An impact only gets worse, so this also ends where services need each other.
   for (;;) {

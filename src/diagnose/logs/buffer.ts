@@ -54,15 +54,6 @@ const rowsOf = (batch: LogBatch, before: LogTally, clock: NodeClock | undefined,
 /** By time, then by arrival. For one node this is the order of its journal. */
 export const inOrder = (a: LogRow, b: LogRow): number => a.keyUs - b.keyUs || a.seq - b.seq;
 
-const merged = (old: readonly LogRow[], fresh: readonly LogRow[]): readonly LogRow[] => {
-  const [first] = fresh;
-  const last = old.at(-1);
-  if (first === undefined) return old;
-  if (last === undefined || inOrder(last, first) <= 0) return [...old, ...fresh];
-  const from = old.findLastIndex((row) => inOrder(row, first) <= 0) + 1;
-  return [...old.slice(0, from), ...[...old.slice(from), ...fresh].sort(inOrder)];
-};
-
 /** Removes the oldest rows of each node that has more than `capacity`. */
 const bounded = (
   rows: readonly LogRow[],
@@ -101,7 +92,7 @@ export const appendBatches = (
     nextSeq += rows.length;
     tallies.set(batch.node, tally);
   }
-  return { ...bounded(merged(buffer.rows, fresh.sort(inOrder)), tallies, capacity), nextSeq };
+  return { ...bounded([...buffer.rows, ...fresh].sort(inOrder), tallies, capacity), nextSeq };
 };
 
 /** How many lines of all nodes were dropped because they came too fast. */

@@ -11,18 +11,10 @@ type LogFilter = {
 };
 
 const SYNTAX = /[\\^$.*+?()[\]{}|/]/gu;
-const finders = new Map<string, RegExp>();
 
 /** A pattern for the literal text that ignores case; undefined for an empty text. */
-const finderOf = (text: string): RegExp | undefined => {
-  if (text === '') return undefined;
-  const known = finders.get(text);
-  if (known !== undefined) return known;
-  const finder = new RegExp(text.replace(SYNTAX, '\\$&'), 'giu');
-  finders.clear();
-  finders.set(text, finder);
-  return finder;
-};
+const finderOf = (text: string): RegExp | undefined =>
+  text === '' ? undefined : new RegExp(text.replace(SYNTAX, '\\$&'), 'giu');
 
 /** The positions of `text` in `words`, as [start, end). */
 export const placesOf = (words: string, text: string): readonly (readonly [number, number])[] => {

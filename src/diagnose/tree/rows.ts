@@ -57,8 +57,6 @@ export type TreeRow =
   | (RowCommon & { readonly kind: 'node'; readonly node: NodeState })
   | (RowCommon & {
       readonly kind: 'summary';
-      /** How many healthy services are hidden. */
-      readonly count: number;
       readonly text: string;
     });
 
@@ -305,7 +303,7 @@ export const treeRows = (input: TreeInput): readonly TreeRow[] => {
   const rows = services.length === 0 ? [] : [...services, ...nodeRows(input)];
   if (hidden === 0) return rows;
   const text = rows.length === 0 ? `all ${hidden} ok` : `${hidden} more ok`;
-  return [...rows, { kind: 'summary', id: 'summary:ok', ...PLAIN_ROOT, count: hidden, text }];
+  return [...rows, { kind: 'summary', id: 'summary:ok', ...PLAIN_ROOT, text }];
 };
 
 const rowVerdict = (row: TreeRow): Verdict | undefined => {

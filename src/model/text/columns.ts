@@ -21,19 +21,13 @@ export const twoColumns = (rows: readonly (readonly [string, string])[]): string
   );
 };
 
-/** Pads each column to its widest cell. The cells of column `right` are aligned to the right. */
-export const alignColumns = (
-  rows: readonly (readonly string[])[],
-  between = '  ',
-  right?: number,
-): readonly string[] => {
+/** Pads each column to its widest cell. */
+export const alignColumns = (rows: readonly (readonly string[])[], between = '  '): readonly string[] => {
   const widths =
     rows[0]?.map((_, index) => rows.reduce((most, row) => Math.max(most, row[index]?.length ?? 0), 0)) ?? [];
   return rows.map((row) =>
     row
-      .map((cell, index) =>
-        index === right ? cell.padStart(widths[index] ?? 0) : cell.padEnd(widths[index] ?? 0),
-      )
+      .map((cell, index) => cell.padEnd(widths[index] ?? 0))
       .join(between)
       .trimEnd(),
   );

@@ -3,16 +3,11 @@ import type { CheckFacts, CheckSchedule, ClusterFacts } from '../cluster.ts';
 import type { CheckId } from '../inventory.ts';
 import type { CheckSpec, Service, ServiceName, Topology } from '../topology.ts';
 
-/** Returns `common` itself when the check has no settings of its own: this runs for every check at every judgement. */
-export const scheduleOf = (spec: CheckSpec, common: CheckSchedule): CheckSchedule => {
-  const { fall, intervalMs, timeoutMs } = spec;
-  if ((fall ?? intervalMs ?? timeoutMs) === undefined) return common;
-  return {
-    fall: fall ?? common.fall,
-    intervalMs: intervalMs ?? common.intervalMs,
-    timeoutMs: timeoutMs ?? common.timeoutMs,
-  };
-};
+export const scheduleOf = (spec: CheckSpec, common: CheckSchedule): CheckSchedule => ({
+  fall: spec.fall ?? common.fall,
+  intervalMs: spec.intervalMs ?? common.intervalMs,
+  timeoutMs: spec.timeoutMs ?? common.timeoutMs,
+});
 
 /** True when the check has passed, or has failed as many times in a row as its schedule requires. */
 export const hasEnoughResults = (

@@ -1,4 +1,6 @@
 /** Compares an HTTP reply with what the check expects and selects the part to keep. Pure. */
+
+import { isUtf8 } from 'node:buffer';
 import { query } from 'jsonpath-rfc9535';
 import type { BodyRules, JsonScalar, SamplesRule } from '../../model/checks/check-kind.ts';
 import type { Check, HttpAnswer } from '../../model/checks/kinds.ts';
@@ -38,16 +40,7 @@ export type HttpReply = {
 /** With more lines than these, little is gained. */
 const LINES_NARROWED = 100;
 
-const lenient = new TextDecoder('utf-8');
-const strict = new TextDecoder('utf-8', { fatal: true });
-
-const decodeStrictly = (body: Uint8Array): string | undefined => {
-  try {
-    return strict.decode(body);
-  } catch {
-    return undefined;
-  }
-};
+const utf8 = new TextDecoder('utf-8');
 
 const scalar = (value: unknown): JsonScalar | undefined => {
   if (typeof value === 'string') return sanitiseLine(value, FIELD_CHARS);
@@ -220,10 +213,10 @@ export const readReply = (
 ): { readonly answer: HttpAnswer; readonly failure?: ProbeFailure } => {
   const encoding = reply.contentEncoding?.trim().toLowerCase();
   const compressed = encoding !== undefined && encoding !== '' && encoding !== 'identity';
-  const text = compressed ? '' : decodeStrictly(reply.body);
+  const text = compressed ? '' : isUtf8(reply.body) ? utf8.decode(reply.body) : undefined;
   const value = text === undefined ? undefined : parseJson(text);
   const values = text === undefined ? undefined : valuesIn(spec, text, value);
-  const bodyText = text ?? lenient.decode(reply.body);
+  const bodyText = text ?? utf8.decode(reply.body);
   const isMetrics = value === undefined && values !== undefined;
   const answer: HttpAnswer = {
     kind: 'http',

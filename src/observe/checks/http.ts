@@ -3,6 +3,7 @@
  * keeps one connection, which a new one replaces after a while and after each wrong answer.
  */
 
+import { unescape as unescapeUrl } from 'node:querystring';
 import { gunzipSync } from 'node:zlib';
 import { Client, type Dispatcher } from 'undici';
 import { codeOf } from '../../lib/error-code.ts';
@@ -48,15 +49,6 @@ const ANSWER_SHARE = 4;
 const KEEP_ALIVE_MS = 120_000;
 /** How long before the end of the server's hint a connection is closed. */
 const KEEP_ALIVE_MARGIN_MS = 500;
-
-/** gRPC escapes its messages like a URL. */
-const unescapeText = (text: string): string => {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
-};
 
 /** What gRPC says in headers or trailers. */
 const GRPC_FIELDS = ['content-type', 'grpc-status', 'grpc-message'];
@@ -261,7 +253,8 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
         if (spec.kind !== 'grpc') return;
         for (const name of GRPC_FIELDS) {
           const value = first(from[name]);
-          if (value !== undefined) fields[name] = mask.text(unescapeText(value));
+          // gRPC escapes its messages like a URL.
+          if (value !== undefined) fields[name] = mask.text(unescapeUrl(value));
         }
       };
       const chunks: Buffer[] = [];

@@ -6,13 +6,11 @@ import { failureOf, overdueFailure, type ProbeFailure } from './failure.ts';
 import { type Connection, connectPhases, createDialler, type DiallerOptions } from './http-connect.ts';
 import { startDeadline, startStopwatch } from './timing.ts';
 
-/** Makes the handshake and closes the connection. Rejects only if the configured certificates cannot be used. */
-type TlsProbe = (target: CheckTarget, timeoutMs: number, signal: AbortSignal) => Promise<ProbeResult>;
-
-export const createTlsProbe = (options: DiallerOptions): TlsProbe => {
+/** The probe makes the handshake and closes the connection. It rejects only if the configured certificates cannot be used. */
+export const createTlsProbe = (options: DiallerOptions) => {
   const { clock, tls } = options;
   const connectorFor = createDialler(options);
-  return (target, timeoutMs, signal) =>
+  return (target: CheckTarget, timeoutMs: number, signal: AbortSignal): Promise<ProbeResult> =>
     new Promise((resolve) => {
       const atMs = clock.now();
       const watch = startStopwatch(clock);

@@ -40,16 +40,14 @@ type BoundCollector = Omit<Collector, 'begin'> & {
   readonly ask: (signal: AbortSignal, request?: CollectRequest) => Promise<Collected | undefined>;
 };
 
-type SnapshotOptions = {
-  readonly signal: AbortSignal;
-  readonly timeoutMs?: number;
-};
-
 export type NodeCollector = CollectorContext & {
   /** Its units, and patterns for those that only the node knows. */
   readonly units: readonly UnitName[];
   /** Takes a snapshot, which names the limit of a killed unit and the command of a failed one. It waits for the login. */
-  readonly snapshot: (options: SnapshotOptions) => Promise<SnapshotResult>;
+  readonly snapshot: (options: {
+    readonly signal: AbortSignal;
+    readonly timeoutMs?: number;
+  }) => Promise<SnapshotResult>;
   /**
    * The last snapshot as of now, if systemd has signalled nothing since and answers a ping. Undefined when it takes a new
    * snapshot.

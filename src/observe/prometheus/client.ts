@@ -156,67 +156,47 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): 
       Map.groupBy(samples, ({ labels: { __name__ = '' } }) => queryOfSeries(__name__) ?? 'none'),
     );
 
-  const askAll = async (
-    queries: readonly string[],
-  ): Promise<
-    { readonly ok: true; readonly all: readonly (readonly Sample[])[] } | ({ ok: false } & Trouble)
-  > => {
-    const all: (readonly Sample[])[] = [];
-    // One at a time: together they would only compete for the CPU of the server.
-    for (const query of queries) {
-      const asked = await ask(query);
-      if (!asked.ok) return asked;
-      all.push(asked.samples);
-    }
-    return { ok: true, all };
+  /** Ends a look at its first query that fails. */
+  const samplesOf = async (query: string): Promise<readonly Sample[]> => {
+    const asked = await ask(query);
+    if (!asked.ok) throw new Error(asked.problem, { cause: asked });
+    return asked.samples;
   };
 
   /** The recorded series; undefined if there are none. */
   const recorded = async (watched: Watched) => {
-    const first = await askAll([recordedQuery(watched, TOTALS), `count (${recordedQuery(watched, LISTS)})`]);
-    if (!first.ok) return first;
-    const [totals = [], [names] = []] = first.all;
+    const totals = await samplesOf(recordedQuery(watched, TOTALS));
     if (totals.length === 0) return undefined;
     const { group } = watched.prometheus;
     const labels = ['__name__', ...(group === undefined ? [] : [group]), 'name', 'service', 'port'];
     const list = recordedQuery(watched, LISTS);
+    const [names] = await samplesOf(`count (${list})`);
     const isCounted = (names?.value ?? 0) > NAMES_MAX;
-    const second = await ask(isCounted ? `count by (${labels.join(', ')}) (${list})` : list);
-    return second.ok
-      ? { ok: true as const, isCounted, found: sorted([...totals, ...second.samples]) }
-      : second;
+    const listed = await samplesOf(isCounted ? `count by (${labels.join(', ')}) (${list})` : list);
+    return { isCounted, found: sorted([...totals, ...listed]) };
   };
 
   const fromSeries = async (watched: Watched) => {
-    const queries = Object.entries(queriesOf(watched));
-    const asked = await askAll(queries.map(([, query]) => query));
-    if (!asked.ok) return asked;
-    return {
-      ok: true as const,
-      isCounted: false,
-      found: Object.fromEntries(queries.map(([name], index) => [name, asked.all[index] ?? []])),
-    };
+    const found: Partial<Record<string, readonly Sample[]>> = {};
+    // One at a time: together they would only compete for the CPU of the server.
+    for (const [name, query] of Object.entries(queriesOf(watched))) found[name] = await samplesOf(query);
+    return { isCounted: false, found };
   };
 
   const look: PrometheusClient['look'] = async (watched) => {
     const { node } = watched.prometheus;
     const kept = await recorded(watched);
     const read = kept ?? (await fromSeries(watched));
-    if (!read.ok) return read;
     const found = { ...Object.fromEntries([...TOTALS, ...LISTS].map((name) => [name, []])), ...read.found };
     const inactive = (found as Answers).inactiveUnitList.flatMap(({ labels }) => labels[node] ?? []);
     const asked = new Set([...new Set(inactive)].slice(0, STATES_MAX));
     const silent = (found as Answers).silentNodeList.flatMap(
       ({ labels }) => hostIn(labels[node] ?? '') || [],
     );
-    const rest = await askAll([
-      ageQuery(watched, kept !== undefined),
-      // Nothing matches an empty list, so an answer without series costs almost nothing.
-      statesQuery(watched, [...asked]),
-      probesQuery(watched, silent.slice(0, STATES_MAX), 1),
-    ]);
-    if (!rest.ok) return rest;
-    const [[age] = [], states = [], answeringProbeList = []] = rest.all;
+    const [age] = await samplesOf(ageQuery(watched, kept !== undefined));
+    // Nothing matches an empty list, so an answer without series costs almost nothing.
+    const states = await samplesOf(statesQuery(watched, [...asked]));
+    const answeringProbeList = await samplesOf(probesQuery(watched, silent.slice(0, STATES_MAX), 1));
     return {
       ok: true,
       answers: {
@@ -231,5 +211,10 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): 
     };
   };
 
-  return { ask, look, close: () => agent.close() };
+  return {
+    ask,
+    look: (watched) =>
+      look(watched).catch(({ message, cause }) => cause ?? { ok: false, problem: message, remedy: '' }),
+    close: () => agent.close(),
+  };
 };

@@ -12,11 +12,7 @@ export type Destination = {
 };
 
 /** How to reach one node. */
-export type SshEndpoint = {
-  /** An alias of ssh_config, a host name or an address. */
-  readonly target: string;
-  readonly configFile?: string;
-  readonly user?: string;
+export type SshEndpoint = Destination & {
   /** `Key=value`, each passed with -o. They cannot override the settings that the console depends on. */
   readonly options: readonly string[];
   readonly connectTimeoutMs: number;
@@ -124,8 +120,7 @@ export const sshArgv = (endpoint: SshEndpoint, role: SshRole): string[] => {
     `ServerAliveCountMax=${master && role.isPatient ? 24 : 2}`,
   ];
   return [
-    ...(endpoint.configFile === undefined ? [] : ['-F', endpoint.configFile]),
-    ...(endpoint.user === undefined ? [] : ['-l', endpoint.user]),
+    ...destinationArgv({ ...endpoint, options: [] }),
     '-S',
     isLoginTest ? 'none' : endpoint.controlPath.replaceAll('%', '%%'),
     role.kind === 'shell' ? '-tt' : '-T',

@@ -36,8 +36,6 @@ const CONTROL_PATH_BYTES = 86;
 const DIRECTORY_PREFIX = 'plasmatop';
 const PREFLIGHT_MS = 10_000;
 const CLOSE_MS = 900;
-/** The longest wait for the logins to begin. It takes longer only behind a jump host, or if `ssh -G` runs a command. */
-const BEGIN_MS = 200;
 
 export type SshSettings = {
   readonly configFile?: string;
@@ -45,7 +43,6 @@ export type SshSettings = {
   /** `Key=value`, passed to ssh with -o. */
   readonly options: readonly string[];
   readonly connectTimeoutMs: number;
-  /** How many commands may run at once over one connection. */
   /** Commands that may run at a time over one connection; by default `MAX_CHANNELS`. */
   readonly maxChannels?: number;
 };
@@ -85,11 +82,6 @@ export type Links = {
    * time.
    */
   readonly preflight: (options: Preflight) => Promise<ReadonlyMap<NodeName, LinkState>>;
-  /**
-   * Resolves when ssh has been started for the first logins of a preflight, or after 200 ms. A login begins in several
-   * steps, each of which would wait for long work on this thread. Afterwards, such work no longer delays it.
-   */
-  readonly underWay: () => Promise<void>;
   /** Tries the logins again that wait for a person. ssh asks on the terminal, once for all nodes behind a jump host. */
   readonly logIn: (person: Person) => Promise<void>;
   /** Logs in over a connection of its own, by the same way, and tells how; shows no prompts. */
@@ -121,11 +113,7 @@ export const createLinks = ({
   onFewSessions,
 }: LinksOptions): Links => {
   const cold = new PQueue({ concurrency: COLD_CONNECTS });
-  const begun = Promise.withResolvers<void>();
-  const limit: LoginDeps['limit'] = (start, isThere) => {
-    void cold.add(start, { priority: isThere ? 1 : 0 });
-    if (cold.pending >= Math.min(COLD_CONNECTS, links.size)) setImmediate(begun.resolve);
-  };
+  const limit: LoginDeps['limit'] = (start, isThere) => void cold.add(start, { priority: isThere ? 1 : 0 });
   let directory: string | undefined;
   let stopGuard = (): void => {};
 
@@ -256,9 +244,6 @@ export const createLinks = ({
         if (interactive) await ask({ onLine: write, signal });
       });
       return states();
-    },
-    underWay: async () => {
-      if (links.size > 0) await waitAtMost(begun.promise, BEGIN_MS);
     },
     logIn: (person) => untilAborted(person.signal, () => ask(person)),
     testLogin: async (node, signal) => {

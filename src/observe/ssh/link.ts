@@ -164,10 +164,8 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
           durationMs: ran.durationMs,
         };
       }
-      default: {
-        const unknown: never = ran.end;
-        return unknown;
-      }
+      default:
+        return ran.end satisfies never;
     }
   };
 

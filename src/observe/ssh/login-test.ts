@@ -9,6 +9,7 @@ import type { SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { type Destination, type SshEndpoint, sshArgv, unattendedEnvironment } from './argv.ts';
 import { CLOSED_REMEDY, classifyConnection, noClient, withJumpReason } from './classify.ts';
+import { CANCELLED } from './connection.ts';
 import { effectiveSsh, isOldClient } from './effective.ts';
 import { runProcess } from './run.ts';
 import { quoted, withBanner } from './said.ts';
@@ -76,13 +77,8 @@ export type LoginTest = {
 
 export type LoginResult = LoginTest & { readonly failure?: SshFailure; readonly durationMs: number };
 
-const first = (lines: readonly string[], says: RegExp): RegExpExecArray | undefined => {
-  for (const line of lines) {
-    const found = says.exec(line);
-    if (found !== null) return found;
-  }
-  return undefined;
-};
+const first = (lines: readonly string[], says: RegExp): RegExpExecArray | undefined =>
+  lines.map((line) => says.exec(line)).find((found) => found !== null);
 
 /**
  * Parses the client's DEBUG1 output of a login. The node's banner appears among these lines, so facts about the host
@@ -133,8 +129,6 @@ const asRefusal = (failure: SshFailure, stderr: string): SshFailure =>
         remedy: 'the node does not let this account in: its journal of sshd says why',
       }
     : failure;
-
-const CANCELLED: SshFailure = { kind: 'cancelled', detail: 'stopped before it was through', remedy: '' };
 
 /** Logs in once, runs `true` and reports how; never rejects and shows no prompts. */
 export const testLogin = async (

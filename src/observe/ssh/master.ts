@@ -1,6 +1,5 @@
 /** Runs one ControlMaster: an ssh process that connects and keeps the connection until it is killed. */
-import { rmSync } from 'node:fs';
-import { access } from 'node:fs/promises';
+import { existsSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterServed } from '../../lib/served.ts';
 import { tryRead } from '../../lib/try-read.ts';
@@ -55,12 +54,6 @@ export type MasterOptions = {
 
 /** ssh shares the terminal here, so Ctrl-C at its prompt ends it directly. */
 const INTERRUPTED: SshFailure = { kind: 'cancelled', detail: 'interrupted on the terminal', remedy: '' };
-
-const exists = (path: string): Promise<boolean> =>
-  access(path).then(
-    () => true,
-    () => false,
-  );
 
 type Spawned = Master & {
   /** What the host has said to people so far. */
@@ -168,7 +161,7 @@ export const startMaster = async (options: MasterOptions): Promise<MasterStart> 
     // The signal may have been aborted while execa was loading, before there was a process to kill.
     if (signal.aborted) cancel();
     for (let pauseMs = FIRST_POLL_MS; master.alive(); pauseMs = Math.min(SLOWEST_POLL_MS, pauseMs * 1.03)) {
-      if (!signal.aborted && (await exists(controlPath)) && master.alive()) {
+      if (!signal.aborted && existsSync(controlPath)) {
         master.loggedIn();
         return { ok: true, master };
       }

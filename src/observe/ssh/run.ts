@@ -1,6 +1,5 @@
 /** Runs processes detached from the operator's terminal: to their end, or with their pipes open. */
 
-import type { ChildProcess } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import type { Clock } from '../../lib/clock.ts';
 import { afterServed } from '../../lib/served.ts';
@@ -9,7 +8,9 @@ import { sanitiseBlock } from '../../model/text/sanitise.ts';
 type Killable = { readonly kill: () => boolean };
 
 const children = new Set<Killable>();
-let isListening = false;
+process.on('exit', () => {
+  for (const one of children) one.kill();
+});
 
 /**
  * Options for execa that start a separate session. Otherwise a Ctrl-C or Ctrl-\ meant for a program in the foreground
@@ -19,24 +20,11 @@ export const DETACHED = { detached: true } as const;
 
 /** Kills a detached child, which survives the terminal, when this process exits by other means than SIGKILL. */
 export const endWithUs = (child: Killable, ended: Promise<unknown>): void => {
-  if (!isListening) {
-    isListening = true;
-    process.on('exit', () => {
-      for (const one of children) one.kill();
-    });
-  }
   children.add(child);
   const forget = (): void => {
     children.delete(child);
   };
   ended.then(forget, forget);
-};
-
-/** The children of a killed shell keep its pipes open. They lose them, as on a node when ssh ends. */
-const hangUpWhenKilled = (shell: ChildProcess): void => {
-  shell.once('exit', (_code, signal) => {
-    if (signal !== null) for (const pipe of shell.stdio) pipe?.destroy();
-  });
 };
 
 const KILL_AFTER_MS = 2000;
@@ -78,19 +66,13 @@ export type ProcessResult = {
 /** English messages, because the program parses them: here, and on the node when its sshd accepts LC_*. */
 export const SSH_ENVIRONMENT = { LC_ALL: 'C' } as const;
 
-type Collector = {
-  readonly take: (chunk: Uint8Array) => void;
-  readonly text: () => string;
-  readonly full: () => boolean;
-};
-
 /** Keeps the first `maxBytes` of a pipe and drops the rest. */
-export const createCollector = (maxBytes: number): Collector => {
+export const createCollector = (maxBytes: number) => {
   const chunks: Uint8Array[] = [];
   let kept = 0;
   let full = false;
   return {
-    take: (chunk) => {
+    take: (chunk: Uint8Array) => {
       const free = maxBytes - kept;
       if (chunk.length > free) full = true;
       if (free <= 0) return;
@@ -102,6 +84,33 @@ export const createCollector = (maxBytes: number): Collector => {
     text: () => new TextDecoder('utf-8', { ignoreBOM: true }).decode(Buffer.concat(chunks), { stream: full }),
     full: () => full,
   };
+};
+
+/** Starts `file` with pipes. It is killed with TERM, then KILL, and at the latest when this process exits. */
+const start = async (
+  file: string,
+  argv: readonly string[],
+  { env, signal }: Pick<ProcessOptions, 'env' | 'signal'> = {},
+) => {
+  const { execa } = await import('execa');
+  const subprocess = execa(file, argv, {
+    buffer: false,
+    encoding: 'buffer',
+    reject: false,
+    env: { ...SSH_ENVIRONMENT, ...env },
+    ...DETACHED,
+    forceKillAfterDelay: KILL_AFTER_MS,
+    cancelSignal: signal,
+  });
+  endWithUs(subprocess, subprocess);
+  const child = subprocess.nodeChildProcess;
+  // The children of a killed shell keep its pipes open. They lose them, as on a node when ssh ends.
+  child.once('exit', (_code, endedBy) => {
+    if (file === 'sh' && endedBy !== null) for (const pipe of child.stdio) pipe?.destroy();
+  });
+  // The process may end before it has read its input: its result says what happened.
+  for (const pipe of [subprocess.stdin, subprocess.stdout, subprocess.stderr]) pipe.on('error', () => {});
+  return { subprocess };
 };
 
 /** Runs `file` to its end: reads and limits both pipes, and at the deadline sends TERM, then KILL. Never rejects. */
@@ -120,24 +129,9 @@ export const runProcess = async (
     endsWhenFull,
   }: ProcessOptions,
 ): Promise<ProcessResult> => {
-  const { execa } = await import('execa');
+  const { subprocess } = await start(file, argv, { env, signal });
   const startedAt = clock.monotonic();
-  const subprocess = execa(file, argv, {
-    stdin: input === undefined ? 'ignore' : 'pipe',
-    stdout: 'pipe',
-    stderr: 'pipe',
-    buffer: false,
-    encoding: 'buffer',
-    reject: false,
-    env: { ...SSH_ENVIRONMENT, ...env },
-    ...DETACHED,
-    forceKillAfterDelay: KILL_AFTER_MS,
-    ...(signal === undefined ? {} : { cancelSignal: signal }),
-  });
-  endWithUs(subprocess, subprocess);
-  if (file === 'sh') hangUpWhenKilled(subprocess.nodeChildProcess);
-  // The process may end before it has read its input.
-  subprocess.stdin?.on('error', () => {}).end(input);
+  subprocess.stdin.end(input);
   const out = createCollector(maxBytes);
   const err = createCollector(maxBytes);
   let tail = '';
@@ -207,26 +201,9 @@ export type OpenProcess = {
 
 /** Starts a process whose pipes stay open, so that its output can be read as it arrives. */
 export const openProcess = async (file: string, argv: readonly string[]): Promise<OpenProcess> => {
-  const { execa } = await import('execa');
-  const subprocess = execa(file, argv, {
-    stdin: 'pipe',
-    stdout: 'pipe',
-    stderr: 'pipe',
-    buffer: false,
-    encoding: 'buffer',
-    reject: false,
-    env: SSH_ENVIRONMENT,
-    ...DETACHED,
-    forceKillAfterDelay: KILL_AFTER_MS,
-  });
-  endWithUs(subprocess, subprocess);
-  if (file === 'sh') hangUpWhenKilled(subprocess.nodeChildProcess);
+  const { subprocess } = await start(file, argv);
   const err = createCollector(STDERR_KEPT_CHARS);
   subprocess.stderr.on('data', err.take);
-  // Ignores errors of writes to a process that has just ended: `ended` reports what happened.
-  subprocess.stdin.on('error', () => {});
-  subprocess.stdout.on('error', () => {});
-  subprocess.stderr.on('error', () => {});
   return {
     stdin: subprocess.stdin,
     stdout: subprocess.stdout,

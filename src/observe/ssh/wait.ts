@@ -16,20 +16,15 @@ export const waitAtMost = async <T>(
   signal?: AbortSignal,
   clock: Clock = systemClock,
 ): Promise<WaitResult<T>> => {
-  let endDeadline: (() => void) | undefined;
-  let onAbort: (() => void) | undefined;
-  const late = new Promise<WaitResult<T>>((resolve) => {
-    endDeadline = clock.afterServed(ms, () => resolve({ kind: 'late' }));
-  });
-  const aborted = new Promise<WaitResult<T>>((resolve) => {
-    onAbort = () => resolve({ kind: 'aborted' });
-    if (signal?.aborted) onAbort();
-    else signal?.addEventListener('abort', onAbort, { once: true });
-  });
+  const { promise: cut, resolve } = Promise.withResolvers<WaitResult<T>>();
+  const endDeadline = clock.afterServed(ms, () => resolve({ kind: 'late' }));
+  const onAbort = (): void => resolve({ kind: 'aborted' });
+  if (signal?.aborted) onAbort();
+  signal?.addEventListener('abort', onAbort);
   try {
-    return await Promise.race([promise.then((value) => ({ kind: 'value' as const, value })), late, aborted]);
+    return await Promise.race([promise.then((value) => ({ kind: 'value' as const, value })), cut]);
   } finally {
-    endDeadline?.();
-    if (onAbort !== undefined) signal?.removeEventListener('abort', onAbort);
+    endDeadline();
+    signal?.removeEventListener('abort', onAbort);
   }
 };

@@ -1,12 +1,10 @@
 /** Builds the commands of journalctl, recognises its refusals, and follows a node's journal. */
 import { wallReading } from '../../diagnose/logs/align-clocks.ts';
-import type { Clock } from '../../lib/clock.ts';
-import type { NodeName } from '../../model/inventory.ts';
-import type { NodeUnits, Observation } from '../../model/observation.ts';
+import type { NodeUnits } from '../../model/observation.ts';
 import { isUserUnit, systemdName, unitSet } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { asWatched, realNames } from '../../model/unit.ts';
-import type { Link, OpenEnd } from '../ssh/types.ts';
+import type { OpenEnd } from '../ssh/types.ts';
 import { createFeed, type Feed, type FeedOptions, type FeedSession, type FeedTrouble } from './feed.ts';
 import { createJournalIntake, type JournalIntake, type SeenLines } from './journal-intake.ts';
 import { JOURNAL_FIELDS } from './journal-line.ts';
@@ -128,9 +126,7 @@ export const refusalAtEnd = (end: OpenEnd): FeedTrouble | undefined => {
   return refusalOf(end.stderr) ?? refusalOf(bySudo);
 };
 
-export type JournalOptions = {
-  readonly node: NodeName;
-  readonly link: Pick<Link, 'open' | 'state'>;
+export type JournalOptions = Pick<FeedOptions, 'node' | 'link' | 'clock' | 'observe'> & {
   readonly units: readonly UnitName[];
   /** `sudo -n` may be tried where the user may not read the journal. */
   readonly sudo: boolean;
@@ -138,8 +134,6 @@ export type JournalOptions = {
   readonly aliases?: Pick<NodeUnits, 'units'>;
   /** Lines that earlier feeds have reported; they are not reported again. */
   readonly seen?: SeenLines;
-  readonly clock: Clock;
-  readonly observe: (observation: Observation) => void;
 };
 
 /** Reads one session until the returned function is called, which also reports the last lines. */

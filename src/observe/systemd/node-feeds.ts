@@ -9,6 +9,7 @@ import type { Feed } from './feed.ts';
 import { journalFeed } from './journal.ts';
 import type { SeenLines } from './journal-intake.ts';
 import type { SignalFeed } from './signal-feed.ts';
+import { busFeed } from './signals.ts';
 
 export type NodeFeedsOptions = {
   readonly nodes: readonly { readonly link: Link; readonly units: readonly UnitName[] }[];
@@ -49,25 +50,16 @@ const FEEDS: readonly FeedName[] = ['bus', 'journal'];
 export const createNodeFeeds = (options: NodeFeedsOptions): NodeFeeds => {
   const { sudo, clock, observe, push } = options;
   const nodes = options.nodes.filter(({ units }) => units.length > 0);
-  const feeds = new Map<NodeName, readonly Feed[]>();
+  const buses = new Map<NodeName, Feed>();
   const journals = new Map<NodeName, Feed>();
   const signalFeeds = new Map<NodeName, SignalFeed | undefined>();
   let closed = false;
-  const report = (node: NodeName, link: LinkState): void => {
-    for (const feed of feeds.get(node) ?? []) feed.onLink(link);
-  };
-  const add = (link: Link, feed: Feed): void => {
-    feeds.set(link.node, [...(feeds.get(link.node) ?? []), feed]);
-    feed.onLink(link.state());
-  };
   const addJournal = ({ link, units }: (typeof nodes)[number]): void => {
     const { node } = link;
     const aliases = {
       units: units.flatMap((unit) => options.known(node, unit) ?? []).filter(({ id }) => id),
     };
-    const before = journals.get(node);
-    before?.close();
-    feeds.set(node, feeds.get(node)?.filter((feed) => feed !== before) ?? []);
+    journals.get(node)?.close();
     const journal = journalFeed({
       node,
       link,
@@ -79,31 +71,29 @@ export const createNodeFeeds = (options: NodeFeedsOptions): NodeFeeds => {
       observe,
     });
     journals.set(node, journal);
-    add(link, journal);
+    journal.onLink(link.state());
   };
-  /** The D-Bus code is imported on demand, so that it does not delay the first frame. */
-  const addBuses = async (): Promise<void> => {
-    const { busFeed } = await import('./signals.ts');
-    if (closed) return;
-    for (const { link, units } of nodes) {
-      const { node } = link;
-      const feed = busFeed({
-        node,
-        link,
-        units,
-        clock,
-        observe: push,
-        known: (unit) => options.known(node, unit),
-        onMoved: (moved) => options.onMoved(node, moved),
-        takeSnapshot: () => options.takeSnapshot(node),
-        onReloaded: () => options.onReloaded(node),
-        onSignalFeed: (signalFeed) => signalFeeds.set(node, signalFeed),
-      });
-      add(link, feed);
-    }
+  const addBus = ({ link, units }: (typeof nodes)[number]): void => {
+    const { node } = link;
+    const feed = busFeed({
+      node,
+      link,
+      units,
+      clock,
+      observe: push,
+      known: (unit) => options.known(node, unit),
+      onMoved: (moved) => options.onMoved(node, moved),
+      takeSnapshot: () => options.takeSnapshot(node),
+      onReloaded: () => options.onReloaded(node),
+      onSignalFeed: (signalFeed) => signalFeeds.set(node, signalFeed),
+    });
+    buses.set(node, feed);
+    feed.onLink(link.state());
   };
   return {
-    onLink: report,
+    onLink: (node, link) => {
+      for (const feeds of [journals, buses]) feeds.get(node)?.onLink(link);
+    },
     signalFeed: (node) => signalFeeds.get(node),
     onNewUnits: (node) =>
       nodes.filter(({ link }) => link.node === node && journals.has(node) && !closed).forEach(addJournal),
@@ -121,11 +111,11 @@ export const createNodeFeeds = (options: NodeFeedsOptions): NodeFeeds => {
         return;
       }
       nodes.forEach(addJournal);
-      void addBuses();
+      nodes.forEach(addBus);
     },
     close: () => {
       closed = true;
-      for (const feed of [...feeds.values()].flat()) feed.close();
+      for (const feed of [...journals.values(), ...buses.values()]) feed.close();
     },
   };
 };

@@ -1,15 +1,12 @@
 /** Receives systemd's signals from a node's system bus, over ssh through `systemd-stdio-bridge`. Needs no rights. */
 import { unreadText } from '../../diagnose/facts/readable.ts';
-import type { Clock } from '../../lib/clock.ts';
 import { tryRead } from '../../lib/try-read.ts';
-import type { NodeName } from '../../model/inventory.ts';
-import type { Observation, UnitFacts } from '../../model/observation.ts';
+import type { UnitFacts } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { UnitName } from '../../model/topology.ts';
-import type { Link } from '../ssh/types.ts';
 import { BusClient, BusRefusal } from './bus-client.ts';
 import { DbusError } from './dbus/message.ts';
-import { createFeed, type Feed, type FeedSession, type FeedTrouble } from './feed.ts';
+import { createFeed, type Feed, type FeedOptions, type FeedSession, type FeedTrouble } from './feed.ts';
 import type { SignalFeed } from './signal-feed.ts';
 import { isReloaded, UnitSignals } from './unit-signals.ts';
 
@@ -29,12 +26,8 @@ const SNAPSHOT_AFTER_MS = 400;
 
 const POLLED = 'changes are seen by polling meanwhile';
 
-export type BusOptions = {
-  readonly node: NodeName;
-  readonly link: Pick<Link, 'open' | 'state'>;
+export type BusOptions = Pick<FeedOptions, 'node' | 'link' | 'clock' | 'observe'> & {
   readonly units: readonly UnitName[];
-  readonly clock: Clock;
-  readonly observe: (observation: Observation) => void;
   /** The newest facts of a unit, including those not delivered yet. */
   readonly known: (unit: UnitName) => UnitFacts | undefined;
   /** These units have started, stopped or changed their state. */
@@ -169,12 +162,9 @@ const readBus = ({ command, live, fail }: FeedSession, options: BusOptions): (()
 /** The `bus` feed of one node; idle until its connection is up. */
 export const busFeed = (options: BusOptions): Feed =>
   createFeed({
-    node: options.node,
+    ...options,
     feed: 'bus',
-    link: options.link,
     commands: [['systemd-stdio-bridge']],
     read: (session) => readBus(session, options),
     missing: 'install systemd-stdio-bridge (it comes with systemd); changes are seen by polling meanwhile',
-    clock: options.clock,
-    observe: options.observe,
   });

@@ -91,7 +91,7 @@ const snapshotParts = (...[units, triggers = [], patterns = []]: SnapshotScope) 
     ['cat', '/proc/uptime'],
     ['cat', '/proc/sys/kernel/random/boot_id'],
   ],
-  manager: [['systemctl', 'show', '-p', 'Version,SystemState,Progress']],
+  manager: [['systemctl', 'show', '-p', 'Version,SystemState']],
   instances: patterns.length === 0 ? undefined : [instancesCommand(patterns)],
   // Without units, `show` would print the properties of the manager again.
   units: units.length === 0 ? [] : [showCommand(units)],
@@ -152,7 +152,6 @@ export const parseSnapshot = (
   const monotonicMs = uptimeMs !== undefined && uptimeMs + 1000 >= newestMs ? uptimeMs : undefined;
   const [version, state] = [properties.get('Version'), properties.get('SystemState')];
   const jobs = parseJobs(parts.jobs);
-  const progress = Number.parseFloat(properties.get('Progress') ?? '');
   return {
     ok: true,
     listed: parts.instances,
@@ -164,7 +163,6 @@ export const parseSnapshot = (
       monotonicMs,
       ...(version ? { systemdVersion: sanitiseLine(version, 80) } : {}),
       ...(state ? { systemState: sanitiseLine(state, 80) } : {}),
-      ...(progress >= 0 && progress <= 1 ? { progress } : {}),
     },
   };
 };

@@ -2,10 +2,10 @@
 import type { NodeName } from '../../model/inventory.ts';
 import type { JobEnd, Observation, UnitFacts } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { isPattern, type UnitSet, unitSet } from '../../model/topology/service-units.ts';
+import { type UnitSet, unitSet } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { MANAGER, PROPERTIES, UNIT_PATH } from './bus-client.ts';
-import { busLabel, type Message, nameOfLabel } from './dbus/message.ts';
+import { type Message, nameOfLabel } from './dbus/message.ts';
 import { factsOf, type Properties, type UNIT_PROPERTIES } from './show.ts';
 
 type Property = (typeof UNIT_PROPERTIES)[number];
@@ -110,17 +110,13 @@ export type Drained = {
 
 export class UnitSignals {
   readonly #node: NodeName;
-  readonly #unitAt: ReadonlyMap<string, UnitName>;
   readonly #units: UnitSet;
-  readonly #hasPatterns: boolean;
   #pending = new Map<UnitName, Pending>();
 
   /** `units` may contain patterns. Signals about other units are ignored. */
   constructor(node: NodeName, units: readonly UnitName[]) {
     this.#node = node;
     this.#units = unitSet(units);
-    this.#hasPatterns = units.some(isPattern);
-    this.#unitAt = new Map(units.map((unit) => [`${UNIT_PATH}/${busLabel(unit)}`, unit]));
   }
 
   /** Returns true when the signal is about one of the units. Throws a DbusError when it cannot be decoded. */
@@ -160,8 +156,7 @@ export class UnitSignals {
   }
 
   #unitOf(path: string): UnitName | undefined {
-    const known = this.#unitAt.get(path);
-    if (known !== undefined || !this.#hasPatterns || !path.startsWith(`${UNIT_PATH}/`)) return known;
+    if (!path.startsWith(`${UNIT_PATH}/`)) return undefined;
     const name = nameOfLabel(path.slice(UNIT_PATH.length + 1));
     return name !== undefined && this.#units.has(name) ? name : undefined;
   }

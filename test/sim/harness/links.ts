@@ -203,7 +203,6 @@ export const simulatedLinks = (wires: Wires, options: TwinOptions): Links => {
       await Promise.all([...links.values()].map((link) => link.connect()));
       return states();
     },
-    underWay: async () => {},
     logIn: async () => {},
     testLogin: async (node) => ({
       failure: await links.get(node)?.connect(),

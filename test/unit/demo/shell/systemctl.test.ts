@@ -75,7 +75,6 @@ describe('systemctl show', () => {
       systemState: 'starting',
       bootId: world.node(NODE)?.manager?.bootId,
     });
-    expect(parsed.snapshot.progress).toBeLessThan(1);
     expect(parsed.snapshot.monotonicMs).toBeGreaterThan(6000);
     const [chainfire, flaredb] = parsed.snapshot.units;
     expect(parsed.snapshot.units.map((fact) => fact.unit)).toEqual(units);

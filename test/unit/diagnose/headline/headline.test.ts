@@ -12,7 +12,7 @@ type Answers = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
 const healthy = (nodes = 3): World => rounds(worldOf(nodes), 3);
 /** The lines of the headline, without the parts of the cause. */
 const headline = (world: World) => {
-  const { causes: _causes, about: _about, ...lines } = judged(world).headline;
+  const { causes: _causes, ...lines } = judged(world).headline;
   return lines;
 };
 const darkOn =
