@@ -3,7 +3,6 @@
  * recordings follow from these entries.
  */
 import type * as z from 'zod';
-import type { Answer } from '../observation.ts';
 import { remoteCommand } from '../text/shell-quote.ts';
 import type {
   BodyField,
@@ -19,16 +18,41 @@ import type {
 
 type Values = Readonly<Record<string, JsonScalar>>;
 
-export type { Answer };
+export type HttpAnswer = {
+  readonly kind: 'http';
+  readonly status: number;
+  /** At most BODY_KEPT_CHARS characters; a cut is marked. */
+  readonly body: string;
+  /** The fields of the check by name, and the other top-level scalars of a JSON object. */
+  readonly json?: Values;
+  /** The part of the body that names a fault: "db is DOWN". */
+  readonly quote?: string;
+};
 
-export type HttpAnswer = Extract<Answer, { readonly kind: 'http' }>;
-export type DnsAnswer = Extract<Answer, { readonly kind: 'dns' }>;
-type TcpAnswer = Extract<Answer, { readonly kind: 'tcp' }>;
-export type GrpcAnswer = Extract<Answer, { readonly kind: 'grpc' }>;
-export type TextAnswer = Extract<Answer, { readonly kind: 'text' }>;
+export type DnsAnswer = {
+  readonly kind: 'dns';
+  readonly rcode: string;
+  readonly addresses: readonly string[];
+};
+
+/** `isListed`: no connection was made this time, but the node says that the port listens as before. */
+type TcpAnswer = { readonly kind: 'tcp'; readonly isListed?: true };
 
 /** The states of the gRPC health service, by their numbers. */
 export const GRPC_STATES = ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'] as const;
+
+export type GrpcAnswer = { readonly kind: 'grpc'; readonly state: (typeof GRPC_STATES)[number] };
+
+/** The answer in any other protocol. */
+export type TextAnswer = {
+  readonly kind: 'text';
+  readonly body: string;
+  /** The fields of the check by name. */
+  readonly json?: Values;
+};
+
+/** The answer, whether or not it was the expected one. All text is sanitised and bounded. */
+export type Answer = HttpAnswer | DnsAnswer | TcpAnswer | GrpcAnswer | TextAnswer;
 
 /** Lets the compiler derive the type of a check from its settings. */
 const checkKind = <const Name extends string, Shape extends z.ZodRawShape, Own extends Answer>(

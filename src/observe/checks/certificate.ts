@@ -1,6 +1,7 @@
 /** Reads a node's certificate into text that is safe to show, and describes what is wrong with it. */
 import type { DetailedPeerCertificate, PeerCertificate } from 'node:tls';
 import type { Certificate } from '../../model/observation.ts';
+import { formatDate } from '../../model/text/durations.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { type ProbeFailure, probeFailure } from './failure.ts';
 
@@ -54,8 +55,6 @@ export const readCertificate = (peer: PeerCertificate | DetailedPeerCertificate)
   };
 };
 
-const day = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
-
 /** Adds details from the certificate to a TLS failure; other failures are returned unchanged. */
 export const withCertificate = (
   failure: ProbeFailure,
@@ -70,9 +69,9 @@ export const withCertificate = (
       return probeFailure(
         'tls-expired',
         notBeforeMs > nowMs
-          ? `certificate is not valid before ${day(notBeforeMs)}`
+          ? `certificate is not valid before ${formatDate(notBeforeMs)}`
           : notAfterMs <= nowMs
-            ? `certificate expired on ${day(notAfterMs)}`
+            ? `certificate expired on ${formatDate(notAfterMs)}`
             : // The certificate itself is valid, so one of the authorities above it is not.
               `${failure.detail}: an authority of it, ${issuer}`,
       );

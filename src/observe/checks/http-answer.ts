@@ -5,7 +5,7 @@ import { query } from 'jsonpath-rfc9535';
 import type { BodyRules, JsonScalar, SamplesRule } from '../../model/checks/check-kind.ts';
 import type { Check, HttpAnswer } from '../../model/checks/kinds.ts';
 import { isJsonObject, parseJson } from '../../model/json.ts';
-import { sentenceList } from '../../model/text/durations.ts';
+import { shortList } from '../../model/text/durations.ts';
 import { sanitiseBlock, sanitiseLine } from '../../model/text/sanitise.ts';
 import { type ProbeFailure, probeFailure } from './failure.ts';
 import { type Sample, sampleOf, samplesOf, shownSamples } from './metrics-text.ts';
@@ -175,9 +175,8 @@ const samplesFailure = (text: string, rule: SamplesRule): ProbeFailure | undefin
   if (sampleOf(text, name) === undefined) return probeFailure('body', `no ${name} in "${excerpt(text)}"`);
   const wrong = [...new Set(wrongSamples(text, rule).map(({ labels }) => labels.get(by) ?? name))];
   if (wrong.length === 0) return undefined;
-  const named = wrong.slice(0, NAMED).map((one) => sanitiseLine(one, NAME_CHARS));
-  const more = wrong.length > NAMED ? [`${wrong.length - NAMED} more`] : [];
-  return probeFailure('body', `${otherwise} ${sentenceList([...named, ...more])}`);
+  const named = wrong.map((one) => sanitiseLine(one, NAME_CHARS));
+  return probeFailure('body', `${otherwise} ${shortList(named, NAMED)}`);
 };
 
 export const bodyFailure = (

@@ -12,10 +12,11 @@ import type { ServiceName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
 import { probeCommand } from './command.ts';
 import { probeDns } from './dns.ts';
-import { failureOf } from './failure.ts';
+import { failureOf, probeResult } from './failure.ts';
 import type { Handshake } from './handshake.ts';
 import type { HttpProbe } from './http.ts';
 import type { Credentials, ProbeTls } from './http-connect.ts';
+import { createTlsProbe } from './http-connect.ts';
 import { handshake as ldap } from './ldap.ts';
 import { handshake as line } from './line.ts';
 import { handshake as mongodb } from './mongodb.ts';
@@ -26,7 +27,6 @@ import type { Route } from './reach.ts';
 import { createRoutes, type KnownRoutes } from './routes.ts';
 import { probeTcp } from './tcp.ts';
 import { startStopwatch } from './timing.ts';
-import { createTlsProbe } from './tls.ts';
 
 export type ProberOptions = {
   readonly tls: ProbeTls;
@@ -123,12 +123,7 @@ export const createProber = (options: ProberOptions): Prober => {
       return read.ok ? result : unreadResult(result, read.why);
     } catch (error) {
       // A host or path that cannot be requested at all: the target is wrong, and the console must go on.
-      return {
-        ok: false,
-        atMs,
-        phases: watch.total(),
-        failure: failureOf(error),
-      };
+      return probeResult({ atMs, phases: watch.total() }, { failure: failureOf(error) });
     }
   };
   const byRoute = createRoutes({

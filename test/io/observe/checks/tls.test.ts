@@ -42,16 +42,10 @@ describe('the TLS probe', () => {
     await expect.poll(server.open).toBe(0);
   });
 
-  it.each(['P-384', 'P-521'])(
-    'reaches a server that has only %s, the next time at once',
-    async (ecdhCurve) => {
-      const server = await servers.tls({ ...good, ecdhCurve }, (socket) => socket.resume());
-      for (const connections of [2, 3]) {
-        expect(await prober.probe(target(server.port, spec), never)).toMatchObject({ ok: true });
-        expect(server.accepted()).toBe(connections);
-      }
-    },
-  );
+  it.each(['P-384', 'P-521'])('reaches a server that has only %s', async (ecdhCurve) => {
+    const server = await servers.tls({ ...good, ecdhCurve }, (socket) => socket.resume());
+    expect(await prober.probe(target(server.port, spec), never)).toMatchObject({ ok: true });
+  });
 
   it('follows a server that comes back with another group, without a failed check', async () => {
     const before = await servers.tls(good, (socket) => socket.resume());

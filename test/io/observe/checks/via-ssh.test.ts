@@ -147,7 +147,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a check over ssh', () => {
     });
     const silent = await servers.tcp((socket) => socket.end());
     expect(await prober.probe(over(silent.port, dnsSpec()), never)).toMatchObject({
-      failure: { kind: 'protocol', detail: 'connection closed without an answer' },
+      failure: { kind: 'protocol', detail: 'connection reset or closed without an answer' },
     });
   });
 

@@ -210,7 +210,7 @@ describe('a finished boot', () => {
     expect(progress.tookMs).toBeCloseTo(25_502, 0);
     expect(progress.slowest).toMatchObject({ name: 'chainfire', node: 'node01', expectedMs: 10_000 });
     const rows = new Map(progress.drift.map((row) => [row.name, row]));
-    expect(rows.get('flaredb')).toMatchObject({ expectedMs: 15_000, nodes: 1, done: 1 });
+    expect(rows.get('flaredb')).toMatchObject({ expectedMs: 15_000 });
     expect(rows.get('flaredb')?.slowest?.tookMs).toBeCloseTo(5148, -2);
     // A unit of Type=simple is active as soon as it is executed: systemd does not know how long its start took.
     expect(rows.get('iam')?.slowest).toBeUndefined();

@@ -320,7 +320,6 @@ test('a fault without a known cause is described by its service, not as a first 
   expect(buildHeadline(state, found)).toEqual({
     verdict: 'degraded',
     sentence: 'Chainfire is degraded: sizes differ: 3, 2.',
-    about: ['chainfire'],
   });
 });
 

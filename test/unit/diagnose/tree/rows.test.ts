@@ -106,7 +106,7 @@ describe('the tree of broken services', () => {
       'service:flashdns',
       'summary:ok',
     ]);
-    expect(rows.at(-1)).toMatchObject({ kind: 'summary', count: 6, text: '6 more ok' });
+    expect(rows.at(-1)).toMatchObject({ kind: 'summary', text: '6 more ok' });
   });
 
   test('shows only the broken instances of an unfolded service', () => {

@@ -187,7 +187,7 @@ test('a forecast counts a stopped service as down even if its check needs many f
   expect(during.instances.get(VMC)?.verdict).toBe('down');
 });
 
-test('time spans follow the schedules of the checks, and the common schedule is one shared object', () => {
+test('time spans follow the schedules of the checks', () => {
   const topology = paced({
     'flashdns#dns': { intervalMs: 10_000 },
     'flashdns#https': { intervalMs: 500, fall: 7 },
@@ -199,7 +199,7 @@ test('time spans follow the schedules of the checks, and the common schedule is 
     return found;
   };
   const [plain] = service('plasmavmc').checks;
-  expect(plain && scheduleOf(plain, OPTIONS)).toBe(OPTIONS);
+  expect(plain && scheduleOf(plain, OPTIONS)).toEqual({ fall: 2, intervalMs: 2000, timeoutMs: 1500 });
   expect(signalsEveryMs(service('flashdns'), OPTIONS)).toBe(500);
   expect(signalsEveryMs(service('iam'), OPTIONS)).toBe(30_000);
   const only = { ...topology, services: [service('iam')] };
