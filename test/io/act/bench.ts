@@ -1,164 +1,31 @@
-/** Sets up an action runner over real ssh. The node is a server on loopback; the real core judges the facts. */
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+/** Sets up an action runner over real ssh. The node is a server on loopback. */
 import { onTestFinished } from 'vitest';
-import { openAudit } from '../../../src/act/audit-file/audit.ts';
-import { planAction } from '../../../src/act/plan/plan.ts';
-import { createRunner, type Runner } from '../../../src/act/run/run.ts';
-import type { RunnerOptions } from '../../../src/act/run/runner-options.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
-import type { Action, ActionRequest, Plan } from '../../../src/model/action.ts';
-import type { InstanceId } from '../../../src/model/inventory.ts';
-import type { UnitFacts } from '../../../src/model/observation.ts';
 import { createLinks } from '../../../src/observe/ssh/control.ts';
-import { planRestart } from '../../helpers/plan-restart.ts';
+import { type BenchOptions, type RunnerBench, runnerBench } from '../../helpers/runner-bench.ts';
 import { answer, type SshServer, startSshServer } from '../../helpers/ssh-server.ts';
-import { healthyWorld, inventoryOf, topology, type World } from '../../unit/act/world.ts';
+import { inventoryOf } from '../../unit/act/world.ts';
 
-type Poller = {
-  down: readonly InstanceId[];
-  invocation: string;
-  active: string;
-  on: boolean;
-  /** Facts of other units on node02. */
-  units: Readonly<Record<string, Partial<UnitFacts>>>;
-  /** Makes a change once the runner has watched the present state for some polls. Changes keep their order. */
-  readonly later: (change: () => void) => void;
-};
-
-const POLLS_PER_STATE = 6;
-
-export type Bench = {
+export type Bench = RunnerBench & {
   /** `handle` gets every command but those that clear the start limit, which succeed. */
   readonly server: SshServer;
-  /** Handles all commands from now on. */
-  readonly handleAll: SshServer['handle'];
-  readonly world: World;
-  readonly runner: Runner;
-  readonly auditFile: string;
-  readonly actions: Action[];
-  readonly planOf: (request: ActionRequest) => Plan;
-  readonly plan: (instance?: InstanceId) => Plan;
-  /** Polls every 20 ms while `on` is set. Instances in `down` refuse the connection. */
-  readonly poller: Poller;
-  readonly audited: () => Record<string, unknown>[];
 };
 
-export const bench = async (
-  changes: Partial<RunnerOptions> & {
-    auditFile?: string;
-    looks?: boolean;
-    /** The plans are for a sudo that asks for a password. */
-    sudoAsks?: boolean;
-    units?: Poller['units'];
-    /** Evaluated at each check, in addition to `readOnly`. */
-    isReadOnly?: () => boolean;
-  } = {},
-): Promise<Bench> => {
-  const directory = mkdtempSync(join(tmpdir(), 'pt-run-'));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+export const bench = async (options: BenchOptions = {}): Promise<Bench> => {
   const ssh = await startSshServer({ exec: (_command, channel) => answer(channel, 0) });
   onTestFinished(() => ssh.close());
-  const server: SshServer = {
-    ...ssh,
-    handle: (exec) =>
-      ssh.handle((command, channel) =>
-        command.includes(' reset-failed ') ? answer(channel, 0) : exec(command, channel),
-      ),
-  };
-  const inventory = inventoryOf(3);
   const links = createLinks({
     // Every node is the same server; only the connection matters here.
-    nodes: inventory.nodes.map(({ name }) => ({ name, target: 'node01' })),
-    ssh: { configFile: server.configFile, options: [], connectTimeoutMs: 30_000, maxChannels: 4 },
-    runtimeDir: directory,
+    nodes: inventoryOf(3).nodes.map(({ name }) => ({ name, target: 'node01' })),
+    ssh: { configFile: ssh.configFile, options: [], connectTimeoutMs: 30_000, maxChannels: 4 },
+    runtimeDir: ssh.directory,
     clock: systemClock,
     onState: () => {},
   });
   onTestFinished(() => links.close());
-
-  const {
-    auditFile = join(directory, 'audit.jsonl'),
-    looks = true,
-    sudoAsks = false,
-    units = {},
-    isReadOnly = () => false,
-    ...rest
-  } = changes;
-  const world = healthyWorld(inventory, Date.now());
-  const actions: Action[] = [];
-  const due: (() => void)[] = [];
-  const later: Poller['later'] = (change) => void due.push(change);
-  const poller: Poller = { down: [], invocation: 'before', active: 'active', on: true, units, later };
-  let watched = 0;
-  const poll = (): void => {
-    if (!poller.on) return;
-    watched = due.length > 0 && actions.at(-1)?.phase === 'watching' ? watched + 1 : 0;
-    if (watched > 0 && watched % POLLS_PER_STATE === 0) due.shift()?.();
-    world.poll(Date.now(), poller.down);
-    if (!looks) return;
-    world.look(Date.now(), 'node02', {
-      'fiberlb.service': { invocation: poller.invocation, active: poller.active },
-      ...poller.units,
-    });
-  };
-  poll();
-  const timer = setInterval(poll, 20);
-  onTestFinished(() => clearInterval(timer));
-
-  const settings: RunnerOptions = {
-    topology,
-    inventory,
-    links,
-    audit: await openAudit(auditFile, { name: 'tester' }),
-    clock: systemClock,
-    readOnly: false,
-    cluster: world.cluster,
-    subscribe: world.subscribe,
-    pollNow: () => {},
-    onAction: (action) => actions.push(action),
-    stableMs: () => 60,
-    minWatchMs: 20_000,
-    minCommandMs: 20_000,
-    ...rest,
-  };
-  const { readOnly } = settings;
-  const runner = createRunner(
-    Object.defineProperty(settings, 'readOnly', { get: () => readOnly || isReadOnly() }),
-  );
-  return {
-    server,
-    handleAll: ssh.handle,
-    world,
-    runner,
-    auditFile,
-    actions,
-    poller,
-    // With the expected start times, a test that waits for a timeout would take too long.
-    planOf: (request) => ({
-      ...planAction({
-        ...request,
-        cluster: world.cluster(),
-        sudo: true,
-        sudoAsks,
-      }),
-      expectedMs: 0,
-    }),
-    plan: (instance = 'fiberlb@node02') => ({
-      ...planRestart({
-        cluster: world.cluster(),
-        instance,
-        sudo: true,
-      }),
-      expectedMs: 0,
-    }),
-    audited: () =>
-      existsSync(auditFile)
-        ? readFileSync(auditFile, 'utf8')
-            .split('\n')
-            .slice(0, -1)
-            .map((line) => JSON.parse(line) as Record<string, unknown>)
-        : [],
-  };
+  const handle: SshServer['handle'] = (exec) =>
+    ssh.handle((command, channel) =>
+      command.includes(' reset-failed ') ? answer(channel, 0) : exec(command, channel),
+    );
+  return { ...(await runnerBench(links, options)), server: { ...ssh, handle } };
 };

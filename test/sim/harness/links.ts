@@ -17,6 +17,8 @@ export type SentCommand = { readonly node: NodeName; readonly line: string; read
 /** What the connections of all consoles of one test share. */
 export type Wires = {
   readonly runner: Runner;
+  /** The account that logs in; `ops` if absent. */
+  readonly user?: string;
   /** Every command that has reached a node, oldest first. */
   readonly sent: SentCommand[];
   /** The nodes that ssh cannot reach, and why. Their services go on answering. */
@@ -40,7 +42,7 @@ const UNREACHABLE: SshFailure = {
 const REFUSED: SshFailure = { kind: 'refused', detail: 'connection refused', remedy: 'start sshd there' };
 
 const simulatedLink = (node: NodeName, wires: Wires, { clock, onState }: TwinOptions) => {
-  const { runner } = wires;
+  const { runner, user = 'ops' } = wires;
   let state: LinkState = { state: 'none' };
   let stopChecking: (() => void) | undefined;
   /** How to end each command that is running. */
@@ -49,12 +51,14 @@ const simulatedLink = (node: NodeName, wires: Wires, { clock, onState }: TwinOpt
   const shell = (): Shell | undefined => {
     const { power, manager } = runner.world.node(node) ?? {};
     if (power !== 'up' || manager === undefined) return undefined;
-    return { world: runner.world, node, manager, user: 'ops', wallMs: (ms) => runner.wallMs(ms) };
+    return { world: runner.world, node, manager, user, wallMs: (ms) => runner.wallMs(ms) };
   };
   const obstacle = (): SshFailure | undefined => {
     const { power, manager } = runner.world.node(node) ?? {};
     if (power === 'gone') return UNREACHABLE;
-    return wires.cut.get(node) ?? (power === 'up' && !manager?.isRescue ? undefined : REFUSED);
+    // Rescue mode stops sshd, but not the connections that it has.
+    const isRefused = power !== 'up' || (manager?.isRescue && state.state !== 'up');
+    return wires.cut.get(node) ?? (isRefused ? REFUSED : undefined);
   };
   const check = (): void => {
     const failure = obstacle();
@@ -196,7 +200,7 @@ export const simulatedLinks = (wires: Wires, options: TwinOptions): Links => {
   update(options.nodes);
   return {
     link: (node) => links.get(node),
-    shell: () => ({ ok: false, reason: 'a simulated connection has no shell' }),
+    shell: () => ({ ok: true, words: ['true'], lost: async () => undefined }),
     states,
     hasGivenUp: () => false,
     preflight: async () => {

@@ -30,6 +30,8 @@ type Settings = Readonly<Record<string, unknown>>;
 export type ClusterOptions = {
   readonly nodes?: number;
   readonly scenario?: ScenarioName;
+  /** How much faster than the clock the world runs: a long story then needs fewer polls and frames. */
+  readonly speed?: number;
   /** Sections of plasmatop.yaml. Each replaces the default section of its name. */
   readonly config?: Settings;
 };
@@ -63,7 +65,7 @@ const output = (onText: (text: string) => void = () => {}) => {
 };
 
 /** Simulates a cluster until the test ends. Any number of consoles and commands can run against it. */
-export const simulate = ({ nodes = 3, scenario = 'steady', config = {} }: ClusterOptions = {}) => {
+export const simulate = ({ nodes = 3, scenario = 'steady', speed = 1, config = {} }: ClusterOptions = {}) => {
   const clock = startVirtualTime();
   const random = seededRandom();
   const topology = builtinTopology();
@@ -74,7 +76,7 @@ export const simulate = ({ nodes = 3, scenario = 'steady', config = {} }: Cluste
     random,
     scenario: buildScenario(scenario, topology, names),
   });
-  const runner = new Runner({ world, clock, speed: 1 });
+  const runner = new Runner({ world, clock, speed });
   const wires: Wires = { runner, sent: [], cut: new Map() };
   const network: Network = {
     createLinks: (options) => simulatedLinks(wires, options),
@@ -223,9 +225,9 @@ export const simulate = ({ nodes = 3, scenario = 'steady', config = {} }: Cluste
     /** Runs a command to its end, without a terminal. */
     run: (...words: readonly string[]) => start(...words).ended(),
     /** Runs a shell line on a node as the operator would from another terminal. It must succeed. */
-    onNode: async (node: NodeName, line: string): Promise<string> => {
+    onNode: async (node: NodeName, line: string, user?: string): Promise<string> => {
       const options = { nodes: [{ name: node, target: node }], clock, onState: () => {} };
-      const links = simulatedLinks({ runner, sent: [], cut: new Map() }, options);
+      const links = simulatedLinks({ runner, user, sent: [], cut: new Map() }, options);
       const ran = await clock.resolve(
         Promise.resolve(links.link(node)?.runLine(line, { timeoutMs: 120_000 })),
       );

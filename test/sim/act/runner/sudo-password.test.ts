@@ -2,8 +2,7 @@
 import { expect, it } from 'vitest';
 import { createSudoPassword } from '../../../../src/act/run/sudo-password.ts';
 import type { ActionRequest } from '../../../../src/model/action.ts';
-import { answer, type Exec } from '../../../helpers/ssh-server.ts';
-import { bench } from '../bench.ts';
+import { bench } from './bench.ts';
 
 const restart: ActionRequest = {
   verb: 'restart',
@@ -20,14 +19,11 @@ const asking = async (...answers: (string | undefined)[]) => {
     return answers.shift();
   });
   const tools = await bench({ password, sudoAsks: true });
-  const sudo: Exec = (command, channel) => {
-    channel.once('data', (typed: Buffer) => {
-      if (typed.toString() !== 'secret\n') return answer(channel, 1, '', WRONG);
-      if (command.includes(' restart ')) tools.poller.invocation = `after ${tools.server.commands().length}`;
-      return answer(channel, 0);
-    });
-  };
-  tools.handleAll(sudo);
+  tools.handleAll((command, reply, input) => {
+    if (input !== 'secret\n') return reply(1, '', WRONG);
+    if (command.includes(' restart ')) tools.poller.invocation = `after ${tools.server.commands().length}`;
+    return reply(0);
+  });
   return { ...tools, questions };
 };
 

@@ -1,11 +1,9 @@
-/** Tests start, stop and reset-failed over real ssh, on one unit and on a node. systemd's data decides the outcome. */
+/** Tests start, stop and reset-failed, on one unit and on a node. systemd's data decides the outcome. */
 import { describe, expect, it } from 'vitest';
 import type { ActionRequest } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { answer } from '../../../helpers/ssh-server.ts';
-import { waitFor } from '../../../helpers/wait-for.ts';
 import { topology } from '../../../unit/act/world.ts';
-import { bench } from '../bench.ts';
+import { bench, waitFor } from './bench.ts';
 
 const node = 'node02';
 const on = (verb: ActionRequest['verb'], service: string): ActionRequest => ({
@@ -25,10 +23,10 @@ const all = (changes: Partial<UnitFacts>): Record<string, Partial<UnitFacts>> =>
 describe('a stop', () => {
   it('ends when the unit and its dependents are down, and names the dependents', async () => {
     const { server, runner, planOf, poller, audited, actions } = await bench();
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.units = { [IAM]: { active: 'deactivating', sub: 'stop-sigterm' }, [SETUP]: DEAD };
       poller.down = ['iam@node02'];
-      answer(channel, 0);
+      reply(0);
       poller.later(() => {
         poller.units = { [IAM]: DEAD, [SETUP]: DEAD };
       });
@@ -48,9 +46,9 @@ describe('a stop', () => {
 
   it('reports a unit that failed while it stopped', async () => {
     const { server, runner, planOf, poller } = await bench();
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.units = { [IAM]: { ...FAILED, result: 'timeout' }, [SETUP]: DEAD };
-      answer(channel, 0);
+      reply(0);
     });
     expect(await runner.execute(planOf(on('stop', 'iam')))).toMatchObject({
       outcome: 'failed',
@@ -59,8 +57,7 @@ describe('a stop', () => {
   });
 
   it('times out when the unit stays active', async () => {
-    const { server, runner, planOf } = await bench({ minCommandMs: 3000 });
-    server.handle((_command, channel) => answer(channel, 0));
+    const { runner, planOf } = await bench({ minCommandMs: 3000 });
     expect(await runner.execute(planOf(on('stop', 'fiberlb')))).toMatchObject({
       outcome: 'timeout',
       words: expect.stringMatching(/^not stopped after 0:0\d: fiberlb is active \(running\)$/),
@@ -79,13 +76,13 @@ describe('a stop', () => {
         minWatchMs: 1500,
       });
       const plan = planOf(on(verb, 'iam'));
-      handleAll((_command, channel) => {
+      handleAll((_command, reply) => {
         poller.on = false;
         const look = world.facts().units.get(node);
         const others = (look?.units ?? []).filter(({ unit }) => unit !== IAM && unit !== SETUP);
         const atMs = Date.now() + 1000;
         world.observe([{ kind: 'units', node, snapshot: { atMs, units: others } }], atMs);
-        answer(channel, 0);
+        reply(0);
       });
       expect(await runner.execute(plan)).toMatchObject({
         outcome,
@@ -121,10 +118,10 @@ describe('a stop', () => {
   it('ends for a node when all its services and steps are down', async () => {
     const { server, runner, planOf, poller } = await bench();
     const steps = { ...all(DEAD), 'chainfire-cluster-join.service': DEAD, [SETUP]: DEAD };
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.active = 'inactive';
       poller.units = { ...steps, 'flaredb-cluster-join.service': { sub: 'exited' } };
-      answer(channel, 0);
+      reply(0);
       poller.later(() => {
         poller.units = { ...steps, 'flaredb-cluster-join.service': DEAD };
       });
@@ -161,9 +158,9 @@ describe('a start', () => {
   it('ends when the instance is healthy and stable, not when it is active', async () => {
     const { server, runner, planOf, poller, actions } = await bench({ units: { [IAM]: DEAD } });
     poller.down = ['iam@node02'];
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.units = { [IAM]: UP };
-      answer(channel, 0);
+      reply(0);
       poller.later(() => {
         poller.down = [];
       });
@@ -179,9 +176,9 @@ describe('a start', () => {
   it('is reported as not healthy when the instance never becomes healthy', async () => {
     const { server, runner, planOf, poller } = await bench({ units: { [IAM]: DEAD }, minWatchMs: 1500 });
     poller.down = ['iam@node02'];
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.units = { [IAM]: UP };
-      answer(channel, 0);
+      reply(0);
     });
     expect(await runner.execute(planOf(on('start', 'iam')))).toMatchObject({
       outcome: 'not-healthy',
@@ -193,15 +190,10 @@ describe('a start', () => {
     const { server, handleAll, runner, planOf } = await bench({
       units: { [IAM]: { ...FAILED, result: 'start-limit-hit' } },
     });
-    handleAll((command, channel) =>
+    handleAll((command, reply) =>
       command === RESET
-        ? answer(channel, 1, '', 'sudo: a password is required\n')
-        : answer(
-            channel,
-            1,
-            '',
-            `Job for ${IAM} failed because start of the service was attempted too often.\n`,
-          ),
+        ? reply(1, '', 'sudo: a password is required\n')
+        : reply(1, '', `Job for ${IAM} failed because start of the service was attempted too often.\n`),
     );
     expect(await runner.execute(planOf(on('start', 'iam')))).toMatchObject({
       outcome: 'failed',
@@ -214,9 +206,9 @@ describe('a start', () => {
     const { server, runner, planOf, poller } = await bench({
       units: { [IAM]: DEAD, 'flaredb.service': DEAD, [SETUP]: DEAD },
     });
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.units = { [IAM]: UP, 'flaredb.service': { active: 'activating', sub: 'start' }, [SETUP]: DEAD };
-      answer(channel, 0);
+      reply(0);
       poller.later(() => {
         poller.units = { [IAM]: UP, 'flaredb.service': UP, [SETUP]: DEAD };
       });
@@ -229,9 +221,9 @@ describe('a start', () => {
 
   it('ends for a first-boot step when its run has ended', async () => {
     const { server, runner, planOf, poller } = await bench({ units: { [SETUP]: DEAD } });
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.units = { [SETUP]: { ...UP, sub: 'exited', exitHow: 1, exitCode: 0 } };
-      answer(channel, 0);
+      reply(0);
     });
     const step = { kind: 'step', step: 'iam-initial-setup', node } as const;
     expect(await runner.execute(planOf({ verb: 'start', target: step }))).toMatchObject({
@@ -245,9 +237,9 @@ describe('a start', () => {
       units: { [IAM]: DEAD, 'novanet.service': DEAD },
       minWatchMs: 1500,
     });
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.units = { [IAM]: UP, 'novanet.service': { ...FAILED, invocation: 'after' } };
-      answer(channel, 0);
+      reply(0);
     });
     expect(await runner.execute(planOf(whole('start')))).toMatchObject({
       outcome: 'not-healthy',
@@ -269,7 +261,7 @@ describe('a start', () => {
     ['no such unit', 5, `Failed to start ${IAM}: Unit ${IAM} not found.\n`, /check the unit name/],
   ])('reports a remedy when there is %s', async (_name, code, stderr, words) => {
     const { server, runner, planOf } = await bench({ units: { [IAM]: DEAD } });
-    server.handle((_command, channel) => answer(channel, code, '', stderr));
+    server.handle((_command, reply) => reply(code, '', stderr));
     expect(await runner.execute(planOf(on('start', 'iam')))).toMatchObject({
       outcome: 'failed',
       words: expect.stringMatching(words),
@@ -280,10 +272,10 @@ describe('a start', () => {
 describe('a restart of a node', () => {
   it('ends when every service has restarted and is healthy', async () => {
     const { server, runner, planOf, poller } = await bench();
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.invocation = 'after';
       poller.units = { ...all(UP), 'chainfire.service': { active: 'activating', sub: 'start' } };
-      answer(channel, 0);
+      reply(0);
       poller.later(() => {
         const steps = ['chainfire-cluster-join.service', 'flaredb-cluster-join.service', SETUP];
         poller.units = { ...all(UP), ...Object.fromEntries(steps.map((unit) => [unit, UP])) };
@@ -296,8 +288,7 @@ describe('a restart of a node', () => {
   });
 
   it('is reported as not healthy when a service has not restarted', async () => {
-    const { server, runner, planOf } = await bench({ minWatchMs: 1500 });
-    server.handle((_command, channel) => answer(channel, 0));
+    const { runner, planOf } = await bench({ minWatchMs: 1500 });
     expect(await runner.execute(planOf(whole('restart')))).toMatchObject({
       outcome: 'not-healthy',
       words: expect.stringContaining('chainfire not started yet'),
@@ -308,8 +299,8 @@ describe('a restart of a node', () => {
 describe('a reset-failed', () => {
   it('ends when the unit is no longer failed', async () => {
     const { server, handleAll, runner, planOf, poller } = await bench({ units: { [IAM]: FAILED } });
-    handleAll((_command, channel) => {
-      answer(channel, 0);
+    handleAll((_command, reply) => {
+      reply(0);
       poller.later(() => {
         poller.units = { [IAM]: DEAD };
       });
@@ -323,7 +314,7 @@ describe('a reset-failed', () => {
 
   it('is reported as failed when the unit stays failed', async () => {
     const { handleAll, runner, planOf } = await bench({ units: { [IAM]: FAILED }, minWatchMs: 1500 });
-    handleAll((_command, channel) => answer(channel, 0));
+    handleAll((_command, reply) => reply(0));
     expect(await runner.execute(planOf(on('reset-failed', 'iam')))).toMatchObject({
       outcome: 'failed',
       words: 'still failed: iam exit 3',

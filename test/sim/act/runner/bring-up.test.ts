@@ -1,10 +1,8 @@
-/** Tests bring-ups over real ssh: one command, then every unit that it starts is tracked until it is back. */
+/** Tests bring-ups: one command, then every unit that it starts is tracked until it is back. */
 import { describe, expect, it } from 'vitest';
 import type { ActionRequest } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { answer } from '../../../helpers/ssh-server.ts';
-import { waitFor } from '../../../helpers/wait-for.ts';
-import { type Bench, bench } from '../bench.ts';
+import { type Bench, bench, waitFor } from './bench.ts';
 
 const COMMAND = 'sudo -n systemctl start --no-block -- multi-user.target';
 const bringUp: ActionRequest = { verb: 'bring-up', target: { kind: 'node', node: 'node02' } };
@@ -52,9 +50,9 @@ describe('the plan of a bring-up', () => {
 describe('a bring-up', () => {
   it('ends when every unit is active and every service is healthy', async () => {
     const { server, runner, planOf, poller, actions, audited } = await halfDead();
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.units = all({ ...DEAD, job: 3 });
-      answer(channel, 0);
+      reply(0);
       poller.later(() => {
         poller.units = all(UP);
       });
@@ -87,11 +85,11 @@ describe('a bring-up', () => {
 
   it('succeeds when a restored member is a second leader, and reports both leaders', async () => {
     const { server, runner, planOf, poller, world } = await halfDead();
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       world.lead('node01', 'node02');
       poller.units = all(UP);
       poller.down = [];
-      answer(channel, 0);
+      reply(0);
     });
     expect(await runner.execute(planOf(bringUp))).toMatchObject({
       outcome: 'succeeded',
@@ -109,10 +107,10 @@ describe('a bring-up', () => {
       const units = world.facts().units.get('node02')?.units;
       expect(units?.find(({ unit }) => unit === 'flaredb.service')?.active).toBe('active');
     });
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.units = { ...all(UP), ...early };
       poller.down = [];
-      answer(channel, 0);
+      reply(0);
     });
     expect(await runner.execute(plan)).toMatchObject({ outcome: 'succeeded' });
   });
@@ -136,12 +134,12 @@ describe('a bring-up', () => {
 
   it('ends at once when no missing unit can start, and says why', async () => {
     const { server, runner, planOf, poller } = await halfDead({ minWatchMs: 60_000 });
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.units = {
         ...all(DEAD),
         'flaredb.service': { ...UP, active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 },
       };
-      answer(channel, 0);
+      reply(0);
     });
     expect(await runner.execute(planOf(bringUp))).toMatchObject({
       outcome: 'not-healthy',
@@ -152,13 +150,13 @@ describe('a bring-up', () => {
 
   it('waits for a unit that systemd keeps restarting, and names it at the timeout', async () => {
     const { server, runner, planOf, poller } = await halfDead({ minWatchMs: 1500 });
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.units = {
         ...all(UP),
         'iam.service': { ...UP, active: 'activating', sub: 'auto-restart', result: 'exit-code', exitCode: 3 },
       };
       poller.down = ['iam@node02'];
-      answer(channel, 0);
+      reply(0);
     });
     expect(await runner.execute(planOf(bringUp))).toMatchObject({
       outcome: 'not-healthy',
@@ -168,7 +166,7 @@ describe('a bring-up', () => {
 
   it('names the sudoers line for exactly its command', async () => {
     const { server, runner, planOf } = await halfDead();
-    server.handle((_command, channel) => answer(channel, 1, '', 'sudo: a password is required\n'));
+    server.handle((_command, reply) => reply(1, '', 'sudo: a password is required\n'));
     expect((await runner.execute(planOf(bringUp))).words).toBe(
       'exit 1: sudo: a password is required – allow it in sudoers: NOPASSWD: /usr/bin/systemctl start --no-block -- multi-user.target',
     );
@@ -197,9 +195,9 @@ describe('a bring-up', () => {
 
   it('blocks other actions on its node', async () => {
     const { server, runner, planOf, plan, poller } = await halfDead();
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.units = all({ ...DEAD, job: 3 });
-      answer(channel, 0);
+      reply(0);
     });
     const running = runner.execute(planOf(bringUp));
     await waitFor(() => expect(server.commands()).toEqual([RESET, COMMAND]));

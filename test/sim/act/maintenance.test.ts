@@ -1,23 +1,20 @@
 /** `plasmatop maintenance`, with an audit file that several clusters share. No node is asked. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
-import { runInside } from './inside.ts';
+import { expect, it } from 'vitest';
+import { simulate } from '../harness/simulated.ts';
 
 const clusters = () => {
-  const directory = mkdtempSync(join(tmpdir(), 'pt-maintenance-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
-  const cluster = (net: string) => {
-    const file = join(directory, `${net}.yaml`);
-    const nodes = ['web', 'db'].map((name, at) => ({
-      name,
-      address: `${net}.${at + 1}`,
-      tags: [`rack${at}`],
-    }));
-    writeFileSync(file, JSON.stringify({ topology: 'plasmacloud', nodes, audit: { file: 'audit.jsonl' } }));
-    return (...words: string[]) => runInside(['maintenance', ...words, '--config', file]);
-  };
+  const { configure, run } = simulate();
+  const cluster =
+    (net: string) =>
+    (...words: string[]) => {
+      const nodes = ['web', 'db'].map((name, at) => ({
+        name,
+        address: `${net}.${at + 1}`,
+        tags: [`rack${at}`],
+      }));
+      configure({ cluster: undefined, nodes });
+      return run('maintenance', ...words);
+    };
   return { staging: cluster('192.0.2'), production: cluster('198.51.100') };
 };
 

@@ -3,8 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { changedSince } from '../../../../src/act/plan/changed.ts';
 import type { ActionRequest } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { answer } from '../../../helpers/ssh-server.ts';
-import { type Bench, bench } from '../bench.ts';
+import { type Bench, bench } from './bench.ts';
 
 const node = 'node02';
 const restart = (service: string): ActionRequest => ({
@@ -78,10 +77,10 @@ describe('a restart whose start is skipped', () => {
     ],
   ])('has failed at once when %s', async (_name, now, why) => {
     const { server, runner, plan, poller } = await bench({ minWatchMs: 60_000 });
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.down = ['fiberlb@node02'];
       poller.units = { 'fiberlb.service': now };
-      answer(channel, 0);
+      reply(0);
     });
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'failed',
@@ -93,10 +92,10 @@ describe('a restart whose start is skipped', () => {
     const tools = await bench({ minWatchMs: 60_000 });
     const { server, runner, planOf, poller } = tools;
     findUnmet(tools, 'fiberlb.service');
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.down = ['fiberlb@node02'];
       poller.units = { 'fiberlb.service': SKIPPED };
-      answer(channel, 0);
+      reply(0);
     });
     expect((await runner.execute(planOf(restart('fiberlb')))).words).toBe(
       `down: systemd did not start it: ${CONDITION} is not met`,

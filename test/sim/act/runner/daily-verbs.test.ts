@@ -1,9 +1,8 @@
-/** Tests reload, enable, kill and their kin over real ssh. systemd's data decides the outcome, not the exit code. */
+/** Tests reload, enable, kill and their kin. systemd's data decides the outcome, not the exit code. */
 import { expect, it } from 'vitest';
 import type { Verb } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { answer } from '../../../helpers/ssh-server.ts';
-import { bench } from '../bench.ts';
+import { bench } from './bench.ts';
 
 const UNIT = 'fiberlb.service';
 const RELOADS = { canReload: true };
@@ -25,9 +24,9 @@ it.each<[Verb, string, Facts, Facts]>([
     units: { [UNIT]: { invocation: 'before', ...before } },
     minWatchMs: verb === 'disable' ? 300 : 20_000,
   });
-  server.handle((_command, channel) => {
+  server.handle((_command, reply) => {
     poller.units = { [UNIT]: { invocation: 'before', ...after } };
-    answer(channel, 0);
+    reply(0);
   });
   const plan = planOf({ verb, target: { kind: 'instance', service: 'fiberlb', node: 'node02' } });
   expect(await runner.execute(plan)).toMatchObject({ outcome });

@@ -1,10 +1,8 @@
-/** Tests reruns over real ssh: two commands, then the unit alone decides the outcome. */
+/** Tests reruns: two commands, then the unit alone decides the outcome. */
 import { describe, expect, it } from 'vitest';
 import type { ActionRequest } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { answer } from '../../../helpers/ssh-server.ts';
-import { waitFor } from '../../../helpers/wait-for.ts';
-import { bench } from '../bench.ts';
+import { bench, waitFor } from './bench.ts';
 
 const STEP = 'flaredb-cluster-join.service';
 const RESET = `sudo -n systemctl reset-failed -- ${STEP}`;
@@ -30,8 +28,8 @@ const failedBench = (changes: Parameters<typeof bench>[0] = {}) =>
 describe('a rerun that works', () => {
   it('resets the failed state, restarts the step, tracks the new run and audits every command', async () => {
     const { server, runner, planOf, poller, audited, actions } = await failedBench();
-    server.handle((command, channel) => {
-      answer(channel, 0);
+    server.handle((command, reply) => {
+      reply(0);
       if (command !== RESTART) return;
       poller.units = { [STEP]: { ...FAILED, active: 'inactive', sub: 'dead', job: 7 } };
       poller.later(() => {
@@ -68,10 +66,10 @@ describe('a rerun that works', () => {
     ['sudo does not allow reset-failed', 'sudo: a password is required'],
   ])('continues when %s', async (_name, refusal) => {
     const { server, handleAll, runner, planOf, poller } = await failedBench();
-    handleAll((command, channel) => {
-      if (command === RESET) return answer(channel, 1, '', `${refusal}\n`);
+    handleAll((command, reply) => {
+      if (command === RESET) return reply(1, '', `${refusal}\n`);
       poller.units = { [STEP]: DONE };
-      return answer(channel, 0);
+      return reply(0);
     });
     expect(await runner.execute(planOf(rerun))).toMatchObject({ outcome: 'succeeded' });
     expect(server.commands()).toEqual([RESET, RESTART]);
@@ -83,9 +81,9 @@ describe('a rerun that works', () => {
     const { server, runner, planOf, poller } = await bench({
       units: { [CHAIN]: FAILED, [STEP]: dead, 'iam-initial-setup.service': dead },
     });
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.units = { [CHAIN]: DONE, [STEP]: dead, 'iam-initial-setup.service': dead };
-      answer(channel, 0);
+      reply(0);
     });
     const plan = planOf({
       ...rerun,
@@ -102,14 +100,14 @@ describe('a rerun that works', () => {
     const failed: Partial<UnitFacts> = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 };
     const { server, runner, planOf, poller } = await bench({ units: { [UNIT]: failed } });
     poller.down = ['fiberlb@node02'];
-    server.handle((command, channel) => {
+    server.handle((command, reply) => {
       if (command.includes('restart')) {
         poller.units = { [UNIT]: { invocation: 'after' } };
         poller.later(() => {
           poller.down = [];
         });
       }
-      answer(channel, 0);
+      reply(0);
     });
     const plan = planOf({ verb: 'rerun', target: { kind: 'instance', service: 'fiberlb', node: 'node02' } });
     expect(await runner.execute(plan)).toMatchObject({
@@ -148,9 +146,9 @@ describe('a rerun that fails', () => {
     ],
   ])('reports that it %s', async (_name, now, words) => {
     const { server, runner, planOf, poller, audited } = await failedBench();
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.units = { [STEP]: now };
-      answer(channel, 0);
+      reply(0);
     });
     expect(await runner.execute(planOf(rerun))).toMatchObject({
       outcome: 'failed',
@@ -173,8 +171,8 @@ describe('a rerun that fails', () => {
       from,
       invocation,
     });
-    server.handle((command, channel) => {
-      answer(channel, 0);
+    server.handle((command, reply) => {
+      reply(0);
       if (command !== RESTART) return;
       poller.units = { [STEP]: { ...FAILED, invocation: 'after' } };
       // The journal is a little behind the unit.
@@ -193,8 +191,7 @@ describe('a rerun that fails', () => {
   });
 
   it('times out when no new run starts', async () => {
-    const { server, runner, planOf } = await bench({ units: { [STEP]: step({}) }, minCommandMs: 3000 });
-    server.handle((_command, channel) => answer(channel, 0));
+    const { runner, planOf } = await bench({ units: { [STEP]: step({}) }, minCommandMs: 3000 });
     expect(await runner.execute(planOf(rerun))).toMatchObject({
       outcome: 'timeout',
       words: expect.stringMatching(/^not done after \d:\d\d: not started yet$/u),
@@ -239,9 +236,9 @@ describe('a rerun that loses its connection', () => {
 
 it('stops watching a rerun that is cancelled, and says that systemd continues', async () => {
   const { server, runner, planOf, poller, actions } = await failedBench();
-  server.handle((_command, channel) => {
+  server.handle((_command, reply) => {
     poller.units = { [STEP]: step({ active: 'activating', sub: 'start', invocation: 'after' }) };
-    answer(channel, 0);
+    reply(0);
   });
   const running = runner.execute(planOf(rerun));
   await waitFor(() => expect(actions.at(-1)?.words).toMatch(/^runs/u));
@@ -250,13 +247,4 @@ it('stops watching a rerun that is cancelled, and says that systemd continues', 
     outcome: 'cancelled',
     words: expect.stringContaining('systemd continues'),
   });
-});
-
-it('refuses a rerun when the console is read-only', async () => {
-  const { server, runner, planOf } = await failedBench({ readOnly: true });
-  expect(await runner.execute(planOf(rerun))).toMatchObject({
-    outcome: 'refused',
-    words: expect.stringContaining('read-only'),
-  });
-  expect(server.commands()).toEqual([]);
 });

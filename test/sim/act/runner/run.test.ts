@@ -1,11 +1,8 @@
-/** Tests the action runner over real ssh. The node is a server on loopback; the real core judges the facts. */
+/** Tests the action runner. The test answers for the node. */
 import { mkdirSync, rmSync } from 'node:fs';
-import type { ServerChannel } from 'ssh2';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { answer } from '../../../helpers/ssh-server.ts';
-import { waitFor } from '../../../helpers/wait-for.ts';
 import { options } from '../../../unit/act/world.ts';
-import { bench } from '../bench.ts';
+import { bench, type Reply, waitFor } from './bench.ts';
 
 /** The commands of one restart. */
 const RESTART = [
@@ -17,11 +14,11 @@ describe('a restart that works', () => {
   it('is audited, runs, waits until the instance stays healthy, and is audited again', async () => {
     const { server, runner, plan, poller, audited, actions } = await bench();
     let auditedBefore: unknown[] = [];
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       auditedBefore = audited().map((record) => record.phase);
       poller.down = ['fiberlb@node02'];
       poller.invocation = 'after';
-      answer(channel, 0);
+      reply(0);
       poller.later(() => {
         poller.down = [];
       });
@@ -55,10 +52,10 @@ describe('a restart that works', () => {
       pollNow: (node) => asked.push(node),
       minWatchMs: 20_000,
     });
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.down = ['fiberlb@node02'];
       poller.invocation = 'after';
-      answer(channel, 0);
+      reply(0);
     });
     const done = runner.execute(plan());
     await waitFor(() => expect(asked.length).toBeGreaterThan(1));
@@ -72,9 +69,9 @@ it('succeeds for one of two leaders, and reports that there are still two', asyn
   const { server, runner, plan, poller, world, audited } = await bench();
   world.lead('node01', 'node02');
   await waitFor(() => expect(world.cluster().instances.get('chainfire@node02')?.split).toBe('two-leaders'));
-  server.handle((_command, channel) => {
+  server.handle((_command, reply) => {
     poller.units = { 'chainfire.service': { invocation: 'after' } };
-    answer(channel, 0);
+    reply(0);
   });
   const action = await runner.execute(plan('chainfire@node02'));
   expect(action).toMatchObject({
@@ -95,9 +92,9 @@ const BRIEFLY = { minWatchMs: 1500 };
 describe('a restart without a recovery', () => {
   it('has an unknown outcome when the last health check is older than the restart', async () => {
     const { server, runner, plan, poller } = await bench(BRIEFLY);
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.on = false;
-      answer(channel, 0);
+      reply(0);
     });
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'unknown',
@@ -107,10 +104,10 @@ describe('a restart without a recovery', () => {
 
   it('is not healthy while the endpoint refuses connections', async () => {
     const { server, runner, plan, poller, audited } = await bench(BRIEFLY);
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.down = ['fiberlb@node02'];
       poller.invocation = 'after';
-      answer(channel, 0);
+      reply(0);
     });
     const action = await runner.execute(plan());
     expect(action).toMatchObject({ outcome: 'not-healthy', words: expect.stringContaining('refused') });
@@ -119,10 +116,10 @@ describe('a restart without a recovery', () => {
 
   it('is not healthy when the unit is not active, even if the endpoint answers', async () => {
     const { server, runner, plan, poller } = await bench(BRIEFLY);
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.active = 'failed';
       poller.invocation = 'after';
-      answer(channel, 0);
+      reply(0);
     });
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'not-healthy',
@@ -140,9 +137,9 @@ describe('a restart without a recovery', () => {
 
   it('is not healthy while the health check passes and fails in turn', async () => {
     const { server, runner, plan, poller } = await bench({ ...BRIEFLY, stableMs: () => 20_000 });
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.invocation = 'after';
-      answer(channel, 0);
+      reply(0);
     });
     const timer = setInterval(() => {
       poller.down = poller.down.length === 0 ? ['fiberlb@node02'] : [];
@@ -153,9 +150,18 @@ describe('a restart without a recovery', () => {
 });
 
 describe('a command that fails', () => {
+  it('is reported as not sent when the ssh session was refused', async () => {
+    const { server, runner, plan } = await bench();
+    server.refuseSessions();
+    expect(await runner.execute(plan())).toMatchObject({
+      outcome: 'failed',
+      words: 'nothing was sent: session refused',
+    });
+  });
+
   it('is reported with the message of sudo and a remedy', async () => {
     const { server, runner, plan, audited } = await bench();
-    server.handle((_command, channel) => answer(channel, 1, '', 'sudo: a password is required\n'));
+    server.handle((_command, reply) => reply(1, '', 'sudo: a password is required\n'));
     const action = await runner.execute(plan());
     expect(action).toMatchObject({
       outcome: 'failed',
@@ -163,22 +169,12 @@ describe('a command that fails', () => {
     });
     expect(audited().at(-1)).toMatchObject({ phase: 'outcome', outcome: 'failed', exitCode: 1 });
   });
-
-  it('is reported as not sent when the ssh session was refused', async () => {
-    const { server, runner, plan } = await bench();
-    server.refuseSessions(true);
-    expect(await runner.execute(plan())).toMatchObject({
-      outcome: 'failed',
-      words: expect.stringMatching(/^nothing was sent: .*refused by peer/u),
-    });
-    expect(server.commands()).toEqual([]);
-  });
 });
 
 describe('a restart whose command does not return', () => {
   it('succeeds after a lost connection when the unit recovers with a new invocation', async () => {
     const { server, runner, plan, poller } = await bench();
-    server.handle((_command, _channel) => {
+    server.handle(() => {
       poller.invocation = 'after';
       server.drop();
     });
@@ -343,9 +339,9 @@ describe('a confirmed action', () => {
   it('is refused while another action runs on the node', async () => {
     const { server, runner, plan, poller } = await bench();
     let release = (): void => {};
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.invocation = 'after';
-      release = () => answer(channel, 0);
+      release = () => reply(0);
     });
     const first = runner.execute(plan());
     await waitFor(() => expect(server.commands()).toEqual(RESTART));
@@ -381,9 +377,9 @@ describe('an action that follows a watched one', () => {
     const { server, poller, audited, first, second } = await watched();
     expect(server.commands()).toEqual(RESTART);
     expect(audited()).toHaveLength(1);
-    server.handle((_command, channel) => {
+    server.handle((_command, reply) => {
       poller.invocation = 'again';
-      answer(channel, 0);
+      reply(0);
     });
     poller.invocation = 'after';
     poller.down = [];
@@ -445,14 +441,14 @@ describe('an action that follows a watched one', () => {
           .slice(1),
       ).toEqual(['waiting', 'waiting']),
     );
-    const held: ServerChannel[] = [];
-    server.handle((_command, channel) => held.push(channel));
+    const held: Reply[] = [];
+    server.handle((_command, reply) => held.push(reply));
     runner.cancel(runner.running()[0]?.id ?? '');
     await whole;
     await waitFor(() => expect(held).toHaveLength(1));
     expect(runner.running().map(({ phase }) => phase)).toEqual(['running', 'waiting']);
-    server.handle((_command, channel) => answer(channel, 0));
-    for (const channel of held) answer(channel, 0);
+    server.handle((_command, reply) => reply(0));
+    for (const reply of held) reply(0);
     await waitFor(() => expect(server.commands()).toHaveLength(6));
     await runner.close();
     for (const { outcome } of await Promise.all(others)) expect(outcome).not.toBe('refused');
@@ -506,14 +502,14 @@ describe('cancelling an action', () => {
 
 it('reports in the outcome text that the outcome could not be audited', async () => {
   const { server, runner, plan, poller, auditFile } = await bench();
-  server.handle((_command, channel) => {
+  server.handle((_command, reply) => {
     rmSync(auditFile);
     mkdirSync(auditFile);
     poller.invocation = 'after';
-    answer(channel, 0);
+    reply(0);
   });
   expect(await runner.execute(plan())).toMatchObject({
     outcome: 'succeeded',
-    words: expect.stringMatching(/^recovered in .*\(not in the audit: .*illegal rollout on a directory/u),
+    words: expect.stringMatching(/^recovered in .*\(not in the audit: .*illegal operation on a directory/u),
   });
 });

@@ -1,8 +1,7 @@
-/** Tests that a systemd job is cancelled only while its unit still has it, over real ssh. */
+/** Tests that a systemd job is cancelled only while its unit still has it. */
 import { describe, expect, it } from 'vitest';
 import type { ActionRequest } from '../../../../src/model/action.ts';
-import { answer } from '../../../helpers/ssh-server.ts';
-import { bench } from '../bench.ts';
+import { bench } from './bench.ts';
 
 const IAM = 'iam.service';
 const request: ActionRequest = {
@@ -14,10 +13,10 @@ const WAITING = { [IAM]: { active: 'inactive', sub: 'dead', job: 812 } };
 describe('cancel', () => {
   it('names the job by its id, and ends when the unit no longer has it', async () => {
     const { server, runner, planOf, poller, audited } = await bench({ units: WAITING });
-    server.handle((command, channel) => {
-      if (command.includes(' show ')) return answer(channel, 0, 'Job=812\n');
+    server.handle((command, reply) => {
+      if (command.includes(' show ')) return reply(0, 'Job=812\n');
       poller.units = { [IAM]: { active: 'inactive', sub: 'dead', job: 0 } };
-      return answer(channel, 0);
+      return reply(0);
     });
     const action = await runner.execute(planOf(request));
     expect(action).toMatchObject({ outcome: 'succeeded', words: 'cancelled: job of iam, job 812' });
@@ -33,7 +32,7 @@ describe('cancel', () => {
     ['was replaced', 'Job=815\n', 'nothing was sent: job 812 has ended; iam.service has job 815 now'],
   ])('sends nothing when the job %s since the last look', async (_, stdout, words) => {
     const { server, runner, planOf } = await bench({ units: WAITING });
-    server.handle((_command, channel) => answer(channel, 0, stdout));
+    server.handle((_command, reply) => reply(0, stdout));
     expect(await runner.execute(planOf(request))).toMatchObject({
       outcome: 'refused',
       words,

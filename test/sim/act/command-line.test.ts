@@ -1,0 +1,209 @@
+/** Tests actions from the command line: plan, confirmation, output and exit code. */
+import { describe, expect, it } from 'vitest';
+import { simulate } from '../harness/simulated.ts';
+import { changing, expectUntouched, shown, untilUnit } from './helpers.ts';
+
+const parsed = (stdout: string): Record<string, unknown>[] =>
+  stdout.split('\n').map((line) => JSON.parse(line));
+
+describe('an action', () => {
+  it('shows what would run with --dry-run, and changes neither the node nor the audit', async () => {
+    const cluster = simulate();
+    const { exitCode, stdout } = await cluster.run('restart', 'chainfire@node02', '--dry-run', '--yes');
+    expect(exitCode).toBe(0);
+    expect(stdout).toMatch(/^Restart chainfire on node02\n/);
+    expect(stdout).toMatch(/^ {2}quorum +chainfire now 3\/3 · during 2\/3 holds/m);
+    expect(stdout).toMatch(/^ {2}runs +ssh node02 -- sudo -n systemctl restart -- chainfire\.service$/m);
+    expect(stdout).toMatch(/^ {2}also restarts +flaredb, .*iam/m);
+    expect(stdout).toMatch(/^could-run: restart chainfire@node02: .*nothing was sent$/m);
+    expectUntouched(cluster);
+  });
+
+  it('runs with --yes, is audited before it is sent, and is tracked until the service is healthy', async () => {
+    const cluster = simulate();
+    const before = await shown(cluster, 'node02', 'fiberlb', 'InvocationID');
+    const recordsAtCommands: number[] = [];
+    cluster.wires.intercept = ({ line }) =>
+      void (line.startsWith('sudo -n systemctl') && recordsAtCommands.push(cluster.audit().length));
+    const { exitCode, stdout, stderr } = await cluster.run('restart', 'fiberlb', '--node', 'node02', '--yes');
+    expect({ exitCode, stderr, recordsAtCommands }).toEqual({
+      exitCode: 0,
+      stderr: '',
+      recordsAtCommands: [1, 1],
+    });
+    expect(stdout).toMatch(/^\d\d:\d\d:\d\d {2}fiberlb@node02 {2}running +sudo -n systemctl restart/m);
+    expect(stdout).toMatch(/\nsucceeded after 0:\d\d: restart fiberlb@node02: recovered in .*healthy/);
+    expect(await shown(cluster, 'node02', 'fiberlb', 'InvocationID')).not.toBe(before);
+    expect(cluster.audit()).toMatchObject([
+      { phase: 'intent', verb: 'restart', target: 'fiberlb@node02' },
+      { phase: 'outcome', verb: 'restart', target: 'fiberlb@node02', outcome: 'succeeded' },
+    ]);
+  });
+
+  it('prints the plan, every change and the end as JSON lines with --json', async () => {
+    const lines = parsed(
+      (await simulate().run('restart', 'novanet.service@node01', '--yes', '--json')).stdout,
+    );
+    expect(lines.every(({ v, verb }) => v === 1 && verb === 'restart')).toBe(true);
+    expect(lines.map(({ kind }) => kind).join(' ')).toMatch(/^plan (?:change )+end$/);
+    expect(lines[0]).toMatchObject({
+      target: 'novanet@node01',
+      commands: ['reset-failed', 'restart'].map((verb) =>
+        `sudo -n systemctl ${verb} -- novanet.service`.split(' '),
+      ),
+      refusals: [],
+    });
+    expect(lines.at(-1)).toMatchObject({
+      about: 'novanet@node01',
+      outcome: 'succeeded',
+      exitCode: 0,
+      actions: [{ target: 'novanet@node01', outcome: 'succeeded' }],
+    });
+  });
+
+  it.each([
+    ['restart novanet@node02', 77, /\nunconfirmed: restart novanet@node02: .*nothing was sent/],
+    ['restart novanet@node02 --confirm fiberlb', 77, /--confirm names "fiberlb"/],
+    ['restart chainfire --all-at-once --yes', 77, /--yes is not enough for this/],
+    ['stop chainfire@node02 --yes', 77, /--yes is not enough for this/],
+    ['start node02 --yes', 2, /\nrefused: bring-up node02: nothing is down on node02; nothing was sent/],
+    ['start node02 --dry-run', 2, /^ {2}refused +nothing is down on node02$/m],
+    ['restart --yes', 64, /^[^\n]*restart needs a target/],
+    ['restart chainfire --yes', 64, /this matches 3 targets\n {2}Add --rolling \(one after the other\)/],
+    [
+      'restart chainfir@node02 --yes',
+      64,
+      /no service or step is called "chainfir"\n {2}did you mean chainfire\?/,
+    ],
+    ['restart chainfire@node2 --yes', 64, /no node is called "node2"\n {2}did you mean node0\d\?/],
+    ['systemctl kill node02 --yes', 64, /does not work on a whole node/],
+    ['restart iam-initial-setup@node02 iam@node02 --yes', 64, /Use one command for each/],
+    ['systemctl --yes', 64, /systemctl needs a verb/],
+    ['restart chainfire@node02 --timeout soon --yes', 64, /--timeout soon is not a duration/],
+  ])('does not run as `%s`', async (line, code, says) => {
+    const cluster = simulate();
+    const { exitCode, stdout, stderr } = await cluster.run(...line.split(' '));
+    expect(stdout + stderr).toMatch(says);
+    expect(exitCode).toBe(code);
+    expectUntouched(cluster);
+  });
+
+  it.each([
+    [{ ssh: { enabled: false } }, 78, /ssh is off/],
+    [{ audit: { file: 'audit.jsonl', reason: true } }, 64, /requires a reason/],
+  ])('does not run with %j', async (config, exitCode, says) => {
+    const end = await simulate({ config }).run('restart', 'iam@node02', '--yes');
+    expect(end).toEqual({ exitCode, stdout: '', stderr: expect.stringMatching(says) });
+  });
+
+  it.each([
+    ['', 77],
+    ['n', 77],
+    ['y', 0],
+  ])('ends on a terminal after the answer "%s" with %i', async (answer, code) => {
+    const cluster = simulate();
+    const screen = await cluster.open(['restart', 'fiberlb@node03']);
+    await screen.until('Go on? [y/N]');
+    await screen.press(`${answer}\n`);
+    expect(await cluster.clock.resolve(screen.exited)).toBe(code);
+    expect(changing(cluster).length > 0).toBe(code === 0);
+  });
+
+  it('needs the name of the service when it breaks a quorum; --yes is not enough', async () => {
+    const cluster = simulate({ speed: 10 });
+    await cluster.onNode('node03', 'sudo systemctl stop chainfire');
+    const restart = ['restart', 'chainfire@node02'];
+    expect(await cluster.run(...restart, '--yes')).toEqual({
+      exitCode: 77,
+      stdout: expect.stringContaining('during 1/3 BELOW 2'),
+      stderr: expect.stringMatching(/--yes is not enough.*\n.*add --confirm chainfire/),
+    });
+    const other = await cluster.run(...restart, '--confirm', 'iam', '--json');
+    expect(other.exitCode).toBe(77);
+    expect(parsed(other.stdout)[0]).toMatchObject({ kind: 'plan', danger: { kind: 'quorum' } });
+    const answer = async (text: string): Promise<number> => {
+      const screen = await cluster.open([...restart, '--yes']);
+      await screen.until('This breaks the quorum. Type chainfire to go on:');
+      await screen.press(`${text}\n`);
+      return cluster.clock.resolve(screen.exited);
+    };
+    expect(await answer('y')).toBe(77);
+    expectUntouched(cluster);
+    expect(await answer('chainfire')).toBe(0);
+    expect(await cluster.run(...restart, '--confirm', 'chainfire')).toMatchObject({ exitCode: 0 });
+  });
+
+  it('runs a failed first-boot step again', async () => {
+    const cluster = simulate({ scenario: 'join-failure', speed: 10 });
+    await untilUnit(cluster, 'node03', 'flaredb-cluster-join', 'failed');
+    const { exitCode, stdout } = await cluster.run('restart', 'flaredb-cluster-join@node03', '--yes');
+    expect(stdout).toMatch(/ {2}runs +ssh .*systemctl restart --no-block -- flaredb-cluster-join/);
+    expect(stdout).toMatch(/\nsucceeded after 0:\d\d: .*done in .*exit 0/);
+    expect(exitCode).toBe(0);
+  });
+
+  it('ends with exit code 3 after --timeout, and is recorded as cancelled', async () => {
+    const { run, audit } = simulate();
+    expect(await run('restart', 'plasmavmc@node02', '--yes', '--timeout', '1s')).toMatchObject({
+      exitCode: 3,
+      stdout: expect.stringMatching(/\ncancelled after 0:01: .*no longer watched/),
+    });
+    expect(audit()).toMatchObject([{ phase: 'intent' }, { outcome: 'cancelled' }]);
+  });
+
+  it('has failed when a stop interrupts it', async () => {
+    const cluster = simulate();
+    const restart = cluster.start('restart', 'plasmavmc@node02', '--yes');
+    await untilUnit(cluster, 'node02', 'plasmavmc', 'activating');
+    await cluster.onNode('node02', 'sudo systemctl stop plasmavmc');
+    expect(await restart.ended()).toMatchObject({
+      exitCode: 1,
+      stdout: expect.stringMatching(/\nfailed after 0:\d\d: restart plasmavmc@node02: exit 1: Job for/),
+    });
+  });
+});
+
+describe('a rolling restart', () => {
+  it('has the leader last, and restarts all', async () => {
+    const { run, audit } = simulate({ speed: 10 });
+    const dry = await run('restart', 'chainfire', '--rolling', '--dry-run');
+    expect(dry.stdout).toMatch(/1 node02 follower {2}2 node03 follower {2}3 node01 leader, last/);
+    const lines = parsed((await run('restart', 'chainfire', '--rolling', '--yes', '--json')).stdout);
+    expect(lines[0]).toMatchObject({ kind: 'plan', gated: true, batch: 1, refusals: [] });
+    expect(lines.at(-1)).toMatchObject({
+      about: 'chainfire on 3 nodes',
+      outcome: 'succeeded',
+      exitCode: 0,
+      actions: ['node02', 'node03', 'node01'].map((node) => ({ node, outcome: 'succeeded' })),
+    });
+    expect(audit().at(-1)).toMatchObject({ phase: 'rollout-end', outcome: 'done' });
+  });
+
+  it('stops at the first node that does not come back, and names the others', async () => {
+    const { run, audit } = simulate({ scenario: 'stuck-restart', speed: 10 });
+    const { exitCode, stdout } = await run('restart', 'chainfire', '--rolling', '--yes');
+    expect(stdout).toMatch(
+      /\nincomplete after .*stopped: node03: .+; done node02; not started node01 \(leader\)$/,
+    );
+    expect(exitCode).toBe(1);
+    expect(audit().flatMap(({ phase, node }) => (phase === 'intent' ? [node] : []))).toEqual([
+      'node02',
+      'node03',
+    ]);
+    expect(audit().at(-1)).toMatchObject({ phase: 'rollout-end', outcome: 'stopped' });
+  });
+
+  it('starts no further node after a signal', async () => {
+    const cluster = simulate();
+    const rollout = cluster.start('restart', 'plasmavmc', '--rolling', '--yes');
+    await untilUnit(cluster, 'node01', 'plasmavmc', 'activating');
+    await rollout.stop();
+    expect(rollout.stdout()).toMatch(/\ncancelled after .*not started node02/);
+    expect(cluster.audit()).toMatchObject([
+      { phase: 'rollout-begin' },
+      { phase: 'intent' },
+      { phase: 'outcome', outcome: 'cancelled' },
+      { phase: 'rollout-end', outcome: 'stopped' },
+    ]);
+  });
+});

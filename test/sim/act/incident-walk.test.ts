@@ -1,0 +1,57 @@
+/** Walks through docs/incident.md, key by key. */
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { openSimulated } from '../harness/simulated.ts';
+import { sayYes } from './helpers.ts';
+
+const TREE = /SERVICE +STATE/u;
+
+it('leads from the outage to the report', async () => {
+  const { screen, audit, run } = await openSimulated({ scenario: 'quorum-loss', speed: 4 });
+  const page = readFileSync('docs/incident.md', 'utf8');
+  /** Presses a key, which the page must name, and waits for what the page says of it. */
+  const press = async (key: string, shows: RegExp): Promise<void> => {
+    expect(page).toContain(`\`${key}\``);
+    await screen.press(key);
+    await screen.until(shows, 30_000);
+  };
+
+  await screen.until(/lost its quorum[\s\S]*✖ failed +✖ failed[\s\S]* iam +⊘ blocked/u);
+  await screen.until(
+    /NEXT +1 [\s\S]*│ Chainfire {2}✖ down[\s\S]*❯├─▸ chainfire[\s\S]*LAST HOUR[\s\S]*last log lines/u,
+  );
+  await press('!', /6 more ok/u);
+  await press('!', /k8shost +● ok/u);
+
+  await press('l', /▾ chainfire/u);
+  await press('n', /❯\W+node02/u);
+  await press('enter', /^ chainfire on node02 {2}✖ down[\s\S]*Check[\s\S]*exit/mu);
+  await press('2', /❯node01/u);
+  await press('enter', /disks[\s\S]*memory[\s\S]*load[\s\S]*Last hour/u);
+  await press('1', TREE);
+  await press('h', /❯├─▾ chainfire/u);
+  await press('L', /node02 [\s\S]*node03 /u);
+  await press('l', /info\+/u);
+  await press('6', /New VMs +lost[\s\S]*Running VMs +works/u);
+  await press('N', /❯1 /u);
+  await press('1', TREE);
+  await press('w', /What if chainfire/u);
+  await press('1', TREE);
+
+  await press(
+    'F',
+    /Fix the cluster[\s\S]*user impact[\s\S]*bring up node02[\s\S]*systemctl[\s\S]*Ctrl-Y yes/u,
+  );
+  await press('y', /Ctrl-Y is yes: this key may be part of a text/u);
+  expect(audit()).toEqual([]);
+  await sayYes(screen);
+  await screen.until(/\d of 4 .*4 actions/u);
+  await press('4', /rerun chainfire@node02 .*recovered in/u);
+  await screen.until(/All 9 services on 3 nodes are healthy[\s\S]*fix the cluster .*4 steps done/u);
+
+  await press('3', /flaredb@node02 +● starting → ok/u);
+  await press('b', /PAST/u);
+  await press('0', / live$/mu);
+  expect((await run('report', '--since', '3h')).stdout).toMatch(/lost its quorum[\s\S]*rerun/u);
+  expect((await run('audit', '--since', '2h')).stdout).toContain('chainfire@node03');
+});

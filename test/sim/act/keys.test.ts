@@ -1,0 +1,153 @@
+/** Tests actions from the keyboard: what the confirmation shows, what reaches the node, and what is recorded. */
+import { expect, it } from 'vitest';
+import { HEALTHY, openSimulated } from '../harness/simulated.ts';
+import { expectUntouched, plain, sayYes, selectOnNode02, shown, untilUnit } from './helpers.ts';
+
+const QUICK = { columns: 80, rows: 24, speed: 10 };
+
+it('stops a service only after its name is typed, starts it alone, and brings up the rest', async () => {
+  const cluster = await openSimulated(QUICK);
+  const { screen, audit } = cluster;
+  const stop = plain(await screen.press('l', 'j', 'j', 'x'));
+  expect(stop).toContain('runs ssh node02 -- sudo -n systemctl stop -- chainfire.service');
+  expect(stop).toContain('also stops flaredb, iam and 3 first-boot steps');
+  expect(stop).toContain('to undo bring up node02, or start only chainfire');
+  expect(stop).toContain('quorum chainfire now 3/3 · during 2/3 holds · after 2/3, 2 needed');
+  await cluster.clock.advance(1000);
+  expect(await screen.press('y', 'enter', 'ctrl-y')).toMatch(/type chainfire to go on/iu);
+  await screen.press('esc');
+  expectUntouched(cluster);
+
+  await screen.press('x', ...'chainfire');
+  await sayYes(screen);
+  await screen.until(/stopped in <?\d+ s; flaredb, iam and 3 steps stopped with it/u);
+  expect(await screen.press('x')).toContain('it is already down');
+
+  expect(plain(await screen.press('s'))).toContain('leaves flaredb, iam and 3 first-boot steps stopped');
+  await sayYes(screen);
+  await screen.until(/● start chainfire@node02[\s\S]*up in \d+ s: active after/u);
+  expect(await shown(cluster, 'node02', 'flaredb')).toBe('inactive');
+
+  expect(plain(await screen.press('u'))).toContain('sudo -n systemctl start --no-block -- multi-user.target');
+  await sayYes(screen);
+  await screen.until(/brought back flaredb, iam and 3 steps in \d+ s/u);
+  await screen.until(HEALTHY);
+  expect(await screen.press('u')).toContain('nothing is down on node02');
+  expect(audit()).toMatchObject(
+    ['stop', 'start', 'bring-up'].flatMap((verb) => [
+      { verb, phase: 'intent', node: 'node02' },
+      { verb, outcome: 'succeeded', exitCode: 0 },
+    ]),
+  );
+});
+
+it('stops and starts a whole node, each with one command that names all its services', async () => {
+  const cluster = await openSimulated(QUICK);
+  const { screen } = cluster;
+  expect(plain(await screen.press('2', 'j', 'x'))).toMatch(
+    /systemctl stop -- chainfire\.service .*k8shost\.service/u,
+  );
+  await screen.press(...'node02');
+  await sayYes(screen);
+  await screen.until(/● stop node02[\s\S]*stopped in <?\d+ s; 3 steps stopped with it/u);
+  expect(await shown(cluster, 'node02', 'k8shost')).toBe('inactive');
+  expect(plain(await screen.press('s'))).toMatch(/systemctl start -- chainfire\.service .*k8shost\.service/u);
+  await sayYes(screen);
+  await screen.until(/● start node02[\s\S]*started chainfire, [\s\S]* in \d+ s/u);
+  expect(await shown(cluster, 'node02', 'k8shost')).toBe('active');
+});
+
+it('clears a failed state, and starts nothing', async () => {
+  const cluster = await openSimulated({ ...QUICK, scenario: 'quorum-loss' });
+  const { screen } = cluster;
+  await screen.until(/✖ failed/u);
+  await untilUnit(cluster, 'node02', 'chainfire', 'failed');
+  await cluster.clock.advance(2000);
+  expect(await screen.press('2', 'j', 'l', 'c')).toContain('Clear the failed state of chainfire on node02');
+  await sayYes(screen);
+  await screen.until('failed state cleared: chainfire; not started');
+  expect(await shown(cluster, 'node02', 'chainfire')).toBe('inactive');
+});
+
+it('reruns a failed first-boot step after a yes, and not after a no', async () => {
+  const cluster = await openSimulated({ ...QUICK, scenario: 'join-failure' });
+  const { screen } = cluster;
+  await screen.press('5');
+  await screen.until('waiting for flaredb-cluster-join on node03: failed, exit 1');
+  const confirmation = plain(await screen.press('n', 'R'));
+  expect(confirmation).toContain(
+    'first ssh node03 -- sudo -n systemctl reset-failed -- flaredb-cluster-join',
+  );
+  expect(confirmation).toContain('runs ssh node03 -- sudo -n systemctl restart --no-block -- flaredb-clu');
+  expect(await screen.press('n')).not.toContain('Rerun flaredb-cluster-join');
+  expectUntouched(cluster);
+  await screen.press('R');
+  await sayYes(screen);
+  await screen.until(/● rerun flaredb-cluster-join@node03 [\s\S]*done in <?\d+ s, exit 0/u);
+  expect(await screen.press('4')).toMatch(/outcome +done in[\s\S]*ran +ssh [\s\S]*then +ssh /u);
+  expect(cluster.audit()).toMatchObject([{ verb: 'rerun' }, { outcome: 'succeeded', exitCode: 0 }]);
+});
+
+it('restarts a service on one node at a time, the leader last, and never loses the quorum', async () => {
+  const cluster = await openSimulated({ ...QUICK, columns: 100, rows: 30 });
+  const { screen, audit } = cluster;
+  expect(await screen.press('g', 'r')).toMatch(
+    /1 node02 follower {2}2 node03 follower {2}3 node01 leader, last/u,
+  );
+  await screen.until('Go on?');
+  expect(await screen.press('enter')).not.toContain('Restart chainfire on 3 nodes');
+  expectUntouched(cluster);
+  await screen.press('r');
+  await sayYes(screen);
+  await screen.until(/3 of 3 done in/u);
+  expect(screen.output()).not.toContain('lost its quorum');
+  const rollout = audit()[0]?.id;
+  expect(audit()).toMatchObject([
+    { phase: 'rollout-begin' },
+    ...['node02', 'node03', 'node01'].flatMap((node, index) => [
+      { rollout, node, phase: 'intent', step: `step ${index + 1} of 3` },
+      { rollout, node, outcome: 'succeeded' },
+    ]),
+    { phase: 'rollout-end', outcome: 'done' },
+  ]);
+});
+
+it('brings up a node in rescue mode over the connection that is left, and proposes no restart', async () => {
+  const { screen, world } = await openSimulated(QUICK);
+  await screen.press('2', 'down');
+  world.rescue('node02');
+  await screen.until(/❯node02.*no data/u);
+  await screen.press('N');
+  expect(await screen.until(/bring up node02.*rescue mode/u)).not.toMatch(/restart|fix ssh/u);
+  await screen.press('esc', '2', 'u');
+  await sayYes(screen);
+  await screen.until(/brought back chainfire/u);
+  await screen.until(HEALTHY);
+});
+
+it('runs neither an action nor a shell without the reason that is required, and records it', async () => {
+  const cluster = await openSimulated({ ...QUICK, config: { audit: { file: 'audit.jsonl', reason: true } } });
+  const { screen } = cluster;
+  await selectOnNode02(screen, 'fiberlb');
+  for (const key of ['r', 'S']) {
+    expect(await screen.press(key, 'enter')).toContain('a reason is required');
+    expect(await screen.press('y')).toMatch(/why +y/u);
+    await screen.press('esc');
+  }
+  expectUntouched(cluster);
+  await screen.press('r', 'new certificate', 'enter');
+  await sayYes(screen);
+  await screen.until(/recovered in/u);
+  expect(cluster.audit()).toMatchObject([{ reason: 'new certificate' }, { reason: 'new certificate' }]);
+});
+
+it('runs nothing when the audit cannot be written, and says why', async () => {
+  const cluster = await openSimulated({ ...QUICK, config: { audit: { file: '/dev/full' } } });
+  const before = await shown(cluster, 'node02', 'fiberlb', 'InvocationID');
+  await selectOnNode02(cluster.screen, 'fiberlb');
+  await cluster.screen.press('r');
+  await sayYes(cluster.screen);
+  await cluster.screen.until(/nothing ran: [\s\S]*no space left/u);
+  await cluster.clock.advance(2000);
+  expect(await shown(cluster, 'node02', 'fiberlb', 'InvocationID')).toBe(before);
+});

@@ -1,0 +1,239 @@
+/** Tests read-only mode with every key in every scope, and with every command that acts and each of its flags. */
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { type App, createApp } from '../../../src/app/app.ts';
+import { loadCommand } from '../../../src/commands/command-line/list.ts';
+import { allFlags } from '../../../src/commands/command-line/parse.ts';
+import { loadConfig } from '../../../src/config/load.ts';
+import type { ActionTarget } from '../../../src/model/action.ts';
+import { SYSTEMCTL_VERBS, VERBS, type Verb } from '../../../src/model/actions/verbs.ts';
+import { planOf } from '../../../src/state/dialog.ts';
+import type { Command } from '../../../src/state/events.ts';
+import type { Binding, Scope } from '../../../src/state/keys/binding.ts';
+import { BINDINGS, liveScopes } from '../../../src/state/keys/bindings.ts';
+import { press } from '../../../src/state/keys/resolve.ts';
+import { sayYes } from '../../helpers/say-yes.ts';
+import { openSimulated, simulate } from '../harness/simulated.ts';
+import type { VirtualClock } from '../harness/virtual-time.ts';
+import { changing, expectUntouched, selectOnNode02, untilUnit } from './helpers.ts';
+
+/** Starts the app, without a screen, on a cluster in which each verb has something to do. */
+const startApp = async (readOnly: boolean) => {
+  // The scope for typing a reason exists only when a reason is required.
+  const cluster = simulate({
+    scenario: 'join-failure',
+    speed: 10,
+    config: { readOnly, audit: { file: 'audit.jsonl', reason: readOnly } },
+  });
+  const { clock, network, directory } = cluster;
+  await untilUnit(cluster, 'node03', 'flaredb-cluster-join', 'failed');
+  const loaded = loadConfig({
+    file: join(directory, 'plasmatop.yaml'),
+    env: {},
+    cwd: directory,
+    home: directory,
+  });
+  if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));
+  const app = createApp({
+    config: loaded.config,
+    clock,
+    network,
+    random: () => 0.5,
+    source: 'live',
+    runtimeDir: directory,
+  });
+  onTestFinished(async () => void (await clock.resolve(app.stop())));
+  app.start();
+  await clock.advance(6000);
+  return { ...cluster, app };
+};
+
+/** The commands that lead from the home view to each scope. All of them only read. */
+const WAY: Readonly<
+  Record<Exclude<Scope, 'confirm' | 'confirm-typed' | 'confirm-reason'>, readonly Command[]>
+> = {
+  view: [],
+  tree: [],
+  nodes: ['view-nodes'],
+  events: ['view-events'],
+  actions: ['view-actions'],
+  'first-boot': ['view-first-boot'],
+  impact: ['view-impact'],
+  units: ['view-units'],
+  detail: ['open'],
+  'what-if': ['what-if'],
+  'remote-page': ['differences'],
+  steps: ['next-steps'],
+  logs: ['logs'],
+  'logs-search': ['logs', 'logs-search'],
+  help: ['help'],
+  'help-search': ['help', 'help-search'],
+  filter: ['filter'],
+  palette: ['palette'],
+};
+
+/** A target on which the verb really has something to do. */
+const TARGETS: Readonly<Record<Verb, ActionTarget>> = {
+  restart: { kind: 'instance', service: 'fiberlb', node: 'node02' },
+  start: { kind: 'step', step: 'flaredb-cluster-join', node: 'node03' },
+  stop: { kind: 'instance', service: 'fiberlb', node: 'node02' },
+  'reset-failed': { kind: 'step', step: 'flaredb-cluster-join', node: 'node03' },
+  rerun: { kind: 'step', step: 'flaredb-cluster-join', node: 'node03' },
+  'bring-up': { kind: 'node', node: 'node03' },
+  reload: { kind: 'instance', service: 'fiberlb', node: 'node02' },
+  'daemon-reload': { kind: 'instance', service: 'fiberlb', node: 'node02' },
+  enable: { kind: 'instance', service: 'fiberlb', node: 'node02' },
+  disable: { kind: 'instance', service: 'fiberlb', node: 'node02' },
+  kill: { kind: 'instance', service: 'fiberlb', node: 'node02' },
+  thaw: { kind: 'instance', service: 'fiberlb', node: 'node02' },
+  cancel: { kind: 'instance', service: 'fiberlb', node: 'node02' },
+};
+
+/** Scopes with a text input. It takes letters, so they trigger no command. */
+const INPUTS: readonly Scope[] = ['filter', 'palette', 'logs-search', 'help-search'];
+
+/** Returns to the home view with nothing open. */
+const goHome = ({ store }: App): void => {
+  for (let depth = 0; depth < 6; depth += 1) {
+    if (store.getState().ui.dialog !== undefined) store.dispatch({ kind: 'command', command: 'cancel' });
+    else if (liveScopes(store.getState()).some((scope) => INPUTS.includes(scope))) press(store, ['esc']);
+    else store.dispatch({ kind: 'command', command: 'back' });
+  }
+  store.dispatch({ kind: 'command', command: 'view-tree' });
+};
+
+/** Opens the view in which `scope` is live, and selects the row `row`. */
+const goTo = (app: App, scope: Scope, row: number, verb: Verb): void => {
+  const { store } = app;
+  goHome(app);
+  if (scope === 'confirm' || scope === 'confirm-typed' || scope === 'confirm-reason') {
+    // No key opens a dialog in read-only mode. It is opened here directly, to test the policy behind the keys, too.
+    const plan = { ...app.plan({ verb, target: TARGETS[verb] }), refusals: [] };
+    const { typed = 'x', ...untyped } = plan;
+    store.dispatch({ kind: 'planned', plan: scope === 'confirm-typed' ? { ...untyped, typed } : untyped });
+    if (scope === 'confirm-reason') return;
+    store.dispatch({ kind: 'text', text: 'trial' });
+    store.dispatch({ kind: 'command', command: 'give-reason' });
+    return;
+  }
+  store.dispatch({ kind: 'command', command: 'move-first' });
+  const down = (): void => {
+    for (let step = 0; step < row; step += 1) store.dispatch({ kind: 'command', command: 'move-down' });
+  };
+  const way = WAY[scope];
+  // A page is about the selected row, so the row is selected first. In a list, the row is selected there.
+  const isList = way.every((command) => command.startsWith('view-'));
+  if (!isList) down();
+  for (const command of way) store.dispatch({ kind: 'command', command });
+  if (isList) down();
+};
+
+type Press = { readonly binding: Binding; readonly scope: Scope; readonly chord: string };
+
+const PRESSES: readonly Press[] = BINDINGS.flatMap((binding) =>
+  binding.scopes.flatMap((scope) => binding.chords.map((chord) => ({ binding, scope, chord }))),
+);
+
+/** Enough rows to include every kind. */
+const ROWS = 14;
+
+/**
+ * Presses every key in each of its scopes, on every kind of row, and answers every confirmation with yes, until `isEnough`.
+ */
+const pressAll = async (
+  app: App,
+  clock: VirtualClock,
+  isEnough: () => boolean = () => false,
+): Promise<ReadonlySet<Scope>> => {
+  const { store } = app;
+  const reached = new Set<Scope>();
+  for (const { scope, chord, binding } of PRESSES) {
+    const rows = binding.risk || scope.startsWith('confirm') ? ROWS : 1;
+    for (let row = 0; row < rows; row += 1) {
+      // An action asks its node several things before it sends anything.
+      const isAsking = (): boolean => app.runner?.running().some(({ phase }) => phase === 'audit') === true;
+      if (isAsking()) await clock.until(() => expect(isAsking()).toBe(false));
+      if (isEnough()) return reached;
+      goTo(app, scope, row, VERBS[row % VERBS.length] ?? 'restart');
+      for (const live of liveScopes(store.getState())) reached.add(live);
+      press(store, [chord]);
+      const { dialog } = store.getState().ui;
+      const typed = dialog && planOf(dialog)?.typed;
+      if (typed !== undefined) for (const letter of typed) press(store, [letter]);
+      store.dispatch({ kind: 'quiet' });
+      // Also send the command directly, as if the keys had let it through.
+      if (scope.startsWith('confirm')) store.dispatch({ kind: 'command', command: 'confirm' });
+      // In a dialog that waits for a yes, enter means no.
+      if (!liveScopes(store.getState()).includes('confirm')) press(store, ['enter']);
+      sayYes(store);
+      store.dispatch({ kind: 'returned' });
+    }
+  }
+  goHome(app);
+  return reached;
+};
+
+describe('every key', () => {
+  it('changes nothing in a read-only console, not even from an open dialog', async () => {
+    const { app, clock, ...cluster } = await startApp(true);
+    expect(await pressAll(app, clock)).toEqual(new Set(PRESSES.map(({ scope }) => scope)));
+    await clock.advance(4000);
+    expectUntouched(cluster);
+    // The runner received an action of every verb, and refused it.
+    const { actions } = app.store.getState();
+    expect(new Set(actions.map(({ plan }) => plan.verb))).toEqual(new Set(VERBS));
+    expect(new Set(actions.map(({ outcome, words }) => `${outcome}: ${words}`))).toEqual(
+      new Set(['refused: read-only: nothing is changed from this console']),
+    );
+  });
+
+  it('sends actions to the nodes in a console that is not read-only', async () => {
+    const { app, clock, ...cluster } = await startApp(false);
+    const isSent = (): boolean => changing(cluster).some((line) => line.startsWith('sudo -n systemctl'));
+    await pressAll(app, clock, isSent);
+    await clock.until(() => expect(isSent()).toBe(true));
+  });
+});
+
+describe.each([
+  ['--read-only', {}, ['--read-only']],
+  ['readOnly: true', { readOnly: true }, []],
+])('with %s', (_how, config, args) => {
+  it('the console says so, and refuses a key with the reason', async () => {
+    const { screen, ...cluster } = await openSimulated({ config, args, columns: 100, rows: 24 });
+    expect(screen.text()).toMatch(/^.*READ-ONLY/u);
+    await selectOnNode02(screen, 'fiberlb');
+    expect(await screen.press('r')).toMatch(/^ read-only: nothing can be changed/mu);
+    expect(await screen.press('ctrl-y', '4')).toContain('No actions yet.');
+    expectUntouched(cluster);
+  });
+
+  it('no command acts, whatever its other flags, and --dry-run still shows the plan', async () => {
+    const cluster = simulate({ config });
+    const run = (...words: string[]) => cluster.run(...words, ...args);
+    for (const verb of [
+      ['restart'],
+      ['start'],
+      ['stop'],
+      ...SYSTEMCTL_VERBS.map((one) => ['systemctl', one]),
+    ]) {
+      expect(await run(...verb, 'fiberlb@node02', '--confirm', 'fiberlb')).toMatchObject({
+        exitCode: 77,
+        stderr: expect.stringContaining('read-only: actions are refused'),
+      });
+    }
+    const values: Readonly<Record<string, string>> = { timeout: '5s', confirm: 'fiberlb', node: 'node02' };
+    for (const [name, { type }] of Object.entries(allFlags(await loadCommand('restart')))) {
+      if (['config', 'help', 'version', 'debug-log'].includes(name)) continue;
+      const flag = type === undefined ? [`--${name}`] : [`--${name}`, values[name] ?? 'x'];
+      // A flag that does not fit is a usage error, and the action does not run either.
+      expect((await run('restart', 'fiberlb@node02', '--yes', ...flag)).exitCode, name).toBeOneOf([
+        77, 64, 78,
+      ]);
+    }
+    const { stdout } = await run('restart', 'novanet@node02', '--dry-run');
+    expect(stdout).toMatch(/systemctl restart -- novanet[\s\S]*\nread-only: .*nothing was sent$/u);
+    for (const line of ['maintenance add node02', 'audit --open', 'status']) await run(...line.split(' '));
+    expectUntouched(cluster);
+  });
+});
