@@ -54,7 +54,7 @@ describe.skipIf(whyNot !== undefined)('a service of the account that logs in', (
     const { env, sshConfig } = await startAccount();
     const systemctl = async (...words: readonly string[]): Promise<string> =>
       (await execa('systemctl', ['--user', ...words], { env, reject: false })).stdout;
-    await expect.poll(() => systemctl('show', '-P', 'SystemState'), { timeout: 20_000 }).toBe('running');
+    await expect.poll(() => systemctl('show', '-P', 'SystemState')).toBe('running');
     await systemctl('enable', '--now', 'sync.service');
 
     const directory = mkdtempSync(join(tmpdir(), 'pt-user-config-'));

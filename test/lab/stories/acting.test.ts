@@ -118,6 +118,7 @@ describe('an action', () => {
     await selectInstance(session, 'fiberlb', NODE);
     await confirm(session, 'r', `Restart fiberlb on ${NODE}`);
     await session.until(/sudo on node02 asks for your password: *$/m);
+    expect(session.alternate()).toBe(false);
     await session.press(...'hunter2', 'enter');
     await session.until(/restart fiberlb@node02[\s\S]*recovered in/);
     await expect

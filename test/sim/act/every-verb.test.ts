@@ -10,7 +10,7 @@ import { type Simulation, simulate } from '../harness/simulated.ts';
 import { changing, expectUntouched, shown, untilUnit } from './helpers.ts';
 
 /** Each verb's target in `brokenCluster`, in an order in which each leaves something to do for the next. */
-const TARGETS: Readonly<Record<Exclude<Verb, 'rerun'>, string>> = {
+const TARGETS: Readonly<Record<Exclude<Verb, 'rerun' | 'run'>, string>> = {
   thaw: 'fiberlb@node01',
   enable: 'fiberlb@node03',
   disable: 'fiberlb@node02',

@@ -6,7 +6,7 @@ import { loadCommand } from '../../../src/commands/command-line/list.ts';
 import { allFlags } from '../../../src/commands/command-line/parse.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import type { ActionTarget } from '../../../src/model/action.ts';
-import { SYSTEMCTL_VERBS, VERBS, type Verb } from '../../../src/model/actions/verbs.ts';
+import { SYSTEMCTL_VERBS, VERBS } from '../../../src/model/actions/verbs.ts';
 import { planOf } from '../../../src/state/dialog.ts';
 import type { Command } from '../../../src/state/events.ts';
 import type { Binding, Scope } from '../../../src/state/keys/binding.ts';
@@ -71,6 +71,8 @@ const WAY: Readonly<
   filter: ['filter'],
   palette: ['palette'],
 };
+
+type Verb = (typeof VERBS)[number];
 
 /** A target on which the verb really has something to do. */
 const TARGETS: Readonly<Record<Verb, ActionTarget>> = {
