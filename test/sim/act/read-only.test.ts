@@ -67,7 +67,6 @@ const WAY: Readonly<
   logs: ['logs'],
   'logs-search': ['logs', 'logs-search'],
   help: ['help'],
-  'help-search': ['help', 'help-search'],
   filter: ['filter'],
   palette: ['palette'],
 };
@@ -92,7 +91,7 @@ const TARGETS: Readonly<Record<Verb, ActionTarget>> = {
 };
 
 /** Scopes with a text input. It takes letters, so they trigger no command. */
-const INPUTS: readonly Scope[] = ['filter', 'palette', 'logs-search', 'help-search'];
+const INPUTS: readonly Scope[] = ['filter', 'palette', 'logs-search'];
 
 /** Returns to the home view with nothing open. */
 const goHome = ({ store }: App): void => {
