@@ -1,6 +1,6 @@
 /** Starts the simulated cluster headless with the built program, for tests that use it from outside. */
 import { spawn } from 'node:child_process';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { program, repository } from './driver.ts';
@@ -107,12 +107,4 @@ export const serveDemo = async (
 export const startDemoCluster = async (...args: readonly string[]): Promise<DemoCluster> => {
   const demo = await serveDemo(process.execPath, program, 'demo', '--headless', ...args);
   return { ...clusterAt(demo.configFile), ...demo };
-};
-
-/** Starts a simulated cluster with a shorter poll interval, so that a status is known and stable sooner. */
-export const startQuickCluster = async (...args: readonly string[]): Promise<DemoCluster> => {
-  const cluster = await startDemoCluster(...args);
-  const text = await readFile(cluster.configFile, 'utf8');
-  await writeFile(cluster.configFile, text.replace('interval: 2s', 'interval: 1s, timeout: 950ms'));
-  return cluster;
 };

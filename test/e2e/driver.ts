@@ -10,7 +10,6 @@ import xterm from '@xterm/headless';
 import { named } from '../helpers/keys.ts';
 import { PATIENCE_MS } from '../helpers/patience.ts';
 import { usedStateHome } from '../helpers/state-home.ts';
-import { openPty, runInPty } from './own-pty.ts';
 
 export const repository = fileURLToPath(new URL('../../', import.meta.url));
 export const program = fileURLToPath(new URL('../../bin/plasmatop.js', import.meta.url));
@@ -230,36 +229,6 @@ export const launch = ({
     dispose: () => {
       if (!emulator.hasExited()) pty.kill('SIGKILL');
       emulator.dispose();
-    },
-  };
-};
-
-/**
- * Runs the console in this process, in a real pty, at a third of the cost of a separate process. Tests that end it by a
- * signal, hand over its terminal or inspect it from outside need `launch`.
- */
-export const openConsole = ({
-  args,
-  columns = 80,
-  rows = 24,
-  env = {},
-  cwd = repository,
-}: OpenOptions): Session => {
-  const emulator = emulate(columns, rows);
-  const variables = environment(env);
-  const pty = openPty(columns, rows, variables);
-  pty.onData(emulator.hear);
-  const stop = new AbortController();
-  const exited = runInPty(args, pty, { env: variables, cwd, stopped: stop.signal }).then((code) =>
-    emulator.end({ code, signal: undefined }),
-  );
-  return {
-    ...emulator.session(pty),
-    exited,
-    dispose: () => {
-      stop.abort();
-      emulator.dispose();
-      void exited.finally(pty.close);
     },
   };
 };
