@@ -2,8 +2,7 @@
  * Runs tasks repeatedly, each on its own schedule, until stopped. Never throws, never gives up on a task, and never
  * runs a task twice at once. Their number is not limited, so that unreachable nodes cannot delay the others.
  */
-import type { Clock } from '../../lib/clock.ts';
-import { waitAtMost } from '../ssh/wait.ts';
+import type { CancelTimer, Clock } from '../../lib/clock.ts';
 
 export type PollTask = {
   readonly id: string;
@@ -80,7 +79,7 @@ type Entry = {
   failuresInRow: number;
   /** When the last finished run began; undefined before it, and after a failed run. */
   polledMs?: number | undefined;
-  timer?: NodeJS.Timeout;
+  cancelTimer?: CancelTimer;
   /** The callers of `pollNow` that wait for the end of its next run. */
   readonly waiters: (() => void)[];
 };
@@ -96,8 +95,8 @@ export const createPoller = (options: PollerOptions): Poller => {
   const arm = (entry: Entry): void => {
     const { dueMs } = entry;
     if (state !== 'going' || running.has(entry) || dueMs === Infinity) return;
-    clearTimeout(entry.timer);
-    entry.timer = setTimeout(() => launch(entry), Math.max(0, Math.round(dueMs - clock.monotonic())));
+    entry.cancelTimer?.();
+    entry.cancelTimer = clock.after(Math.max(0, Math.round(dueMs - clock.monotonic())), () => launch(entry));
   };
 
   const launch = (entry: Entry): void => {
@@ -131,13 +130,16 @@ export const createPoller = (options: PollerOptions): Poller => {
 
   const stop = async (): Promise<void> => {
     state = 'stopped';
-    for (const { timer, waiters } of entries.values()) {
-      clearTimeout(timer);
+    for (const { cancelTimer, waiters } of entries.values()) {
+      cancelTimer?.();
       for (const resolve of waiters.splice(0)) resolve();
     }
     const inFlight = [...running.values()];
     for (const { controller } of inFlight) controller.abort();
-    await waitAtMost(Promise.all(inFlight.map(({ done }) => done)), STOP_GRACE_MS);
+    const grace = Promise.withResolvers<void>();
+    const cancelGrace = clock.after(STOP_GRACE_MS, grace.resolve);
+    await Promise.race([Promise.all(inFlight.map(({ done }) => done)), grace.promise]);
+    cancelGrace();
   };
 
   return {
