@@ -88,7 +88,6 @@ describe('parseSnapshot', () => {
         monotonicMs: 833_150,
         systemdVersion: '252.39-1~deb12u2',
         systemState: 'running',
-        progress: 1,
         jobs: [],
       },
     });
