@@ -3,20 +3,19 @@ import { readdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, it } from 'vitest';
 import { alternateEntries } from '../helpers/terminal-bytes.ts';
-import { sayYes, untilHeard } from './answer.ts';
+import { untilHeard } from './answer.ts';
 import type { ProcessSession } from './driver.ts';
 import { expectNormalScreen, HEALTHY, ownBash, ownCluster, ownConsole } from './owned.ts';
 import { childOf, sshMastersOf } from './processes.ts';
 
-/** Opens the actions view with one finished action, and presses the key for the pager. */
+const LOG_VIEW = /\? help$/mu;
+
+/** Opens the log of an instance, and presses the key for the pager. */
 const openPager = async (PAGER: string): Promise<ProcessSession> => {
   const cluster = await ownCluster('--speed', '20');
   const session = await ownConsole(cluster, { columns: 160, env: { PAGER, LESS: '' } });
-  await session.press('/', 'fiberlb', 'enter', 'g', 'right', 'down', 'down', 'r');
-  await sayYes(session);
-  await session.until((text) => !text.includes('Restart fiberlb on node02'));
-  await session.press('4');
-  await session.until(/outcome +recovered/u);
+  await session.press('/', 'fiberlb', 'enter', 'g', 'right', 'down', 'down', 'L');
+  await session.until(/listening on :9092/u);
   session.type('o');
   return session;
 };
@@ -26,13 +25,13 @@ const pagesOf = ({ pid }: ProcessSession): string[] =>
 
 it('the pager is less, which starts no shell, leaves no file behind, and ends with the console', async () => {
   const session = await openPager('');
-  const PAGE = /^restart fiberlb@node02\n\nran +ssh .*node02 .*systemctl restart.*\(END\)/su;
+  const PAGE = /listening on :9092.*\(END\)/su;
   await session.until(PAGE);
   expect(pagesOf(session)).toHaveLength(1);
   session.type('!');
   await session.until(/Command not available/u);
   session.type('enter', 'q');
-  await session.until(/ACTION/u);
+  await session.until(LOG_VIEW);
   expect(pagesOf(session)).toEqual([]);
 
   session.type('o');
@@ -44,14 +43,16 @@ it('the pager is less, which starts no shell, leaves no file behind, and ends wi
 });
 
 it('the pager is the shell command in PAGER, gets Ctrl-C, and typed text that it did not read is dropped', async () => {
-  const session = await openPager('trap "echo interrupted; read line; exit 0" INT; head -1 "$1"; cat; :');
-  await session.until(/^restart fiberlb@node02$/mu);
+  const session = await openPager(
+    'trap "echo interrupted; read line; exit 0" INT; echo "page: $(grep -c listening "$1")"; cat; :',
+  );
+  await session.until(/^page: [1-9]/mu);
   const masters = await sshMastersOf(session.pid);
   session.type('ctrl-c');
   await session.until(/interrupted/u);
   // The first line ends the pager; the rest would quit the console.
   session.type('go\rqqq');
-  await session.until(/ACTION/u);
+  await session.until(LOG_VIEW);
   await untilHeard(session);
   expect(await session.press('?')).toContain('HELP');
   expect(await sshMastersOf(session.pid)).toEqual(masters);
