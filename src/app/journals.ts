@@ -69,7 +69,7 @@ export const createJournals = ({
     const { entries } = await readRecentAudit(config().audit.file).catch(() => ({ entries: [] }));
     const state = store.getState();
     const manual = manualActs([...sudoLogs.values()].flat(), [...entries, ...sentCommands(state)]);
-    store.dispatch({ kind: 'acts-by-hand', acts: asActs(manual, (node) => topologyAt(state, node)) });
+    store.dispatch({ kind: 'manual-acts', acts: asActs(manual, (node) => topologyAt(state, node)) });
   };
 
   const reportUnread = (): void => {

@@ -9,8 +9,8 @@ import { isUnresolved } from '../act/outcome/unresolved.ts';
 import type { Config } from '../config/types.ts';
 import { utcOffsetMinutes } from '../lib/clock.ts';
 import { codeOf } from '../lib/error-code.ts';
-import { type Action, outcomeSchema } from '../model/action.ts';
-import { ALL_VERBS } from '../model/actions/verbs.ts';
+import type { Action } from '../model/action.ts';
+import { ACTION_OUTCOMES, ALL_VERBS } from '../model/actions/verbs.ts';
 import { pick } from '../model/pick.ts';
 import { alignColumns } from '../model/text/columns.ts';
 import { formatDateTime, formatTook, plural } from '../model/text/durations.ts';
@@ -150,7 +150,7 @@ export const command = defineCommand({
     verb: { type: choice('VERB', 'a verb', ALL_VERBS), help: 'only this kind of action: restart, stop, …' },
     user: { type: text('NAME'), help: 'only by this user, or by a user who became it with sudo' },
     outcome: {
-      type: choice('WORD', 'an outcome', outcomeSchema.options),
+      type: choice('WORD', 'an outcome', ACTION_OUTCOMES),
       help: 'only with this result: failed, unknown, …',
     },
     open: { help: 'only actions without a result; asks the nodes how they ended' },

@@ -1,6 +1,6 @@
 /** An action as data: what would run, which units it affects, why it may be refused, and how it ended. */
 import * as z from 'zod';
-import { ALL_VERBS, type Verb } from './actions/verbs.ts';
+import { ACTION_OUTCOMES, ALL_VERBS, type Verb } from './actions/verbs.ts';
 import { mapOf, type Shape } from './schema.ts';
 import { targetSchema } from './target.ts';
 
@@ -172,15 +172,7 @@ const phaseSchema = z.enum(['waiting', 'audit', 'running', 'watching', 'done']);
 /** `waiting`: nothing was sent yet, because other actions come first. */
 export type ActionPhase = Shape<typeof phaseSchema>;
 
-export const outcomeSchema = z.enum([
-  'succeeded',
-  'failed',
-  'not-healthy',
-  'timeout',
-  'refused',
-  'cancelled',
-  'unknown',
-]);
+const outcomeSchema = z.enum(ACTION_OUTCOMES);
 /** How an action ended. `succeeded` needs an active unit whose health check passes and stays so. */
 export type ActionOutcome = Shape<typeof outcomeSchema>;
 

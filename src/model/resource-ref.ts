@@ -7,7 +7,7 @@ export type ResourceRef =
   | ActionTarget
   | { readonly kind: 'service'; readonly service: ServiceName }
   /** A unit that differs from the topology, on one or more nodes. */
-  | { readonly kind: 'drift'; readonly unit: UnitName }
+  | { readonly kind: 'timing'; readonly unit: UnitName }
   | { readonly kind: 'level'; readonly level: number }
   | { readonly kind: 'tag'; readonly tag: string }
   | { readonly kind: 'summary' };
@@ -33,8 +33,8 @@ export const refOf = (id: string | undefined): ResourceRef | undefined => {
       return { kind: 'node', node: rest };
     case 'service':
       return { kind: 'service', service: rest };
-    case 'drift':
-      return { kind: 'drift', unit: rest };
+    case 'timing':
+      return { kind: 'timing', unit: rest };
     case 'level':
       return { kind: 'level', level: Number(rest) };
     case 'tag':

@@ -1,6 +1,6 @@
 /** Provides the rows of the first-boot view, and which node is unfolded in it. */
 
-import type { BootEntry, BootState, DriftRow, NodeBoot } from '../diagnose/first-boot/model.ts';
+import type { BootEntry, BootState, NodeBoot, StepTiming } from '../diagnose/first-boot/model.ts';
 import { bootProgress } from '../diagnose/first-boot/progress.ts';
 import { formatTook } from '../model/text/durations.ts';
 import { nodeRanges } from '../model/text/name-lists.ts';
@@ -11,7 +11,7 @@ import { nodeRowId, targetOf, unitSubject } from './subjects.ts';
 /** The boot progress that the screen shows now. */
 export const bootOf = oncePer(shownCluster, (state) => bootProgress(shownCluster(state)));
 
-export const driftId = (row: DriftRow): ResourceId => `drift:${row.unit}`;
+export const timingId = (row: StepTiming): ResourceId => `timing:${row.unit}`;
 
 /** With at least this many rows, services outside the boot chain get a line each, too. */
 const ALL_FROM_ROWS = 30;
@@ -112,8 +112,8 @@ export const matrixRows = (state: AppState): readonly MatrixRow[] => {
 
 /** The matrix, then the steps of the unfolded node; or one row per step when the boot is long past. */
 export const bootRowIds = (state: AppState): readonly ResourceId[] => {
-  const { past, drift } = bootOf(state);
-  if (past) return drift.map(driftId);
+  const { past, timings } = bootOf(state);
+  if (past) return timings.map(timingId);
   const boot = unfoldedBoot(state);
   return [...matrixRows(state), ...(boot === undefined ? [] : bootLines(state, boot))].map(({ id }) => id);
 };
@@ -133,7 +133,7 @@ export const toggledBoot = (state: AppState, id: ResourceId | undefined): Partia
 const nodeText = ({ node, done, entries, at }: NodeBoot): string =>
   `${node} boot: ${done} of ${entries.length} steps done${at === undefined ? '' : `, ${at.name} ${at.words}`}`;
 
-const stepText = ({ name, expectedMs, slowest }: DriftRow): string =>
+const stepText = ({ name, expectedMs, slowest }: StepTiming): string =>
   [
     name,
     expectedMs === undefined ? '' : `expected ${formatTook(expectedMs)}`,
@@ -144,7 +144,7 @@ const stepText = ({ name, expectedMs, slowest }: DriftRow): string =>
 
 /** The row as one line of plain text. */
 export const bootText = (state: AppState, id: ResourceId | undefined): string | undefined => {
-  const { nodes, drift } = bootOf(state);
+  const { nodes, timings } = bootOf(state);
   const node = nodes.find((one) => nodeRowId(one.node) === id);
   if (node !== undefined) return nodeText(node);
   const group = matrixRows(state).find((one) => one.id === id)?.nodes;
@@ -155,6 +155,6 @@ export const bootText = (state: AppState, id: ResourceId | undefined): string | 
   const boot = unfoldedBoot(state);
   const entry = boot && bootLines(state, boot).find((line) => line.id === id)?.entry;
   if (entry !== undefined) return `${entry.name} on ${boot?.node}: ${entry.words || entry.state}`;
-  const row = drift.find((one) => driftId(one) === id);
+  const row = timings.find((one) => timingId(one) === id);
   return row === undefined ? undefined : stepText(row);
 };

@@ -158,8 +158,8 @@ export type AppEvent =
   /** As `earlierActs` in the state. */
   | { readonly kind: 'cut-off'; readonly rollout: CutOffRollout | undefined }
   | { readonly kind: 'earlier-acts'; readonly acts: readonly Act[] }
-  /** As `actsByHand` in the state. */
-  | { readonly kind: 'acts-by-hand'; readonly acts: readonly Act[] }
+  /** As `manualActs` in the state. */
+  | { readonly kind: 'manual-acts'; readonly acts: readonly Act[] }
   /** As `earlier` in the state. */
   | { readonly kind: 'earlier'; readonly trouble: OverTrouble | undefined }
   /** What the screen says of now while this store shows the past. */

@@ -4,7 +4,7 @@ import type { BootEntry, BootState } from '../diagnose/first-boot/model.ts';
 import { worst } from '../diagnose/health/rollup.ts';
 import { nextPlace, nextProblem, type Position } from '../diagnose/tree/rows.ts';
 import type { Verdict } from '../model/cluster.ts';
-import { bootLines, bootOf, driftId } from './boot.ts';
+import { bootLines, bootOf, timingId } from './boot.ts';
 import { move, selectId } from './move.ts';
 import { type Outcome, withoutEffects, withUi } from './outcome.ts';
 import { nodeRowsOf, selectedRow, treeRowsOf } from './rows.ts';
@@ -21,7 +21,7 @@ const VERDICTS: Readonly<Record<BootState, Verdict | undefined>> = {
   done: undefined,
 };
 
-const placeOf = (id: string, entries: readonly Pick<BootEntry, 'state'>[]): Position => {
+const positionOf = (id: string, entries: readonly Pick<BootEntry, 'state'>[]): Position => {
   const verdicts = entries.flatMap(({ state }) => VERDICTS[state] ?? []);
   return {
     id,
@@ -32,10 +32,10 @@ const placeOf = (id: string, entries: readonly Pick<BootEntry, 'state'>[]): Posi
 
 /** Puts the cursor on the next boot problem. Undefined if there is none: waiting or starting is no problem. */
 const atBootProblem = (state: AppState, from: string | undefined): AppState | undefined => {
-  const { past, drift, nodes } = bootOf(state);
+  const { past, timings, nodes } = bootOf(state);
   if (past) {
     const id = nextPlace(
-      drift.map((row) => placeOf(driftId(row), row.undone === undefined ? [] : [row.undone])),
+      timings.map((row) => positionOf(timingId(row), row.undone === undefined ? [] : [row.undone])),
       from,
     );
     return id === undefined ? undefined : selectId(state, id);
@@ -44,7 +44,10 @@ const atBootProblem = (state: AppState, from: string | undefined): AppState | un
     const lines = bootLines(state, boot);
     // An entry without a line of its own counts towards its node's line.
     const rest = boot.entries.filter((entry) => !lines.some((line) => line.entry === entry));
-    const own = [placeOf(nodeRowId(boot.node), rest), ...lines.map(({ entry, id }) => placeOf(id, [entry]))];
+    const own = [
+      positionOf(nodeRowId(boot.node), rest),
+      ...lines.map(({ entry, id }) => positionOf(id, [entry])),
+    ];
     return own.map((place) => ({ ...place, node: boot.node }));
   });
   const id = nextPlace(places, from);

@@ -165,8 +165,8 @@ export const reduce = (state: AppState, event: AppEvent): Outcome => {
       return withoutEffects(event.rollout === state.cutOff ? state : { ...state, cutOff: event.rollout });
     case 'earlier-acts':
       return withoutEffects(steady(state, { ...state, earlierActs: event.acts }));
-    case 'acts-by-hand':
-      return withoutEffects(steady(state, { ...state, actsByHand: event.acts }));
+    case 'manual-acts':
+      return withoutEffects(steady(state, { ...state, manualActs: event.acts }));
     case 'earlier':
       return withoutEffects({ ...state, earlier: event.trouble });
     case 'notice':

@@ -47,7 +47,7 @@ const actEventsOf = (state: AppState): readonly ActEvent[] => {
     for (const act of acts) known.set(act.id, actEvent(act, isRunning));
   };
   const own = (act: Act): Act => (act.who === '' ? { ...act, who: self } : act);
-  add([...state.earlierActs, ...state.actsByHand], false);
+  add([...state.earlierActs, ...state.manualActs], false);
   add(laterActs.map(own), true);
   // These are known best, because they are watched.
   add(actsOf([], actions, rollouts).map(own), true);

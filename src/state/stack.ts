@@ -62,9 +62,8 @@ export const unsorted = (state: AppState): AppState => {
 };
 
 /**
- * Goes one step back. Closes the top view. On the home view,
- * acknowledges ended actions, or else clears the marks, the filter, the switch that hides healthy rows, or the order.
- * At last, it lets the cursor follow the cause again.
+ * Goes one step back: closes the top view. On the home view, it acknowledges ended actions, or else clears the marks, the
+ * filter, the switch that hides healthy rows, or the order. At last, it lets the cursor follow the cause again.
  */
 export const back = (before: AppState): AppState => {
   const [first, ...rest] = before.ui.stack;

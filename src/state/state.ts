@@ -246,7 +246,7 @@ export type AppState = Shown & {
   /** What was done in the hours before the console was opened, newest first, according to the audit. */
   readonly earlierActs: readonly Act[];
   /** What people did with sudo on the nodes themselves; empty until the operator wants to know. */
-  readonly actsByHand: readonly Act[];
+  readonly manualActs: readonly Act[];
   /** The last trouble before the console was opened, until the operator has looked at the past. */
   readonly earlier: OverTrouble | undefined;
   /** In the past: what changed soon after the shown moment, newest first. */

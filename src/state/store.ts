@@ -49,7 +49,7 @@ export const initialState = (init: AppInit): AppState => {
     journals: [],
     earlier: undefined,
     earlierActs: [],
-    actsByHand: [],
+    manualActs: [],
     now: undefined,
     ui: {
       stack: [frameOf('tree')],

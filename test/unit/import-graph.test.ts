@@ -134,7 +134,7 @@ describe('import graph', () => {
     expect(quick.flatMap(importsOf).filter(isSlow)).toEqual([]);
   });
 
-  it('loads the schemas of facts, and zod with them, only to read a recording or the audit log', () => {
+  it('loads the schemas of facts, and zod with them, only to read a recording', () => {
     const schemas =
       /^model\/(?:schema|observation|link|host|log|process-stats|action|maintenance-schema|target|rollout|change|manifest|diagnostics)\.ts$/;
     const loading = files.filter((file) =>
@@ -143,9 +143,9 @@ describe('import graph', () => {
       ),
     );
     expect(loading).toContain('history/recording/observations.ts');
-    expect(loading.filter((file) => !schemas.test(file) && !file.startsWith('history/recording/'))).toEqual([
-      'commands/audit.ts',
-    ]);
+    expect(loading.filter((file) => !schemas.test(file) && !file.startsWith('history/recording/'))).toEqual(
+      [],
+    );
   });
 
   it('loads no command at the start, and no Ink with any command', () => {

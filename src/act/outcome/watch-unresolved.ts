@@ -6,8 +6,8 @@
 import { stat } from 'node:fs/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { isRunning } from '../../lib/process-alive.ts';
-import type { Action, ActionOutcome, Verb } from '../../model/action.ts';
-import { isVerb } from '../../model/actions/verbs.ts';
+import type { Action, Verb } from '../../model/action.ts';
+import { ACTION_OUTCOMES, isVerb } from '../../model/actions/verbs.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
 import type { Topology } from '../../model/topology.ts';
 import { type CutOffRollout, cutOffRollout } from '../audit/cut-off.ts';
@@ -40,16 +40,6 @@ export type UnresolvedWatch = {
 /** How often the audit file is checked. */
 const INTERVAL_MS = 2000;
 
-/** The audit is untrusted: any other word counts as `unknown`. */
-const OUTCOMES: readonly ActionOutcome[] = [
-  'succeeded',
-  'failed',
-  'not-healthy',
-  'timeout',
-  'refused',
-  'cancelled',
-];
-
 /** The action of an audit entry; undefined when the entry is not an action with a verb. */
 const actionOf = (
   entry: AuditEntry,
@@ -66,7 +56,8 @@ const actionOf = (
   };
   if (resolution === undefined) {
     if (end === undefined) return undefined;
-    const outcome = OUTCOMES.find((known) => known === end.outcome) ?? 'unknown';
+    // The audit is untrusted: it may hold any word.
+    const outcome = ACTION_OUTCOMES.find((known) => known === end.outcome) ?? 'unknown';
     return { ...lead, phase: 'done', endedAtMs: end.atMs, outcome, words: end.words, runs: end.runs };
   }
   const elsewhere = resolution.kind === 'elsewhere' ? ({ isWatchedElsewhere: true } as const) : {};

@@ -55,8 +55,8 @@ export const lookBackOn = (
         past.dispatch({ kind: 'notice', text: `now: ${endText(entry)}`, tone: 'info' });
       }
       if (state.journals !== before.journals) past.dispatch({ kind: 'journals', events: state.journals });
-      if (state.actsByHand !== before.actsByHand)
-        past.dispatch({ kind: 'acts-by-hand', acts: state.actsByHand });
+      if (state.manualActs !== before.manualActs)
+        past.dispatch({ kind: 'manual-acts', acts: state.manualActs });
       const { notice } = state.ui;
       const isBad = notice?.tone === 'bad' && notice !== before.ui.notice;
       if (isBad) past.dispatch({ kind: 'notice', text: `now: ${notice.text}`, tone: 'bad' });

@@ -28,8 +28,8 @@ const stopsOf = (
       ? []
       : [whatIf(cluster, { kind: 'instance', service: service.name, node: first.name })],
   );
-  const cost = ({ weight, capabilities, cascades }: WhatIf): number =>
-    (weight === 'harm' ? 2000 : weight === 'risk' ? 1000 : 0) +
+  const cost = ({ severity, capabilities, cascades }: WhatIf): number =>
+    (severity === 'harm' ? 2000 : severity === 'risk' ? 1000 : 0) +
     capabilities.length * 20 +
     (cascades[0]?.stops.length ?? 0);
   const [one] = found.toSorted((a, b) => cost(b) - cost(a));

@@ -1,11 +1,6 @@
 /** `plasmatop status [--json]`: polls everything once, and reports the state as text and as exit code. */
 
-/**
- * Polls nodes that nothing describes. Who needs whom takes longest to find, and matters only at a fault. So the first
- * poll uses what is at hand sooner, and counts only if all is well.
- */
-import type { OnceOptions } from '../../app/poll-once.ts';
-import { pollOnce } from '../../app/poll-once.ts';
+import { type OnceOptions, pollOnce } from '../../app/poll-once.ts';
 import type { Discovered } from '../../config/discovery/describe.ts';
 import type { Config } from '../../config/types.ts';
 import { localZone } from '../../lib/clock.ts';
@@ -18,6 +13,10 @@ import { readConfig } from '../load-config.ts';
 import { statusJson } from './json.ts';
 import { statusText, VERDICT_EXITS } from './output.ts';
 
+/**
+ * Polls nodes that nothing describes. Who needs whom takes longest to find, and matters only at a fault. So the first
+ * poll uses what is at hand sooner, and counts only if all is well.
+ */
 const pollUndescribed = async (
   written: Config,
   links: Links | undefined,

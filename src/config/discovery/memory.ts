@@ -15,7 +15,7 @@ import { checkSchema, type WrittenCheck } from '../topology/schema.ts';
 import type { ChosenCheck } from './choose-checks.ts';
 import type { DraftService } from './draft.ts';
 import { isDaemon } from './intent.ts';
-import { untoldUnit } from './node-answers.ts';
+import { placeholderUnit } from './node-answers.ts';
 import type { DiscoveryResult } from './write-files.ts';
 
 /** `seenMs`: when a node told it last. */
@@ -93,7 +93,7 @@ const isHiddenOn = (
 const hidden = (found: DiscoveryResult, before: Iterable<Remembered>): readonly DraftService[] =>
   [...before].flatMap((old) => {
     const { id, name, unit, program, description, manager, nodes } = old;
-    const untold = untoldUnit(unit, description);
+    const untold = placeholderUnit(unit, description);
     const isFound = found.draft.services.some((one) => one.name === name || one.unit.unit === unit);
     if (untold === undefined || isFound || !nodes.some(({ node }) => isHiddenOn(found, old, node))) return [];
     const nothing = { ports: new Map(), localPorts: [], needs: new Map(), peerPorts: [], isApart: false };

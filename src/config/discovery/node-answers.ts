@@ -257,7 +257,7 @@ const unitOf = (
 };
 
 /** A unit of which no node tells anything now. */
-export const untoldUnit = (unit: string, description: string): FoundUnit | undefined => {
+export const placeholderUnit = (unit: string, description: string): FoundUnit | undefined => {
   const found = unitOf(
     new Map(Object.entries({ Id: 'untold.service', Description: description })),
     new Map(),

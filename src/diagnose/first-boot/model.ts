@@ -69,7 +69,7 @@ export type Holder = {
 };
 
 /** One entry across all nodes, compared with its expected time. */
-export type DriftRow = {
+export type StepTiming = {
   readonly unit: UnitName;
   readonly name: string;
   readonly expectedMs?: number;
@@ -101,5 +101,5 @@ export type BootProgress = {
     readonly tookMs: number;
     readonly expectedMs: number;
   };
-  readonly drift: readonly DriftRow[];
+  readonly timings: readonly StepTiming[];
 };

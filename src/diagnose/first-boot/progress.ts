@@ -11,10 +11,10 @@ import { topologyOn } from '../../model/topology/same-unit.ts';
 import { elapsedOnNode } from '../../model/unit.ts';
 import { readNode } from './entries.ts';
 import { buildEntries, forecastOf } from './forecast.ts';
-import type { BootEntry, BootPhase, BootProgress, DriftRow, Holder, NodeBoot } from './model.ts';
+import type { BootEntry, BootPhase, BootProgress, Holder, NodeBoot, StepTiming } from './model.ts';
 
 /** One row per service and step, in boot order; targets take no time of their own. */
-const driftOf = (nodes: readonly NodeBoot[]): DriftRow[] => {
+const timingsOf = (nodes: readonly NodeBoot[]): StepTiming[] => {
   const all = nodes.flatMap(({ node, entries }) => entries.map((entry) => ({ node, ...entry })));
   return [...Map.groupBy(all, ({ unit }) => unit)].flatMap(([unit, entries]) => {
     const { name, expectedMs } = entries.at(-1) ?? {};
@@ -160,8 +160,8 @@ const tookOf = (nodes: readonly NodeBoot[]): number | undefined => {
 };
 
 /** The entry that exceeds its expected time by most; when none does, the one that took longest. */
-const slowestOf = (drift: readonly DriftRow[]): BootProgress['slowest'] => {
-  const taken = drift.flatMap(({ name, slowest, expectedMs }) =>
+const slowestOf = (timings: readonly StepTiming[]): BootProgress['slowest'] => {
+  const taken = timings.flatMap(({ name, slowest, expectedMs }) =>
     slowest === undefined || expectedMs === undefined ? [] : [{ name, ...slowest, expectedMs }],
   );
   const late = taken.filter((entry) => entry.tookMs > entry.expectedMs);
@@ -179,11 +179,11 @@ export const bootProgress = (cluster: Cluster, only?: readonly NodeName[]): Boot
   const nodes = compared(asked.map((node) => bootOn(node, cluster)));
   const phase = bootPhase(nodes);
   const done = nodes.reduce((sum, node) => sum + node.done, 0);
-  const drift = driftOf(nodes);
+  const timings = timingsOf(nodes);
   const etaMs = phase === 'ready' || phase === 'unseen' ? undefined : etaOf(nodes, cluster);
   const holder = phase === 'ready' || phase === 'unseen' ? undefined : heldBy(nodes);
   const tookMs = phase === 'ready' ? tookOf(nodes) : undefined;
-  const slowest = slowestOf(drift);
+  const slowest = slowestOf(timings);
   return {
     phase,
     nodes,
@@ -194,6 +194,6 @@ export const bootProgress = (cluster: Cluster, only?: readonly NodeName[]): Boot
     heldBy: holder,
     tookMs,
     slowest,
-    drift,
+    timings,
   };
 };

@@ -99,7 +99,7 @@ export type Consequences = {
 
 export type WhatIf = Consequences & {
   readonly stop: Stop;
-  readonly weight: StopSeverity;
+  readonly severity: StopSeverity;
   /** One or two short sentences. */
   readonly sentence: string;
   /** One per node, in the inventory's order; nodes on which nothing stops are left out. */

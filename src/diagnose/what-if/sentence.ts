@@ -10,7 +10,7 @@ import { isWorse } from '../impact/capabilities.ts';
 import { asSentence, clauses, forUsers } from '../impact/user-impact.ts';
 import type { CapabilityChange, Cascade, QuorumChange, Stop, StopSeverity, WhatIf } from './model.ts';
 
-type StopEffects = Omit<WhatIf, 'weight' | 'sentence'>;
+type StopEffects = Omit<WhatIf, 'severity' | 'sentence'>;
 
 const FEW = 3;
 
@@ -49,7 +49,7 @@ const lostAlready = ({ quorums }: StopEffects): readonly QuorumChange[] =>
   quorums.filter(({ was, becomes }) => was === 'lost' && becomes === 'lost');
 
 /** How severe the effects of the stop are. */
-export const weightOf = (found: StopEffects): StopSeverity => {
+export const severityOf = (found: StopEffects): StopSeverity => {
   const { stop, cascades, unreachable } = found;
   if (cascades.length === 0) {
     return stop.kind !== 'service' && unreachable.includes(stop.node) ? 'unseen' : 'nothing';
@@ -135,9 +135,9 @@ const riskSummary = ({ topology }: Cluster, found: StopEffects): string => {
 };
 
 /** The summary, ending in a full stop. */
-export const sentenceOf = (cluster: Cluster, found: StopEffects, weight: StopSeverity): string => {
+export const sentenceOf = (cluster: Cluster, found: StopEffects, severity: StopSeverity): string => {
   const subject = subjectOf(cluster.topology, found.stop);
-  switch (weight) {
+  switch (severity) {
     case 'nothing':
       return found.stop.kind === 'node'
         ? `Nothing runs on ${subject}: nothing would change.`
@@ -153,7 +153,7 @@ export const sentenceOf = (cluster: Cluster, found: StopEffects, weight: StopSev
       return `${safe}: ${remainingText(cluster, found)}, ${doubtText(cluster.topology, found) ?? 'no user impact'}.`;
     }
     default:
-      return weight satisfies never;
+      return severity satisfies never;
   }
 };
 

@@ -49,7 +49,7 @@ import type {
   StoppedUnit,
   WhatIf,
 } from './model.ts';
-import { sentenceOf, weightOf } from './sentence.ts';
+import { sentenceOf, severityOf } from './sentence.ts';
 
 /** The stopped units, by node. */
 export type UnitsOut = ReadonlyMap<NodeName, readonly UnitName[]>;
@@ -323,6 +323,6 @@ export const whatIf = (cluster: Cluster, stop: Stop): WhatIf => {
   );
   const out = new Map(cascades.map(({ node, stops }) => [node, stops.map(({ unit }) => unit)]));
   const found = { stop, cascades, ...whileOut(cluster, out) };
-  const weight = weightOf(found);
-  return { ...found, weight, sentence: sentenceOf(cluster, found, weight) };
+  const severity = severityOf(found);
+  return { ...found, severity, sentence: sentenceOf(cluster, found, severity) };
 };

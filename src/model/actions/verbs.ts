@@ -335,3 +335,14 @@ export const verbCommands = (
     [...lead, ...systemctl, '--', ...names.map(systemdName)],
   ];
 };
+
+/** How an action of any verb can end. */
+export const ACTION_OUTCOMES = [
+  'succeeded',
+  'failed',
+  'not-healthy',
+  'timeout',
+  'refused',
+  'cancelled',
+  'unknown',
+] as const;

@@ -14,12 +14,11 @@ import {
 import type { buildConnector } from 'undici';
 import type { Clock } from '../../lib/clock.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
-import type { Certificate, Phases, ProbeResult } from '../../model/observation.ts';
+import type { Certificate, Phases } from '../../model/observation.ts';
 import type { CheckSpec, ServiceName } from '../../model/topology.ts';
-import { readCertificate, withCertificate } from './certificate.ts';
-import { failureOf, overdueFailure, type ProbeFailure, type Stage, TLS_MATERIAL_CODE } from './failure.ts';
+import { readCertificate } from './certificate.ts';
+import { type Stage, TLS_MATERIAL_CODE } from './failure.ts';
 import { type Reaching, type Route, reachTcp } from './reach.ts';
-import { startDeadline, startStopwatch } from './timing.ts';
 
 /** TLS settings for the probes. All texts are PEM. */
 export type ProbeTls = {
@@ -216,43 +215,4 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
       onFailed: (error) => callback(error as Error, null),
     });
   };
-};
-
-/** Checks that a port accepts TLS with a valid certificate. The probe rejects only if the configured certificates cannot be used. */
-export const createTlsProbe = (options: DiallerOptions) => {
-  const { clock, tls } = options;
-  const connectorFor = createDialler(options);
-  return (target: CheckTarget, timeoutMs: number, signal: AbortSignal): Promise<ProbeResult> =>
-    new Promise((resolve) => {
-      const atMs = clock.now();
-      const watch = startStopwatch(clock);
-      const connection: Connection = { dials: 0, stage: 'connect' };
-
-      const end = (failure?: ProbeFailure): void => {
-        endDeadline();
-        connection.reaching?.stop();
-        const { certificate } = connection;
-        const common = {
-          atMs,
-          phases: { ...connectPhases(connection), ...watch.total() },
-          ...(certificate !== undefined && { certificate }),
-          ...(tls.insecure && { insecure: true }),
-        };
-        if (failure === undefined) resolve({ ...common, ok: true, answer: { kind: 'tcp' } });
-        else {
-          const described = withCertificate(failure, certificate, target.serverName, clock.now());
-          resolve({ ...common, ok: false, failure: described });
-        }
-      };
-      const endDeadline = startDeadline(timeoutMs, signal, (why) => {
-        end(overdueFailure(why, connection.stage, timeoutMs, connection.reaching?.refusal()));
-        connection.socket?.destroy();
-      });
-
-      connectorFor(target, connection)({ hostname: '', protocol: '', port: '' }, (error, socket) => {
-        end(error === null ? undefined : failureOf(error));
-        // A service may log a connection that is not closed properly.
-        socket?.end(() => socket.destroy());
-      });
-    });
 };

@@ -16,7 +16,6 @@ import { failureOf, probeResult } from './failure.ts';
 import type { Handshake } from './handshake.ts';
 import type { HttpProbe } from './http.ts';
 import type { Credentials, ProbeTls } from './http-connect.ts';
-import { createTlsProbe } from './http-connect.ts';
 import { handshake as ldap } from './ldap.ts';
 import { handshake as line } from './line.ts';
 import { handshake as mongodb } from './mongodb.ts';
@@ -27,6 +26,7 @@ import type { Route } from './reach.ts';
 import { createRoutes, type KnownRoutes } from './routes.ts';
 import { probeTcp } from './tcp.ts';
 import { startStopwatch } from './timing.ts';
+import { createTlsProbe } from './tls.ts';
 
 export type ProberOptions = {
   readonly tls: ProbeTls;

@@ -43,7 +43,7 @@ export const queryCommand = ({ withinMs, ...selection }: Selection): readonly st
   journalctl({ ...selection, since: `-${Math.ceil(withinMs / 1000)}s`, isNewestFirst: true });
 
 type JournalRun =
-  | { readonly ok: true; readonly stdout: string; readonly usedSudo: boolean }
+  | { readonly ok: true; readonly stdout: string; readonly usedSudo: boolean; readonly isCut: boolean }
   /** `hasAnswered`: the trouble is not one of ssh. */
   | {
       readonly ok: false;
@@ -65,7 +65,7 @@ export const runJournalctl = async (
     return runJournalctl(link, ['sudo', '-n', ...words], { ...options, sudo: false });
   if (refusal !== undefined) return { ok: false, trouble: refusal, hasAnswered: true, isRefused: true };
   return ran.ok && ran.exitCode === 0
-    ? { ok: true, stdout: ran.stdout, usedSudo: words[0] === 'sudo' }
+    ? { ok: true, stdout: ran.stdout, usedSudo: words[0] === 'sudo', isCut: ran.truncated }
     : { ok: false, trouble: troubleOf(end, 'journalctl', MISSING), hasAnswered: ran.ok };
 };
 
@@ -86,8 +86,9 @@ export const queryJournal = async (link: JournalLink, query: JournalQuery): Prom
 
 /** The operator may ask for any number of lines. */
 const LONG_READ = { timeoutMs: 120_000, maxBytes: 64 * 1024 ** 2 };
+const TOO_LONG = { detail: 'only the newest 64 MiB of its journal were read', remedy: 'ask for fewer lines' };
 
-/** Puts the newest lines into the intake. Resolves with the reason if the journal could not be read. Never rejects. */
+/** Puts the newest lines into the intake. Resolves with the reason if the journal was not read in full. Never rejects. */
 export const readJournal = async (
   link: Pick<Link, 'run'>,
   ask: JournalAsk,
@@ -102,7 +103,7 @@ export const readJournal = async (
   if (!ran.ok) return { detail: sanitiseLine(ran.trouble.detail, 200), remedy: ran.trouble.remedy };
   intake.restart(ask.lines);
   intake.take(Buffer.from(`${ran.stdout.trimEnd().split('\n').reverse().join('\n')}\n`));
-  return undefined;
+  return ran.isCut ? TOO_LONG : undefined;
 };
 
 const ACCOUNTS_MAX = 100;

@@ -111,7 +111,7 @@ const rowSubject = (state: AppState): LogSubject | undefined => {
     const service = serviceByName(topology, ref.service);
     return service && subject(state, service.name, ofService(service.name), () => unitNames(service));
   }
-  if (ref?.kind === 'drift') {
+  if (ref?.kind === 'timing') {
     const step = stepByName(topology, ref.unit);
     return step && subject(state, step.name, ofService(step.service), () => [step.unit]);
   }

@@ -1,17 +1,17 @@
 /** How long each step of a boot took, against its documented time. */
 
 import { Box } from 'ink';
-import type { DriftRow } from '../../diagnose/first-boot/model.ts';
+import type { StepTiming } from '../../diagnose/first-boot/model.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { driftId } from '../../state/boot.ts';
+import { timingId } from '../../state/boot.ts';
 import { type Columns, DataTable } from '../parts/data-table.tsx';
 import { Table } from '../parts/table.tsx';
-import { driftNote, tookText } from './boot-words.ts';
+import { timingNote, tookText } from './boot-words.ts';
 
-type Props = { readonly steps: readonly DriftRow[] };
+type Props = { readonly steps: readonly StepTiming[] };
 
 /** The `count` steps that took longest, in their order. */
-const longest = (steps: readonly DriftRow[], count: number): readonly DriftRow[] => {
+const longest = (steps: readonly StepTiming[], count: number): readonly StepTiming[] => {
   const kept = steps.toSorted((a, b) => (b.slowest?.tookMs ?? 0) - (a.slowest?.tookMs ?? 0)).slice(0, count);
   return steps.filter((step) => kept.includes(step));
 };
@@ -28,7 +28,7 @@ export const BootSummary = ({ steps }: Props) => {
           EXPECTED: tookText(step.expectedMs),
           FASTEST: tookText(step.fastestMs),
           SLOWEST: tookText(step.slowest?.tookMs),
-          'AGAINST EXPECTED': driftNote(step).text,
+          'AGAINST EXPECTED': timingNote(step).text,
         }))}
       />
     </Box>
@@ -39,8 +39,8 @@ export const BootSummary = ({ steps }: Props) => {
 export const PastBoot = ({ steps }: Props) => {
   const { compact } = useViewport();
   const time = { width: compact ? 6 : 11, gap: 0, align: 'right' } as const;
-  const noteTone = (step: DriftRow) => driftNote(step).tone;
-  const columns: Columns<DriftRow> = [
+  const noteTone = (step: StepTiming) => timingNote(step).tone;
+  const columns: Columns<StepTiming> = [
     { title: 'STEP', width: 'fit', maxWidth: compact ? 23 : 28, gap: 2, cell: ({ name }) => name },
     { ...time, title: 'EXPECTED', cell: (step) => tookText(step.expectedMs) },
     !compact && { ...time, title: 'FASTEST', cell: (step) => tookText(step.fastestMs) },
@@ -51,7 +51,7 @@ export const PastBoot = ({ steps }: Props) => {
       tone: compact ? noteTone : 'plain',
       cell: (step) => tookText(step.slowest?.tookMs),
     },
-    !compact && { title: 'AGAINST EXPECTED', tone: noteTone, cell: (step) => driftNote(step).text },
+    !compact && { title: 'AGAINST EXPECTED', tone: noteTone, cell: (step) => timingNote(step).text },
   ];
-  return <DataTable columns={columns} items={steps} idOf={driftId} hasHeadings={!compact} />;
+  return <DataTable columns={columns} items={steps} idOf={timingId} hasHeadings={!compact} />;
 };

@@ -1,5 +1,5 @@
 /** Maps the states of boot entries to verdicts and texts, for all parts of the first-boot view. */
-import type { BootEntry, BootState, DriftRow } from '../../diagnose/first-boot/model.ts';
+import type { BootEntry, BootState, StepTiming } from '../../diagnose/first-boot/model.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import { formatTook } from '../../model/text/durations.ts';
@@ -34,11 +34,11 @@ export const entryText = ({ state, words, waitsFor, elapsedMs, expectedMs }: Boo
 };
 
 /** "0:04 longer on node03", "as documented", or why the step is not done. */
-export const driftNote = ({
+export const timingNote = ({
   undone,
   slowest,
   expectedMs,
-}: DriftRow): { readonly text: string; readonly tone: Tone } => {
+}: StepTiming): { readonly text: string; readonly tone: Tone } => {
   if (undone !== undefined) return { text: `${undone.node}: ${undone.words}`, tone: bootTone(undone.state) };
   if (expectedMs === undefined) return { text: 'no expected time', tone: 'faint' };
   if (slowest === undefined) return { text: 'not known', tone: 'faint' };

@@ -226,7 +226,7 @@ const BootLog = ({ boot }: { readonly boot: NodeBoot }) => {
 const Boot = () => {
   const state = useAppState();
   const { compact } = useViewport();
-  const { phase, drift } = bootOf(state);
+  const { phase, timings } = bootOf(state);
   const boot = unfoldedBoot(state);
   return (
     <>
@@ -234,18 +234,18 @@ const Boot = () => {
       {boot && !compact && <BootChart boot={boot} />}
       <Region minHeight={boot ? 1 : 0}>
         {boot && <BootLog boot={boot} />}
-        {!boot && !compact && phase === 'ready' && <BootSummary steps={drift} />}
+        {!boot && !compact && phase === 'ready' && <BootSummary steps={timings} />}
       </Region>
     </>
   );
 };
 
 export const FirstBootView = () => {
-  const { past, drift } = bootOf(useAppState());
+  const { past, timings } = bootOf(useAppState());
   return (
     <>
       <Progress />
-      {past ? <PastBoot steps={drift} /> : <Boot />}
+      {past ? <PastBoot steps={timings} /> : <Boot />}
     </>
   );
 };

@@ -51,13 +51,13 @@ const howText = (state: AppState, step: NextStep): string => {
 
 /** "4 steps, 1 manual. Do each one after the one before it has worked." */
 const summaryText = (steps: readonly NextStep[]): string => {
-  const hands = steps.filter(({ action }) => action === undefined).length;
-  if (steps.length === 1) return hands === 0 ? '1 step' : '1 step, manual';
+  const manual = steps.filter(({ action }) => action === undefined).length;
+  if (steps.length === 1) return manual === 0 ? '1 step' : '1 step, manual';
   const order =
     steps.filter(({ lastResort }) => !lastResort).length > 1
       ? 'Do each one after the one before it has worked.'
       : 'The last resort is for when nothing else helps.';
-  return `${steps.length} steps${hands === 0 ? '' : `, ${hands} manual`}. ${order}`;
+  return `${steps.length} steps${manual === 0 ? '' : `, ${manual} manual`}. ${order}`;
 };
 
 /** The key of the fix works here and now. */

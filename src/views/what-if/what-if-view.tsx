@@ -110,7 +110,7 @@ const CascadeSections = ({
 const BECAUSE_FROM_COLUMNS = 60;
 
 /** Possible effects are written in plain text on this page: marks and colours show the current state. */
-const WEIGHT: Readonly<Record<StopSeverity, string>> = {
+const SEVERITY_LABELS: Readonly<Record<StopSeverity, string>> = {
   nothing: 'no change',
   unseen: 'not known',
   safe: 'safe',
@@ -203,16 +203,16 @@ export const WhatIfView = () => {
   const stop = stopOf(state, selectedSubject(state));
   if (stop === undefined) return <Page title={<Label tone="faint">It no longer exists.</Label>} />;
   const found = whatIfOf(state, stop);
-  const { weight, sentence, cascades, quorums, losses, unreachable } = found;
+  const { severity, sentence, cascades, quorums, losses, unreachable } = found;
   return (
     <Page
       title={
         <Title name={pageTitle(stop)}>
-          <Cell tone="strong">{WEIGHT[weight]}</Cell>
+          <Cell tone="strong">{SEVERITY_LABELS[severity]}</Cell>
         </Title>
       }
     >
-      <Note tone={weight === 'harm' ? 'strong' : 'plain'}>{sentence}</Note>
+      <Note tone={severity === 'harm' ? 'strong' : 'plain'}>{sentence}</Note>
       <CascadeSections stop={found.stop} cascades={cascades} />
       {quorums.length > 0 && (
         <Section title="Quorum">

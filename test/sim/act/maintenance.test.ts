@@ -1,4 +1,4 @@
-/** `plasmatop maintenance`, with an audit file that several clusters share. No node is asked. */
+/** Tests `plasmatop maintenance`: which cluster it holds for, and what it does to `status`. */
 import { expect, it } from 'vitest';
 import { simulate } from '../harness/simulated.ts';
 
@@ -31,4 +31,13 @@ it('is removed by the tag that it was added by', async () => {
   expect(await staging('remove', '@rack0')).toMatchObject({ exitCode: 0, stdout: 'web: maintenance ended' });
   expect((await staging('list')).stdout).toMatch(/^db +holds[^\n]*$/u);
   expect((await staging('remove', '@rack0')).stderr).toContain('there is no maintenance on @rack0');
+});
+
+it('lets status exit with 0 while all that is down is in maintenance, and no longer afterwards', async () => {
+  const { run, onNode } = simulate();
+  await onNode('node02', 'sudo systemctl stop fiberlb');
+  await run('maintenance', 'add', 'fiberlb@node02');
+  expect((await run('status')).exitCode).toBe(0);
+  await run('maintenance', 'remove', 'fiberlb@node02');
+  expect((await run('status')).exitCode).toBe(1);
 });

@@ -113,7 +113,7 @@ it('names a node that refuses once, and shows the others', async () => {
 it('reads the sudo logs when the events are opened, and while they are open after each change of a node', async () => {
   const { store, targets, askedSudo, sudoLog, connect, journals } = openConsole();
   sudoLog.push(sudoLine('alice', 'systemctl stop iam', START));
-  const shown = () => store.getState().actsByHand.map(({ who, what }) => `${who}: ${what}`);
+  const shown = () => store.getState().manualActs.map(({ who, what }) => `${who}: ${what}`);
   let nowMs = START;
   const observe = (observations: readonly Observation[]): void => {
     nowMs += 2000;

@@ -8,7 +8,7 @@ describe('a row id', () => {
     ['step:flaredb-cluster-join@node03', { kind: 'step', step: 'flaredb-cluster-join', node: 'node03' }],
     ['node:node01', { kind: 'node', node: 'node01' }],
     ['service:iam', { kind: 'service', service: 'iam' }],
-    ['drift:iam.service', { kind: 'drift', unit: 'iam.service' }],
+    ['timing:iam.service', { kind: 'timing', unit: 'iam.service' }],
     ['level:2', { kind: 'level', level: 2 }],
     ['tag:rack=a:1', { kind: 'tag', tag: 'rack=a:1' }],
     ['summary:ok', { kind: 'summary' }],

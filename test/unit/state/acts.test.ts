@@ -43,7 +43,7 @@ test('each act has one row, in the order of time, with who did it and how it end
     ],
   });
   const byHand = act('hand', 7_100_000, { who: 'alice with sudo on the node', untilMs: NOW_MS });
-  store.dispatch({ kind: 'acts-by-hand', acts: [byHand] });
+  store.dispatch({ kind: 'manual-acts', acts: [byHand] });
   expect(acts()).toEqual([
     'restart chainfire@node02 runs, by this console',
     'restart iam@node02 by alice with sudo on the node',
@@ -62,7 +62,7 @@ test('the filter finds it, it can be copied, and enter opens what it was done to
   const { store, rows, acts } = openEvents();
   const targets = ['iam-initial-setup@node02'];
   store.dispatch({
-    kind: 'acts-by-hand',
+    kind: 'manual-acts',
     acts: [
       act('iam', 5000),
       act('step', 9000, { what: `rerun ${targets[0]}`, verb: 'rerun', targets }),

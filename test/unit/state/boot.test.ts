@@ -66,7 +66,7 @@ describe('the rows of the first-boot view', () => {
   it('are one row per step once the boot is long past, and do not unfold', () => {
     const { store } = booting(2000, { scenario: 'steady' });
     expect(bootOf(store.getState()).past).toBe(true);
-    expect(rows(store)[0]).toBe('drift:chainfire.service');
+    expect(rows(store)[0]).toBe('timing:chainfire.service');
     press(store, ['enter']);
     expect(store.getState().ui.notice?.text).toContain('ended long ago');
   });
@@ -143,7 +143,7 @@ describe('the next problem in the first-boot view', () => {
     run(world, 'node03', 'systemctl restart --no-block chainfire');
     watch(world.nowMs + 15_000);
     press(store, ['G', 'n']);
-    expect(selectedRow(store.getState())).toBe('drift:chainfire.service');
+    expect(selectedRow(store.getState())).toBe('timing:chainfire.service');
   });
 
   it('does not exist while the boot goes well', () => {

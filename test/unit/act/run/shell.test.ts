@@ -34,6 +34,12 @@ const bench = (change: Partial<ShellsOptions> = {}, end: ChildEnd = { kind: 'exi
 };
 
 describe('a shell', () => {
+  it('has the reason of the operator in both of its records', async () => {
+    const { happened, shells } = bench({ needsReason: true });
+    await shells.open('node02', async () => ({ kind: 'exited', code: 0 }), 'disk full');
+    expect(happened).toMatchObject([{ reason: 'disk full' }, { reason: 'disk full' }]);
+  });
+
   it('is audited before it starts and after it has ended', async () => {
     const { happened, open } = bench({}, { kind: 'exited', code: 3 });
     expect(await open()).toEqual({ text: 'shell on node02 ended (3) after 1:12', tone: 'info' });

@@ -104,6 +104,6 @@ describe('a database with one writer', () => {
   it('elects another leader when the present one is stopped', () => {
     const world = well();
     const stop = { kind: 'instance', service: 'db', node: 'node01' } as const;
-    expect(whatIf(judged(world), stop).weight).toBe('safe');
+    expect(whatIf(judged(world), stop).severity).toBe('safe');
   });
 });

@@ -78,7 +78,7 @@ describe('a stop', () => {
     always((moment, stop) => {
       const found = stopped(moment, stop);
       const isNothing = found.cascades.length === 0;
-      expect(found.weight === 'nothing' || found.weight === 'unseen').toBe(isNothing);
+      expect(found.severity === 'nothing' || found.severity === 'unseen').toBe(isNothing);
       if (isNothing) expect(found.during).toBe(moment.cluster);
     });
   });
@@ -156,10 +156,10 @@ describe('a stop', () => {
 
   test('has a complete description, which begins with "Safe" only if it is safe', () => {
     always((moment, stop) => {
-      const { sentence, weight } = stopped(moment, stop);
+      const { sentence, severity } = stopped(moment, stop);
       expect(sentence).toMatch(/\.$/u);
       expect(sentence).not.toMatch(/undefined|NaN|\n|: \.|No {2}/u);
-      expect(sentence.startsWith('Safe')).toBe(weight === 'safe');
+      expect(sentence.startsWith('Safe')).toBe(severity === 'safe');
     });
   });
 });

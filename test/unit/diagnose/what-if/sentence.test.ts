@@ -19,7 +19,7 @@ const refuses =
     ids.includes(instance) ? fail(atMs, 'refused') : undefined;
 
 describe('the sentence about a stop', () => {
-  test.each<readonly [string, World, Stop, string, WhatIf['weight']]>([
+  test.each<readonly [string, World, Stop, string, WhatIf['severity']]>([
     [
       'a member of three',
       well(3),
@@ -101,14 +101,14 @@ describe('the sentence about a stop', () => {
       'Safe as far as is known: 1 of 3 FiberLB stay, no user impact.',
       'safe',
     ],
-  ])('%s', (_, world, stop, sentence, weight) => {
-    expect(reported(world, stop)).toMatchObject({ sentence, weight });
+  ])('%s', (_, world, stop, sentence, severity) => {
+    expect(reported(world, stop)).toMatchObject({ sentence, severity });
   });
 
   test('does not rely on quorum members outside the inventory', () => {
     const world = rounds(worldOf(3), 3, (target, atMs) => pass(target, atMs, { cluster_size: 5 }));
     expect(reported(world, on('chainfire', 'node02'))).toMatchObject({
-      weight: 'risk',
+      severity: 'risk',
       sentence: 'Chainfire keeps its quorum only if members outside this inventory vote: 2 of 5 seen.',
     });
   });
@@ -128,7 +128,7 @@ describe('the sentence about a stop', () => {
     );
     const found = reported(partly, on('chainfire', 'node02'));
     expect(found).toMatchObject({
-      weight: 'risk',
+      severity: 'risk',
       sentence: 'Chainfire keeps its quorum only if node03 votes: 1 of 3 seen.',
     });
     expect(found.quorums[0]).toMatchObject({ before: 2, during: 1, becomes: 'unknown', unseen: ['node03'] });

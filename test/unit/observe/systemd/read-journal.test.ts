@@ -1,0 +1,25 @@
+import { expect, it } from 'vitest';
+import { createJournalIntake } from '../../../../src/observe/systemd/journal-intake.ts';
+import { readJournal } from '../../../../src/observe/systemd/journal-query.ts';
+
+const UNIT = 'iam.service';
+const entry = (second: number): string =>
+  JSON.stringify({
+    __CURSOR: `s=${second}`,
+    __REALTIME_TIMESTAMP: `${second}000000`,
+    _SYSTEMD_UNIT: UNIT,
+    MESSAGE: `line ${second}`,
+  });
+
+it.each([
+  ['a whole answer', '', undefined],
+  ['an answer that was cut off', entry(1).slice(0, 30), expect.stringContaining('only the newest')],
+])('reads %s oldest line first, and says whether lines are missing', async (_what, rest, detail) => {
+  const stdout = `${entry(3)}\n${entry(2)}\n${rest}`;
+  const ran = { ok: true, exitCode: 0, stdout, stderr: '', truncated: rest !== '', durationMs: 1 } as const;
+  const intake = createJournalIntake(new Set([UNIT]));
+  const ask = { units: [UNIT], follow: false, lines: 10 };
+  const trouble = await readJournal({ run: async () => ran }, ask, intake, { sudo: false });
+  expect(trouble?.detail).toEqual(detail);
+  expect(intake.drain().entries.map(({ line }) => line.text)).toEqual(['line 2', 'line 3']);
+});
