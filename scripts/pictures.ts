@@ -42,22 +42,17 @@ const PICTURES: Readonly<Record<string, Picture>> = {
     rows: 26,
     play: async (session, hold) => {
       await lost(session);
+      await session.until(/2 rerun chainfire on node02/, 90_000);
       hold(5000);
-      session.type('r');
-      await session.until(/Ctrl-Y yes/);
+      session.type('F');
+      await session.until(/Ctrl-Y yes|to go on/);
       hold(4000);
       await goOn(session);
-      await session.until(/0 of 2/);
-      hold(1500);
-      await session.until(/2 bring up node03[\s\S]*2 of 2 done/, 120_000);
-      hold(4000);
-      session.type('N', 'enter');
-      await session.until(/Ctrl-Y yes/);
-      hold(3000);
-      await goOn(session);
-      await session.until(/bring up 2 nodes/);
-      session.type('1');
-      await session.until(/are healthy[\s\S]*SERVICE[\s\S]*bring up 2 nodes .* done/, 120_000);
+      await session.until(/1 of 4/, 120_000);
+      hold(2500);
+      await session.until(/3 of 4/, 120_000);
+      hold(2500);
+      await session.until(/are healthy[\s\S]*SERVICE[\s\S]*4 of 4/, 120_000);
       hold(4000);
     },
   },

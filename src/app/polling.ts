@@ -42,8 +42,8 @@ export const taskId = (node: NodeName, collector: string): string => `${node}#${
 const RETRIES = 3;
 /** It rests for so long before a daemon-reload or a standing warning runs it again. */
 const COLLECTOR_REST_MS = 15_000;
-/** On these triggers all nodes are asked, so many at once: their polls go on meanwhile. */
-const VIEW_TRIGGERS: readonly Trigger[] = ['events', 'units-view', 'past', 'manual-actions'];
+/** On these triggers all nodes are asked, so many at once. A confirmation asks few nodes, and does not wait for them. */
+const VIEW_TRIGGERS: readonly Trigger[] = ['events', 'units-view', 'past'];
 const VIEWS_AT_ONCE = 8;
 
 /** A collector about a fault that is yet to run, at `dueMs` or later. */

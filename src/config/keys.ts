@@ -11,6 +11,12 @@ import type { Report } from './topology/source.ts';
 import type { Config } from './types.ts';
 
 const COMMANDS = remappable(BINDINGS);
+const RENAMED = new Map([
+  ['plan-work', 'maintenance'],
+  ['view-jobs', 'view-actions'],
+  ['hold-operation', 'hold-rollout'],
+  ['cancel-job', 'cancel-action'],
+]);
 const NONE = 'none';
 /** YAML gives a lone `!`, `&` or `*` a meaning of its own. */
 const QUOTED = 'write the key in quotes: "!"';
@@ -29,7 +35,7 @@ export const readKeys = (
       report(
         ['keys', command],
         `there is no command ${command} whose key could be chosen`,
-        suggestName(command, COMMANDS),
+        RENAMED.has(command) ? `it is now called ${RENAMED.get(command)}` : suggestName(command, COMMANDS),
       );
       continue;
     }

@@ -1,9 +1,10 @@
 /** Chooses the verb that the targets of `plasmatop restart` or `plasmatop start` need. Pure. */
 
 import type { ActionTarget, Verb } from '../../model/action.ts';
+import { rightsRefusals } from '../../model/actions/permissions.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { subjectUnit } from '../../model/lookup.ts';
-import { awaitsAutoRestart, hasFailed, isRecurring, unitIn } from '../../model/unit.ts';
+import { awaitsAutoRestart, hasFailed, isRecurring, isUp, unitIn } from '../../model/unit.ts';
 import { askGuard } from './steps.ts';
 
 /** `why`: a sentence for the plan; absent if the verb is the one that was asked for. */
@@ -28,21 +29,26 @@ const betterVerb = (cluster: Cluster, asked: Verb, target: ActionTarget): Chosen
     return affected.units.some((name) => hasFailed(unitIn(context.snapshot, name))) ? undefined : BRING_UP;
   }
   if (unit === undefined || !(isJob || awaitsAutoRestart(unit))) return undefined;
-  // A rerun restarts the units that require its own, and a start must interrupt nothing.
-  if (askGuard(cluster, { verb: 'rerun', target }).affected.takesAlong.length > 0) return undefined;
+  // A rerun stops its unit and restarts those that require it, and a start must interrupt nothing.
+  if (isUp(unit) || askGuard(cluster, { verb: 'rerun', target }).affected.takesAlong.length > 0) return undefined;
   return isJob ? ONE_SHOT : RETRIED;
 };
 
 /**
  * The verb for all of `targets`: a rollout has only one, so targets that differ keep the verb that was asked for. So
- * does a target for which the guard allows only that verb, as when sudo lets the account start its units by name, but
- * not the boot target. The targets never change: a start of one service does not become that of its node.
+ * does a target for which sudo allows only that verb, as when the account may start its units by name, but not the
+ * boot target. Any other refusal stands: a plain restart would kill a job that is running.
+ * The targets never change: a start of one service does not become that of its node.
  */
 export const chooseVerb = (cluster: Cluster, asked: Verb, targets: readonly ActionTarget[]): ChosenVerb => {
   const [first, ...others] = targets.map((target) => {
     const better = betterVerb(cluster, asked, target);
-    const isAllowed = (verb: Verb): boolean => askGuard(cluster, { verb, target }).refusals.length === 0;
-    return better && (isAllowed(better.verb) || !isAllowed(asked)) ? better : undefined;
+    if (better === undefined) return undefined;
+    const { refusals, commands } = askGuard(cluster, { verb: better.verb, target });
+    const ofRights = rightsRefusals(target.node, cluster.facts.rights.get(target.node), commands);
+    const lacksOnlyRights = ofRights.length > 0 && ofRights.length === refusals.length;
+    const isPlainAllowed = askGuard(cluster, { verb: asked, target }).refusals.length === 0;
+    return lacksOnlyRights && isPlainAllowed ? undefined : better;
   });
   return first && others.every((other) => other?.verb === first.verb) ? first : { verb: asked };
 };

@@ -28,9 +28,11 @@ const serviceSchema = z.object({
   manager: z.enum(MANAGER_NAMES).optional(),
   /** Its members do not vote together. */
   isApart: z.boolean(),
+  /** Each member says itself that it belongs to no group. */
   areAlone: z.literal(true).optional(),
   peerPorts: z.array(portSchema).readonly().optional(),
   nodes: z.array(z.object({ node: z.string(), ports: z.array(portSchema).readonly(), seenMs: z.number() })),
+  /** `isHere`: it needs that service on its own node. */
   needs: z.array(z.object({ id: z.string(), isHere: z.boolean(), seenMs: z.number() })),
   checks: z.array(
     z.object({

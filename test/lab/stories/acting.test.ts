@@ -62,7 +62,8 @@ describe('an action', () => {
     const session = await at.open();
     await session.until(/node02 allows few ssh sessions/);
     await session.until(healthy);
-    await untilConnected(session);
+    // No session is left for systemd's signals.
+    await untilConnected(session, 'ssh up|polled');
     await selectInstance(session, 'fiberlb', NODE);
     await confirm(session, 'r', `Restart fiberlb on ${NODE}`);
     await session.until(/restart fiberlb@node02[\s\S]*recovered in/);

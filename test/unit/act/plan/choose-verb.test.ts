@@ -76,6 +76,8 @@ describe('the verb that a target needs', () => {
       { 'chainfire.service': RETRIED },
       'refused',
     ],
+    ['a job that is running', 'restart', service('fiberlb'), { 'fiberlb.service': { ...JOB, active: 'activating', sub: 'start' } }, 'refused'],
+    ['a job that stays active', 'start', service('fiberlb'), { 'fiberlb.service': { ...JOB, active: 'active', sub: 'exited' } }, 'refused'],
     ['a running service', 'start', service('fiberlb'), {}, 'refused'],
     ['a finished step', 'start', step, {}, 'refused'],
     ['a node', 'stop', node(), {}, 'stop'],
