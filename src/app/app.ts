@@ -159,7 +159,7 @@ export const createApp = (options: AppOptions): App => {
   };
   let hadFewSessions = false;
   /** Said once for all nodes; the page of each node keeps saying it. */
-  const onFewSessions = (node: NodeName): void => {
+  const onSessionLimit = (node: NodeName): void => {
     if (hadFewSessions) return;
     hadFewSessions = true;
     const text = `${node} allows few ssh sessions: no live log, see its page`;
@@ -173,7 +173,7 @@ export const createApp = (options: AppOptions): App => {
           runtimeDir,
           clock,
           onState: onLink,
-          onFewSessions,
+          onSessionLimit,
         })
       : undefined;
   let links = openLinks(config);

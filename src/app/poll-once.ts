@@ -2,7 +2,7 @@
 
 import { judgeOptionsOf, probeOptionsOf } from '../config/judge-options.ts';
 import type { Config } from '../config/types.ts';
-import { sampleNodesOf } from '../diagnose/clues/clues.ts';
+import { nodesToDiagnose } from '../diagnose/clues/clues.ts';
 import { emptyFacts, failureOf, observe } from '../diagnose/facts/fold-facts.ts';
 import { lagOfPoll } from '../diagnose/facts/own-lag.ts';
 import { readable } from '../diagnose/facts/readable.ts';
@@ -212,7 +212,7 @@ export const pollOnce = async (
     });
     await Promise.all([again, ...memories]);
     const second = judgeNow();
-    const sampleNodes = sampleNodesOf(second.causes, second);
+    const sampleNodes = nodesToDiagnose(second.causes, second);
     const troubled = answering.filter(
       ({ node }) => sampleNodes.has(node.name) || facts.units.get(node.name)?.units.some(isFailing),
     );

@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import PQueue from 'p-queue';
 import type { Config } from '../config/types.ts';
-import { sampleNodesOf } from '../diagnose/clues/clues.ts';
+import { nodesToDiagnose } from '../diagnose/clues/clues.ts';
 import { type AnswerVerdict, namedFault, readAnswer } from '../diagnose/facts/answer.ts';
 import { unreadFailure } from '../diagnose/facts/readable.ts';
 import { DEFAULT_SLOW_MS } from '../diagnose/health/check-verdict.ts';
@@ -333,7 +333,7 @@ export const pollTasks = ({
       rhythm ? id : `${id} ${kind} ${where}`;
     const added = now.causes.filter((cause) => !faults.has(keyOf(cause)));
     faults = new Set(now.causes.map(keyOf));
-    for (const node of sampleNodesOf(added, now)) fire(node, 'fault');
+    for (const node of nodesToDiagnose(added, now)) fire(node, 'fault');
     for (const node of unjudged) if (now.facts.units.has(node) && unjudged.delete(node)) askPending(node);
   };
 

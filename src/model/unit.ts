@@ -58,7 +58,7 @@ export const isUp = (unit: Active | undefined): boolean =>
 /** The unit starts, or is between two tries. */
 export const isActivating = (unit: Active | undefined): boolean => unit?.active === 'activating';
 
-export const isBetweenTries = (unit: Active | undefined): boolean =>
+export const isInRestartDelay = (unit: Active | undefined): boolean =>
   unit !== undefined && phaseOf(unit) === 'between-tries';
 
 export const isStopping = (unit: Active | undefined): boolean => unit?.active === 'deactivating';
@@ -234,7 +234,7 @@ export const isCrashing = ({ active, crashes }: UnitFacts): boolean =>
 
 /** The unit starts once more, after it has failed repeatedly. */
 export const isRetrying = (unit: UnitFacts): boolean =>
-  unit.active === 'activating' && !isBetweenTries(unit) && isLooping(unit);
+  unit.active === 'activating' && !isInRestartDelay(unit) && isLooping(unit);
 
 /** The unit failed repeatedly, and its next attempt waits for the units in After=, which may fail as well. */
 export const isHeldBetweenTries = (unit: UnitFacts): boolean =>
@@ -244,7 +244,7 @@ export const isHeldBetweenTries = (unit: UnitFacts): boolean =>
 export const isFailing = (unit: UnitFacts): boolean =>
   unit.active === 'failed' ||
   isCrashing(unit) ||
-  isBetweenTries(unit) ||
+  isInRestartDelay(unit) ||
   isRetrying(unit) ||
   isHeldBetweenTries(unit);
 

@@ -226,7 +226,9 @@ const deskWith = (
 export const untilConnected = async (session: ProcessSession, link = 'ssh up'): Promise<void> => {
   await session.press('2');
   // The bar of memory comes from the same answer as the states of the units.
-  await session.until((text) => nodes.every((node) => new RegExp(`${node} .* (?:${link}) .*\\d %`).test(text)));
+  await session.until((text) =>
+    nodes.every((node) => new RegExp(`${node} .* (?:${link}) .*\\d %`).test(text)),
+  );
   await session.press('1');
 };
 

@@ -14,7 +14,7 @@ import type { NodeUnits } from '../../model/observation.ts';
 import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
 import { serviceByUnit, stepByName } from '../../model/topology/graph.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
-import { isBetweenTries, isInactive, isRunning, isStartDone, unitIn } from '../../model/unit.ts';
+import { isInactive, isInRestartDelay, isRunning, isStartDone, unitIn } from '../../model/unit.ts';
 import { type RecoveryStatus, recoveryStatusOf } from './recovery-status.ts';
 import { isNewRun, runStatus } from './unit-run.ts';
 
@@ -86,7 +86,7 @@ const progressOf = (
       // A unit that failed because it started too early may succeed when systemd tries again.
       const why = resultText(run.unit) || run.unit.active;
       if (isInactive(run.unit)) return missing('stopped again', true);
-      return isBetweenTries(run.unit) ? missing(`${why}, tried again`) : missing(`failed, ${why}`, true);
+      return isInRestartDelay(run.unit) ? missing(`${why}, tried again`) : missing(`failed, ${why}`, true);
     }
     case 'done': {
       const service = serviceByUnit(topology, unit);

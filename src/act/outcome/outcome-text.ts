@@ -12,7 +12,7 @@ import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { formatAge, formatElapsed, plural, sentenceList } from '../../model/text/durations.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
-import { hasFailed, isBetweenTries } from '../../model/unit.ts';
+import { hasFailed, isInRestartDelay } from '../../model/unit.ts';
 
 type FailedCommand = {
   readonly plan: Plan;
@@ -145,7 +145,7 @@ export const runFailedText = (
 ): string => {
   const why = resultText(unit) || unit.active;
   const nextMs = nextTryMs(unit, snapshot, nowMs);
-  const again = isBetweenTries(unit)
+  const again = isInRestartDelay(unit)
     ? `systemd tries again${nextMs === undefined ? '' : `, next in ${nextMs / 1000} s`}`
     : 'systemd does not try again';
   return `failed: ${why} after ${formatElapsed(tookMs)}; ${again}`;

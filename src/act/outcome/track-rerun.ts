@@ -1,7 +1,7 @@
 /** Tracks a unit whose job was handed to systemd: waits for its new run and then for the result. */
 
 import { deadUnits } from '../../diagnose/health/units-to-start.ts';
-import { hearsLog, lastMessages, type Runs } from '../../diagnose/logs/runs.ts';
+import { isJournalLive, lastMessages, type Runs } from '../../diagnose/logs/runs.ts';
 import type { Plan } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { isHandedOver } from '../../model/actions/verbs.ts';
@@ -112,7 +112,7 @@ const runOf = ({ unit, invocation }: UnitFacts): Runs =>
   new Map(invocation === undefined ? [] : [[unit, invocation]]);
 
 const isLogDue = (facts: ClusterFacts, { target }: Plan, unit: UnitFacts): boolean =>
-  hearsLog(facts, target.node) && lastMessages(facts, target.node, runOf(unit)) === undefined;
+  isJournalLive(facts, target.node) && lastMessages(facts, target.node, runOf(unit)) === undefined;
 
 /** Waits until the job has led to a new run and that run has ended. */
 const trackRun = async (options: RunnerOptions, tracked: Tracking): Promise<RunEnd | 'cancelled'> => {

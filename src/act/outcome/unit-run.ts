@@ -13,9 +13,9 @@ import {
   hasJob,
   hasSucceeded,
   isActivating,
-  isBetweenTries,
   isEnabled,
   isInactive,
+  isInRestartDelay,
   isMissing,
   isOutOfService,
   isStartDone,
@@ -60,7 +60,7 @@ export const isNewRun = (unit: UnitFacts, invocationBefore: string | undefined):
  */
 export const runEnd = (unit: UnitFacts, ends: boolean): 'up' | 'done' | 'failed' | 'stopped' | 'moving' => {
   if (isUp(unit)) return 'up';
-  if (hasFailed(unit) || isBetweenTries(unit)) return 'failed';
+  if (hasFailed(unit) || isInRestartDelay(unit)) return 'failed';
   if (!isInactive(unit)) return 'moving';
   return (ends && hasSucceeded(unit)) || isStartDone(unit) ? 'done' : 'stopped';
 };
@@ -74,7 +74,7 @@ export const runStatus = (facts: ClusterFacts, run: TrackedRun): RunStatus => {
   }
   const isNew = isNewRun(unit, run.invocationBefore);
   if (hasJob(unit)) {
-    const isRunning = isNew && isActivating(unit) && !isBetweenTries(unit);
+    const isRunning = isNew && isActivating(unit) && !isInRestartDelay(unit);
     return { kind: 'open', words: isRunning ? 'runs' : 'queued by systemd', unit };
   }
   if (isNew) {

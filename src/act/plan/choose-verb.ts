@@ -30,7 +30,8 @@ const betterVerb = (cluster: Cluster, asked: Verb, target: ActionTarget): Chosen
   }
   if (unit === undefined || !(isJob || awaitsAutoRestart(unit))) return undefined;
   // A rerun stops its unit and restarts those that require it, and a start must interrupt nothing.
-  if (isUp(unit) || askGuard(cluster, { verb: 'rerun', target }).affected.takesAlong.length > 0) return undefined;
+  if (isUp(unit) || askGuard(cluster, { verb: 'rerun', target }).affected.takesAlong.length > 0)
+    return undefined;
   return isJob ? ONE_SHOT : RETRIED;
 };
 

@@ -12,13 +12,13 @@ import {
   hasFailed,
   hasJob,
   isActivating,
-  isBetweenTries,
   isDisabled,
   isDownForGood,
   isEnabled,
   isFailing,
   isIdle,
   isInactive,
+  isInRestartDelay,
   isOnCall,
   isRecurring,
   isRunning,
@@ -33,7 +33,7 @@ const workInstead = (what: string): string => `${what} does its work and ends: a
 
 const mayStart = (unit: UnitFacts, what: string, isStep: boolean): true | string => {
   if (isRecurring(unit)) return workInstead(what);
-  if (isBetweenTries(unit) || (isInactive(unit) && awaitsAutoRestart(unit))) {
+  if (isInRestartDelay(unit) || (isInactive(unit) && awaitsAutoRestart(unit))) {
     return `systemd will start ${what} again: a restart starts it now`;
   }
   switch (phaseOf(unit)) {

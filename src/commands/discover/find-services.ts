@@ -48,7 +48,7 @@ type Cluster = {
 /** Yields what was found so far. Ends without anything when no node can be asked. */
 async function* findServices(
   cluster: Cluster,
-  options: Pick<DiscoverOptions, 'rounds' | 'watchMs' | 'isCalmFor'>,
+  options: Pick<DiscoverOptions, 'rounds' | 'watchMs' | 'isQuietFor'>,
   { clock, random, stopped }: Pick<CommandContext, 'clock' | 'random' | 'stopped'>,
 ): AsyncGenerator<DiscoveryResult> {
   const { knownRoutes } = cluster;
@@ -171,11 +171,11 @@ export const showAsFound = (load: LoadWith, context: CommandContext): Follow => 
 
   /** Returns false when no node could be asked. */
   const watch = async (app: App): Promise<boolean> => {
-    const isCalmFor = (node: NodeName, ms: number) =>
+    const isQuietFor = (node: NodeName, ms: number) =>
       hasNoSignalSince(app.signalFeed(node), context.clock.monotonic() - ms);
     const rest = findServices(
       app,
-      { rounds: ROUNDS.console, watchMs: WATCH_MS, isCalmFor },
+      { rounds: ROUNDS.console, watchMs: WATCH_MS, isQuietFor },
       { ...context, stopped },
     );
     const { done, value } = await rest.next();

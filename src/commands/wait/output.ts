@@ -119,7 +119,7 @@ export const textWriter = (options: WriterOptions): WaitWriter => {
 
 const itemJson = (item: WaitItem) => ({
   ...pick(item, 'what', 'node', 'name', 'unit', 'state', 'words', 'elapsedMs'),
-  documentedMs: item.expectedMs,
+  expectedMs: item.expectedMs,
 });
 
 /** Lines for programs, as described in docs/wait.md. */

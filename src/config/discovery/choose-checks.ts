@@ -90,7 +90,7 @@ const hasSamples = (check: WrittenCheck, { answer }: ProbeResult): boolean =>
  * It passes or fails as this check does, or tells at least its role, as a member without a leader does. Of
  * several checks to a program with a protocol of its own, only the expected answer shows the right one.
  */
-const isTelling = (check: WrittenCheck, result: ProbeResult): boolean =>
+const identifiesProgram = (check: WrittenCheck, result: ProbeResult): boolean =>
   result.ok ||
   (check.kind !== 'line' &&
     (hasSamples(check, result) ||
@@ -121,7 +121,7 @@ const knownCheck = async (
   for (const port of ordered) {
     for (const variant of withTwin({ ...check, port })) {
       const result = await ask(variant);
-      if (!isTelling(variant, result)) continue;
+      if (!identifiesProgram(variant, result)) continue;
       if (await isBlank(variant, result, ask)) break;
       if (!isRedirecting(result)) return [variant];
       redirecting ??= variant;

@@ -49,7 +49,7 @@ export type DiscoverOptions = {
   /** How often to look for anything new afterwards, ms; without it, the search ends. */
   readonly watchMs?: number;
   /** Whether the node's systemd has signalled nothing for so many ms. Such a node is asked for news less often. */
-  readonly isCalmFor?: (node: NodeName, ms: number) => boolean;
+  readonly isQuietFor?: (node: NodeName, ms: number) => boolean;
 };
 
 /** Connecting included; some hosts have hundreds of units. */
@@ -67,7 +67,7 @@ const CLOSED_ROUNDS = 5;
 const REFUSED_LOOKS = 30;
 
 /** A program may open a port without a signal of systemd. So even a calm node is asked at one of so many looks. */
-const CALM_LOOKS = 6;
+const SEARCHES_PER_QUIET_NODE = 6;
 
 /** Undefined if the node gave no whole answer. `isShared`: false for a command that takes its time. */
 const answerOf = async <T>(
@@ -93,12 +93,12 @@ const shapeOf = ({ draft: { services, minor = [] }, checks, silent }: DiscoveryR
   minor.map(({ name, nodes }) => [name, nodes]),
   silent,
   [...checks],
-  services.map(({ name, unit, ports, needs, needsHere, mayCall, isApart }) => [
+  services.map(({ name, unit, ports, needs, sameNodeNeeds, mayCall, isApart }) => [
     name,
     unit.active,
     [...ports],
     [...needs.keys()].toSorted(),
-    needsHere?.toSorted(),
+    sameNodeNeeds?.toSorted(),
     mayCall,
     isApart,
   ]),
@@ -302,7 +302,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
   };
   const isAsBefore = (node: NodeName, ms: number): boolean => {
     const { now, seen } = running.get(node) ?? {};
-    return seen !== undefined && now?.isSubsetOf(seen) === true && options.isCalmFor?.(node, ms) === true;
+    return seen !== undefined && now?.isSubsetOf(seen) === true && options.isQuietFor?.(node, ms) === true;
   };
   /** `drafted`: the nodes that the last round has taken into account. */
   const waitForNews = async (everyMs: number, drafted: ReadonlySet<NodeName>): Promise<void> => {
@@ -313,7 +313,8 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
       askMissingAgain();
       const looking = present().map(async (one) => {
         if (!drafted.has(one.node)) hasNews = true;
-        else if (looks % CALM_LOOKS === 0 || !isAsBefore(one.node, 2 * everyMs)) await lookAgain(one);
+        else if (looks % SEARCHES_PER_QUIET_NODE === 0 || !isAsBefore(one.node, 2 * everyMs))
+          await lookAgain(one);
       });
       await Promise.all(looking);
     }

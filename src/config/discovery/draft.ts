@@ -42,7 +42,7 @@ export type DraftService = {
   /** How many connections were seen to each service that it needs. */
   readonly needs: ReadonlyMap<string, number>;
   /** Those of `needs` that it reaches only over the loopback address. */
-  readonly needsHere?: readonly string[];
+  readonly sameNodeNeeds?: readonly string[];
   /** The services to which closed connections led that were probably its own. */
   readonly mayCall?: readonly string[];
   /** The ports on which its members are connected to each other. */
@@ -434,7 +434,7 @@ export const draftOf = (
       ports: new Map(ports),
       localPorts: localPortsOf(found.flatMap(({ sockets }) => listenersOf(id, sockets))),
       needs: new Map(needs),
-      needsHere: named(ties.needs.get(id)?.keys() ?? [], (tie) => !ties.remote.has(tie)),
+      sameNodeNeeds: named(ties.needs.get(id)?.keys() ?? [], (tie) => !ties.remote.has(tie)),
       mayCall: named(ties.guessed.size > 0 ? names.keys() : [], (tie) => ties.guessed.has(tie)),
       peerPorts: [...(ties.peerPorts.get(id) ?? [])].toSorted((a, b) => a - b),
       isApart: isApart(id, found, ties),

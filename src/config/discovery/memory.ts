@@ -132,7 +132,7 @@ const withPorts = (found: DiscoveryResult, service: DraftService, old: Remembere
 };
 
 /** The kernel accepts connections for a program that hangs, so only its port was found instead of this page. */
-const isLostPage = ({ kind, port }: WrittenCheck, now: readonly ChosenCheck[]): boolean => {
+const isDowngradedHttpCheck = ({ kind, port }: WrittenCheck, now: readonly ChosenCheck[]): boolean => {
   const here = now.filter(({ check }) => check.port === port);
   const isPortOnly = here.length > 0 && here.every((one) => one.check.kind === 'tcp' && !one.isUntrusted);
   return isPortOnly && (kind === 'http' || kind === 'https');
@@ -165,7 +165,7 @@ export const withMemory = (
     .map((one) => ({ ...one, nodes: elsewhere(one.id) }))
     .filter(({ id, nodes }) => !names.has(id) && nodes.length > 0);
   const both = all.map((service): readonly [DraftService, Remembered] => {
-    const { id, name, unit, known, needs, needsHere = [] } = service;
+    const { id, name, unit, known, needs, sameNodeNeeds = [] } = service;
     const old = before.get(id);
     const ports = old === undefined ? service.ports : withPorts(found, service, old);
     const running = [...service.ports.keys()].filter((node) => runsOn(found, service, node)).length;
@@ -176,7 +176,7 @@ export const withMemory = (
     const peerPorts = isWhole || service.peerPorts.length > 0 ? service.peerPorts : (old?.peerPorts ?? []);
     const chosen = checks.get(name) ?? [];
     const isDown = running === 0 || hasNoListener(found, service);
-    const kept = old?.checks.filter(({ check }) => isDown || isLostPage(check, chosen)) ?? [];
+    const kept = old?.checks.filter(({ check }) => isDown || isDowngradedHttpCheck(check, chosen)) ?? [];
     if (kept.length > 0 || (old !== undefined && running === 0))
       checks.set(name, withChecks(chosen, service, kept));
     const seen = all.filter((other) => needs.has(other.name));
@@ -191,7 +191,7 @@ export const withMemory = (
         ...service,
         ...{ ports, isApart, areAlone, peerPorts },
         needs: new Map([...needs, ...added.map((one) => [nameOf(one), 0] as const)]),
-        needsHere: [...needsHere, ...added.filter(({ isHere }) => isHere).map(nameOf)],
+        sameNodeNeeds: [...sameNodeNeeds, ...added.filter(({ isHere }) => isHere).map(nameOf)],
       },
       {
         ...{
@@ -211,7 +211,7 @@ export const withMemory = (
           ...elsewhere(id),
         ],
         needs: [
-          ...seen.map((one) => ({ id: one.id, isHere: needsHere.includes(one.name), seenMs: nowMs })),
+          ...seen.map((one) => ({ id: one.id, isHere: sameNodeNeeds.includes(one.name), seenMs: nowMs })),
           ...added,
           ...unseen.filter((one) => unwatched.some((other) => other.id === one.id)),
         ],

@@ -31,8 +31,8 @@ const ofSoftware: Source = (service, all) =>
     return fitting.map(({ name }) => found(name, 'usual for this software', sameNode, isGuess));
   });
 
-const seen: Source = ({ needs, needsHere }) =>
-  [...needs].map(([name, count]) => found(name, `connections seen: ${count}`, needsHere?.includes(name)));
+const seen: Source = ({ needs, sameNodeNeeds }) =>
+  [...needs].map(([name, count]) => found(name, `connections seen: ${count}`, sameNodeNeeds?.includes(name)));
 
 /** A unit that is reached over a socket in the file system shows in nothing else: only root sees who has that open. */
 const ordered: Source = (service, all) =>

@@ -4,12 +4,12 @@ import type { Journal } from './journal.ts';
 import {
   type ActiveState,
   become,
+  consumeStartLimit,
   exitName,
-  isPolite,
+  isCleanSignal,
   type ProcessStep,
   type SubState,
   signalName,
-  takeStart,
   type Unit,
 } from './unit-state.ts';
 import type { UnitDefinition } from './units.ts';
@@ -68,7 +68,7 @@ export class ServiceMachine {
     const { programs, random, events } = this.#options;
     const now = this.#options.nowMs();
     const { name, type, kind, timeoutStartMs } = unit.definition;
-    if (!takeStart(unit, now)) {
+    if (!consumeStartLimit(unit, now)) {
       this.note(unit, 4, `${name}: Start request repeated too quickly.`);
       if (unit.result === 'success') unit.result = 'start-limit-hit';
       this.#fail(unit, undefined);
@@ -156,7 +156,7 @@ export class ServiceMachine {
     unit.timeoutAtMs = undefined;
     const signal = end.kind === 'timeout' ? 15 : end.kind === 'signal' ? end.signal : 0;
     unit.exit = end.kind === 'exit' ? { how: 1, status: end.code } : { how: 2, status: signal };
-    if (end.kind === 'exit' ? end.code === 0 : end.kind === 'signal' && isPolite(signal)) {
+    if (end.kind === 'exit' ? end.code === 0 : end.kind === 'signal' && isCleanSignal(signal)) {
       this.#endedWell(unit, end.kind === 'exit');
       return;
     }

@@ -125,7 +125,7 @@ export const become = (unit: Unit, active: ActiveState, sub: SubState, nowMs: nu
 /**
  * Counts a start against systemd's rate limit, whose window opens with the first start. False: the start is refused.
  */
-export const takeStart = (unit: Unit, nowMs: number): boolean => {
+export const consumeStartLimit = (unit: Unit, nowMs: number): boolean => {
   if (unit.definition.kind === 'target') return true;
   if (unit.starts === 0 || nowMs > unit.startsBeganMs + START_LIMIT_INTERVAL_MS) {
     unit.startsBeganMs = nowMs;
@@ -157,7 +157,7 @@ const EXIT_NAMES: ReadonlyMap<number, string> = new Map([
 export const exitName = (code: number): string => EXIT_NAMES.get(code) ?? 'n/a';
 
 /** Signals that systemd counts as a clean end of a service: HUP, INT, PIPE, TERM. */
-export const isPolite = (signal: number): boolean => [1, 2, 13, 15].includes(signal);
+export const isCleanSignal = (signal: number): boolean => [1, 2, 13, 15].includes(signal);
 
 const SIGNAL_NAMES: ReadonlyMap<number, string> = new Map([
   [1, 'HUP'],

@@ -37,7 +37,7 @@ const choose = ({ nodes, services }: RootCause, { instances }: Cluster): readonl
 const chosen = new WeakMap<Cluster, Map<RootCause, readonly NodeName[]>>();
 
 /** Some nodes of each cause, and some on which its services work. What only starts is no fault. */
-export const sampleNodesOf = (causes: readonly RootCause[], cluster: Cluster): ReadonlySet<NodeName> => {
+export const nodesToDiagnose = (causes: readonly RootCause[], cluster: Cluster): ReadonlySet<NodeName> => {
   const known = chosen.get(cluster) ?? new Map<RootCause, readonly NodeName[]>();
   chosen.set(cluster, known);
   for (const cause of causes)

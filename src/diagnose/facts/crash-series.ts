@@ -9,8 +9,8 @@ import {
   awaitsAutoRestart,
   endOf,
   hasFailed,
-  isBetweenTries,
   isIdle,
+  isInRestartDelay,
   isUp,
   RESTARTS_TO_LOOP,
 } from '../../model/unit.ts';
@@ -44,8 +44,8 @@ const continuedSeries = (unit: UnitFacts, known: UnitFacts): CrashSeries | undef
   const isNewRun = unit.invocation !== known.invocation;
   // systemd counts its own restarts only. systemd 252 keeps the count after a manual restart, 257 resets it.
   if (isNewRun && restarts <= (series?.restarts ?? known.restarts ?? 0)) return undefined;
-  const isCrash = (isNewRun || isBetweenTries(unit)) && activeExitMs !== undefined;
-  const end = isBetweenTries(unit) ? endOf(unit) : series?.end;
+  const isCrash = (isNewRun || isInRestartDelay(unit)) && activeExitMs !== undefined;
+  const end = isInRestartDelay(unit) ? endOf(unit) : series?.end;
   const counted = isNewRun ? restarts : (series?.restarts ?? known.restarts ?? 0);
   if (!isCrash || activeExitMs === series?.lastMs) return series && { ...series, restarts: counted, end };
   const isApart = series === undefined || activeExitMs - series.lastMs > APART_MS;

@@ -71,7 +71,7 @@ export const failedStarts = (facts: ClusterFacts, members: readonly Member[]): r
   });
 
 /** Why the next start of a running member will fail; usually undefined. `members`: all instances of its service. */
-export const nextStartFault = (
+export const predictedStartFailure = (
   facts: ClusterFacts,
   member: Member,
   members: readonly Member[],
@@ -107,7 +107,7 @@ export const withNextStart = <T extends Member>(members: readonly T[], facts: Cl
     const isLeftOut =
       member.reason === undefined && !isManaged && unit && isUp(unit) && missesBoot(facts, node, unit);
     const reason: Reason | undefined =
-      nextStartFault(facts, member, members, failed) ??
+      predictedStartFailure(facts, member, members, failed) ??
       (isLeftOut ? { kind: 'unit-note', how: 'disabled' } : undefined);
     return reason === undefined ? member : { ...member, reason };
   });

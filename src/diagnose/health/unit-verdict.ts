@@ -9,12 +9,12 @@ import {
   elapsedOnNode,
   endOf,
   hasFailed,
-  isBetweenTries,
   isBootOver,
   isCrashing,
   isDisabled,
   isHeldBetweenTries,
   isIdle,
+  isInRestartDelay,
   isOnCall,
   isRecurring,
   isReported,
@@ -139,7 +139,7 @@ export const nextTryMs = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): 
 
 /** Why a unit is failing: "exit 3, 5 restarts, next in 7 s". */
 export const failureOf = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): ReasonOf<'failed'> => {
-  const isWaiting = isBetweenTries(unit);
+  const isWaiting = isInRestartDelay(unit);
   const common = {
     kind: 'failed',
     end: endOf(unit),
@@ -177,14 +177,14 @@ const activating = (
   nowMs: number,
 ): UnitVerdict | undefined => {
   // It is at work, which says nothing yet of how that ends.
-  if (isRecurring(unit) && !isBetweenTries(unit)) {
+  if (isRecurring(unit) && !isInRestartDelay(unit)) {
     // It may hang, or honestly take that long.
     if (isOverrun(unit, snapshot, nowMs))
       return { verdict: 'degraded', reason: { kind: 'overrun' }, waiting: false, explainable: false };
     return unit.failedRun && down({ kind: 'failed', state: 'failed', end: unit.failedRun, restarts: 0 });
   }
   const failure = failureOf(unit, snapshot, nowMs);
-  if (isBetweenTries(unit)) return down(failure);
+  if (isInRestartDelay(unit)) return down(failure);
   const elapsedMs = elapsedOnNode(snapshot, unit.inactiveExitMs, nowMs);
   return isRetrying(unit)
     ? down({ ...failure, ...startOf(service, elapsedMs) })
@@ -264,6 +264,6 @@ export const contradiction = (unit: UnitFacts): Reason | undefined => {
   const fault = loadFault(unit);
   if (fault !== undefined) return { kind: 'contradicted', unit: fault.kind };
   if (hasFailed(unit)) return { kind: 'contradicted', unit: 'failed' };
-  if (isBetweenTries(unit)) return { kind: 'contradicted', unit: 'restarting' };
+  if (isInRestartDelay(unit)) return { kind: 'contradicted', unit: 'restarting' };
   return isIdle(unit) ? { kind: 'contradicted', unit: 'stopped' } : undefined;
 };

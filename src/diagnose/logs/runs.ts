@@ -10,7 +10,7 @@ import {
   hasTimedOut,
   hitStartLimit,
   isActivating,
-  isBetweenTries,
+  isInRestartDelay,
 } from '../../model/unit.ts';
 import { WARNING } from './model.ts';
 
@@ -43,7 +43,7 @@ export const failedRun = (unit: UnitFacts, lines: readonly LogLine[]): string | 
   const before = lines.findLast(
     ({ invocation }) => invocation !== undefined && invocation !== newest,
   )?.invocation;
-  if (isActivating(unit) && !isBetweenTries(unit)) return before;
+  if (isActivating(unit) && !isInRestartDelay(unit)) return before;
   const hasEnd = (run: string | undefined): boolean =>
     lines.some(
       ({ from, invocation, priority }) =>
@@ -105,5 +105,5 @@ export const lastMessages = (facts: ClusterFacts, node: NodeName, runs: Runs): s
   runLog(facts, node, runs).findLast((line) => line.from === 'unit')?.text;
 
 /** True while the node pushes its journal lines. */
-export const hearsLog = (facts: ClusterFacts, node: NodeName): boolean =>
+export const isJournalLive = (facts: ClusterFacts, node: NodeName): boolean =>
   facts.pushed.get(node)?.feeds.journal?.state === 'live';

@@ -14,8 +14,8 @@ import { listNodes } from '../../model/text/name-lists.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isBetweenTries, isUp, skippedBy, unitIn } from '../../model/unit.ts';
-import { failedStarts, nextStartFault } from '../health/next-start.ts';
+import { isInRestartDelay, isUp, skippedBy, unitIn } from '../../model/unit.ts';
+import { failedStarts, predictedStartFailure } from '../health/next-start.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { reasonText } from '../reasons/text.ts';
 import { restartWarning } from '../reasons/units.ts';
@@ -25,7 +25,7 @@ export const staysDownFor = (cluster: Cluster, node: NodeName, unit: UnitName): 
   const service = serviceByUnit(topologyAt(cluster, node), unit);
   const members = service === undefined ? [] : membersOf(cluster, service.name);
   const own = members.find((one) => one.node === node);
-  return own && nextStartFault(cluster.facts, own, members);
+  return own && predictedStartFailure(cluster.facts, own, members);
 };
 
 /** What the next start or boot of a healthy instance would meet; usually undefined. */
@@ -41,7 +41,7 @@ export const peersWarning = ({ services, nodes }: RootCause, cluster: Cluster): 
     const members = membersOf(cluster, name);
     const failed = failedStarts(cluster.facts, members);
     const next = members.flatMap((one) => {
-      const fault = nextStartFault(cluster.facts, one, members, failed);
+      const fault = predictedStartFailure(cluster.facts, one, members, failed);
       return fault?.peer !== undefined && nodes.includes(fault.peer) ? [{ node: one.node, fault }] : [];
     });
     if (next[0] !== undefined)
@@ -129,7 +129,7 @@ const limitWarning = (plan: Plan, facts: ClusterFacts, nowMs: number): string | 
   return undefined;
 };
 
-export const startLimitDoubt = (
+export const startLimitWarning = (
   plans: readonly Plan[],
   facts: ClusterFacts,
   nowMs: number,
@@ -148,7 +148,7 @@ const startsWithin = (
   const known = starts.filter((atMs) => atMs > nowMs - withinMs).length;
   const isRecent = crashes?.firstMs !== undefined && monotonicMs - crashes.firstMs < withinMs;
   // After each of these crashes, systemd has started it again; after the last one, it is about to.
-  return Math.max(known, isRecent ? crashes.count - (isBetweenTries(unit) ? 1 : 0) : 0);
+  return Math.max(known, isRecent ? crashes.count - (isInRestartDelay(unit) ? 1 : 0) : 0);
 };
 
 /** "4 starts in 5 m, 5 are allowed: …" for a unit with at most one start left; undefined for others, and for stopped ones. */
@@ -160,7 +160,7 @@ export const lastStartNote = (
 ): string | undefined => {
   const limit = facts.relations.get(node)?.find((one) => one.unit === unit.unit)?.startLimit;
   const snapshot = facts.units.get(node);
-  const isTried = isUp(unit) || isBetweenTries(unit);
+  const isTried = isUp(unit) || isInRestartDelay(unit);
   if (limit === undefined || snapshot === undefined || !isTried) return undefined;
   const starts = facts.starts.get(node)?.get(unit.unit) ?? [];
   const count = startsWithin(unit, snapshot, limit, starts, nowMs);

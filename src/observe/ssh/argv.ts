@@ -53,7 +53,7 @@ export const NO_SESSION_PROOF = `${NO_MASTER_WORDS} ${randomUUID()}`;
 export const SETTINGS_OF_8_7 = ['ForkAfterAuthentication=no', 'StdinNull=no', 'LogVerbose=none'] as const;
 
 /** Printed on stderr in place of a prompt that nobody could have answered. */
-export const ASKED_WORDS = 'plasmatop: the ProxyCommand asks a question';
+export const PROMPT_MARKER = 'plasmatop: the ProxyCommand asks a question';
 
 /** The settings of a destination, as arguments of `ssh`. */
 export const destinationArgv = ({ configFile, user, options = [] }: Destination): string[] => [

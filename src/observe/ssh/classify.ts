@@ -1,7 +1,7 @@
 /** Classifies a failure from the stderr of the OpenSSH client and suggests a remedy. Pure. */
 import type { SshFailure, SshFailureKind } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { ASKED_WORDS, NO_SESSION_PROOF, type SshEndpoint } from './argv.ts';
+import { NO_SESSION_PROOF, PROMPT_MARKER, type SshEndpoint } from './argv.ts';
 
 type Rule = {
   readonly kind: SshFailureKind;
@@ -43,7 +43,7 @@ const RULES: readonly Rule[] = [
   {
     // No key is among the ways that are left.
     kind: 'asks',
-    says: new RegExp(`Permission denied \\((?:keyboard-interactive|password|,)+\\)|^${ASKED_WORDS}$`, 'u'),
+    says: new RegExp(`Permission denied \\((?:keyboard-interactive|password|,)+\\)|^${PROMPT_MARKER}$`, 'u'),
     remedy: 'it wants a code or a password: the console asks for it at its start, and with its key "log in"',
   },
   {

@@ -45,7 +45,7 @@ export type ConnectionOptions = {
   /** Aborted when the console closes. */
   readonly closing: AbortSignal;
   /** Called when the journal or the signals are given up because sshd allows too few sessions. */
-  readonly onFewSessions: () => void;
+  readonly onSessionLimit: () => void;
 };
 
 export const createConnection = ({
@@ -53,9 +53,9 @@ export const createConnection = ({
   endpoint,
   clock,
   closing,
-  onFewSessions,
+  onSessionLimit,
 }: ConnectionOptions): Connection => {
-  const sessionLimit = createSessionLimit(clock, onFewSessions);
+  const sessionLimit = createSessionLimit(clock, onSessionLimit);
   const processes = new Set<OpenProcess>();
 
   /** Starts a shell line and leaves it running until it ends, has to give way, or the connection is closed. */

@@ -57,7 +57,7 @@ export type LinksOptions = {
   readonly clock: Clock;
   readonly onState: (node: NodeName, state: LinkState) => void;
   /** Called when a node's journal or signals are given up because its sshd allows too few sessions. */
-  readonly onFewSessions?: (node: NodeName) => void;
+  readonly onSessionLimit?: (node: NodeName) => void;
 };
 
 export type Preflight = {
@@ -110,7 +110,7 @@ export const createLinks = ({
   runtimeDir,
   clock,
   onState,
-  onFewSessions,
+  onSessionLimit,
 }: LinksOptions): Links => {
   const cold = new PQueue({ concurrency: COLD_CONNECTS });
   const limit: LoginDeps['limit'] = (start, isThere) => void cold.add(start, { priority: isThere ? 1 : 0 });
@@ -182,7 +182,7 @@ export const createLinks = ({
       maxChannels: ssh.maxChannels ?? MAX_CHANNELS,
       limit,
       clock,
-      onFewSessions: () => onFewSessions?.(name),
+      onSessionLimit: () => onSessionLimit?.(name),
       // State changes of a removed node are ignored.
       onState: (state) => {
         if (links.get(name) === link) onState(name, state);

@@ -6,7 +6,7 @@
 import { access, constants, writeFile } from 'node:fs/promises';
 import type { Clock } from '../../lib/clock.ts';
 import type { SshFailure } from '../../model/observation.ts';
-import { ASKED_WORDS, type Destination, proxyThrough, type SshEndpoint } from './argv.ts';
+import { type Destination, PROMPT_MARKER, proxyThrough, type SshEndpoint } from './argv.ts';
 import { atJump } from './classify.ts';
 import { CLOSING, NO_MASTER } from './connection.ts';
 import { type EffectiveSsh, effectiveSsh, hasOwnMaster } from './effective.ts';
@@ -101,9 +101,9 @@ const LOOP: SshFailure = {
 };
 
 /** Stands in for the person whom an ssh within a ProxyCommand would ask, and ends that ssh before it answers. */
-const NO_PERSON = `#!/bin/sh
+const ASKPASS_STUB = `#!/bin/sh
 [ "$SSH_ASKPASS_PROMPT" != none ] || exit 0
-echo "${ASKED_WORDS}" >&2
+echo "${PROMPT_MARKER}" >&2
 kill "$PPID"
 `;
 
@@ -117,7 +117,7 @@ const NO_ASKPASS: SshFailure = {
 const withoutPrompts = async (to: SshEndpoint, command: string): Promise<SshEndpoint | undefined> => {
   const askpass = `${to.controlPath}.ask`;
   try {
-    await writeFile(askpass, NO_PERSON, { mode: 0o700 });
+    await writeFile(askpass, ASKPASS_STUB, { mode: 0o700 });
     await access(askpass, constants.X_OK);
   } catch {
     return undefined;
@@ -147,7 +147,7 @@ export const createJumps = ({ endpointFor, clock }: JumpsOptions): Jumps => {
       },
       limit: (start) => void start(),
       clock,
-      onFewSessions: () => {},
+      onSessionLimit: () => {},
       onState: ({ state }) => {
         if (state === 'connecting') return;
         for (const wake of waiting.get(login) ?? []) wake();

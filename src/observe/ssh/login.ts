@@ -55,11 +55,11 @@ export type LoginDeps = {
   readonly clock: Clock;
   readonly onState: (state: LinkState) => void;
   /** Called when the journal or the signals are given up because sshd allows too few sessions. */
-  readonly onFewSessions: () => void;
+  readonly onSessionLimit: () => void;
 };
 
 export const createLogin = (deps: LoginDeps): Login => {
-  const { clock, onFewSessions } = deps;
+  const { clock, onSessionLimit } = deps;
   const closing = new AbortController();
   let state: LinkState = { state: 'none' };
   let connection: Connection | undefined;
@@ -92,7 +92,7 @@ export const createLogin = (deps: LoginDeps): Login => {
   };
 
   const adopt = (master: Master, endpoint: SshEndpoint): LinkState => {
-    const current = createConnection({ master, endpoint, clock, onFewSessions, closing: closing.signal });
+    const current = createConnection({ master, endpoint, clock, onSessionLimit, closing: closing.signal });
     connection = current;
     wasUp = true;
     problem = undefined;

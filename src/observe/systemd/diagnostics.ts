@@ -1,6 +1,6 @@
 /** Asks a node for the tasks, open files, sockets and routes of its failing instances. It needs no rights, and knows no program by its name. */
 import { isIP } from 'node:net';
-import { sampleNodesOf } from '../../diagnose/clues/clues.ts';
+import { nodesToDiagnose } from '../../diagnose/clues/clues.ts';
 import {
   findingOf,
   hostNameOf,
@@ -193,7 +193,7 @@ export const createDiagnosticsCollector = (link: Link, node: NodeName, clock: Cl
     const isAsked =
       // A unit that fails has no cause while something else answers at its port.
       cluster.facts.units.get(node)?.units.some(isFailing) ||
-      sampleNodesOf(cluster.causes, cluster).has(node) ||
+      nodesToDiagnose(cluster.causes, cluster).has(node) ||
       // A finding can move the node into a cause that has enough sample nodes without it.
       answer?.instances.some(({ service }) => isExplained(instanceAt(cluster, { service, node })));
     const all = isAsked ? [...cluster.instances.values()].filter(needsDiagnostics) : [];

@@ -1,6 +1,6 @@
 /** Asks a node's journal what the units of a fault have logged since it began, and what they log while they are healthy. */
 
-import { sampleNodesOf } from '../../diagnose/clues/clues.ts';
+import { nodesToDiagnose } from '../../diagnose/clues/clues.ts';
 import { type AgedLine, sampleOf } from '../../diagnose/logs/new-lines.ts';
 import { isAgeUnknown } from '../../diagnose/reasons/cause-text.ts';
 import { hasSubject, instanceSubject } from '../../model/cause.ts';
@@ -43,7 +43,7 @@ export const askLogSamples = async (
   { atMs, ...how }: Pick<JournalQuery, 'sudo' | 'signal' | 'onUnreadable'> & { readonly atMs: number },
 ): Promise<readonly LogSample[] | undefined> => {
   const { node } = link;
-  const causes = cluster.causes.filter((cause) => sampleNodesOf([cause], cluster).has(node));
+  const causes = cluster.causes.filter((cause) => nodesToDiagnose([cause], cluster).has(node));
   const asked = [...new Set(causes.flatMap(({ services }) => services))]
     .flatMap((service) => {
       const instance = instanceAt(cluster, { service, node });

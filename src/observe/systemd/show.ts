@@ -213,7 +213,7 @@ export const parseShow = (text: string): UnitFacts[] => {
   return unitFactsIn(lines.slice(0, lines.lastIndexOf('') + 1));
 };
 
-type Singly =
+type PerUnitResult =
   /** The answer for each unit, empty for one that systemctl cannot show. */
   | { readonly ok: true; readonly answers: ReadonlyMap<UnitName, Lines>; readonly stderr: string }
   | { readonly ok: false; readonly failure: SshFailure };
@@ -227,7 +227,7 @@ export const askSingly = async (
   units: readonly UnitName[],
   commandFor: (unit: UnitName) => readonly string[],
   options: RunOptions,
-): Promise<Singly> => {
+): Promise<PerUnitResult> => {
   const { status, parts, ran } = await askParts(link, numberedParts(units.map(commandFor)), options);
   if (!ran.ok) return ran;
   if (status !== 'complete') {

@@ -4,7 +4,7 @@ import { untriedFiles } from '../../act/plan/hazards.ts';
 import { foreignActionTexts } from '../../act/plan/risk.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { saferThan } from '../../diagnose/next-steps/alternatives.ts';
-import { skippedText, startLimitDoubt, startWarning } from '../../diagnose/next-steps/start-warnings.ts';
+import { skippedText, startLimitWarning, startWarning } from '../../diagnose/next-steps/start-warnings.ts';
 import { leadersLabel } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
@@ -174,7 +174,7 @@ export const clearedLimitEntries = (plans: readonly Plan[], facts: ClusterFacts)
 
 /** Warns of a start limit that the account has no right to clear. */
 export const limitEntries = (plans: readonly Plan[], facts: ClusterFacts, nowMs: number): readonly Entry[] =>
-  plainWhen('limit', startLimitDoubt(plans, facts, nowMs), 'degraded');
+  plainWhen('limit', startLimitWarning(plans, facts, nowMs), 'degraded');
 
 /** Warns of units that systemd would not start now. `isNamed`: the node is said, too. */
 export const skipEntries = (plans: readonly Plan[], isNamed = false): readonly Entry[] =>

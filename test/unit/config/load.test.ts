@@ -218,6 +218,7 @@ describe('configured keys', () => {
       '3 keys.restrat: there is no command restrat whose key could be chosen / did you mean restart?',
       expect.stringMatching(/^4 keys\.copy: j is the key of move-down, too, in tree, nodes/u),
     ]);
+    expect(told('  plan-work: Z\n')).toEqual([expect.stringMatching(/it is now called maintenance$/u)]);
     expect(told('  copy: {}\n')).toEqual([expect.stringMatching(/^3 keys\.copy: "copy" is not a key/u)]);
     expect(told('  confirm: x\n')).toEqual([
       expect.stringMatching(/^3 keys\.confirm: there is no command confirm/u),

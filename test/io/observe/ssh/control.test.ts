@@ -56,7 +56,7 @@ const bench = (configFile: string, changes?: Partial<SshSettings>): Bench => {
     runtimeDir,
     clock: systemClock,
     onState: (_node, state) => states.push(state),
-    onFewSessions: () => {
+    onSessionLimit: () => {
       few += 1;
     },
   });

@@ -101,7 +101,7 @@ describe('JSON lines', () => {
       from: 'waiting',
       words: '0:07 of 0:15',
       elapsedMs: 7000,
-      documentedMs: 15_000,
+      expectedMs: 15_000,
     });
     const end = json.end({ outcome: 'timeout', afterMs: 600_000.4, missing: [starting] }, AT_MS);
     expect(end.split('\n')).toHaveLength(2);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { lastStartNote, startLimitDoubt } from '../../../../src/diagnose/next-steps/start-warnings.ts';
+import { lastStartNote, startLimitWarning } from '../../../../src/diagnose/next-steps/start-warnings.ts';
 import { ANY_UNIT, rightsCommand, rightsKey } from '../../../../src/model/actions/permissions.ts';
 import type { NodeRights, StartLimit, UnitFacts } from '../../../../src/model/observation.ts';
 import { planRestart } from '../../../helpers/plan-restart.ts';
@@ -50,7 +50,7 @@ const doubt = ({ agoS, startLimit = FIVE, mayReset = false }: Case): string | un
     instance: `fiberlb@${node}`,
   });
   expect(plan.refusals).toEqual([]);
-  return startLimitDoubt([plan], facts, NOW);
+  return startLimitWarning([plan], facts, NOW);
 };
 
 it('warns of a reached start limit where the account may not clear it, however much the service logs', () => {
