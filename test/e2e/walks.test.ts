@@ -30,8 +30,8 @@ it('README: the first screen and the keys of an outage', async () => {
   await press('esc', TREE);
   await press('L', /node0[23] .*cannot open raft log/u);
   await press('q', TREE);
-  // A rerun is proposed on both nodes only when systemd has given up there. From then on, the state stands still.
-  await session.until(/1 rerun chainfire on node02.*all 4 steps/u);
+  // Both nodes have their steps only when systemd has given up there. From then on, the state stands still.
+  await session.until(/all 5 steps/u);
   await press('r', /systemctl[\s\S]*Ctrl-Y/u);
   await press('esc', /\? help$/u);
   await press('?', /r restart[\s\S]*esc back/u);
