@@ -52,7 +52,7 @@ const PICTURES: Readonly<Record<string, Picture>> = {
       hold(2500);
       await session.until(/3 of 4/, 120_000);
       hold(2500);
-      await session.until(/are healthy[\s\S]*SERVICE[\s\S]*4 of 4/, 120_000);
+      await session.until(/are healthy[\s\S]*SERVICE[\s\S]*4 steps done/, 120_000);
       hold(4000);
     },
   },
