@@ -40,6 +40,8 @@ export const observed = async (
   { attempts, damage, signal }: User,
   act: () => Promise<Done>,
 ): Promise<Action> => {
+  // An attempt that fails takes longer than the console needs for its verdict: the fault's own outage is no harm.
+  for (const ended = attempts.length; attempts.length < ended + 2; ) await pass(250, undefined, { signal });
   const before = { isServed: isServed(attempts), damage: await damage() };
   const first = attempts.length;
   let highest = before.damage;

@@ -60,7 +60,7 @@ it('a unit that would not start again needs its typed name, and its restart fail
     stdout: expect.stringContaining(`systemd did not start it: ${unmet} is not met`),
   });
   expect((await run('start', 'node02', '--dry-run')).stdout).toContain(
-    `systemd would not start chainfire: ${unmet}`,
+    `nothing to start on node02: chainfire has an unmet ${unmet}`,
   );
 });
 
