@@ -4,7 +4,7 @@ import type { ActionTarget, Verb } from '../../model/action.ts';
 import { rightsRefusals } from '../../model/actions/permissions.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { subjectUnit } from '../../model/lookup.ts';
-import { awaitsAutoRestart, hasFailed, isRecurring, isUp, unitIn } from '../../model/unit.ts';
+import { awaitsAutoRestart, hasFailed, isActivating, isRecurring, isUp, unitIn } from '../../model/unit.ts';
 import { askGuard } from './steps.ts';
 
 /** `why`: a sentence for the plan; absent if the verb is the one that was asked for. */
@@ -42,6 +42,12 @@ const betterVerb = (cluster: Cluster, asked: Verb, target: ActionTarget): Chosen
  * The targets never change: a start of one service does not become that of its node.
  */
 export const chooseVerb = (cluster: Cluster, asked: Verb, targets: readonly ActionTarget[]): ChosenVerb => {
+  // The plain verb of targets that differ would kill the running job among them. Its rerun is refused instead.
+  const hasRunningJob = targets.some((target) => {
+    const unit = subjectUnit(cluster, target);
+    return unit !== undefined && isRecurring(unit) && isActivating(unit);
+  });
+  if (asked === 'restart' && hasRunningJob) return ONE_SHOT;
   const [first, ...others] = targets.map((target) => {
     const better = betterVerb(cluster, asked, target);
     if (better === undefined) return undefined;

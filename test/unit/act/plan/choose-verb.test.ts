@@ -118,6 +118,15 @@ describe('the verb that a target needs', () => {
     expect(said('iam')).toEqual([]);
   });
 
+  it('kills no running job that stands among other targets', () => {
+    const cluster = clusterWith({ 'fiberlb.service': { ...JOB, active: 'activating', sub: 'start' } });
+    const target = service('fiberlb');
+    const { verb } = chooseVerb(cluster, 'restart', [service('novanet'), target]);
+    expect(planAction({ verb, target, cluster, sudo: false }).refusals).toEqual([
+      'fiberlb on node02 is running',
+    ]);
+  });
+
   it('is one for all targets: the plain one if they differ', () => {
     const stopped = { 'fiberlb.service': DEAD };
     const both = [node(), node('node03')];
