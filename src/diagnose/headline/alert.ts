@@ -2,6 +2,7 @@
 
 import type { RootCause } from '../../model/cause.ts';
 import type { Cluster, Verdict } from '../../model/cluster.ts';
+import { ruleFor } from '../causes/rules.ts';
 import { causeText } from '../reasons/cause-text.ts';
 
 export type Alert = {
@@ -80,6 +81,7 @@ type Next = { readonly state: AlertState; readonly alert?: Alert };
 const alertFor = (state: AlertState, { verdict, headline, causes, atMs }: Cluster): Next => {
   const grade = GRADES[verdict];
   if (grade === undefined) return { state };
+  if (causes.length > 0 && causes.every((one) => ruleFor(one).notifyAfterMs === Infinity)) return { state };
   const isHealthy = grade === 'healthy';
   // Neither the pause of a fault that was reported is news, nor its next episode.
   const isReported = causes.length > 0 && causes.every(({ id, rhythm }) => rhythm && state.atMs.has(id));

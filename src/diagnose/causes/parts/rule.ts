@@ -159,6 +159,8 @@ type Traits = {
   readonly isDeliberate?: true;
   /** Set if an earlier cause has left this fault: a report counts it towards that one, with this text. */
   readonly aftermath?: string;
+  /** How long the cause must last before it notifies, ms, unless a service is lost. `Infinity`: never by itself. */
+  readonly notifyAfterMs?: number;
 };
 
 /**
