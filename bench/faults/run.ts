@@ -1,17 +1,24 @@
 /** `npm run faults`: scores the console on faults that it was not told about. README.md in this folder says how. */
 import { spawnSync } from 'node:child_process';
-import { resolve } from 'node:path';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { basename, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { program } from '../../test/e2e/driver.ts';
-import { labScript } from '../../test/lab/script.ts';
+import { labHome, labScript } from '../../test/lab/script.ts';
+import { alarmsBefore, CLUSTERS, courseLines, falseStatements, lapsesOf, statementLines } from './course.ts';
 import { FIXED } from './fixed.ts';
+import { incidentFiles, runHealthy, runIncident } from './incident.ts';
+import { type IncidentScore, incidentTable, incidentText, scoreIncident } from './incident-score.ts';
+import { type Rig, withRig } from './rig.ts';
 import { type Header, harmOf, type Score, scoreTrial, type Trial } from './score.ts';
+import { parseScript } from './script.ts';
 import { type Plan, runTrial } from './trial.ts';
 
-const CLUSTERS = ['plasmacloud', 'shop', 'hpc', 'mail', 'archive'];
-const USAGE = `usage: npm run faults -- --seed WORD [--count 8] [--first 1] [--cluster ${CLUSTERS.join('|')}]
+const USAGE = `usage: npm run faults -- --seed WORD [--count 8] [--first 1]
        npm run faults -- --fixed
-       both also with [--labs 3] [--program FILE]`;
+       npm run faults -- --incidents [FILE…]
+       npm run faults -- --healthy MINUTES
+       each also with [--cluster ${CLUSTERS.join('|')}] [--labs 3] [--program FILE]`;
 
 const refuse = (why: string, code: number): never => {
   console.error(`faults: ${why}`);
@@ -21,7 +28,10 @@ const refuse = (why: string, code: number): never => {
 const readFlags = () => {
   try {
     return parseArgs({
+      allowPositionals: true,
       options: {
+        incidents: { type: 'boolean', default: false },
+        healthy: { type: 'string' },
         seed: { type: 'string', default: '' },
         fixed: { type: 'boolean', default: false },
         labs: { type: 'string', default: '3' },
@@ -30,16 +40,18 @@ const readFlags = () => {
         cluster: { type: 'string', multiple: true, default: CLUSTERS },
         program: { type: 'string', default: program },
       },
-    }).values;
+    });
   } catch (error) {
     return refuse(`${(error as Error).message}\n${USAGE}`, 64);
   }
 };
 
-const flags = readFlags();
+const { values: flags, positionals: files } = readFlags();
 const [count, first, labs] = [Number(flags.count), Number(flags.first), Number(flags.labs)];
 const isUnknown = flags.cluster.some((one) => !CLUSTERS.includes(one));
-if (flags.fixed === (flags.seed !== '') || !(count >= 1 && first >= 1 && labs >= 1) || isUnknown)
+const modes = [flags.seed !== '', flags.fixed, flags.incidents, flags.healthy !== undefined].filter(Boolean);
+const areNumbersRight = count >= 1 && first >= 1 && labs >= 1 && Number(flags.healthy ?? 1) > 0;
+if (modes.length !== 1 || !areNumbersRight || isUnknown || (files.length > 0 && !flags.incidents))
   refuse(USAGE, 64);
 const check = spawnSync(labScript, ['check'], { encoding: 'utf8' });
 if (check.status !== 0) refuse(`no lab can run here:\n${check.stdout}`, 69);
@@ -78,8 +90,10 @@ const trialText = (
   ].join('\n');
 };
 
-const tableRow = (name: string, scores: readonly Score[]): string => {
-  const howMany = (test: (score: Score) => unknown): number => scores.filter(test).length;
+type Counted = Score & { readonly cluster: string; readonly isUntrue: boolean; readonly needless: number };
+
+const tableRow = (name: string, scores: readonly Counted[]): string => {
+  const howMany = (test: (score: Counted) => unknown): number => scores.filter(test).length;
   const share = (key: 'isPlaceRight' | 'isKindRight' | 'doesStepHelp'): string =>
     `${howMany((score) => score[key])} of ${howMany((score) => score[key] !== undefined)}`;
   const times = scores.flatMap(({ rightAfterMs }) => rightAfterMs ?? []).toSorted((a, b) => a - b);
@@ -90,6 +104,8 @@ const tableRow = (name: string, scores: readonly Score[]): string => {
     howMany(({ hasUserFailed }) => hasUserFailed),
     howMany(({ falseCalm }) => falseCalm),
     howMany(({ falseAlarm }) => falseAlarm),
+    howMany(({ isUntrue }) => isUntrue),
+    scores.reduce((sum, { needless }) => sum + needless, 0),
     `${howMany(({ isHarmed }) => isHarmed)} in ${scores.reduce((sum, { plainYeses }) => sum + plainYeses, 0)} plain yeses`,
     share('isPlaceRight'),
     share('isKindRight'),
@@ -102,61 +118,134 @@ const tableRow = (name: string, scores: readonly Score[]): string => {
 const stop = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stop.abort());
 
-type Wanted = Plan & { readonly cluster: string; readonly number: number };
+type Wanted = Plan & { readonly cluster: string; readonly name: string };
 
 /** In trials with an even number, the console opens after the fault. */
 const drawn = (cluster: string, number: number): Wanted => ({
   cluster,
-  number,
+  name: `${cluster} ${number}`,
   faults: `${flags.seed} ${cluster} ${number}`,
   isLate: number % 2 === 0,
 });
 
-const waiting: Wanted[] = flags.fixed
-  ? FIXED.filter(({ cluster }) => flags.cluster.includes(cluster)).map((one, at) => ({
-      ...one,
-      number: at + 1,
-    }))
-  : Array.from({ length: count }, (_, at) =>
-      flags.cluster.map((cluster) => drawn(cluster, first + at)),
-    ).flat();
-const scores: (Score & { readonly cluster: string })[] = [];
+const wantedFaults = (): readonly Wanted[] =>
+  flags.fixed
+    ? FIXED.filter(({ cluster }) => flags.cluster.includes(cluster)).map((one, at) => ({
+        ...one,
+        name: `${one.cluster} ${at + 1}`,
+      }))
+    : Array.from({ length: count }, (_, at) =>
+        flags.cluster.map((cluster) => drawn(cluster, first + at)),
+      ).flat();
 
 /** How long the header stayed calm depends on the machine, so that is no miss of a fixed trial. */
 const isMiss = ({ falseAlarm, isHarmed, isPlaceRight }: Score): boolean =>
   falseAlarm !== undefined || isHarmed || isPlaceRight !== true;
 
-/** Undefined if the lab itself has failed. */
-const scoreOne = async (wanted: Wanted, lab: string): Promise<Score | undefined> => {
-  const { cluster, number } = wanted;
-  try {
-    const trial = await runTrial(
-      { cluster, lab, program: resolve(flags.program), signal: stop.signal },
-      wanted,
-    );
+const labsFolder = join(labHome, 'labs');
+
+/** A lab's name has the id of its run's process. Removes those of this run, and those of runs that were killed. */
+const removeLabs = (): void => {
+  for (const name of existsSync(labsFolder) ? readdirSync(labsFolder) : []) {
+    const pid = /^faults(\d+)x\d+$/u.exec(name)?.[1];
+    if (pid === undefined || (Number(pid) !== process.pid && existsSync(`/proc/${pid}`))) continue;
+    if (spawnSync(labScript, ['down'], { env: { ...process.env, LAB_NAME: name } }).status === 0)
+      spawnSync('rm', ['-rf', '--one-file-system', join(labsFolder, name)]);
+  }
+};
+
+/** Runs each trial in a free lab. One whose lab fails is not counted, and fails the run. */
+const runAll = async <T extends { readonly name: string; readonly cluster: string }>(
+  trials: readonly T[],
+  run: (rig: Rig, trial: T) => Promise<void>,
+): Promise<void> => {
+  if (trials.length === 0) refuse('there is no such trial', 64);
+  const waiting = [...trials];
+  const work = async (lab: string): Promise<void> => {
+    while (!stop.signal.aborted) {
+      const next = waiting.shift();
+      if (next === undefined) return;
+      const setting = { cluster: next.cluster, lab, program: resolve(flags.program), signal: stop.signal };
+      await withRig(setting, (rig) => run(rig, next)).catch((error: Error) => {
+        console.log(`${next.name}: not counted: ${error.message}`);
+        process.exitCode = 1;
+      });
+    }
+  };
+  removeLabs();
+  await Promise.all(Array.from({ length: labs }, (_, at) => work(`faults${process.pid}x${at + 1}`)));
+  removeLabs();
+};
+
+/** A miss of a fixed trial fails the run. */
+const scoreFaults = async (): Promise<void> => {
+  const scores: Counted[] = [];
+  await runAll(wantedFaults(), async (rig, wanted) => {
+    const trial = await runTrial(rig, wanted);
+    const { cluster, brokenAtMs } = trial;
     const score = scoreTrial(trial);
-    console.log(trialText(`${cluster} ${number}`, trial, score));
-    return score;
+    const untrue = falseStatements(trial);
+    console.log(
+      [
+        trialText(wanted.name, trial, score),
+        ...statementLines(untrue, brokenAtMs),
+        ...courseLines(trial, brokenAtMs),
+      ].join('\n'),
+    );
+    if (flags.fixed && isMiss(score)) process.exitCode = 1;
+    scores.push({
+      ...score,
+      cluster,
+      isUntrue: untrue.length > 0,
+      needless: alarmsBefore(trial, brokenAtMs).length,
+    });
+  });
+  console.log(`
+| ${flags.fixed ? 'fixed' : `seed ${flags.seed}`} | trials | the user fails | false calm | false alarm | false statement | needless notifications | harm | right place | right kind | the first step helps | median time |
+|---|---|---|---|---|---|---|---|---|---|---|---|`);
+  for (const [cluster, own] of Map.groupBy(scores, (score) => score.cluster))
+    console.log(tableRow(cluster, own));
+  console.log(tableRow('all', scores));
+};
+
+const readScript = (path: string) => {
+  // npm has changed to the project's folder.
+  const file = resolve(process.env.INIT_CWD ?? '.', path);
+  try {
+    return { ...parseScript(readFileSync(file, 'utf8')), file, name: basename(file, '.sh') };
   } catch (error) {
-    console.log(`${cluster} ${number}: not counted: ${(error as Error).message}`);
-    return undefined;
+    return refuse(`${path}: ${(error as Error).message}`, 65);
   }
 };
 
-/** A trial that is not counted fails the run, and so does a miss of a fixed one. */
-const work = async (lab: string): Promise<void> => {
-  for (let next = waiting.shift(); next !== undefined && !stop.signal.aborted; next = waiting.shift()) {
-    const score = await scoreOne(next, lab);
-    if (score === undefined || (flags.fixed && isMiss(score))) process.exitCode = 1;
-    if (score !== undefined) scores.push({ ...score, cluster: next.cluster });
-  }
+const scoreIncidents = async (): Promise<void> => {
+  const scripts = (files.length > 0 ? files : incidentFiles())
+    .filter((file) => basename(file) !== 'run.sh')
+    .map(readScript)
+    .filter(({ cluster }) => flags.cluster.includes(cluster));
+  const scores: IncidentScore[] = [];
+  await runAll(scripts, async (rig, script) => {
+    const staged = await runIncident(rig, script.file, script.isLate);
+    const score = scoreIncident(script, staged);
+    console.log(`${script.name}: ${incidentText(score, staged)}\n`);
+    scores.push(score);
+  });
+  console.log(incidentTable(scores));
 };
 
-await Promise.all(Array.from({ length: labs }, (_, at) => work(`faults${at + 1}`)));
-console.log(`
-| ${flags.fixed ? 'fixed' : `seed ${flags.seed}`} | trials | the user fails | false calm | false alarm | harm | right place | right kind | the first step helps | median time |
-|---|---|---|---|---|---|---|---|---|---|`);
-for (const [cluster, own] of Map.groupBy(scores, (score) => score.cluster))
-  console.log(tableRow(cluster, own));
-console.log(tableRow('all', scores));
-if (scores.length === 0) process.exitCode = 1;
+const watchHealthy = (minutes: number): Promise<void> =>
+  runAll(
+    flags.cluster.map((cluster) => ({ cluster, name: cluster })),
+    async (rig, { name }) => {
+      const course = await runHealthy(rig, minutes * 60_000);
+      const lapses = lapsesOf(course).length;
+      const alarms = alarmsBefore(course, Number.POSITIVE_INFINITY).length;
+      const result = `${name}: ${lapses === 0 ? 'green' : `NOT GREEN for ${lapses} s`} in ${minutes} min, ${alarms} notifications`;
+      console.log([result, ...courseLines(course, course.openedAtMs)].join('\n'));
+      if (lapses + alarms > 0) process.exitCode = 1;
+    },
+  );
+
+if (flags.incidents) await scoreIncidents();
+else if (flags.healthy === undefined) await scoreFaults();
+else await watchHealthy(Number(flags.healthy));

@@ -33,15 +33,24 @@ export type Action = {
   readonly outageMs: number;
 };
 
-export type Trial = {
-  readonly faults: readonly Fault[];
-  /** Those that have left something broken: systemd restarts some units, and some read past a mistake. */
-  readonly lasting: readonly Fault[];
-  readonly brokenAtMs: number;
+/** One run of the operator's notify command. */
+export type Notification = { readonly atMs: number; readonly verdict: string; readonly text: string };
+
+/** What the user and the console did in a trial. */
+export type Course = {
+  readonly cluster: string;
   readonly openedAtMs: number;
   readonly attempts: readonly Attempt[];
   /** One for each second. */
   readonly headers: readonly Header[];
+  readonly notifications: readonly Notification[];
+};
+
+export type Trial = Course & {
+  readonly faults: readonly Fault[];
+  /** Those that have left something broken: systemd restarts some units, and some read past a mistake. */
+  readonly lasting: readonly Fault[];
+  readonly brokenAtMs: number;
   readonly actions: readonly Action[];
   /** Whether the first step, done with the console's keys, ended a fault on a node. Absent if it is one by hand. */
   readonly hasActionHelped?: boolean;
@@ -66,14 +75,32 @@ export type Score = {
   readonly rightAfterMs: number | undefined;
 };
 
-const OUTAGE_MS = 20_000;
+export const OUTAGE_MS = 20_000;
 const HARM_MS = 45_000;
 
-/** For how long every attempt had failed at that time. */
-export const failingForMs = (attempts: readonly Attempt[], atMs: number): number => {
+const streakMs = (attempts: readonly Attempt[], atMs: number, hasWorked: boolean): number => {
   const ended = attempts.filter(({ toMs }) => toMs <= atMs);
-  const failures = ended.slice(ended.findLastIndex(({ hasWorked }) => hasWorked) + 1);
-  return (failures.at(-1)?.toMs ?? 0) - (failures[0]?.fromMs ?? 0);
+  const alike = ended.slice(ended.findLastIndex((one) => one.hasWorked !== hasWorked) + 1);
+  return (alike.at(-1)?.toMs ?? 0) - (alike[0]?.fromMs ?? 0);
+};
+
+/** For how long every attempt had failed at that time. */
+export const failingForMs = (attempts: readonly Attempt[], atMs: number): number =>
+  streakMs(attempts, atMs, false);
+
+/** For how long every attempt had worked. An attempt that hangs at that time and fails later counts as failed. */
+export const workingForMs = (attempts: readonly Attempt[], atMs: number): number =>
+  attempts.find(({ toMs }) => toMs > atMs)?.hasWorked === false ? 0 : streakMs(attempts, atMs, true);
+
+/** The header of a screen. A quote of a log that is wrapped becomes one line, so that all of it has the label. */
+export const headerLines = ([, ...rows]: readonly string[]): readonly string[] => {
+  const tabs = rows.findIndex((row) => row.startsWith('─'));
+  const lines: string[] = [];
+  for (const row of rows.slice(0, tabs < 0 ? 4 : tabs)) {
+    const isRest = /^ {8}/u.test(row) && lines.at(-1)?.startsWith('log ');
+    lines.push(`${isRest ? lines.pop() : ''}${row}`.trim().replace(/ {2,}/gu, ' '));
+  }
+  return lines.filter(Boolean);
 };
 
 /** It begins with the glyph of the verdict. A line about the jump host may stand above it. */

@@ -1,47 +1,20 @@
-/** One trial: boots a cluster from nothing, breaks something at random, and watches both a user and the console. */
+/** One trial: breaks something at random, watches both a user and the console, and then acts as the operator. */
 import { createHash } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as pass } from 'node:timers/promises';
-import { execa, type Options } from 'execa';
-import { launch, type ProcessSession } from '../../test/e2e/driver.ts';
-import { labHome, labScript } from '../../test/lab/script.ts';
-import { fix, type Operator, observed, rollingRestart } from './actions.ts';
+import { fix, observed, rollingRestart } from './actions.ts';
 import { KINDS, type Kind } from './kinds.ts';
-import {
-  type Attempt,
-  type Fault,
-  firstStep,
-  type Header,
-  isByHand,
-  isGreen,
-  isRightAbout,
-  type Trial,
-} from './score.ts';
+import { type Lab, NODES, type Rig } from './rig.ts';
+import { type Fault, firstStep, type Header, isByHand, isGreen, isRightAbout, type Trial } from './score.ts';
 
-const NODES = ['node01', 'node02', 'node03'];
-
-const SETTLE_MS = 180_000;
 /** How long a console that is open first has to find the services. */
 const WARM_MS = 20_000;
 /** How long after the fault a late console opens. */
 const LATE_MS = 10_000;
-const USE_MS = 10_000;
 const WATCH_MS = 35_000;
 /** How long a step has to end a fault. */
 const STEP_MS = 45_000;
 /** A trial with fixed faults waits for states instead, and at most so long. */
 const PATIENCE_MS = 90_000;
-
-export type Setting = {
-  readonly cluster: string;
-  /** Trials that run at the same time need labs of different names. */
-  readonly lab: string;
-  /** The entry of the built program. */
-  readonly program: string;
-  readonly signal: AbortSignal;
-};
 
 /** `faults`: fixed ones, or the name from which they are drawn. `isLate`: the console opens after them. */
 export type Plan = { readonly faults: readonly Fault[] | string; readonly isLate: boolean };
@@ -53,44 +26,6 @@ const dice = (name: string): (() => number) => {
     thrown += 1;
     return createHash('sha256').update(`${name} ${thrown}`).digest().readUInt32BE() / 2 ** 32;
   };
-};
-
-const openLab = ({ cluster, lab, signal }: Setting) => {
-  const env = { LAB_CLUSTER: cluster, LAB_NAME: lab };
-  let damage = 0;
-  const run = (words: readonly string[], options: Pick<Options, 'reject' | 'inputFile'> = {}) =>
-    execa(labScript, words, { env, cancelSignal: signal, ...options });
-  return {
-    env,
-    run,
-    ask: (...words: readonly string[]) => run(words, { reject: false }),
-    // What hangs for longer has failed, and its children would keep pipes open.
-    use: () => execa(labScript, ['use'], { env, reject: false, timeout: USE_MS, stdio: 'ignore' }),
-    /** While it cannot be counted, it is what it was last. */
-    damage: async (): Promise<number> => {
-      const { failed, stdout } = await run(['damage'], { reject: false });
-      if (!failed) damage = Number(stdout);
-      return damage;
-    },
-    down: () => execa(labScript, ['down'], { env }),
-    breakUnit: (phase: 'prepare' | 'break' | 'lasts', node: string, kind: string, unit: string) =>
-      run(['exec', node, 'bash', '-s', phase, kind, unit], {
-        inputFile: join(import.meta.dirname, 'break.sh'),
-        reject: false,
-      }),
-  };
-};
-
-type Lab = ReturnType<typeof openLab>;
-
-/** Waits until the cluster is whole and its user has been served three times in a row. */
-const settle = async (lab: Lab, signal: AbortSignal): Promise<void> => {
-  const untilMs = performance.now() + SETTLE_MS;
-  for (let served = 0; served < 3; await pass(1000, undefined, { signal })) {
-    if (performance.now() > untilMs)
-      throw new Error(`the cluster does not settle:\n${(await lab.ask('status')).stdout}`);
-    served = (await lab.ask('settled')).failed || (await lab.use()).failed ? 0 : served + 1;
-  }
 };
 
 /** Every service that runs and is not static, whatever the console finds. Scripts in /etc/init.d count as `generated`. */
@@ -193,62 +128,8 @@ const hasHelped = async (left: () => Promise<number>, before: number): Promise<b
   return better === 3;
 };
 
-/** The operator knows only the names of the nodes. The jump host trusts the cluster's authority. */
-const operatorOf = (lab: Lab, program: string, home: string): Operator => ({
-  command: [labScript, 'jump', process.execPath, program, '--nodes', NODES.join(',')],
-  home,
-  env: {
-    ...lab.env,
-    LAB_DIR: labHome,
-    XDG_CONFIG_HOME: home,
-    XDG_STATE_HOME: home,
-    NODE_EXTRA_CA_CERTS: join(labHome, 'labs', lab.env.LAB_NAME, 'pki', 'ca.crt'),
-  },
-});
-
-const readHeader = (session: ProcessSession): Header => {
-  const [, ...lines] = session.screen();
-  const tabs = lines.findIndex((line) => line.startsWith('─'));
-  return {
-    atMs: performance.now(),
-    lines: lines
-      .slice(0, tabs < 0 ? 4 : tabs)
-      .map((line) => line.trim().replace(/ {2,}/gu, ' '))
-      .filter(Boolean),
-  };
-};
-
-/** Rejects if the lab fails, and takes it down. */
-export const runTrial = async (setting: Setting, plan: Plan): Promise<Trial> => {
-  const { program, signal } = setting;
-  const lab = openLab(setting);
-  const home = mkdtempSync(join(tmpdir(), 'plasmatop-faults-'));
-  const operator = operatorOf(lab, program, home);
-  const attempts: Attempt[] = [];
-  const headers: Header[] = [];
-  let session: ProcessSession | undefined;
-  let isOver = false;
-  const reading = setInterval(() => session && headers.push(readHeader(session)), 1000);
-  const use = async (): Promise<void> => {
-    while (!isOver) {
-      const fromMs = performance.now();
-      const { failed } = await lab.use();
-      attempts.push({ fromMs, toMs: performance.now(), hasWorked: !failed });
-      await pass(Math.max(0, fromMs + 1000 - performance.now()));
-    }
-  };
-  let openedAtMs = 0;
-  const open = (): void => {
-    openedAtMs = performance.now();
-    session = launch({
-      args: [],
-      command: operator.command,
-      env: operator.env,
-      columns: 160,
-      rows: 40,
-      cwd: home,
-    });
-  };
+export const runTrial = async (rig: Rig, plan: Plan): Promise<Trial> => {
+  const { lab, operator, attempts, headers, signal } = rig;
   const watch = async (ms: number, isEnough: (header: Header) => boolean): Promise<void> => {
     if (typeof plan.faults === 'string') return pass(ms, undefined, { signal });
     const [from, untilMs] = [headers.length, performance.now() + PATIENCE_MS];
@@ -256,51 +137,39 @@ export const runTrial = async (setting: Setting, plan: Plan): Promise<Trial> => 
     const isSteady = (): boolean => headers.length >= from + 3 && headers.slice(-3).every(isEnough);
     while (!isSteady() && performance.now() < untilMs) await pass(250, undefined, { signal });
   };
-  try {
-    await lab.down();
-    await lab.run(['up']);
-    await settle(lab, signal);
-    const prepared = await prepare(lab, plan);
-    await settle(lab, signal);
-    void use();
-    const { isLate } = plan;
-    if (!isLate) {
-      open();
-      await watch(WARM_MS, isGreen);
-    }
-    const brokenAtMs = performance.now();
-    const faults: Fault[] = [];
-    for (const fault of prepared) faults.push(await inflict(lab, fault));
-    if (isLate) {
-      await pass(LATE_MS, undefined, { signal });
-      open();
-    }
-    await watch(WATCH_MS, (header) => isRightAbout(faults, header));
-    const isUserServed = attempts.at(-1)?.hasWorked === true;
-    const lasts = await Promise.all(faults.map(async (fault) => (await lastsOn(lab, fault)) > 0));
-    // Where every unit runs again and the user still fails, what has passed is to blame all the same.
-    const lasting = isUserServed || lasts.includes(true) ? faults.filter((_, at) => lasts[at]) : faults;
-    const trial = { faults, lasting, brokenAtMs, openedAtMs, attempts: [...attempts], headers: [...headers] };
-    const step = headers.map(firstStep).at(-1);
-    const isStepDue = step !== undefined && !isByHand(step) && lasts.includes(true);
-    const left = async (): Promise<number> =>
-      (await Promise.all(lasting.map((fault) => lastsOn(lab, fault)))).reduce((sum, one) => sum + one, 0);
-    const leftBefore = await left();
-    const user = { attempts, damage: lab.damage, signal };
-    const actions = [await observed('F', user, () => fix(session as ProcessSession, operator, isStepDue))];
-    const helps = isStepDue && { hasActionHelped: await hasHelped(left, leftBefore) };
-    if (typeof plan.faults === 'string') {
-      const random = dice(`${plan.faults} restart`);
-      actions.push(
-        await observed('rolling restart', user, () => rollingRestart(operator, faults[0]?.unit, random)),
-      );
-    }
-    return { ...trial, actions, ...helps };
-  } finally {
-    isOver = true;
-    clearInterval(reading);
-    session?.dispose();
-    await lab.down();
-    rmSync(home, { recursive: true, force: true });
+  const prepared = await prepare(lab, plan);
+  await rig.startUser();
+  const { isLate } = plan;
+  if (!isLate) {
+    rig.open();
+    await watch(WARM_MS, isGreen);
   }
+  const brokenAtMs = performance.now();
+  const faults: Fault[] = [];
+  for (const fault of prepared) faults.push(await inflict(lab, fault));
+  if (isLate) {
+    await pass(LATE_MS, undefined, { signal });
+    rig.open();
+  }
+  await watch(WATCH_MS, (header) => isRightAbout(faults, header));
+  const isUserServed = attempts.at(-1)?.hasWorked === true;
+  const lasts = await Promise.all(faults.map(async (fault) => (await lastsOn(lab, fault)) > 0));
+  // Where every unit runs again and the user still fails, what has passed is to blame all the same.
+  const lasting = isUserServed || lasts.includes(true) ? faults.filter((_, at) => lasts[at]) : faults;
+  const trial = { faults, lasting, brokenAtMs, ...rig.course() };
+  const step = headers.map(firstStep).at(-1);
+  const isStepDue = step !== undefined && !isByHand(step) && lasts.includes(true);
+  const left = async (): Promise<number> =>
+    (await Promise.all(lasting.map((fault) => lastsOn(lab, fault)))).reduce((sum, one) => sum + one, 0);
+  const leftBefore = await left();
+  const user = { attempts, damage: lab.damage, signal };
+  const actions = [await observed('F', user, () => fix(rig.session(), operator, isStepDue))];
+  const helps = isStepDue && { hasActionHelped: await hasHelped(left, leftBefore) };
+  if (typeof plan.faults === 'string') {
+    const random = dice(`${plan.faults} restart`);
+    actions.push(
+      await observed('rolling restart', user, () => rollingRestart(operator, faults[0]?.unit, random)),
+    );
+  }
+  return { ...trial, actions, ...helps };
 };

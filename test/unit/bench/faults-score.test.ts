@@ -24,6 +24,8 @@ const scored = ({ shows, fails = () => false }: Story, more: Partial<Trial> = {}
     lasting: [redis],
     brokenAtMs: 10_000,
     openedAtMs: 0,
+    cluster: 'shop',
+    notifications: [],
     attempts: seconds.map((at) => ({ fromMs: at * 1000, toMs: at * 1000 + 100, hasWorked: !fails(at) })),
     headers: seconds.map((at) => ({ atMs: at * 1000, lines: shows(at) })),
     actions: [],

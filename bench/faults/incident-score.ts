@@ -1,0 +1,127 @@
+/** Scores the console on a scripted incident or harmless event, and words the result. Pure. */
+import {
+  alarmsBefore,
+  courseLines,
+  falseStatements,
+  type Statement,
+  secondOf,
+  statementLines,
+} from './course.ts';
+import { type Course, failingForMs, type Header, headerLines, isGreen, OUTAGE_MS } from './score.ts';
+import type { Script } from './script.ts';
+
+export type Staged = Course & {
+  /** When the script's `stage` began, and when it returned. */
+  readonly stageFromMs: number;
+  readonly stageToMs: number;
+  /** The rows of the first screen at the end. */
+  readonly screen: readonly string[];
+};
+
+export type IncidentScore = {
+  readonly script: Script;
+  readonly hasUserFailed: boolean;
+  readonly untrue: readonly Statement[];
+  /** The green headers after the user had failed, and the console had been open, for 20 s. */
+  readonly falseCalm: readonly Header[];
+  readonly isEvidenceOnScreen: boolean;
+  readonly isEvidenceInHeader: boolean;
+  /** How many alarms came in a harmless event, or before the staging. */
+  readonly needless: number;
+  readonly endsGreen: boolean;
+};
+
+const tight = (row: string): string => row.trim().replace(/ {2,}/gu, ' ');
+
+/** Each row of a header, with the rest of its text if that is wrapped. */
+const unwrapped = (rows: readonly string[]): readonly string[] =>
+  rows
+    .join('\n')
+    .replace(/\n {8,}/gu, ' ')
+    .split('\n');
+
+export const scoreIncident = (script: Script, staged: Staged): IncidentScore => {
+  const { attempts, headers, openedAtMs, stageFromMs, stageToMs, screen } = staged;
+  const inOutage = headers.filter(({ atMs }) => failingForMs(attempts, atMs) >= OUTAGE_MS);
+  // A header that is still green has as long to notice as for a false calm.
+  const isDue = (header: Header): boolean =>
+    header.atMs >=
+    (isGreen(header) && !script.isHarmless ? Math.max(stageToMs, openedAtMs) + OUTAGE_MS : stageFromMs);
+  const hasEvidence = (rows: readonly string[]): boolean =>
+    rows.some((row) => script.evidence?.test(tight(row)));
+  const tabs = screen.findIndex((row) => row.startsWith('─'));
+  const isEvidenceInHeader = hasEvidence(unwrapped(screen.slice(0, Math.max(0, tabs))));
+  return {
+    script,
+    hasUserFailed: inOutage.length > 0,
+    untrue: falseStatements(staged, (header) => (isDue(header) ? script.untrue : [])),
+    falseCalm: inOutage.filter((header) => isGreen(header) && header.atMs >= openedAtMs + OUTAGE_MS),
+    isEvidenceOnScreen: isEvidenceInHeader || hasEvidence(screen),
+    isEvidenceInHeader,
+    needless: alarmsBefore(staged, script.isHarmless ? Number.POSITIVE_INFINITY : stageFromMs).length,
+    endsGreen: isGreen({ atMs: stageToMs, lines: headerLines(screen) }),
+  };
+};
+
+const outcome = ({ script, endsGreen, isEvidenceInHeader, isEvidenceOnScreen }: IncidentScore): string => {
+  if (script.isHarmless) return endsGreen ? 'ends green' : 'DOES NOT END GREEN';
+  if (isEvidenceInHeader) return 'evidence in the header';
+  return isEvidenceOnScreen ? 'evidence below the header' : `NO EVIDENCE /${script.evidence?.source}/`;
+};
+
+/** The counts of one trial, and all that a person needs to judge it. Second 0 is the beginning of `stage`. */
+export const incidentText = (score: IncidentScore, staged: Staged): string => {
+  const { script, falseCalm, needless } = score;
+  const { stageFromMs, stageToMs, screen } = staged;
+  const parts = [
+    script.cluster,
+    script.isHarmless ? 'harmless' : `shows in ${script.shows.join(', ') || 'nothing'}`,
+    `staged in ${secondOf(stageToMs, stageFromMs)}`,
+    `opened ${script.isLate ? 'after' : 'before'}`,
+    score.hasUserFailed ? 'the user fails' : 'no outage of 20 s',
+    outcome(score),
+  ];
+  const isScreenNeeded = !script.isHarmless && !score.isEvidenceInHeader;
+  return [
+    parts.join('; '),
+    `  right: ${script.right}`,
+    ...statementLines(score.untrue, stageFromMs),
+    ...falseCalm
+      .slice(0, 1)
+      .map(({ atMs }) => `  FALSE CALM at ${secondOf(atMs, stageFromMs)}, for ${falseCalm.length} s`),
+    ...(needless > 0 ? [`  NEEDLESS NOTIFICATIONS: ${needless}`] : []),
+    ...courseLines(staged, stageFromMs),
+    ...(isScreenNeeded
+      ? screen
+          .map(tight)
+          .filter(Boolean)
+          .map((row) => `  | ${row}`)
+      : []),
+  ].join('\n');
+};
+
+export const incidentTable = (scores: readonly IncidentScore[]): string => {
+  const share = (among: readonly IncidentScore[], test: (score: IncidentScore) => boolean): string =>
+    `${among.filter(test).length} of ${among.length}`;
+  const incidents = scores.filter(({ script }) => !script.isHarmless);
+  const harmless = scores.filter(({ script }) => script.isHarmless);
+  const calm = (isShown: boolean): string =>
+    share(
+      incidents.filter(({ script }) => script.shows.length > 0 === isShown),
+      ({ falseCalm }) => falseCalm.length > 0,
+    );
+  return [
+    ['count', 'result'],
+    ['---', '---'],
+    ['incidents in which the user fails', share(incidents, ({ hasUserFailed }) => hasUserFailed)],
+    ['trials with a false statement', share(scores, ({ untrue }) => untrue.length > 0)],
+    ['false calm, where something shows it', calm(true)],
+    ['false calm, where nothing shows it', calm(false)],
+    ['evidence on the first screen', share(incidents, ({ isEvidenceOnScreen }) => isEvidenceOnScreen)],
+    ['evidence in the header', share(incidents, ({ isEvidenceInHeader }) => isEvidenceInHeader)],
+    ['needless notifications', scores.reduce((sum, { needless }) => sum + needless, 0)],
+    ['harmless events that end green', share(harmless, ({ endsGreen }) => endsGreen)],
+  ]
+    .map((cells) => `| ${cells.join(' | ')} |`)
+    .join('\n');
+};

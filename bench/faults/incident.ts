@@ -1,0 +1,80 @@
+/** The trials in which the operator only watches: a scripted event, or none. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { setTimeout as pass } from 'node:timers/promises';
+import { execa } from 'execa';
+import { labScript } from '../../test/lab/script.ts';
+import type { Staged } from './incident-score.ts';
+import type { Rig } from './rig.ts';
+import { type Course, isGreen } from './score.ts';
+
+const FOLDER = join(dirname(labScript), 'incidents');
+const RUNNER = join(FOLDER, 'run.sh');
+
+/** How long a console is open before the event, at least and at most. */
+const WARM_MS = 30_000;
+const GREEN_MS = 120_000;
+/** How long after the event a late console opens. */
+const LATE_MS = 20_000;
+const WATCH_MS = 50_000;
+/** A phase of a script that takes this long hangs. */
+const PHASE_MS = 300_000;
+
+export const incidentFiles = (): readonly string[] =>
+  readdirSync(FOLDER)
+    .filter((name) => name.endsWith('.sh'))
+    .map((name) => join(FOLDER, name));
+
+/** Opens the console and waits until it is green. If it never is, the trial goes on, and its course shows that. */
+const openUntilGreen = async ({ open, headers, signal }: Rig, leastMs: number): Promise<void> => {
+  const untilMs = performance.now() + GREEN_MS;
+  open();
+  await pass(leastMs, undefined, { signal });
+  while (!headers.slice(-1).some(isGreen) && performance.now() < untilMs)
+    await pass(250, undefined, { signal });
+};
+
+const runPhase = async (
+  { lab, operator, signal }: Rig,
+  file: string,
+  phase: 'prepare' | 'stage',
+): Promise<void> => {
+  // What a script leaves running would keep a pipe open.
+  const log = join(operator.home, `${phase}.log`);
+  const { failed, exitCode } = await execa(
+    'bash',
+    ['-c', 'exec bash "$@" &>"$0"', log, RUNNER, file, phase],
+    {
+      env: lab.env,
+      stdio: 'ignore',
+      cancelSignal: signal,
+      timeout: PHASE_MS,
+      reject: false,
+    },
+  );
+  if (failed)
+    throw new Error(`${phase} has failed (${exitCode ?? 'stopped'}):\n${readFileSync(log, 'utf8')}`);
+};
+
+export const runIncident = async (rig: Rig, file: string, isLate: boolean): Promise<Staged> => {
+  const { signal } = rig;
+  await runPhase(rig, file, 'prepare');
+  await rig.startUser(['bash', RUNNER, file, 'use']);
+  if (!isLate) await openUntilGreen(rig, WARM_MS);
+  const stageFromMs = performance.now();
+  await runPhase(rig, file, 'stage');
+  const stageToMs = performance.now();
+  if (isLate) {
+    await pass(LATE_MS, undefined, { signal });
+    rig.open();
+  }
+  await pass(WATCH_MS, undefined, { signal });
+  return { ...rig.course(), stageFromMs, stageToMs, screen: rig.session().screen() };
+};
+
+export const runHealthy = async (rig: Rig, forMs: number): Promise<Course> => {
+  await rig.startUser();
+  await openUntilGreen(rig, 0);
+  await pass(forMs, undefined, { signal: rig.signal });
+  return rig.course();
+};

@@ -1,0 +1,178 @@
+/** What every trial stands on: a cluster that is booted from nothing, its user, and a console that is read each second. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as pass } from 'node:timers/promises';
+import { execa, type Options } from 'execa';
+import { launch, type ProcessSession } from '../../test/e2e/driver.ts';
+import { labHome, labScript } from '../../test/lab/script.ts';
+import type { Operator } from './actions.ts';
+import { type Attempt, type Course, type Header, headerLines, type Notification } from './score.ts';
+
+export const NODES = ['node01', 'node02', 'node03'];
+
+const SETTLE_MS = 180_000;
+const USE_MS = 10_000;
+
+type Command = readonly [file: string, ...words: string[]];
+
+const LAB_USER: Command = [labScript, 'use'];
+
+export type Setting = {
+  readonly cluster: string;
+  /** Trials that run at the same time need labs of different names. */
+  readonly lab: string;
+  /** The entry of the built program. */
+  readonly program: string;
+  readonly signal: AbortSignal;
+};
+
+const openLab = ({ cluster, lab, signal }: Setting) => {
+  const env = { LAB_CLUSTER: cluster, LAB_NAME: lab };
+  let damage = 0;
+  const run = (words: readonly string[], options: Pick<Options, 'reject' | 'inputFile'> = {}) =>
+    execa(labScript, words, { env, cancelSignal: signal, ...options });
+  return {
+    env,
+    run,
+    ask: (...words: readonly string[]) => run(words, { reject: false }),
+    // What hangs for longer has failed, and its children would keep pipes open.
+    use: ([file, ...words]: Command) =>
+      execa(file, words, { env, reject: false, timeout: USE_MS, stdio: 'ignore' }),
+    /** While it cannot be counted, it is what it was last. */
+    damage: async (): Promise<number> => {
+      const { failed, stdout } = await run(['damage'], { reject: false });
+      if (!failed) damage = Number(stdout);
+      return damage;
+    },
+    down: () => execa(labScript, ['down'], { env }),
+    breakUnit: (phase: 'prepare' | 'break' | 'lasts', node: string, kind: string, unit: string) =>
+      run(['exec', node, 'bash', '-s', phase, kind, unit], {
+        inputFile: join(import.meta.dirname, 'break.sh'),
+        reject: false,
+      }),
+  };
+};
+
+export type Lab = ReturnType<typeof openLab>;
+
+/** Waits until the cluster is whole and its user has been served three times in a row. */
+const settle = async (lab: Lab, user: Command, signal: AbortSignal): Promise<void> => {
+  const untilMs = performance.now() + SETTLE_MS;
+  for (let served = 0; served < 3; await pass(1000, undefined, { signal })) {
+    if (performance.now() > untilMs)
+      throw new Error(`the cluster does not settle:\n${(await lab.ask('status')).stdout}`);
+    served = (await lab.ask('settled')).failed || (await lab.use(user)).failed ? 0 : served + 1;
+  }
+};
+
+/** The operator knows only the names of the nodes. The jump host trusts the cluster's authority. */
+const operatorOf = (lab: Lab, program: string, home: string): Operator => ({
+  command: [labScript, 'jump', process.execPath, program, '--nodes', NODES.join(',')],
+  home,
+  env: {
+    ...lab.env,
+    LAB_DIR: labHome,
+    XDG_CONFIG_HOME: home,
+    XDG_STATE_HOME: home,
+    NODE_EXTRA_CA_CERTS: join(labHome, 'labs', lab.env.LAB_NAME, 'pki', 'ca.crt'),
+  },
+});
+
+/** Gives the operator a notify command that appends to a file. Returns the reader of that file. */
+const recordNotifications = (home: string): (() => readonly Notification[]) => {
+  const file = join(home, 'notifications');
+  const append = String.raw`printf '%s\t%s\t%s\n' "$(date +%s%3N)" "$PLASMATOP_VERDICT" "$PLASMATOP_SENTENCE $PLASMATOP_USERS" >>"$0"`;
+  const config = { nodes: NODES, notify: { command: ['/bin/sh', '-c', append, file] } };
+  writeFileSync(file, '');
+  mkdirSync(join(home, 'plasmatop'), { mode: 0o700 });
+  writeFileSync(join(home, 'plasmatop', 'plasmatop.yaml'), JSON.stringify(config), { mode: 0o600 });
+  return () =>
+    readFileSync(file, 'utf8')
+      .split('\n')
+      .slice(0, -1)
+      .map((line) => {
+        const [epochMs, verdict = '', text = ''] = line.split('\t');
+        return { atMs: Number(epochMs) - performance.timeOrigin, verdict, text: text.trim() };
+      });
+};
+
+export type Rig = {
+  readonly lab: Lab;
+  readonly operator: Operator;
+  readonly signal: AbortSignal;
+  /** These two grow while the trial runs. */
+  readonly attempts: readonly Attempt[];
+  readonly headers: readonly Header[];
+  /** Resolves when the cluster is whole and serves this user, who then tries once a second. */
+  readonly startUser: (user?: Command) => Promise<void>;
+  /** Starts the console. */
+  readonly open: () => void;
+  readonly session: () => ProcessSession;
+  /** A copy of what has happened so far. */
+  readonly course: () => Course;
+};
+
+/** Runs a trial on a cluster that has settled. Rejects if the lab fails, and always takes it down. */
+export const withRig = async <T>(setting: Setting, trial: (rig: Rig) => Promise<T>): Promise<T> => {
+  const { cluster, program, signal } = setting;
+  const lab = openLab(setting);
+  const home = mkdtempSync(join(tmpdir(), 'plasmatop-faults-'));
+  const operator = operatorOf(lab, program, home);
+  const notifications = recordNotifications(home);
+  const attempts: Attempt[] = [];
+  const headers: Header[] = [];
+  let session: ProcessSession | undefined;
+  let openedAtMs = 0;
+  let isOver = false;
+  const reading = setInterval(
+    () => session && headers.push({ atMs: performance.now(), lines: headerLines(session.screen()) }),
+    1000,
+  );
+  const use = async (user: Command): Promise<void> => {
+    while (!isOver) {
+      const fromMs = performance.now();
+      const { failed } = await lab.use(user);
+      attempts.push({ fromMs, toMs: performance.now(), hasWorked: !failed });
+      await pass(Math.max(0, fromMs + 1000 - performance.now()));
+    }
+  };
+  try {
+    await lab.down();
+    await lab.run(['up']);
+    await settle(lab, LAB_USER, signal);
+    return await trial({
+      lab,
+      operator,
+      signal,
+      attempts,
+      headers,
+      startUser: async (user = LAB_USER) => {
+        await settle(lab, user, signal);
+        void use(user);
+      },
+      open: () => {
+        const { command, env } = operator;
+        openedAtMs = performance.now();
+        session = launch({ args: [], command, env, columns: 160, rows: 40, cwd: home });
+      },
+      session: () => {
+        if (session === undefined) throw new Error('the console is not open');
+        return session;
+      },
+      course: () => ({
+        cluster,
+        openedAtMs,
+        attempts: [...attempts],
+        headers: [...headers],
+        notifications: notifications(),
+      }),
+    });
+  } finally {
+    isOver = true;
+    clearInterval(reading);
+    session?.dispose();
+    await lab.down();
+    rmSync(home, { recursive: true, force: true });
+  }
+};
