@@ -71,3 +71,28 @@ it('reports who stopped a service by hand, and the action that ended the inciden
   expect(await run('report', '--out', 'incident.html')).toMatchObject({ exitCode: 0 });
   expect(await run('report', '--out', 'incident.html')).toMatchObject({ exitCode: 73 });
 });
+
+it('gives each of several incidents in quick succession its own title and cause', async () => {
+  const { start, open, run, onNode, clock } = simulate();
+  const recorder = start('record');
+  await clock.advance(10_000);
+  for (const [unit, forMs] of [
+    ['fiberlb', 10_000],
+    ['novanet', 90_000],
+    ['flashdns', 70_000],
+  ] as const) {
+    await onNode('node02', `sudo systemctl stop ${unit}`);
+    await clock.advance(forMs);
+    await onNode('node02', `sudo systemctl start --no-block ${unit}`);
+    await clock.advance(25_000);
+  }
+  await recorder.stop();
+  const { stdout } = await run('report', '--since', '1h');
+  expect(stdout.match(/(?<=^## )\w+(?= is )/gmu)).toEqual(['FiberLB', 'NovaNET', 'FlashDNS']);
+  expect(stdout.match(/(?<=^### The cause\n\n)\w+/gmu)).toEqual(['fiberlb', 'novanet', 'flashdns']);
+  expect(stdout).not.toContain('There were also');
+  const screen = await open([], SMALL);
+  await screen.until(/past .*FlashDNS is/u);
+  await screen.press('b');
+  await screen.until(/flashdns@node02 was the first/u);
+});

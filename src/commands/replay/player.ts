@@ -1,9 +1,10 @@
 /** Plays a recording in a store: at the speed of time, step by step, or from another time on. */
 
 import { actsOf } from '../../history/incident/acts.ts';
-import { createBeginning, isTrouble } from '../../history/incident/troubled-times.ts';
+import { isTrouble } from '../../history/incident/troubled-times.ts';
 import type { Moment } from '../../history/recording/moment.ts';
 import type { Recording } from '../../history/recording/reader.ts';
+import { troubleAt } from '../../history/recording/troubles.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { reasonIn } from '../../lib/error-code.ts';
 import { pause } from '../../lib/pause.ts';
@@ -61,13 +62,6 @@ const before = (changeMs: number | undefined): number | undefined =>
 /** The time of the first of these changes; the others are not read. */
 const firstTime = async (changes: AsyncGenerator<ClusterEvent>): Promise<number | undefined> =>
   (await changes.next()).value?.atMs;
-
-/** When the trouble at this time began, or the last one before it. */
-const beginningOf = async (recording: Recording, atMs: number): Promise<number | undefined> => {
-  const { add, beganMs } = createBeginning();
-  for await (const change of recording.changesBack(atMs)) if (add(change)) break;
-  return beganMs();
-};
 
 /** Whether the cluster had never been well since the console was opened that recorded this moment. */
 const isOlder = ({ events, facts }: Moment): boolean =>
@@ -190,7 +184,9 @@ export const createPlayer = ({ open, store, clock, speed, sayOlder, toNow }: Pla
     if (to === 'change-after') return firstTime(recording.changes({ fromMs: Math.floor(shownMs) + 1 }));
     // A replay begins before the trouble that it was opened for.
     if (to === 'beginning')
-      return (await beginningOf(recording, shownMs)) ?? beginningOf(recording, recording.toMs);
+      return (
+        (await troubleAt(recording, shownMs)).fromMs ?? (await troubleAt(recording, recording.toMs)).fromMs
+      );
     if (to === 'now') return recording.toMs;
     if ('beforeMs' in to) return before(to.beforeMs);
     return lastTimeOfDay(to.ofDayMs, recording, timeZone);

@@ -49,6 +49,7 @@ const evidenceIn = ({ cluster }: Moment, cause: SeenCause | undefined): readonly
 const readIncident = async (
   recording: Recording,
   span: Span,
+  nextMs: number,
   audit: readonly AuditEntry[],
 ): Promise<ReportInput | undefined> => {
   const { add, incident } = createIncident();
@@ -56,6 +57,7 @@ const readIncident = async (
   const rollouts = new Map<string, Rollout>();
   const range = { fromMs: span.fromMs - AROUND_MS, toMs: (span.toMs ?? recording.toMs) + AFTER_MS };
   for await (const moment of recording.moments(range)) {
+    if (moment.nowMs >= nextMs) break;
     add(moment);
     for (const action of moment.actions)
       if (isWithin(action.startedAtMs, span)) actions.set(action.id, action);
@@ -128,8 +130,8 @@ const recordedIncidents = async (
   const troubles = await troublesIn(recording);
   const spans = troubles.filter(({ toMs = Number.POSITIVE_INFINITY }) => toMs >= fromMs);
   const incidents: ReportInput[] = [];
-  for (const span of spans) {
-    const one = await readIncident(recording, span, audit);
+  for (const [at, span] of spans.entries()) {
+    const one = await readIncident(recording, span, spans[at + 1]?.fromMs ?? Infinity, audit);
     if (one !== undefined) incidents.push(one);
   }
   return incidents;

@@ -129,7 +129,7 @@ export const createIncident = () => {
       const span = spanOf(headlines, worst);
       const fromMs = Math.max(span.fromMs, within?.fromMs ?? span.fromMs);
       const toMs = span.toMs ?? within?.toMs ?? calmIn(headlines.filter((one) => one.fromMs >= fromMs));
-      const seen = causes.all(worst.blamed?.id ?? '', GUESS_MS, seenMs);
+      const seen = causes.all(worst.blamed?.id, worst, GUESS_MS, seenMs);
       const beganMs = Math.min(fromMs, seen[0]?.began?.fromMs ?? fromMs);
       const asked = [...changes].flatMap(([node, { atMs }]) => (atMs >= beganMs ? node : [])).toSorted();
       return {

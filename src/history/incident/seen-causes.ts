@@ -15,10 +15,11 @@ import {
 import type { Cluster, ClusterFacts, InstanceState, JudgeOptions } from '../../model/cluster.ts';
 import type { InstanceId } from '../../model/inventory.ts';
 import { instanceAt } from '../../model/lookup.ts';
+import { pick } from '../../model/pick.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
 import type { Topology } from '../../model/topology.ts';
-import { createTracker, SAME_MS, type Span } from './tracker.ts';
+import { createTracker, PAUSE_MS, SAME_MS, type Span } from './tracker.ts';
 import { createUnitTimes } from './unit-times.ts';
 
 /** A unit of the cause stopped. */
@@ -74,19 +75,12 @@ export type Judged = {
   readonly options: Pick<JudgeOptions, 'timeoutMs'>;
 };
 
-type Seen = {
-  readonly kind: RootCause['kind'];
-  readonly where: string;
-  readonly why: string;
+type Seen = Omit<SeenCause, keyof Span | 'began' | 'stops' | 'endings'> & {
   /** How its process ended when it was first seen to fail: "killed by SIGKILL". */
   readonly first?: ProcessEnd;
-  readonly log?: string;
-  readonly clues: readonly Clue[];
   readonly changed: ChangeInterval;
-  readonly subjects: readonly Subject[];
-  readonly explains: readonly InstanceId[];
-  /** It was there before anything was known to be well. */
-  readonly isOld: boolean;
+  /** What it was said to be, and for how long: a unit that fails also starts, again and again. */
+  readonly said: Map<string, Pick<Seen, 'where' | 'why' | 'first'> & { readonly forMs: number }>;
 };
 type Run = Seen & Span & { readonly id: string; readonly isWorst: boolean };
 
@@ -131,9 +125,12 @@ const whereOf = (cause: RootCause): string => {
 const sizeOf = ({ subjects, explains }: Pick<Seen, 'subjects' | 'explains'>): number =>
   subjects.length + explains.length;
 
-const isAtOnce = (one: Span, other: Span): boolean =>
-  one.fromMs <= (other.toMs ?? Number.POSITIVE_INFINITY) + SAME_MS &&
-  other.fromMs <= (one.toMs ?? Number.POSITIVE_INFINITY) + SAME_MS;
+/** The longest pause within one fault. A unit that crashes at each start has other words each time. */
+const sameMs = (one: Seen, other: Seen): number =>
+  one.why === other.why || (one.first && other.first) ? SAME_MS : PAUSE_MS;
+
+const isAtOnce = (one: Span, other: Span, pauseMs: number): boolean =>
+  one.fromMs <= (other.toMs ?? Infinity) + pauseMs && other.fromMs <= (one.toMs ?? Infinity) + pauseMs;
 
 /** The subjects of `run` are all among those of `whole`, or among these instances. */
 const hasAll = (whole: Run, run: Run, instances: readonly InstanceId[] = []): boolean => {
@@ -150,7 +147,7 @@ const isAftermath = (one: Run, whole: Run): boolean =>
  * begin before it.
  */
 const isPartOf = (one: Run, whole: Run): boolean =>
-  isAtOnce(one, whole) &&
+  isAtOnce(one, whole, hasAll(whole, one) ? sameMs(one, whole) : SAME_MS) &&
   (hasAll(whole, one) ||
     ((one.changed.toMs >= whole.changed.fromMs - SLACK_MS || isAftermath(one, whole)) &&
       hasAll(whole, one, whole.explains)));
@@ -166,6 +163,19 @@ const toldBy = (one: Seen, other: Seen): Pick<Seen, 'log' | 'clues'> => ({
   log: one.log ?? other.log,
   clues: [...one.clues, ...other.clues.filter(({ label }) => !one.clues.some((own) => own.label === label))],
 });
+
+/** A cause is told as it was when it was largest: later, a part of it may be mended. */
+const continued = (old: Seen, now: Seen, stepMs: number): Seen => {
+  const { where, why, first } = now;
+  const key = `${where} ${why}`;
+  return {
+    ...(sizeOf(now) >= sizeOf(old) ? { ...now, ...toldBy(now, old) } : { ...old, ...toldBy(old, now) }),
+    changed: earliest(old.changed, now.changed),
+    isOld: old.isOld,
+    first: old.first ?? first,
+    said: old.said.set(key, { where, why, first, forMs: (old.said.get(key)?.forMs ?? 0) + stepMs }),
+  };
+};
 
 const withPart = (whole: Run, part: Run): Run => {
   // An effect may last longer than its cause.
@@ -207,15 +217,11 @@ const isOutOfOrder = (instance: InstanceState | undefined): boolean =>
   instance?.verdict === 'down' || instance?.checks.some(({ verdict }) => verdict !== 'ok') === true;
 
 export const createSeenCauses = () => {
-  const tracker = createTracker<Seen>();
+  const tracker = createTracker<Seen>(sameMs);
   const times = createUnitTimes();
   /** Of all causes so far, by name. */
   const subjects = new Map<string, Subject>();
-  /** What each cause was said to be, and for how long: a unit that fails also starts, again and again. */
-  const whys = new Map<string, Map<string, number>>();
-  /** The end of the process that each of these texts is about. */
-  const ends = new Map<string, ProcessEnd | undefined>();
-  let last: { readonly atMs: number; readonly causes: readonly RootCause[] } | undefined;
+  let lastMs: number | undefined;
   let wasWell = false;
   /** The instances that were seen at work in the first moments. */
   const worked = new Set<string>();
@@ -255,17 +261,14 @@ export const createSeenCauses = () => {
   };
 
   /** What was true for most of the time. The first failure comes before it if the unit then failed in another way. */
-  const whyIn = ({ id, where, why, first }: Run): string => {
-    const [most = why] =
-      [...(whys.get(`${id} ${where}`) ?? [])].toSorted(([, one], [, other]) => other - one)[0] ?? [];
-    const usual = ends.get(most);
-    return first === undefined || usual === undefined || first.id === usual.id
-      ? most
-      : `${first.text}, then ${most}`;
+  const whyIn = (run: Run): string => {
+    const there = [...run.said.values()].filter(({ where }) => where === run.where);
+    const [{ why, first: usual } = run] = there.toSorted((one, other) => other.forMs - one.forMs);
+    return run.first && usual && run.first.id !== usual.id ? `${run.first.text}, then ${why}` : why;
   };
 
   const finished = (run: Run): SeenCause => {
-    const { kind, where, log, clues, subjects: own, explains, changed, isOld, fromMs, toMs, isCut } = run;
+    const { subjects: own, changed, isOld, fromMs, toMs } = run;
     const stops = own
       .flatMap((subject) => stopOf(subject, run))
       .toSorted((one, other) => one.atMs - other.atMs);
@@ -278,15 +281,7 @@ export const createSeenCauses = () => {
         ? { fromMs: changed.fromMs, toMs: Math.min(changed.toMs + waitMs, fromMs) }
         : { fromMs: stoppedMs, toMs: stoppedMs };
     return {
-      kind,
-      where,
-      log,
-      clues,
-      subjects: own,
-      explains,
-      fromMs,
-      toMs,
-      isCut,
+      ...pick(run, 'kind', 'where', 'log', 'clues', 'subjects', 'explains', 'fromMs', 'toMs', 'isCut'),
       why: whyIn(run),
       // systemd may tell that it began just after the console was opened.
       isOld: isOld && !(stoppedMs !== undefined && stoppedMs > watchedMs),
@@ -307,23 +302,17 @@ export const createSeenCauses = () => {
       waitMs = options.timeoutMs;
       watchedMs = Math.min(watchedMs, facts.startedAtMs);
       const found = new Map<string, Seen>();
-      const causes = cluster.causes.filter(isFault);
-      for (const cause of last?.causes ?? []) {
-        const [key, why] = [`${cause.id} ${whereOf(cause)}`, whyOf(cause)];
-        const lastedMs = whys.get(key) ?? new Map<string, number>();
-        whys.set(key, lastedMs.set(why, (lastedMs.get(why) ?? 0) + nowMs - (last?.atMs ?? nowMs)));
-      }
-      last = { atMs: nowMs, causes };
+      const stepMs = nowMs - (lastMs ?? nowMs);
+      lastMs = nowMs;
       if (isFirstLook(moment))
         for (const { id, verdict } of cluster.instances.values()) if (verdict === 'ok') worked.add(id);
-      for (const cause of causes) {
+      for (const cause of cluster.causes.filter(isFault)) {
         const { kind, changed, log, explains } = cause;
         const hasBroken = cause.subjects.every(
           (one) =>
             one.kind === 'instance' && worked.has(subjectName(one)) && isOutOfOrder(instanceAt(cluster, one)),
         );
         for (const one of cause.subjects) subjects.set(subjectName(one), one);
-        ends.set(whyOf(cause), processEndOf(cause));
         found.set(cause.id, {
           kind,
           where: whereOf(cause),
@@ -332,26 +321,21 @@ export const createSeenCauses = () => {
           subjects: cause.subjects,
           why: whyOf(cause),
           first: processEndOf(cause),
+          said: new Map(),
           isOld: !wasWell && !hasBroken && (isFirstLook(moment) || changed.fromMs <= facts.startedAtMs),
           log,
           clues: cluesOf(cause, cluster),
         });
       }
-      // It is told as it was when it was largest: later, a part of it may be mended.
-      tracker.at(nowMs, found, (old, now) => ({
-        ...(sizeOf(now) >= sizeOf(old) ? { ...now, ...toldBy(now, old) } : { ...old, ...toldBy(old, now) }),
-        changed: earliest(old.changed, now.changed),
-        isOld: old.isOld,
-        first: old.first ?? now.first,
-      }));
+      tracker.at(nowMs, found, (old, now) => continued(old, now, stepMs));
       times.add(moment, subjects.values());
       wasWell ||= cluster.verdict === 'ok' && !isFirstLook(moment);
     },
     /** Nothing is known from here on. */
     end: tracker.end,
-    /** `worst`: the id of the one that comes first. Shorter ones than `leastMs` were guesses while the data came in. */
-    all: (worst: string, leastMs: number, nowMs: number): readonly SeenCause[] =>
-      joined(tracker.all().map((run) => ({ ...run, isWorst: run.id === worst })))
+    /** The one that had this id at that time comes first. Shorter ones than `leastMs` were guesses while the data came in. */
+    all: (id: string | undefined, time: Span, leastMs: number, nowMs: number): readonly SeenCause[] =>
+      joined(tracker.all().map((run) => ({ ...run, isWorst: run.id === id && isAtOnce(run, time, 0) })))
         .filter(({ isWorst, fromMs, toMs = nowMs }) => isWorst || toMs - fromMs >= leastMs)
         .map(finished),
   };

@@ -5,10 +5,14 @@ export type Span = { readonly fromMs: number; readonly toMs?: number; readonly i
 
 /** What begins so soon after its last end is the same one again. */
 export const SAME_MS = 30_000;
+/** After a pause of this length, what looks different is something else. */
+export const PAUSE_MS = 10_000;
 
 type Run<Value> = { value: Value; fromMs: number; lastMs: number; hasEnded: boolean; isCut?: true };
 
-export const createTracker = <Value extends object>() => {
+export const createTracker = <Value extends object>(
+  sameMs: (old: Value, now: Value) => number = () => SAME_MS,
+) => {
   const runs = new Map<string, Run<Value>[]>();
   const lastRuns = () => [...runs].flatMap(([id, all]) => all.slice(-1).map((run) => [id, run] as const));
   return {
@@ -21,7 +25,7 @@ export const createTracker = <Value extends object>() => {
     ): void => {
       for (const [id, value] of present) {
         const last = runs.get(id)?.at(-1);
-        if (last !== undefined && (!last.hasEnded || nowMs - last.lastMs < SAME_MS)) {
+        if (last !== undefined && (!last.hasEnded || nowMs - last.lastMs < sameMs(last.value, value))) {
           Object.assign(last, { value: merge(last.value, value), lastMs: nowMs, hasEnded: false });
         } else
           runs.set(id, [...(runs.get(id) ?? []), { value, fromMs: nowMs, lastMs: nowMs, hasEnded: false }]);

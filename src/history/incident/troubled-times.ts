@@ -1,7 +1,7 @@
 /** Tells how bad a moment is, and finds the times in which a cluster was not well from the recorded changes alone. Pure. */
 import { ruleFor } from '../../diagnose/causes/rules.ts';
 import type { Cluster, ClusterEvent, Verdict } from '../../model/cluster.ts';
-import type { Span } from './tracker.ts';
+import { PAUSE_MS, type Span } from './tracker.ts';
 
 const TROUBLE: readonly Verdict[] = ['down', 'degraded', 'late', 'blocked'];
 export const isTrouble = (verdict: Verdict): boolean => TROUBLE.includes(verdict);
@@ -13,64 +13,18 @@ export const brokenIn = ({ capabilities, counts, causes }: Cluster): number =>
   counts.blocked +
   causes.reduce((sum, cause) => sum + (ruleFor(cause).hidesInstances ? cause.explains.length : 0), 0);
 
-/** Trouble that comes back within this time belongs to the same incident. */
-const SAME_MS = 120_000;
+/** Trouble that comes back with the same sentence within this time belongs to the same incident. */
+export const SAME_MS = 120_000;
 /** A lesser trouble that had lasted so long before the cluster went down is another one. */
 const STANDING_MS = 3_600_000;
 
-/**
- * Finds when the last trouble began. Takes the changes of the cluster, newest first, until it returns true: what came
- * before then belongs to another trouble.
- */
-export const createBeginning = () => {
-  let beganMs: number | undefined;
-  let beganDown = false;
-  return {
-    add: ({ subject, to, atMs }: Pick<ClusterEvent, 'subject' | 'to' | 'atMs'>): boolean => {
-      if (subject.kind !== 'cluster') return false;
-      const lastedMs = beganMs === undefined ? 0 : beganMs - atMs;
-      if (to === 'ok') return beganMs !== undefined && lastedMs >= SAME_MS;
-      if (beganDown && to !== 'down' && lastedMs >= STANDING_MS) return true;
-      if (isTrouble(to)) [beganMs, beganDown] = [atMs, to === 'down'];
-      return false;
-    },
-    /** Undefined if there was none. */
-    beganMs: (): number | undefined => beganMs,
-  };
-};
+/** Of the cluster, `reason` is the sentence of the headline. */
+export type StateChange = Pick<ClusterEvent, 'subject' | 'to' | 'atMs' | 'reason'>;
 
 type Stretch = { readonly fromMs: number; readonly toMs: number };
 
 /** A trouble that is over. `sentence`: the title of its report. */
 export type OverTrouble = Stretch & { readonly sentence: string };
-
-/** Shorter troubles are told only if a service served nobody: a restart, too, makes a cluster worse for a moment. */
-const LEAST_MS = 60_000;
-
-/** Like `createBeginning`, for the last trouble that is over. */
-export const createLastTrouble = () => {
-  const { add, beganMs } = createBeginning();
-  let toMs: number | undefined;
-  let isTroubled = false;
-  let wasDown = false;
-  return {
-    add: (change: Pick<ClusterEvent, 'subject' | 'to' | 'atMs'>): boolean => {
-      const { subject, to, atMs } = change;
-      const isLast = add(change);
-      if (subject.kind !== 'cluster' || isLast) return isLast;
-      if (to === 'ok' && !isTroubled) toMs = atMs;
-      isTroubled ||= isTrouble(to);
-      wasDown ||= to === 'down';
-      return false;
-    },
-    /** Undefined if there was none, or if it was only short. */
-    found: (): Stretch | undefined => {
-      const fromMs = beganMs();
-      if (fromMs === undefined || toMs === undefined) return undefined;
-      return !wasDown && toMs - fromMs < LEAST_MS ? undefined : { fromMs, toMs };
-    },
-  };
-};
 
 /**
  * The times between two changes of a trouble, in which everything stayed as it was: at most so many, the longest ones in
@@ -98,32 +52,29 @@ export const calmStretches = (
     .toSorted((a, b) => a.fromMs - b.fromMs);
 };
 
-/** `events` come oldest first. */
-export const troubledTimes = (
-  events: readonly Pick<ClusterEvent, 'subject' | 'to' | 'atMs'>[],
-): readonly Span[] => {
-  const spans: { fromMs: number; toMs?: number }[] = [];
-  /** When a service was last down everywhere, in the span that is open. */
-  let downMs: number | undefined;
-  let isDown = false;
-  for (const { subject, to, atMs } of events) {
-    if (subject.kind !== 'cluster') continue;
-    const last = spans.at(-1);
-    const isOpen = last !== undefined && last.toMs === undefined;
-    if (!isOpen) downMs = undefined;
-    else if (isDown) downMs = atMs;
-    isDown = to === 'down';
+/** The incidents: those of the report, of the line about the past, and of the way to the beginning. All oldest first. */
+export const troubledTimes = (events: readonly StateChange[]): readonly Span[] => {
+  /** `downMs`: when a service was last down everywhere. */
+  const spans: { fromMs: number; toMs?: number; downMs?: number; said: Set<string> }[] = [];
+  const changes = events.filter(({ subject }) => subject.kind === 'cluster');
+  /** The first sentence since the cluster was well. When it is back, what came on top of it is over. */
+  let standing: string | undefined;
+  for (const [index, { to, atMs, reason }] of changes.entries()) {
+    const [last, before] = [spans.at(-1), changes[index - 1]];
+    if (last && before?.to === 'down') last.downMs = atMs;
+    if (last && to === 'ok') last.toMs ??= atMs;
+    if (!isTrouble(to)) continue;
+    const wasWell = last === undefined || last.toMs !== undefined;
+    if (wasWell) standing = reason;
+    const isOther = (wasWell || before?.reason === standing) && !last?.said.has(reason);
     // A part that stays broken in between does not make one incident of two.
-    if (isOpen && isDown && downMs !== undefined && atMs - downMs >= SAME_MS) {
-      last.toMs = downMs;
-      downMs = undefined;
-      spans.push({ fromMs: atMs });
-      continue;
-    }
-    if (isTrouble(to) && !isOpen) {
-      if (last?.toMs !== undefined && atMs - last.toMs < SAME_MS) delete last.toMs;
-      else spans.push({ fromMs: atMs });
-    } else if (to === 'ok' && isOpen) last.toMs = atMs;
+    const overMs = last?.toMs ?? (to === 'down' ? last?.downMs : undefined) ?? atMs;
+    const hasStood = to === 'down' && before?.to !== 'down' && atMs - (before?.atMs ?? atMs) >= STANDING_MS;
+    const isNew = last === undefined || hasStood || atMs - overMs >= (isOther ? PAUSE_MS : SAME_MS);
+    if (last && wasWell) last.downMs = undefined;
+    if (last) last.toMs = isNew ? overMs : undefined;
+    if (isNew) spans.push({ fromMs: atMs, said: new Set() });
+    spans.at(-1)?.said.add(reason);
   }
-  return spans;
+  return spans.map(({ fromMs, toMs }) => ({ fromMs, toMs }));
 };

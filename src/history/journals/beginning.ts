@@ -3,7 +3,7 @@
 import type { JournalEvent } from '../../diagnose/logs/model.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import type { ClusterEvent } from '../../model/cluster.ts';
-import { createBeginning } from '../incident/troubled-times.ts';
+import { type StateChange, troubledTimes } from '../incident/troubled-times.ts';
 
 /** The clocks of two nodes may differ by this much unnoticed. */
 const UNCERTAIN_MS = 2000;
@@ -44,20 +44,15 @@ export const beginningIn = (events: readonly JournalEvent[], knownMs: number): B
     .filter(({ atMs, subject }) => atMs < knownMs && subject.kind === 'instance')
     .toReversed();
   const down = new Set<string>();
-  const changes: Parameters<ReturnType<typeof createBeginning>['add']>[0][] = [];
+  const changes: StateChange[] = [];
+  const cluster = { subject: { kind: 'cluster' }, reason: '' } as const;
   for (const event of older) {
-    const wasDown = down.size > 0;
     if (event.to === 'down') down.add(keyOf(event));
     if (event.to === 'ok') down.delete(keyOf(event));
-    const isDown = down.size > 0;
-    if (isDown !== wasDown) {
-      changes.push({ subject: { kind: 'cluster' }, to: isDown ? 'down' : 'ok', atMs: event.atMs });
-    }
+    changes.push({ ...cluster, to: down.size > 0 ? 'down' : 'ok', atMs: event.atMs });
   }
-  changes.push({ subject: { kind: 'cluster' }, to: 'down', atMs: knownMs });
-  const { add, beganMs } = createBeginning();
-  changes.toReversed().some(add);
-  const fromMs = beganMs() ?? knownMs;
+  changes.push({ ...cluster, to: 'down', atMs: knownMs });
+  const fromMs = troubledTimes(changes).at(-1)?.fromMs ?? knownMs;
   const began = older.filter(({ to, atMs }) => to === 'down' && atMs >= fromMs);
   const first = lastOfStop(began);
   if (first === undefined) return undefined;

@@ -7,7 +7,7 @@ import type { RootCause } from '../../../../src/model/cause.ts';
 import type { Change } from '../../../../src/model/change.ts';
 import { toMarkdown } from '../../../../src/views/report/document.ts';
 import { reportBlocks } from '../../../../src/views/report/report.ts';
-import { type Answers, judged, pass, round, START, silentOn, worldOf } from '../../diagnose/world.ts';
+import { type Answers, fail, judged, pass, round, START, silentOn, worldOf } from '../../diagnose/world.ts';
 
 type Part = {
   readonly seconds: number;
@@ -77,6 +77,22 @@ describe('a report', () => {
     expect(text).toContain('plasmatop showed it for 1 min 4 s,');
     expect(text).toMatch(/^\| until (?:the cluster was well|it was over) \| 1 min \d s \|$/mu);
     expect(text).toMatch(/^Not counted in this time: "\w+ is down on node0[12]/mu);
+  });
+
+  it.each([16, 60])('does not give a timeout the cause of a fault that ended %d s before it', (seconds) => {
+    const answers: Answers = ({ instance }, atMs) =>
+      instance === 'iam@node01' ? fail(atMs, 'timeout') : undefined;
+    const earlier = { ...gone(40, 'iam@node01'), log: 'bad magic' };
+    const causesWith = (later: Part) => watched(WELL, earlier, { seconds }, later, WELL).incident.causes;
+    const refused = { why: expect.stringMatching(/refused/u), log: 'bad magic' };
+    const timeout = { why: expect.stringMatching(/time|no answer/u), log: undefined };
+    expect(causesWith({ seconds: 20, answers })).toMatchObject([refused, timeout]);
+    expect(causesWith({ seconds: 80, answers })).toMatchObject([timeout, refused]);
+  });
+
+  it('has one cause for the same fault that is soon back', () => {
+    const fault = gone(20, 'iam@node01');
+    expect(watched(WELL, fault, { seconds: 16 }, fault, WELL).incident.causes).toHaveLength(1);
   });
 
   it('does not end an outage where all looked well for one poll', () => {
