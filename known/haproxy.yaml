@@ -14,14 +14,19 @@ checks:
     # A backend of a database has no server for some seconds when another one becomes the primary.
     fall: 6
     path: /metrics?scope=backend
-    samples: { name: 'haproxy_backend_status{state="UP"}', by: proxy, equals: '1', otherwise: no server for }
+    samples:
+      name: 'haproxy_backend_status{state="UP"}'
+      by: proxy
+      equals: '1'
+      otherwise: no server for
+      servers: haproxy_backend_agg_server_status
   # The page answers under all paths that begin with its own: this one is also that of "stats uri /".
   - id: backends
     kind: http
     port: 8404
     fall: 6
     path: /haproxy?stats;csv
-    samples: &table { name: 'status{svname="BACKEND"}', by: pxname, equals: UP, otherwise: no server for }
+    samples: &table { name: 'status{svname="BACKEND"}', by: pxname, equals: UP, otherwise: no server for, servers: status }
   - id: backends
     kind: http
     port: 8404

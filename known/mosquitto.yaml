@@ -6,6 +6,8 @@ checks:
   # Each writes two lines to its log, as a mere connection does.
   - { id: mqtt, kind: mqtt, port: 1883 }
   - { id: mqtt, kind: tcp, port: 1883 }
+unanswered:
+  mqtt: its port is only connected to, as it did not give the expected answer
 impact:
   - severity: lost
     text: Devices cannot send or receive messages

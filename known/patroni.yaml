@@ -14,8 +14,21 @@ checks:
     fall: 6
     fields:
       - { name: state, role: status, equals: running }
-      # While it is paused, it starts nothing.
-      - { name: pause, role: info }
+      # While it is paused, it starts nothing and promotes nobody. A primary goes on without its lock.
+      - { name: $.role, role: info }
+      - name: cluster_unlocked
+        role: fault
+        equals: 'true'
+        unless: { pause: 'false', role: master, $.role: primary }
+        means: is paused, so no replica takes over
+        remedy: &resume end the pause (patronictl resume)
+      - name: pause
+        role: fault
+        equals: 'true'
+        unless: { state: running }
+        means: is paused, and PostgreSQL does not run
+        refuses: true
+        remedy: *resume
       - name: role
         role: raft
         roles: { master: leader, primary: leader, standby_leader: leader, replica: follower }
@@ -29,6 +42,10 @@ checks:
   - { id: clients, kind: tcp, port: 5432, fall: 6 }
 # The members elect nobody: whoever holds the lock in etcd or Consul is the primary.
 quorum: { votes: 1 }
+unanswered:
+  clients: >-
+    its port is only connected to, so whether it takes clients is unknown: let pg_hba.conf ask the user plasmatop
+    for a password
 replication: async
 group: { check: role, field: $.patroni.scope }
 impact:

@@ -7,6 +7,10 @@ checks:
   - { id: clients, kind: postgresql, port: 5432 }
   # Where the console may not log in, each question would write a line to its log.
   - { id: clients, kind: tcp, port: 5432 }
+unanswered:
+  clients: >-
+    its port is only connected to, so whether it takes clients is unknown: let pg_hba.conf ask the user plasmatop
+    for a password
 replication: async
 impact:
   - severity: lost

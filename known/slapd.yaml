@@ -6,6 +6,8 @@ checks:
   - { id: ldap, kind: ldap, port: 389 }
   # Where only those who have logged in may ask.
   - { id: ldap, kind: tcp, port: 389 }
+unanswered:
+  ldap: its port is only connected to, as it did not give the expected answer
 impact:
   - severity: lost
     text: Nobody can log in with an account of the directory

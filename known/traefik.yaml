@@ -12,7 +12,7 @@ checks:
     kind: http
     port: 8080
     path: /metrics
-    samples: { name: traefik_service_server_up, by: service, equals: '1', any: true, otherwise: no server for }
+    samples: { name: &up traefik_service_server_up, by: service, equals: '1', any: true, otherwise: no server for, servers: *up }
   # Without routes it answers 404, as for a host that it does not know. Its ping and its metrics are as always.
   - id: routes
     kind: http

@@ -44,6 +44,7 @@ const kindOf = (schema: JsonSchema): string => {
     case 'object':
       return 'block';
     default:
+      if (schema.oneOf !== undefined) return 'block';
       return (schema.anyOf ?? []).filter(isSchema).map(kindOf).join(', or ') || 'text';
   }
 };

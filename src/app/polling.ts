@@ -22,7 +22,7 @@ import { scheduleOf } from '../model/topology/check-schedule.ts';
 import { expectedTargets, serviceByUnit } from '../model/topology/graph.ts';
 import { topologyAt } from '../model/topology/same-unit.ts';
 import { isPattern } from '../model/topology/service-units.ts';
-import type { UnitName } from '../model/topology.ts';
+import { DOOR, type UnitName } from '../model/topology.ts';
 import { unitIn } from '../model/unit.ts';
 import type { Prober } from '../observe/checks/prober.ts';
 import {
@@ -256,6 +256,7 @@ export const pollTasks = ({
           wasOk = result.ok;
         }
         // This answer alone can make a whole service count as down, so it must not grow old.
+        if (target.service === DOOR) return true;
         if (!result.ok && namedFault(readAnswer(target.spec, result).reason)?.refuses) return true;
         // An instance that is starting is polled without backoff, so that its recovery is seen soon.
         const verdict = cluster().instances.get(target.instance)?.verdict;

@@ -1,6 +1,6 @@
 /** Reads the schedule of the checks from `poll`, and applies the `services` block, which changes it for single services. */
 import { COMMAND_LIMITS } from '../model/checks/kinds.ts';
-import type { CheckSpec, Service, Topology } from '../model/topology.ts';
+import { type CheckSpec, DOOR_SCHEDULE, type Door, type Service, type Topology } from '../model/topology.ts';
 import type { ConfigFile } from './schema.ts';
 import { suggestName } from './topology/names.ts';
 import type { Report } from './topology/source.ts';
@@ -44,6 +44,19 @@ export const readPoll = (poll: NonNullable<ConfigFile['poll']>, report: Report):
   ...timesOf(['poll'], poll, {}, report),
   fall: poll.fall ?? 2,
 });
+
+/** Reads the `users` block. `nodes`: the names of all nodes. */
+export const readUsers = ({ users = [] }: ConfigFile, nodes: readonly string[], report: Report): Door[] =>
+  users.map(({ name, from, check }, index) => {
+    const at = ['users', index];
+    if ((check.kind === 'command' ? from : check.host) === undefined)
+      report(at, 'does not say where to ask', 'give a request a host, and a command "from: NODE"');
+    if (from !== undefined && !nodes.includes(from))
+      report([...at, 'from'], `there is no node ${from}`, suggestName(from, nodes));
+    if (users.findIndex((other) => other.check.id === check.id) < index)
+      report([...at, 'check', 'id'], `there are two checks ${check.id}`, 'give each its own id');
+    return { title: name, check: { ...DOOR_SCHEDULE, ...check }, ...(from !== undefined && { from }) };
+  });
 
 type ServiceSettings = NonNullable<ConfigFile['services']>[string];
 

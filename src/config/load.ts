@@ -4,7 +4,7 @@ import { isUtf8 } from '../model/appearance.ts';
 import { type Inventory, THIS_HOST } from '../model/inventory.ts';
 import type { Problem } from '../model/problem.ts';
 import type { Topology } from '../model/topology.ts';
-import { readPoll, withThresholds } from './check-schedule.ts';
+import { readPoll, readUsers, withThresholds } from './check-schedule.ts';
 import { readCredentials, readPemFiles, readPrometheus } from './credentials.ts';
 import { withIdentity } from './identity.ts';
 import { buildInventory, inventoryOfFlag, sameUnits } from './inventory.ts';
@@ -298,11 +298,15 @@ const assemble = (
     needsDiscovery || isFound ? undefined : names,
     report,
   );
+  const nodeNames = [...all.nodes, ...inventory.nodes].map(({ name }) => name);
+  const doors = [...readUsers(written, nodeNames, report), ...(topology.doors ?? [])].filter(
+    ({ from }) => from === undefined || inventory.nodes.some(({ name }) => name === from),
+  );
   const config: Config = {
     file,
     files: [file, topologyFile, named.file, ...files.paths].filter((one) => one !== undefined),
     cluster,
-    topology,
+    topology: doors.length > 0 ? { ...topology, doors } : topology,
     ...(needsDiscovery && { needsDiscovery }),
     ignoredUnits: written.ignoreUnits ?? [],
     inventory,

@@ -23,6 +23,7 @@ import {
   userSchema,
 } from './scalars.ts';
 import { durationSchema, lineSchema, orWord, shortNameSchema } from './topology/fields.ts';
+import { checkSchema } from './topology/schema.ts';
 import { strict, withRemedy } from './topology/source.ts';
 
 type About = {
@@ -43,6 +44,15 @@ const setting = <S extends z.ZodType>(schema: S, description: string, value: z.i
 /** A block that is there with its defaults, also if the file leaves it out. */
 const block = <Shape extends z.ZodRawShape>(shape: Shape, description: string) =>
   z.prefault(strict(shape), {} as never).meta({ description });
+
+const userRequestSchema = strict({
+  name: lineSchema.meta({ description: 'A plural, as in "Orders fail".', examples: ['Orders'] }),
+  from: key(nodeNameSchema, 'The node that asks. Default: this host.', { examples: ['node01'] }),
+  check: checkSchema.meta({
+    description: 'A check as in topology.md. A request needs host, and a command needs from.',
+    examples: [{ id: 'cart', kind: 'https', host: 'shop.example', port: 443 }],
+  }),
+});
 
 const prometheusSchema = strict({
   url: urlSchema.meta({
@@ -333,6 +343,9 @@ export const configSchema = strict({
   ),
   commands: key(z.array(commandSchema), 'Your own commands on keys: see own-commands.md.', {
     examples: [[{ name: 'uptime', key: 'V', run: ['uptime', '-p'], changes: false }]],
+  }),
+  users: key(z.array(userRequestSchema), 'What users do. Its result sets the colour.', {
+    examples: [[{ name: 'Orders', check: { id: 'cart', kind: 'https', host: 'shop.example', port: 443 } }]],
   }),
   ignoreUnits: key(
     z.array(

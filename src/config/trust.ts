@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { kindOf } from '../model/checks/kinds.ts';
 import { remoteCommand } from '../model/text/shell-quote.ts';
 import type { CheckSpec, Topology } from '../model/topology.ts';
 import { type Environment, statePath } from './paths.ts';
@@ -79,6 +80,9 @@ const powersOf = ({ value, written }: Settings, topology: Topology | undefined):
     ...power(['ssh', 'options'], ssh.options.join(' '), 'gives ssh the options %'),
     ...power(['notify', 'command'], notify.command.join(' '), 'runs % on this host'),
     ...commands.flatMap(({ run }) => power(['commands'], remoteCommand(run), 'runs % on the nodes')),
+    ...(value.users ?? []).flatMap(({ check }) =>
+      power(['users'], kindOf(check).request(check, check.host ?? '', check.port), 'runs % again and again'),
+    ),
     ...power(['audit', 'file'], audit.file, 'writes to %'),
     // Older hours are deleted, also those of another cluster on the same nodes. 0 records nothing, and deletes nothing.
     ...(recordHours > 0 && Object.hasOwn(Object(written), 'recordHours')

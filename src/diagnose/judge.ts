@@ -19,6 +19,7 @@ import { findCauses } from './causes/engine/find.ts';
 import { withSeries } from './causes/engine/series.ts';
 import { findContradictions } from './contradictions.ts';
 import { buildHeadline } from './headline/headline.ts';
+import { verdictAtDoors, withDoors } from './health/doors.ts';
 import { isStepCause } from './health/failed-steps.ts';
 import { takesNoWrites } from './health/host-faults.ts';
 import type { JudgeInput } from './health/judge-input.ts';
@@ -195,7 +196,11 @@ export const judge = (input: JudgeInput): Cluster => {
     : withSeries(present, judged, previous?.series ?? []);
   const found = facts.maintenance.size === 0 ? all : { ...all, causes: withMaintenance(all.causes, judged) };
   const isPausing = found.causes.length > present.causes.length;
-  const told = isPausing ? { ...judged, verdict: worst([verdict, 'degraded']) } : judged;
+  // What callers get now says nothing of a hypothetical state.
+  const felt = input.isHypothetical ? verdict : verdictAtDoors(judged);
+  const told = { ...judged, verdict: isPausing ? worst([felt, 'degraded']) : felt };
+  const expected = buildHeadline(told, found);
+  const headline = input.isHypothetical ? expected : withDoors(expected, told, found.causes.length > 0);
   const caused = listed(withCauses(shown.list, found.because), shown);
   const excused = {
     ...told,
@@ -203,7 +208,7 @@ export const judge = (input: JudgeInput): Cluster => {
     instances: caused.byId,
     causes: share(previous?.causes, found.causes),
     contradictions: share(previous?.contradictions, findContradictions(judged)),
-    headline: share(previous?.headline, buildHeadline(told, found)),
+    headline: share(previous?.headline, headline),
   };
   const state = input.isHypothetical ? excused : withoutStaleHealth(excused);
   cache.keep(state, { contexts, unexplained, members, instances: caused, nodes: [...nodes.values()] });

@@ -169,6 +169,8 @@ export type CheckState = {
   readonly id: CheckId;
   readonly name: string;
   readonly verdict: 'ok' | 'degraded' | 'failing' | 'unknown';
+  /** How it shows that callers fail: the page that users ask for does, or a backend of a balancer has no server. */
+  readonly front?: 'page' | 'no-server';
   /** Undefined if there is nothing to report. */
   readonly reason: Reason | undefined;
 };

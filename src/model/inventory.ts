@@ -1,5 +1,5 @@
 /** The nodes of one cluster, their tags, and the type of a check that is bound to a node. */
-import type { CheckSpec, ServiceName } from './topology.ts';
+import { type CheckSpec, DOOR, type Door, type ServiceName } from './topology.ts';
 
 export type NodeName = string;
 /** One service on one node: `chainfire@node02`. */
@@ -52,6 +52,14 @@ export type CheckTarget = {
 
 export const instanceId = (service: ServiceName, node: NodeName): InstanceId => `${service}@${node}`;
 export const checkId = (instance: InstanceId, check: string): CheckId => `${instance}#${check}`;
+
+export const doorTarget = ({ check: spec, from: node = '' }: Door): CheckTarget => {
+  const { host = '', port } = spec;
+  const instance = instanceId(DOOR, node);
+  const id = checkId(instance, spec.id);
+  const via = node === '' ? 'direct' : 'ssh';
+  return { id, instance, service: DOOR, node, spec, host, port, via, serverName: host };
+};
 
 /** The tag in `@storage`, which means all nodes with the tag `storage`; undefined for any other word. */
 export const tagInWord = (word: string): string | undefined =>

@@ -52,6 +52,23 @@ export type OwnSchedule = {
 
 export type CheckSpec = AnyCheck & OwnSchedule;
 
+/** A way into the cluster that is asked as a new client would. Doors with the same title stand in for each other. */
+export type Door = {
+  readonly title: string;
+  readonly check: CheckSpec;
+  /** The node that asks; this host if absent. */
+  readonly from?: string;
+  /** Where it was found. Absent for what the operator has written down as a user's request. */
+  readonly holder?: { readonly node: string; readonly service?: ServiceName; readonly moves?: boolean };
+  /** Its loss is no outage: nobody was seen to call it, or its peers serve. */
+  readonly isMinor?: true;
+};
+
+/** A real request costs more than a health check, and may take longer. */
+export const DOOR_SCHEDULE = { intervalMs: 5000, timeoutMs: 4000, slowMs: 2000 } as const;
+/** Stands for the service in the target of a door. No service can have this name. */
+export const DOOR = '(door)';
+
 export type ImpactRow = {
   readonly severity: Severity;
   /** The documented text: "New VMs cannot start". */
@@ -197,6 +214,7 @@ export type Topology = {
   readonly capabilities: readonly Capability[];
   /** In the documented order, which the screen keeps. */
   readonly services: readonly Service[];
+  readonly doors?: readonly Door[];
   readonly bootTargets: readonly BootTarget[];
   readonly firstBoot: {
     /** Unit names in order, from network-online.target to multi-user.target. */

@@ -56,7 +56,9 @@ const ssh = async (doctor: Doctor, node: ClusterNode): Promise<readonly Finding[
 const sectionOf = async (doctor: Doctor, node: ClusterNode): Promise<Section> => {
   const { config, context, endpoints } = doctor;
   if (context.stopped.aborted) return { title: node.name, findings: [] };
-  const targets = expectedTargets(config.topology, { ...config.inventory, nodes: [node] });
+  const targets = expectedTargets(config.topology, { ...config.inventory, nodes: [node] }).filter(
+    (target) => (target.node || config.inventory.nodes[0]?.name) === node.name,
+  );
   // Behind a jump host, ssh may have to carry the checks, too.
   const isOverSsh =
     targets.some(({ via }) => via === 'ssh') ||

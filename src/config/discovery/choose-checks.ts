@@ -181,7 +181,7 @@ const healthPage = async (port: number, ask: Ask): Promise<readonly WrittenCheck
 };
 
 /** Programs that ask for any port get one from here on, and a new one at each start. */
-const FIRST_CHANGING_PORT = 32_768;
+export const FIRST_CHANGING_PORT = 32_768;
 
 /** The ports of a service on this node that it will keep: those that it has on every node, else the low ones. */
 export const lastingPorts = (ports: DraftService['ports'], node: NodeName): readonly number[] => {
@@ -203,7 +203,7 @@ const unansweredChecks = (
   [...new Map(known?.checks.map((check) => [check.id, check]))].flatMap(([id, usual]) => {
     const closed = locked.get(id);
     const source = closed === undefined ? known?.unanswered?.[id] : password;
-    return source === undefined || found.some((one) => one.id === id)
+    return source === undefined || found.some((one) => one.id === id && one.kind !== 'tcp')
       ? []
       : [{ check: closed ?? usual, source, isOff: true }];
   });
@@ -398,10 +398,11 @@ export const chooseChecks = async (
   for (const port of ports)
     if (found.length === 0 && speaksHttp) found.push(...(await healthPage(port, ask)));
   if (found.length > 0) {
-    const answered = chosen(found, `answers on ${node}`).map(
-      async (one): Promise<ChosenCheck> =>
-        (await isVoter(one.check, known, ask)) ? { ...one, isVoter: true } : one,
-    );
+    const answered = chosen(found, `answers on ${node}`).map(async (one): Promise<ChosenCheck> => {
+      // While it refuses everybody, nothing tells whether it would accept this login.
+      if (one.check.kind === 'postgresql' && !(await ask(one.check)).ok) return { ...one, isGuess: true };
+      return (await isVoter(one.check, known, ask)) ? { ...one, isVoter: true } : one;
+    });
     return [...(await Promise.all(answered)), ...dropped, ...off];
   }
   if (ports.length === 0) return dropped;

@@ -7,6 +7,7 @@ import { formatProblems } from '../../model/problem.ts';
 import type { Topology } from '../../model/topology.ts';
 import type { NodeEntry } from '../schema.ts';
 import { type LoadedTopology, loadTopology } from '../topology/load.ts';
+import { doorsOf } from './doors.ts';
 import type { NodeFindings } from './draft.ts';
 import { isCandidate, isNotable } from './intent.ts';
 import { type DiscoveryResult, gapsIn, modelNode, nodeEntries, topologyText } from './write-files.ts';
@@ -54,10 +55,12 @@ export const describe = (found: DiscoveryResult): Discovered => {
   if (!loaded.ok)
     throw new Error(`the services that were found cannot be described:\n${formatProblems(loaded.problems)}`);
   const [missing] = gapsIn(found);
+  const doors = doorsOf(found);
   return {
     topology: {
       ...loaded.topology,
       isFound: true,
+      ...(doors.length > 0 && { doors }),
       ...(isAsking(found) && { isAsking: true }),
       ...(found.silent.length > 0 && { unreadNodes: found.silent.map(({ name }) => name) }),
       ...(missing !== undefined && { missing }),

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { pause } from '../../lib/pause.ts';
 import { SHORT_BYTES, tryRead } from '../../lib/try-read.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
-import { unitSet } from '../../model/topology/service-units.ts';
+import { systemdName, unitSet } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isLoaded } from '../../model/unit.ts';
 import type { Prober } from '../../observe/checks/prober.ts';
@@ -14,18 +14,22 @@ import { chooseAmong } from './choose-checks.ts';
 import { chooseCommands } from './choose-commands.ts';
 import { markClosed, withOddOneOut } from './closed-ports.ts';
 import { withoutOddNodes } from './describe.ts';
+import { doorsOf, portKey, portsIn, tryPort } from './doors.ts';
 import { type DraftService, draftOf, type Names, type NodeFindings } from './draft.ts';
 import { askGroup, type GroupAnswer, groupsIn, withTold } from './groups.ts';
 import { countedWays, isCounted, joined, withinCluster, withLater } from './later.ts';
 import {
   connectionsLine,
   type FoundUnit,
+  openPort,
   parseConnections,
   parseRunning,
   parseSockets,
   parseUnits,
   parseUserUnits,
   runningLine,
+  runningUnit,
+  type SeenPort,
   socketsLine,
   unitsLine,
   userUnitsLine,
@@ -139,7 +143,8 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
   const askUnits = async ({ name, address }: Place): Promise<NodeFindings | undefined> => {
     const [sockets, units] = await Promise.all([socketsOf(name), unitsOf(name)]);
     if (units === undefined) return undefined;
-    const findings = { node: name, address, units, sockets, hidesSockets: sockets === undefined };
+    const running = sockets && new Set([...units.map(runningUnit), ...[...sockets.open].map(openPort)]);
+    const findings = { node: name, address, units, sockets, running, hidesSockets: sockets === undefined };
     answered.set(name, findings);
     return findings;
   };
@@ -148,7 +153,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
   const present = (): readonly NodeFindings[] =>
     options.nodes().flatMap(({ name, address }) => {
       const findings = answered.get(name);
-      return findings === undefined ? [] : [{ ...findings, address }];
+      return findings ? [{ ...findings, address, running: running.get(name)?.now ?? findings.running }] : [];
     });
   const silentBeside = (nodes: readonly NodeFindings[]): readonly Place[] =>
     options.nodes().filter(({ name }) => !nodes.some(({ node }) => node === name));
@@ -238,6 +243,17 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
     const isSure = chosen.some(({ isGuess }) => !isGuess);
     if (isSure || (checks.get(name) ?? []).length === 0) checks.set(name, chosen);
   };
+  /** Every port that has listened since the start. Each is tried once. */
+  const seenPorts = new Map<string, SeenPort>();
+  const notePorts = async (found: DiscoveryResult): Promise<readonly SeenPort[]> => {
+    const ignored = unitSet(options.ignored?.() ?? []);
+    const noting = portsIn(found).map(async (one) => {
+      const seen = seenPorts.get(portKey(one)) ?? (await tryPort(one, prober, signal));
+      seenPorts.set(portKey(one), { ...seen, node: one.node, isCalled: seen.isCalled || one.isCalled });
+    });
+    await Promise.all(noting);
+    return [...seenPorts.values()].filter(({ unit }) => !ignored.has(systemdName(unit)));
+  };
 
   let asking: Promise<unknown> | undefined;
   const askMissing = (): readonly Promise<NodeFindings | undefined>[] => {
@@ -267,6 +283,8 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
     const lasting = now.intersection(before?.now ?? new Set());
     const seen = now.intersection(before?.seen ?? new Set());
     running.set(node, { now, seen });
+    const isGone = (port: string): boolean => !now.has(port) && before?.now.has(port) !== false;
+    hasNews ||= [...seenPorts.values()].some((one) => one.node === node && isGone(openPort(one.port)));
     if (lasting.isSubsetOf(seen)) return;
     const [sockets, units] = await Promise.all([socketsOf(node), unitsOf(node)]);
     if (units === undefined) return;
@@ -339,8 +357,9 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
     // The members of one service may turn out to belong to several groups, which have no checks yet.
     const found = known();
     await Promise.all(found.draft.services.map(choose));
-    const now = { ...found, checks: withOddOneOut(found.draft.services, checks) };
-    if (!isDeepStrictEqual(shapeOf(last), shapeOf(now))) {
+    const ports = await notePorts({ ...found, checks });
+    const now = { ...found, ports, checks: withOddOneOut(found.draft.services, checks) };
+    if (!isDeepStrictEqual([shapeOf(last), doorsOf(last)], [shapeOf(now), doorsOf(now)])) {
       last = now;
       yield now;
       // Something new may need others, or they need it.

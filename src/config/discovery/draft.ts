@@ -17,6 +17,8 @@ export type NodeFindings = {
   readonly units: readonly FoundUnit[];
   /** The connections of all rounds so far; undefined until the node has told its sockets. */
   readonly sockets?: FoundSockets;
+  /** What ran and listened at the last look, as `parseRunning` gives it. */
+  readonly running?: ReadonlySet<string>;
   /** It was asked for its sockets, and did not tell them. */
   readonly hidesSockets?: boolean;
 };
@@ -116,8 +118,8 @@ const withPools = (found: readonly NodeFindings[]): readonly NodeFindings[] => {
   return found.map((findings) => renamed(findings, poolOf));
 };
 
-const isLoopback = (host: string): boolean => /^(?:127\.|::1$)/u.test(host);
-const isAnyAddress = (host: string): boolean => host === '0.0.0.0' || host === '::' || host === '*';
+export const isLoopback = (host: string): boolean => /^(?:127\.|::1$)/u.test(host);
+export const isAnyAddress = (host: string): boolean => host === '0.0.0.0' || host === '::' || host === '*';
 
 type Places = {
   /** The node to which this address leads from `node`; undefined for hosts that are not watched. */

@@ -57,6 +57,7 @@ export const withLater = (
     sockets: {
       ...sockets,
       addresses: now.addresses,
+      addedAddresses: now.addedAddresses,
       // The connections that were seen before led there.
       formerAddresses: [...new Set([...(sockets.formerAddresses ?? []), ...sockets.addresses])],
       open: sockets.open.union(now.open),

@@ -13,9 +13,10 @@ import { knownSoftware } from '../topology/known.ts';
 import { isUnitPattern } from '../topology/names.ts';
 import { checkSchema, type WrittenCheck } from '../topology/schema.ts';
 import type { ChosenCheck } from './choose-checks.ts';
+import { withEarlierPorts } from './doors.ts';
 import type { DraftService } from './draft.ts';
 import { isDaemon } from './intent.ts';
-import { placeholderUnit } from './node-answers.ts';
+import { placeholderUnit, seenPortSchema } from './node-answers.ts';
 import type { DiscoveryResult } from './write-files.ts';
 
 /** `seenMs`: when a node told it last. */
@@ -42,7 +43,11 @@ const serviceSchema = z.object({
   ),
 });
 
-export const memorySchema = z.object({ version: z.literal(1), services: z.array(serviceSchema) });
+export const memorySchema = z.object({
+  version: z.literal(1),
+  services: z.array(serviceSchema),
+  ports: z.array(seenPortSchema).optional(),
+});
 export type Memory = z.infer<typeof memorySchema>;
 type Remembered = Memory['services'][number];
 
@@ -131,22 +136,20 @@ const withPorts = (found: DiscoveryResult, service: DraftService, old: Remembere
   return new Map([...now, ...unseen.map(({ node, ports }) => [node, ports] as const)]);
 };
 
-/** The kernel accepts connections for a program that hangs, so only its port was found instead of this page. */
-const isDowngradedHttpCheck = ({ kind, port }: WrittenCheck, now: readonly ChosenCheck[]): boolean => {
-  const here = now.filter(({ check }) => check.port === port);
+/** Only a connection was found where this check used to be answered. The kernel accepts those for a program that hangs. */
+const hasFallenBack = ({ kind, port }: WrittenCheck, now: readonly ChosenCheck[]): boolean => {
+  const here = now.filter(({ check, isOff }) => check.port === port && !isOff);
   const isPortOnly = here.length > 0 && here.every((one) => one.check.kind === 'tcp' && !one.isUntrusted);
-  return isPortOnly && (kind === 'http' || kind === 'https');
+  return isPortOnly && kind !== 'tcp';
 };
 
-const withChecks = (now: readonly ChosenCheck[], { known }: DraftService, checks: Remembered['checks']) => [
-  ...now,
-  ...checks
-    .filter(
-      ({ check }) =>
-        isHarmless(check, () => known?.checks ?? []) && !now.some((one) => one.check.id === check.id),
-    )
-    .map((one) => ({ ...one, source: 'it answered earlier' })),
-];
+const withChecks = (now: readonly ChosenCheck[], { known }: DraftService, checks: Remembered['checks']) => {
+  const earlier = checks.filter(({ check }) => isHarmless(check, () => known?.checks ?? []));
+  const has = (all: typeof checks, { id }: WrittenCheck) => all.some(({ check }) => check.id === id);
+  const kept = now.filter(({ check }) => check.kind !== 'tcp' || !has(earlier, check));
+  const added = earlier.filter(({ check }) => !has(kept, check));
+  return [...kept, ...added.map((one) => ({ ...one, source: 'it answered earlier' }))];
+};
 
 /** What was found, with what `memory` adds to it, and the memory for the next time. */
 export const withMemory = (
@@ -176,7 +179,7 @@ export const withMemory = (
     const peerPorts = isWhole || service.peerPorts.length > 0 ? service.peerPorts : (old?.peerPorts ?? []);
     const chosen = checks.get(name) ?? [];
     const isDown = running === 0 || hasNoListener(found, service);
-    const kept = old?.checks.filter(({ check }) => isDown || isDowngradedHttpCheck(check, chosen)) ?? [];
+    const kept = old?.checks.filter(({ check }) => isDown || hasFallenBack(check, chosen)) ?? [];
     if (kept.length > 0 || (old !== undefined && running === 0))
       checks.set(name, withChecks(chosen, service, kept));
     const seen = all.filter((other) => needs.has(other.name));
@@ -217,13 +220,15 @@ export const withMemory = (
         ],
         checks: (checks.get(name) ?? [])
           .filter(({ check, isOff }) => !isOff && isHarmless(check, () => known?.checks ?? []))
+          .filter(({ check, isGuess }) => !isGuess || check.kind !== 'postgresql')
           .map(({ check, isVoter }) => ({ check, isVoter })),
       },
     ];
   });
   const services = both.map(([service]) => service).toSorted((a, b) => a.name.localeCompare(b.name));
+  const ports = withEarlierPorts(found, memory?.ports ?? [], nowMs);
   return {
-    found: { ...found, checks, draft: { ...found.draft, services } },
-    memory: { version: 1, services: [...both.map(([, remembered]) => remembered), ...unwatched] },
+    found: { ...found, checks, ports, draft: { ...found.draft, services } },
+    memory: { version: 1, ports, services: [...both.map(([, remembered]) => remembered), ...unwatched] },
   };
 };

@@ -2,7 +2,9 @@
  * The shell lines that find out what runs on a node, and their answers. They need no rights and change nothing: a socket
  * that would start a service is not touched. Pure.
  */
+
 import { isIP } from 'node:net';
+import * as z from 'zod';
 import { managerByDropIns } from '../../model/managers.ts';
 import type { ManagerName } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
@@ -11,6 +13,7 @@ import { userUnit } from '../../model/topology/service-units.ts';
 import { marker, parseParts, partsLine } from '../../observe/systemd/parts.ts';
 import { blocksIn, type Properties, parseProperties } from '../../observe/systemd/show.ts';
 import { type HostPort, parseSocketTable, type SocketRow } from '../../observe/systemd/sockets.ts';
+import { lineSchema, listenSchema, portSchema } from '../topology/fields.ts';
 import { isUnitName } from '../topology/names.ts';
 
 export type FoundUnit = {
@@ -60,6 +63,22 @@ export type Listener = HostPort & { readonly unit: string; readonly protocol: 't
 /** An open connection of a unit. It may be either end of it. */
 export type Connection = Ends & { readonly unit: string };
 export type Ends = { readonly local: HostPort; readonly peer: HostPort };
+
+/** A port that was seen to listen. */
+export const seenPortSchema = z.object({
+  node: lineSchema,
+  unit: lineSchema,
+  host: listenSchema,
+  port: portSchema,
+  /** `moving`: at an address that moves. `stray`: no watched unit stands for it. `own`: a service has it. */
+  sort: z.enum(['moving', 'stray', 'own']),
+  isCalled: z.boolean(),
+  /** How it has answered. Without this, it is only asked while its node does not list it. */
+  asked: z.object({ kind: z.enum(['http', 'tcp']), isFromNode: z.boolean() }).optional(),
+  /** When it was first missed. */
+  missedMs: z.number().optional(),
+});
+export type SeenPort = z.infer<typeof seenPortSchema>;
 
 const PROPERTIES = [
   ...['Id', 'Description', 'Type', 'LoadState', 'ActiveState', 'UnitFileState', 'FragmentPath', 'Transient'],
@@ -331,9 +350,12 @@ export const parseRunning = (text: string): ReadonlySet<string> | undefined => {
 };
 
 const ADDRESS = /^\d+:\s+\S+\s+inet6?\s+([0-9a-fA-F.:]+)/u;
+const ADDED = / secondary |\/32 scope global (?!lo|dynamic)/u;
 
 export type FoundSockets = {
   readonly addresses: readonly string[];
+  /** Those that were added to an interface beside its own, as a moving address is. */
+  readonly addedAddresses?: readonly string[];
   /** Those of earlier answers. Another node may have them now. */
   readonly formerAddresses?: readonly string[];
   /** The TCP ports on which anything listens. */
@@ -355,6 +377,7 @@ export const parseSockets = (text: string): FoundSockets | undefined => {
   });
   return {
     addresses: parts.addresses.flatMap((line) => ADDRESS.exec(line)?.[1] ?? []),
+    addedAddresses: parts.addresses.flatMap((line) => (ADDED.test(line) && ADDRESS.exec(line)?.[1]) || []),
     open: new Set(portsIn(parts.open)),
     // Where the kernel mixes both kinds of control groups, each owner is `unreachable`.
     listeners: parts.listeners.some((line) => line.includes('cgroup:/')) ? listeners : undefined,

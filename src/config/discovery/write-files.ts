@@ -14,12 +14,14 @@ import { asWritten, type ChosenCheck, lastingPorts, tellsRole } from './choose-c
 import type { Draft, DraftService, MinorUnit, NodeFindings } from './draft.ts';
 import { isCandidate } from './intent.ts';
 import { type FoundNeed, needsIn } from './needs.ts';
+import type { SeenPort } from './node-answers.ts';
 
 export type DiscoveryResult = {
   readonly draft: Draft;
   /** By service; absent until its ports have been asked. */
   readonly checks: ReadonlyMap<string, readonly ChosenCheck[]>;
   readonly nodes: readonly NodeFindings[];
+  readonly ports?: readonly SeenPort[];
   /** Nodes that have not answered yet. What runs there is not known. */
   readonly silent: readonly { readonly name: NodeName; readonly address: string }[];
 };

@@ -11,7 +11,16 @@ import { leftBehind } from './left-behind.ts';
 import { networkPath } from './network-path.ts';
 import type { CauseRule } from './parts/rule.ts';
 import { thisEnd } from './this-end.ts';
-import { duplicate, recurring, shutOut, slow, stuckProcess, unhealthy } from './unhealthy.ts';
+import {
+  backend,
+  deadPort,
+  duplicate,
+  recurring,
+  shutOut,
+  slow,
+  stuckProcess,
+  unhealthy,
+} from './unhealthy.ts';
 import { failed, late, noUnit, skipped, starting, stopped } from './unit-down.ts';
 import { booting, unreachable } from './unreachable.ts';
 
@@ -39,6 +48,8 @@ export const RULES: readonly CauseRule[] = [
   split,
   noLeader,
   shutOut,
+  backend,
+  deadPort,
   recurring,
   slow,
   unhealthy,

@@ -1,13 +1,15 @@
 /** Causes where the unit runs, but the service is slow, stuck, shut out, duplicated, or fails its checks. */
 
 import { targetPhrase } from '../../model/actions/action-name.ts';
-import { instanceSubject, type RootCause } from '../../model/cause.ts';
+import { instanceSubject, nodeSubject, type RootCause } from '../../model/cause.ts';
 import type { Cluster, InstanceState, JudgedCluster } from '../../model/cluster.ts';
-import { instancesAmong, isSystemdSilent } from '../../model/lookup.ts';
+import { instanceAt, instancesAmong, isOutOfReach, isSystemdSilent } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import { namedFault } from '../facts/answer.ts';
+import { failingFronts, judgeDoors } from '../health/doors.ts';
+import { asSentence } from '../impact/user-impact.ts';
 import { withObstacles } from '../next-steps/obstacles.ts';
 import {
   actionStep,
@@ -147,4 +149,48 @@ export const recurring: CauseRule = {
     const words = instances.length > 0 ? readLog(instances) : `look for what comes and goes: ${cause.where}`;
     return [manualStep(cause, cluster, words, [])];
   },
+};
+
+/** The proxy does its work, so its restart is no step: it would only drop the connections to its other backends. */
+export const backend: CauseRule = {
+  ...unhealthy,
+  kind: 'backend',
+  fault: (instance) => {
+    const { reason } = failingFronts(instance)[0] ?? {};
+    const isClosed = reason?.kind === 'no-answer' && reason.failure !== 'timeout';
+    return instance.verdict === 'degraded' && reason && !isClosed ? { reason } : undefined;
+  },
+  steps: (cause, cluster) => {
+    const words = `check the servers behind ${cause.where}`;
+    return [manualStep(cause, cluster, words, instancesAmong(cluster, cause.subjects))];
+  },
+};
+
+export const deadPort: CauseRule = {
+  kind: 'dead-port',
+  find: (cluster) =>
+    judgeDoors(cluster).flatMap(({ title, holder, state, reason, changed }) => {
+      if (holder === undefined || state !== 'fails' || isOutOfReach(cluster, holder.node)) return [];
+      const { node, service = '' } = holder;
+      const instance = instanceAt(cluster, { service, node });
+      // A port also fails for want of whatever is behind it.
+      if (cluster.verdict === 'down' || instance?.checks.some(({ verdict }) => verdict !== 'ok')) return [];
+      const alike = cluster.topology.doors?.filter((one) => one.title === title) ?? [];
+      return {
+        subjects: [instance ? instanceSubject(instance) : nodeSubject(node)],
+        instances: instance ? [instance] : [],
+        nodes: new Map(alike.map((one) => [one.holder?.node ?? node, changed])),
+        what: title,
+        place: holder.moves ? '' : undefined,
+        reason,
+        sinceMs: changed.toMs,
+        roots: [],
+      };
+    }),
+  headline: (cause) => ({
+    rank: RANK.partlyDown,
+    sentence: `${asSentence(cause.where)} no longer serves: ${causeText(cause)}.`,
+    users: 'Whether users notice is not known.',
+  }),
+  steps: (cause, cluster) => [manualStep(cause, cluster, `find out what happened to ${cause.where}`, [])],
 };

@@ -70,7 +70,7 @@ export const hasFault = (field: BodyField, json: Readonly<Record<string, JsonSca
   const { name, atLeast, unless = {} } = field;
   const value = Object.hasOwn(json, name) ? json[name] : undefined;
   if (value === undefined || !isExpected(field, value)) return false;
-  if (Object.entries(unless).some(([other, excuse]) => String(json[other]) === excuse)) return false;
+  if (Object.entries(unless).some(([other, excuse]) => String(json[other] ?? false) === excuse)) return false;
   return (
     atLeast === undefined || Number(value) >= Number(typeof atLeast === 'string' ? json[atLeast] : atLeast)
   );
@@ -193,11 +193,13 @@ export const readAnswer = (spec: CheckSpec, result: ProbeResult): AnswerVerdict 
   if (result.ok) return { ...rest, reason: { kind: 'answer', flaws, ...quoted } };
   const code = answer && kindOf(spec).errorCode?.(answer, spec);
   const { kind, detail } = result.failure;
+  // Such an error of PostgreSQL meets every client.
+  const refusal = { kind: 'status', value: 'refuses', means: detail, refuses: true } as const;
   return {
     ...rest,
     reason: {
       kind: 'answer',
-      flaws: kind === 'status' ? flaws : [],
+      flaws: kind === 'status' ? (spec.kind === 'postgresql' ? [refusal] : flaws) : [],
       code,
       detail,
       ...quoted,

@@ -121,13 +121,17 @@ const depthOf = (services: readonly Service[]): string | undefined => {
   const asked = services.filter(({ checks }) => checks.some(({ kind }) => kind !== 'tcp')).length;
   const unasked = services.filter(({ checks }) => checks.length === 0).length;
   const ports = services.length - asked - unasked;
-  if (asked === services.length) return undefined;
+  const bare = services.flatMap(({ title, checks, unanswered }) =>
+    checks.flatMap(({ kind, port }) => (unanswered && checks[1] && kind === 'tcp' ? `${title}:${port}` : [])),
+  );
+  const note = bare.length === 0 ? '' : ` Only a connection to ${sentenceList(bare)}.`;
+  if (asked === services.length) return note.trim() || undefined;
   const parts = [
     ...(ports > 0 ? [`${ports} only a port`] : []),
     ...(unasked > 0 ? [`${unasked} only systemd`] : []),
   ];
   if (asked === 0) return `There is no health check: ${parts.join(', ')}.`;
-  return `${asked} ${asked > 1 ? 'answer' : 'answers'} a health check, ${parts.join(', ')}.`;
+  return `${asked} ${asked > 1 ? 'answer' : 'answers'} a health check, ${parts.join(', ')}.${note}`;
 };
 
 const healthy = (cluster: JudgedCluster): Headline => {

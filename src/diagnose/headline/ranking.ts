@@ -19,6 +19,7 @@ import { type CauseHeadline, RANK } from '../causes/parts/rule.ts';
 import { type PlacedService, placedService, soleCheckReason } from '../causes/parts/sentences.ts';
 import { ruleFor } from '../causes/rules.ts';
 import { isRefusing, saysItRefuses } from '../health/check-verdict.ts';
+import { closedFront } from '../health/doors.ts';
 import { concurrentLeadersOf } from '../health/split.ts';
 import { forUsers } from '../impact/user-impact.ts';
 import { leadersLabel } from '../reasons/group-text.ts';
@@ -70,14 +71,23 @@ const allDown = (service: PlacedService, [cause, ...others]: readonly RootCause[
     return { rank: RANK.down, sentence: `${title} fails on ${where}: ${reasonText(refusal)}.` };
   }
   const down = members.filter(({ verdict }) => verdict === 'down');
+  const front = members.every(isRefusing) ? undefined : closedFront(members);
+  const running = members.flatMap(({ node, verdict }) => (verdict === 'degraded' ? node : []));
+  if (front !== undefined) {
+    const sentence = `${title} fails on ${onNodes(running, members.length)}: ${reasonText(front.reason)}.`;
+    const users = `Requests through ${title} fail${front.front === 'page' ? '' : ' for that backend'}.`;
+    return { rank: RANK.down, sentence, users, withoutData: true };
+  }
   const obstacle = others.length === 0 && cause?.services.includes(name) ? cause.obstacle : undefined;
-  const nodes = members.map(({ node }) => node);
+  // The reason of those that are down is not that of those that refuse.
+  const isMixed = down.length > 0 && running.length > 0;
+  const nodes = (isMixed ? down : members).map(({ node }) => node);
   const reason = commonReason(down.length > 0 ? down : members) ?? service.reason;
   // What to do about it is not part of what is wrong.
   const why = reason?.kind === 'left-behind' ? shortText(reason) : reasonText(reason);
   return {
     rank: RANK.down,
-    sentence: `${title} ${members.every(isRefusing) ? 'fails' : 'is down'} on ${onNodes(nodes, nodes.length)}: ${obstacle ?? why}.`,
+    sentence: `${title} ${members.every(isRefusing) ? 'fails' : 'is down'} on ${onNodes(nodes, members.length)}: ${obstacle ?? why}.${isMixed ? ' The rest fails, too.' : ''}`,
   };
 };
 

@@ -1,6 +1,6 @@
 /** Judges one check: counts its results, reads its newest answer, and compares its age with its interval. */
 
-import { HUNG_PAUSE_MS } from '../../model/checks/kinds.ts';
+import { HUNG_PAUSE_MS, isFrontPage, isHttp, valuesOf } from '../../model/checks/kinds.ts';
 import type {
   CheckFacts,
   CheckSchedule,
@@ -194,6 +194,12 @@ const judge = (facts: CheckFacts | undefined, common: Scheduled, nowMs: number):
   return judgeSeen(facts, last, pace);
 };
 
+const frontOf = ({ target: { spec }, last }: CheckFacts, reason: Reason | undefined): CheckState['front'] => {
+  if (isFrontPage(spec)) return isRefusal(reason) || reason?.kind === 'no-answer' ? 'page' : undefined;
+  const isTable = isHttp(spec) && spec.samples?.servers && valuesOf(last?.answer)?.[spec.samples.name];
+  return isTable && reason?.kind === 'answer' ? 'no-server' : undefined;
+};
+
 /**
  * Judges one check of a service at `nowMs`, by its own schedule or the common one. Undefined facts mean: never polled.
  */
@@ -205,7 +211,8 @@ export const judgeCheck = (
   nowMs: number,
 ): JudgedCheck => {
   const { verdict, reason, ...rest } = judge(facts, common, nowMs);
-  return { ...rest, state: { id, name, verdict, reason } };
+  const front = facts && frontOf(facts, reason);
+  return { ...rest, state: { id, name, verdict, reason, ...(front && { front }) } };
 };
 
 /** A server error (HTTP 5xx), a command that fails, or a DNS or gRPC server that fails or refuses. A body that merely says "degraded" is neither. */

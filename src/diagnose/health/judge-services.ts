@@ -20,6 +20,7 @@ import {
   type VerdictsSoFar,
 } from './blocked.ts';
 import { isOutOfWork } from './check-verdict.ts';
+import { closedFront } from './doors.ts';
 import type { JudgeInput, NodeContext } from './judge-input.ts';
 import type { JudgedInstance } from './judge-instance.ts';
 import { ourSideFaultsOf, withOurSideFault } from './our-side.ts';
@@ -204,7 +205,10 @@ const judgeOne = (
   });
 
   const working = placed === undefined ? members : members.filter((member) => !isStandby(member));
-  const { verdict: sum, reason, blockedBy, partlyBlockedBy } = judgeService(working, quorum, hasGrace);
+  const counted = judgeService(working, quorum, hasGrace);
+  const front = counted.verdict === 'degraded' ? closedFront(working) : undefined;
+  const { blockedBy, partlyBlockedBy } = counted;
+  const { verdict: sum, reason } = front ? { verdict: 'down' as const, reason: front.reason } : counted;
   const isPlacedWell = sum === 'ok' && placed && (placed.manager || working.length < members.length);
   // The cluster is not down for want of cron.
   const verdict =

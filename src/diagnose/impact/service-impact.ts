@@ -49,7 +49,7 @@ export type ServiceImpact = Wording & {
 type Member = InstanceState & { readonly unreachable: boolean };
 
 /** The instance answers all checks, perhaps slowly, and is degraded for another reason, such as its unit. */
-const doesAnswer = (member: Member): boolean =>
+export const doesAnswer = (member: InstanceState): boolean =>
   member.verdict === 'degraded' &&
   member.checks.every((check) => check.verdict === 'ok' || check.reason?.kind === 'slow');
 

@@ -63,6 +63,8 @@ export type SamplesRule = {
   readonly equals: string;
   readonly any?: boolean;
   readonly otherwise: string;
+  /** For the backends of a balancer: the column with the state of each server, or the metric that counts them by `state`. */
+  readonly servers?: string;
 };
 
 /** What a check expects of the body of an answer. Any body will do if it names nothing. */

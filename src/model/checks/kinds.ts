@@ -121,6 +121,7 @@ const http = checkKind({
       equals: text,
       any: flag.exactOptional(),
       otherwise: text,
+      servers: text.exactOptional(),
     }).exactOptional(),
     /** The body must then be JSON or metrics. */
     fields,
@@ -373,6 +374,10 @@ export const kindOf = ({ kind }: AnyCheck): CheckWords<AnyCheck, Answer> => BY_N
 
 export const isHttp = (check: AnyCheck): check is Check<'http'> =>
   check.kind === 'http' || check.kind === 'https';
+
+/** The check of a web server or proxy: it asks what users ask, and any page will do. */
+export const isFrontPage = (check: AnyCheck): boolean =>
+  isHttp(check) && check.path === '/' && check.status.includes(404);
 
 /** The fields that the check expects in the answer. */
 export const fieldsOf = (check: AnyCheck): readonly BodyField[] => ('fields' in check ? check.fields : []);

@@ -4,7 +4,7 @@
  */
 import { kindOf } from '../checks/kinds.ts';
 import type { CheckTarget, ClusterNode, Inventory } from '../inventory.ts';
-import { checkId, instanceId } from '../inventory.ts';
+import { checkId, doorTarget, instanceId } from '../inventory.ts';
 import type { NodeUnits } from '../observation.ts';
 import type { CheckSpec, ImpactRow, Service, ServiceName, Step, Topology, UnitName } from '../topology.ts';
 import { SYSTEM_LEVEL } from '../topology.ts';
@@ -262,12 +262,14 @@ const targetOf = (node: ClusterNode, service: Service, spec: CheckSpec): CheckTa
 };
 
 /** Every probe that the inventory calls for: node by node, its services in topology order, their checks in order. */
-export const expectedTargets = (topology: Topology, inventory: Inventory): CheckTarget[] =>
-  inventory.nodes.flatMap((node) =>
+export const expectedTargets = (topology: Topology, inventory: Inventory): CheckTarget[] => [
+  ...inventory.nodes.flatMap((node) =>
     topology.services
       .filter((service) => node.services.includes(service.name))
       .flatMap((service) => service.checks.map((spec) => targetOf(node, service, spec))),
-  );
+  ),
+  ...(topology.doors ?? []).map(doorTarget),
+];
 
 /** Where systemd's `StateDirectory=` puts it, unless the topology says otherwise. */
 export const dataFolder = ({ name, dataDir }: Pick<Service, 'name' | 'dataDir'>): string =>

@@ -101,6 +101,7 @@ export const narrowed = (rules: BodyRules, bytes: Uint8Array): Buffer => {
   const isMetrics = ['# HELP ', '# TYPE '].includes(body.toString('latin1', 0, 7));
   if (!isMetrics || isNoMetrics(rules)) return body;
   const selectors = [...rules.fields, ...(rules.samples ? [rules.samples] : [])];
+  if (rules.samples?.servers) selectors.push({ ...rules.samples, name: rules.samples.servers });
   const lines = new Map<number, Buffer>();
   for (const start of new Set(selectors.map(({ name }) => `\n${name.split('{', 1)[0]}`)))
     for (let at = body.indexOf(start); at !== -1; at = body.indexOf(start, at + 1)) {
@@ -170,12 +171,25 @@ const samplesText = ({ samples, fields }: BodyRules, text: string): string => {
 /** How many labels a failure names. */
 const NAMED = 3;
 
+/** The states of a backend's servers: " (1 DOWN, 2 MAINT)". Empty if the answer does not tell them. */
+const serverStates = (text: string, { by, servers }: SamplesRule, backend: string): string => {
+  const counts = new Map<string, number>();
+  for (const { labels, value } of servers === undefined ? [] : samplesOf(text, servers)) {
+    if (labels.get(by) !== backend || ['FRONTEND', 'BACKEND'].includes(labels.get('svname') ?? '')) continue;
+    const [state, count] = /^\d+$/u.test(value) ? [labels.get('state'), Number(value)] : [value, 1];
+    if (state && count > 0) counts.set(state, (counts.get(state) ?? 0) + count);
+  }
+  return counts.size === 0 ? '' : ` (${[...counts].map(([state, n]) => `${n} ${state}`).join(', ')})`;
+};
+
 const samplesFailure = (text: string, rule: SamplesRule): ProbeFailure | undefined => {
   const { name, by, otherwise } = rule;
   if (sampleOf(text, name) === undefined) return probeFailure('body', `no ${name} in "${excerpt(text)}"`);
   const wrong = [...new Set(wrongSamples(text, rule).map(({ labels }) => labels.get(by) ?? name))];
   if (wrong.length === 0) return undefined;
-  const named = wrong.map((one) => sanitiseLine(one, NAME_CHARS));
+  const named = wrong.map((one, index) =>
+    sanitiseLine(index < NAMED ? one + serverStates(text, rule, one) : one, NAME_CHARS),
+  );
   return probeFailure('body', `${otherwise} ${shortList(named, NAMED)}`);
 };
 

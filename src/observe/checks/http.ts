@@ -12,7 +12,7 @@ import type { Check } from '../../model/checks/kinds.ts';
 import { hostPort } from '../../model/checks/kinds.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { Phases, ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
-import type { OwnSchedule } from '../../model/topology.ts';
+import { DOOR, type OwnSchedule } from '../../model/topology.ts';
 import { withCertificate } from './certificate.ts';
 import {
   failureOf,
@@ -287,7 +287,7 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
           ? readWhole(spec, { ...head, fields, body: Buffer.concat(chunks), broken }, mask)
           : broken && { failure: broken };
         line.tripMs = took.firstByteMs;
-        if ((broken ?? outcome?.failure) === undefined) giveBack(line);
+        if ((broken ?? outcome?.failure) === undefined && target.service !== DOOR) giveBack(line);
         else void drop(line);
         if (outcome === undefined) return;
         const failure =

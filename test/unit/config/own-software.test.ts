@@ -133,3 +133,20 @@ it('takes a shipped command without trust only with the load that it is shipped 
   expect(loading(ping('a', 'timeout: 9s'))).toThrow('trust');
   expect(loading(ping('a', 'interval: 1ms, timeout: 24h'))).toThrow(/at least 1s.*at most 1m/su);
 });
+
+describe('what users do', () => {
+  const text = (from: string) =>
+    `users: [{ name: Orders, ${from} check: { id: order, kind: command, run: [order] } }]`;
+  const named = (from: string) => load({ nodes: 'a', file: write('mine.yaml', text(from)) });
+
+  it('is asked from a node of the cluster', () => {
+    expect(named('from: a,').topology.doors).toMatchObject([{ title: 'Orders', from: 'a' }]);
+    expect(() => named('')).toThrow('does not say where to ask');
+    expect(() => named('from: b,')).toThrow('there is no node b');
+  });
+
+  it('needs trust in a file of the current folder', () => {
+    write('plasmatop.yaml', text('from: a,'));
+    expect(() => load()).toThrow(/order.* is not trusted yet/u);
+  });
+});

@@ -8,6 +8,7 @@ import type { InstanceState, JudgedCluster, ServiceState } from '../../../model/
 import type { InstanceId } from '../../../model/inventory.ts';
 import { instancesAmong, isOutOfReach, membersOf } from '../../../model/lookup.ts';
 import type { ServiceName } from '../../../model/topology.ts';
+import { closedFront } from '../../health/doors.ts';
 import { servesNobody } from '../../health/rollup.ts';
 import { concurrentLeadersOf } from '../../health/split.ts';
 import { ourSideFaultOf } from '../../reasons/our-side.ts';
@@ -59,7 +60,9 @@ const serviceRoots = (service: ServiceState, cluster: JudgedCluster, tracer: Tra
 /** The service is down or blocked, and has two leaders or no instance that works. */
 const isLost = (service: ServiceState, cluster: JudgedCluster): boolean =>
   (service.verdict === 'down' || service.verdict === 'blocked') &&
-  (concurrentLeadersOf(service).length > 0 || servesNobody(cluster, service));
+  (concurrentLeadersOf(service).length > 0 ||
+    servesNobody(cluster, service) ||
+    closedFront(membersOf(cluster, service.name)) !== undefined);
 
 const lostServices = (cluster: JudgedCluster): readonly ServiceName[] =>
   cluster.verdict === 'down' || cluster.verdict === 'degraded'

@@ -6,6 +6,7 @@ import type { NodeName } from '../../../model/inventory.ts';
 import { instanceAt, isOutOfReach, isSymptomStep, membersOf, stepOn } from '../../../model/lookup.ts';
 import type { ServiceName, UnitName } from '../../../model/topology.ts';
 import { isVoter, leadsOrFollows } from '../../../model/votes.ts';
+import { saysItRefuses } from '../../health/check-verdict.ts';
 import { isWorking } from '../../health/quorum.ts';
 import { type CauseRule, instanceRoot, type Root, rootAt } from '../parts/rule.ts';
 import { RULES } from '../rules.ts';
@@ -62,7 +63,7 @@ const findCulprits = (cluster: JudgedCluster, service: ServiceName): readonly In
     const silent = notVoting.filter((member) => !isWithoutPeers(member));
     if (voters.length - silent.length < quorum.needed) return silent;
     if (notVoting.length > 0) return notVoting;
-    const leaderless = voters.filter((member) => !leadsOrFollows(member));
+    const leaderless = voters.filter((member) => !leadsOrFollows(member) || saysItRefuses(member));
     // All answer. Those that have just started took the leader with them, and will elect the next one.
     const starting = leaderless.filter(({ verdict }) => verdict === 'starting');
     return starting.length > 0 ? starting : leaderless.filter(hasProblem);

@@ -11,10 +11,10 @@ import type { ServiceName, UnitName } from '../../../model/topology.ts';
 import { isVoter } from '../../../model/votes.ts';
 import { ownVerdict } from '../../health/split.ts';
 import { hasNoUserImpact } from '../../impact/evidence.ts';
+import { doesAnswer } from '../../impact/service-impact.ts';
 import { asSentence, noImpactYetText } from '../../impact/user-impact.ts';
 import { taggedNodes } from '../../reasons/cause-text.ts';
 import { shortText } from '../../reasons/text.ts';
-import { commonReason } from './instances.ts';
 import { type CauseHeadline, RANK } from './rule.ts';
 
 /** A service that runs on some node. */
@@ -103,8 +103,11 @@ export const remainingServiceText = (service: PlacedService, cluster: JudgedClus
     return `No quorum yet, ${quorum.votes} of ${quorum.expected}, ${quorum.needed} needed.`;
   // Without a leader the votes are there, but nobody decides.
   const hasLeader = quorum?.faults.every((fault) => fault.kind !== 'no-leader') ?? true;
-  if (!hasLeader || members.every((one) => ownVerdict(one) !== 'ok'))
-    return 'It still answers, but is degraded.';
+  if (!hasLeader) return 'It has no leader, so it accepts no changes.';
+  if (members.every((one) => ownVerdict(one) !== 'ok'))
+    return members.some((one) => doesAnswer(one) && one.checks.length > 0)
+      ? 'It still answers, but is degraded.'
+      : 'No instance is healthy: requests may fail.';
   const count = `${worksOn(service)}.`;
   return left(cluster, quorum ? `quorum ${quorum.votes} of ${quorum.expected}.` : count, count);
 };
@@ -143,7 +146,7 @@ export const instancesHeadline = (cause: RootCause, cluster: JudgedCluster): Cau
     : isShort
       ? quorumHolds(quorum)
       : otherNodesText(cluster);
-  const reason = soleCheckReason(commonReason(bad));
+  const reason = soleCheckReason(cause.reason);
   const why = cause.obstacle ?? shortText(reason);
   if (bad.some(({ verdict }) => verdict === 'down'))
     return { rank: RANK.partlyDown, sentence: `${who} down on ${where}: ${why}.`, users };

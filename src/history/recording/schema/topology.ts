@@ -126,12 +126,21 @@ const stepSchema = z.object({
   excerpt: text.optional(),
 });
 
+const doorSchema = z.object({
+  title: text,
+  check: checkSchema,
+  from: text.optional(),
+  holder: z.object({ node: text, service: text.optional(), moves: z.boolean().optional() }).optional(),
+  isMinor: z.literal(true).optional(),
+});
+
 export const topologySchema = z.object({
   name: text,
   title: text,
   levels: z.array(z.object({ number, title: text, description: text })),
   capabilities: z.array(z.object({ id: text, title: text, forOperators: z.boolean().optional() })),
   services: z.array(serviceSchema),
+  doors: z.array(doorSchema).optional(),
   bootTargets: z.array(z.object({ unit: text, after: text.optional(), does: z.array(text) })),
   firstBoot: z.object({
     chain: units,

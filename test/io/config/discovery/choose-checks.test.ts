@@ -107,7 +107,7 @@ describe.skipIf(toolOrSkip('haproxy'))('the backends of HAProxy', () => {
     });
     await waitFor(async () =>
       expect(await ask(chosen)).toMatchObject({
-        failure: { detail: 'no server for pages' },
+        failure: { detail: 'no server for pages (1 DOWN, 1 MAINT)' },
         answer: {
           body: expect.stringMatching(/^pages\/web1 DOWN\npages\/web2 MAINT\npages\/BACKEND DOWN\n/u),
         },
@@ -141,7 +141,7 @@ describe.skipIf(toolOrSkip('haproxy'))('the backends of HAProxy', () => {
     const authorization = `Basic ${Buffer.from('admin:secret').toString('base64')}`;
     await waitFor(async () =>
       expect(await ask(chosen, { headers: { authorization } })).toMatchObject({
-        failure: { detail: 'no server for pages' },
+        failure: { detail: 'no server for pages (1 DOWN, 1 MAINT)' },
       }),
     );
   });

@@ -16,5 +16,7 @@ it.each([
   const fixture = new URL(`../../../fixtures/known/${name}.json`, import.meta.url);
   const answer = Buffer.from(JSON.parse(readFileSync(fixture, 'utf8')).base64, 'base64');
   const { port } = await servers.tcp((socket) => socket.on('data', () => socket.end(answer)));
-  expect((await chooseFor('postgresql.service', port)).map(({ check }) => check.kind)).toEqual([kind]);
+  expect(
+    (await chooseFor('postgresql.service', port)).map(({ check, isOff }) => (isOff ? 'a note' : check.kind)),
+  ).toEqual(kind === 'tcp' ? [kind, 'a note'] : [kind]);
 });

@@ -4,6 +4,7 @@ import { createServer } from 'node:http';
 import { type AddressInfo, createServer as createListener, type Socket } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
+import { DOOR } from '../../../../src/model/topology.ts';
 import { createProber } from '../../../../src/observe/checks/prober.ts';
 import { RENEW_MS } from '../../../../src/observe/checks/renewal.ts';
 import { jsonSpec, target } from '../../../unit/observe/checks/target.ts';
@@ -40,6 +41,33 @@ it.each(['closes', 'ignores', 'refuses'])('fails for as long as a server %s new 
   isFull = false;
   if (how === 'refuses') await once(listener.listen(port, '127.0.0.1'), 'listening');
   expect(await poll()).toBe('ok');
+});
+
+it('comes to a door as a new client each time', async () => {
+  const ports = new Set<number | undefined>();
+  const server = createServer(({ socket }, response) => {
+    ports.add(socket.remotePort);
+    response.end('{}');
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const prober = createProber({
+    tls: { insecure: false },
+    timeoutMs: 5000,
+    clock: systemClock,
+    random: Math.random,
+  });
+  onTestFinished(async () => {
+    await prober.close();
+    server.close();
+  });
+  const door = {
+    ...target((server.address() as AddressInfo).port, jsonSpec({ kind: 'http' })),
+    service: DOOR,
+  };
+  const { signal } = new AbortController();
+  await prober.probe(door, signal);
+  await prober.probe(door, signal);
+  expect(ports.size).toBe(2);
 });
 
 it.each(['its own', 'another'])(

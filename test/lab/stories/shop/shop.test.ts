@@ -296,7 +296,7 @@ describe('a shop that no file describes', () => {
     await session.until((text) => healthy.test(text) && isTree(text));
     await reload('s/port 8008/port 8009/');
     await session.until(
-      /HAProxy is degraded on (?:all 2|both) nodes: no server for postgresql[\s\S]*cause +haproxy/,
+      /HAProxy fails on (?:all 2|both) nodes: no server for postgresql[\s\S]*cause +haproxy/,
     );
     expect(session.text()).toMatch(/▸ patroni +● 3\/3/);
     await reload('s/port 8009/port 8008/');

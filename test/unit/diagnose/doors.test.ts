@@ -1,0 +1,158 @@
+/** The verdict follows what callers get: at a balancer, at a port that was found, and by the operator's own request. */
+import { describe, expect, it } from 'vitest';
+import { nextSteps } from '../../../src/diagnose/clues/next-steps.ts';
+import { isHttp } from '../../../src/model/checks/kinds.ts';
+import { DOOR, type Door, type Topology } from '../../../src/model/topology.ts';
+import { probeResult } from '../../../src/observe/checks/failure.ts';
+import { refusal } from '../../../src/observe/checks/handshake.ts';
+import { readReply } from '../../../src/observe/checks/http-answer.ts';
+import { known, recordedAs } from '../../helpers/known.ts';
+import { firstOf, topologyOf } from './shop.ts';
+import { type Answers, fail, judged, rounds, silentOn, worldOf } from './world.ts';
+
+/** Known software with the checks at these places of its file. */
+const software = (name: string, ...places: number[]): Topology => {
+  const { title, impact, checks, quorum } = known(name);
+  const service = {
+    name,
+    title,
+    unit: `${name}.service`,
+    impact,
+    quorum,
+    checks: places.map((at) => checks[at]),
+  };
+  return topologyOf(JSON.stringify({ name: 'x', services: [service] }));
+};
+
+const says =
+  (id: string, status: number, body: string | object, only?: string): Answers =>
+  ({ spec, node }, atMs) => {
+    if (spec.id !== id || !isHttp(spec) || (only ?? node) !== node) return undefined;
+    const bytes = Buffer.from(typeof body === 'string' ? body : JSON.stringify(body));
+    return probeResult(
+      { atMs, phases: { totalMs: 1 } },
+      readReply(spec, { status, statusText: '', body: bytes }),
+    );
+  };
+
+const told = (topology: Topology, ...answers: Answers[]) => {
+  const cluster = judged(rounds(worldOf(2, undefined, topology), 12, firstOf(...answers)));
+  const { verdict, sentence, users } = cluster.headline;
+  return { verdict, sentence, users, steps: nextSteps(cluster).map(({ words }) => words) };
+};
+
+describe('a balancer', () => {
+  const haproxy = software('haproxy', 0, 3);
+  const table = (a: string, b: string, sum: string, only?: string) =>
+    says(
+      'backends',
+      200,
+      `# pxname,svname,status\ndb,FRONTEND,OPEN\ndb,a,${a}\ndb,b,${b}\ndb,BACKEND,${sum}\nweb,a,UP\n`,
+      only,
+    );
+
+  it('is down without a server for a backend, and is not to be restarted', () => {
+    expect(told(haproxy, table('MAINT', 'DOWN 1/2', 'DOWN'))).toEqual({
+      verdict: 'down',
+      sentence: 'HAProxy fails on both nodes: no server for db (1 MAINT, 1 DOWN).',
+      users: 'Requests through HAProxy fail for that backend.',
+      steps: ['check the servers behind haproxy on node01, node02'],
+    });
+  });
+
+  it('is down if each page fails, whatever its table says', () => {
+    expect(told(haproxy, says('web', 503, ''))).toMatchObject({
+      verdict: 'down',
+      users: 'Requests through HAProxy fail.',
+    });
+  });
+
+  it.each([
+    ['one server is drained', table('DRAIN', 'UP', 'UP'), 'ok'],
+    ['its peer serves', table('DOWN', 'DOWN', 'DOWN', 'node01'), 'degraded'],
+    ['only its table is gone', says('backends', 503, ''), 'degraded'],
+  ])('has no outage if %s', (_, answers, verdict) => {
+    expect(told(haproxy, answers).verdict).toBe(verdict);
+  });
+});
+
+describe('a paused Patroni', () => {
+  const patroni = software('patroni', 0);
+  const member = (role: string, more: object, only?: string) =>
+    says('role', 200, { state: 'running', role, pause: true, ...more }, only);
+  const unlocked = { cluster_unlocked: true };
+
+  it.each([
+    ['is stopped', member('primary', { ...unlocked, state: 'stopped' }, 'node01')],
+    ['is gone', member('replica', unlocked)],
+  ])('is to be resumed if its primary %s', (_, first) => {
+    const { verdict, steps } = told(patroni, first, member('replica', unlocked));
+    expect(verdict).toBe('down');
+    expect(steps[0]).toContain('patronictl resume');
+    expect(steps.join()).not.toContain('restart');
+  });
+
+  it('is healthy with a primary', () => {
+    expect(told(patroni, member('primary', {}, 'node01'), member('replica', {})).verdict).toBe('ok');
+  });
+});
+
+it.each([
+  [true, 'down'],
+  [false, 'degraded'],
+])('PostgreSQL refuses all clients, not only us: %s', (isForAll, verdict) => {
+  const refuses: Answers = (_, atMs) =>
+    probeResult({ atMs, phases: { totalMs: 1 } }, refusal({ text: 'no', isForAll }));
+  expect(told(software('postgresql', 0), refuses).verdict).toBe(verdict);
+});
+
+it('gives the reason of one node to no other', () => {
+  const recorded = recordedAs('garage-no-quorum');
+  const partly = says('health', 503, 'body' in recorded ? recorded.body : '');
+  expect(told(software('garage', 0), silentOn('garage@node02'), partly)).toMatchObject({
+    verdict: 'degraded',
+    sentence: 'Garage is down on node02: refused.',
+    users: 'No instance is healthy: requests may fail.',
+  });
+});
+
+describe('a door', () => {
+  const door = (title: string, id: string, more?: Partial<Door>): Door => ({
+    title,
+    check: { id, kind: 'tcp', host: id, port: 80 },
+    ...more,
+  });
+  const site = (...doors: Door[]): Topology => ({ ...software('nginx', 0), doors });
+  const closed =
+    (kind: 'refused' | 'unasked' = 'refused'): Answers =>
+    ({ service, host }, atMs) =>
+      service === DOOR && host === 'a' ? fail(atMs, kind) : undefined;
+  const orders = door('Orders', 'a');
+  const lost = silentOn('nginx@node01', 'nginx@node02');
+
+  it('of the operator is the line about users, and sets the colour', () => {
+    expect(told(site(orders))).toMatchObject({ verdict: 'ok', users: 'Orders work.' });
+    expect(told(site(orders), closed())).toMatchObject({ verdict: 'down', users: 'Orders fail: refused.' });
+    expect(told(site(orders), lost)).toMatchObject({ verdict: 'degraded', users: 'Orders work.' });
+    expect(told(site(orders), closed('unasked')).verdict).toBe('unknown');
+  });
+
+  it('works while another of its name does', () => {
+    expect(told(site(orders, door('Orders', 'b')), closed()).verdict).toBe('ok');
+  });
+
+  it('that was found is a cause when it fails, and excuses nothing when it works', () => {
+    const search = door('port 80 of search', 'a', { holder: { node: 'node02' } });
+    expect(told(site(search), closed())).toMatchObject({
+      verdict: 'down',
+      sentence: 'Port 80 of search on node02 no longer serves: refused.',
+    });
+    expect(told(site({ ...search, isMinor: true }), closed()).verdict).toBe('degraded');
+    expect(told(site(search), lost).verdict).toBe('down');
+  });
+
+  it('of an instance that is down is no outage', () => {
+    const own = door('port 81 of nginx', 'a', { holder: { node: 'node02', service: 'nginx' } });
+    expect(told(site(own), closed(), silentOn('nginx@node02')).verdict).toBe('degraded');
+  });
+});
