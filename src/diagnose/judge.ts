@@ -195,7 +195,7 @@ export const judge = (input: JudgeInput): Cluster => {
     ? { ...present, series: [] }
     : withSeries(present, judged, previous?.series ?? []);
   const found = facts.maintenance.size === 0 ? all : { ...all, causes: withMaintenance(all.causes, judged) };
-  const isPausing = found.causes.length > present.causes.length;
+  const isPausing = found.causes.some(({ rhythm }) => rhythm !== undefined);
   // What callers get now says nothing of a hypothetical state.
   const felt = input.isHypothetical ? verdict : verdictAtDoors(judged);
   const told = { ...judged, verdict: isPausing ? worst([felt, 'degraded']) : felt };

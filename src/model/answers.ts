@@ -18,6 +18,7 @@ export const REPLACES: { readonly [Name in AnswerName]: (answer: NodeAnswers[Nam
   // A failed query does not erase rights that are already known.
   rights: ({ by }) => by !== 'unknown',
   starts: always,
+  restarts: always,
   logSamples: always,
   diagnostics: always,
   maintenance: always,

@@ -102,9 +102,9 @@ export const subjectUnit = (cluster: JudgedCluster, subject: Subject): UnitFacts
   return unit === undefined || subject.kind === 'service' ? undefined : unitOn(cluster, subject.node, unit);
 };
 
-/** The instance does not run, and should not: its service is placed on another node. */
+/** The instance does not run, and should not: its service is placed on another node, or was taken off this one. */
 export const isStandby = (instance: Pick<InstanceState, 'reason'> | undefined): boolean =>
-  instance?.reason?.kind === 'standby';
+  instance?.reason?.kind === 'standby' || instance?.reason?.kind === 'retired';
 
 const grouped = new WeakMap<JudgedCluster['instances'], ReadonlyMap<ServiceName, readonly InstanceState[]>>();
 

@@ -190,12 +190,11 @@ const unitEndSchema = z.object({
 /** How the last run of a unit has ended. */
 export type UnitEnd = Shape<typeof unitEndSchema>;
 
-const crashSeriesSchema = z.object({
-  count: number,
-  /** Undefined when the series began before the first snapshot. Then `gapMs`, between the last two, tells its rhythm. */
-  firstMs: maybe,
+export const recurrenceSchema = z.object({ count: number, firstMs: maybe, lastMs: number });
+
+const crashSeriesSchema = recurrenceSchema.extend({
+  /** The time between the last two. It tells the rhythm of a series that began before the first snapshot. */
   gapMs: maybe,
-  lastMs: number,
   isPaused: z.literal(true).optional(),
   /** `NRestarts` of the present run. */
   restarts: number,
@@ -424,6 +423,8 @@ export const nodeAnswersSchema = z.object({
   rights: rightsSchema,
   /** When units were started, by our clock, as far as it counts towards a start limit that a plan cannot clear. */
   starts: mapOf(z.string(), z.array(number)),
+  /** The latest series of restarts of each unit, and of `BOOTS`, by our clock. */
+  restarts: z.object({ bootId: z.string().optional(), series: mapOf(z.string(), recurrenceSchema) }),
   logSamples: z.array(logSampleSchema),
   diagnostics: diagnosticsSchema,
   /** The audit file answers this one for the node. */

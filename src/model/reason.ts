@@ -173,6 +173,7 @@ export type InstanceReason =
   | { readonly kind: 'unchecked' }
   /** Its service is placed on another node. */
   | { readonly kind: 'standby' }
+  | { readonly kind: 'retired'; readonly how: 'removed' | 'stopped and disabled' }
   /** Its service runs on all these nodes, and should run on fewer. */
   | { readonly kind: 'duplicate'; readonly nodes: readonly NodeName[] }
   /** Its unit is active, but its main process cannot work. `frozen`: by `systemctl freeze`. */

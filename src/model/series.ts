@@ -9,6 +9,9 @@ export const APART_MS = 300_000;
 /** For so long after a boot, services fail for want of each other, ms. */
 export const BOOT_MS = 60_000;
 
+/** Stands for the node itself among the names of its restarted units. */
+export const BOOTS = 'boots';
+
 /** The least time without an episode after which a series is over, ms. */
 const LEAST_QUIET_MS = 30_000;
 

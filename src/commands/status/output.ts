@@ -156,7 +156,7 @@ export const statusText = (cluster: Cluster, zone: TimeZone = 0): string => {
     folded.delete(service.name);
     const cells = nodes.map((node) => {
       const instance = cluster.instances.get(`${service.name}@${node.name}`);
-      return isStandby(instance) ? 'standby' : (instance?.verdict ?? '-');
+      return isStandby(instance) ? (instance?.word ?? '') : (instance?.verdict ?? '-');
     });
     rows.push([service.name, service.verdict, reasonText(service.reason) || '-', ...cells]);
   }

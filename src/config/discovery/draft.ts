@@ -7,7 +7,7 @@ import type { HostPort } from '../../observe/systemd/sockets.ts';
 import type { KnownSoftware } from '../topology/known.ts';
 import { knownSoftware } from '../topology/known.ts';
 import { type Groups, type GroupUnits, groupUnits, hasGroups, renamed, withoutGroup } from './group-units.ts';
-import { isCandidate, isDaemon, isNotable, isOwn, isSystemDaemon, isWritten } from './intent.ts';
+import { isCandidate, isDaemon, isManual, isNotable, isOwn, isSystemDaemon, isWritten } from './intent.ts';
 import type { FoundSockets, FoundUnit, Listener } from './node-answers.ts';
 
 export type NodeFindings = {
@@ -392,8 +392,9 @@ export const draftOf = (
   const units = new Map<string, FoundUnit>();
   for (const { units: all } of found) {
     for (const unit of all.filter(isCandidate)) {
+      const isMeant = isOwn(unit) && !isManual(unit);
       const isWanted =
-        isDaemon(unit) || listening.has(unit.unit) || isOwn(unit) || unit.manager || softwareOf(unit);
+        isDaemon(unit) || listening.has(unit.unit) || isMeant || unit.manager || softwareOf(unit);
       // The description and the start time are taken from a node on which it runs.
       const isBetter = !units.has(unit.unit) || isInactive(units.get(unit.unit)) || unit.manager;
       if (isWanted && isBetter) units.set(unit.unit, unit);

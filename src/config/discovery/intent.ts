@@ -97,6 +97,10 @@ export const isSystemDaemon = (unit: FoundUnit): boolean =>
     ? !isInactive(unit) || (unit.hasRun && !unit.isDone)
     : isRunning(unit) && isStatic(unit) && unit.triggers.some((trigger) => trigger.endsWith('.socket')));
 
+/** Neither the boot, nor a trigger or another unit starts it. Without a port or a manager, it is a job. */
+export const isManual = (unit: FoundUnit): boolean =>
+  isCandidate(unit) && isWritten(unit) && isStatic(unit) && !!unit.isUnwanted && unit.triggers.length === 0;
+
 /** It is worth a row even if it is no service. */
 export const isNotable = (unit: FoundUnit): boolean =>
-  isSystemDaemon(unit) || (isInstalled(unit) && hasFailed(unit));
+  isSystemDaemon(unit) || (isInstalled(unit) && hasFailed(unit)) || isManual(unit);

@@ -85,7 +85,7 @@ const PROPERTIES = [
   ...['Requires', 'BindsTo', 'Wants', 'TriggeredBy', 'ConditionResult', 'ConditionTimestampMonotonic'],
   ...['InactiveExitTimestampMonotonic', 'ActiveEnterTimestampMonotonic', 'ExecMainCode', 'ExecMainStatus'],
   ...['ExecMainStartTimestampMonotonic', 'ExecMainExitTimestampMonotonic', 'SourcePath', 'RemainAfterExit'],
-  ...['ExecStart', 'User', 'After', 'WantedBy', 'ActiveExitTimestampMonotonic', 'DropInPaths'],
+  ...['ExecStart', 'User', 'After', 'WantedBy', 'RequiredBy', 'ActiveExitTimestampMonotonic', 'DropInPaths'],
 ];
 
 /**
@@ -261,7 +261,8 @@ const unitOf = (
     isDone: isDone(properties),
     file: get('FragmentPath'),
     ...(get('Type') === 'dbus' && get('WantedBy') === '' && { isOnDemand: true }),
-    ...(['', 'graphical.target'].includes(properties.get('WantedBy') ?? 'untold') && { isUnwanted: true }),
+    ...(['', 'graphical.target'].includes(properties.get('WantedBy') ?? 'untold') &&
+      !get('RequiredBy') && { isUnwanted: true }),
     source: get('SourcePath'),
     program: /^\{ path=\S*\/([^\s/;]+) ;/u.exec(get('ExecStart'))?.[1] ?? '',
     dataFolder: folderOf(get('User') || (accounts?.get(unit) ?? ''), owners),

@@ -68,6 +68,7 @@ const sinceOf = (text: string | undefined, nowMs: number): number | undefined =>
 const MESSAGE_IDS: readonly (readonly [RegExp, string])[] = [
   [/^(?:Started|Finished) /u, '39f53479d3a045ac8e11786248231fbf'],
   [/^(?:Failed to start|Dependency failed for) /u, 'be02cf6855d2428ba40df7e9d022f03d'],
+  [/: Scheduled restart job/u, '5eb03494b6584870a536b337290809b3'],
   [/^Stopped /u, '9d1aaa27d60140bd96365438aad20286'],
   [/: Deactivated successfully\.$/u, '7ad2d189f7e94e70a38c781354912448'],
   [/: Failed with result /u, 'd9b373ed55a64feb8242e02dbe79a49c'],

@@ -48,6 +48,7 @@ const restartSteps = (cause: RootCause, cluster: Cluster): readonly Proposal[] =
 
 export const slow: CauseRule = {
   kind: 'slow',
+  notifyAfterMs: 30_000,
   passes: true,
   fault: ({ reason }) => (reason?.kind === 'slow' ? {} : undefined),
   inspect: readRunningLogs,
@@ -136,13 +137,13 @@ export const duplicate: CauseRule = {
 export const recurring: CauseRule = {
   kind: 'recurring',
   isPaused: true,
-  headline: (cause) => ({
+  headline: (cause, { counts, instances }) => ({
     rank: RANK.warning,
     sentence: [
       `${cause.where} fails again and again: ${causeText(cause)}.`,
       `${cause.where} fails again and again.`,
     ],
-    users: 'It works at this moment. Users may notice each time that it fails.',
+    users: `${counts.ok === instances.size ? 'It works at this moment. ' : ''}Users may notice each time that it fails.`,
   }),
   steps: (cause, cluster) => {
     const instances = instancesAmong(cluster, cause.subjects);

@@ -46,6 +46,7 @@ const areUnreachable = ({ nodes }: RootCause): string => `${nodes.length === 1 ?
 /** No check of a node gets through. */
 export const unreachable: CauseRule = {
   kind: 'unreachable',
+  notifyAfterMs: 5000,
   hidesInstances: true,
 
   // This claims the instances of booting nodes, too.

@@ -1,7 +1,10 @@
 /** Decides when an operator who is not looking at the screen gets an alert. Pure. */
 
-import type { RootCause } from '../../model/cause.ts';
+import { type RootCause, subjectName } from '../../model/cause.ts';
 import type { Cluster, Verdict } from '../../model/cluster.ts';
+import { sshFailureOf } from '../../model/lookup.ts';
+import { isSystemStopping } from '../../model/unit.ts';
+import { startsIn } from '../causes/engine/series.ts';
 import { ruleFor } from '../causes/rules.ts';
 import { causeText } from '../reasons/cause-text.ts';
 
@@ -19,8 +22,11 @@ export type AlertState = {
   readonly about?: string;
   /** When each cause was reported: all since the cluster was last healthy, and in the minute before that. */
   readonly atMs: ReadonlyMap<string, number>;
-  /** Since when the cluster has been degraded, with pauses, without an alert so far. */
-  readonly degradedSinceMs?: number;
+  /** How long each subject has been at fault, and when last. A cause changes its id as a unit stops and starts. */
+  readonly faults?: ReadonlyMap<string, { readonly forMs: number; readonly lastMs: number }>;
+  /** When each node was last seen to shut down in order, or to be away after that. */
+  readonly reboots?: ReadonlyMap<string, number>;
+  readonly judgedMs?: number;
   /** The cluster has recovered, and no alert has said so yet. */
   readonly hasUnreportedRecovery?: true;
 };
@@ -33,10 +39,9 @@ const REPEAT_MS = 60_000;
 
 /** An alert waits this long: an outage often begins with one failure and is complete some seconds later. */
 const SETTLES_MS = 5000;
-
-/** When the cluster became degraded. What comes and goes within a minute is one fault. */
-const degradedSince = ({ degradedSinceMs = Number.NaN }: AlertState, atMs: number): number =>
-  atMs >= degradedSinceMs && atMs - degradedSinceMs < REPEAT_MS ? degradedSinceMs : atMs;
+/** How long an orderly change may degrade the cluster, and how long it may take a service away, ms. */
+const RESTART = { degradedMs: 60_000, downMs: 20_000 };
+const REBOOT = { degradedMs: 300_000, downMs: 60_000 };
 
 const GRADES: Readonly<Record<Verdict, Grade | undefined>> = {
   ok: 'healthy',
@@ -51,14 +56,48 @@ const GRADES: Readonly<Record<Verdict, Grade | undefined>> = {
 
 export const NO_ALERTS: AlertState = { grade: 'healthy', atMs: new Map() };
 
+/** `cause` is undefined for trouble that has none. */
+const keysOf = (cause?: RootCause) => (cause?.subjects.length ? cause.subjects.map(subjectName) : ['']);
+
+/** The state after these subjects were seen at fault. What comes and goes within a minute is one fault. */
+const withTimes = (state: AlertState, { atMs, nodes, facts }: Cluster, keys: string[]): AlertState => {
+  const faults = new Map([...(state.faults ?? [])].filter(([, { lastMs }]) => atMs - lastMs < REPEAT_MS));
+  for (const key of keys) {
+    const { forMs = 0, lastMs = atMs } = state.faults?.get(key) ?? {};
+    const moreMs = lastMs === state.judgedMs ? Math.max(0, atMs - lastMs) : 0;
+    faults.set(key, { forMs: forMs + moreMs, lastMs: atMs });
+  }
+  const reboots = new Map([...(state.reboots ?? [])].filter(([, lastMs]) => atMs - lastMs < REPEAT_MS));
+  for (const { name, link, power, reachable } of nodes.values()) {
+    // A node that loses its power or its network closes nothing: it only falls silent.
+    const isJustGone = link.state !== 'none' && atMs - (link.goneMs ?? 0) < SETTLES_MS;
+    const hasClosed = isJustGone && /closed|refused|no-systemd/u.test(sshFailureOf(link)?.kind ?? '');
+    const isStopping = power !== undefined || isSystemStopping(facts.units.get(name) ?? {});
+    if (hasClosed || isStopping || (!reachable && reboots.has(name))) reboots.set(name, atMs);
+  }
+  return { ...state, faults, reboots, judgedMs: atMs };
+};
+
+const waitMsOf = (cause: RootCause | undefined, cluster: Cluster, { reboots }: AlertState): number => {
+  const { nodes = [], verdict = cluster.verdict, rhythm } = cause ?? {};
+  const isOfReboot = nodes.length > 0 && nodes.every((node) => reboots?.has(node));
+  const ownMs = cause && !isOfReboot ? ruleFor(cause).notifyAfterMs : undefined;
+  const stops = cluster.causes.filter((one) => ruleFor(one).isDeliberate);
+  const changedMs = Math.max(...stops.map(({ sinceMs }) => sinceMs), ...startsIn(cluster).values());
+  const change = reboots?.size ? REBOOT : cluster.atMs - changedMs < RESTART.degradedMs && RESTART;
+  if (!change || rhythm || ownMs !== undefined) return verdict === 'down' ? 0 : (ownMs ?? SETTLES_MS);
+  if (verdict !== 'down') return change.degradedMs;
+  // Orderly work takes one node at a time.
+  const away = [...cluster.nodes.values()].flatMap(({ name, reachable }) => (reachable ? [] : name));
+  const stopped = stops.flatMap((one) => (one.verdict === 'down' ? one.nodes : []));
+  return new Set([...away, ...stopped]).size > 1 ? SETTLES_MS : change.downMs;
+};
+
 /** A cause as bad as the cluster that began well after the last alert: whoever knows of that one expects nothing new. */
 const newCause = ({ grade, atMs }: AlertState, causes: readonly RootCause[]): RootCause | undefined =>
   causes.find(
-    ({ id, verdict, sinceMs, inMaintenance }) =>
-      !inMaintenance &&
-      GRADES[verdict] === grade &&
-      !atMs.has(id) &&
-      sinceMs - Math.max(...atMs.values()) >= REPEAT_MS,
+    ({ id, verdict, sinceMs }) =>
+      GRADES[verdict] === grade && !atMs.has(id) && sinceMs - Math.max(...atMs.values()) >= REPEAT_MS,
   );
 
 /** An outage that is over counts only as long as its causes may not be reported again. */
@@ -78,11 +117,25 @@ export const nextAlert = (state: AlertState, cluster: Cluster): Next => {
 
 type Next = { readonly state: AlertState; readonly alert?: Alert };
 
-const alertFor = (state: AlertState, { verdict, headline, causes, atMs }: Cluster): Next => {
+const alertFor = (before: AlertState, cluster: Cluster): Next => {
+  const { verdict, headline, atMs } = cluster;
   const grade = GRADES[verdict];
-  if (grade === undefined) return { state };
-  if (causes.length > 0 && causes.every((one) => ruleFor(one).notifyAfterMs === Infinity)) return { state };
   const isHealthy = grade === 'healthy';
+  const loud = cluster.causes.filter((one) => !one.inMaintenance && ruleFor(one).notifyAfterMs !== Infinity);
+  const outages = loud.filter((one) => one.verdict === 'down');
+  // Users may fail although no cause says why.
+  const unexplained = (grade === 'down' ? outages : cluster.causes).length === 0 ? [undefined] : [];
+  const present = grade === undefined || isHealthy ? [] : [...loud, ...unexplained];
+  const state = withTimes(before, cluster, present.flatMap(keysOf));
+  const lastedMs = (cause?: RootCause) => keysOf(cause).map((key) => state.faults?.get(key)?.forMs ?? 0);
+  const isDue = (cause?: RootCause) => Math.max(...lastedMs(cause)) >= waitMsOf(cause, cluster, state);
+  if (grade === undefined) return { state };
+  // What was reported is over, though the cluster is not healthy: it is news if it comes back.
+  if (!isHealthy && present.length === 0 && state.grade !== 'healthy')
+    return { state: { ...state, about: undefined, hasUnreportedRecovery: true } };
+  if (!isHealthy && !(grade === 'down' ? [...outages, ...unexplained] : present).some(isDue))
+    return { state };
+  const causes = loud.filter(isDue);
   // Neither the pause of a fault that was reported is news, nor its next episode.
   const isReported = causes.length > 0 && causes.every(({ id, rhythm }) => rhythm && state.atMs.has(id));
   if (isReported && state.grade === 'down' && !state.hasUnreportedRecovery) return { state };
@@ -95,17 +148,15 @@ const alertFor = (state: AlertState, { verdict, headline, causes, atMs }: Cluste
       alert: { verdict, sentence, users: headline.users ?? '', cause: sentence },
     };
   }
-  const degradedSinceMs = degradedSince(state, atMs);
-  if (state.grade === 'healthy' && grade === 'degraded' && atMs - degradedSinceMs < SETTLES_MS)
-    return { state: { ...state, degradedSinceMs } };
   const about = (isHealthy ? state.about : causes[0]?.id) ?? headline.sentence;
   const { hasUnreportedRecovery: _, ...rest } = state;
   if (grade === state.grade && about === state.about) return { state: rest };
-  if (atMs - (state.atMs.get(about) ?? Number.NEGATIVE_INFINITY) < REPEAT_MS)
+  const isWorse = grade === 'down' && state.grade === 'degraded';
+  if (!isWorse && atMs - (state.atMs.get(about) ?? Number.NEGATIVE_INFINITY) < REPEAT_MS)
     return { state: isHealthy ? { ...rest, hasUnreportedRecovery: true } : rest };
   const { sentence, users = '', cause = '' } = headline;
   return {
-    state: { grade, about, atMs: new Map([...remembered(state, isHealthy, atMs), [about, atMs]]) },
+    state: { ...rest, grade, about, atMs: new Map([...remembered(state, isHealthy, atMs), [about, atMs]]) },
     alert: { verdict, sentence, users, cause },
   };
 };

@@ -2,7 +2,7 @@
 
 import { instanceSubject, nodeSubject, type RootCause } from '../../model/cause.ts';
 import type { Headline, InstanceState, JudgedCluster, NodeState } from '../../model/cluster.ts';
-import { instancesAmong } from '../../model/lookup.ts';
+import { instancesAmong, membersOf } from '../../model/lookup.ts';
 import { activeMaintenance, maintenanceFor, maintenanceLast } from '../../model/maintenance.ts';
 import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
 import { listNodes, onNodes } from '../../model/text/name-lists.ts';
@@ -136,9 +136,7 @@ const depthOf = (services: readonly Service[]): string | undefined => {
 
 const healthy = (cluster: JudgedCluster): Headline => {
   const { topology } = cluster;
-  const placed = mainServices(topology).filter(
-    (service) => (cluster.services.get(service.name)?.instances.length ?? 0) > 0,
-  );
+  const placed = mainServices(topology).filter((service) => membersOf(cluster, service.name).length > 0);
   const [first] = placed;
   const where = plural(cluster.nodes.size, 'node');
   const failed = failedUnits(cluster);
@@ -151,13 +149,15 @@ const healthy = (cluster: JudgedCluster): Headline => {
     );
   const missing = topology.missing === undefined ? undefined : `not found: ${topology.missing}`;
   const all = instancesOf(cluster);
+  const retired = all.find(({ reason }) => reason?.kind === 'retired');
   const note =
     hostNote(cluster) ??
     sshNote(cluster) ??
     unitNote(all) ??
     missing ??
     certificateSoonest(all) ??
-    refusalNote(cluster);
+    refusalNote(cluster) ??
+    (retired && `${retired.service} on ${retired.node} · ${reasonText(retired.reason)}`);
   const cause = note === undefined ? {} : { cause: note };
   if (failed !== undefined)
     return { ...failed, users: 'The watched services work. Whether users notice is not known.', ...cause };

@@ -6,6 +6,7 @@ import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
 import { formatLatency, shownAgeMs } from '../../model/text/durations.ts';
 import { signalsEveryMs } from '../../model/topology/check-schedule.ts';
+import { isSystemOrJob } from '../../model/topology/graph.ts';
 import { hasSeveralUnits, unitsOf } from '../../model/topology/service-units.ts';
 import type { Service, ServiceName } from '../../model/topology.ts';
 import {
@@ -91,6 +92,10 @@ const fromUnit = (input: InstanceInput, unit: UnitFacts | undefined): InstanceVe
 const unchecked = (input: InstanceInput, unit: UnitFacts | undefined): InstanceVerdict => {
   if (unit === undefined) return plainVerdict('unknown', { kind: 'unchecked' });
   if (isUnreadable(unit)) return plainVerdict('unknown', { kind: 'unit-note', how: 'unreadable' });
+  // Half of a restart of sshd, or the end of a job. Whether it stays down shows in a moment.
+  const stop = isStopping(unit) && input.snapshot && stopping(unit, input.snapshot, input.snapshot.atMs);
+  if (stop && isSystemOrJob(input.service) && (stop.elapsedMs ?? Infinity) < LONG_STOP_MS)
+    return plainVerdict('ok', undefined);
   return (
     fromUnit(input, unit) ??
     (isUp(unit) || isOnCall(unit) || isRecurring(unit) || input.service.job

@@ -24,7 +24,7 @@ import { closedFront } from './doors.ts';
 import type { JudgeInput, NodeContext } from './judge-input.ts';
 import type { JudgedInstance } from './judge-instance.ts';
 import { ourSideFaultsOf, withOurSideFault } from './our-side.ts';
-import { placedOf, withPlacement } from './placed.ts';
+import { placedOf, withPlacement, withRetired } from './placed.ts';
 import { hasBootGrace } from './power.ts';
 import { judgeQuorum } from './quorum.ts';
 import { judgeService } from './rollup.ts';
@@ -180,16 +180,18 @@ const judgeOne = (
   const here = placementsIn(places, service.name);
   const alone = here.places.flatMap(({ index }) => instances[index] ?? []);
   const placed = placedOf(input, service, alone);
-  const own =
+  const together =
     placed === undefined
       ? withReplication(service, alone, facts, previous)
       : withPlacement(facts, placed, alone);
+  const own = withRetired(input, service, placed, together, instances);
+  const voters = own.filter((member) => !isStandby(member));
   const before = previous?.services.get(service.name);
   const hasGrace = hasBootGrace(options);
   const quorum =
-    service.quorum === undefined || own.length === 0
+    service.quorum === undefined || voters.length === 0
       ? undefined
-      : judgeQuorum(service, own, before?.quorum, nowMs - facts.startedAtMs, {
+      : judgeQuorum(service, voters, before?.quorum, nowMs - facts.startedAtMs, {
           hasGrace,
           hasUnreadNodes: topology.unreadNodes !== undefined,
           needsLostQuorum: needsLostQuorum(dependencyOrder, (name) => judgedSoFar.get(name)?.state),
@@ -204,7 +206,7 @@ const judgeOne = (
     });
   });
 
-  const working = placed === undefined ? members : members.filter((member) => !isStandby(member));
+  const working = voters.length === 0 ? members : members.filter((member) => !isStandby(member));
   const counted = judgeService(working, quorum, hasGrace);
   const front = counted.verdict === 'degraded' ? closedFront(working) : undefined;
   const { blockedBy, partlyBlockedBy } = counted;

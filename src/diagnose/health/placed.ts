@@ -9,13 +9,14 @@ import { unitOn } from '../../model/lookup.ts';
 import { managerOn, runsManager } from '../../model/managers.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
-import { isSystemOrJob } from '../../model/topology/graph.ts';
+import { dependentsOf, isSystemOrJob } from '../../model/topology/graph.ts';
 import { hasSeveralUnits } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
 import {
   hasFailed,
   isDisabled,
   isDownForGood,
+  isIdle,
   isMissing,
   isStopping,
   isUp,
@@ -23,6 +24,7 @@ import {
 } from '../../model/unit.ts';
 import { ourTimeAt } from '../facts/node-clock.ts';
 import { reasonCell } from '../reasons/text.ts';
+import { isOutOfWork } from './check-verdict.ts';
 import type { JudgeInput } from './judge-input.ts';
 import type { JudgedInstance } from './judge-instance.ts';
 
@@ -86,7 +88,9 @@ export const placedOf = (
   const marked = known.find(({ unit }) => unit.manager !== undefined)?.unit.manager;
   const manager = marked ?? (running.length === 0 ? before?.manager : undefined);
   const isLeftToOthers = known.length > 0 && known.every(({ node, unit }) => missesBoot(facts, node, unit));
-  if (manager === undefined && !isLeftToOthers) return undefined;
+  // The last copy of a service that is taken off one node after the other is not a placed one.
+  const isRetiring = instances.some(({ id }) => previous?.instances.get(id)?.reason?.kind === 'retired');
+  if (manager === undefined && (!isLeftToOthers || isRetiring)) return undefined;
 
   const { nodes: held = [], isSingle = false } = before ?? {};
   const same: Placed = { manager: manager ?? before?.manager, nodes: held, isSingle };
@@ -152,5 +156,39 @@ export const withPlacement = (
     return by === undefined
       ? instance
       : judged(instance, 'down', { kind: 'stopped', how: 'unplaced', manager: by });
+  });
+};
+
+/**
+ * The members of a service, of which those that somebody has taken off their node are no fault. A written topology or a
+ * cluster manager says that they should run all the same. `all`: the instances of all services, each judged alone.
+ */
+export const withRetired = (
+  { topology, facts }: JudgeInput,
+  service: Service,
+  placed: Placed | undefined,
+  members: readonly JudgedInstance[],
+  all: readonly JudgedInstance[],
+): readonly JudgedInstance[] => {
+  if (!topology.isFound || placed?.manager || placed?.isSingle) return members;
+  const howOf = ({ node, verdict }: JudgedInstance) => {
+    const unit = verdict === 'ok' ? undefined : unitOn({ facts }, node, service.unit);
+    if (unit === undefined || !isDownForGood(unit)) return undefined;
+    if (isMissing(unit)) return 'removed';
+    const isManaged = placed !== undefined && managerOn(facts.units.get(node)) !== undefined;
+    return isIdle(unit) && missesBoot(facts, node, unit) && !isManaged ? 'stopped and disabled' : undefined;
+  };
+  const left = members.filter((one) => howOf(one) === undefined);
+  if (left.length === members.length) return members;
+  // A majority is one of all members, until the others say that their group has become smaller.
+  const isVoting = service.quorum !== undefined && service.quorum.votes === undefined;
+  if (isVoting && left.some(({ clusterSize }) => clusterSize !== left.length)) return members;
+  const callers = dependentsOf(topology, service.name).map((one) => one.service);
+  const failing = all.filter((one) => callers.includes(one.service) && isUp(one.unit) && isOutOfWork(one));
+  return members.map((member) => {
+    const how = howOf(member);
+    if (how === undefined || failing.some(({ node }) => left.length === 0 || node === member.node))
+      return member;
+    return { ...judged(member, 'ok', { kind: 'retired', how }), checks: [], stale: false };
   });
 };

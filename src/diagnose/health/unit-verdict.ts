@@ -46,7 +46,7 @@ const TOGETHER_MS = 2000;
 /** When the unit's current run began; 0 when systemd did not report it. */
 const presentStart = (unit: UnitFacts): number => unit.activeEnterMs ?? unit.inactiveExitMs ?? 0;
 
-const wentTogether = (unit: UnitFacts, required: UnitFacts): boolean =>
+export const wentTogether = (unit: UnitFacts, required: UnitFacts): boolean =>
   unit.activeExitMs !== undefined &&
   required.activeExitMs !== undefined &&
   Math.abs(unit.activeExitMs - required.activeExitMs) <= TOGETHER_MS;

@@ -32,6 +32,7 @@ import { askLogSamples } from '../systemd/log-samples.ts';
 import { createManifestCollector } from '../systemd/manifest.ts';
 import { createProcessStatsCollector } from '../systemd/process-stats.ts';
 import { askRelations, knownUnits } from '../systemd/relations.ts';
+import { askRestarts } from '../systemd/restarts.ts';
 import { askNodeRights } from '../systemd/rights.ts';
 import type { SignalFeed } from '../systemd/signal-feed.ts';
 import { askChanges, askOtherFailures } from '../systemd/unit-changes.ts';
@@ -221,6 +222,23 @@ const starts: Collector = {
         sudo,
       });
       return { kind: 'starts', node: node.name, answer };
+    },
+};
+
+const restarts: Collector = {
+  name: 'restarts',
+  dueAt: ['boot'],
+  isDue: (now, before) =>
+    now.units.some(({ unit, activeEnterMs, restarts: automatic = 0 }) => {
+      const known = before?.units.find((one) => one.unit === unit);
+      return activeEnterMs !== known?.activeEnterMs && automatic <= (known?.restarts ?? Infinity);
+    }),
+  begin:
+    ({ node: { name }, link, cluster }) =>
+    async (snapshot, signal) => {
+      const known = cluster?.()?.facts.restarts.get(name);
+      const answer = snapshot && (await askRestarts(link, snapshot, signal, known));
+      return answer && { kind: 'restarts', node: name, answer };
     },
 };
 
@@ -433,6 +451,7 @@ export const COLLECTORS: readonly Collector[] = [
   unitSettings,
   conditions,
   starts,
+  restarts,
   host,
   processStats,
   rights,

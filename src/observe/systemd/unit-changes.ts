@@ -16,7 +16,7 @@ const MESSAGE_IDS = [
   'fe6faa94e7774663a0da52717891d8ef', // killed by the OOM killer
 ];
 const JOURNAL_STARTED = 'f77379a8490b408bbe5f6940505a777b';
-const JOURNALD = 'systemd-journald.service';
+export const JOURNALD = 'systemd-journald.service';
 export const BOOT_MATCHES = [`_SYSTEMD_UNIT=${JOURNALD}`, `MESSAGE_ID=${JOURNAL_STARTED}`];
 /** A unit that is started again and again fills any limit. The newest lines come first. */
 const MAX_LINES = 2000;

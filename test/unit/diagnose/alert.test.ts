@@ -6,8 +6,10 @@ const state = (atMs: number, verdict: Verdict, cause?: string) =>
   ({
     atMs,
     verdict,
+    nodes: new Map(),
+    instances: new Map(),
     headline: { verdict, sentence: `it is ${verdict}` },
-    causes: cause === undefined ? [] : [{ id: cause }],
+    causes: cause === undefined ? [] : [{ id: cause, verdict, subjects: [] }],
   }) as unknown as Cluster;
 
 /** What is told while the cluster goes through these states. */
@@ -35,16 +37,31 @@ describe('an operator who does not look', () => {
 
   it('is told what an outage has become, not its first seconds', () => {
     const at = (atMs: number, verdict: Verdict) =>
-      ({ ...state(atMs, verdict, 'a'), causes: [{ id: 'a', sinceMs: 1000 }] }) as unknown as Cluster;
+      ({
+        ...state(atMs, verdict, 'a'),
+        causes: [{ id: 'a', verdict, subjects: [], sinceMs: 1000 }],
+      }) as unknown as Cluster;
     expect(toldIn(at(1000, 'degraded'), at(3000, 'down'))).toEqual(['3000 down']);
     expect(toldIn(at(1000, 'degraded'), at(5000, 'degraded'), at(6000, 'degraded'))).toEqual([
       '6000 degraded',
     ]);
     expect(toldIn(at(1000, 'degraded'), state(3000, 'ok'))).toEqual([]);
-    const flapping = [0, 4000, 6000, 10_000].map((ms, index) =>
-      index % 2 === 0 ? at(ms, 'degraded') : state(ms, 'ok'),
+    const flapping = Array.from({ length: 12 }, (_, second) =>
+      second % 4 < 3 ? at(second * 1000, 'degraded') : state(second * 1000, 'ok'),
     );
-    expect(toldIn(...flapping)[0]).toBe('6000 degraded');
+    expect(toldIn(...flapping)).toEqual(['9000 degraded']);
+  });
+
+  it('is told at once when what was just told gets worse', () => {
+    const states = [state(0, 'degraded', 'a'), state(5000, 'degraded', 'a'), state(6000, 'down', 'a')];
+    expect(toldIn(...states)).toEqual(['5000 degraded', '6000 down']);
+  });
+
+  it('is told at once that users fail, although the only cause would wait', () => {
+    const causes = [{ id: 'a', kind: 'slow', verdict: 'degraded', subjects: [] }];
+    const at = (atMs: number, verdict: Verdict) =>
+      ({ ...state(atMs, verdict), causes }) as unknown as Cluster;
+    expect(toldIn(at(0, 'degraded'), at(10_000, 'degraded'), at(11_000, 'down'))).toEqual(['11000 down']);
   });
 
   it('is not told while it is open how things end', () => {
@@ -65,7 +82,7 @@ describe('an operator who does not look', () => {
 
   it('is told of another outage while the first one lasts, but not of what follows at once', () => {
     const cause = (id: string, sinceMs: number, verdict: Verdict = 'down') => ({
-      ...{ id, verdict, sinceMs, where: id },
+      ...{ id, verdict, sinceMs, where: id, subjects: [] },
       reason: { kind: 'no-answer', failure: 'refused' },
     });
     const at = (atMs: number, ...causes: readonly ReturnType<typeof cause>[]) =>

@@ -77,7 +77,7 @@ describe('maintenance', () => {
     const cluster = judged(world);
     expect(cluster.headline).toMatchObject({ verdict: 'degraded', verdictWithoutMaintenance: 'ok' });
     expect(plannedSteps(cluster)).toEqual([]);
-    const due = { ...NO_ALERTS, degradedSinceMs: world.nowMs - 6000 };
+    const due = nextAlert(NO_ALERTS, { ...judged(before), atMs: world.nowMs - 6000 }).state;
     expect(nextAlert(due, judged(before)).alert).toBeDefined();
     expect(nextAlert(due, cluster).alert).toBeUndefined();
     expect(verdictWithoutMaintenance(broken(['fiberlb@node02'], FAILED, later(world, HOUR)))).toBeUndefined();

@@ -1,14 +1,15 @@
 /** Keeps a recurring fault as one cause, also between its episodes. Pure. */
 
-import { causeId, hasSubject, instanceSubject, type RootCause } from '../../../model/cause.ts';
+import { causeId, hasSubject, instanceSubject, nodeSubject, type RootCause } from '../../../model/cause.ts';
 import type { InstanceState, JudgedCluster } from '../../../model/cluster.ts';
-import { instancesAmong, logLinesOn, membersOf } from '../../../model/lookup.ts';
+import { instancesAmong, logLinesOn, membersOf, unitOn } from '../../../model/lookup.ts';
 import type { CrashSeries, LogLine } from '../../../model/observation.ts';
-import { APART_MS, BOOT_MS, everyMsOf, type FaultSeries, quietMsOf } from '../../../model/series.ts';
+import { APART_MS, BOOT_MS, BOOTS, everyMsOf, type FaultSeries, quietMsOf } from '../../../model/series.ts';
 import { listNames, listNodes } from '../../../model/text/name-lists.ts';
-import { dependenciesOf, hardClosure } from '../../../model/topology/graph.ts';
+import { dependenciesOf, hardClosure, serviceByUnit } from '../../../model/topology/graph.ts';
 import { elapsedOnNode, isCrashing, isRecurring, RESTARTS_TO_LOOP } from '../../../model/unit.ts';
 import { nodeTimeAt, ourTimeAt } from '../../facts/node-clock.ts';
+import { wentTogether } from '../../health/unit-verdict.ts';
 import { reasonText } from '../../reasons/text.ts';
 import { failedText } from '../../reasons/units.ts';
 import { oncePerCluster } from '../parts/rule.ts';
@@ -20,6 +21,8 @@ import type { FoundCauses } from './find.ts';
 export const EPISODES_TO_RECUR = 3;
 /** A shorter pause does not end an episode, ms. */
 const LEAST_PAUSE_MS = 5000;
+/** A unit that has been restarted without a pause for this long is meant to be, ms. */
+const HABIT_MS = 12 * 3_600_000;
 /** What fails this soon after a start belongs to that start, ms. */
 const AFTER_START_MS = 15_000;
 
@@ -36,7 +39,7 @@ const isPartOf = (
 ): boolean => ruleFor(one).passes === true && ruleFor(other).passes !== true && overlaps(one, other);
 
 /** When somebody last started each service, by our clock. */
-const startsIn = oncePerCluster(({ instances, facts, atMs }) => {
+export const startsIn = oncePerCluster(({ instances, facts, atMs }) => {
   const starts = new Map<string, number>();
   for (const { service, node, unit } of instances.values()) {
     const snapshot = facts.units.get(node);
@@ -166,6 +169,25 @@ const crashSeries = (cluster: JudgedCluster): readonly FaultSeries[] => {
   });
 };
 
+/** The nodes that keep booting, and the services that somebody keeps restarting. */
+const restartSeries = (cluster: JudgedCluster): readonly FaultSeries[] =>
+  cluster.inventory.nodes.flatMap(({ name: node }) =>
+    [...(cluster.facts.restarts.get(node)?.series ?? [])].flatMap(([key, rhythm]): FaultSeries | [] => {
+      const { count, firstMs = 0, lastMs } = rhythm;
+      const quietMs = Math.max(quietMsOf(everyMsOf(rhythm)), key === BOOTS ? APART_MS : 0);
+      if (count < EPISODES_TO_RECUR || cluster.atMs - lastMs >= quietMs) return [];
+      const series = { ...rhythm, kind: 'recurring', nodes: [node] };
+      if (key === BOOTS) return { ...series, subjects: [nodeSubject(node)], services: [], why: 'it reboots' };
+      const [service, unit] = [serviceByUnit(cluster.topology, key), unitOn(cluster, node, key)];
+      if (!service || !unit || service.job || unit.triggers || lastMs - firstMs > HABIT_MS) return [];
+      // systemd restarts a unit with those that it requires.
+      const required = service.requires.flatMap((name) => unitOn(cluster, node, name) ?? []);
+      if (required.some((other) => wentTogether(unit, other))) return [];
+      const subjects = [instanceSubject({ service: service.name, node })];
+      return { ...series, subjects, services: [service.name], why: 'it is restarted' };
+    }),
+  );
+
 /** The cause between two episodes. */
 const pausedCause = (series: FaultSeries, { options }: JudgedCluster): RootCause => {
   const { subjects, nodes, services, why, count, firstMs, lastMs } = series;
@@ -200,8 +222,9 @@ export const withSeries = (
 ): FoundCauses & { readonly series: readonly FaultSeries[] } => {
   const series = nextSeries(before, found.causes, cluster);
   const recurs = [...crashSeries(cluster), ...series.filter(({ count }) => count >= EPISODES_TO_RECUR)];
-  if (recurs.length === 0) return { ...found, series };
-  const causes = [...found.causes];
+  // Each stop or boot has a cause of its own. That they repeat is another one, which lasts.
+  const causes = [...found.causes, ...restartSeries(cluster).map((one) => pausedCause(one, cluster))];
+  if (recurs.length === 0) return { ...found, causes, series };
   const renamed = new Map<string, string>();
   // Without new data, nobody knows that the fault pauses.
   const isSeen = ({ services }: FaultSeries): boolean =>
@@ -213,7 +236,7 @@ export const withSeries = (
     if (now === undefined) {
       const isExplained = instancesAmong(cluster, one.subjects).some(({ id }) => found.because.has(id));
       const hasOtherCause = one.subjects.some((subject) =>
-        causes.some((cause) => hasSubject(cause, subject)),
+        causes.some((cause) => hasSubject(cause, subject) && ruleFor(cause).notifyAfterMs !== Infinity),
       );
       if (isSeen(one) && !isExplained && !hasOtherCause) causes.push(whole);
       continue;

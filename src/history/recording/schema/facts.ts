@@ -13,6 +13,7 @@ import {
   feedSchema,
   jobEndSchema,
   nodeAnswersSchema,
+  recurrenceSchema,
   resultSchema,
   snapshotSchema,
   wallSchema,
@@ -101,15 +102,12 @@ const quorumSchema = z.object({
   ),
 }) satisfies z.ZodType<QuorumState>;
 
-const seriesSchema = z.object({
+const seriesSchema = recurrenceSchema.extend({
   kind: z.enum(RULES.map(({ kind }) => kind)),
   subjects: z.array(z.union([targetSchema, z.object({ kind: z.literal('service'), service: z.string() })])),
   nodes,
   services: z.array(z.string()),
   why: z.string(),
-  count: number,
-  firstMs: maybe,
-  lastMs: number,
   endedMs: maybe,
 });
 

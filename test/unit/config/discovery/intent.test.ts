@@ -38,6 +38,19 @@ describe('a node that is first seen during an incident', () => {
     expect(names(services.filter(({ job }) => job))).toBe('migrate renew');
   });
 
+  it.each([
+    ['by hand', 'RequiredBy=', true],
+    ['by a target', 'RequiredBy=shop.target', undefined],
+  ])('takes a unit for a job only if nothing but a person starts it: %s', (_, property, job) => {
+    const running = `Id=export.service Type=simple LoadState=loaded ActiveState=active UnitFileState=static WantedBy= ${property} FragmentPath=/etc/systemd/system/export.service`;
+    const text = answer.replace(
+      /^Id=cron.service\n(?:.+\n)+/mu,
+      (cron) => `${cron}\n${running.replaceAll(' ', '\n')}\n`,
+    );
+    const found = topologyOf(text).services.filter(({ name }) => name === 'export');
+    expect(found.map((one) => one.job)).toEqual([job]);
+  });
+
   it('has the same services on NixOS, where all unit files are in /etc', () => {
     const nixos = answer.replaceAll(/^FragmentPath=\/(?:usr\/)?lib/gmu, 'FragmentPath=/etc');
     expect(names(mainServices(topologyOf(nixos)))).toBe(SERVICES.replace('slapd', 'renew slapd'));

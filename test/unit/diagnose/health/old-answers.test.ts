@@ -69,7 +69,7 @@ test.each([CHECKED, UNCHECKED])(
       counts: { ok: 2, unknown: 1 },
       causes: [],
     });
-    expect(nextAlert(NO_ALERTS, cluster())).toEqual({ state: NO_ALERTS });
+    expect(nextAlert(NO_ALERTS, cluster()).alert).toBeUndefined();
     expect(plan().typed).toBe('web');
     expect(changedSince(confirmed, plan(), 0)).toEqual([expect.stringContaining('too old')]);
     ask(STARVED);

@@ -1,0 +1,103 @@
+/** What operators do every day notifies nobody, unless it takes too long, gets worse or repeats. */
+import { expect, it } from 'vitest';
+import { HEALTHY, openSimulated, simulate } from './harness/simulated.ts';
+
+const UNIT = 'fiberlb.service';
+
+const watch = async () => {
+  const simulation = await openSimulated({ columns: 100, rows: 15, config: { notify: { terminal: true } } });
+  const alerts = () =>
+    simulation.screen
+      .output()
+      .split(']9;demo: ')
+      .slice(1)
+      .map((text) => text.split('\u0007')[0]);
+  return { ...simulation, alerts };
+};
+
+it('is quiet while one server after the other is stopped, and tells of one that stays so', async () => {
+  const { world, clock, screen, alerts } = await watch();
+  for (const node of ['node01', 'node02', 'node03']) {
+    world.request(node, 'stop', UNIT);
+    await clock.advance(25_000);
+    world.request(node, 'start', UNIT);
+    await screen.until(HEALTHY);
+  }
+  expect(alerts()).toEqual([]);
+  world.request('node03', 'stop', UNIT);
+  await clock.advance(65_000);
+  expect(alerts()).toEqual(['FiberLB is down on node03: stopped.']);
+});
+
+it('tells at once of a stop that gets worse', async () => {
+  const { world, clock, screen, alerts } = await watch();
+  world.request('node03', 'stop', 'chainfire.service');
+  await clock.advance(12_000);
+  expect(alerts()).toEqual([]);
+  world.request('node02', 'stop', 'chainfire.service');
+  await screen.until('lost its quorum');
+  expect(alerts()).toHaveLength(1);
+});
+
+it('lets no stop excuse a node that loses its power', async () => {
+  const { world, clock, alerts } = await watch();
+  world.request('node01', 'stop', UNIT);
+  world.inject({ kind: 'vanish', node: 'node02' });
+  await clock.advance(25_000);
+  expect(alerts()).toEqual([expect.stringContaining('node02 is unreachable')]);
+});
+
+it('gives a node that has shut down in order five minutes', async () => {
+  const { world, clock, alerts } = await watch();
+  world.reboot('node02');
+  await clock.advance(2000);
+  world.inject({ kind: 'vanish', node: 'node02' });
+  await clock.advance(240_000);
+  expect(alerts()).toEqual([]);
+  await clock.advance(80_000);
+  expect(alerts()).toEqual([expect.stringContaining('node02 is unreachable')]);
+});
+
+it('takes one reboot for none, and four for one lasting fault, which status sees, too', async () => {
+  const { world, clock, screen, alerts, run } = await watch();
+  const reboot = async () => {
+    world.reboot('node02');
+    await clock.advance(60_000);
+  };
+  await reboot();
+  await screen.until(HEALTHY);
+  expect(alerts()).toEqual([]);
+  for (let more = 0; more < 3; more += 1) await reboot();
+  const sentence = 'node02 fails again and again: it reboots.';
+  await screen.until(sentence);
+  expect(alerts()).toEqual([sentence]);
+  expect(await run('status')).toMatchObject({ exitCode: 1, stdout: expect.stringContaining(sentence) });
+});
+
+it('counts restarts by hand from the third on, until they end, and not what they take along', async () => {
+  const { world, clock, run, open } = simulate();
+  const restart = async () => {
+    world.request('node02', 'restart', 'iam.service');
+    await clock.advance(60_000);
+  };
+  await restart();
+  await restart();
+  const screen = await open([], { columns: 100, rows: 15 });
+  await screen.until(HEALTHY);
+  await restart();
+  await screen.until('iam on node02 fails again and again: it is restarted.');
+  const { causes } = JSON.parse((await run('status', '--json')).stdout);
+  expect(causes).toMatchObject([{ services: ['iam'], rhythm: { count: 3 } }]);
+  await screen.until(HEALTHY, 120_000);
+});
+
+it('forgets the restarts that systemd made, once somebody has fixed the crashes', async () => {
+  const { world, clock, run } = simulate();
+  for (let crash = 0; crash < 4; crash += 1) {
+    world.kill('node02', UNIT, 9);
+    await clock.advance(40_000);
+  }
+  world.request('node02', 'restart', UNIT);
+  await clock.advance(20_000);
+  expect((await run('status')).stdout).toMatch(HEALTHY);
+});

@@ -1,0 +1,82 @@
+/** What somebody has taken off a node, or has always restarted, is no fault. */
+import { expect, test } from 'vitest';
+import type { UnitFacts } from '../../../../src/model/observation.ts';
+import { topologyOf } from '../shop.ts';
+import { judged, looked, rounds, seen, silentOn, unit, type World, worldOf } from '../world.ts';
+
+const written = topologyOf(`
+name: site
+services:
+  - { name: cache, unit: cache.service }
+  - { name: vote, unit: vote.service, quorum: {} }
+  - { name: ssh, unit: ssh.service, system: true }
+  - { name: web, unit: web.service, needs: [cache], checks: [{ id: port, kind: tcp, port: 80 }] }
+`);
+const NODES = ['node01', 'node02', 'node03'];
+const STOPPED = { active: 'inactive', sub: 'dead' };
+const PURGED = { ...STOPPED, load: 'not-found', unitFile: undefined };
+const DISABLED = { ...STOPPED, unitFile: 'disabled' };
+
+const worldWith = (service: string, facts: Partial<UnitFacts>, on = ['node03'], isFound = true) =>
+  NODES.reduce(
+    (world, node) => {
+      const changed = (name: string) => (name === service && on.includes(node) ? facts : {});
+      return looked(
+        world,
+        node,
+        written.services.map(({ name }) => unit(name, { unitFile: 'enabled', ...changed(name) })),
+      );
+    },
+    rounds(worldOf(3, undefined, isFound ? { ...written, isFound } : written), 8),
+  );
+
+test.each([
+  ['removed', PURGED],
+  ['stopped and disabled', DISABLED],
+])('a service that was %s is one note', (how, facts) => {
+  expect(judged(worldWith('cache', facts)).headline).toMatchObject({
+    verdict: 'ok',
+    cause: `cache on node03 · ${how}`,
+  });
+  expect(judged(worldWith('cache', facts, NODES)).headline.sentence).toBe(
+    'All 2 services on 3 nodes are healthy.',
+  );
+});
+
+test.each([
+  ['is still enabled', worldWith('cache', STOPPED)],
+  ['has failed', worldWith('cache', { ...DISABLED, active: 'failed', result: 'exit-code' })],
+  ['a written topology names', worldWith('cache', PURGED, ['node03'], false)],
+  ['a manager should run', worldWith('cache', { ...DISABLED, manager: 'Pacemaker' }, NODES)],
+  ['still counts for a majority', worldWith('vote', PURGED)],
+  ['its caller misses', rounds(worldWith('cache', PURGED, NODES), 3, silentOn('web@node01'))],
+])('one that %s stays a fault', (_, world) => {
+  expect(judged(world).causes.filter(({ services }) => !services.includes('web'))).toHaveLength(1);
+});
+
+test('the last copy may be disabled some time before it is stopped', () => {
+  const then = (world: World, facts: Partial<UnitFacts>) => {
+    const others = ['vote', 'ssh', 'web'].map((name) => unit(name));
+    return rounds(looked(world, 'node03', [unit('cache', facts), ...others]), 1);
+  };
+  const disabled = then(rounds(worldWith('cache', DISABLED, ['node01', 'node02']), 1), {
+    unitFile: 'disabled',
+  });
+  expect(judged(then(disabled, DISABLED)).verdict).toBe('ok');
+});
+
+test('sshd is not down for the moment in which it stops, only if that takes long', () => {
+  const after = (ms: number) =>
+    judged(worldWith('ssh', { active: 'deactivating', activeExitMs: 1_000_000 - ms })).verdict;
+  expect([after(100), after(15_000)]).toEqual(['ok', 'degraded']);
+});
+
+test('restarts are no fault of a unit that has had them all day', () => {
+  const world = worldWith('cache', {});
+  const after = (count: number) => {
+    const rhythm = { count, firstMs: world.nowMs - count * 120_000, lastMs: world.nowMs };
+    const answer = { series: new Map([['cache.service', rhythm]]) };
+    return judged(seen(world, [{ kind: 'restarts', node: 'node01', answer }])).verdict;
+  };
+  expect([after(5), after(700)]).toEqual(['degraded', 'ok']);
+});
