@@ -90,6 +90,6 @@ export const withDoors = (headline: Headline, cluster: JudgedCluster, hasCause: 
     ...(leads && { sentence: doorText(first) }),
     ...(isOutage && { verdictWithoutMaintenance: undefined }),
     users: doors.map(doorText).join(' '),
-    shorter: { ...(!leads && headline.shorter), users: [doorText(first)] },
+    shorter: { ...(!leads && headline.shorter), users: [leads ? reasonText(first.reason) : doorText(first)] },
   };
 };

@@ -40,8 +40,9 @@ export const readCommand = (
   const bad = spec.fails === undefined ? undefined : lineWith(spec.fails);
   const answer: TextAnswer = { kind: 'text', body: sanitiseBlock(lines.join('\n'), BODY_KEPT_CHARS) };
   if (!spec.exit.includes(exit)) {
-    // Programs end their errors with the conclusion.
-    const said = bad ?? errors.at(-1) ?? out[0] ?? `${spec.run[0]} ends with exit code ${exit}`;
+    // Programs end their errors with the conclusion. An indented line only continues it.
+    const last = errors.findLast((line) => /^\S/u.test(line)) ?? errors.at(-1);
+    const said = bad ?? last ?? out[0] ?? `${spec.run[0]} ends with exit code ${exit}`;
     return { answer: { ...answer, json: { exit } }, failure: probeFailure('status', said) };
   }
   if (bad !== undefined) return { answer, failure: probeFailure('body', `says "${bad.trim()}"`) };

@@ -1,8 +1,10 @@
 /** The verdict follows what callers get: at a balancer, at a port that was found, and by the operator's own request. */
 import { describe, expect, it } from 'vitest';
+import { checkSchema } from '../../../src/config/topology/schema.ts';
 import { nextSteps } from '../../../src/diagnose/clues/next-steps.ts';
 import { isHttp } from '../../../src/model/checks/kinds.ts';
 import { DOOR, type Door, type Topology } from '../../../src/model/topology.ts';
+import { readCommand } from '../../../src/observe/checks/command.ts';
 import { probeResult } from '../../../src/observe/checks/failure.ts';
 import { refusal } from '../../../src/observe/checks/handshake.ts';
 import { readReply } from '../../../src/observe/checks/http-answer.ts';
@@ -114,6 +116,14 @@ it('gives the reason of one node to no other', () => {
     sentence: 'Garage is down on node02: refused.',
     users: 'No instance is healthy: requests may fail.',
   });
+});
+
+it("quotes the error of a user's command, and not the hint below it", () => {
+  const spec = checkSchema.parse({ id: 'order', kind: 'command', run: ['psql'] });
+  const errors = 'psql: Connection refused\n\tIs the server running?\n';
+  expect(spec.kind === 'command' && readCommand(spec, 2, '', errors).failure?.detail).toBe(
+    'psql: Connection refused',
+  );
 });
 
 describe('a door', () => {
