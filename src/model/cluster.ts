@@ -378,6 +378,8 @@ export type CapabilityState = {
    * What keeps the capability up, or makes its loss less severe: "Raft quorum: 2 of 3 hold"; absent if nothing does.
    */
   readonly mitigation?: Wording;
+  /** Only guessed rows of the impact matrix say so. */
+  readonly isGuess?: boolean;
 };
 
 /** The line about a cause in parts, so that it can be fitted to the width of the screen. */
@@ -406,6 +408,8 @@ export type Headline = {
   readonly here?: string;
   readonly sentence: string;
   readonly users?: string;
+  /** The part of `users` that is a guess, which no notification has. */
+  readonly guess?: string;
   /** On what "healthy" rests, unless every service answers a health check. */
   readonly depth?: string;
   /** Other wordings of these two, the best first. A view takes the first that fits; all others take the whole texts. */

@@ -76,6 +76,8 @@ export type ImpactRow = {
   readonly capabilities: readonly CapabilityId[];
   /** The row holds for each node on which the service fails; without this, only if the service is lost everywhere. */
   readonly perNode?: boolean;
+  /** It is only usual for such software: nobody has said it of this cluster. */
+  readonly guess?: boolean;
 };
 
 /**
@@ -205,6 +207,8 @@ export type Capability = {
   readonly title: string;
   /** Only operators use it, so it is mentioned only if users lose nothing. */
   readonly forOperators?: boolean;
+  /** The flow is its request, so each service on the flow has a row that loses it. */
+  readonly flow?: boolean;
 };
 
 export type Topology = {

@@ -54,7 +54,7 @@ export const impactText = (state: AppState): string => {
   const touched = shown(state)
     .cluster.capabilities.filter((capability) => capability.state !== 'works')
     .map((capability) => `${capability.title} ${capabilityWord(capability.state)}`);
-  const what = touched.length === 0 ? 'Everything works.' : `${touched.join('; ')}.`;
+  const what = touched.length === 0 ? 'No loss is seen.' : `${touched.join('; ')}.`;
   return `${what} ${requestPathOf(state).sentence}`.trim();
 };
 

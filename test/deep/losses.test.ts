@@ -25,8 +25,8 @@ const EXPECTED: readonly (readonly [service: string, Failure, headline: string, 
 
   // ✗ New API requests fail. Existing sessions stay valid, internal services are unaffected.
   ['iam', 'one node', 'IAM is down on node02: failed, exit 3.', 'No user impact: IAM works on 2 of 3 nodes.'],
-  ['iam', 'all nodes', 'IAM is down on all 3 nodes: failed, exit 3.', 'API logins fail.'],
-  ['iam', 'endpoint only', 'IAM fails on all 3 nodes: 503 says unhealthy.', 'API logins fail.'],
+  ['iam', 'all nodes', 'IAM is down on all 3 nodes: failed, exit 3.', 'New VMs and API logins fail. Running VMs are not affected.'],
+  ['iam', 'endpoint only', 'IAM fails on all 3 nodes: 503 says unhealthy.', 'New VMs and API logins fail. Running VMs are not affected.'],
 
   // ✗ Cannot create or delete VMs. ⚠ VM monitoring stops. ✓ Existing VMs unaffected.
   ['plasmavmc', 'one node', 'PlasmaVMC is down on node02: failed, exit 3.', 'No user impact: PlasmaVMC works on 2 of 3 nodes.'],
@@ -35,23 +35,23 @@ const EXPECTED: readonly (readonly [service: string, Failure, headline: string, 
 
   // ✗ Cannot create new networks. ✓ Existing networks work.
   ['novanet', 'one node', 'NovaNET is down on node02: failed, exit 3.', 'No user impact: NovaNET works on 2 of 3 nodes.'],
-  ['novanet', 'all nodes', 'NovaNET is down on all 3 nodes: failed, exit 3.', 'New networks fail. Existing connections are not affected.'],
-  ['novanet', 'endpoint only', 'NovaNET fails on all 3 nodes: 503 says unhealthy.', 'New networks fail. Existing connections are not affected.'],
+  ['novanet', 'all nodes', 'NovaNET is down on all 3 nodes: failed, exit 3.', 'New VMs and new networks fail. Existing connections are not affected.'],
+  ['novanet', 'endpoint only', 'NovaNET fails on all 3 nodes: 503 says unhealthy.', 'New VMs and new networks fail. Existing connections are not affected.'],
 
   // ⚠ DNS resolution fails, new connections affected: caches and fallback DNS still work. ✓ Existing connections work.
   ['flashdns', 'one node', 'FlashDNS is down on node02: failed, exit 3.', 'No user impact: FlashDNS works on 2 of 3 nodes.'],
-  ['flashdns', 'all nodes', 'FlashDNS is down on all 3 nodes: failed, exit 3.', 'DNS lookups are degraded. Existing connections are not affected.'],
-  ['flashdns', 'endpoint only', 'FlashDNS is degraded on all 3 nodes: 503 Service Unavailable.', 'DNS lookups are degraded. Existing connections are not affected.'],
+  ['flashdns', 'all nodes', 'FlashDNS is down on all 3 nodes: failed, exit 3.', 'New VMs fail. DNS lookups are degraded. Existing connections are not affected.'],
+  ['flashdns', 'endpoint only', 'FlashDNS is degraded on all 3 nodes: 503 Service Unavailable.', 'New VMs and DNS lookups are degraded. Existing connections are not affected.'],
 
   // ⚠ Load balancing stops, client requests may time out. ✓ Direct API access works.
   ['fiberlb', 'one node', 'FiberLB is down on node02: failed, exit 3.', 'No user impact: FiberLB works on 2 of 3 nodes.'],
-  ['fiberlb', 'all nodes', 'FiberLB is down on all 3 nodes: failed, exit 3.', 'Load-balanced requests are degraded. Cluster operations are not affected.'],
-  ['fiberlb', 'endpoint only', 'FiberLB fails on all 3 nodes: 503 says unhealthy.', 'Load-balanced requests are degraded. Cluster operations are not affected.'],
+  ['fiberlb', 'all nodes', 'FiberLB is down on all 3 nodes: failed, exit 3.', 'New VMs fail. Load-balanced requests are degraded. Cluster operations are not affected.'],
+  ['fiberlb', 'endpoint only', 'FiberLB fails on all 3 nodes: 503 says unhealthy.', 'New VMs fail. Load-balanced requests are degraded. Cluster operations are not affected.'],
 
   // ✗ New volumes cannot be created. ⚠ Storage I/O may degrade. ✓ Replicas on other nodes.
   ['lightningstor', 'one node', 'LightningStor is down on node02: failed, exit 3.', 'No user impact: LightningStor works on 2 of 3 nodes.'],
-  ['lightningstor', 'all nodes', 'LightningStor is down on all 3 nodes: failed, exit 3.', 'New volumes fail. Storage reads and writes are degraded.'],
-  ['lightningstor', 'endpoint only', 'LightningStor fails on all 3 nodes: 503 says unhealthy.', 'New volumes fail. Storage reads and writes are degraded.'],
+  ['lightningstor', 'all nodes', 'LightningStor is down on all 3 nodes: failed, exit 3.', 'New VMs and new volumes fail. Storage reads and writes are degraded. Running VMs are not affected.'],
+  ['lightningstor', 'endpoint only', 'LightningStor fails on all 3 nodes: 503 says unhealthy.', 'New VMs and new volumes fail. Storage reads and writes are degraded. Running VMs are not affected.'],
 
   // ⚠ Pods on the failed node are evicted, capacity is reduced. ✓ The cluster continues.
   ['k8shost', 'one node', 'K8sHost is down on node02: failed, exit 3.', 'Pods are degraded. Cluster operations are not affected.'],

@@ -234,7 +234,7 @@ export type ActionCosts = Pick<Plan, 'quorum' | 'users' | 'risk'>;
 
 /** Users have less of the capability than now, even if only redundancy is lost. */
 const isLess = ({ before, during }: CapabilityChange): boolean =>
-  before !== 'unknown' && during !== 'unknown' && during !== 'starting' && isWorse(during, before);
+  during !== 'unknown' && during !== 'starting' && isWorse(during, before === 'unknown' ? 'works' : before);
 
 /** The states during the action; those that are no worse than now count as working. */
 const newlyWorse = (
@@ -271,7 +271,7 @@ const usersOf = (spec: VerbSpec, found: Consequences): readonly string[] => {
 };
 
 const isTaken = ({ before, during }: CapabilityChange): boolean =>
-  during === 'lost' && (before === 'works' || before === 'at-risk' || before === 'degraded');
+  during === 'lost' && before !== 'lost' && before !== 'starting';
 
 const isSeenWorking = (cluster: Cluster, service: ServiceName): boolean =>
   membersOf(cluster, service).some(

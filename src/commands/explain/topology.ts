@@ -160,8 +160,8 @@ const serviceText = (topology: Topology, service: Service, { inventory }: Explai
     ...block(
       'When it fails',
       table(
-        service.impact.map(({ severity, text, capabilities, perNode }) => [
-          `${severityMark[severity]} ${text}`,
+        service.impact.map(({ severity, text, capabilities, perNode, guess }) => [
+          `${severityMark[severity]} ${guess ? 'may mean: ' : ''}${text}`,
           `${capabilities
             .map((id) => topology.capabilities.find((entry) => entry.id === id)?.title ?? id)
             .join(', ')}${perNode ? ', on each node that fails' : ''}`,

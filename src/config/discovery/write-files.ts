@@ -201,7 +201,7 @@ const serviceLines = (
       ? [
           '# What do users lose without it? impact: [{ severity: lost, text: Nobody can log in, capabilities: [login] }]',
         ]
-      : ['impact:', ...impact.map((row) => `  - ${inlineYaml(row)}`)]),
+      : ['impact:', ...impact.map((row) => `  - ${inlineYaml({ ...row, guess: true })}`)]),
   ];
   return rows.map((row, index) => `${index === 0 ? '  - ' : '    '}${row}`);
 };

@@ -70,8 +70,15 @@ const levelNamed = (number: number, services: readonly Service[]): Level => ({
 /** Programs go on without a known cache, only worse, unless the file says something else of its loss. */
 const completeImpact = ({ impact, unit }: WrittenService): Service['impact'] => {
   const known = impact.length > 0 ? [] : (knownSoftware(unit)?.impact ?? []);
-  return isDispensable(known) ? known.map((row) => ({ ...row, capabilities: [] })) : impact;
+  return isDispensable(known) ? known.map((row) => ({ ...row, capabilities: [], guess: true })) : impact;
 };
+
+/** What the flow says of a service, as rows of the impact matrix: all that is said of users comes from that. */
+const flowImpact = ({ name, impact }: WrittenService, topology: WrittenTopology): Service['impact'] =>
+  topology.capabilities
+    .filter(({ flow }) => flow && topology.flow.some(({ to }) => to === name))
+    .filter(({ id }) => !impact.some((row) => row.severity === 'lost' && row.capabilities.includes(id)))
+    .map(({ id, title }) => ({ severity: 'lost', text: `${title} fail`, capabilities: [id] }));
 
 /** Fills in the title, the levels and the loss of caches. A level that a service names must be described, unless none is. */
 const complete = (written: WrittenTopology): Topology => {
@@ -79,7 +86,7 @@ const complete = (written: WrittenTopology): Topology => {
   const services = written.services.map((service) => ({
     ...service,
     level: levels.get(service.name) ?? 1,
-    impact: completeImpact(service),
+    impact: [...completeImpact(service), ...flowImpact(service, written)],
   }));
   const isDescribed = (number: number): boolean => written.levels.some((level) => level.number === number);
   const added = new Set(

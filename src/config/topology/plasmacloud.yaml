@@ -20,7 +20,8 @@ levels:
 capabilities:
   - { id: control-plane, title: Cluster operations, forOperators: true }
   - { id: configuration, title: Configuration updates, forOperators: true }
-  - { id: create-vms, title: New VMs }
+  # The matrix names only three services for it; by the flow, it needs eight.
+  - { id: create-vms, title: New VMs, flow: true }
   - { id: running-vms, title: Running VMs }
   - { id: authentication, title: API logins }
   - { id: metrics, title: Metrics }

@@ -211,11 +211,14 @@ export const quorumSchema = strict({
   votes: z.number().int().min(1).exactOptional(),
 });
 
+const flag = z.boolean().exactOptional();
+
 export const impactSchema = strict({
   severity: z.enum(['lost', 'degraded', 'works']),
   text: lineSchema,
   capabilities: z.array(shortNameSchema).default([]),
-  perNode: z.boolean().exactOptional(),
+  perNode: flag,
+  guess: flag,
 });
 
 const excerptSchema = z.string().min(1).max(20_000);
@@ -328,7 +331,7 @@ export const topologySchema: z.ZodType<WrittenTopology> = strict({
     .array(strict({ number: z.number().int(), title: lineSchema, description: lineSchema }))
     .default([]),
   capabilities: z
-    .array(strict({ id: shortNameSchema, title: lineSchema, forOperators: z.boolean().exactOptional() }))
+    .array(strict({ id: shortNameSchema, title: lineSchema, forOperators: flag, flow: flag }))
     .default([]),
   services: z.array(serviceSchema).nonempty({
     error: withRemedy('holds no service', 'describe at least one service'),

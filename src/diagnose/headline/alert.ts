@@ -1,7 +1,7 @@
 /** Decides when an operator who is not looking at the screen gets an alert. Pure. */
 
 import { type RootCause, subjectName } from '../../model/cause.ts';
-import type { Cluster, Verdict } from '../../model/cluster.ts';
+import type { Cluster, Headline, Verdict } from '../../model/cluster.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
 import { isSystemStopping } from '../../model/unit.ts';
 import { startsIn } from '../causes/engine/series.ts';
@@ -115,6 +115,8 @@ export const nextAlert = (state: AlertState, cluster: Cluster): Next => {
   return alertFor(state, { ...cluster, verdict: 'ok', causes: [], headline: { ...headline, sentence } });
 };
 
+const withoutGuess = ({ users = '', guess = '' }: Headline): string => users.replace(guess, '').trim();
+
 type Next = { readonly state: AlertState; readonly alert?: Alert };
 
 const alertFor = (before: AlertState, cluster: Cluster): Next => {
@@ -145,7 +147,7 @@ const alertFor = (before: AlertState, cluster: Cluster): Next => {
     const sentence = `${another.where}: ${causeText(another)}`;
     return {
       state: { ...state, atMs: new Map([...state.atMs, [another.id, atMs]]) },
-      alert: { verdict, sentence, users: headline.users ?? '', cause: sentence },
+      alert: { verdict, sentence, users: withoutGuess(headline), cause: sentence },
     };
   }
   const about = (isHealthy ? state.about : causes[0]?.id) ?? headline.sentence;
@@ -154,9 +156,9 @@ const alertFor = (before: AlertState, cluster: Cluster): Next => {
   const isWorse = grade === 'down' && state.grade === 'degraded';
   if (!isWorse && atMs - (state.atMs.get(about) ?? Number.NEGATIVE_INFINITY) < REPEAT_MS)
     return { state: isHealthy ? { ...rest, hasUnreportedRecovery: true } : rest };
-  const { sentence, users = '', cause = '' } = headline;
+  const { sentence, cause = '' } = headline;
   return {
     state: { ...rest, grade, about, atMs: new Map([...remembered(state, isHealthy, atMs), [about, atMs]]) },
-    alert: { verdict, sentence, users, cause },
+    alert: { verdict, sentence, users: withoutGuess(headline), cause },
   };
 };

@@ -15,7 +15,7 @@ import { soleCheckReason } from '../causes/parts/sentences.ts';
 import { ruleFor } from '../causes/rules.ts';
 import { lagText } from '../facts/own-lag.ts';
 import { showsOwnFault } from '../health/blocked.ts';
-import { usersTexts } from '../impact/user-impact.ts';
+import { usersGuess, usersTexts } from '../impact/user-impact.ts';
 import { instanceWarning } from '../next-steps/start-warnings.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { reasonText, shortText } from '../reasons/text.ts';
@@ -316,7 +316,7 @@ const clusterLines = (cluster: JudgedCluster, found: FoundCauses): Headline => {
   const ranked = rankHeadlines(cluster, found);
   const [top] = ranked;
   if (top !== undefined) {
-    const impact = top.withoutData === true ? [] : usersTexts(topology, cluster, top.causes);
+    const impact = top.withoutData === true ? [] : usersTexts(cluster, top.causes);
     const ownText = isAside(top, topology) ? 'Whether users notice is not known.' : top.users;
     const users = impact.length > 0 || ownText === undefined ? impact : [ownText];
     const all = maintenanceLast(faultsOf(ranked, found));
@@ -328,6 +328,7 @@ const clusterLines = (cluster: JudgedCluster, found: FoundCauses): Headline => {
     return {
       verdict: cluster.verdict,
       ...worded(recovering ?? [top.sentence].flat(), users),
+      guess: usersGuess(cluster, top.causes),
       ...(top.causes.length > 0 && { cause: causeSummary(first, faults, cluster.atMs) }),
       ...(faults.length > 0 && { causes: causeList(faults, cluster.atMs) }),
     };

@@ -114,7 +114,7 @@ const lostService = (service: PlacedService, found: FoundCauses): HeadlineCandid
 };
 
 /** Worst first. */
-const AFFECTED: readonly CapabilityStatus[] = ['lost', 'degraded', 'at-risk'];
+const AFFECTED: readonly CapabilityStatus[] = ['lost', 'degraded', 'unknown', 'at-risk'];
 
 /** Adds the services that cannot work without these, directly or through others, though they may still answer. */
 const withDependents = (topology: Topology, lost: readonly ServiceName[]): readonly ServiceName[] =>

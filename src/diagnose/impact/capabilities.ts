@@ -2,22 +2,15 @@
  * Applies the failure impact matrix to the present state: the status of each capability, why, and what mitigates a
  * failure.
  */
-import type {
-  CapabilityCause,
-  CapabilityState,
-  CapabilityStatus,
-  ServiceState,
-  Wording,
-} from '../../model/cluster.ts';
-import type {
-  CapabilityId,
-  ImpactRow,
-  Mitigation,
-  Service,
-  ServiceName,
-  Topology,
-} from '../../model/topology.ts';
-import { outText, type ServiceImpact, type ServiceVerdicts, serviceImpactsOf } from './service-impact.ts';
+import type { CapabilityCause, CapabilityState, CapabilityStatus, Wording } from '../../model/cluster.ts';
+import type { CapabilityId, ImpactRow, Mitigation, Service, Topology } from '../../model/topology.ts';
+import {
+  type Impacts,
+  outText,
+  type ServiceImpact,
+  type ServiceVerdicts,
+  serviceImpactsOf,
+} from './service-impact.ts';
 
 /** "Raft quorum (3/5)" → "Raft quorum". The documented numbers are replaced by those of this cluster. */
 const withoutNumbers = (text: string): string => text.replace(/ \([^()]*\)$/u, '');
@@ -39,10 +32,9 @@ const counted = (what: string, count: number, total: number, verb: string): Word
  * "Token cache (TTL)". Undefined while nothing fails, and if nothing helps.
  */
 const mitigationInForce = (
-  service: Service,
-  impact: ServiceImpact,
+  { service, impact }: Contribution,
   id: CapabilityId,
-  services: ReadonlyMap<ServiceName, ServiceState>,
+  { services }: ServiceVerdicts,
 ): Wording | undefined => {
   const { kind, working, total, out } = impact;
   if (kind === 'lost' || kind === 'failing') {
@@ -76,7 +68,7 @@ export const isWorse = (a: CapabilityStatus, b: CapabilityStatus): boolean =>
 
 /** For a lost capability, services that only degrade it are listed as causes, too. */
 const isShown = (one: CapabilityStatus, sum: CapabilityStatus): boolean =>
-  one === sum || (sum === 'lost' && one === 'degraded');
+  (one === sum && sum !== 'works') || (sum === 'lost' && one === 'degraded');
 
 const STATUS_BY_IMPACT: Readonly<Record<Exclude<ServiceImpact['kind'], 'lost'>, CapabilityStatus>> = {
   failing: 'degraded',
@@ -94,47 +86,36 @@ const effectOf = (row: ImpactRow, impact: ServiceImpact): CapabilityStatus => {
   return isNodeFailed && isWorse(row.severity, effect) ? row.severity : effect;
 };
 
-/** True if a failure of the service affects the capability; a ✓ row says that it does not. */
-const affectsCapability = (service: Service, id: CapabilityId): boolean =>
-  service.impact.some((row) => row.severity !== 'works' && row.capabilities.includes(id));
-
-/** The sentence of a row while it is true. While the service still does a part of its work, only that can be said. */
-const effectTitle = (row: ImpactRow, { service, effect }: Contribution): string =>
-  row.severity === 'lost' && effect === 'degraded' ? `${service.title} is degraded` : row.text;
-
 type Contribution = {
   readonly service: Service;
+  readonly row: ImpactRow;
   readonly impact: ServiceImpact;
   readonly effect: CapabilityStatus;
 };
 
-const contributionsTo = (
-  id: CapabilityId,
-  topology: Topology,
-  impacts: ReadonlyMap<ServiceName, ServiceImpact>,
-): readonly Contribution[] =>
-  topology.services.flatMap((service): Contribution[] => {
+/** Each row of the matrix whose service runs on some node, with its effect now. */
+const contributions = (topology: Topology, impacts: Impacts): readonly Contribution[] =>
+  topology.services.flatMap((service) => {
     const impact = impacts.get(service.name);
     if (impact === undefined) return [];
-    const effects = service.impact
-      .filter((row) => row.capabilities.includes(id))
-      .map((row) => effectOf(row, impact));
-    const effect = WORST.find((one) => effects.includes(one));
-    return effect === undefined ? [] : [{ service, impact, effect }];
+    return service.impact.map((row) => ({ service, row, impact, effect: effectOf(row, impact) }));
   });
+
+const worstEffect = (parts: readonly Contribution[]): CapabilityStatus =>
+  WORST.find((one) => parts.some(({ effect }) => effect === one)) ?? 'works';
 
 const causeOf = ({ service, impact }: Contribution, state: ServiceVerdicts): CapabilityCause => {
   const isByNode = impact.kind === 'works' || impact.kind === 'at-risk';
   // The service works on other nodes, so the nodes where it does not are the cause.
   const out = isByNode && service.impact.some((row) => row.perNode) ? outText(impact, state) : undefined;
   const { words, brief, least } = out ?? impact;
-  return {
-    service: service.name,
-    words,
-    brief,
-    least,
-    risk: impact.risk,
-  };
+  return { service: service.name, words, brief, least, risk: impact.risk };
+};
+
+/** Each service once. */
+const blame = (parts: readonly Contribution[], state: ServiceVerdicts) => {
+  const causes = new Map(parts.map((part) => [part.service.name, causeOf(part, state)]));
+  return { because: [...causes.keys()], causes: [...causes.values()] };
 };
 
 /**
@@ -142,56 +123,37 @@ const causeOf = ({ service, impact }: Contribution, state: ServiceVerdicts): Cap
  * "Nobody can log in" is the title, and `lost` means that it is true now. The same sentence is listed only once.
  */
 export const judgeEffects = (state: ServiceVerdicts): readonly CapabilityState[] => {
-  const { topology } = state;
-  const impacts = serviceImpactsOf(state);
-  const parts = topology.services.flatMap((service) =>
-    service.impact.flatMap((row) => {
-      const impact = impacts.get(service.name);
-      if (impact === undefined || row.severity === 'works' || row.capabilities.length > 0) return [];
-      const part = { service, impact, effect: effectOf(row, impact) };
-      return { ...part, text: row.text, title: effectTitle(row, part) };
-    }),
-  );
-  return [...Map.groupBy(parts, ({ text }) => text)].map(([text, all]): CapabilityState => {
-    const sum = WORST.find((one) => all.some(({ effect }) => effect === one)) ?? 'works';
+  const rows = contributions(state.topology, serviceImpactsOf(state));
+  const parts = rows.filter(({ row }) => row.severity !== 'works' && row.capabilities.length === 0);
+  return [...Map.groupBy(parts, ({ row }) => row.text)].map(([id, all]) => {
+    const sum = worstEffect(all);
     const causes = sum === 'works' ? [] : all.filter(({ effect }) => effect === sum);
-    return {
-      id: text,
-      title: causes[0]?.title ?? text,
-      state: sum,
-      because: causes.map(({ service }) => service.name),
-      causes: causes.map((part) => causeOf(part, state)),
-      mitigation: undefined,
-    };
+    const [first] = causes;
+    // While the service still does a part of its work, only that can be said.
+    const isPart = first?.row.severity === 'lost' && sum === 'degraded';
+    const title = isPart ? `${first.service.title} is degraded` : id;
+    const isGuess = !isPart && causes.every(({ row }) => row.guess);
+    return { id, title, state: sum, isGuess, ...blame(causes, state) };
   });
 };
 
 /** Every capability that depends on a service of this cluster, in the topology's order. */
 export const judgeCapabilities = (state: ServiceVerdicts): readonly CapabilityState[] => {
-  const { topology } = state;
   const impacts = serviceImpactsOf(state);
   const hasNoData = [...impacts.values()].every((impact) => impact.kind === 'unseen');
-  return topology.capabilities.flatMap(({ id, title }): CapabilityState[] => {
-    const parts = contributionsTo(id, topology, impacts);
+  const rows = contributions(state.topology, impacts);
+  const hasUnwatchedHop = state.topology.flow.some(({ to }) => state.services.has(to) && !impacts.has(to));
+  return state.topology.capabilities.flatMap(({ id, title, flow }): CapabilityState[] => {
+    const parts = rows.filter(({ row }) => row.capabilities.includes(id));
     if (parts.length === 0) return [];
-    const effects = parts.map((part) => part.effect);
-    const sum = WORST.find((one) => effects.includes(one)) ?? 'works';
+    const sum = worstEffect(parts);
     // Without any data even the capabilities that no single failure affects may be down.
-    const status = hasNoData ? 'unknown' : sum;
-    const causes = status === 'works' ? [] : parts.filter((part) => hasNoData || isShown(part.effect, sum));
+    const status = hasNoData || (flow && hasUnwatchedHop && sum === 'works') ? 'unknown' : sum;
+    const causes = parts.filter(({ effect }) => hasNoData || isShown(effect, sum));
     const mitigation = parts
-      .filter((part) => part.effect === sum && affectsCapability(part.service, id))
-      .map((part) => mitigationInForce(part.service, part.impact, id, state.services))
+      .filter(({ effect, row }) => effect === sum && row.severity !== 'works')
+      .map((part) => mitigationInForce(part, id, state))
       .find((words) => words !== undefined);
-    return [
-      {
-        id,
-        title,
-        state: status,
-        because: causes.map((part) => part.service.name),
-        causes: causes.map((part) => causeOf(part, state)),
-        mitigation,
-      },
-    ];
+    return [{ id, title, state: status, ...blame(causes, state), mitigation }];
   });
 };

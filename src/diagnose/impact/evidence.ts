@@ -61,7 +61,7 @@ export const hasNoUserImpact = (state: ServiceVerdicts, only?: readonly ServiceN
     const hasFailingDependencyHere = ({ node }: InstanceState): boolean =>
       below.some((one) => failing(one).some((at) => at.node === node));
     return (
-      service.impact.length > 0 &&
+      service.impact.some(({ guess }) => !guess) &&
       !service.impact.some(({ perNode, severity }) => perNode && severity !== 'works') &&
       (below.length === 0 || out.every(hasFailingDependencyHere)) &&
       isTakenOver(service, state, only !== undefined)

@@ -5,8 +5,8 @@ import { instanceAt } from '../../model/lookup.ts';
 import { serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { FlowHop, Service, ServiceName } from '../../model/topology.ts';
 import { reasonText } from '../reasons/text.ts';
-import type { ServiceImpact, ServiceVerdicts } from './service-impact.ts';
-import { serviceImpactsOf } from './service-impact.ts';
+import { judgeCapabilities } from './capabilities.ts';
+import { type Impacts, type ServiceVerdicts, serviceImpactsOf } from './service-impact.ts';
 
 /** `unwatched`: the hop leads out of the cluster, where nothing is monitored. */
 export type HopState = 'passes' | 'slow' | 'uncertain' | 'dead' | 'unwatched';
@@ -37,10 +37,7 @@ export type RequestPath = {
   readonly meanwhile: readonly { readonly service: ServiceName; readonly text: string }[];
 };
 
-type Context = {
-  readonly state: ServiceVerdicts;
-  readonly impacts: ReadonlyMap<ServiceName, ServiceImpact>;
-};
+type Context = { readonly state: ServiceVerdicts; readonly impacts: Impacts };
 
 /** Calls to a Raft service end at its leader, so a slow leader slows down every caller. */
 const slowLeader = ({ state }: Context, name: ServiceName): string | undefined => {
@@ -65,25 +62,16 @@ const receive = (context: Context, name: ServiceName): Received => {
     return { state: 'uncertain', verdict: 'unknown', why, brief: why, least: 'not watched' };
   }
   const { kind, words: why, brief, least, slow, risk } = impact;
-  switch (kind) {
-    case 'lost': {
-      const isBlocked = context.state.services.get(name)?.verdict === 'blocked';
-      return { state: 'dead', verdict: isBlocked ? 'blocked' : 'down', why, brief, least };
-    }
-    case 'failing':
-      return { state: slow ? 'slow' : 'uncertain', verdict: 'degraded', why, brief, least };
-    case 'starting':
-      return { state: 'uncertain', verdict: 'starting', why, brief, least };
-    case 'unseen':
-      return { state: 'uncertain', verdict: 'unknown', why, brief, least };
-    case 'at-risk':
-      if (risk?.kind === 'split') return { state: 'uncertain', verdict: 'degraded', why, brief, least };
-      break;
-    case 'works':
-      break;
-    default:
-      return kind satisfies never;
+  const text = { why, brief, least };
+  if (kind === 'lost') {
+    const isBlocked = context.state.services.get(name)?.verdict === 'blocked';
+    return { state: 'dead', verdict: isBlocked ? 'blocked' : 'down', ...text };
   }
+  if (kind === 'failing' && slow) return { state: 'slow', verdict: 'degraded', ...text };
+  if (kind === 'failing' || risk?.kind === 'split')
+    return { state: 'uncertain', verdict: 'degraded', ...text };
+  if (kind === 'starting') return { state: 'uncertain', verdict: 'starting', ...text };
+  if (kind === 'unseen') return { state: 'uncertain', verdict: 'unknown', ...text };
   const late = slowLeader(context, name);
   return late === undefined
     ? PASSES
@@ -128,6 +116,9 @@ const sentenceOf = (context: Context, hops: readonly PathHop[]): string => {
     const place = placeOf(dead.hop);
     return `A ${what} fails at ${serviceTitle(context.state.topology, place)}: ${rootText(context, dead.hop.to, place)}.`;
   }
+  // Its capability may need more than the hops.
+  const own = context.state.topology.capabilities.find(({ flow }) => flow);
+  if (judgeCapabilities(context.state).some(({ id, state }) => id === own?.id && state === 'lost')) return '';
   const unsure = first('uncertain');
   if (unsure !== undefined) {
     const title = serviceTitle(context.state.topology, unsure.hop.to);
@@ -138,8 +129,8 @@ const sentenceOf = (context: Context, hops: readonly PathHop[]): string => {
   }
   const slow = first('slow');
   if (slow !== undefined)
-    return `A ${what} succeeds slowly: ${serviceTitle(context.state.topology, slow.hop.to)}, ${slow.why}.`;
-  return first('passes') === undefined ? '' : `A ${what} succeeds.`;
+    return `A ${what} would succeed slowly: ${serviceTitle(context.state.topology, slow.hop.to)}, ${slow.why}.`;
+  return first('passes') === undefined ? '' : `A ${what} would succeed.`;
 };
 
 const WORST: readonly HopState[] = ['dead', 'uncertain', 'slow', 'passes'];

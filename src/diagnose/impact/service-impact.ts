@@ -44,6 +44,8 @@ export type ServiceImpact = Wording & {
   /** How many of its instances work, out of `total`. */
   readonly working: number;
   readonly total: number;
+  /** It is healthy, by a check that is more than a connection. */
+  readonly passesChecks: boolean;
 };
 
 type Member = InstanceState & { readonly unreachable: boolean };
@@ -248,10 +250,11 @@ const serviceImpactOf = (
           .map(({ node }) => node),
     working: members.filter((member) => member.verdict === 'ok' || doesAnswer(member)).length,
     total: members.length,
+    passesChecks: state.verdict === 'ok' && service.checks.some(({ kind }) => kind !== 'tcp'),
   };
 };
 
-type Impacts = ReadonlyMap<ServiceName, ServiceImpact>;
+export type Impacts = ReadonlyMap<ServiceName, ServiceImpact>;
 
 /**
  * `lost` if everything that the service cannot work without is lost; `failing` if it can still do a part of its work with
@@ -268,18 +271,19 @@ const withoutNeeds = (
   const { vital, helpful } = needsOf(topology, service);
   const watched = vital.filter((name) => impacts.has(name));
   const [first = helpful.find(isLost)] = watched.filter(isLost);
-  if (first === undefined) return undefined;
+  const { risk: _, ...rest } = own;
+  const unsure = watched.find((name) => own.kind === 'works' && impacts.get(name)?.kind === 'unseen');
+  if (first === undefined)
+    return unsure
+      ? { ...rest, kind: 'unseen', ...wording(`needs ${serviceTitle(topology, unsure)}`) }
+      : undefined;
   const isAll = watched.length > 0 && watched.every(isLost);
   if (!isAll && own.kind === 'failing') return undefined;
   const words = `without ${serviceTitle(topology, first)}`;
-  const { risk: _, ...rest } = own;
-  const isSlow = !watched.some(isLost);
-  return {
-    ...rest,
-    kind: isAll ? 'lost' : 'failing',
-    slow: own.slow || isSlow,
-    ...wording(words),
-  };
+  // Its checks contradict the loss, but may not use what it lacks.
+  if (isAll && own.passesChecks) return { ...rest, kind: 'unseen', ...wording(`answers ${words}`, words) };
+  const slow = own.slow || !watched.some(isLost);
+  return { ...rest, kind: isAll ? 'lost' : 'failing', slow, ...wording(words) };
 };
 
 /** The same impacts, with services made worse whose `needs` are lost, directly or through others. */

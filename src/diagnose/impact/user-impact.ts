@@ -4,14 +4,13 @@
  */
 
 import type { RootCause } from '../../model/cause.ts';
-import type { CapabilityState, Cluster, RedundancyRisk } from '../../model/cluster.ts';
+import type { CapabilityState, JudgedCluster } from '../../model/cluster.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { hardClosure, serviceTitle } from '../../model/topology/graph.ts';
-import type { CapabilityId, ServiceName, Topology } from '../../model/topology.ts';
+import type { CapabilityId, Topology } from '../../model/topology.ts';
 import { judgeEffects } from '../impact/capabilities.ts';
 import { hasNoUserImpact } from '../impact/evidence.ts';
-import type { ServiceVerdicts } from '../impact/service-impact.ts';
-import { serviceImpactsOf } from '../impact/service-impact.ts';
+import { type ServiceVerdicts, serviceImpactsOf } from '../impact/service-impact.ts';
 
 /** "New VMs" → "new VMs" inside a sentence. DNS, API and the like keep their capitals. */
 export const inSentence = (title: string): string =>
@@ -61,7 +60,7 @@ const unaffectedCapability = (
   const worst = capabilities.some(({ state }) => state === 'lost') ? 'lost' : 'degraded';
   const worse = capabilities.filter(({ state }) => state === worst);
   const hurt = new Set(worse.map((state) => state.id));
-  const responsible = new Set(worse.flatMap((state) => state.because));
+  const responsible = new Set(worse.map((state) => state.because[0]));
   const touching = topology.services.filter((service) =>
     service.impact.some((row) => row.capabilities.some((id) => hurt.has(id))),
   );
@@ -73,47 +72,31 @@ const unaffectedCapability = (
   return rows.flatMap((row) => row.capabilities).flatMap((id) => works.get(id) ?? [])[0];
 };
 
-/** The services that put capabilities at this kind of risk, each once. */
-const atRisk = (
-  topology: Topology,
-  capabilities: readonly CapabilityState[],
-  kind: RedundancyRisk['kind'],
-): readonly { readonly title: string; readonly risk: RedundancyRisk }[] => {
-  const found = new Map<ServiceName, RedundancyRisk>();
-  for (const { state, causes } of capabilities) {
-    if (state !== 'at-risk') continue;
-    for (const { service, risk } of causes) if (risk?.kind === kind) found.set(service, risk);
-  }
-  return [...found].map(([name, risk]) => ({
-    title: serviceTitle(topology, name),
-    risk,
-  }));
-};
+/** `lines`: the most precise first. `brief`: a few words for narrow screens. */
+type RiskTexts = { readonly lines: readonly string[]; readonly brief: string };
 
-/** What one more failure would take away, the most precise text first; empty if nothing is at risk. */
-const riskSummary = (topology: Topology, capabilities: readonly CapabilityState[]): readonly string[] => {
+/** What one more failure would take away; undefined if nothing is at risk. */
+const riskOf = (topology: Topology, capabilities: readonly CapabilityState[]): RiskTexts | undefined => {
+  const causes = capabilities.flatMap((one) => (one.state === 'at-risk' ? one.causes : []));
+  const byService = new Map(causes.flatMap(({ service, risk }) => (risk ? [[service, risk]] : [])));
+  const risks = [...byService].map(([name, risk]) => ({ ...risk, title: serviceTitle(topology, name) }));
   // Two leaders are no lack of redundancy; the headline that names them also says what they mean.
-  if (atRisk(topology, capabilities, 'split').length > 0) return [];
-  const quorums = atRisk(topology, capabilities, 'quorum').map(({ title }) => title);
-  const [title = ''] = quorums;
-  if (quorums.length === 1) {
-    return [`One more ${title} failure loses the quorum.`, 'One more failure loses the quorum.'];
+  if (risks.some(({ kind }) => kind === 'split')) return undefined;
+  const quorums = risks.flatMap(({ kind, title }) => (kind === 'quorum' ? title : []));
+  if (quorums.length > 0) {
+    const titles = sentenceList(quorums, 'or');
+    const lines =
+      quorums.length === 1
+        ? [`One more ${titles} failure loses the quorum.`, 'One more failure loses the quorum.']
+        : [`One more failure loses the ${titles} quorum.`, 'One more failure loses a quorum.'];
+    return { lines, brief: 'quorum at risk' };
   }
-  if (quorums.length > 1) {
-    return [
-      `One more failure loses the ${sentenceList(quorums, 'or')} quorum.`,
-      'One more failure loses a quorum.',
-    ];
-  }
-  const alone = atRisk(topology, capabilities, 'last');
-  const [first] = alone;
-  if (first?.risk.kind !== 'last') return [];
-  return alone.length === 1
-    ? [
-        `One more failure stops ${first.title}: only ${first.risk.node} runs it.`,
-        `One more failure stops ${first.title}.`,
-      ]
-    : [`${alone.length} services have only one instance left.`];
+  const [first, ...others] = risks.filter((risk) => risk.kind === 'last');
+  if (first === undefined) return undefined;
+  const [stops, all] = [`One more failure stops ${first.title}`, `${others.length + 1} services`];
+  return others.length === 0
+    ? { lines: [`${stops}: only ${first.node} runs it.`, `${stops}.`], brief: `${first.title} at risk` }
+    : { lines: [`${all} have only one instance left.`], brief: `${all} at risk` };
 };
 
 /** Introduces what one more failure would do. Use it only where `hasNoUserImpact` holds. */
@@ -132,7 +115,7 @@ export const usersLines = (
 ): readonly string[] => {
   const lost = inState(topology, capabilities, 'lost');
   const degraded = inState(topology, capabilities, 'degraded');
-  const risks = riskSummary(topology, capabilities);
+  const risks = riskOf(topology, capabilities)?.lines ?? [];
   if (lost.length === 0 && degraded.length === 0) return risks;
 
   const kept = isAllSeen ? unaffectedCapability(topology, capabilities) : undefined;
@@ -169,43 +152,57 @@ export const topologyLossText = (
   return first !== undefined && isOne && isWhole ? `${first.text}.` : undefined;
 };
 
+/** The sentences of effects. Those that are guessed share the last one. */
+export const effectSentences = (effects: readonly Pick<CapabilityState, 'title' | 'isGuess'>[]): string[] => {
+  const guessed = effects.flatMap(({ title, isGuess }) => (isGuess ? title : []));
+  const written = effects.flatMap(({ title, isGuess }) => (isGuess ? [] : `${title}.`));
+  return guessed.length === 0 ? written : [...written, `This may mean: ${guessed.join('; ')}.`];
+};
+
+/** The effects now. A loss is `unknown` while all that need nothing but the lost services pass their checks. */
+export const presentEffects = (state: ServiceVerdicts): readonly CapabilityState[] => {
+  const impacts = serviceImpactsOf(state);
+  return judgeEffects(state).map((effect) => {
+    const clients = state.topology.services.filter(
+      ({ needs, mayNeed = [] }) =>
+        needs.length + mayNeed.length > 0 &&
+        [...needs, ...mayNeed].every((one) => effect.because.includes(one)),
+    );
+    const isContradicted = clients.length > 0 && clients.every(({ name }) => impacts.get(name)?.passesChecks);
+    return effect.state === 'lost' && isContradicted ? { ...effect, state: 'unknown' } : effect;
+  });
+};
+
 /**
  * What the topology says of lost services in sentences that belong to no capability: "PostgreSQL is read-only." First
  * those of the causes, else those of services that need them; what only works worse is left out while something is lost.
- * Undefined when it says nothing.
  */
-const lossLine = (
-  topology: Topology,
-  state: ServiceVerdicts,
-  causes: readonly RootCause[],
-): string | undefined => {
+const effectsOf = (state: ServiceVerdicts, causes: readonly RootCause[]): readonly CapabilityState[] => {
   const failing = new Set(causes.flatMap(({ services }) => services));
   // Only a sentence that is true now is the title of its effect.
-  const noticed = judgeEffects(state).filter(
+  const noticed = presentEffects(state).filter(
     (effect) => effect.state === 'lost' || (effect.state === 'degraded' && effect.title === effect.id),
   );
   const own = noticed.filter(({ because }) => because.some((name) => failing.has(name)));
   const above = noticed.filter(({ because }) =>
-    because.some((name) => hardClosure(topology, name).some((below) => failing.has(below))),
+    because.some((name) => hardClosure(state.topology, name).some((below) => failing.has(below))),
   );
   const all = own.length > 0 ? own : above;
   const lost = all.filter((effect) => effect.state === 'lost');
-  const texts = (lost.length > 0 ? lost : all).map(({ title }) => `${title}.`);
-  return texts.length === 0 ? undefined : texts.join(' ');
+  return lost.length > 0 ? lost : all;
 };
 
+/** The sentence of `usersTexts` that is a guess, if there is one. */
+export const usersGuess = (state: ServiceVerdicts, causes: readonly RootCause[]): string | undefined =>
+  effectSentences(effectsOf(state, causes).filter(({ isGuess }) => isGuess))[0];
+
 /** The effect on users of these causes: the capabilities, then what belongs to none. Variants, as of `usersLines`. */
-export const usersTexts = (
-  topology: Topology,
-  state: ServiceVerdicts & Pick<Cluster, 'capabilities'>,
-  causes: readonly RootCause[],
-): readonly string[] => {
-  const { capabilities } = state;
+export const usersTexts = (state: JudgedCluster, causes: readonly RootCause[]): readonly string[] => {
+  const { topology, capabilities } = state;
   const isAllSeen = [...state.nodes.values()].every((node) => node.reachable);
   const lines = usersLines(topology, capabilities, isAllSeen, topologyLossText(state, capabilities));
-  const loss = lossLine(topology, state, causes);
-  if (loss === undefined)
-    return lines.length > 0 && hasNoUserImpact(state) ? lines.map(noImpactYetText) : lines;
+  const loss = effectSentences(effectsOf(state, causes)).join(' ');
+  if (loss === '') return lines.length > 0 && hasNoUserImpact(state) ? lines.map(noImpactYetText) : lines;
   // Without a worse capability the line only tells what one more failure would do.
   if (!capabilities.some((one) => one.state === 'lost' || one.state === 'degraded')) return [loss];
   return lines.flatMap((line) => [`${line} ${loss}`, line]);
@@ -226,15 +223,6 @@ const briefList = (
   );
 };
 
-const briefRisk = (topology: Topology, capabilities: readonly CapabilityState[]): string | undefined => {
-  if (atRisk(topology, capabilities, 'split').length > 0) return undefined;
-  if (atRisk(topology, capabilities, 'quorum').length > 0) return 'quorum at risk';
-  const alone = atRisk(topology, capabilities, 'last');
-  const [first] = alone;
-  if (first?.risk.kind !== 'last') return undefined;
-  return alone.length === 1 ? `${first.title} at risk` : `${alone.length} services at risk`;
-};
-
 /** The effect on users in a few words, for narrow screens, the best text first; empty if there is nothing to report. */
 export const usersBrief = (
   topology: Topology,
@@ -243,7 +231,7 @@ export const usersBrief = (
   const lost = inState(topology, capabilities, 'lost');
   if (lost.length > 0) return briefList('Down: ', lost);
   const degraded = inState(topology, capabilities, 'degraded');
-  const risk = briefRisk(topology, capabilities);
+  const risk = riskOf(topology, capabilities)?.brief;
   if (degraded.length === 0) return risk === undefined ? [] : [asSentence(risk)];
   const tails = [...(risk === undefined ? [] : [` degraded; ${risk}`]), ' degraded'];
   return briefList('', degraded, tails).map(asSentence);

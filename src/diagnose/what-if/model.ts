@@ -4,7 +4,7 @@
  */
 import type { CapabilityState, Cluster, QuorumState } from '../../model/cluster.ts';
 import type { InstanceId, NodeName } from '../../model/inventory.ts';
-import type { CapabilityId, ServiceName, UnitName } from '../../model/topology.ts';
+import type { ServiceName, UnitName } from '../../model/topology.ts';
 
 /** What is stopped: one instance, a service on all its nodes, or everything on a node. */
 export type Stop =
@@ -64,12 +64,9 @@ export type Loss = {
   readonly without: ServiceName;
 };
 
-export type CapabilityChange = {
-  readonly id: CapabilityId;
-  readonly title: string;
+export type CapabilityChange = Pick<CapabilityState, 'id' | 'title' | 'because' | 'isGuess'> & {
   readonly before: CapabilityState['state'];
   readonly during: CapabilityState['state'];
-  readonly because: readonly ServiceName[];
 };
 
 /**

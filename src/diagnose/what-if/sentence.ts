@@ -7,7 +7,7 @@ import { plural, sentenceList } from '../../model/text/durations.ts';
 import { serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
 import { isWorse } from '../impact/capabilities.ts';
-import { asSentence, clauses, forUsers } from '../impact/user-impact.ts';
+import { asSentence, clauses, effectSentences, forUsers } from '../impact/user-impact.ts';
 import type { CapabilityChange, Cascade, QuorumChange, Stop, StopSeverity, WhatIf } from './model.ts';
 
 type StopEffects = Omit<WhatIf, 'severity' | 'sentence'>;
@@ -23,7 +23,7 @@ const worsened = ({ capabilities }: StopEffects): readonly CapabilityChange[] =>
 
 /** The topology's own sentences about what users lose, where they belong to no capability. */
 export const newEffects = ({ effects }: Pick<StopEffects, 'effects'>): readonly string[] =>
-  effects.filter(isWorsened).map(({ title }) => `${title}.`);
+  effectSentences(effects.filter(isWorsened));
 
 type Evidence = Pick<StopEffects, 'touched' | 'isHarmless'>;
 

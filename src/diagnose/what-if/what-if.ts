@@ -185,9 +185,9 @@ const capabilityChanges = (
   before: readonly CapabilityState[],
   during: readonly CapabilityState[],
 ): readonly CapabilityChange[] =>
-  during.flatMap(({ id, title, state, because }, index): CapabilityChange[] => {
+  during.flatMap(({ id, title, state, because, isGuess }, index): CapabilityChange[] => {
     const was = before[index]?.state ?? 'works';
-    return was === state ? [] : [{ id, title, before: was, during: state, because }];
+    return was === state ? [] : [{ id, title, before: was, during: state, because, isGuess }];
   });
 
 /** What changes while these units are stopped, judged from the current facts. */

@@ -2,8 +2,9 @@
  * Gathers what happened from moments that were judged again: what users lost and for how long, the causes, and what the
  * cluster was said to be.
  */
-import { judgeEffects } from '../../diagnose/impact/capabilities.ts';
+
 import { hasNoUserImpact } from '../../diagnose/impact/evidence.ts';
+import { presentEffects } from '../../diagnose/impact/user-impact.ts';
 import type { Change, Changes } from '../../model/change.ts';
 import type { CapabilityState, Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -22,6 +23,7 @@ export type Loss = Span & {
   readonly isOld?: true;
   /** It belongs to no capability, and its title is a whole sentence. */
   readonly isSentence?: true;
+  readonly isGuess?: boolean;
 };
 
 /** Its span is that of the worst headline: see `spanOf`. */
@@ -59,9 +61,9 @@ const lossesIn = (
   isOld: boolean,
 ): ReadonlyMap<string, Omit<Loss, keyof Span>> =>
   new Map(
-    capabilities.flatMap(({ id, title, state, isSentence }) =>
+    capabilities.flatMap(({ id, title, state, isSentence, isGuess }) =>
       state === 'lost' || state === 'degraded'
-        ? [[`${state} ${id}`, { title, state, ...(isOld && { isOld }), ...(isSentence && { isSentence }) }]]
+        ? [[`${state} ${id}`, { title, state, ...(isOld && { isOld }), isSentence, isGuess }]]
         : [],
     ),
   );
@@ -92,7 +94,7 @@ export const createIncident = () => {
   return {
     add: (moment: Judged): void => {
       const { nowMs, cluster, facts } = moment;
-      const effects = judgeEffects(cluster).map((effect) => ({ ...effect, isSentence: true as const }));
+      const effects = presentEffects(cluster).map((effect) => ({ ...effect, isSentence: true as const }));
       const capabilities = [...cluster.capabilities, ...effects];
       const said = saidOf(cluster, nowMs, nowMs);
       const last = headlines.at(-1);

@@ -67,8 +67,8 @@ export const DependsSection = ({ service }: Props) => {
 export const ImpactSection = ({ service: { title, impact, mitigations } }: Props) =>
   impact.length + mitigations.length > 0 && (
     <Section title={`When ${title} fails ${impact.some((row) => row.perNode) ? 'on a node' : 'everywhere'}`}>
-      {[...impact.entries()].map(([place, { severity, text }]) => (
-        <Field key={place} label={capabilityWord(severity)} labelWidth={10}>
+      {[...impact.entries()].map(([place, { severity, text, guess }]) => (
+        <Field key={place} label={guess ? 'may mean' : capabilityWord(severity)} labelWidth={10}>
           {text}
         </Field>
       ))}

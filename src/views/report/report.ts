@@ -93,10 +93,11 @@ const lossRow = (losses: readonly Loss[], seenMs: number, clock: Clock): readonl
   if (first === undefined || last === undefined) return [];
   const totalMs = losses.reduce((sum, { fromMs, toMs = seenMs }) => sum + toMs - fromMs, 0);
   const until = last.toMs === undefined ? 'and not over' : `until ${clock(last.toMs)}`;
+  const held = first.isGuess ? 'may have been the case' : 'was the case';
   const isCut = losses.some((one) => one.isCut);
   return [
     first.title,
-    first.isSentence ? 'was the case' : first.state === 'lost' ? 'did not work' : 'worked in part',
+    first.isSentence ? held : first.state === 'lost' ? 'did not work' : 'worked in part',
     `${first.isOld ? 'before ' : ''}${clock(first.fromMs)}`,
     losses.length === 1
       ? `${first.isOld ? 'at least ' : ''}${lasted(first, seenMs)}`

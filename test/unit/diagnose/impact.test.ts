@@ -53,14 +53,14 @@ const helped = (state: Cluster): Readonly<Record<string, string>> =>
   );
 
 describe('a service that is down everywhere', () => {
-  /** One entry for each service of the matrix: ✗ is lost, ⚠ is degraded. ✓ is left out, because it works. */
+  /** One entry for each service of the matrix: ✗ is lost, ⚠ is degraded. ✓ is left out, because it works. New VMs need the whole flow. */
   const MATRIX: Readonly<Record<string, Readonly<Record<string, 'lost' | 'degraded'>>>> = {
-    iam: { authentication: 'lost' },
+    iam: { 'create-vms': 'lost', authentication: 'lost' },
     plasmavmc: { 'create-vms': 'lost', metrics: 'degraded' },
-    novanet: { networks: 'lost' },
-    flashdns: { dns: 'degraded' },
-    fiberlb: { 'load-balancing': 'degraded' },
-    lightningstor: { 'storage-io': 'degraded', volumes: 'lost' },
+    novanet: { 'create-vms': 'lost', networks: 'lost' },
+    flashdns: { 'create-vms': 'lost', dns: 'degraded' },
+    fiberlb: { 'create-vms': 'lost', 'load-balancing': 'degraded' },
+    lightningstor: { 'create-vms': 'lost', 'storage-io': 'degraded', volumes: 'lost' },
     k8shost: { pods: 'degraded' },
   };
   test.each(Object.entries(MATRIX))(
@@ -82,9 +82,10 @@ describe('a service that is down everywhere', () => {
     expect(touched(state)).toEqual({
       metrics: ['lost', 'flaredb: quorum lost, 0 of 3 votes'],
       authentication: ['lost', 'flaredb: quorum lost, 0 of 3 votes; iam: blocked by FlareDB'],
-      'create-vms': ['lost', 'flaredb: quorum lost, 0 of 3 votes'],
+      'create-vms': ['lost', 'flaredb: quorum lost, 0 of 3 votes; iam: blocked by FlareDB'],
     });
     expect(helped(state)).toEqual({
+      'create-vms': 'Token cache (TTL)',
       metrics: 'Data replicated',
       authentication: 'Cache last tokens',
     });
@@ -95,7 +96,10 @@ describe('a service that is down everywhere', () => {
     expect(touched(state)).toEqual({
       'control-plane': ['lost', 'chainfire: quorum lost, 0 of 3 votes'],
       configuration: ['lost', 'chainfire: quorum lost, 0 of 3 votes'],
-      'create-vms': ['lost', 'chainfire: quorum lost, 0 of 3 votes; flaredb: blocked by Chainfire'],
+      'create-vms': [
+        'lost',
+        'chainfire: quorum lost, 0 of 3 votes; flaredb: blocked by Chainfire; iam: blocked by FlareDB',
+      ],
       metrics: ['lost', 'flaredb: blocked by Chainfire'],
       authentication: ['lost', 'flaredb: blocked by Chainfire; iam: blocked by FlareDB'],
     });
@@ -189,11 +193,18 @@ describe('a service without a quorum', () => {
   test('is at risk with one of three instances left, but not with two', () => {
     expect(touched(having(refused('novanet@node01')))).toEqual({});
     expect(helped(having(refused('novanet@node01')))).toEqual({
+      'create-vms': 'Multiple instances: 2 of 3 work',
       networks: 'Multiple instances: 2 of 3 work',
     });
     const state = having(refused('novanet@node01', 'novanet@node03'));
-    expect(touched(state)).toEqual({ networks: ['at-risk', 'novanet: 1 of 3 works, on node02'] });
-    expect(helped(state)).toEqual({ networks: 'Multiple instances: 1 of 3 works' });
+    expect(touched(state)).toEqual({
+      'create-vms': ['at-risk', 'novanet: 1 of 3 works, on node02'],
+      networks: ['at-risk', 'novanet: 1 of 3 works, on node02'],
+    });
+    expect(helped(state)).toEqual({
+      'create-vms': 'Multiple instances: 1 of 3 works',
+      networks: 'Multiple instances: 1 of 3 works',
+    });
     expect(state.headline.users).toBe(
       'No user impact yet. One more failure stops NovaNET: only node02 runs it.',
     );
@@ -211,8 +222,11 @@ describe('a service without a quorum', () => {
           }
         : undefined;
     const state = having(servfail);
-    expect(touched(state)).toEqual({ dns: ['degraded', 'flashdns: dns SERVFAIL on all 3 nodes'] });
-    expect(helped(state)).toEqual({ dns: 'DNS caching' });
+    expect(touched(state)).toEqual({
+      'create-vms': ['degraded', 'flashdns: dns SERVFAIL on all 3 nodes'],
+      dns: ['degraded', 'flashdns: dns SERVFAIL on all 3 nodes'],
+    });
+    expect(helped(state)).toEqual({ 'create-vms': 'DNS caching', dns: 'DNS caching' });
     expect(
       touched(having((target, atMs) => (target.node === 'node01' ? servfail(target, atMs) : undefined))),
     ).toEqual({});
@@ -299,15 +313,18 @@ describe('a capability', () => {
   });
 
   test('is left out if no service in the inventory affects it', () => {
-    const ids = judged(rounds(worldOf(2, ['iam']), 3)).capabilities.map((one) => one.id);
-    expect(ids).toEqual(['authentication']);
+    const ids = judged(rounds(worldOf(2, ['iam']), 3)).capabilities.map((one) => `${one.id} ${one.state}`);
+    expect(ids).toEqual(['create-vms unknown', 'authentication works']);
   });
 
   test('is starting, not lost, while its service starts', () => {
     const world = looked(rounds(healthy(1), 3, refused('iam')), 'node01', [
       unit('iam', { active: 'activating', sub: 'start', inactiveExitMs: 998_000 }),
     ]);
-    expect(touched(judged(world))).toEqual({ authentication: ['starting', 'iam: starting'] });
+    expect(touched(judged(world))).toEqual({
+      'create-vms': ['starting', 'iam: starting'],
+      authentication: ['starting', 'iam: starting'],
+    });
     expect(judged(world).headline.users).toBeUndefined();
   });
 });

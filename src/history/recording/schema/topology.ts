@@ -12,6 +12,7 @@ import { type CheckSpec, type Topology, UNIT_TYPES } from '../../../model/topolo
 const text = z.string();
 const units = z.array(text);
 const number = z.number();
+const flag = z.boolean().optional();
 const severity = z.enum(['lost', 'degraded', 'works']);
 const unitType = z.enum(UNIT_TYPES);
 const dependencies = { after: units, requires: units, wants: units };
@@ -100,7 +101,7 @@ const serviceSchema = z.object({
   unanswered: z.array(text).optional(),
   system: z.boolean().optional(),
   job: z.boolean().optional(),
-  impact: z.array(z.object({ severity, text, capabilities: z.array(text), perNode: z.boolean().optional() })),
+  impact: z.array(z.object({ severity, text, capabilities: z.array(text), perNode: flag, guess: flag })),
   mitigations: z.array(
     z.object({
       text,
@@ -138,7 +139,7 @@ export const topologySchema = z.object({
   name: text,
   title: text,
   levels: z.array(z.object({ number, title: text, description: text })),
-  capabilities: z.array(z.object({ id: text, title: text, forOperators: z.boolean().optional() })),
+  capabilities: z.array(z.object({ id: text, title: text, forOperators: flag, flow: flag })),
   services: z.array(serviceSchema),
   doors: z.array(doorSchema).optional(),
   bootTargets: z.array(z.object({ unit: text, after: text.optional(), does: z.array(text) })),

@@ -64,7 +64,7 @@ const described = async (): Promise<string> => {
 const addCapabilities = (file: string): void => {
   const text = readFileSync(file, 'utf8')
     .replace(/^services:$/m, 'capabilities: [{id: orders, title: Orders}]\nservices:')
-    .replace(/(\{severity: lost, text: .*)\}/g, '$1, capabilities: [orders]}');
+    .replace(/(\{severity: lost, text: .*), guess: true\}/g, '$1, capabilities: [orders]}');
   expect(text).toContain('capabilities: [orders]');
   writeFileSync(file, text);
 };

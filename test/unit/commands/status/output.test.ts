@@ -27,7 +27,7 @@ describe('the impact on users', () => {
         'Impact',
         '  Cluster operations     at risk  chainfire: 2 of 3 votes, 2 needed  (Raft quorum: 2 of 3 hold)',
         '  Configuration updates  at risk  chainfire: 2 of 3 votes, 2 needed  (Raft quorum: 2 of 3 hold)',
-        '  New VMs                at risk  chainfire: 2 of 3 votes, 2 needed  (Raft quorum: 2 of 3 hold)',
+        '  New VMs                lost     iam: down on all 3 nodes  (Token cache (TTL))',
         '  API logins             lost     iam: down on all 3 nodes  (Token cache (TTL))',
         '  A create-VM request fails at IAM: down on all 3 nodes.',
       ].join('\n'),

@@ -42,13 +42,13 @@ describe('the services of a cluster that nobody described', () => {
 
   it('are lost without each other, except without a cache', () => {
     const text = topologyText(found(), 'shop');
-    expect(text).toContain('- {severity: lost, text: PostgreSQL is read-only}');
+    expect(text).toContain('- {severity: lost, text: PostgreSQL is read-only, guess: true}');
     expect(text).toMatch(/- \{severity: degraded, text: .?Programs lose their sessions, queues and caches/u);
   });
 
   it('are missed in words of their own where a load balancer has other backends left', () => {
     const text = topologyText(found(), 'shop');
-    expect(text).toContain('- {severity: lost, text: Programs cannot write to their database}');
+    expect(text).toContain('- {severity: lost, text: Programs cannot write to their database, guess: true}');
     expect(text).not.toContain('Requests through HAProxy fail');
   });
 

@@ -108,7 +108,7 @@ describe('a lost quorum', () => {
     expect(lost.map((capability) => [capability.id, capability.because])).toEqual([
       ['control-plane', ['chainfire']],
       ['configuration', ['chainfire']],
-      ['create-vms', ['chainfire', 'flaredb']],
+      ['create-vms', ['chainfire', 'flaredb', 'iam']],
       ['authentication', ['flaredb', 'iam']],
       ['metrics', ['flaredb']],
     ]);
@@ -208,7 +208,7 @@ describe('the headline', () => {
       users: 'New VMs fail. Metrics are degraded. Running VMs are not affected.',
     });
     expect(headline(rounds(healthy(), 2, refusedOn('flashdns', 'node01', 'node02', 'node03'))).users).toBe(
-      'DNS lookups are degraded. Existing connections are not affected.',
+      'New VMs fail. DNS lookups are degraded. Existing connections are not affected.',
     );
   });
 

@@ -7,9 +7,9 @@ import type { Cluster } from '../../../../src/model/cluster.ts';
 import { firstOf, topologyOf } from '../shop.ts';
 import { type Answers, judged, rounds, sick, silentOn, type World, worldOf } from '../world.ts';
 
-type Told = { readonly needs?: string; readonly impact?: string };
+type Told = { readonly needs?: string; readonly impact?: string; readonly check?: string };
 
-const worldWith = ({ needs = 'redis', impact = '' }: Told): World =>
+const worldWith = ({ needs = 'redis', impact = '', check = 'http' }: Told): World =>
   rounds(
     worldOf(
       2,
@@ -24,7 +24,7 @@ services:
     title: App
     unit: app.service
     needs: [${needs}]
-    checks: [{ id: web, kind: http, port: 80 }]
+    checks: [{ id: web, kind: ${check}, port: 80 }]
     impact: [{ severity: lost, text: Nobody can order, capabilities: [orders] }]
 `),
     ),
@@ -43,20 +43,26 @@ describe('a lost cache', () => {
     const state = without(['redis']);
     expect(orders(state)).toBe('degraded');
     expect(state.headline.users).toBe(
-      'Orders are degraded. Programs lose their sessions, queues and caches.',
+      'Orders are degraded. This may mean: Programs lose their sessions, queues and caches.',
     );
   });
 
   test('takes away what needs it, if the topology says that something is lost', () => {
     const vital = ', impact: [{ severity: lost, text: All carts are gone }]';
-    expect(orders(without(['redis'], { impact: vital }))).toBe('lost');
+    expect(orders(without(['redis'], { impact: vital, check: 'tcp' }))).toBe('lost');
   });
 
-  test('neither saves a program that has lost its database, nor is named before that', () => {
-    const state = without(['redis', 'db'], { needs: 'redis, db' });
-    expect(orders(state)).toBe('lost');
-    expect(state.headline.sentence).toBe('db is down on both nodes: refused.');
-  });
+  test.each([
+    ['tcp', 'lost'],
+    ['http', 'unknown'],
+  ])(
+    'neither saves a program with a %s check that has lost its database, nor is named before that',
+    (check, expected) => {
+      const state = without(['redis', 'db'], { needs: 'redis, db', check });
+      expect(orders(state)).toBe(expected);
+      expect(state.headline.sentence).toBe('db is down on both nodes: refused.');
+    },
+  );
 
   test('explains wrong answers, but not why a program does not run', () => {
     const wrong = rounds(
@@ -85,7 +91,7 @@ describe('a lost cache', () => {
     const world = worldWith({});
     const { sentence } = whatIf(judged(world), { kind: 'service', service: 'redis' });
     expect(sentence).toBe(
-      'No Redis would be left. Orders would be degraded. Programs lose their sessions, queues and caches.',
+      'No Redis would be left. Orders would be degraded. This may mean: Programs lose their sessions, queues and caches.',
     );
   });
 });

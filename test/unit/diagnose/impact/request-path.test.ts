@@ -2,12 +2,15 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type RequestPath, requestPath } from '../../../../src/diagnose/impact/request-path.ts';
+import { allHealthy } from '../../../../src/diagnose/what-if/all-well.ts';
+import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { ProbeResult } from '../../../../src/model/observation.ts';
 import type { Topology } from '../../../../src/model/topology.ts';
 import { cases } from '../../../helpers/cases.ts';
 import { histories, reported } from '../arbitrary.ts';
 import { fail, judged, looked, pass, rounds, sick, unit, type World, worldOf } from '../world.ts';
+import { expectAgreement } from './agreement.ts';
 
 type Answers = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
 
@@ -37,13 +40,17 @@ describe('a request', () => {
       'lightningstor>novanet passes!',
       'novanet>flashdns passes!',
     ]);
-    expect(path).toMatchObject({ state: 'passes', sentence: 'A create-VM request succeeds.', meanwhile: [] });
+    expect(path).toMatchObject({
+      state: 'passes',
+      sentence: 'A create-VM request would succeed.',
+      meanwhile: [],
+    });
     expect(path.diesAt).toBeUndefined();
   });
 
   test('succeeds while every service on its path has enough working instances', () => {
     const path = having(refused('fiberlb@node01', 'fiberlb@node02', 'novanet@node03', 'chainfire@node02'));
-    expect(path.sentence).toBe('A create-VM request succeeds.');
+    expect(path.sentence).toBe('A create-VM request would succeed.');
   });
 
   test('fails at IAM when FlareDB, which the token check needs, has no quorum', () => {
@@ -91,7 +98,7 @@ describe('a request', () => {
   });
 
   test('does not need services outside its path', () => {
-    expect(having(refused('k8shost')).sentence).toBe('A create-VM request succeeds.');
+    expect(having(refused('k8shost')).sentence).toBe('A create-VM request would succeed.');
   });
 
   test('may fail at FlashDNS when DNS fails on every node', () => {
@@ -109,11 +116,11 @@ describe('a request', () => {
         is(target) ? pass(target, atMs, {}, 900) : undefined;
     expect(having(slow((target) => target.service === 'novanet'))).toMatchObject({
       state: 'slow',
-      sentence: 'A create-VM request succeeds slowly: NovaNET, slow on all 3 nodes.',
+      sentence: 'A create-VM request would succeed slowly: NovaNET, slow on all 3 nodes.',
     });
     expect(having(slow((target) => target.instance === 'novanet@node02')).state).toBe('passes');
     expect(having(slow((target) => target.instance === 'flaredb@node01')).sentence).toBe(
-      'A create-VM request succeeds slowly: FlareDB, leader node01 slow 900 ms.',
+      'A create-VM request would succeed slowly: FlareDB, leader node01 slow 900 ms.',
     );
     expect(having(slow((target) => target.instance === 'flaredb@node02')).state).toBe('passes');
   });
@@ -164,7 +171,23 @@ test('a topology without a flow gives no sentence, and one without a request nam
     sentence: '',
     state: 'unwatched',
   });
-  expect(requestPath({ ...judged(world), topology: wordless }).sentence).toBe('A request succeeds.');
+  expect(requestPath({ ...judged(world), topology: wordless }).sentence).toBe('A request would succeed.');
+});
+
+test.each(worldOf().topology.services.map(({ name }) => name))(
+  'explain says of %s what its path and header would',
+  (service) => {
+    const { topology, inventory } = worldOf();
+    const { sentence, during } = whatIf(allHealthy(topology, inventory), { kind: 'service', service });
+    expectAgreement(during);
+    expect(/New VMs[^.]* would fail/u.test(sentence)).toBe(having(refused(service)).state === 'dead');
+  },
+);
+
+test('a request is not said to succeed while a service beside its flow takes its capability away', () => {
+  const cluster = judged(rounds(rounds(worldOf(), 3), 3, refused('plasmavmc')));
+  const flow = cluster.topology.flow.filter(({ to }) => to !== 'plasmavmc');
+  expect(requestPath({ ...cluster, topology: { ...cluster.topology, flow } }).sentence).toBe('');
 });
 
 test('any history gives a sentence of one line, and hops are reached only up to the failing one', () => {
@@ -174,6 +197,7 @@ test('any history gives a sentence of one line, and hops are reached only up to 
       for (const world of reported(history, judged)) {
         const path = pathOf(world);
         states.add(path.state);
+        expectAgreement(judged(world));
         expect(path.sentence).toMatch(path.state === 'unwatched' ? /^$/u : /^\S.*\.$/u);
         expect(path.sentence).not.toMatch(/undefined|: \.|, \.|is \./u);
         const died = path.hops.findIndex((hop) => hop.state === 'dead');

@@ -5,11 +5,15 @@
 import { describe, expect, test } from 'vitest';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { loadTopology } from '../../../../src/config/topology/load.ts';
+import { NO_ALERTS, nextAlert } from '../../../../src/diagnose/headline/alert.ts';
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
+import { createIncident } from '../../../../src/history/incident/incident.ts';
 import type { Verb } from '../../../../src/model/action.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import { formatProblems } from '../../../../src/model/problem.ts';
 import type { Topology } from '../../../../src/model/topology.ts';
+import { toMarkdown } from '../../../../src/views/report/document.ts';
+import { reportBlocks } from '../../../../src/views/report/report.ts';
 import { type Answers, judged, rounds, silentOn, type World, worldOf } from '../world.ts';
 
 type Impacts = Readonly<Record<'etcd' | 'patroni' | 'proxy', string>>;
@@ -64,18 +68,47 @@ const states = ({ capabilities }: Cluster): Readonly<Record<string, string>> =>
   Object.fromEntries(capabilities.map(({ id, state }) => [id, state]));
 
 describe('a service that needs a lost quorum', () => {
-  const withoutEtcd = (impacts: Impacts): Cluster =>
-    judged(worldIn(impacts, silentOn('etcd@node01', 'etcd@node02')));
+  const ETCD = ['etcd@node01', 'etcd@node02'];
+  const BOTH = silentOn(...ETCD, 'patroni@node01', 'patroni@node02');
+  const withoutEtcd = (impacts: Impacts): Cluster => judged(worldIn(impacts, BOTH));
+  const reportOf = (world: World): string => {
+    const { add, incident } = createIncident();
+    add({ ...world, cluster: judged(world) });
+    const told = [incident() ?? []]
+      .flat()
+      .map((one) => ({ incident: one, acts: [], evidence: [], screens: [] }));
+    return toMarkdown(reportBlocks('', told, 0));
+  };
 
-  test('takes its capabilities away although its own checks pass, and those of a proxy in part', () => {
-    const state = withoutEtcd(NAMED);
-    expect(state.services.get('patroni')?.verdict).toBe('ok');
-    expect(states(state)).toEqual({ orders: 'lost', pages: 'degraded' });
-    expect(state.capabilities[0]?.causes.map(({ service, words }) => `${service}: ${words}`)).toEqual([
-      'patroni: without etcd',
-      'haproxy: without Patroni',
+  test('is said neither to fail nor to work while its own checks pass', () => {
+    const world = worldIn(NAMED, silentOn(...ETCD));
+    const state = judged(world);
+    expect(states(state)).toEqual({ orders: 'unknown', pages: 'unknown' });
+    expect(state.capabilities[0]?.causes.map(({ words }) => words)).toEqual([
+      'answers without etcd',
+      'needs Patroni',
     ]);
+    expect(state.headline.users).toBe('It accepts no changes until enough members are back.');
+    expect(reportOf(world)).toContain('it is not known whether users noticed');
   });
+
+  test('keeps its sentence if only a proxy passes its checks, which has other backends', () => {
+    const state = judged(worldIn(PLAIN, silentOn('patroni@node01', 'patroni@node02')));
+    expect(state.headline.users).toBe('Nobody can order.');
+  });
+
+  test.each([
+    [false, 'PostgreSQL is read-only.', 'PostgreSQL is read-only.', 'was'],
+    [true, 'This may mean: PostgreSQL is read-only.', '', 'may have been'],
+  ])(
+    'with guess: %s, the header, the notification and the report say as much as is known',
+    (guess, shown, notified, was) => {
+      const world = worldIn({ ...PLAIN, etcd: PLAIN.etcd.replace(' }', `, guess: ${guess} }`) }, BOTH);
+      expect(judged(world).headline.users).toBe(shown);
+      expect(nextAlert(NO_ALERTS, judged(world)).alert?.users).toBe(notified);
+      expect(reportOf(world)).toContain(`| PostgreSQL is read-only | ${was} the case |`);
+    },
+  );
 
   test('loses what the forecast of the same stop says', () => {
     const world = worldIn(NAMED);

@@ -8,6 +8,7 @@ import { nextSteps } from '../../../../src/diagnose/clues/next-steps.ts';
 import type { RootCause } from '../../../../src/model/cause.ts';
 import { subjectName } from '../../../../src/model/cause.ts';
 import { schemaJudge } from '../../../helpers/schema-judge.ts';
+import { expectAgreement } from '../impact/agreement.ts';
 import { startIncident } from './incident.ts';
 import { SITUATIONS } from './table.ts';
 
@@ -48,6 +49,8 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, happens, ...expected 
     const wrong = states.filter(([, is]) => is !== 'works' && is !== 'starting');
     expect(Object.fromEntries(wrong)).toEqual(expected.capabilities);
   });
+
+  test('says the same of users in the capabilities, the path and the header', () => expectAgreement(state));
 
   test('has the expected causes', () => {
     expect(state.causes.map(reported).sort()).toEqual(expected.causes.map(sorted).sort());

@@ -167,12 +167,16 @@ const EVERYWHERE: readonly Situation[] = [
     sentence: 'FlareDB has lost its quorum: 0 of 3 votes, 2 needed.',
     capabilities: FLAREDB_LOST,
   },
-  everywhere('iam', 'IAM', { authentication: 'lost' }),
+  everywhere('iam', 'IAM', { 'create-vms': 'lost', authentication: 'lost' }),
   everywhere('plasmavmc', 'PlasmaVMC', { 'create-vms': 'lost', metrics: 'degraded' }),
-  everywhere('novanet', 'NovaNET', { networks: 'lost' }),
-  everywhere('flashdns', 'FlashDNS', { dns: 'degraded' }),
-  everywhere('fiberlb', 'FiberLB', { 'load-balancing': 'degraded' }),
-  everywhere('lightningstor', 'LightningStor', { volumes: 'lost', 'storage-io': 'degraded' }),
+  everywhere('novanet', 'NovaNET', { 'create-vms': 'lost', networks: 'lost' }),
+  everywhere('flashdns', 'FlashDNS', { 'create-vms': 'lost', dns: 'degraded' }),
+  everywhere('fiberlb', 'FiberLB', { 'create-vms': 'lost', 'load-balancing': 'degraded' }),
+  everywhere('lightningstor', 'LightningStor', {
+    'create-vms': 'lost',
+    volumes: 'lost',
+    'storage-io': 'degraded',
+  }),
   everywhere('k8shost', 'K8sHost', { pods: 'degraded' }),
 ];
 
@@ -376,7 +380,7 @@ const PAIRS: readonly Situation[] = [
     causes: [failed('iam', ALL), failed('plasmavmc', ['node01'])],
     echoes: [],
     sentence: 'IAM is down on all 3 nodes: failed, exit 3.',
-    capabilities: { authentication: 'lost' },
+    capabilities: { 'create-vms': 'lost', authentication: 'lost' },
   },
   {
     name: 'k8shost wants novanet and starts after plasmavmc: neither takes it along',
@@ -387,7 +391,7 @@ const PAIRS: readonly Situation[] = [
     },
     causes: [failed('plasmavmc', ALL), failed('novanet', ALL)],
     echoes: [],
-    sentence: 'PlasmaVMC is down on all 3 nodes: failed, exit 3.',
+    sentence: 'NovaNET is down on all 3 nodes: failed, exit 3.',
     capabilities: { 'create-vms': 'lost', metrics: 'degraded', networks: 'lost' },
   },
   {
@@ -400,7 +404,7 @@ const PAIRS: readonly Situation[] = [
     echoes: [],
     sentence: 'IAM is down on node01 and node02: failed, exit 3.',
     users: /One more/u,
-    capabilities: { authentication: 'at-risk' },
+    capabilities: { 'create-vms': 'at-risk', authentication: 'at-risk' },
   },
   {
     name: 'two of three PlasmaVMCs',
@@ -753,8 +757,8 @@ const ENDPOINTS: readonly Situation[] = [
     causes: ['unhealthy flashdns@node01 flashdns@node02 flashdns@node03'],
     echoes: [],
     sentence: 'FlashDNS is degraded on all 3 nodes: SERVFAIL.',
-    users: /^DNS lookups are degraded/u,
-    capabilities: { dns: 'degraded' },
+    users: /^New VMs and DNS lookups are degraded/u,
+    capabilities: { 'create-vms': 'degraded', dns: 'degraded' },
   },
   {
     name: 'IAM says that it has lost its database, which is well',

@@ -66,7 +66,7 @@ describe('the sentence about a stop', () => {
       'a service everywhere',
       well(3),
       { kind: 'service', service: 'novanet' },
-      'No NovaNET would be left. New networks would fail.',
+      'No NovaNET would be left. New VMs and new networks would fail.',
       'harm',
     ],
     [
