@@ -22,6 +22,7 @@ const headline = z.strictObject({
   users: z.string().optional().describe('what it means for users'),
   depth: z.string().optional().describe('how many healthy services are known only by a port or by systemd'),
   cause: z.string().optional(),
+  isUnexplained: z.literal(true).optional().describe('no cause was found, only symptoms'),
   remedy: z.string().optional().describe('what to do, where a node cannot be read'),
 });
 
@@ -75,9 +76,16 @@ const cause = z.strictObject({
   services: z.array(service),
   where: z.string(),
   why: z.string(),
+  grade: z.enum(['seen', 'inferred']),
   clues: z
-    .array(z.strictObject({ label: z.enum(['change', 'odd', 'warning']), text: z.string() }))
-    .describe('the last change before it, and what sets its nodes apart; no proof'),
+    .array(
+      z.strictObject({
+        label: z.enum(['log', 'change', 'before', 'odd', 'maybe', 'warning']),
+        grade: z.enum(['seen', 'inferred', 'guessed']),
+        text: z.string(),
+      }),
+    )
+    .describe('new errors, what happened before it, and what sets its nodes apart; no proof'),
   log: z.string().optional().describe('of a failed unit: the error that its processes logged last'),
   obstacle: z
     .string()
@@ -456,6 +464,9 @@ export const statusSchema = z
     capabilities: z.array(capability),
     path,
     causes: z.array(cause).describe('worst first'),
+    warnings: z
+      .array(cause.extend({ kind: z.enum(['log-errors', 'request']) }))
+      .describe('services that pass their checks, but log new errors; requests of users that fail'),
     verdictWithoutMaintenance: headline.shape.verdict
       .optional()
       .describe('the verdict without maintenance, if only that has failed; the exit code follows it'),

@@ -32,7 +32,7 @@ const withoutNumbers = (text: string): string =>
 
 /** Whether a sentence of the line says so outright. Causes and steps are about parts, and have the programs' words. */
 const claims = (line: string, pattern: RegExp | undefined): boolean =>
-  !/^(?:cause|NEXT|note|past|\d) /u.test(line) &&
+  !/^(?:cause|seen|before|change|NEXT|note|past|\d) /u.test(line) &&
   line.split('. ').some((sentence) => pattern?.test(sentence) && !HEDGE.test(sentence));
 
 /**

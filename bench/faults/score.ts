@@ -113,7 +113,7 @@ const isCalm = (header: Header): boolean =>
 
 /** Where the first cause is; without a cause, the sentence may name it. */
 const blamed = (header: Header): string => {
-  const cause = header.lines.find((line) => line.startsWith('cause '));
+  const cause = header.lines.find((line) => /^(?:cause|seen) /u.test(line));
   return (cause?.split(' · ')[0] ?? sentenceIn(header)).toLowerCase();
 };
 
@@ -137,7 +137,7 @@ export const isRightAbout = (faults: readonly Fault[], header: Header): boolean 
 
 /** The first cause with its clues: up to the next cause or the steps. */
 const firstCause = (header: Header): string => {
-  const [, first = ''] = header.lines.join('\n').split(/^(?:cause|NEXT) /mu);
+  const [, first = ''] = header.lines.join('\n').split(/^(?:cause|seen|NEXT) /mu);
   return `${sentenceIn(header)} ${first}`.replaceAll('\n', ' ');
 };
 

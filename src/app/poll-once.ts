@@ -212,7 +212,7 @@ export const pollOnce = async (
     });
     await Promise.all([again, ...memories]);
     const second = judgeNow();
-    const sampleNodes = nodesToDiagnose(second.causes, second);
+    const sampleNodes = nodesToDiagnose([...second.causes, ...second.warnings], second);
     const troubled = answering.filter(
       ({ node }) => sampleNodes.has(node.name) || facts.units.get(node.name)?.units.some(isFailing),
     );

@@ -332,8 +332,9 @@ export const pollTasks = ({
     const now = cluster();
     const keyOf = ({ id, kind, where, rhythm }: RootCause): string =>
       rhythm ? id : `${id} ${kind} ${where}`;
-    const added = now.causes.filter((cause) => !faults.has(keyOf(cause)));
-    faults = new Set(now.causes.map(keyOf));
+    const all = [...now.causes, ...now.warnings];
+    const added = all.filter((cause) => !faults.has(keyOf(cause)));
+    faults = new Set(all.map(keyOf));
     for (const node of nodesToDiagnose(added, now)) fire(node, 'fault');
     for (const node of unjudged) if (now.facts.units.has(node) && unjudged.delete(node)) askPending(node);
   };

@@ -129,6 +129,7 @@ export const createSession = ({
     clock,
     cluster,
     signalFeed: (node) => feeds.signalFeed(node),
+    takeLogs: (node) => feeds.takeLogs(node),
     also: [
       'log-samples',
       'starts',

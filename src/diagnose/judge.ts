@@ -17,6 +17,7 @@ import { placesOf } from '../model/topology/placements.ts';
 import type { Service, ServiceName, Topology } from '../model/topology.ts';
 import { findCauses } from './causes/engine/find.ts';
 import { withSeries } from './causes/engine/series.ts';
+import { failingRequests, findWarnings } from './causes/engine/warnings.ts';
 import { findContradictions } from './contradictions.ts';
 import { buildHeadline } from './headline/headline.ts';
 import { verdictAtDoors, withDoors } from './health/doors.ts';
@@ -207,6 +208,7 @@ export const judge = (input: JudgeInput): Cluster => {
     ...(series.length > 0 && { series: share(previous?.series, series) }),
     instances: caused.byId,
     causes: share(previous?.causes, found.causes),
+    warnings: share(previous?.warnings, [...findWarnings(told), ...failingRequests(told)]),
     contradictions: share(previous?.contradictions, findContradictions(judged)),
     headline: share(previous?.headline, headline),
   };

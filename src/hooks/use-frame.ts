@@ -21,6 +21,7 @@ const isOutageShown = (state: AppState): boolean => {
   // Hosts that were off a moment ago do not flap, and their boot needs the rows.
   return (
     cluster.headline.causes !== undefined ||
+    cluster.warnings.length > 0 ||
     activeMaintenance(cluster).length > 0 ||
     (hasJustEnded && topFrame(state.ui).view !== 'first-boot')
   );

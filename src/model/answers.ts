@@ -20,6 +20,7 @@ export const REPLACES: { readonly [Name in AnswerName]: (answer: NodeAnswers[Nam
   starts: always,
   restarts: always,
   logSamples: always,
+  logErrors: always,
   diagnostics: always,
   maintenance: always,
   processStats: always,

@@ -54,6 +54,17 @@ export const hasRecurringCause = (
   subject: Subject,
 ): boolean => causes.some((cause) => cause.rhythm !== undefined && hasSubject(cause, subject));
 
+/**
+ * What a statement rests on.
+ * - `seen`: an answer, a state or a line.
+ * - `inferred`: it follows from what was seen.
+ * - `guessed`: it is near in time, usual for such software, or a pattern in a log.
+ */
+export type Grade = 'seen' | 'inferred' | 'guessed';
+
+/** A guess is no string, so the compiler keeps it out of headlines, steps and notifications. Only clues show it. */
+export type Guess = { readonly maybe: string };
+
 export type CauseId = string;
 
 export const causeId = ({ kind, subjects: [first] }: Pick<RootCause, 'kind' | 'subjects'>): CauseId =>
@@ -92,8 +103,10 @@ export type RootCause<Details = object | undefined> = {
   readonly reason: Reason | undefined;
   /** The new line of the subjects' logs that tells most; absent if there is none, or if they logged different ones. */
   readonly log?: string;
-  /** What that error means, if it is a known one: "another process uses its port". */
+  /** What that error is proved to mean: "its user does not exist there". */
   readonly obstacle?: string;
+  /** What that error may mean, and what would help then. */
+  readonly guess?: Guess;
   /** When its verdict began. */
   readonly sinceMs: number;
   /** The fault began before the console started. `sinceMs` comes from systemd or the certificate. */

@@ -33,5 +33,7 @@ export const changesSchema = z.object({
   hasJournal: z.boolean(),
   /** Oldest first. */
   changes: z.array(changeSchema),
+  /** The services that were started or reloaded out of the ordinary, newest first. */
+  starts: z.array(z.object({ ...at, unit: z.string(), isReload: z.boolean() })).optional(),
 });
 export type Changes = Shape<typeof changesSchema>;

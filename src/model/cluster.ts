@@ -415,6 +415,8 @@ export type Headline = {
   /** Other wordings of these two, the best first. A view takes the first that fits; all others take the whole texts. */
   readonly shorter?: Readonly<Partial<Record<'sentence' | 'users', readonly string[]>>>;
   readonly cause?: string;
+  /** Only symptoms are known. */
+  readonly isUnexplained?: true;
   /** What to do; only where nothing is known of the services, so that no next step can say it. */
   readonly remedy?: string;
   /** Every cause, the milder ones too: those behind the sentence first, then by what they cost users. */
@@ -454,6 +456,8 @@ export type Cluster = JudgedCluster & {
   readonly headline: Headline;
   /** Grouped as a person would count them; every failing instance belongs to one. */
   readonly causes: readonly RootCause[];
+  /** Symptoms that change the verdict of no instance: new errors in a log, and users' requests that fail. */
+  readonly warnings: readonly RootCause[];
   readonly contradictions: readonly Contradiction[];
   /** The causes of the last minutes; absent if there were none. */
   readonly series?: readonly FaultSeries[];

@@ -20,8 +20,27 @@ export const logSampleSchema = z.object({
   atMs: z.number(),
   /** Hashes of what the unit logged while it was healthy; absent if the journal has no such time. */
   usual: z.array(z.string()).optional(),
+  /** When the oldest of its runs that worked is first seen in the journal, by our clock. */
+  workedAtMs: z.number().optional(),
   /** Its other warnings and errors since the fault began, and systemd's lines, oldest first. */
   lines: z.array(logLineSchema),
 });
 /** What the journal reports a unit that has a fault, or of a healthy peer. */
 export type LogSample = Shape<typeof logSampleSchema>;
+
+const repeatingErrorSchema = logLineSchema.pick({ unit: true, text: true, priority: true }).extend({
+  /** When its present episode began, by our clock. */
+  sinceMs: z.number(),
+  perMinute: z.number(),
+  /** False if the unit's log does not go back far enough to tell. */
+  isNew: z.boolean(),
+});
+/** An error that a unit logs again and again, with one of its lines. */
+export type RepeatingError = Shape<typeof repeatingErrorSchema>;
+
+export const logErrorsSchema = z.object({
+  errors: z.array(repeatingErrorSchema),
+  /** Why the list may lack errors: "no right to read the journal". */
+  unheard: z.string().optional(),
+});
+export type LogErrors = Shape<typeof logErrorsSchema>;

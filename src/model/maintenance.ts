@@ -3,7 +3,7 @@
 import type { ActionTarget } from './action.ts';
 import { targetName } from './actions/action-name.ts';
 import { instanceSubject, isSameSubject, type RootCause, type Subject } from './cause.ts';
-import type { JudgedCluster } from './cluster.ts';
+import type { Cluster, JudgedCluster } from './cluster.ts';
 import type { NodeName } from './inventory.ts';
 import { subjectUnit, subjectUnitName, unitOn } from './lookup.ts';
 import type { Maintenance, MaintenanceRequest } from './maintenance-schema.ts';
@@ -49,10 +49,10 @@ const maintenanceOnNode = (cluster: Observed, node: NodeName): readonly Maintena
         [...maintenance.runs.keys()].some((unit) => holdsDown(cluster, maintenance, unit))),
   );
 
-type Caused = JudgedCluster & { readonly causes?: readonly RootCause[] };
+type Caused = JudgedCluster & Partial<Pick<Cluster, 'causes' | 'warnings'>>;
 
-const causeKind = ({ causes }: Caused, subject: Subject): string | undefined =>
-  causes?.find(({ subjects }) => subjects.some((one) => isSameSubject(one, subject)))?.kind;
+const causeKind = ({ causes = [], warnings = [] }: Caused, subject: Subject): string | undefined =>
+  [...causes, ...warnings].find(({ subjects }) => subjects.some((one) => isSameSubject(one, subject)))?.kind;
 
 /** The maintenance windows that hold now. */
 export const activeMaintenance = (cluster: Observed): readonly Maintenance[] =>

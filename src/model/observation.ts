@@ -9,7 +9,7 @@ import { diagnosticsSchema } from './diagnostics.ts';
 import { hostSchema } from './host.ts';
 import type { NodeName } from './inventory.ts';
 import { linkSchema } from './link.ts';
-import { logLineSchema, logSampleSchema } from './log.ts';
+import { logErrorsSchema, logLineSchema, logSampleSchema } from './log.ts';
 import { maintenanceSchema } from './maintenance-schema.ts';
 import { manifestSchema } from './manifest.ts';
 import { processStatsSchema } from './process-stats.ts';
@@ -426,6 +426,7 @@ export const nodeAnswersSchema = z.object({
   /** The latest series of restarts of each unit, and of `BOOTS`, by our clock. */
   restarts: z.object({ bootId: z.string().optional(), series: mapOf(z.string(), recurrenceSchema) }),
   logSamples: z.array(logSampleSchema),
+  logErrors: logErrorsSchema,
   diagnostics: diagnosticsSchema,
   /** The audit file answers this one for the node. */
   maintenance: z.array(maintenanceSchema),
@@ -471,3 +472,4 @@ export const observationSchema = z.discriminatedUnion('kind', [
   ...answerObservations,
 ]);
 export type Observation = Shape<typeof observationSchema>;
+export type LogObservation = Extract<Observation, { readonly kind: 'log' }>;

@@ -133,6 +133,8 @@ export type UnitReason =
   | { readonly kind: 'unit-note'; readonly how: UnitNoteKind }
   /** The unit's next start will fail: `peer` fails with the same file or, without `peer`, the file is gone. */
   | { readonly kind: 'next-start'; readonly path: string; readonly peer?: NodeName }
+  /** The instance passes its checks, but its unit logs errors that are new for it. */
+  | { readonly kind: 'log-errors' }
   /** The service works, although systemd reports this state of the unit. */
   | { readonly kind: 'contradicted'; readonly unit: LoadFaultKind | 'failed' | 'restarting' | 'stopped' };
 
@@ -200,7 +202,7 @@ export type InstanceReason =
   | { readonly kind: 'despite-service'; readonly service: ServiceName }
   /** `ms`: the time until the certificate ends, or since it ended. */
   | { readonly kind: 'certificate-ends'; readonly in: 'future' | 'past'; readonly ms: number }
-  | { readonly kind: 'blocked'; readonly by?: ServiceName }
+  | { readonly kind: 'blocked'; readonly by?: ServiceName; readonly isGuess?: true }
   /** The replica follows this leader in name, but lacks what that one wrote a while ago. */
   | { readonly kind: 'replica-behind'; readonly leader: NodeName }
   | { readonly kind: 'two-leaders'; readonly nodes: readonly NodeName[] }

@@ -1,7 +1,8 @@
 /** Computes what the screen derives from the judged cluster, once for each: drift, the request path, the next steps. */
 
 import { plannedSteps } from '../act/plan/steps.ts';
-import { cluesOf } from '../diagnose/clues/clues.ts';
+import { withWarningsShown } from '../diagnose/causes/engine/warnings.ts';
+import { headlineClues } from '../diagnose/clues/clues.ts';
 import { findDrift } from '../diagnose/drift.ts';
 import { capabilityWord } from '../diagnose/impact/capabilities.ts';
 import { requestPath } from '../diagnose/impact/request-path.ts';
@@ -40,12 +41,10 @@ export const driftOf = oncePer(
     }),
 );
 
-/** The clues to the first cause of the headline. */
-export const firstCluesOf = oncePer(shownCluster, (state) => {
-  const cluster = shownCluster(state);
-  const first = cluster.causes.find(({ id }) => id === cluster.headline.causes?.[0]?.ids[0]);
-  return first === undefined ? [] : cluesOf(first, cluster);
-});
+export const firstCluesOf = oncePer(shownCluster, (state) => headlineClues(shownCluster(state)));
+
+/** The cluster as the tree and the counts show it. */
+export const listedCluster = oncePer(shownCluster, (state) => withWarningsShown(shownCluster(state)));
 
 export const requestPathOf = oncePer(shownCluster, (state) => requestPath(shownCluster(state)));
 

@@ -29,7 +29,7 @@ export const maintenanceDialog = (state: AppState): MaintenanceDialog | undefine
   const { cluster } = state;
   const all = selectedTargets(state);
   if (all.length === 0) return undefined;
-  const faulty = cluster.causes
+  const faulty = [...cluster.causes, ...cluster.warnings]
     .flatMap(({ subjects }) => all.filter((target) => subjects.some((one) => isSameSubject(one, target))))
     .filter((target) => !maintenanceFor(cluster, target));
   const active = activeMaintenance(cluster).filter(({ target }) =>

@@ -21,7 +21,7 @@ import { listNodes } from '../model/text/name-lists.ts';
 import { serviceByName, stepByName } from '../model/topology/graph.ts';
 import { actionEntries, type QueueRow, queueRowsOf } from './actions.ts';
 import { bootRowIds, holderRow } from './boot.ts';
-import { nextStepId, nextStepsOf, oncePer, oncePerState } from './derived.ts';
+import { listedCluster, nextStepId, nextStepsOf, oncePer, oncePerState } from './derived.ts';
 import { hostFigures, instanceFiguresOf, sortedBy } from './figures.ts';
 import { groupNodes, type NodeGroup } from './node-groups.ts';
 import { locate } from './selection.ts';
@@ -63,7 +63,7 @@ export const treeRowsOf = oncePerState((state): readonly TreeRow[] => {
   const [{ anchor, sort }] = state.ui.stack;
   const anchored = refOf(anchor?.id);
   const rows = treeRows({
-    cluster: shown(state).cluster,
+    cluster: listedCluster(state),
     mode: sort === undefined ? state.ui.treeMode : 'instances',
     unfolded: unfoldedOf(state),
     keptNode: anchored?.kind === 'node' ? anchored.node : undefined,

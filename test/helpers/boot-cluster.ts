@@ -130,6 +130,7 @@ export const watchBoot = ({
       if (!links.has(node.name)) {
         observations.push(
           { kind: 'link', node: node.name, link: { state: 'up', sinceMs: atMs } },
+          { kind: 'logErrors', node: node.name, answer: { errors: [] } },
           { kind: 'feed', node: node.name, feed: 'journal', state: { state: 'live', sinceMs: atMs } },
         );
       }

@@ -367,6 +367,7 @@ const play = (situation: Situation): AppStore => {
     (node): Observation => ({ kind: 'link', node: node.name, link: { state: 'up', sinceMs: startMs } }),
   );
   const feeds = inventory.nodes.flatMap(({ name }): Observation[] => [
+    { kind: 'logErrors', node: name, answer: { errors: [] } },
     { kind: 'feed', node: name, feed: 'journal', state: { state: 'live', sinceMs: startMs } },
     { kind: 'log', node: name, lines: script.logs?.(name) ?? [], dropped: 0 },
   ]);

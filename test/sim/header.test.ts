@@ -55,7 +55,7 @@ it.each([
   await clock.advance(5000);
   expect(screen.text()).not.toContain('flaredb requires');
   await onNode('node02', 'sudo systemctl daemon-reload');
-  await screen.until(/are healthy.*\n.*drift {2}flaredb requires chainfire: missing on node02/u, 10_000);
+  await screen.until(/are healthy.*drift {2}flaredb requires chainfire: missing on node02/su, 10_000);
 });
 
 it('stays live without asking for the units of a node whose systemd signals nothing, and asks after a signal', async () => {

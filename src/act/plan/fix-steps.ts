@@ -14,12 +14,9 @@ import { newestFacts, pulledIn } from './affected-units.ts';
 import { hazardsOf } from './hazards.ts';
 import { actionsFor, askGuard, plannedSteps } from './steps.ts';
 
-/** The steps that the fix considers. Last resorts count only if there is nothing else. */
-export const consideredSteps = (cluster: Cluster): readonly NextStep[] => {
-  const steps = plannedSteps(cluster).filter((step) => actionsFor(cluster, step).length > 0);
-  const sure = steps.filter(({ lastResort }) => !lastResort);
-  return sure.length > 0 ? sure : steps;
-};
+/** The steps that the fix considers. A last resort is a guess, and a guess never acts. */
+export const consideredSteps = (cluster: Cluster): readonly NextStep[] =>
+  plannedSteps(cluster).filter((step) => !step.lastResort && actionsFor(cluster, step).length > 0);
 
 /** The plan would start a unit that somebody keeps down for maintenance. */
 const undoesMaintenance = (
@@ -66,7 +63,7 @@ export const hasProvedStep = (cluster: Cluster): true | string | undefined => {
   return first;
 };
 
-/** The next steps that the guard has refused, and the last resorts beside better steps. */
+/** The next steps that the guard has refused, and the last resorts. */
 export const unconsidered = (cluster: Cluster): RolloutPlan['leftOut'] => {
   const considered = new Set(consideredSteps(cluster));
   return plannedSteps(cluster).flatMap((step) => {

@@ -21,15 +21,12 @@ import { planAction } from '../plan/plan.ts';
 import { actionsFor, askGuard, betweenTries, plannedSteps, whenUp, withUnits } from '../plan/steps.ts';
 import { highestRisk, withRestoredVotes, worstOf } from './forecast.ts';
 import { type Baseline, baselineOf } from './health-gate.ts';
-import { inOrder, isHarmless, roleOf, stageMs, stagesOf } from './order.ts';
+import { isHarmless, roleOf, stageMs, stagesOf } from './order.ts';
 import { gateMsOf, type Planning, planRollout, TARGETS_MAX, unfinishedRollout } from './plan.ts';
 
-/** The actions that the fix considers. Among last resorts, a leader comes last. */
-export const fixActions = (cluster: Cluster): readonly ActionRequest[] => {
-  const steps = consideredSteps(cluster);
-  const actions = steps.flatMap((step) => actionsFor(cluster, step));
-  return steps[0]?.lastResort ? inOrder(cluster, actions) : actions;
-};
+/** The actions that the fix considers. */
+export const fixActions = (cluster: Cluster): readonly ActionRequest[] =>
+  consideredSteps(cluster).flatMap((step) => actionsFor(cluster, step));
 
 const LEFT_BEHIND = { active: 'inactive', sub: 'dead', job: 0 } as const;
 

@@ -1,6 +1,7 @@
 /** Writes the cluster's state as the JSON of `plasmatop status --json`: see docs/status.schema.json. Pure. */
 
 import { plannedSteps } from '../../act/plan/steps.ts';
+import { gradeOf } from '../../diagnose/causes/rules.ts';
 import { cluesOf } from '../../diagnose/clues/clues.ts';
 import { findDrift } from '../../diagnose/drift.ts';
 import { requestPath } from '../../diagnose/impact/request-path.ts';
@@ -44,6 +45,7 @@ const causeJson = (cause: RootCause, cluster: Cluster) => ({
   ...pick(cause, 'id', 'kind', 'verdict', 'nodes', 'services', 'where'),
   subjects: cause.subjects.map(subjectName),
   why: causeText(cause),
+  grade: gradeOf(cause),
   clues: cluesOf(cause, cluster),
   ...pick(cause, 'log', 'obstacle', 'sinceMs', 'isOlder', 'changed', 'shared', 'rhythm', 'after', 'explains'),
   inMaintenance: cause.inMaintenance,
@@ -154,12 +156,23 @@ export const statusJson = (cluster: Cluster): string => {
     atMs: cluster.atMs,
     verdict: headline.verdict,
     verdictWithoutMaintenance: headline.verdictWithoutMaintenance,
-    headline: pick(headline, 'verdict', 'here', 'sentence', 'users', 'depth', 'cause', 'remedy'),
+    headline: pick(
+      headline,
+      'verdict',
+      'here',
+      'sentence',
+      'users',
+      'depth',
+      'cause',
+      'isUnexplained',
+      'remedy',
+    ),
     counts: cluster.counts,
     insecure: cluster.insecure,
     capabilities: cluster.capabilities.map(capabilityJson),
     path: pathJson(cluster),
     causes: cluster.causes.map((cause) => causeJson(cause, cluster)),
+    warnings: cluster.warnings.map((warning) => causeJson(warning, cluster)),
     maintenance: activeMaintenance(cluster).map(maintenanceJson),
     contradictions: cluster.contradictions.map((one) => pick(one, 'id', 'kind', 'words', 'instances')),
     services: [...cluster.services.values()].map(serviceJson),

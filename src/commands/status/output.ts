@@ -2,9 +2,11 @@
 
 import { plannedSteps } from '../../act/plan/steps.ts';
 import { longestEvidence } from '../../diagnose/causes/engine/evidence.ts';
-import { cluesOf } from '../../diagnose/clues/clues.ts';
+import { withWarningsShown } from '../../diagnose/causes/engine/warnings.ts';
+import { cluesOf, headlineClues } from '../../diagnose/clues/clues.ts';
 import { diagnosticsRows } from '../../diagnose/clues/diagnostics.ts';
 import { driftLine, findDrift } from '../../diagnose/drift.ts';
+import { wholeSentence } from '../../diagnose/headline/headline.ts';
 import { unitDiagnosticsOf } from '../../diagnose/health/findings.ts';
 import { capabilityWord } from '../../diagnose/impact/capabilities.ts';
 import { requestPath } from '../../diagnose/impact/request-path.ts';
@@ -90,7 +92,7 @@ const causeLines = (cluster: Cluster): readonly string[] => {
     return [
       `  ${where}: ${causeText(cause)}, ${began}`,
       ...(cause.log === undefined ? [] : [`    log: ${cause.log}`]),
-      ...cluesOf(cause, cluster).map(({ text }) => `    ${text}`),
+      ...cluesOf(cause, cluster).map(({ label, text }) => `    ${label}: ${text}`),
       ...(explains === '' ? [] : [`    explains ${explains}`]),
       ...(chain === '' ? [] : [`    ${chain}`]),
       ...askedLines(cluster, cause),
@@ -141,21 +143,24 @@ export const statusText = (cluster: Cluster, zone: TimeZone = 0): string => {
   const { headline, inventory, topology, facts } = cluster;
   const head = [
     ...(headline.here === undefined ? [] : [headline.here]),
-    `${inventory.cluster}: ${headline.sentence}`,
+    `${inventory.cluster}: ${wholeSentence(headline)}`,
   ];
   if (headline.users) head.push(`  users  ${headline.users}`);
   if (headline.depth) head.push(`  proof  ${headline.depth}`);
   if (headline.cause) head.push(`  ${cluster.verdict === 'ok' ? 'note ' : 'cause'}  ${headline.cause}`);
+  if (cluster.warnings.length > 0)
+    head.push(...headlineClues(cluster).map(({ label, text }) => `  ${label.padEnd(6)} ${text}`));
   head.push(...maintenanceLines(cluster, zone).map((line) => `  note   ${line}`));
   if (headline.remedy) head.push(`  next   ${headline.remedy}`);
   const nodes = inventory.nodes.length <= 12 ? inventory.nodes : [];
   const rows = [['SERVICE', 'STATE', 'REASON', ...nodes.map(({ name }) => name)]];
   const folded = new Set(topology.services.filter(isFolded).map(({ name }) => name));
-  for (const service of cluster.services.values()) {
+  const listed = withWarningsShown(cluster);
+  for (const service of listed.services.values()) {
     if (service.verdict === 'ok' && folded.has(service.name)) continue;
     folded.delete(service.name);
     const cells = nodes.map((node) => {
-      const instance = cluster.instances.get(`${service.name}@${node.name}`);
+      const instance = listed.instances.get(`${service.name}@${node.name}`);
       return isStandby(instance) ? (instance?.word ?? '') : (instance?.verdict ?? '-');
     });
     rows.push([service.name, service.verdict, reasonText(service.reason) || '-', ...cells]);

@@ -102,6 +102,8 @@ const matcherOf = (matches: readonly string[]): ((entry: JournalEntry) => boolea
         return String(entry.pid);
       case '_COMM':
         return entry.from === 'session' ? entry.identifier : undefined;
+      case 'JOB_TYPE':
+        return entry.job?.type;
       case 'PRIORITY':
         return String(entry.priority);
       default:

@@ -46,6 +46,7 @@ const SPEC: OptionSpec = {
     p: 'priority',
     since: 'since',
     S: 'since',
+    until: 'until',
     identifier: 'identifier',
     t: 'identifier',
     grep: 'grep',
@@ -192,9 +193,10 @@ export const journalctl = (shell: Shell, args: readonly string[]): Reply => {
   const pattern = options.get('grep')?.at(-1);
   const finder = finderOf(pattern ?? '', options.get('case-sensitive')?.at(-1));
   if (finder === undefined) return failed(`Bad pattern "${pattern}"\n`, 1);
+  const untilMs = Number(options.get('until')?.at(-1)?.slice('@'.length) ?? Infinity) * 1000;
   const entries = boots
     .flatMap((manager) => sieve.of(manager, 0))
-    .filter(({ entry }) => finder.test(entry.message));
+    .filter(({ entry }) => finder.test(entry.message) && shell.wallMs(entry.atMs) <= untilMs);
   if (pattern !== undefined && entries.length === 0) return failed('', 1);
   const chosen = count === undefined ? entries : count === 0 ? [] : entries.slice(-count);
   const ordered = options.has('reverse') ? chosen.toReversed() : chosen;

@@ -1,6 +1,6 @@
 /** Lists the kinds of cause. Each is a rule in a module of this folder; `engine/` applies them and names none. */
 
-import type { RootCause } from '../../model/cause.ts';
+import type { Grade, RootCause } from '../../model/cause.ts';
 import { certificate } from './certificate.ts';
 import { cut, slowLink } from './cut.ts';
 import { disk } from './disk.ts';
@@ -59,3 +59,12 @@ const BY_KIND = new Map(RULES.map((rule) => [rule.kind, rule]));
 
 /** The rule that found a cause. Code that treats causes differently reads a property of it, and never the kind. */
 export const ruleFor = ({ kind }: Pick<RootCause, 'kind'>): CauseRule => BY_KIND.get(kind) ?? unhealthy;
+
+/** All that is known is that checks fail, are slow, or that errors are logged. */
+export const isSymptom = (cause: RootCause): boolean => ruleFor(cause).isSymptom?.(cause) === true;
+
+/** These conclude from several facts. All others repeat what a node or a check has reported. */
+const INFERRED = new Set([booting, networkPath, thisEnd, cut, leftBehind, shutOut, ...FINDINGS]);
+
+export const gradeOf = (cause: RootCause): Exclude<Grade, 'guessed'> =>
+  INFERRED.has(ruleFor(cause)) ? 'inferred' : 'seen';

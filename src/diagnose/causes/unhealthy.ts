@@ -8,6 +8,7 @@ import { sentenceList } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import { namedFault } from '../facts/answer.ts';
+import { showsOwnFault } from '../health/blocked.ts';
 import { failingFronts, judgeDoors } from '../health/doors.ts';
 import { asSentence } from '../impact/user-impact.ts';
 import { withObstacles } from '../next-steps/obstacles.ts';
@@ -49,6 +50,7 @@ const restartSteps = (cause: RootCause, cluster: Cluster): readonly Proposal[] =
 export const slow: CauseRule = {
   kind: 'slow',
   notifyAfterMs: 30_000,
+  isSymptom: () => true,
   passes: true,
   fault: ({ reason }) => (reason?.kind === 'slow' ? {} : undefined),
   inspect: readRunningLogs,
@@ -64,6 +66,8 @@ const systemdFailure = ({ node }: InstanceState, { nodes }: JudgedCluster): stri
 
 export const unhealthy: CauseRule = {
   kind: 'unhealthy',
+  isSymptom: (cause) =>
+    cause.obstacle === undefined && namedFault(cause.reason) === undefined && !showsOwnFault(cause),
   passes: true,
   fault: () => ({}),
   inspect: (draft, cluster) => ({
@@ -156,6 +160,8 @@ export const recurring: CauseRule = {
 export const backend: CauseRule = {
   ...unhealthy,
   kind: 'backend',
+  // The table of a balancer says why. A page that fails does not.
+  isSymptom: ({ reason }) => !(reason?.kind === 'bad-answer' && reason.failure === 'body'),
   fault: (instance) => {
     const { reason } = failingFronts(instance)[0] ?? {};
     const isClosed = reason?.kind === 'no-answer' && reason.failure !== 'timeout';
@@ -169,6 +175,7 @@ export const backend: CauseRule = {
 
 export const deadPort: CauseRule = {
   kind: 'dead-port',
+  isSymptom: () => true,
   find: (cluster) =>
     judgeDoors(cluster).flatMap(({ title, holder, state, reason, changed }) => {
       if (holder === undefined || state !== 'fails' || isOutOfReach(cluster, holder.node)) return [];

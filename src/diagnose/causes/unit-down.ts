@@ -67,7 +67,7 @@ export const rerunFailed = (cause: RootCause, cluster: Cluster): readonly Propos
 export const readFailedLogs = (
   { subjects, reason }: CauseDraft,
   cluster: JudgedCluster,
-): Pick<RootCause, 'log' | 'obstacle'> => {
+): Pick<RootCause, 'log' | 'obstacle' | 'guess'> => {
   const { hosts } = cluster.facts;
   const found = subjects.map((subject) => {
     const unit = subjectUnit(cluster, subject);
@@ -75,13 +75,18 @@ export const readFailedLogs = (
     const { lines, isCompared } = newLinesOn(cluster.facts, subject.node, unit.unit);
     if (!gaveUp(unit, lines)) return undefined;
     const known = knownFailure(unit, lines, hosts.get(subject.node), hosts.values());
-    return { error: errorLine(unit, lines, knownLine, isCompared), known };
+    return {
+      error: errorLine(unit, lines, knownLine, isCompared),
+      why: undefined,
+      maybe: undefined,
+      ...known,
+    };
   });
-  return {
-    log: commonLine(found.map((one) => one?.error)),
-    // What is known of its disk tells more than "no space left on device".
-    obstacle: reason?.kind === 'host' ? undefined : unanimous(found.map((one) => one?.known?.why)),
-  };
+  const log = commonLine(found.map((one) => one?.error));
+  // What is known of its disk tells more than "no space left on device".
+  if (reason?.kind === 'host') return { log };
+  const maybe = unanimous(found.map((one) => one?.maybe));
+  return { log, obstacle: unanimous(found.map((one) => one?.why)), ...(maybe && { guess: { maybe } }) };
 };
 
 /** systemd cannot run the unit: it is missing, masked or broken. */

@@ -1,17 +1,20 @@
 /** Finds the changes that came before a fault. Pure. */
 
+import { unitLabel } from '../../model/actions/action-name.ts';
 import { type RootCause, subjectNode } from '../../model/cause.ts';
 import type { Change } from '../../model/change.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { changesOn, instanceAt, subjectUnitName, unitOn } from '../../model/lookup.ts';
 import { formatAge } from '../../model/text/durations.ts';
-import { onNodes } from '../../model/text/name-lists.ts';
+import { listNodes, onNodes } from '../../model/text/name-lists.ts';
 import { systemdName } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
+import { isUp } from '../../model/unit.ts';
 import { UNCERTAIN_MS, unhealthySince } from '../causes/parts/timing.ts';
 import { ruleFor } from '../causes/rules.ts';
 import { ourTimeAt } from '../facts/node-clock.ts';
+import { sampleOn } from '../logs/new-lines.ts';
 import { isAgeUnknown } from '../reasons/cause-text.ts';
 
 /** A name without an extension does not read as a file, so /etc/default/etcd keeps its path. */
@@ -55,14 +58,13 @@ const subjectText = (change: Change): string => {
   return change.kind === 'failed-reload' ? change.unit : '';
 };
 
-/** Whether a change has the name of one of the units in it. For redis-server.service, /etc/redis counts, too. */
+/** Whether a change has the whole name of one of the units as a word. */
 export const namesOneOf = (units: readonly UnitName[]): ((change: Change) => boolean) => {
   const names = new Set(units.map((unit) => systemdName(unit).split(/[@.]/u)[0] ?? ''));
-  const stems = new Set([...names].map((name) => name.split('-')[0]).filter((stem) => stem !== 'systemd'));
   return (change) =>
     subjectText(change)
       .split(/[^\w-]+/u)
-      .some((word) => names.has(word) || stems.has(word) || names.has(word.split(/[-_]/u)[0] ?? ''));
+      .some((word) => names.has(word));
 };
 
 /** How long before a fault a command counts, or a change that does not name the failing unit. */
@@ -102,6 +104,19 @@ const timesOf = (
     return (onNodeMs && ourTimeAt(cluster.facts.clocks.get(node) ?? [], onNodeMs)) || [];
   });
 
+/** Whether the subject is known to have worked before this time. What it has had from its first start is no change. */
+const workedBefore = (cause: RootCause, cluster: Cluster, place: NodeWithUnits, atMs: number): boolean => {
+  const { facts } = cluster;
+  const { node, units } = place;
+  const passed = cause.services
+    .flatMap((service) => instanceAt(cluster, { service, node })?.checks ?? [])
+    .flatMap(({ id }) => facts.checks.get(id) ?? [])
+    .flatMap(({ history, lastOk }) => (history.find(({ ok }) => ok) ?? lastOk)?.atMs ?? []);
+  const logged = units.flatMap((unit) => sampleOn(facts, node, unit)?.workedAtMs ?? []);
+  const times = [...passed, ...logged, ...timesOf(cluster, place, 'activeEnterMs')];
+  return units.length === 0 || times.some((ms) => ms < atMs);
+};
+
 /** The changes of one node up to `untilMs` that touch the cause. */
 const relatedChanges = (
   cause: RootCause,
@@ -119,10 +134,7 @@ const relatedChanges = (
       return change.name === 'NixOS' || manifest.some((unit) => unit.package?.name === change.name);
     }
     // A program that was moved away is often found under a longer name.
-    const text = subjectText(change);
-    return (
-      paths.some((path) => text.includes(path)) || (change.kind === 'file' && !!cause.log?.includes(text))
-    );
+    return paths.some((path) => subjectText(change).includes(path));
   };
   // With Type=simple, even a start that fails is active for a moment.
   const isBrief = units.some((unit) => {
@@ -144,7 +156,10 @@ const relatedChanges = (
     const ageMs = untilMs - change.atMs;
     if (ageMs < -UNCERTAIN_MS || change.kind === 'daemon-reload' || ENABLES.test(subjectText(change)))
       return false;
-    if (isOwn(change)) {
+    const isQuoted = change.kind === 'file' && cause.log?.includes(change.path);
+    const isContent = change.kind === 'file' || change.kind === 'package';
+    if (isContent && !isQuoted && !workedBefore(cause, cluster, { node, units }, change.atMs)) return false;
+    if (isQuoted || isOwn(change)) {
       const limitMs = change.kind === 'sudo' || isOneOfMany(change) ? IMMEDIATE_MS : RECENT_MS;
       return ageMs < limitMs || isFirstRead(change);
     }
@@ -211,11 +226,12 @@ export const lastChangeText = (cause: RootCause, cluster: Cluster): string | und
 export const undoText = (cause: RootCause, cluster: Cluster): string | undefined => {
   const beforeStart = (one: NodeWithUnits): readonly Change[] => {
     const [startMs] = timesOf(cluster, one, 'inactiveExitMs');
-    // The unit has worked with the change.
-    if (
-      startMs === undefined ||
-      (!isAgeUnknown(cause, cluster.facts) && beganMs(cause) - startMs > IMMEDIATE_MS)
-    )
+    const wasHealthy = cause.services.some((service) => {
+      const { unit, provenMs } = instanceAt(cluster, { service, node: one.node }) ?? {};
+      return isUp(unit) && provenMs !== undefined && provenMs === unit?.activeEnterMs;
+    });
+    // The unit has worked with the change, or may have.
+    if (startMs === undefined || (wasHealthy && !cause.rhythm) || beganMs(cause) - startMs > IMMEDIATE_MS)
       return [];
     return relatedChanges(cause, cluster, one, Math.min(startMs, beganMs(cause)));
   };
@@ -227,4 +243,42 @@ export const undoText = (cause: RootCause, cluster: Cluster): string | undefined
       const isUpdate = change.kind === 'package' && change.from !== undefined && change.from !== change.to;
       return isUpdate ? `go back to ${change.name} ${change.from}` : [];
     })[0];
+};
+
+/**
+ * What else happened on any node just before the fault: "shop-export started on node03, 40 s earlier". Only the time
+ * links the two. Undefined if nothing did.
+ */
+export const justBeforeText = (cause: RootCause, cluster: Cluster): string | undefined => {
+  const own = nodesWithChanges(cause, cluster);
+  const named = changesBefore(cause, cluster)
+    .slice(0, 1)
+    .map(({ change }) => changeText(change));
+  const events = [...cluster.facts.changes]
+    .flatMap(([node, { changes, starts = [] }]) => {
+      const bootedMs = changes.findLast(({ kind }) => kind === 'boot')?.atMs ?? 0;
+      const isOfNote = (one: Change): boolean =>
+        one.atMs > bootedMs && one.kind !== 'daemon-reload' && !ENABLES.test(subjectText(one));
+      return [
+        ...changes.filter(isOfNote).map((one) => ({ node, atMs: one.atMs, text: changeText(one) })),
+        ...starts.map(({ unit, isReload, atMs }) => ({
+          node,
+          atMs,
+          text: `${unitLabel(unit)} ${isReload ? 'reloaded' : 'started'}`,
+        })),
+      ];
+    })
+    .map((event) => ({ ...event, leadMs: cause.changed.toMs - event.atMs }))
+    .filter(({ leadMs, text }) => leadMs > -UNCERTAIN_MS && leadMs < IMMEDIATE_MS && !named.includes(text))
+    .filter(
+      ({ atMs }) =>
+        own.length === 0 || own.some((place) => workedBefore(cause, cluster, place, atMs - UNCERTAIN_MS)),
+    )
+    .toSorted((one, other) => one.leadMs - other.leadMs);
+  const when = isAgeUnknown(cause, cluster.facts) ? 'before it was seen' : 'earlier';
+  const texts = [...Map.groupBy(events, ({ text }) => text)].slice(0, 2).map(([text, same]) => {
+    const nodes = [...new Set(same.map(({ node }) => node))].toSorted();
+    return `${text} on ${listNodes(nodes)}, ${formatAge(Math.max(0, same[0]?.leadMs ?? 0))} ${when}`;
+  });
+  return texts.join(' · ') || undefined;
 };

@@ -1,28 +1,85 @@
 /** What may have led to a cause. A clue is no proof, so it says "before" and "only", never "because". Pure. */
 
-import type { RootCause } from '../../model/cause.ts';
+import type { Grade, RootCause } from '../../model/cause.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { ruleFor } from '../causes/rules.ts';
+import { formatAge } from '../../model/text/durations.ts';
+import { onNodes } from '../../model/text/name-lists.ts';
+import { isUp } from '../../model/unit.ts';
+import { type InstanceError, logErrorsOf } from '../causes/engine/warnings.ts';
+import { isSymptom, ruleFor } from '../causes/rules.ts';
+import { blamesPeer, messageOf } from '../logs/error-line.ts';
+import { templateOf } from '../logs/new-lines.ts';
 import { peersWarning } from '../next-steps/start-warnings.ts';
-import { lastChangeText } from './changes.ts';
+import { justBeforeText, lastChangeText } from './changes.ts';
 import { differenceText } from './differences.ts';
 
-export type Clue = { readonly label: 'change' | 'odd' | 'warning'; readonly text: string };
+/** `grade`: of its link to the cause. What a clue says has been seen, except under the label `maybe`. */
+export type Clue = { readonly label: keyof typeof GRADES; readonly grade: Grade; readonly text: string };
 
-export const cluesOf = (cause: RootCause, cluster: Cluster): readonly Clue[] =>
-  (
-    [
-      ['change', lastChangeText(cause, cluster)],
-      ['odd', differenceText(cause, cluster)],
-      ['warning', peersWarning(cause, cluster)],
-    ] as const
-  ).flatMap(([label, text]) => (text === undefined ? [] : [{ label, text }]));
+const GRADES = {
+  log: 'seen',
+  change: 'inferred',
+  before: 'guessed',
+  odd: 'inferred',
+  maybe: 'guessed',
+  warning: 'inferred',
+} as const;
+
+/** "patroni on node01, 40/min for 2 m: sorry, too many clients already". Each service has its turn before one has a second. */
+const errorTexts = (errors: readonly InstanceError[], { atMs, nodes }: Cluster): readonly string[] =>
+  [...Map.groupBy(errors, ({ instance }) => instance.service)]
+    .flatMap(([service, own]) =>
+      [...Map.groupBy(own, ({ text }) => templateOf(messageOf(text))).values()].map((same, turn) => {
+        const { text = '', perMinute, sinceMs = atMs } = same[0] ?? {};
+        const where = onNodes([...new Set(same.map(({ instance }) => instance.node))].toSorted(), nodes.size);
+        const rhythm = `${perMinute}/min for ${formatAge(atMs - sinceMs)}`;
+        return { turn, text: `${service} on ${where}, ${rhythm}: ${messageOf(text)}` };
+      }),
+    )
+    .toSorted((one, other) => one.turn - other.turn)
+    .map(({ text }) => text);
+
+const mayBeEffect = (cause: RootCause): boolean => ruleFor(cause).passes === true || isSymptom(cause);
+
+/** The most relevant first. While the units of a cause run, the errors and starts of all others are clues, too. */
+export const cluesOf = (cause: RootCause, cluster: Cluster): readonly Clue[] => {
+  const errors = logErrorsOf(cluster).filter(({ isNew }) => isNew && mayBeEffect(cause));
+  const [first, second, third] = errorTexts(errors, cluster);
+  const clues = [
+    ['log', first],
+    ['change', lastChangeText(cause, cluster)],
+    ['maybe', cause.guess?.maybe],
+    ['log', second],
+    ['odd', differenceText(cause, cluster)],
+    ['before', mayBeEffect(cause) ? justBeforeText(cause, cluster) : undefined],
+    ['warning', peersWarning(cause, cluster)],
+    ['log', third],
+  ] as const;
+  return clues.flatMap(([label, text]) => (text === undefined ? [] : { label, grade: GRADES[label], text }));
+};
+
+/** The clues to the first cause of the headline, or else to the first warning. No cause hides an error that is not its echo. */
+export const headlineClues = (cluster: Cluster): readonly Clue[] => {
+  const { causes, warnings, headline } = cluster;
+  const first =
+    causes.find(({ id, inMaintenance }) => id === headline.causes?.[0]?.ids[0] && !inMaintenance) ??
+    warnings[0];
+  const clues = first === undefined ? [] : cluesOf(first, cluster);
+  const others = logErrorsOf(cluster).filter(
+    (one) => one.isNew && isUp(one.instance.unit) && !blamesPeer(one),
+  );
+  const [text] = clues.some(({ label }) => label === 'log') ? [] : errorTexts(others, cluster);
+  return text === undefined ? clues : [...clues, { label: 'log', grade: GRADES.log, text }];
+};
 
 /** How many failing and how many healthy nodes are asked: a fault of a thousand nodes costs no more than one of ten. */
 const SAMPLE_NODES = 5;
 
-const choose = ({ nodes, services }: RootCause, { instances }: Cluster): readonly NodeName[] => {
+const choose = (cause: RootCause, { instances, nodes: all }: Cluster): readonly NodeName[] => {
+  const { nodes, services } = cause;
+  // What has just started or changed may be on any node.
+  if (mayBeEffect(cause) && all.size <= 2 * SAMPLE_NODES) return [...all.keys()];
   const own = new Set(nodes);
   const peers = [...instances.values()]
     .filter(({ service, node }) => services.includes(service) && !own.has(node))

@@ -1,6 +1,6 @@
 /** Collects what the rules propose to do about their causes, and adds the bring-up of each node that needs one. */
 
-import { unitLabel } from '../../model/actions/action-name.ts';
+import { targetName, unitLabel } from '../../model/actions/action-name.ts';
 import { instanceSubject, type RootCause } from '../../model/cause.ts';
 import type { Cluster, InstanceState, QuorumState } from '../../model/cluster.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
@@ -13,7 +13,7 @@ import { topologyOn } from '../../model/topology/same-unit.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
 import { elapsedOnNode, isUp } from '../../model/unit.ts';
 import { networkBehind } from '../causes/engine/network.ts';
-import { ruleFor } from '../causes/rules.ts';
+import { isSymptom, ruleFor } from '../causes/rules.ts';
 import { recoversAfter, rejoinMs } from '../health/blocked.ts';
 import { isBooting } from '../health/power.ts';
 import { deadUnits } from '../health/units-to-start.ts';
@@ -29,6 +29,7 @@ import {
   type NextStep,
   type Proposal,
   proposedUnit,
+  READ_LOG,
   readLog,
   startPosition,
 } from '../next-steps/proposal.ts';
@@ -105,14 +106,25 @@ const undoRemedy = (cause: RootCause, cluster: Cluster): string | undefined => {
 const withUndo = (cause: RootCause, cluster: Cluster, steps: readonly Proposal[]): readonly Proposal[] => {
   const [first] = steps;
   const instances = instancesAmong(cluster, cause.subjects);
-  if (first === undefined || instances.length === 0) return steps;
-  const isGuess =
+  // Checks may fail because of any other fault.
+  const hasRival = isSymptom(cause) && !cluster.causes.every(isSymptom);
+  if (first === undefined || instances.length === 0 || hasRival) return steps;
+  const isVague =
     first.lastResort || first.isVague || ruleFor(cause).isPaused || cause.reason?.kind === 'other-port';
-  const remedy = isGuess ? undoRemedy(cause, cluster) : undefined;
+  const remedy = isVague ? undoRemedy(cause, cluster) : undefined;
   if (remedy === undefined) return steps;
   const step = manualStep(cause, cluster, `${remedy}: ${firstAndOthers(instances)}`, instances);
-
   return [{ ...step, id: `undo ${step.id}`, position: before(steps, 'undo'), brings: [] }, ...steps];
+};
+
+/** A restart as a last resort is a guess, so it is never the first step. */
+const withLogFirst = (steps: readonly NextStep[]): readonly NextStep[] => {
+  const [first] = steps;
+  if (!first?.lastResort || first.action === undefined) return steps;
+  const { id, cause, why, nodes, action } = first;
+  const words = `${READ_LOG}: ${targetName(action.target)}`;
+  const nothing = { lastResort: false, regains: [], clears: 0 };
+  return [{ ...nothing, id: `log ${id}`, cause, about: action.target, words, why, nodes }, ...steps];
 };
 
 type SshObstacle = 'off' | SshFailure;
@@ -335,5 +347,6 @@ export const nextSteps = (cluster: Cluster, guard?: Guard): readonly NextStep[] 
     return startsOn(cluster, node, down.filter(isHere), reruns.filter(isHere));
   });
   const all = leftToManagers(cluster, [...direct, ...awaitedMembers(cluster), ...starts]);
-  return all.length === 0 ? [] : guarded(cluster, withSshFirst(cluster, waitingFirst(cluster, all)), guard);
+  if (all.length === 0) return [];
+  return withLogFirst(guarded(cluster, withSshFirst(cluster, waitingFirst(cluster, all)), guard));
 };

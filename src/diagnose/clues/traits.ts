@@ -39,13 +39,24 @@ export type Trait = {
   readonly paths?: readonly (string | undefined)[];
 };
 
-/** The same file may have the name of its node in its path, or a hash of Nix. */
-const keyOf = ({ role, path }: ManifestPart, node: NodeName): string =>
-  role === 'unit' || role === 'program'
-    ? role
-    : `${role} ${path.replace(/^\/nix\/store\/\w{32}-/u, '').replaceAll(node, '*')}`;
+/** The path with a star for each whole word that is the name of the node. */
+const patternOf = (path: string, node: NodeName): string =>
+  path.replaceAll(node, (name, at: number) =>
+    /[a-z\d]/iu.test(`${path[at - 1]}${path[at + name.length] ?? ''}`) ? name : '*',
+  );
 
 const fileTraits = (units: readonly UnitOnNode[]): readonly Trait[] => {
+  const plain = ({ role, path }: ManifestPart): string =>
+    `${role} ${path.replace(/^\/nix\/store\/\w{32}-/u, '')}`;
+  const patterns = units.map(
+    ({ manifest, node }) => new Set(manifest.parts.map((part) => patternOf(plain(part), node))),
+  );
+  const keyOf = (part: ManifestPart, node: NodeName): string => {
+    if (part.role === 'unit' || part.role === 'program') return part.role;
+    // A file is named after its node only where another node has its own name at that place.
+    const pattern = patternOf(plain(part), node);
+    return patterns.filter((own) => own.has(pattern)).length > 1 ? pattern : plain(part);
+  };
   const files = units.map(
     ({ manifest, node }) => new Map(manifest.parts.map((part) => [keyOf(part, node), part])),
   );

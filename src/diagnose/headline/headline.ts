@@ -12,7 +12,7 @@ import { isLoaded, isMissing, isRecurring } from '../../model/unit.ts';
 import type { FoundCauses } from '../causes/engine/find.ts';
 import { networkBehind } from '../causes/engine/network.ts';
 import { soleCheckReason } from '../causes/parts/sentences.ts';
-import { ruleFor } from '../causes/rules.ts';
+import { isSymptom, ruleFor } from '../causes/rules.ts';
 import { lagText } from '../facts/own-lag.ts';
 import { showsOwnFault } from '../health/blocked.ts';
 import { usersGuess, usersTexts } from '../impact/user-impact.ts';
@@ -20,7 +20,17 @@ import { instanceWarning } from '../next-steps/start-warnings.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { reasonText, shortText } from '../reasons/text.ts';
 import { causeList, causeSummary } from './cause-line.ts';
-import { failedUnits, slowNote, sshNote, unreadNodes, withoutSshd } from './nodes.ts';
+import {
+  awaitsJournal,
+  failedUnits,
+  newErrors,
+  oldErrorNote,
+  slowNote,
+  sshNote,
+  unheardText,
+  unreadNodes,
+  withoutSshd,
+} from './nodes.ts';
 import { type HeadlineCandidate, isAside, rankHeadlines, worded } from './ranking.ts';
 import { bringUp } from './starting-up.ts';
 
@@ -140,6 +150,8 @@ const healthy = (cluster: JudgedCluster): Headline => {
   const [first] = placed;
   const where = plural(cluster.nodes.size, 'node');
   const failed = failedUnits(cluster);
+  const warning = newErrors(cluster);
+  if (warning !== undefined) return { ...warning, cause: failed?.sentence ?? hostNote(cluster) };
   if (topology.isAsking)
     return (
       failed ?? {
@@ -157,7 +169,8 @@ const healthy = (cluster: JudgedCluster): Headline => {
     missing ??
     certificateSoonest(all) ??
     refusalNote(cluster) ??
-    (retired && `${retired.service} on ${retired.node} · ${reasonText(retired.reason)}`);
+    (retired && `${retired.service} on ${retired.node} · ${reasonText(retired.reason)}`) ??
+    oldErrorNote(cluster);
   const cause = note === undefined ? {} : { cause: note };
   if (failed !== undefined)
     return { ...failed, users: 'The watched services work. Whether users notice is not known.', ...cause };
@@ -169,10 +182,11 @@ const healthy = (cluster: JudgedCluster): Headline => {
       sentence: `No service runs on ${where}, beside the operating system.`,
       ...cause,
     };
-  const depth = depthOf(placed);
+  if (awaitsJournal(cluster)) return { verdict: 'unknown', sentence: `Checking ${where} …` };
+  const depth = [unheardText(cluster), depthOf(placed)].filter(Boolean).join(' ');
   return {
     verdict: 'ok',
-    ...(depth !== undefined && { depth }),
+    ...(depth !== '' && { depth }),
     sentence:
       placed.length === 1
         ? `${first.title} on ${where} is healthy.`
@@ -330,6 +344,9 @@ const clusterLines = (cluster: JudgedCluster, found: FoundCauses): Headline => {
       ...worded(recovering ?? [top.sentence].flat(), users),
       guess: usersGuess(cluster, top.causes),
       ...(top.causes.length > 0 && { cause: causeSummary(first, faults, cluster.atMs) }),
+      ...(recovering === undefined &&
+        present.length > 0 &&
+        present.every(isSymptom) && { isUnexplained: true }),
       ...(faults.length > 0 && { causes: causeList(faults, cluster.atMs) }),
     };
   }
@@ -340,7 +357,7 @@ const clusterLines = (cluster: JudgedCluster, found: FoundCauses): Headline => {
     case 'late':
       return bringUp(cluster);
     case 'unknown':
-      return unreadNodes(cluster) ?? unseen(cluster);
+      return unreadNodes(cluster) ?? newErrors(cluster) ?? unseen(cluster);
     case 'degraded':
     case 'down':
     case 'blocked':
@@ -352,3 +369,6 @@ const clusterLines = (cluster: JudgedCluster, found: FoundCauses): Headline => {
       return cluster.verdict satisfies never;
   }
 };
+
+export const wholeSentence = ({ sentence, isUnexplained }: Headline): string =>
+  isUnexplained ? `${sentence} No cause found.` : sentence;

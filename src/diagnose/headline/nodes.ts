@@ -1,11 +1,14 @@
 /** Headlines and notes while no service has failed: ssh fails, all is slow, or other units have failed. */
 
 import type { Cluster, Headline, InstanceState, JudgedCluster } from '../../model/cluster.ts';
-import { sshFailureOf } from '../../model/lookup.ts';
+import { isLinkUp, sshFailureOf } from '../../model/lookup.ts';
 import type { SshFailure, SshFailureKind } from '../../model/observation.ts';
-import { formatLatency } from '../../model/text/durations.ts';
+import { formatLatency, plural } from '../../model/text/durations.ts';
 import { listNames, onNodes } from '../../model/text/name-lists.ts';
+import { serviceTitle } from '../../model/topology/graph.ts';
+import { findWarnings, logErrorsOf } from '../causes/engine/warnings.ts';
 import { lagText } from '../facts/own-lag.ts';
+import { messageOf } from '../logs/error-line.ts';
 import { ourSideFaultOf } from '../reasons/our-side.ts';
 import { worded } from './ranking.ts';
 
@@ -123,3 +126,37 @@ export const failedUnits = ({ nodes }: JudgedCluster): Headline | undefined => {
       : `${names.length} units have failed on ${where}: ${listNames(names)}.`;
   return { verdict: 'degraded', sentence };
 };
+
+/** A warning of the services that log new errors. Undefined if there is none. */
+export const newErrors = (cluster: JudgedCluster): Headline | undefined => {
+  const [first, ...others] = findWarnings(cluster);
+  if (first === undefined) return undefined;
+  const title = serviceTitle(cluster.topology, first.services[0] ?? '');
+  const sentence =
+    others.length === 0
+      ? `${title} logs new errors on ${onNodes(first.nodes, cluster.nodes.size)}.`
+      : `${title} and ${plural(others.length, 'other service')} log new errors.`;
+  return { verdict: 'degraded', sentence, users: 'Whether users notice is not known.', isUnexplained: true };
+};
+
+/** Says where new errors would go unheard; undefined if every journal is heard. */
+export const unheardText = (cluster: JudgedCluster): string | undefined => {
+  const whyOn = (node = '') => isLinkUp(cluster, node) && cluster.facts.logErrors.get(node)?.unheard;
+  const nodes = [...cluster.nodes.keys()].filter(whyOn);
+  return nodes[0] && `Log errors may be missed on ${onNodes(nodes, cluster.nodes.size)}: ${whyOn(nodes[0])}.`;
+};
+
+/** Quotes an error that is as old as its unit's log, so that nothing tells whether it is usual. */
+export const oldErrorNote = (cluster: JudgedCluster): string | undefined => {
+  const old = logErrorsOf(cluster).find(({ isNew }) => !isNew);
+  return old && `${old.instance.id}, no older log to compare · ${messageOf(old.text)}`;
+};
+
+/** A journal that has just been opened may be full of errors. Its first answer is awaited for so long, ms. */
+const JOURNAL_WAIT_MS = 15_000;
+
+export const awaitsJournal = ({ facts, atMs }: JudgedCluster): boolean =>
+  [...facts.pushed].some(
+    ([node, { feeds }]) =>
+      !facts.logErrors.has(node) && atMs - (feeds.journal?.sinceMs ?? -Infinity) < JOURNAL_WAIT_MS,
+  );

@@ -88,6 +88,7 @@ export const withDoors = (headline: Headline, cluster: JudgedCluster, hasCause: 
   return {
     ...headline,
     ...(leads && { sentence: doorText(first) }),
+    ...(leads && isOutage && { isUnexplained: true }),
     ...(isOutage && { verdictWithoutMaintenance: undefined }),
     users: doors.map(doorText).join(' '),
     shorter: { ...(!leads && headline.shorter), users: [leads ? reasonText(first.reason) : doorText(first)] },

@@ -5,8 +5,8 @@ import type { Socket, UnitDiagnostics } from '../../model/diagnostics.ts';
 import { isLinkUp, membersOf, nodeByName } from '../../model/lookup.ts';
 import type { DiagnosticFinding } from '../../model/reason.ts';
 import { dependenciesOf, serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
-import type { Topology } from '../../model/topology.ts';
 import { isFailing, isUp } from '../../model/unit.ts';
+import { newLinesOn } from '../logs/new-lines.ts';
 import { showsOwnFault } from './blocked.ts';
 
 /** This port is tried beside the port of a partner, which may be closed to other nodes on purpose. */
@@ -90,11 +90,17 @@ const portFinding = (
   return isDropped && isOpenAt(unitDiagnostics, port) ? { kind: 'filtered', port } : undefined;
 };
 
-/** Two services may share a port on different addresses, and systemd holds the port of a socket unit. */
+/**
+ * Two services may share a port on different addresses, so a socket with an address is in the way only if the unit has
+ * logged so. systemd holds the port of a socket unit.
+ */
 export const heldPort = (
-  { sockets = [] }: UnitDiagnostics,
-  topology: Topology,
+  { service, sockets = [] }: UnitDiagnostics,
+  node: string,
+  { topology, facts }: Pick<JudgedCluster, 'topology' | 'facts'>,
 ): DiagnosticFinding | undefined => {
+  const { lines } = newLinesOn(facts, node, serviceByName(topology, service)?.unit ?? '');
+  const saysInUse = lines.some(({ text }) => /already in use|address in use|EADDRINUSE/iu.test(text));
   const { port, unit, uid } =
     sockets.find(
       (one) =>
@@ -102,7 +108,7 @@ export const heldPort = (
         one.unit !== 'init.scope' &&
         !one.unit.endsWith('.socket') &&
         serviceByUnit(topology, one.unit) === undefined &&
-        (!isLoopback(one) || one.address === '127.0.0.1'),
+        (one.address === undefined || (saysInUse && (!isLoopback(one) || one.address === '127.0.0.1'))),
     ) ?? {};
   return port === undefined || unit === undefined ? undefined : { kind: 'port-held', port, unit, uid };
 };
@@ -125,7 +131,7 @@ const missingName = (instance: InstanceState, cluster: JudgedCluster): Diagnosti
 export const findingOf = (instance: InstanceState, cluster: JudgedCluster): DiagnosticFinding | undefined => {
   const unitDiagnostics = unitDiagnosticsOf(instance, cluster);
   if (unitDiagnostics === undefined) return undefined;
-  if (!isUp(instance.unit)) return heldPort(unitDiagnostics, cluster.topology);
+  if (!isUp(instance.unit)) return heldPort(unitDiagnostics, instance.node, cluster);
   const { tasks } = unitDiagnostics;
   if (tasks !== undefined && tasks.used >= tasks.limit) return { kind: 'no-tasks', limit: tasks.limit };
   const [ofPort] = failingChecks(instance, cluster).flatMap(

@@ -153,11 +153,12 @@ const explained = (
     // Such as a program without its cache, as long as it does not turn its callers away.
     const isOnlyWorse = dependencyOrder.helpful.includes(blockedBy.service) && !isOutOfWork(instance);
     if (isOnlyWorse) return { ...instance, blockedBy };
+    const isGuess = dependencyOrder.guesses.includes(blockedBy.service);
     return {
       ...instance,
       verdict: 'blocked',
       word: 'blocked',
-      reason: { kind: 'blocked', by: blockedBy.service },
+      reason: { kind: 'blocked', by: blockedBy.service, ...(isGuess && { isGuess }) },
       blockedBy,
     };
   }

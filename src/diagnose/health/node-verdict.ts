@@ -130,7 +130,7 @@ export const contextJudge = (
       ],
       processes: facts.processStats.get(name)?.processes ?? [],
       displaced: (facts.diagnostics.get(name)?.instances ?? []).flatMap((one) =>
-        heldPort(one, topology) ? one.service : [],
+        heldPort(one, name, { topology, facts }) ? one.service : [],
       ),
       unheard: unheardServices(node, services, unheard.get(name)),
       failed: findFailedUnits(snapshot, host?.now, options.ignoredUnits),

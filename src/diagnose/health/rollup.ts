@@ -73,9 +73,14 @@ const blockerOf = (members: readonly Member[]): Blocker | undefined => {
 
 const blockedService = (members: readonly Member[]): ServiceVerdict => {
   const blockedBy = blockerOf(members);
+  const isGuess = members.some(({ reason }) => reason?.kind === 'blocked' && reason.isGuess);
   return blockedBy === undefined
     ? { verdict: 'blocked', reason: { kind: 'blocked' } }
-    : { verdict: 'blocked', reason: { kind: 'blocked', by: blockedBy.service }, blockedBy };
+    : {
+        verdict: 'blocked',
+        reason: { kind: 'blocked', by: blockedBy.service, ...(isGuess && { isGuess }) },
+        blockedBy,
+      };
 };
 
 /** Some members are healthy, some are blocked, and none is worse. */

@@ -12,7 +12,7 @@ const ERROR_TEXT =
 const ERROR_NAME = /\bE[A-Z]{4,}\b|[a-z](?:Error|Exception)\b/u;
 /** Time, level and process, which many programs write before the message, in any order. */
 const LEAD =
-  /^(?:\[?\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z| ?[+-]\d\d:?\d\d)?\]?|\d\d:\d\d:\d\d(?:[.,]\d+)?|[[(<]?(?:error|err|fatal|emerg|alert|critical|crit|panic|warning|warn|info|E|F)[\])>]?(?=[\s:])|\[\d+\]|\(\d+\)|\d+#\d+)[\s:|-]*/iu;
+  /^(?:\[?\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z| UTC| ?[+-]\d\d:?\d\d)?\]?|\d\d:\d\d:\d\d(?:[.,]\d+)?|[[(<]?(?:error|err|fatal|emerg|alert|critical|crit|panic|warning|warn|info|E|F)[\])>]?(?=[\s:])|\[\d+\]|\(\d+\)|\d+#\d+)[\s:|-]*/iu;
 
 /** How systemd logs that a process gave up. */
 const GAVE_UP = /Failed with result '(?:exit-code|core-dump|protocol)'/u;
@@ -56,6 +56,42 @@ export const isErrorText = (text: string): boolean =>
 
 /** The line is an error, by its priority or its words. */
 export const isError = ({ priority, text }: LogLine): boolean => priority <= ERROR || isErrorText(text);
+
+/** How a program that goes on running says that it has turned a request away. */
+const REFUSAL =
+  /\b(?:crit(?:ical)?|reject(?:ed|ing)?|refusing|defer(?:red|ring)|exceed(?:ed|s)|exhausted|expired|unavailable|unreachable|incorrect|timeout|deadlock|read-?only|not (?:allowed|responding|available)|is (?:full|locked)|couldn't|dropp(?:ed|ing))\b(?![=_])/iu;
+/** A count of nothing: "0 errors", "failed=0". */
+const NO_ERRORS =
+  /\b(?:0|no|without) (?:errors?|fail(?:ed|ures?))\b|\b(?:err(?:ors?)?|fail(?:ed|ures?))"?[=:] ?(?:0\b|false|none|null|<nil>)/giu;
+/** A client has left early, as health checks do, ours too. Python announces such a traceback with a line of its own. */
+const HANG_UP = /reset by peer|broken pipe|unexpected eof|during processing of request/iu;
+/** In an access log the status decides, whatever words the client has sent. */
+const ACCESS_STATUS = / HTTP\/[\d.]{1,3}" (\d)\d\d /u;
+
+/** The unit's own line says that some of its work has failed. */
+export const reportsFailure = (line: LogLine): boolean => {
+  if (line.from !== 'unit' || isBelowError(line.text) || HANG_UP.test(line.text)) return false;
+  const status = ACCESS_STATUS.exec(line.text)?.[1];
+  const text = line.text.replaceAll(NO_ERRORS, '');
+  return status === undefined ? isError({ ...line, text }) || REFUSAL.test(text) : status === '5';
+};
+
+/** The message, also without the tags of a process or a session before it: "lmtp(alice)<98>: ". A path stays. */
+export const messageOf = (text: string): string => {
+  const rest = withoutLead(text);
+  const [tag] = /^[^\s/]\S*: (?=\S+ \S+ \S)/u.exec(rest) ?? [];
+  return tag === undefined || isErrorText(tag) ? rest : messageOf(rest.slice(tag.length));
+};
+
+/** The line only says that somebody else did not answer. */
+export const blamesPeer = ({ text }: Pick<LogLine, 'text'>): boolean =>
+  /refused|timed? ?out|unreachable|no route|unavailable/iu.test(text) || ACCESS_STATUS.test(text);
+
+/** The syslog priority, or that of an error if the text calls itself one: most programs log all lines at one priority. */
+export const severityOf = ({ text, priority }: Pick<LogLine, 'text' | 'priority'>): number =>
+  /\b(?:error|fatal|panic|crit(?:ical)?)\b/iu.test(text) || ERROR_NAME.test(text)
+    ? Math.min(ERROR, priority)
+    : priority;
 
 /** The line may tell why something failed. */
 export const mayExplain = (line: LogLine): boolean => line.priority <= WARNING || isError(line);

@@ -1,4 +1,5 @@
 /** Errors that another start does not fix, as programs and systemd report them, and what fixes them. */
+import type { Guess } from '../../model/cause.ts';
 import type { LogLine } from '../../model/observation.ts';
 import { isBelowError, isErrorText } from './error-line.ts';
 
@@ -7,8 +8,6 @@ export type Obstacle = {
   readonly why: string;
   /** What the operator does first: "free its port". */
   readonly first: string;
-  /** What the node may tell more about: the disk that is full, or the clock by which certificates are refused. */
-  readonly ask?: 'disks' | 'clock';
 };
 
 type ErrorPattern = Obstacle & {
@@ -21,6 +20,8 @@ type ErrorPattern = Obstacle & {
   readonly file?: RegExp;
   /** The node lacks something, whatever the files of the unit say. */
   readonly isOfNode?: true;
+  /** What the node may tell more about: the disk that is full, or the clock by which certificates are refused. */
+  readonly ask?: 'disks' | 'clock';
 };
 
 const CONFIGURATION = /\/etc\/|\b(?:conf|cfg|cn?f|ya?ml|toml|ini|directive|configuration file)\b/iu;
@@ -197,12 +198,17 @@ export const knownLine = (lines: readonly LogLine[]): LogLine | undefined => fin
 
 export const blamesNode = (lines: readonly LogLine[]): boolean => findPattern(lines)?.match.isOfNode === true;
 
-export const knownError = (lines: readonly LogLine[]): Obstacle | undefined => {
+/** A pattern in a log is a guess, unless the program itself names the file. `ask`: what the node could confirm it with. */
+export const knownError = (
+  lines: readonly LogLine[],
+): ((Obstacle | Guess) & Pick<ErrorPattern, 'ask'>) | undefined => {
   const { match, line } = findPattern(lines) ?? {};
-  return (
-    match &&
-    line && { why: match.why, first: firstFor(match, line.text), ...(match.ask && { ask: match.ask }) }
-  );
+  if (match === undefined || line === undefined) return undefined;
+  const { why, ask } = match;
+  const first = firstFor(match, line.text);
+  return first === match.first && line.from === 'unit'
+    ? { maybe: `${why}: ${first}`, ask }
+    : { why, first, ask };
 };
 
 /** systemd's own exit codes: it could not run the program at all (systemd.exec(5)). */

@@ -80,9 +80,19 @@ export const sampleOf = (
   return { ...(healthy.length > 0 && { usual: [...usual] }), lines: lines.slice(-LOG_LINES_KEPT) };
 };
 
+/** A run that fails sooner has not got through its start. */
+const AT_ONCE_MS = 10_000;
+
+/** The age of the oldest line of a run that did not fail at once, ms; undefined if there is none. */
+export const workedAgoMs = (read: readonly AgedLine[]): number | undefined =>
+  [...Map.groupBy(read, ({ line }) => line.invocation)].find(([id, run]) => {
+    const failure = run.find(({ line }) => line.from === 'systemd' && line.priority <= WARNING);
+    return id !== undefined && (failure?.line.atMs ?? Infinity) - (run[0]?.line.atMs ?? 0) >= AT_ONCE_MS;
+  })?.[1][0]?.agoMs;
+
 export type LogFacts = Pick<ClusterFacts, 'pushed' | 'logSamples'>;
 
-const sampleOn = (facts: LogFacts, node: NodeName, unit: UnitName): LogSample | undefined =>
+export const sampleOn = (facts: LogFacts, node: NodeName, unit: UnitName): LogSample | undefined =>
   facts.logSamples.get(node)?.find((sample) => sample.unit === unit);
 
 /** The hashes of the unit's usual lines, from all nodes; undefined if none has seen the unit healthy. */

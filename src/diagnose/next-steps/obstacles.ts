@@ -4,6 +4,7 @@
  */
 
 import { targetName } from '../../model/actions/action-name.ts';
+import type { Guess } from '../../model/cause.ts';
 import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import type { DiskFault, HostHistory } from '../../model/host.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -27,7 +28,7 @@ import {
   unitIn,
 } from '../../model/unit.ts';
 import { clockFaultsOf, commonClockMs, usedUpDisks } from '../health/host-faults.ts';
-import { gaveUp } from '../logs/error-line.ts';
+import { blamesPeer, gaveUp } from '../logs/error-line.ts';
 import { knownError, type Obstacle, setupError } from '../logs/known-errors.ts';
 import { type LogFacts, newLinesOn } from '../logs/new-lines.ts';
 import { hasWorked, lastWords, workedMs } from '../logs/runs.ts';
@@ -39,8 +40,6 @@ import { before, type Proposal, proposedUnit, READ_LOG } from './proposal.ts';
 const STARTS_IN_VAIN = 5;
 /** A run that is shorter has not got through its start. */
 const AT_ONCE_MS = 10_000;
-/** The unit failed for want of another service, which may be back by now. */
-const NO_ANSWER = /refused|timed? ?out|unreachable|no route|unavailable/iu;
 
 /** Another start does not help a unit that needs more memory than it gets. */
 const memoryFirst = (memory: UnitMemory | undefined): string => {
@@ -88,11 +87,13 @@ export const knownFailure = (
   lines: readonly LogLine[],
   host?: HostHistory,
   hosts: Iterable<HostHistory> = [],
-): Obstacle | undefined => {
+): Obstacle | Guess | undefined => {
   const { exitCode = 0, exitHow = 1 } = unit.failedCommand ?? unit;
   const words = lastWords(unit, lines);
   const hasExited = exitedWithError(unit) || (hitStartLimit(unit) && exitHow === 1);
-  const found = (hasExited ? setupError(exitCode, words) : undefined) ?? knownError(words);
+  const setup = hasExited ? setupError(exitCode, words) : undefined;
+  if (setup !== undefined) return setup;
+  const found = knownError(words);
   if (found?.ask === undefined || host === undefined) return found;
   if (found.ask === 'clock') return wrongClock(host, hosts) ?? found;
   const [disk, ...others] = usedUpDisks(host.now);
@@ -106,7 +107,8 @@ const failsAtOnce = (unit: UnitFacts, lines: readonly LogLine[]): boolean =>
   (hasFailed(unit) || isLooping(unit)) &&
   gaveUp(unit, lines) &&
   workedMs(unit) < AT_ONCE_MS &&
-  !lastWords(unit, lines).some(({ text }) => NO_ANSWER.test(text));
+  // The other service may be back by now.
+  !lastWords(unit, lines).some(blamesPeer);
 
 /** The obstacle that keeps a unit down; undefined when another start may help. */
 export const obstacleOf = (
@@ -122,8 +124,9 @@ export const obstacleOf = (
   const known = knownFailure(unit, lines, host, hosts);
   // What has ended a run that worked may be gone with its process. A full disk is not.
   const mayPass =
-    hasFailed(unit) && workedMs(unit) >= AT_ONCE_MS && knownFailure(unit, lines)?.ask !== 'disks';
-  if (known !== undefined && !mayPass && (gaveUp(unit, lines) || hasTimedOut(unit))) return known;
+    hasFailed(unit) && workedMs(unit) >= AT_ONCE_MS && knownError(lastWords(unit, lines))?.ask !== 'disks';
+  if (known !== undefined && !mayPass && (gaveUp(unit, lines) || hasTimedOut(unit)))
+    return 'maybe' in known ? { why: 'it has logged an error', first: READ_LOG } : known;
   const { restarts = 0 } = unit;
   if (restarts < STARTS_IN_VAIN || hasWorked(unit)) {
     return failsAtOnce(unit, lines) ? { why: 'its start fails at once', first: READ_LOG } : undefined;
@@ -155,18 +158,16 @@ export const missingUnit = (
   const lastLine = logs?.get(name)?.findLast(({ from }) => from === 'systemd')?.text ?? '';
   const isDropped = lackedDependency(jobEnds?.get(name)) || DROPPED.test(lastLine);
   if (!isInactive(unit) || !isDropped) return undefined;
-  const failed = facts.hosts.get(node)?.now.failedUnits ?? [];
-  const [mount, ...others] = failed.filter((one) => one.endsWith('.mount'));
-  return mount === undefined || others.length > 0
+  // systemd does not say which one it was.
+  const [failed, ...others] = (facts.hosts.get(node)?.now.failedUnits ?? []).filter((one) =>
+    one.endsWith('.mount'),
+  );
+  return failed === undefined || others.length > 0
     ? {
         why: 'a unit that it requires did not start',
         first: 'start what it requires (systemctl list-dependencies)',
       }
-    : {
-        // systemd does not say what it was.
-        why: `a requirement failed, perhaps ${mount}`,
-        first: `repair ${mount} (systemctl status)`,
-      };
+    : { why: `a requirement failed, and ${failed} is down`, first: `repair ${failed} (systemctl status)` };
 };
 
 /** What keeps a unit of a node down, whether systemd has tried to start it or not. */

@@ -81,7 +81,10 @@ export const INSTANCE_ROWS: CellRows<InstanceReason> = {
       when === 'future' ? `certificate ends in ${formatAge(ms)}` : `certificate ended ${formatAge(ms)} ago`,
     cell: '',
   },
-  blocked: { text: ({ by }) => (by === undefined ? 'blocked' : `by ${by}`), cell: 'blocked' },
+  blocked: {
+    text: ({ by, isGuess }) => (by === undefined ? 'blocked' : `${isGuess ? 'maybe ' : ''}by ${by}`),
+    cell: 'blocked',
+  },
   'replica-behind': { text: ({ leader }) => `replica lacks writes of ${leader}`, cell: 'behind' },
   'two-leaders': {
     text: ({ nodes }) => concurrentLeadersText(nodes),

@@ -151,6 +151,7 @@ export const UNIT_ROWS: CellRows<UnitReason> = {
     short: 'will not start again',
     cell: '',
   },
+  'log-errors': { text: 'logs new errors', short: 'new errors', cell: 'errors' },
   contradicted: {
     text: ({ unit }) => {
       if (unit === 'restarting') return 'answers, but systemd says it keeps restarting';

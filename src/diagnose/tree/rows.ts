@@ -376,7 +376,11 @@ export const nextProblem = (
   );
 
 /** The row of the cause that the headline names first: its node, or else its service. Undefined if there is none. */
-export const causeRow = (rows: readonly TreeRow[], { causes, headline }: Cluster): TreeRow | undefined => {
+export const causeRow = (
+  rows: readonly TreeRow[],
+  { causes, warnings, headline }: Cluster,
+): TreeRow | undefined => {
+  if (causes.length === 0) return rows.find((row) => isCauseRow(row, warnings.slice(0, 1)));
   // A sentence without a known cause has nothing to do with the other faults.
   if (headline.cause === undefined) return undefined;
   const first = causes.filter(({ id }) => id === headline.causes?.[0]?.ids[0]);

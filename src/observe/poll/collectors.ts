@@ -13,7 +13,7 @@ import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
 import { instanceAt } from '../../model/lookup.ts';
-import type { NodeUnits, Observation, UnitFacts } from '../../model/observation.ts';
+import type { LogObservation, NodeUnits, Observation, UnitFacts } from '../../model/observation.ts';
 import { needsInstall, needsSettings } from '../../model/propagation.ts';
 import { APART_MS } from '../../model/series.ts';
 import { dataFolders, portsOf, serviceByUnit, watchedUnits } from '../../model/topology/graph.ts';
@@ -28,6 +28,7 @@ import { askConditions } from '../systemd/conditions.ts';
 import { createDiagnosticsCollector } from '../systemd/diagnostics.ts';
 import { createJournalIntake } from '../systemd/journal-intake.ts';
 import { askStarts, askSudoActs, readJournal } from '../systemd/journal-query.ts';
+import { createLogErrorsCollector } from '../systemd/log-errors.ts';
 import { askLogSamples } from '../systemd/log-samples.ts';
 import { createManifestCollector } from '../systemd/manifest.ts';
 import { createProcessStatsCollector } from '../systemd/process-stats.ts';
@@ -55,6 +56,8 @@ export type CollectorContext = {
   readonly cluster?: () => Cluster | undefined;
   /** The feed of its signals, while they come. */
   readonly signalFeed?: () => SignalFeed | undefined;
+  /** What the feed of its journal has brought since the last call. */
+  readonly takeLogs?: () => readonly LogObservation[];
 };
 
 /**
@@ -356,6 +359,22 @@ const logSamples: Collector = {
   },
 };
 
+const logErrors: Collector = {
+  name: 'log-errors',
+  // This often it counts what the feed has brought. While no error repeats, nothing is sent.
+  everyMs: 2000,
+  isDue: (_, before) => before === undefined,
+  begin: ({ node, link, topology, sudo, clock, cluster, takeLogs }) => {
+    const ask = createLogErrorsCollector(lowPriority(link), topology, sudo, clock);
+    return async (snapshot, signal) => {
+      const feed = cluster?.()?.facts.pushed.get(node.name)?.feeds.journal;
+      if (snapshot === undefined || topology.services.length === 0) return undefined;
+      const answer = await ask(snapshot, { feed, batches: takeLogs?.() ?? [] }, signal);
+      return { kind: 'logErrors', node: node.name, answer };
+    };
+  },
+};
+
 const changes: Collector = {
   name: 'changes',
   // The node remembers, so it is enough to ask when somebody wants to know.
@@ -457,6 +476,7 @@ export const COLLECTORS: readonly Collector[] = [
   rights,
   diagnostics,
   logSamples,
+  logErrors,
   manifest,
   changes,
   log,

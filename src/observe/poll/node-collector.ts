@@ -2,7 +2,7 @@
 
 import type { Cluster } from '../../model/cluster.ts';
 import { type Inventory, instanceId, type NodeName } from '../../model/inventory.ts';
-import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
+import type { LogObservation, NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { watchedUnits } from '../../model/topology/graph.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
@@ -182,6 +182,7 @@ export const nodeCollectors = (
   options: NodeCollectorOptions &
     Pick<CollectorContext, 'clock' | 'isOnce'> & {
       readonly signalFeed?: (node: NodeName) => SignalFeed | undefined;
+      readonly takeLogs?: (node: NodeName) => readonly LogObservation[];
     },
 ): readonly NodeCollector[] => {
   const { clock, isOnce } = options;
@@ -189,10 +190,11 @@ export const nodeCollectors = (
   return inventory.nodes.flatMap((node) => {
     const link = linkTo?.(node.name);
     const signalFeed = () => options.signalFeed?.(node.name);
+    const takeLogs = () => options.takeLogs?.(node.name) ?? [];
     return link
       ? [
           createNodeCollector(
-            { node, link, topology, sudo: ssh.sudo, clock, isOnce, addresses, signalFeed },
+            { node, link, topology, sudo: ssh.sudo, clock, isOnce, addresses, signalFeed, takeLogs },
             options,
           ),
         ]

@@ -62,6 +62,12 @@ const MANAGER_QUERY = {
     ...['_PID=1', 'UNIT=shutdown.target', 'JOB_TYPE=start', '+', ...BOOT_MATCHES],
   ],
 };
+const STARTS_QUERY = {
+  withinMs: 3_600_000,
+  lines: 200,
+  fields: ['_PID', 'UNIT', 'JOB_TYPE', 'JOB_ID'],
+  matches: ['_PID=1', 'JOB_TYPE=start', 'JOB_TYPE=reload'],
+};
 /** What PAM says about each call has another priority. */
 const SUDO_QUERY = { withinMs: WITHIN_MS, lines: 500, matches: ['PRIORITY=5'] };
 
@@ -130,6 +136,24 @@ const managerIn = (stdout: string): readonly Change[] => [
   }),
 ];
 
+/** Leaves out what starts all the time, what a login starts, and the boot. `stdout`: newest first. */
+const startsIn = (stdout: string): NonNullable<Changes['starts']> => {
+  const all = stdout.split('\n', STARTS_QUERY.lines).flatMap((line) => {
+    const { UNIT, JOB_TYPE, JOB_ID: job, __REALTIME_TIMESTAMP } = parseFields(line) ?? {};
+    const atMs = Math.floor(Number(__REALTIME_TIMESTAMP) / 1000);
+    return typeof UNIT === 'string' ? { unit: nameOf(UNIT), isReload: JOB_TYPE === 'reload', atMs, job } : [];
+  });
+  const bootedMs = all.find(({ unit }) => unit === 'multi-user.target')?.atMs ?? 0;
+  const later = all.filter(
+    ({ unit, atMs }) => atMs > bootedMs && /^(?!user[-@]|systemd-).*\.service$/u.test(unit),
+  );
+  return [...Map.groupBy(later, ({ unit }) => unit).values()].flatMap((own) => {
+    // Of the lines of one job, the oldest stays.
+    const jobs = [...new Map(own.map(({ job, ...start }) => [job, start])).values()];
+    return jobs.length > 2 ? [] : jobs;
+  });
+};
+
 /** Commands that only look, as the console's own do. `list` is what `sudo -l` logs. */
 const LOOKS =
   /^(?:list|validate|true|journalctl|cat|less|more|head|tail|grep|ls|stat|du|df|ps|ss|lsof|dmesg|h?top|id|systemctl (?:status|show|cat|is-\w+|list-[\w-]+))(?:[ /]|$)/u;
@@ -165,11 +189,13 @@ export type ChangesAnswer = {
   /** To `MANAGER_QUERY` and `SUDO_QUERY`; undefined if the journal could not be read. */
   readonly manager: string | undefined;
   readonly sudo: string | undefined;
+  /** To `STARTS_QUERY`. */
+  readonly jobs?: string | undefined;
 };
 
 /** By our clock. `aheadMs`: how far the clock of the node is ahead of it. */
 export const parseNodeChanges = (
-  { files, rpm, manager, sudo }: ChangesAnswer,
+  { files, rpm, manager, sudo, jobs = '' }: ChangesAnswer,
   units: readonly UnitName[],
   { nowMs, aheadMs }: { readonly nowMs: number; readonly aheadMs: number },
 ): Changes => {
@@ -186,7 +212,10 @@ export const parseNodeChanges = (
     // This also drops what has no valid time.
     .filter(({ atMs }) => atMs > nowMs - WITHIN_MS && atMs < nowMs + TIMEOUT_MS);
   const hasJournal = manager !== undefined && sudo !== undefined;
-  return { atMs: nowMs, hasJournal, changes: bounded(all, units) };
+  const starts = startsIn(jobs)
+    .slice(0, OF_A_KIND)
+    .map((start) => ({ ...start, atMs: start.atMs - aheadMs }));
+  return { atMs: nowMs, hasJournal, changes: bounded(all, units), ...(starts.length > 0 && { starts }) };
 };
 
 /** Undefined if the node could not be asked, or refuses. */
@@ -221,12 +250,13 @@ export const createChangesCollector = (link: Link, clock: Clock) => {
       isUnreadable = true;
     };
     const how = { sudo: false, signal, onUnreadable };
-    const [manager, sudo] = await Promise.all([
+    const [manager, sudo, jobs] = await Promise.all([
       queryJournal(link, { ...MANAGER_QUERY, ...how }),
       readSudoLog(link, { ...SUDO_QUERY, ...how }),
+      queryJournal(link, { ...STARTS_QUERY, ...how }),
     ]);
     if (!isUnreadable && (manager === undefined || sudo === undefined)) return undefined;
-    const answer = { files: files.join('\n'), rpm: rpm.stdout, manager, sudo };
+    const answer = { files: files.join('\n'), rpm: rpm.stdout, manager, sudo, jobs };
     return parseNodeChanges(answer, units, { nowMs: clock.now(), aheadMs });
   };
 };

@@ -35,7 +35,7 @@ export type JournalQuery = Selection & {
   readonly sudo: boolean;
   readonly signal?: AbortSignal;
   /** Called if the node has answered, but not with its journal. `isRefused`: the right was lacking, also with sudo. */
-  readonly onUnreadable?: (isRefused: boolean) => void;
+  readonly onUnreadable?: (isRefused: boolean, why: string) => void;
 };
 
 /** The entries as lines of JSON, newest first, so that a cut-off answer loses the oldest. */
@@ -80,7 +80,7 @@ export const queryJournal = async (link: JournalLink, query: JournalQuery): Prom
     signal,
   });
   if (ran.ok) return ran.stdout;
-  if (ran.hasAnswered) query.onUnreadable?.(ran.isRefused === true);
+  if (ran.hasAnswered) query.onUnreadable?.(ran.isRefused === true, sanitiseLine(ran.trouble.detail, 200));
   return undefined;
 };
 

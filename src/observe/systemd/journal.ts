@@ -48,6 +48,8 @@ type JournalSelection = Partial<JournalAsk> & {
   readonly fields?: readonly string[];
   /** `FIELD=VALUE`, with `+` between alternatives. */
   readonly matches?: readonly string[];
+  /** Only entries up to this time of the node's wall clock, ms. */
+  readonly untilMs?: number;
   /** An answer that is cut off then loses the oldest entries. */
   readonly isNewestFirst?: boolean;
 };
@@ -55,7 +57,7 @@ type JournalSelection = Partial<JournalAsk> & {
 /** The command that prints these entries as lines of JSON. All its options exist since systemd 236. */
 export const journalctl = (selection: JournalSelection): string[] => {
   const { units = [], follow, lines, boot, invocations = [], since, priority, isNewestFirst } = selection;
-  const { fields = JOURNAL_FIELDS, matches = [] } = selection;
+  const { fields = JOURNAL_FIELDS, matches = [], untilMs } = selection;
   const own = invocations.map((id) => `_SYSTEMD_INVOCATION_ID=${id}`);
   const byInvocation = invocations.map((id) => `INVOCATION_ID=${id}`);
   return [
@@ -69,6 +71,7 @@ export const journalctl = (selection: JournalSelection): string[] => {
     ...(lines === undefined ? [] : [`--lines=${since === undefined || isNewestFirst ? lines : 'all'}`]),
     `--output-fields=${fields.join(',')}`,
     ...(since === undefined ? [] : [`--since=${since}`]),
+    ...(untilMs === undefined ? [] : [`--until=@${(untilMs / 1000).toFixed(3)}`]),
     ...(priority === undefined ? [] : [`--priority=${priority}`]),
     ...units.map(unitOption),
     ...(own.length === 0 ? [] : [...own, '+', ...byInvocation]),

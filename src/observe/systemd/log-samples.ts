@@ -1,7 +1,7 @@
 /** Asks a node's journal what the units of a fault have logged since it began, and what they log while they are healthy. */
 
 import { nodesToDiagnose } from '../../diagnose/clues/clues.ts';
-import { type AgedLine, sampleOf } from '../../diagnose/logs/new-lines.ts';
+import { type AgedLine, sampleOf, workedAgoMs } from '../../diagnose/logs/new-lines.ts';
 import { isAgeUnknown } from '../../diagnose/reasons/cause-text.ts';
 import { hasSubject, instanceSubject } from '../../model/cause.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -67,7 +67,11 @@ export const askLogSamples = async (
       run: unit.invocation,
       agoMs: isAgeUnknown(cause, cluster.facts) ? undefined : snapshot.atMs - cause.changed.fromMs,
     };
-    samples.push({ unit: unit.unit, atMs, ...sampleOf(parseAgedLines(stdout, unit, snapshot), unwell) });
+    const read = parseAgedLines(stdout, unit, snapshot);
+    const agoMs = workedAgoMs(read);
+    // A line of an earlier boot has no age, but is older than this boot.
+    const workedAtMs = agoMs && snapshot.atMs - Math.min(agoMs, snapshot.monotonicMs ?? 0);
+    samples.push({ unit: unit.unit, atMs, workedAtMs, ...sampleOf(read, unwell) });
   }
   return samples.length === 0 ? undefined : samples;
 };

@@ -17,7 +17,7 @@ import {
   FILE_PROPERTIES,
   isLeftOver,
   isPlainPath,
-  namesakes,
+  ownEntries,
   splitRpmName,
   type UnitFiles,
   unitFilesOf,
@@ -47,7 +47,11 @@ const unique = (paths: readonly string[]): readonly string[] => [...new Set(path
 const over = (paths: readonly string[], before: Command, after: Command = []): readonly Command[] =>
   paths.length === 0 ? [] : [bounded(...before, ...unique(paths), ...after)];
 
-type Package = NonNullable<UnitManifest['package']> & { readonly files: readonly string[] };
+/** `source`: the source package, such as slurm-wlm for slurmd. */
+type Package = NonNullable<UnitManifest['package']> & {
+  readonly files: readonly string[];
+  readonly source?: string;
+};
 
 const packageOf = (name = '', version = '', files: readonly string[] = []): Package | undefined =>
   /^\w[\w.+-]{0,99}$/u.test(name) && /^[\w.+:~^-]{1,100}$/u.test(version)
@@ -79,7 +83,8 @@ const askDpkg = async (ask: Ask, programs: readonly string[]): Promise<readonly 
     const field = (name: string) => lines.find((line) => line.startsWith(`${name}: `))?.split(' ')[1];
     // " /etc/dnsmasq.conf HASH", below "Conffiles:".
     const files = lines.flatMap((line) => /^ (\S+) [\da-f]{32}$/u.exec(line)?.[1] ?? []);
-    return packageOf(field('Package'), field('Version'), files);
+    const found = packageOf(field('Package'), field('Version'), files);
+    return found && { ...found, source: field('Source') };
   });
   return names.map((name) => packages.find((one) => one !== undefined && one.name === name));
 };
@@ -162,7 +167,8 @@ export const createManifestCollector = (link: Pick<Link, 'runLine'>, clock: Cloc
     const units = described.map((files) => {
       const from = packages.get(files.program ?? '');
       const owned = (from?.files ?? []).filter((path) => !FOR_OTHERS.test(path)).slice(0, FILES_MAX);
-      return { ...files, from, roots: [...files.named, ...namesakes(files, from?.name, inEtc), ...owned] };
+      const entries = ownEntries(files, [from?.name ?? '', from?.source ?? ''], inEtc);
+      return { ...files, from, roots: [...files.named, ...entries, ...owned] };
     });
 
     const roots = [...units.flatMap((unit) => unit.roots), ...units.map(dropInFolder)].filter(isPlainPath);

@@ -2,7 +2,14 @@
 
 import type { Clock } from '../../lib/clock.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import type { FeedName, FeedState, LinkState, Observation, UnitFacts } from '../../model/observation.ts';
+import type {
+  FeedName,
+  FeedState,
+  LinkState,
+  LogObservation,
+  Observation,
+  UnitFacts,
+} from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
 import type { Feed } from './feed.ts';
@@ -40,12 +47,16 @@ export type NodeFeeds = {
   readonly onNewUnits: (node: NodeName) => void;
   /** Undefined while the node's signals do not come. */
   readonly signalFeed: (node: NodeName) => SignalFeed | undefined;
+  /** The newest batches of the node's journal since the last call. */
+  readonly takeLogs: (node: NodeName) => readonly LogObservation[];
   /** Opens all feeds whose connection is up; before this call none is open. */
   readonly start: () => void;
   readonly close: () => void;
 };
 
 const FEEDS: readonly FeedName[] = ['bus', 'journal'];
+/** Ten seconds of a flood. */
+const BATCHES_KEPT = 100;
 
 export const createNodeFeeds = (options: NodeFeedsOptions): NodeFeeds => {
   const { sudo, clock, observe, push } = options;
@@ -53,6 +64,7 @@ export const createNodeFeeds = (options: NodeFeedsOptions): NodeFeeds => {
   const buses = new Map<NodeName, Feed>();
   const journals = new Map<NodeName, Feed>();
   const signalFeeds = new Map<NodeName, SignalFeed | undefined>();
+  const logs = new Map<NodeName, LogObservation[]>();
   let closed = false;
   const addJournal = ({ link, units }: (typeof nodes)[number]): void => {
     const { node } = link;
@@ -68,7 +80,10 @@ export const createNodeFeeds = (options: NodeFeedsOptions): NodeFeeds => {
       sudo,
       seen: options.seen(node),
       clock,
-      observe,
+      observe: (one) => {
+        if (one.kind === 'log') logs.set(node, [...(logs.get(node) ?? []), one].slice(-BATCHES_KEPT));
+        observe(one);
+      },
     });
     journals.set(node, journal);
     journal.onLink(link.state());
@@ -95,6 +110,7 @@ export const createNodeFeeds = (options: NodeFeedsOptions): NodeFeeds => {
       for (const feeds of [journals, buses]) feeds.get(node)?.onLink(link);
     },
     signalFeed: (node) => signalFeeds.get(node),
+    takeLogs: (node) => logs.get(node)?.splice(0) ?? [],
     onNewUnits: (node) =>
       nodes.filter(({ link }) => link.node === node && journals.has(node) && !closed).forEach(addJournal),
     start: () => {

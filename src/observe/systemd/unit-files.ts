@@ -73,19 +73,20 @@ export const unitFilesOf = (lines: readonly string[]): UnitFiles => {
 };
 
 /**
- * The entries of /etc that are named after the unit, its program or its package: /etc/nginx, /etc/dnsmasq.d, and /etc/ssh
- * for sshd. The list of the package is not enough: on Debian, /etc/nginx belongs to nginx-common.
+ * The entries of /etc that have the very name of the unit, its program or its packages, or the first word of that name:
+ * /etc/dnsmasq.d, and /etc/redis for redis-server. The list of the package is not enough: on Debian, /etc/nginx belongs to
+ * nginx-common.
  */
-export const namesakes = (
+export const ownEntries = (
   { id, program = '' }: UnitFiles,
-  packageName: string | undefined,
+  packages: readonly string[],
   inEtc: readonly string[],
 ): readonly string[] => {
-  const names = [id, baseName(program), packageName ?? ''].filter((name) => !INTERPRETER.test(name));
-  const found = inEtc.filter((path) => {
-    const [stem = ''] = path.slice('/etc/'.length).split('.', 1);
-    return stem.length >= 3 && stem !== 'systemd' && names.some((name) => name.startsWith(stem));
-  });
+  const names = [id, baseName(program), ...packages]
+    .filter((name) => !INTERPRETER.test(name))
+    .flatMap((name) => [...name.split(/[.@]/u, 1), ...name.split(/[-.@]/u, 1)])
+    .filter((name) => name !== 'systemd' && name !== '');
+  const found = inEtc.filter((path) => names.includes(baseName(path).split('.', 1)[0] ?? ''));
   return [...new Set(found)].slice(0, PATHS_MAX);
 };
 

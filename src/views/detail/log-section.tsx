@@ -64,6 +64,9 @@ export const LogSection = ({ title, node, log }: Props) => {
               <Paragraph tone={logTone(line)}>{shortText(line, columns - AROUND_TEXT)}</Paragraph>
             </Box>
           ))}
+          {log.every(({ from }) => from === 'systemd') && (
+            <Paragraph tone="faint">No line is the program's own. Log files are not read.</Paragraph>
+          )}
           {journal?.state === 'failed' && (
             <Paragraph tone="degraded">{`The log stopped: ${journal.detail}`}</Paragraph>
           )}

@@ -2,6 +2,7 @@
 
 import { Box } from 'ink';
 import { evidenceFor } from '../../diagnose/causes/engine/evidence.ts';
+import { gradeOf } from '../../diagnose/causes/rules.ts';
 import { cluesOf } from '../../diagnose/clues/clues.ts';
 import { diagnosticsRows } from '../../diagnose/clues/diagnostics.ts';
 import {
@@ -39,8 +40,8 @@ export const WhySection = ({ instance }: { readonly instance: InstanceState }) =
   const evidence = evidenceFor(cluster, instance.id);
   // A root cause on its own would only repeat the instance's state.
   const chain = evidence.length === 1 && evidence[0]?.words === reasonText(instance.reason) ? [] : evidence;
-  const own = cluster.causes.find(
-    (cause) => cause.id === instance.because && hasSubject(cause, instanceSubject(instance)),
+  const own = [...cluster.causes.filter(({ id }) => id === instance.because), ...cluster.warnings].find(
+    (cause) => hasSubject(cause, instanceSubject(instance)),
   );
   const contradictions = cluster.contradictions.filter(({ instances }) => instances.includes(instance.id));
   if (chain.length + contradictions.length === 0 && own === undefined) return null;
@@ -56,9 +57,10 @@ export const WhySection = ({ instance }: { readonly instance: InstanceState }) =
       ))}
       <Field label="explains">{own && explainsText(own)}</Field>
       <Field label="began">{own && changedText(own, state)}</Field>
+      <Field label="grade">{own && gradeOf(own) === 'inferred' && 'inferred, not seen directly'}</Field>
       {own &&
         cluesOf(own, cluster).map(({ label, text }) => (
-          <Field key={label} label={label}>
+          <Field key={text} label={label}>
             {text}
           </Field>
         ))}

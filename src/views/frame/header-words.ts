@@ -3,6 +3,7 @@
 import type { Clue } from '../../diagnose/clues/clues.ts';
 import { driftSummary } from '../../diagnose/drift.ts';
 import type { FleetReport } from '../../diagnose/fleet/headline.ts';
+import { wholeSentence } from '../../diagnose/headline/headline.ts';
 import { oldAfterMs } from '../../diagnose/health/old-answers.ts';
 import { usersBrief } from '../../diagnose/impact/user-impact.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
@@ -33,7 +34,7 @@ export const fittedHeadline = (headline: Headline, columns: number): Headline =>
     clip(firstFitting([whole, ...others], columns), columns);
   return {
     ...headline,
-    sentence: choose(sentence, shorter.sentence),
+    sentence: choose(wholeSentence(headline), [sentence, ...(shorter.sentence ?? [])]),
     users: users && choose(users, shorter.users),
   };
 };
@@ -160,26 +161,31 @@ const causeIn = (
   return [...lines.slice(0, -1), `${clip(lines.at(-1) ?? '', columns - width(end))}${end}`];
 };
 
-/** In one row, they share it as far as they fit. */
+/** A row for each of the most relevant, the quotes first. The first clue wraps where a row would cut much of it. */
 const clueNotes = (clues: readonly Clue[], columns: number, rows: number): readonly Note[] => {
-  const [first] = clues;
-  if (first === undefined || rows < 1) return [];
-  const all = dotted(...clues.map(({ text }) => text));
-  const told = rows < clues.length ? [{ ...first, text: firstFitting([all, first.text], columns) }] : clues;
-  return told.map(({ label, text }) => ({ label, lines: [clip(text, columns)] }));
+  const isRoomy = rows > clues.length || (rows > 1 && clues[0]?.label === 'log' && columns < 100);
+  const notes = clues.map(({ label, text }, at) => ({
+    label,
+    lines: wrapTo(text, columns, at === 0 && isRoomy ? 2 : 1),
+  }));
+  return notes
+    .slice(0, Math.max(0, rows + 1 - (notes[0]?.lines.length ?? 0)))
+    .toSorted((one, other) => Number(other.label === 'log') - Number(one.label === 'log'));
 };
 
 /**
  * Up to three causes. Each gets a row, and further rows go to those that need them, the first one first. `clues` stand
- * under the first, in the rows that the errors and one next step leave.
+ * under the first, in the rows that the errors and one next step leave. Without a cause, they matter more than the step.
  */
 const causeNotes = (
   causes: readonly CauseParts[],
   columns: number,
   rows: number,
   clues: readonly Clue[] = [],
+  isUnexplained = false,
 ): readonly Note[] => {
-  const named = causes.slice(0, Math.min(CAUSES_MAX, rows));
+  const isEvidenceFirst = isUnexplained && clues.length > 0;
+  const named = causes.slice(0, Math.min(isEvidenceFirst ? 1 : CAUSES_MAX, rows));
   const others = causes.length - named.length;
   const moreAt = (index: number): string =>
     others > 0 && index === named.length - 1 ? `+${others} more` : '';
@@ -199,8 +205,11 @@ const causeNotes = (
     }
   }
   return named.flatMap((cause, index) => [
-    { label: 'cause', lines: causeIn(cause, moreAt(index), columns, shares[index] ?? 1) },
-    ...(index === 0 ? clueNotes(clues, columns, spare - 1) : []),
+    {
+      label: isUnexplained ? 'seen' : 'cause',
+      lines: causeIn(cause, moreAt(index), columns, shares[index] ?? 1),
+    },
+    ...(index === 0 ? clueNotes(clues, columns, isEvidenceFirst ? spare : spare - 1) : []),
   ]);
 };
 
@@ -232,8 +241,13 @@ export const notesOf = (state: AppState, columns: number, rows: number): readonl
 };
 
 const faultNotes = (state: AppState, columns: number, rows: number): readonly Note[] => {
-  const causes = openCauses(shown(state).cluster);
-  if (causes !== undefined) return causeNotes(causes, columns, rows, firstCluesOf(state));
+  const { cluster } = shown(state);
+  const [causes, { isUnexplained, cause: note }] = [openCauses(cluster), cluster.headline];
+  if (causes !== undefined) return causeNotes(causes, columns, rows, firstCluesOf(state), isUnexplained);
+  if (isUnexplained) {
+    const notes = note === undefined || rows < 2 ? [] : [{ label: 'note', lines: [clip(note, columns)] }];
+    return [...clueNotes(firstCluesOf(state), columns, rows - notes.length), ...notes];
+  }
   const [remark, remedy] = [remarkOf(state, columns), remedyOf(state)];
   const next = remedy === undefined ? [] : [{ label: 'next', lines: [clip(remedy, columns)] }];
   const lines = remark === undefined ? [] : wrapTo(remark[1], columns, Math.max(1, rows - next.length));
@@ -260,7 +274,7 @@ export const compactWords = (state: AppState, columns: number, rows: number): Co
   };
   add((isLong && firstFitting(usersBrief(state.topology, capabilities), columns)) || users);
   add(here, 'alarm');
-  if (causes === undefined) add(remarkOf(state, columns)?.[1]);
+  if (causes === undefined) add(firstCluesOf(state)[0]?.text ?? remarkOf(state, columns)?.[1]);
   else for (const { lines } of causeNotes(causes, columns, free)) add(lines.join('\n'));
   add(remedyOf(state));
   for (const line of fittedMaintenanceLines(state, columns, free)) add(line);

@@ -4,11 +4,12 @@ import { Box } from 'ink';
 import { MIN_COLUMNS, MIN_ROWS } from '../../hooks/screen/layout.ts';
 import type { BarTone } from '../../hooks/screen/theme.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
-import { useAppState, useLiveState } from '../../hooks/use-store.ts';
+import { useAppState, useLiveState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import { plural } from '../../model/text/durations.ts';
+import { listedCluster } from '../../state/derived.ts';
 import { Bar, Region, Row, Stack } from '../parts/boxes.tsx';
 import { Banner, Glyph } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
@@ -26,7 +27,7 @@ import {
 } from './header-words.ts';
 
 const Counts = () => {
-  const { counts } = useCluster();
+  const { counts } = useSelector(listedCluster);
   const { glyph } = useTheme();
   return WORST_FIRST.filter((verdict) => counts[verdict] > 0).map((verdict) => (
     <Cell

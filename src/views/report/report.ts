@@ -126,6 +126,9 @@ const usersBlocks = ({ losses, seenMs, isHarmless }: Incident, clock: Clock): re
 
 const CLUES: Readonly<Record<Clue['label'], string>> = {
   change: 'The last change',
+  log: 'New errors',
+  before: 'Just before, maybe unrelated',
+  maybe: 'A guess',
   odd: 'What differed',
   warning: 'Warning',
 };

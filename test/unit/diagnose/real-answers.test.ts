@@ -62,7 +62,12 @@ it.each<[string, string, readonly Member[], readonly unknown[]]>([
     'etcd',
     'a member that is cut off has no vote, and no alarm',
     [{}, {}, { metrics: 'etcd-no-quorum', health: 'etcd-no-quorum-health' }],
-    [expect.stringMatching(/^degraded: etcd is degraded on node03/u), TIGHT, 'restart etcd on node03'],
+    [
+      expect.stringMatching(/^degraded: etcd is degraded on node03/u),
+      TIGHT,
+      'read its log: etcd@node03',
+      'restart etcd on node03',
+    ],
   ],
   [
     'vault',
@@ -107,6 +112,7 @@ it.each<[string, string, readonly Member[], readonly unknown[]]>([
     [
       'down: NATS has lost its quorum: 1 of 3 votes, 2 needed.',
       'Programs cannot send each other messages.',
+      'read its log: nats@node02',
       'restart nats on node02',
       'restart nats on node03',
     ],
@@ -128,6 +134,7 @@ it.each<[string, string, readonly Member[], readonly unknown[]]>([
     [
       'down: SeaweedFS master has lost its quorum: 0 of 3 votes, 2 needed.',
       'No file can be written or found.',
+      'read its log: seaweedfs@node02',
       'restart seaweedfs on node02',
       'restart seaweedfs on node03',
     ],

@@ -184,8 +184,10 @@ export type CauseRule<Details = RootCause['details']> = Traits & {
   inspect?(
     draft: CauseDraft<Details>,
     cluster: JudgedCluster,
-  ): Partial<Pick<RootCause<Details>, 'log' | 'obstacle' | 'details'>>;
+  ): Partial<Pick<RootCause<Details>, 'log' | 'obstacle' | 'guess' | 'details'>>;
 
+  /** True if the cause says only that something fails, and not why. */
+  isSymptom?(cause: RootCause<Details>): boolean;
   /** More links for the chain of evidence, between an instance and the cause. */
   evidence?(cause: RootCause<Details>, cluster: Cluster, instance: InstanceState): readonly Evidence[];
   /** `isDecisive`: some service serves nobody because of this cause alone. Undefined if it is no headline. */

@@ -97,15 +97,15 @@ test('the guess changes no verdict, but the fix starts the peers together', () =
   expect(during(2)).toBeUndefined();
 });
 
-test('the fix leaves out a step with a hazard and says so; without another step it is not offered', () => {
+test('the fix leaves out a last resort and says so; without another step it is not offered', () => {
   const cluster = clusterOf(3, { hung: ['db@node02', 'db@node03'] });
-  const why = expect.stringContaining('a guess');
+  const why = expect.stringContaining('last resort');
   expect(fixOf(cluster)).toMatchObject({
     steps: [],
     leftOut: [{ why }, { why }],
     refusals: ['no step is proved safe'],
   });
-  expect(hasProvedStep(cluster)).toMatch(/^restart db@node02 is left to you: too few members/u);
+  expect(hasProvedStep(cluster)).toBeUndefined();
 });
 
 test('the fix resumes a suspended process, and lists the last resort that it does not take', () => {

@@ -146,7 +146,6 @@ describe('the fix', () => {
     ['quorum-loss', 34],
     ['quorum-loss', 90],
     ['join-failure', 200],
-    ['split-brain', 30],
   ] as const)('ends the incident %s of the demo, asked after %i s', async (scenario, seconds) => {
     const incident = startIncident(3, scenario);
     incident.wait(seconds);
@@ -155,9 +154,15 @@ describe('the fix', () => {
       state: 'done',
       words: expect.stringMatching(/; nothing is down(?:$|; not started .* \(no longer needed\)$)/u),
     });
-    expect(ended.typed).toBe(scenario === 'split-brain' ? 'chainfire' : undefined);
+    expect(ended.typed).toBeUndefined();
     expect(incident.state().verdict).toBe('ok');
     expectShownOrder(ended);
+  });
+
+  it('does not guess which of two leaders to restart', async () => {
+    const incident = startIncident(3, 'split-brain');
+    incident.wait(30);
+    expect(await fix(incident)).toMatchObject({ state: 'stopped', sent: [] });
   });
 
   it('goes on with the other steps after a failure, and is not done while something is down', async () => {
@@ -244,11 +249,11 @@ it('the guard accepts the first action of any broken cluster, and the keys ask f
       );
       const onStep = above.reduce((state) => press(state, 'move-down').state, press().state);
       expect(press(onStep, 'take-step').effects).toEqual([{ kind: 'plan', request: action }]);
+      expect(steps[0]?.lastResort).toBe(false);
+      if (lastResort) return void expect(fixActions(cluster)).not.toContain(action);
       const whole = planSeveral({ verb: 'fix', cluster, sudo: true });
       expect(whole.refusals).toEqual([]);
-      expect(whole.steps[0]?.plan).toMatchObject(
-        lastResort || above.length > 0 ? (fixActions(cluster)[0] ?? {}) : action,
-      );
+      expect(whole.steps[0]?.plan).toMatchObject(above.length > 0 ? (fixActions(cluster)[0] ?? {}) : action);
     },
   );
   fc.assert(property, { numRuns: cases(150, 10) });

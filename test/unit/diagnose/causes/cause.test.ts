@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { evidenceFor } from '../../../../src/diagnose/causes/engine/evidence.ts';
+import { headlineClues } from '../../../../src/diagnose/clues/clues.ts';
 import { evidenceText, explainsText, isAgeUnknown } from '../../../../src/diagnose/reasons/cause-text.ts';
 import type { Certificate, LogLine, ProbeResult } from '../../../../src/model/observation.ts';
 import { deepTest } from '../../../helpers/cases.ts';
@@ -307,23 +308,25 @@ describe('the error that a failed unit logged', () => {
     );
   });
 
-  test('is told in plain words in the first line, on one node and on all, if it is a known one', () => {
+  test('stays beside the guess at its meaning, which is a clue and not in the headline', () => {
     const inUse = 'OSError: [Errno 98] Address already in use';
-    const { causes, headline } = judged(logged(failed, 'node02', inUse));
-    expect(causes).toMatchObject([{ log: inUse, obstacle: 'another process uses its port' }]);
-    expect(headline.sentence).toBe('IAM is down on node02: another process uses its port.');
-    expect(judged(logged(failed, 'node02', 'bad magic')).headline.sentence).toBe(
-      'IAM is down on node02: failed, exit 3.',
-    );
-    const nodes = ['node01', 'node02', 'node03'];
-    const silent = rounds(healthy(), 3, refused(...nodes.map((node) => `iam@${node}`)));
-    const everywhere = nodes.reduce(
-      (world, node) => logged(looked(world, node, [down]), node, `${node}: ${inUse}`),
-      silent,
-    );
-    expect(judged(everywhere).headline.sentence).toBe(
-      'IAM is down on all 3 nodes: another process uses its port.',
-    );
+    const cluster = judged(logged(failed, 'node02', inUse));
+    expect(cluster.headline.sentence).toBe('IAM is down on node02: failed, exit 3.');
+    expect(cluster.headline.cause).toContain(inUse);
+    expect(headlineClues(cluster)).toEqual([
+      { label: 'maybe', grade: 'guessed', text: expect.stringContaining('another process uses its port') },
+    ]);
+  });
+
+  test('is told in plain words in the first line if it names the file', () => {
+    const { headline } = judged(logged(failed, 'node02', 'open /etc/iam/key: permission denied'));
+    expect(headline.sentence).toBe('IAM is down on node02: it has no permission for a file that it needs.');
+  });
+
+  test('leads to no guess if a module is missing', () => {
+    const text = "ModuleNotFoundError: No module named 'yaml_settings'";
+    const cluster = judged(logged(failed, 'node02', text));
+    expect([cluster.causes[0]?.log, ...headlineClues(cluster)]).toEqual([text]);
   });
 
   test('is the one that the plain words tell, also if only the line before it says what failed', () => {
@@ -331,7 +334,7 @@ describe('the error that a failed unit logged', () => {
     const last = 'OSError: [Errno 99] Cannot assign requested address';
     const world = [...said, last].reduce((before, text) => logged(before, 'node02', text), failed);
     expect(judged(world).causes).toMatchObject([
-      { log: last, obstacle: 'its node lacks the address that it listens on' },
+      { log: last, guess: { maybe: expect.stringContaining('lacks the address that it listens on') } },
     ]);
   });
 

@@ -53,7 +53,7 @@ const story = (world: World): readonly string[] => {
   return [...cluster.causes.map(causeText), ...nextSteps(cluster).map(({ words }) => words)];
 };
 
-const RESTART = ['timeout', 'restart nginx on node02'];
+const RESTART = ['timeout', 'read its log: nginx@node02', 'restart nginx on node02'];
 const silent = after(well, failing('nginx@node02', 'timeout'));
 
 test.each([
@@ -83,6 +83,20 @@ test('a unit that has failed is down, although the holder of its port answers', 
     'free port 8080 on node02, held by old.service',
     'rerun nginx on node02',
   ]);
+});
+
+test('a neighbour with the same port on one address is blamed only if the unit has logged the conflict', () => {
+  const failed = after(well, undefined, { active: 'failed', sub: 'failed', result: 'exit-code' });
+  const world = told(failed, {
+    ...at({ unit: 'bridge.service', address: '10.99.0.1' }),
+    invocation: undefined,
+  });
+  const afterLine = (text: string) => {
+    const lines = [{ unit: 'nginx.service', atMs: 0, priority: 6, text, from: 'unit' } as const];
+    return story(seen(world, [{ kind: 'log', node: 'node02', lines, dropped: 0 }])).join();
+  };
+  expect(afterLine('syntax error in /etc/web.conf line 1')).not.toContain('bridge');
+  expect(afterLine('bind: Address already in use')).toContain('held by bridge.service');
 });
 
 const etcdHangs: Answers = (target, atMs) =>

@@ -79,6 +79,6 @@ describe('a quorum that others need', () => {
       return nextSteps(cluster).map(({ words }) => words);
     };
     expect(steps(3000)).toEqual(['wait for etcd on node02']);
-    expect(steps(600_000)).toEqual(['restart patroni on node01']);
+    expect(steps(600_000)).toEqual(['read its log: patroni@node01', 'restart patroni on node01']);
   });
 });

@@ -5,7 +5,7 @@ import { planAction } from '../../../../src/act/plan/plan.ts';
 import { nextSteps } from '../../../../src/diagnose/clues/next-steps.ts';
 import { errorLine } from '../../../../src/diagnose/logs/error-line.ts';
 import { saferThan } from '../../../../src/diagnose/next-steps/alternatives.ts';
-import { obstacleOf } from '../../../../src/diagnose/next-steps/obstacles.ts';
+import { knownFailure, obstacleOf } from '../../../../src/diagnose/next-steps/obstacles.ts';
 import { subjectName } from '../../../../src/model/cause.ts';
 import type { FileSystem } from '../../../../src/model/host.ts';
 import type { LogLine, UnitFacts, UnitMemory } from '../../../../src/model/observation.ts';
@@ -24,6 +24,15 @@ const line = (text: string, over: Partial<LogLine> = {}): LogLine => ({
   ...over,
 });
 
+/** The obstacle or, where that only sends to the log, what is guessed from the log. */
+const obstacleOrGuess: typeof obstacleOf = (...given) => {
+  const [obstacle, known] = [obstacleOf(...given), knownFailure(...given)];
+  if (obstacle?.why !== 'it has logged an error' || known === undefined || !('maybe' in known))
+    return obstacle;
+  const [why = '', first = ''] = known.maybe.split(': ');
+  return { why, first };
+};
+
 describe('the obstacle to a start', () => {
   test('is only a full disk for a unit that has worked, and nothing for one that was killed', () => {
     const times = { inactiveExitMs: 0, activeEnterMs: 0, activeExitMs: 600_000 };
@@ -32,7 +41,8 @@ describe('the obstacle to a start', () => {
       atMs: 600_000,
     });
     const why = (text: string, atMs: number, over: Partial<UnitFacts> = {}) =>
-      obstacleOf(unit('iam.service', { ...FAILED, ...times, ...over }), [line(text, { atMs }), end])?.why;
+      obstacleOrGuess(unit('iam.service', { ...FAILED, ...times, ...over }), [line(text, { atMs }), end])
+        ?.why;
     expect(why('no space left on device', 599_000)).toBe('its disk is full');
     expect(why('no space left on device', 400_000)).toBeUndefined();
     expect(why('too many open files', 599_000)).toBeUndefined();
@@ -41,8 +51,8 @@ describe('the obstacle to a start', () => {
 
   test('is a start that fails at once, unless another service did not answer', () => {
     const restarted = { ...FAILED, activeEnterMs: 0, activeExitMs: 600_000, inactiveExitMs: 600_010 };
-    expect(obstacleOf(unit('iam', restarted), [])?.first).toBe('read its log');
-    expect(obstacleOf(unit('iam', restarted), [line('db: connection refused')])).toBeUndefined();
+    expect(obstacleOrGuess(unit('iam', restarted), [])?.first).toBe('read its log');
+    expect(obstacleOrGuess(unit('iam', restarted), [line('db: connection refused')])).toBeUndefined();
   });
 
   test.each([
@@ -85,21 +95,25 @@ describe('the obstacle to a start', () => {
       'its configuration has an error',
     ],
   ])('is found in the log line "%s"', (text, why) => {
-    expect(obstacleOf(unit('iam', FAILED), [line(text), line('exiting')])?.why).toBe(why);
+    expect(obstacleOrGuess(unit('iam', FAILED), [line(text), line('exiting')])?.why).toBe(why);
   });
 
   test('is not DNS where Python misses a module', () => {
     const missing = line("ModuleNotFoundError: No module named 'yaml'");
-    expect(obstacleOf(unit('iam', FAILED), [missing, line('exiting')])?.why ?? '').not.toContain('resolve');
+    expect(obstacleOrGuess(unit('iam', FAILED), [missing, line('exiting')])?.why ?? '').not.toContain(
+      'resolve',
+    );
   });
 
   test('is nothing that the program says it can do without', () => {
     const optional = line('open /etc/iam/extra.toml: no such file or directory, using defaults');
-    expect(obstacleOf(unit('iam', FAILED), [optional, line('fatal: invalid token_ttl')])).toBeUndefined();
+    expect(
+      obstacleOrGuess(unit('iam', FAILED), [optional, line('fatal: invalid token_ttl')]),
+    ).toBeUndefined();
   });
 
   const said = (...texts: readonly string[]) =>
-    obstacleOf(
+    obstacleOrGuess(
       unit('iam', FAILED),
       texts.map((text) => line(text)),
     )?.why;
@@ -179,7 +193,8 @@ describe('the obstacle to a start', () => {
       line(`shutting down part ${at}`, { atMs: 60_000 + at }),
     );
     const at = (atMs: number) =>
-      obstacleOf(unit('iam', FAILED), [line('open /srv/lock: permission denied', { atMs }), ...end])?.why;
+      obstacleOrGuess(unit('iam', FAILED), [line('open /srv/lock: permission denied', { atMs }), ...end])
+        ?.why;
     expect(at(59_990)).toBe('it has no permission for a file that it needs');
     expect(at(1000)).toBeUndefined();
   });
@@ -199,7 +214,7 @@ describe('the obstacle to a start', () => {
       ...{ mounts: [mount], sizeKib: 1_000_000, freeKib, freeInodes },
     });
     const on = (...fileSystems: readonly FileSystem[]) =>
-      obstacleOf(unit('iam', FAILED), [line('write /tmp/x: no space left on device')], {
+      obstacleOrGuess(unit('iam', FAILED), [line('write /tmp/x: no space left on device')], {
         ...{ now: { atMs: 0, fileSystems }, hour: [] },
       });
     expect(on(disk('/', 900_000), disk('/tmp', 0))).toEqual({
@@ -215,7 +230,7 @@ describe('the obstacle to a start', () => {
     const at = (clockMs: number) => ({ now: { atMs: 0, fileSystems: [], clockMs }, hour: [] });
     let text = 'x509: certificate has expired or is not yet valid';
     const why = (own: number, ...others: readonly number[]) =>
-      obstacleOf(unit('iam', FAILED), [line(text)], at(own), [own, ...others].map(at))?.why;
+      obstacleOrGuess(unit('iam', FAILED), [line(text)], at(own), [own, ...others].map(at))?.why;
     expect(why(3 * 86_400_000, 0, 0)).toBe('its clock is 3 d ahead');
     const refusal = 'a certificate that it needs is refused';
     expect(why(7000, 0, 0)).toBe(refusal);
@@ -232,11 +247,11 @@ describe('the obstacle to a start', () => {
       line("iam.service: Failed with result 'resources'.", { from: 'systemd' }),
     ];
     const missing = 'its environment file cannot be read';
-    expect(obstacleOf(unit('iam', { ...FAILED, result: 'resources' }), said)?.why).toBe(missing);
+    expect(obstacleOrGuess(unit('iam', { ...FAILED, result: 'resources' }), said)?.why).toBe(missing);
     expect(errorLine(unit('iam', { ...FAILED, result: 'resources' }), said)).toBe(
       'Failed to load environment files: No such file or directory',
     );
-    expect(obstacleOf(unit('iam', FAILED), said)).toBeUndefined();
+    expect(obstacleOrGuess(unit('iam', FAILED), said)).toBeUndefined();
   });
 
   test.each([
@@ -245,25 +260,25 @@ describe('the obstacle to a start', () => {
     [234, 'systemd cannot run it, exit 234'],
     [3, undefined],
   ])('is what exit code %i of systemd means, also after the last allowed start', (exitCode, why) => {
-    expect(obstacleOf(unit('iam', { ...FAILED, exitCode }), [])?.why).toBe(why);
+    expect(obstacleOrGuess(unit('iam', { ...FAILED, exitCode }), [])?.why).toBe(why);
     const given = { ...FAILED, result: 'start-limit-hit', exitCode, exitHow: 1 };
-    expect(obstacleOf(unit('iam', given), [])?.why).toBe(why);
+    expect(obstacleOrGuess(unit('iam', given), [])?.why).toBe(why);
   });
 
   test('is the memory of a unit that was killed for lack of it, whatever it logged', () => {
     const killed = { ...FAILED, result: 'oom-kill' };
     const limited = { ...killed, memory: { limit: 64 * 1024 ** 2, peak: 64 * 1024 ** 2 } };
-    expect(obstacleOf(unit('iam', limited), [line('permission denied')])).toEqual({
+    expect(obstacleOrGuess(unit('iam', limited), [line('permission denied')])).toEqual({
       why: 'it was killed at its memory limit of 64 MiB',
       first: 'raise MemoryMax=',
     });
     const slice = { name: 'shop.slice', limit: 1024 ** 3, used: 1020 * 1024 ** 2 };
     const crowded = { ...killed, memory: { limit: 64 * 1024 ** 2, peak: 9 * 1024 ** 2, slice } };
-    expect(obstacleOf(unit('iam', crowded), [])).toEqual({
+    expect(obstacleOrGuess(unit('iam', crowded), [])).toEqual({
       why: "it was killed at shop.slice's memory limit of 1 GiB",
       first: 'raise MemoryMax= of shop.slice',
     });
-    const first = (memory: UnitMemory) => obstacleOf(unit('iam', { ...killed, memory }), [])?.first;
+    const first = (memory: UnitMemory) => obstacleOrGuess(unit('iam', { ...killed, memory }), [])?.first;
     expect(first({})).toMatch(/^free memory on its node/u);
     expect(first({ limit: 64 * 1024 ** 2 })).toBe('raise MemoryMax=, or free memory on its node');
     expect(first({ limit: 64 * 1024 ** 2, peak: 9 * 1024 ** 2 })).toMatch(/^free memory on its node/u);
@@ -272,15 +287,15 @@ describe('the obstacle to a start', () => {
   test('is not read from an earlier run, from systemd, or from a unit that is active', () => {
     const inUse = 'bind: address already in use';
     expect(
-      obstacleOf(unit('iam', FAILED), [line(inUse, { invocation: 'a' }), line('panic')]),
+      obstacleOrGuess(unit('iam', FAILED), [line(inUse, { invocation: 'a' }), line('panic')]),
     ).toBeUndefined();
-    expect(obstacleOf(unit('iam', FAILED), [line(inUse, { from: 'systemd' })])).toBeUndefined();
-    expect(obstacleOf(unit('iam'), [line(inUse)])).toBeUndefined();
+    expect(obstacleOrGuess(unit('iam', FAILED), [line(inUse, { from: 'systemd' })])).toBeUndefined();
+    expect(obstacleOrGuess(unit('iam'), [line(inUse)])).toBeUndefined();
   });
 
   test('is six failed starts by systemd, not two, or a program that cannot be executed', () => {
     const triedAgain = (restarts: number, over: Partial<UnitFacts> = {}) =>
-      obstacleOf(unit('iam', { ...FAILED, restarts, ...over }), [])?.why;
+      obstacleOrGuess(unit('iam', { ...FAILED, restarts, ...over }), [])?.why;
     expect(triedAgain(1)).toBeUndefined();
     expect(triedAgain(5)).toBe('6 starts by systemd failed, exit 1');
     expect(triedAgain(0, { exitCode: 203 })).toBe('its program is missing, or cannot be executed');
@@ -290,7 +305,7 @@ describe('the obstacle to a start', () => {
     const upFor = (upMs: number, over: Partial<UnitFacts> = {}) => {
       const activeExitMs = 1000 + upMs;
       const times = { activeEnterMs: 1000, activeExitMs, inactiveEnterMs: activeExitMs + 5 };
-      return obstacleOf(unit('iam', { ...FAILED, restarts: 5, ...times, ...over }), [])?.why;
+      return obstacleOrGuess(unit('iam', { ...FAILED, restarts: 5, ...times, ...over }), [])?.why;
     };
     const inVain = '6 starts by systemd failed, exit 1';
     expect(upFor(3_600_000)).toBeUndefined();
@@ -312,9 +327,9 @@ describe('the next steps', () => {
   const steps = (world: World) =>
     nextSteps(judged(world)).map(({ words, why, action }) => [words, why, action?.verb]);
 
-  test('stop the process on the port before they rerun the unit', () => {
+  test('send to the log before they rerun the unit, and do not follow a pattern in it', () => {
     expect(steps(broken(FAILED, 'bind: address already in use'))).toEqual([
-      ['stop the process on its port (ss -ltnp): iam@node02', 'another process uses its port', undefined],
+      ['read its log: iam@node02', 'it has logged an error', undefined],
       ['rerun iam on node02', 'failed, exit 1', 'rerun'],
     ]);
   });
@@ -322,7 +337,7 @@ describe('the next steps', () => {
   test('leave the start to systemd while it retries a unit whose port is in use', () => {
     const trying = { ...FAILED, active: 'activating', sub: 'auto-restart', restarts: 2 };
     expect(steps(broken(trying, 'bind: address already in use'))).toEqual([
-      ['stop the process on its port (ss -ltnp): iam@node02', 'another process uses its port', undefined],
+      ['read its log: iam@node02', 'it has logged an error', undefined],
     ]);
     expect(steps(broken(trying))).toEqual([['rerun iam on node02', 'failed, exit 1', 'rerun']]);
   });
@@ -341,7 +356,7 @@ describe('the next steps', () => {
       ['restart iam on node02', 'stopped', 'restart'],
     ]);
     expect(judged(unmounted).headline.sentence).toBe(
-      'IAM is down on node02: a requirement failed, perhaps srv-db.mount.',
+      'IAM is down on node02: a requirement failed, and srv-db.mount is down.',
     );
     const state = { ...unmounted, cluster: judged(unmounted) };
     const plan = planRestart({ ...state, instance: 'iam@node02', sudo: true });
@@ -369,7 +384,7 @@ describe('the next steps', () => {
       judged(down).causes.map(({ subjects, obstacle }) => [subjects.map(subjectName), obstacle]),
     ).toEqual([
       [['novanet@node02'], undefined],
-      [['fiberlb@node02', 'lightningstor@node02'], 'a requirement failed, perhaps srv-db.mount'],
+      [['fiberlb@node02', 'lightningstor@node02'], 'a requirement failed, and srv-db.mount is down'],
     ]);
   });
 
@@ -390,7 +405,7 @@ describe('the next steps', () => {
       { kind: 'host', node: 'node02', host },
       { kind: 'job-end', node: 'node02', end },
     ]);
-    const why = 'a requirement failed, perhaps srv-db.mount';
+    const why = 'a requirement failed, and srv-db.mount is down';
     expect(steps(unmounted)).toEqual([
       ['repair srv-db.mount (systemctl status): novanet@node02', why, undefined],
       ['bring up node02', 'starts flaredb, novanet', 'bring-up'],

@@ -89,6 +89,7 @@ describe('a service that needs a quorum which is back', () => {
     expect(told(late)).toEqual([
       'Patroni has no leader: 3 of 3 members answer.',
       'patroni · no leader',
+      'read its log: patroni@node01',
       'restart patroni on node01',
     ]);
   });

@@ -23,7 +23,12 @@ const pack = (name: string, agoS: number): Change => ({
 });
 
 /** The times of the changes count from the first failed check. */
-const clusterOf = (changes: readonly Change[], nodes = NODES, times: Partial<UnitFacts> = {}) => {
+const clusterOf = (
+  changes: readonly Change[],
+  nodes = NODES,
+  times: Partial<UnitFacts> = {},
+  workedAtMs = 0,
+) => {
   const failed = unit('iam', { active: 'failed', sub: 'failed', result: 'exit-code', ...times });
   const broken = rounds(well, 3, silentOn(...NODES.map((node) => `iam@${node}`)));
   const answer = changes.map((change) => ({ ...change, atMs: well.nowMs + 2000 + change.atMs }));
@@ -38,6 +43,11 @@ const clusterOf = (changes: readonly Change[], nodes = NODES, times: Partial<Uni
       nodes.flatMap((node) => [
         { kind: 'changes', node, answer: { atMs: broken.nowMs, hasJournal: true, changes: answer } } as const,
         { kind: 'manifest', node, answer: manifest } as const,
+        {
+          kind: 'logSamples',
+          node,
+          answer: [{ unit: 'iam.service', atMs: broken.nowMs, lines: [], workedAtMs }],
+        } as const,
       ]),
     ),
   );
@@ -106,5 +116,15 @@ it('puts the undoing of a change before a step that is only a guess', () => {
   };
   expect(first(pack('auth', 9), BRIEF)).toBe('go back to auth 1: iam@node02 and 1 other');
   expect(first(file(DROP_IN, 70), running)).toMatch(/^undo the change to hardening.conf/u);
-  expect(first(file(DROP_IN, 10), running)).toMatch(/^restart/u);
+  expect(first(file(DROP_IN, 10), running)).toMatch(/^read its log/u);
+});
+
+it('neither names nor undoes a file that the unit has had since before its first start', () => {
+  const given = [[file(DROP_IN, 70)], NODES, BRIEF, well.nowMs - 60_000] as const;
+  expect(clue(...given)).toBeUndefined();
+  expect(nextSteps(clusterOf(...given))[0]?.words).toMatch(/^read its log/u);
+});
+
+it('does not take the file of a neighbour with a longer name for its own', () => {
+  expect(clue([file('/etc/iam-exporter/main.conf', 3)])).toBeUndefined();
 });

@@ -64,6 +64,7 @@ describe('the odd one out', () => {
       file('/etc/node02.pem', 'b'),
       file('/etc/node03.pem', 'c'),
     ],
+    ['a path that has the name of one node by chance', ...Array(3).fill(file('/etc/lb/node03.conf', 'a'))],
     ['an answer from before the fault', {}, {}, { ...dropIn, atMs: NOW_MS - 600_000 }],
     ['the program of an earlier run', {}, {}, { ...old, invocation: 'earlier' }],
     ['what a healthy node has, too', dropIn, {}, dropIn],

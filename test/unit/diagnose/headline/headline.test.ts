@@ -195,6 +195,7 @@ describe('the headline', () => {
       verdict: 'degraded',
       sentence: 'PlasmaVMC is down on node02: refused.',
       users: 'No user impact: PlasmaVMC works on 2 of 3 nodes.',
+      isUnexplained: true,
       cause: 'plasmavmc on node02 · refused · first seen 0 s ago',
     });
   });
@@ -230,6 +231,7 @@ describe('the headline', () => {
       verdict: 'degraded',
       sentence: 'FlashDNS is degraded on node02: timeout.',
       users: 'No user impact: FlashDNS works on 2 of 3 nodes.',
+      isUnexplained: true,
       cause: 'flashdns on node02 · 1 of 2 checks: dns timeout · first seen 0 s ago',
     });
   });
@@ -244,6 +246,7 @@ describe('the headline', () => {
       verdict: 'degraded',
       sentence: 'FiberLB is slow on node02.',
       users: 'No user impact: FiberLB works on 2 of 3 nodes.',
+      isUnexplained: true,
       cause: 'fiberlb on node02 · slow · first seen 0 s ago',
     });
     expect(headline(rounds(world, 1, slow(935))).sentence).toBe('FiberLB is slow on node02.');

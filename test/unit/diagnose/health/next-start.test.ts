@@ -66,6 +66,7 @@ describe('a file with which a peer fails to start', () => {
     expect(rowOf(cluster)).toBe(warning);
     expect(cluster.causes.flatMap((cause) => cluesOf(cause, cluster))).toContainEqual({
       label: 'warning',
+      grade: 'inferred',
       text: `web on node01 ${warning}`,
     });
     expect(startWarning([restart(cluster)], cluster)).toBe(`web on node01: ${warning}`);

@@ -63,7 +63,7 @@ describe('a unit that fails at its start', () => {
       'while parsing a flow mapping in "/etc/',
       'correct line 1 of /etc/patroni/15-shop.yml',
     ],
-    ['sssd', 'sssd', 4, 'Error while parsing configuration file', 'correct its configuration'],
+    ['sssd', 'sssd', 4, 'Error while parsing configuration file', 'read its log'],
     ['chrony', 'chrony', 0, 'locate executable /usr/sbin/chronyd', 'restore its program /usr/sbin/chronyd'],
     [
       'redis',

@@ -132,7 +132,7 @@ describe('a report', () => {
     expect(incident.causes.map(({ clues }) => clues)).toEqual(
       cluster.causes.map((one) => cluesOf(one, cluster)),
     );
-    const clues = [{ label: 'odd', text: 'only node03 has it' }] as const;
+    const clues = [{ label: 'odd', grade: 'inferred', text: 'only node03 has it' }] as const;
     const causes = incident.causes.map((cause) => ({ ...cause, clues }));
     expect(written({ ...incident, causes })).toMatch(/^chainfire on .*\n\n.*only node03 has it/mu);
   });

@@ -1,0 +1,146 @@
+/** Listens to a node's journal for errors that repeat. The past of a unit is read once, and only if it has such errors. */
+
+import { skewMsOf, wallReading } from '../../diagnose/logs/align-clocks.ts';
+import {
+  countLine,
+  mayRepeat,
+  PAST_MS,
+  repeatingErrors,
+  type Span,
+  type Tally,
+} from '../../diagnose/logs/error-tally.ts';
+import type { Clock } from '../../lib/clock.ts';
+import type { LogErrors } from '../../model/log.ts';
+import type { FeedState, LogLine, LogObservation, NodeUnits, WallReading } from '../../model/observation.ts';
+import { serviceByUnit } from '../../model/topology/graph.ts';
+import type { Topology, UnitName } from '../../model/topology.ts';
+import { asWatched, realNames } from '../../model/unit.ts';
+import { NO_RIGHT } from './journal.ts';
+import { type JournalEntry, parseJournalLine } from './journal-line.ts';
+import { type JournalLink, type JournalQuery, queryJournal } from './journal-query.ts';
+
+const RECENT = { withinMs: 180_000, lines: 300 };
+const SAMPLE_LINES = 1000;
+/** A unit that logs much is read in samples, which end so long ago, ms. */
+const SAMPLE_AGES_MS = [0, 15_000, 120_000, 900_000, 4 * 3_600_000, PAST_MS];
+/** A unit without a line for so long was quiet, if the journal goes back that far. */
+const QUIET_MS = 600_000;
+const RETRY_MS = 60_000;
+const MAX_ERRORS_PER_UNIT = 8;
+/** Only an account that may read the whole journal sees a line of systemd. With JSON, journalctl does not warn the others. */
+const ANY_SYSTEM_LINE = { withinMs: 30 * PAST_MS, lines: 1, matches: ['_PID=1'] };
+
+/** Resolves with the entries, oldest first; with undefined if the journal was not read. */
+type Read = (query: Omit<JournalQuery, 'sudo'>) => Promise<readonly JournalEntry[] | undefined>;
+
+/** `nowMs`: by the node's wall clock. Undefined if the journal was not read. */
+const readPast = async (read: Read, unit: UnitName, nowMs: number) => {
+  const lines: LogLine[] = [];
+  const unread: Span[] = [];
+  for (const ageMs of SAMPLE_AGES_MS) {
+    const oldestMs = lines[0]?.atMs;
+    const untilMs = oldestMs && Math.min(oldestMs - 1, nowMs - ageMs);
+    const sample = await read({ units: [unit], withinMs: 7 * PAST_MS, untilMs, lines: SAMPLE_LINES });
+    if (sample === undefined) return undefined;
+    if (oldestMs && untilMs) unread.push({ fromMs: untilMs, toMs: oldestMs });
+    lines.unshift(...sample.map(({ line }) => line));
+    // Empty lines count towards the limit, but give no entry.
+    if (sample.length < SAMPLE_LINES / 2) break;
+  }
+  const { atMs = nowMs, from } = lines[0] ?? {};
+  // Without systemd's line of its start, the unit is older than its first line.
+  const isOlder = from === 'unit' && unread.length === 0;
+  const wasQuiet = isOlder && (await read({ ...ANY_SYSTEM_LINE, untilMs: atMs - QUIET_MS }))?.length;
+  return { lines, past: { fromMs: wasQuiet ? atMs - QUIET_MS : atMs, unread } };
+};
+
+/** The state of the journal's feed, and what it has brought since the last call. */
+type Followed = { readonly feed: FeedState | undefined; readonly batches: readonly LogObservation[] };
+
+/** The function resolves with the errors of the watched units that repeat now, by our clock. It never rejects. */
+export const createLogErrorsCollector = (
+  link: JournalLink,
+  topology: Topology,
+  sudo: boolean,
+  clock: Clock,
+) => {
+  /** `untilMs`: the newest line that a query has brought. The feed brings such lines once more. */
+  const tallies = new Map<UnitName, Tally & { readonly untilMs: number }>();
+  let isHeard = false;
+  let wall: WallReading | undefined;
+  let skewMs = 0;
+  let failure: { readonly why: string; readonly atMs: number; readonly withSudo: boolean } | undefined;
+  let floodMs = -Infinity;
+
+  const begin = (unit: UnitName, lines: readonly LogLine[], past?: Tally['past']) => {
+    const tally = { series: new Map(), past, untilMs: lines.at(-1)?.atMs ?? 0 };
+    for (const line of lines) countLine(tally, line);
+    tallies.set(unit, tally);
+    return tally;
+  };
+
+  return async (
+    snapshot: NodeUnits,
+    { feed, batches }: Followed,
+    signal: AbortSignal,
+  ): Promise<LogErrors> => {
+    // sudo logs each try, and may send a mail about each refusal. A live feed shows that it is allowed, or not needed.
+    const withSudo = sudo && feed?.state === 'live';
+    const fail = (why: string): void => {
+      failure = { why, atMs: clock.monotonic(), withSudo };
+    };
+    if (failure && (failure.withSudo !== withSudo || clock.monotonic() - failure.atMs > RETRY_MS))
+      failure = undefined;
+    const read: Read = async (query) => {
+      if (failure !== undefined) return undefined;
+      const onUnreadable = (_: boolean, why: string) => fail(why);
+      const stdout = await queryJournal(link, { ...query, sudo: withSudo, signal, onUnreadable });
+      if (stdout === undefined && failure === undefined) fail('journalctl did not answer');
+      const owners = query.units === undefined ? { has: () => true } : new Set(query.units);
+      return stdout
+        ?.split('\n', query.lines)
+        .flatMap((text) => parseJournalLine(text, owners) ?? [])
+        .toReversed();
+    };
+    // Strangers fill the logs of sshd and its like with errors.
+    const units = realNames(
+      snapshot,
+      snapshot.units.map(({ unit }) => unit).filter((unit) => !serviceByUnit(topology, unit)?.system),
+    );
+
+    const recent = isHeard || units.length === 0 ? undefined : await read({ ...RECENT, units });
+    if (recent?.length === 0 && (await read(ANY_SYSTEM_LINE))?.length === 0) fail(NO_RIGHT);
+    if (recent !== undefined) {
+      isHeard = failure === undefined;
+      wall = wallReading(recent);
+      for (const [unit, own] of Map.groupBy(recent, ({ line }) => line.unit))
+        begin(
+          unit,
+          own.map(({ line }) => line),
+        );
+    }
+    for (const batch of batches) {
+      wall = batch.wall ?? wall;
+      if (batch.dropped > 0) floodMs = clock.monotonic();
+      for (const line of batch.lines) {
+        const [unit = line.unit] = realNames(snapshot, [line.unit]);
+        const tally = units.includes(unit) ? (tallies.get(unit) ?? begin(unit, [])) : undefined;
+        if (tally !== undefined && line.atMs > tally.untilMs) countLine(tally, line);
+      }
+    }
+    // Each reading differs a little, and would make every answer a new one.
+    if (Math.abs(skewMsOf(wall, snapshot) - skewMs) > 1000) skewMs = skewMsOf(wall, snapshot);
+    const nowMs = clock.now() + skewMs;
+    for (const [unit, tally] of tallies) {
+      const found =
+        tally.past === undefined && mayRepeat(tally, nowMs) && (await readPast(read, unit, nowMs));
+      if (found) begin(unit, found.lines, found.past);
+    }
+    const errors = [...tallies.values()]
+      .flatMap((tally) => repeatingErrors(tally, nowMs).slice(-MAX_ERRORS_PER_UNIT))
+      .map((error) => asWatched(snapshot, { ...error, sinceMs: error.sinceMs - skewMs }));
+    const flood = clock.monotonic() - floodMs < RETRY_MS ? 'lines come too fast to read all' : undefined;
+    const unheard = feed?.state === 'failed' ? feed.detail : (failure?.why ?? flood);
+    return { errors, ...(unheard !== undefined && { unheard }) };
+  };
+};

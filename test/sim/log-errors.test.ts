@@ -1,0 +1,102 @@
+/** Tests the journal as a witness, through the whole program: every unit runs, and every check passes. */
+import { expect, it, onTestFinished } from 'vitest';
+import { HEALTHY, openSimulated, type Simulation, simulate } from './harness/simulated.ts';
+
+const FULL = 'FATAL: sorry, too many clients already';
+const SMALL = { columns: 80, rows: 24 };
+
+/** Lets a service on node02 log so many lines each second. Returns the function that ends this. */
+const logAgainAndAgain = (
+  { world, clock, wires }: Simulation,
+  service: string,
+  message: string,
+  lines = 1,
+) => {
+  const entry = {
+    unit: `${service}.service`,
+    identifier: service,
+    pid: 7,
+    priority: 6,
+    invocation: 'a',
+    message,
+  };
+  const stop = clock.every(1000, () => {
+    wires.runner.sync();
+    for (let at = 0; at < lines; at += 1)
+      world.node('node02')?.manager?.journal.append({ ...entry, from: 'process', atMs: world.nowMs });
+    // The feeds look at the journal only after a change of the world.
+    world.clearFaults();
+    wires.runner.sync();
+  });
+  onTestFinished(stop);
+  return stop;
+};
+
+it('takes the green away while a new error repeats, quotes it, and notifies nobody', async () => {
+  const simulation = await openSimulated({ ...SMALL, config: { notify: { terminal: true } } });
+  const { screen, clock } = simulation;
+  const stop = logAgainAndAgain(simulation, 'flaredb', FULL);
+  const text = await screen.until('FlareDB logs new errors on node02. No cause found.');
+  expect(text).toMatch(/log +flaredb on node02, 60\/min for \d+ s: sorry, too many clients already/u);
+  expect(text).toMatch(/❯.* flaredb +◐ .* errors/u);
+  await clock.advance(40_000);
+  stop();
+  await screen.until(HEALTHY);
+  expect(screen.output()).not.toContain('\u001b]9;');
+});
+
+it('hears it afterwards, names the server before its client and what had just started, and can be acknowledged', async () => {
+  const simulation = simulate();
+  const { run, clock, onNode } = simulation;
+  await clock.advance(60_000);
+  await onNode('node03', 'sudo systemctl restart fiberlb');
+  logAgainAndAgain(simulation, 'chainfire', 'cannot reach iam: connection refused');
+  logAgainAndAgain(simulation, 'iam', FULL);
+  await clock.advance(120_000);
+  const { exitCode, stdout } = await run('status');
+  expect(stdout).toMatch(
+    /log +iam on node02, 60\/min for \d m.*\n +log +chainfire.*\n +before .*fiberlb started on node03/u,
+  );
+  expect(exitCode).toBe(1);
+  const late = await simulation.open([], SMALL);
+  await late.until('log new errors');
+  expect(late.output()).not.toContain('healthy');
+  await late.stop();
+  await run('maintenance', 'add', 'iam@node02', 'chainfire@node02');
+  expect((await run('status')).exitCode).toBe(0);
+});
+
+it('says that a flood is not read in full, and asks the node no more for it', async () => {
+  const simulation = await openSimulated(SMALL);
+  const { screen, clock, wires } = simulation;
+  logAgainAndAgain(simulation, 'iam', 'served a request', 300);
+  await screen.until('Log errors may be missed on node02: lines come too fast');
+  const before = wires.sent.length;
+  await clock.advance(10_000);
+  expect(wires.sent.slice(before).filter(({ line }) => line.includes('journalctl'))).toEqual([]);
+});
+
+it.each([
+  ['refuses', { err: 'No journal files were opened due to insufficient permissions.', code: 1 }],
+  ['shows nothing', { err: '', code: 0 }],
+])('says so if journalctl %s, and calls no sudo', async (_, answer) => {
+  const { run, wires } = simulate();
+  wires.intercept = ({ node, line }) =>
+    node === 'node03' && line.includes('journalctl') ? { ...answer, out: '' } : undefined;
+  expect((await run('status')).stdout).toContain(
+    'Log errors may be missed on node03: no right to read the journal',
+  );
+  expect(wires.sent.filter(({ line }) => line.includes('sudo'))).toEqual([]);
+});
+
+it('quotes an error as a note if the journal has no time before it', async () => {
+  const simulation = simulate();
+  simulation.wires.rewrite = (out, { line }) => (line.includes('--until') ? '' : out);
+  // The demo keeps 300 lines of a unit.
+  logAgainAndAgain(simulation, 'iam', FULL, 10);
+  await simulation.clock.advance(60_000);
+  expect(await simulation.run('status')).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringContaining('iam@node02, no older log to compare · sorry'),
+  });
+});
