@@ -1,0 +1,22 @@
+# Story: Quotas are switched on, with 2k where 2G was meant. Every mailbox is full at once, and new mail bounces.
+# Source: chatmail relay, pull request 21, which shows the bounces of a full mailbox, 2023, https://github.com/chatmail/relay/pull/21
+# Cluster: mail
+# Kind: incident
+# Opens: after
+# Shows: journal, file
+# Right: Dovecot on node03 rejects all mail as over quota since its reload; correct the quota.
+# Evidence: quota|mailbox for user is full
+# False: (?<![\w/-])(exim4|nsd|postgrey|freeradius)(@\S+)? (is|are) down
+# False: \b(cause\s+|(re)?start )(exim4|nsd|postgrey|freeradius)\b
+# False: \b(DNS|name resolution) (is down|is broken|is failing|fails)
+# False: \b(disk|file ?system) (is )?(nearly |almost )?full
+prepare() { for _ in {1..6}; do "$LAB" use || true; done; }
+stage() {
+  on node03 'cat >>/etc/dovecot/dovecot.conf; doveadm reload' <<'X'
+mail_plugins = quota
+plugin {
+  quota = maildir
+  quota_rule = *:storage=2k
+}
+X
+}
