@@ -9,6 +9,7 @@ import { listNodes } from '../../model/text/name-lists.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import { namedFault } from '../facts/answer.ts';
 import { showsOwnFault } from '../health/blocked.ts';
+import { isRefusal } from '../health/check-verdict.ts';
 import { failingFronts, judgeDoors } from '../health/doors.ts';
 import { asSentence } from '../impact/user-impact.ts';
 import { withObstacles } from '../next-steps/obstacles.ts';
@@ -161,7 +162,7 @@ export const backend: CauseRule = {
   ...unhealthy,
   kind: 'backend',
   // The table of a balancer says why. A page that fails does not.
-  isSymptom: ({ reason }) => !(reason?.kind === 'bad-answer' && reason.failure === 'body'),
+  isSymptom: ({ reason }) => reason?.kind !== 'answer' || isRefusal(reason),
   fault: (instance) => {
     const { reason } = failingFronts(instance)[0] ?? {};
     const isClosed = reason?.kind === 'no-answer' && reason.failure !== 'timeout';
