@@ -5,10 +5,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { rolloutName } from '../act/plan/rollout-text.ts';
-import type { Rollouts } from '../act/rollout/run.ts';
 import type { Policy } from '../act/run/policy.ts';
-import type { Runner } from '../act/run/run.ts';
-import type { Shells } from '../act/run/shell.ts';
 import { type AskPassword, createSudoPassword } from '../act/run/sudo-password.ts';
 import { judgeOptionsOf } from '../config/judge-options.ts';
 import type { LoadedConfig } from '../config/load.ts';
@@ -17,11 +14,10 @@ import type { Config } from '../config/types.ts';
 import { stayingNodes } from '../diagnose/facts/fold-facts.ts';
 import { type CancelTimer, type Clock, localZone } from '../lib/clock.ts';
 import { debugNote } from '../lib/debug-channel.ts';
-import type { Action, ActionRequest, Plan } from '../model/action.ts';
+import type { Action } from '../model/action.ts';
 import { actionName } from '../model/actions/action-name.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { LinkState, Observation } from '../model/observation.ts';
-import type { RolloutPlan, RolloutRequest } from '../model/rollout.ts';
 import type { KnownRoutes } from '../observe/checks/routes.ts';
 import { type Network, systemNetwork } from '../observe/network.ts';
 import { createInbox } from '../observe/poll/inbox.ts';
@@ -58,7 +54,10 @@ export type AppOptions = {
   readonly onMoment?: (observations: readonly Observation[], before: AppState, after: AppState) => void;
 };
 
-export type App = {
+/** What the app passes on to its present session. */
+type Acting = Pick<ClusterSession, 'plan' | 'planRollout' | 'runner' | 'rollouts' | 'shells' | 'askAbout'>;
+
+export type App = Acting & {
   readonly store: AppStore;
   /** Undefined when ssh is off in the configuration. */
   readonly links: Links | undefined;
@@ -66,15 +65,8 @@ export type App = {
   readonly knownRoutes: KnownRoutes;
   /** The feed of a node's signals, while they come. */
   readonly signalFeed: ClusterSession['signalFeed'];
-  /** Plans an action from the present state. */
-  readonly plan: (request: ActionRequest) => Plan;
-  /** Undefined when ssh is off. */
-  readonly runner: Runner | undefined;
-  readonly shells: Shells;
-  /** Like `plan`, for one verb over several targets. */
-  readonly planRollout: (request: RolloutRequest) => RolloutPlan;
-  /** Undefined when ssh is off. */
-  readonly rollouts: Rollouts | undefined;
+  /** Runs the collectors of a trigger on one node, for a view. */
+  readonly collect: ClusterSession['collect'];
   /** Hands over the handlers that only a console has. Until then, their effects do nothing. */
   readonly attachConsole: (handlers: EffectHandlers<ConsoleEffectKind>) => void;
   readonly start: () => void;
@@ -92,10 +84,6 @@ export type App = {
   readonly onConfigured: (listener: (config: Config) => void) => () => void;
   /** Starts to look up the results of actions whose end is missing in the audit. They appear in the store as jobs. */
   readonly watchUnresolved: () => void;
-  /** Asks what other consoles do, and whether the units of these plans could start; later plans take it into account. */
-  readonly askAbout: ClusterSession['askAbout'];
-  /** Runs the collectors of a trigger on one node, for a view. */
-  readonly collect: ClusterSession['collect'];
   /**
    * Ends polling and closes every connection, within about a second. Commands on the nodes go on under systemd.
    * Resolves with the actions whose end was not seen.

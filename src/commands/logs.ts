@@ -301,12 +301,7 @@ const search = async (
     isWhole = false;
     complain(context, batch.node, source);
   };
-  const options = {
-    link: (node: NodeName) => links.link(node),
-    sudo: config.ssh.sudo,
-    signal: stopped,
-    found,
-  };
+  const options = { link: links.link, sudo: config.ssh.sudo, signal: stopped, found };
   await searchJournals(parts, { pattern, withinMs, lines, boot, priority }, options);
   if (stopped.aborted) return false;
   const all = merge(batches);

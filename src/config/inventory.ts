@@ -11,6 +11,7 @@ import type { ServiceName, Topology } from '../model/topology.ts';
 import { isNodeName, isUserName } from './scalars.ts';
 import type { NodeEntry } from './schema.ts';
 import { isAddress, suggestName } from './topology/names.ts';
+import { checkAmong } from './topology/references.ts';
 import type { Report } from './topology/source.ts';
 
 type Common = {
@@ -74,13 +75,7 @@ export const buildInventory = (
       report(['nodes', index, 'name'], `"${entry.name}" is no address`, 'add "address:" to this node');
     }
     (entry.services ?? []).forEach((service, at) => {
-      if (!services.includes(service)) {
-        report(
-          ['nodes', index, 'services', at],
-          `there is no service ${service}`,
-          suggestName(service, services),
-        );
-      }
+      checkAmong('service', service, services, ['nodes', index, 'services', at], report);
     });
     for (const text of sameUnits(topology, entry.services ?? services)) {
       report(

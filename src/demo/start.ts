@@ -1,5 +1,5 @@
 /** Starts the demo: a simulated cluster behind real HTTPS, DNS and SSH servers on loopback, and its client files. */
-import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ParsedKey } from 'ssh2';
@@ -24,8 +24,6 @@ export type DemoOptions = {
   readonly scenario: ScenarioName;
   /** World seconds per real second. */
   readonly speed: number;
-  /** Where the files go. If absent, a private directory is created in the system's temporary one. */
-  readonly directory?: string;
   readonly clock: Clock;
   readonly random: () => number;
   readonly topology: Topology;
@@ -65,13 +63,13 @@ const takePorts = async (
   pool: PortPool,
   topology: Topology,
   services: readonly string[],
-): Promise<{ readonly ssh: number; readonly ports: ReadonlyMap<number, number> }> => {
+): Promise<Pick<NodeFiles, 'sshPort' | 'ports'>> => {
   const ports = new Map<number, number>();
   const checks = topology.services
     .filter(({ name }) => services.includes(name))
     .flatMap(({ checks }) => checks);
   for (const { port } of checks) if (!ports.has(port)) ports.set(port, await pool.take());
-  return { ssh: await pool.take(), ports };
+  return { sshPort: await pool.take(), ports };
 };
 
 /** The servers of one node. All ports are closed until `reflect` is called. */
@@ -83,28 +81,19 @@ const buildNode = (
   const { runner, pki, ssh2, clientKey } = context;
   const node = files.name;
   const services = options.topology.services.filter(({ name }) => files.services.includes(name));
+  const portFor = (documented: number): number => files.ports.get(documented) ?? documented;
   const endpoints = services.flatMap(({ name, checks }) => {
     const https = checks.filter(isHttp);
     return [...new Set(https.map((check) => check.port))].map((port) => ({
       service: name,
-      port: files.ports.get(port) ?? port,
+      port: portFor(port),
       specs: https.filter((check) => check.port === port),
     }));
   });
   const dns = services.flatMap(({ name, checks }) =>
-    checks.flatMap((spec) =>
-      spec.kind === 'dns'
-        ? [
-            new DnsServer({
-              runner,
-              node,
-              service: name,
-              spec,
-              port: files.ports.get(spec.port) ?? spec.port,
-            }),
-          ]
-        : [],
-    ),
+    checks
+      .filter((spec) => spec.kind === 'dns')
+      .map((spec) => new DnsServer({ runner, node, service: name, spec, port: portFor(spec.port) })),
   );
   return [
     new HttpsServers({
@@ -126,20 +115,12 @@ const buildNode = (
   ];
 };
 
-/** Creates the directory for the files; `own` says whether the demo may remove it. */
-const prepareDirectory = async (
-  wanted: string | undefined,
-): Promise<{ readonly path: string; readonly own: boolean }> => {
-  if (wanted === undefined) {
-    const parent = tmpdir();
-    // Remove the keys and certificates of demos that were killed: their servers are gone too.
-    for (const path of await abandonedDirectories(parent, DIRECTORY_PREFIX)) {
-      await rm(path, { recursive: true, force: true });
-    }
-    return { path: makeProcessDirectory(parent, DIRECTORY_PREFIX), own: true };
+const prepareDirectory = async (): Promise<string> => {
+  // Remove the keys and certificates of demos that were killed: their servers are gone too.
+  for (const path of await abandonedDirectories(tmpdir(), DIRECTORY_PREFIX)) {
+    await rm(path, { recursive: true, force: true });
   }
-  const made = await mkdir(wanted, { recursive: true, mode: 0o700 });
-  return { path: wanted, own: made !== undefined };
+  return makeProcessDirectory(tmpdir(), DIRECTORY_PREFIX);
 };
 
 /** Starts the servers and writes the files. */
@@ -147,8 +128,7 @@ export const startDemo = async (options: DemoOptions): Promise<Demo> => {
   const { topology, random, clock } = options;
   const names = nodeNames(options.nodes);
   const scenario = buildScenario(options.scenario, topology, names);
-  const { path: directory, own } = await prepareDirectory(options.directory);
-  const written: string[] = [];
+  const directory = await prepareDirectory();
   const parts: Part[] = [];
   let runner: Runner | undefined;
   let pool: PortPool | undefined;
@@ -156,12 +136,10 @@ export const startDemo = async (options: DemoOptions): Promise<Demo> => {
     runner?.stop();
     for (const part of parts) part.close();
     pool?.close();
-    if (own) await rm(directory, { recursive: true, force: true, maxRetries: 3 });
-    else await Promise.all(written.map((file) => rm(file, { force: true })));
+    await rm(directory, { recursive: true, force: true, maxRetries: 3 });
   };
   const write = async (name: string, text: string): Promise<string> => {
     const file = join(directory, name);
-    written.push(file);
     await writeFile(file, text, { mode: 0o600 });
     return file;
   };
@@ -185,14 +163,7 @@ export const startDemo = async (options: DemoOptions): Promise<Demo> => {
       world.nodes().map(async ({ name, services }) => {
         const host = newSshKey(ssh2.utils);
         const taken = await takePorts(ports, topology, services);
-        return {
-          name,
-          services,
-          ports: taken.ports,
-          sshPort: taken.ssh,
-          hostPublicKey: host.publicKey,
-          hostPrivateKey: host.privateKey,
-        };
+        return { name, services, ...taken, hostPublicKey: host.publicKey, hostPrivateKey: host.privateKey };
       }),
     );
     const context = { ssh2, runner, pki, clientKey: parsedKey(ssh2.utils, client.publicKey) };

@@ -92,35 +92,22 @@ const unreadableAdvice = (facts: UnitFacts): string =>
     : `systemctl cannot show it, because a byte of its command line is not UTF-8: ${systemctlText('cat', facts.unit)}`;
 
 /** What does no harm now but will later, the nearest first. */
-export const unitNotes = (facts: UnitFacts): readonly UnitNote[] => [
-  ...(facts.account?.lingers === false
-    ? [
-        {
-          how: 'until-logout' as const,
-          advice:
-            'this console is logged in, which keeps it running; loginctl enable-linger does so for good',
-        },
-      ]
-    : []),
-  ...(isUnreadable(facts) ? [{ how: 'unreadable' as const, advice: unreadableAdvice(facts) }] : []),
-  ...(facts.hasFailedReload === true
-    ? [
-        {
-          how: 'reload-failed' as const,
-          advice:
-            'its reload failed, so it runs with its old configuration: fix the new one before a restart',
-        },
-      ]
-    : []),
-  ...(facts.needsReload === true
-    ? [{ how: 'changed-on-disk' as const, advice: 'its file changed on disk: systemctl daemon-reload' }]
-    : []),
-  ...(isDisabled(facts) && facts.triggers === undefined && facts.manager === undefined
-    ? [
-        {
-          how: 'disabled' as const,
-          advice: `it will not start after a reboot: ${systemctlText('enable', facts.unit)}`,
-        },
-      ]
-    : []),
-];
+export const unitNotes = (facts: UnitFacts): readonly UnitNote[] => {
+  const notes: UnitNote[] = [];
+  const note = (how: UnitNoteKind, advice: string) => notes.push({ how, advice });
+  if (facts.account?.lingers === false)
+    note(
+      'until-logout',
+      'this console is logged in, which keeps it running; loginctl enable-linger does so for good',
+    );
+  if (isUnreadable(facts)) note('unreadable', unreadableAdvice(facts));
+  if (facts.hasFailedReload)
+    note(
+      'reload-failed',
+      'its reload failed, so it runs with its old configuration: fix the new one before a restart',
+    );
+  if (facts.needsReload) note('changed-on-disk', 'its file changed on disk: systemctl daemon-reload');
+  if (isDisabled(facts) && facts.triggers === undefined && facts.manager === undefined)
+    note('disabled', `it will not start after a reboot: ${systemctlText('enable', facts.unit)}`);
+  return notes;
+};

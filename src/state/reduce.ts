@@ -96,117 +96,103 @@ export const NOTICE_MS = 6000;
 
 /** Computes the next state and the requested effects. Pure. */
 export const reduce = (state: AppState, event: AppEvent): Outcome => {
+  if (event.kind === 'command') return pressed(state, (now) => runCommand(now, event.command));
+  if (event.kind === 'chosen') return pressed(state, (now) => runChoice(now, event.choice));
+  return event.kind === 'esc-undone' ? undoEsc(state, event.before) : withoutEffects(apply(state, event));
+};
+
+/** Only keys have effects. */
+type PlainEvent = Exclude<AppEvent, { readonly kind: 'command' | 'chosen' | 'esc-undone' }>;
+
+const apply = (state: AppState, event: PlainEvent): AppState => {
   switch (event.kind) {
-    case 'observed':
-      return withoutEffects(
-        followBoot(
-          steady(
-            state,
-            expireNotice(
-              evaluate({ ...asOf(state, event), facts: observe(state.facts, event.observations) }),
-            ),
-          ),
-        ),
-      );
+    case 'observed': {
+      const judged = evaluate({ ...asOf(state, event), facts: observe(state.facts, event.observations) });
+      return followBoot(steady(state, expireNotice(judged)));
+    }
     case 'tick':
-      return withoutEffects(steady(state, expireNotice(evaluate(asOf(state, event)))));
+      return steady(state, expireNotice(evaluate(asOf(state, event))));
     case 'moment':
-      return withoutEffects(steady(state, atMoment(state, event)));
+      return steady(state, atMoment(state, event));
     case 'later':
-      return withoutEffects(withLater({ ...state, laterActs: event.acts }, event.events));
+      return withLater({ ...state, laterActs: event.acts }, event.events);
     case 'journals':
-      return withoutEffects(steady(state, { ...state, journals: event.events }));
+      return steady(state, { ...state, journals: event.events });
     case 'unit-lists':
-      return withoutEffects(steady(state, { ...state, unitLists: event.lists }));
+      return steady(state, { ...state, unitLists: event.lists });
     case 'now':
-      return withoutEffects({ ...state, now: event.now });
+      return { ...state, now: event.now };
     case 'look-as':
-      return withoutEffects(lookAs(state, event.ui));
+      return lookAs(state, event.ui);
     case 'fleet':
-      return withoutEffects(steady(state, evaluate({ ...state, fleet: event.report })));
+      return steady(state, evaluate({ ...state, fleet: event.report }));
     case 'action':
-      return withoutEffects(withJob(state, event.action));
+      return withJob(state, event.action);
     case 'rollout':
-      return withoutEffects(withRollout(state, event.rollout, ACTIONS_KEPT));
+      return withRollout(state, event.rollout, ACTIONS_KEPT);
     case 'planned-rollout':
     case 'planned':
-      return withoutEffects(
-        state.ui.dialog === undefined ? withUi(state, { dialog: dialogOf(state, event) }) : state,
-      );
+      return state.ui.dialog === undefined ? withUi(state, { dialog: dialogOf(state, event) }) : state;
     case 'replanned':
-      return withoutEffects(withUi(state, { dialog: replanned(state, event) }));
+      return withUi(state, { dialog: replanned(state, event) });
     case 'recent': {
       const { dialog } = state.ui;
       // The confirmation may have been answered or replaced in the meantime.
       const isOpen =
         dialog !== undefined && !isPlain(dialog) && requestName(dialog.plan) === requestName(event.plan);
-      return withoutEffects(
-        isOpen && event.recent.length > 0
-          ? withUi(state, { dialog: { ...dialog, recent: event.recent } })
-          : state,
-      );
+      return isOpen && event.recent.length > 0
+        ? withUi(state, { dialog: { ...dialog, recent: event.recent } })
+        : state;
     }
     case 'logs':
-      return withoutEffects(takeBatches(state, event.update));
+      return takeBatches(state, event.update);
     case 'remote-page':
       // Another page may have been opened in the meantime.
-      return withoutEffects(
-        event.remotePage.request === state.remotePage?.request
-          ? { ...state, remotePage: event.remotePage }
-          : state,
-      );
+      return event.remotePage.request === state.remotePage?.request
+        ? { ...state, remotePage: event.remotePage }
+        : state;
     case 'logs-saved':
-      return withoutEffects(takeSaved(state, event.session, event.words));
+      return takeSaved(state, event.session, event.words);
     case 'configured':
-      return withoutEffects(steady(state, configured(state, event)));
+      return steady(state, configured(state, event));
     case 'config':
-      return withoutEffects({ ...state, config: event.update });
+      return { ...state, config: event.update };
     case 'cut-off':
-      return withoutEffects(event.rollout === state.cutOff ? state : { ...state, cutOff: event.rollout });
+      return event.rollout === state.cutOff ? state : { ...state, cutOff: event.rollout };
     case 'earlier-acts':
-      return withoutEffects(steady(state, { ...state, earlierActs: event.acts }));
+      return steady(state, { ...state, earlierActs: event.acts });
     case 'manual-acts':
-      return withoutEffects(steady(state, { ...state, manualActs: event.acts }));
+      return steady(state, { ...state, manualActs: event.acts });
     case 'earlier':
-      return withoutEffects({ ...state, earlier: event.trouble });
+      return { ...state, earlier: event.trouble };
     case 'notice':
-      return withoutEffects(withNotice(state, event.text, event.tone));
+      return withNotice(state, event.text, event.tone);
     case 'notice-over':
-      return withoutEffects(state.ui.notice === event.notice ? withUi(state, { notice: undefined }) : state);
+      return state.ui.notice === event.notice ? withUi(state, { notice: undefined }) : state;
     case 'returned':
-      return withoutEffects(
-        withUi(state, { away: false, ...(event.isSudden === true ? { ignored: 'all' } : {}) }),
-      );
+      return withUi(state, { away: false, ...(event.isSudden === true ? { ignored: 'all' } : {}) });
     case 'quiet':
-      return withoutEffects(afterQuiet(state));
-    case 'esc-undone':
-      return undoEsc(state, event.before);
+      return afterQuiet(state);
     case 'declined': {
       const closed = withUi(state, { dialog: undefined, ignored: event.ignored, notice: undefined });
-      return withoutEffects(event.notice === undefined ? closed : withNotice(closed, event.notice, 'info'));
+      return event.notice === undefined ? closed : withNotice(closed, event.notice, 'info');
     }
     case 'refused':
-      return withoutEffects(withNotice(keepView(state), event.reason, 'refused'));
+      return withNotice(keepView(state), event.reason, 'refused');
     case 'resized':
-      return withoutEffects(withBodySize(state, event));
+      return withBodySize(state, event);
     case 'measured':
-      return withoutEffects(measured(state, event.lines));
+      return measured(state, event.lines);
     case 'hint':
-      return withoutEffects(withUi(state, { hint: event.isShown }));
+      return withUi(state, { hint: event.isShown });
     case 'text':
-      return withoutEffects(typeText(state, event.text));
+      return typeText(state, event.text);
     case 'palette-at': {
       const { palette } = state.ui;
-      return withoutEffects(
-        palette === undefined
-          ? state
-          : withUi(state, { palette: { ...palette, at: event.id }, notice: undefined }),
-      );
+      return palette === undefined
+        ? state
+        : withUi(state, { palette: { ...palette, at: event.id }, notice: undefined });
     }
-    case 'command':
-      return pressed(state, (now) => runCommand(now, event.command));
-    case 'chosen':
-      return pressed(state, (now) => runChoice(now, event.choice));
     default:
       return event satisfies never;
   }
@@ -228,17 +214,14 @@ const atMoment = (
   state: AppState,
   { moment, isHeld }: Extract<AppEvent, { readonly kind: 'moment' }>,
 ): AppState => {
-  const { facts, cluster, events, nowMs } = moment;
+  const shown = pick(moment, 'facts', 'cluster', 'events', 'nowMs');
   return expireNotice({
     ...state,
     ...pick(moment, 'topology', 'inventory', 'options', 'actions', 'rollouts', 'timeZone'),
-    facts,
-    cluster,
-    events,
-    nowMs,
+    ...shown,
     later: [],
     laterActs: [],
-    held: isHeld ? { facts, cluster, events, nowMs, fleet: undefined } : undefined,
+    held: isHeld ? { ...shown, fleet: undefined } : undefined,
   });
 };
 

@@ -5,26 +5,13 @@ import { emptyFacts } from '../diagnose/facts/fold-facts.ts';
 import { readable } from '../diagnose/facts/readable.ts';
 import { withFleet } from '../diagnose/fleet/headline.ts';
 import { judge } from '../diagnose/judge.ts';
-import type { JudgeOptions } from '../model/cluster.ts';
-import type { Inventory } from '../model/inventory.ts';
 import type { Observation } from '../model/observation.ts';
-import type { TimeZone } from '../model/text/time-zone.ts';
 import { expectedTargets } from '../model/topology/graph.ts';
-import type { Topology } from '../model/topology.ts';
 import type { AppEvent, Effect } from './events.ts';
 import { reduce } from './reduce.ts';
-import { type AppState, frameOf, type Mode } from './state.ts';
+import { type AppState, frameOf } from './state.ts';
 
-type AppInit = {
-  readonly topology: Topology;
-  readonly inventory: Inventory;
-  readonly options: JudgeOptions;
-  readonly mode: Mode;
-  /** Wall time, ms since the epoch. */
-  readonly nowMs: number;
-  /** Minutes east of UTC. */
-  readonly timeZone: TimeZone;
-};
+type AppInit = Pick<AppState, 'topology' | 'inventory' | 'options' | 'mode' | 'nowMs' | 'timeZone'>;
 
 /** No data, nothing selected, every verdict unknown. */
 export const initialState = (init: AppInit): AppState => {

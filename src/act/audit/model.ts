@@ -13,12 +13,17 @@ export type Operator = { readonly name: string; readonly sudoUser?: string; read
 /** The account that the person logged in with, before any sudo. */
 export const personOf = ({ name, sudoUser }: Operator): string => sudoUser ?? name;
 
-type ActionCommon = {
+type RecordCommon = {
   /** The id of the action; its intent and its outcome share it. */
   readonly id: string;
   /** UTC, ISO 8601 with ms. */
   readonly ts: string;
   readonly cluster: string;
+  /** The reason that the operator typed. */
+  readonly reason?: string;
+};
+
+type ActionCommon = RecordCommon & {
   readonly verb: Verb;
   /** The name of the own command that the verb `run` runs. */
   readonly own?: string;
@@ -33,8 +38,6 @@ type ActionCommon = {
   readonly commands: readonly (readonly string[])[];
   readonly commandLines: readonly string[];
   readonly quorum: readonly QuorumForecast[];
-  /** The reason that the operator typed. */
-  readonly reason?: string;
   /** The id of the rollout that this action is a step of; absent for a single action. */
   readonly rollout?: string;
   /** "step 2 of 3". */
@@ -42,10 +45,7 @@ type ActionCommon = {
 };
 
 /** A rollout: one verb over several targets. Each step has its own records. */
-type RolloutCommon = {
-  readonly id: string;
-  readonly ts: string;
-  readonly cluster: string;
+type RolloutCommon = RecordCommon & {
   readonly verb: Verb | 'fix';
   readonly own?: string;
   /** "chainfire on 3 nodes". */
@@ -53,7 +53,6 @@ type RolloutCommon = {
   /** In the planned order. */
   readonly targets: readonly string[];
   readonly batch: number;
-  readonly reason?: string;
 };
 
 export type RolloutRecord =
@@ -70,27 +69,23 @@ export type RolloutRecord =
 /**
  * A shell on a node: who opened it, where, with which command and for how long. What is typed there is not recorded.
  */
-export type ShellRecord = {
-  readonly id: string;
-  readonly ts: string;
-  readonly cluster: string;
+export type ShellRecord = RecordCommon & {
   readonly verb: 'shell';
   readonly target: NodeName;
   readonly node: NodeName;
   /** The command that was started on the operator's own terminal. */
   readonly commands: readonly (readonly string[])[];
-  readonly reason?: string;
 } & (
-  | { readonly phase: 'intent' }
-  | {
-      readonly phase: 'outcome';
-      readonly outcome: 'ended' | 'failed';
-      readonly words: string;
-      /** The exit code of ssh: that of the shell, or 255 when the connection ended. Absent when a signal ended it. */
-      readonly exitCode?: number;
-      readonly durationMs: number;
-    }
-);
+    | { readonly phase: 'intent' }
+    | {
+        readonly phase: 'outcome';
+        readonly outcome: 'ended' | 'failed';
+        readonly words: string;
+        /** The exit code of ssh: that of the shell, or 255 when the connection ended. Absent when a signal ended it. */
+        readonly exitCode?: number;
+        readonly durationMs: number;
+      }
+  );
 
 /** InvocationIDs by unit. */
 type Invocations = Readonly<Record<UnitName, string>>;

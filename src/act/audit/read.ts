@@ -3,6 +3,7 @@
  * sanitised and limited in size.
  */
 import type { NodeName } from '../../model/inventory.ts';
+import { isJsonObject, parseJson } from '../../model/json.ts';
 import { partsOf } from '../../model/resource-ref.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { AuditEnd, AuditEntry, Operator, Writer } from './model.ts';
@@ -12,9 +13,6 @@ type Fields = Readonly<Record<string, unknown>>;
 const MAX_CHARS = 1000;
 const MAX_ITEMS = 1000;
 
-const isFields = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
 const text = (value: unknown): string => (typeof value === 'string' ? sanitiseLine(value, MAX_CHARS) : '');
 const number = (value: unknown): number | undefined =>
   typeof value === 'number' && Number.isFinite(value) ? value : undefined;
@@ -22,13 +20,13 @@ const items = (value: unknown): readonly unknown[] => (Array.isArray(value) ? va
 const texts = (value: unknown): readonly string[] => items(value).map(text);
 const textMap = (value: unknown): ReadonlyMap<string, string> =>
   new Map(
-    Object.entries(isFields(value) ? value : {})
+    Object.entries(isJsonObject(value) ? value : {})
       .slice(0, MAX_ITEMS)
       .map(([key, one]) => [text(key), text(one)]),
   );
 
 const operatorOf = (value: unknown): Operator => {
-  const { name, sudoUser, sshConnection } = isFields(value) ? value : {};
+  const { name, sudoUser, sshConnection } = isJsonObject(value) ? value : {};
   return {
     name: text(name) || '?',
     ...(sudoUser === undefined ? {} : { sudoUser: text(sudoUser) }),
@@ -87,15 +85,11 @@ const entryOf = (fields: Fields, id: string, atMs: number): AuditEntry => {
 type Parsed = { readonly id: string; readonly atMs: number; readonly fields: Fields };
 
 const parse = (line: string): Parsed | undefined => {
-  try {
-    const fields: unknown = JSON.parse(line);
-    if (!isFields(fields)) return undefined;
-    const id = text(fields.id);
-    const atMs = typeof fields.ts === 'string' ? Date.parse(fields.ts) : Number.NaN;
-    return id === '' || Number.isNaN(atMs) ? undefined : { id, atMs, fields };
-  } catch {
-    return undefined;
-  }
+  const fields = parseJson(line);
+  if (!isJsonObject(fields)) return undefined;
+  const id = text(fields.id);
+  const atMs = typeof fields.ts === 'string' ? Date.parse(fields.ts) : Number.NaN;
+  return id === '' || Number.isNaN(atMs) ? undefined : { id, atMs, fields };
 };
 
 /**

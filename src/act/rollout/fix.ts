@@ -92,7 +92,7 @@ const planFix = (input: Planning): RolloutPlan => {
     leftOut,
     quorum: worstOf(plans, plans, true),
     users: [...new Set(plans.flatMap(({ users }) => users))],
-    gateMs: gateMsOf(plans, input),
+    gateMs: gateMsOf(plans),
     expectedMs: stages.reduce((sum, stage) => sum + stageMs(stage), 0),
     refusals: [
       ...(plans.length === 0

@@ -17,8 +17,6 @@ import { inOrder, orderSummary, roleOf } from './order.ts';
 export type Planning = Omit<PlanInput, 'verb' | 'target'> & {
   /** Unfinished rollouts; none by default. */
   readonly rollouts?: readonly Rollout[];
-  /** Shortest timeout for the health gate between batches, default 2 min. */
-  readonly minGateMs?: number;
 };
 
 export type RolloutInput = RolloutRequest & Planning;
@@ -28,8 +26,8 @@ export const TARGETS_MAX = 100;
 const MIN_GATE_MS = 120_000;
 const GATE_FACTOR = 3;
 
-export const gateMsOf = (plans: readonly Plan[], { minGateMs = MIN_GATE_MS }: Planning): number =>
-  Math.max(minGateMs, ...plans.map(({ expectedMs }) => GATE_FACTOR * expectedMs));
+export const gateMsOf = (plans: readonly Plan[]): number =>
+  Math.max(MIN_GATE_MS, ...plans.map(({ expectedMs }) => GATE_FACTOR * expectedMs));
 
 /** Presents a planned action as running, to plan the next one beside it. */
 const pseudoAction = (plan: Plan): Action => ({
@@ -90,7 +88,7 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
     leftOut: [],
     quorum: [],
     users: [],
-    gateMs: gateMsOf([], input),
+    gateMs: gateMsOf([]),
     expectedMs: 0,
     why: '',
   };
@@ -155,7 +153,7 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
     why: interrupts ? orderSummary(steps.map(({ role }) => role)) : '',
     quorum: worstOf(plans, kept, interrupts),
     users: [...new Set((gated ? plans : plans.slice(-1)).flatMap(({ users }) => users))],
-    gateMs: gateMsOf(plans, input),
+    gateMs: gateMsOf(plans),
     expectedMs: durations
       .filter((_, index) => index % size === 0)
       .reduce((sum, _, index) => sum + Math.max(...durations.slice(index * size, (index + 1) * size)), 0),

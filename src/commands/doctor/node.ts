@@ -119,15 +119,10 @@ const BRIDGE = 'systemd-stdio-bridge';
 /** Opens the node's system bus as the console does, and waits until systemd has agreed to send its signals. */
 const signalsFinding = async ({ link, clock, signal }: NodeSnapshot): Promise<Finding> => {
   const startedMs = clock.monotonic();
+  const tookMs = (): number => clock.monotonic() - startedMs;
   const missing = `install ${BRIDGE} (it comes with systemd); until then changes are found by polling`;
   const trouble = (detail: string, remedy: string): Finding =>
-    bad(
-      'warning',
-      'signals',
-      sanitiseLine(detail, 200),
-      sanitiseLine(remedy, 200),
-      clock.monotonic() - startedMs,
-    );
+    bad('warning', 'signals', sanitiseLine(detail, 200), sanitiseLine(remedy, 200), tookMs());
   const opened = await link.open([BRIDGE]);
   if (!opened.ok) return trouble(opened.failure.detail, opened.failure.remedy);
   const { command } = opened;
@@ -135,7 +130,7 @@ const signalsFinding = async ({ link, clock, signal }: NodeSnapshot): Promise<Fi
   const live = new Promise<Finding>((resolve) => {
     const client = new BusClient({
       write: (bytes) => command.stdin.write(bytes),
-      onLive: () => resolve(ok('signals', `${BRIDGE} sends them`, clock.monotonic() - startedMs)),
+      onLive: () => resolve(ok('signals', `${BRIDGE} sends them`, tookMs())),
       onSignal: () => {},
     });
     command.stdout.on('data', (chunk: Buffer) => {
@@ -168,19 +163,11 @@ export const nodeFindings = async (look: NodeSnapshot): Promise<readonly Finding
     { also },
   );
   const seen = await nodeCollector.snapshot({ signal, timeoutMs: config.ssh.connectTimeoutMs + ASK_MS });
+  const ms = clock.monotonic() - startedMs;
   if (!seen.ok) {
     const { kind, detail, remedy } = seen.failure;
-    return [
-      bad(
-        'failed',
-        kind === 'no-commands' ? 'commands' : 'systemd',
-        detail,
-        remedy,
-        clock.monotonic() - startedMs,
-      ),
-    ];
+    return [bad('failed', kind === 'no-commands' ? 'commands' : 'systemd', detail, remedy, ms)];
   }
-  const systemd = systemdFinding(seen.snapshot, clock.monotonic() - startedMs);
   let facts = emptyFacts([], [node], clock.now());
   const tookMs = new Map<string, number>();
   for (const { name, ask } of nodeCollector.collectors.filter((one) => !isAboutFault(one))) {
@@ -190,7 +177,7 @@ export const nodeFindings = async (look: NodeSnapshot): Promise<readonly Finding
     if (answer !== undefined && answer.kind !== 'view') facts = observe(facts, [answer]);
   }
   return [
-    systemd,
+    systemdFinding(seen.snapshot, ms),
     ...unitFindings(node, config.ssh.sudo, seen.snapshot.units),
     ...driftFindings(look, facts),
     await clockFinding(look),

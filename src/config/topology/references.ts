@@ -65,6 +65,17 @@ const checkUniqueKey = <Key extends string>(
   checkUnique(what, names, (index) => [...path, index, key], report);
 };
 
+/** Reports a name that is none of the known ones, and suggests one of them. */
+export const checkAmong = (
+  what: string,
+  name: string,
+  known: readonly string[],
+  at: Path,
+  report: Report,
+): void => {
+  if (!known.includes(name)) report(at, `there is no ${what} ${name}`, suggestName(name, known));
+};
+
 const checkNames = (topology: Topology, report: Report): void => {
   const { levels, capabilities, bootTargets } = topology;
   checkUniqueKey('level', levels, 'number', ['levels'], report);
@@ -107,9 +118,7 @@ const checkServices = (topology: Topology, report: Report): void => {
   const names = topology.services.map((service) => service.name);
   const levels = topology.levels.map((level) => level.number);
   const capabilities = topology.capabilities.map((capability) => capability.id);
-  const known = (name: string, path: Path): void => {
-    if (!names.includes(name)) report(path, `there is no service ${name}`, suggestName(name, names));
-  };
+  const known = (name: string, path: Path): void => checkAmong('service', name, names, path, report);
 
   topology.services.forEach((service, index) => {
     const at = (...rest: Path): Path => ['services', index, ...rest];
@@ -127,18 +136,10 @@ const checkServices = (topology: Topology, report: Report): void => {
     for (const name of service.mayNeed ?? []) known(name, at('needs'));
     if (service.startAfter !== undefined) known(service.startAfter, at('startAfter'));
     if (service.backend !== undefined) known(service.backend.service, at('backend', 'service'));
-    for (const [key, rows] of [
-      ['impact', service.impact],
-      ['mitigations', service.mitigations],
-    ] as const) {
-      rows.forEach((row, rowIndex) => {
+    for (const key of ['impact', 'mitigations'] as const) {
+      service[key].forEach((row, rowIndex) => {
         row.capabilities?.forEach((id, idIndex) => {
-          if (capabilities.includes(id)) return;
-          report(
-            at(key, rowIndex, 'capabilities', idIndex),
-            `there is no capability ${id}`,
-            suggestName(id, capabilities),
-          );
+          checkAmong('capability', id, capabilities, at(key, rowIndex, 'capabilities', idIndex), report);
         });
       });
     }
@@ -335,9 +336,7 @@ const checkFlow = (topology: Topology, report: Report): void => {
   const known = [...[...topology.services, ...(topology.outside ?? [])].map(({ name }) => name), 'client'];
   topology.flow.forEach((hop, index) => {
     for (const end of ['from', 'to'] as const) {
-      if (!known.includes(hop[end])) {
-        report(['flow', index, end], `there is no service ${hop[end]}`, suggestName(hop[end], known));
-      }
+      checkAmong('service', hop[end], known, ['flow', index, end], report);
     }
   });
 };

@@ -24,10 +24,6 @@ export class Gate {
     this.#onConnection = onConnection;
   }
 
-  get mode(): GateMode {
-    return this.#mode;
-  }
-
   /** Resolves when the last change of mode has taken effect. */
   async settled(): Promise<void> {
     await this.#listening;

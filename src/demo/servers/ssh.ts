@@ -54,6 +54,11 @@ export type SshOptions = {
 /** A client with the key may log in under any such name; any other name becomes `ops`. */
 const ACCOUNT = /^[a-z_][a-z0-9_-]{0,31}$/u;
 
+const exit = (channel: ServerChannel, code: number): void => {
+  channel.exit(code);
+  channel.end();
+};
+
 export class SshNode {
   readonly #options: SshOptions;
   readonly #gate: Gate;
@@ -141,18 +146,14 @@ export class SshNode {
       return;
     }
     const run = new ScriptRun(command, () => this.#shell(user));
-    const stop = this.#follow(channel, run, pty, (code) => {
-      channel.exit(code);
-      channel.end();
-    });
+    const stop = this.#follow(channel, run, pty, (code) => exit(channel, code));
     channel.on('close', stop);
     channel.on('error', stop);
     // With a pty Ctrl-C arrives as a byte; without one the client closes the channel.
     channel.on('data', (data: Buffer) => {
       if (!pty || !data.includes(3)) return;
       stop();
-      channel.exit(130);
-      channel.end();
+      exit(channel, 130);
     });
   }
 
@@ -174,8 +175,7 @@ export class SshNode {
         });
       } else {
         stop = undefined;
-        if (hasEnded) channel.exit(0);
-        if (hasEnded) channel.end();
+        if (hasEnded) exit(channel, 0);
       }
     };
     channel.on('data', (data: Buffer) => {
@@ -196,10 +196,7 @@ export class SshNode {
     const bridge = new Bridge({
       shell: () => this.#shell(user),
       write: (bytes) => channel.write(bytes),
-      end: (code) => {
-        channel.exit(code);
-        channel.end();
-      },
+      end: (code) => exit(channel, code),
     });
     const unsubscribe = this.#options.runner.subscribe(() => bridge.check());
     channel.on('data', (bytes: Buffer) => bridge.feed(bytes));
@@ -253,10 +250,7 @@ export class SshNode {
         const run = new ScriptRun(line, () => this.#shell(user));
         return this.#follow(channel, run, pty, (code) => ended(code, run.exited));
       },
-      end: (code) => {
-        channel.exit(code);
-        channel.end();
-      },
+      end: (code) => exit(channel, code),
     });
     channel.on('data', (data: Buffer) => terminal.feed(data.toString('utf8')));
     channel.on('end', () => terminal.endOfInput());

@@ -4,15 +4,7 @@ import { type Kept, sieveOf } from './journal-sieve.ts';
 import { type OptionSpec, readOptions } from './options.ts';
 import { done, failed, loadedUnits, monotonicMs, type Reply, type Shell, unitName } from './reply.ts';
 
-const FORMATS = [
-  'short',
-  'short-iso',
-  'short-iso-precise',
-  'short-precise',
-  'short-monotonic',
-  'json',
-  'cat',
-] as const;
+const FORMATS = ['short', 'short-iso', 'json', 'cat'] as const;
 export type JournalFormat = (typeof FORMATS)[number];
 
 const SPEC: OptionSpec = {
@@ -20,19 +12,14 @@ const SPEC: OptionSpec = {
     follow: 'follow',
     f: 'follow',
     'no-pager': 'ignored',
-    'no-hostname': 'ignored',
     quiet: 'quiet',
     q: 'quiet',
-    catalog: 'ignored',
     x: 'ignored',
-    'pager-end': 'ignored',
     e: 'ignored',
-    'no-tail': 'no-tail',
     reverse: 'reverse',
     r: 'reverse',
     all: 'ignored',
     a: 'ignored',
-    utc: 'ignored',
   },
   values: {
     unit: 'unit',
@@ -55,11 +42,9 @@ const SPEC: OptionSpec = {
   optional: { boot: 'boot', b: 'boot' },
 };
 
-const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
-
 const shortDate = (wallMs: number): string => {
-  const date = new Date(wallMs);
-  return `${MONTHS[date.getUTCMonth()] ?? ''} ${String(date.getUTCDate()).padStart(2, '0')} ${date.toISOString().slice(11, 19)}`;
+  const [, day, month, , time] = new Date(wallMs).toUTCString().split(' ');
+  return `${month} ${day} ${time}`;
 };
 
 const micros = (ms: number): string => String(Math.round(ms * 1000));
@@ -94,40 +79,16 @@ const jsonFields = (shell: Shell, { entry, manager }: Kept): Readonly<Record<str
   }
   return {
     ...common,
-    ...{
-      _TRANSPORT: 'journal',
-      _SYSTEMD_UNIT: 'init.scope',
-      UNIT: entry.unit,
-      INVOCATION_ID: entry.invocation,
-    },
+    _TRANSPORT: 'journal',
+    _SYSTEMD_UNIT: 'init.scope',
+    UNIT: entry.unit,
+    INVOCATION_ID: entry.invocation,
     ...(entry.job === undefined ? {} : { JOB_ID: String(entry.job.id), JOB_TYPE: entry.job.type }),
     ...(entry.job?.result === undefined ? {} : { JOB_RESULT: entry.job.result }),
   };
 };
 
-const when = (shell: Shell, { entry, manager }: Kept, format: JournalFormat): string => {
-  const wallMs = shell.wallMs(entry.atMs);
-  const iso = new Date(wallMs).toISOString();
-  switch (format) {
-    case 'short':
-      return shortDate(wallMs);
-    case 'short-precise':
-      return `${shortDate(wallMs)}${iso.slice(19, 23)}000`;
-    case 'short-iso':
-      return `${iso.slice(0, 19)}+0000`;
-    case 'short-iso-precise':
-      return `${iso.slice(0, 23)}000+0000`;
-    case 'short-monotonic':
-      return `[${(monotonicMs(manager, entry.atMs) / 1000).toFixed(6).padStart(12)}]`;
-    case 'json':
-    case 'cat':
-      return '';
-    default: {
-      const never: never = format;
-      return never;
-    }
-  }
-};
+const isoDate = (wallMs: number): string => `${new Date(wallMs).toISOString().slice(0, 19)}+0000`;
 
 /** One journal entry as a line, without the line feed. */
 export const journalLine = (
@@ -139,7 +100,8 @@ export const journalLine = (
   const { entry } = kept;
   if (format === 'cat') return entry.message;
   if (format !== 'json') {
-    return `${when(shell, kept, format)} ${shell.node} ${entry.identifier}[${entry.pid}]: ${entry.message}`;
+    const date = format === 'short' ? shortDate : isoDate;
+    return `${date(shell.wallMs(entry.atMs))} ${shell.node} ${entry.identifier}[${entry.pid}]: ${entry.message}`;
   }
   const all = jsonFields(shell, kept);
   if (fields === undefined) return JSON.stringify(all);

@@ -5,84 +5,39 @@ import { formatAge } from '../../model/text/durations.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Unit } from '../sim/unit-state.ts';
 import { journalLine } from './journalctl.ts';
-import { failed, type Reply, type Shell, systemdDate } from './reply.ts';
+import type { Options } from './options.ts';
+import { done, failed, type Reply, type Shell, systemdDate } from './reply.ts';
+
+const table = (rows: readonly (readonly string[])[]): string =>
+  alignColumns(rows, ' ')
+    .map((line) => `${line}\n`)
+    .join('');
 
 export const listJobs = (shell: Shell, noLegend: boolean): string => {
-  const jobs = shell.manager.jobs();
-  if (jobs.length === 0) return noLegend ? '' : 'No jobs running.\n';
-  const rows = jobs.map((job) => [String(job.id), job.unit, job.type, job.state]);
-  if (noLegend)
-    return alignColumns(rows, ' ')
-      .map((line) => `${line}\n`)
-      .join('');
-  const lines = alignColumns([['JOB', 'UNIT', 'TYPE', 'STATE'], ...rows], ' ');
-  return `${lines.join('\n')}\n\n${jobs.length} jobs listed.\n`;
+  const rows = shell.manager.jobs().map((job) => [String(job.id), job.unit, job.type, job.state]);
+  if (noLegend) return table(rows);
+  if (rows.length === 0) return 'No jobs running.\n';
+  return `${table([['JOB', 'UNIT', 'TYPE', 'STATE'], ...rows])}\n${rows.length} jobs listed.\n`;
 };
 
-export type UnitListing = {
-  readonly names: readonly UnitName[];
-  readonly states: readonly string[];
-  readonly types: readonly string[];
-  readonly json: boolean;
-  readonly legend: boolean;
-  readonly all: boolean;
+/** An empty filter lets everything pass. */
+const passes = (filter: readonly string[], ...values: string[]): boolean =>
+  filter.length === 0 || values.some((value) => filter.includes(value));
+
+export const listUnits = ({ manager }: Shell, names: readonly UnitName[], options: Options): string => {
+  const states = options.has('failed') ? ['failed'] : (options.get('state') ?? []);
+  const types = options.get('type') ?? [];
+  const listsIdle = options.has('all') || states.length > 0;
+  const rows = manager.units().flatMap(({ definition: { name, kind, description }, active, sub }) => {
+    if (!listsIdle && active === 'inactive' && manager.job(name) === undefined) return [];
+    if (!passes(names, name) || !passes(types, kind) || !passes(states, active, sub)) return [];
+    return [[`${active === 'failed' ? '●' : ' '} ${name}`, 'loaded', active, sub, description]];
+  });
+  if (options.has('no-legend')) return table(rows);
+  return `${table([['  UNIT', 'LOAD', 'ACTIVE', 'SUB', 'DESCRIPTION'], ...rows])}${rows.length} loaded units listed.\n`;
 };
 
-export const listUnits = (shell: Shell, listing: UnitListing): string => {
-  const units = shell.manager
-    .units()
-    .filter((unit) => listing.names.length === 0 || listing.names.includes(unit.definition.name))
-    .filter((unit) => listing.types.length === 0 || listing.types.includes(unit.definition.kind))
-    .filter(
-      (unit) =>
-        listing.states.length === 0 ||
-        listing.states.some((state) => state === unit.active || state === unit.sub),
-    )
-    .filter(
-      (unit) =>
-        listing.all ||
-        listing.states.length > 0 ||
-        unit.active !== 'inactive' ||
-        shell.manager.job(unit.definition.name) !== undefined,
-    );
-  if (listing.json) {
-    const rows = units.map((unit) => ({
-      unit: unit.definition.name,
-      load: 'loaded',
-      active: unit.active,
-      sub: unit.sub,
-      description: unit.definition.description,
-    }));
-    return `${JSON.stringify(rows)}\n`;
-  }
-  const rows = units.map((unit) => [
-    `${unit.active === 'failed' ? '●' : ' '} ${unit.definition.name}`,
-    ...['loaded', unit.active, unit.sub, unit.definition.description],
-  ]);
-  if (!listing.legend)
-    return alignColumns(rows, ' ')
-      .map((line) => `${line}\n`)
-      .join('');
-  const lines = alignColumns([['  UNIT', 'LOAD', 'ACTIVE', 'SUB', 'DESCRIPTION'], ...rows], ' ');
-  return `${lines.join('\n')}\n${units.length} loaded units listed.\n`;
-};
-
-const glyph = (unit: Readonly<Unit>): string => {
-  switch (unit.active) {
-    case 'active':
-    case 'activating':
-    case 'deactivating':
-      return '●';
-    case 'failed':
-      return '×';
-    case 'inactive':
-      return '○';
-    default: {
-      const never: never = unit.active;
-      return never;
-    }
-  }
-};
+const GLYPHS = { active: '●', activating: '●', deactivating: '●', failed: '×', inactive: '○' };
 
 const oneStatus = (shell: Shell, unit: Readonly<Unit>, lines: number): string => {
   const { name, description, kind } = unit.definition;
@@ -93,7 +48,7 @@ const oneStatus = (shell: Shell, unit: Readonly<Unit>, lines: number): string =>
       ? ''
       : ` since ${systemdDate(shell.wallMs(since))}; ${formatAge(shell.world.nowMs - since)} ago`;
   const about = [
-    `${glyph(unit)} ${name} - ${description}`,
+    `${GLYPHS[unit.active]} ${name} - ${description}`,
     `     Loaded: loaded (/etc/systemd/system/${name}; ${kind === 'target' ? 'static' : 'enabled; preset: enabled'})`,
     `     Active: ${unit.active} (${unit.sub})${result}${when}`,
   ];
@@ -114,9 +69,7 @@ export const statusText = (shell: Shell, names: readonly UnitName[], lines: numb
   if (names.length === 0) {
     const { jobs } = shell.manager.counts;
     const broken = shell.manager.units().filter((unit) => unit.active === 'failed').length;
-    return failed(
-      '',
-      0,
+    return done(
       `● ${shell.node}\n    State: ${shell.manager.systemState}\n     Jobs: ${jobs} queued\n   Failed: ${broken} units\n`,
     );
   }

@@ -14,12 +14,11 @@ export type OptionSpec = {
 
 const NUMBER = /^[+-]?\d+$/u;
 
+/** All values of each option that was given, by its canonical name. */
+export type Options = ReadonlyMap<string, readonly string[]>;
+
 export type ReadOptions =
-  | {
-      readonly ok: true;
-      readonly options: ReadonlyMap<string, readonly string[]>;
-      readonly rest: readonly string[];
-    }
+  | { readonly ok: true; readonly options: Options; readonly rest: readonly string[] }
   /** The message names the option as systemd does: `unrecognized option '--x'`. */
   | { readonly ok: false; readonly message: string };
 

@@ -36,12 +36,10 @@ export const unitName = (word: string): UnitName =>
 /** The node's monotonic clock at a world time, ms. The kernel took 1.8 s before systemd began. */
 export const monotonicMs = (manager: Manager, worldMs: number): number => worldMs - manager.bootAtMs + 1800;
 
-const DAYS = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
-
 /** `Mon 2026-11-23 09:38:37 UTC`. */
 export const systemdDate = (wallMs: number): string => {
   const iso = new Date(wallMs).toISOString();
-  return `${DAYS[new Date(wallMs).getUTCDay()] ?? ''} ${iso.slice(0, 10)} ${iso.slice(11, 19)} UTC`;
+  return `${new Date(wallMs).toUTCString().slice(0, 3)} ${iso.slice(0, 10)} ${iso.slice(11, 19)} UTC`;
 };
 
 /** The names, with the loaded instances in the place of a pattern such as `worker@*.service`. */

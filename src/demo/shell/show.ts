@@ -2,7 +2,6 @@
 import type { UnitName } from '../../model/topology.ts';
 import type { Unit } from '../sim/unit-state.ts';
 import { canReload, START_LIMIT_BURST, START_LIMIT_INTERVAL_MS } from '../sim/unit-state.ts';
-import { MULTI_USER } from '../sim/units.ts';
 import { unitCpuMs, unitMemoryAt } from '../sim/usage.ts';
 import { monotonicMs, type Shell, systemdDate } from './reply.ts';
 
@@ -22,13 +21,12 @@ const span = (ms: number | undefined): string => {
 
 const yes = (value: boolean): string => (value ? 'yes' : 'no');
 
-export const unitFileState = ({ definition, isEnabled }: Readonly<Unit>): string =>
+const unitFileState = ({ definition, isEnabled }: Readonly<Unit>): string =>
   definition.kind === 'target' ? 'static' : isEnabled ? 'enabled' : 'disabled';
 
 const serviceProperties = (unit: Readonly<Unit>): readonly Property[] => [
   ['Type', unit.definition.type ?? ''],
   ['Restart', unit.definition.restartSecMs === undefined ? 'no' : 'on-failure'],
-  ['NotifyAccess', unit.definition.type === 'notify' ? 'main' : 'none'],
   ['RestartUSec', span(unit.definition.restartSecMs ?? 100)],
   ['TimeoutStartUSec', span(unit.definition.timeoutStartMs)],
   ['TimeoutStopUSec', span(90_000)],
@@ -153,19 +151,15 @@ export const managerProperties = (shell: Shell): readonly Property[] => {
   const micros = (worldMs: number): string => String(Math.round(monotonicMs(manager, worldMs) * 1000));
   return [
     ['Version', SYSTEMD_VERSION],
-    ['Virtualization', 'none'],
-    ['Tainted', ''],
     ['UserspaceTimestamp', systemdDate(shell.wallMs(manager.bootAtMs))],
     ['UserspaceTimestampMonotonic', micros(manager.bootAtMs)],
     ['FinishTimestamp', finishedMs === undefined ? '' : systemdDate(shell.wallMs(finishedMs))],
     ['FinishTimestampMonotonic', finishedMs === undefined ? '0' : micros(finishedMs)],
-    ['NNames', String(manager.units().length)],
     ['NFailedUnits', String(manager.units().filter((unit) => unit.active === 'failed').length)],
     ['NJobs', String(jobs)],
     ['NInstalledJobs', String(installed)],
     ['NFailedJobs', String(failedJobs)],
     ['Progress', String(Number(manager.progress.toFixed(6)))],
-    ['DefaultTarget', MULTI_USER],
     ['SystemState', manager.systemState],
   ];
 };

@@ -3,15 +3,9 @@ import type { UnitName } from '../../model/topology.ts';
 import type { JobResult, JobType } from '../sim/jobs.ts';
 import { canReload, signalNumber } from '../sim/unit-state.ts';
 import { listJobs, listUnits, statusText } from './listings.ts';
-import { type OptionSpec, readOptions } from './options.ts';
+import { type OptionSpec, type Options, readOptions } from './options.ts';
 import { done, failed, isRoot, loadedUnits, type Reply, refusalFor, type Shell, unitName } from './reply.ts';
-import {
-  managerProperties,
-  printProperties,
-  SYSTEMD_VERSION,
-  unitFileState,
-  unitProperties,
-} from './show.ts';
+import { managerProperties, printProperties, SYSTEMD_VERSION, unitProperties } from './show.ts';
 
 const SPEC: OptionSpec = {
   flags: {
@@ -35,8 +29,6 @@ const SPEC: OptionSpec = {
     property: 'property',
     p: 'property',
     P: 'property-value',
-    output: 'output',
-    o: 'output',
     lines: 'lines',
     n: 'lines',
     signal: 'signal',
@@ -46,8 +38,6 @@ const SPEC: OptionSpec = {
     state: 'state',
   },
 };
-
-type Options = ReadonlyMap<string, readonly string[]>;
 
 /** systemd's message for a job that did not succeed; the result of the unit gives the reason. */
 const jobFailure = (shell: Shell, unit: UnitName, result: JobResult): string => {
@@ -100,14 +90,14 @@ const changeUnits = (shell: Shell, type: JobType, units: readonly UnitName[], op
   };
 };
 
+/** Succeeds if there are no errors. */
+const endWith = (errors: readonly string[]): Reply => failed(errors.join(''), errors.length > 0 ? 1 : 0);
+
 const resetFailed = (shell: Shell, units: readonly UnitName[]): Reply => {
   const all = units.length > 0 ? units : shell.manager.units().map((unit) => unit.definition.name);
   const missing = all.filter((unit) => !shell.world.resetFailed(shell.node, unit));
-  return failed(
-    missing
-      .map((unit) => `Failed to reset failed state of unit ${unit}: Unit ${unit} not loaded.\n`)
-      .join(''),
-    missing.length > 0 ? 1 : 0,
+  return endWith(
+    missing.map((unit) => `Failed to reset failed state of unit ${unit}: Unit ${unit} not loaded.\n`),
   );
 };
 
@@ -116,8 +106,7 @@ const cancelJobs = (shell: Shell, ids: readonly string[]): Reply => {
   const odd = all.find((id) => !/^\d+$/u.test(id));
   if (odd !== undefined) return failed(`Failed to parse job id "${odd}": Invalid argument\n`, 1);
   const missing = all.filter((id) => !shell.manager.cancel(Number(id), shell.world.nowMs));
-  const errors = missing.map((id) => `Failed to cancel job ${id}: Job ${id} does not exist.\n`);
-  return failed(errors.join(''), missing.length > 0 ? 1 : 0);
+  return endWith(missing.map((id) => `Failed to cancel job ${id}: Job ${id} does not exist.\n`));
 };
 
 const daemonReload = (shell: Shell): Reply => {
@@ -150,10 +139,7 @@ const kill = (shell: Shell, units: readonly UnitName[], options: Options): Reply
   const signal = signalNumber(wanted);
   if (signal === undefined) return failed(`Failed to parse signal string ${wanted}.\n`, 1);
   const missing = units.filter((unit) => shell.world.kill(shell.node, unit, signal) === 'not-found');
-  return failed(
-    missing.map((unit) => `Failed to kill unit ${unit}: Unit ${unit} not loaded.\n`).join(''),
-    missing.length > 0 ? 1 : 0,
-  );
+  return endWith(missing.map((unit) => `Failed to kill unit ${unit}: Unit ${unit} not loaded.\n`));
 };
 
 /** `*.service` stands for every loaded unit of that type; without `--all`, for those that are active. */
@@ -205,17 +191,6 @@ const catUnits = (shell: Shell, units: readonly UnitName[]): Reply => {
   );
 };
 
-const isEnabled = (shell: Shell, units: readonly UnitName[]): Reply => {
-  let out = '';
-  let err = '';
-  for (const name of units) {
-    const unit = shell.manager.unit(name);
-    if (unit === undefined) err += `Failed to get unit file state for ${name}: No such file or directory\n`;
-    else out += `${unitFileState(unit)}\n`;
-  }
-  return failed(err, out === '' ? 1 : 0, out);
-};
-
 const isSystemRunning = (shell: Shell): Reply => {
   const state = shell.manager.systemState;
   return done(`${state}\n`, state === 'running' ? 0 : 1);
@@ -244,23 +219,16 @@ const TOO_FEW = 'Too few arguments.\n';
  * systemd 252.
  */
 const refusedOf = (shell: Shell, verb: string, units: readonly UnitName[]): Reply | undefined => {
+  const onEach = (what: string): readonly string[] => units.map((unit) => `${what} ${unit}`);
   switch (verb) {
     case 'start':
     case 'stop':
     case 'restart':
     case 'reload':
     case 'isolate':
-      return refusalFor(
-        shell,
-        units.map((unit) => `${verb} ${unit}`),
-        4,
-      );
+      return refusalFor(shell, onEach(verb), 4);
     case 'reset-failed':
-      return refusalFor(
-        shell,
-        units.map((unit) => `reset failed state of unit ${unit}`),
-        1,
-      );
+      return refusalFor(shell, onEach('reset failed state of unit'), 1);
     case 'cancel':
       return refusalFor(shell, ['cancel job'], 1);
     case 'enable':
@@ -268,11 +236,7 @@ const refusedOf = (shell: Shell, verb: string, units: readonly UnitName[]): Repl
     case 'freeze':
     case 'thaw':
     case 'kill':
-      return refusalFor(
-        shell,
-        units.map((unit) => `${verb} unit ${unit}`),
-        1,
-      );
+      return refusalFor(shell, onEach(`${verb} unit`), 1);
     case 'daemon-reload':
       return refusalFor(shell, ['reload daemon'], 1);
     default:
@@ -327,23 +291,12 @@ export const systemctl = (shell: Shell, args: readonly string[]): Reply => {
       return isState(shell, units, options, 'active');
     case 'is-failed':
       return isState(shell, units, options, 'failed');
-    case 'is-enabled':
-      return isEnabled(shell, units);
     case 'is-system-running':
       return isSystemRunning(shell);
     case 'list-jobs':
       return done(listJobs(shell, options.has('no-legend')));
     case 'list-units':
-      return done(
-        listUnits(shell, {
-          names: loadedUnits(shell, units),
-          states: options.has('failed') ? ['failed'] : (options.get('state') ?? []),
-          types: options.get('type') ?? [],
-          json: options.get('output')?.some((format) => format.startsWith('json')) === true,
-          legend: !options.has('no-legend'),
-          all: options.has('all'),
-        }),
-      );
+      return done(listUnits(shell, loadedUnits(shell, units), options));
     case 'list-dependencies':
       return listDependencies(shell, units, options);
     default:

@@ -82,10 +82,8 @@ export class JobQueue {
     this.#note({ id: this.#lastId, unit });
   }
 
-  begin(job: Job): Job {
-    const running: Job = { ...job, state: 'running' };
-    this.#jobs.set(job.unit, running);
-    return running;
+  begin(job: Job): void {
+    this.#jobs.set(job.unit, { ...job, state: 'running' });
   }
 
   /** After the stop half of a restart, puts its start half back into the queue. */

@@ -3,7 +3,7 @@ import type { UnitName } from '../../model/topology.ts';
 import { type JobEvent, JobQueue } from './job-queue.ts';
 import { type Job, type JobResult, type JobType, transaction, type UnitGraph, unitGraph } from './jobs.ts';
 import { Journal } from './journal.ts';
-import { hex, type Programs, ServiceMachine, titled } from './service-machine.ts';
+import { hex, type Program, ServiceMachine, titled } from './service-machine.ts';
 import { isStoppable, isUp, newUnit, nextTimer, type Unit } from './unit-state.ts';
 import { MULTI_USER, type UnitDefinition, type UnitEdit } from './units.ts';
 
@@ -14,7 +14,7 @@ export type RequestReply =
 
 export type ManagerOptions = {
   readonly definitions: readonly UnitDefinition[];
-  readonly programs: Programs;
+  readonly program: Program;
   readonly random: () => number;
   readonly bootAtMs: number;
   /** The boot before this one, whose journal is kept. */
@@ -53,7 +53,7 @@ export class Manager {
     this.#queue = new JobQueue(() => this.#graph);
     this.#machine = new ServiceMachine({
       journal: this.journal,
-      programs: options.programs,
+      program: options.program,
       random: options.random,
       nowMs: () => this.#nowMs,
       jobOf: (unit) => this.#queue.of(unit.definition.name),
@@ -79,10 +79,6 @@ export class Manager {
   /** How often unit files were reloaded since the boot. */
   get reloads(): number {
     return this.#reloads;
-  }
-
-  get nowMs(): number {
-    return this.#nowMs;
   }
 
   /** When the boot's last job ended, world ms; undefined while booting. */

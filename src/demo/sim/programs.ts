@@ -64,34 +64,6 @@ const finishStep = (step: Step, node: NodeName, world: Environment): string => {
   return `joined ${count} of ${voters}${count === 1 ? ', bootstrap' : ''}`;
 };
 
-const daemonStep = (
-  unit: UnitDefinition,
-  startedAtMs: number,
-  nowMs: number,
-  node: NodeName,
-  world: Environment,
-): ProcessStep => {
-  const factor = world.slowFactor(node, unit.name) * (1 - START_SPREAD + 2 * START_SPREAD * world.random());
-  return { kind: 'ready', atMs: Math.max(nowMs, startedAtMs + Math.round(unit.startMs * factor)) };
-};
-
-const stepStep = (
-  unit: UnitDefinition,
-  step: Step,
-  startedAtMs: number,
-  nowMs: number,
-  node: NodeName,
-  world: Environment,
-): ProcessStep => {
-  const doneAtMs = startedAtMs + unit.startMs;
-  if (nowMs < doneAtMs) return { kind: 'again', atMs: doneAtMs };
-  const held = heldBy(step, node, world);
-  if (held === undefined) return { kind: 'exit', atMs: nowMs, code: 0, line: finishStep(step, node, world) };
-  // A line every five seconds is enough to tell the reader what it waits for.
-  if (Math.floor((nowMs - doneAtMs) / CHECK_MS) % 10 === 0) world.log(node, unit.name, 6, held);
-  return { kind: 'again', atMs: nowMs + CHECK_MS };
-};
-
 /** The next thing that the unit's process does on this node. */
 export const nextStep = (
   unit: UnitDefinition,
@@ -109,10 +81,20 @@ export const nextStep = (
       line: fault.line,
     };
   }
-  if (unit.step !== undefined) return stepStep(unit, unit.step, startedAtMs, nowMs, node, world);
-  if (unit.service !== undefined) return daemonStep(unit, startedAtMs, nowMs, node, world);
-  const doneAtMs = Math.max(nowMs, startedAtMs + unit.startMs);
-  return { kind: 'exit', atMs: doneAtMs, code: 0 };
+  const { step } = unit;
+  const doneAtMs = startedAtMs + unit.startMs;
+  if (step !== undefined) {
+    if (nowMs < doneAtMs) return { kind: 'again', atMs: doneAtMs };
+    const held = heldBy(step, node, world);
+    if (held === undefined)
+      return { kind: 'exit', atMs: nowMs, code: 0, line: finishStep(step, node, world) };
+    // A line every five seconds is enough to tell the reader what it waits for.
+    if (Math.floor((nowMs - doneAtMs) / CHECK_MS) % 10 === 0) world.log(node, unit.name, 6, held);
+    return { kind: 'again', atMs: nowMs + CHECK_MS };
+  }
+  if (unit.service === undefined) return { kind: 'exit', atMs: Math.max(nowMs, doneAtMs), code: 0 };
+  const factor = world.slowFactor(node, unit.name) * (1 - START_SPREAD + 2 * START_SPREAD * world.random());
+  return { kind: 'ready', atMs: Math.max(nowMs, startedAtMs + Math.round(unit.startMs * factor)) };
 };
 
 /** Remembers which programs exit at every start, and what still has to be done until they work again. */

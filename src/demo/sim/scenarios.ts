@@ -65,29 +65,12 @@ export type Scenario = {
 /** `asks`: polkit wants a password from everyone but root. `absent`: there is no polkit, so systemd obeys only root. */
 export type Polkit = 'open' | 'asks' | 'absent';
 
-export type ScenarioName =
-  | 'steady'
-  | 'first-boot'
-  | 'quorum-loss'
-  | 'node-loss'
-  | 'join-failure'
-  | 'slow'
-  | 'cert-expiry'
-  | 'split-brain'
-  | 'drift'
-  | 'no-sudo'
-  | 'stuck-restart'
-  | 'missing-file';
-
-export type ScenarioEntry = {
-  readonly name: ScenarioName;
-  readonly description: string;
-  readonly minNodes: number;
-};
+type ScenarioEntry = (typeof scenarios)[number];
+export type ScenarioName = ScenarioEntry['name'];
 
 export const MAX_NODES = 200;
 
-export const scenarios: readonly ScenarioEntry[] = [
+export const scenarios = [
   { name: 'steady', minNodes: 1, description: 'everything is healthy and stays so' },
   {
     name: 'first-boot',
@@ -140,7 +123,7 @@ export const scenarios: readonly ScenarioEntry[] = [
     description:
       'everything is healthy, but systemd would not start chainfire on the second node again: a file is missing',
   },
-];
+] as const;
 
 export const scenarioNamed = (name: string): ScenarioEntry | undefined =>
   scenarios.find((entry) => entry.name === name);
@@ -309,10 +292,8 @@ export const buildScenario = (
           },
         })),
       };
-    default: {
-      const never: never = name;
-      return never;
-    }
+    default:
+      return name satisfies never;
   }
 };
 

@@ -14,13 +14,8 @@ import {
 } from './unit-state.ts';
 import type { UnitDefinition } from './units.ts';
 
-/** The programs that the units run, as the world simulates them. */
-export type Programs = {
-  /**
-   * Returns what the process does next. Called at its start and after every `again`, whose time must lie in the future.
-   */
-  readonly next: (unit: UnitDefinition, startedAtMs: number, nowMs: number) => ProcessStep;
-};
+/** What a process does next. Called at its start and after every `again`, whose time must lie in the future. */
+export type Program = (unit: UnitDefinition, startedAtMs: number, nowMs: number) => ProcessStep;
 
 /** Events of a unit that end or start jobs. */
 type MachineEvents = {
@@ -33,7 +28,7 @@ type MachineEvents = {
 
 export type MachineOptions = {
   readonly journal: Journal;
-  readonly programs: Programs;
+  readonly program: Program;
   readonly random: () => number;
   readonly nowMs: () => number;
   readonly jobOf: (unit: Unit) => Job | undefined;
@@ -65,7 +60,7 @@ export class ServiceMachine {
 
   /** Starts a unit that is down. */
   start(unit: Unit): void {
-    const { programs, random, events } = this.#options;
+    const { program, random, events } = this.#options;
     const now = this.#options.nowMs();
     const { name, type, kind, timeoutStartMs } = unit.definition;
     if (!consumeStartLimit(unit, now)) {
@@ -97,7 +92,7 @@ export class ServiceMachine {
     unit.pid = this.#lastPid;
     unit.exit = { how: 0, status: 0 };
     this.note(unit, 6, `Starting ${titled(unit)}...`);
-    unit.next = programs.next(unit.definition, now, now);
+    unit.next = program(unit.definition, now, now);
     if (type === 'simple') {
       this.#up(unit, 'running', 'Started');
       return;
@@ -208,11 +203,7 @@ export class ServiceMachine {
     unit.next = undefined;
     switch (step.kind) {
       case 'again':
-        unit.next = this.#options.programs.next(
-          unit.definition,
-          unit.processStartedMs,
-          this.#options.nowMs(),
-        );
+        unit.next = this.#options.program(unit.definition, unit.processStartedMs, this.#options.nowMs());
         return;
       case 'exit':
         if (step.line !== undefined) this.say(unit, step.code === 0 ? 5 : 3, step.line);

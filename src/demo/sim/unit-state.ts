@@ -41,22 +41,22 @@ export type Unit = {
   isEnabled: boolean;
   isFrozen: boolean;
   /** A `Condition…=` that is not met now: systemd skips every start. */
-  unmet: string | undefined;
+  unmet?: string;
   /** Whether the conditions were met at the last start. */
   condition: boolean;
   /** World times in ms. */
-  conditionMs: number | undefined;
+  conditionMs?: number;
   processStartedMs: number;
-  inactiveExitMs: number | undefined;
-  activeEnterMs: number | undefined;
-  activeExitMs: number | undefined;
-  inactiveEnterMs: number | undefined;
-  stateChangeMs: number | undefined;
+  inactiveExitMs?: number;
+  activeEnterMs?: number;
+  activeExitMs?: number;
+  inactiveEnterMs?: number;
+  stateChangeMs?: number;
   /** Timers, world ms. */
-  next: ProcessStep | undefined;
-  timeoutAtMs: number | undefined;
-  stopAtMs: number | undefined;
-  restartAtMs: number | undefined;
+  next?: ProcessStep;
+  timeoutAtMs?: number;
+  stopAtMs?: number;
+  restartAtMs?: number;
   /** The current window of the start limit: when it began, and the starts in it. */
   startsBeganMs: number;
   starts: number;
@@ -81,19 +81,8 @@ export const newUnit = (definition: UnitDefinition): Unit => ({
   serving: false,
   isEnabled: true,
   isFrozen: false,
-  unmet: undefined,
   condition: false,
-  conditionMs: undefined,
   processStartedMs: 0,
-  inactiveExitMs: undefined,
-  activeEnterMs: undefined,
-  activeExitMs: undefined,
-  inactiveEnterMs: undefined,
-  stateChangeMs: undefined,
-  next: undefined,
-  timeoutAtMs: undefined,
-  stopAtMs: undefined,
-  restartAtMs: undefined,
   startsBeganMs: 0,
   starts: 0,
 });
@@ -137,24 +126,13 @@ export const consumeStartLimit = (unit: Unit, nowMs: number): boolean => {
 };
 
 /** World time of the unit's next event; Infinity when there is none. */
-export const nextTimer = (unit: Readonly<Unit>): number =>
-  Math.min(
-    unit.next?.atMs ?? Number.POSITIVE_INFINITY,
-    unit.timeoutAtMs ?? Number.POSITIVE_INFINITY,
-    unit.stopAtMs ?? Number.POSITIVE_INFINITY,
-    unit.restartAtMs ?? Number.POSITIVE_INFINITY,
-  );
+export const nextTimer = ({ next, timeoutAtMs, stopAtMs, restartAtMs }: Readonly<Unit>): number =>
+  Math.min(...[next?.atMs, timeoutAtMs, stopAtMs, restartAtMs].filter((ms) => ms !== undefined));
 
-const EXIT_NAMES: ReadonlyMap<number, string> = new Map([
-  [0, 'SUCCESS'],
-  [1, 'FAILURE'],
-  [2, 'INVALIDARGUMENT'],
-  [3, 'NOTIMPLEMENTED'],
-  [4, 'NOPERMISSION'],
-]);
+const EXIT_NAMES = ['SUCCESS', 'FAILURE', 'INVALIDARGUMENT', 'NOTIMPLEMENTED', 'NOPERMISSION'];
 
 /** systemd's name for an exit status, as in its log lines. */
-export const exitName = (code: number): string => EXIT_NAMES.get(code) ?? 'n/a';
+export const exitName = (code: number): string => EXIT_NAMES[code] ?? 'n/a';
 
 /** Signals that systemd counts as a clean end of a service: HUP, INT, PIPE, TERM. */
 export const isCleanSignal = (signal: number): boolean => [1, 2, 13, 15].includes(signal);

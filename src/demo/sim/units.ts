@@ -1,15 +1,21 @@
 /** Makes the unit definitions of one node from a topology, as its systemd reads them before anything runs. */
-import type { ServiceName, Step, Topology, UnitName, UnitType } from '../../model/topology.ts';
 
-export type UnitDefinition = {
+import { requiredBy } from '../../model/topology/graph.ts';
+import type {
+  ServiceName,
+  Step,
+  Topology,
+  UnitDependencies,
+  UnitName,
+  UnitType,
+} from '../../model/topology.ts';
+
+export type UnitDefinition = UnitDependencies & {
   readonly name: UnitName;
   readonly description: string;
   readonly kind: 'service' | 'target';
   /** Only services have one. */
   readonly type?: UnitType;
-  readonly after: readonly UnitName[];
-  readonly requires: readonly UnitName[];
-  readonly wants: readonly UnitName[];
   /** SYSLOG_IDENTIFIER of the lines that its process writes. */
   readonly identifier: string;
   /** Time from exec until it serves, or until a oneshot has done its work. */
@@ -26,7 +32,7 @@ export type UnitDefinition = {
 };
 
 /** A change of a unit file: these lines replace the earlier ones. */
-export type UnitEdit = Partial<Pick<UnitDefinition, 'after' | 'requires' | 'wants'>>;
+export type UnitEdit = Partial<UnitDependencies>;
 
 export const MULTI_USER = 'multi-user.target';
 const NETWORK_ONLINE = 'network-online.target';
@@ -43,25 +49,15 @@ const STEP_MS = 1000;
  * these.
  */
 export const controlServices = (topology: Topology): ReadonlySet<ServiceName> => {
-  const control = new Set(
-    topology.services.filter((each) => each.quorum !== undefined).map((each) => each.name),
-  );
-  const units = new Set(topology.services.filter((each) => control.has(each.name)).map((each) => each.unit));
-  let before = -1;
-  while (before !== control.size) {
-    before = control.size;
-    for (const service of topology.services) {
-      if (!service.requires.some((unit) => units.has(unit))) continue;
-      control.add(service.name);
-      units.add(service.unit);
-    }
-  }
-  return control;
+  const voting = topology.services.filter(({ quorum }) => quorum !== undefined);
+  const units = new Set(voting.flatMap(({ unit }) => [unit, ...requiredBy(topology, unit)]));
+  return new Set(topology.services.filter(({ unit }) => units.has(unit)).map(({ name }) => name));
 };
 
 const bare = (unit: UnitName): string => unit.replace(/\.[a-z]+$/u, '');
 
-const target = (name: UnitName, description: string, rest: Partial<UnitDefinition> = {}): UnitDefinition => ({
+/** A target without dependencies, unless `rest` says otherwise. */
+const define = (name: UnitName, description: string, rest: Partial<UnitDefinition> = {}): UnitDefinition => ({
   name,
   description,
   kind: 'target',
@@ -98,10 +94,8 @@ export const unitDefinitions = (
   const beforeOf = (unit: UnitName): readonly UnitName[] =>
     steps.filter((step) => step.before.includes(unit)).map((step) => step.unit);
 
-  const daemons = here.map(
-    (service): UnitDefinition => ({
-      name: service.unit,
-      description: `${service.title}: ${service.purpose}`,
+  const daemons = here.map((service) =>
+    define(service.unit, `${service.title}: ${service.purpose}`, {
       kind: 'service',
       type: service.type,
       after: [...service.after, ...beforeOf(service.unit)],
@@ -109,23 +103,19 @@ export const unitDefinitions = (
       wants: service.wants,
       identifier: service.name,
       startMs: service.startMs,
-      remainAfterExit: false,
       restartSecMs: service.restartSec === undefined ? RESTART_SEC_MS : service.restartSec * 1000,
       timeoutStartMs: service.timeoutStartMs ?? TIMEOUT_START_MS,
       service: service.name,
       ...(service.checks[0] === undefined ? {} : { port: service.checks[0].port }),
     }),
   );
-  const oneshots = steps.map(
-    (step): UnitDefinition => ({
-      name: step.unit,
-      description: `${step.title} (First Boot)`,
+  const oneshots = steps.map((step) =>
+    define(step.unit, `${step.title} (First Boot)`, {
       kind: 'service',
       type: step.type,
       after: [...step.after, ...beforeOf(step.unit)],
       requires: step.requires,
       wants: step.wants,
-      identifier: bare(step.unit),
       startMs: step.startMs ?? STEP_MS,
       remainAfterExit: step.remainAfterExit,
       restartSecMs: RESTART_SEC_MS,
@@ -135,7 +125,7 @@ export const unitDefinitions = (
   const bootTargets = topology.bootTargets
     .filter((each) => each.unit.endsWith('.target') && each.unit !== MULTI_USER)
     .map((each) =>
-      target(each.unit, each.unit === NETWORK_ONLINE ? 'Network is Online' : bare(each.unit), {
+      define(each.unit, each.unit === NETWORK_ONLINE ? 'Network is Online' : bare(each.unit), {
         after: [
           ...(each.after === undefined ? [] : [each.after]),
           ...(each.unit === NETWORK_ONLINE ? [WAIT_ONLINE] : []),
@@ -143,25 +133,19 @@ export const unitDefinitions = (
         wants: each.unit === NETWORK_ONLINE ? [WAIT_ONLINE] : [],
       }),
     );
-  const waitOnline: UnitDefinition = {
-    name: WAIT_ONLINE,
-    description: 'Wait for Network to be Configured',
+  const waitOnline = define(WAIT_ONLINE, 'Wait for Network to be Configured', {
     kind: 'service',
     type: 'oneshot',
-    after: [],
-    requires: [],
-    wants: [],
-    identifier: bare(WAIT_ONLINE),
     startMs: 600,
     remainAfterExit: true,
-  };
+  });
   const wanted = [...daemons, ...oneshots].map((each) => each.name);
   return [
     ...bootTargets,
     waitOnline,
     ...daemons,
     ...oneshots,
-    target(MULTI_USER, 'Multi-User System', {
+    define(MULTI_USER, 'Multi-User System', {
       after: [...bootTargets.map((each) => each.name), ...wanted],
       wants: [...bootTargets.map((each) => each.name), ...wanted],
     }),

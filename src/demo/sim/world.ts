@@ -266,21 +266,18 @@ export class World {
   #healthy(node: NodeName, service: ServiceName): boolean {
     if (!this.#serving(node, service)) return false;
     const checks = this.topology.services.find((each) => each.name === service)?.checks ?? [];
-    return checks.every((spec) =>
-      isHttp(spec) ? spec.status.includes(this.answer(node, service, spec).status) : true,
+    return checks.every(
+      (spec) => !isHttp(spec) || spec.status.includes(this.answer(node, service, spec).status),
     );
   }
 
   #serving(name: NodeName, service: ServiceName): boolean {
-    const node = this.#nodes.get(name);
     const unit = this.#unitOf.get(service);
-    if (node?.power !== 'up' || unit === undefined) return false;
-    return node.manager?.unit(unit)?.serving === true;
+    return unit !== undefined && this.#up(name)?.unit(unit)?.serving === true;
   }
 
   #up(name: NodeName): Manager | undefined {
-    const node = this.#nodes.get(name);
-    return node?.power === 'up' ? node.manager : undefined;
+    return this.#nodes.get(name)?.manager;
   }
 
   #happen(): void {
@@ -288,9 +285,7 @@ export class World {
     this.#pending = this.#pending.filter((entry) => entry.atMs > this.#nowMs);
     for (const node of this.#nodes.values()) {
       if (node.bootAtMs !== undefined && node.bootAtMs <= this.#nowMs) this.#boot(node);
-      if (node.power === 'up' && node.manager !== undefined && node.manager.nextMs() <= this.#nowMs) {
-        node.manager.step(this.#nowMs);
-      }
+      if (node.manager !== undefined && node.manager.nextMs() <= this.#nowMs) node.manager.step(this.#nowMs);
     }
     this.#elect();
   }
@@ -301,9 +296,7 @@ export class World {
     const definitions = unitDefinitions(this.topology, new Set(node.services));
     node.manager = new Manager({
       definitions: definitions.map((unit) => ({ ...unit, ...node.unitFiles.get(unit.name) })),
-      programs: {
-        next: (unit, startedAtMs, nowMs) => nextStep(unit, startedAtMs, nowMs, node.name, this.#environment),
-      },
+      program: (unit, startedAtMs, nowMs) => nextStep(unit, startedAtMs, nowMs, node.name, this.#environment),
       random: this.#random,
       bootAtMs: this.#nowMs,
       before: node.last,

@@ -1,19 +1,13 @@
 /** What a recording holds of one moment, and what the judgement of the next moment needs from it. */
 
 import type { Action } from '../../model/action.ts';
-import type { Cluster, ClusterEvent, ClusterFacts, JudgeOptions } from '../../model/cluster.ts';
-import type { Inventory } from '../../model/inventory.ts';
+import type { Cluster, ClusterEvent, ObservedCluster } from '../../model/cluster.ts';
 import type { Observation } from '../../model/observation.ts';
 import type { Rollout } from '../../model/rollout.ts';
 import type { TimeZone } from '../../model/text/time-zone.ts';
-import type { Topology } from '../../model/topology.ts';
 
 /** The parts of the console's state that are recorded. */
-export type Recorded = {
-  readonly topology: Topology;
-  readonly inventory: Inventory;
-  readonly options: JudgeOptions;
-  readonly facts: ClusterFacts;
+export type Recorded = ObservedCluster & {
   readonly cluster: Cluster;
   /** Newest first. */
   readonly events: readonly ClusterEvent[];

@@ -48,28 +48,7 @@ export type Tone =
   | 'cursor-match'
   | 'column';
 
-type Symbols = {
-  readonly folded: string;
-  readonly unfolded: string;
-  readonly cursor: string;
-  /** Marks the targets of the next action. */
-  readonly mark: string;
-  readonly rule: string;
-  readonly dot: string;
-  readonly none: string;
-  readonly caret: string;
-  readonly spark: readonly string[];
-  readonly sparkFailure: string;
-  readonly corners: readonly [string, string, string, string];
-  readonly branch: Readonly<Record<'tee' | 'end' | 'down' | 'hard' | 'soft', string>>;
-  readonly arrow: string;
-  /** Points from a symptom back to its cause. */
-  readonly because: string;
-  readonly into: string;
-  /** Bars of a timeline: the elapsed and the expected time. */
-  readonly passed: string;
-  readonly rest: string;
-};
+type Symbols = Readonly<typeof UNICODE>;
 
 export type Theme = {
   readonly ascii: boolean;
@@ -97,10 +76,11 @@ const GLYPHS: Readonly<Record<Verdict, readonly [string, string]>> = {
   unknown: ['?', '?'],
 };
 
-const UNICODE: Symbols = {
+const UNICODE = {
   folded: '▸',
   unfolded: '▾',
   cursor: '❯',
+  /** Marks the targets of the next action. */
   mark: '◆',
   rule: '─',
   dot: '·',
@@ -108,11 +88,13 @@ const UNICODE: Symbols = {
   caret: '▏',
   spark: ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'],
   sparkFailure: '✖',
-  corners: ['┌', '┐', '└', '┘'],
+  corners: ['┌', '┐', '└', '┘'] as readonly [string, string, string, string],
   branch: { tee: '├', end: '└', down: '│', hard: '━', soft: '┄' },
   arrow: '→',
+  /** Points from a symptom back to its cause. */
   because: '←',
   into: '›',
+  /** Bars of a timeline: the elapsed and the expected time. */
   passed: '█',
   rest: '░',
 };

@@ -5,7 +5,6 @@
 import { createSocket } from 'node:dgram';
 import { isIP } from 'node:net';
 import { type DecodedPacket, decode, encode, type Packet, RECURSION_DESIRED, streamEncode } from 'dns-packet';
-import type { Clock } from '../../lib/clock.ts';
 import { SHORT_BYTES } from '../../lib/try-read.ts';
 import type { Check, DnsAnswer } from '../../model/checks/kinds.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
@@ -13,8 +12,8 @@ import type { Phases, ProbeResult } from '../../model/observation.ts';
 import { plural } from '../../model/text/durations.ts';
 import { failureOf, type Outcome, overdueFailure, probeFailure, probeResult, readOrFail } from './failure.ts';
 import type { Handshake } from './handshake.ts';
-import { type Route, reach } from './reach.ts';
-import { probeTcp } from './tcp.ts';
+import { reach } from './reach.ts';
+import { type ProbeOptions, probeTcp } from './tcp.ts';
 import { startDeadline, startStopwatch } from './timing.ts';
 
 /** `decode` also returns `rcode`, which its published type lacks. */
@@ -99,12 +98,7 @@ const overTcp = (spec: Check<'dns'>, id: number): Handshake<DnsOutcome> => ({
 export const probeDns = (
   target: CheckTarget,
   spec: Check<'dns'>,
-  options: {
-    readonly timeoutMs: number;
-    readonly clock: Clock;
-    readonly random: () => number;
-    readonly route?: Route;
-  },
+  options: Omit<ProbeOptions, 'handshake'> & { readonly random: () => number },
   signal: AbortSignal,
 ): Promise<ProbeResult> => {
   const { timeoutMs, clock, route } = options;

@@ -22,7 +22,7 @@ const ANSWER_MAX_BYTES = 65_536;
 /** All that has come is looked at with each piece. An honest answer comes in a few. */
 const PIECES_MAX = 1000;
 
-type Options = {
+export type ProbeOptions = {
   readonly timeoutMs: number;
   readonly clock: Clock;
   readonly route?: Route | undefined;
@@ -71,7 +71,7 @@ const converse = (
 /** Connects to the target's host and port, and closes the connection in the end; never rejects. */
 export const probeTcp = (
   target: CheckTarget,
-  { timeoutMs, clock, route, handshake }: Options,
+  { timeoutMs, clock, route, handshake }: ProbeOptions,
   signal: AbortSignal,
 ): Promise<ProbeResult> =>
   new Promise((resolve) => {

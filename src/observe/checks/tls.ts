@@ -2,7 +2,7 @@
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { ProbeResult } from '../../model/observation.ts';
 import { withCertificate } from './certificate.ts';
-import { failureOf, overdueFailure, type ProbeFailure } from './failure.ts';
+import { failureOf, overdueFailure, type ProbeFailure, probeResult } from './failure.ts';
 import { type Connection, connectPhases, createDialler, type DiallerOptions } from './http-connect.ts';
 import { startDeadline, startStopwatch } from './timing.ts';
 
@@ -26,11 +26,8 @@ export const createTlsProbe = (options: DiallerOptions) => {
           ...(certificate !== undefined && { certificate }),
           ...(tls.insecure && { insecure: true }),
         };
-        if (failure === undefined) resolve({ ...common, ok: true, answer: { kind: 'tcp' } });
-        else {
-          const described = withCertificate(failure, certificate, target.serverName, clock.now());
-          resolve({ ...common, ok: false, failure: described });
-        }
+        const described = failure && withCertificate(failure, certificate, target.serverName, clock.now());
+        resolve(probeResult(common, described ? { failure: described } : { answer: { kind: 'tcp' } }));
       };
       const endDeadline = startDeadline(timeoutMs, signal, (why) => {
         end(overdueFailure(why, connection.stage, timeoutMs, connection.reaching?.refusal()));

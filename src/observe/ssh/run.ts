@@ -186,15 +186,8 @@ export type OpenProcess = {
   readonly stdin: Writable;
   readonly stdout: Readable;
   readonly stderr: Readable;
-  /**
-   * Never rejects. `exitCode` is undefined when the process was killed or did not start; `reason` says why it did not
-   * start.
-   */
-  readonly ended: Promise<{
-    readonly exitCode: number | undefined;
-    readonly stderr: string;
-    readonly reason: string;
-  }>;
+  /** Never rejects. */
+  readonly ended: Promise<Pick<ProcessResult, 'exitCode' | 'stderr' | 'reason'>>;
   /** Sends TERM, and KILL a little later. */
   readonly close: () => void;
 };

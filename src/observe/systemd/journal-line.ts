@@ -2,6 +2,7 @@
  * Parses one line of `journalctl -o json`. Pure. The text is untrusted: an invalid or incomplete line gives no entry.
  */
 
+import type { LogEntry } from '../../diagnose/logs/model.ts';
 import { isJsonObject, parseJson } from '../../model/json.ts';
 import type { LogLine } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
@@ -28,16 +29,9 @@ export const JOURNAL_FIELDS = [
   'JOB_RESULT',
 ] as const;
 
-export type JournalEntry = {
-  readonly line: LogLine;
+export type JournalEntry = LogEntry & {
   /** Unique identifier of the entry; empty when it had none. */
   readonly cursor: string;
-  /** The node's wall clock, µs since the epoch. */
-  readonly atUs: number;
-  /** The node's monotonic clock, µs since the start of `boot`. */
-  readonly monotonicUs?: number;
-  /** Boot id, 32 hex digits. */
-  readonly boot?: string;
   /** Set when systemd reports with this entry how a job of the unit ended. */
   readonly job?: { readonly id: number; readonly result: string };
 };

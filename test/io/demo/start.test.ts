@@ -1,10 +1,9 @@
 /** Tests a whole demo as a real cluster: its configuration, HTTPS, DNS and ssh, and that it leaves nothing behind. */
 
 import { existsSync, statSync } from 'node:fs';
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { expectedTargets } from '../../../src/model/topology/graph.ts';
 import { waitFor } from '../../helpers/wait-for.ts';
@@ -195,16 +194,6 @@ describe('the stop of a demo', () => {
     for (const port of ports) expect(await accepts(port)).toBe(false);
     expect(existsSync(demo.directory)).toBe(false);
     await demo.stop();
-  });
-
-  test('keeps a directory that existed before, and the files of others in it', async () => {
-    const directory = await mkdtemp(join(tmpdir(), 'plasmatop-test-'));
-    onTestFinished(() => rm(directory, { recursive: true, force: true }));
-    await writeFile(join(directory, 'mine'), 'keep');
-    const demo = await startTestDemo({ directory });
-    expect(await readdir(directory)).toContain('plasmatop.yaml');
-    await demo.stop();
-    expect(await readdir(directory)).toEqual(['mine']);
   });
 });
 

@@ -8,7 +8,8 @@ import { type Binding, LISTS } from '../binding.ts';
 import { needsCutOff, needsFix, needsOwnStep, needsShell, needsTarget } from '../conditions.ts';
 
 /** The key of a verb: it is off in read-only mode, and where the verb has no target. */
-const verbKey = (key: Binding & { readonly command: Verb }): Binding => ({
+const verbKey = (key: Omit<Binding, 'scopes'> & Partial<Binding> & { readonly command: Verb }): Binding => ({
+  scopes: [...LISTS, 'detail'],
   ...key,
   risk: true,
   enabled: needsTarget(key.command),
@@ -28,7 +29,6 @@ export const ACTING_KEYS: readonly Binding[] = [
   verbKey({
     chords: ['r'],
     command: 'restart',
-    scopes: [...LISTS, 'detail'],
     title: 'restart',
     help: 'Restart the selected service. On the row of a service: its failing nodes, or all of them, one at a time. On the row of a node: its failing service, or all its services. Asks first.',
     footer: true,
@@ -109,7 +109,6 @@ export const SELDOM_KEYS: readonly Binding[] = [
   verbKey({
     chords: ['e'],
     command: 'reload',
-    scopes: [...LISTS, 'detail'],
     title: 'reload',
     help: 'Let the selected service read its configuration again. On the row of a service: all its nodes, one at a time, until one fails. Asks first.',
   }),
@@ -125,35 +124,30 @@ export const SELDOM_KEYS: readonly Binding[] = [
   verbKey({
     chords: [],
     command: 'enable',
-    scopes: [...LISTS, 'detail'],
     title: 'enable',
     help: 'Let the selected service start at boot. Asks first.',
   }),
   verbKey({
     chords: [],
     command: 'disable',
-    scopes: [...LISTS, 'detail'],
     title: 'disable',
     help: 'Keep the selected service from starting at boot. Asks first.',
   }),
   verbKey({
     chords: ['K'],
     command: 'kill',
-    scopes: [...LISTS, 'detail'],
     title: 'kill',
     help: 'End all processes of the selected service with SIGKILL. Asks first.',
   }),
   verbKey({
     chords: [],
     command: 'thaw',
-    scopes: [...LISTS, 'detail'],
     title: 'thaw',
     help: 'Let the selected service go on, if it is frozen or suspended. Asks first.',
   }),
   verbKey({
     chords: [],
     command: 'daemon-reload',
-    scopes: [...LISTS, 'detail'],
     title: 'daemon-reload',
     help: 'Let systemd read its unit files again, on the selected node or on the nodes of the selected service. Asks first.',
   }),

@@ -89,43 +89,38 @@ export const DIALOG_KEYS: readonly Binding[] = [
   },
 ];
 
+const paletteKey = (key: Omit<Binding, 'scopes'>): Binding => ({
+  ...key,
+  kind: 'move',
+  scopes: ['palette'],
+  footer: true,
+});
+
 export const PALETTE_KEYS: readonly Binding[] = [
-  {
+  paletteKey({
     chords: ['enter'],
     command: 'palette-choose',
-    kind: 'move',
-    scopes: ['palette'],
     title: 'choose',
     help: 'Run the selected action, as its key would, or go to the selected place. If the action is off, it says why.',
-    footer: true,
-  },
-  {
+  }),
+  paletteKey({
     chords: ['esc'],
     command: 'palette-close',
-    kind: 'move',
-    scopes: ['palette'],
     title: 'close',
     help: 'Close the palette without doing anything.',
-    footer: true,
-  },
-  {
+  }),
+  paletteKey({
     chords: ['down', 'ctrl-n', 'tab'],
     command: 'palette-down',
-    kind: 'move',
-    scopes: ['palette'],
     title: 'next',
     help: 'Select the next entry.',
-    footer: true,
-  },
-  {
+  }),
+  paletteKey({
     chords: ['up', 'ctrl-p', 'shift-tab'],
     command: 'palette-up',
-    kind: 'move',
-    scopes: ['palette'],
     title: 'previous',
     help: 'Select the previous entry.',
-    footer: true,
-  },
+  }),
 ];
 
 export const TYPING_KEYS: readonly Binding[] = [

@@ -17,6 +17,8 @@ const isNoSearch = ({ logs }: AppState): boolean => logs?.mode !== 'search';
 
 const needsUnits = (state: AppState): true | string => isNoSearch(state) || 'a search has no such choice';
 
+const logsKey = (key: Omit<Binding, 'scopes'>): Binding => ({ ...key, scopes: ['logs'] });
+
 export const LOGS_KEYS: readonly Binding[] = [
   {
     chords: ['L'],
@@ -34,123 +36,110 @@ export const LOGS_KEYS: readonly Binding[] = [
     title: 'search all journals (grep)',
     help: `Search the last ${SEARCH_HOURS} hours of the journals of all nodes for a text: all units, and the kernel.`,
   },
-  {
+  logsKey({
     chords: ['f', 'p'],
     command: 'logs-follow',
-    scopes: ['logs'],
     title: 'pause',
     help: 'Pause the log, or follow it again. Lines that arrive meanwhile are kept.',
     footer: true,
     when: isNoSearch,
-  },
-  {
+  }),
+  logsKey({
     chords: ['l'],
     command: 'logs-level',
-    scopes: ['logs'],
     title: 'level',
     help: 'Change the lowest level shown: all, info, notice, warning, error; then all again.',
     footer: true,
-  },
-  {
+  }),
+  logsKey({
     chords: ['/'],
     command: 'logs-search',
-    scopes: ['logs'],
     title: 'search',
     help: 'Search: highlight a text and go to the last line that contains it.',
     footer: true,
-  },
-  {
+  }),
+  logsKey({
     chords: ['n'],
     command: 'logs-older',
-    scopes: ['logs'],
     title: 'older match',
     short: 'older',
     help: 'Go to the next match above (older).',
     footer: 'live',
     enabled: needsSearch,
-  },
-  {
+  }),
+  logsKey({
     chords: ['N'],
     command: 'logs-newer',
-    scopes: ['logs'],
     title: 'newer match',
     short: 'newer',
     help: 'Go to the next match below (newer).',
     enabled: needsSearch,
-  },
-  {
+  }),
+  logsKey({
     chords: ['&'],
     command: 'logs-only',
-    scopes: ['logs'],
     title: 'only matches',
     short: 'only',
     help: 'Show only the lines that match the search, or all lines again.',
     footer: 'live',
     enabled: needsSearch,
-  },
-  {
+  }),
+  logsKey({
     chords: ['b'],
     command: 'logs-previous',
-    scopes: ['logs'],
     title: 'prior boot',
     short: 'boot',
     help: 'Show the end of the previous boot, or follow this boot again.',
     footer: true,
     when: isNoSearch,
     enabled: needsUnits,
-  },
-  {
+  }),
+  logsKey({
     chords: ['i'],
     command: 'logs-run',
-    scopes: ['logs'],
     title: 'this run',
     short: 'run',
     help: "Show only the present run of each unit, with systemd's messages about it, or the whole boot again.",
     footer: true,
     when: isNoSearch,
     enabled: (state) => (isNoSearch(state) ? canReadRuns(state) : needsUnits(state)),
-  },
-  {
+  }),
+  logsKey({
     chords: ['w'],
     command: 'logs-wrap',
-    scopes: ['logs'],
     title: 'wrap',
     help: 'Wrap long lines, or cut them.',
     footer: true,
-  },
-  {
+  }),
+  logsKey({
     chords: ['s'],
     command: 'logs-save',
-    scopes: ['logs'],
     title: 'save',
     help: 'Save the shown lines to a new file. Its name appears above them.',
     footer: true,
-  },
-  {
+  }),
+  logsKey({
     chords: ['o'],
     command: 'logs-page',
-    scopes: ['logs'],
     title: 'in pager',
     help: 'Open the shown lines, uncut, in $PAGER.',
     footer: 'live',
     enabled: hasLines,
-  },
-  {
+  }),
+  logsKey({
     chords: ['G', 'end'],
     command: 'move-last',
     kind: 'move',
-    scopes: ['logs'],
     title: 'newest',
     help: 'Go to the newest line and follow.',
-  },
-  {
+  }),
+  logsKey({
     chords: ['g', 'home'],
     command: 'move-first',
     kind: 'move',
-    scopes: ['logs'],
     title: 'oldest',
     help: 'Go to the oldest line that is kept.',
-  },
+  }),
   {
     chords: ['enter'],
     command: 'search-keep',

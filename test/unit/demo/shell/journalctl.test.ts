@@ -11,7 +11,6 @@ test('the last lines of a unit are printed in the usual formats', () => {
     run(world, NODE, `journalctl -u iam -n 1 --no-pager -o ${format}`).out;
   expect(ask('short')).toMatch(/^Nov 20 06:00:3\d node01 iam\[\d+\]: listening on :8080\n$/u);
   expect(ask('short-iso')).toMatch(/^2026-11-20T06:00:3\d\+0000 node01 iam\[\d+\]: listening on :8080\n$/u);
-  expect(ask('short-monotonic')).toMatch(/^\[ +3\d\.\d{6}\] node01 iam/u);
   expect(ask('cat')).toBe('listening on :8080\n');
 });
 

@@ -205,9 +205,8 @@ describe('other commands', () => {
     expect(run(world, 'node02', 'systemctl daemon-reload x').code).toBe(1);
   });
 
-  test('include is-enabled, list-units, list-dependencies and list-jobs', () => {
+  test('include list-units, list-dependencies and list-jobs', () => {
     const world = worldOf('steady');
-    expect(sh(world, 'systemctl is-enabled iam nosuch')).toMatchObject({ out: 'enabled\n', code: 0 });
     expect(sh(world, 'systemctl list-jobs').out).toBe('No jobs running.\n');
     failing(world, 'chainfire.service');
     sh(world, 'systemctl restart chainfire');
@@ -215,9 +214,6 @@ describe('other commands', () => {
     expect(sh(world, 'systemctl --failed --no-legend').out).toMatch(
       /^● chainfire\.service loaded failed failed /u,
     );
-    expect(JSON.parse(sh(world, 'systemctl list-units --failed -o json').out)).toMatchObject([
-      { unit: 'chainfire.service', active: 'failed' },
-    ]);
     expect(sh(world, 'systemctl list-dependencies --reverse --plain chainfire').out).toContain(
       '\n  flaredb.service\n',
     );
