@@ -1,8 +1,8 @@
 /** Decides whether "no user impact" may be said. It is a claim, so whatever is not known speaks against it. */
 
-import type { InstanceState, NodeState } from '../../model/cluster.ts';
+import type { InstanceState, JudgedCluster, NodeState } from '../../model/cluster.ts';
 import { isOutOfReach, membersOf } from '../../model/lookup.ts';
-import { hardClosure } from '../../model/topology/graph.ts';
+import { hardClosure, serviceByUnit } from '../../model/topology/graph.ts';
 import type { Service, ServiceName } from '../../model/topology.ts';
 import { takesNoWrites } from '../health/host-faults.ts';
 import { ownVerdict } from '../health/split.ts';
@@ -42,11 +42,16 @@ const isTakenOver = (
  * True if there is evidence that users notice nothing of what is wrong. `only`: the state is the forecast of a
  * stop, and only these services count, and those that need them.
  */
-export const hasNoUserImpact = (state: ServiceVerdicts, only?: readonly ServiceName[]): boolean => {
+export const hasNoUserImpact = (state: JudgedCluster, only?: readonly ServiceName[]): boolean => {
   const { topology, services } = state;
   // No topology file says what the cluster's users do.
   if (topology.isFound) return false;
   if (only === undefined && [...state.nodes.values()].some(hasOwnTrouble)) return false;
+  const logsErrors = ({ service, node }: InstanceState) =>
+    state.facts.logErrors
+      .get(node)
+      ?.errors.some(({ unit, isNew }) => isNew && serviceByUnit(topology, unit)?.name === service);
+  if (only === undefined && [...state.instances.values()].filter(isHealthy).some(logsErrors)) return false;
   const impacts = serviceImpactsOf(state);
   const failing = (name: ServiceName) => membersOf(state, name).filter((one) => !isHealthy(one));
   return topology.services.every((service) => {

@@ -81,7 +81,7 @@ const riskOf = (topology: Topology, capabilities: readonly CapabilityState[]): R
   const byService = new Map(causes.flatMap(({ service, risk }) => (risk ? [[service, risk]] : [])));
   const risks = [...byService].map(([name, risk]) => ({ ...risk, title: serviceTitle(topology, name) }));
   // Two leaders are no lack of redundancy; the headline that names them also says what they mean.
-  if (risks.some(({ kind }) => kind === 'split')) return undefined;
+  if (risks.some((risk) => risk.kind === 'split')) return undefined;
   const quorums = risks.flatMap(({ kind, title }) => (kind === 'quorum' ? title : []));
   if (quorums.length > 0) {
     const titles = sentenceList(quorums, 'or');

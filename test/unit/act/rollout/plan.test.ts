@@ -150,7 +150,7 @@ describe('the impact of a rollout', () => {
     // The steps keep the requested order, so the last one shares its node with the first.
     const more = planned(world, [...both, 'fiberlb@node01'], { verb: 'stop' });
     expect(nodes(more)).toEqual(['node01', 'node02', 'node01']);
-    expect(users.join()).toContain('New networks');
+    expect(users.join()).toContain('new networks');
     expect(more.users.join().toLowerCase()).toContain('new networks');
     expect(more.risk).toMatchObject({ kind: 'capability' });
   });

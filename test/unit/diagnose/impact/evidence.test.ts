@@ -9,7 +9,7 @@ import { hardClosure } from '../../../../src/model/topology/graph.ts';
 import type { Topology } from '../../../../src/model/topology.ts';
 import { cases } from '../../../helpers/cases.ts';
 import { firstOf, noServer, shop, topologyOf } from '../shop.ts';
-import { type Answers, fail, judged, pass, rounds, sick, silentOn, worldOf } from '../world.ts';
+import { type Answers, fail, judged, pass, rounds, seen, sick, silentOn, worldOf } from '../world.ts';
 
 const after = (topology: Topology, answers?: Answers, count = 4) =>
   judged(rounds(rounds(worldOf(3, undefined, topology), 3), count, answers));
@@ -95,4 +95,23 @@ test('whenever the header claims it, no capability suffers and nothing fails for
       if (below.length > 0) expect(below).toEqual(expect.arrayContaining(outOn(name)));
     }
   }
+});
+
+test.each([
+  ['one that takes over', 'node01', false],
+  ['the one that has failed', 'node02', true],
+])('new errors in the journal of %s', (_, node, isProved) => {
+  const start = worldOf(3, undefined, store([IMPACT, SPARE]));
+  const linked = seen(start, [{ kind: 'link', node, link: { state: 'up', sinceMs: start.nowMs } }]);
+  const cluster = judged(rounds(rounds(linked, 3), 4, silentOn('db@node02')));
+  const error = {
+    unit: 'db.service',
+    text: 'ERROR full',
+    priority: 3,
+    sinceMs: cluster.atMs,
+    perMinute: 60,
+    isNew: true,
+  };
+  const logErrors = new Map([[node, { errors: [error] }]]);
+  expect(hasNoUserImpact({ ...cluster, facts: { ...cluster.facts, logErrors } })).toBe(isProved);
 });
