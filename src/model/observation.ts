@@ -437,6 +437,7 @@ export const nodeAnswersSchema = z.object({
 });
 /** What a node answers to the collectors of which only the latest answer counts. `answers.ts` has one row for each. */
 export type NodeAnswers = Shape<typeof nodeAnswersSchema>;
+export type Restarts = NodeAnswers['restarts'];
 
 export type AnswerObservation<Name extends keyof NodeAnswers = keyof NodeAnswers> = {
   [One in Name]: { readonly kind: One; readonly node: NodeName; readonly answer: NodeAnswers[One] };

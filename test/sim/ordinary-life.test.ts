@@ -47,15 +47,18 @@ it('lets no stop excuse a node that loses its power', async () => {
   expect(alerts()).toEqual([expect.stringContaining('node02 is unreachable')]);
 });
 
-it('gives a node that has shut down in order five minutes', async () => {
+it('gives a node that has shut down in order five minutes, and then lets it excuse nothing', async () => {
   const { world, clock, alerts } = await watch();
   world.reboot('node02');
   await clock.advance(2000);
   world.inject({ kind: 'vanish', node: 'node02' });
   await clock.advance(240_000);
   expect(alerts()).toEqual([]);
-  await clock.advance(80_000);
+  await clock.advance(140_000);
   expect(alerts()).toEqual([expect.stringContaining('node02 is unreachable')]);
+  world.request('node03', 'stop', UNIT);
+  await clock.advance(70_000);
+  expect(alerts()).toHaveLength(2);
 });
 
 it('takes one reboot for none, and four for one lasting fault, which status sees, too', async () => {

@@ -110,7 +110,6 @@ export const noUnit: CauseRule = {
 /** The unit has failed, or keeps failing. */
 export const failed: CauseRule = {
   kind: 'failed',
-  notifyAfterMs: 5000,
   hasUnitsDown: true,
   fault: (instance) => {
     const unit = downUnit(instance);

@@ -68,7 +68,8 @@ const withTimes = (state: AlertState, { atMs, nodes, facts }: Cluster, keys: str
     faults.set(key, { forMs: forMs + moreMs, lastMs: atMs });
   }
   const reboots = new Map([...(state.reboots ?? [])].filter(([, lastMs]) => atMs - lastMs < REPEAT_MS));
-  for (const { name, link, power, reachable } of nodes.values()) {
+  for (const { name, link, power, reachable, sinceMs } of nodes.values()) {
+    if (!reachable && atMs - sinceMs >= REBOOT.degradedMs) continue;
     // A node that loses its power or its network closes nothing: it only falls silent.
     const isJustGone = link.state !== 'none' && atMs - (link.goneMs ?? 0) < SETTLES_MS;
     const hasClosed = isJustGone && /closed|refused|no-systemd/u.test(sshFailureOf(link)?.kind ?? '');

@@ -230,7 +230,6 @@ const starts: Collector = {
 
 const restarts: Collector = {
   name: 'restarts',
-  dueAt: ['boot'],
   isDue: (now, before) =>
     now.units.some(({ unit, activeEnterMs, restarts: automatic = 0 }) => {
       const known = before?.units.find((one) => one.unit === unit);

@@ -1,7 +1,7 @@
 /** Counts the boots of a node, and the restarts of its units by anybody but systemd, which counts its own. */
 
 import type { Recurrence } from '../../model/cause.ts';
-import type { NodeAnswers, NodeUnits } from '../../model/observation.ts';
+import type { NodeUnits, Restarts } from '../../model/observation.ts';
 import { APART_MS, BOOT_MS, BOOTS } from '../../model/series.ts';
 import { asWatched } from '../../model/unit.ts';
 import type { Link } from '../ssh/types.ts';
@@ -21,12 +21,7 @@ const withStart = (known: Recurrence | undefined, lastMs: number, apartMs = APAR
     : { ...known, count: known.count + 1, lastMs };
 
 /** Asks only about units that have started lately. `known`: the answer before. */
-export const askRestarts = async (
-  link: Link,
-  snapshot: NodeUnits,
-  signal: AbortSignal,
-  known?: NodeAnswers['restarts'],
-) => {
+export const askRestarts = async (link: Link, snapshot: NodeUnits, signal: AbortSignal, known?: Restarts) => {
   const { atMs, bootId, monotonicMs = 0 } = snapshot;
   const units = snapshot.units
     .filter(({ activeEnterMs = -Infinity }) => monotonicMs - activeEnterMs < APART_MS)

@@ -142,7 +142,8 @@ const crashesOf = ({ node, unit }: InstanceState, cluster: JudgedCluster) => {
   // In whole seconds, so that the cause stays the same from one reading of the node's clock to the next.
   const whole = (ms: number): number => Math.floor(ms / 1000) * 1000;
   const firstMs = crashes.firstMs && whole(lastMs) - whole(crashes.lastMs - crashes.firstMs);
-  return { count: crashes.count, firstMs, lastMs: whole(lastMs), end: crashes.end ?? { result: '' } };
+  const rhythm = { count: crashes.count, firstMs, lastMs: whole(lastMs) };
+  return { rhythm, end: crashes.end ?? { result: '' } };
 };
 
 /** One series for each service that keeps crashing, with the numbers of the instance that crashed last. */
@@ -153,18 +154,14 @@ const crashSeries = (cluster: JudgedCluster): readonly FaultSeries[] => {
     if (crashes !== undefined) crashed.push({ instance, ...crashes });
   }
   return [...Map.groupBy(crashed, ({ instance }) => instance.service)].map(([service, all]) => {
-    const { count, firstMs, lastMs, end } = all.reduce((one, other) =>
-      other.lastMs > one.lastMs ? other : one,
-    );
+    const { rhythm, end } = all.reduce((a, b) => (b.rhythm.lastMs > a.rhythm.lastMs ? b : a));
     return {
       kind: 'failed',
       subjects: all.map(({ instance }) => instanceSubject(instance)),
       nodes: all.map(({ instance }) => instance.node),
       services: [service],
       why: failedText({ kind: 'failed', state: 'crashing', end, restarts: 0 }),
-      count,
-      firstMs,
-      lastMs,
+      ...rhythm,
     };
   });
 };
