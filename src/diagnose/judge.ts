@@ -201,7 +201,7 @@ export const judge = (input: JudgeInput): Cluster => {
   const felt = input.isHypothetical ? verdict : verdictAtDoors(judged);
   const told = { ...judged, verdict: isPausing ? worst([felt, 'degraded']) : felt };
   const expected = buildHeadline(told, found);
-  const headline = input.isHypothetical ? expected : withDoors(expected, told, found.causes.length > 0);
+  const headline = input.isHypothetical ? expected : withDoors(expected, told, found.causes);
   const caused = listed(withCauses(shown.list, found.because), shown);
   const excused = {
     ...told,

@@ -116,6 +116,8 @@ export type RootCause<Details = object | undefined> = {
   readonly shared?: SharedTag;
   /** Set for a recurring fault. The cause keeps its id between the episodes. */
   readonly rhythm?: Recurrence;
+  /** What recurs are orderly restarts or boots, of which a rollout adds one itself. */
+  readonly isRestartSeries?: true;
   /** The services of the cause lacked this service until a moment ago, and still recover. */
   readonly after?: ServiceName;
   /** Maintenance covers all of it: it ranks last, has no steps and pages nobody. */
@@ -152,3 +154,6 @@ export type Evidence = {
   /** Set on the link where the chain ends. */
   readonly cause?: CauseId;
 };
+
+/** A service that was seen to work for so long beside a fault does not fail because of it. */
+export const UNRELATED_MS = 300_000;

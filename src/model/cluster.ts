@@ -170,7 +170,7 @@ export type CheckState = {
   readonly name: string;
   readonly verdict: 'ok' | 'degraded' | 'failing' | 'unknown';
   /** How it shows that callers fail: the page that users ask for does, or a backend of a balancer has no server. */
-  readonly front?: 'page' | 'no-server';
+  readonly front?: 'page' | 'no-server' | 'drained';
   /** Undefined if there is nothing to report. */
   readonly reason: Reason | undefined;
 };
@@ -235,6 +235,8 @@ export type InstanceState = {
    * real ones, and no longer part of starting up.
    */
   readonly provenMs?: number;
+  /** Its unit ran without being enabled when it was first seen, so being disabled tells no intent. */
+  readonly wasNeverEnabled?: true;
   /** The earliest end of a certificate among its checks. */
   readonly certificateNotAfterMs?: number;
   readonly insecure: boolean;

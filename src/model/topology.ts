@@ -60,6 +60,8 @@ export type Door = {
   readonly from?: string;
   /** Where it was found. Absent for what the operator has written down as a user's request. */
   readonly holder?: { readonly node: string; readonly service?: ServiceName; readonly moves?: boolean };
+  /** The unit of another account that holds it. */
+  readonly userUnit?: UnitName;
   /** Its loss is no outage: nobody was seen to call it, or its peers serve. */
   readonly isMinor?: true;
 };

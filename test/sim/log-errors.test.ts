@@ -66,6 +66,21 @@ it('hears it afterwards, names the server before its client and what had just st
   expect((await run('status')).exitCode).toBe(0);
 });
 
+it('hears a slow error beside a unit that logs much, also while another node is in maintenance', async () => {
+  const simulation = simulate();
+  const { run, clock, onNode } = simulation;
+  await onNode('node03', 'sudo systemctl stop fiberlb');
+  await run('maintenance', 'add', 'fiberlb@node03');
+  await clock.advance(60_000);
+  logAgainAndAgain(simulation, 'flaredb', FULL);
+  logAgainAndAgain(simulation, 'iam', 'served a request', 300);
+  await clock.advance(20_000);
+  expect(await run('status')).toMatchObject({
+    exitCode: 1,
+    stdout: expect.stringContaining('too many clients'),
+  });
+});
+
 it('says that a flood is not read in full, and asks the node no more for it', async () => {
   const simulation = await openSimulated(SMALL);
   const { screen, clock, wires } = simulation;

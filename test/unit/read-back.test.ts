@@ -47,6 +47,7 @@ const SAY_ONCE = [
   'diagnose/causes/parts/instances.ts',
   'diagnose/headline/cause-line.ts',
   'diagnose/health/rollup.ts',
+  'history/incident/seen-causes.ts',
   'state/node-groups.ts',
   'views/detail/why-section.tsx',
 ];

@@ -170,6 +170,7 @@ export const dueStep = (cluster: Cluster, steps: readonly RolloutStep[]): Plan |
 /** Nothing is down or on its way, and nothing asks for one of these steps. A warning may be left. */
 export const hasOutageEnded = (cluster: Cluster, steps: readonly RolloutStep[]): boolean =>
   cluster.oldMs === undefined &&
+  cluster.verdict !== 'down' &&
   !isRecovering(cluster) &&
   [...cluster.instances.values(), ...cluster.services.values()].every(
     ({ verdict }) => !['down', 'late', 'blocked'].includes(verdict),

@@ -4,7 +4,7 @@ import { isAnswer, readAnswer } from '../../diagnose/facts/answer.ts';
 import { causeText } from '../../diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { ActionTarget } from '../../model/action.ts';
-import { stepSubject, subjectName } from '../../model/cause.ts';
+import { type RootCause, stepSubject, subjectName } from '../../model/cause.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { CheckFacts, Cluster, InstanceState, QuorumState } from '../../model/cluster.ts';
 import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
@@ -34,6 +34,7 @@ export type Gate = { readonly open: true } | { readonly open: false; readonly wo
  * that is not a new problem.
  */
 const troubleOf = (cluster: Cluster): readonly string[] => [
+  ...cluster.warnings.map(({ id }) => id),
   ...cluster.causes.flatMap(({ subjects, explains }) => [...subjects.map(subjectName), ...explains]),
   ...[...cluster.nodes.values()].flatMap(({ name, steps }) =>
     steps.map((step) => subjectName(stepSubject(step, name))),
@@ -190,9 +191,11 @@ export const gateStatus = (
   );
   if (late !== undefined)
     return { open: false, words: `waiting for ${late.service} on ${late.node} to catch up with its leader` };
-  const fresh = cluster.causes.find(({ subjects }) =>
-    subjects.some((one) => !baseline.trouble.has(subjectName(one))),
-  );
+  const isNew = ({ subjects, isRestartSeries }: RootCause): boolean =>
+    !isRestartSeries && subjects.some((one) => !baseline.trouble.has(subjectName(one)));
+  const fresh =
+    cluster.causes.find(isNew) ??
+    cluster.warnings.find(({ id, verdict }) => verdict === 'down' && !baseline.trouble.has(id));
   if (fresh !== undefined) {
     return { open: false, words: `waiting for ${fresh.where}: ${causeText(fresh)}, new since this began` };
   }

@@ -20,8 +20,8 @@ export const portKey = ({ sort, node, host, port }: SeenPort): string =>
 const MANAGER_UNITS = Object.values(MANAGERS).flatMap(({ units }) => units);
 /** A node may list thousands. */
 const PORTS_MAX = 256;
-/** Whatever a server that works may say to a stranger. */
-const SERVED = [200, 204, 301, 302, 303, 307, 308, 400, 401, 403, 404, 405, 429];
+/** Whatever a server that works may say to a stranger. A port for TLS says 400, however its pages fare. */
+const SERVED = [200, 204, 301, 302, 303, 307, 308, 401, 403, 404, 405, 429];
 
 /** `tries`: the kinds of check to try. Only what may speak HTTP is asked for a page. */
 type Candidate = SeenPort & { readonly tries: readonly ('http' | 'tcp')[] };
@@ -70,14 +70,15 @@ export const portsIn = (found: DiscoveryResult): readonly Candidate[] => {
 
 const doorOf = ({ node, unit, host, port, sort, isCalled, asked }: SeenPort): Door => {
   const { kind, isFromNode } = asked ?? { kind: 'tcp', isFromNode: isLoopback(host) };
-  const owner = `${MANAGER_UNITS.includes(unit) ? 'a child of ' : ''}${baseName(systemdName(unit))}`;
+  const owner = `${MANAGER_UNITS.includes(unit) ? 'run by' : 'of'} ${baseName(systemdName(unit))}`;
   const id = hostPort(host, port);
   const asks = kind === 'tcp' ? { kind } : { kind, path: '/', status: SERVED, fields: [] };
   return {
-    title: `${sort === 'moving' ? id : `port ${port}`} of ${owner}`,
+    title: `${sort === 'moving' ? id : `port ${port}`} ${owner}`,
     // A move of an address takes some seconds.
     check: { ...DOOR_SCHEDULE, ...asks, id, host, port, fall: 4 },
     holder: { node, moves: sort === 'moving' },
+    ...(sort !== 'own' && isUserUnit(unit) && { userUnit: unit }),
     ...(isFromNode && { from: node }),
     ...(!isCalled && { isMinor: true }),
   };
@@ -88,8 +89,10 @@ export const tryPort = async ({ tries, ...port }: Candidate, prober: Prober, sig
   for (const isFromNode of isLoopback(port.host) ? [true] : [false, true])
     for (const kind of tries) {
       const tried: SeenPort = { ...port, asked: { kind, isFromNode } };
-      const { ok, phases } = await prober.probe(doorTarget(doorOf(tried)), signal);
-      if (ok) return tried;
+      const { ok, phases, answer } = await prober.probe(doorTarget(doorOf(tried)), signal);
+      // The console may have been opened during the outage.
+      const isOutage = port.isCalled && answer?.kind === 'http' && [502, 503, 504].includes(answer.status);
+      if (ok || isOutage) return tried;
       if (phases.connectMs !== undefined && kind === tries.at(-1)) return port;
     }
   return port;

@@ -256,9 +256,13 @@ export const justBeforeText = (cause: RootCause, cluster: Cluster): string | und
     .map(({ change }) => changeText(change));
   const events = [...cluster.facts.changes]
     .flatMap(([node, { changes, starts = [] }]) => {
-      const bootedMs = changes.findLast(({ kind }) => kind === 'boot')?.atMs ?? 0;
+      // What was written before anything ran there is part of its set-up.
+      const units = cluster.facts.units.get(node)?.units.map(({ unit }) => unit) ?? [];
+      const bootedMs = Math.min(...timesOf(cluster, { node, units }, 'activeEnterMs'));
       const isOfNote = (one: Change): boolean =>
-        one.atMs > bootedMs && one.kind !== 'daemon-reload' && !ENABLES.test(subjectText(one));
+        one.atMs > bootedMs &&
+        !['daemon-reload', 'boot'].includes(one.kind) &&
+        !ENABLES.test(subjectText(one));
       return [
         ...changes.filter(isOfNote).map((one) => ({ node, atMs: one.atMs, text: changeText(one) })),
         ...starts.map(({ unit, isReload, atMs }) => ({

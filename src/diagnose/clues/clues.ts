@@ -6,7 +6,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
 import { isUp } from '../../model/unit.ts';
-import { type InstanceError, logErrorsOf } from '../causes/engine/warnings.ts';
+import { logErrorsOf, type NodeError } from '../causes/engine/warnings.ts';
 import { isSymptom, ruleFor } from '../causes/rules.ts';
 import { blamesPeer, messageOf } from '../logs/error-line.ts';
 import { templateOf } from '../logs/new-lines.ts';
@@ -27,12 +27,12 @@ const GRADES = {
 } as const;
 
 /** "patroni on node01, 40/min for 2 m: sorry, too many clients already". Each service has its turn before one has a second. */
-const errorTexts = (errors: readonly InstanceError[], { atMs, nodes }: Cluster): readonly string[] =>
-  [...Map.groupBy(errors, ({ instance }) => instance.service)]
+const errorTexts = (errors: readonly NodeError[], { atMs, nodes }: Cluster): readonly string[] =>
+  [...Map.groupBy(errors, ({ name }) => name)]
     .flatMap(([service, own]) =>
       [...Map.groupBy(own, ({ text }) => templateOf(messageOf(text))).values()].map((same, turn) => {
         const { text = '', perMinute, sinceMs = atMs } = same[0] ?? {};
-        const where = onNodes([...new Set(same.map(({ instance }) => instance.node))].toSorted(), nodes.size);
+        const where = onNodes([...new Set(same.map(({ node }) => node))].toSorted(), nodes.size);
         const rhythm = `${perMinute}/min for ${formatAge(atMs - sinceMs)}`;
         return { turn, text: `${service} on ${where}, ${rhythm}: ${messageOf(text)}` };
       }),
@@ -67,7 +67,7 @@ export const headlineClues = (cluster: Cluster): readonly Clue[] => {
     warnings[0];
   const clues = first === undefined ? [] : cluesOf(first, cluster);
   const others = logErrorsOf(cluster).filter(
-    (one) => one.isNew && isUp(one.instance.unit) && !blamesPeer(one),
+    (one) => one.isNew && (!one.instance || isUp(one.instance.unit)) && !blamesPeer(one),
   );
   const [text] = clues.some(({ label }) => label === 'log') ? [] : errorTexts(others, cluster);
   return text === undefined ? clues : [...clues, { label: 'log', grade: GRADES.log, text }];

@@ -122,9 +122,11 @@ type Next = { readonly state: AlertState; readonly alert?: Alert };
 
 const alertFor = (before: AlertState, cluster: Cluster): Next => {
   const { verdict, headline, atMs } = cluster;
-  const grade = GRADES[verdict];
+  // Requests that still work make the colour milder, but a lost quorum is news all the same.
+  const isLost = [...cluster.services.values()].some(({ quorum }) => quorum?.standing === 'lost');
+  const grade = verdict === 'degraded' && isLost ? 'down' : GRADES[verdict];
   const isHealthy = grade === 'healthy';
-  const loud = cluster.causes.filter((one) => !one.inMaintenance && ruleFor(one).notifyAfterMs !== Infinity);
+  const loud = cluster.causes.filter((one) => !one.inMaintenance);
   const outages = loud.filter((one) => one.verdict === 'down');
   // Users may fail although no cause says why.
   const unexplained = (grade === 'down' ? outages : cluster.causes).length === 0 ? [undefined] : [];

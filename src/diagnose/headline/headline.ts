@@ -1,6 +1,6 @@
 /** Builds the lines at the top: the most important problem in one sentence, its effect on users, and its cause. */
 
-import { instanceSubject, nodeSubject, type RootCause } from '../../model/cause.ts';
+import { instanceSubject, nodeSubject, type RootCause, UNRELATED_MS } from '../../model/cause.ts';
 import type { Headline, InstanceState, JudgedCluster, NodeState } from '../../model/cluster.ts';
 import { instancesAmong, membersOf } from '../../model/lookup.ts';
 import { activeMaintenance, maintenanceFor, maintenanceLast } from '../../model/maintenance.ts';
@@ -134,7 +134,7 @@ const depthOf = (services: readonly Service[]): string | undefined => {
   const bare = services.flatMap(({ title, checks, unanswered }) =>
     checks.flatMap(({ kind, port }) => (unanswered && checks[1] && kind === 'tcp' ? `${title}:${port}` : [])),
   );
-  const note = bare.length === 0 ? '' : ` Only a connection to ${sentenceList(bare)}.`;
+  const note = bare.length === 0 ? '' : ` Only tested for an open port: ${sentenceList(bare)}.`;
   if (asked === services.length) return note.trim() || undefined;
   const parts = [
     ...(ports > 0 ? [`${ports} only a port`] : []),
@@ -210,9 +210,6 @@ const evidenceOf = (cause: RootCause, cluster: JudgedCluster): number => {
   return instances.some(({ verdict }) => verdict === 'down') ? EVIDENCE.silence : EVIDENCE.complaint;
 };
 
-/** A service that was seen to work for so long beside a fault does not fail because of it. */
-const UNRELATED_MS = 300_000;
-
 const mayExplain = (cause: RootCause, effect: RootCause, cluster: JudgedCluster): boolean =>
   (cause.verdict === 'down' || cause.verdict === 'degraded') &&
   // What a step or a dispute in a group explains is known.
@@ -269,7 +266,7 @@ const besideMaintenance = (headline: Headline, cluster: JudgedCluster, found: Fo
     return { ...headline, verdictWithoutMaintenance: 'unknown' };
   // A warning has no cause, so it would not be seen behind the one in maintenance.
   const beside = { ...cluster, nodes: new Map(others.map((node) => [node.name, node])) };
-  const warning = failedUnits(beside) ?? withoutSshd(beside);
+  const warning = newErrors(cluster) ?? failedUnits(beside) ?? withoutSshd(beside);
   if (warning === undefined)
     return headline.verdict === 'unknown' ? headline : { ...headline, verdictWithoutMaintenance: 'ok' };
   if (causes.length === 0) return headline;

@@ -194,10 +194,16 @@ const judge = (facts: CheckFacts | undefined, common: Scheduled, nowMs: number):
   return judgeSeen(facts, last, pace);
 };
 
-const frontOf = ({ target: { spec }, last }: CheckFacts, reason: Reason | undefined): CheckState['front'] => {
+const frontOf = (
+  { target: { spec }, last, lastOk }: CheckFacts,
+  reason: Reason | undefined,
+): CheckState['front'] => {
   if (isFrontPage(spec)) return isRefusal(reason) || reason?.kind === 'no-answer' ? 'page' : undefined;
   const isTable = isHttp(spec) && spec.samples?.servers && valuesOf(last?.answer)?.[spec.samples.name];
-  return isTable && reason?.kind === 'answer' ? 'no-server' : undefined;
+  if (!isTable || reason?.kind !== 'answer') return undefined;
+  // Somebody has taken out the servers of a backend that was never seen to serve.
+  const { detail = '' } = reason;
+  return !lastOk && /MAINT|DRAIN/u.test(detail) && !/ DOWN/u.test(detail) ? 'drained' : 'no-server';
 };
 
 /**

@@ -1,8 +1,11 @@
 /** Judges the cluster as its callers meet it: at its doors, and at the front checks of its services. Pure. */
 
+import { instanceSubject, nodeSubject, type RootCause, UNRELATED_MS } from '../../model/cause.ts';
 import type { CheckState, Headline, InstanceState, JudgedCluster, Verdict } from '../../model/cluster.ts';
 import { doorTarget } from '../../model/inventory.ts';
 import { instanceAt, isOutOfReach, isStandby } from '../../model/lookup.ts';
+import { maintenanceFor } from '../../model/maintenance.ts';
+import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
 import type { Door } from '../../model/topology.ts';
 import { reasonText } from '../reasons/text.ts';
 import { judgeCheck } from './check-verdict.ts';
@@ -11,7 +14,7 @@ import { concurrentLeadersOf } from './split.ts';
 
 /** The front checks at which the instance turns callers away. A balancer's table comes first: it names the backend. */
 export const failingFronts = ({ checks }: Pick<InstanceState, 'checks'>): readonly CheckState[] =>
-  ['no-server', 'page'].flatMap((kind) => checks.filter(({ front }) => front === kind));
+  ['no-server', 'drained', 'page'].flatMap((kind) => checks.filter(({ front }) => front === kind));
 
 /** The front check at which no member serves, although some run and may pass their other checks. */
 export const closedFront = (
@@ -20,6 +23,8 @@ export const closedFront = (
   const [first, ...others] = members
     .filter((one) => one.verdict !== 'down' && one.reason?.kind !== 'node-unreachable' && !isStandby(one))
     .map(failingFronts);
+  // The idle half of a blue/green pair is drained, too.
+  if (first?.every(({ front }) => front === 'drained')) return undefined;
   return first?.find(({ name }) => others.every((checks) => checks.some((one) => one.name === name)));
 };
 
@@ -39,13 +44,15 @@ type DoorState = ReturnType<typeof judgeDoor>;
 export const judgeDoors = (cluster: JudgedCluster): readonly DoorState[] => {
   const { topology, nodes } = cluster;
   if (!topology.doors || [...nodes.keys()].every((node) => isOutOfReach(cluster, node))) return [];
-  // The port of an instance that is stopped or starts is closed as a matter of course.
-  const telling = topology.doors.filter(
-    ({ holder }) =>
-      holder?.service === undefined ||
-      ['ok', 'degraded'].includes(instanceAt(cluster, { ...holder, service: holder.service })?.verdict ?? ''),
-  );
-  return [...Map.groupBy(telling, ({ title }) => title).values()].flatMap((doors) => {
+  // The port of an instance that is stopped, starts or is in maintenance is closed as a matter of course.
+  const expected = topology.doors.filter(({ holder }) => {
+    if (holder === undefined || holder.moves) return true;
+    const instance = instanceAt(cluster, { service: '', ...holder });
+    const subject = instance ? instanceSubject(instance) : nodeSubject(holder.node);
+    if (maintenanceFor(cluster, subject, 'dead-port')) return false;
+    return !holder.service || (['ok', 'degraded'].includes(instance?.verdict ?? '') && !isStandby(instance));
+  });
+  return [...Map.groupBy(expected, ({ title }) => title).values()].flatMap((doors) => {
     const ways = doors.map((door) => judgeDoor(door, cluster));
     const best = (state: DoorState['state']) => ways.find((way) => way.state === state);
     return best('works') ?? best('unknown') ?? best('fails') ?? [];
@@ -75,7 +82,11 @@ const doorText = ({ title, state, reason, holder }: DoorState): string => {
 };
 
 /** A door that was found speaks only when it fails, and no lost service says more: users may need more than it shows. */
-export const withDoors = (headline: Headline, cluster: JudgedCluster, hasCause: boolean): Headline => {
+export const withDoors = (
+  headline: Headline,
+  cluster: JudgedCluster,
+  causes: readonly RootCause[],
+): Headline => {
   const hasLoss = [...cluster.services.values()].some(({ verdict }) => verdict === 'down');
   const doors = judgeDoors(cluster)
     .filter(({ holder, state, isMinor }) => !holder || (state === 'fails' && !isMinor && !hasLoss))
@@ -84,11 +95,16 @@ export const withDoors = (headline: Headline, cluster: JudgedCluster, hasCause: 
   if (first === undefined) return headline;
   const isOutage = first.state === 'fails' && cluster.verdict === 'down';
   const isOnlyDoubt = first.state === 'unknown' && cluster.verdict === 'unknown' && !cluster.counts.unknown;
-  const leads = !hasCause && (isOutage || isOnlyDoubt);
+  // A failed backup does not explain an outage, nor does a fault beside which the door has long worked.
+  const mayExplain = ({ services: [name], inMaintenance, sinceMs }: RootCause): boolean =>
+    !inMaintenance &&
+    !isSystemOrJob(serviceByName(cluster.topology, name ?? '')) &&
+    (hasLoss || !first.hasWorked || first.changed.fromMs - sinceMs < UNRELATED_MS);
+  const leads = isOutage ? !causes.some(mayExplain) : isOnlyDoubt && causes.length === 0;
   return {
     ...headline,
     ...(leads && { sentence: doorText(first) }),
-    ...(leads && isOutage && { isUnexplained: true }),
+    ...(leads && isOutage && { isUnexplained: true, causes: undefined, cause: undefined }),
     ...(isOutage && { verdictWithoutMaintenance: undefined }),
     users: doors.map(doorText).join(' '),
     shorter: { ...(!leads && headline.shorter), users: [leads ? reasonText(first.reason) : doorText(first)] },

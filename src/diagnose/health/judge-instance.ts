@@ -14,6 +14,7 @@ import {
   freshPoll,
   inService,
   isCrashing,
+  isDisabled,
   isFailing,
   isInactive,
   isOnCall,
@@ -348,6 +349,9 @@ const isOnlySilent = (
   unit: UnitFacts | undefined,
 ): boolean => !results.some((check) => answersUnhealthy(input, check)) && fromUnit(input, unit) === undefined;
 
+const wasNeverEnabled = (unit: UnitFacts | undefined, before: InstanceState | undefined): boolean =>
+  (unit === undefined || isDisabled(unit)) && (before?.wasNeverEnabled ?? (!before?.unit && isUp(unit)));
+
 /**
  * Judges one instance on its own facts. Ages are rounded to whole poll intervals, so that the state of a healthy
  * instance does not change.
@@ -400,6 +404,7 @@ const judgeInstance = (input: InstanceInput): JudgedInstance => {
     left: judged.left,
     unmet: judged.unmet,
     ageMs: seenMs === undefined ? undefined : Math.floor(Math.max(0, nowMs - seenMs) / everyMs) * everyMs,
+    ...(wasNeverEnabled(unit, input.before) && { wasNeverEnabled: true }),
     provenMs: unit && provenStart(input, unit, isOk),
     upMs: unit && input.snapshot && elapsedOnNode(input.snapshot, unit.activeEnterMs, nowMs),
     ...membershipOf(input, judged.verdict, facts, results),

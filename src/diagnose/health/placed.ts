@@ -171,10 +171,11 @@ export const withRetired = (
   all: readonly JudgedInstance[],
 ): readonly JudgedInstance[] => {
   if (!topology.isFound || placed?.manager || placed?.isSingle) return members;
-  const howOf = ({ node, verdict }: JudgedInstance) => {
+  const howOf = ({ node, verdict, wasNeverEnabled }: JudgedInstance) => {
     const unit = verdict === 'ok' ? undefined : unitOn({ facts }, node, service.unit);
     if (unit === undefined || !isDownForGood(unit)) return undefined;
     if (isMissing(unit)) return 'removed';
+    if (wasNeverEnabled && service.checks.length > 0) return undefined;
     const isManaged = placed !== undefined && managerOn(facts.units.get(node)) !== undefined;
     return isIdle(unit) && missesBoot(facts, node, unit) && !isManaged ? 'stopped and disabled' : undefined;
   };

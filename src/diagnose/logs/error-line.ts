@@ -62,18 +62,23 @@ const REFUSAL =
   /\b(?:crit(?:ical)?|reject(?:ed|ing)?|refusing|defer(?:red|ring)|exceed(?:ed|s)|exhausted|expired|unavailable|unreachable|incorrect|timeout|deadlock|read-?only|not (?:allowed|responding|available)|is (?:full|locked)|couldn't|dropp(?:ed|ing))\b(?![=_])/iu;
 /** A count of nothing: "0 errors", "failed=0". */
 const NO_ERRORS =
-  /\b(?:0|no|without) (?:errors?|fail(?:ed|ures?))\b|\b(?:err(?:ors?)?|fail(?:ed|ures?))"?[=:] ?(?:0\b|false|none|null|<nil>)/giu;
+  /\b(?:0|no|without) (?:errors?|fail(?:ed|ures?))\b|\b(?:err(?:ors?)?|fail(?:ed|ures?))"?[=:] ?(?:0\b|false|none|null|<nil>|"")/giu;
 /** A client has left early, as health checks do, ours too. Python announces such a traceback with a line of its own. */
 const HANG_UP = /reset by peer|broken pipe|unexpected eof|during processing of request/iu;
-/** In an access log the status decides, whatever words the client has sent. */
-const ACCESS_STATUS = / HTTP\/[\d.]{1,3}" (\d)\d\d /u;
+/** In an access log the status decides, whatever words the client has sent: in the common format, HAProxy's, or a table. */
+const ACCESS_STATUS = / HTTP\/[\d.]{1,3}" (\d)\d\d |\d\/\+?\d{1,9} (\d)\d\d \+?\d|\| (\d)\d\d \|/u;
+/** The level that a program writes into its line. */
+const SAYS_ERROR = /\b(?:ERROR|FATAL)\b|\blevel"?[=:]"?(?:error|fatal)/u;
+const SAYS_INFO = /\b(?:INFO|DEBUG)\b|\blevel"?[=:]"?(?:info|debug)/u;
 
 /** The unit's own line says that some of its work has failed. */
 export const reportsFailure = (line: LogLine): boolean => {
-  if (line.from !== 'unit' || isBelowError(line.text) || HANG_UP.test(line.text)) return false;
-  const status = ACCESS_STATUS.exec(line.text)?.[1];
+  if (line.from !== 'unit' || isBelowError(line.text)) return false;
+  const status = ACCESS_STATUS.exec(line.text)?.slice(1).join('');
+  if (status !== undefined) return status === '5';
   const text = line.text.replaceAll(NO_ERRORS, '');
-  return status === undefined ? isError({ ...line, text }) || REFUSAL.test(text) : status === '5';
+  if (HANG_UP.test(text)) return SAYS_ERROR.test(text);
+  return SAYS_INFO.test(text) ? ERROR_TEXT.test(text) : isError({ ...line, text }) || REFUSAL.test(text);
 };
 
 /** The message, also without the tags of a process or a session before it: "lmtp(alice)<98>: ". A path stays. */

@@ -90,6 +90,15 @@ export const mayRepeat = ({ series }: Tally, nowMs: number): boolean =>
     ({ bins }) => countOf(bins.filter(({ toMs }) => nowMs - toMs < SILENCE.maxMs)) > 2,
   );
 
+/** After how long a silence an error with these pauses has ended, ms. Bursts that keep coming are one episode. */
+const silenceMsOf = (pauses: readonly number[]): number => {
+  const recent = pauses.slice(1 - EXACT_BINS).toSorted((one, other) => one - other);
+  const usualMs = Math.max(SILENCE.minMs, SILENCE.pauses * (recent[Math.floor(recent.length / 2)] ?? 0));
+  const breaks = pauses.filter((ms) => ms > usualMs).slice(1 - REPEATS.bins);
+  const isBursty = breaks.length === REPEATS.bins - 1 && Math.max(...breaks) < SILENCE.maxMs;
+  return Math.min(SILENCE.maxMs, isBursty ? 2 * Math.max(...breaks) : usualMs);
+};
+
 /** One significant digit, so that the screen holds still. */
 const rounded = (rate: number): number => Math.max(1, Number(rate.toPrecision(1)));
 
@@ -99,9 +108,7 @@ export const repeatingErrors = (tally: Tally, nowMs: number): readonly Repeating
   if (past === undefined) return [];
   return [...series].flatMap(([template, { line, bins, total }]) => {
     const pauses = pausesOf(bins).map((pause) => readMs(tally, pause));
-    const recent = pauses.slice(1 - EXACT_BINS).toSorted((one, other) => one - other);
-    const usualMs = recent[Math.floor(recent.length / 2)] ?? 0;
-    const silenceMs = Math.min(SILENCE.maxMs, Math.max(SILENCE.minMs, SILENCE.pauses * usualMs));
+    const silenceMs = silenceMsOf(pauses);
     const episode = bins.slice(pauses.findLastIndex((ms) => ms > silenceMs) + 1);
     const [fromMs, toMs, count] = [episode[0]?.fromMs ?? 0, episode.at(-1)?.toMs ?? 0, countOf(episode)];
     const isOften = count >= REPEATS.orLines || (episode.length >= REPEATS.bins && template !== UNLIKE);
@@ -112,7 +119,9 @@ export const repeatingErrors = (tally: Tally, nowMs: number): readonly Repeating
     const ends = bins.filter((_, at) => (pauses[at] ?? 0) > silenceMs);
     const oldEnds = ends.filter((end) => fromMs - end.toMs > HABIT_MS);
     // What comes now and then comes in clusters by chance, or in bursts by habit.
-    const isUsual = (ends.length > 1 && count < REPEATS.orLines) || (oldEnds.length > 1 && count <= earlier);
+    const isUsual =
+      (ends.length > 1 && count < Math.min(REPEATS.orLines, 3 * earlier)) ||
+      (oldEnds.length > 1 && count <= earlier);
     const expected = perMs * readMs(tally, { fromMs: past.fromMs, toMs: fromMs });
     const isNew = expected >= NEW_FACTOR * (earlier + 1);
     if (isUsual || nowMs - fromMs >= PAST_MS || (!isNew && earlier > 0)) return [];

@@ -42,7 +42,7 @@ export const INSTANCE_ROWS: CellRows<InstanceReason> = {
     }),
   },
   unchecked: { text: 'no health check', cell: 'no data' },
-  retired: { text: ({ how }) => how, cell: 'removed' },
+  retired: { text: ({ how }) => how, cell: ({ how }) => (how === 'removed' ? how : 'disabled') },
   standby: { text: 'standby', cell: 'standby' },
   duplicate: { text: ({ nodes }) => `runs on ${listNodes(nodes)} at once`, cell: 'twice' },
   process: {

@@ -322,3 +322,7 @@ export const expectedMs = (topology: Topology, units: readonly UnitName[]): numb
   };
   return Math.max(0, ...units.map(readyAt));
 };
+
+/** The units of other accounts that hold a door on the node. Only their ports and their logs can be seen. */
+export const foreignUnits = ({ doors = [] }: Topology, node: string): readonly UnitName[] =>
+  doors.flatMap(({ holder, userUnit }) => (holder?.node === node ? (userUnit ?? []) : []));

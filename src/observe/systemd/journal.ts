@@ -43,6 +43,10 @@ export type JournalAsk = {
 const unitOption = (unit: UnitName): string =>
   `--${isUserUnit(unit) ? 'user-' : ''}unit=${systemdName(unit)}`;
 
+/** `--user-unit` knows only the own account. The lines of another one's unit are among those of its systemd. */
+export const withForeign = (units: readonly UnitName[], foreign: readonly UnitName[]): readonly UnitName[] =>
+  units.map((unit) => (foreign.includes(unit) ? 'user@*.service' : unit));
+
 type JournalSelection = Partial<JournalAsk> & {
   /** Default JOURNAL_FIELDS. */
   readonly fields?: readonly string[];
@@ -133,6 +137,8 @@ export type JournalOptions = Pick<FeedOptions, 'node' | 'link' | 'clock' | 'obse
   readonly units: readonly UnitName[];
   /** `sudo -n` may be tried where the user may not read the journal. */
   readonly sudo: boolean;
+  /** Units of other accounts, which are followed, too. */
+  readonly foreign?: readonly UnitName[];
   /** Those of the units that are named by an alias. */
   readonly aliases?: Pick<NodeUnits, 'units'>;
   /** Lines that earlier feeds have reported; they are not reported again. */
@@ -203,8 +209,8 @@ export const followJournal = ({ ask, sudo, intake, report, ...feed }: FollowOpti
 
 /** Follows one node's journal and reports `log` observations, and `job-end` where systemd logs the end of a job. */
 export const journalFeed = (options: JournalOptions): Feed => {
-  const { node, link, aliases, clock, observe } = options;
-  const units = realNames(aliases, options.units);
+  const { node, link, aliases, foreign = [], clock, observe } = options;
+  const units = [...realNames(aliases, options.units), ...foreign];
   const intake = createJournalIntake(unitSet(units), undefined, options.seen);
   const report = (): void => {
     const { entries, dropped } = intake.drain();
@@ -225,6 +231,6 @@ export const journalFeed = (options: JournalOptions): Feed => {
       observe({ kind: 'job-end', node, end: asWatched(aliases, { atMs, unit: line.unit, ...job }) });
     }
   };
-  const ask: JournalAsk = { units, follow: true, boot: 0, lines: BACKLOG };
+  const ask: JournalAsk = { units: withForeign(units, foreign), follow: true, boot: 0, lines: BACKLOG };
   return followJournal({ node, link, ask, sudo: options.sudo, clock, intake, report, observe });
 };

@@ -12,10 +12,10 @@ import {
 import type { Clock } from '../../lib/clock.ts';
 import type { LogErrors } from '../../model/log.ts';
 import type { FeedState, LogLine, LogObservation, NodeUnits, WallReading } from '../../model/observation.ts';
-import { serviceByUnit } from '../../model/topology/graph.ts';
+import { foreignUnits, serviceByUnit } from '../../model/topology/graph.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import { asWatched, realNames } from '../../model/unit.ts';
-import { NO_RIGHT } from './journal.ts';
+import { NO_RIGHT, withForeign } from './journal.ts';
 import { type JournalEntry, parseJournalLine } from './journal-line.ts';
 import { type JournalLink, type JournalQuery, queryJournal } from './journal-query.ts';
 
@@ -32,6 +32,17 @@ const ANY_SYSTEM_LINE = { withinMs: 30 * PAST_MS, lines: 1, matches: ['_PID=1'] 
 
 /** Resolves with the entries, oldest first; with undefined if the journal was not read. */
 type Read = (query: Omit<JournalQuery, 'sudo'>) => Promise<readonly JournalEntry[] | undefined>;
+
+/** A unit that fills the answer would hide the others, so they are asked for again without it. */
+const readRecent = async (read: Read, units: readonly UnitName[], tries = 3): ReturnType<Read> => {
+  const entries = await read({ ...RECENT, units });
+  if (entries === undefined || entries.length < RECENT.lines * 0.9 || Math.min(tries, units.length) === 1)
+    return entries;
+  const byUnit = [...Map.groupBy(entries, ({ line }) => line.unit)];
+  const [loudest, own = []] = byUnit.toSorted(([, one], [, other]) => other.length - one.length)[0] ?? [];
+  const others = units.filter((unit) => unit !== loudest);
+  return [...((await readRecent(read, others, tries - 1)) ?? []), ...own];
+};
 
 /** `nowMs`: by the node's wall clock. Undefined if the journal was not read. */
 const readPast = async (read: Read, unit: UnitName, nowMs: number) => {
@@ -66,6 +77,7 @@ export const createLogErrorsCollector = (
 ) => {
   /** `untilMs`: the newest line that a query has brought. The feed brings such lines once more. */
   const tallies = new Map<UnitName, Tally & { readonly untilMs: number }>();
+  const foreign = foreignUnits(topology, link.node);
   let isHeard = false;
   let wall: WallReading | undefined;
   let skewMs = 0;
@@ -94,7 +106,14 @@ export const createLogErrorsCollector = (
     const read: Read = async (query) => {
       if (failure !== undefined) return undefined;
       const onUnreadable = (_: boolean, why: string) => fail(why);
-      const stdout = await queryJournal(link, { ...query, sudo: withSudo, signal, onUnreadable });
+      const asked = withForeign(query.units ?? [], foreign);
+      const stdout = await queryJournal(link, {
+        ...query,
+        units: asked,
+        sudo: withSudo,
+        signal,
+        onUnreadable,
+      });
       if (stdout === undefined && failure === undefined) fail('journalctl did not answer');
       const owners = query.units === undefined ? { has: () => true } : new Set(query.units);
       return stdout
@@ -103,12 +122,10 @@ export const createLogErrorsCollector = (
         .toReversed();
     };
     // Strangers fill the logs of sshd and its like with errors.
-    const units = realNames(
-      snapshot,
-      snapshot.units.map(({ unit }) => unit).filter((unit) => !serviceByUnit(topology, unit)?.system),
-    );
+    const watched = snapshot.units.flatMap(({ unit }) => (serviceByUnit(topology, unit)?.system ? [] : unit));
+    const units = [...realNames(snapshot, watched), ...foreign];
 
-    const recent = isHeard || units.length === 0 ? undefined : await read({ ...RECENT, units });
+    const recent = isHeard || units.length === 0 ? undefined : await readRecent(read, units);
     if (recent?.length === 0 && (await read(ANY_SYSTEM_LINE))?.length === 0) fail(NO_RIGHT);
     if (recent !== undefined) {
       isHeard = failure === undefined;

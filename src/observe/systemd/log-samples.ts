@@ -43,7 +43,9 @@ export const askLogSamples = async (
   { atMs, ...how }: Pick<JournalQuery, 'sudo' | 'signal' | 'onUnreadable'> & { readonly atMs: number },
 ): Promise<readonly LogSample[] | undefined> => {
   const { node } = link;
-  const causes = cluster.causes.filter((cause) => nodesToDiagnose([cause], cluster).has(node));
+  const causes = [...cluster.causes, ...cluster.warnings].filter((cause) =>
+    nodesToDiagnose([cause], cluster).has(node),
+  );
   const asked = [...new Set(causes.flatMap(({ services }) => services))]
     .flatMap((service) => {
       const instance = instanceAt(cluster, { service, node });

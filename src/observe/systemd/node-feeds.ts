@@ -10,7 +10,8 @@ import type {
   Observation,
   UnitFacts,
 } from '../../model/observation.ts';
-import type { UnitName } from '../../model/topology.ts';
+import { foreignUnits } from '../../model/topology/graph.ts';
+import type { Topology, UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
 import type { Feed } from './feed.ts';
 import { journalFeed } from './journal.ts';
@@ -19,7 +20,11 @@ import type { SignalFeed } from './signal-feed.ts';
 import { busFeed } from './signals.ts';
 
 export type NodeFeedsOptions = {
-  readonly nodes: readonly { readonly link: Link; readonly units: readonly UnitName[] }[];
+  readonly nodes: readonly {
+    readonly link: Link;
+    readonly units: readonly UnitName[];
+    readonly topology?: Topology;
+  }[];
   /** When false, no feed is opened, and each reports that the configuration says so. */
   readonly follow: boolean;
   /** Commands may be run with `sudo -n`. */
@@ -66,7 +71,7 @@ export const createNodeFeeds = (options: NodeFeedsOptions): NodeFeeds => {
   const signalFeeds = new Map<NodeName, SignalFeed | undefined>();
   const logs = new Map<NodeName, LogObservation[]>();
   let closed = false;
-  const addJournal = ({ link, units }: (typeof nodes)[number]): void => {
+  const addJournal = ({ link, units, topology }: (typeof nodes)[number]): void => {
     const { node } = link;
     const aliases = {
       units: units.flatMap((unit) => options.known(node, unit) ?? []).filter(({ id }) => id),
@@ -77,6 +82,7 @@ export const createNodeFeeds = (options: NodeFeedsOptions): NodeFeeds => {
       link,
       units,
       aliases,
+      foreign: topology && foreignUnits(topology, node),
       sudo,
       seen: options.seen(node),
       clock,

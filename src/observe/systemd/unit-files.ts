@@ -86,7 +86,7 @@ export const ownEntries = (
     .filter((name) => !INTERPRETER.test(name))
     .flatMap((name) => [...name.split(/[.@]/u, 1), ...name.split(/[-.@]/u, 1)])
     .filter((name) => name !== 'systemd' && name !== '');
-  const found = inEtc.filter((path) => names.includes(baseName(path).split('.', 1)[0] ?? ''));
+  const found = inEtc.filter((path) => names.includes(path.slice('/etc/'.length).split('.', 1)[0] ?? ''));
   return [...new Set(found)].slice(0, PATHS_MAX);
 };
 

@@ -107,6 +107,7 @@ export const needsOwnStep = (state: AppState): true | string => {
 export const needsFix = ({ cluster }: AppState): true | string => {
   const answer = hasProvedStep(cluster);
   if (answer !== undefined) return answer;
+  if (cluster.headline.isUnexplained) return 'no cause was found, so no step is known to help';
   return cluster.verdict === 'ok'
     ? 'nothing is broken'
     : 'the console can do no step: {next-steps} tells why';

@@ -72,7 +72,8 @@ const moreText = (listed: number, all: number): string => {
 
 /** Why there is no step. */
 const noStepsText = (state: AppState): string => {
-  const { causes, verdict } = shown(state).cluster;
+  const { causes, verdict, headline } = shown(state).cluster;
+  if (headline.isUnexplained) return 'No cause was found, so no step is known. Read the logs.';
   if (causes.length > 0) return 'Nothing to do: wait.';
   if (verdict === 'starting') return 'Still starting: wait. What takes too long will be listed here.';
   return driftOf(state).length > 0 ? 'Nothing is broken.' : 'Nothing is broken: there is nothing to do.';

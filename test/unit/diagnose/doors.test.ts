@@ -1,8 +1,12 @@
 /** The verdict follows what callers get: at a balancer, at a port that was found, and by the operator's own request. */
+
 import { describe, expect, it } from 'vitest';
+import { baselineOf, gateStatus } from '../../../src/act/rollout/health-gate.ts';
 import { checkSchema } from '../../../src/config/topology/schema.ts';
 import { nextSteps } from '../../../src/diagnose/clues/next-steps.ts';
+import { NO_ALERTS, nextAlert } from '../../../src/diagnose/headline/alert.ts';
 import { isHttp } from '../../../src/model/checks/kinds.ts';
+import { userUnit } from '../../../src/model/topology/service-units.ts';
 import { DOOR, type Door, type Topology } from '../../../src/model/topology.ts';
 import { readCommand } from '../../../src/observe/checks/command.ts';
 import { probeResult } from '../../../src/observe/checks/failure.ts';
@@ -10,7 +14,7 @@ import { refusal } from '../../../src/observe/checks/handshake.ts';
 import { readReply } from '../../../src/observe/checks/http-answer.ts';
 import { known, recordedAs } from '../../helpers/known.ts';
 import { firstOf, topologyOf } from './shop.ts';
-import { type Answers, fail, judged, rounds, silentOn, worldOf } from './world.ts';
+import { type Answers, fail, judged, rounds, seen, silentOn, worldOf } from './world.ts';
 
 /** Known software with the checks at these places of its file. */
 const software = (name: string, ...places: number[]): Topology => {
@@ -71,6 +75,7 @@ describe('a balancer', () => {
 
   it.each([
     ['one server is drained', table('DRAIN', 'UP', 'UP'), 'ok'],
+    ['a backend has been idle all along', table('MAINT', 'MAINT', 'DOWN'), 'degraded'],
     ['its peer serves', table('DOWN', 'DOWN', 'DOWN', 'node01'), 'degraded'],
     ['only its table is gone', says('backends', 503, ''), 'degraded'],
   ])('has no outage if %s', (_, answers, verdict) => {
@@ -145,6 +150,51 @@ describe('a door', () => {
     expect(told(site(orders), closed())).toMatchObject({ verdict: 'down', users: 'Orders fail: refused.' });
     expect(told(site(orders), lost)).toMatchObject({ verdict: 'degraded', users: 'Orders work.' });
     expect(told(site(orders), closed('unasked')).verdict).toBe('unknown');
+  });
+
+  it('that fails has the headline beside an old fault, and holds up a rollout', () => {
+    const before = rounds(worldOf(2, undefined, site(orders)), 160, silentOn('nginx@node02'));
+    const now = judged(rounds(before, 4, firstOf(closed(), silentOn('nginx@node02'))));
+    expect(now.headline).toMatchObject({ sentence: 'Orders fail: refused.', isUnexplained: true });
+    expect(gateStatus(baselineOf(judged(before)), now, 0, new Set(), [])).toMatchObject({
+      words: expect.stringContaining('waiting for Orders'),
+    });
+  });
+
+  it('that works does not keep a lost quorum from being notified', () => {
+    const etcd = {
+      ...topologyOf(
+        '{name: x, services: [{name: etcd, unit: etcd.service, quorum: {}, checks: [{id: port, kind: tcp, port: 1}]}]}',
+      ),
+      doors: [orders],
+    };
+    let [world, state] = [rounds(worldOf(3, undefined, etcd), 3), NO_ALERTS];
+    const sentences = [];
+    for (let round = 0; round < 80; round += 1) {
+      world = rounds(world, 1, silentOn('etcd@node01', ...(round < 50 ? [] : ['etcd@node02'])));
+      const next = nextAlert(state, judged(world));
+      state = next.state;
+      sentences.push(next.alert?.sentence);
+    }
+    expect(sentences.join()).toMatch(/is down on node01.*lost its quorum/u);
+  });
+
+  it("lets the log of another account's unit be heard, but not the echo of a port's check", () => {
+    const search = userUnit('search.service');
+    const doors = [door('port 80 of search', 'b', { holder: { node: 'node02' }, userUnit: search })];
+    const world = rounds(worldOf(2, undefined, { ...software('postgresql', 1), doors }), 3);
+    const sentenceAfter = (unit: string, text: string) => {
+      const errors = [{ unit, text, priority: 3, sinceMs: world.nowMs, perMinute: 6, isNew: true }];
+      return judged(
+        seen(world, [
+          { kind: 'link', node: 'node02', link: { state: 'up', sinceMs: 0 } },
+          { kind: 'logErrors', node: 'node02', answer: { errors } },
+        ]),
+      ).headline.sentence;
+    };
+    expect(sentenceAfter(search, 'no index')).toBe('search logs new errors on node02.');
+    expect(sentenceAfter('postgresql.service', 'no index')).toContain('logs new errors');
+    expect(sentenceAfter('postgresql.service', 'TLS handshake failed')).toContain('healthy');
   });
 
   it('works while another of its name does', () => {

@@ -10,13 +10,13 @@ it('say in full what to do, rather than how much it fixes', () => {
   const store = sampleStore('quorum-lost');
   const [last] = store.getState().facts.pushed.get('node02')?.logs.get('chainfire.service')?.slice(-1) ?? [];
   if (last === undefined) throw new Error('the sample has no log');
-  const text = 'cannot open /var/lib/chainfire/lock: Read-only file system';
+  const text = 'cannot open /var/lib/chainfire/lock: Permission denied';
   store.dispatch({
     kind: 'observed',
     observations: [{ kind: 'log', node: 'node02', lines: [{ ...last, from: 'unit', text }], dropped: 0 }],
     nowMs: NOW_MS,
   });
-  const words = 'make its folder writable (findmnt, unit file): chainfire@node02';
+  const words = 'give it access to /var/lib/chainfire/lock: chainfire@node02';
   expect(textOf(<NextSteps rows={3} />, store.getState()).split('\n')).toContainEqual(
     expect.stringContaining(`NEXT   1 ${words}`),
   );

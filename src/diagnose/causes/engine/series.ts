@@ -220,7 +220,10 @@ export const withSeries = (
   const series = nextSeries(before, found.causes, cluster);
   const recurs = [...crashSeries(cluster), ...series.filter(({ count }) => count >= EPISODES_TO_RECUR)];
   // Each stop or boot has a cause of its own. That they repeat is another one, which lasts.
-  const causes = [...found.causes, ...restartSeries(cluster).map((one) => pausedCause(one, cluster))];
+  const restarts = restartSeries(cluster).map(
+    (one): RootCause => ({ ...pausedCause(one, cluster), isRestartSeries: true }),
+  );
+  const causes = [...found.causes, ...restarts];
   if (recurs.length === 0) return { ...found, causes, series };
   const renamed = new Map<string, string>();
   // Without new data, nobody knows that the fault pauses.
@@ -233,7 +236,7 @@ export const withSeries = (
     if (now === undefined) {
       const isExplained = instancesAmong(cluster, one.subjects).some(({ id }) => found.because.has(id));
       const hasOtherCause = one.subjects.some((subject) =>
-        causes.some((cause) => hasSubject(cause, subject) && ruleFor(cause).notifyAfterMs !== Infinity),
+        causes.some((cause) => hasSubject(cause, subject)),
       );
       if (isSeen(one) && !isExplained && !hasOtherCause) causes.push(whole);
       continue;

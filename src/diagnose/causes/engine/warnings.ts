@@ -3,24 +3,34 @@
  * screen, but cost no vote, hold up no action and notify nobody. Pure.
  */
 
-import { causeId, instanceSubject, type RootCause } from '../../../model/cause.ts';
+import { causeId, instanceSubject, nodeSubject, type RootCause } from '../../../model/cause.ts';
 import type { Cluster, InstanceState, JudgedCluster } from '../../../model/cluster.ts';
 import type { RepeatingError } from '../../../model/log.ts';
 import { instanceAt, instancesAmong, isLinkUp } from '../../../model/lookup.ts';
 import { maintenanceFor } from '../../../model/maintenance.ts';
 import { listNodes } from '../../../model/text/name-lists.ts';
-import { serviceByName, serviceByUnit } from '../../../model/topology/graph.ts';
+import { foreignUnits, serviceByName, serviceByUnit } from '../../../model/topology/graph.ts';
 import { topologyAt } from '../../../model/topology/same-unit.ts';
+import { systemdName } from '../../../model/topology/service-units.ts';
 import type { Service } from '../../../model/topology.ts';
 import { judgeDoors } from '../../health/doors.ts';
 import { countVerdicts } from '../../health/rollup.ts';
 import { blamesPeer, severityOf } from '../../logs/error-line.ts';
 import { oncePerCluster } from '../parts/rule.ts';
+import { withoutSuffix } from '../parts/sentences.ts';
 
 const LOG_ERRORS = 'log-errors';
 const NO_SUBJECT = { subjects: [], nodes: [], services: [], explains: [], details: undefined };
 
-export type InstanceError = RepeatingError & { readonly instance: InstanceState };
+/** `name`: of the service. The unit of another account has no instance. */
+export type NodeError = RepeatingError & {
+  readonly name: string;
+  readonly node: string;
+  readonly instance: InstanceState | undefined;
+};
+
+const subjectOf = ({ instance, node }: NodeError) =>
+  instance ? instanceSubject(instance) : nodeSubject(node);
 
 /** Errors that begin within this time have no order: each waits for a request to fail. */
 const TOGETHER_MS = 10_000;
@@ -40,21 +50,26 @@ const mayEchoCheck = ({ perMinute, text }: RepeatingError, { checks }: Service):
  * The repeating errors that nobody has acknowledged, the best suspect first: an error of its own before the complaint of a
  * client, then what began first, then the service that others need, then the gravest.
  */
-export const logErrorsOf = oncePerCluster((cluster): readonly InstanceError[] => {
+export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
   const all = [...cluster.facts.logErrors].flatMap(([node, { errors }]) =>
     (isLinkUp(cluster, node) ? errors : []).flatMap((error) => {
       const service = serviceByUnit(topologyAt(cluster, node), error.unit);
-      if (service === undefined || mayEchoCheck(error, service)) return [];
-      const instance = instanceAt(cluster, { service: service.name, node });
-      return instance && !maintenanceFor(cluster, instanceSubject(instance), LOG_ERRORS)
-        ? { ...error, instance }
-        : [];
+      const name = service?.name ?? withoutSuffix(systemdName(error.unit));
+      const found = {
+        ...error,
+        name,
+        node,
+        instance: service && instanceAt(cluster, { service: name, node }),
+      };
+      const counts = service
+        ? !mayEchoCheck(error, service)
+        : foreignUnits(cluster.topology, node).includes(error.unit);
+      return counts && !maintenanceFor(cluster, subjectOf(found), LOG_ERRORS) ? found : [];
     }),
   );
   const firstMs = Math.min(...all.flatMap(({ isNew, sinceMs }) => (isNew ? sinceMs : [])), cluster.atMs);
-  const waveOf = ({ sinceMs }: InstanceError): number => Math.floor((sinceMs - firstMs) / TOGETHER_MS);
-  const levelOf = ({ instance }: InstanceError): number =>
-    serviceByName(cluster.topology, instance.service)?.level ?? 0;
+  const waveOf = ({ sinceMs }: NodeError): number => Math.floor((sinceMs - firstMs) / TOGETHER_MS);
+  const levelOf = ({ name }: NodeError): number => serviceByName(cluster.topology, name)?.level ?? 0;
   return all.toSorted(
     (one, other) =>
       Number(blamesPeer(one)) - Number(blamesPeer(other)) ||
@@ -62,18 +77,18 @@ export const logErrorsOf = oncePerCluster((cluster): readonly InstanceError[] =>
       levelOf(one) - levelOf(other) ||
       severityOf(one) - severityOf(other) ||
       one.sinceMs - other.sinceMs ||
-      one.instance.id.localeCompare(other.instance.id),
+      one.node.localeCompare(other.node),
   );
 });
 
 /** One warning for each service whose healthy instances log new errors, the best suspect first. */
 export const findWarnings = oncePerCluster((cluster: JudgedCluster): readonly RootCause[] => {
-  const errors = logErrorsOf(cluster).filter(({ isNew, instance }) => isNew && instance.verdict === 'ok');
-  return [...Map.groupBy(errors, ({ instance }) => instance.service)].map(([service, own]) => {
-    const nodes = [...cluster.nodes.keys()].filter((node) =>
-      own.some(({ instance }) => instance.node === node),
-    );
-    const subjects = nodes.map((node) => instanceSubject({ service, node }));
+  const errors = logErrorsOf(cluster).filter(
+    ({ isNew, instance }) => isNew && (instance?.verdict ?? 'ok') === 'ok',
+  );
+  return [...Map.groupBy(errors, ({ name }) => name)].map(([service, own]) => {
+    const places = [...cluster.nodes.keys()].flatMap((name) => own.find(({ node }) => node === name) ?? []);
+    const [nodes, subjects] = [places.map(({ node }) => node), places.map(subjectOf)];
     const sinceMs = Math.min(...own.map((error) => error.sinceMs));
     return {
       id: causeId({ kind: LOG_ERRORS, subjects }),

@@ -159,7 +159,7 @@ type Traits = {
   readonly isDeliberate?: true;
   /** Set if an earlier cause has left this fault: a report counts it towards that one, with this text. */
   readonly aftermath?: string;
-  /** Its wait before a notification, ms, in place of the usual one, which a restart extends. `Infinity`: never. */
+  /** Its wait before a notification, ms, in place of the usual one, which a restart extends. */
   readonly notifyAfterMs?: number;
 };
 

@@ -132,6 +132,7 @@ const doorSchema = z.object({
   check: checkSchema,
   from: text.optional(),
   holder: z.object({ node: text, service: text.optional(), moves: z.boolean().optional() }).optional(),
+  userUnit: text.optional(),
   isMinor: z.literal(true).optional(),
 });
 

@@ -167,7 +167,7 @@ describe('causes', () => {
   test('and contradictions are in the JSON output under stable names', () => {
     const json = jsonOf(world);
     expect(Object.keys(json.causes[0]).sort()).toEqual(
-      'changed clues explains id kind nodes services sinceMs subjects verdict where why'.split(' '),
+      'changed clues explains grade id kind nodes services sinceMs subjects verdict where why'.split(' '),
     );
     expect(json.causes[0]).toMatchObject({
       kind: 'unhealthy',

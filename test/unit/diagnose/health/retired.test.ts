@@ -80,3 +80,10 @@ test('restarts are no fault of a unit that has had them all day', () => {
   };
   expect([after(5), after(700)]).toEqual(['degraded', 'ok']);
 });
+
+test('a server that was never enabled is missed when it ends', () => {
+  const running = rounds(worldWith('web', { unitFile: 'disabled' }), 1);
+  const others = ['vote', 'ssh', 'cache'].map((name) => unit(name));
+  const ended = looked(running, 'node03', [unit('web', DISABLED), ...others]);
+  expect(judged(rounds(ended, 3, silentOn('web@node03'))).verdict).toBe('degraded');
+});

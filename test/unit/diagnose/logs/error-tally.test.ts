@@ -45,6 +45,13 @@ test.each([
     'one beside an old grumble',
     [...logged('cannot reach the collector', 30 * HOUR, 0, 30), ...logged(FULL, 30)],
   ],
+  ['short bursts that keep coming', [120, 90, 60, 30].flatMap((agoS) => logged(FULL, agoS, agoS - 10))],
+  [
+    'a slow one of which two lines came days ago',
+    [...logged(FULL, 29 * HOUR, 28 * HOUR, HOUR), ...logged(FULL, 6 * MINUTE, 0, MINUTE)],
+  ],
+  ['a server that hangs up', logged('ERROR query to db failed: connection reset by peer', 30)],
+  ["a 503 in HAProxy's log", logged('web pages/<NOSRV> 0/-1/-1/-1/0 503 217 - - SC-- "GET / HTTP/1.1"', 30)],
   ['a 502 in an access log', logged('10.0.0.1 - - "GET / HTTP/1.1" 502 12', 30)],
 ])('hears %s', (_, lines) => {
   expect(errorsOf(lines)).toMatchObject([{ isNew: true }]);
@@ -66,6 +73,8 @@ test.each([
     logged('ConnectionResetError: [Errno 104] Connection reset by peer', MINUTE),
   ],
   ['an error that has ended', logged(FULL, MINUTE, 20)],
+  ['an empty field', logged('{"level":"info","msg":"ok","error":""}', MINUTE)],
+  ['housekeeping', logged('level=info msg="deleted 12 expired sessions"', MINUTE)],
   ['a count of no errors', logged('batch done: 0 errors, failed=0', MINUTE)],
   ['a client that asks for a missing page', logged('10.0.0.1 - - "GET /error HTTP/1.1" 404 12', MINUTE)],
 ])('is quiet about %s', (_, lines) => {
