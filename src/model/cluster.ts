@@ -2,25 +2,26 @@
 
 import type { LatestAnswers } from './answers.ts';
 import type { CauseId, Contradiction, RootCause } from './cause.ts';
+import type {
+  Blocker,
+  ClockReading,
+  JudgeOptions,
+  Placed,
+  PushedEvents,
+  QuorumState,
+  RaftRole,
+  ReplicaState,
+  Sample,
+  Verdict,
+} from './cluster-schema.ts';
 import type { HostFault, HostHistory } from './host.ts';
 import type { CheckId, CheckTarget, InstanceId, Inventory, NodeName } from './inventory.ts';
-import type {
-  FeedName,
-  FeedState,
-  JobEnd,
-  LinkState,
-  LogLine,
-  ManagerName,
-  NodeUnits,
-  ProbeFailureKind,
-  ProbeResult,
-  UnitFacts,
-  UnmetConditions,
-  WallReading,
-} from './observation.ts';
+import type { LinkState, NodeUnits, ProbeResult, UnitFacts, UnmetConditions } from './observation.ts';
 import type { PowerTransition, Reason } from './reason.ts';
 import type { FaultSeries } from './series.ts';
 import type { CapabilityId, ServiceName, Severity, Topology, UnitName } from './topology.ts';
+
+export type * from './cluster-schema.ts';
 
 /** The load on this process, as measured by itself. */
 export type OwnLoad = {
@@ -32,35 +33,6 @@ export type OwnLoad = {
   readonly behindMs: number;
   /** The share of one core that it used in the last seconds. */
   readonly cpuShare: number;
-};
-
-/** How far this process is behind with its polls. */
-export type OwnLag = {
-  /** How much older than usual a result may be before it counts as stale, ms. */
-  readonly slackMs: number;
-  /** Healthy targets are polled this many times less often, which leaves time for the others. */
-  readonly stretch: number;
-  /** How often each node is really polled, ms; set only while that is worth mentioning. */
-  readonly everyMs?: number;
-  /** For a command that polls only once: how long that took, ms; set only if that is worth mentioning. */
-  readonly tookMs?: number;
-  /** This process did not run for a while: what was asked before this wall time is outdated. */
-  readonly pausedMs?: number;
-  /** This process fills a whole core itself, so no other work on this host is to blame. */
-  readonly isOwnWork: boolean;
-};
-
-export type Verdict = 'ok' | 'degraded' | 'starting' | 'late' | 'down' | 'blocked' | 'unknown';
-
-/** One past result of a check, for the latency strip and for counting failures in a row. */
-export type Sample = {
-  readonly atMs: number;
-  readonly ok: boolean;
-  readonly totalMs: number;
-  /** See `Phases.lateMs`. */
-  readonly lateMs?: number;
-  /** Why it failed; absent if `ok`. */
-  readonly failure?: ProbeFailureKind;
 };
 
 /** What is remembered about one check. */
@@ -80,22 +52,6 @@ export type CheckFacts = {
   readonly history: readonly Sample[];
 };
 
-/** A node's monotonic clock at one of our snapshots. */
-export type ClockReading = { readonly atMs: number; readonly monotonicMs: number };
-
-/** Events that a node has pushed over its ssh connection. */
-export type PushedEvents = {
-  readonly feeds: Readonly<Partial<Record<FeedName, FeedState>>>;
-  /** Per unit, oldest first, at most LOG_LINES_KEPT. */
-  readonly logs: ReadonlyMap<UnitName, readonly LogLine[]>;
-  /** Log lines that were lost because they came faster than they can be kept. */
-  readonly logsDropped: number;
-  /** Absent until a log line has brought one. */
-  readonly wall?: WallReading;
-  /** How the last systemd job of each unit ended. */
-  readonly jobEnds: ReadonlyMap<UnitName, JobEnd>;
-};
-
 /** Everything that the reducer remembers. Maps are replaced, never mutated. */
 export type ClusterFacts = LatestAnswers & {
   readonly startedAtMs: number;
@@ -110,36 +66,6 @@ export type ClusterFacts = LatestAnswers & {
   /** Disks, memory and load of each node; absent until it was asked. */
   readonly hosts: ReadonlyMap<NodeName, HostHistory>;
 };
-
-/** How often a check runs, and how many results in a row count. */
-export type CheckSchedule = {
-  /** Failures in a row until a check counts as failing. */
-  readonly fall: number;
-  readonly intervalMs: number;
-  /** How long a check waits for its answer, ms. */
-  readonly timeoutMs: number;
-};
-
-/**
- * What the judgement depends on besides facts. The schedule is that of systemd snapshots, and of each check without its
- * own.
- */
-export type JudgeOptions = CheckSchedule & {
-  /**
-   * How long after our start a check without an answer waits for the first systemd snapshot before it counts as down,
-   * ms.
-   */
-  readonly firstPollMs: number;
-  /** A certificate that ends within this time causes a warning, ms. */
-  readonly certificateWarnMs: number;
-  /** Units and patterns whose failure is no warning. */
-  readonly ignoredUnits?: readonly UnitName[];
-  /** Absent while this process keeps up with its polls. */
-  readonly lag?: OwnLag;
-};
-
-/** What blocks an instance: another instance, or a whole service that lost its quorum. */
-export type Blocker = { readonly service: ServiceName; readonly node?: NodeName };
 
 /**
  * A unit that is down, without a pending job, although everything that it requires is up. `after`: the unit that took
@@ -175,22 +101,8 @@ export type CheckState = {
   readonly reason: Reason | undefined;
 };
 
-/**
- * The Raft role that a member reports. `candidate`: it has a vote and knows no leader. `learner`: it copies the log and
- * has no vote. `removed`: it has left the group.
- */
-export type RaftRole = 'leader' | 'follower' | 'candidate' | 'learner' | 'removed';
-
 /** How members of a group contradict each other: several claim to lead, or they report different group sizes. */
 export type SplitKind = 'two-leaders' | 'sizes';
-
-/** How a member of a group keeps up with its leader, by their positions in the replication log. */
-export type ReplicaState = {
-  /** `new`: it was never seen to be current. `unproved`: it was, but nothing shows that it is now. */
-  readonly standing: 'new' | 'current' | 'unproved' | 'behind';
-  /** A position that the leader had at `atMs`, and that this member has not reached. `from`: its own one then. */
-  readonly owes?: { readonly position: number; readonly atMs: number; readonly from: number };
-};
 
 export type InstanceState = {
   readonly id: InstanceId;
@@ -240,49 +152,6 @@ export type InstanceState = {
   /** The earliest end of a certificate among its checks. */
   readonly certificateNotAfterMs?: number;
   readonly insecure: boolean;
-};
-
-export type QuorumFault =
-  | { readonly kind: 'no-leader' }
-  | { readonly kind: 'two-leaders'; readonly nodes: readonly NodeName[] }
-  | { readonly kind: 'size-disagreement'; readonly sizes: ReadonlyMap<NodeName, number> }
-  /** Not a failure: the members report a group of `size`, which is more than the `watched` ones. */
-  | { readonly kind: 'beyond-inventory'; readonly size: number; readonly watched: number }
-  /** Not a failure: all watched members follow a leader that is not watched, and none reports the size of the group. */
-  | { readonly kind: 'leader-elsewhere' };
-
-export type QuorumState = {
-  readonly service: ServiceName;
-  /** Nodes of the inventory that have a vote, as far as is known, whether or not they answer. */
-  readonly members: readonly NodeName[];
-  /** Nodes that report that they have no vote; absent if there are none. */
-  readonly voteless?: readonly NodeName[];
-  /** How many members have a vote: `members`, or more if they report more. Silent members count, too. */
-  readonly expected: number;
-  readonly needed: number;
-  readonly votes: number;
-  /** `forming` until the quorum was seen, or until the service's start time has passed. */
-  readonly standing: 'held' | 'lost' | 'forming' | 'unknown';
-  /** A quorum was seen since our start; from then on too few votes mean `lost`, not `forming`. */
-  readonly everHeld?: boolean;
-  readonly leader?: NodeName;
-  /** Where something else chooses who leads: when it was first seen that nobody does. */
-  readonly unledSinceMs?: number;
-  /** When its first members were seen to start while the other hosts were dark, in ms since our start. */
-  readonly begunAfterMs?: number;
-  readonly faults: readonly QuorumFault[];
-};
-
-/** Where a service belongs whose node is chosen by a cluster manager or a person, and not by the boot. */
-export type Placed = {
-  /** Undefined if no drop-in has proved who it is. */
-  readonly manager?: ManagerName;
-  /** Where it runs, or ran when it was last complete: several for a clone, none until it was seen to run. */
-  readonly nodes: readonly NodeName[];
-  /** The service was seen to move or to have a standby, so a second copy is one too many. */
-  readonly isSingle: boolean;
-  /** The nodes on which it runs; set only while these are too many. */
-  readonly copies?: readonly NodeName[];
 };
 
 export type ServiceState = {

@@ -1,5 +1,9 @@
 /** The nodes of one cluster, their tags, and the type of a check that is bound to a node. */
+
+import type { ClusterNode, Inventory } from './inventory-schema.ts';
 import { type CheckSpec, DOOR, type Door, type ServiceName } from './topology.ts';
+
+export type { ClusterNode, Inventory };
 
 export type NodeName = string;
 /** One service on one node: `chainfire@node02`. */
@@ -8,33 +12,6 @@ export type InstanceId = `${string}@${string}`;
 export type CheckId = `${InstanceId}#${string}`;
 
 export { THIS_HOST } from './text/shell-quote.ts';
-
-export type ClusterNode = {
-  readonly name: NodeName;
-  /** A hash of its name and of the route to it: see config/identity.ts. Absent in older recordings. */
-  readonly id?: string;
-  /** Host name or IP address that probes connect to. */
-  readonly address: string;
-  /** The name handed to ssh: an alias of ssh_config, a host name or an address. Undefined: no ssh to this node. */
-  readonly ssh?: string;
-  /** The services that run here, in topology order. */
-  readonly services: readonly ServiceName[];
-  /** Documented port → the port to use on this node, for the few that differ. */
-  readonly ports: ReadonlyMap<number, number>;
-  /** The name that the node's certificate must carry; the address when absent. */
-  readonly serverName?: string;
-  readonly tags: readonly string[];
-  /** The route of its checks, from this host or from the node itself; absent when nobody has written it. */
-  readonly via?: 'direct' | 'ssh';
-};
-
-export type Inventory = {
-  /** The name, for people. Several clusters may have the same. */
-  readonly cluster: string;
-  /** What tells this cluster from others: see config/identity.ts. Absent in older recordings. */
-  readonly id?: string;
-  readonly nodes: readonly ClusterNode[];
-};
 
 /** One check of the topology, bound to a node's address. */
 export type CheckTarget = {

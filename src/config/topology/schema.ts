@@ -14,14 +14,8 @@ import {
   type WrittenSettings,
 } from '../../model/checks/kinds.ts';
 import { userUnit } from '../../model/topology/service-units.ts';
-import {
-  type CheckSpec,
-  type Service,
-  type Step,
-  type Topology,
-  UNIT_TYPES,
-  type UnitDependencies,
-} from '../../model/topology.ts';
+import type { CheckSpec, Service, Step, Topology, UnitDependencies } from '../../model/topology.ts';
+import { UNIT_TYPES } from '../../model/unit-type.ts';
 import { durationSchema, lineSchema, listenSchema, orWord, portSchema, shortNameSchema } from './fields.ts';
 import {
   HOST_NAME,

@@ -6,11 +6,14 @@ import { judge } from '../../diagnose/judge.ts';
 import type { Action } from '../../model/action.ts';
 import { actionSchema } from '../../model/action.ts';
 import type { CheckFacts, Cluster, ClusterEvent, ClusterFacts, OwnLag } from '../../model/cluster.ts';
+import { lagSchema, optionsSchema } from '../../model/cluster-schema.ts';
 import type { CheckTarget, Inventory } from '../../model/inventory.ts';
+import { inventorySchema } from '../../model/inventory-schema.ts';
 import type { Observation, ProbeResult } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { expectedTargets } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
+import { topologySchema } from '../../model/topology-schema.ts';
 import { FORMAT, VERSION } from './format.ts';
 import { knownSubjects, RESULTS, type Recorded } from './moment.ts';
 import { createObservationReader } from './observations.ts';
@@ -26,7 +29,6 @@ import {
   type WrittenFacts,
   type WrittenRollout,
 } from './schema/facts.ts';
-import { inventorySchema, lagSchema, optionsSchema, topologySchema } from './schema/topology.ts';
 import { zoneIn, zoneSchema } from './zone.ts';
 
 const headerSchema = z.object({

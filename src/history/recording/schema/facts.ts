@@ -2,21 +2,25 @@
 import * as z from 'zod';
 import { RULES } from '../../../diagnose/causes/rules.ts';
 import { ANSWER_NAMES, type AnswerName, type LatestAnswers } from '../../../model/answers.ts';
-import type { QuorumState } from '../../../model/cluster.ts';
+import {
+  blockerSchema,
+  clockReadingSchema,
+  placedSchema,
+  pushedSchema,
+  quorumSchema,
+  raftRoleSchema,
+  replicaSchema,
+  sampleSchema,
+  verdictSchema,
+} from '../../../model/cluster-schema.ts';
 import { hostHistorySchema } from '../../../model/host.ts';
 import { linkSchema } from '../../../model/link.ts';
-import { logLineSchema } from '../../../model/log.ts';
-import { MANAGER_NAMES } from '../../../model/managers.ts';
 import {
   conditionsSchema,
-  failureKindSchema,
-  feedSchema,
-  jobEndSchema,
   nodeAnswersSchema,
   recurrenceSchema,
   resultSchema,
   snapshotSchema,
-  wallSchema,
 } from '../../../model/observation.ts';
 import { roleSchema, rolloutPlanSchema, rolloutStateSchema } from '../../../model/rollout.ts';
 import { instanceIdSchema, mapOf } from '../../../model/schema.ts';
@@ -25,8 +29,6 @@ import { targetSchema } from '../../../model/target.ts';
 const nodes = z.array(z.string());
 const number = z.number();
 const maybe = number.optional();
-
-const verdictSchema = z.enum(['ok', 'degraded', 'starting', 'late', 'down', 'blocked', 'unknown']);
 
 /** One check. `results` are its distinct results, and the numbers after them are places in that list. */
 const checkFactsSchema = z.object({
@@ -38,15 +40,7 @@ const checkFactsSchema = z.object({
   lastFailure: maybe,
   failuresInRow: number,
   passesInRow: number,
-  history: z.array(
-    z.object({
-      atMs: number,
-      ok: z.boolean(),
-      totalMs: number,
-      lateMs: maybe,
-      failure: failureKindSchema.optional(),
-    }),
-  ),
+  history: z.array(sampleSchema),
 });
 
 /** An older recording lacks the answers of newer collectors. */
@@ -62,45 +56,13 @@ export const factsSchema = z.object({
   /** In the order of the topology and its nodes. */
   checks: z.array(checkFactsSchema),
   units: mapOf(z.string(), snapshotSchema),
-  clocks: mapOf(z.string(), z.array(z.object({ atMs: number, monotonicMs: number }))),
+  clocks: mapOf(z.string(), z.array(clockReadingSchema)),
   links: mapOf(z.string(), linkSchema),
-  pushed: mapOf(
-    z.string(),
-    z.object({
-      feeds: z.object({ bus: feedSchema.optional(), journal: feedSchema.optional() }),
-      logs: mapOf(z.string(), z.array(logLineSchema)),
-      logsDropped: number,
-      wall: wallSchema.optional(),
-      jobEnds: mapOf(z.string(), jobEndSchema),
-    }),
-  ),
+  pushed: mapOf(z.string(), pushedSchema),
   conditions: mapOf(z.string(), conditionsSchema),
   hosts: mapOf(z.string(), hostHistorySchema),
   ...latestAnswers,
 });
-
-const quorumSchema = z.object({
-  service: z.string(),
-  members: nodes,
-  voteless: nodes.optional(),
-  expected: number,
-  needed: number,
-  votes: number,
-  standing: z.enum(['held', 'lost', 'forming', 'unknown']),
-  everHeld: z.boolean().optional(),
-  leader: z.string().optional(),
-  unledSinceMs: maybe,
-  begunAfterMs: maybe,
-  faults: z.array(
-    z.discriminatedUnion('kind', [
-      z.object({ kind: z.literal('no-leader') }),
-      z.object({ kind: z.literal('two-leaders'), nodes }),
-      z.object({ kind: z.literal('size-disagreement'), sizes: mapOf(z.string(), number) }),
-      z.object({ kind: z.literal('beyond-inventory'), size: number, watched: number }),
-      z.object({ kind: z.literal('leader-elsewhere') }),
-    ]),
-  ),
-}) satisfies z.ZodType<QuorumState>;
 
 const seriesSchema = recurrenceSchema.extend({
   kind: z.enum(RULES.map(({ kind }) => kind)),
@@ -123,15 +85,10 @@ export const memorySchema = z.object({
       service: z.string(),
       node: z.string(),
       downSinceMs: maybe,
-      raft: z.enum(['leader', 'follower', 'candidate', 'learner', 'removed']).optional(),
+      raft: raftRoleSchema.optional(),
       raftSinceMs: maybe,
       clusterSize: maybe,
-      replica: z
-        .object({
-          standing: z.enum(['new', 'current', 'unproved', 'behind']),
-          owes: z.object({ position: number, atMs: number, from: number }).optional(),
-        })
-        .optional(),
+      replica: replicaSchema.optional(),
       provenMs: maybe,
     }),
   ),
@@ -140,16 +97,9 @@ export const memorySchema = z.object({
       ...judged,
       name: z.string(),
       quorum: quorumSchema.optional(),
-      placed: z
-        .object({
-          manager: z.enum(MANAGER_NAMES).optional(),
-          nodes,
-          isSingle: z.boolean(),
-          copies: nodes.optional(),
-        })
-        .optional(),
+      placed: placedSchema.optional(),
       lacks: z.string().optional(),
-      blockedBy: z.object({ service: z.string(), node: z.string().optional() }).optional(),
+      blockedBy: blockerSchema.optional(),
       recovers: z.object({ after: z.string(), sinceMs: maybe }).optional(),
     }),
   ),

@@ -2,16 +2,9 @@
 import { expect, test } from 'vitest';
 import type * as z from 'zod';
 import type { WrittenFacts } from '../../../../src/history/recording/schema/facts.ts';
-import type {
-  inventorySchema,
-  optionsSchema,
-  topologySchema,
-} from '../../../../src/history/recording/schema/topology.ts';
 import type { Answer } from '../../../../src/model/checks/kinds.ts';
-import type { ClusterFacts, JudgeOptions } from '../../../../src/model/cluster.ts';
-import type { Inventory } from '../../../../src/model/inventory.ts';
+import type { ClusterFacts } from '../../../../src/model/cluster.ts';
 import type { answerSchema } from '../../../../src/model/observation.ts';
-import type { Topology } from '../../../../src/model/topology.ts';
 
 /** The type with every optional field required and nothing read-only. */
 type Shape<T> = T extends string | number | boolean | null
@@ -28,10 +21,7 @@ type IsWhole<Schema extends z.ZodType, Type> = IsSame<z.infer<Schema>, Type>;
 test('no field is lost', () => {
   const areWhole: readonly [
     IsWhole<typeof answerSchema, Answer>,
-    IsWhole<typeof topologySchema, Topology>,
-    IsWhole<typeof inventorySchema, Inventory>,
-    IsWhole<typeof optionsSchema, JudgeOptions>,
     IsSame<Omit<WrittenFacts, 'checks'>, Omit<ClusterFacts, 'checks'>>,
-  ] = [true, true, true, true, true];
-  expect(areWhole).toHaveLength(5);
+  ] = [true, true];
+  expect(areWhole).toHaveLength(2);
 });
