@@ -154,3 +154,20 @@ export const optionsSchema = scheduleSchema.extend({
  * own.
  */
 export type JudgeOptions = Shape<typeof optionsSchema>;
+
+export const eventSchema = z.object({
+  seq: number,
+  atMs: number,
+  /** What an operator did may be about a step or another unit: then `service` is the name of that. */
+  subject: z.discriminatedUnion('kind', [
+    z.object({ kind: z.literal('instance'), service: z.string(), node: z.string() }),
+    z.object({ kind: z.literal('node'), name: z.string() }),
+    z.object({ kind: z.literal('service'), name: z.string() }),
+    z.object({ kind: z.literal('cluster') }),
+  ]),
+  from: verdictSchema.optional(),
+  to: verdictSchema,
+  reason: z.string(),
+});
+/** One line of the events view. */
+export type ClusterEvent = Shape<typeof eventSchema>;

@@ -333,17 +333,3 @@ export type Cluster = JudgedCluster & {
   /** The causes of the last minutes; absent if there were none. */
   readonly series?: readonly FaultSeries[];
 };
-
-/** One line of the events view. */
-export type ClusterEvent = {
-  readonly seq: number;
-  readonly atMs: number;
-  readonly subject: // What an operator did may be about a step or another unit: then `service` is the name of that.
-    | { readonly kind: 'instance'; readonly service: ServiceName; readonly node: NodeName }
-    | { readonly kind: 'node'; readonly name: NodeName }
-    | { readonly kind: 'service'; readonly name: ServiceName }
-    | { readonly kind: 'cluster' };
-  readonly from: Verdict | undefined;
-  readonly to: Verdict;
-  readonly reason: string;
-};

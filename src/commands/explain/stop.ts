@@ -5,14 +5,13 @@ import { allHealthy } from '../../diagnose/what-if/all-well.ts';
 import type { QuorumChange, WhatIf } from '../../diagnose/what-if/model.ts';
 import { laterText } from '../../diagnose/what-if/sentence.ts';
 import { whatIf } from '../../diagnose/what-if/what-if.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
 import type { CapabilityStatus, Cluster } from '../../model/cluster.ts';
 import type { ClusterNode, Inventory } from '../../model/inventory.ts';
 import { plural } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import type { Service, Topology } from '../../model/topology.ts';
 import { block, type Part, type Row, table } from './text.ts';
-
-const bare = (unit: string): string => unit.replace(/\.service$/u, '');
 
 const hosts = (inventory: Inventory, { name }: Service): readonly ClusterNode[] =>
   inventory.nodes.filter(({ services }) => services.includes(name));
@@ -76,7 +75,7 @@ const rowsOf = (found: WhatIf, name: string, withCascade: boolean): readonly Row
       ? []
       : [
           ['stops', inOrder(cascade.stops.map((unit) => unit.name))],
-          ['stay up', cascade.stays.map(bare).join(', ')],
+          ['stay up', cascade.stays.map(unitLabel).join(', ')],
           ['later', laterText(found.stop, cascade)],
         ];
   return withText([

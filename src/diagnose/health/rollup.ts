@@ -32,12 +32,7 @@ export const countVerdicts = (
   return counts;
 };
 
-export type ServiceVerdict = {
-  readonly verdict: Verdict;
-  readonly reason: Reason | undefined;
-  readonly blockedBy?: Blocker;
-  readonly partlyBlockedBy?: Blocker;
-};
+export type ServiceVerdict = Pick<ServiceState, 'verdict' | 'reason' | 'blockedBy' | 'partlyBlockedBy'>;
 
 type Member = Pick<
   JudgedInstance,

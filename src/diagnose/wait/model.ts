@@ -88,8 +88,4 @@ export type WaitOutcome =
   | { readonly kind: 'failed'; readonly failure: FinalFailure; readonly missing: readonly WaitItem[] };
 
 /** The unit or service that holds up what is missing. */
-export type WaitHolder = {
-  readonly node?: NodeName;
-  readonly name: string;
-  readonly words: string;
-};
+export type WaitHolder = Pick<WaitItem, 'node' | 'name' | 'words'>;

@@ -6,13 +6,12 @@ import { judge } from '../../diagnose/judge.ts';
 import type { Action } from '../../model/action.ts';
 import { actionSchema } from '../../model/action.ts';
 import type { CheckFacts, Cluster, ClusterEvent, ClusterFacts, OwnLag } from '../../model/cluster.ts';
-import { lagSchema, optionsSchema } from '../../model/cluster-schema.ts';
+import { eventSchema, lagSchema, optionsSchema } from '../../model/cluster-schema.ts';
 import type { CheckTarget, Inventory } from '../../model/inventory.ts';
 import { inventorySchema } from '../../model/inventory-schema.ts';
 import type { Observation, ProbeResult } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { expectedTargets } from '../../model/topology/graph.ts';
-import type { Topology } from '../../model/topology.ts';
 import { topologySchema } from '../../model/topology-schema.ts';
 import { FORMAT, VERSION } from './format.ts';
 import { knownSubjects, RESULTS, type Recorded } from './moment.ts';
@@ -20,7 +19,6 @@ import { createObservationReader } from './observations.ts';
 import { changed, checked, cleaned, parsed, Unreadable } from './parse.ts';
 import { withRollouts } from './rollouts.ts';
 import {
-  eventSchema,
   factsSchema,
   type Memory,
   memorySchema,
@@ -63,9 +61,6 @@ const momentSchema = z.object({
   j: z.array(z.unknown()).default([]),
   p: z.array(z.unknown()).default([]),
 });
-
-const eventsOf = (events: readonly z.infer<typeof eventSchema>[]): readonly ClusterEvent[] =>
-  events.map((event) => ({ ...event, from: event.from }));
 
 /** What the first line says. Throws `Unreadable` if the file is not for this reader. */
 const firstOf = (line: string): unknown => {
@@ -154,8 +149,7 @@ type Begin = {
 const begin = (header: z.infer<typeof headerSchema>, line: string): Begin => {
   const value = cleaned(parsed(line));
   const start = checked(startSchema, value);
-  const topology: Topology = header.topology;
-  const { inventory, options } = header;
+  const { topology, inventory, options } = header;
   const targets = expectedTargets(topology, inventory);
   const facts = factsOf(start.facts, targets, inventory);
   const nowMs = start.atMs;
@@ -178,7 +172,7 @@ const begin = (header: z.infer<typeof headerSchema>, line: string): Begin => {
       nowMs,
       timeZone: zoneIn(header),
       cluster: remembered(start.memory, blank),
-      events: eventsOf(start.events),
+      events: start.events,
       actions: start.actions,
       rollouts: withRollouts([], start.rollouts.toReversed(), start.actions),
     },
@@ -221,7 +215,7 @@ export const openFile = ([first = '', second = '']: readonly string[]): OpenedFi
       return {
         observations: readObservations(entries),
         atMs: entries.t,
-        changes: eventsOf(checked(eventsSchema, cleaned(e))),
+        changes: checked(eventsSchema, cleaned(e)),
         actions: checked(startSchema.shape.actions, cleaned(j)),
         rollouts: checked(startSchema.shape.rollouts, cleaned(p)),
         lag: l,
@@ -266,7 +260,7 @@ export function* changesIn(lines: readonly string[]): Generator<ClusterEvent> {
   for (const line of lines.slice(2)) {
     if (!line.includes(HAS_CHANGES)) continue;
     const { e } = checked(momentSchema, parsed(line));
-    yield* eventsOf(checked(eventsSchema, cleaned(e))).toReversed();
+    yield* checked(eventsSchema, cleaned(e)).toReversed();
   }
 }
 

@@ -123,20 +123,6 @@ export const memorySchema = z.object({
   ),
 });
 
-export const eventSchema = z.object({
-  seq: number,
-  atMs: number,
-  subject: z.discriminatedUnion('kind', [
-    z.object({ kind: z.literal('instance'), service: z.string(), node: z.string() }),
-    z.object({ kind: z.literal('node'), name: z.string() }),
-    z.object({ kind: z.literal('service'), name: z.string() }),
-    z.object({ kind: z.literal('cluster') }),
-  ]),
-  from: verdictSchema.optional(),
-  to: verdictSchema,
-  reason: z.string(),
-});
-
 export type WrittenFacts = z.infer<typeof factsSchema>;
 export type WrittenCheck = z.infer<typeof checkFactsSchema>;
 export type Memory = z.infer<typeof memorySchema>;
