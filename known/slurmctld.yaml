@@ -7,6 +7,7 @@ needs: [{ unit: munge, sameNode: true }]
 # Slurm's daemons log an error for each connection without a message, so no port is asked.
 checks:
   # Unlike a ping, this needs the locks of the scheduler. Single nodes are left to slurmd.yaml: the fault is theirs.
-  - { id: nodes, kind: command, run: [sinfo, --all, --noheader, --format=%T], matches: '^(?!down)[^*]+$' }
+  # One node at least must take jobs. Slurm itself drains a node whose prolog fails, and %E says so.
+  - { id: nodes, kind: command, run: [sinfo, --all, --noheader, '--format=%T:%E'], matches: '^(?!down|drain)[^*:]+(?::|$)' }
 impact:
   - { severity: lost, text: Nobody can submit or start a job }

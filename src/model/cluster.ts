@@ -148,7 +148,7 @@ export type InstanceState = {
    */
   readonly provenMs?: number;
   /** Its unit ran without being enabled when it was first seen, so being disabled tells no intent. */
-  readonly wasNeverEnabled?: true;
+  readonly wasNeverEnabled?: boolean;
   /** The earliest end of a certificate among its checks. */
   readonly certificateNotAfterMs?: number;
   readonly insecure: boolean;

@@ -112,6 +112,6 @@ it('quotes an error as a note if the journal has no time before it', async () =>
   await simulation.clock.advance(60_000);
   expect(await simulation.run('status')).toMatchObject({
     exitCode: 0,
-    stdout: expect.stringContaining('iam@node02, no older log to compare · sorry'),
+    stdout: expect.stringContaining('iam@node02, too short a log to compare · sorry'),
   });
 });

@@ -9,7 +9,7 @@ import { listNodes } from '../../model/text/name-lists.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import { namedFault } from '../facts/answer.ts';
 import { showsOwnFault } from '../health/blocked.ts';
-import { isRefusal } from '../health/check-verdict.ts';
+import { isLostPage, isRefusal } from '../health/check-verdict.ts';
 import { failingFronts, judgeDoors } from '../health/doors.ts';
 import { asSentence } from '../impact/user-impact.ts';
 import { withObstacles } from '../next-steps/obstacles.ts';
@@ -165,8 +165,8 @@ export const backend: CauseRule = {
   isSymptom: ({ reason }) => reason?.kind !== 'answer' || isRefusal(reason),
   fault: (instance) => {
     const { reason } = failingFronts(instance)[0] ?? {};
-    const isClosed = reason?.kind === 'no-answer' && reason.failure !== 'timeout';
-    return instance.verdict === 'degraded' && reason && !isClosed ? { reason } : undefined;
+    const mayBeOwn = isLostPage(reason) || (reason?.kind === 'no-answer' && reason.failure !== 'timeout');
+    return instance.verdict === 'degraded' && reason && !mayBeOwn ? { reason } : undefined;
   },
   steps: (cause, cluster) => {
     const words = `check the servers behind ${cause.where}`;

@@ -1,7 +1,7 @@
 /** Reducer: folds observations into what is remembered about a cluster. It computes no verdicts. */
 
 import { type AnswerName, mapAnswers, REPLACES } from '../../model/answers.ts';
-import { COMMAND_INTERVAL_MS } from '../../model/checks/kinds.ts';
+import { COMMAND_INTERVAL_MS, isFrontPage } from '../../model/checks/kinds.ts';
 import type { CheckFacts, ClockReading, ClusterFacts, Sample } from '../../model/cluster.ts';
 import type { CheckTarget, NodeName } from '../../model/inventory.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
@@ -122,8 +122,21 @@ const sampleOf = ({ atMs, phases }: ProbeResult, failure: ProbeFailureKind | und
 const append = <T>(kept: readonly T[], next: T): readonly T[] =>
   (kept.length < HISTORY_LENGTH ? kept : kept.slice(1 - HISTORY_LENGTH)).concat([next]);
 
+/** Any page will do for a front page, but one that was served and is now forbidden or gone has failed. */
+const comparedWithLast = ({ target, lastOk }: CheckFacts, result: ProbeResult): ProbeResult => {
+  const [before, now] = [lastOk?.answer, result.answer];
+  if (before?.kind !== 'http' || now?.kind !== 'http' || !isFrontPage(target.spec)) return result;
+  if (before.status >= 400 || ![403, 404].includes(now.status)) return result;
+  return {
+    ...result,
+    ok: false,
+    failure: { kind: 'status', detail: `${now.status}, where it gave ${before.status}` },
+  };
+};
+
 /** The facts after one more result. */
-export const keepVerdicts = (facts: CheckFacts, result: ProbeResult): CheckFacts => {
+export const keepVerdicts = (facts: CheckFacts, seen: ProbeResult): CheckFacts => {
+  const result = comparedWithLast(facts, seen);
   const { target, failuresInRow, passesInRow, firstFailure } = facts;
   const failure = failureOf(target, result);
   const isPass = failure === undefined;

@@ -183,7 +183,8 @@ const healthy = (cluster: JudgedCluster): Headline => {
       ...cause,
     };
   if (awaitsJournal(cluster)) return { verdict: 'unknown', sentence: `Checking ${where} …` };
-  const depth = [unheardText(cluster), depthOf(placed)].filter(Boolean).join(' ');
+  const files = topology.isFound && cluster.facts.logErrors.size > 0 && 'Log files are not read.';
+  const depth = [unheardText(cluster), depthOf(placed), files].filter(Boolean).join(' ');
   return {
     verdict: 'ok',
     ...(depth !== '' && { depth }),

@@ -149,7 +149,7 @@ export const unheardText = (cluster: JudgedCluster): string | undefined => {
 /** Quotes an error that is as old as its unit's log, so that nothing tells whether it is usual. */
 export const oldErrorNote = (cluster: JudgedCluster): string | undefined => {
   const old = logErrorsOf(cluster).find(({ isNew }) => !isNew);
-  return old && `${old.name}@${old.node}, no older log to compare · ${messageOf(old.text)}`;
+  return old && `${old.name}@${old.node}, too short a log to compare · ${messageOf(old.text)}`;
 };
 
 /** A journal that has just been opened may be full of errors. Its first answer is awaited for so long, ms. */

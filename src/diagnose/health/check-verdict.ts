@@ -194,11 +194,16 @@ const judge = (facts: CheckFacts | undefined, common: Scheduled, nowMs: number):
   return judgeSeen(facts, last, pace);
 };
 
+/** A front page has these codes as a failure only after it was served. */
+export const isLostPage = (reason: Reason | undefined): boolean =>
+  reason?.kind === 'answer' && ['403', '404'].includes(reason.code ?? '');
+
 const frontOf = (
   { target: { spec }, last, lastOk }: CheckFacts,
   reason: Reason | undefined,
 ): CheckState['front'] => {
-  if (isFrontPage(spec)) return isRefusal(reason) || reason?.kind === 'no-answer' ? 'page' : undefined;
+  if (isFrontPage(spec))
+    return isRefusal(reason) || isLostPage(reason) || reason?.kind === 'no-answer' ? 'page' : undefined;
   const isTable = isHttp(spec) && spec.samples?.servers && valuesOf(last?.answer)?.[spec.samples.name];
   if (!isTable || reason?.kind !== 'answer') return undefined;
   // Somebody has taken out the servers of a backend that was never seen to serve.

@@ -349,8 +349,8 @@ const isOnlySilent = (
   unit: UnitFacts | undefined,
 ): boolean => !results.some((check) => answersUnhealthy(input, check)) && fromUnit(input, unit) === undefined;
 
-const wasNeverEnabled = (unit: UnitFacts | undefined, before: InstanceState | undefined): boolean =>
-  (unit === undefined || isDisabled(unit)) && (before?.wasNeverEnabled ?? (!before?.unit && isUp(unit)));
+const wasNeverEnabled = (unit: UnitFacts | undefined, before: boolean | undefined): boolean | undefined =>
+  unit === undefined ? before : isDisabled(unit) && (before ?? isUp(unit));
 
 /**
  * Judges one instance on its own facts. Ages are rounded to whole poll intervals, so that the state of a healthy
@@ -404,7 +404,7 @@ const judgeInstance = (input: InstanceInput): JudgedInstance => {
     left: judged.left,
     unmet: judged.unmet,
     ageMs: seenMs === undefined ? undefined : Math.floor(Math.max(0, nowMs - seenMs) / everyMs) * everyMs,
-    ...(wasNeverEnabled(unit, input.before) && { wasNeverEnabled: true }),
+    wasNeverEnabled: wasNeverEnabled(unit, input.before?.wasNeverEnabled),
     provenMs: unit && provenStart(input, unit, isOk),
     upMs: unit && input.snapshot && elapsedOnNode(input.snapshot, unit.activeEnterMs, nowMs),
     ...membershipOf(input, judged.verdict, facts, results),

@@ -57,9 +57,9 @@ export const isErrorText = (text: string): boolean =>
 /** The line is an error, by its priority or its words. */
 export const isError = ({ priority, text }: LogLine): boolean => priority <= ERROR || isErrorText(text);
 
-/** How a program that goes on running says that it has turned a request away. */
+/** How a program that goes on running says that it has turned a request away, or is held up. */
 const REFUSAL =
-  /\b(?:crit(?:ical)?|reject(?:ed|ing)?|refusing|defer(?:red|ring)|exceed(?:ed|s)|exhausted|expired|unavailable|unreachable|incorrect|timeout|deadlock|read-?only|not (?:allowed|responding|available)|is (?:full|locked)|couldn't|dropp(?:ed|ing))\b(?![=_])/iu;
+  /\b(?:crit(?:ical)?|reject(?:ed|ing)?|refusing|defer(?:red|ring)|exceed(?:ed|s)|exhausted|expired|unavailable|unreachable|incorrect|timeout|deadlock|still waiting|stalled|stuck|read-?only|not (?:allowed|responding|available)|is (?:full|locked)|couldn't|dropp(?:ed|ing))\b(?![=_])/iu;
 /** A count of nothing: "0 errors", "failed=0". */
 const NO_ERRORS =
   /\b(?:0|no|without) (?:errors?|fail(?:ed|ures?))\b|\b(?:err(?:ors?)?|fail(?:ed|ures?))"?[=:] ?(?:0\b|false|none|null|<nil>|"")/giu;

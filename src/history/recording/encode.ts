@@ -30,7 +30,7 @@ import { writtenZone } from './zone.ts';
 
 const ofInstance = (state: InstanceState) => ({
   ...pick(state, 'id', 'service', 'node', 'verdict', 'sinceMs', 'downSinceMs'),
-  ...pick(state, 'raft', 'raftSinceMs', 'clusterSize', 'replica', 'provenMs'),
+  ...pick(state, 'raft', 'raftSinceMs', 'clusterSize', 'replica', 'provenMs', 'wasNeverEnabled'),
 });
 
 const ofService = (state: ServiceState) =>

@@ -41,17 +41,19 @@ const readRecent = async (read: Read, units: readonly UnitName[], tries = 3): Re
   const byUnit = [...Map.groupBy(entries, ({ line }) => line.unit)];
   const [loudest, own = []] = byUnit.toSorted(([, one], [, other]) => other.length - one.length)[0] ?? [];
   const others = units.filter((unit) => unit !== loudest);
-  return [...((await readRecent(read, others, tries - 1)) ?? []), ...own];
+  return [...((await readRecent(read, others, tries - 1)) ?? []), ...own].toSorted(
+    (one, other) => one.atUs - other.atUs,
+  );
 };
 
 /** `nowMs`: by the node's wall clock. Undefined if the journal was not read. */
-const readPast = async (read: Read, unit: UnitName, nowMs: number) => {
+const readPast = async (read: Read, units: readonly UnitName[], nowMs: number) => {
   const lines: LogLine[] = [];
   const unread: Span[] = [];
   for (const ageMs of SAMPLE_AGES_MS) {
     const oldestMs = lines[0]?.atMs;
     const untilMs = oldestMs && Math.min(oldestMs - 1, nowMs - ageMs);
-    const sample = await read({ units: [unit], withinMs: 7 * PAST_MS, untilMs, lines: SAMPLE_LINES });
+    const sample = await read({ units, withinMs: 7 * PAST_MS, untilMs, lines: SAMPLE_LINES });
     if (sample === undefined) return undefined;
     if (oldestMs && untilMs) unread.push({ fromMs: untilMs, toMs: oldestMs });
     lines.unshift(...sample.map(({ line }) => line));
@@ -84,6 +86,8 @@ export const createLogErrorsCollector = (
   let failure: { readonly why: string; readonly atMs: number; readonly withSudo: boolean } | undefined;
   let floodMs = -Infinity;
 
+  /** The units of one service, such as its workers, are counted together. */
+  const keyOf = (unit: UnitName): UnitName => serviceByUnit(topology, unit)?.unit ?? unit;
   const begin = (unit: UnitName, lines: readonly LogLine[], past?: Tally['past']) => {
     const tally = { series: new Map(), past, untilMs: lines.at(-1)?.atMs ?? 0 };
     for (const line of lines) countLine(tally, line);
@@ -130,7 +134,7 @@ export const createLogErrorsCollector = (
     if (recent !== undefined) {
       isHeard = failure === undefined;
       wall = wallReading(recent);
-      for (const [unit, own] of Map.groupBy(recent, ({ line }) => line.unit))
+      for (const [unit, own] of Map.groupBy(recent, ({ line }) => keyOf(line.unit)))
         begin(
           unit,
           own.map(({ line }) => line),
@@ -141,17 +145,18 @@ export const createLogErrorsCollector = (
       if (batch.dropped > 0) floodMs = clock.monotonic();
       for (const line of batch.lines) {
         const [unit = line.unit] = realNames(snapshot, [line.unit]);
-        const tally = units.includes(unit) ? (tallies.get(unit) ?? begin(unit, [])) : undefined;
+        const tally = units.includes(unit) ? (tallies.get(keyOf(unit)) ?? begin(keyOf(unit), [])) : undefined;
         if (tally !== undefined && line.atMs > tally.untilMs) countLine(tally, line);
       }
     }
     // Each reading differs a little, and would make every answer a new one.
     if (Math.abs(skewMsOf(wall, snapshot) - skewMs) > 1000) skewMs = skewMsOf(wall, snapshot);
     const nowMs = clock.now() + skewMs;
-    for (const [unit, tally] of tallies) {
-      const found =
-        tally.past === undefined && mayRepeat(tally, nowMs) && (await readPast(read, unit, nowMs));
-      if (found) begin(unit, found.lines, found.past);
+    for (const [key, tally] of tallies) {
+      const own = units.filter((unit) => keyOf(unit) === key);
+      if (tally.past !== undefined || own.length === 0 || !mayRepeat(tally, nowMs)) continue;
+      const found = await readPast(read, own, nowMs);
+      if (found !== undefined) begin(key, found.lines, found.past);
     }
     const errors = [...tallies.values()]
       .flatMap((tally) => repeatingErrors(tally, nowMs).slice(-MAX_ERRORS_PER_UNIT))

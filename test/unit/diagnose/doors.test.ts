@@ -66,6 +66,15 @@ describe('a balancer', () => {
     });
   });
 
+  it('is down if a page that it has served is forbidden, but not if it always was', () => {
+    const after = (first: number) =>
+      judged(
+        rounds(rounds(worldOf(2, undefined, haproxy), 3, says('web', first, '')), 3, says('web', 403, '')),
+      ).headline;
+    expect(after(200)).toMatchObject({ verdict: 'down', sentence: expect.stringContaining('403') });
+    expect(after(403).verdict).toBe('ok');
+  });
+
   it('is down if each page fails, whatever its table says', () => {
     expect(told(haproxy, says('web', 503, ''))).toMatchObject({
       verdict: 'down',

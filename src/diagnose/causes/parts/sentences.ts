@@ -103,6 +103,8 @@ export const remainingServiceText = (service: PlacedService, cluster: JudgedClus
     return `No quorum yet, ${quorum.votes} of ${quorum.expected}, ${quorum.needed} needed.`;
   // Without a leader the votes are there, but nobody decides.
   const hasLeader = quorum?.faults.every((fault) => fault.kind !== 'no-leader') ?? true;
+  if (hasLeader && members.every(({ reason, checks }) => reason?.kind === 'units' && checks.length === 0))
+    return 'Its other units run.';
   if (!hasLeader) return 'It has no leader, so it accepts no changes.';
   if (members.every((one) => ownVerdict(one) !== 'ok'))
     return members.some((one) => doesAnswer(one) && one.checks.length > 0)

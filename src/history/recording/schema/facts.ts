@@ -90,6 +90,7 @@ export const memorySchema = z.object({
       clusterSize: maybe,
       replica: replicaSchema.optional(),
       provenMs: maybe,
+      wasNeverEnabled: z.boolean().optional(),
     }),
   ),
   services: z.array(

@@ -50,6 +50,7 @@ test.each([
     'a slow one of which two lines came days ago',
     [...logged(FULL, 29 * HOUR, 28 * HOUR, HOUR), ...logged(FULL, 6 * MINUTE, 0, MINUTE)],
   ],
+  ['work that is held up', logged('LOG: process 176 still waiting for AccessExclusiveLock', 30)],
   ['a server that hangs up', logged('ERROR query to db failed: connection reset by peer', 30)],
   ["a 503 in HAProxy's log", logged('web pages/<NOSRV> 0/-1/-1/-1/0 503 217 - - SC-- "GET / HTTP/1.1"', 30)],
   ['a 502 in an access log', logged('10.0.0.1 - - "GET / HTTP/1.1" 502 12', 30)],
