@@ -79,7 +79,7 @@ describe('a service is down', () => {
       systemctl restart --no-block fiberlb`,
     );
     const session = await desk().open(80, 24);
-    await session.until(/FiberLB is down on node02: another process uses its port\./);
+    await session.until(/FiberLB is down on node02[\s\S]*maybe +another process uses its port/);
     expect(await firstStep(session)).toBe('stop the process on its port (ss -ltnp): fiberlb@node02');
     await sh(
       node,

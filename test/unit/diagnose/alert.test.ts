@@ -6,7 +6,8 @@ const state = (atMs: number, verdict: Verdict, cause?: string) =>
   ({
     atMs,
     verdict,
-    nodes: new Map(), services: new Map(),
+    nodes: new Map(),
+    services: new Map(),
     instances: new Map(),
     headline: { verdict, sentence: `it is ${verdict}` },
     causes: cause === undefined ? [] : [{ id: cause, verdict, subjects: [] }],

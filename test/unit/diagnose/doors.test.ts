@@ -67,12 +67,12 @@ describe('a balancer', () => {
   });
 
   it('is down if a page that it has served is forbidden, but not if it always was', () => {
-    const after = (first: number) =>
+    const headlineAfter = (first: number) =>
       judged(
         rounds(rounds(worldOf(2, undefined, haproxy), 3, says('web', first, '')), 3, says('web', 403, '')),
       ).headline;
-    expect(after(200)).toMatchObject({ verdict: 'down', sentence: expect.stringContaining('403') });
-    expect(after(403).verdict).toBe('ok');
+    expect(headlineAfter(200)).toMatchObject({ verdict: 'down', sentence: expect.stringContaining('403') });
+    expect(headlineAfter(403).verdict).toBe('ok');
   });
 
   it('is down if each page fails, whatever its table says', () => {

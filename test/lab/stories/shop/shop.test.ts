@@ -234,7 +234,7 @@ describe('a shop that no file describes', () => {
     await onHost(node, 'su', 'postgres', '-c', stop);
     const text = await session.until(/Patroni has no leader: 2 of 3 members answer/);
     expect(text).toContain('Programs cannot write to their database.');
-    expect(text).toMatch(new RegExp(`cause +patroni on ${node}`));
+    expect(text).toMatch(new RegExp(`(?:cause|seen) +patroni on ${node}`));
     await patronictl('resume', '--wait');
     await session.until(healthy);
   });
