@@ -191,8 +191,10 @@ export const readAnswer = (spec: CheckSpec, result: ProbeResult): AnswerVerdict 
     return missing === undefined ? rest : { ...rest, reason: { kind: 'no-field', field: missing } };
   const quoted = answer?.kind === 'http' && answer.quote !== undefined && { quote: answer.quote };
   if (result.ok) return { ...rest, reason: { kind: 'answer', flaws, ...quoted } };
-  const code = answer && kindOf(spec).errorCode?.(answer, spec);
   const { kind, detail } = result.failure;
+  // A status that the check accepts can still fail by comparison with the one before.
+  const status = kind === 'status' && answer?.kind === 'http' ? String(answer.status) : undefined;
+  const code = (answer && kindOf(spec).errorCode?.(answer, spec)) ?? status;
   // Such an error of PostgreSQL meets every client.
   const refusal = { kind: 'status', value: 'refuses', means: detail, refuses: true } as const;
   return {
