@@ -142,13 +142,17 @@ export const judgeCapabilities = (state: ServiceVerdicts): readonly CapabilitySt
   const impacts = serviceImpactsOf(state);
   const hasNoData = [...impacts.values()].every((impact) => impact.kind === 'unseen');
   const rows = contributions(state.topology, impacts);
-  const hasUnwatchedHop = state.topology.flow.some(({ to }) => state.services.has(to) && !impacts.has(to));
+  const unwatched = state.topology.flow.find(({ to }) => state.services.has(to) && !impacts.has(to))?.to;
   return state.topology.capabilities.flatMap(({ id, title, flow }): CapabilityState[] => {
     const parts = rows.filter(({ row }) => row.capabilities.includes(id));
     if (parts.length === 0) return [];
     const sum = worstEffect(parts);
+    if (flow && unwatched !== undefined && sum === 'works') {
+      const cause = { service: unwatched, words: 'not watched', brief: 'not watched', least: 'not watched' };
+      return [{ id, title, state: 'unknown', because: [unwatched], causes: [cause] }];
+    }
     // Without any data even the capabilities that no single failure affects may be down.
-    const status = hasNoData || (flow && hasUnwatchedHop && sum === 'works') ? 'unknown' : sum;
+    const status = hasNoData ? 'unknown' : sum;
     const causes = parts.filter(({ effect }) => hasNoData || isShown(effect, sum));
     const mitigation = parts
       .filter(({ effect, row }) => effect === sum && row.severity !== 'works')
