@@ -43,6 +43,9 @@ import { asksRights, type Collect, pollTasks } from './polling.ts';
 import { createRecent } from './recent.ts';
 import { reconsider } from './reconsider.ts';
 
+/** A slow node holds up the yes for no longer than this, ms. It is asked again before anything is sent. */
+const PLAN_WAIT_MS = 3000;
+
 /**
  * How long to wait at the end for the audit to record the running actions, and then for the copies in the system log.
  */
@@ -260,16 +263,24 @@ export const createSession = ({
   });
   const recentOf = (planned: Plan | RolloutPlan, plans: readonly Plan[]): readonly string[] =>
     recent.of(plans, (words) => store.dispatch({ kind: 'recent', plan: planned, recent: words }));
+  let asking: Promise<unknown> | undefined;
+  const askBeforeYes = async (plans: readonly Plan[]): Promise<void> => {
+    store.dispatch({ kind: 'plan-asked', awaitsNodes: true });
+    const own = waitAtMost(askObstacles(plans), PLAN_WAIT_MS, undefined, clock);
+    asking = own;
+    await own;
+    if (asking === own) store.dispatch({ kind: 'plan-asked', awaitsNodes: false });
+  };
   const showPlan = (request: ActionRequest): void => {
     const planned = plan(request);
     store.dispatch({ kind: 'planned', plan: planned, recent: recentOf(planned, [planned]) });
-    void askObstacles([planned]);
+    void askBeforeYes([planned]);
   };
   const showRollout = (request: RolloutRequest | FixRequest): void => {
     const planned = planAll(request);
     const plans = planned.steps.map((step) => step.plan);
     store.dispatch({ kind: 'planned-rollout', plan: planned, recent: recentOf(planned, plans) });
-    void askObstacles(plans);
+    void askBeforeYes(plans);
   };
 
   let stopWatchingMaintenance: (() => void) | undefined;

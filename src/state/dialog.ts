@@ -156,9 +156,11 @@ const AGAIN_MS = 1500;
 /** `of` identifies the wait: another value starts a new one. */
 type Wait = { readonly of: unknown; readonly ms: number };
 
+const isReady = (dialog: Dialog): boolean => awaitedInput(dialog) !== 'reason' && !dialog.awaitsNodes;
+
 /** What waits for a quiet keyboard, and how long it must be quiet; undefined if nothing waits. */
 export const awaitedQuiet = ({ ui: { dialog, ignored } }: AppState): Wait | undefined => {
-  if (dialog !== undefined && awaitedInput(dialog) !== 'reason' && !isSeen(dialog)) {
+  if (dialog !== undefined && isReady(dialog) && !isSeen(dialog)) {
     return { of: askedOf(dialog), ms: QUIET_MS };
   }
   return ignored && { of: ignored, ms: ignored === 'answers' ? AGAIN_MS : QUIET_MS };
@@ -167,7 +169,7 @@ export const awaitedQuiet = ({ ui: { dialog, ignored } }: AppState): Wait | unde
 /** Runs when the keyboard was quiet: the open confirmation accepts an answer, and ignored keys count again. */
 export const afterQuiet = (state: AppState): AppState => {
   const { dialog } = state.ui;
-  const isAsked = dialog !== undefined && awaitedInput(dialog) !== 'reason';
+  const isAsked = dialog !== undefined && isReady(dialog);
   return withUi(state, {
     ignored: undefined,
     ...(isAsked ? { dialog: { ...dialog, seen: askedOf(dialog) } } : {}),

@@ -216,6 +216,8 @@ export type AppEvent =
   | { readonly kind: 'returned'; readonly isSudden?: boolean }
   /** The keyboard has been quiet for as long as the state requires (`awaitedQuiet`), counted from the last draw. */
   | { readonly kind: 'quiet' }
+  /** The nodes are asked about the plan of the open confirmation, or no longer. */
+  | { readonly kind: 'plan-asked'; readonly awaitsNodes: boolean }
   /** The previous Esc was the first byte of another key; `before` is the state before that Esc. */
   | { readonly kind: 'esc-undone'; readonly before: AppState }
   /** The confirmation was answered with no, or by a key that is no answer; in that case `notice` says so. */

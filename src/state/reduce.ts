@@ -171,6 +171,10 @@ const apply = (state: AppState, event: PlainEvent): AppState => {
       return state.ui.notice === event.notice ? withUi(state, { notice: undefined }) : state;
     case 'returned':
       return withUi(state, { away: false, ...(event.isSudden === true ? { ignored: 'all' } : {}) });
+    case 'plan-asked': {
+      const { dialog } = state.ui;
+      return withUi(state, { dialog: dialog && { ...dialog, awaitsNodes: event.awaitsNodes } });
+    }
     case 'quiet':
       return afterQuiet(state);
     case 'declined': {

@@ -58,6 +58,8 @@ type Confirmation = {
   readonly why?: Why;
   /** The confirmation that was on screen while the keyboard was quiet: only that one accepts a yes. */
   readonly seen?: unknown;
+  /** The nodes are asked about the plan. Their answers may replace it, so no yes is offered yet. */
+  readonly awaitsNodes?: boolean;
 };
 
 /** Holds the plan as it was shown: rows may change while the dialog is open, the plan does not. */
