@@ -43,7 +43,7 @@ export const driftOf = oncePer(
 
 export const firstCluesOf = oncePer(shownCluster, (state) => headlineClues(shownCluster(state)));
 
-/** The cluster as the tree and the counts show it. */
+/** The cluster as rows, pages and counts show it. */
 export const listedCluster = oncePer(shownCluster, (state) => withWarningsShown(shownCluster(state)));
 
 export const requestPathOf = oncePer(shownCluster, (state) => requestPath(shownCluster(state)));

@@ -39,6 +39,7 @@ it('takes the green away while a new error repeats, quotes it, and notifies nobo
   const text = await screen.until('FlareDB logs new errors on node02. No cause found.');
   expect(text).toMatch(/log +flaredb on node02, 60\/min for \d+ s: sorry, too many clients already/u);
   expect(text).toMatch(/❯.* flaredb +◐ .* errors/u);
+  expect(await screen.press('enter')).toMatch(/FlareDB +◐ degraded.*◐ node02/su);
   await clock.advance(40_000);
   stop();
   await screen.until(HEALTHY);

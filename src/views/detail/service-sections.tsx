@@ -5,7 +5,6 @@ import { capabilityWord } from '../../diagnose/impact/capabilities.ts';
 import { concurrentLeadersText } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { Cascade } from '../../diagnose/what-if/model.ts';
-import { useCluster } from '../../hooks/use-cluster.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
@@ -20,6 +19,7 @@ import {
 } from '../../model/topology/graph.ts';
 import { hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
+import { listedCluster } from '../../state/derived.ts';
 import { whatIfOf } from '../../state/what-if.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { type Columns, StaticTable } from '../parts/data-table.tsx';
@@ -32,7 +32,7 @@ import { ItemsField, Note } from './fields.tsx';
 const REASONS_FROM_COLUMNS = 60;
 
 const Neighbours = ({ label, all }: { readonly label: string; readonly all: readonly Dependency[] }) => {
-  const { services } = useCluster();
+  const { services } = useSelector(listedCluster);
   const verdictOf = ({ service }: Dependency) => services.get(service)?.verdict ?? 'unknown';
   const troubleText = (one: Dependency) =>
     verdictOf(one) !== 'ok' && (reasonText(services.get(one.service)?.reason) || verdictOf(one));

@@ -2,7 +2,6 @@
 
 import type { PropsWithChildren } from 'react';
 import { reasonText } from '../../diagnose/reasons/text.ts';
-import { useCluster } from '../../hooks/use-cluster.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import type { InstanceState, LevelState, NodeState, ServiceState } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
@@ -11,6 +10,7 @@ import { refOf } from '../../model/resource-ref.ts';
 import { formatAge, formatClock } from '../../model/text/durations.ts';
 import { serviceByName, stepByName } from '../../model/topology/graph.ts';
 import { bootOf } from '../../state/boot.ts';
+import { listedCluster } from '../../state/derived.ts';
 import { fleetRowsOf, instanceOfSubject, selectedSubject } from '../../state/rows.ts';
 import type { ResourceId } from '../../state/state.ts';
 import { type AppState, shown } from '../../state/state.ts';
@@ -94,7 +94,7 @@ const InstancePage = ({ instance }: { readonly instance: InstanceState }) => {
 };
 
 const ServicePage = ({ service }: { readonly service: ServiceState }) => {
-  const { instances } = useCluster();
+  const { instances } = useSelector(listedCluster);
   const topology = useSelector((state) => state.topology);
   const known = serviceByName(topology, service.name);
   const level = topology.levels.find(({ number }) => number === known?.level);
@@ -131,7 +131,7 @@ const SERVICE_COLUMNS: Columns<ServiceState> = [
 ];
 
 const LevelPage = ({ level }: { readonly level: LevelState }) => {
-  const { services } = useCluster();
+  const { services } = useSelector(listedCluster);
   const known = useSelector(({ topology }) => topology.levels.find(({ number }) => number === level.number));
   return (
     <Page
@@ -197,9 +197,9 @@ const UnwatchedPage = ({ node }: { readonly node: string }) => (
 /** The page of any subject, or a note if the subject no longer exists. */
 export const SubjectPage = ({ id }: { readonly id: ResourceId | undefined }) => {
   const state = useAppState();
-  const { cluster } = shown(state);
+  const cluster = listedCluster(state);
   const ref = refOf(id);
-  const instance = instanceOfSubject(shown(state), id);
+  const instance = instanceOfSubject({ ...shown(state), cluster }, id);
   if (instance) return <InstancePage instance={instance} />;
   if (ref?.kind === 'step') {
     const step = stepByName(state.topology, ref.step);

@@ -1,12 +1,12 @@
 /** The nodes view: every service on every node, and the ssh link to each. Of many nodes, the exceptions come first. */
 
 import { Box } from 'ink';
-import { useCluster } from '../../hooks/use-cluster.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { nodesByTag } from '../../model/inventory.ts';
 import { plural } from '../../model/text/durations.ts';
+import { listedCluster } from '../../state/derived.ts';
 import type { NodeGroup } from '../../state/node-groups.ts';
 import { nodeRowsOf, selectedGroup, selectedSubject, type TagRow } from '../../state/rows.ts';
 import { nodeRowId } from '../../state/subjects.ts';
@@ -22,7 +22,7 @@ import { nodeColumns, troubleTone } from './node-cells.tsx';
 
 const NodeMap = () => {
   const inventory = useSelector((state) => state.inventory);
-  const { nodes } = useCluster();
+  const { nodes } = useSelector(listedCluster);
   const { glyph, symbols } = useTheme();
   return (
     <Box flexWrap="wrap" flexShrink={0} columnGap={2} paddingX={1} marginBottom={1}>
@@ -70,7 +70,7 @@ const GroupCells = ({
   const { glyph, symbols } = useTheme();
   const { columns } = useViewport();
   const marks = useSelector(({ ui }) => ui.marks);
-  const { instances } = useCluster();
+  const { instances } = useSelector(listedCluster);
   const marked = new Set([...marks].map((id) => instances.get(id)?.node));
   return (
     <Row gap={1} flexGrow={1} flexBasis={0}>
