@@ -1,15 +1,20 @@
-/** Serves the view of all units: asks the nodes while it is open, and has a unit watched when a key needs that. */
+/** Serves the view of all units: asks the nodes, seldom while it is closed, and has a unit watched when a key needs that. */
+
 import type { Clock } from '../lib/clock.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { unitOn } from '../model/lookup.ts';
-import type { ViewData } from '../observe/poll/collectors.ts';
+import { isLinkUp, unitOn } from '../model/lookup.ts';
+import type { UnitList } from '../model/unit-list.ts';
 import type { EffectOf } from '../state/events.ts';
 import { availability, liveBindings } from '../state/keys/bindings.ts';
 import { selectedUnit } from '../state/rows.ts';
 import { type AppState, topFrame } from '../state/state.ts';
 import type { App } from './app.ts';
 
-const EVERY_MS = 5000;
+const OPEN_EVERY_MS = 5000;
+const CLOSED_EVERY_MS = 120_000;
+/** In a large cluster, the interval grows so that on average one node is asked in this time. */
+const CLOSED_MS_PER_NODE = 3000;
+const CLOSED_NODES_PER_SECOND = 3;
 /** systemd answers for one unit after the other. A node with many spends at most a tenth of its time on that. */
 const REST_TIMES = 10;
 const MAX_UNITS_OF_NODE = 2000;
@@ -17,14 +22,9 @@ const MAX_UNITS = 100_000;
 /** A key that has waited longer would come as a surprise. */
 const KEY_WAITS_MS = 15_000;
 
-type Answer = NonNullable<ViewData['unitList']>;
 type WatchRequest = EffectOf<'watch-unit'>;
 
-const NOT_CONNECTED: Answer = { list: { units: [], lack: 'not connected' }, atMs: -Infinity, tookMs: 0 };
-
-/** When a node is asked again after this answer. */
-const dueMs = ({ list, atMs, tookMs }: Answer): number =>
-  list.lack === 'refused' ? Infinity : atMs + Math.max(EVERY_MS, REST_TIMES * tookMs);
+const isOpen = ({ ui }: AppState): boolean => topFrame(ui).view === 'units';
 
 /** `watchUnit` handles the effect `watch-unit`; `close` stops asking the nodes. */
 export const serveUnitLists = (
@@ -32,42 +32,33 @@ export const serveUnitLists = (
   clock: Clock,
 ): { readonly watchUnit: (request: WatchRequest) => void; readonly close: () => void } => {
   const { store } = app;
-  const answers = new Map<NodeName, Answer>();
+  const answers = new Map<NodeName, UnitList>();
   const asked = new Set<NodeName>();
-  let hasChanged = false;
   let waiting: (WatchRequest & { readonly untilMs: number }) | undefined;
 
-  const isOpen = (state: AppState): boolean =>
-    topFrame(state.ui).view === 'units' && state.held === undefined;
-
   const publish = (): void => {
-    if (!hasChanged || !isOpen(store.getState())) return;
-    hasChanged = false;
-    store.dispatch({
-      kind: 'unit-lists',
-      lists: new Map([...answers].map(([node, { list }]) => [node, list])),
-    });
+    const { unitLists, held } = store.getState();
+    if (held === undefined && [...answers].some(([node, list]) => unitLists.get(node) !== list))
+      store.dispatch({ kind: 'unit-lists', lists: new Map(answers) });
   };
 
   const ask = async (node: NodeName, maxUnits: number): Promise<void> => {
     asked.add(node);
     const { unitList } = await app.collect(node, 'units-view', { maxUnits, lastList: answers.get(node) });
     asked.delete(node);
-    if (unitList === undefined || !hasUnitsView(store.getState())) return;
-    answers.set(node, unitList);
-    hasChanged = true;
+    if (unitList !== undefined) answers.set(node, unitList);
     if (asked.size === 0) publish();
   };
 
-  const askDue = ({ inventory, facts }: AppState): void => {
-    const maxUnits = Math.min(MAX_UNITS_OF_NODE, Math.ceil(MAX_UNITS / inventory.nodes.length));
-    for (const { name } of inventory.nodes) {
-      const last = answers.get(name);
-      if (facts.links.get(name)?.state !== 'up') {
-        hasChanged ||= last !== NOT_CONNECTED;
-        answers.set(name, NOT_CONNECTED);
-      } else if (!asked.has(name) && clock.monotonic() >= dueMs(last ?? NOT_CONNECTED))
-        void ask(name, maxUnits);
+  const askDue = (state: AppState): void => {
+    const { nodes } = state.inventory;
+    const closedMs = Math.max(CLOSED_EVERY_MS, nodes.length * CLOSED_MS_PER_NODE);
+    for (const { name } of nodes) {
+      if (!isOpen(state) && asked.size >= CLOSED_NODES_PER_SECOND) return;
+      const { atMs = -Infinity, tookMs = 0, lack } = answers.get(name) ?? {};
+      const dueMs = atMs + Math.max(isOpen(state) ? OPEN_EVERY_MS : closedMs, REST_TIMES * tookMs);
+      if (isLinkUp(state, name) && !asked.has(name) && lack !== 'refused' && clock.monotonic() >= dueMs)
+        void ask(name, Math.min(MAX_UNITS_OF_NODE, Math.ceil(MAX_UNITS / nodes.length)));
     }
   };
 
@@ -90,13 +81,9 @@ export const serveUnitLists = (
   // The store's clock ticks every second, so this needs no timer. Many answers are shown together.
   const unsubscribe = store.subscribe((state, before) => {
     if (waiting !== undefined) queueMicrotask(() => resume(store.getState()));
-    if (isOpen(state)) {
-      askDue(state);
-      if (Math.floor(state.nowMs / 1000) !== Math.floor(before.nowMs / 1000)) queueMicrotask(publish);
-    } else if (!hasUnitsView(state) && hasUnitsView(before)) {
-      answers.clear();
-      queueMicrotask(() => store.dispatch({ kind: 'unit-lists', lists: new Map() }));
-    }
+    const isNewSecond = Math.floor(state.nowMs / 1000) !== Math.floor(before.nowMs / 1000);
+    if (isNewSecond || isOpen(state)) askDue(state);
+    if (isNewSecond) queueMicrotask(publish);
   });
   const watchUnit = (effect: WatchRequest): void => {
     const isWaiting = app.watchUnit(effect) === 'waits';
@@ -107,5 +94,3 @@ export const serveUnitLists = (
 
   return { watchUnit, close: unsubscribe };
 };
-
-const hasUnitsView = ({ ui }: AppState): boolean => ui.stack.some(({ view }) => view === 'units');

@@ -1,4 +1,4 @@
-/** All units of a node, watched or not. They are asked only while their view is open, and are never recorded. */
+/** All units of a node, watched or not. They are neither judged nor recorded. */
 import type { NodeName } from './inventory.ts';
 
 /** Sanitised. What systemd does not know or count is undefined. Times are ms since the epoch, by the node's clock. */
@@ -6,6 +6,7 @@ export type ListedUnit = {
   readonly unit: string;
   readonly active: string;
   readonly sub: string;
+  readonly description?: string;
   /** Its name may be used in a command, and its kind can be watched. */
   readonly isWatchable: boolean;
   /** When its state last changed; for a timer that has not failed, when it last ran. */
@@ -15,18 +16,23 @@ export type ListedUnit = {
   readonly bytes?: number | undefined;
   /** The CPU time of its run so far. */
   readonly cpuMs?: number | undefined;
-  /** Of one core, since the answer before. */
-  readonly cpuPercent?: number | undefined;
+  /** Percent of one core between each two of the last answers, oldest first. */
+  readonly cpu?: readonly number[];
 };
 
 export type UnitList = {
   readonly units: readonly ListedUnit[];
+  /** When the node was asked, monotonic. */
+  readonly atMs: number;
+  readonly tookMs?: number;
+  /** The names of its unit files, and for how many more answers they are taken as they are. */
+  readonly files?: { readonly names: readonly string[]; readonly reuses: number };
   /** systemd counts no memory there, so `bytes` is the sum of the processes' RSS. */
   readonly isRss?: boolean;
   /** The node has more units than these. */
   readonly isCut?: boolean;
   /** Why there are no units. */
-  readonly lack?: 'not connected' | 'no answer' | 'refused';
+  readonly lack?: 'no answer' | 'refused';
 };
 
 /** A node without an entry has not been asked yet. */

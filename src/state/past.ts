@@ -42,6 +42,7 @@ export const pastOf = (state: AppState): AppState => ({
   ...shown(state),
   mode: { ...state.mode, readOnly: true, source: 'past' },
   rollouts: [],
+  unitLists: new Map(),
   config: undefined,
   held: undefined,
   earlier: undefined,

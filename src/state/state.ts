@@ -232,8 +232,7 @@ export type AppState = Shown & {
   readonly logs: LogsState | undefined;
   /** Number of logs opened so far. */
   readonly logSessions: number;
-  /** What the nodes have reported since the units view was opened. */
-  readonly unitLists?: UnitLists;
+  readonly unitLists: UnitLists;
   /** The page that was last read from the nodes. */
   readonly remotePage?: RemotePage;
   readonly ui: Ui;
@@ -280,3 +279,6 @@ export const topFrame = (ui: Ui): ViewState => ui.stack.at(-1) ?? ui.stack[0];
 
 /** What the screen shows: the copy held while paused, otherwise the live state. */
 export const shown = (state: AppState): Shown => state.held ?? state;
+
+export const isOneHost = ({ inventory, mode }: Pick<AppState, 'inventory' | 'mode'>): boolean =>
+  inventory.nodes.length === 1 && !mode.isFleet;

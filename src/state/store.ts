@@ -29,6 +29,7 @@ export const initialState = (init: AppInit): AppState => {
     rollouts: [],
     logs: undefined,
     logSessions: 0,
+    unitLists: new Map(),
     config: undefined,
     held: undefined,
     later: [],

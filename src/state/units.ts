@@ -1,4 +1,5 @@
 /** Computes the rows of the view of all units. Pure. */
+
 import { filterOf } from '../diagnose/tree/filter.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { nodeByName } from '../model/lookup.ts';
@@ -8,6 +9,7 @@ import { topologyAt } from '../model/topology/same-unit.ts';
 import { byUnitName, unitNames, unitsThere } from '../model/topology/service-units.ts';
 import { hasFailed, hasProcesses, isInactive, isRunning } from '../model/unit.ts';
 import type { ListedUnit, UnitLists, UnitSort } from '../model/unit-list.ts';
+import { oncePer } from './derived.ts';
 import type { AppState, ResourceId } from './state.ts';
 import { targetOf, unitSubject } from './subjects.ts';
 
@@ -36,7 +38,7 @@ const rankOf = (listed: ListedUnit): number => {
 const WEIGHTS: Readonly<Record<UnitSort, (listed: ListedUnit) => number | undefined>> = {
   state: (listed) => (hasFailed(listed) ? (listed.sinceMs ?? 0) : -rankOf(listed)),
   memory: ({ bytes }) => bytes,
-  cpu: ({ cpuPercent }) => cpuPercent,
+  cpu: ({ cpu }) => cpu?.at(-1),
   since: ({ sinceMs }) => sinceMs,
   name: () => 0,
 };
@@ -90,6 +92,21 @@ export const unitRowsOf = (state: AppState): readonly UnitRow[] => {
   known.set(unitLists, { from, rows });
   return rows;
 };
+
+/** Each timer once, with its soonest run on any node (ms since the epoch); the soonest first. */
+export const nextTimersOf = oncePer(
+  (state) => state.unitLists,
+  ({ unitLists }) => {
+    const runs = [...unitLists]
+      .flatMap(([node, { units }]) =>
+        units.flatMap(({ unit, nextMs }) => (nextMs ? { unit, node, nextMs } : [])),
+      )
+      .sort((one, other) => one.nextMs - other.nextMs);
+    return [...Map.groupBy(runs, ({ unit }) => unit).values()].flatMap((same) =>
+      same[0] ? { ...same[0], nodes: same.map(({ node }) => node) } : [],
+    );
+  },
+);
 
 /** What the unit is on each node of the row: an instance, a step, or undefined where it is not watched. */
 export const watchedAs = (state: AppState, { listed, nodes }: UnitRow): readonly (ResourceId | undefined)[] =>

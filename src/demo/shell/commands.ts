@@ -237,7 +237,7 @@ const HELP = `This node exists only inside plasmatop's demo. What works here:
             reload|enable|disable|freeze|thaw|cat
             daemon-reload|is-system-running|list-jobs|list-units|list-dependencies   (with or without sudo)
   journalctl -u UNIT -n N -o short|json|cat|short-iso -f -b -1 -p err -S -2h FIELD=VALUE
-  reboot  hostname  uptime  date  whoami  cat /proc/uptime  echo  true  false  help  exit
+  reboot  hostname  uname -r  uptime  date  whoami  cat /proc/uptime  echo  true  false  help  exit
 `;
 
 const COMMANDS: ReadonlyMap<string, Command> = new Map<string, Command>([
@@ -262,6 +262,7 @@ const COMMANDS: ReadonlyMap<string, Command> = new Map<string, Command>([
   ['reboot', reboot],
   ['help', () => done(HELP)],
   ['hostname', (shell) => done(`${shell.node}\n`)],
+  ['uname', (_, args) => done(args[0] === '-r' ? '6.1.0-28-amd64\n' : 'Linux\n')],
   ['whoami', (shell) => done(`${shell.user}\n`)],
   ['true', () => done('')],
   [':', () => done('')],

@@ -65,7 +65,7 @@ export type CollectorContext = {
  * - `new-units`: a pattern fits a unit that the node did not have before.
  * - `fault`: there is a new cause on the node, or on a peer. A command runs the collectors of this trigger only then.
  * - `plan`: an action is planned. `send`: it is about to be sent.
- * - `events`, `units-view`: the operator looks at that view.
+ * - `events`: the operator looks at that view. `units-view`: the list of all units is due.
  * - `past`, `manual-actions`: somebody wants to know what happened before, or what people did on the node with sudo.
  */
 export type Trigger =
@@ -91,7 +91,7 @@ export type CollectRequest = {
   /** At most so many units are listed. */
   readonly maxUnits?: number;
   /** The last list of units, from which the use of CPU is computed. */
-  readonly lastList?: ViewData['unitList'];
+  readonly lastList?: UnitList;
 };
 
 /** Answers that only their caller gets. They are no facts: nothing judges or records them. */
@@ -99,8 +99,7 @@ export type ViewData = {
   /** Oldest first. Absent if the node does not answer, or if the account may not read its journal. */
   readonly journal?: { readonly records: readonly UnitRecord[]; readonly snapshot: NodeUnits };
   readonly sudoActs?: readonly SudoAct[];
-  /** `atMs`: when the node was asked, monotonic. */
-  readonly unitList?: { readonly list: UnitList; readonly atMs: number; readonly tookMs: number };
+  readonly unitList?: UnitList;
 };
 
 export type Collected = Observation | { readonly kind: 'view'; readonly data: ViewData };
@@ -457,10 +456,8 @@ const unitList: Collector = {
   begin:
     ({ link, clock }) =>
     async (_, signal, { maxUnits = Infinity, lastList }) => {
-      const atMs = clock.monotonic();
-      const before = lastList && { list: lastList.list, ageMs: atMs - lastList.atMs };
-      const list = await askUnitList(link, { most: maxUnits, before, signal });
-      return { kind: 'view', data: { unitList: { list, atMs, tookMs: clock.monotonic() - atMs } } };
+      const how = { most: maxUnits, before: lastList, clock, signal };
+      return { kind: 'view', data: { unitList: await askUnitList(lowPriority(link, -1), how) } };
     },
 };
 

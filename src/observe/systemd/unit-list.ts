@@ -1,4 +1,5 @@
 /** Asks a node for all its units and timers, with what they use. Needs no rights. */
+import type { Clock } from '../../lib/clock.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { isUnitName } from '../../model/topology/unit-name.ts';
 import { hasFailed, isInactive, isMissing } from '../../model/unit.ts';
@@ -13,7 +14,7 @@ const KINDS = ['service', 'timer', 'socket', 'mount', 'scope'];
 const PATTERNS = KINDS.map((kind) => `*.${kind}`);
 const PROPERTIES = [
   ...['Id', 'StateChangeTimestamp', 'StateChangeTimestampMonotonic', 'MemoryCurrent', 'CPUUsageNSec'],
-  ...['LastTriggerUSec', 'NextElapseUSecRealtime', 'NextElapseUSecMonotonic'],
+  ...['LastTriggerUSec', 'NextElapseUSecRealtime', 'NextElapseUSecMonotonic', 'Description'],
 ];
 
 /**
@@ -25,6 +26,11 @@ export const UNIT_LIST_PARTS = {
   details: [['env', 'TZ=UTC', 'systemctl', 'show', '--all', '-p', PROPERTIES.join(','), '--', ...PATTERNS]],
 };
 export const RSS_COMMAND = ['ps', '-e', '-o', 'rss,unit:256'];
+/** systemd unloads a unit that is stopped and disabled. Static ones, such as `systemd-halt`, are not for starting. */
+export const FILES_COMMAND = ['systemctl', 'list-unit-files', '--no-legend', '--state=disabled,enabled'];
+/** It reads every unit file, which costs more than all the rest. */
+const FILES_REUSES = 11;
+const CPU_SAMPLES = 20;
 
 const LIMITS = { timeoutMs: 30_000, maxBytes: 4 * 1024 ** 2 };
 const NAME_CHARS = 256;
@@ -60,9 +66,9 @@ const parseUnits = (list: Lines, details: Lines): readonly ListedUnit[] => {
     const [name = '', load, active = '', sub] = line.trim().split(/\s+/u, 4);
     const kind = name.slice(name.lastIndexOf('.') + 1);
     const isFailed = hasFailed({ active });
-    // systemd also lists what other units only mention.
+    // systemd also lists what other units only mention, and the files of templates.
     const isWanted = isFailed || (KINDS.includes(kind) && !(isMissing({ load }) && isInactive({ active })));
-    if (sub === undefined || !isWanted) return [];
+    if (sub === undefined || !isWanted || name.endsWith(`@.${kind}`)) return [];
     const shown = byName.get(name) ?? new Map();
     const cpuNs = counted(shown.get('CPUUsageNSec'));
     return [
@@ -70,6 +76,7 @@ const parseUnits = (list: Lines, details: Lines): readonly ListedUnit[] => {
         unit: sanitiseLine(name, NAME_CHARS),
         active: sanitiseLine(active, WORD_CHARS),
         sub: sanitiseLine(sub, WORD_CHARS),
+        description: sanitiseLine(shown.get('Description') ?? '', NAME_CHARS),
         isWatchable: isUnitName(name),
         sinceMs: dateMs(
           shown.get(kind === 'timer' && !isFailed ? 'LastTriggerUSec' : 'StateChangeTimestamp'),
@@ -97,35 +104,43 @@ const parseRss = (stdout: string): ReadonlyMap<string, number> => {
 type Ask = {
   /** Of more units, those that have failed and those that use the most memory are kept. */
   readonly most: number;
-  /** The node's last answer, and its age. */
-  readonly before: { readonly list: UnitList; readonly ageMs: number } | undefined;
+  readonly before: UnitList | undefined;
+  readonly clock: Pick<Clock, 'monotonic'>;
   readonly signal: AbortSignal;
 };
 
 /** Never rejects. */
 export const askUnitList = async (
   link: Pick<Link, 'run' | 'runLine'>,
-  { most, before, signal }: Ask,
+  { most, before, clock, signal }: Ask,
 ): Promise<UnitList> => {
+  const atMs = clock.monotonic();
   const { status, parts, ran } = await askParts(link, UNIT_LIST_PARTS, { ...LIMITS, signal });
-  const found = parseUnits(parts.list, parts.details);
-  if (!ran.ok || found.length === 0)
-    return { units: [], lack: status === 'not-run' ? 'refused' : 'no answer' };
+  const times = { atMs, tookMs: clock.monotonic() - atMs };
+  if (!ran.ok || parts.list.length === 0)
+    return { ...times, units: [], lack: status === 'not-run' ? 'refused' : 'no answer' };
+  const { names: known = [], reuses = 0 } = before?.files ?? {};
+  const read = reuses > 0 ? undefined : await link.run(FILES_COMMAND, { ...LIMITS, signal });
+  const names = read?.ok ? linesOf(read.stdout).flatMap((line) => line.split(' ', 1)) : known;
+  // Only a complete list proves that the others are off.
+  const off = parts.details.length > 0 ? names.map((name) => `${name} stub inactive dead`) : [];
+  const found = parseUnits([...off, ...parts.list], parts.details);
   // Where ps has listed nothing, it is not asked again.
-  const asksPs = found.every(({ bytes }) => bytes === undefined) && before?.list.isRss !== false;
+  const asksPs = found.every(({ bytes }) => bytes === undefined) && before?.isRss !== false;
   const ps = asksPs ? await link.run(RSS_COMMAND, { ...LIMITS, signal }) : undefined;
   const rss = parseRss(ps?.ok && !ps.truncated ? ps.stdout : '');
-  const spent = new Map(before?.list.units.map(({ unit, cpuMs }) => [unit, cpuMs]));
+  const earlier = new Map(before?.units.map((one) => [one.unit, one]));
   const units = found.map((one) => {
-    const share = ((one.cpuMs ?? Number.NaN) - (spent.get(one.unit) ?? Number.NaN)) / (before?.ageMs ?? 1);
-    return {
-      ...one,
-      bytes: one.bytes ?? rss.get(one.unit),
-      cpuPercent: share >= 0 ? 100 * share : undefined,
-    };
+    const { cpuMs = Number.NaN, cpu = [] } = earlier.get(one.unit) ?? {};
+    const percent = (100 * ((one.cpuMs ?? Number.NaN) - cpuMs)) / (atMs - (before?.atMs ?? 0));
+    const bytes = one.bytes ?? rss.get(one.unit);
+    return { ...one, bytes, cpu: percent >= 0 ? [...cpu, percent].slice(-CPU_SAMPLES) : undefined };
   });
-  units.sort((a, b) => Number(hasFailed(b)) - Number(hasFailed(a)) || (b.bytes ?? 0) - (a.bytes ?? 0));
+  const weigh = (one: ListedUnit): number => (isInactive(one) ? -1 : (one.bytes ?? 0));
+  units.sort((a, b) => Number(hasFailed(b)) - Number(hasFailed(a)) || weigh(b) - weigh(a));
   return {
+    ...times,
+    files: { names, reuses: read ? FILES_REUSES : reuses - 1 },
     units: units.slice(0, most),
     isCut: ran.truncated || units.length > most,
     ...(ps?.ok !== false && { isRss: rss.size > 0 }),

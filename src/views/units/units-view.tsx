@@ -40,8 +40,7 @@ const sinceText = (state: AppState, listed: ListedUnit, isWide: boolean): string
 const memoryText = ({ listed: { bytes } }: UnitRow) =>
   bytes !== undefined && (bytes < 1024 ** 2 ? '<1 MiB' : formatSize(bytes));
 
-const cpuText = ({ listed: { cpuPercent } }: UnitRow) =>
-  cpuPercent !== undefined && `${Math.round(cpuPercent)}%`;
+const cpuText = ({ listed: { cpu } }: UnitRow) => cpu && `${Math.round(cpu.at(-1) ?? 0)}%`;
 
 const unitColumns = (state: AppState, viewportColumns: number): Columns<UnitRow> => {
   const isWide = viewportColumns >= WIDE_FROM_COLUMNS;

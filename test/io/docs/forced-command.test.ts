@@ -27,7 +27,7 @@ import { catCommand } from '../../../src/observe/systemd/read-file.ts';
 import { relationsCommand } from '../../../src/observe/systemd/relations.ts';
 import { snapshotCommand } from '../../../src/observe/systemd/systemd.ts';
 import { changesQuery } from '../../../src/observe/systemd/unit-changes.ts';
-import { RSS_COMMAND, UNIT_LIST_PARTS } from '../../../src/observe/systemd/unit-list.ts';
+import { FILES_COMMAND, RSS_COMMAND, UNIT_LIST_PARTS } from '../../../src/observe/systemd/unit-list.ts';
 import { LINKS_COMMAND } from '../../../src/observe/systemd/unit-settings.ts';
 
 const page = readFileSync(new URL('../../../docs/security.md', import.meta.url), 'utf8');
@@ -103,6 +103,7 @@ describe('the forced command', () => {
       /ran systemctl list-units --all[\s\S]*ran systemctl show --all/,
     ],
     ['their memory', remoteCommand(RSS_COMMAND), /ran ps -e -o rss/],
+    ['their files', remoteCommand(FILES_COMMAND), /ran systemctl list-unit-files/],
     [
       'the journal',
       remoteCommand(journalctl({ units, follow: true, boot: 0, lines: 200 })),

@@ -1,4 +1,5 @@
 /** Tests the view of all units with the answers of a real node, which has no memory controller. */
+
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { UnitList } from '../../../src/model/unit-list.ts';
@@ -8,18 +9,22 @@ import type { Effect } from '../../../src/state/events.ts';
 import { ownTargets } from '../../../src/state/own-commands.ts';
 import { verbAtBoot } from '../../../src/state/rollouts.ts';
 import { createAppStore } from '../../../src/state/store.ts';
+import { nextTimersOf } from '../../../src/state/units.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { worldOf } from '../diagnose/world.ts';
 
 const read = (name: string): string =>
   readFileSync(new URL(`../../fixtures/systemd/unit-list-${name}.out`, import.meta.url), 'utf8');
 const ANSWER = read('bookworm');
+const FILES =
+  'etcd.service  enabled enabled\nspare.service disabled enabled\nspare@.service disabled enabled\n';
 
 const listOf = (stdout = ANSWER, most = 2000, last?: UnitList): Promise<UnitList> => {
   const answer = (text: string) => async () => ({ ok: true, truncated: false, exitCode: 0, stdout: text });
-  const link = { runLine: answer(stdout), run: answer(read('rss')) } as unknown as Link;
-  const before = last && { list: last, ageMs: 5000 };
-  return askUnitList(link, { most, before, signal: new AbortController().signal });
+  const run = (words: string[]) => answer(words[0] === 'ps' ? read('rss') : FILES)();
+  const link = { runLine: answer(stdout), run } as unknown as Link;
+  const clock = { monotonic: () => (last ? last.atMs + 5000 : 0) };
+  return askUnitList(link, { most, before: last, clock, signal: new AbortController().signal });
 };
 
 const open = (lists: Readonly<Record<string, UnitList>>, { topology, inventory, options } = worldOf(4)) => {
@@ -36,7 +41,11 @@ const open = (lists: Readonly<Record<string, UnitList>>, { topology, inventory, 
 
 it('shows the failed first, folds equal units, sorts, and names the nodes that it lacks', async () => {
   const list = await listOf();
-  const { first, press } = open({ node01: list, node02: list, node03: { units: [], lack: 'no answer' } });
+  const { first, press } = open({
+    node01: list,
+    node02: list,
+    node03: { units: [], atMs: 0, lack: 'no answer' },
+  });
   expect(first).toMatch(/SINCE\n.backup +. failed +node01 \+1 +12-26 13:10, 7 s/u);
   expect(first.replace(/\s+/gu, ' ')).toContain(
     'sum of RSS: node01, node02. No answer: node03. Not asked yet: node04.',
@@ -53,7 +62,7 @@ it('takes the memory from systemd where it counts any, and the CPU from two answ
   const { units, isRss } = await listOf(later, 2000, await listOf());
   expect(isRss).toBe(false);
   expect(units.filter(({ bytes }) => bytes !== undefined)).toMatchObject([
-    { unit: 'etcd.service', bytes: 4096, cpuPercent: 50 },
+    { unit: 'etcd.service', bytes: 4096, cpu: [50] },
   ]);
 });
 
@@ -105,4 +114,19 @@ it('does not begin to watch an ignored unit', async () => {
   const { effects, press } = open({ node01: await listOf() }, { ...world, options });
   expect(press('\r')).toContain('ignoreUnits');
   expect(effects).toEqual([]);
+});
+
+it('lists a unit that is installed and not loaded, but no template', async () => {
+  const { units } = await listOf(ANSWER, 2000, await listOf());
+  expect(units.filter(({ unit }) => /^(spare|etcd)/u.test(unit))).toMatchObject([
+    { unit: 'etcd.service', active: 'active' },
+    { unit: 'spare.service', active: 'inactive', isWatchable: true },
+  ]);
+});
+
+it('names each timer once, the soonest first', async () => {
+  const list = await listOf();
+  const timers = nextTimersOf(open({ node01: list, node02: list }).store.getState());
+  expect(timers[0]).toMatchObject({ unit: 'cal.timer', nodes: ['node01', 'node02'] });
+  expect(timers.filter(({ unit }) => unit === 'soon.timer')).toHaveLength(1);
 });
