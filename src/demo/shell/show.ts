@@ -1,7 +1,9 @@
 /** `systemctl show`: the properties of units and of the manager, in systemd's order and spelling. */
+
 import type { UnitName } from '../../model/topology.ts';
 import type { Unit } from '../sim/unit-state.ts';
 import { canReload, START_LIMIT_BURST, START_LIMIT_INTERVAL_MS } from '../sim/unit-state.ts';
+import { TIMERS } from '../sim/units.ts';
 import { unitCpuMs, unitMemoryAt } from '../sim/usage.ts';
 import { monotonicMs, type Shell, systemdDate } from './reply.ts';
 
@@ -51,6 +53,7 @@ const accounting = (
   ];
 };
 
+const DAY_MS = 86_400_000;
 /** What systemd adds to every service (DefaultDependencies=). */
 const DEFAULT_REQUIRES = ['sysinit.target', 'system.slice'];
 const DEFAULT_AFTER = ['basic.target', 'sysinit.target', 'systemd-journald.socket', 'system.slice'];
@@ -81,7 +84,10 @@ export const unitProperties = (shell: Shell, name: UnitName): readonly Property[
   const { definition } = unit;
   const wantedBy = manager.units().filter((each) => each.definition.wants.includes(name));
   const before = manager.units().filter((each) => each.definition.after.includes(name));
+  const offsetMs = (TIMERS.indexOf(name) * DAY_MS) / 8;
+  const nextMs = Math.ceil((shell.wallMs(shell.world.nowMs) - offsetMs) / DAY_MS) * DAY_MS + offsetMs;
   return [
+    ...(offsetMs < 0 ? [] : [['NextElapseUSecRealtime', systemdDate(nextMs)] as const]),
     ...(isService ? [...serviceProperties(unit), ...accounting(shell, unit)] : []),
     ['Id', name],
     ['Names', name],

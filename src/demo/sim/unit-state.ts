@@ -69,8 +69,8 @@ export const START_LIMIT_INTERVAL_MS = 300_000;
 
 export const newUnit = (definition: UnitDefinition): Unit => ({
   definition,
-  active: 'inactive',
-  sub: 'dead',
+  active: definition.name.endsWith('.timer') ? 'active' : 'inactive',
+  sub: definition.name.endsWith('.timer') ? 'waiting' : 'dead',
   result: 'success',
   pid: 0,
   exit: { how: 0, status: 0 },

@@ -35,6 +35,8 @@ export type UnitDefinition = UnitDependencies & {
 export type UnitEdit = Partial<UnitDependencies>;
 
 export const MULTI_USER = 'multi-user.target';
+/** They only wait, and start nothing. */
+export const TIMERS = ['logrotate.timer', 'backup.timer', 'certbot.timer'];
 const NETWORK_ONLINE = 'network-online.target';
 const WAIT_ONLINE = 'systemd-networkd-wait-online.service';
 
@@ -143,6 +145,7 @@ export const unitDefinitions = (
   return [
     ...bootTargets,
     waitOnline,
+    ...TIMERS.map((name) => define(name, `Daily run of ${bare(name)}`)),
     ...daemons,
     ...oneshots,
     define(MULTI_USER, 'Multi-User System', {
