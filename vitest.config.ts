@@ -15,17 +15,19 @@ const shortened = globSync(UNIT, { cwd: root }).filter((file) =>
 const computing = { maxWorkers: availableParallelism(), sequence: { groupOrder: 0 } };
 const waiting = { maxWorkers: availableParallelism() + 1, sequence: { groupOrder: 1 } };
 
+const SET_UP = [
+  'test/helpers/fast-ink.ts',
+  'test/helpers/cases.ts',
+  'test/helpers/tidy.ts',
+  'test/helpers/draw-errors.ts',
+];
+
 const tier = (test: TestProjectInlineConfiguration['test']): TestProjectInlineConfiguration => ({
   oxc: { jsx: { development: false } },
   test: {
     // A process for each file costs as much as all that the files do.
     isolate: false,
-    setupFiles: [
-      'test/helpers/fast-ink.ts',
-      'test/helpers/cases.ts',
-      'test/helpers/tidy.ts',
-      'test/helpers/draw-errors.ts',
-    ],
+    setupFiles: SET_UP,
     testTimeout: TEST_MS,
     hookTimeout: TEST_MS,
     expect: { poll: { timeout: PATIENCE_MS } },
@@ -41,6 +43,16 @@ export default defineConfig({
     projects: [
       tier({ name: 'unit', include: [UNIT], env: { TEST_CASES: 'few', TEST_IO: 'none' }, ...computing }),
       tier({ name: 'sim', include: ['test/sim/**/*.test.ts'], ...computing }),
+      tier({
+        name: 'pictures',
+        include: [process.env.PICTURES_GALLERY ? 'test/pictures/gallery.ts' : 'test/pictures/*.test.ts'],
+        // A process of its own: nothing that another test has left in a module can change a picture.
+        isolate: true,
+        setupFiles: ['test/pictures/same-machine.ts', ...SET_UP],
+        env: { SUDO_USER: '', SSH_CONNECTION: '' },
+        testTimeout: 900_000,
+        ...computing,
+      }),
       tier({ name: 'smoke', include: ['test/smoke/*.test.ts'], ...waiting }),
       tier({
         name: 'deep',

@@ -187,12 +187,18 @@ export const simulate = ({ nodes = 3, scenario = 'steady', speed = 1, config = {
           .getLine(active.viewportY + row)
           ?.translateToString()
           .trimEnd();
-      return Array.from({ length: rows }, (_, row) => line(row)).join('\n');
+      return Array.from({ length: terminal.rows }, (_, row) => line(row)).join('\n');
     };
     await clock.settle();
     return {
       ...program,
       text,
+      terminal,
+      resize: async (width: number, height: number): Promise<void> => {
+        terminal.resize(width, height);
+        Object.assign(stdout, { columns: width, rows: height }).emit('resize');
+        await clock.advance(100);
+      },
       /** All bytes written so far. */
       output: out.text,
       /** Presses each key once, at the pace of a person. Returns the screen after the last. */

@@ -62,12 +62,8 @@ describe('the documentation', () => {
     expect(pages.filter((page) => !found.has(page))).toEqual([]);
   });
 
-  it('shows exactly the pictures that scripts/pictures.ts takes', () => {
+  it('shows every picture', () => {
     const shown = new Set(links.map(({ file }) => file).filter((file) => file.startsWith('docs/pictures/')));
     expect(globSync('docs/pictures/*', { cwd: root }).sort()).toEqual([...shown].sort());
-    const taken = [...read('scripts/pictures.ts').matchAll(/^ {2}'?([\w-]+)'?: \{$/gm)].map(
-      ([, name]) => `docs/pictures/${name}.svg`,
-    );
-    expect(taken.sort()).toEqual([...shown].sort());
   });
 });

@@ -1,0 +1,88 @@
+/** Takes the pictures of docs/, and compares them with those on disk. `npm run pictures` writes them first. */
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { animate, type Still, screenToSvg } from '../../scripts/svg.ts';
+import { HEALTHY, type Screen } from '../sim/harness/simulated.ts';
+import { openScene } from './scene.ts';
+
+const FOLDER = 'docs/pictures';
+const TITLES = {
+  calm: 'The console on a healthy cluster',
+  confirmation: 'The confirmation before a restart',
+  outage: 'The console during a lost quorum',
+  fix: 'A quorum is lost, the console names the cause, and one key fixes it',
+  'first-boot': 'Three nodes boot for the first time',
+  'join-failure': 'A join step has failed on one node',
+  'one-host': 'The units of one host',
+};
+type Name = keyof typeof TITLES;
+
+const wordsOf = (svg: string): string => svg.replace(/(?:<[^<>]*>)+/gu, ' ');
+
+const compare = (name: Name, svg: string): void => {
+  const file = `${FOLDER}/${name}.svg`;
+  if (process.env.PICTURES_RETAKE) writeFileSync(file, svg);
+  const kept = existsSync(file) ? readFileSync(file, 'utf8') : '';
+  const remedy = `${file} is stale: run "npm run pictures", look at the result, and commit it`;
+  // The words make a diff that one can read.
+  expect(wordsOf(svg), remedy).toBe(wordsOf(kept));
+  expect(svg === kept, remedy).toBe(true);
+};
+
+const take = (name: Name, { terminal }: Screen): void => compare(name, screenToSvg(terminal, TITLES[name]));
+
+it('shows a calm cluster, and a confirmation', async () => {
+  const { screen, clock } = await openScene({ columns: 80, rows: 24 });
+  await clock.advance(180_000);
+  await screen.resize(120, 40);
+  await screen.until(HEALTHY);
+  take('calm', screen);
+  await screen.resize(80, 24);
+  await screen.press('l', 'j', 'j', 'r');
+  await screen.until(/Ctrl-Y/u);
+  take('confirmation', screen);
+});
+
+it('shows an outage, and its fix as a film', async () => {
+  const { screen, clock } = await openScene({ scenario: 'quorum-loss', speed: 2, columns: 100, rows: 28 });
+  const stills: Still[] = [];
+  const hold = (ms: number) => stills.push({ svg: screenToSvg(screen.terminal, TITLES.fix), ms });
+  await screen.until(/lost its quorum.*✖ failed +✖ failed/su);
+  await clock.advance(5000);
+  take('outage', screen);
+  hold(5000);
+  await screen.press('F');
+  await screen.until(/Ctrl-Y/u);
+  hold(5000);
+  await screen.press('ctrl-y');
+  while (!HEALTHY.test(screen.text())) {
+    await clock.advance(2000);
+    expect(hold(600), 'the fix ends').toBeLessThan(60);
+  }
+  await clock.advance(10_000);
+  hold(4000);
+  compare('fix', animate(stills));
+});
+
+it('shows a first boot, and its join step that fails', async () => {
+  const { screen, clock } = await openScene({ scenario: 'join-failure', columns: 100, rows: 30 });
+  await screen.until(/flaredb +█{3}/u);
+  take('first-boot', screen);
+  await screen.resize(100, 24);
+  await screen.press('1');
+  await clock.advance(120_000);
+  await screen.press('n');
+  await screen.until(/join refused/u);
+  take('join-failure', screen);
+});
+
+it('shows one host', async () => {
+  const { screen, clock } = await openScene({ nodes: 1, columns: 100, rows: 30 });
+  await clock.advance(60_000);
+  take('one-host', screen);
+});
+
+it('keeps no other picture', () => {
+  const taken = Object.keys(TITLES).map((name) => `${name}.svg`);
+  expect(readdirSync(FOLDER).sort(), 'delete what nothing takes').toEqual(taken.sort());
+});

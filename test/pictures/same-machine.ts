@@ -1,0 +1,36 @@
+/** Hides from the program what differs between machines and between runs, so that a picture always has the same bytes. */
+import * as fs from 'node:fs';
+import { vi } from 'vitest';
+
+vi.mock('node:os', async (original) => ({
+  ...(await original<object>()),
+  hostname: () => 'jump',
+  userInfo: () => ({ username: 'ops' }),
+}));
+
+// The files are real, but each access ends at once. In the thread pool, the load would decide which one ends first.
+vi.mock('node:fs/promises', async (original) => {
+  const atOnce =
+    (name: string, ...first: readonly unknown[]) =>
+    async (...rest: readonly unknown[]) =>
+      Reflect.get(fs, `${name}Sync`)(...first, ...rest);
+  const real = await original<object>();
+  const names = Object.keys(real).filter((name) => `${name}Sync` in fs);
+  const open = async (...given: Parameters<typeof fs.openSync>) => {
+    const fd = fs.openSync(...given);
+    return {
+      stat: atOnce('fstat', fd),
+      sync: atOnce('fsync', fd),
+      close: atOnce('close', fd),
+      readFile: atOnce('readFile', fd),
+      write: async (bytes: Buffer) => ({ bytesWritten: fs.writeSync(fd, bytes) }),
+      read: async (buffer: Buffer, ...where: [number, number, number]) => ({
+        buffer,
+        bytesRead: fs.readSync(fd, buffer, ...where),
+      }),
+    };
+  };
+  return { ...real, ...Object.fromEntries(names.map((name) => [name, atOnce(name)])), open };
+});
+
+vi.spyOn(process, 'cpuUsage').mockReturnValue({ user: 0, system: 0 });
