@@ -28,13 +28,15 @@ export const logSampleSchema = z.object({
 /** What the journal reports a unit that has a fault, or of a healthy peer. */
 export type LogSample = Shape<typeof logSampleSchema>;
 
-const repeatingErrorSchema = logLineSchema.pick({ unit: true, text: true, priority: true }).extend({
-  /** When its present episode began, by our clock. */
-  sinceMs: z.number(),
-  perMinute: z.number(),
-  /** False if the unit's log does not go back far enough to tell. */
-  isNew: z.boolean(),
-});
+const repeatingErrorSchema = logLineSchema
+  .pick({ unit: true, text: true, priority: true, invocation: true })
+  .extend({
+    /** When its present episode began, by our clock. */
+    sinceMs: z.number(),
+    perMinute: z.number(),
+    /** False if the unit's log does not go back far enough to tell. */
+    isNew: z.boolean(),
+  });
 /** An error that a unit logs again and again, with one of its lines. */
 export type RepeatingError = Shape<typeof repeatingErrorSchema>;
 

@@ -9,6 +9,7 @@ import { move, selectId } from './move.ts';
 import { type Outcome, withoutEffects, withUi } from './outcome.ts';
 import { nodeRowsOf, selectedRow, treeRowsOf } from './rows.ts';
 import { type AppState, shown, topFrame } from './state.ts';
+import { toldState } from './story.ts';
 import { nodeRowId } from './subjects.ts';
 
 const VERDICTS: Readonly<Record<BootState, Verdict | undefined>> = {
@@ -85,7 +86,7 @@ export const goToNextProblem = (state: AppState): Outcome => {
       ? atBrokenNode(state, from)
       : view === 'first-boot'
         ? atBootProblem(state, from)
-        : at(state, nextProblem(treeRowsOf(state), from, shown(state).cluster.causes));
+        : at(state, nextProblem(treeRowsOf(state), from, shown(toldState(state)).cluster));
   return there === undefined
     ? { ...withoutEffects(state), notice: 'nothing is broken here' }
     : withoutEffects(there);

@@ -24,6 +24,7 @@ import { withRollout } from './rollouts.ts';
 import { rowIds } from './rows.ts';
 import { follow, locate } from './selection.ts';
 import { type AppState, type Dialog, type Notice, type NoticeTone, topFrame } from './state.ts';
+import { withStory } from './story.ts';
 import { runCommand, typeText } from './ui-reduce.ts';
 
 export const EVENTS_KEPT = 1000;
@@ -35,12 +36,12 @@ const evaluate = (state: AppState): AppState => {
   const cluster = state.fleet === undefined ? judged : withFleet(judged, state.fleet, nowMs);
   const fresh = diffEvents(state.cluster, cluster, (state.events[0]?.seq ?? 0) + 1);
   const notice = runOutNotice(state.cluster, cluster);
-  return {
+  return withStory(state, {
     ...(notice === undefined ? state : withNotice(state, notice, 'info')),
     cluster,
     events:
       fresh.length === 0 ? state.events : [...fresh.toReversed(), ...state.events].slice(0, EVENTS_KEPT),
-  };
+  });
 };
 
 type Configured = Extract<AppEvent, { readonly kind: 'configured' }>;

@@ -5,9 +5,9 @@ import { isFromJournal } from '../diagnose/logs/model.ts';
 import { reasonText } from '../diagnose/reasons/text.ts';
 import { isAct } from '../history/incident/act-events.ts';
 import { isChange } from '../history/incident/change-events.ts';
-import { pendingText } from '../model/actions/action-name.ts';
+import { pendingText, targetName } from '../model/actions/action-name.ts';
 import { subjectName } from '../model/cause.ts';
-import { instanceAt } from '../model/lookup.ts';
+import { instanceAt, subjectStep } from '../model/lookup.ts';
 import { refOf } from '../model/resource-ref.ts';
 import { formatClock } from '../model/text/durations.ts';
 import { nodeRanges } from '../model/text/name-lists.ts';
@@ -93,7 +93,7 @@ const subjectText = (state: AppState, id: string | undefined): string | undefine
   const ref = refOf(id);
   switch (ref?.kind) {
     case 'step':
-      return bootText(state, id);
+      return bootText(state, id) ?? joined(targetName(ref), reasonText(subjectStep(cluster, ref)?.reason));
     case 'instance': {
       const instance = instanceAt(cluster, ref);
       return instance && joined(instance.id, instance.verdict, reasonText(instance.reason));

@@ -61,12 +61,11 @@ const actEventsOf = (state: AppState): readonly ActEvent[] => {
 export const treeRowsOf = oncePerState((state): readonly TreeRow[] => {
   if (state.fleet !== undefined) return [];
   const [{ anchor, sort }] = state.ui.stack;
-  const anchored = refOf(anchor?.id);
   const rows = treeRows({
     cluster: listedCluster(state),
     mode: sort === undefined ? state.ui.treeMode : 'instances',
     unfolded: unfoldedOf(state),
-    keptNode: anchored?.kind === 'node' ? anchored.node : undefined,
+    kept: anchor?.id,
     foldedLevels: foldedLevelsOf(state),
     filter: state.ui.filter.text,
     onlyBroken: state.ui.onlyBroken,

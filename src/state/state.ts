@@ -228,6 +228,10 @@ export type AppState = Shown & {
   readonly rollouts: readonly Rollout[];
   /** A rollout whose console ended before it did, according to the audit. */
   readonly cutOff?: CutOffRollout;
+  /** The judgement that the header goes on telling, while a change may be gone in a moment. */
+  readonly steadied?: Cluster;
+  /** Set while the whole cluster boots: when the console first saw that. */
+  readonly bootSinceMs?: number;
   /** Set while the logs view is open. */
   readonly logs: LogsState | undefined;
   /** Number of logs opened so far. */

@@ -25,13 +25,13 @@ it('README: the first screen and the keys of an outage', async () => {
   await session.until(
     /^ demo {2}3 nodes .* ✖ 2 .* live\n[\s\S]*❯├─▸ chainfire +✖ no quorum 1\/3 [\s\S]* iam +⊘ blocked/u,
   );
+  // systemd has given up on both nodes. From here on, the state stands still.
+  await session.until(/read its log: chainfire@node02 and 1 other/u);
   await press('n', /❯├─▸ chainfire/u);
   await press('enter', /^ Chainfire {2}✖ down/mu);
   await press('esc', TREE);
   await press('L', /node0[23] .*cannot open raft log/u);
   await press('q', TREE);
-  // Both nodes have their steps only when systemd has given up there. From then on, the state stands still.
-  await session.until(/all 5 steps/u);
   await press('r', /systemctl[\s\S]*Ctrl-Y/u);
   await press('esc', /\? help$/u);
   await press('?', /r restart[\s\S]*esc back/u);

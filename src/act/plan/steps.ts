@@ -1,4 +1,7 @@
-/** The next steps as the screen, `status` and the keys have them: no step has an action that the guard would refuse. Pure. */
+/**
+ * The next steps as the screen, `status` and the keys have them: no step has an action that the guard would refuse for
+ * longer than systemd's present try. Pure.
+ */
 
 import { nextSteps, RUNNING } from '../../diagnose/clues/next-steps.ts';
 import type { NextStep } from '../../diagnose/next-steps/proposal.ts';
@@ -65,7 +68,9 @@ const refusalsOf = (cluster: Cluster, steps: readonly NextStep[]): ReadonlyMap<s
   for (const { id, action } of steps) {
     if (action === undefined) continue;
     const before = up.get(action.target.node) ?? [];
-    const guarded = askGuard(whenUp(cluster, action, before), action);
+    // In a crash loop, each try of systemd would else turn the step into a manual one, and put another node first.
+    const now = action.verb === 'rerun' ? betweenTries(cluster, action.target.node) : cluster;
+    const guarded = askGuard(whenUp(now, action, before), action);
     const { affected } = guarded;
     const maintenance =
       maintenanceFor(cluster, action.target) ??

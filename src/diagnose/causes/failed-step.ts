@@ -83,10 +83,11 @@ export const failedStep: CauseRule = {
       };
     }
     const [held] = heldBy(cluster, node, step);
-    const effect = held ? `and ${held.name} waits for it` : service && `but ${service.title} is healthy`;
+    const isHealthy = service?.verdict === 'ok' && `but ${service.title} is healthy`;
+    const effect = held ? `and ${held.name} waits for it` : isHealthy;
     return {
       rank: RANK.warning,
-      sentence: [...(effect === undefined ? [] : [`${failure}, ${effect}.`]), `${failure}.`],
+      sentence: [...(effect ? [`${failure}, ${effect}.`] : []), `${failure}.`],
       users: noImpactText(service, cluster),
     };
   },

@@ -32,6 +32,7 @@ import {
   READ_LOG,
   readLog,
   startPosition,
+  startText,
 } from '../next-steps/proposal.ts';
 import { undoText } from './changes.ts';
 import { differencesOf } from './differences.ts';
@@ -76,7 +77,7 @@ const startsOn = (
     id: `bring-up ${node.name}`,
     cause: first.id,
     action: { verb: 'bring-up', target: { kind: 'node', node: node.name } },
-    words: `bring up ${node.name}`,
+    words: startText(topology, starts, node.name),
     why: `starts ${listNames(starts.map(unitLabel))}`,
     lastResort: false,
     nodes: [node.name],

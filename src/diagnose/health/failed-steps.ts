@@ -17,6 +17,7 @@ import {
   isRemoved,
   isStartDone,
   isSystemDegraded,
+  phaseOf,
   skippedBy,
   unitIn,
 } from '../../model/unit.ts';
@@ -65,6 +66,9 @@ export const stepsOf = (
     ? []
     : topology.firstBoot.steps.flatMap((step): StepState[] => {
         const unit = unitIn(snapshot, step.unit);
+        const failed = before.find((other) => other.unit === step.unit && other.state === 'failed');
+        // While systemd tries it again, the step has failed as it did last.
+        if (failed && unit?.restarts && phaseOf(unit) === 'starting') return [failed];
         const found = unit === undefined ? undefined : judgeStep(step, unit, snapshot);
         if (found === undefined) return [];
         const known = before.find((other) => other.unit === step.unit && other.state === found.state);

@@ -2,7 +2,7 @@
 
 import type { ProbeResult, UnitFacts } from '../../model/observation.ts';
 import { isActiveAtOnce } from '../../model/topology.ts';
-import { elapsedOnNode, isLooping, isUp } from '../../model/unit.ts';
+import { elapsedOnNode, isLooping, isSystemBooting, isUp } from '../../model/unit.ts';
 import { isAnswer, isSilence } from '../facts/answer.ts';
 import { nodeTimeAt } from '../facts/node-clock.ts';
 import type { JudgedCheck } from './check-verdict.ts';
@@ -57,6 +57,9 @@ const ageOfStart = (
 const isProven = ({ before }: InstanceInput, unit: UnitFacts): boolean =>
   unit.activeEnterMs !== undefined && before?.provenMs === unit.activeEnterMs;
 
+/** systemd's default for `TimeoutStartSec=`. */
+const LATE_MAX_MS = 90_000;
+
 /** The unit is active, but checks fail: their results are from before it was active, or from its first moments. */
 const justActive = (
   input: InstanceInput,
@@ -66,14 +69,19 @@ const justActive = (
 ): InstanceVerdict | undefined => {
   if (input.snapshot === undefined || isLooping(unit) || isProven(input, unit)) return undefined;
   const phases = bad.map(({ last }) => ageOfStart(input, unit, last.atMs));
-  if (phases.includes('grown')) return undefined;
+  const { service, snapshot, nowMs } = input;
+  const elapsedMs = elapsedOnNode(snapshot, unit.inactiveExitMs ?? unit.activeEnterMs, nowMs) ?? 0;
+  if (phases.includes('grown')) {
+    // A boot starts everything at once. A port that has not opened yet is late then, until its unit fails.
+    const isOfBoot = isSystemBooting(snapshot) || input.before?.verdict === 'late';
+    if (!isOfBoot || unit.inactiveEnterMs || elapsedMs > LATE_MAX_MS || answering(bad).length > 0)
+      return undefined;
+    return { verdict: 'late', reason: startingFor(service, elapsedMs), explainable: true, waiting: false };
+  }
   const young = bad.filter((_, index) => phases[index] === 'young');
   if (young.length === 0) return plainVerdict('starting', { kind: 'just-active' });
   const answered = answering(young);
   if (answered.length > 0) return startingText(answered, total);
-
-  const { service, snapshot, nowMs } = input;
-  const elapsedMs = elapsedOnNode(snapshot, unit.inactiveExitMs ?? unit.activeEnterMs, nowMs) ?? 0;
   // Until its port opens, failing checks are normal.
   const isExpected = isActiveAtOnce(unit.type ?? service.type);
   const because = isExpected ? undefined : joinChecks(resultsOf(young), total);

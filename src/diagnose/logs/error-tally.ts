@@ -68,7 +68,8 @@ const addTo = ({ series }: Tally, template: string, line: LogLine): void => {
   }
   // The quoted line stays while the error lasts, so that the screen holds still.
   const hasPaused = atMs - (last?.toMs ?? 0) > SILENCE.maxMs;
-  series.set(template, { line: hasPaused ? line : quoted, bins, total: total + 1 });
+  const isOtherRun = line.invocation !== quoted.invocation;
+  series.set(template, { line: hasPaused || isOtherRun ? line : quoted, bins, total: total + 1 });
 };
 
 /** Adds a line of the unit to its tally, if it is an error. Lines must come oldest first. */
@@ -125,7 +126,7 @@ export const repeatingErrors = (tally: Tally, nowMs: number): readonly Repeating
     const expected = perMs * readMs(tally, { fromMs: past.fromMs, toMs: fromMs });
     const isNew = expected >= NEW_FACTOR * (earlier + 1);
     if (isUsual || nowMs - fromMs >= PAST_MS || (!isNew && earlier > 0)) return [];
-    const { unit, text, priority } = line;
-    return { unit, text, priority, isNew, sinceMs: fromMs, perMinute: rounded(perMs * 60_000) };
+    const { unit, text, priority, invocation } = line;
+    return { unit, text, priority, invocation, isNew, sinceMs: fromMs, perMinute: rounded(perMs * 60_000) };
   });
 };

@@ -1,7 +1,7 @@
 /** A step that would help to repair a cluster, and the blocks from which rules build theirs. None is done automatically. */
 
 import type { ActionRequest, ActionTarget } from '../../model/action.ts';
-import { targetName, targetPhrase } from '../../model/actions/action-name.ts';
+import { targetName, targetPhrase, unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import {
   type CauseId,
@@ -14,10 +14,11 @@ import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instancesAmong, subjectUnitName } from '../../model/lookup.ts';
 import { plural } from '../../model/text/durations.ts';
+import { listNames } from '../../model/text/name-lists.ts';
 import { expectedMs, requiredBy, serviceByUnit, stepByName } from '../../model/topology/graph.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
 import { unitsThere } from '../../model/topology/service-units.ts';
-import type { ServiceName, UnitName } from '../../model/topology.ts';
+import type { ServiceName, Topology, UnitName } from '../../model/topology.ts';
 import { isUp, unitIn } from '../../model/unit.ts';
 import { causeText } from '../reasons/cause-text.ts';
 import { reasonText } from '../reasons/text.ts';
@@ -199,3 +200,10 @@ export const READ_LOG = 'read its log';
 
 export const readLog = (instances: readonly InstanceState[]): string =>
   `${READ_LOG}: ${firstAndOthers(instances)}`;
+
+/** "start flaredb, iam on node02": what a bring-up starts. First-boot steps are named only if no service is. */
+export const startText = (topology: Topology, units: readonly UnitName[], node: NodeName): string => {
+  const services = units.filter((unit) => stepByName(topology, unit) === undefined);
+  const names = (services.length > 0 ? services : units).map(unitLabel);
+  return `start ${names.length > 0 ? listNames(names) : 'all services'} on ${node}`;
+};

@@ -1,20 +1,22 @@
 /** Builds the rows of the home view: what is shown, in which order, how deep. Services keep their order whatever happens. */
 
 import type { RootCause } from '../../model/cause.ts';
-import { hasSubject, instanceSubject, nodeSubject } from '../../model/cause.ts';
+import { hasSubject, instanceSubject, nodeSubject, stepSubject } from '../../model/cause.ts';
 import type {
   Cluster,
   InstanceState,
   LevelState,
   NodeState,
   ServiceState,
+  StepState,
   Verdict,
 } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instancesOf } from '../../model/lookup.ts';
+import { refOf } from '../../model/resource-ref.ts';
 import type { Dependency } from '../../model/topology/graph.ts';
 import { type DependencyNode, dependencyForest, isFolded } from '../../model/topology/graph.ts';
-import { type Service, SYSTEM_LEVEL, type Topology } from '../../model/topology.ts';
+import { type Service, type Step, SYSTEM_LEVEL, type Topology } from '../../model/topology.ts';
 import { reasonText } from '../reasons/text.ts';
 import { type Filter, filterOf } from './filter.ts';
 
@@ -52,6 +54,13 @@ export type TreeRow =
       readonly kind: 'instance';
       readonly service: Service;
       readonly instance: InstanceState;
+    })
+  /** A first-boot step on one node. `state` is absent once it has no problem any more. */
+  | (RowCommon & {
+      readonly kind: 'step';
+      readonly step: Step;
+      readonly node: NodeName;
+      readonly state?: StepState;
     })
   /** A node that is itself a cause. */
   | (RowCommon & { readonly kind: 'node'; readonly node: NodeState })
@@ -174,8 +183,8 @@ export type TreeInput = {
   readonly unfolded: ReadonlySet<string>;
   /** Numbers of folded levels; levels start unfolded. */
   readonly foldedLevels?: ReadonlySet<number>;
-  /** The node under the cursor. Its row stays when it recovers, or keys would act on a neighbour. */
-  readonly keptNode?: NodeName;
+  /** The id of the row under the cursor. A node or a step stays when it recovers, or keys would act on a neighbour. */
+  readonly kept?: string;
   /** Filter text, parsed by filter.ts; empty shows all. */
   readonly filter: string;
   readonly onlyBroken: boolean;
@@ -273,25 +282,72 @@ const instanceRows = ({ service, shown }: Candidate): TreeRow[] =>
     instance,
   }));
 
+/** So many nodes get a row for one cause. All are in the views of the nodes and of the boot. */
 const NODE_ROWS_MAX = 3;
 
-/** Where a node is at fault, no row of a service has its page. The first few get a row; all are in the nodes view. */
-const nodeRows = ({ cluster, filter, keptNode }: TreeInput): TreeRow[] => {
+/** What the header names, in its order. */
+const namedCauses = ({ causes, warnings, headline }: Cluster): readonly RootCause[] => [
+  ...(headline.causes?.flatMap(({ ids }) => causes.filter(({ id }) => ids.includes(id))) ?? []),
+  ...warnings,
+];
+
+/** Where a node is at fault, or a unit has failed that is not watched, no row of a service has its page. */
+const nodeRows = ({ cluster, filter, kept }: TreeInput): TreeRow[] => {
   if (filter !== '') return [];
-  const { causes, headline, nodes } = cluster;
-  const ids = headline.causes?.flatMap((line) => line.ids) ?? [];
-  const subjects = ids.flatMap((id) => causes.find((cause) => cause.id === id)?.subjects ?? []);
-  const first = [
-    ...new Set(subjects.flatMap((subject) => (subject.kind === 'node' ? subject.node : []))),
-  ].slice(0, NODE_ROWS_MAX);
-  const listed = [...nodes.values()].filter(({ name }) => first.includes(name) || name === keptNode);
-  return listed.map((node) => ({ kind: 'node', id: `node:${node.name}`, ...PLAIN_ROOT, node }));
+  const nodes = [...cluster.nodes.values()];
+  const listed = [
+    ...namedCauses(cluster).map(({ subjects }) =>
+      subjects.flatMap((one) => (one.kind === 'node' ? one.node : [])),
+    ),
+    nodes.flatMap(({ name, failedUnits }) => (cluster.verdict === 'ok' && failedUnits?.length ? name : [])),
+  ].flatMap((names) => names.slice(0, NODE_ROWS_MAX));
+  return nodes
+    .filter(({ name }) => listed.includes(name) || `node:${name}` === kept)
+    .map((node) => ({ kind: 'node', id: `node:${node.name}`, ...PLAIN_ROOT, node }));
+};
+
+type StepRow = Extract<TreeRow, { readonly kind: 'step' }>;
+
+/** The steps that are a cause, and those that wait for one. Steps that only went down with a service have its row. */
+const stepRows = ({ cluster, filter, kept }: TreeInput): StepRow[] => {
+  const causes = cluster.causes.filter(({ subjects }) => subjects.every(({ kind }) => kind === 'step'));
+  if (causes.length === 0 && refOf(kept)?.kind !== 'step') return [];
+  const matches = filterOf(filter);
+  return cluster.topology.firstBoot.steps.flatMap((step) =>
+    [...cluster.nodes.values()]
+      .flatMap(({ name: node, steps }): StepRow[] => {
+        const id = `step:${step.name}@${node}`;
+        const state = steps.find(({ unit }) => unit === step.unit);
+        const isListed = steps
+          .filter((one) => one === state || one.unit === state?.by)
+          .some((one) => causes.some((cause) => hasSubject(cause, stepSubject(one, node))));
+        const isShown = (isListed || id === kept) && (matches?.(`${step.name}@${node}`) ?? true);
+        return isShown ? [{ kind: 'step', id, ...PLAIN_ROOT, step, node, state }] : [];
+      })
+      .filter(({ id }, index) => index < NODE_ROWS_MAX || id === kept),
+  );
+};
+
+/** Puts each step under its service, or at the end if that has no row. */
+const withSteps = (rows: readonly TreeRow[], steps: readonly StepRow[]): TreeRow[] => {
+  const left = new Set(steps);
+  const placed = rows.flatMap((row, at): TreeRow[] => {
+    if (row.kind !== 'service') return [row];
+    const own = steps.filter((one) => one.step.service === row.service.name && left.delete(one));
+    const above = row.prefix.map((guide) => (guide === 'tee' || guide === 'line' ? 'line' : 'blank'));
+    const last = (rows[at + 1]?.depth ?? 0) > row.depth ? undefined : own.at(-1);
+    const prefixOf = (one: StepRow): readonly Guide[] => [...above, one === last ? 'corner' : 'tee'];
+    return [row, ...own.map((one) => ({ ...one, depth: row.depth + 1, prefix: prefixOf(one) }))];
+  });
+  return [...placed, ...left];
 };
 
 /** All rows of the home view, top to bottom. Row ids are unique and do not depend on verdicts. */
 export const treeRows = (input: TreeInput): readonly TreeRow[] => {
   const { candidates, hidden } = select(input);
-  if (input.mode === 'instances') return candidates.flatMap(instanceRows);
+  const steps = stepRows(input);
+  const nodes = input.cluster.services.size === 0 ? [] : nodeRows(input);
+  if (input.mode === 'instances') return [...candidates.flatMap(instanceRows), ...steps, ...nodes];
   const isShut = input.filter === '' && input.foldedLevels?.has(SYSTEM_LEVEL) === true;
   const drawn = candidates.filter(
     ({ service, state }) => !(isShut && isFolded(service) && state.verdict === 'ok'),
@@ -300,7 +356,7 @@ export const treeRows = (input: TreeInput): readonly TreeRow[] => {
     input.mode === 'levels'
       ? levelRows(input, candidates)
       : dependencyRows(input.cluster.topology, input.unfolded, drawn);
-  const rows = services.length === 0 ? [] : [...services, ...nodeRows(input)];
+  const rows = [...withSteps(services, steps), ...nodes];
   if (hidden === 0) return rows;
   const text = rows.length === 0 ? `all ${hidden} ok` : `${hidden} more ok`;
   return [...rows, { kind: 'summary', id: 'summary:ok', ...PLAIN_ROOT, text }];
@@ -313,7 +369,9 @@ const rowVerdict = (row: TreeRow): Verdict | undefined => {
     case 'instance':
       return row.instance.verdict;
     case 'node':
-      return row.node.verdict;
+      return row.node.verdict === 'ok' && row.node.failedUnits?.length ? 'degraded' : row.node.verdict;
+    case 'step':
+      return row.state && 'blocked';
     case 'level':
       return row.folded ? row.level.verdict : undefined;
     case 'summary':
@@ -348,6 +406,8 @@ const isCauseRow = (row: TreeRow, causes: readonly RootCause[]): boolean => {
   switch (row.kind) {
     case 'service':
       return causes.some(({ services }) => services.includes(row.state.name));
+    case 'step':
+      return causes.some((cause) => hasSubject(cause, stepSubject(row.step, row.node)));
     case 'instance':
       return causes.some((cause) => hasSubject(cause, instanceSubject(row.instance)));
     case 'node':
@@ -364,16 +424,18 @@ const isCauseRow = (row: TreeRow, causes: readonly RootCause[]): boolean => {
   }
 };
 
-/** `nextPlace` among the rows of the home view. */
+/** `nextPlace` among the rows of the home view, with the causes that the header names. */
 export const nextProblem = (
   rows: readonly TreeRow[],
   fromId: string | undefined,
-  causes: readonly RootCause[] = [],
-): string | undefined =>
-  nextPlace(
+  cluster?: Cluster,
+): string | undefined => {
+  const causes = cluster === undefined ? [] : namedCauses(cluster);
+  return nextPlace(
     rows.map((row) => ({ id: row.id, verdict: rowVerdict(row), isCause: isCauseRow(row, causes) })),
     fromId,
   );
+};
 
 /** The row of the cause that the headline names first: its node, or else its service. Undefined if there is none. */
 export const causeRow = (

@@ -24,22 +24,19 @@ export type Frame = Size & {
   readonly listRows: number;
 };
 
-/** The title, the sentence, the effect on users, and rows for the causes, which wrap in few columns, and the next steps. */
-const outageRows = ({ columns, rows }: Size): number =>
-  rows < TALL_ROWS ? 6 : rows >= 32 && columns < PANE_FROM_COLUMNS ? 8 : 7;
+/** From this height on, the header has a row more for evidence. */
+const TALLER_ROWS = 32;
 
 /**
- * The frame for a terminal. The header has one height for an outage and one for all other times, so that nothing moves
- * when texts become longer or shorter. A full frame has a rule above and below the body, a compact one only above.
+ * The frame for a terminal. The header's height depends on nothing else, so that no event moves the rows below it. A
+ * full frame has a rule above and below the body, a compact one only above.
  */
-export const frameFor = ({ columns, rows }: Size, showsCauses = false): Frame => {
+export const frameFor = ({ columns, rows }: Size): Frame => {
   if (columns < MIN_COLUMNS || rows < MIN_ROWS) {
     return { kind: 'tiny', columns, rows, headerRows: rows, bodyRows: 0, listRows: 0 };
   }
   const kind = columns < 60 || rows < 20 ? 'compact' : 'full';
-  // A narrow terminal has to wrap the sentences; with enough rows, none is cut.
-  const usual = columns < 60 && rows >= TALL_ROWS ? 6 : 4;
-  const headerRows = kind === 'full' && showsCauses ? outageRows({ columns, rows }) : usual;
+  const headerRows = kind === 'compact' && rows < TALL_ROWS ? 4 : rows < TALLER_ROWS ? 6 : 7;
   const bodyRows = rows - headerRows - (kind === 'compact' ? 2 : 3);
   return {
     kind,

@@ -2,20 +2,20 @@
 
 import { Box } from 'ink';
 import type { BootProgress, NodeBoot } from '../../diagnose/first-boot/model.ts';
-import { useCluster } from '../../hooks/use-cluster.ts';
 import { useSelection } from '../../hooks/use-selection.ts';
-import { useAppState } from '../../hooks/use-store.ts';
+import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import type { QuorumState, Verdict } from '../../model/cluster.ts';
-import { instanceId } from '../../model/inventory.ts';
+import type { Verdict } from '../../model/cluster.ts';
 import type { LogLine } from '../../model/observation.ts';
 import { formatAge, formatClock, formatElapsed, formatTook, plural } from '../../model/text/durations.ts';
 import { bootLines, bootOf, unfoldedBoot } from '../../state/boot.ts';
 import { type AppState, shown } from '../../state/state.ts';
+import { storyOf } from '../../state/story.ts';
 import { journalOf, logOf, logSkewMs, logTime, logTone, skewText } from '../log-words.ts';
 import { Region, Row, Stack } from '../parts/boxes.tsx';
 import { Glyph, Meter } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
+import { Quorums } from '../quorums.tsx';
 import { BootChart } from './boot-chart.tsx';
 import { BootMatrix } from './boot-matrix.tsx';
 import { BootSummary, PastBoot } from './boot-times.tsx';
@@ -123,40 +123,6 @@ const bootAnswer = (state: AppState): Answer => {
   }
 };
 
-/** A larger group is only counted. */
-const MARKED_MEMBERS = 7;
-
-const Quorum = ({ service, members, votes, expected, standing, leader }: QuorumState) => {
-  const { instances } = useCluster();
-  const note = standing === 'held' ? leader && `leader ${leader}` : standing;
-  return (
-    <Box columnGap={1}>
-      <Cell>{service}</Cell>
-      {members.length <= MARKED_MEMBERS && (
-        <Row>
-          {members.map((node) => (
-            <Glyph key={node} verdict={instances.get(instanceId(service, node))?.verdict ?? 'unknown'} />
-          ))}
-        </Row>
-      )}
-      <Cell>{`${votes} of ${expected}`}</Cell>
-      <Label tone={standing === 'lost' ? 'down' : 'faint'}>{note}</Label>
-    </Box>
-  );
-};
-
-const Quorums = () => {
-  const quorums = [...useCluster().services.values()].flatMap(({ quorum }) => quorum ?? []);
-  if (quorums.length === 0) return null;
-  return (
-    <Row paddingLeft={2} columnGap={3} overflow="hidden">
-      {quorums.map((quorum) => (
-        <Quorum key={quorum.service} {...quorum} />
-      ))}
-    </Row>
-  );
-};
-
 const Progress = () => {
   const state = useAppState();
   const { columns, compact } = useViewport();
@@ -176,7 +142,7 @@ const Progress = () => {
       <Box paddingLeft={2} height={compact ? 2 : 1} overflow="hidden" alignItems="flex-start">
         {compact ? <Paragraph>{second}</Paragraph> : <Label>{second}</Label>}
       </Box>
-      {!compact && phase !== 'unseen' && <Quorums />}
+      {!compact && phase !== 'unseen' && <Quorums paddingLeft={2} />}
     </Stack>
   );
 };
@@ -241,10 +207,11 @@ const Boot = () => {
 };
 
 export const FirstBootView = () => {
-  const { past, timings } = bootOf(useAppState());
+  const { past, timings } = useSelector(bootOf);
+  const isInHeader = useSelector((state) => storyOf(state)?.kind === 'boot');
   return (
     <>
-      <Progress />
+      {!isInHeader && <Progress />}
       {past ? <PastBoot steps={timings} /> : <Boot />}
     </>
   );

@@ -9,7 +9,7 @@ import { usersBrief } from '../../diagnose/impact/user-impact.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import type { CauseParts, Cluster, Headline } from '../../model/cluster.ts';
 import { maintenanceLines } from '../../model/maintenance.ts';
-import { formatAge, formatClock, formatDateTime } from '../../model/text/durations.ts';
+import { formatAge, formatClock, formatDateTime, plural } from '../../model/text/durations.ts';
 import { anySignalEveryMs } from '../../model/topology/check-schedule.ts';
 import { driftOf, firstCluesOf } from '../../state/derived.ts';
 import { keyLabel } from '../../state/keys/bindings.ts';
@@ -18,13 +18,22 @@ import { clip, firstFitting, width, wrap, wrapTo } from '../text.ts';
 
 type Words = readonly [text: string, tone: Tone];
 
-/**
- * A problem at this end, in the title in brief: "This host is too busy". Undefined while the rows below have space for
- * the whole sentence beside the problem of the cluster, its effect on users and the cause.
- */
-export const hereInBrief = (state: AppState): string | undefined => {
-  const { here, users, cause } = shown(state).cluster.headline;
-  return users === undefined || cause === undefined ? undefined : here?.split(/[:,]/u)[0];
+const DAY_MS = 86_400_000;
+
+/** A problem at this end, for the title: "This host is too busy". The notes have the rest if there is space. */
+export const hereInBrief = (state: AppState): string | undefined =>
+  shown(state).cluster.headline.here?.split(/[:,]/u)[0];
+
+/** "Seen to work since 03:00:00. 27 checks pass." */
+export const proofText = (state: AppState): string => {
+  const { facts, events, cluster, nowMs } = shown(state);
+  const last = events.find(({ subject, from }) => subject.kind === 'cluster' && from !== 'ok');
+  const sinceMs = last?.atMs ?? facts.startedAtMs;
+  const since = (nowMs - sinceMs < DAY_MS ? formatClock : formatDateTime)(sinceMs, state.timeZone);
+  const checks = [...cluster.instances.values()].flatMap((one) => one.checks);
+  const passed = checks.filter(({ verdict }) => verdict === 'ok').length;
+  const proof = passed === 0 ? '' : ` ${plural(passed, 'check')} ${passed === 1 ? 'passes' : 'pass'}.`;
+  return state.fleet === undefined ? `Seen to work since ${since}.${proof}` : '';
 };
 
 /** The sentence and the effect on users, each in its fullest wording that fits a line; else in the shortest, cut. */
@@ -234,10 +243,9 @@ export const notesOf = (state: AppState, columns: number, rows: number): readonl
   const spare = rows - notes.reduce((sum, { lines }) => sum + lines.length, 0);
   // A fault keeps a row for its next step.
   const free = openCauses(shown(state).cluster)?.length ? Math.min(1, spare - 1) : spare;
-  return [
-    ...notes,
-    ...fittedMaintenanceLines(state, columns, free).map((line) => ({ label: 'note', lines: [line] })),
-  ];
+  const { here } = shown(state).cluster.headline;
+  const more = [...fittedMaintenanceLines(state, columns, free), ...(here ? [clip(here, columns)] : [])];
+  return [...notes, ...more.slice(0, Math.max(0, free)).map((line) => ({ label: 'note', lines: [line] }))];
 };
 
 const faultNotes = (state: AppState, columns: number, rows: number): readonly Note[] => {

@@ -10,9 +10,12 @@ import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import { plural } from '../../model/text/durations.ts';
 import { listedCluster } from '../../state/derived.ts';
+import { shown } from '../../state/state.ts';
+import { storyOf, toldState } from '../../state/story.ts';
 import { Bar, Region, Row, Stack } from '../parts/boxes.tsx';
 import { Banner, Glyph } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
+import { Quorums } from '../quorums.tsx';
 import { NextSteps } from '../steps/steps-view.tsx';
 import { clip, width } from '../text.ts';
 import { WORST_FIRST } from '../verdict-words.ts';
@@ -22,9 +25,11 @@ import {
   flagsOf,
   hereInBrief,
   notesOf,
+  proofText,
   timeOf,
   WRAPPED_COLUMNS,
 } from './header-words.ts';
+import { StoryLines } from './story.tsx';
 
 const Counts = () => {
   const { counts } = useSelector(listedCluster);
@@ -52,7 +57,7 @@ const Title = () => {
   const isNarrow = columns < NARROW_BELOW_COLUMNS;
   const gap = isNarrow ? 1 : 2;
   const here = compact ? undefined : hereInBrief(state);
-  const flags = [...(here === undefined ? [] : [[here, 'alarm'] as const]), ...flagsOf(state, isNarrow)];
+  const flags = [...(here === undefined ? [] : [[here, 'flag'] as const]), ...flagsOf(state, isNarrow)];
   const time = timeOf(state, isNarrow);
   const { cluster: name, nodes } = state.inventory;
   const size = plural(state.fleet?.fleet?.nodes ?? nodes.length, 'node');
@@ -102,10 +107,11 @@ const LABEL_COLUMNS = 7;
 
 /** The causes, and in the rows that they leave, the next steps. Where nothing scrolls, nobody can take a step. */
 const Notes = () => {
-  const state = useAppState();
+  const state = useSelector(toldState);
   const { columns, rows } = useViewport();
   const notes = notesOf(state, columns - LABEL_COLUMNS - 1, rows);
   const spare = rows - notes.reduce((sum, { lines }) => sum + lines.length, 0);
+  const isHealthy = shown(state).cluster.headline.verdict === 'ok';
   return (
     <>
       {notes.map(({ label, lines }) => (
@@ -116,27 +122,29 @@ const Notes = () => {
           <Label>{lines.join('\n')}</Label>
         </Box>
       ))}
-      {spare > 0 && spare < Infinity && <NextSteps rows={spare} />}
+      {spare > 0 && spare < Infinity && (isHealthy ? <Proof rows={spare} /> : <NextSteps rows={spare} />)}
     </>
   );
 };
+
+/** What "healthy" rests on, and since when it holds. */
+const Proof = ({ rows }: { readonly rows: number }) => (
+  <>
+    <Row>
+      <Label tone="faint">{useSelector(proofText)}</Label>
+    </Row>
+    {rows > 1 && <Quorums />}
+  </>
+);
 
 /** The glyph before the sentence, and the blanks around both. */
 const MARGINS = 4;
 
 const Answer = () => {
-  const { here, verdict, sentence, users } = fittedHeadline(
-    useCluster().headline,
-    useViewport().columns - MARGINS,
-  );
-  const isInTitle = hereInBrief(useAppState()) !== undefined;
+  const { headline } = useSelector((state) => shown(toldState(state)).cluster);
+  const { verdict, sentence, users } = fittedHeadline(headline, useViewport().columns - MARGINS);
   return (
     <>
-      {here !== undefined && !isInTitle && (
-        <Row paddingLeft={3}>
-          <Label tone="alarm">{here}</Label>
-        </Row>
-      )}
       <Sentence verdict={verdict} lines={[sentence]} />
       {users !== undefined && (
         <Row paddingLeft={3}>
@@ -151,8 +159,9 @@ const Answer = () => {
 };
 
 const CompactAnswer = ({ rows }: { readonly rows: number }) => {
-  const { verdict } = useCluster().headline;
-  const { sentence, rest } = compactWords(useAppState(), useViewport().columns - MARGINS, rows);
+  const state = useSelector(toldState);
+  const { verdict } = shown(state).cluster.headline;
+  const { sentence, rest } = compactWords(state, useViewport().columns - MARGINS, rows);
   return (
     <>
       <Sentence verdict={verdict} lines={sentence} />
@@ -167,11 +176,19 @@ const CompactAnswer = ({ rows }: { readonly rows: number }) => {
   );
 };
 
+const Lines = ({ rows }: { readonly rows: number }) => {
+  const story = storyOf(useAppState());
+  const { compact } = useViewport();
+  // What is printed once, as in a report, names the faults.
+  if (story !== undefined && rows < Infinity) return <StoryLines story={story} />;
+  return compact ? <CompactAnswer rows={rows} /> : <Answer />;
+};
+
 /** Without `rows`, it takes as many as it needs. */
 export const Header = ({ rows }: { readonly rows?: number }) => (
   <Stack height={rows} overflow="hidden">
     <Title />
-    {useViewport().compact ? <CompactAnswer rows={(rows ?? Infinity) - 1} /> : <Answer />}
+    <Lines rows={(rows ?? Infinity) - 1} />
   </Stack>
 );
 

@@ -9,9 +9,11 @@ import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import { formatElapsed, plural } from '../../model/text/durations.ts';
+import { runningEntries } from '../../state/actions.ts';
 import { driftOf, nextStepId, nextStepsOf } from '../../state/derived.ts';
 import { availability, keyLabel, liveBindings } from '../../state/keys/bindings.ts';
 import { type AppState, shown } from '../../state/state.ts';
+import { toldState } from '../../state/story.ts';
 import { Region, Row, Stack } from '../parts/boxes.tsx';
 import { type Columns, DataTable } from '../parts/data-table.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
@@ -25,8 +27,8 @@ const sureSteps = (state: AppState): readonly NextStep[] =>
   nextStepsOf(state).filter(({ lastResort }) => !lastResort);
 
 /** "0:30" or "manual"; empty if the time is not known. */
-const timeText = ({ action, expectedMs }: NextStep): string => {
-  if (action === undefined) return 'manual';
+const timeText = ({ action, expectedMs, isWait }: NextStep): string => {
+  if (action === undefined) return isWait ? '' : 'manual';
   return expectedMs === undefined || expectedMs === 0 ? '' : formatElapsed(expectedMs);
 };
 
@@ -42,7 +44,7 @@ const whyText = ({ why, regains, lastResort }: NextStep): string =>
 
 /** How the step is done, if the console cannot do it. */
 const howText = (state: AppState, step: NextStep): string => {
-  if (step.action !== undefined) return '';
+  if (step.action !== undefined || step.isWait) return '';
   const key = keyLabel(state, 'logs');
   return step.about === undefined || key === undefined
     ? 'manual'
@@ -51,7 +53,7 @@ const howText = (state: AppState, step: NextStep): string => {
 
 /** "4 steps, 1 manual. Do each one after the one before it has worked." */
 const summaryText = (steps: readonly NextStep[]): string => {
-  const manual = steps.filter(({ action }) => action === undefined).length;
+  const manual = steps.filter(({ action, isWait }) => action === undefined && !isWait).length;
   if (steps.length === 1) return manual === 0 ? '1 step' : '1 step, manual';
   const order =
     steps.filter(({ lastResort }) => !lastResort).length > 1
@@ -62,6 +64,7 @@ const summaryText = (steps: readonly NextStep[]): string => {
 
 /** The key of the fix works here and now. */
 const canFix = (state: AppState): boolean =>
+  runningEntries(state).length === 0 &&
   liveBindings(state).some((one) => one.command === 'fix' && availability(state, one) === true);
 
 /** What the view of all steps adds to the first `listed` ones. */
@@ -95,7 +98,7 @@ const timeTone = ({ action }: NextStep) => (action === undefined ? 'faint' : 'pl
 
 /** The first steps, in at most `rows` rows; nothing if no step is sure to help. */
 export const NextSteps = ({ rows }: { readonly rows: number }) => {
-  const state = useAppState();
+  const state = useSelector(toldState);
   const steps = sureSteps(state).slice(0, Math.max(0, rows));
   const wordsWidth = widest(steps.map(({ words }) => words));
   const spare = useViewport().columns - wordsWidth;

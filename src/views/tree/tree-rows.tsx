@@ -1,4 +1,5 @@
 /** The rows of the tree: a level, a service with its nodes, an instance, a node at fault. */
+
 import { Box } from 'ink';
 import { memo } from 'react';
 import { reasonText, shortText } from '../../diagnose/reasons/text.ts';
@@ -7,9 +8,11 @@ import { useCluster } from '../../hooks/use-cluster.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
 import type { InstanceState, LevelState, NodeState, Verdict } from '../../model/cluster.ts';
 import { isStandby } from '../../model/lookup.ts';
 import { formatLatency, plural } from '../../model/text/durations.ts';
+import { listNames } from '../../model/text/name-lists.ts';
 import { instanceFiguresOf, together } from '../../state/figures.ts';
 import { shown } from '../../state/state.ts';
 import { FigureCells } from '../figures.tsx';
@@ -26,6 +29,7 @@ import {
   nodeGroups,
   shownVerdict,
   stateText,
+  stepStatus,
   toneOf,
 } from './tree-words.ts';
 
@@ -181,9 +185,23 @@ const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance'
   );
 };
 
-const NodeAtFault = ({ node: { name, verdict, reason } }: { readonly node: NodeState }) => (
-  <Mark verdict={verdict} words={[`Node ${name}`, reasonText(reason)].filter(Boolean).join(' · ')} />
-);
+const NodeAtFault = ({ node: { name, verdict, reason, failedUnits = [] } }: { readonly node: NodeState }) => {
+  const failed = failedUnits.length > 0 && `failed: ${listNames(failedUnits.map(unitLabel))}`;
+  const words = [`Node ${name}`, reasonText(reason) || failed].filter(Boolean).join(' · ');
+  return <Mark verdict={failed && verdict === 'ok' ? 'degraded' : verdict} words={words} />;
+};
+
+const StepRow = ({ row }: { readonly row: Extract<TreeRow, { kind: 'step' }> }) => {
+  const { verdict, words } = stepStatus(row, useCluster());
+  const { name, service } = row.step;
+  return (
+    <>
+      <Cell tone="faint">{branchText(row, false, useTheme())}</Cell>
+      <Cell tone="strong">{row.depth === 0 ? name : name.replace(`${service}-`, '')}</Cell>
+      <Mark verdict={verdict} words={`on ${row.node}: ${words}`} />
+    </>
+  );
+};
 
 const COMPACT_NAME_COLUMNS = 13;
 /** Up to this many nodes, a narrow row has a mark for each. */
@@ -240,6 +258,8 @@ const Content = ({ row, columns }: RowProps<TreeRow>) => {
       ) : (
         <Instance row={row} columns={columns} />
       );
+    case 'step':
+      return <StepRow row={row} />;
     case 'node':
       return <NodeAtFault node={row.node} />;
     case 'summary':

@@ -3,6 +3,8 @@
 import { reasonText, shortText } from '../../diagnose/reasons/text.ts';
 import type { ServiceRow, TreeRow } from '../../diagnose/tree/rows.ts';
 import type { Theme, Tone } from '../../hooks/screen/theme.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
+import { hasSubject, stepSubject } from '../../model/cause.ts';
 import { fieldsOf, valuesOf } from '../../model/checks/kinds.ts';
 import type {
   Cluster,
@@ -12,9 +14,10 @@ import type {
   ServiceState,
   Verdict,
 } from '../../model/cluster.ts';
-import { isStandby } from '../../model/lookup.ts';
+import { isStandby, unitOn } from '../../model/lookup.ts';
 import { nodeRanges } from '../../model/text/name-lists.ts';
 import { isHard } from '../../model/topology/graph.ts';
+import { isStartDone, isUp } from '../../model/unit.ts';
 import { width } from '../text.ts';
 import { isDead, shortWord } from '../verdict-words.ts';
 
@@ -112,4 +115,20 @@ export const branchText = (row: TreeRow, isMarked: boolean, { symbols }: Theme):
 export const historyOf = (instance: InstanceState, facts: ClusterFacts): readonly Sample[] => {
   const worst = instance.checks.find((check) => check.verdict !== 'ok') ?? instance.checks[0];
   return worst === undefined ? [] : (facts.checks.get(worst.id)?.history ?? []);
+};
+
+/** What a step's row says: the step's own error if there is one. */
+export const stepStatus = (
+  { step, node, state }: Extract<TreeRow, { kind: 'step' }>,
+  cluster: Cluster,
+): { readonly verdict: Verdict; readonly words: string } => {
+  if (state?.state === 'held') return { verdict: 'blocked', words: `waits for ${unitLabel(state.by ?? '')}` };
+  const log = cluster.causes.find((cause) => hasSubject(cause, stepSubject(step, node)))?.log;
+  if (state !== undefined) return { verdict: 'down', words: log ?? reasonText(state.reason) };
+  const unit = cluster.nodes.get(node)?.reachable ? unitOn(cluster, node, step.unit) : undefined;
+  if (unit && (isUp(unit) || isStartDone(unit))) return { verdict: 'ok', words: 'done' };
+  return {
+    verdict: unit?.active === 'activating' ? 'starting' : 'unknown',
+    words: unit?.active ?? 'no data',
+  };
 };

@@ -16,6 +16,7 @@ import { isCrashing, isUp } from '../../../src/model/unit.ts';
 import { shortWord } from '../../../src/views/verdict-words.ts';
 import { cases, enough } from '../../helpers/cases.ts';
 import { type History, histories, reported } from './arbitrary.ts';
+import { expectReachable } from './tree/reachable.ts';
 import { fail, judged, later, pass, rounds, seen, unit, type World, worldOf } from './world.ts';
 
 const statesOf = (history: History) =>
@@ -597,6 +598,13 @@ describe('tree rows', () => {
     );
   });
 
+  test('have one for each cause, which a jump from problem to problem reaches', () => {
+    fc.assert(
+      fc.property(histories, (history) => expectReachable(last(history).cluster)),
+      { numRuns: cases(200) },
+    );
+  });
+
   test('let a jump from problem to problem visit each one once, then start again', () => {
     fc.assert(
       fc.property(histories, (history) => {
@@ -615,14 +623,12 @@ describe('tree rows', () => {
         }
         const order = rows.map((row) => row.id);
         expect(visited).toEqual(order.filter((id) => visited.includes(id)));
-        const verdictOf = (row: (typeof rows)[number]) =>
-          'instance' in row
-            ? row.instance.verdict
-            : 'state' in row
-              ? row.state.verdict
-              : 'node' in row
-                ? row.node.verdict
-                : 'ok';
+        const verdictOf = (row: (typeof rows)[number]): Verdict => {
+          if (row.kind === 'instance') return row.instance.verdict;
+          if (row.kind === 'service') return row.state.verdict;
+          if (row.kind === 'node') return row.node.verdict;
+          return row.kind === 'step' ? 'blocked' : 'ok';
+        };
         const having = (...verdicts: readonly Verdict[]): string[] =>
           rows.filter((row) => verdicts.includes(verdictOf(row))).map((row) => row.id);
         const real = having('down', 'late', 'degraded');

@@ -13,6 +13,7 @@ import { foreignUnits, serviceByName, serviceByUnit } from '../../../model/topol
 import { topologyAt } from '../../../model/topology/same-unit.ts';
 import { systemdName } from '../../../model/topology/service-units.ts';
 import type { Service } from '../../../model/topology.ts';
+import { isUp } from '../../../model/unit.ts';
 import { judgeDoors } from '../../health/doors.ts';
 import { countVerdicts } from '../../health/rollup.ts';
 import { blamesPeer, severityOf } from '../../logs/error-line.ts';
@@ -81,10 +82,18 @@ export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
   );
 });
 
+/** The unit runs, and has not logged the error since its start: a restart has fixed it, as far as is known. */
+const isOfEarlierRun = ({ unit: name, invocation, instance }: NodeError): boolean => {
+  const unit = instance?.unit;
+  return (
+    unit?.unit === name && isUp(unit) && !!invocation && !!unit.invocation && invocation !== unit.invocation
+  );
+};
+
 /** One warning for each service whose healthy instances log new errors, the best suspect first. */
 export const findWarnings = oncePerCluster((cluster: JudgedCluster): readonly RootCause[] => {
   const errors = logErrorsOf(cluster).filter(
-    ({ isNew, instance }) => isNew && (instance?.verdict ?? 'ok') === 'ok',
+    (error) => error.isNew && (error.instance?.verdict ?? 'ok') === 'ok' && !isOfEarlierRun(error),
   );
   return [...Map.groupBy(errors, ({ name }) => name)].map(([service, own]) => {
     const places = [...cluster.nodes.keys()].flatMap((name) => own.find(({ node }) => node === name) ?? []);

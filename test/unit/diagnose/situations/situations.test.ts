@@ -9,6 +9,7 @@ import type { RootCause } from '../../../../src/model/cause.ts';
 import { subjectName } from '../../../../src/model/cause.ts';
 import { schemaJudge } from '../../../helpers/schema-judge.ts';
 import { expectAgreement } from '../impact/agreement.ts';
+import { expectReachable } from '../tree/reachable.ts';
 import { startIncident } from './incident.ts';
 import { SITUATIONS } from './table.ts';
 
@@ -55,6 +56,8 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, happens, ...expected 
   test('has the expected causes', () => {
     expect(state.causes.map(reported).sort()).toEqual(expected.causes.map(sorted).sort());
   });
+
+  test('has a row for each cause, which the key for the next problem reaches', () => expectReachable(state));
 
   test('has the expected symptoms', () => {
     const subjects = new Set(state.causes.flatMap((cause) => cause.subjects.map(subjectName)));

@@ -11,8 +11,8 @@ const columns = fc.integer({ min: MIN_COLUMNS, max: 400 });
 describe('frameFor', () => {
   it('assigns every row exactly once', () => {
     fc.assert(
-      fc.property(columns, fc.integer({ min: MIN_ROWS, max: 200 }), fc.boolean(), (width, rows, isOutage) => {
-        const frame = frameFor({ columns: width, rows }, isOutage);
+      fc.property(columns, fc.integer({ min: MIN_ROWS, max: 200 }), (width, rows) => {
+        const frame = frameFor({ columns: width, rows });
         const rules = frame.kind === 'full' ? 2 : 1;
         expect(frame.headerRows + frame.bodyRows + rules + 1).toBe(rows);
         expect(frame.listRows).toBeGreaterThan(0);
@@ -27,9 +27,8 @@ describe('frameFor', () => {
     expect(frameFor({ columns: 80, rows: 24 }).kind).toBe('full');
   });
 
-  it('fits three levels, nine services and three unfolded instances into 80x24', () => {
-    expect(frameFor({ columns: 80, rows: 24 }).listRows).toBeGreaterThanOrEqual(3 + 9 + 3);
-    expect(frameFor({ columns: 80, rows: 24 }, true).listRows).toBeGreaterThanOrEqual(3 + 9);
+  it('fits three levels, nine services and two failed steps into 80x24', () => {
+    expect(frameFor({ columns: 80, rows: 24 }).listRows).toBeGreaterThanOrEqual(3 + 9 + 2);
   });
 
   it('has a side pane from 120 columns on, and leaves the tree at least 72', () => {

@@ -1,0 +1,150 @@
+/** The header while a boot or an action runs: one sentence from its start to its end, in which only numbers change. */
+
+import { Box } from 'ink';
+import type { PropsWithChildren } from 'react';
+import { asSentence } from '../../diagnose/impact/user-impact.ts';
+import { startText } from '../../diagnose/next-steps/proposal.ts';
+import { useCluster } from '../../hooks/use-cluster.ts';
+import { useSelector } from '../../hooks/use-store.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
+import { useViewport } from '../../hooks/use-viewport.ts';
+import type { Plan } from '../../model/action.ts';
+import { targetPhrase, unitLabel, verbPhrase } from '../../model/actions/action-name.ts';
+import { verbs } from '../../model/actions/verbs.ts';
+import type { Verdict } from '../../model/cluster.ts';
+import type { RolloutPlan, RolloutStep } from '../../model/rollout.ts';
+import { formatElapsed, plural } from '../../model/text/durations.ts';
+import { listNodes } from '../../model/text/name-lists.ts';
+import { serviceByUnit, serviceTitle } from '../../model/topology/graph.ts';
+import type { Topology } from '../../model/topology.ts';
+import { bootOf } from '../../state/boot.ts';
+import type { Entry } from '../../state/state.ts';
+import type { Story } from '../../state/story.ts';
+import { Region, Row } from '../parts/boxes.tsx';
+import { Glyph, Meter } from '../parts/status.tsx';
+import { Cell, Label } from '../parts/text.tsx';
+import { Quorums } from '../quorums.tsx';
+import { width } from '../text.ts';
+import { actionVerdict } from '../verdict-words.ts';
+import { fittedHeadline } from './header-words.ts';
+
+/** The sentence has a width of its own, so that the bar stays in its place when a number gets a digit more. */
+const SENTENCE_COLUMNS = 60;
+const METER_COLUMNS = { least: 6, most: 40 };
+
+type ProgressProps = { readonly verdict: Verdict; readonly share: number; readonly children: string };
+
+const Progress = ({ verdict, share, children }: ProgressProps) => {
+  const { columns } = useViewport();
+  const sentence = Math.max(SENTENCE_COLUMNS, width(children));
+  const meter = Math.min(METER_COLUMNS.most, columns - sentence - 5);
+  return (
+    <Row paddingX={1} columnGap={1}>
+      <Glyph verdict={verdict} />
+      <Box width={Math.min(sentence, columns - 4)}>
+        <Label tone="strong">{children}</Label>
+      </Box>
+      {meter >= METER_COLUMNS.least && (
+        <Row>
+          <Meter share={share} width={meter} tone={verdict} />
+        </Row>
+      )}
+    </Row>
+  );
+};
+
+const Line = ({ children }: PropsWithChildren) => <Row paddingLeft={3}>{children}</Row>;
+
+/** What users lose while they do. What is milder comes and goes with each step: the votes tell it better. */
+const Users = () => {
+  const { verdict, users } = fittedHeadline(useCluster().headline, useViewport().columns - 4);
+  return <Line>{verdict === 'down' ? <Label tone="down">{users}</Label> : <Quorums />}</Line>;
+};
+
+const Boot = () => {
+  const { nodes, done, total, etaMs, heldBy } = useSelector(bootOf);
+  const { headline } = useCluster();
+  const { compact } = useViewport();
+  const isWhole = useSelector(({ bootSinceMs }) => bootSinceMs !== undefined);
+  const names = nodes.flatMap(({ node, seen, over }) => (isWhole || (seen && !over) ? node : []));
+  const who = names.length > 1 ? plural(names.length, 'node') : listNodes(names);
+  const steps = compact ? '' : ` ${done} of ${total} steps done,`;
+  const left = etaMs === undefined && done < total ? '–:––' : formatElapsed(etaMs ?? 0);
+  const isOnTime = ['ok', 'starting', 'unknown'].includes(headline.verdict);
+  return (
+    <>
+      <Progress verdict={isOnTime ? 'starting' : 'late'} share={done / total}>
+        {`Booting ${who}:${steps} about ${left} left.`}
+      </Progress>
+      <Line>{heldBy && <Label>waiting for {heldBy.words}</Label>}</Line>
+      {!compact && <Quorums paddingLeft={3} />}
+      <Line>{!isOnTime && <Label tone="late">{headline.cause}</Label>}</Line>
+    </>
+  );
+};
+
+const stepText = (topology: Topology, { verb, target, starts }: Plan): string =>
+  verb === 'bring-up'
+    ? startText(topology, starts, target.node)
+    : `${verbPhrase(verb)} ${targetPhrase(target)}`;
+
+const stepVerdict = (step: RolloutStep): Verdict | undefined => {
+  if (step.state === 'ended') return actionVerdict(step.action);
+  return step.state === 'running' ? 'starting' : undefined;
+};
+
+/** In columns. If there are more than fit, the rows of those that have ended go first. */
+const Steps = ({ steps }: { readonly steps: readonly RolloutStep[] }) => {
+  const { topology } = useCluster();
+  const { columns, rows } = useViewport();
+  const { glyph, symbols } = useTheme();
+  const cells = steps.map((step) => ({ text: stepText(topology, step.plan), verdict: stepVerdict(step) }));
+  const cellWidth = Math.min(columns, Math.max(...cells.map(({ text }) => width(text))) + 4);
+  const perRow = Math.max(1, Math.floor(columns / cellWidth));
+  const ended = steps.filter(({ state }) => state === 'ended').length;
+  const top = Math.max(0, Math.min(Math.floor(ended / perRow), Math.ceil(steps.length / perRow) - rows));
+  return (
+    <Box flexWrap="wrap">
+      {cells.slice(top * perRow, (top + rows) * perRow).map(({ text, verdict }) => (
+        <Cell key={text} width={cellWidth} tone={verdict ?? 'faint'}>
+          {`${verdict === undefined ? symbols.dot : glyph(verdict)} ${text}`}
+        </Cell>
+      ))}
+    </Box>
+  );
+};
+
+const rolloutDoing = (topology: Topology, { verb, name, quorum, steps }: RolloutPlan): string => {
+  if (verb !== 'fix') return `${verbs[verb].doing} ${name}`;
+  const lost = quorum.find(({ now, needed }) => now < needed);
+  if (lost !== undefined) return `fixing ${serviceTitle(topology, lost.service)}'s quorum`;
+  const units = steps.flatMap(({ plan }) => (plan.verb === 'bring-up' ? plan.starts : plan.units));
+  const [first = name, ...others] = new Set(
+    units.map((unit) => serviceByUnit(topology, unit)?.title ?? unitLabel(unit)),
+  );
+  return `fixing ${first}${others.length > 0 ? ' and more' : ''}`;
+};
+
+const Acting = ({ entry }: { readonly entry: Entry }) => {
+  const { topology } = useCluster();
+  const { plan, startedAtMs } = entry.kind === 'action' ? entry.action : entry.rollout;
+  const elapsedMs = useSelector(({ nowMs }) => Math.max(0, nowMs - startedAtMs));
+  const steps = entry.kind === 'action' ? [] : entry.rollout.steps;
+  const begun = Math.max(1, steps.filter(({ state }) => state !== 'waiting').length);
+  const doing =
+    'steps' in plan ? rolloutDoing(topology, plan) : `${verbs[plan.verb].doing} ${targetPhrase(plan.target)}`;
+  const step = steps.length > 1 ? `step ${begun} of ${steps.length}, ` : '';
+  const expected = plan.expectedMs > 0 ? ` of about ${formatElapsed(plan.expectedMs)}` : '';
+  return (
+    <>
+      <Progress verdict="starting" share={Math.min(0.95, elapsedMs / (plan.expectedMs || Infinity))}>
+        {`${asSentence(doing)}: ${step}${formatElapsed(elapsedMs)}${expected}.`}
+      </Progress>
+      <Users />
+      <Region marginLeft={3}>{steps.length > 0 && <Steps steps={steps} />}</Region>
+    </>
+  );
+};
+
+export const StoryLines = ({ story }: { readonly story: Story }) =>
+  story.kind === 'boot' ? <Boot /> : <Acting entry={story} />;

@@ -1,0 +1,28 @@
+/** Watches the header through every scenario of the demo and through its fix, on an idle and on a busy host. */
+import { describe, expect, it } from 'vitest';
+import { scenarios } from '../../src/demo/sim/scenarios.ts';
+import { sayYes } from '../sim/act/helpers.ts';
+import { watchHeader } from '../sim/harness/headers.ts';
+import { openSimulated } from '../sim/harness/simulated.ts';
+
+const CHANGES_MAX = 3;
+
+describe.each([0, 1500])('with a lag of %d ms', (lagMs) => {
+  it.each(scenarios.map(({ name }) => name))('the header holds still in %s', async (scenario) => {
+    const simulation = await openSimulated({ columns: 80, rows: 24, scenario });
+    const isFixable = scenario === 'quorum-loss' || scenario === 'join-failure';
+    const seconds = isFixable || scenario === 'first-boot' ? 95 : 25;
+    const { heights, sentences } = await watchHeader(simulation, { seconds, lagMs });
+    expect(heights).toEqual([6]);
+    if (scenario === 'first-boot')
+      expect(sentences.length - 1, sentences.join('\n')).toBeLessThanOrEqual(CHANGES_MAX);
+    if (!isFixable) return;
+    await simulation.screen.press('F');
+    await sayYes(simulation.screen);
+    const fix = await watchHeader(simulation, { seconds: 120, lagMs });
+    expect(fix.heights).toEqual([6]);
+    // The first sentence of the fix is a change, too.
+    expect(fix.sentences.length, fix.sentences.join('\n')).toBeLessThanOrEqual(CHANGES_MAX);
+    expect(fix.sentences.at(-1)).toContain('are healthy');
+  });
+});

@@ -1,0 +1,43 @@
+/** Records the headers that a console shows while time passes. */
+import type { Screen, Simulation } from './simulated.ts';
+
+const withoutNumbers = (line: string): string =>
+  line
+    .replace(/(?<![a-z\d])[\d–]+|[█░]/gu, '')
+    .replace(/ +/gu, ' ')
+    .trim();
+
+const changesOf = (all: readonly string[]): readonly string[] => all.filter((one, at) => one !== all[at - 1]);
+
+/**
+ * Looks four times a second, for `seconds` or until the screen matches `until`. With `lagMs`, the console's host is frozen
+ * for so long between two looks.
+ */
+export const watchHeader = async (
+  { clock, screen }: Pick<Simulation, 'clock'> & { readonly screen: Screen },
+  {
+    seconds,
+    until,
+    lagMs = 0,
+  }: { readonly seconds: number; readonly until?: RegExp; readonly lagMs?: number },
+) => {
+  const headers: (readonly string[])[] = [];
+  for (const endMs = clock.now() + seconds * 1000; clock.now() < endMs; ) {
+    const text = screen.text();
+    const lines = text.split('\n');
+    const tabs = lines.findIndex((line) => line.includes('2 nodes  3 '));
+    if (text.trim() !== '') headers.push(lines.slice(0, tabs));
+    if (until?.test(text)) break;
+    if (lagMs > 0) await clock.starve(lagMs);
+    await clock.advance(250);
+  }
+  return {
+    heights: [...new Set(headers.map(({ length }) => length))],
+    /** Without glyph, bar and numbers; each as often as it has appeared. */
+    sentences: changesOf(headers.map(([, sentence = '']) => withoutNumbers(sentence.slice(3)))),
+    firstSteps: changesOf(
+      headers.flatMap((lines) => /NEXT +1 ((?:\S+ )*\S+)/u.exec(lines.join('\n'))?.[1] ?? []),
+    ),
+    texts: headers.map((lines) => lines.join('\n')),
+  };
+};

@@ -1,0 +1,53 @@
+/** Tests that the header tells one story while things move, and gives it up for a fault that is no part of it. */
+import { expect, it } from 'vitest';
+import { sayYes, selectOnNode02 } from './act/helpers.ts';
+import { watchHeader } from './harness/headers.ts';
+import { HEALTHY, openSimulated } from './harness/simulated.ts';
+
+const SMALL = { columns: 80, rows: 24 };
+
+it('tells a first boot on a busy host in one sentence', async () => {
+  const simulation = await openSimulated({ ...SMALL, scenario: 'first-boot' });
+  const seen = await watchHeader(simulation, { seconds: 120, until: HEALTHY, lagMs: 2000 });
+  expect(seen.heights).toEqual([6]);
+  expect(seen.sentences.slice(-2)).toEqual([
+    'Booting nodes: of steps done, about : left.',
+    'All services on nodes are healthy.',
+  ]);
+  expect(seen.sentences.length).toBeLessThanOrEqual(4);
+});
+
+it('gives up the story of a boot for a node that loses its power', async () => {
+  const { screen, world } = await openSimulated({ ...SMALL, scenario: 'first-boot' });
+  await screen.until(/Booting 3 nodes: \d\d of/u);
+  world.inject({ kind: 'vanish', node: 'node02' });
+  await screen.until(/^ [✖◐] .*\n.*\n +cause +node02/mu, 30_000);
+});
+
+it('keeps its next step in a crash loop, and tells the fix in one sentence', async () => {
+  const simulation = await openSimulated({ ...SMALL, scenario: 'quorum-loss' });
+  const { screen } = simulation;
+  await screen.until(/lost its quorum.*node02, node03.*bad magic/su);
+  const loop = await watchHeader(simulation, { seconds: 32 });
+  expect(loop.firstSteps).toEqual(['rerun chainfire on node02']);
+  expect(loop.texts.filter((text) => !/node02, node03.*bad magic/su.test(text))).toEqual([]);
+  await screen.press('F');
+  await sayYes(screen);
+  const fix = await watchHeader(simulation, { seconds: 180, until: HEALTHY });
+  expect(fix.sentences).toEqual([
+    "Fixing Chainfire's quorum: step of , : of about :.",
+    'All services on nodes are healthy.',
+  ]);
+  expect(fix.texts.filter((text) => /F fix|cause/u.test(text))).toEqual([]);
+  expect([...loop.heights, ...fix.heights]).toEqual([6, 6]);
+});
+
+it('does not hide a fault on another node behind its own restart', async () => {
+  const { screen, world } = await openSimulated(SMALL);
+  await selectOnNode02(screen, 'chainfire');
+  await screen.press('r');
+  await sayYes(screen);
+  await screen.until(/◌ Restarting chainfire on node02: 0:02 of about 0:30/u);
+  world.request('node03', 'stop', 'chainfire.service');
+  await screen.until('✖ Chainfire has lost its quorum', 5000);
+});
