@@ -63,6 +63,8 @@ const REFUSAL =
 /** A count of nothing: "0 errors", "failed=0". */
 const NO_ERRORS =
   /\b(?:0|no|without) (?:errors?|fail(?:ed|ures?))\b|\b(?:err(?:ors?)?|fail(?:ed|ures?))"?[=:] ?(?:0\b|false|none|null|<nil>|"")/giu;
+/** What stands in for a value that nobody gave: `client_name=unknown`, `unknown[10.0.0.1]`, `[unknown]`. */
+const PLACEHOLDER = /[=[<("](?:unknown|undefined)\b(?! \w{1,20}(?:[ ":]|$))|\bunknown\[/giu;
 /** A client has left early, as health checks do, ours too. Python announces such a traceback with a line of its own. */
 const HANG_UP = /reset by peer|broken pipe|unexpected eof|during processing of request/iu;
 /** In an access log the status decides, whatever words the client has sent: in the common format, HAProxy's, or a table. */
@@ -76,7 +78,7 @@ export const reportsFailure = (line: LogLine): boolean => {
   if (line.from !== 'unit' || isBelowError(line.text)) return false;
   const status = ACCESS_STATUS.exec(line.text)?.slice(1).join('');
   if (status !== undefined) return status === '5';
-  const text = line.text.replaceAll(NO_ERRORS, '');
+  const text = line.text.replaceAll(NO_ERRORS, '').replaceAll(PLACEHOLDER, '');
   if (HANG_UP.test(text)) return SAYS_ERROR.test(text);
   return SAYS_INFO.test(text) ? ERROR_TEXT.test(text) : isError({ ...line, text }) || REFUSAL.test(text);
 };
