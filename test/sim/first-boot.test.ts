@@ -9,7 +9,7 @@ describe('the console', () => {
 
   it('opens the view without a key, shows no failure on the way, and ends in a table', async () => {
     const { screen } = await openSimulated({ ...SMALL, scenario: 'first-boot' });
-    await screen.until(/█.* \d+ of 45 steps done, ready in about \d:\d\d/u);
+    await screen.until(/Booting 3 nodes: \d+ of 45 steps done, about \d:\d\d left\. +█/u);
     await screen.until(/waiting for flaredb on node0\d: starting 0:\d\d of 0:15/u);
     await screen.until(/Ready after \d:\d\d.*EXPECTED +FASTEST +SLOWEST/su);
     expect(await screen.press('g', 'j', 'enter')).toMatch(/▾ node02.*● chainfire +█+/su);

@@ -28,7 +28,7 @@ it('says first that this host is too busy, blames no node for it, and still repo
   };
   await starve(20);
   expect(screen.text()).toMatch(
-    /too busy: each node is checked every \d+ s\..*\n.*All 9 services on 3 nodes are healthy/u,
+    /This host is too busy .*\n.*All 9 services on 3 nodes are healthy.\n.*each node is checked every \d+ s\./u,
   );
   world.request('node02', 'stop', 'novanet.service');
   await starve(15);

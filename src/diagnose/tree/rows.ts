@@ -310,7 +310,7 @@ type StepRow = Extract<TreeRow, { readonly kind: 'step' }>;
 
 /** The steps that are a cause, and those that wait for one. Steps that only went down with a service have its row. */
 const stepRows = ({ cluster, filter, kept }: TreeInput): StepRow[] => {
-  const causes = cluster.causes.filter(({ subjects }) => subjects.every(({ kind }) => kind === 'step'));
+  const causes = cluster.causes.filter(({ subjects }) => subjects.every((one) => 'step' in one));
   if (causes.length === 0 && refOf(kept)?.kind !== 'step') return [];
   const matches = filterOf(filter);
   return cluster.topology.firstBoot.steps.flatMap((step) =>

@@ -572,7 +572,7 @@ describe('tree rows', () => {
         const worlds = reported(history, judged);
         const orders = worlds.map((world) =>
           rowsOf(world, { mode, filter: '', onlyBroken: false, unfolded: opened(world, open) })
-            .filter((row) => row.kind !== 'node')
+            .filter((row) => row.kind !== 'node' && row.kind !== 'step')
             .map((row) => row.id),
         );
         for (const order of orders) expect(order).toEqual(orders[0]);
@@ -600,7 +600,7 @@ describe('tree rows', () => {
 
   test('have one for each cause, which a jump from problem to problem reaches', () => {
     fc.assert(
-      fc.property(histories, (history) => expectReachable(last(history).cluster)),
+      fc.property(histories, (history) => expectReachable(judged(last(history)))),
       { numRuns: cases(200) },
     );
   });

@@ -71,7 +71,9 @@ const fix = async ({ state, wait, run }: Incident, meanwhile = (): void => {}) =
 
 const expectShownOrder = ({ plan, sent, beside, steps, words }: Awaited<ReturnType<typeof fix>>): void => {
   const stages = new Map(plan.steps.map((step) => [actionName(step.plan), step.stage]));
-  expect(sent).toEqual([...stages.keys()].filter((name) => sent.includes(name)));
+  // The steps of one stage are shown under one number, and run side by side.
+  const shown = [...stages].flatMap(([name, stage]) => (sent.includes(name) ? [stage] : []));
+  expect(sent.map((name) => stages.get(name))).toEqual(shown);
   for (const name of sent)
     for (const other of beside[name] ?? []) expect(stages.get(other)).toBe(stages.get(name));
   expect(words.includes('; not started ')).toBe(steps.some(({ state }) => state === 'skipped'));
@@ -121,7 +123,7 @@ describe('the order of the steps', () => {
     incident.systemctl('node03', 'stop', CHAINFIRE);
     incident.wait();
     expect(plannedSteps(incident.state())[0]).toMatchObject({
-      words: 'bring up node03',
+      words: 'start chainfire, flaredb, iam on node03',
       regains: ['chainfire', 'flaredb'],
     });
   });

@@ -398,7 +398,7 @@ describe('the next steps', () => {
     };
     const units = world.topology.services.map(({ name }) => unit(name, facts[name] ?? {}));
     const down = looked(rounds(world, 3, silentOn('flaredb@node02', 'novanet@node02')), 'node02', units);
-    expect(steps(down).map(([words]) => words)).toEqual(['bring up node02']);
+    expect(steps(down).map(([words]) => words)).toEqual(['start flaredb, novanet on node02']);
     const host = { atMs: down.nowMs, fileSystems: [], failedUnits: ['srv-db.mount'] };
     const end = { atMs: down.nowMs, id: 7, unit: 'novanet.service', result: 'dependency' };
     const unmounted = seen(down, [
@@ -408,7 +408,7 @@ describe('the next steps', () => {
     const why = 'a requirement failed, and srv-db.mount is down';
     expect(steps(unmounted)).toEqual([
       ['repair srv-db.mount (systemctl status): novanet@node02', why, undefined],
-      ['bring up node02', 'starts flaredb, novanet', 'bring-up'],
+      ['start flaredb, novanet on node02', 'starts flaredb, novanet', 'bring-up'],
     ]);
     const cluster = judged(unmounted);
     const target = { kind: 'node', node: 'node02' } as const;

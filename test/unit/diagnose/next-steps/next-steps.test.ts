@@ -27,9 +27,9 @@ describe('the next steps', () => {
     ).toEqual([
       'read its log: chainfire@node02 and 1 other · fixes 0',
       'rerun chainfire on node02 · fixes 2 · 10 s · regains chainfire',
-      'bring up node02 · fixes 4 · 20 s · regains flaredb',
+      'start flaredb, iam on node02 · fixes 4 · 20 s · regains flaredb',
       'rerun chainfire on node03 · fixes 1 · 10 s',
-      'bring up node03 · fixes 2 · 20 s',
+      'start flaredb, iam on node03 · fixes 2 · 20 s',
     ]);
   });
 
@@ -40,7 +40,10 @@ describe('the next steps', () => {
         systemctl('node03', 'stop', 'fiberlb.service');
         wait();
       }),
-    ).toEqual(['bring up node02 · fixes 3 · 30 s', 'restart fiberlb on node03 · fixes 1 · 5 s']);
+    ).toEqual([
+      'start chainfire, flaredb, iam on node02 · fixes 3 · 30 s',
+      'restart fiberlb on node03 · fixes 1 · 5 s',
+    ]);
   });
 
   test('ask for manual work if no command helps, as with power or certificates', () => {
