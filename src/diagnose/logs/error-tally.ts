@@ -31,7 +31,7 @@ const UNLIKE = '*';
 /** The least that counts as repeating: the errors around one restart are over sooner. */
 const REPEATS = { bins: 4, orLines: 30, forMs: 12_000 };
 /** An error has ended after so many of its usual pauses, within these limits. */
-const SILENCE = { pauses: 5, minMs: 10_000, maxMs: 180_000 };
+export const SILENCE = { pauses: 5, minMs: 10_000, maxMs: 180_000 };
 /** An error is new if it comes so many times as often as in the unit's past. */
 const NEW_FACTOR = 5;
 /** Episodes that are more recent may be of the present fault. */

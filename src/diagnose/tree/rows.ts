@@ -13,7 +13,6 @@ import type {
 } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instancesOf } from '../../model/lookup.ts';
-import { refOf } from '../../model/resource-ref.ts';
 import type { Dependency } from '../../model/topology/graph.ts';
 import { type DependencyNode, dependencyForest, isFolded } from '../../model/topology/graph.ts';
 import { type Service, type Step, SYSTEM_LEVEL, type Topology } from '../../model/topology.ts';
@@ -311,7 +310,7 @@ type StepRow = Extract<TreeRow, { readonly kind: 'step' }>;
 /** The steps that are a cause, and those that wait for one. Steps that only went down with a service have its row. */
 const stepRows = ({ cluster, filter, kept }: TreeInput): StepRow[] => {
   const causes = cluster.causes.filter(({ subjects }) => subjects.every((one) => 'step' in one));
-  if (causes.length === 0 && refOf(kept)?.kind !== 'step') return [];
+  if (causes.length === 0 && !kept?.startsWith('step:')) return [];
   const matches = filterOf(filter);
   return cluster.topology.firstBoot.steps.flatMap((step) =>
     [...cluster.nodes.values()]

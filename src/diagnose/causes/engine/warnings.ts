@@ -13,10 +13,11 @@ import { foreignUnits, serviceByName, serviceByUnit } from '../../../model/topol
 import { topologyAt } from '../../../model/topology/same-unit.ts';
 import { systemdName } from '../../../model/topology/service-units.ts';
 import type { Service } from '../../../model/topology.ts';
-import { isUp } from '../../../model/unit.ts';
+import { elapsedOnNode, isUp, unitIn } from '../../../model/unit.ts';
 import { judgeDoors } from '../../health/doors.ts';
 import { countVerdicts } from '../../health/rollup.ts';
 import { blamesPeer, severityOf } from '../../logs/error-line.ts';
+import { SILENCE } from '../../logs/error-tally.ts';
 import { oncePerCluster } from '../parts/rule.ts';
 import { withoutSuffix } from '../parts/sentences.ts';
 
@@ -82,18 +83,22 @@ export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
   );
 });
 
-/** The unit runs, and has not logged the error since its start: a restart has fixed it, as far as is known. */
-const isOfEarlierRun = ({ unit: name, invocation, instance }: NodeError): boolean => {
-  const unit = instance?.unit;
-  return (
-    unit?.unit === name && isUp(unit) && !!invocation && !!unit.invocation && invocation !== unit.invocation
-  );
+/** The unit has just started, and has not logged the error since: as far as is known, that has fixed it. */
+const isOfEarlierRun = (
+  { facts, atMs }: JudgedCluster,
+  { node, unit: name, invocation }: NodeError,
+): boolean => {
+  const snapshot = facts.units.get(node);
+  const unit = unitIn(snapshot, name);
+  if (!snapshot || !unit?.invocation || !invocation || !isUp(unit)) return false;
+  const upMs = elapsedOnNode(snapshot, unit.activeEnterMs, atMs) ?? Infinity;
+  return invocation !== unit.invocation && upMs <= SILENCE.maxMs;
 };
 
 /** One warning for each service whose healthy instances log new errors, the best suspect first. */
 export const findWarnings = oncePerCluster((cluster: JudgedCluster): readonly RootCause[] => {
   const errors = logErrorsOf(cluster).filter(
-    (error) => error.isNew && (error.instance?.verdict ?? 'ok') === 'ok' && !isOfEarlierRun(error),
+    (error) => error.isNew && (error.instance?.verdict ?? 'ok') === 'ok' && !isOfEarlierRun(cluster, error),
   );
   return [...Map.groupBy(errors, ({ name }) => name)].map(([service, own]) => {
     const places = [...cluster.nodes.keys()].flatMap((name) => own.find(({ node }) => node === name) ?? []);
