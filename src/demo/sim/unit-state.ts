@@ -13,6 +13,7 @@ type UnitResult = 'success' | 'exit-code' | 'signal' | 'timeout' | 'start-limit-
 export type ActiveState = 'inactive' | 'activating' | 'active' | 'deactivating' | 'failed';
 export type SubState =
   | 'dead'
+  | 'waiting'
   | 'start'
   | 'running'
   | 'exited'
