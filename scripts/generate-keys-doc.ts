@@ -12,7 +12,7 @@ const SECTIONS: readonly (readonly [string, readonly Scope[]])[] = [
   ['Tree', ['tree']],
   ['Nodes', ['nodes']],
   ['Events', ['events']],
-  ['Actions', ['actions']],
+  ['Page of an action', ['action']],
   ['First boot', ['first-boot']],
   ['Impact', ['impact']],
   ['Units', ['units']],

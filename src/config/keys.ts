@@ -13,7 +13,9 @@ import type { Config } from './types.ts';
 const COMMANDS = remappable(BINDINGS);
 const RENAMED = new Map([
   ['plan-work', 'maintenance'],
-  ['view-jobs', 'view-actions'],
+  ['view-jobs', 'view-events'],
+  ['view-actions', 'view-events'],
+  ['view-impact', 'impact'],
   ['hold-operation', 'hold-rollout'],
   ['cancel-job', 'cancel-action'],
 ]);

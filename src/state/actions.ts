@@ -1,17 +1,23 @@
 /** Lists the actions and rollouts to report, and the jobs in the queues of the nodes' systemd. */
 
 import type { ActionTarget } from '../model/action.ts';
+import { unitLabel } from '../model/actions/action-name.ts';
+import type { ClusterEvent } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { isLinkUp } from '../model/lookup.ts';
 import type { QueuedJob } from '../model/observation.ts';
 import { unitIn } from '../model/unit.ts';
-import { type AppState, type Entry, type ResourceId, shown } from './state.ts';
+import { withUi } from './outcome.ts';
+import { type AppState, type Entry, type ResourceId, shown, topFrame } from './state.ts';
 import { targetOf, unitSubject } from './subjects.ts';
 
 const beganMs = (entry: Entry): number =>
   entry.kind === 'action' ? entry.action.startedAtMs : entry.rollout.startedAtMs;
 
 const idOf = (entry: Entry): string => (entry.kind === 'action' ? entry.action.id : entry.rollout.id);
+
+/** The id of its row among the events. */
+export const entryRowId = (entry: Entry): ResourceId => `act:${idOf(entry)}`;
 
 const isOpen = (entry: Entry): boolean =>
   entry.kind === 'action' ? entry.action.outcome === undefined : entry.rollout.endedAtMs === undefined;
@@ -52,20 +58,29 @@ export const noteEnds = (state: AppState): AppState => {
   return { ...state, ui: { ...state.ui, noted: new Set(ended) } };
 };
 
-export type QueueRow = {
-  readonly id: ResourceId;
+/** Acknowledges the end of the entry on which the cursor was put: its details were on the screen. */
+export const noteEnd = (state: AppState): AppState => {
+  const { anchor, subject = anchor?.id } = topFrame(state.ui);
+  const entry = actionEntries(state).find((one) => !isOpen(one) && entryRowId(one) === subject);
+  return entry === undefined ? state : withUi(state, { noted: new Set(state.ui.noted).add(idOf(entry)) });
+};
+
+/** A job of systemd as a row of the events. systemd does not say since when it is queued: its time is now. */
+export type QueueRow = ClusterEvent & {
   readonly node: NodeName;
   readonly job: QueuedJob;
   /** Absent if the topology does not know the unit. */
   readonly target?: ActionTarget;
 };
 
+export const isQueued = (event: ClusterEvent): event is QueueRow => 'job' in event;
+
 /**
  * Running jobs first, because the others wait for them. Waiting jobs of units that the topology does not know are left
  * out: a boot has hundreds.
  */
 export const queueRowsOf = (state: AppState): readonly QueueRow[] => {
-  const { facts, cluster } = shown(state);
+  const { facts, cluster, nowMs } = shown(state);
   const rows = state.inventory.nodes.flatMap(({ name: node }) => {
     const snapshot = facts.units.get(node);
     if (!isLinkUp(cluster, node)) return [];
@@ -75,7 +90,9 @@ export const queueRowsOf = (state: AppState): readonly QueueRow[] => {
       const target = targetOf(unitSubject(state, job.unit, node));
       const hasJobEnded = unit !== undefined && unit.job !== job.id;
       if (hasJobEnded || (target === undefined && job.state === 'waiting')) return [];
-      return [{ id: `queued:${job.id}@${node}`, node, job, ...(target !== undefined && { target }) }];
+      const subject = { kind: 'instance', service: unitLabel(job.unit), node } as const;
+      const reason = `${job.state}, job ${job.id} of systemd`;
+      return [{ seq: 0, atMs: nowMs, subject, from: undefined, to: 'starting', reason, node, job, target }];
     });
   });
   return rows.toSorted((one, other) => one.job.state.localeCompare(other.job.state));

@@ -6,7 +6,7 @@ import { firstOfLogs, scrollLogs } from './logs/reduce.ts';
 import { type Outcome, replaceTop, withUi } from './outcome.ts';
 import { rowIds, selectedGroup, selectedRow, treeRowsOf } from './rows.ts';
 import { follow, locate, offHeading, parentOf } from './selection.ts';
-import { type AppState, isPage, scrolls, topFrame, type Ui, type ViewState } from './state.ts';
+import { type AppState, isPage, topFrame, type Ui, type ViewState } from './state.ts';
 import { withFold } from './unfolded.ts';
 
 export const pageStep = (state: AppState): number => Math.max(1, state.ui.bodyRows - 2);
@@ -14,7 +14,7 @@ export const pageStep = (state: AppState): number => Math.max(1, state.ui.bodyRo
 export const move = (state: AppState, by: number): AppState => {
   const frame = topFrame(state.ui);
   if (frame.view === 'logs') return scrollLogs(state, by);
-  if (scrolls(frame.view)) {
+  if (isPage(frame.view)) {
     const scroll = Math.min(Math.max(frame.scroll + by, 0), state.ui.pageLines);
     return withUi(state, { stack: replaceTop(state.ui, { ...frame, scroll }) });
   }

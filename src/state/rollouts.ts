@@ -15,7 +15,7 @@ import type { Effect } from './events.ts';
 import { markedTargets } from './marks.ts';
 import { type Outcome, withoutEffects, withUi } from './outcome.ts';
 import { resolveTarget, selected } from './resolve-target.ts';
-import { rolloutRowId, selectedRow } from './rows.ts';
+import { selectedEntry } from './rows.ts';
 import type { AppState } from './state.ts';
 import { subjectOf } from './subjects.ts';
 
@@ -98,8 +98,8 @@ export const restOfCutOff = ({ cutOff, topology }: AppState): RolloutRequest | s
 };
 
 export const selectedRollout = (state: AppState): Rollout | undefined => {
-  const id = selectedRow(state);
-  return state.rollouts.find((rollout) => rolloutRowId(rollout) === id);
+  const entry = selectedEntry(state);
+  return entry?.kind === 'rollout' ? entry.rollout : undefined;
 };
 
 /** The action of a step that runs or has ended. */

@@ -11,6 +11,7 @@ import { instanceAt, subjectStep } from '../model/lookup.ts';
 import { refOf } from '../model/resource-ref.ts';
 import { formatClock } from '../model/text/durations.ts';
 import { nodeRanges } from '../model/text/name-lists.ts';
+import { isQueued } from './actions.ts';
 import { bootText } from './boot.ts';
 import { impactText } from './derived.ts';
 import { selectedRollout } from './rollouts.ts';
@@ -20,7 +21,6 @@ import {
   selectedAction,
   selectedEvent,
   selectedGroup,
-  selectedQueued,
   selectedRow,
   selectedStep,
   selectedSubject,
@@ -40,6 +40,7 @@ export const rowText = (state: AppState): string | undefined => {
     case 'events': {
       const event = selectedEvent(state);
       if (event === undefined) return undefined;
+      if (isQueued(event)) return `${pendingText(event.job)} on ${event.node}`;
       const clock = formatClock(event.atMs, state.timeZone);
       if (isChange(event)) return joined(clock, eventSubject(event), event.change.word, event.reason);
       return isAct(event)
@@ -53,11 +54,9 @@ export const rowText = (state: AppState): string | undefined => {
             event.reason,
           );
     }
-    case 'actions': {
+    case 'action': {
       const action = selectedAction(state);
       if (action !== undefined) return `${action.plan.commandLines.join('; ')}  # ${action.words}`;
-      const queued = selectedQueued(state);
-      if (queued !== undefined) return `${pendingText(queued.job)} on ${queued.node}`;
       const rollout = selectedRollout(state);
       return rollout && joined(rolloutName(rollout.plan), '#', rollout.words);
     }

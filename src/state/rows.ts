@@ -19,7 +19,7 @@ import { refOf } from '../model/resource-ref.ts';
 import type { Rollout } from '../model/rollout.ts';
 import { listNodes } from '../model/text/name-lists.ts';
 import { serviceByName, stepByName } from '../model/topology/graph.ts';
-import { actionEntries, type QueueRow, queueRowsOf } from './actions.ts';
+import { actionEntries, entryRowId, isQueued, openEntries, type QueueRow, queueRowsOf } from './actions.ts';
 import { bootRowIds, holderRow } from './boot.ts';
 import { listedCluster, nextStepId, nextStepsOf, oncePer, oncePerState } from './derived.ts';
 import { hostFigures, instanceFiguresOf, sortedBy } from './figures.ts';
@@ -49,11 +49,13 @@ const actEventsOf = (state: AppState): readonly ActEvent[] => {
   const own = (act: Act): Act => (act.who === '' ? { ...act, who: self } : act);
   add([...state.earlierActs, ...state.manualActs], false);
   add(laterActs.map(own), true);
-  // These are known best, because they are watched.
-  add(actsOf([], actions, rollouts).map(own), true);
+  // These are known best, because they are watched. One that was never sent has a row, too: it says why.
+  const asked = actions.map(({ isUnsent: _isUnsent, ...action }) => action);
+  const watched = actsOf([], asked, rollouts).map(own);
+  add(watched, true);
   const lastMs = Math.max(shown(state).nowMs, later[0]?.atMs ?? 0, laterActs.at(-1)?.atMs ?? 0);
   return [...known.values()]
-    .filter(({ atMs, act }) => atMs <= lastMs && !known.has(act.partOf ?? ''))
+    .filter(({ atMs, act }) => (atMs <= lastMs || watched.includes(act)) && !known.has(act.partOf ?? ''))
     .toSorted((one, other) => other.atMs - one.atMs);
 };
 
@@ -194,19 +196,19 @@ export const eventRowsOf = oncePerState((state): readonly ClusterEvent[] => {
   const { events, facts } = shown(state);
   const older = state.journals.filter(({ atMs }) => atMs < facts.startedAtMs);
   const withActs = inOrderOfTime([...state.later, ...events, ...older], actEventsOf(state));
-  return inOrderOfTime(withActs, changeEventsOf(state)).filter(
-    (event) => !(state.ui.onlyBroken && event.to === 'ok') && matchesFilter(event),
+  // No filter hides an action that runs, or whose end is unread.
+  const open = new Set(openEntries(state).map(entryRowId));
+  return [...queueRowsOf(state), ...inOrderOfTime(withActs, changeEventsOf(state))].filter(
+    (event) =>
+      open.has(eventRowId(event)) || (!(state.ui.onlyBroken && event.to === 'ok') && matchesFilter(event)),
   );
 });
 
 export const eventRowId = (event: ClusterEvent): ResourceId => {
+  if (isQueued(event)) return `queued:${event.job.id}@${event.node}`;
   if (isChange(event)) return `act:${event.change.id}`;
   return isAct(event) ? `act:${event.act.id}` : `event:${event.seq}`;
 };
-const actionRowId = (action: Action): ResourceId => `action:${action.id}`;
-export const rolloutRowId = ({ id }: Rollout): ResourceId => `rollout:${id}`;
-export const entryRowId = (entry: Entry): ResourceId =>
-  entry.kind === 'action' ? actionRowId(entry.action) : rolloutRowId(entry.rollout);
 
 /** Ids of the rows that the cursor can reach in this view, top to bottom; empty for pages that only scroll. */
 export const rowIds = (state: AppState, frame: ViewState): readonly ResourceId[] => {
@@ -219,8 +221,6 @@ export const rowIds = (state: AppState, frame: ViewState): readonly ResourceId[]
       return nodeRowsOf(state).map((row) => row.id);
     case 'events':
       return eventRowsOf(state).map(eventRowId);
-    case 'actions':
-      return [...actionEntries(state).map(entryRowId), ...queueRowsOf(state).map((row) => row.id)];
     case 'steps':
       return nextStepsOf(state).map(nextStepId);
     case 'units':
@@ -266,14 +266,22 @@ export const selectedUnit = (state: AppState): UnitRow | undefined => {
   return unitRowsOf(state).find((row) => row.id === id);
 };
 
-/** The action under the cursor of the actions view. */
-export const selectedAction = (state: AppState): Action | undefined =>
-  state.actions.find((action) => actionRowId(action) === selectedRow(state));
+/** The action or rollout under the cursor of the events, or on the open page. */
+export const selectedEntry = (state: AppState): Entry | undefined => {
+  const { view, subject } = topFrame(state.ui);
+  const id = view === 'events' ? selectedRow(state) : subject;
+  return actionEntries(state).find((entry) => entryRowId(entry) === id);
+};
 
-/** The systemd job under the cursor of the actions view. */
+export const selectedAction = (state: AppState): Action | undefined => {
+  const entry = selectedEntry(state);
+  return entry?.kind === 'action' ? entry.action : undefined;
+};
+
+/** The systemd job under the cursor of the events. */
 export const selectedQueued = (state: AppState): QueueRow | undefined => {
-  const id = selectedRow(state);
-  return queueRowsOf(state).find((row) => row.id === id);
+  const event = selectedEvent(state);
+  return event && isQueued(event) ? event : undefined;
 };
 
 /** The selected node, if only Prometheus knows it so far. */
@@ -294,7 +302,7 @@ export const selectedStep = (state: AppState): NextStep | undefined => {
  */
 export const selectedSubject = (state: AppState): ResourceId | undefined => {
   const frame = topFrame(state.ui);
-  const id = frame.view === 'detail' || frame.view === 'what-if' ? frame.subject : selectedRow(state);
+  const id = ['detail', 'what-if', 'action'].includes(frame.view) ? frame.subject : selectedRow(state);
   if (id === undefined) return undefined;
   switch (frame.view) {
     case 'nodes': {
@@ -305,13 +313,10 @@ export const selectedSubject = (state: AppState): ResourceId | undefined => {
         : subjectOf({ kind: 'instance', service: frame.column, node: ref.node });
     }
     case 'events':
-      return eventTarget(state, selectedEvent(state));
-    case 'actions': {
-      const target =
-        selectedAction(state)?.plan.target ??
-        selectedQueued(state)?.target ??
-        presentTarget(state.rollouts.find((one) => rolloutRowId(one) === id));
-      return target && subjectOf(target);
+    case 'action': {
+      const entry = selectedEntry(state);
+      const target = entry?.kind === 'action' ? entry.action.plan.target : presentTarget(entry?.rollout);
+      return target ? subjectOf(target) : eventTarget(state, selectedEvent(state));
     }
     case 'units': {
       const row = selectedUnit(state);
@@ -340,6 +345,7 @@ const presentTarget = (rollout: Rollout | undefined): ActionTarget | undefined =
 
 const eventTarget = ({ topology }: AppState, event: ClusterEvent | undefined): ResourceId | undefined => {
   if (event === undefined || event.subject.kind === 'cluster') return undefined;
+  if (isQueued(event)) return event.target && subjectOf(event.target);
   const { subject } = event;
   if (subject.kind !== 'instance') return `${subject.kind}:${subject.name}`;
   const { service: name, node } = subject;

@@ -1,27 +1,18 @@
-/** Manages the views: which have a tab, how they open and close, and where the cursor was in each. */
+/** Manages the views: how they open and close, and where the cursor was in each. */
 
 import { refOf } from '../model/resource-ref.ts';
 import { isBootOver } from '../model/unit.ts';
-import { noteEnds } from './actions.ts';
+import { entryRowId, noteEnd, noteEnds, openEntries } from './actions.ts';
 import { toggledBoot } from './boot.ts';
-import { MAIN_VIEWS, type MainView } from './main-views.ts';
 import { dropMarks } from './marks.ts';
-import { moveColumn } from './move.ts';
+import { moveColumn, selectId } from './move.ts';
 import { push, replaceTop, withoutTop, withUi } from './outcome.ts';
-import { selectedGroup, selectedRow, selectedSubject } from './rows.ts';
-import {
-  type AppState,
-  frameOf,
-  isPage,
-  type Shown,
-  shown,
-  topFrame,
-  type Ui,
-  type ViewId,
-} from './state.ts';
+import { selectedEntry, selectedGroup, selectedRow, selectedSubject } from './rows.ts';
+import { type AppState, frameOf, isPage, type Shown, topFrame, type Ui, type ViewId } from './state.ts';
 import { stopOf } from './what-if.ts';
 
 export const open = (state: AppState): AppState => {
+  if (selectedEntry(state) !== undefined) return push(state, frameOf('action', selectedRow(state)));
   const group = selectedGroup(state);
   if (group !== undefined) return moveColumn(state, group.isFolded ? 1 : -1);
   const subject = selectedSubject(state);
@@ -68,7 +59,7 @@ export const unsorted = (state: AppState): AppState => {
 export const back = (before: AppState): AppState => {
   const [first, ...rest] = before.ui.stack;
   const top = rest.at(-1);
-  const state = top === undefined || top.view === 'actions' ? noteEnds(before) : before;
+  const state = top === undefined ? noteEnds(before) : noteEnd(before);
   if (top !== undefined) {
     return withUi(state, { stack: withoutTop(state.ui), remembered: rememberedRows(state.ui), pageLines: 0 });
   }
@@ -91,13 +82,18 @@ const rememberedRows = (ui: Ui): Ui['remembered'] => {
 };
 
 export const show = (before: AppState, view: ViewId): AppState => {
-  // The actions view shows how each action ended, so opening or leaving it acknowledges those ends.
-  const isRead = view === 'actions' || topFrame(before.ui).view === 'actions';
-  const state = isRead ? noteEnds(before) : before;
+  const state = noteEnd(before);
   const remembered = rememberedRows(state.ui);
   const home = state.ui.stack[0];
   const frame = remembered.get(view) ?? frameOf(view);
   return withUi(state, { remembered, stack: view === 'tree' ? [home] : [home, frame], pageLines: 0 });
+};
+
+/** Opens the events at the action that runs, or whose end is unread, if there is one. */
+export const showEvents = (state: AppState): AppState => {
+  const there = show(state, 'events');
+  const [entry] = openEntries(there);
+  return entry === undefined ? there : selectId(there, entryRowId(entry));
 };
 
 /** A node boots, or one of its first-boot steps is not done. A step that an outage has taken along is no news. */
@@ -107,16 +103,3 @@ export const hasBootNews = ({ facts, cluster }: Shown): boolean => {
     [...cluster.nodes.values()].some(({ steps }) => steps.some(({ state }) => state !== 'held'))
   );
 };
-
-const hasContent = (state: AppState, view: MainView): boolean => {
-  const { capabilities, flow } = state.topology;
-  // In an outage, the space is for the next steps. The key works all the same.
-  if (view === 'units') return state.mode.source !== 'past' && shown(state).cluster.causes.length === 0;
-  if (view === 'impact') return capabilities.length + flow.length > 0;
-  // The summary of a boot that was watched stays.
-  return view !== 'first-boot' || state.ui.autoBoot !== 'due' || hasBootNews(shown(state));
-};
-
-/** The views that have something to say, and the one that is open, in the order of their keys. */
-export const visibleViews = (state: AppState): readonly MainView[] =>
-  MAIN_VIEWS.filter((view) => hasContent(state, view) || state.ui.stack.some((frame) => frame.view === view));

@@ -17,13 +17,15 @@ import type { TimeZone } from '../model/text/time-zone.ts';
 import type { ServiceName, Topology } from '../model/topology.ts';
 import type { UnitLists, UnitSort } from '../model/unit-list.ts';
 import type { LogsState } from './logs/state.ts';
-import { MAIN_VIEW_SPECS, MAIN_VIEWS, type MainView } from './main-views.ts';
+import type { MainView } from './main-views.ts';
 
-export type ViewId = MainView | 'detail' | 'what-if' | 'remote-page' | 'steps' | 'logs' | 'help';
+const PAGES = ['detail', 'action', 'impact', 'what-if', 'remote-page', 'logs', 'help'] as const;
+
+export type ViewId = MainView | 'steps' | (typeof PAGES)[number];
 
 /**
  * Names what a row or a detail page is about: `level:1`, `service:chainfire`, `instance:chainfire@node02`,
- * `node:node02`, `event:17`, `action:3`.
+ * `node:node02`, `event:17`, `act:3`.
  */
 export type ResourceId = string;
 
@@ -271,12 +273,7 @@ export const frameOf = (view: ViewId, subject?: ResourceId): ViewState => ({
 });
 
 /** True for pages that open on top of another view: they scroll, and have no rows. */
-export const isPage = (view: ViewId): boolean =>
-  view === 'detail' || view === 'what-if' || view === 'remote-page' || view === 'logs' || view === 'help';
-
-/** True for views without rows, whose keys scroll. */
-export const scrolls = (view: ViewId): boolean =>
-  isPage(view) || MAIN_VIEWS.some((one) => one === view && MAIN_VIEW_SPECS[one].scrolls);
+export const isPage = (view: ViewId): boolean => PAGES.some((page) => page === view);
 
 /** The view on screen. */
 export const topFrame = (ui: Ui): ViewState => ui.stack.at(-1) ?? ui.stack[0];

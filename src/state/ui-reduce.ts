@@ -11,7 +11,7 @@ import type { Command, Destination } from './events.ts';
 import { HOST_FIGURES, hostFigures, instanceFiguresOf, UNIT_FIGURES } from './figures.ts';
 import { liveBindings } from './keys/bindings.ts';
 import { editSearch, runLogsCommand } from './logs/reduce.ts';
-import { MAIN_VIEWS, type MainView } from './main-views.ts';
+import { MAIN_VIEWS } from './main-views.ts';
 import { maintenanceDialog } from './maintenance.ts';
 import { toggleMarks } from './marks.ts';
 import { fold, move, moveColumn, pageStep, selectId, toFirst } from './move.ts';
@@ -38,12 +38,12 @@ import {
   open,
   openWhatIf,
   show,
+  showEvents,
   toggle,
   toggleHelp,
   unsorted,
-  visibleViews,
 } from './stack.ts';
-import { type AppState, type Figure, type SteerDialog, topFrame, type ViewId } from './state.ts';
+import { type AppState, type Figure, type SteerDialog, topFrame } from './state.ts';
 import { runUnitsCommand } from './unit-commands.ts';
 
 /** Longest text of a filter or a search. */
@@ -56,14 +56,8 @@ export const runCommand = (state: AppState, command: Command): Outcome => {
   if (isOwnKey(command)) return runOwn(state, command);
   const view = MAIN_VIEWS.find((one) => command === `view-${one}`);
   if (view === undefined) return run(state, command as OtherCommand);
-  return { state: show(state, view), effects: view === 'events' ? [{ kind: 'read-journals' }] : [] };
-};
-
-/** The visible view that follows the open one in this order, round and round. A page counts as the view beneath it. */
-const viewAfter = (state: AppState, order: readonly ViewId[]): MainView => {
-  const now = state.ui.stack.map(({ view }) => order.indexOf(view)).findLast((place) => place >= 0) ?? 0;
-  const visible = visibleViews(state).toSorted((one, other) => order.indexOf(one) - order.indexOf(other));
-  return visible.find((view) => order.indexOf(view) > now) ?? visible[0] ?? 'tree';
+  if (view === 'events') return { state: showEvents(state), effects: [{ kind: 'read-journals' }] };
+  return withoutEffects(show(state, view));
 };
 
 type OtherCommand = Exclude<Command, `view-${string}` | OwnKey>;
@@ -78,14 +72,6 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
       return withoutEffects(move(state, -pageStep(state)));
     case 'page-down':
       return withoutEffects(move(state, pageStep(state)));
-    case 'half-page-up':
-      return withoutEffects(move(state, -Math.ceil(pageStep(state) / 2)));
-    case 'half-page-down':
-      return withoutEffects(move(state, Math.ceil(pageStep(state) / 2)));
-    case 'next-view':
-      return runCommand(state, `view-${viewAfter(state, MAIN_VIEWS)}`);
-    case 'previous-view':
-      return runCommand(state, `view-${viewAfter(state, MAIN_VIEWS.toReversed())}`);
     case 'move-first':
       return withoutEffects(toFirst(state));
     case 'move-last':
@@ -97,6 +83,8 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
         effects: node === undefined ? [] : [{ kind: 'watch-node', node }],
       };
     }
+    case 'impact':
+      return withoutEffects(show(state, 'impact'));
     case 'what-if':
       return withoutEffects(openWhatIf(state));
     case 'differences':

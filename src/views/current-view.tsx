@@ -14,8 +14,8 @@ export const CurrentView = () => {
     <Stack paddingX={1}>
       <Paragraph tone="down">{`The view "${name}" could not be drawn: ${message}`}</Paragraph>
       <Paragraph>{`The console goes on watching. ${REPORT_BUG}`}</Paragraph>
-      <KeyHint command="next-view" tone="plain">
-        opens another view.
+      <KeyHint command="palette" tone="plain">
+        finds another view.
       </KeyHint>
     </Stack>
   );

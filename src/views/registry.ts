@@ -2,7 +2,7 @@
 
 import type { ComponentType } from 'react';
 import type { ViewId } from '../state/state.ts';
-import { ActionsView } from './actions/actions-view.tsx';
+import { ActionPage } from './actions/action-details.tsx';
 import { DetailView } from './detail/subject-page.tsx';
 import { EventsView } from './events/events-view.tsx';
 import { FirstBootView } from './first-boot/first-boot-view.tsx';
@@ -26,7 +26,7 @@ export const VIEWS: Readonly<Record<ViewId, Entry>> = {
   tree: { name: 'Tree', View: HomeView },
   nodes: { name: 'Nodes', View: NodesView },
   events: { name: 'Events, newest first', View: EventsView },
-  actions: { name: 'Actions', View: ActionsView },
+  action: { name: 'Action', View: ActionPage },
   'first-boot': { name: 'First boot', View: FirstBootView },
   impact: { name: 'Impact', View: ImpactView },
   units: { name: 'Units', View: UnitsView },

@@ -1,7 +1,9 @@
 /** Compares the impact view at three sizes with the files in __snapshots__. */
+
 import { describe, expect, it } from 'vitest';
 import type { ThemeOptions } from '../../src/hooks/screen/theme.ts';
 import { openScreen } from '../helpers/frame.tsx';
+import { palette } from '../helpers/keys.ts';
 import { type Situation, sampleStore } from '../helpers/sample-cluster.ts';
 
 const SIZES = [
@@ -33,7 +35,7 @@ const cases = SHOTS.flatMap((shot) => SIZES.map(([columns, rows]) => ({ shot, co
 describe('the impact view', () => {
   it.each(cases)('matches $shot.name at $columns x $rows', async ({ shot, columns, rows }) => {
     const screen = await openScreen(sampleStore(shot.situation), columns, rows, shot.theme);
-    await screen.press('6');
+    for (const key of palette('impact')) await screen.press(key);
     for (const key of shot.keys ?? []) await screen.press(key);
     expect(screen.overflowed()).toBe(false);
     expect(screen.text()).not.toMatch(/\p{Control}(?<!\n)|\[\d+m/u);

@@ -68,7 +68,6 @@ describe("the operator's own keys", () => {
     ['restart', ['Z']],
     ['next-problem', ['tab']],
     ['view-nodes', ['alt-n']],
-    ['view-impact', []],
     ['only-broken', ['ctrl-x']],
   ]);
 
@@ -84,9 +83,7 @@ describe("the operator's own keys", () => {
     expect(footer()).toContain('Z restart');
     if (columns >= 60) expect(footer()).toContain('tab next problem');
     expect(footer()).not.toMatch(/ [rn!] /u);
-    if (columns >= 60)
-      expect(screen.text()).toContain('1 tree  Alt-n nodes  3 events  4 actions  N next steps');
-    expect(screen.text()).not.toContain('6 impact');
+    if (columns >= 60) expect(screen.text()).toContain('1 tree  Alt-n nodes  3 units  4 events  5 boot');
     await screen.press('\u0018');
     if (columns >= 60) expect(screen.text()).toContain('Ctrl-X shows');
     await screen.press('?');
@@ -280,7 +277,7 @@ describe('colour', () => {
     await screen.press('k');
     await screen.press('2');
     expect(screen.find('◐ dns').color).toBe(ORANGE);
-    await screen.press('3');
+    await screen.press('4');
     expect(screen.find('ok → down').color).toBe(VERMILLION);
     await screen.press('1');
     await screen.press('\r');

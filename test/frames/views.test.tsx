@@ -321,9 +321,9 @@ const SHOTS: readonly Shot[] = [
   { name: 'nodes-lost', situation: 'node-lost', keys: ['2', 'n'] },
   { name: 'nodes-two-hundred', situation: 'two-hundred-nodes', keys: ['2'] },
   { name: 'nodes-two-hundred-unfolded', situation: 'two-hundred-nodes', keys: ['2', ENTER, 'j'] },
-  { name: 'events', situation: 'quorum-lost', keys: ['3', 'j'] },
-  { name: 'events-actions', situation: 'healthy', keys: ['3'], prepare: withActions },
-  { name: 'events-none', situation: 'unseen', keys: ['3'] },
+  { name: 'events', situation: 'quorum-lost', keys: ['4', 'j'] },
+  { name: 'events-actions', situation: 'healthy', keys: ['4'], prepare: withActions },
+  { name: 'events-none', situation: 'unseen', keys: ['4'] },
   { name: 'past', situation: 'quorum-lost', mode: PAST, prepare: inThePast },
   {
     name: 'past-refused',
@@ -333,9 +333,9 @@ const SHOTS: readonly Shot[] = [
     prepare: inThePast,
     sizes: SMALL,
   },
-  { name: 'past-events', situation: 'quorum-lost', keys: ['3'], mode: PAST, prepare: inThePast },
-  { name: 'actions', situation: 'healthy', keys: ['4'], prepare: withActions },
-  { name: 'actions-none', situation: 'healthy', keys: ['4'] },
+  { name: 'past-events', situation: 'quorum-lost', keys: ['4'], mode: PAST, prepare: inThePast },
+  { name: 'actions', situation: 'healthy', keys: ['4', '\r'], prepare: withActions },
+
   { name: 'action-running', situation: 'healthy', prepare: withJob({}) },
   {
     name: 'job-ended',

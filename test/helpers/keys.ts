@@ -14,3 +14,6 @@ export const named: Readonly<Record<string, string>> = {
   pgup: '\u001b[5~',
   pgdn: '\u001b[6~',
 };
+
+/** The keys that run a command of the palette: `press(...palette('what if'))`. Each must be a read of its own. */
+export const palette = (words: string): readonly string[] => [':', words, '\r'];

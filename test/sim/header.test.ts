@@ -15,7 +15,7 @@ it('follows a stop and a start by the signals of systemd, although the next poll
   expect(await screen.until(/Chainfire is down on node02.*▸ flaredb [^\n]*⊘/su, 5000)).not.toContain(
     'lost its quorum',
   );
-  expect(await screen.press('3')).toMatch(/chainfire@node02 .*down/u);
+  expect(await screen.press('4')).toMatch(/chainfire@node02 .*down/u);
 });
 
 it('says first that this host is too busy, blames no node for it, and still reports a stopped service', async () => {
@@ -33,7 +33,7 @@ it('says first that this host is too busy, blames no node for it, and still repo
   world.request('node02', 'stop', 'novanet.service');
   await starve(15);
   expect(screen.text()).toMatch(/This host is too busy.*NovaNET is down on node02: stopped/su);
-  const faults = (await screen.press('3'))
+  const faults = (await screen.press('4'))
     .split('\n')
     .filter((line) => /→\S? (?:degraded|down|unknown)/u.test(line));
   expect(faults).toContainEqual(expect.stringContaining('novanet@node02'));

@@ -28,7 +28,7 @@ it('shows the texts of systemd, of the journal and of health checks without thei
   await screen.until(/k8shost on node01.*says {2,}·LIVE/su);
   await screen.press('G', 'y', 'L');
   await screen.until(/LOG .*·LIVE/su);
-  await screen.press('y', '2', '3');
+  await screen.press('y', '2', '4');
   const { foreign, copied } = readTerminal(screen.output());
   expect(foreign).toEqual([]);
   expect(copied.join()).toContain('LIVE');

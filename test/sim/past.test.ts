@@ -47,7 +47,7 @@ it('takes from the journals what happened while nobody recorded', async () => {
   expect(stdout).toMatch(/^## What nobody recorded.*^\| [\d:]+ \| iam@node02 \| stopped \|$/msu);
   const screen = await open([], SMALL);
   await screen.until(/iam .*stopped/u);
-  await screen.press('3');
+  await screen.press('4');
   await screen.until(/journal: started.*fiberlb@node02 .*journal: failed, killed by SIGKILL/su);
   await clock.advance(3000);
   await screen.press('b');

@@ -92,7 +92,7 @@ it('applies or reports a change without a terminal as well', async () => {
 it('watches a unit from the list of all units once a key asks for its restart', async () => {
   const nodes = [1, 2].map((number) => ({ name: `node0${number}`, services: ['chainfire'] }));
   const screen = await simulate({ config: { nodes } }).open([], SMALL);
-  await screen.press('7', '/', 'fiberlb node02', 'enter');
+  await screen.press('3', '/', 'fiberlb node02', 'enter');
   await screen.until(/❯.*fiberlb/u);
   await screen.press('r');
   await screen.until(/Restart fiberlb-2 on node02.*fiberlb\.service/su, 10_000);

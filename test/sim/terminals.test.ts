@@ -17,7 +17,7 @@ it.each<[Record<string, string>, string[], RegExp | undefined]>([
   [{ TERM: 'screen-256color' }, [], /^[34]8;5;/u],
   [{ TERM: 'linux' }, ['--ascii'], /^[39]\d$/u],
   [{ TERM, NO_COLOR: '1' }, [], undefined],
-  [{ TERM, FORCE_COLOR: '3' }, ['--no-color'], undefined],
+  [{ TERM, FORCE_COLOR: '4' }, ['--no-color'], undefined],
 ])('%j with %j shows the same facts, in the colours that it has', async (env, args, colour) => {
   const { screen } = await openSimulated({ ...SMALL, scenario: 'quorum-loss', env, args });
   const isAscii = args.includes('--ascii');
@@ -25,7 +25,7 @@ it.each<[Record<string, string>, string[], RegExp | undefined]>([
   await screen.until(
     new RegExp(`chainfire +${down} no quorum.*flaredb +${blocked} blocked +by chainfire`, 'su'),
   );
-  await screen.press('right', 'down', 'enter', '2', '3', '?');
+  await screen.press('right', 'down', 'enter', '2', '4', '?');
   const colours = coloursIn(screen.output());
   expect(colours.length > 0).toBe(colour !== undefined);
   expect(colours.filter((code) => !colour?.test(code))).toEqual([]);

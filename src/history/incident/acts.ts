@@ -68,7 +68,8 @@ const NAMES_MAX = 3;
 
 /** "chainfire on node02 and node03", "iam on node01 and novanet on 4 nodes", "node02 and node03". */
 const targetsText = (targets: readonly string[]): string => {
-  const parts = targets
+  // A fix may come back to a target.
+  const parts = [...new Set(targets)]
     .map(partsOf)
     .map(({ name, node }) => (node === '' ? ['', name] : [`${name} on `, node]));
   const texts = [...Map.groupBy(parts, ([what = '']) => what)].map(([what, same]) => {

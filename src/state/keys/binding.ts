@@ -38,4 +38,4 @@ export type Binding = {
   readonly enabled?: (state: AppState) => true | string;
 };
 
-export const LISTS = ['tree', 'nodes', 'events', 'actions', 'units'] as const;
+export const LISTS = ['tree', 'nodes', 'events', 'units'] as const;

@@ -114,7 +114,7 @@ const keyEntries = (state: AppState): readonly PaletteEntry[] => {
       return {
         id: `${binding.command} ${words}`,
         words,
-        kind: binding.kind === 'tab' || binding.command === 'next-steps' ? 'view' : '',
+        kind: binding.kind === 'tab' || ['next-steps', 'impact'].includes(binding.command) ? 'view' : '',
         chord: binding.chords[0],
         choice: { kind: 'command', command: binding.command },
         available: () => availability(state, binding),

@@ -10,7 +10,7 @@ import { unitNames, unitsThere } from '../../model/topology/service-units.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
 import { realNames } from '../../model/unit.ts';
 import { selectedAction, selectedSubject } from '../rows.ts';
-import { type AppState, shown, topFrame } from '../state.ts';
+import { type AppState, shown } from '../state.ts';
 import type { LogSubject } from './state.ts';
 
 /** Most nodes read at once: each takes another ssh session and another process here. */
@@ -103,7 +103,7 @@ export const logSubjectOf = (state: AppState): LogSubject | string => {
 
 const rowSubject = (state: AppState): LogSubject | undefined => {
   const { topology, inventory } = state;
-  if (topFrame(state.ui).view === 'actions') return actionSubject(state);
+  if (selectedAction(state) !== undefined) return actionSubject(state);
   const ref = refOf(selectedSubject(state));
   const ofService = (name: ServiceName | undefined) =>
     inventory.nodes.filter(({ services }) => name === undefined || services.includes(name));

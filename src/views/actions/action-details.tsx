@@ -1,18 +1,25 @@
 /** Everything known about an action or a rollout. */
 
-import { rolloutName, rolloutText } from '../../act/plan/rollout-text.ts';
+import { Spacer } from 'ink';
+import { stepLabel } from '../../act/plan/rollout-text.ts';
 import { runLog } from '../../diagnose/logs/runs.ts';
 import { useAppState } from '../../hooks/use-store.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
 import type { Action } from '../../model/action.ts';
-import { actionName, unitLabel } from '../../model/actions/action-name.ts';
-import type { Rollout } from '../../model/rollout.ts';
-import { formatClock } from '../../model/text/durations.ts';
-import { type AppState, type Entry, shown } from '../../state/state.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
+import type { Rollout, RolloutStep, StepRole } from '../../model/rollout.ts';
+import { formatClock, formatElapsed, formatTook } from '../../model/text/durations.ts';
+import { actionOfStep } from '../../state/rollouts.ts';
+import { selectedEntry } from '../../state/rows.ts';
+import { type AppState, shown } from '../../state/state.ts';
 import { logTone } from '../log-words.ts';
 import { Row } from '../parts/boxes.tsx';
-import { Field, Section } from '../parts/page.tsx';
+import { type Columns, StaticTable } from '../parts/data-table.tsx';
+import { Field, Page, Section } from '../parts/page.tsx';
+import { Glyph } from '../parts/status.tsx';
 import { Cell, Label } from '../parts/text.tsx';
-import { actionTone, rolloutTone } from '../verdict-words.ts';
+import { actionTone, actionVerdict } from '../verdict-words.ts';
+import { summarize } from './action-list.ts';
 
 const LOG_LINES = 8;
 
@@ -45,40 +52,119 @@ const ActionDetails = ({ action }: { readonly action: Action }) => {
   const [first, ...later] = action.plan.commandLines;
   return (
     <>
-      <Section title={actionName(action.plan)}>
-        <Field label={action.outcome === undefined ? 'now' : 'outcome'} tone={actionTone(action)}>
-          {action.words}
+      <Field label={isUnsent ? 'not sent' : 'ran'}>{first}</Field>
+      {later.map((command) => (
+        <Field key={command} label="then">
+          {command}
         </Field>
-        <Field label={isUnsent ? 'not sent' : 'ran'}>{first}</Field>
-        {later.map((command) => (
-          <Field key={command} label="then">
-            {command}
-          </Field>
-        ))}
-        <Field label="affected">{action.plan.takesAlong.map(unitLabel).join(', ')}</Field>
-        <Field label="started">{action.plan.starts.map(unitLabel).join(', ')}</Field>
-        <Field label={isUnsent ? 'asked' : 'sent'}>{timesText(state, action)}</Field>
-        <Field label="by">{action.from}</Field>
-      </Section>
+      ))}
+      <Field label="affected">{action.plan.takesAlong.map(unitLabel).join(', ')}</Field>
+      <Field label="started">{action.plan.starts.map(unitLabel).join(', ')}</Field>
+      <Field label={isUnsent ? 'asked' : 'sent'}>{timesText(state, action)}</Field>
+      <Field label="by">{action.from}</Field>
       <RunLog action={action} />
     </>
   );
 };
 
-const RolloutDetails = ({ rollout }: { readonly rollout: Rollout }) => (
-  <Section title={rolloutName(rollout.plan)}>
-    <Field label={rollout.endedAtMs === undefined ? 'now' : 'outcome'} tone={rolloutTone(rollout)}>
-      {rolloutText(rollout)}
-    </Field>
-    <Field label="ran">{rollout.steps[0]?.plan.commandLines.join('; ')}</Field>
+const LABEL_MAX_COLUMNS = 26;
+
+const WAITING: Readonly<Record<StepRole, string>> = {
+  down: 'down',
+  alone: 'isolated leader',
+  follower: 'follower',
+  leader: 'leader now, goes last',
+  plain: '',
+};
+
+type RolloutProps = { readonly rollout: Rollout };
+
+/** The brief text is enough for a step of a rollout; the full one may also report a change of leader. */
+const stepSummary = (action: Action | undefined): string => {
+  if (action === undefined) return 'begins';
+  return action.phase === 'running' ? 'command running' : (action.brief ?? action.words);
+};
+
+const StepState = ({ rollout, step }: RolloutProps & { readonly step: RolloutStep }) => {
+  const state = useAppState();
+  const { dot } = useTheme().symbols;
+  if (step.state === 'waiting') return <Label tone="faint">{`${dot} ${WAITING[step.role]}`}</Label>;
+  if (step.state === 'skipped') return <Label tone="faint">{dot} not started</Label>;
+  const action = actionOfStep(state, rollout, step);
+  const { expectedMs } = step.plan;
+  return (
+    <>
+      <Glyph verdict={action === undefined ? 'starting' : actionVerdict(action)} />
+      <Label tone={action && actionTone(action)}>
+        {stepSummary(action)}
+        {step.state === 'ended' && step.note !== undefined && (
+          <Label tone="faint">{`  (${step.note})`}</Label>
+        )}
+      </Label>
+      {step.state === 'running' && action !== undefined && (
+        <>
+          <Spacer />
+          <Cell marginRight={1}>
+            {formatElapsed(state.nowMs - action.startedAtMs)}
+            {expectedMs > 0 && ` of about ${formatTook(expectedMs)}`}
+          </Cell>
+        </>
+      )}
+    </>
+  );
+};
+
+const RolloutSteps = ({ rollout }: RolloutProps) => {
+  const columns: Columns<RolloutStep> = [
+    {
+      width: 'fit',
+      maxWidth: LABEL_MAX_COLUMNS,
+      gap: 2,
+      cell: ({ plan }) => stepLabel(rollout.plan, plan.target),
+    },
+    {
+      cell: (step) => (
+        <Row gap={1} width="100%">
+          <StepState rollout={rollout} step={step} />
+        </Row>
+      ),
+    },
+  ];
+  return <StaticTable columns={columns} items={rollout.steps} />;
+};
+
+const RolloutDetails = ({ rollout }: RolloutProps) => (
+  <>
+    <RolloutSteps rollout={rollout} />
     <Field label="order">{rollout.plan.why}</Field>
     <Field label="begun">{timesText(useAppState(), rollout)}</Field>
-  </Section>
+    <Field label="ran">{rollout.steps[0]?.plan.commandLines.join('; ')}</Field>
+  </>
 );
 
-export const EntryDetails = ({ entry }: { readonly entry: Entry }) =>
-  entry.kind === 'action' ? (
-    <ActionDetails action={entry.action} />
-  ) : (
-    <RolloutDetails rollout={entry.rollout} />
+/** The page of the selected action or rollout. */
+export const ActionPage = () => {
+  const state = useAppState();
+  const entry = selectedEntry(state);
+  if (entry === undefined) return <Label tone="faint"> This action is not known at this time.</Label>;
+  const { verdict, name, progress, words, tone, endedAtMs } = summarize(entry, state.nowMs);
+  const title = (
+    <Row gap={1} flexShrink={1}>
+      <Glyph verdict={verdict} />
+      <Label tone="strong">{name}</Label>
+      <Cell marginLeft={1}>{progress}</Cell>
+    </Row>
   );
+  return (
+    <Page title={title}>
+      <Field label={endedAtMs === undefined ? 'now' : 'outcome'} tone={tone}>
+        {words}
+      </Field>
+      {entry.kind === 'action' ? (
+        <ActionDetails action={entry.action} />
+      ) : (
+        <RolloutDetails rollout={entry.rollout} />
+      )}
+    </Page>
+  );
+};

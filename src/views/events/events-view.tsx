@@ -9,13 +9,16 @@ import { useViewport } from '../../hooks/use-viewport.ts';
 import type { ClusterEvent } from '../../model/cluster.ts';
 import { formatAge, formatClock } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
-import { eventRowId, eventRowsOf, eventSubject } from '../../state/rows.ts';
+import { isQueued } from '../../state/actions.ts';
+import { eventRowId, eventRowsOf, eventSubject, selectedEntry, selectedEvent } from '../../state/rows.ts';
 import { type AppState, shown } from '../../state/state.ts';
-import { Row, Stack } from '../parts/boxes.tsx';
+import { ActionPage } from '../actions/action-details.tsx';
+import { Row, Rule, Stack } from '../parts/boxes.tsx';
 import { type Columns, DataTable, StaticTable } from '../parts/data-table.tsx';
 import { EmptyList } from '../parts/list.tsx';
+import { Preview } from '../parts/page.tsx';
 import { Glyph, Status } from '../parts/status.tsx';
-import { Cell, Label } from '../parts/text.tsx';
+import { Cell, Label, Paragraph } from '../parts/text.tsx';
 
 /** From this width on, both verdicts of a change are words. */
 const WIDE_FROM_COLUMNS = 100;
@@ -27,6 +30,7 @@ const ageText = (ageMs: number): string => (ageMs < 0 ? `+${formatAge(-ageMs)}` 
 const Change = ({ event, isWide }: { readonly event: ClusterEvent; readonly isWide: boolean }) => {
   const { into, arrow } = useTheme().symbols;
   if (isAct(event)) return <Label tone="key">{`${into} ${event.act.verb}`}</Label>;
+  if (isQueued(event)) return <Label tone="faint">{`${into} ${event.job.type}`}</Label>;
   if (isChange(event)) return <Label tone="key">{`${into} ${event.change.word}`}</Label>;
   const { to } = event;
   // A journal only knows units, and nobody judged the service then.
@@ -54,7 +58,7 @@ const useEventColumns = ({ hasAge }: { readonly hasAge: boolean }): Columns<Clus
   const { columns, compact } = useViewport();
   const timeZone = useSelector((state) => state.timeZone);
   const nowMs = useSelector((state) => shown(state).nowMs);
-  const time = ({ atMs }: ClusterEvent): string => formatClock(atMs, timeZone);
+  const time = (event: ClusterEvent): string => (isQueued(event) ? 'now' : formatClock(event.atMs, timeZone));
   if (compact) {
     return [
       { width: 8, tone: 'faint', cell: time },
@@ -83,7 +87,7 @@ const useEventColumns = ({ hasAge }: { readonly hasAge: boolean }): Columns<Clus
       gap: 2,
       align: 'right',
       tone: 'faint',
-      cell: ({ atMs }) => ageText(nowMs - atMs),
+      cell: (event) => (isQueued(event) ? '' : ageText(nowMs - event.atMs)),
     },
     // Fits "lightningstor@node03".
     { title: 'WHAT', width: isWide ? 25 : 20, cell: eventSubject },
@@ -93,7 +97,7 @@ const useEventColumns = ({ hasAge }: { readonly hasAge: boolean }): Columns<Clus
       gap: 0,
       cell: (event) => <Change event={event} isWide={isWide} />,
     },
-    { title: 'WHY', cell: ({ reason }) => reason },
+    { title: 'WHY', tone: (event) => (isAct(event) ? event.to : undefined), cell: ({ reason }) => reason },
   ];
 };
 
@@ -109,6 +113,8 @@ const startTime = (state: AppState): string => formatClock(shown(state).facts.st
 export const EventsView = () => {
   const state = useAppState();
   const columns = useEventColumns({ hasAge: true });
+  const event = selectedEvent(state);
+  const isWatched = selectedEntry(state) !== undefined;
   const unread = [...shown(state).facts.changes].flatMap(([node, { hasJournal }]) =>
     hasJournal ? [] : node,
   );
@@ -122,6 +128,17 @@ export const EventsView = () => {
       <DataTable columns={columns} items={eventRowsOf(state)} idOf={eventRowId}>
         <EmptyList>{`No change since the start at ${startTime(state)}.`}</EmptyList>
       </DataTable>
+      {!isWatched && event && isAct(event) && (
+        <Paragraph paddingX={1} flexShrink={0}>{`${event.act.what}: ${event.reason}`}</Paragraph>
+      )}
+      {isWatched && (
+        <Stack height="55%">
+          <Rule />
+          <Preview>
+            <ActionPage />
+          </Preview>
+        </Stack>
+      )}
     </>
   );
 };

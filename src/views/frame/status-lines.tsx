@@ -24,18 +24,18 @@ export const ActionStatus = () => {
   const state = useAppState();
   const { columns, compact } = useViewport();
   const backKey = useKeyLabel('back');
-  const actionsKey = useKeyLabel('view-actions');
+  const actionsKey = useKeyLabel('view-events');
   const [entry, ...others] = openEntries(state);
   if (entry === undefined || !hasActionStatus(state)) return null;
 
   const { verdict, name, progress, tone, endedAtMs, words: all } = summarize(entry, state.nowMs);
-  // The command is not repeated: it was in the confirmation, and is in the actions view.
+  // The command is not repeated: it was in the confirmation, and is on the action's page.
   const words = entry.kind === 'action' && entry.action.phase === 'running' ? 'command running' : all;
   const more = others.length > 0 && `+${others.length} more`;
   const canDismiss = endedAtMs !== undefined && state.ui.stack.length === 1;
   const hints = compact
     ? []
-    : [more, canDismiss && backKey && `${backKey} dismisses`, actionsKey && `${actionsKey} actions`];
+    : [more, canDismiss && backKey && `${backKey} dismisses`, actionsKey && `${actionsKey} details`];
   const oneRow = [name, progress, words, ...hints].filter(Boolean).join('  ');
   const fits = width(oneRow) + MARGINS[compact ? 'compact' : 'full'] <= columns;
 
@@ -53,7 +53,7 @@ export const ActionStatus = () => {
     <Box gap={2}>
       {more && <Label tone="faint">{more}</Label>}
       {canDismiss && <KeyHint command="back">dismisses</KeyHint>}
-      <KeyHint command="view-actions">actions</KeyHint>
+      <KeyHint command="view-events">details</KeyHint>
     </Box>
   );
   return (

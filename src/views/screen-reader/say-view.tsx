@@ -15,7 +15,7 @@ import { replaceTop, withUi } from '../../state/outcome.ts';
 import { selectedRollout } from '../../state/rollouts.ts';
 import { rowText } from '../../state/row-text.ts';
 import { instanceOfSubject, rowIds, selectedAction, selectedRow, selectedSubject } from '../../state/rows.ts';
-import { type AppState, type Dialog, scrolls, shown, topFrame } from '../../state/state.ts';
+import { type AppState, type Dialog, isPage, shown, topFrame } from '../../state/state.ts';
 import { targetOf } from '../../state/subjects.ts';
 import { PromptRows, Title } from '../confirm/confirm.tsx';
 import { dialogEntries, promptFor } from '../confirm/confirmation.ts';
@@ -49,7 +49,7 @@ const selectedText = (state: AppState): string => {
   const { view, column } = topFrame(state.ui);
   const id = selectedRow(state);
   if (refOf(id)?.kind === 'summary') return 'the rest is ok';
-  const own = view === 'actions' ? actionRowText(state) : undefined;
+  const own = view === 'events' ? actionRowText(state) : undefined;
   // In the nodes view, the cursor may be on one of the row's services.
   const cell =
     view === 'nodes' && column !== undefined && refOf(id)?.kind === 'node' ? cellText(state) : undefined;
@@ -91,7 +91,7 @@ export const sayView = (state: AppState): readonly string[] => {
   const { view } = topFrame(state.ui);
   const { name } = VIEWS[view];
   if (view === 'logs') return sayLines(spoken(<CurrentView />, state, { rows: LOG_LINES }));
-  if (scrolls(view))
+  if (isPage(view))
     return sayLines(spoken(<CurrentView />, state, view === 'help' && !state.ui.helpInFull ? NARROW : {}));
   const ids = rowIds(state, topFrame(state.ui));
   if (ids.length === 0) return [`${name}: nothing here.`];

@@ -7,7 +7,7 @@ import { askRestart, selectInstance } from '../../e2e/select.ts';
 import { desk, healthy, holdStart, lab, nodes, onHost, shown, statusSays, untilConnected } from '../hosts.ts';
 
 /** Matches only on the page of actions, because other pages have the same text in a line at the bottom. */
-const onActions = (words: RegExp): RegExp => new RegExp(`ACTION .*SENT +TOOK[\\s\\S]*(?:${words.source})`);
+const onActions = (words: RegExp): RegExp => new RegExp(`TIME .*WHY[\\s\\S]*(?:${words.source})`);
 
 /** Sends a restart that runs on the host until the returned function is called. */
 const restartThatHangs = async (session: ProcessSession): Promise<() => Promise<unknown>> => {
@@ -55,7 +55,7 @@ describe('an action', () => {
     ]);
 
     const session = await at.open();
-    await session.until(/3 nodes/);
+    await session.until(/4 details/);
     await session.press('4');
     await session.until(onActions(/restart novanet@node02/));
     await release();

@@ -17,7 +17,7 @@ describe('a console that comes late', () => {
     const [failedMs, startedMs] = [await loggedMs('Main process exited'), await loggedMs('Started ')];
     const openedMs = Date.now();
     const session = await desk().openHealthy();
-    await session.press('3');
+    await session.press('4');
     const text = await session.until(/fiberlb@node02 .*journal: failed, killed by SIGKILL/);
     const timeOf = (what: string): string =>
       new RegExp(`(\\d\\d:\\d\\d:\\d\\d).*fiberlb@node02 .*journal: ${what}`).exec(text)?.[1] ?? '';

@@ -1,6 +1,8 @@
 /** Walks through docs/incident.md, key by key. */
+
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { palette } from '../../helpers/keys.ts';
 import { openSimulated } from '../harness/simulated.ts';
 import { sayYes } from './helpers.ts';
 
@@ -32,7 +34,8 @@ it('leads from the outage to the report', async () => {
   await press('h', /❯├─▾ chainfire/u);
   await press('L', /node02 [\s\S]*node03 /u);
   await press('l', /info\+/u);
-  await press('6', /New VMs +lost[\s\S]*Running VMs +works/u);
+  await screen.press(...palette('impact'));
+  await screen.until(/New VMs +lost[\s\S]*Running VMs +works/u);
   await press('N', /❯1 /u);
   await press('1', TREE);
   await press('w', /What if chainfire/u);
@@ -45,11 +48,11 @@ it('leads from the outage to the report', async () => {
   await press('y', /Ctrl-Y is yes: this key may be part of a text/u);
   expect(audit()).toEqual([]);
   await sayYes(screen);
-  await screen.until(/\d of 4 .*4 actions/u);
+  await screen.until(/\d of 4 .*4 details/u);
   await press('4', /rerun chainfire@node02 .*recovered in/u);
-  await screen.until(/All 9 services on 3 nodes are healthy[\s\S]*fix the cluster .*4 steps done/u);
+  await screen.until(/All 9 services on 3 nodes are healthy[\s\S]*fix the cluster\s+outcome +4 steps done/u);
 
-  await press('3', /flaredb@node02 +● starting → ok/u);
+  expect(await screen.press('g')).toMatch(/flaredb@node02 +● starting → ok/u);
   await press('b', /PAST/u);
   await press('0', / live$/mu);
   expect((await run('report', '--since', '3h')).stdout).toMatch(/lost its quorum[\s\S]*rerun/u);

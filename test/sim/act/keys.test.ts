@@ -84,7 +84,7 @@ it('reruns a failed first-boot step after a yes, and not after a no', async () =
   await screen.press('R');
   await sayYes(screen);
   await screen.until(/● rerun flaredb-cluster-join@node03 [\s\S]*done in <?\d+ s, exit 0/u);
-  expect(await screen.press('4')).toMatch(/outcome +done in[\s\S]*ran +ssh [\s\S]*then +ssh /u);
+  expect(await screen.press('4', 'enter')).toMatch(/outcome +done in[\s\S]*ran +ssh [\s\S]*then +ssh /u);
   expect(cluster.audit()).toMatchObject([{ verb: 'rerun' }, { outcome: 'succeeded', exitCode: 0 }]);
 });
 

@@ -56,9 +56,9 @@ const WAY: Readonly<
   tree: [],
   nodes: ['view-nodes'],
   events: ['view-events'],
-  actions: ['view-actions'],
+  action: ['view-events', 'open'],
   'first-boot': ['view-first-boot'],
-  impact: ['view-impact'],
+  impact: ['impact'],
   units: ['view-units'],
   detail: ['open'],
   'what-if': ['what-if'],
@@ -122,6 +122,13 @@ const goTo = (app: App, scope: Scope, row: number, verb: Verb): void => {
     for (let step = 0; step < row; step += 1) store.dispatch({ kind: 'command', command: 'move-down' });
   };
   const way = WAY[scope];
+  const [action] = store.getState().actions;
+  // The events open at an action whose end is unread.
+  if (scope === 'action' && action)
+    store.dispatch({
+      kind: 'action',
+      action: { ...action, id: `${action.id}+`, startedAtMs: action.startedAtMs + 1 },
+    });
   // A page is about the selected row, so the row is selected first. In a list, the row is selected there.
   const isList = way.every((command) => command.startsWith('view-'));
   if (!isList) down();
@@ -205,7 +212,7 @@ describe.each([
     expect(screen.text()).toMatch(/^.*READ-ONLY/u);
     await selectOnNode02(screen, 'fiberlb');
     expect(await screen.press('r')).toMatch(/^ read-only: nothing can be changed/mu);
-    expect(await screen.press('ctrl-y', '4')).toContain('No actions yet.');
+    expect(await screen.press('ctrl-y', '4')).not.toContain('› restart');
     expectUntouched(cluster);
   });
 

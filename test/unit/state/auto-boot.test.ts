@@ -1,13 +1,11 @@
-/** When the first-boot view opens by itself, and which views have a tab. */
+/** When the first-boot view opens by itself. */
 import { describe, expect, it } from 'vitest';
 import { press, resolve } from '../../../src/state/keys/resolve.ts';
-import { visibleViews } from '../../../src/state/stack.ts';
 import { topFrame } from '../../../src/state/state.ts';
 import { type WatchedBoot, watchBoot } from '../../helpers/boot-cluster.ts';
 import { run } from '../demo/shells.ts';
 
 const viewOf = ({ store }: WatchedBoot) => topFrame(store.getState().ui).view;
-const tabsOf = ({ store }: WatchedBoot) => visibleViews(store.getState());
 
 const watched = (toMs: number, options?: Parameters<typeof watchBoot>[0]): WatchedBoot => {
   const boot = watchBoot(options);
@@ -16,13 +14,12 @@ const watched = (toMs: number, options?: Parameters<typeof watchBoot>[0]): Watch
 };
 
 describe('the first-boot view', () => {
-  it('opens once while the cluster boots, and keeps its tab after the boot', () => {
+  it('opens once while the cluster boots', () => {
     const boot = watched(6000);
     expect(viewOf(boot)).toBe('first-boot');
     press(boot.store, ['1']);
     boot.watch(64_000);
     expect(viewOf(boot)).toBe('tree');
-    expect(tabsOf(boot)).toContain('first-boot');
   });
 
   it('opens in a console that starts in the middle of the boot', () => {
@@ -42,13 +39,11 @@ describe('the first-boot view', () => {
     expect(viewOf(boot)).not.toBe('first-boot');
   });
 
-  it('does not open for the reboot of one node, and has a tab only meanwhile', () => {
+  it('does not open for the reboot of one node', () => {
     const boot = watched(2000, { scenario: 'steady' });
-    expect(tabsOf(boot)).not.toContain('first-boot');
     boot.world.reboot('node02');
     boot.watch(12_000);
     expect(viewOf(boot)).toBe('tree');
-    expect(tabsOf(boot)).toContain('first-boot');
   });
 
   it('does not open for the restart of a service on all nodes', () => {
@@ -85,16 +80,4 @@ describe('the first-boot view', () => {
     expect(viewOf(boot)).toBe(view);
     expect(resolve(boot.store.getState(), 'q').kind).toBe(view === 'tree' ? 'none' : 'command');
   });
-});
-
-it('the impact view has no tab without capabilities and a request, unless it is open', () => {
-  const { store } = watchBoot();
-  const bare = () => {
-    const state = store.getState();
-    return visibleViews({ ...state, topology: { ...state.topology, capabilities: [], flow: [] } });
-  };
-  expect(visibleViews(store.getState())).toContain('impact');
-  expect(bare()).toEqual(['tree', 'nodes', 'events', 'actions', 'units']);
-  press(store, ['6']);
-  expect(bare()).toContain('impact');
 });

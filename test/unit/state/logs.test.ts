@@ -87,7 +87,7 @@ describe('the log of the selected row', () => {
   });
 
   it('is closed when its view is left, whichever way', () => {
-    for (const leave of ['back', 'view-tree', 'view-actions'] as const) {
+    for (const leave of ['back', 'view-tree', 'view-events'] as const) {
       const { store, effects } = withLines();
       send(store, 'help', 'back');
       expect(store.getState().logs).toBeDefined();

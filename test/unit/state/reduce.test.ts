@@ -108,7 +108,6 @@ describe('the cursor', () => {
     'view-tree',
     'view-nodes',
     'view-events',
-    'view-actions',
     'help',
     'only-broken',
     'next-problem',
@@ -299,7 +298,7 @@ describe('actions', () => {
     const told = (): readonly string[] =>
       openEntries(store.getState()).flatMap((entry) => (entry.kind === 'action' ? entry.action.words : []));
     store.dispatch({ kind: 'action', action: jobOf(store, {}) });
-    commands(store, 'back', 'view-actions', 'view-tree');
+    commands(store, 'back', 'view-events', 'view-tree');
     expect(told()).toEqual(['running']);
     const ended = jobOf(store, { phase: 'done', outcome: 'succeeded', words: 'recovered in 6 s' });
     store.dispatch({ kind: 'action', action: ended });
@@ -311,14 +310,14 @@ describe('actions', () => {
     expect(store.getState().ui.onlyBroken).toBe(true);
     store.dispatch({ kind: 'action', action: { ...ended, id: '8' } });
     expect(told()).toEqual(['recovered in 6 s']);
-    commands(store, 'view-actions');
+    commands(store, 'view-events', 'back');
     expect(told()).toEqual([]);
   });
 
   it('can be cancelled while they run', () => {
     const store = sampleStore('healthy');
     const effects: Effect[] = [];
-    store.onEffect((effect) => effects.push(effect));
+    store.onEffect((effect) => effect.kind !== 'read-journals' && effects.push(effect));
     store.dispatch({ kind: 'action', action: jobOf(store, {}) });
     press(store, ['4', 'c']);
     expect(effects).toEqual([]);

@@ -29,7 +29,7 @@ const storeWith = (change: Partial<Action>) => {
 it('has the words in the rule if they fit whole, and below it otherwise', () => {
   const state = storeWith({}).getState();
   expect(textOf(<ActionStatus />, state)).toBe(
-    '─ ◌ restart chainfire@node01  0:24 of about 0:30  command running ── 4 actions ─',
+    '─ ◌ restart chainfire@node01  0:24 of about 0:30  command running ── 4 details ─',
   );
   for (let columns = 73; columns < 80; columns += 1)
     expect(textOf(<ActionStatus />, state, { columns })).toMatch(/0:30\s[^…]*command running/u);
@@ -40,7 +40,7 @@ it('gives a long outcome three rows, and two on a small terminal', () => {
   const state = storeWith({ phase: 'done', outcome: 'failed', endedAtMs: NOW_MS, words }).getState();
   const row = expect.stringMatching(/^ {3}(?:no|leader) /u);
   expect(textOf(<ActionStatus />, state).split('\n')).toEqual([
-    expect.stringMatching(/^─ ✖ restart chainfire@node01 ─+ esc dismisses {2}4 actions ─$/u),
+    expect.stringMatching(/^─ ✖ restart chainfire@node01 ─+ esc dismisses {2}4 details ─$/u),
     row,
     row,
     row,
@@ -49,10 +49,10 @@ it('gives a long outcome three rows, and two on a small terminal', () => {
   expect(small.split('\n')).toEqual([' ✖ restart chainfire@node01', row, row]);
 });
 
-it('is left to the actions view while that is open', () => {
+it('is left to the events while they show its details', () => {
   const store = storeWith({});
   expect(hasActionStatus(store.getState())).toBe(true);
-  store.dispatch({ kind: 'command', command: 'view-actions' });
+  store.dispatch({ kind: 'command', command: 'view-events' });
   expect(hasActionStatus(store.getState())).toBe(false);
   expect(textOf(<ActionStatus />, store.getState())).toBe('');
 });

@@ -24,15 +24,7 @@ const COMMANDS: readonly Command[] = [
     'column-right',
     'next-problem',
   ] as const),
-  ...([
-    'view-tree',
-    'view-nodes',
-    'view-events',
-    'view-actions',
-    'view-first-boot',
-    'view-impact',
-    'next-steps',
-  ] as const),
+  ...(['view-tree', 'view-nodes', 'view-events', 'view-first-boot', 'impact', 'next-steps'] as const),
   ...(['open', 'back', 'what-if', 'help', 'only-broken', 'tree-mode', 'pause'] as const),
 ];
 

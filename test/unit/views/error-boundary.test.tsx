@@ -23,10 +23,10 @@ it('shows the error of a view in its place, and the keys lead out of it', () => 
   const state = healthy();
   const store = createStoreFrom({ ...state, facts: breaking(state.facts, 'changes') });
   const { press } = mount(store, 100);
-  const text = press('3');
+  const text = press('4');
   expect(text).toContain('The view "Events, newest first" could not be drawn: Error: boom');
   expect(text).not.toContain('\u001b[2J');
-  expect(text).toMatch(/goes on watching.*bug.*\n.*tab opens another view/u);
+  expect(text).toMatch(/goes on watching.*bug.*\n.*: finds another view/u);
   expect(text).toContain(state.cluster.headline.sentence);
   expect(text).toContain('2 nodes');
   const stack = expect.stringContaining('boom');
@@ -34,7 +34,7 @@ it('shows the error of a view in its place, and the keys lead out of it', () => 
   press('j');
   expect(store.getState().ui.notice?.text).toContain('this key failed');
   expect(press('2')).toMatch(/NODE +STATE/u);
-  expect(press('3', '\t')).not.toContain('could not be drawn');
+  expect(press('4', '2')).not.toContain('could not be drawn');
   takeDrawErrors();
 });
 
@@ -77,7 +77,7 @@ it('never accepts a yes for a confirmation that could not be drawn', () => {
 
 it('reads the error of a page out, for a screen reader', () => {
   const store = sampleStore('healthy');
-  store.dispatch({ kind: 'command', command: 'view-impact' });
+  store.dispatch({ kind: 'command', command: 'impact' });
   const state = store.getState();
   const lines = sayView({ ...state, cluster: breaking(state.cluster, 'capabilities') });
   expect(lines[0]).toContain('The view "Impact" could not be drawn');

@@ -7,23 +7,18 @@ import { sampleStore } from '../../helpers/sample-cluster.ts';
 describe('the tabs', () => {
   const tabsIn = (frame: string): string => frame.split('\n').find((line) => line.startsWith('─')) ?? '';
 
-  it('name the next steps only while there are any', () => {
-    expect(tabsIn(mount(sampleStore('quorum-lost')).text())).toMatch(
-      /^─ 1 tree {2}2 nodes .* N next steps ─+$/u,
-    );
-    expect(tabsIn(mount(sampleStore('healthy')).text())).not.toContain('next steps');
-  });
-
-  it('make way for the filter, first the next steps, then all', () => {
-    const screen = mount(sampleStore('quorum-lost'), 74);
-    expect(tabsIn(screen.press('!'))).toMatch(/6 impact ─+ only broken ─$/u);
-    expect(tabsIn(screen.press('/', ...'chainfire on node02'))).toMatch(
-      /^─+ filter chainfire on node02 · only broken ─$/u,
-    );
-  });
+  it.each(['healthy', 'quorum-lost', 'unseen'] as const)(
+    'are the same five when %s, and beside a long filter',
+    (name) => {
+      const screen = mount(sampleStore(name), 74);
+      const tabs = '─ 1 tree  2 nodes  3 units  4 events  5 boot ─';
+      expect(tabsIn(screen.text()).replace(/─+$/u, '─')).toBe(tabs);
+      expect(tabsIn(screen.press('/', 'chainfire on node02 and more'))).toContain(`${tabs} filter chainfire`);
+    },
+  );
 
   it('are the path to the view in a narrow terminal', () => {
-    expect(tabsIn(mount(sampleStore('quorum-lost'), 40, 15).press('N'))).toMatch(/^─ steps ─+$/u);
+    expect(tabsIn(mount(sampleStore('quorum-lost'), 40, 15).press('2'))).toMatch(/^─ nodes ─+$/u);
   });
 });
 

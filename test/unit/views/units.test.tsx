@@ -36,7 +36,7 @@ const open = (lists: Readonly<Record<string, UnitList>>, { topology, inventory, 
   store.onEffect((effect) => effects.push(effect));
   store.dispatch({ kind: 'unit-lists', lists: new Map(Object.entries(lists)) });
   const { press } = mount(store);
-  return { store, effects, press, first: press('7') };
+  return { store, effects, press, first: press('3') };
 };
 
 it('shows the failed first, folds equal units, sorts, and names the nodes that it lacks', async () => {

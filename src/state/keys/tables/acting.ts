@@ -19,7 +19,7 @@ export const ACTING_KEYS: readonly Binding[] = [
   {
     chords: ['F'],
     command: 'fix',
-    scopes: [...MAIN_VIEWS, 'steps', 'detail'],
+    scopes: [...MAIN_VIEWS, 'steps', 'impact', 'detail'],
     title: 'fix',
     help: 'Do all next steps that are proved safe, until nothing is down. Asks once, for all of them.',
     risk: true,
@@ -100,7 +100,7 @@ export const SELDOM_KEYS: readonly Binding[] = [
   verbKey({
     chords: ['c'],
     command: 'reset-failed',
-    scopes: ['tree', 'nodes', 'events', 'units', 'first-boot', 'detail'],
+    scopes: ['tree', 'nodes', 'units', 'first-boot', 'detail'],
     title: 'reset failed',
     short: 'reset',
     help: 'Clear the failed state of the selected service or step, or of the whole node (systemctl reset-failed). Asks first.',

@@ -20,7 +20,7 @@ const EVERY_SCOPE = [
 ] as const;
 
 /** The views that show the cluster, now or in the past. */
-const CLUSTER_VIEWS = [...MAIN_VIEWS, 'steps', 'detail', 'what-if'] as const;
+const CLUSTER_VIEWS = [...MAIN_VIEWS, 'steps', 'detail', 'action', 'impact', 'what-if'] as const;
 
 /** While it exists, it comes first in the footer: nothing can be done on a node without a login. */
 export const LOG_IN_KEY: Binding = {
@@ -114,6 +114,13 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
     title: 'next steps',
     help: 'Open the next steps: the actions that would fix the cluster, in the best order.',
   },
+  {
+    chords: [],
+    command: 'impact',
+    scopes: ['view'],
+    title: 'impact',
+    help: 'Open the impact: which functions users have, why others fail, and where a request stops.',
+  },
   ...MAIN_VIEWS.map((view, index): Binding => {
     const { title, help } = MAIN_VIEW_SPECS[view];
     return {
@@ -125,23 +132,14 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
       help,
     };
   }),
-  moveKey(
-    ['tab'],
-    'next-view',
-    'switch view',
-    'Open the next view that has a tab; after the last, the first.',
-  ),
-  moveKey(['shift-tab'], 'previous-view', 'switch view', 'Open the previous view that has a tab.'),
   moveKey(['j', 'down'], 'move-down', 'down', 'Move down one row.'),
   moveKey(['k', 'up'], 'move-up', 'up', 'Move up one row.'),
   moveKey(['g', 'home'], 'move-first', 'first', 'Go to the first row. In the events: follow new ones.'),
   moveKey(['G', 'end'], 'move-last', 'last', 'Go to the last row.'),
   moveKey(['pagedown'], 'page-down', 'turn page', 'Move down one page.'),
   moveKey(['pageup'], 'page-up', 'turn page', 'Move up one page.'),
-  moveKey(['ctrl-d'], 'half-page-down', 'turn page', 'Move down half a page.'),
-  moveKey(['ctrl-u'], 'half-page-up', 'turn page', 'Move up half a page.'),
   {
-    chords: ['?', 'f1'],
+    chords: ['?'],
     command: 'help',
     scopes: ['view'],
     title: 'help',

@@ -23,7 +23,7 @@ export const LOGS_KEYS: readonly Binding[] = [
   {
     chords: ['L'],
     command: 'logs',
-    scopes: [...LISTS, 'first-boot', 'steps', 'detail', 'what-if'],
+    scopes: [...LISTS, 'first-boot', 'steps', 'detail', 'action', 'what-if'],
     title: 'logs',
     help: 'Follow the journal of the selected service, step or node. On the row of a service: of all its nodes together.',
     footer: 'live',

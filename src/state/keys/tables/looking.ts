@@ -36,7 +36,7 @@ export const LOOKING_KEYS: readonly Binding[] = [
   {
     chords: ['esc', 'q'],
     command: 'back',
-    scopes: ['detail', 'what-if', 'remote-page', 'logs', 'help'],
+    scopes: ['detail', 'action', 'impact', 'what-if', 'remote-page', 'logs', 'help'],
     title: 'back',
     help: 'Return to the previous view.',
     footer: true,
@@ -88,16 +88,16 @@ export const LOOKING_KEYS: readonly Binding[] = [
   {
     chords: ['c'],
     command: 'cancel-action',
-    scopes: ['actions'],
+    scopes: ['events', 'action'],
     title: 'stop watching',
     help: 'Stop watching the selected action; it continues on the node. An action that is still waiting is cancelled. A rolling action ends after the present step. Asks first.',
-    footer: true,
+    footer: 'live',
     enabled: needsRunningAction,
   },
   {
     chords: ['X'],
     command: 'cancel-queued',
-    scopes: ['actions'],
+    scopes: ['events', 'action'],
     title: 'cancel',
     help: 'Cancel the selected job of systemd, such as a start that waits for ever. Asks first.',
     risk: true,
@@ -107,7 +107,7 @@ export const LOOKING_KEYS: readonly Binding[] = [
   {
     chords: ['P'],
     command: 'hold-rollout',
-    scopes: ['actions'],
+    scopes: ['events', 'action'],
     title: 'pause',
     help: 'Pause a rolling action after the present step, or continue it. Asks before it continues.',
     footer: 'live',

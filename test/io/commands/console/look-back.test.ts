@@ -216,7 +216,7 @@ describe('a live console', () => {
     const one = await incident();
     one.press('<');
     await expect.poll(() => shownAt(one)).not.toBe('now');
-    one.press('3');
+    one.press('4');
     one.press('esc');
     expect(shownAt(one)).not.toBe('now');
     one.press('esc');

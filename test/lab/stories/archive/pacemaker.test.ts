@@ -40,7 +40,7 @@ describe('a unit that Pacemaker places', () => {
 
     await stage('B1');
     await screen.until((text) => healthy.test(text) && text.includes(`on ${other}, by Pacemaker`));
-    await screen.press('3');
+    await screen.press('4');
     await screen.until(new RegExp(`moved from ${holder} to ${other}`));
 
     const hazards = [expect.stringContaining('Pacemaker')];

@@ -35,10 +35,10 @@ it('answers the questions of a quiet day in one console', async () => {
   };
 
   await onHost('node03', 'systemd-run', '--unit=nightly', '--service-type=oneshot', 'false');
-  await fromTree('7');
+  await fromTree('3');
   await screen.until(/SINCE *\n.*nightly\.service +\S failed +node03 +\d\d-\d\d \d\d:\d\d/);
   await onHost('node03', 'systemctl', 'reset-failed');
-  await fromTree('7', 'O');
+  await fromTree('3', 'O');
   await screen.until(/SINCE *\n.*hog\.service +\S running +node02 +4\d\d MiB/);
 
   await compare(/It is the same on both nodes/);

@@ -1,11 +1,10 @@
-/** An operator who comes late: what the audit tells, and how the actions view shows it. */
+/** An operator who comes late: what the audit tells, and how the events view shows it. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { earlierActs, earlierTrouble } from '../../../../src/commands/console/earlier.ts';
-import { ActionsView } from '../../../../src/views/actions/actions-view.tsx';
-import { textOf } from '../../../helpers/mount.tsx';
+import { mount } from '../../../helpers/mount.tsx';
 import { sampleStore } from '../../../helpers/sample-cluster.ts';
 
 let directory: string;
@@ -36,7 +35,7 @@ const written = (id: string, time: string, outcome: string, more: object = {}): 
   return [intent, end].map((record) => `${JSON.stringify({ ...record, ...more })}\n`).join('');
 };
 
-test('sees in the actions view what was done in the last hours, by whom, and whether it worked', async () => {
+test('sees in the events view what was done in the last hours, by whom, and whether it worked', async () => {
   const file = join(directory, 'audit.jsonl');
   const old = new Date(NOON - 13 * 3_600_000).toISOString();
   const records = [
@@ -53,22 +52,10 @@ test('sees in the actions view what was done in the last hours, by whom, and whe
 
   const store = sampleStore('healthy');
   store.dispatch({ kind: 'earlier-acts', acts });
-  const shown = (columns: number, rows = 10): readonly string[] => {
-    const text = textOf(<ActionsView />, store.getState(), { columns, rows });
-    return text
-      .trimEnd()
-      .split('\n')
-      .map((line) => line.trim().replace(/\s{2,}/gu, '  '));
-  };
-  expect(shown(80).slice(2)).toEqual([
-    'BEFORE THIS CONSOLE',
-    '● restart chainfire@node02, by mara  09:30:00  0:14',
-    'it succeeded',
-    '◐ restart chainfire@node02, by mara  09:10:00  0:14',
-    'it failed',
-  ]);
-  expect(shown(120)[3]).toBe('● restart chainfire@node02, by mara  it succeeded  09:30:00  0:14');
-  expect(shown(80, 6)).toHaveLength(5);
+  store.dispatch({ kind: 'tick', nowMs: NOON });
+  const text = mount(store).press('4', '/', 'mara', '\r', 'j');
+  expect(text).toMatch(/09:30:00 .* restart +done, by mara.*\n❯09:10:00 .* restart +failed, by mara/u);
+  expect(text).toContain('restart chainfire@node02: failed, by mara: it failed');
 });
 
 test('is told nothing where nothing was written', async () => {

@@ -93,7 +93,7 @@ describe('the check of configured keys', () => {
   });
 
   it('refuses a key that replaces another command, or is replaced, in a single view', () => {
-    expect(faults({ pause: ['P'] })).toEqual(['pause: P is the key of hold-rollout, too, in actions']);
+    expect(faults({ pause: ['P'] })).toEqual(['pause: P is the key of hold-rollout, too, in events, action']);
     expect(faults({ 'tree-mode': ['p'] })).toEqual(['tree-mode: p is the key of pause, too, in tree']);
   });
 

@@ -14,7 +14,7 @@ describe('resolve', () => {
     expect(resolve(store.getState(), 'l')).toEqual({ kind: 'command', command: 'unfold' });
     press(store, ['2']);
     expect(resolve(store.getState(), 'l')).toEqual({ kind: 'command', command: 'column-right' });
-    press(store, ['3']);
+    press(store, ['4']);
     expect(resolve(store.getState(), 'l')).toEqual({ kind: 'none' });
   });
 
