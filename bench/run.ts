@@ -4,7 +4,7 @@ import { parseArgs } from 'node:util';
 import { repository } from '../test/e2e/driver.ts';
 import { checkoutOf, commandOf, type Setting } from './builds.ts';
 import { growth, measureMemory } from './many.ts';
-import { measureScreen } from './screen.ts';
+import { measureRest, measureScreen } from './screen.ts';
 import { measureCost, measureQuorum, measureStatus } from './shop.ts';
 import { type Figure, tableLine } from './statistics.ts';
 
@@ -29,6 +29,7 @@ const PARTS: Record<string, readonly [(setting: Setting) => Promise<readonly Fig
     ['CPU a minute of the console and its ssh processes, 3 real nodes', ' s', { ratio: 0.5 }],
   ],
   memory: [measureMemory, ['memory, 50 nodes', ' MB', { ratio: 0.8 }]],
+  rest: [measureRest, ['bytes a minute to a terminal of 120×40, at rest', ' B']],
   screen: [
     measureScreen,
     ['a change on a node until it is drawn, p50', ' ms', { value: 150 }],

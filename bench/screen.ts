@@ -1,4 +1,4 @@
-/** Measures how soon the console draws a change on a node, and a key. It watches the demo over ssh. */
+/** Measures how soon the console draws a change on a node, and a key, and what it sends at rest. It watches the demo over ssh. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { builtinTopology } from '../src/config/topology/builtin.ts';
@@ -60,4 +60,30 @@ export const measureScreen = async ({ builds, rounds }: Setting): Promise<readon
       [0.5, 0.95].map((share) => ({ values: both(samples, (one) => percentile(one, share)) })),
     );
   });
+};
+
+/** Bytes a minute that each build sends to its terminal, while both watch the same healthy demo. */
+export const measureRest = async ({ builds, windowMs }: Setting): Promise<readonly Figure[]> => {
+  const world = {
+    nodes: 3,
+    scenario: 'steady',
+    speed: 1,
+    hasRoutine: true,
+    topology: builtinTopology(),
+  } as const;
+  const demo = await startDemo({ ...world, clock: systemClock, random: Math.random });
+  const count = async (session: Session): Promise<number> => {
+    await session.until(healthyOn(3));
+    await sleep(windowMs(45));
+    const from = session.output().length;
+    await sleep(windowMs(240));
+    return (Buffer.byteLength(session.output().slice(from)) * 60_000) / windowMs(240);
+  };
+  return ending(demo.stop, async () => [
+    {
+      values: await Promise.all(
+        both(builds, (build) => withConsole([...build, '--config', demo.configFile], SIZE, count)),
+      ),
+    },
+  ]);
 };

@@ -6,16 +6,19 @@ import type { JournalEvent } from '../diagnose/logs/model.ts';
 import type { SudoAct } from '../diagnose/logs/sudo-acts.ts';
 import { asActs } from '../history/incident/acts.ts';
 import { unitEvents } from '../history/journals/unit-events.ts';
+import { PANES_FROM_ROWS } from '../hooks/screen/layout.ts';
 import type { ClusterEvent, ClusterFacts } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { nodeByName } from '../model/lookup.ts';
 import { sentenceList } from '../model/text/durations.ts';
 import { topologyAt } from '../model/topology/same-unit.ts';
-import { topFrame } from '../state/state.ts';
+import { type AppState, topFrame } from '../state/state.ts';
 import type { App } from './app.ts';
 import { sentCommands } from './recent.ts';
 
 const WITHIN_MS = 24 * 3_600_000;
+/** The question searches /etc, so it is seldom asked. */
+const CHANGES_EVERY_MS = 900_000;
 
 /** It is connected, and its clock is known: only then do the times of several nodes fit together. */
 const isReady = ({ links, units }: ClusterFacts, node: NodeName): boolean =>
@@ -31,7 +34,7 @@ export type Journals = {
 };
 
 /**
- * Asks nobody until the operator wants to know. From then on the past of each node is read once, when it is connected. Its
+ * Reads no journal until the operator wants to know. From then on the past of each node is read once, when it is connected. Its
  * sudo log is read at each `read`, and again whenever the node has a new event while the events view is open.
  */
 export const createJournals = ({
@@ -95,7 +98,20 @@ export const createJournals = ({
     readReady(() => true);
     await Promise.all(pastReads.values());
   };
+  const changesAskedMs = new Map<NodeName, number>();
+  /** For the home view, if it has room for them. One node at a time, and only at rest: a fault asks for itself. */
+  const askChanges = ({ ui, cluster, facts, inventory, nowMs }: AppState): void => {
+    if (topFrame(ui).view !== 'tree' || ui.bodyRows < PANES_FROM_ROWS || cluster.verdict !== 'ok') return;
+    const due = inventory.nodes.find(
+      ({ name }) =>
+        isReady(facts, name) && Math.abs(nowMs - (changesAskedMs.get(name) ?? 0)) >= CHANGES_EVERY_MS,
+    );
+    if (due === undefined) return;
+    changesAskedMs.set(due.name, nowMs);
+    void collect(due.name, 'events');
+  };
   const unsubscribe = store.subscribe((state, before) => {
+    if (state.nowMs !== before.nowMs) askChanges(state);
     if (!isWanted) return;
     const lastSeq = before.events[0]?.seq ?? 0;
     const isShown = topFrame(state.ui).view === 'events' && state.events !== before.events;

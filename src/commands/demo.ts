@@ -53,7 +53,8 @@ export const command = defineCommand({
     const least = scenarioNamed(scenario)?.minNodes ?? 1;
     if (nodes < least) throw refusal(`${scenario} needs ${least} nodes`, `Add --nodes ${least}`);
     const { startDemo } = await import('../demo/start.ts');
-    const cluster = await startDemo({ nodes, scenario, speed, clock, random, topology: builtinTopology() });
+    const topology = builtinTopology();
+    const cluster = await startDemo({ nodes, scenario, speed, clock, random, topology, hasRoutine: true });
     try {
       if (flags['config-out'] !== undefined) {
         const out = resolve(cwd, flags['config-out']);

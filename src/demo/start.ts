@@ -1,4 +1,5 @@
 /** Starts the demo: a simulated cluster behind real HTTPS, DNS and SSH servers on loopback, and its client files. */
+
 import { rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,6 +16,7 @@ import { createPki, type Pki } from './servers/pki.ts';
 import { PortPool } from './servers/ports.ts';
 import { Runner } from './servers/runner.ts';
 import { newSshKey, parsedKey, type Ssh2, SshNode } from './servers/ssh.ts';
+import { withRoutine } from './sim/routine.ts';
 import { buildScenario, type ScenarioName } from './sim/scenarios.ts';
 import { World } from './sim/world.ts';
 
@@ -24,6 +26,8 @@ export type DemoOptions = {
   readonly scenario: ScenarioName;
   /** World seconds per real second. */
   readonly speed: number;
+  /** Healthy services log, and files were edited earlier in the day. */
+  readonly hasRoutine?: boolean;
   readonly clock: Clock;
   readonly random: () => number;
   readonly topology: Topology;
@@ -155,7 +159,7 @@ export const startDemo = async (options: DemoOptions): Promise<Demo> => {
       topology,
       nodes: names,
       random,
-      scenario,
+      scenario: options.hasRoutine ? withRoutine(scenario, topology, names) : scenario,
     });
     runner = new Runner({ world, clock, speed: options.speed });
     const client = newSshKey(ssh2.utils);

@@ -56,18 +56,6 @@ export const hostSchema = z.object({
 /** Absent fields are not known: old kernels, containers and small systems report less. */
 export type HostFacts = Shape<typeof hostSchema>;
 
-const hostSampleSchema = z.object({
-  /** Minutes since the epoch. */
-  minute: number,
-  load: maybe,
-  /** The used share of the memory, in percent. */
-  memory: maybe,
-  /** The used share of the fullest disk, in percent. */
-  disk: maybe,
-});
-/** The highest values of one minute. Absent fields were not known. */
-export type HostSample = Shape<typeof hostSampleSchema>;
-
 const lackSchema = z.enum(['memory', 'cpu']);
 /** What everything on a host waits for. */
 export type ScarceResource = Shape<typeof lackSchema>;
@@ -82,8 +70,6 @@ export const hostHistorySchema = z.object({
   before: hostSchema.optional(),
   /** From some time after `before`, to take its place later. */
   between: hostSchema.optional(),
-  /** The samples of the last hour, oldest first. A minute without an answer has none. */
-  hour: z.array(hostSampleSchema),
 });
 export type HostHistory = Shape<typeof hostHistorySchema>;
 

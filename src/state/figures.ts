@@ -1,23 +1,24 @@
 /** Computes what instances and nodes use, and sorts by it. What is not counted is undefined, never 0. Pure. */
 import { sampleOf } from '../diagnose/facts/host-samples.ts';
 import type { InstanceState } from '../model/cluster.ts';
-import type { HostHistory } from '../model/host.ts';
 import type { InstanceId, NodeName } from '../model/inventory.ts';
 import { unitsOf } from '../model/topology/service-units.ts';
 import { elapsedOnNode, freshPoll, isRunning, isUp } from '../model/unit.ts';
 import { oncePer, shownCluster } from './derived.ts';
-import { type AppState, type Figure, shown } from './state.ts';
+import { type AppState, type Figure, type Figures, shown } from './state.ts';
 
-/** Of instances: bytes, percent of one core, ms, a count. Of nodes: percent of all that they have. */
-export type Figures = { readonly [Name in Figure]?: number | undefined };
+export type { Figures };
 
 /** In the order in which the key sorts by them. */
 export const UNIT_FIGURES = ['memory', 'cpu', 'uptime', 'restarts'] as const;
 export const HOST_FIGURES = ['memory', 'cpu', 'disk'] as const;
 
-/** Sums, and the shortest uptime. */
+/** Sums, the shortest uptime, and the longest latency. */
 export const together = (all: readonly Figures[]): Figures => {
-  const fold = (name: Figure, join = (one: number, other: number) => one + other): number | undefined => {
+  const fold = (
+    name: keyof Figures,
+    join = (one: number, other: number) => one + other,
+  ): number | undefined => {
     const values = all.map((figures) => figures[name]).filter((value) => value !== undefined);
     return values.length === 0 ? undefined : values.reduce((one, other) => join(one, other));
   };
@@ -25,6 +26,8 @@ export const together = (all: readonly Figures[]): Figures => {
     memory: fold('memory'),
     cpu: fold('cpu'),
     uptime: fold('uptime', Math.min),
+    disk: fold('disk'),
+    latency: fold('latency', Math.max),
     restarts: fold('restarts'),
   };
 };
@@ -44,21 +47,20 @@ export const instanceFiguresOf = oncePer(shownCluster, (state): ReadonlyMap<Inst
       })),
     );
   };
-  return new Map([...cluster.instances].map(([id, instance]) => [id, figuresOf(instance)]));
+  const withLatency = (one: InstanceState) => ({
+    ...figuresOf(one),
+    latency: one.stale ? undefined : one.latencyMs,
+  });
+  return new Map([...cluster.instances].map(([id, instance]) => [id, withLatency(instance)]));
 });
 
 /** An older answer says nothing about the present. */
 export const HOST_FRESH_MS = 60_000;
 
-export const freshHost = (state: AppState, node: NodeName): HostHistory | undefined => {
-  const { facts, nowMs } = shown(state);
-  const readings = facts.hosts.get(node);
-  return readings !== undefined && nowMs - readings.now.atMs <= HOST_FRESH_MS ? readings : undefined;
-};
-
 export const hostFigures = (state: AppState, node: NodeName): Figures => {
-  const readings = freshHost(state, node);
-  return readings === undefined ? {} : { ...sampleOf(readings.now), cpu: readings.cpu };
+  const { facts, nowMs } = shown(state);
+  const host = facts.hosts.get(node);
+  return host && nowMs - host.now.atMs <= HOST_FRESH_MS ? { ...sampleOf(host.now), cpu: host.cpu } : {};
 };
 
 /** The most first, but the shortest uptime. Items without the figure come last. */

@@ -25,6 +25,7 @@ import { rowIds } from './rows.ts';
 import { follow, locate } from './selection.ts';
 import { type AppState, type Dialog, type Notice, type NoticeTone, topFrame } from './state.ts';
 import { withStory } from './story.ts';
+import { withTrends } from './trends.ts';
 import { runCommand, typeText } from './ui-reduce.ts';
 
 export const EVENTS_KEPT = 1000;
@@ -109,7 +110,7 @@ const apply = (state: AppState, event: PlainEvent): AppState => {
   switch (event.kind) {
     case 'observed': {
       const judged = evaluate({ ...asOf(state, event), facts: observe(state.facts, event.observations) });
-      return followBoot(steady(state, expireNotice(judged)));
+      return followBoot(steady(state, expireNotice(withTrends(judged))));
     }
     case 'tick':
       return steady(state, expireNotice(evaluate(asOf(state, event))));

@@ -180,10 +180,15 @@ const changeEventsOf = oncePer(
   (state) => changeEvents(shown(state).facts.changes),
 );
 
-/**
- * Rows of the events view, newest first, with what operators did and changed. For the time before the console was opened, the
- * journals tell.
- */
+/** Newest first, with what operators did and changed. For the time before the console was opened, the journals tell. */
+export const allEventsOf = (state: AppState): readonly ClusterEvent[] => {
+  const { events, facts } = shown(state);
+  const older = state.journals.filter(({ atMs }) => atMs < facts.startedAtMs);
+  const withActs = inOrderOfTime([...state.later, ...events, ...older], actEventsOf(state));
+  return inOrderOfTime(withActs, changeEventsOf(state));
+};
+
+/** Rows of the events view. */
 export const eventRowsOf = oncePerState((state): readonly ClusterEvent[] => {
   const matches = filterOf(state.ui.filter.text);
   const matchesFilter = (event: ClusterEvent): boolean =>
@@ -193,12 +198,9 @@ export const eventRowsOf = oncePerState((state): readonly ClusterEvent[] => {
         : `${eventSubject(event)} ${event.from ?? ''} ${isChange(event) ? event.change.word : event.to} ${event.reason}`,
       eventTags(state, event),
     ) ?? true;
-  const { events, facts } = shown(state);
-  const older = state.journals.filter(({ atMs }) => atMs < facts.startedAtMs);
-  const withActs = inOrderOfTime([...state.later, ...events, ...older], actEventsOf(state));
   // No filter hides an action that runs, or whose end is unread.
   const open = new Set(openEntries(state).map(entryRowId));
-  return [...queueRowsOf(state), ...inOrderOfTime(withActs, changeEventsOf(state))].filter(
+  return [...queueRowsOf(state), ...allEventsOf(state)].filter(
     (event) =>
       open.has(eventRowId(event)) || (!(state.ui.onlyBroken && event.to === 'ok') && matchesFilter(event)),
   );

@@ -35,6 +35,15 @@ export type Anchor = { readonly id: ResourceId; readonly index: number };
 /** A column of numbers. */
 export type Figure = 'memory' | 'cpu' | 'uptime' | 'restarts' | 'disk';
 
+/** Of instances: bytes, percent of one core, ms, a count. Of nodes: percent of all that they have. */
+export type Figures = { readonly [Name in Figure | 'latency']?: number | undefined };
+
+/** One for each 10 s, oldest first; undefined where the console did not run. */
+export type Samples = readonly (ReadonlyMap<ResourceId, Figures> | undefined)[];
+
+/** `slot`: the number of the newest sample, counted from the console's start. */
+type Trends = { readonly slot: number; readonly samples: Samples; readonly drawn: Samples };
+
 /** One view on the stack, with its own cursor and scroll position. */
 export type ViewState = {
   /** The tree or the nodes are one list, sorted by this. */
@@ -207,6 +216,7 @@ export type Shown = {
   readonly fleet: FleetReport | undefined;
   /** Newest first. */
   readonly events: readonly ClusterEvent[];
+  readonly trends?: Trends;
   readonly nowMs: number;
 };
 

@@ -6,7 +6,7 @@ import { type AppState, topFrame } from './state.ts';
 const STILL_MS = 5000;
 
 /** What every poll changes. */
-const MOVING: ReadonlySet<string> = new Set(['facts', 'cluster', 'nowMs']);
+const MOVING: ReadonlySet<string> = new Set(['facts', 'cluster', 'trends', 'nowMs']);
 
 /**
  * True if the tree of a healthy cluster is open, and only latencies and ages have changed since a moment ago. Any
@@ -23,7 +23,7 @@ export const isStill = (shown: AppState, next: AppState): boolean => {
     passedMs < STILL_MS &&
     (Object.keys(next) as (keyof AppState)[]).every((key) => MOVING.has(key) || next[key] === shown[key]) &&
     (['verdict', 'sentence', 'cause', 'here'] as const).every((key) => is[key] === was[key]) &&
-    (['links', 'pushed', 'relations', 'rights'] as const).every(
+    (['links', 'pushed', 'relations', 'rights', 'changes'] as const).every(
       (key) => next.facts[key] === shown.facts[key],
     ) &&
     next.facts.hosts.size === shown.facts.hosts.size &&

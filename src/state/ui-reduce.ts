@@ -274,7 +274,7 @@ const changeBefore = (state: AppState): Destination => {
 };
 
 const holdNow = (state: AppState): AppState['held'] =>
-  pick(state, 'facts', 'cluster', 'fleet', 'events', 'nowMs');
+  pick(state, 'facts', 'cluster', 'fleet', 'events', 'trends', 'nowMs');
 
 /** Asks before a rollout is ended, a waiting action is taken back, or an action is no longer watched. Pausing never asks. */
 const cancelAction = (state: AppState): Outcome => {

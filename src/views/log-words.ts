@@ -9,6 +9,7 @@ import type { NodeName } from '../model/inventory.ts';
 import { logLinesOn } from '../model/lookup.ts';
 import type { FeedState, LogLine } from '../model/observation.ts';
 import { formatAge, formatClock } from '../model/text/durations.ts';
+import { wallMs } from '../model/text/time-zone.ts';
 import { serviceByName } from '../model/topology/graph.ts';
 import { hasSeveralUnits, unitsOf } from '../model/topology/service-units.ts';
 import type { UnitName } from '../model/topology.ts';
@@ -18,8 +19,12 @@ import { type AppState, shown } from '../state/state.ts';
 export const logTone = ({ priority }: LogLine): Tone =>
   priority <= ERROR ? 'down' : priority === WARNING ? 'degraded' : 'plain';
 
-/** The time by the node's own clock, in the operator's time zone. */
-export const logTime = (state: AppState, { atMs }: LogLine): string => formatClock(atMs, state.timeZone);
+/** In the operator's time zone: "14:02:31", or "20 Nov 14:02:31" if it is not of today. */
+export const logTime = (state: AppState, { atMs }: Pick<LogLine, 'atMs'>): string => {
+  const dayOf = (ms: number): string => new Date(wallMs(ms, state.timeZone)).toUTCString().slice(5, 16);
+  const clock = formatClock(atMs, state.timeZone);
+  return dayOf(atMs) === dayOf(shown(state).nowMs) ? clock : `${dayOf(atMs).slice(0, 6)} ${clock}`;
+};
 
 export const logOf = (state: AppState, node: NodeName, unit: UnitName): readonly LogLine[] =>
   logLinesOn(shown(state), node, unit);

@@ -1,8 +1,8 @@
 /** Draws past values as a strip of marks: higher is more, and a failed poll has a mark of its own. */
-import { MINUTES_KEPT } from '../diagnose/facts/host-samples.ts';
+import type { Size } from '../hooks/screen/layout.ts';
 import type { Theme } from '../hooks/screen/theme.ts';
 import type { Sample } from '../model/cluster.ts';
-import type { HostSample } from '../model/host.ts';
+import type { Figures } from '../state/figures.ts';
 
 /** The scale never ends below this: differences between such short latencies are irrelevant. */
 const FLOOR_MS = 20;
@@ -20,39 +20,35 @@ export const sparkline = (history: readonly Sample[], columns: number, theme: Th
   return marks.join('').padStart(columns);
 };
 
-/** The widest curve in at most `columns` columns: each of its marks stands for the same number of minutes. */
-export const hourColumns = (columns: number): number =>
-  [60, 30, 20, 15, 12, 10, 6, 5].find((fitting) => fitting <= columns) ?? 0;
-
-type Scale = {
-  /** The minute at the right edge. */
-  readonly minute: number;
-  /** The value of the highest mark. */
+export type Series = {
+  /** At equal steps of time, oldest first; undefined where nothing is known. */
+  readonly values: readonly (number | undefined)[];
+  /** The value at the upper edge. The lower edge is 0. */
   readonly top: number;
 };
 
-/**
- * The last hour of one value, with the highest value of the minutes of each mark. Where nothing is known it is blank.
- * The marks begin at full minutes, so that they only move on, and do not change their heights.
- */
-export const hourCurve = (
-  hour: readonly HostSample[],
-  key: Exclude<keyof HostSample, 'minute'>,
-  columns: number,
-  { minute, top }: Scale,
-  theme: Theme,
-): string => {
-  const each = MINUTES_KEPT / columns;
-  const first = Math.floor(minute / each) - columns + 1;
-  const highest = new Map<number, number>();
-  for (const sample of hour) {
-    const value = sample[key];
-    const at = Math.floor(sample.minute / each) - first;
-    if (value !== undefined) highest.set(at, Math.max(value, highest.get(at) ?? value));
-  }
-  const marks = Array.from({ length: columns }, (_, at) => {
-    const value = highest.get(at);
-    return value === undefined ? ' ' : markOf(value, top, theme);
+export const peakOf = (values: Series['values']): number | undefined => {
+  const known = values.filter((value) => value !== undefined);
+  return known.length === 0 ? undefined : Math.max(...known);
+};
+
+/** An idle service must not look busy, and a steady one not as if it were at a limit. */
+export const serviceSeries = (trend: readonly Figures[], name: 'memory' | 'cpu' | 'latency'): Series => {
+  const values = trend.map((figures) => figures[name]);
+  const peak = peakOf(values) ?? 0;
+  const tops = { memory: 2 * peak, cpu: Math.max(2, 1.4 * peak), latency: Math.max(FLOOR_MS, 1.4 * peak) };
+  return { values, top: tops[name] };
+};
+
+/** The lines of a curve, stretched to its width. Each column has the highest of its values, or is blank without one. */
+export const curve = ({ values, top }: Series, { columns, rows }: Size, theme: Theme): string => {
+  const { area } = theme.symbols;
+  const startOf = (column: number): number => Math.floor((column * values.length) / columns);
+  const heights = Array.from({ length: columns }, (_, at) => {
+    const value = peakOf(values.slice(startOf(at), Math.max(startOf(at) + 1, startOf(at + 1))));
+    return value === undefined ? 0 : Math.max(1, Math.round((value / top) * rows * area.length));
   });
-  return marks.join('');
+  const line = (below: number): string =>
+    heights.map((height) => area[Math.min(area.length, height - below * area.length) - 1] ?? ' ').join('');
+  return Array.from({ length: rows }, (_, row) => line(rows - 1 - row)).join('\n');
 };

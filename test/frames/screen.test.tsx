@@ -262,15 +262,15 @@ describe('colour', () => {
     const store = sampleStore('quorum-lost');
     withPlanner(store);
     const screen = await openScreen(store, 120, 40);
-    // The outage is a bar from edge to edge, and so is the selected row. What is healthy is grey.
+    // The outage is a bar from edge to edge, and so is the selected row. What is healthy is green, and not bold.
     expect([0, 119].map((column) => screen.cell(1, column).ground)).toEqual([0xaf0000, 0xaf0000]);
-    const selected = screen.lines().findIndex((line) => line.startsWith('❯'));
-    expect([0, 75, 77].map((column) => screen.cell(selected, column).ground)).toEqual([
+    const selected = screen.lines().findIndex((line) => line.startsWith('│❯'));
+    expect([1, 74, 77].map((column) => screen.cell(selected, column).ground)).toEqual([
       0x3a3a3a,
       0x3a3a3a,
       undefined,
     ]);
-    expect(screen.find('● ok')).toMatchObject({ color: undefined, dim: true });
+    expect(screen.find('● ok')).toMatchObject({ color: 0x009e73, bold: false });
     expect(screen.find('⊘ blocked').dim).toBe(false);
     await screen.press('j');
     expect(screen.find('✖ no quorum').color).toBe(VERMILLION);

@@ -84,20 +84,21 @@ describe('what is known of the hosts', () => {
     withHour(store);
     const screen = await openScreen(store, ...LARGE);
     const titles = (): readonly number[] =>
-      ['SERVICE', 'LAST HOUR', 'last log lines'].map((title) =>
+      ['SERVICE', 'DISK', 'log of chainfire'].map((title) =>
         screen.lines().findIndex((line) => line.includes(` ${title} `)),
       );
+    const log = async (text: string, length: number): Promise<void> => {
+      const entry = { unit: 'chainfire.service', priority: 6, from: 'unit', text } as const;
+      const lines = Array.from({ length }, (_, at) => ({ ...entry, atMs: NOW_MS + length + at }));
+      const observations = [{ kind: 'log', node: 'node01', lines, dropped: 0 }] as const;
+      store.dispatch({ kind: 'observed', observations, nowMs: NOW_MS + 1000 });
+      await screen.settle();
+      expect(screen.text()).toContain(text);
+    };
+    await log('elected', 1);
     const before = titles();
     expect(Math.min(...before)).toBeGreaterThan(0);
-    const entry = { unit: 'chainfire.service', priority: 6, from: 'unit', text: 'compacted' } as const;
-    const lines = Array.from({ length: 40 }, (_, at) => ({ ...entry, atMs: NOW_MS + at }));
-    store.dispatch({
-      kind: 'observed',
-      observations: [{ kind: 'log', node: 'node01', lines, dropped: 0 }],
-      nowMs: NOW_MS + 1000,
-    });
-    await screen.settle();
-    expect(screen.text()).toContain('compacted');
+    await log('compacted', 40);
     expect(titles()).toEqual(before);
     screen.close();
   });

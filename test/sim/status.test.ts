@@ -48,7 +48,7 @@ it('gives one cause for the units that stay down after a stop and a start of wha
   await clock.advance(20_000);
   const { stdout, exitCode } = await run('status');
   expect(stdout).toMatch(/5 units on node02 were not restarted after chainfire restarted/u);
-  expect(stdout).toMatch(/flaredb \+4 on node02 · not restarted/u);
+  expect(stdout).toMatch(/flaredb and 4 other units on node02 · stopped, and not restarted/u);
   expect(exitCode).toBe(1);
 });
 

@@ -81,8 +81,10 @@ export const explainAll = (topology: Topology, options: ExplainOptions = {}): st
   const { firstBoot } = topology;
   const levels = topology.levels.flatMap((level) => {
     const services = topology.services.filter((service) => service.level === level.number);
+    const about =
+      level.description.toLowerCase() === level.title.toLowerCase() ? '' : ` (${level.description})`;
     return block(
-      `Level ${level.number}: ${level.title}${level.title.includes(' ') ? '' : ' Services'} (${level.description})`,
+      `Level ${level.number}: ${level.title}${level.title.includes(' ') ? '' : ' Services'}${about}`,
       table(services.map((service) => [service.name, service.purpose])),
     );
   });

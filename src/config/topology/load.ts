@@ -63,7 +63,7 @@ export const SYSTEM: Level = {
 
 const levelNamed = (number: number, services: readonly Service[]): Level => ({
   number,
-  title: number === 1 ? 'Base' : `On top of level ${number - 1}`,
+  title: number === 1 ? 'Base' : needsText(number, services).replace('needs', 'Needs'),
   description: number === 1 ? 'needs no other service' : needsText(number, services),
 });
 

@@ -36,6 +36,8 @@ export type Fault =
     }
   /** Somebody edits this file. That has no effect by itself. */
   | { readonly kind: 'file'; readonly node: NodeName; readonly path: string }
+  /** The unit logs this line, if it runs. */
+  | { readonly kind: 'log'; readonly node: NodeName; readonly unit: UnitName; readonly line: string }
   | { readonly kind: 'daemon-reload'; readonly node: NodeName }
   /** systemd skips every start of the unit from now on. */
   | {

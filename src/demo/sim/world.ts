@@ -340,6 +340,10 @@ export class World {
       case 'file':
         this.#up(fault.node)?.written.set(fault.path, this.#nowMs);
         return;
+      case 'log':
+        if (this.#up(fault.node)?.unit(fault.unit)?.serving)
+          this.#environment.log(fault.node, fault.unit, 6, fault.line);
+        return;
       case 'unmet-condition':
         this.#up(fault.node)?.setUnmet(fault.unit, fault.condition);
         return;

@@ -117,7 +117,7 @@ export const leftBehind: CauseRule = {
         ],
         instances,
         nodes: new Map(all.map(({ node, sinceMs }) => [node, pollBefore(sinceMs, cluster.options)])),
-        what: others.length === 0 ? first : `${first} +${others.length}`,
+        what: others.length === 0 ? first : `${first} and ${plural(others.length, 'other unit')}`,
         reason: { kind: 'left-behind', of: 'service' },
         sinceMs: earliestSince(all),
         roots: [ROOT],

@@ -1,11 +1,7 @@
-/** Remembers what a host lacks, and what it has used in the last hour, in one small sample per minute. Pure. */
-import type { FileSystem, HostFacts, HostHistory, HostSample, ScarceResource } from '../../model/host.ts';
+/** Remembers what a host lacks, and how its disks fill. Pure. */
+import type { FileSystem, HostFacts, HostHistory, ScarceResource } from '../../model/host.ts';
 
-export const MINUTES_KEPT = 60;
-const MINUTE_MS = 60_000;
 const SMALLEST_DISK_KIB = 1024 ** 2 / 4;
-
-export const minuteOf = (atMs: number): number => Math.floor(atMs / MINUTE_MS);
 
 /** File systems in memory and small ones hold no data that anybody would miss, and nothing fills one that is read-only. */
 const isDisk = ({ mounts: [mount = ''], sizeKib, isChosen }: FileSystem): boolean =>
@@ -27,36 +23,15 @@ export const disksOf = ({ fileSystems }: HostFacts): readonly FileSystem[] =>
 const usedPercent = (free: number, total: number): number =>
   Math.max(0, Math.floor((1 - free / total) * 100));
 
-export const sampleOf = (host: HostFacts): HostSample => {
-  const { load, memoryKib } = host;
+/** The used shares of the memory and of the fullest disk, in percent. */
+export const sampleOf = (host: HostFacts): { readonly memory?: number; readonly disk?: number } => {
+  const { memoryKib } = host;
   const [fullest] = disksOf(host);
   return {
-    minute: minuteOf(host.atMs),
-    ...(load !== undefined && { load }),
     ...(memoryKib !== undefined &&
       memoryKib.total > 0 && { memory: usedPercent(memoryKib.available, memoryKib.total) }),
     ...(fullest !== undefined && { disk: usedPercent(fullest.freeKib, fullest.sizeKib) }),
   };
-};
-
-/** The higher of each value; a value that only one of them has is kept. */
-const highest = (one: HostSample, other: HostSample): HostSample => {
-  const both = { ...one, ...other };
-  for (const key of ['load', 'memory', 'disk'] as const) {
-    const before = one[key];
-    if (before !== undefined && before > (other[key] ?? Number.NEGATIVE_INFINITY)) both[key] = before;
-  }
-  return both;
-};
-
-/** The samples after the next answer. If the clock was set back, samples from the future are dropped. */
-export const withSample = (hour: readonly HostSample[], host: HostFacts): readonly HostSample[] => {
-  const next = sampleOf(host);
-  const same = hour.findLast(({ minute }) => minute === next.minute);
-  return [
-    ...hour.filter(({ minute }) => minute < next.minute && minute > next.minute - MINUTES_KEPT),
-    same === undefined ? next : highest(same, next),
-  ];
 };
 
 /** How fast a disk fills is computed from answers that are at least this far apart. */
@@ -109,10 +84,9 @@ const cpuBetween = ({ cpuTicks: before }: HostFacts, { cpuTicks: now }: HostFact
 
 /** The readings after the next one. When the old one is too old, one from half that time takes its place. */
 export const withReading = (known: HostHistory | undefined, now: HostFacts): HostHistory => {
-  const hour = withSample(known?.hour ?? [], now);
   const lacks = lacksOf(now, known && isFresh(known, now.atMs) ? known.lacks : []);
   const cpu = known && isFresh(known, now.atMs) ? cpuBetween(known.now, now) : undefined;
-  const present = { now, lacks, hour, ...(cpu !== undefined && { cpu }) };
+  const present = { now, lacks, ...(cpu !== undefined && { cpu }) };
   const { before = known?.now, between } = known ?? {};
   const ageMs = now.atMs - (before?.atMs ?? Number.NaN);
   // There is no older answer, or the clock was set back.

@@ -13,7 +13,7 @@ import {
 } from './service-impact.ts';
 
 /** "Raft quorum (3/5)" → "Raft quorum". The documented numbers are replaced by those of this cluster. */
-const withoutNumbers = (text: string): string => text.replace(/ \([^()]*\)$/u, '');
+export const withoutNumbers = (text: string): string => text.replace(/ \([^()]*\)$/u, '');
 
 const mitigationText = (service: Service, when: Mitigation['when'], id: CapabilityId): string | undefined =>
   service.mitigations.find(

@@ -115,7 +115,7 @@ export const UNIT_ROWS: CellRows<UnitReason> = {
     },
   },
   'left-behind': {
-    text: ({ of }) => (of === 'step' ? 'not restarted' : 'not restarted: bring up'),
+    text: ({ of }) => (of === 'step' ? 'not restarted' : 'stopped, and not restarted'),
     short: 'not restarted',
     cell: 'not up',
   },
@@ -151,7 +151,7 @@ export const UNIT_ROWS: CellRows<UnitReason> = {
     short: 'will not start again',
     cell: '',
   },
-  'log-errors': { text: 'logs new errors', short: 'new errors', cell: 'errors' },
+  'log-errors': { text: 'new errors in its log', short: 'new errors', cell: 'errors' },
   contradicted: {
     text: ({ unit }) => {
       if (unit === 'restarting') return 'answers, but systemd says it keeps restarting';

@@ -58,6 +58,9 @@ export const bodySizeOf = ({ kind, columns, rows, listRows }: Frame): BodySize =
   roomy: columns >= ROOMY.columns && rows >= ROOMY.rows,
 });
 
-/** Columns of the page beside the tree, without its border; 0 if there is none. */
+/** From so many rows of a list on, there is room for frames and panes. */
+export const PANES_FROM_ROWS = 20;
+
+/** Columns of the panes at the right, with their frames; 0 if there are none. */
 export const paneColumns = (columns: number): number =>
-  columns < PANE_FROM_COLUMNS ? 0 : Math.min(80, Math.floor((columns - PANE_FROM_COLUMNS) * 0.4) + 43);
+  columns < PANE_FROM_COLUMNS ? 0 : Math.min(80, Math.floor((columns - PANE_FROM_COLUMNS) * 0.3) + 44);

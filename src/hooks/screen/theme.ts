@@ -88,6 +88,10 @@ const UNICODE = {
   caret: '▏',
   spark: ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'],
   sparkFailure: '✖',
+  /** The area below a curve. Dots are quieter than blocks. */
+  area: ['⣀', '⣤', '⣶', '⣿'],
+  /** The used and the free part of a bar. They do not touch the rows above and below. */
+  meter: ['■', '·'],
   corners: ['┌', '┐', '└', '┘'] as readonly [string, string, string, string],
   branch: { tee: '├', end: '└', down: '│', hard: '━', soft: '┄' },
   arrow: '→',
@@ -110,6 +114,8 @@ const ASCII: Symbols = {
   caret: '_',
   spark: ['_', '_', '.', '.', '-', '-', '=', '#'],
   sparkFailure: 'X',
+  area: ['.', ':'],
+  meter: ['#', '.'],
   corners: ['+', '+', '+', '+'],
   branch: { tee: '|', end: '`', down: '|', hard: '=', soft: '-' },
   arrow: '->',

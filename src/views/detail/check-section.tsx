@@ -33,12 +33,14 @@ import { ItemsField, useValueColumns } from './fields.tsx';
 const DAY_MS = 86_400_000;
 const fieldText = (spec: BodyField, answer: Answer | undefined): readonly string[] => {
   const value = valuesOf(answer)?.[spec.name];
-  if (spec.role === 'fault') return hasFault(spec, valuesOf(answer) ?? {}) ? [`${spec.name} ${value}`] : [];
+  // A JSONPath without its root and its filters: `$.xlog.location` is xlog.location.
+  const name = spec.name.replace(/^\$\./u, '').split('[?')[0];
+  if (spec.role === 'fault') return hasFault(spec, valuesOf(answer) ?? {}) ? [`${name} ${value}`] : [];
   const wanted = spec.equals ?? spec.oneOf?.join(' or ');
-  if (value === undefined) return wanted === undefined ? [] : [`${spec.name} – (expected ${wanted})`];
+  if (value === undefined) return wanted === undefined ? [] : [`${name} – (expected ${wanted})`];
   const isRight =
     wanted === undefined || String(value) === spec.equals || spec.oneOf?.includes(String(value));
-  return [`${spec.name} ${String(value)}${isRight ? '' : ` (expected ${wanted})`}`];
+  return [`${name} ${String(value)}${isRight ? '' : ` (expected ${wanted})`}`];
 };
 
 const phaseItems = (phases: Phases): readonly string[] => {
@@ -152,7 +154,8 @@ const Results = ({ facts, last }: Props & { readonly last: ProbeResult }) => {
   const { columns } = useViewport();
   const { spec } = facts.target;
   const { answer, phases, certificate } = last;
-  const fields = answer === undefined ? [] : fieldsOf(spec).flatMap((field) => fieldText(field, answer));
+  const fields =
+    answer === undefined ? [] : [...new Set(fieldsOf(spec).flatMap((field) => fieldText(field, answer)))];
   // Beside the tree there is no space to show the same values twice.
   const isBrief = columns < BODY_FROM_COLUMNS && fields.length > 0;
   const detail = last.ok ? '' : last.failure.detail;

@@ -19,8 +19,8 @@ import { clip, wrap } from '../text.ts';
 
 const LINES_SHOWN = 8;
 const NODE_LINES_SHOWN = 12;
-/** The time, its gap, and the margins of the page. */
-const AROUND_TEXT = 13;
+/** The gap after the time, and the margins of the page. */
+const AROUND_TEXT = 5;
 /** Most rows for one warning or error; other lines have one row. */
 const BAD_ROWS = 3;
 
@@ -61,7 +61,9 @@ export const LogSection = ({ title, node, log }: Props) => {
           {lines.map(([place, line]) => (
             <Box key={place} gap={2}>
               <Cell tone="faint">{logTime(state, line)}</Cell>
-              <Paragraph tone={logTone(line)}>{shortText(line, columns - AROUND_TEXT)}</Paragraph>
+              <Paragraph tone={logTone(line)}>
+                {shortText(line, columns - AROUND_TEXT - logTime(state, line).length)}
+              </Paragraph>
             </Box>
           ))}
           {log.every(({ from }) => from === 'systemd') && (

@@ -1,7 +1,7 @@
 /** The sections of a service's page: dependencies, quorum, instances, and what its loss or its stop would mean. */
 
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
-import { capabilityWord } from '../../diagnose/impact/capabilities.ts';
+import { capabilityWord, withoutNumbers } from '../../diagnose/impact/capabilities.ts';
 import { concurrentLeadersText } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { Cascade } from '../../diagnose/what-if/model.ts';
@@ -72,7 +72,10 @@ export const ImpactSection = ({ service: { title, impact, mitigations } }: Props
           {text}
         </Field>
       ))}
-      <ItemsField label="mitigation" items={mitigations.map(({ text }) => text)} />
+      <ItemsField
+        label="mitigation"
+        items={mitigations.map(({ text, when }) => (when === 'quorum' ? withoutNumbers(text) : text))}
+      />
     </Section>
   );
 

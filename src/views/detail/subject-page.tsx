@@ -14,11 +14,13 @@ import { listedCluster } from '../../state/derived.ts';
 import { fleetRowsOf, instanceOfSubject, selectedSubject } from '../../state/rows.ts';
 import type { ResourceId } from '../../state/state.ts';
 import { type AppState, shown } from '../../state/state.ts';
-import { HourSection } from '../host-hour.tsx';
+import { Curves, hostCharts, spanText } from '../curves.tsx';
 import { type Columns, StaticTable } from '../parts/data-table.tsx';
-import { Background, Field, Page, Section, useIsPreview } from '../parts/page.tsx';
+import { Background, Field, Page, Preview, Section, useIsPreview } from '../parts/page.tsx';
+import { Pane } from '../parts/panes.tsx';
 import { Glyph, Status } from '../parts/status.tsx';
 import { Label } from '../parts/text.tsx';
+import { levelName } from '../tree/tree-words.ts';
 import { CheckSection } from './check-section.tsx';
 import { DriftWarning, NodeDrift, Note, Title, UnitDrift } from './fields.tsx';
 import { InstanceLogs, NodeLog } from './log-section.tsx';
@@ -103,7 +105,7 @@ const ServicePage = ({ service }: { readonly service: ServiceState }) => {
       {known && <DriftWarning unit={known.unit} />}
       <Background>
         <Field label="is">{known?.longName}</Field>
-        <Field label="level">{level && `${level.number} ${level.title}`}</Field>
+        <Field label="level">{level && `${level.number || ''} ${level.title}`.trim()}</Field>
       </Background>
       <QuorumSection service={service} />
       <Section title="Nodes">
@@ -136,7 +138,7 @@ const LevelPage = ({ level }: { readonly level: LevelState }) => {
   return (
     <Page
       title={
-        <Title name={`Level ${level.number}: ${level.title}`}>
+        <Title name={levelName(level, ': ')}>
           <Status verdict={level.verdict} />
         </Title>
       }
@@ -156,7 +158,7 @@ const LevelPage = ({ level }: { readonly level: LevelState }) => {
 
 const NodePage = ({ node }: { readonly node: NodeState }) => {
   const state = useAppState();
-  const isPreview = useIsPreview();
+  const charts = useIsPreview() ? [] : hostCharts(state, node.name);
   const { cluster, facts, nowMs } = shown(state);
   const { name, link } = node;
   const { address, tags = [], services = [] } = nodeByName(state.inventory, name) ?? {};
@@ -177,7 +179,11 @@ const NodePage = ({ node }: { readonly node: NodeState }) => {
         <NodeDrift node={name} />
       </Section>
       <HostSection node={name} />
-      {(!isPreview || state.ui.roomy) && <HourSection node={name} />}
+      {charts.length > 0 && (
+        <Section title={`Usage, ${spanText(charts)}`}>
+          <Curves charts={charts} rows={state.ui.roomy ? 8 : 2} />
+        </Section>
+      )}
       <Section title="Services">
         <InstanceList instances={instances} namedBy="service" />
       </Section>
@@ -216,6 +222,15 @@ export const SubjectPage = ({ id }: { readonly id: ResourceId | undefined }) => 
   if (ref?.kind === 'node' && state.fleet) return <UnwatchedPage node={ref.node} />;
   return <Page title={<Label tone="faint">Nothing is selected.</Label>} />;
 };
+
+/** The page of the selected row, beside a list. */
+export const PagePane = ({ id, width }: { readonly id: ResourceId | undefined; readonly width?: number }) => (
+  <Pane title="details" width={width}>
+    <Preview>
+      <SubjectPage id={id} />
+    </Preview>
+  </Pane>
+);
 
 /** The view behind `enter`. */
 export const DetailView = () => <SubjectPage id={useSelector(selectedSubject)} />;

@@ -14,7 +14,7 @@ import { eventRowId, eventRowsOf, eventSubject, selectedEntry, selectedEvent } f
 import { type AppState, shown } from '../../state/state.ts';
 import { ActionPage } from '../actions/action-details.tsx';
 import { Row, Rule, Stack } from '../parts/boxes.tsx';
-import { type Columns, DataTable, StaticTable } from '../parts/data-table.tsx';
+import { type Columns, DataTable } from '../parts/data-table.tsx';
 import { EmptyList } from '../parts/list.tsx';
 import { Preview } from '../parts/page.tsx';
 import { Glyph, Status } from '../parts/status.tsx';
@@ -53,7 +53,7 @@ const Change = ({ event, isWide }: { readonly event: ClusterEvent; readonly isWi
   );
 };
 
-const useEventColumns = ({ hasAge }: { readonly hasAge: boolean }): Columns<ClusterEvent> => {
+const useEventColumns = (): Columns<ClusterEvent> => {
   const { into, arrow } = useTheme().symbols;
   const { columns, compact } = useViewport();
   const timeZone = useSelector((state) => state.timeZone);
@@ -80,8 +80,8 @@ const useEventColumns = ({ hasAge }: { readonly hasAge: boolean }): Columns<Clus
   }
   const isWide = columns >= WIDE_FROM_COLUMNS;
   return [
-    { title: 'TIME', width: 8, gap: hasAge ? 0 : 2, tone: 'faint', cell: time },
-    hasAge && {
+    { title: 'TIME', width: 8, gap: 0, tone: 'faint', cell: time },
+    {
       title: 'AGE',
       width: 7,
       gap: 2,
@@ -101,18 +101,11 @@ const useEventColumns = ({ hasAge }: { readonly hasAge: boolean }): Columns<Clus
   ];
 };
 
-/** A first result is no news, and neither is a change from unknown to healthy. */
-const isNews = ({ from, to }: ClusterEvent): boolean =>
-  from !== undefined && !(from === 'unknown' && (to === 'ok' || to === 'unknown'));
-
-/** Newest first. */
-export const recentEvents = (state: AppState): readonly ClusterEvent[] => shown(state).events.filter(isNews);
-
 const startTime = (state: AppState): string => formatClock(shown(state).facts.startedAtMs, state.timeZone);
 
 export const EventsView = () => {
   const state = useAppState();
-  const columns = useEventColumns({ hasAge: true });
+  const columns = useEventColumns();
   const event = selectedEvent(state);
   const isWatched = selectedEntry(state) !== undefined;
   const unread = [...shown(state).facts.changes].flatMap(([node, { hasJournal }]) =>
@@ -140,23 +133,5 @@ export const EventsView = () => {
         </Stack>
       )}
     </>
-  );
-};
-
-/** At most `rows` of the newest events, for a space beside another view: without a cursor and without ages. */
-export const RecentEvents = ({ rows }: { readonly rows: number }) => {
-  const state = useAppState();
-  const events = recentEvents(state);
-  const columns = useEventColumns({ hasAge: false });
-  return (
-    <Stack paddingLeft={1}>
-      {events.length === 0 && <Label tone="faint">None since the start at {startTime(state)}.</Label>}
-      <StaticTable
-        columns={columns}
-        items={events.slice(0, Math.max(0, rows))}
-        hasHeadings={false}
-        indent={0}
-      />
-    </Stack>
   );
 };

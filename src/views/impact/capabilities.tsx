@@ -58,7 +58,7 @@ export const useCapabilityColumns = (): Columns<CapabilityState> => {
     { title: 'BECAUSE', width: because, cell: (one) => becauseText(one, titleOf, because) },
     // At 80 columns, the usual words need the right margin of the page, too.
     {
-      title: 'WHAT HELPS',
+      title: 'STILL HOLDS',
       gap: -1,
       tone: ({ state }) => (state === 'works' ? 'faint' : 'plain'),
       cell: (one) => helpWords(one, helps),

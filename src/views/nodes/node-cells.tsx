@@ -1,20 +1,18 @@
 /** The columns of a node's row: its state, its ssh link, a cell for each service, and what its host uses. */
 
-import { Box } from 'ink';
 import { hostFaultText } from '../../diagnose/reasons/host-text.ts';
 import type { Viewport } from '../../hooks/screen/layout.ts';
-import type { Theme, Tone } from '../../hooks/screen/theme.ts';
+import type { Theme } from '../../hooks/screen/theme.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
-import type { InstanceState, NodeState, Verdict } from '../../model/cluster.ts';
+import type { InstanceState, NodeState } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
 import { isStandby } from '../../model/lookup.ts';
 import { mainServices } from '../../model/topology/graph.ts';
 import { HOST_FIGURES, hostFigures } from '../../state/figures.ts';
-import { type AppState, shown, topFrame } from '../../state/state.ts';
+import { type AppState, type Figure, shown, topFrame } from '../../state/state.ts';
 import { FigureTitle } from '../figures.tsx';
-import type { Columns } from '../parts/data-table.tsx';
-import { Meter } from '../parts/status.tsx';
+import type { Column, Columns } from '../parts/data-table.tsx';
 import { Cell, Label } from '../parts/text.tsx';
 import { clip, width } from '../text.ts';
 import { isDead, linkLabel, shortWord } from '../verdict-words.ts';
@@ -33,12 +31,11 @@ const NAME_MAX = 18;
 /** From this width on, a cell has a word beside its mark. */
 const WORDS_FROM = 8;
 const CELL_MAX = 12;
-/** A figure of the host with a bar of 10, 5 or 3 columns, and the narrowest cells that may be left beside it. */
-const HOST_BESIDE_WORDS = [
-  [17, 10],
-  [12, 10],
-] as const;
-const HOST_BESIDE_MARKS = [...HOST_BESIDE_WORDS, [12, 5], [10, 3]] as const;
+/** In fewer columns, the name of a service is a riddle. The services then share one heading, and have only marks. */
+const TITLES_FROM = 9;
+const MARK_COLUMNS = 2;
+/** A figure of the host with a bar of 10, 5 or 3 columns. */
+const HOST_COLUMNS = [17, 12, 10];
 /** Blanks after each figure of the host but the last. */
 const HOST_GAP = 2;
 
@@ -46,54 +43,23 @@ const HOST_GAP = 2;
 const nodeWidths = (state: AppState, viewport: Viewport): NodeWidths => {
   const longest = Math.max(4, ...state.inventory.nodes.map((node) => width(node.name)));
   const name = Math.min(viewport.compact ? 10 : NAME_MAX, longest);
-  const { cluster, facts } = shown(state);
+  const { facts } = shown(state);
   const isSorted = topFrame(state.ui).sort !== undefined;
-  // While all is well, the cells need no words.
-  const isQuiet =
-    facts.hosts.size > 0 && [...cluster.nodes.values()].every(({ verdict }) => verdict === 'ok');
-  const fixed = viewport.compact ? { name, state: 2, link: 0 } : { name, state: isQuiet ? 6 : 11, link: 10 };
+  const fixed = viewport.compact ? { name, state: 2, link: 0 } : { name, state: 11, link: 10 };
   const left = viewport.columns - 1 - name - 1 - fixed.state - fixed.link;
   const services = mainServices(state.topology);
   const count = Math.max(1, services.length);
   const beside = (host: number): number =>
     Math.floor((left - Math.max(0, HOST_FIGURES.length * host - HOST_GAP)) / count);
-  const choices = isQuiet || isSorted ? HOST_BESIDE_MARKS : HOST_BESIDE_WORDS;
-  const [host = 0] = viewport.compact ? [] : (choices.find(([one, least]) => beside(one) >= least) ?? []);
+  const hasTitles = beside(isSorted ? Math.min(...HOST_COLUMNS) : 0) >= TITLES_FROM;
+  const fits = (one: number): boolean => beside(one) >= (hasTitles ? TITLES_FROM : MARK_COLUMNS);
+  const host = viewport.compact || facts.hosts.size === 0 ? 0 : (HOST_COLUMNS.find(fits) ?? 0);
   // The figures that were asked for take the place of the services.
   if (isSorted && host === 0)
     return { ...fixed, host: Math.min(12, Math.floor(left / HOST_FIGURES.length)), cell: 0 };
-  const cell = beside(host);
   const most = Math.max(CELL_MAX, ...services.map(({ title }) => width(title) + 1));
-  return { ...fixed, host, cell: Math.min(most, Math.max(2, cell)) };
+  return { ...fixed, host, cell: hasTitles ? Math.min(most, beside(host)) : MARK_COLUMNS };
 };
-
-/** From this width on, a long title is cut. In fewer columns a cut title says nothing, so it is abbreviated. */
-const CUT_FROM = 7;
-
-/**
- * Abbreviates titles so that no two are alike: FDNS for FlashDNS by its capitals and digits, otherwise the first
- * letters. If that is taken, the first letter and another one.
- */
-const shortTitles = (titles: readonly string[], columns: number): readonly string[] => {
-  if (columns >= CUT_FROM) return titles.map((title) => clip(title, columns));
-  const taken = new Set<string>();
-  return titles.map((title) => {
-    const capitals = title.replace(/[^\p{Lu}\d]/gu, '');
-    const letters = capitals.length >= 2 ? capitals : title;
-    const others = [...letters.slice(1), ...title.slice(1)].map(
-      (letter) => `${letters.slice(0, 1)}${letter}`,
-    );
-    const tries =
-      width(title) <= columns ? [title] : [letters.slice(0, columns), ...(columns < 2 ? [] : others)];
-    const short = tries.find((one) => !taken.has(one)) ?? tries[0] ?? '';
-    taken.add(short);
-    return short.slice(0, Math.max(1, columns));
-  });
-};
-
-/** Only trouble has a colour. */
-export const troubleTone = (verdict: Verdict | 'plain'): Tone =>
-  verdict === 'ok' || verdict === 'plain' ? 'faint' : verdict;
 
 /** A healthy cell is still: its latency is on its page. */
 const cellWord = (instance: InstanceState): string => {
@@ -118,11 +84,7 @@ const ServiceCell = ({ instance, width, isDead, isCursor }: ServiceProps) => {
   const word = whole.length + 3 <= width ? whole : '';
   const mark = verdict === undefined || isStandby(instance) ? symbols.dot : glyph(verdict);
   return (
-    <Cell
-      width={width}
-      paddingRight={isMarked ? 0 : 1}
-      tone={isCursor ? 'cursor' : troubleTone(verdict ?? 'plain')}
-    >
+    <Cell width={width} paddingRight={isMarked ? 0 : 1} tone={isCursor ? 'cursor' : (verdict ?? 'faint')}>
       {mark}
       {isMarked && symbols.mark}
       {word !== '' && ` ${word}`}
@@ -132,32 +94,40 @@ const ServiceCell = ({ instance, width, isDead, isCursor }: ServiceProps) => {
 
 /** Fits "100 %". */
 const PERCENT_COLUMNS = 5;
+const FULL_PERCENT = 90;
+
+type HostProps = { readonly node: NodeState; readonly width: number };
 
 /** What the host lacks, or else what it uses. */
-const HostUse = ({
-  node: { name, hostFaults },
-  width,
-}: {
-  readonly node: NodeState;
-  readonly width: number;
-}) => {
+const HostUse = ({ node: { name, hostFaults, reachable }, width }: HostProps) => {
   const figures = hostFigures(useAppState(), name);
+  const [used = '', free = ''] = useTheme().symbols.meter;
   const [fault] = hostFaults;
+  if (!reachable) return <Label tone="down">no reply</Label>;
   if (fault !== undefined) return <Label tone="down">{hostFaultText(fault)}</Label>;
+  const bar = Math.max(0, width - HOST_GAP - PERCENT_COLUMNS);
   return HOST_FIGURES.map((figure) => {
     const percent = figures[figure];
+    const filled = Math.round((Math.min(100, percent ?? 0) / 100) * bar);
     return (
-      <Box key={figure} width={width} flexShrink={0}>
-        {percent !== undefined && (
-          <>
-            <Meter share={percent / 100} width={Math.max(0, width - HOST_GAP - PERCENT_COLUMNS)} />
-            <Cell tone="faint" width={PERCENT_COLUMNS} align="right">{`${percent} %`}</Cell>
-          </>
-        )}
-      </Box>
+      <Cell key={figure} width={width}>
+        <Label tone={(percent ?? 0) < FULL_PERCENT ? 'ok' : 'degraded'}>{used.repeat(filled)}</Label>
+        <Label tone="faint">{percent !== undefined && free.repeat(bar - filled)}</Label>
+        {percent !== undefined && `${percent} %`.padStart(PERCENT_COLUMNS)}
+      </Cell>
     );
   });
 };
+
+/** `width`: of each figure with its bar. */
+export const hostColumn = (width: number, sort?: Figure): Column<Pick<HostProps, 'node'>> => ({
+  title: HOST_FIGURES.map((name) => (
+    <Cell key={name} width={width}>
+      <FigureTitle name={name} sort={sort} />
+    </Cell>
+  )),
+  cell: ({ node }) => <HostUse node={node} width={width} />,
+});
 
 const SILENCE = { booting: 'boots?', stopping: 'stops', none: 'no reply' } as const;
 
@@ -168,10 +138,15 @@ export const nodeColumns = (state: AppState, viewport: Viewport, { glyph }: Them
   const { cluster, facts } = shown(state);
   const { column: selectedService, sort } = topFrame(state.ui);
   const services = widths.cell > 0 ? mainServices(state.topology) : [];
-  const titles = shortTitles(
-    services.map(({ title }) => title),
-    widths.cell - 1,
-  );
+  const hasTitles = widths.cell > MARK_COLUMNS;
+  /** Marks without headings do not say which services they are. */
+  const brokenOn = ({ name: node, reachable }: NodeState): string =>
+    services
+      .map(({ name }) => name)
+      .filter(
+        (name) => reachable && !hasTitles && !sort && cluster.instances.get(instanceId(name, node))?.because,
+      )
+      .join(', ');
   const hasWords = widths.state > 2;
   const stateText = ({ node: { verdict, reachable, power } }: NodeItem): string =>
     hasWords ? `${glyph(verdict)} ${reachable ? verdict : SILENCE[power ?? 'none']}` : glyph(verdict);
@@ -183,18 +158,26 @@ export const nodeColumns = (state: AppState, viewport: Viewport, { glyph }: Them
       title: hasWords && 'STATE',
       width: widths.state,
       gap: 0,
-      tone: ({ node }) => troubleTone(node.verdict),
+      tone: ({ node }) => node.verdict,
       cell: stateText,
     },
     widths.link > 0 && {
       title: 'SSH',
       width: widths.link,
       gap: 0,
-      tone: ({ node }) => troubleTone(linkOf(node)[1]),
+      tone: ({ node }) => linkOf(node)[1],
       cell: ({ node }) => linkOf(node)[0],
     },
-    ...services.map(({ name }, index) => ({
-      title: <Label tone={name === selectedService ? 'key' : 'column'}>{titles[index]}</Label>,
+    ...services.map(({ name, title }, index) => ({
+      title: hasTitles ? (
+        <Label tone={name === selectedService ? 'key' : 'column'}>{clip(title, widths.cell - 1)}</Label>
+      ) : (
+        index === 0 && (
+          <Cell tone="column" width={services.length * MARK_COLUMNS}>
+            SERVICES
+          </Cell>
+        )
+      ),
       width: widths.cell,
       gap: 0,
       cell: ({ node, isSelected }: NodeItem) => (
@@ -206,11 +189,8 @@ export const nodeColumns = (state: AppState, viewport: Viewport, { glyph }: Them
         />
       ),
     })),
-    widths.host > 0 && {
-      title: HOST_FIGURES.map((name) => (
-        <FigureTitle key={name} name={name} sort={sort} width={widths.host} />
-      )),
-      cell: ({ node }) => <HostUse node={node} width={widths.host} />,
-    },
+    [...cluster.nodes.values()].some(brokenOn)
+      ? { title: 'IN TROUBLE', cell: ({ node }) => brokenOn(node) }
+      : widths.host > 0 && hostColumn(widths.host, sort),
   ];
 };

@@ -1,6 +1,7 @@
 /** The nodes view: every service on every node, and the ssh link to each. Of many nodes, the exceptions come first. */
 
 import { Box } from 'ink';
+import { paneColumns } from '../../hooks/screen/layout.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
@@ -8,24 +9,25 @@ import { nodesByTag } from '../../model/inventory.ts';
 import { plural } from '../../model/text/durations.ts';
 import { listedCluster } from '../../state/derived.ts';
 import type { NodeGroup } from '../../state/node-groups.ts';
-import { nodeRowsOf, selectedGroup, selectedSubject, type TagRow } from '../../state/rows.ts';
+import { nodeRowsOf, selectedGroup, selectedRow, selectedSubject, type TagRow } from '../../state/rows.ts';
 import { nodeRowId } from '../../state/subjects.ts';
-import { SubjectPage } from '../detail/subject-page.tsx';
+import { Curves, hostCharts, spanText } from '../curves.tsx';
+import { PagePane } from '../detail/subject-page.tsx';
 import { Region, Row } from '../parts/boxes.tsx';
 import { Cells, Headings } from '../parts/data-table.tsx';
 import { EmptyList, List } from '../parts/list.tsx';
-import { Preview } from '../parts/page.tsx';
+import { Pane } from '../parts/panes.tsx';
 import { Status } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
 import { WORST_FIRST } from '../verdict-words.ts';
-import { nodeColumns, troubleTone } from './node-cells.tsx';
+import { nodeColumns } from './node-cells.tsx';
 
 const NodeMap = () => {
   const inventory = useSelector((state) => state.inventory);
   const { nodes } = useSelector(listedCluster);
   const { glyph, symbols } = useTheme();
   return (
-    <Box flexWrap="wrap" flexShrink={0} columnGap={2} paddingX={1} marginBottom={1}>
+    <Box flexWrap="wrap" flexShrink={0} columnGap={2} padding={1}>
       {nodesByTag(inventory.nodes).map(({ tag, nodes: members }) => (
         <Box key={tag ?? ''} gap={1}>
           {tag !== undefined && <Cell tone="faint">{tag}</Cell>}
@@ -33,7 +35,7 @@ const NodeMap = () => {
             {members.map(({ name }) => {
               const verdict = nodes.get(name)?.verdict ?? 'unknown';
               return (
-                <Label key={name} tone={troubleTone(verdict)}>
+                <Label key={name} tone={verdict}>
                   {verdict === 'ok' ? symbols.dot : glyph(verdict)}
                 </Label>
               );
@@ -46,7 +48,7 @@ const NodeMap = () => {
 };
 
 /** In fewer rows, a page says too little. */
-const PAGE_FROM_ROWS = 5;
+const PAGE_FROM_ROWS = 6;
 
 /** A tag with the number of its nodes per verdict. */
 const TagCells = ({ words, nodes, counts }: TagRow) => (
@@ -75,37 +77,59 @@ const GroupCells = ({
   return (
     <Row gap={1} flexGrow={1} flexBasis={0}>
       <Cell tone="faint">{isFolded ? symbols.folded : symbols.unfolded}</Cell>
-      <Cell tone={troubleTone(verdict)}>
+      <Cell tone={verdict}>
         {glyph(verdict)}
         {nodes.some((node) => marked.has(node.name)) && symbols.mark}
       </Cell>
       <Cell maxWidth={Math.floor(columns / 2)} marginRight={1}>
         {name}
       </Cell>
-      <Label tone={troubleTone(verdict)}>{words}</Label>
+      <Label tone={verdict}>{words}</Label>
     </Row>
   );
 };
 
-const PageIfItFits = ({ id }: { readonly id: string | undefined }) =>
-  useViewport().rows >= PAGE_FROM_ROWS && <SubjectPage id={id} />;
+/** A frame, a caption, and three rows of curves. */
+const CURVES_ROWS = 6;
+
+/** The curves of as many nodes as fit, with the selected one among them. */
+const NodeCurves = () => {
+  const state = useAppState();
+  const { rows } = useViewport();
+  const nodes = selectedGroup(state)?.nodes ?? [...listedCluster(state).nodes.values()];
+  const count = Math.min(nodes.length, Math.floor(rows / CURVES_ROWS));
+  const selected = nodes.findIndex(({ name }) => nodeRowId(name) === selectedRow(state));
+  const first = Math.min(Math.max(0, selected - (selected % count)), nodes.length - count);
+  return nodes.slice(first, first + count).map(({ name, verdict }, at) => {
+    const charts = hostCharts(state, name);
+    return (
+      <Pane key={name} title={`${name}, ${spanText(charts)}`} rows={Math.floor((rows + at) / count)}>
+        <Curves charts={charts} tone={verdict === 'ok' ? 'ok' : 'faint'} />
+      </Pane>
+    );
+  });
+};
 
 /** The page of the selected row. A group has the map of all nodes, and the page of its first node if that has trouble. */
 const BelowList = () => {
   const state = useAppState();
+  const { columns, rows } = useViewport();
   const group = selectedGroup(state);
   const first = group?.isRest === false ? group.nodes[0] : undefined;
   const id = first ? nodeRowId(first.name) : selectedSubject(state);
+  const side = state.trends && state.facts.hosts.size > 0 && rows >= CURVES_ROWS ? paneColumns(columns) : 0;
   return (
-    <Region>
-      <Row />
+    <>
       {group && <NodeMap />}
-      {id !== undefined && (
-        <Preview>
-          <PageIfItFits id={id} />
-        </Preview>
-      )}
-    </Region>
+      <Box flexGrow={1}>
+        {side > 0 && (
+          <Region>
+            <NodeCurves />
+          </Region>
+        )}
+        {id && rows >= PAGE_FROM_ROWS && <PagePane id={id} width={side || columns} />}
+      </Box>
+    </>
   );
 };
 
@@ -124,7 +148,9 @@ export const NodesView = () => {
           return <Cells columns={columns} item={{ node: row.node, isSelected }} />;
         }}
       </List>
-      <BelowList />
+      <Region>
+        <BelowList />
+      </Region>
     </>
   );
 };

@@ -1,15 +1,16 @@
 /** Draws what the console showed at a moment, for people who have no console. */
+
 import { styledCharsFromTokens, tokenize } from '@alcalzone/ansi-tokenize';
 import { createTheme, type Theme } from '../../hooks/screen/theme.ts';
-import { useViewport } from '../../hooks/use-viewport.ts';
 import { withBodySize } from '../../state/outcome.ts';
 import type { AppState } from '../../state/state.ts';
 import { Header } from '../frame/header.tsx';
 import { Rule } from '../parts/boxes.tsx';
+import { Label } from '../parts/text.tsx';
 import { renderLines } from '../render-lines.tsx';
 import { FOREGROUND, type Run } from '../svg.ts';
 import { width } from '../text.ts';
-import { RecentChanges } from '../tree/home-view.tsx';
+import { RecentChanges, recentChangesOf } from '../tree/home-lists.tsx';
 import { Tree } from '../tree/tree.tsx';
 
 /** A picture has a dark background, and readers whose colour vision nobody knows. */
@@ -22,12 +23,13 @@ const THEME: Theme = {
 };
 
 /** Next steps and keys are for who can still act. */
-const Picture = () => (
+const Picture = ({ hasChanges }: { readonly hasChanges: boolean }) => (
   <>
     <Header />
     <Rule />
     <Tree />
-    {!useViewport().compact && <RecentChanges />}
+    {hasChanges && <Label tone="column">{'\n recent changes'}</Label>}
+    {hasChanges && <RecentChanges lines={10} />}
   </>
 );
 
@@ -61,5 +63,8 @@ const COMPACT_BELOW_COLUMNS = 60;
 export const pictureOf = (moment: AppState, columns: number): readonly (readonly Run[])[] => {
   const compact = columns < COMPACT_BELOW_COLUMNS;
   const state = withBodySize(moment, { bodyRows: moment.ui.bodyRows, compact });
-  return renderLines(<Picture />, { state, theme: THEME, columns, compact }).map(runsOf);
+  const hasChanges = !compact && recentChangesOf(state).length > 0;
+  return renderLines(<Picture hasChanges={hasChanges} />, { state, theme: THEME, columns, compact }).map(
+    runsOf,
+  );
 };

@@ -16,6 +16,8 @@ export const SCREEN_READER: Theme = {
     caret: '',
     spark: ['', '', '', '', '', '', '', ''],
     sparkFailure: '',
+    area: [''],
+    meter: ['', ''],
     corners: ['', '', '', ''],
     branch: { tee: '', end: '', down: '', hard: '', soft: '' },
     arrow: 'to',

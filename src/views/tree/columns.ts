@@ -1,7 +1,7 @@
 /** Computes the tree's columns, and how the nodes of a service fit beside it. Pure arithmetic. */
 
 import type { ClusterNode } from '../../model/inventory.ts';
-import { formatAge, formatCpu, formatSize } from '../../model/text/durations.ts';
+import { formatAge, formatCpu, formatLatency, formatSize } from '../../model/text/durations.ts';
 import type { DependencyNode } from '../../model/topology/graph.ts';
 import { type Figures, UNIT_FIGURES } from '../../state/figures.ts';
 import type { Figure } from '../../state/state.ts';
@@ -14,12 +14,16 @@ export type NodeCells = {
   readonly labels: readonly string[];
 };
 
-export type UnitFigure = (typeof UNIT_FIGURES)[number];
+type UnitFigure = keyof typeof UNIT_COLUMNS;
+
+/** The figures that have a curve. */
+export const CURVED = ['memory', 'cpu', 'latency'] as const;
 
 /** Each width includes the gap before it. */
 export const UNIT_COLUMNS = {
-  memory: { width: 9, text: formatSize },
+  memory: { width: 8, text: formatSize },
   cpu: { width: 7, text: formatCpu },
+  latency: { width: 8, text: formatLatency },
   // Seconds would change with every frame.
   uptime: { width: 6, text: (ms: number) => (ms < 60_000 ? '<1 m' : formatAge(ms)) },
   restarts: { width: 10, text: String },
@@ -27,6 +31,8 @@ export const UNIT_COLUMNS = {
 
 export type TreeColumns = {
   readonly figures: readonly UnitFigure[];
+  /** The width of the curve after a figure, with its gap; absent without curves. */
+  readonly curve?: number;
   /** The rows are instances, sorted by this. */
   readonly sort?: Figure;
   readonly name: number;
@@ -60,14 +66,13 @@ const tails = (names: readonly string[]): readonly string[] => {
   return names.map((name) => name.slice(common));
 };
 
-/** Cells with a mark alone, below each node's name or the part of it that differs; undefined if they do not fit. */
-const markedCells = (nodes: readonly ClusterNode[], columns: number): NodeCells | undefined => {
+/** What the nodes' whole names may take together. */
+const LABELS_MAX = 24;
+
+/** The headings depend on the names alone, so they are the same at every width, and in an outage. */
+const labelsOf = (nodes: readonly ClusterNode[]): readonly string[] => {
   const names = nodes.map((node) => node.name);
-  for (const labels of [names, tails(names)]) {
-    const cell = Math.max(2, ...labels.map(width));
-    if (nodes.length * (cell + 1) - 1 <= columns) return { width: cell, labels };
-  }
-  return undefined;
+  return names.length === 1 || width(names.join(' ')) <= LABELS_MAX ? names : tails(names);
 };
 
 const figuresWidth = (figures: readonly UnitFigure[]): number =>
@@ -85,10 +90,9 @@ export const treeColumns = (
   const stateMax = STATE_MAX + Math.max(0, Math.floor((columns - COMMON_COLUMNS) / 2));
   const forCells = rest - STATE_MIN - 1;
   const cell = Math.min(CELL_MAX, Math.floor((forCells + 1) / Math.max(1, nodes.length)) - 1);
-  const cells =
-    cell >= WORDS_FROM
-      ? { width: cell, labels: nodes.map((node) => node.name) }
-      : markedCells(nodes, forCells);
+  const labels = labelsOf(nodes);
+  const wanted = cell >= WORDS_FROM ? cell : Math.max(2, ...labels.map(width));
+  const cells = wanted <= cell ? { width: wanted, labels } : undefined;
   const state =
     cells === undefined ? STATE_OF_MANY : Math.min(stateMax, rest - nodes.length * (cells.width + 1));
   return { name, state, cells, figures };
@@ -104,7 +108,7 @@ const fitting = (
   const tells = (name: UnitFigure) =>
     all.some((one) => (name === 'restarts' ? one[name] : one[name] !== undefined));
   // CPU takes two looks. Its column is there from the first, so that nothing moves.
-  const figures = UNIT_FIGURES.filter(
+  const figures = (sort ? UNIT_FIGURES : ([...CURVED, 'uptime', 'restarts'] as const)).filter(
     (name) => name === sort || tells(name) || (name === 'cpu' && tells('memory')),
   );
   for (const name of figures.toReversed()) {
@@ -115,6 +119,10 @@ const fitting = (
 
 /** Fits "● all 200". */
 const ALL_COLUMNS = 10;
+/** What curves leave to the rest of a row. */
+const BESIDE_CURVES = 90;
+/** The best first. */
+const CURVE_COLUMNS = [25, 17, 13, 11, 9, 7];
 
 /** While all is well, no cell has a word, and the figures take their space. Each node keeps its mark. */
 export const quietColumns = (
@@ -124,11 +132,17 @@ export const quietColumns = (
   all: readonly Figures[],
 ): TreeColumns => {
   const { name, state, cells } = treeColumns(nodes, nameColumns, columns);
-  const hasSpace = (figures: readonly UnitFigure[]): boolean =>
+  const hasSpace = (figures: readonly UnitFigure[], space = columns): boolean =>
     cells === undefined
-      ? 2 * MARGIN + name + state + 2 + ALL_COLUMNS + figuresWidth(figures) <= columns
-      : treeColumns(nodes, nameColumns, columns, figures).cells !== undefined;
-  return treeColumns(nodes, nameColumns, columns, fitting(all, hasSpace));
+      ? 2 * MARGIN + name + state + 2 + ALL_COLUMNS + figuresWidth(figures) <= space
+      : treeColumns(nodes, nameColumns, space, figures).cells !== undefined;
+  const known = fitting(all, hasSpace);
+  const beside = (curve: number): number =>
+    columns - curve * CURVED.filter((one) => known.includes(one)).length;
+  const curve = CURVE_COLUMNS.find((one) => beside(one) >= BESIDE_CURVES && hasSpace(known, beside(one)));
+  // One latency alone says little.
+  const figures = known.filter((one) => curve !== undefined || one !== 'latency');
+  return { ...treeColumns(nodes, nameColumns, beside(curve ?? 0), figures), curve };
 };
 
 /** Fits a verdict with its mark. */

@@ -1,39 +1,43 @@
-/** The home view: the tree, the hosts, log and changes below it and, in a wide terminal, a page beside it. */
+/** The home view: the tree and, where there is room, panes with curves, the log, a page, timers, changes and nodes. */
 
 import { Box } from 'ink';
-import type { PropsWithChildren, ReactNode } from 'react';
 import { isTrouble } from '../../history/incident/troubled-times.ts';
-import { paneColumns } from '../../hooks/screen/layout.ts';
+import { PANES_FROM_ROWS, paneColumns } from '../../hooks/screen/layout.ts';
 import { useSelection } from '../../hooks/use-selection.ts';
-import { useAppState, useSelector } from '../../hooks/use-store.ts';
+import { useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { InstanceState } from '../../model/cluster.ts';
-import type { NodeName } from '../../model/inventory.ts';
-import { isLinkUp } from '../../model/lookup.ts';
-import { refOf } from '../../model/resource-ref.ts';
-import { keyLabel } from '../../state/keys/bindings.ts';
+import { instanceId } from '../../model/inventory.ts';
+import { isLinkUp, unitOn } from '../../model/lookup.ts';
+import { type ResourceRef, refOf } from '../../model/resource-ref.ts';
+import { stepByName } from '../../model/topology/graph.ts';
+import { oncePerState } from '../../state/derived.ts';
 import { needsRecording } from '../../state/keys/conditions.ts';
-import { selectedRow } from '../../state/rows.ts';
+import { selectedRow, treeRowsOf } from '../../state/rows.ts';
 import { type AppState, shown } from '../../state/state.ts';
-import { SubjectPage } from '../detail/subject-page.tsx';
-import { RecentEvents, recentEvents } from '../events/events-view.tsx';
+import { drawnSamples, trendOf } from '../../state/trends.ts';
+import { nextTimersOf } from '../../state/units.ts';
+import { Curves, serviceCharts, spanText } from '../curves.tsx';
+import { PagePane } from '../detail/subject-page.tsx';
 import { Fleet } from '../fleet/fleet-view.tsx';
-import { HourTable } from '../host-hour.tsx';
 import { LogTail } from '../log-tail.tsx';
-import { Panel, Region, Rule, Stack } from '../parts/boxes.tsx';
+import { instanceLog, journalOf } from '../log-words.ts';
+import { Region, Stack } from '../parts/boxes.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
-import { Preview } from '../parts/page.tsx';
-import { Label } from '../parts/text.tsx';
+import { FRAME, Pane } from '../parts/panes.tsx';
+import { listRows, lowerRows, TOP_ROWS } from './home-layout.ts';
+import { NextTimers, NodeBars, RecentChanges, recentChangesOf } from './home-lists.tsx';
 import { Tree } from './tree.tsx';
 
-/** With fewer rows, a pane says too little. */
-const PANE_MIN_ROWS = 4;
-const RECENT_MAX_ROWS = 10;
+/** From this width on, the page is always there. Below it, a healthy tree needs the width for its curves. */
+const PAGE_FROM_COLUMNS = 180;
+/** A long tree leaves so many rows to the log of an outage. */
+const OUTAGE_LOG_ROWS = 7;
+/** The log is that of at most so many nodes. */
 const NODES_MAX = 5;
 
-/** The instances that the selected row is about: those of its level, service or node, or all. */
-const instancesOf = (state: AppState): readonly InstanceState[] => {
-  const ref = refOf(selectedRow(state));
+/** The instances that a row is about: those of its level, service or node, or all. */
+const instancesOf = (state: AppState, ref: ResourceRef | undefined): readonly InstanceState[] => {
   const { instances, levels } = shown(state).cluster;
   const level = ref?.kind === 'level' ? levels.find(({ number }) => number === ref.level) : undefined;
   return [...instances.values()].filter(({ service, node }) => {
@@ -42,108 +46,146 @@ const instancesOf = (state: AppState): readonly InstanceState[] => {
   });
 };
 
-/** The nodes to show: if there are many, the selected one and the broken ones. */
-const nodesOf = (state: AppState, instances: readonly InstanceState[]): readonly NodeName[] => {
-  const selected = refOf(selectedRow(state));
+const nameOf = (ref: ResourceRef | undefined): string => {
+  if (ref?.kind === 'service' || ref?.kind === 'instance') return ref.service;
+  return ref?.kind === 'level' ? 'this level' : ref?.kind === 'node' ? ref.node : 'all services';
+};
+
+/** The log of the selected row, the selected and the broken nodes first. A healthy row without lines gets all logs. */
+const logOf = oncePerState((state) => {
+  const ref = refOf(selectedRow(state));
+  const hint = <KeyHint command="logs">all lines</KeyHint>;
+  if (ref?.kind === 'step') {
+    const { step: service, node } = ref;
+    const unit = unitOn(shown(state), node, stepByName(state.topology, service)?.unit ?? '');
+    return {
+      title: `log of ${service}`,
+      instances: [{ id: instanceId(service, node), service, node, unit }],
+      hint,
+    };
+  }
+  const hasLog = (one: InstanceState): boolean =>
+    instanceLog(state, one).length > 0 ||
+    (isLinkUp(shown(state), one.node) &&
+      (isTrouble(one.verdict) || journalOf(state, one.node)?.state === 'failed'));
+  const own = instancesOf(state, ref).filter(hasLog);
+  const all = own.length > 0 ? own : instancesOf(state, undefined).filter(hasLog);
   const rank = ({ node, verdict }: InstanceState): number =>
-    selected?.kind === 'instance' && selected.node === node ? 0 : verdict === 'ok' ? 2 : 1;
-  const ranked = instances.toSorted((one, other) => rank(one) - rank(other)).map(({ node }) => node);
-  const chosen = [...new Set(ranked)].slice(0, NODES_MAX);
-  return state.inventory.nodes.flatMap(({ name }) => (chosen.includes(name) ? [name] : []));
-};
+    ref?.kind === 'instance' && ref.node === node ? 0 : verdict === 'ok' ? 2 : 1;
+  const nodes = [...new Set(all.toSorted((one, other) => rank(one) - rank(other)).map(({ node }) => node))];
+  return {
+    title: `log of ${nameOf(own.length > 0 ? ref : undefined)}${nodes.length > NODES_MAX ? ` on ${NODES_MAX} nodes` : ''}`,
+    instances: all.filter(({ node }) => nodes.slice(0, NODES_MAX).includes(node)),
+    hint: own.length > 0 && ref?.kind !== 'level' && hint,
+  };
+});
 
-type PaneProps = PropsWithChildren<{
-  readonly title: string;
-  readonly hint?: ReactNode;
-  readonly rows?: number;
-}>;
+/** The curves of the selected service or level on all nodes; if it has none, those of all services. */
+const curvesOf = oncePerState((state) => {
+  const of = (ref: ResourceRef | undefined) => {
+    const services = [...new Set(instancesOf(state, ref).map(({ service }) => `service:${service}`))];
+    const charts = serviceCharts(trendOf(drawnSamples(state), services));
+    return { title: `${nameOf(ref)}, ${spanText(charts)}`, charts };
+  };
+  const ref = refOf(selectedRow(state));
+  const own = of(ref?.kind === 'node' ? undefined : ref);
+  return own.charts.length > 0 ? own : of(undefined);
+});
 
-/** Without `rows`, it takes what is left. */
-const Pane = ({ title, hint, rows, children }: PaneProps) => (
-  <Stack height={rows} flexGrow={rows === undefined ? 1 : 0}>
-    <Rule right={hint}>
-      <Label tone="column">{title}</Label>
-    </Rule>
-    <Region>{children}</Region>
-  </Stack>
-);
+const isOutage = (state: AppState): boolean =>
+  shown(state).cluster.causes.length > 0 || isTrouble(shown(state).cluster.headline.verdict);
 
-const Changes = () => <RecentEvents rows={Math.min(RECENT_MAX_ROWS, useViewport().rows)} />;
+/** The lines of the nodes, the changes and the timers. An outage leaves the rows of the timers to its page. */
+const listLinesOf = oncePerState((state): readonly [number, number, number] => [
+  shown(state).facts.hosts.size && state.inventory.nodes.length + 1,
+  recentChangesOf(state).length,
+  isOutage(state) ? 0 : nextTimersOf(state).length,
+]);
 
-/** Nothing while nothing has changed. */
-export const RecentChanges = ({ rows }: { readonly rows?: number }) => {
-  const state = useAppState();
-  if (recentEvents(state).length === 0) return null;
-  const hasBegun = isTrouble(shown(state).cluster.verdict) && needsRecording(state) === true;
-  const hint = keyLabel(state, 'view-events') !== undefined && (
-    <Box columnGap={2}>
-      {hasBegun && <KeyHint command="beginning">how it began</KeyHint>}
-      <KeyHint command="view-events">all events</KeyHint>
-    </Box>
+const Lists = ({ rows, isFilled }: { readonly rows: number; readonly isFilled: boolean }) => {
+  const lines = useSelector(listLinesOf);
+  const hasBegun = useSelector(
+    (state) => isTrouble(shown(state).cluster.verdict) && needsRecording(state) === true,
   );
-  return (
-    <Pane title="recent changes" hint={hint} rows={rows}>
-      <Changes />
-    </Pane>
-  );
-};
-
-/** The log comes first, then the changes, then the hosts. Their heights depend on the free rows alone. */
-const BelowTree = () => {
-  const state = useAppState();
-  const { rows } = useViewport();
-  if (rows < PANE_MIN_ROWS) return null;
-  const instances = instancesOf(state);
-  const nodes = nodesOf(state, instances);
-  const { facts, cluster } = shown(state);
-  // Without ssh, nothing is known of a host or its logs.
-  if (!nodes.some((node) => isLinkUp(shown(state), node) || facts.hosts.has(node))) return <RecentChanges />;
-  const hasBoth = rows >= 2 * PANE_MIN_ROWS;
-  if (!hasBoth && cluster.causes.length === 0) return <RecentChanges />;
-  const hostRows = nodes.length + 2;
-  const hasHosts = nodes.some((node) => facts.hosts.has(node)) && rows >= hostRows + 2.5 * PANE_MIN_ROWS;
-  const changeRows = Math.min(RECENT_MAX_ROWS, Math.floor((rows - (hasHosts ? hostRows : 0)) / 2));
-  // A level has no log of its own to open.
-  const canOpen = refOf(selectedRow(state))?.kind !== 'level';
+  const hint = hasBegun && <KeyHint command="beginning">how it began</KeyHint>;
+  const [nodes = 0, changes = 0, timers = 0] = listRows(rows, lines, isFilled);
+  const [listed, all] = [nodes - FRAME - 1, lines[0] - 1];
   return (
     <>
-      {hasHosts && (
-        <Stack height={hostRows}>
-          <Rule />
-          <HourTable nodes={nodes} />
-        </Stack>
-      )}
-      <Pane title="last log lines" hint={canOpen && <KeyHint command="logs">all lines</KeyHint>}>
-        <LogTail instances={instances.filter(({ node }) => nodes.includes(node))} />
+      <Pane title="next timers" rows={timers}>
+        <NextTimers />
       </Pane>
-      {hasBoth && <RecentChanges rows={changeRows} />}
+      <Pane title="recent changes" rows={changes} hint={hint}>
+        <RecentChanges lines={changes - FRAME} />
+      </Pane>
+      <Pane title={listed < all ? `nodes: the worst ${listed} of ${all}` : 'nodes'} rows={nodes}>
+        <NodeBars />
+      </Pane>
     </>
   );
 };
 
-export const HomeView = () => {
-  const { columns, rows, compact } = useViewport();
+const Panes = () => {
+  const { columns, rows } = useViewport();
   const { selected } = useSelection();
-  const isFleet = useSelector(({ fleet }) => fleet !== undefined);
-  if (isFleet) return <Fleet />;
-  const pane = compact || selected === undefined ? 0 : paneColumns(columns);
+  const isTroubled = useSelector(isOutage);
+  const log = useSelector(logOf);
+  const { title, charts } = useSelector(curvesOf);
+  const hasLists = useSelector(listLinesOf).some(Boolean);
+  // It stays when a dialog takes rows.
+  const bodyRows = useSelector(({ ui }) => ui.bodyRows);
+  // A filter must not move the panes with every letter.
+  const treeRows = useSelector((state) =>
+    Math.max(treeRowsOf(state).length, state.ui.filter.text ? TOP_ROWS - FRAME : 3),
+  );
+  const side = paneColumns(columns);
+  const isFramed = bodyRows >= PANES_FROM_ROWS && rows > 2 * FRAME;
+  const least = isTroubled && rows >= PANES_FROM_ROWS ? OUTAGE_LOG_ROWS : 0;
+  const free = Math.max(least, rows - treeRows - 1 - (isFramed ? FRAME : 0));
+  // Without a column of their own, the lists stand below the log.
+  const lists = side === 0 && hasLists && free > TOP_ROWS ? Math.floor(free * 0.45) : 0;
+  const lower = lowerRows(rows - lists, free - lists, charts.length > 0, log.instances.length > 0);
+  const below = lower.curves + lower.log;
+  const isLong = bodyRows < treeRows + FRAME + OUTAGE_LOG_ROWS;
+  const hasPage = side > 0 && (isTroubled || columns >= PAGE_FROM_COLUMNS || isLong);
+  const page = Math.max(TOP_ROWS, Math.ceil(rows * (isTroubled ? 0.6 : 0.45)));
+  const TreeBox = isFramed ? Pane : Region;
   return (
     <Box height={rows}>
       <Region>
-        <Tree />
-        {!compact && (
+        <TreeBox title="services">
+          <Tree />
+        </TreeBox>
+        <Box height={below} flexShrink={0}>
           <Region>
-            <BelowTree />
+            <Pane title={title} rows={lower.curves}>
+              <Curves charts={charts} tone={isTroubled ? 'faint' : 'ok'} />
+            </Pane>
+            <Pane title={log.title} rows={lower.log} hint={log.hint}>
+              <LogTail instances={log.instances} />
+            </Pane>
           </Region>
-        )}
+          {side > 0 && !hasPage && hasLists && (
+            <Stack width={side}>
+              <Lists rows={below} isFilled />
+            </Stack>
+          )}
+        </Box>
+        <Lists rows={lists} isFilled />
       </Region>
-      {pane > 0 && (
-        <Panel width={pane + 1} borderTop={false} borderRight={false} borderBottom={false}>
-          <Preview>
-            <SubjectPage id={selected} />
-          </Preview>
-        </Panel>
+      {hasPage && (
+        <Stack width={side}>
+          <PagePane id={selected} />
+          <Lists rows={rows - page} isFilled={false} />
+        </Stack>
       )}
     </Box>
   );
+};
+
+export const HomeView = () => {
+  const { compact } = useViewport();
+  const isEmpty = useSelector(({ topology }) => topology.services.length === 0);
+  if (useSelector(({ fleet }) => fleet !== undefined)) return <Fleet />;
+  return compact || isEmpty ? <Tree /> : <Panes />;
 };

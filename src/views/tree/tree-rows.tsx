@@ -1,31 +1,31 @@
 /** The rows of the tree: a level, a service with its nodes, an instance, a node at fault. */
 
 import { Box } from 'ink';
-import { memo } from 'react';
+import { memo, useMemo } from 'react';
 import { reasonText, shortText } from '../../diagnose/reasons/text.ts';
 import type { ServiceRow, TreeRow } from '../../diagnose/tree/rows.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
-import { useAppState, useSelector } from '../../hooks/use-store.ts';
+import { useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { InstanceState, LevelState, NodeState, Verdict } from '../../model/cluster.ts';
 import { isStandby } from '../../model/lookup.ts';
-import { formatLatency, plural } from '../../model/text/durations.ts';
+import { plural } from '../../model/text/durations.ts';
 import { listNames } from '../../model/text/name-lists.ts';
 import { instanceFiguresOf, together } from '../../state/figures.ts';
 import { shown } from '../../state/state.ts';
+import { drawnSamples, trendOf } from '../../state/trends.ts';
 import { FigureCells } from '../figures.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
 import { Cell, Label } from '../parts/text.tsx';
-import { sparkline } from '../sparkline.ts';
 import { width } from '../text.ts';
 import { type NodeCells, type TreeColumns, VERDICT_COLUMNS } from './columns.ts';
 import {
   asideText,
   branchText,
   cellWord,
-  historyOf,
+  levelName,
   nodeGroups,
   shownVerdict,
   stateText,
@@ -57,11 +57,11 @@ const Name = memo(({ branch, name, isPlain, width: columns }: NameProps) => (
 ));
 
 const Level = ({ level, isFolded }: { readonly level: LevelState; readonly isFolded: boolean }) => {
-  const { number, title, verdict, services } = level;
+  const { verdict, services } = level;
   const { folded } = useTheme().symbols;
   return (
     <>
-      <Mark verdict={verdict} words={`Level ${number} · ${title}`} />
+      <Mark verdict={verdict} words={levelName(level)} />
       {isFolded && <Cell tone="faint">{`${folded} ${verdict}, ${plural(services.length, 'service')}`}</Cell>}
     </>
   );
@@ -104,18 +104,15 @@ const Exceptions = ({ instances }: InstancesProps) => {
 
 type RowProps<Row> = { readonly row: Row; readonly columns: TreeColumns };
 
-const Use = ({
-  instances,
-  columns: { figures, sort },
-}: InstancesProps & { readonly columns: TreeColumns }) => {
-  const all = instanceFiguresOf(useAppState());
-  return (
-    <FigureCells
-      names={figures}
-      sort={sort}
-      figures={together(instances.flatMap(({ id }) => all.get(id) ?? []))}
-    />
-  );
+/** A service's latency is that at the end of its curve: the newest would change with every poll. */
+const Use = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'service' | 'instance' }>>) => {
+  const instances = row.kind === 'service' ? row.instances : [row.instance];
+  const all = useSelector(instanceFiguresOf);
+  const samples = useSelector(drawnSamples);
+  const trend = useMemo(() => trendOf(samples, [row.id]), [samples, row.id]);
+  const now = together(instances.flatMap(({ id }) => all.get(id) ?? []));
+  const latency = row.kind === 'service' ? trend.at(-1)?.latency : now.latency;
+  return <FigureCells {...columns} trend={trend} now={{ ...now, latency }} />;
 };
 
 const Service = ({ row, columns }: RowProps<ServiceRow>) => {
@@ -141,19 +138,17 @@ const Service = ({ row, columns }: RowProps<ServiceRow>) => {
       ) : (
         <Cells instances={row.instances} cells={cells} />
       )}
-      {figures.length > 0 && <Use instances={row.instances} columns={columns} />}
+      {figures.length > 0 && <Use row={row} columns={columns} />}
     </>
   );
 };
 
 const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance' }>>) => {
   const { instance } = row;
-  const { verdict, raft, reason, latencyMs } = instance;
+  const { verdict, raft, reason } = instance;
   const theme = useTheme();
-  const facts = useSelector((state) => shown(state).facts);
   const isMarked = useSelector(({ ui }) => ui.marks.has(instance.id));
   const isSorted = columns.sort !== undefined;
-  const isWide = useViewport().columns >= 110;
   return (
     <>
       <Name
@@ -170,15 +165,9 @@ const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance'
       <Box flexGrow={1} flexBasis={0}>
         <Label>{[raft, reasonText(reason)].filter(Boolean).join(', ')}</Label>
       </Box>
-      {latencyMs !== undefined && !isSorted && <Cell tone="faint">{formatLatency(latencyMs)}</Cell>}
-      {!isSorted && (isWide || columns.figures.length < 2) && (
-        <Cell tone="faint" marginX={1}>
-          {sparkline(historyOf(instance, facts), isWide ? 20 : 8, theme)}
-        </Cell>
-      )}
       {columns.figures.length > 0 && (
         <Box flexShrink={0}>
-          <Use instances={[instance]} columns={columns} />
+          <Use row={row} columns={columns} />
         </Box>
       )}
     </>

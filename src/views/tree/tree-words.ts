@@ -10,20 +10,25 @@ import type {
   Cluster,
   ClusterFacts,
   InstanceState,
-  Sample,
+  LevelState,
   ServiceState,
   Verdict,
 } from '../../model/cluster.ts';
 import { isStandby, unitOn } from '../../model/lookup.ts';
 import { nodeRanges } from '../../model/text/name-lists.ts';
 import { isHard } from '../../model/topology/graph.ts';
+import { SYSTEM_LEVEL } from '../../model/topology.ts';
 import { isStartDone, isUp } from '../../model/unit.ts';
 import { width } from '../text.ts';
 import { isDead, shortWord } from '../verdict-words.ts';
 
-/** Loudness follows importance: what is healthy is grey, and nothing else is. */
+/** Loudness follows importance: what is healthy has one quiet colour, and no trouble is faint. */
 export const toneOf = (verdict: Verdict): Tone =>
-  verdict === 'ok' ? 'faint' : verdict === 'blocked' || verdict === 'unknown' ? 'plain' : verdict;
+  verdict === 'blocked' || verdict === 'unknown' ? 'plain' : verdict;
+
+/** The operating system stands last, so its number would only puzzle. */
+export const levelName = ({ number, title }: LevelState, separator = ' · '): string =>
+  number === SYSTEM_LEVEL ? title : `Level ${number}${separator}${title}`;
 
 export const shownVerdict = ({ verdict, node }: InstanceState, cluster: Cluster): Verdict =>
   isDead(cluster, node) ? 'down' : verdict;
@@ -47,7 +52,7 @@ export const stateText = ({ verdict, reason }: ServiceState, columns: number): s
 };
 
 /**
- * What the healthy instances report: "42 VMs", or "38–44 VMs" if they differ. There is no sum, as nothing says whether
+ * What the healthy instances report: "42 VMs", or "38–44 VMs/node" if they differ. There is no sum, as nothing says whether
  * a node counts its own or those of the cluster.
  */
 const reportedText = ({ service, instances }: ServiceRow, facts: ClusterFacts): string =>
@@ -62,7 +67,7 @@ const reportedText = ({ service, instances }: ServiceRow, facts: ClusterFacts): 
         .map(({ id }) => valuesOf(facts.checks.get(id)?.lastOk?.answer)?.[name])
         .filter((value) => typeof value === 'number');
       const range = new Set([Math.min(...numbers), Math.max(...numbers)]);
-      return numbers.length === 0 ? [] : [`${[...range].join('–')} ${unit}`];
+      return numbers.length === 0 ? [] : [`${[...range].join('–')} ${unit}${range.size > 1 ? '/node' : ''}`];
     })
     .join(', ');
 
@@ -109,12 +114,6 @@ export const branchText = (row: TreeRow, isMarked: boolean, { symbols }: Theme):
   const isOnBranch = row.prefix.at(-1) === 'tee' || row.prefix.at(-1) === 'corner';
   const fold = row.foldable ? symbols[row.folded ? 'folded' : 'unfolded'] : isOnBranch ? tie : ' ';
   return `${row.prefix.map((guide) => guides[guide]).join('')}${isMarked ? symbols.mark : fold}`;
-};
-
-/** Past polls of the instance's first unhealthy check, or else of its first check. */
-export const historyOf = (instance: InstanceState, facts: ClusterFacts): readonly Sample[] => {
-  const worst = instance.checks.find((check) => check.verdict !== 'ok') ?? instance.checks[0];
-  return worst === undefined ? [] : (facts.checks.get(worst.id)?.history ?? []);
 };
 
 /** What a step's row says: the step's own error if there is one. */

@@ -23,7 +23,8 @@ import {
 } from './columns.ts';
 import { TreeCells } from './tree-rows.tsx';
 
-const Heading = ({ name, state, cells, figures, sort }: TreeColumns) => {
+const Heading = (columns: TreeColumns) => {
+  const { name, state, cells, sort } = columns;
   const cluster = useCluster();
   const areDead = [...cluster.nodes.keys()].map((node) => isDead(cluster, node));
   return (
@@ -41,7 +42,7 @@ const Heading = ({ name, state, cells, figures, sort }: TreeColumns) => {
               {label}
             </Cell>
           ))}
-      <FigureCells names={figures} sort={sort} />
+      <FigureCells {...columns} />
     </Row>
   );
 };

@@ -19,9 +19,7 @@ it('leads from the outage to the report', async () => {
   };
 
   await screen.until(/lost its quorum[\s\S]*✖ failed +✖ failed[\s\S]* iam +⊘ blocked/u);
-  await screen.until(
-    /NEXT +1 [\s\S]*│ Chainfire {2}✖ down[\s\S]*❯├─▸ chainfire[\s\S]*LAST HOUR[\s\S]*last log lines/u,
-  );
+  await screen.until(/NEXT +1 [\s\S]*│ Chainfire {2}✖ down[\s\S]*❯├─▸ chainfire[\s\S]*log of chainfire/u);
   await press('!', /6 more ok/u);
   await press('!', /k8shost +● ok/u);
 
@@ -29,7 +27,7 @@ it('leads from the outage to the report', async () => {
   await press('n', /❯\W+node02/u);
   await press('enter', /^ chainfire on node02 {2}✖ down[\s\S]*Check[\s\S]*exit/mu);
   await press('2', /❯node01/u);
-  await press('enter', /disks[\s\S]*memory[\s\S]*load[\s\S]*Last hour/u);
+  await press('enter', /disks[\s\S]*memory[\s\S]*load[\s\S]*Usage, last/u);
   await press('1', TREE);
   await press('h', /❯├─▾ chainfire/u);
   await press('L', /node02 [\s\S]*node03 /u);

@@ -2,6 +2,7 @@
  * Runs the whole program, from its command line to its screen, against the demo's world in virtual time. There is no
  * socket and no pty. The files are real: configuration, audit log and recordings.
  */
+
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,6 +14,7 @@ import { stringify } from 'yaml';
 import { runArgs } from '../../../src/commands/run-words.ts';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { Runner } from '../../../src/demo/servers/runner.ts';
+import { withRoutine } from '../../../src/demo/sim/routine.ts';
 import { buildScenario, type ScenarioName } from '../../../src/demo/sim/scenarios.ts';
 import { World } from '../../../src/demo/sim/world.ts';
 import type { NodeName } from '../../../src/model/inventory.ts';
@@ -32,6 +34,8 @@ export type ClusterOptions = {
   readonly scenario?: ScenarioName;
   /** How much faster than the clock the world runs: a long story then needs fewer polls and frames. */
   readonly speed?: number;
+  /** As in `plasmatop demo`: healthy services log, and files were edited earlier in the day. */
+  readonly hasRoutine?: boolean;
   /** Sections of plasmatop.yaml. Each replaces the default section of its name. */
   readonly config?: Settings;
 };
@@ -65,16 +69,23 @@ const output = (onText: (text: string) => void = () => {}) => {
 };
 
 /** Simulates a cluster until the test ends. Any number of consoles and commands can run against it. */
-export const simulate = ({ nodes = 3, scenario = 'steady', speed = 1, config = {} }: ClusterOptions = {}) => {
+export const simulate = ({
+  nodes = 3,
+  scenario = 'steady',
+  speed = 1,
+  hasRoutine,
+  config = {},
+}: ClusterOptions = {}) => {
   const clock = startVirtualTime();
   const random = seededRandom();
   const topology = builtinTopology();
   const names = Array.from({ length: nodes }, (_, index) => `node${String(index + 1).padStart(2, '0')}`);
+  const story = buildScenario(scenario, topology, names);
   const world = new World({
     topology,
     nodes: names,
     random,
-    scenario: buildScenario(scenario, topology, names),
+    scenario: hasRoutine ? withRoutine(story, topology, names) : story,
   });
   const runner = new Runner({ world, clock, speed });
   const wires: Wires = { runner, sent: [], cut: new Map() };

@@ -71,7 +71,7 @@ it('has the title, the footer and the selected row on the screen', () => {
         const screen = lines.join('\n');
         expect(lines[0], screen).toMatch(/live|no data|stale/u);
         expect(lines.at(-1), screen).toMatch(/^ \S/u);
-        const cursors = lines.filter((line) => line.startsWith('❯'));
+        const cursors = lines.filter((line) => /^│?❯/u.test(line));
         expect(cursors, `${topFrame(state.ui).view}\n${screen}`).toHaveLength(
           selectedRow(state) === undefined ? 0 : 1,
         );

@@ -22,6 +22,8 @@ const healthy = (): AppState => sampleStore('healthy').getState();
 it('shows the error of a view in its place, and the keys lead out of it', () => {
   const state = healthy();
   const store = createStoreFrom({ ...state, facts: breaking(state.facts, 'changes') });
+  // The home view lists the changes, too.
+  store.dispatch({ kind: 'command', command: 'view-nodes' });
   const { press } = mount(store, 100);
   const text = press('4');
   expect(text).toContain('The view "Events, newest first" could not be drawn: Error: boom');

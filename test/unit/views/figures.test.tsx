@@ -40,9 +40,11 @@ describe('the figures of services', () => {
     [120, 40],
   ])('are sums on a quiet day at %i columns, and left out where nothing is counted', (columns, rows) => {
     const text = mount(counted('healthy'), columns, rows).text();
-    expect(text).toMatch(/STATE +01 02 03 +MEMORY +CPU +UP/u);
-    expect(text).toMatch(/iam .* 980 MiB +0\.9 % +<1 m/u);
-    expect(text).toMatch(/k8shost +● ok(?: +●){3} +<1 m/u);
+    expect(text).toMatch(/STATE +node01 node02 node03 +MEMORY +CPU/u);
+    expect(text).toMatch(/iam .* 980 MiB +0\.9 %/u);
+    expect(text).toMatch(
+      columns === 80 ? /k8shost +● ok(?: +●){3}\n/u : /k8shost +● ok(?: +●){3} +\d+ ms \S+ +<1 m/u,
+    );
   });
 
   it('give way to the reasons in an outage, until they are asked for', () => {
@@ -72,6 +74,6 @@ describe('the figures of services', () => {
 
 it('shows bars for each node, and sorts by them', () => {
   const { press } = mount(counted('healthy'));
-  expect(press('2')).toMatch(/node02 .*██░ 50 % +█░░ 40 % +█░░ 25 %/u);
+  expect(press('2')).toMatch(/node02 .*■■· 50 % +■·· 40 % +■·· 25 %/u);
   expect(press('O', 'O')).toMatch(/▾CPU.*\n❯node03 .* 70 %/u);
 });

@@ -6,7 +6,7 @@ import type { AppStore } from '../../../src/state/store.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { answerOk, failed, NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 
-const cursorRow = (frame: string): string => frame.split('\n').find((line) => line.startsWith('❯')) ?? '';
+const cursorRow = (frame: string): string => frame.split('\n').find((line) => line.includes('❯')) ?? '';
 const belowTitle = (frame: string): string => frame.slice(frame.indexOf('\n'));
 
 /** Three polls of a healthy cluster, in which the service is refused on node02, and answers take `latencyMs`. */

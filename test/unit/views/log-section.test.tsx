@@ -143,7 +143,7 @@ describe('the tail of several logs', () => {
     tell(store, journal({ state: 'live', sinceMs: 0 }));
     expect(tail()).toBe(' No lines yet.');
     tell(store, log(line(1), line(2), line(3)));
-    expect(tail()).toBe(` 14:02:33  ${ID}  line 2\n 14:02:34  ${ID}  line 3`);
+    expect(tail()).toBe(` 14:02:33  node01  line 2\n 14:02:34  node01  line 3`);
   });
 });
 

@@ -29,13 +29,13 @@ describe('the row of a node', () => {
     expect(text).not.toMatch(/\d ms/u);
   });
 
-  it('is red if the node is dead, and grey if it is healthy', async () => {
+  it('is red if the node is dead, and green if it is healthy', async () => {
     const screen = await openScreen(opened('node-lost'), 80, 24);
     expect(screen.text()).toMatch(/node02 ✖ no reply ssh fails(?: +✖){9}\n/u);
-    expect(screen.find('✖    ✖').color).toBe(screen.find('✖ no reply').color);
-    expect(screen.find('✖    ✖').color).not.toBe(screen.find('NODE').color);
+    expect(screen.find('✖ ✖').color).toBe(screen.find('✖ no reply').color);
+    expect(screen.find('✖ ✖').color).not.toBe(screen.find('NODE').color);
     const last = screen.lines().findIndex((line) => line.startsWith(' node03'));
-    expect(screen.cell(last, 8)).toMatchObject({ text: '●', color: screen.find('NODE').color });
+    expect(screen.cell(last, 8)).toMatchObject({ text: '●', color: 0x009e73 });
     screen.close();
   });
 

@@ -1,13 +1,15 @@
 /** Tests the newest events beside another view. */
+
 import { expect, it } from 'vitest';
-import { EventsView, RecentEvents } from '../../../src/views/events/events-view.tsx';
+import { EventsView } from '../../../src/views/events/events-view.tsx';
+import { RecentChanges, recentChangesOf } from '../../../src/views/tree/home-lists.tsx';
 import { textOf } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
 it('fill the given rows with changes, without ages', () => {
-  const rows = textOf(<RecentEvents rows={3} />, sampleStore('quorum-lost').getState()).split('\n');
+  const rows = textOf(<RecentChanges lines={3} />, sampleStore('quorum-lost').getState()).split('\n');
   expect(rows).toHaveLength(3);
-  for (const row of rows) expect(row).toMatch(/^ \d\d:\d\d:\d\d {2}[a-z]\S+ +(?:.→)?[✖⊘◐] [a-z]+ /u);
+  for (const row of rows) expect(row).toMatch(/^ \d\d:\d\d {2}[a-z]\S+ [✖⊘◐] [a-z]+ /u);
 });
 
 it('the whole view has the changes between the faults, and says whose journal is missing', () => {
@@ -23,7 +25,5 @@ it('the whole view has the changes between the faults, and says whose journal is
 });
 
 it('leave out first results', () => {
-  expect(textOf(<RecentEvents rows={3} />, sampleStore('healthy').getState())).toMatch(
-    /^ None since the start at /u,
-  );
+  expect(recentChangesOf(sampleStore('healthy').getState())).toEqual([]);
 });

@@ -112,7 +112,7 @@ describe('explain', () => {
   it('says what the services of a level need, where no file describes the levels', () => {
     const text = explainAll(poolTopology());
     expect(text).toContain('Level 1: Base Services (needs no other service)');
-    expect(text).toContain('Level 2: On top of level 1 (needs db)');
+    expect(text).toContain('Level 2: Needs db\n');
   });
 
   it('lists levels, services, first boot and the request path in order', () => {

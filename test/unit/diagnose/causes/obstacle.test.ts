@@ -215,7 +215,7 @@ describe('the obstacle to a start', () => {
     });
     const on = (...fileSystems: readonly FileSystem[]) =>
       obstacleOrGuess(unit('iam', FAILED), [line('write /tmp/x: no space left on device')], {
-        ...{ now: { atMs: 0, fileSystems }, hour: [] },
+        ...{ now: { atMs: 0, fileSystems } },
       });
     expect(on(disk('/', 900_000), disk('/tmp', 0))).toEqual({
       why: '/tmp is full',
@@ -227,7 +227,7 @@ describe('the obstacle to a start', () => {
   });
 
   test('is the clock of the node if that is why certificates are refused, but not if only this host is wrong', () => {
-    const at = (clockMs: number) => ({ now: { atMs: 0, fileSystems: [], clockMs }, hour: [] });
+    const at = (clockMs: number) => ({ now: { atMs: 0, fileSystems: [], clockMs } });
     let text = 'x509: certificate has expired or is not yet valid';
     const why = (own: number, ...others: readonly number[]) =>
       obstacleOrGuess(unit('iam', FAILED), [line(text)], at(own), [own, ...others].map(at))?.why;

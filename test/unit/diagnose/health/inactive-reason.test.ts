@@ -128,7 +128,7 @@ describe('a unit that was not restarted', () => {
     expect(of(state, 'flaredb@node02')).toMatchObject({
       verdict: 'down',
       word: 'not up',
-      reason: saying('not restarted: bring up'),
+      reason: saying('stopped, and not restarted'),
       left: { after: CHAINFIRE },
     });
     expect(of(state, 'iam@node02')).toMatchObject({ verdict: 'blocked', reason: saying('by flaredb') });
@@ -136,7 +136,7 @@ describe('a unit that was not restarted', () => {
     expect(state.headline).toMatchObject({
       sentence: '5 units on node02 were not restarted after chainfire restarted: flaredb, iam, 3 steps.',
       users: 'No user impact yet. One more FlareDB failure loses the quorum.',
-      cause: 'flaredb +4 on node02 · not restarted: bring up · first seen 0 s ago',
+      cause: 'flaredb and 4 other units on node02 · stopped, and not restarted · first seen 0 s ago',
     });
     expect(state.nodes.get('node02')?.verdict).toBe('down');
     expect(state.nodes.get('node02')?.steps.map(({ name, state: how }) => [name, how])).toEqual([
@@ -198,7 +198,7 @@ describe('a unit that was not restarted', () => {
     const state = judged(looked(world, 'node03', RESTARTED));
     expect(state.headline.sentence).toBe('FlareDB has lost its quorum: 1 of 3 votes, 2 needed.');
     expect(state.headline.cause).toBe(
-      'flaredb +4 on node02, node03 · not restarted: bring up · first seen 0 s ago',
+      'flaredb and 4 other units on node02, node03 · stopped, and not restarted · first seen 0 s ago',
     );
 
     const five = looked(silent(ids)(rounds(worldOf(5), 3)), 'node02', RESTARTED);
@@ -224,7 +224,7 @@ describe('a unit that was not restarted', () => {
       DEAD.includes(target.instance) ? fail(atMs, 'refused') : undefined,
     );
     expect(judged(next).headline.cause).toBe(
-      'flaredb +4 on node02 · not restarted: bring up · first seen 2 s ago',
+      'flaredb and 4 other units on node02 · stopped, and not restarted · first seen 2 s ago',
     );
   });
 
@@ -241,7 +241,7 @@ describe('a unit that was not restarted', () => {
     expect(state.headline).toMatchObject({
       sentence: 'flaredb-cluster-join on node02 was not restarted after chainfire-cluster-join restarted.',
       users: 'No user impact: FlareDB is healthy.',
-      cause: 'flaredb-cluster-join on node02 · not restarted: bring up · first seen 0 s ago',
+      cause: 'flaredb-cluster-join on node02 · stopped, and not restarted · first seen 0 s ago',
     });
   });
 });

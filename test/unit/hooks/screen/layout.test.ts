@@ -58,12 +58,12 @@ describe('treeColumns', () => {
     );
   });
 
-  it('labels the nodes if they are few, with only the differing part if names do not fit', () => {
+  it('labels the nodes if they are few, with only the differing part if the names are long together', () => {
     const labelsOf = (nodes: readonly ClusterNode[]): readonly string[] => {
       const { cells } = treeColumns(nodes, nameColumnsOf(names, nodes), 80);
       return cells?.labels ?? [];
     };
-    expect(labelsOf(sampleInventory(5).nodes)).toEqual(['node01', 'node02', 'node03', 'node04', 'node05']);
+    expect(labelsOf(sampleInventory(3).nodes)).toEqual(['node01', 'node02', 'node03']);
     expect(labelsOf(sampleInventory(9).nodes).slice(0, 2)).toEqual(['01', '02']);
     expect(labelsOf(sampleInventory(20).nodes)).toEqual([]);
     const named = ['ash', 'birch', 'cedar', 'elm', 'fir'].map((name) => ({

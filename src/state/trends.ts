@@ -1,0 +1,35 @@
+import { type Figures, hostFigures, instanceFiguresOf, together } from './figures.ts';
+import { type AppState, type ResourceId, type Samples, shown } from './state.ts';
+
+/** As often as a node's figures are renewed. */
+export const SAMPLE_MS = 10_000;
+const SAMPLES_KEPT = 360;
+/** Curves that move cost many bytes, and draw the eye. At rest they move only after so many samples. */
+const STILL_SAMPLES = 6;
+
+export const withTrends = (state: AppState): AppState => {
+  const { cluster, facts, nowMs, trends = { slot: 0, samples: [], drawn: [] } } = state;
+  const slot = Math.floor((nowMs - facts.startedAtMs) / SAMPLE_MS);
+  // The first sample is taken again and again, while the first answers come in.
+  if (slot === trends.slot && slot !== 0) return state;
+  // A clock that steps back a little must not erase the hour.
+  if (slot < trends.slot && slot > trends.slot - STILL_SAMPLES) return state;
+  const live = { ...state, held: undefined };
+  const figures = instanceFiguresOf(live);
+  const sample = new Map<ResourceId, Figures>();
+  for (const [name, { instances }] of cluster.services)
+    sample.set(`service:${name}`, together(instances.flatMap((id) => figures.get(id) ?? [])));
+  for (const name of cluster.nodes.keys()) sample.set(`node:${name}`, hostFigures(live, name));
+  const gap = Array.from({ length: Math.min(SAMPLES_KEPT, slot - trends.slot - 1) }, () => undefined);
+  // If the clock was set back further, the curves begin anew.
+  const samples = [...(slot > trends.slot ? trends.samples : []), ...gap, sample].slice(-SAMPLES_KEPT);
+  const isSameMinute = Math.floor(slot / STILL_SAMPLES) === Math.floor(trends.slot / STILL_SAMPLES);
+  const isStill = cluster.verdict === 'ok' && isSameMinute && samples.length > STILL_SAMPLES / 2;
+  return { ...state, trends: { slot, samples, drawn: isStill ? trends.drawn : samples } };
+};
+
+export const drawnSamples = (state: AppState): Samples | undefined => shown(state).trends?.drawn;
+
+/** What these services or nodes have used together, oldest first. */
+export const trendOf = (samples: Samples | undefined, ids: readonly ResourceId[]): readonly Figures[] =>
+  (samples ?? []).map((sample) => together(ids.flatMap((id) => sample?.get(id) ?? [])));
