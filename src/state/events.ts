@@ -72,12 +72,8 @@ export type Command =
   | 'back'
   | 'fold'
   | 'unfold'
-  | 'column-left'
-  | 'column-right'
   | `view-${MainView}`
-  | 'toggle'
   | 'help'
-  | 'help-in-full'
   | PaletteCommand
   | 'filter'
   | 'only-broken'
@@ -89,18 +85,17 @@ export type Command =
   | 'differences'
   | 'unit-file'
   | 'next-steps'
-  | 'take-step'
   | 'fix'
   | Verb
   | 'reload-instead'
-  | 'enable-or-disable'
+  | 'act'
   | 'cancel-action'
   | 'cancel-queued'
   | `own:${string}`
   | 'shell'
   | 'log-in'
   | 'maintenance'
-  | 'hold-rollout'
+  | 'close'
   | 'continue-rollout'
   | 'mark'
   | 'copy'

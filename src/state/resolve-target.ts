@@ -9,14 +9,15 @@ import { type Verb, verbs } from '../model/actions/verbs.ts';
 import { instanceSubject } from '../model/cause.ts';
 import type { InstanceState, Verdict } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { nodeByName } from '../model/lookup.ts';
+import { nodeByName, subjectUnit } from '../model/lookup.ts';
+import type { UnitFacts } from '../model/observation.ts';
 import { refOf } from '../model/resource-ref.ts';
 import { sentenceList } from '../model/text/durations.ts';
 import { serviceByName, serviceByUnit, stepByName, watchedUnits } from '../model/topology/graph.ts';
 import { topologyAt } from '../model/topology/same-unit.ts';
 import { isUserUnit, unitNames, unitSet, unitsThere } from '../model/topology/service-units.ts';
 import type { ServiceName, UnitName } from '../model/topology.ts';
-import { isFailing } from '../model/unit.ts';
+import { isFailing, isRecurring } from '../model/unit.ts';
 import { instanceOfSubject, selectedSubject, selectedUnit, treeRowsOf } from './rows.ts';
 import { parentOf } from './selection.ts';
 import { type AppState, type ResourceId, shown, topFrame } from './state.ts';
@@ -30,8 +31,12 @@ export type ResolvedTarget =
   | {
       readonly kind: 'several';
       readonly words: string;
-      /** Set when all of them belong to one service, so that a rollout can cover them. */
-      readonly of?: { readonly service: ServiceName; readonly nodes: readonly NodeName[] };
+      /** Set when all of them belong to one service or step, so that a rollout can cover them. */
+      readonly of?: {
+        readonly service: ServiceName;
+        readonly nodes: readonly NodeName[];
+        readonly isStep?: true;
+      };
     }
   /** `words`: why there is no target, unless the row makes it obvious. */
   | { readonly kind: 'none'; readonly words?: string };
@@ -88,12 +93,7 @@ const unitsNamed = (
 };
 
 /** The target for a row that names one unit, or a node with all of its units. */
-export const selected = (
-  state: AppState,
-  verb: Verb,
-  fits: FittingState,
-  target: ActionTarget,
-): ResolvedTarget => {
+const selected = (state: AppState, verb: Verb, fits: FittingState, target: ActionTarget): ResolvedTarget => {
   const isNode = target.kind === 'node';
   if (!verbs[verb].targets.includes(target.kind))
     return {
@@ -250,16 +250,20 @@ const resolveRerun = (state: AppState): ResolvedTarget => {
   if (target?.kind === 'step') return { kind: 'selected', target };
   const ref = refOf(id);
   const service = ref?.kind === 'service' ? ref.service : undefined;
-  if (target === undefined && service === undefined) return { kind: 'none' };
+  const step = ref?.kind === 'timing' ? stepByName(state.topology, ref.unit)?.name : undefined;
+  if ((target ?? service ?? step) === undefined) return { kind: 'none' };
   const of = target?.kind === 'instance' ? target.service : service;
-  const failing = failingOf(state, of, target?.node);
+  const failing = failingOf(state, of, target?.node).filter((one) => !step || targetWord(one) === step);
   const own = failing.find((one) => target !== undefined && targetName(one) === targetName(target));
   if (own !== undefined) return { kind: 'selected', target: own };
   const [one] = failing;
   if (one === undefined) return { kind: 'none', words: 'nothing here has failed' };
   if (failing.length === 1) return { kind: 'only', target: one, why: 'the only one that failed' };
   const names = namesIfFew(failing.map(targetName));
-  return { kind: 'several', words: `${failing.length} have failed${names}` };
+  const all = step
+    ? ({ service: step, nodes: failing.map(({ node }) => node), isStep: true } as const)
+    : undefined;
+  return { kind: 'several', words: `${failing.length} have failed${names}`, of: all };
 };
 
 /** Nodes with stopped units that a start of the boot target would bring back. */
@@ -305,8 +309,22 @@ export const resolveTarget = (state: AppState, verb: Verb): ResolvedTarget => {
     };
   const { fits } = verbs[verb];
   if (fits !== undefined) return resolveUnitTarget(state, verb, FITS[fits]);
-  if (verb === 'rerun') return resolveRerun(state);
+  if (verb === 'rerun' && !areAll(state, isRecurring)) return resolveRerun(state);
   return verb === 'bring-up' ? resolveBringUp(state) : resolveRestart(state);
+};
+
+/** The instances, or the node, that a restart of the selected row would mean. */
+export const rowTargets = (state: AppState): readonly ActionTarget[] => {
+  const resolved = resolveTarget(state, 'restart');
+  if ('target' in resolved) return [resolved.target];
+  const of = resolved.kind === 'several' ? resolved.of : undefined;
+  return of?.nodes.map((node) => ({ kind: 'instance', service: of.service, node })) ?? [];
+};
+
+/** True if the row has such targets, and the unit of each passes the test. */
+export const areAll = (state: AppState, test: (unit: UnitFacts) => boolean): boolean => {
+  const units = rowTargets(state).map((target) => subjectUnit(shown(state).cluster, target));
+  return units.length > 0 && units.every((unit) => unit !== undefined && test(unit));
 };
 
 type ShellNode =

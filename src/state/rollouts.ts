@@ -1,7 +1,7 @@
 /** Handles rollouts on the screen: the targets that a key would cover, and rollouts that run or have ended. */
 
 import { type CutOffRollout, serviceLeft } from '../act/audit/cut-off.ts';
-import { FITS, isOffered } from '../act/plan/eligibility.ts';
+import { isOffered } from '../act/plan/eligibility.ts';
 import { rolloutName } from '../act/plan/rollout-text.ts';
 import type { Action, ActionTarget, Plan, Verb } from '../model/action.ts';
 import { verbs } from '../model/actions/verbs.ts';
@@ -10,13 +10,14 @@ import type { Rollout, RolloutRequest, RolloutStep } from '../model/rollout.ts';
 import { plural } from '../model/text/durations.ts';
 import { serviceByName, stepByName } from '../model/topology/graph.ts';
 import { unitIn } from '../model/unit.ts';
+import { runningEntries } from './actions.ts';
 import { isPlain } from './dialog.ts';
 import type { Effect } from './events.ts';
 import { markedTargets } from './marks.ts';
 import { type Outcome, withoutEffects, withUi } from './outcome.ts';
-import { resolveTarget, selected } from './resolve-target.ts';
+import { resolveTarget } from './resolve-target.ts';
 import { selectedEntry } from './rows.ts';
-import type { AppState } from './state.ts';
+import type { AppState, Entry } from './state.ts';
 import { subjectOf } from './subjects.ts';
 
 /** Services and nodes can be marked. A rerun and a bring-up apply to the selected row only. */
@@ -36,28 +37,22 @@ const ONE_AT_A_TIME = 1;
 
 /** The rollout that the verb would start: over the marks, otherwise over the instances that the selected row covers. */
 export const severalOf = (state: AppState, verb: Verb): RolloutRequest | undefined => {
-  if (!usesMarks(verb)) return undefined;
+  if (verb === 'bring-up') return undefined;
   const marked = markedFor(state, verb);
   if (marked.length > 1) {
     return { verb, targets: marked, name: `${marked.length} marked`, batch: ONE_AT_A_TIME };
   }
   const resolved = marked.length === 0 ? resolveTarget(state, verb) : undefined;
   if (resolved?.kind !== 'several' || resolved.of === undefined) return undefined;
-  const { service, nodes } = resolved.of;
+  const { service, nodes, isStep } = resolved.of;
   return {
     verb,
-    targets: nodes.map((node) => ({ kind: 'instance', service, node })),
+    targets: nodes.map((node) =>
+      isStep ? { kind: 'step', step: service, node } : { kind: 'instance', service, node },
+    ),
     name: `${service} on ${nodes.length} nodes`,
     batch: ONE_AT_A_TIME,
   };
-};
-
-/** Enable if something selected is disabled, so that nodes that differ end up enabled. */
-export const verbAtBoot = (state: AppState): Verb => {
-  const targets = severalOf(state, 'enable')?.targets ?? [singleTarget(state, 'enable') ?? []].flat();
-  return targets.some((target) => selected(state, 'enable', FITS.disabled, target).kind !== 'none')
-    ? 'enable'
-    : 'disable';
 };
 
 /** Plans a reload in place of the restart that the open confirmation is about; undefined unless all its units can reload. */
@@ -116,11 +111,18 @@ export const actionOfStep = (
 
 export const hasEnded = ({ endedAtMs }: Rollout): boolean => endedAtMs !== undefined;
 
-/** Pauses the selected rollout before its next batch. If it is paused, asks first, because resuming sends commands. */
-export const holdRollout = (state: AppState): Outcome => {
-  const rollout = selectedRollout(state);
-  if (rollout === undefined || hasEnded(rollout)) return withoutEffects(state);
-  const { id, plan, asked } = rollout;
+/** The rollout that can be paused: the selected one, or else the newest. */
+export const runningRollout = (state: AppState): Rollout | undefined => {
+  if (state.mode.source === 'past') return undefined;
+  const running = state.rollouts.filter((one) => !hasEnded(one) && one.asked !== 'abort');
+  return running.find((one) => one === selectedRollout(state)) ?? running[0];
+};
+
+export const entryToCancel = (state: AppState): Entry | undefined =>
+  selectedEntry(state) ?? runningEntries(state)[0];
+
+/** Pauses a rollout before its next batch. If it is paused, asks first, because resuming sends commands. */
+export const holdRollout = (state: AppState, { id, plan, asked }: Rollout): Outcome => {
   return asked === 'pause'
     ? withoutEffects(withUi(state, { dialog: { kind: 'steer', how: 'resume', id, name: rolloutName(plan) } }))
     : { state, effects: [{ kind: 'steer-rollout', id, how: 'pause' }] };

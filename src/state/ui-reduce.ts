@@ -21,17 +21,18 @@ import { isOwnKey, type OwnKey, runOwn } from './own-commands.ts';
 import { openRemotePage } from './remote-page.ts';
 import { resolveShellNode } from './resolve-target.ts';
 import {
+  entryToCancel,
   hasEnded,
   holdRollout,
   reloadInstead,
   restOfCutOff,
-  selectedRollout,
+  runningRollout,
   severalOf,
   singleTarget,
-  verbAtBoot,
 } from './rollouts.ts';
 import { rowText } from './row-text.ts';
-import { nodeToWatch, rowIds, selectedAction, selectedEvent, selectedQueued, selectedStep } from './rows.ts';
+import { rowVerb } from './row-verb.ts';
+import { nodeToWatch, rowIds, selectedEvent, selectedQueued, selectedStep } from './rows.ts';
 import {
   back,
   explainKeys,
@@ -63,6 +64,7 @@ export const runCommand = (state: AppState, command: Command): Outcome => {
 type OtherCommand = Exclude<Command, `view-${string}` | OwnKey>;
 
 const run = (state: AppState, command: OtherCommand): Outcome => {
+  const { view } = topFrame(state.ui);
   switch (command) {
     case 'move-up':
       return withoutEffects(move(state, -1));
@@ -77,6 +79,9 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
     case 'move-last':
       return withoutEffects(move(state, Number.POSITIVE_INFINITY));
     case 'open': {
+      if (view === 'steps') return planFor(state, selectedStep(state)?.action);
+      if (view === 'first-boot') return withoutEffects(toggle(state));
+      if (view === 'help') return withoutEffects(explainKeys(state));
       const node = nodeToWatch(state);
       return {
         state: open(state),
@@ -98,17 +103,12 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
     }
     case 'fold':
     case 'unfold':
+      if (view === 'nodes') return withoutEffects(moveColumn(state, command === 'unfold' ? 1 : -1));
       return withoutEffects(fold(state, command === 'unfold'));
-    case 'column-left':
-      return withoutEffects(moveColumn(state, -1));
-    case 'column-right':
-      return withoutEffects(moveColumn(state, 1));
     case 'next-steps':
       return withoutEffects(show(state, 'steps'));
-    case 'take-step':
-      return planFor(state, selectedStep(state)?.action);
-    case 'enable-or-disable':
-      return act(state, verbAtBoot(state));
+    case 'act':
+      return act(state, rowVerb(state));
     case 'reload-instead': {
       const effect = reloadInstead(state);
       return effect === undefined
@@ -117,12 +117,8 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
     }
     case 'fix':
       return { state, effects: [{ kind: 'plan-rollout', request: { verb: 'fix' } }] };
-    case 'toggle':
-      return withoutEffects(toggle(state));
     case 'help':
       return withoutEffects(toggleHelp(state));
-    case 'help-in-full':
-      return withoutEffects(explainKeys(state));
     case 'palette':
       return withoutEffects(withUi(state, { palette: { text: '', at: undefined } }));
     case 'palette-close':
@@ -133,11 +129,12 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
       // Only src/state/keys knows the list of entries: it sends the events `palette-at` and `chosen` instead.
       return withoutEffects(state);
     case 'filter':
+      if (view === 'logs') return runLogsCommand(state, 'logs-search');
       return withoutEffects(withUi(state, { filter: { ...state.ui.filter, editing: true } }));
     case 'only-broken':
       return withoutEffects(withUi(state, { onlyBroken: !state.ui.onlyBroken }));
     case 'next-problem':
-      return goToNextProblem(state);
+      return view === 'logs' ? runLogsCommand(state, 'logs-older') : goToNextProblem(state);
     case 'tree-mode':
       return withoutEffects(
         withUi(unsorted(state), { treeMode: state.ui.treeMode === 'levels' ? 'dependencies' : 'levels' }),
@@ -163,8 +160,6 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
       const target = selectedQueued(state)?.target;
       return planFor(state, target && { verb: 'cancel', target });
     }
-    case 'hold-rollout':
-      return holdRollout(state);
     case 'continue-rollout': {
       const request = restOfCutOff(state);
       return { state, effects: typeof request === 'string' ? [] : [{ kind: 'plan-rollout', request }] };
@@ -178,7 +173,7 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
         : { state, effects: [{ kind: 'copy', text }], notice: `copied: ${text}` };
     }
     case 'pause':
-      return withoutEffects({ ...state, held: state.held === undefined ? holdNow(state) : undefined });
+      return pause(state);
     case 'change-before':
       return { state, effects: [{ kind: 'travel', to: changeBefore(state) }] };
     case 'change-after':
@@ -187,6 +182,8 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
       return { state, effects: [{ kind: 'travel', to: command }] };
     case 'read-config':
       return { state, effects: [{ kind: 'reload' }] };
+    case 'close':
+      return run(state, state.ui.stack.length > 1 ? 'back' : 'quit');
     case 'quit':
       return { state, effects: [{ kind: 'quit' }] };
     case 'suspend':
@@ -273,18 +270,25 @@ const changeBefore = (state: AppState): Destination => {
   return event === undefined ? 'change-before' : { beforeMs: event.atMs };
 };
 
-const holdNow = (state: AppState): AppState['held'] =>
-  pick(state, 'facts', 'cluster', 'fleet', 'events', 'trends', 'nowMs');
+/** A frozen screen goes on first: nobody should steer a rollout by an old picture. */
+const pause = (state: AppState): Outcome => {
+  if (state.held !== undefined) return withoutEffects({ ...state, held: undefined });
+  const rollout = runningRollout(state);
+  if (rollout !== undefined) return holdRollout(state, rollout);
+  if (state.logs !== undefined) return runLogsCommand(state, 'logs-follow');
+  return withoutEffects({ ...state, held: pick(state, 'facts', 'cluster', 'fleet', 'events', 'trends', 'nowMs') });
+};
 
 /** Asks before a rollout is ended, a waiting action is taken back, or an action is no longer watched. Pausing never asks. */
 const cancelAction = (state: AppState): Outcome => {
   const ask = (how: SteerDialog['how'], id: string, name: string): Outcome =>
     withoutEffects(withUi(state, { dialog: { kind: 'steer', how, id, name } }));
-  const rollout = selectedRollout(state);
-  if (rollout !== undefined) {
+  const entry = entryToCancel(state);
+  if (entry?.kind === 'rollout') {
+    const { rollout } = entry;
     return hasEnded(rollout) ? withoutEffects(state) : ask('abort', rollout.id, rolloutName(rollout.plan));
   }
-  const action = selectedAction(state);
+  const action = entry?.action;
   if (action === undefined || action.outcome !== undefined) return withoutEffects(state);
   return ask(action.phase === 'waiting' ? 'take-back' : 'unwatch', action.id, actionName(action.plan));
 };

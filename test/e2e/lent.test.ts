@@ -1,7 +1,9 @@
 /** Tests the console while others use its terminal: a pager, or the operator's shell while the console is stopped. */
+
 import { readdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, it } from 'vitest';
+import { palette } from '../helpers/keys.ts';
 import { alternateEntries } from '../helpers/terminal-bytes.ts';
 import { untilHeard } from './answer.ts';
 import type { ProcessSession } from './driver.ts';
@@ -16,7 +18,7 @@ const openPager = async (PAGER: string): Promise<ProcessSession> => {
   const session = await ownConsole(cluster, { columns: 160, env: { PAGER, LESS: '' } });
   await session.press('/', 'fiberlb', 'enter', 'g', 'right', 'down', 'down', 'L');
   await session.until(/listening on :9092/u);
-  session.type('o');
+  await session.press(...palette('pager'));
   return session;
 };
 
@@ -34,7 +36,7 @@ it('the pager is less, which starts no shell, leaves no file behind, and ends wi
   await session.until(LOG_VIEW);
   expect(pagesOf(session)).toEqual([]);
 
-  session.type('o');
+  await session.press(...palette('pager'));
   await session.until(PAGE);
   session.kill('SIGTERM');
   expect((await session.exited).code).toBe(143);

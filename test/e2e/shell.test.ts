@@ -1,5 +1,7 @@
 /** Tests the key `S`: it runs a shell on a node in the foreground, and the console always gets the terminal back. */
+
 import { expect, it } from 'vitest';
+import { palette } from '../helpers/keys.ts';
 import { alternateEntries } from '../helpers/terminal-bytes.ts';
 import { sayYes, untilHeard } from './answer.ts';
 import type { ProcessSession } from './driver.ts';
@@ -12,7 +14,7 @@ const enter = async (session: ProcessSession): Promise<void> => {
   await session.until(/❯node02.*ssh up/u);
   const banners = (): number => session.output().split('This is node02').length;
   const before = banners();
-  await session.press('S');
+  await session.press(...palette('shell'));
   await sayYes(session);
   await session.until((text) => banners() > before && text.trimEnd().endsWith('ops@node02:~$'));
   expectNormalScreen(session);

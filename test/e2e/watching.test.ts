@@ -1,10 +1,12 @@
 /** Tests what the built program does with real ssh clients while it watches: in the console, `wait` and `metrics`. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { loadConfig } from '../../src/config/load.ts';
 import { openRecording } from '../../src/history/recording/reader.ts';
+import { palette } from '../helpers/keys.ts';
 import { readPrometheus } from '../helpers/prometheus-text.ts';
 import { usedStateHome } from '../helpers/state-home.ts';
 import { startDemoCluster } from './demo-cluster.ts';
@@ -76,7 +78,7 @@ describe('the console', () => {
     expect(log.match(/listening on/gu)).toHaveLength(1);
     expect(log).not.toContain('lines may be missing');
     expect(await followers()).toHaveLength(1);
-    await session.press('o');
+    await session.press(...palette('pager'));
     await session.until(/Z node02 chainfire\.service /u);
     session.type('enter');
     await session.until((text) => text.includes('LOG chainfire') && !text.includes('typing is ignored'));

@@ -8,6 +8,7 @@ import type { AppState } from '../../src/state/state.ts';
 import { type AppStore, createStoreFrom } from '../../src/state/store.ts';
 import { watchBoot } from '../helpers/boot-cluster.ts';
 import { openScreen } from '../helpers/frame.tsx';
+import { palette } from '../helpers/keys.ts';
 import { withPlanner } from '../helpers/planner.ts';
 import { sampleStore } from '../helpers/sample-cluster.ts';
 
@@ -110,9 +111,13 @@ const SHOTS: readonly Shot[] = [
     name: 'first-boot-join-fails',
     store: () => bootAt(64_000, { scenario: 'join-failure' }),
   },
-  { name: 'step-rerun', store: () => failed(), keys: ['n', 'R'] },
+  { name: 'step-rerun', store: () => failed(), keys: ['n', 'r'] },
   { name: 'step-page', store: () => failed(), keys: ['n', ENTER] },
-  { name: 'node-bring-up', store: () => failed('chainfire-cluster-join'), keys: ['g', 'j', 'j', 'u'] },
+  {
+    name: 'node-bring-up',
+    store: () => failed('chainfire-cluster-join'),
+    keys: ['g', 'j', 'j', ...palette('bring up')],
+  },
   { name: 'first-boot-node', store: () => bootAt(26_000), keys: ['2', ENTER] },
   { name: 'first-boot-past', store: () => bootAt(4000, { scenario: 'steady' }), keys: ['j'] },
   { name: 'first-boot-many', store: () => many(50) },

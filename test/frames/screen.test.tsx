@@ -65,7 +65,7 @@ describe('keys', () => {
 
 describe("the operator's own keys", () => {
   const keys = new Map<string, readonly string[]>([
-    ['restart', ['Z']],
+    ['act', ['Z']],
     ['next-problem', ['tab']],
     ['view-nodes', ['alt-n']],
     ['only-broken', ['ctrl-x']],
@@ -85,7 +85,7 @@ describe("the operator's own keys", () => {
     expect(footer()).not.toMatch(/ [rn!] /u);
     if (columns >= 60) expect(screen.text()).toContain('1 tree  Alt-n nodes  3 units  4 events  5 boot');
     await screen.press('\u0018');
-    if (columns >= 60) expect(screen.text()).toContain('Ctrl-X shows');
+    if (columns >= 60) expect(screen.text()).toContain('only broken');
     await screen.press('?');
     await screen.press('G');
     await screen.press('g');

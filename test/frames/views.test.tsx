@@ -1,4 +1,5 @@
 /** Compares the views at three sizes, in a terminal emulator, with the files in __snapshots__. */
+
 import { describe, expect, it } from 'vitest';
 import { planRollout } from '../../src/act/rollout/plan.ts';
 import type { ThemeOptions } from '../../src/hooks/screen/theme.ts';
@@ -12,6 +13,7 @@ import type { Mode } from '../../src/state/state.ts';
 import type { AppStore } from '../../src/state/store.ts';
 import { isQuick } from '../helpers/cases.ts';
 import { openScreen, type Screen } from '../helpers/frame.tsx';
+import { palette } from '../helpers/keys.ts';
 import { planRestart } from '../helpers/plan-restart.ts';
 import { askedPlan, withPlanner } from '../helpers/planner.ts';
 import { answerOk, NOW_MS, type Situation, sampleStore } from '../helpers/sample-cluster.ts';
@@ -42,7 +44,7 @@ const withActions = (store: AppStore): void => {
     [{ phase: 'watching' }, 'active, not healthy yet'],
   ];
   store.dispatch({ kind: 'command', command: 'view-nodes' });
-  store.dispatch({ kind: 'command', command: 'column-right' });
+  store.dispatch({ kind: 'command', command: 'unfold' });
   store.dispatch({ kind: 'command', command: 'restart' });
   const plan = askedPlan(store);
   store.dispatch({ kind: 'command', command: 'cancel' });
@@ -252,12 +254,12 @@ const SHOTS: readonly Shot[] = [
     keys: ['l'],
     theme: { ascii: true, color: 'none' },
   },
-  { name: 'tree-only-broken', situation: 'quorum-lost', keys: ['!'] },
-  { name: 'tree-dependencies', situation: 'quorum-lost', keys: ['t', 'l'] },
+  { name: 'tree-only-broken', situation: 'quorum-lost', keys: [...palette('only broken')] },
+  { name: 'tree-dependencies', situation: 'quorum-lost', keys: [...palette('group'), 'l'] },
   {
     name: 'tree-dependencies-ascii',
     situation: 'quorum-lost',
-    keys: ['t', 'l'],
+    keys: [...palette('group'), 'l'],
     theme: { ascii: true, color: 'none' },
   },
   { name: 'tree-node-lost', situation: 'node-lost' },
@@ -286,21 +288,26 @@ const SHOTS: readonly Shot[] = [
   { name: 'palette-read-only', situation: 'healthy', keys: [':', 'rest', ENTER], mode: { readOnly: true } },
   { name: 'palette-nothing', situation: 'healthy', keys: [':', 'zebra'], sizes: SMALL },
   { name: 'palette-over-page', situation: 'healthy', keys: [ENTER, ':', 'node0', '\u001b[B'] },
-  { name: 'tree-refused', situation: 'healthy', keys: ['R'] },
+  { name: 'tree-refused', situation: 'healthy', keys: [...palette('rerun')] },
   { name: 'tree-marked', situation: 'healthy', keys: ['l', ' '] },
   { name: 'nodes-marked', situation: 'healthy', keys: ['2', 'l', ' ', 'j', ' '] },
   { name: 'confirm-rollout', situation: 'healthy', keys: ['r'], prepare: withPlanner },
-  { name: 'confirm-rollout-stop', situation: 'healthy', keys: [' ', 'x'], prepare: withPlanner },
+  {
+    name: 'confirm-rollout-stop',
+    situation: 'healthy',
+    keys: [' ', ...palette('stop')],
+    prepare: withPlanner,
+  },
   {
     name: 'confirm-rollout-recent',
     situation: 'quorum-lost',
-    keys: ['!', 'g', 'j', 'r'],
+    keys: [...palette('only broken'), 'g', 'j', 'r'],
     prepare: (store) => withPlanner(store, ['alice restarted flaredb@node02 3 m ago: recovered in 6 s']),
   },
   {
     name: 'confirm-rollout-partly',
     situation: 'quorum-lost',
-    keys: ['2', 'l', ' ', 'j', ' ', 'j', ' ', 'x'],
+    keys: ['2', 'l', ' ', 'j', ' ', 'j', ' ', ...palette('stop')],
     prepare: withPlanner,
   },
   {
@@ -312,11 +319,16 @@ const SHOTS: readonly Shot[] = [
   { name: 'actions-rollout', situation: 'healthy', keys: ['4'], prepare: withRollout },
   { name: 'tree-flags', situation: 'healthy', keys: ['p'], prepare: insecure },
   { name: 'nodes', situation: 'quorum-lost', keys: ['2', 'j', 'l'] },
-  { name: 'nodes-by-tag', situation: 'quorum-lost', keys: ['2', 't', 'j', 'l'], prepare: withTags },
+  {
+    name: 'nodes-by-tag',
+    situation: 'quorum-lost',
+    keys: ['2', ...palette('group'), 'j', 'l'],
+    prepare: withTags,
+  },
   {
     name: 'nodes-by-tag-two-hundred',
     situation: 'two-hundred-nodes',
-    keys: ['2', 't', ...'jjjjjjjjjj', 'k'],
+    keys: ['2', ...palette('group'), ...'jjjjjjjjjj', 'k'],
   },
   { name: 'nodes-lost', situation: 'node-lost', keys: ['2', 'n'] },
   { name: 'nodes-two-hundred', situation: 'two-hundred-nodes', keys: ['2'] },
@@ -363,33 +375,43 @@ const SHOTS: readonly Shot[] = [
   { name: 'detail-node', situation: 'node-lost', keys: ['2', 'j', ENTER] },
   { name: 'detail-node-without-feeds', situation: 'healthy', keys: ['2', ENTER], prepare: withoutFeeds },
   { name: 'nodes-without-feeds', situation: 'healthy', keys: ['2', 'j'], prepare: withoutFeeds },
-  { name: 'next-steps', situation: 'quorum-lost', keys: ['N', 'j'] },
+  { name: 'next-steps', situation: 'quorum-lost', keys: [...palette('next steps'), 'j'] },
   {
     name: 'next-steps-ascii',
     situation: 'quorum-lost',
-    keys: ['N'],
+    keys: [...palette('next steps')],
     theme: { ascii: true, color: 'none' },
   },
-  { name: 'next-steps-by-hand', situation: 'node-lost', keys: ['N', ENTER], prepare: withPlanner },
-  { name: 'next-steps-none', situation: 'healthy', keys: ['N'] },
+  {
+    name: 'next-steps-by-hand',
+    situation: 'node-lost',
+    keys: [...palette('next steps'), ENTER],
+    prepare: withPlanner,
+  },
+  { name: 'next-steps-none', situation: 'healthy', keys: [...palette('next steps')] },
   { name: 'fix-confirm', situation: 'quorum-lost', keys: ['F'], prepare: withPlanner },
-  { name: 'next-steps-confirm', situation: 'quorum-lost', keys: ['N', 'j', ENTER], prepare: withPlanner },
+  {
+    name: 'next-steps-confirm',
+    situation: 'quorum-lost',
+    keys: [...palette('next steps'), 'j', ENTER],
+    prepare: withPlanner,
+  },
   { name: 'two-leaders', situation: 'healthy', prepare: withTwoLeaders },
   { name: 'two-leaders-nodes', situation: 'healthy', keys: ['2'], prepare: withTwoLeaders },
   { name: 'two-leaders-service', situation: 'healthy', keys: [ENTER], prepare: withTwoLeaders },
   { name: 'drift', situation: 'healthy', prepare: withDrift },
-  { name: 'drift-steps', situation: 'healthy', keys: ['N'], prepare: withDrift },
+  { name: 'drift-steps', situation: 'healthy', keys: [...palette('next steps')], prepare: withDrift },
   { name: 'drift-node', situation: 'healthy', keys: ['2', 'j', ENTER], prepare: withDrift },
   { name: 'drift-service', situation: 'healthy', keys: ['j', ENTER, 'G'], prepare: withDrift },
   { name: 'drift-service-top', situation: 'healthy', keys: ['j', ENTER], prepare: withDrift },
-  { name: 'what-if', situation: 'healthy', keys: [...DOWN_TO_NODE02, 'w'] },
-  { name: 'what-if-service', situation: 'healthy', keys: ['w'] },
-  { name: 'what-if-node', situation: 'healthy', keys: ['2', 'j', 'w'] },
-  { name: 'what-if-harm', situation: 'node-lost', keys: ['g', 'l', 'j', 'w'] },
+  { name: 'what-if', situation: 'healthy', keys: [...DOWN_TO_NODE02, ...palette('what if')] },
+  { name: 'what-if-service', situation: 'healthy', keys: [...palette('what if')] },
+  { name: 'what-if-node', situation: 'healthy', keys: ['2', 'j', ...palette('what if')] },
+  { name: 'what-if-harm', situation: 'node-lost', keys: ['g', 'l', 'j', ...palette('what if')] },
   {
     name: 'what-if-harm-ascii',
     situation: 'node-lost',
-    keys: ['g', 'l', 'j', 'w'],
+    keys: ['g', 'l', 'j', ...palette('what if')],
     theme: { ascii: true, color: 'none' },
   },
   { name: 'confirm', situation: 'healthy', keys: [...DOWN_TO_NODE02, 'r'], prepare: withPlanner },
@@ -403,15 +425,35 @@ const SHOTS: readonly Shot[] = [
   {
     name: 'confirm-reason-stop-node',
     situation: 'quorum-lost',
-    keys: ['2', 'x', 'disk', ENTER, 'node'],
+    keys: ['2', ...palette('stop'), 'disk', ENTER, 'node'],
     prepare: withPlanner,
     mode: REASON,
     sizes: SMALL,
   },
-  { name: 'confirm-start', situation: 'quorum-lost', keys: ['2', 'j', 'l', 's'], prepare: withPlanner },
-  { name: 'confirm-reset-failed', situation: 'quorum-lost', keys: ['2', 'j', 'c'], prepare: withPlanner },
-  { name: 'confirm-stop', situation: 'quorum-lost', keys: ['2', 'l', 'x', 'chain'], prepare: withPlanner },
-  { name: 'confirm-stop-node', situation: 'quorum-lost', keys: ['2', 'x', 'node'], prepare: withPlanner },
+  {
+    name: 'confirm-start',
+    situation: 'quorum-lost',
+    keys: ['2', 'j', 'l', ...palette('start')],
+    prepare: withPlanner,
+  },
+  {
+    name: 'confirm-reset-failed',
+    situation: 'quorum-lost',
+    keys: ['2', 'j', ...palette('reset failed')],
+    prepare: withPlanner,
+  },
+  {
+    name: 'confirm-stop',
+    situation: 'quorum-lost',
+    keys: ['2', 'l', ...palette('stop'), 'chain'],
+    prepare: withPlanner,
+  },
+  {
+    name: 'confirm-stop-node',
+    situation: 'quorum-lost',
+    keys: ['2', ...palette('stop'), 'node'],
+    prepare: withPlanner,
+  },
   {
     name: 'confirm-typed',
     situation: 'node-lost',
@@ -480,7 +522,7 @@ const SHOTS: readonly Shot[] = [
   {
     name: 'confirm-reason-shell',
     situation: 'healthy',
-    keys: ['2', 'S', 'disk'],
+    keys: ['2', ...palette('shell'), 'disk'],
     mode: REASON,
     sizes: SMALL,
   },

@@ -1,3 +1,5 @@
+import { press } from '../../src/state/keys/resolve.ts';
+
 /** The bytes of the named keys. Any other text is typed as it is. */
 export const named: Readonly<Record<string, string>> = {
   enter: '\r',
@@ -17,3 +19,9 @@ export const named: Readonly<Record<string, string>> = {
 
 /** The keys that run a command of the palette: `press(...palette('what if'))`. Each must be a read of its own. */
 export const palette = (words: string): readonly string[] => [':', words, '\r'];
+
+/** The same for a store without a terminal. */
+export const choose = (store: Parameters<typeof press>[0], words: string): void => {
+  press(store, [':', ...words]);
+  press(store, ['enter']);
+};

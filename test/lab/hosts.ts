@@ -233,8 +233,12 @@ export const untilConnected = async (session: ProcessSession, link = 'ssh up'): 
 };
 
 /** Presses the key of an action, and says yes to the confirmation with this title. Returns its text, on one line. */
-export const confirm = async (session: ProcessSession, key: string, title: string): Promise<string> => {
-  await session.press(key);
+export const confirm = async (
+  session: ProcessSession,
+  keys: string | readonly string[],
+  title: string,
+): Promise<string> => {
+  await session.press(...[keys].flat());
   const text = await session.until((screen) => screen.includes(title));
   await sayYes(session);
   return plain(text);

@@ -1,5 +1,7 @@
 /** Tests a first boot: in the console, as docs/first-boot.md describes it, and with `plasmatop wait`. */
+
 import { describe, expect, it } from 'vitest';
+import { palette } from '../helpers/keys.ts';
 import { HEALTHY, openSimulated, simulate } from './harness/simulated.ts';
 
 const lastLine = (text: string): string => text.split('\n').at(-1) ?? '';
@@ -26,7 +28,7 @@ describe('the console', () => {
     await screen.press('5');
     await screen.until(/flaredb-cluster-join fail\w+, exit 1.*ERROR join refused by leader/su);
     expect(await screen.press('n')).toContain('❯✖ flaredb-cluster-join');
-    await screen.press('R');
+    await screen.press(...palette('rerun'));
     await screen.until(/flaredb-cluster-join on node03.*restart.*Ctrl-Y yes/su);
     await screen.press('ctrl-y');
     await screen.until(/flaredb-cluster-join@node03 .*done in <?\d+ s, exit 0/su);

@@ -1,5 +1,7 @@
 /** Tests that no text of a node reaches the terminal or the clipboard as an escape code, and that wrong clocks do no harm. */
+
 import { expect, it, vi } from 'vitest';
+import { palette } from '../helpers/keys.ts';
 import { ATTACK, readTerminal, unprintable } from '../helpers/terminal-bytes.ts';
 import { HEALTHY, simulate } from './harness/simulated.ts';
 
@@ -26,9 +28,9 @@ it('shows the texts of systemd, of the journal and of health checks without thei
   await screen.until(/fiberlb +\S degraded.*k8shost +\S degraded/su);
   await screen.press('/', 'k8shost', 'enter', 'g', 'right', 'down', 'enter');
   await screen.until(/k8shost on node01.*says {2,}·LIVE/su);
-  await screen.press('G', 'y', 'L');
+  await screen.press('G', ...palette('copy'), 'L');
   await screen.until(/LOG .*·LIVE/su);
-  await screen.press('y', '2', '4');
+  await screen.press(...palette('copy'), '2', '4');
   const { foreign, copied } = readTerminal(screen.output());
   expect(foreign).toEqual([]);
   expect(copied.join()).toContain('LIVE');

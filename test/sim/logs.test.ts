@@ -1,7 +1,9 @@
 /** Tests the log on the page of an instance, the logs view, and `plasmatop logs`. */
+
 import { mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { palette } from '../helpers/keys.ts';
 import { HEALTHY, openSimulated, type Simulation, simulate } from './harness/simulated.ts';
 
 const SIZE = { columns: 100, rows: 30 };
@@ -30,19 +32,19 @@ describe('the console', () => {
 
   it('follows, pauses, filters and searches the log of an instance', async () => {
     const { screen, onNode } = await openSimulated(SIZE);
-    await screen.press('l', 'j', 'j', 'L');
+    await screen.press('v', 'j', 'j', 'L');
     await screen.until(/LOG chainfire on node02 .*following.*listening on :2379/su);
-    await screen.press('f');
+    await screen.press('p');
     await onNode('node02', 'sudo systemctl kill -s SEGV chainfire');
     expect(await screen.until(/paused, [1-9]\d* new/u)).not.toContain('Failed with result');
     expect(await screen.press('G')).toMatch(/following.*warning chainfire\.service: Failed with result/su);
-    await screen.press('l', 'l', 'l', 'l');
+    await screen.press('v', 'v', 'v', 'v');
     expect(await screen.until('error+ · following')).not.toContain('listening on');
-    await screen.press('l', 'b');
+    await screen.press('v', ...palette('prior boot'));
     await screen.until(/node02 +no journal of the boot before is kept/u);
-    await screen.press('b', 'i');
+    await screen.press(...palette('prior boot'), ...palette('this run'));
     await screen.until('this run · following');
-    await screen.press('i');
+    await screen.press(...palette('whole boot'));
     await screen.until('listening on :2379');
     expect(await screen.press('/', 'listening', 'enter')).toMatch(/\/listening \d+.*❯[\d:.]+ listening on/su);
     expect(await screen.press('&')).not.toContain('Failed with result');
@@ -56,7 +58,7 @@ describe('the console', () => {
     await screen.until(/LOG \S+ {2}3 nodes .*following.*node01.*node02.*node03/su);
     simulation.world.reboot('node02');
     await screen.until('-- node02 rebooted --');
-    expect(await screen.press('s')).toMatch(/save +\d+ lines: \S+/u);
+    expect(await screen.press(...palette('save'))).toMatch(/save +\d+ lines: \S+/u);
     expect(saved()).toMatch(/^[\dT:.-]+Z node0\d \S+\.service .*\n-- node02 rebooted --\n/su);
   });
 
@@ -92,7 +94,7 @@ describe('the console', () => {
     simulation.wires.intercept = ({ line }) => (line.includes('--follow') ? { out, err: '' } : undefined);
     await screen.press('L');
     await screen.until(/1 dropped.*error before .* after.*harmless/su);
-    expect(await screen.press('w', 's')).toMatch(/save +\d lines/u);
+    expect(await screen.press('w', ...palette('save'))).toMatch(/save +\d lines/u);
     expect(screen.output()).not.toMatch(
       /RVZJTA==|\u001b\]0;|\?1049l|[\u0007\u0080-\u009f\u202e\u2066\u200b]/u,
     );

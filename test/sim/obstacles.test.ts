@@ -1,5 +1,7 @@
 /** Tests actions that meet an obstacle: missing rights, an unmet condition, a lost connection, the console's end. */
+
 import { expect, it } from 'vitest';
+import { palette } from '../helpers/keys.ts';
 import { HEALTHY, openSimulated, simulate } from './harness/simulated.ts';
 
 const SIZE = { columns: 100, rows: 30 };
@@ -88,21 +90,21 @@ it('a connection that is lost during a restart does not lose its result', async 
   expect(audit()).toMatchObject([{ phase: 'intent' }, { phase: 'outcome', outcome: 'succeeded' }]);
 });
 
-it('the next console says first what is left of a rollout, and one key goes on with it', async () => {
+it('the next console says first what is left of a rollout, and one command goes on with it', async () => {
   const { screen, open, audit } = await openSimulated(SIZE);
   const restarted = () => audit().flatMap(({ phase, node }) => (phase === 'intent' ? [node] : []));
   await screen.press('/', 'fiberlb', 'enter', 'g', 'r');
   await screen.until(/Restart fiberlb on 3 nodes.*Ctrl-Y yes/su);
   await screen.press('ctrl-y');
   await screen.until(/0 of 3.*node01 now/u);
-  await screen.press('4', 'P');
+  await screen.press('p');
   await screen.until('paused; node02 next');
   await screen.stop();
   const next = await open([], SIZE);
   await next.until(
-    /are healthy.*restart fiberlb on 3 nodes was cut off: node02 and node03 left\. C continues/su,
+    /are healthy.*restart fiberlb on 3 nodes was cut off: node02 and node03 left\. Type :continue rollout/su,
   );
-  await next.press('C');
+  await next.press(...palette('continue rollout'));
   await next.until(/Restart fiberlb on 2 nodes.*Ctrl-Y yes/su);
   await next.press('ctrl-y');
   expect(await next.until(/\d done in/u)).not.toContain('cut off');

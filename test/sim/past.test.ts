@@ -1,5 +1,7 @@
 /** Tests the ways into the past: a recording, the nodes' journals where nobody recorded, and the report of both. */
+
 import { expect, it } from 'vitest';
+import { palette } from '../helpers/keys.ts';
 import { HEALTHY, openSimulated, simulate } from './harness/simulated.ts';
 
 const SMALL = { columns: 100, rows: 24 };
@@ -29,10 +31,10 @@ it('replays a recording step by step without changing anything, and looks back f
   await live.until(/iam .*stopped/u);
   await live.press('b');
   await live.until(/PAST .*iam@node02 was the first/su);
-  expect(await live.press('r')).toContain('this is the past: nothing can be changed; 0 returns to now');
+  expect(await live.press('r')).toContain('this is the past: nothing can be changed; :now returns to now');
   await onNode('node02', 'sudo systemctl start iam');
   await clock.advance(3000);
-  const now = await live.press('0');
+  const now = await live.press(...palette('now'));
   expect(now).toMatch(/ live$/mu);
   expect(now).not.toMatch(/PAST|iam .*stopped/u);
 });

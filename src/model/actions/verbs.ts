@@ -250,7 +250,7 @@ export const isVerb = (word: string): word is Verb => Object.hasOwn(verbs, word)
 /** With the verb of own commands, for what is recorded. */
 export const ALL_VERBS: readonly Verb[] = Object.keys(verbs).filter(isVerb);
 
-/** The verbs of systemctl. Each has a key and a rule for sudo. */
+/** The verbs of systemctl. Each has an entry in the palette and a rule for sudo. */
 export const VERBS: readonly Exclude<Verb, 'run'>[] = ALL_VERBS.filter((verb) => verb !== 'run');
 
 /** The rarer verbs, which share the command `plasmatop systemctl`. */

@@ -15,12 +15,13 @@ export type Scope =
   | 'confirm-reason';
 
 export type Binding = {
+  /** Empty if only the palette has the command. In all views, a chord belongs to one command. */
   readonly chords: readonly Chord[];
   readonly command: Command;
   readonly scopes: readonly Scope[];
   /** `move`: it moves a cursor or opens the palette, which does not list it. `tab`: it opens a view that has a tab. */
   readonly kind?: 'move' | 'tab';
-  /** Label in the footer: two words. Of keys with the same title, the first screen of the help lists only the first. */
+  /** Label in the footer, and what finds it in the palette: two words. */
   readonly title: string;
   /** Label in the footer of a narrow terminal: one word. */
   readonly short?: string;
@@ -32,8 +33,8 @@ export type Binding = {
   readonly past?: true;
   /** The key exists only while this holds; otherwise the help and the palette leave it out. */
   readonly when?: (state: AppState) => boolean;
-  /** Shown in the footer, in the table's order. `live`: only while the key may act. `past`: only in the past. */
-  readonly footer?: true | 'live' | 'past';
+  /** Shown in the footer while it may act, in the table's order: always, only in the past, or where it is of use. */
+  readonly footer?: true | 'past' | ((state: AppState) => boolean);
   /** True, or why the key is off now; the text may name keys as in `help`. */
   readonly enabled?: (state: AppState) => true | string;
 };

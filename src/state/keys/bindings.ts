@@ -3,12 +3,14 @@
  * in the operator's own `keys` in the configuration.
  */
 
+import { verbPhrase } from '../../model/actions/action-name.ts';
 import { unitSet } from '../../model/topology/service-units.ts';
 import { isUnfolded, matrixRows } from '../boot.ts';
 import { awaitedInput, planOf } from '../dialog.ts';
 import type { Command } from '../events.ts';
-import { selectedRollout } from '../rollouts.ts';
-import { selectedAction, selectedGroup, selectedRow } from '../rows.ts';
+import { runningRollout } from '../rollouts.ts';
+import { rowVerb } from '../row-verb.ts';
+import { selectedGroup, selectedRow } from '../rows.ts';
 import { type AppState, topFrame } from '../state.ts';
 import { unitToWatch } from '../unit-commands.ts';
 import type { Binding, Scope } from './binding.ts';
@@ -38,17 +40,28 @@ export const BINDINGS: readonly Binding[] = [
 export const bindingsOf = ({ mode }: Pick<AppState, 'mode'>): readonly Binding[] =>
   withKeys(mode.commands ? [...BINDINGS, ...mode.commands.map(ownBinding)] : BINDINGS, mode.keys);
 
-/** Label of a command's first key; undefined when the configuration removed its keys. */
+/** How to reach a command: its first key, or `:reload` without one. Undefined if the palette has no key either. */
 export const keyLabel = (
   state: Pick<AppState, 'mode'>,
   command: string,
   ascii = false,
 ): string | undefined => {
-  const chord = bindingsOf(state).find((one) => one.command === command)?.chords[0];
-  return chord === undefined ? undefined : chordLabel(chord, ascii);
+  const binding = bindingsOf(state).find((one) => one.command === command);
+  return binding && bindingLabel(state, binding, ascii);
 };
 
-/** Replaces each `{command}` in a text by its key, or by its name where it has no key. */
+/** As `keyLabel`, for one row of the table. */
+export const bindingLabel = (
+  state: Pick<AppState, 'mode'>,
+  { chords: [chord], kind, title }: Binding,
+  ascii = false,
+): string | undefined => {
+  if (chord !== undefined) return chordLabel(chord, ascii);
+  const palette = kind === 'move' ? undefined : keyLabel(state, 'palette', ascii);
+  return palette && (palette === ':' ? `:${title}` : `${palette} ${title}`);
+};
+
+/** Replaces each `{command}` in a text by the way to reach it. */
 export const withKeyLabels = (state: Pick<AppState, 'mode'>, text: string, ascii = false): string =>
   text.replace(/\{([a-z-]+)\}/gu, (mark, name: string) =>
     BINDINGS.some(({ command }) => command === name) ? (keyLabel(state, name, ascii) ?? name) : mark,
@@ -65,7 +78,7 @@ export const liveScopes = (state: AppState): readonly Scope[] => {
   return filter.editing ? ['filter'] : [topFrame(state.ui).view, 'view'];
 };
 
-/** The bindings of the active scopes. Where a chord is bound in two of them, the nearer scope wins. */
+/** The bindings of the active scopes. */
 export const liveBindings = (state: AppState): readonly Binding[] => {
   const scopes = liveScopes(state);
   const isPast = state.mode.source === 'past';
@@ -77,13 +90,8 @@ export const liveBindings = (state: AppState): readonly Binding[] => {
   );
 };
 
-/** True when nearer bindings use all keys of this binding, so that it is not listed again. */
-export const hiddenBy = (nearer: readonly Binding[], binding: Binding): boolean =>
-  binding.chords.length > 0 &&
-  nearer.some((near) => binding.chords.every((chord) => near.chords.includes(chord)));
-
 /** Commands that change no node, but the actions of this console, or prepare one. */
-const ACTS_HERE: readonly Command[] = ['cancel-action', 'hold-rollout', 'mark'];
+const ACTS_HERE: readonly Command[] = ['cancel-action', 'mark'];
 
 /**
  * True when the binding may act now, otherwise the reason. This is the only read-only check among the keys;
@@ -120,28 +128,32 @@ const toggleTitle = (state: AppState, { title }: Binding): string => {
   return isUnfolded(state, row) ? 'fold' : title;
 };
 
+const pauseTitle = (state: AppState): string => {
+  if (state.held !== undefined) return 'continue';
+  const rollout = runningRollout(state);
+  if (rollout !== undefined)
+    return `${rollout.asked === 'pause' ? 'continue' : 'pause'} ${verbPhrase(rollout.plan.verb)}`;
+  return state.logs?.held === undefined ? 'pause' : 'follow';
+};
+
 /** A key that toggles something is named after what it would do now. */
 export const titleOf = (state: AppState, binding: Binding): string => {
   if (binding.command === 'give-reason' && state.ui.dialog?.kind === 'maintenance') return 'save';
   if (binding.command === 'cancel' && isRefused(state)) return 'close';
-  if (binding.command === 'cancel-action' && selectedRollout(state) !== undefined) return 'end';
-  if (binding.command === 'cancel-action' && selectedAction(state)?.phase === 'waiting') return 'cancel';
-  if (binding.command === 'hold-rollout' && selectedRollout(state)?.asked === 'pause') return 'continue';
+  if (binding.command === 'act') return verbPhrase(rowVerb(state));
+  if (binding.command === 'pause') return pauseTitle(state);
   if (binding.command === 'now' && state.mode.source === 'past' && state.now === undefined) return 'end';
-  if (binding.command === 'pause' && state.held !== undefined) return 'continue';
-  if (binding.command === 'logs-follow' && state.logs?.held !== undefined) return 'follow';
   if (binding.command === 'logs-previous' && state.logs?.mode === 'previous') return 'this boot';
   if (binding.command === 'search-keep' && state.logs?.mode === 'search') return 'search all journals';
   if (binding.command === 'logs-run' && state.logs?.mode === 'run') return 'whole boot';
   if (binding.command === 'logs-only' && state.logs?.onlyFound === true) return 'all lines';
   if (binding.command === 'logs-wrap' && state.logs?.wrap === true) return 'cut';
-  if (binding.command === 'only-broken' && state.ui.onlyBroken) return 'show all';
+  if (binding.command === 'only-broken' && state.ui.onlyBroken) return 'not only broken';
   const group = selectedGroup(state);
   if (group && binding.command === 'open') return group.isFolded ? 'unfold' : 'fold';
-  if (group && binding.command === 'column-right') return 'unfold';
-  if (group && binding.command === 'column-left') return 'fold';
-  if (binding.command === 'toggle') return toggleTitle(state, binding);
-  if (binding.command === 'tree-mode' && state.ui.treeMode === 'dependencies') return 'by level';
-  if (binding.command === 'by-tag' && state.ui.byTag) return 'one list';
+  if (group && (binding.command === 'unfold' || binding.command === 'fold')) return binding.command;
+  if (binding.command === 'open' && binding.scopes.includes('first-boot')) return toggleTitle(state, binding);
+  if (binding.command === 'tree-mode' && state.ui.treeMode === 'dependencies') return 'group by level';
+  if (binding.command === 'by-tag' && state.ui.byTag) return 'ungroup';
   return binding.title;
 };

@@ -24,9 +24,9 @@ import { askedOf, isAnswerable } from '../dialog.ts';
 import { canMark } from '../marks.ts';
 import type { ResolvedTarget } from '../resolve-target.ts';
 import { resolveShellNode, resolveTarget } from '../resolve-target.ts';
-import { hasEnded, markedFor, restOfCutOff, selectedRollout, severalOf } from '../rollouts.ts';
+import { entryToCancel, hasEnded, markedFor, restOfCutOff, severalOf } from '../rollouts.ts';
 import {
-  selectedAction,
+  selectedEntry,
   selectedGroup,
   selectedQueued,
   selectedRow,
@@ -52,12 +52,12 @@ const whyNoTarget = (
     return several ?? resolved.words ?? (subject === undefined ? 'nothing is selected' : choose);
   }
   if (subject === undefined) return 'nothing is selected';
-  if (refOf(subject)?.kind === 'step') return 'a first-boot step cannot be restarted: {rerun} runs it again';
+  if (refOf(subject)?.kind === 'step') return 'a first-boot step cannot be restarted: {act} runs it again';
   switch (topFrame(state.ui).view) {
     case 'tree':
       return several === undefined ? 'choose a service first' : `${several}: {unfold} shows them`;
     case 'nodes':
-      return `${several ?? 'choose a service'}: {column-right} moves to its cell`;
+      return `${several ?? 'choose a service'}: {unfold} moves to its cell`;
     default:
       return several === undefined ? 'select one service on one node first' : `${several} in the tree`;
   }
@@ -114,7 +114,9 @@ export const needsFix = ({ cluster }: AppState): true | string => {
 };
 
 export const needsRow = (state: AppState): true | string =>
-  (selectedSubject(state) ?? selectedGroup(state)) === undefined ? 'nothing is selected' : true;
+  (selectedSubject(state) ?? selectedGroup(state) ?? selectedEntry(state)) === undefined
+    ? 'nothing is selected'
+    : true;
 
 /** A small terminal shows one line per node, and a boot long past one line per step: neither line can unfold. */
 export const needsTimeline = (state: AppState): true | string => {
@@ -127,13 +129,6 @@ export const needsTimeline = (state: AppState): true | string => {
 export const needsMarkable = (state: AppState): true | string =>
   canMark(state) ? true : 'choose a service or a node first';
 
-export const needsRunningRollout = (state: AppState): true | string => {
-  const rollout = selectedRollout(state);
-  if (rollout === undefined) return 'only an action on several nodes can be paused';
-  if (hasEnded(rollout)) return 'this has ended';
-  return rollout.asked === 'abort' ? 'it ends after the present step' : true;
-};
-
 /** The verb `cancel` can name a unit of the topology only. */
 export const needsQueuedJob = (state: AppState): true | string => {
   const queued = selectedQueued(state);
@@ -145,9 +140,13 @@ export const needsQueuedJob = (state: AppState): true | string => {
 };
 
 export const needsRunningAction = (state: AppState): true | string => {
-  if (selectedRollout(state) !== undefined) return needsRunningRollout(state);
-  const action = selectedAction(state);
-  if (action === undefined) return 'no action is selected';
+  const entry = entryToCancel(state);
+  if (entry === undefined) return 'no action is running';
+  if (entry.kind === 'rollout') {
+    if (hasEnded(entry.rollout)) return 'this has ended';
+    return entry.rollout.asked !== 'abort' || 'it ends after the present step';
+  }
+  const { action } = entry;
   if (action.outcome !== undefined) return 'this action has ended';
   return action.from === undefined ? true : 'another console sent this action';
 };

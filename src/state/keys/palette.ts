@@ -1,7 +1,7 @@
 /** Builds the entries of the command palette: what the keys can do here, and the places to go to. */
 
 import type { ActionTarget, Verb } from '../../model/action.ts';
-import { actionTitle, targetPhrase, verbPhrase } from '../../model/actions/action-name.ts';
+import { targetPhrase, verbPhrase } from '../../model/actions/action-name.ts';
 import { isVerb } from '../../model/actions/verbs.ts';
 import { membersOf } from '../../model/lookup.ts';
 import { refOf } from '../../model/resource-ref.ts';
@@ -15,21 +15,14 @@ import { ownOf, ownTargets, ownText } from '../own-commands.ts';
 import { withDetailOf } from '../palette.ts';
 import { resolveShellNode } from '../resolve-target.ts';
 import { severalOf, singleTarget } from '../rollouts.ts';
+import { rowVerb } from '../row-verb.ts';
 import { selectedSubject } from '../rows.ts';
 import type { AppState, ResourceId } from '../state.ts';
 import { subjectOf } from '../subjects.ts';
 import type { Binding } from './binding.ts';
-import {
-  availability,
-  BINDINGS,
-  bindingsOf,
-  hiddenBy,
-  liveBindings,
-  liveScopes,
-  titleOf,
-} from './bindings.ts';
+import { availability, BINDINGS, bindingsOf, liveBindings, titleOf } from './bindings.ts';
 import type { Chord } from './chords.ts';
-import { needsRecording } from './conditions.ts';
+import { needsNoRunningAction, needsRecording } from './conditions.ts';
 
 type PaletteEntry = {
   /** Stays the same as long as the entry's text does. */
@@ -40,7 +33,7 @@ type PaletteEntry = {
   /** The key that does the same here. */
   readonly chord: Chord | undefined;
   readonly choice: Choice;
-  /** True, or why the entry is off now; evaluated only for entries on screen. */
+  /** True, or why the entry is off now. */
   readonly available: () => true | string;
 };
 
@@ -55,14 +48,15 @@ const subjectLabel = (id: ResourceId | undefined): string | undefined => {
   return ref && 'node' in ref ? targetPhrase(ref) : undefined;
 };
 
-const lowerFirst = (text: string): string => `${text.slice(0, 1).toLowerCase()}${text.slice(1)}`;
+/** Begins with the name by which hints call the verb. */
+const verbText = (verb: Verb, target: ActionTarget): string => `${verbPhrase(verb)} ${targetPhrase(target)}`;
 
 /** "restart chainfire on node02", "restart chainfire on 3 nodes"; undefined without a target. */
 const actionText = (state: AppState, verb: Verb): string | undefined => {
   const several = severalOf(state, verb);
   if (several !== undefined) return `${verbPhrase(several.verb)} ${several.name}`;
   const target = singleTarget(state, verb);
-  return target && lowerFirst(actionTitle({ verb, target }));
+  return target && verbText(verb, target);
 };
 
 const wordsOf = (state: AppState, binding: Binding): string => {
@@ -91,33 +85,24 @@ const wordsOf = (state: AppState, binding: Binding): string => {
   }
 };
 
-/** Commands that work here but whose keys were removed by the configuration: they can still be found by name. */
-const keyless = (state: AppState): readonly Binding[] => {
-  const keyed = new Set(bindingsOf(state).map(({ command }) => command));
-  const scopes = liveScopes(state);
-  return BINDINGS.filter(
-    (binding) => !keyed.has(binding.command) && binding.scopes.some((scope) => scopes.includes(scope)),
-  ).map((binding) => ({ ...binding, chords: [] }));
-};
-
 /** Entries for the keys that work here. */
 const keyEntries = (state: AppState): readonly PaletteEntry[] => {
-  const live = [...liveBindings(state), ...keyless(state)];
-  const near = live.filter(({ scopes }) => !scopes.includes('view'));
-  const shown = live.filter(
-    (binding) => binding.kind !== 'move' && (near.includes(binding) || !hiddenBy(near, binding)),
-  );
-  const entries = shown
-    .filter(({ command }, index) => shown.findIndex((other) => other.command === command) === index)
+  const live = liveBindings(state);
+  // The key that acts stands beside the verb that it would run.
+  const [verb, actKey] = [rowVerb(state), live.find(({ command }) => command === 'act')?.chords[0]];
+  const entries = live
+    .filter(({ kind, command }) => kind !== 'move' && command !== 'act')
     .map((binding): PaletteEntry => {
       const words = wordsOf(state, binding);
       return {
         id: `${binding.command} ${words}`,
         words,
         kind: binding.kind === 'tab' || ['next-steps', 'impact'].includes(binding.command) ? 'view' : '',
-        chord: binding.chords[0],
+        chord: binding.chords[0] ?? (binding.command === verb ? actKey : undefined),
         choice: { kind: 'command', command: binding.command },
-        available: () => availability(state, binding),
+        // Unlike Ctrl-C, a chosen entry does not leave a running action behind.
+        available: () =>
+          binding.command === 'quit' ? needsNoRunningAction(state) : availability(state, binding),
       };
     });
   return [...entries.filter(({ kind }) => kind === ''), ...entries.filter(({ kind }) => kind !== '')];
@@ -166,7 +151,7 @@ const ELSEWHERE: Readonly<Record<ActionTarget['kind'], readonly Command[]>> = {
 
 const elsewhereText = (command: Command, title: string, target: ActionTarget): string => {
   const about = targetPhrase(target);
-  if (isVerb(command)) return lowerFirst(actionTitle({ verb: command, target }));
+  if (isVerb(command)) return verbText(command, target);
   if (command === 'what-if') return `what if ${about} stops`;
   return `${title} ${command === 'logs' ? 'of' : 'on'} ${about}`;
 };
@@ -229,7 +214,11 @@ export const paletteHits = oncePerState((state): readonly PaletteHit[] => {
   const { palette } = state.ui;
   if (palette === undefined) return [];
   const under = beneath(state);
-  const near = [...keyEntries(under), ...placeEntries(under)];
+  const { on = [], off = [] } = Object.groupBy(keyEntries(under), (one) =>
+    one.available() === true ? 'on' : 'off',
+  );
+  // A better match still comes first if it is off: enter must say why, and not run something else.
+  const near = [...on, ...placeEntries(under), ...off];
   // Without a search text, the list would contain every command for every target.
   const far = palette.text.trim() === '' ? [] : elsewhereEntries(under);
   const shown = new Set(near.map(({ id }) => id));

@@ -2,10 +2,16 @@
 
 import { cutOffText, leftText } from '../../act/audit/cut-off.ts';
 import type { Binding } from '../../state/keys/binding.ts';
-import { availability, isRefused, keyLabel, liveBindings, titleOf } from '../../state/keys/bindings.ts';
-import { chordLabel } from '../../state/keys/chords.ts';
+import {
+  availability,
+  bindingLabel,
+  isRefused,
+  keyLabel,
+  liveBindings,
+  titleOf,
+} from '../../state/keys/bindings.ts';
 import { isOwnKey } from '../../state/own-commands.ts';
-import { unreadCutOff } from '../../state/rollouts.ts';
+import { runningRollout, unreadCutOff } from '../../state/rollouts.ts';
 import type { AppState } from '../../state/state.ts';
 import { width } from '../text.ts';
 
@@ -14,7 +20,7 @@ export const cutOffSentence = (state: AppState): string | undefined => {
   const rollout = unreadCutOff(state);
   if (rollout === undefined) return undefined;
   const key = state.mode.readOnly ? undefined : keyLabel(state, 'continue-rollout');
-  return `${cutOffText(rollout)}: ${leftText(rollout)}.${key === undefined ? '' : ` ${key} continues.`}`;
+  return `${cutOffText(rollout)}: ${leftText(rollout)}.${key === undefined ? '' : ` Type ${key}`}`;
 };
 
 /** The text of the open input; undefined if none is open. */
@@ -30,37 +36,44 @@ const PALETTE_FROM_COLUMNS = 70;
 const SHORT_BELOW_COLUMNS = 58;
 export const KEY_GAP = 2;
 
-/** The keys that do something here, the most likely one first. */
-const offered = (state: AppState): readonly Binding[] => {
-  const live = liveBindings(state);
-  const near = live.filter(({ scopes }) => !scopes.includes('view')).flatMap(({ chords }) => chords);
-  const isPast = state.mode.source === 'past';
-  // A refused plan can only be closed, so the key for yes is hidden.
-  const possible = live.filter(
-    (binding) =>
-      binding.footer !== undefined &&
-      (binding.footer !== 'past' || isPast) &&
-      !(binding.scopes.includes('view') && near.includes(binding.chords[0] ?? '')) &&
-      !(binding.command === 'confirm' && isRefused(state)) &&
-      !((isPast || binding.footer === 'live') && availability(state, binding) !== true),
-  );
-  // In the past nothing can be done but look, and go on from here.
-  // The operator's own commands come first on a quiet day, and last in an outage.
-  const isFirst = ({ footer, command }: Binding): number =>
-    Number(footer === 'past' || (isOwnKey(command) && state.cluster.verdict === 'ok'));
-  return possible.toSorted((one, other) => isFirst(other) - isFirst(one));
+/** Lower comes first; equal ones keep the order of the table. */
+const rank = (state: AppState, { footer, command }: Binding): number => {
+  const isSteering =
+    command === 'cancel-action' ||
+    (command === 'pause' && (state.held ?? state.logs ?? runningRollout(state)) !== undefined);
+  if (footer === 'past' || command === 'log-in' || isSteering) return command === 'cancel-action' ? 1 : 0;
+  // On a quiet day, one looks and runs one's own commands more often than one restarts.
+  return state.cluster.verdict === 'ok' && (isOwnKey(command) || command === 'open' || command === 'logs')
+    ? 2
+    : 3;
 };
+
+/** The keys that do something here, the most likely one first. */
+const offered = (state: AppState): readonly Binding[] =>
+  liveBindings(state)
+    .filter((binding) => {
+      const { footer, command } = binding;
+      if (footer === undefined || (footer === 'past' && state.mode.source !== 'past')) return false;
+      if (typeof footer === 'function' && !footer(state)) return false;
+      // The answers to a confirmation are named before they work. A refused plan can only be closed.
+      if (state.ui.dialog !== undefined) return command !== 'confirm' || !isRefused(state);
+      return availability(state, binding) === true;
+    })
+    .toSorted((one, other) => rank(state, one) - rank(state, other));
 
 /** As many keys as fit into `columns`. */
 export const footerKeys = (state: AppState, columns: number, ascii: boolean): readonly FooterKey[] => {
   const keyOf = (binding: Binding, isShort: boolean): FooterKey => {
-    const isOn = availability(state, binding) === true;
-    const words = isShort ? (binding.short ?? binding.title) : titleOf(state, binding);
+    const isOn = state.ui.dialog === undefined || availability(state, binding) === true;
+    const title = titleOf(state, binding);
+    const label = bindingLabel(state, { ...binding, title }, ascii) ?? '';
+    if (binding.chords.length === 0) return { label, words: '', isOn };
+    const words = isShort ? (binding.short ?? title) : title;
     // The key for yes works only after a moment, or once a name is typed: without colours, only the words tell.
     const isTooEarly = binding.command === 'confirm' && !isOn;
-    return { label: chordLabel(binding.chords[0] ?? '', ascii), words: isTooEarly ? 'is yes' : words, isOn };
+    return { label, words: isTooEarly ? 'is yes' : words, isOn };
   };
-  const needs = ({ label, words }: FooterKey): number => width(`${label} ${words}`) + KEY_GAP;
+  const needs = ({ label, words }: FooterKey): number => width(`${label} ${words}`.trim()) + KEY_GAP;
   const isLast = ({ command }: Binding): boolean =>
     command === 'help' || command === 'back' || (command === 'palette' && columns >= PALETTE_FROM_COLUMNS);
   const all = offered(state);
@@ -73,5 +86,5 @@ export const footerKeys = (state: AppState, columns: number, ascii: boolean): re
     first.push(key);
     space -= needs(key);
   }
-  return [...first, ...last];
+  return [...first, ...last].filter(({ label }) => label !== '');
 };

@@ -20,7 +20,8 @@ const NOTICE_TONES: Readonly<Record<NoticeTone, Tone>> = {
 
 const Key = memo(({ label, words, isOn }: FooterKey) => (
   <Cell>
-    <Label tone={isOn ? 'key' : 'faint'}>{label}</Label>{' '}
+    <Label tone={isOn ? 'key' : 'faint'}>{label}</Label>
+    {words !== '' && ' '}
     <Label tone={isOn ? 'plain' : 'faint'}>{words}</Label>
   </Cell>
 ));

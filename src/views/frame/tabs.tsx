@@ -7,8 +7,8 @@ import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { subjectName } from '../../model/cause.ts';
 import { refOf } from '../../model/resource-ref.ts';
-import { keyLabel } from '../../state/keys/bindings.ts';
-import { MAIN_VIEW_SPECS, MAIN_VIEWS } from '../../state/main-views.ts';
+import { bindingLabel, bindingsOf } from '../../state/keys/bindings.ts';
+import { MAIN_VIEW_SPECS } from '../../state/main-views.ts';
 import { type AppState, type ResourceId, topFrame, type ViewState } from '../../state/state.ts';
 import { Rule } from '../parts/boxes.tsx';
 import { Cell } from '../parts/text.tsx';
@@ -59,10 +59,12 @@ const tabsOf = (state: AppState, columns: number, { ascii, symbols }: Theme): re
     return path === '' ? [] : [{ label: path, isOpen: true }];
   }
   const open = stack.findLast(({ view }) => view in MAIN_VIEW_SPECS)?.view;
-  return MAIN_VIEWS.map((view) => ({
-    label: `${keyLabel(state, `view-${view}`, ascii) ?? ':'} ${MAIN_VIEW_SPECS[view].title}`,
-    isOpen: view === open,
-  }));
+  return bindingsOf(state)
+    .filter(({ kind }) => kind === 'tab')
+    .map((tab) => ({
+      label: `${bindingLabel(state, tab, ascii) ?? tab.title}${tab.chords.length > 0 ? ` ${tab.title}` : ''}`,
+      isOpen: tab.command === `view-${open}`,
+    }));
 };
 
 export const Tabs = () => {

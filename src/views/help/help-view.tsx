@@ -10,8 +10,8 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { Binding } from '../../state/keys/binding.ts';
 import {
   availability,
+  bindingLabel,
   bindingsOf,
-  hiddenBy,
   liveBindings,
   titleOf,
   withKeyLabels,
@@ -53,6 +53,8 @@ type KeyHelp = {
   readonly isOn: boolean;
 };
 
+const IN_PALETTE = 'In the palette';
+
 type KeySection = { readonly title: string; readonly keys: readonly KeyHelp[] };
 
 const keySection = (
@@ -67,7 +69,10 @@ const keySection = (
     const help = withKeyLabels(state, binding.help, ascii);
     return {
       id: `${binding.command} ${index}`,
-      labels: binding.chords.map((chord) => chordLabel(chord, ascii)),
+      labels: [
+        bindingLabel(state, binding, ascii) ?? '',
+        ...binding.chords.slice(1).map((chord) => chordLabel(chord, ascii)),
+      ],
       title: titleOf(state, binding),
       sentences: available === true ? help : `${help} Off now: ${available}.`,
       isOn: available === true,
@@ -75,49 +80,27 @@ const keySection = (
   }),
 });
 
-const liveKeys = (state: AppState): Readonly<Record<'here' | 'everywhere', readonly Binding[]>> => {
-  const live = liveBindings(state);
-  const here = live.filter(({ scopes }) => !scopes.includes('view'));
-  const everywhere = live.filter((binding) => binding.scopes.includes('view') && !hiddenBy(here, binding));
-  return { here, everywhere };
-};
-
-/** Two keys may do the same, as `q` and Ctrl-C do: one is enough for the card. */
-const distinct = (bindings: readonly Binding[]): readonly Binding[] =>
-  bindings.filter(
-    (binding) =>
-      binding === bindings.find(({ title, chords }) => title === binding.title && chords.length > 0),
-  );
-
-/** The tabs show the keys of the views. */
-const isNoTab = ({ kind }: Binding): boolean => kind !== 'tab';
-
-/** The keys that work in the view beneath the help. */
-const cardSections = (state: AppState, ascii: boolean): readonly KeySection[] => {
+/** The commands of the view beneath the help; in full, also the keys of the tabs, of inputs and of confirmations. */
+const sectionsOf = (state: AppState, ascii: boolean): readonly KeySection[] => {
   const under = beneath(state);
-  const { here, everywhere } = liveKeys(under);
-  return [
-    keySection('In this view', distinct(here), under, ascii),
-    keySection('Everywhere', distinct(everywhere.filter(isNoTab)), under, ascii),
-  ].filter(({ keys }) => keys.length > 0);
-};
-
-/** The keys of the card, those of the help itself, and those of inputs and confirmations. */
-const allSections = (state: AppState, ascii: boolean): readonly KeySection[] => {
-  const under = beneath(state);
-  const { here, everywhere } = liveKeys(under);
-  const own = bindingsOf(state).filter(
-    (binding) => binding.scopes.includes('help') && !here.includes(binding),
+  const { helpInFull } = state.ui;
+  const live = liveBindings(under).filter(({ kind }) => helpInFull || kind !== 'tab');
+  const {
+    here = [],
+    everywhere = [],
+    palette = [],
+  } = Object.groupBy(live, ({ chords, scopes }) =>
+    chords.length === 0 ? 'palette' : scopes.includes('view') ? 'everywhere' : 'here',
   );
   const asked = bindingsOf(state)
-    .filter(({ scopes }) => scopes.length > 0 && scopes.every((scope) => INPUTS.includes(scope)))
+    .filter(({ scopes }) => helpInFull && scopes.every((scope) => INPUTS.includes(scope)))
     .map((binding): Binding => ({ ...binding, enabled: () => true }));
   return [
     keySection('In this view', here, under, ascii),
     keySection('Everywhere', everywhere, under, ascii),
-    keySection('In the help', own, under, ascii),
+    keySection(IN_PALETTE, palette, under, ascii),
     keySection('While typing, and when asked to confirm', asked, under, ascii),
-  ];
+  ].filter(({ keys }) => keys.length > 0);
 };
 
 /** Nothing while the configuration is sound. */
@@ -144,7 +127,9 @@ const GAPS = 2;
 const KeyCard = () => {
   const theme = useTheme();
   const { columns } = useViewport();
-  const sections = cardSections(useAppState(), theme.ascii);
+  const all = sectionsOf(useAppState(), theme.ascii);
+  const sections = all.filter(({ title }) => title !== IN_PALETTE);
+  const named = all.find(({ title }) => title === IN_PALETTE)?.keys ?? [];
   // A screen reader hears no colour.
   const words = ({ title, isOn }: KeyHelp): string =>
     isOn || theme.glyph('ok') !== '' ? title : `${title}, off`;
@@ -168,6 +153,8 @@ const KeyCard = () => {
           </Stack>
         </Stack>
       ))}
+      <Label tone="strong">{IN_PALETTE}</Label>
+      <Paragraph paddingLeft={1}>{named.map(({ title }) => title).join(', ')}</Paragraph>
       <Box flexWrap="wrap" columnGap={2} paddingLeft={1}>
         {MEANINGS.map(([verdict]) => (
           <Status key={verdict} verdict={verdict} />
@@ -183,7 +170,7 @@ const KEYS_COLUMNS = 17;
 
 const ExplainedKey = ({ labels, sentences, isOn, isWide }: KeyHelp & { readonly isWide: boolean }) => (
   <Box paddingLeft={2}>
-    <Cell width={isWide ? KEYS_COLUMNS : 10} tone={isOn ? 'key' : 'faint'}>
+    <Cell minWidth={isWide ? KEYS_COLUMNS : 10} paddingRight={1} tone={isOn ? 'key' : 'faint'}>
       {isWide ? labels.join(' ') : labels[0]}
     </Cell>
     <Paragraph tone={isOn ? 'plain' : 'faint'}>{sentences}</Paragraph>
@@ -192,7 +179,7 @@ const ExplainedKey = ({ labels, sentences, isOn, isWide }: KeyHelp & { readonly 
 
 /** A sentence for each key and mark. */
 const FullHelp = () => {
-  const sections = allSections(useAppState(), useTheme().ascii).filter(({ keys }) => keys.length > 0);
+  const sections = sectionsOf(useAppState(), useTheme().ascii);
   const isWide = useViewport().columns >= ALL_KEYS_FROM_COLUMNS;
   return (
     <Stack gap={1}>
@@ -224,7 +211,7 @@ export const HelpView = () => {
       <Cell tone="column" marginRight={2}>
         HELP
       </Cell>
-      {!isInFull && <KeyHint command="help-in-full">explains keys</KeyHint>}
+      {!isInFull && <KeyHint command="open">explains keys</KeyHint>}
     </>
   );
   return (

@@ -7,7 +7,7 @@ import { Label } from './text.tsx';
 
 type Props = { readonly command: Command; readonly tone?: Tone; readonly children: string };
 
-/** "r restarts it": the key of a command, and what it does. Nothing if the configuration has removed the key. */
+/** "r restarts it": the key of a command, and what it does. Nothing if the configuration has left no way to it. */
 export const KeyHint = memo(({ command, tone = 'faint', children }: Props) => {
   const key = useKeyLabel(command);
   if (key === undefined) return null;

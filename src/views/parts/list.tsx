@@ -89,7 +89,7 @@ export const EmptyList = ({ children }: { readonly children: string }) => {
       )}
       {onlyBroken && (
         <KeyHint command="only-broken" tone="plain">
-          shows everything again.
+          turns this off.
         </KeyHint>
       )}
     </Stack>

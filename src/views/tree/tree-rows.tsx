@@ -257,7 +257,7 @@ const Content = ({ row, columns }: RowProps<TreeRow>) => {
           <Mark verdict="ok" words={row.text} />
           {!compact && (
             <Cell marginLeft={1}>
-              <KeyHint command="only-broken">shows them</KeyHint>
+              <KeyHint command="back">shows them</KeyHint>
             </Cell>
           )}
         </>

@@ -1,4 +1,5 @@
 /** The page of differences, from the key to the screen. Each node is a folder, read by a real shell. */
+
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,6 +8,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { readPage } from '../../../src/app/remote-pages/read.ts';
 import { remoteCommand } from '../../../src/model/text/shell-quote.ts';
 import type { Link } from '../../../src/observe/ssh/types.ts';
+import { palette } from '../../helpers/keys.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
@@ -38,7 +40,7 @@ const pageOf = async (...texts: readonly string[]): Promise<string> => {
   };
   const store = sampleStore('healthy');
   const screen = mount(store, 120, 40);
-  expect(screen.press('d')).toContain('Asking the nodes.');
+  expect(screen.press(...palette('diff'))).toContain('Asking the nodes.');
   const { remotePage, cluster } = store.getState();
   if (remotePage === undefined) throw new Error('nothing is read');
   const lines = await readPage(remotePage.request, cluster, link);

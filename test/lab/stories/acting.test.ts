@@ -1,7 +1,9 @@
 /** Tests actions where systemd or sudo stands in the way: start limit, conditions, rescue mode, and a password. */
+
 import { describe, expect, it } from 'vitest';
 import { sayYes } from '../../e2e/answer.ts';
 import { selectInstance } from '../../e2e/select.ts';
+import { palette } from '../../helpers/keys.ts';
 import { allActiveOn, confirm, desk, dropIn, healthy, plain, sh, shown, untilConnected } from '../hosts.ts';
 
 const NODE = 'node02';
@@ -34,12 +36,12 @@ describe('an action', () => {
       .poll(at.audit)
       .toMatchObject([{ phase: 'intent' }, { phase: 'outcome', outcome: 'failed', exitCode: 0 }]);
 
-    await session.press('N');
+    await session.press(...palette('next steps'));
     await session.until((text) => plain(text).includes(`meet ConditionPathExists=${file}`));
     await sh(NODE, `touch ${file}`);
     await session.until(/restart fiberlb on node02/);
     await session.press('esc');
-    await confirm(session, 'u', `Bring up ${NODE}`);
+    await confirm(session, palette('bring up'), `Bring up ${NODE}`);
     await session.until(/brought back fiberlb/);
     expect(await state()).toBe('active');
   });
@@ -49,7 +51,7 @@ describe('an action', () => {
     await session.press('2', 'j');
     await sh(NODE, 'systemctl isolate --no-block rescue.target');
     await session.until(/❯node02.*no data/);
-    await confirm(session, 'u', `Bring up ${NODE}`);
+    await confirm(session, palette('bring up'), `Bring up ${NODE}`);
     await session.until(/brought back chainfire/);
     await session.until(healthy);
     await allActiveOn(NODE);

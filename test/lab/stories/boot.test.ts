@@ -34,7 +34,7 @@ describe('a first boot', { tags: 'gate' }, () => {
 
     await session.press('n');
     await session.until((text) => underCursor(text) === step);
-    await confirm(session, 'R', `Rerun ${step} on node03`);
+    await confirm(session, 'r', `Rerun ${step} on node03`);
     await session.until(/● rerun flaredb-cluster-join@node03 [\s\S]*done in <?\d+ s, exit 0/);
     expect(await shown('node03', step, 'SubState')).toBe('exited');
     await expect.poll(at.audit).toMatchObject([

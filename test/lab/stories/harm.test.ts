@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { untilHeard } from '../../e2e/answer.ts';
+import { palette } from '../../helpers/keys.ts';
 import { configDesk, desk, plain, sh, sshConfig } from '../hosts.ts';
 
 describe('watching', () => {
@@ -27,14 +28,14 @@ describe('watching', () => {
     };
     const bothUp = /node01 .* ssh up[\s\S]*node03 .* ssh up/;
     // On a busy machine the screen may open before the jump host has answered.
-    if (/A log in/.test(await session.until(/Password:|A log in/))) await session.press('A');
+    if (/:log in/.test(await session.until(/Password:|:log in/))) await session.press(...palette('log in'));
     await giveCode(1);
     await untilHeard(session);
     await session.press('2');
     await session.until(bothUp);
     await sh('node02', 'pkill -u ops sshd');
-    await session.until(/fails at the jump host · wants a code[\s\S]*A log in/);
-    await session.press('A');
+    await session.until(/fails at the jump host · wants a code[\s\S]*:log in/);
+    await session.press(...palette('log in'));
     await giveCode(2);
     await session.until(bothUp);
 

@@ -1,8 +1,10 @@
 /** Tests services that fail because their host denies them something: a disk that takes their data, or their port. */
+
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { describe, expect, it } from 'vitest';
 import type { ProcessSession } from '../../e2e/driver.ts';
+import { palette } from '../../helpers/keys.ts';
 import { desk, dropIn, healthy, sh } from '../hosts.ts';
 import { labDirectory } from '../script.ts';
 
@@ -10,7 +12,7 @@ const node = 'node02';
 
 /** The first step of the view that lists them, in full. */
 const firstStep = async (session: ProcessSession): Promise<string | undefined> => {
-  await session.press('N');
+  await session.press(...palette('next steps'));
   const text = await session.until(/❯1 [\s\S]*^ +why /m);
   return /^ (\S.*?) *\n +why /m.exec(text)?.[1];
 };

@@ -1,7 +1,9 @@
 /** Tests how services that went down recover: by an action in the console, or by systemd. */
+
 import { describe, expect, it } from 'vitest';
 import { sayYes } from '../../e2e/answer.ts';
 import { askRestart, selectInstance } from '../../e2e/select.ts';
+import { palette } from '../../helpers/keys.ts';
 import { allActiveOn, confirm, desk, healthy, lab, onHost, sh, shown, statusSays } from '../hosts.ts';
 import { expectReport } from '../report.ts';
 
@@ -61,7 +63,7 @@ describe('a service that went down', () => {
     await session.press('2', 'j');
     await session.until(/❯node02/);
     await session.until(/5 units on node02 were not restarted/);
-    const dialog = await confirm(session, 'u', 'Bring up node02');
+    const dialog = await confirm(session, palette('bring up'), 'Bring up node02');
     expect(dialog).toMatch(/starts flaredb, iam and 3 first-boot steps/);
     await session.until(/brought back flaredb, iam and 3 steps in \d+ s/);
     await allActiveOn('node02');
@@ -84,7 +86,7 @@ describe('a service that went down', () => {
     await lab('clear', 'node02', 'fail', 'fiberlb');
     await selectInstance(session, 'fiberlb', 'node02');
     await session.until(/✖ (failed|down)/);
-    const dialog = await confirm(session, 's', 'Start fiberlb on node02');
+    const dialog = await confirm(session, palette('start'), 'Start fiberlb on node02');
     expect(dialog).toMatch(/reset-failed -- fiberlb\.service/);
     await session.until(/● start fiberlb@node02[\s\S]*up in <?\d+ s/);
     expect(await state()).toBe('active');

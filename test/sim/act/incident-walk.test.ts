@@ -12,16 +12,18 @@ it('leads from the outage to the report', async () => {
   const { screen, audit, run } = await openSimulated({ scenario: 'quorum-loss', speed: 4 });
   const page = readFileSync('docs/incident.md', 'utf8');
   /** Presses a key, which the page must name, and waits for what the page says of it. */
-  const press = async (key: string, shows: RegExp): Promise<void> => {
-    expect(page).toContain(`\`${key}\``);
-    await screen.press(key);
+  const press = async (keys: string | readonly string[], shows: RegExp): Promise<void> => {
+    expect(page).toContain(`\`${[keys].flat().join('').trim()}\``);
+    await screen.press(...[keys].flat());
     await screen.until(shows, 30_000);
   };
 
   await screen.until(/lost its quorum[\s\S]*✖ failed +✖ failed[\s\S]* iam +⊘ blocked/u);
-  await screen.until(/NEXT +1 [\s\S]*│ Chainfire {2}✖ down[\s\S]*❯├─▸ chainfire[\s\S]*log of chainfire/u);
-  await press('!', /6 more ok/u);
-  await press('!', /k8shost +● ok/u);
+  await screen.until(
+    /NEXT +1 [\s\S]*│ Chainfire {2}✖ down[\s\S]*❯├─▸ chainfire[\s\S]*log of chainfire/u,
+  );
+  await press(palette('only broken'), /6 more ok/u);
+  await press(palette('only broken'), /k8shost +● ok/u);
 
   await press('l', /▾ chainfire/u);
   await press('n', /❯\W+node02/u);
@@ -31,12 +33,12 @@ it('leads from the outage to the report', async () => {
   await press('1', TREE);
   await press('h', /❯├─▾ chainfire/u);
   await press('L', /node02 [\s\S]*node03 /u);
-  await press('l', /info\+/u);
+  await press('v', /info\+/u);
   await screen.press(...palette('impact'));
   await screen.until(/New VMs +lost[\s\S]*Running VMs +works/u);
-  await press('N', /❯1 /u);
+  await press(palette('next steps'), /❯1 /u);
   await press('1', TREE);
-  await press('w', /What if chainfire/u);
+  await press(palette('what if'), /What if chainfire/u);
   await press('1', TREE);
 
   await press(
@@ -52,7 +54,7 @@ it('leads from the outage to the report', async () => {
 
   expect(await screen.press('g')).toMatch(/flaredb@node02 +● starting → ok/u);
   await press('b', /PAST/u);
-  await press('0', / live$/mu);
+  await press(palette('now'), / live$/mu);
   expect((await run('report', '--since', '3h')).stdout).toMatch(/lost its quorum[\s\S]*rerun/u);
   expect((await run('audit', '--since', '2h')).stdout).toContain('chainfire@node03');
 });

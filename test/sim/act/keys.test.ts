@@ -1,5 +1,7 @@
 /** Tests actions from the keyboard: what the confirmation shows, what reaches the node, and what is recorded. */
+
 import { expect, it } from 'vitest';
+import { palette } from '../../helpers/keys.ts';
 import { HEALTHY, openSimulated } from '../harness/simulated.ts';
 import { expectUntouched, plain, sayYes, selectOnNode02, shown, untilUnit } from './helpers.ts';
 
@@ -8,7 +10,7 @@ const QUICK = { columns: 80, rows: 24, speed: 10 };
 it('stops a service only after its name is typed, starts it alone, and brings up the rest', async () => {
   const cluster = await openSimulated(QUICK);
   const { screen, audit } = cluster;
-  const stop = plain(await screen.press('l', 'j', 'j', 'x'));
+  const stop = plain(await screen.press('l', 'j', 'j', ...palette('stop')));
   expect(stop).toContain('runs ssh node02 -- sudo -n systemctl stop -- chainfire.service');
   expect(stop).toContain('also stops flaredb, iam and 3 first-boot steps');
   expect(stop).toContain('to undo bring up node02, or start only chainfire');
@@ -18,21 +20,23 @@ it('stops a service only after its name is typed, starts it alone, and brings up
   await screen.press('esc');
   expectUntouched(cluster);
 
-  await screen.press('x', ...'chainfire');
+  await screen.press(...palette('stop'), ...'chainfire');
   await sayYes(screen);
   await screen.until(/stopped in <?\d+ s; flaredb, iam and 3 steps stopped with it/u);
-  expect(await screen.press('x')).toContain('it is already down');
+  expect(await screen.press(...palette('stop'))).toContain('it is already down');
 
-  expect(plain(await screen.press('s'))).toContain('leaves flaredb, iam and 3 first-boot steps stopped');
+  expect(plain(await screen.press('r'))).toContain('leaves flaredb, iam and 3 first-boot steps stopped');
   await sayYes(screen);
   await screen.until(/● start chainfire@node02[\s\S]*up in \d+ s: active after/u);
   expect(await shown(cluster, 'node02', 'flaredb')).toBe('inactive');
 
-  expect(plain(await screen.press('u'))).toContain('sudo -n systemctl start --no-block -- multi-user.target');
+  expect(plain(await screen.press(...palette('bring up')))).toContain(
+    'sudo -n systemctl start --no-block -- multi-user.target',
+  );
   await sayYes(screen);
   await screen.until(/brought back flaredb, iam and 3 steps in \d+ s/u);
   await screen.until(HEALTHY);
-  expect(await screen.press('u')).toContain('nothing is down on node02');
+  expect(await screen.press(...palette('bring up'))).toContain('nothing is down on node02');
   expect(audit()).toMatchObject(
     ['stop', 'start', 'bring-up'].flatMap((verb) => [
       { verb, phase: 'intent', node: 'node02' },
@@ -44,14 +48,16 @@ it('stops a service only after its name is typed, starts it alone, and brings up
 it('stops and starts a whole node, each with one command that names all its services', async () => {
   const cluster = await openSimulated(QUICK);
   const { screen } = cluster;
-  expect(plain(await screen.press('2', 'j', 'x'))).toMatch(
+  expect(plain(await screen.press('2', 'j', ...palette('stop')))).toMatch(
     /systemctl stop -- chainfire\.service .*k8shost\.service/u,
   );
   await screen.press(...'node02');
   await sayYes(screen);
   await screen.until(/● stop node02[\s\S]*stopped in <?\d+ s; 3 steps stopped with it/u);
   expect(await shown(cluster, 'node02', 'k8shost')).toBe('inactive');
-  expect(plain(await screen.press('s'))).toMatch(/systemctl start -- chainfire\.service .*k8shost\.service/u);
+  expect(plain(await screen.press(...palette('start')))).toMatch(
+    /systemctl start -- chainfire\.service .*k8shost\.service/u,
+  );
   await sayYes(screen);
   await screen.until(/● start node02[\s\S]*started chainfire, [\s\S]* in \d+ s/u);
   expect(await shown(cluster, 'node02', 'k8shost')).toBe('active');
@@ -63,7 +69,9 @@ it('clears a failed state, and starts nothing', async () => {
   await screen.until(/✖ failed/u);
   await untilUnit(cluster, 'node02', 'chainfire', 'failed');
   await cluster.clock.advance(2000);
-  expect(await screen.press('2', 'j', 'l', 'c')).toContain('Clear the failed state of chainfire on node02');
+  expect(await screen.press('2', 'j', 'l', ...palette('reset failed'))).toContain(
+    'Clear the failed state of chainfire on node02',
+  );
   await sayYes(screen);
   await screen.until('failed state cleared: chainfire; not started');
   expect(await shown(cluster, 'node02', 'chainfire')).toBe('inactive');
@@ -74,14 +82,14 @@ it('reruns a failed first-boot step after a yes, and not after a no', async () =
   const { screen } = cluster;
   await screen.press('5');
   await screen.until('waiting for flaredb-cluster-join on node03: failed, exit 1');
-  const confirmation = plain(await screen.press('n', 'R'));
+  const confirmation = plain(await screen.press('n', 'r'));
   expect(confirmation).toContain(
     'first ssh node03 -- sudo -n systemctl reset-failed -- flaredb-cluster-join',
   );
   expect(confirmation).toContain('runs ssh node03 -- sudo -n systemctl restart --no-block -- flaredb-clu');
   expect(await screen.press('n')).not.toContain('Rerun flaredb-cluster-join');
   expectUntouched(cluster);
-  await screen.press('R');
+  await screen.press(...palette('rerun'));
   await sayYes(screen);
   await screen.until(/● rerun flaredb-cluster-join@node03 [\s\S]*done in <?\d+ s, exit 0/u);
   expect(await screen.press('4', 'enter')).toMatch(/outcome +done in[\s\S]*ran +ssh [\s\S]*then +ssh /u);
@@ -117,9 +125,9 @@ it('brings up a node in rescue mode over the connection that is left, and propos
   await screen.press('2', 'down');
   world.rescue('node02');
   await screen.until(/❯node02.*no data/u);
-  await screen.press('N');
+  await screen.press(...palette('next steps'));
   expect(await screen.until(/bring up node02.*rescue mode/u)).not.toMatch(/restart|fix ssh/u);
-  await screen.press('esc', '2', 'u');
+  await screen.press('esc', '2', 'j', 'r');
   await sayYes(screen);
   await screen.until(/brought back chainfire/u);
   await screen.until(HEALTHY);
@@ -129,7 +137,7 @@ it('runs neither an action nor a shell without the reason that is required, and 
   const cluster = await openSimulated({ ...QUICK, config: { audit: { file: 'audit.jsonl', reason: true } } });
   const { screen } = cluster;
   await selectOnNode02(screen, 'fiberlb');
-  for (const key of ['r', 'S']) {
+  for (const keys of [['r'], palette('shell')]) {
     expect(await screen.press(key, 'enter')).toContain('a reason is required');
     expect(await screen.press('y')).toMatch(/why +y/u);
     await screen.press('esc');

@@ -1,4 +1,5 @@
 /** Tests read-only mode with every key in every scope, and with every command that acts and each of its flags. */
+
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type App, createApp } from '../../../src/app/app.ts';
@@ -12,6 +13,7 @@ import type { Command } from '../../../src/state/events.ts';
 import type { Binding, Scope } from '../../../src/state/keys/binding.ts';
 import { BINDINGS, liveScopes } from '../../../src/state/keys/bindings.ts';
 import { press } from '../../../src/state/keys/resolve.ts';
+import { choose } from '../../helpers/keys.ts';
 import { sayYes } from '../../helpers/say-yes.ts';
 import { openSimulated, simulate } from '../harness/simulated.ts';
 import type { VirtualClock } from '../harness/virtual-time.ts';
@@ -136,10 +138,13 @@ const goTo = (app: App, scope: Scope, row: number, verb: Verb): void => {
   if (isList) down();
 };
 
-type Press = { readonly binding: Binding; readonly scope: Scope; readonly chord: string };
+/** Without a chord, the command is chosen in the palette. */
+type Press = { readonly binding: Binding; readonly scope: Scope; readonly chord?: string };
 
 const PRESSES: readonly Press[] = BINDINGS.flatMap((binding) =>
-  binding.scopes.flatMap((scope) => binding.chords.map((chord) => ({ binding, scope, chord }))),
+  binding.scopes.flatMap((scope) =>
+    (binding.chords.length > 0 ? binding.chords : [undefined]).map((chord) => ({ binding, scope, chord })),
+  ),
 );
 
 /** Enough rows to include every kind. */
@@ -156,7 +161,7 @@ const pressAll = async (
   const { store } = app;
   const reached = new Set<Scope>();
   for (const { scope, chord, binding } of PRESSES) {
-    const rows = binding.risk || scope.startsWith('confirm') ? ROWS : 1;
+    const rows = (binding.risk && chord !== undefined) || scope.startsWith('confirm') ? ROWS : 1;
     for (let row = 0; row < rows; row += 1) {
       // An action asks its node several things before it sends anything.
       const isAsking = (): boolean => app.runner?.running().some(({ phase }) => phase === 'audit') === true;
@@ -164,7 +169,8 @@ const pressAll = async (
       if (isEnough()) return reached;
       goTo(app, scope, row, VERBS[row % VERBS.length] ?? 'restart');
       for (const live of liveScopes(store.getState())) reached.add(live);
-      press(store, [chord]);
+      if (chord === undefined) choose(store, binding.title);
+      else press(store, [chord]);
       const { dialog } = store.getState().ui;
       const typed = dialog && planOf(dialog)?.typed;
       if (typed !== undefined) for (const letter of typed) press(store, [letter]);

@@ -1,7 +1,9 @@
 /** Types text that was meant for an input, or for another program, while the console reads keys. */
+
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { palette } from '../../helpers/keys.ts';
 import { openSimulated } from '../harness/simulated.ts';
 import { expectUntouched, sayYes, selectOnNode02 } from './helpers.ts';
 
@@ -36,7 +38,7 @@ it('goes into the filter when the / arrives together with an Esc before it', asy
 it('is ignored after a shell that could not be opened, until there is a pause', async () => {
   const { screen, directory, clock } = await open();
   mkdirSync(join(directory, 'audit.jsonl'));
-  await screen.press('S');
+  await screen.press(...palette('shell'));
   await sayYes(screen);
   await screen.until(/^ typing is ignored until you pause +no shell: /mu);
   expect(await screen.press('?')).not.toContain('HELP');

@@ -206,9 +206,7 @@ describe('configured keys', () => {
         ({ line, path, message, remedy }) => `${line} ${path}: ${message} / ${remedy}`,
       );
     expect(told('  pause: l\n  restart: [ctrl-s, F5]\n  filter: !\n  help: [h, h]\n')).toEqual([
-      '3 keys.pause: l is the key of unfold, too, in tree, units / choose another key, or give unfold another one, or none',
-      '3 keys.pause: l is the key of column-right, too, in nodes / choose another key, or give column-right another one, or none',
-      '3 keys.pause: l is the key of logs-level, too, in logs / choose another key, or give logs-level another one, or none',
+      '3 keys.pause: l is the key of unfold, too, in tree, units, nodes / choose another key, or give unfold another one, or none',
       '4 keys.restart[0]: "ctrl-s" is taken by terminals, shells or tmux / choose another key',
       expect.stringMatching(/^4 keys\.restart\[1\]: "F5" is not a key/u),
       '5 keys.filter: "" is not a key / write the key in quotes: "!"',
@@ -218,7 +216,8 @@ describe('configured keys', () => {
       '3 keys.restrat: there is no command restrat whose key could be chosen / did you mean restart?',
       expect.stringMatching(/^4 keys\.copy: j is the key of move-down, too, in tree, nodes/u),
     ]);
-    expect(told('  plan-work: Z\n')).toEqual([expect.stringMatching(/it is now called maintenance$/u)]);
+    expect(told('  plan-work: Z\n')).toEqual([expect.stringMatching(/write maintenance instead$/u)]);
+    expect(told('  hold-rollout: P\n')).toEqual([expect.stringMatching(/write pause instead$/u)]);
     expect(told('  copy: {}\n')).toEqual([expect.stringMatching(/^3 keys\.copy: "copy" is not a key/u)]);
     expect(told('  confirm: x\n')).toEqual([
       expect.stringMatching(/^3 keys\.confirm: there is no command confirm/u),

@@ -29,7 +29,7 @@ describe('the first-boot view', () => {
     expect(viewOf(boot)).toBe('first-boot');
   });
 
-  it.each(['2', 'j', '/', ':', '?', '!', 'p'])('leaves an operator alone who has pressed %s', (key) => {
+  it.each(['2', 'j', '/', ':', '?', ' ', 'p'])('leaves an operator alone who has pressed %s', (key) => {
     const boot = watchBoot();
     press(boot.store, [key]);
     boot.watch(6000);
@@ -70,7 +70,7 @@ describe('the first-boot view', () => {
   it.each([
     [[], 'tree'],
     [['j'], 'first-boot'],
-    [['R'], 'first-boot'],
+    [['r'], 'first-boot'],
   ])('after the keys %j, an outage after the boot finds the view %s', (keys, view) => {
     const boot = watched(64_000);
     expect(viewOf(boot)).toBe('first-boot');

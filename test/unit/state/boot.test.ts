@@ -1,4 +1,5 @@
 /** The first-boot view's cursor, folds and rows. */
+
 import { describe, expect, it } from 'vitest';
 import { bootOf, unfoldedBoot } from '../../../src/state/boot.ts';
 import type { Effect } from '../../../src/state/events.ts';
@@ -8,6 +9,7 @@ import { rowIds, selectedRow } from '../../../src/state/rows.ts';
 import { topFrame } from '../../../src/state/state.ts';
 import type { AppStore } from '../../../src/state/store.ts';
 import { watchBoot } from '../../helpers/boot-cluster.ts';
+import { choose } from '../../helpers/keys.ts';
 import { run } from '../demo/shells.ts';
 
 const booting = (toMs: number, options: Parameters<typeof watchBoot>[0] = {}) => {
@@ -85,7 +87,8 @@ describe('the rows of the first-boot view', () => {
     const { store } = booting(22_000);
     const copied: Effect[] = [];
     store.onEffect((effect) => copied.push(effect));
-    press(store, ['g', 'j', 'j', 'y']);
+    press(store, ['g', 'j', 'j']);
+    choose(store, 'copy');
     expect(copied).toEqual([
       {
         kind: 'copy',
@@ -109,7 +112,7 @@ describe('the cursor of the first-boot view', () => {
     expect(seen.size).toBeGreaterThan(1);
   });
 
-  it.each(['y', 'enter'])('stays on a node after %s, also when that is folded into a group', (key) => {
+  it.each(['L', 'enter'])('stays on a node after %s, also when that is folded into a group', (key) => {
     const { store, watch } = booting(6000, { nodes: 12 });
     const first = holder(store);
     press(store, [key]);

@@ -1,8 +1,10 @@
 /** Tests the nodes view grouped by tag: the order of its rows, and the cursor. */
+
 import { expect, it } from 'vitest';
 import { press } from '../../../src/state/keys/resolve.ts';
 import { nodeRowsOf, selectedRow, selectedSubject } from '../../../src/state/rows.ts';
 import type { AppStore } from '../../../src/state/store.ts';
+import { choose } from '../../helpers/keys.ts';
 import { type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
 
 const TAGS: Readonly<Record<string, readonly string[]>> = {
@@ -32,7 +34,7 @@ const walk = (store: AppStore, key: string, times: number): readonly (string | u
 it('lists each node below its first tag, in configuration order, and nodes without a tag last', () => {
   const store = opened('forty-nodes');
   expect(ids(store)).toEqual(['01', '02', '03', '04', '05']);
-  press(store, ['t']);
+  choose(store, 'group');
   expect(ids(store)).toEqual([
     'tag:rack-b',
     '01',
@@ -50,13 +52,13 @@ it('lists each node below its first tag, in configuration order, and nodes witho
     { words: '@storage', nodes: 1 },
     { words: 'no tag', nodes: 1 },
   ]);
-  press(store, ['t']);
+  choose(store, 'group');
   expect(ids(store)).toEqual(['01', '02', '03', '04', '05']);
 });
 
 it('counts the hidden nodes of a tag, and leaves out tags without visible nodes', () => {
   const store = opened('quorum-lost', { node01: ['rack'], node02: ['rack'], node03: ['other'] });
-  press(store, ['t']);
+  choose(store, 'group');
   press(store, ['/', ...'node02', 'enter']);
   expect(ids(store)).toEqual(['tag:rack', '02']);
   const [rack] = nodeRowsOf(store.getState());
@@ -67,7 +69,7 @@ it('counts the hidden nodes of a tag, and leaves out tags without visible nodes'
 
 it('moves the cursor past the headings, by row, by page and to the ends', () => {
   const store = opened('forty-nodes');
-  press(store, ['t']);
+  choose(store, 'group');
   expect(selected(store)).toBe('node:node01');
   expect(walk(store, 'j', 5)).toEqual(['05', '03', '04', '02', '02']);
   expect(walk(store, 'k', 5)).toEqual(['04', '03', '05', '01', '01']);
@@ -82,11 +84,14 @@ it('moves the cursor past the headings, by row, by page and to the ends', () => 
 
 it('keeps the cursor on its node when groups come and go, and never on a heading', () => {
   const store = opened('forty-nodes');
-  press(store, ['j', 'j', 't']);
+  press(store, ['j', 'j']);
+  choose(store, 'group');
   expect(selected(store)).toBe('node:node03');
-  press(store, ['l', 't']);
+  press(store, ['l']);
+  choose(store, 'group');
   expect(selectedSubject(store.getState())).toBe('instance:chainfire@node03');
-  press(store, ['t', 'k', 'k', 'j']);
+  choose(store, 'group');
+  press(store, ['k', 'k', 'j']);
   expect(selected(store)).toBe('node:node05');
   // node05 is removed, and the heading of rack-a takes its place.
   const { topology, inventory, options, mode } = store.getState();
@@ -98,20 +103,21 @@ it('keeps the cursor on its node when groups come and go, and never on a heading
 
 it('moves the cursor to a node with the next problem', () => {
   const store = opened('quorum-lost', { node01: ['rack'], node02: ['other'], node03: ['other'] });
-  press(store, ['t', 'n']);
+  choose(store, 'group');
+  press(store, ['n']);
   expect(selected(store)).toMatch(/^node:/u);
 });
 
 it('refuses to group when no node has a tag, and ungroups when all tags are removed', () => {
   const store = opened('forty-nodes', {});
-  press(store, ['t']);
+  choose(store, 'group');
   expect(store.getState().ui.notice).toMatchObject({
     tone: 'refused',
     text: expect.stringMatching(/no node has a tag/u),
   });
   expect(store.getState().ui.byTag).toBe(false);
   const tagged = opened('forty-nodes');
-  press(tagged, ['t']);
+  choose(tagged, 'group');
   const { topology, inventory, options, mode } = tagged.getState();
   const nodes = inventory.nodes.map((node) => ({ ...node, tags: [] }));
   tagged.dispatch({ kind: 'configured', topology, inventory: { ...inventory, nodes }, options, mode });

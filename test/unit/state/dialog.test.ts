@@ -105,7 +105,7 @@ describe('a dialog that requires a reason', () => {
   });
 
   it('also asks before a shell', () => {
-    const { store, sent } = opened('healthy', '2', 'S');
+    const { store, sent } = opened('healthy', '2', ...':shell', 'enter');
     store.dispatch({ kind: 'command', command: 'confirm' });
     expect(sent()).toEqual([]);
     press(store, ['enter']);
@@ -126,7 +126,7 @@ it('asks for no reason when none is required', () => {
   for (const key of ['l', 'l', 'r']) press(store, [key]);
   sayYes(store);
   expect(effects.at(-1)).not.toHaveProperty('reason');
-  for (const key of ['2', 'S']) press(store, [key]);
+  for (const key of ['2', ...':shell', 'enter']) press(store, [key]);
   sayYes(store);
   expect(effects.at(-1)).toEqual({ kind: 'shell', node: 'node01' });
 });

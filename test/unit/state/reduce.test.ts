@@ -11,6 +11,7 @@ import { rowIds, selectedRow } from '../../../src/state/rows.ts';
 import { type AppState, shown, topFrame } from '../../../src/state/state.ts';
 import type { AppStore } from '../../../src/state/store.ts';
 import { cases, deepTest } from '../../helpers/cases.ts';
+import { choose } from '../../helpers/keys.ts';
 import { planRestart } from '../../helpers/plan-restart.ts';
 import { answerOk, failed, NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 import { sayYes } from '../../helpers/say-yes.ts';
@@ -103,8 +104,8 @@ describe('the cursor', () => {
     'back',
     'fold',
     'unfold',
-    'column-left',
-    'column-right',
+    'fold',
+    'unfold',
     'view-tree',
     'view-nodes',
     'view-events',
@@ -196,7 +197,7 @@ describe('the cursor', () => {
 describe('views', () => {
   it('show what a stop would do, and return to the row', () => {
     const store = sampleStore('healthy');
-    commands(store, 'view-nodes', 'move-down', 'column-right', 'what-if');
+    commands(store, 'view-nodes', 'move-down', 'unfold', 'what-if');
     expect(topFrame(store.getState().ui)).toMatchObject({
       view: 'what-if',
       subject: 'instance:chainfire@node02',
@@ -319,12 +320,13 @@ describe('actions', () => {
     const effects: Effect[] = [];
     store.onEffect((effect) => effect.kind !== 'read-journals' && effects.push(effect));
     store.dispatch({ kind: 'action', action: jobOf(store, {}) });
-    press(store, ['4', 'c']);
+    press(store, ['4']);
+    choose(store, 'cancel');
     expect(effects).toEqual([]);
     sayYes(store);
     expect(effects).toEqual([{ kind: 'cancel-action', id: '7' }]);
     store.dispatch({ kind: 'action', action: jobOf(store, { outcome: 'cancelled', phase: 'done' }) });
-    press(store, ['c']);
+    choose(store, 'cancel');
     expect(effects).toHaveLength(1);
     expect(store.getState().ui.notice?.text).toContain('has ended');
   });

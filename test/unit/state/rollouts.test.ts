@@ -3,6 +3,7 @@ import type { Rollout, RolloutPlan } from '../../../src/model/rollout.ts';
 import { availability, BINDINGS } from '../../../src/state/keys/bindings.ts';
 import { press } from '../../../src/state/keys/resolve.ts';
 import type { AppStore } from '../../../src/state/store.ts';
+import { choose } from '../../helpers/keys.ts';
 import { withPlanner } from '../../helpers/planner.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 import { sayYes } from '../../helpers/say-yes.ts';
@@ -110,23 +111,24 @@ describe('marks', () => {
 });
 
 describe('a running rollout', () => {
-  it('is paused, resumed and aborted from the actions view', () => {
+  it('is paused, resumed and aborted from any view', () => {
     const store = sampleStore('healthy');
     const rollout = begun(store);
     const steered: string[] = [];
     store.onEffect((effect) => effect.kind === 'steer-rollout' && steered.push(effect.how));
-    press(store, ['4', 'P']);
+    press(store, ['p']);
     store.dispatch({ kind: 'rollout', rollout: { ...rollout, asked: 'pause', state: 'paused' } });
-    press(store, ['P']);
+    press(store, ['p']);
     // Resuming sends commands, so a letter alone is not enough.
     expect(steered).toEqual(['pause']);
     sayYes(store);
-    press(store, ['c']);
+    choose(store, 'cancel');
     expect(steered).toEqual(['pause', 'resume']);
     sayYes(store);
     expect(steered).toEqual(['pause', 'resume', 'abort']);
     store.dispatch({ kind: 'rollout', rollout: { ...rollout, state: 'done', endedAtMs: 1 } });
-    press(store, ['c', 'P']);
+    choose(store, 'cancel');
+    press(store, ['p']);
     expect(steered).toHaveLength(3);
   });
 

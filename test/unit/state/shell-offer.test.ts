@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../../src/state/events.ts';
 import { press, resolve } from '../../../src/state/keys/resolve.ts';
 import { resolveShellNode } from '../../../src/state/resolve-target.ts';
+import { choose } from '../../helpers/keys.ts';
 import { type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
 import { sayYes } from '../../helpers/say-yes.ts';
 
@@ -34,7 +35,7 @@ describe('a shell', () => {
     press(store, ['2']);
     const links = { kind: 'link', node: 'node01', link: { state: 'up', sinceMs: 0 } } as const;
     store.dispatch({ kind: 'observed', observations: [links], nowMs: store.getState().nowMs });
-    press(store, ['S', 'j', 'q', 'ctrl-c']);
+    choose(store, 'shell');
     expect(effects).toEqual([]);
     sayYes(store);
     press(store, ['j', 'q', 'ctrl-c']);
@@ -51,9 +52,10 @@ describe('a shell', () => {
     const link = { state: 'failed', sinceMs: 0, failure } as const;
     const observations = [{ kind: 'link', node: 'node01', link }] as const;
     store.dispatch({ kind: 'observed', observations, nowMs: store.getState().nowMs });
-    expect(resolve(store.getState(), 'S')).toMatchObject({
-      kind: 'refused',
-      reason: 'no shell on node01: Connection refused',
+    choose(store, 'shell');
+    expect(store.getState().ui.notice).toMatchObject({
+      tone: 'refused',
+      text: 'no shell on node01: Connection refused',
     });
   });
 });

@@ -10,7 +10,7 @@ import { NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 const storeWith = (change: Partial<Action>) => {
   const store = sampleStore('healthy');
   withPlanner(store);
-  for (const command of ['view-nodes', 'column-right', 'restart'] as const)
+  for (const command of ['view-nodes', 'unfold', 'restart'] as const)
     store.dispatch({ kind: 'command', command });
   const plan = askedPlan(store);
   for (const command of ['cancel', 'view-tree'] as const) store.dispatch({ kind: 'command', command });

@@ -14,16 +14,7 @@ import { withPlanner } from '../../helpers/planner.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
 const COMMANDS: readonly Command[] = [
-  ...([
-    'move-down',
-    'move-last',
-    'page-down',
-    'unfold',
-    'fold',
-    'toggle',
-    'column-right',
-    'next-problem',
-  ] as const),
+  ...(['move-down', 'move-last', 'page-down', 'unfold', 'fold', 'unfold', 'next-problem'] as const),
   ...(['view-tree', 'view-nodes', 'view-events', 'view-first-boot', 'impact', 'next-steps'] as const),
   ...(['open', 'back', 'what-if', 'help', 'only-broken', 'tree-mode', 'pause'] as const),
 ];

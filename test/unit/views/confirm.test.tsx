@@ -12,7 +12,7 @@ import { textOf } from '../../helpers/mount.tsx';
 import { withPlanner } from '../../helpers/planner.ts';
 import { type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
 
-const RESTART = ['view-nodes', 'column-right', 'restart'] as const;
+const RESTART = ['view-nodes', 'unfold', 'restart'] as const;
 
 const asked = (situation: Situation, commands: readonly Command[]) => {
   const store = sampleStore(situation);

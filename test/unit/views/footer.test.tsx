@@ -20,15 +20,15 @@ it('offers the keys that travel first in the past, and none that would act', () 
   const past = footerOf(storeOf('past').getState());
   expect(past).toMatch(/^ < change before {2}> change after/u);
   expect(past).not.toContain('restart');
-  const live = footerOf(storeOf('live').getState());
-  expect(live).toMatch(/^ r restart/u);
+  const live = footerOf(sampleStore('healthy').getState());
+  expect(live).toContain('r restart');
   expect(live).not.toContain('change before');
 });
 
-it('says where 0 leads: to the end of a replay, or to now', () => {
+it('says where the past is left: to the end of a replay, or to now', () => {
   const replay = storeOf('past').getState();
-  expect(footerOf(replay)).toContain('0 end');
-  expect(footerOf({ ...replay, now: { verdict: 'ok', sentence: '', running: [] } })).toContain('0 now');
+  expect(footerOf(replay)).toContain(':end');
+  expect(footerOf({ ...replay, now: { verdict: 'ok', sentence: '', running: [] } })).toContain(':now');
 });
 
 it('shows the key for yes from the start, although it does not work at once', () => {
@@ -43,4 +43,12 @@ it('shows the key for yes from the start, although it does not work at once', ()
 it('names the key of the fix first, while the console can do a step', () => {
   expect(footerOf(sampleStore('quorum-lost').getState())).toMatch(/^ ?F fix/u);
   expect(footerOf(sampleStore('node-lost').getState())).not.toContain('F fix');
+});
+
+it('has only keys that do something here', () => {
+  expect(footerOf(sampleStore('healthy').getState(), 200)).toMatch(
+    /^ L logs {2}enter open {2}r restart(?!.*(problem|broken|back))/u,
+  );
+  expect(footerOf(sampleStore('quorum-lost').getState())).toContain('n next problem');
+  expect(footerOf(sampleStore('healthy', { readOnly: true }).getState())).not.toContain('restart');
 });

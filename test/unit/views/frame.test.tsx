@@ -32,7 +32,7 @@ describe('the hint for new users', () => {
   it('is in the bottom rule, shorter if space is short, or replaces the keys in a compact frame', () => {
     expect(bottom(80, 24)).toEqual([
       '─ To begin: ? shows all keys, : finds anything by name, enter opens a row ──────',
-      expect.stringMatching(/^ r restart .* \? help$/u),
+      expect.stringMatching(/^ L logs .* \? help$/u),
     ]);
     expect(bottom(64, 24)[0]).toMatch(/^─ \? help {2}: palette {2}enter opens a row ─+$/u);
     expect(bottom(40, 15)[1]).toBe(' ? help  : palette  enter opens a row');

@@ -1,7 +1,9 @@
 /** Tests the next steps, in short and as a view. */
+
 import { expect, it } from 'vitest';
 import type { Observation } from '../../../src/model/observation.ts';
 import { NextSteps } from '../../../src/views/steps/steps-view.tsx';
+import { palette } from '../../helpers/keys.ts';
 import { mount, textOf } from '../../helpers/mount.tsx';
 import { NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 import { fail, pass } from '../diagnose/world.ts';
@@ -35,13 +37,13 @@ it('do not ask for the last resort after the step before it has worked', () => {
     store.dispatch({ kind: 'observed', observations, nowMs });
   }
   const screen = mount(store);
-  screen.press('N');
+  screen.press(...palette('next steps'));
   expect(screen.text()).toMatch(/ 2 steps.*\. The last resort is for when nothing else helps\./u);
 });
 
 it('lead from a step by hand to the log that it is about', () => {
   const screen = mount(sampleStore('quorum-lost'));
-  screen.press('N');
+  screen.press(...palette('next steps'));
   expect(screen.text()).toMatch(/do it +manual; L shows the log of chainfire@node02/u);
   expect(screen.text()).toMatch(/^ F fix {2}L logs /mu);
 });

@@ -5,6 +5,7 @@ import { createScreenStore } from '../../../src/state/screen-store.ts';
 import { type AppStore, createStoreFrom } from '../../../src/state/store.ts';
 import { announce, sayHeadline } from '../../../src/views/screen-reader/announce.ts';
 import { sayView } from '../../../src/views/screen-reader/say-view.tsx';
+import { choose } from '../../helpers/keys.ts';
 import { withPlanner } from '../../helpers/planner.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
@@ -54,9 +55,10 @@ describe('the screen-reader mode', () => {
   });
 
   it('reads the rows of a view and the lines of a page, without drawing characters', () => {
-    for (const key of ['1', '2', '3', '4', '5', '6', 'N', '?', 'enter', 'w']) {
+    for (const key of ['1', '2', '3', '4', '5', '?', 'enter', ':impact', ':next steps', ':what if']) {
       const store = sampleStore('quorum-lost');
-      press(store, [key]);
+      if (key.startsWith(':')) choose(store, key.slice(1));
+      else press(store, [key]);
       const lines = sayView(store.getState());
       expect(lines.length, key).toBeGreaterThan(0);
       for (const line of lines) expect(line).not.toMatch(DRAWN);

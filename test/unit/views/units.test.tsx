@@ -7,7 +7,6 @@ import type { Link } from '../../../src/observe/ssh/types.ts';
 import { askUnitList } from '../../../src/observe/systemd/unit-list.ts';
 import type { Effect } from '../../../src/state/events.ts';
 import { ownTargets } from '../../../src/state/own-commands.ts';
-import { verbAtBoot } from '../../../src/state/rollouts.ts';
 import { createAppStore } from '../../../src/state/store.ts';
 import { nextTimersOf } from '../../../src/state/units.ts';
 import { mount } from '../../helpers/mount.tsx';
@@ -90,7 +89,6 @@ it('acts on the nodes of the row, not on all of the service', async () => {
   const nodesOf = (oneNode: boolean) =>
     ownTargets(store.getState(), { ...own, oneNode }).map(({ node }) => node);
   expect([nodesOf(false), nodesOf(true)]).toEqual([['node02', 'node03'], ['node02']]);
-  expect(verbAtBoot(store.getState())).toBe('disable');
   press('r');
   expect(effects).toMatchObject([{ request: { targets: [{ node: 'node02' }, { node: 'node03' }] } }]);
 });

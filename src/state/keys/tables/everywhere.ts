@@ -24,7 +24,7 @@ const CLUSTER_VIEWS = [...MAIN_VIEWS, 'steps', 'detail', 'action', 'impact', 'wh
 
 /** While it exists, it comes first in the footer: nothing can be done on a node without a login. */
 export const LOG_IN_KEY: Binding = {
-  chords: ['A'],
+  chords: [],
   command: 'log-in',
   scopes: ['view'],
   title: 'log in',
@@ -42,6 +42,14 @@ const moveKey = (
 
 export const EVERYWHERE_KEYS: readonly Binding[] = [
   {
+    chords: ['esc'],
+    command: 'back',
+    scopes: ['view'],
+    title: 'back',
+    help: 'Return to the previous view. In the home view, clear one thing: the result of an action, the marks, the filter, the order; at last, return from the past.',
+    footer: ({ ui }) => ui.stack.length > 1,
+  },
+  {
     chords: [':'],
     command: 'palette',
     kind: 'move',
@@ -55,7 +63,7 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
     command: 'pause',
     scopes: ['view'],
     title: 'pause',
-    help: 'Freeze the screen, or continue. Data are still collected.',
+    help: 'Pause what runs, or continue it: a rollout of this console, after its present step; otherwise the log or the screen. Data are still collected.',
     footer: true,
   },
   {
@@ -90,7 +98,7 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
     enabled: needsRecording,
   },
   {
-    chords: ['0'],
+    chords: [],
     command: 'now',
     scopes: CLUSTER_VIEWS,
     title: 'now',
@@ -100,15 +108,14 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
     enabled: needsPast,
   },
   {
-    chords: ['y'],
+    chords: [],
     command: 'copy',
     scopes: CLUSTER_VIEWS,
     title: 'copy',
     help: 'Copy the text of the selected row to the clipboard; works through ssh and tmux (OSC 52).',
-    footer: true,
   },
   {
-    chords: ['N'],
+    chords: [],
     command: 'next-steps',
     scopes: ['view'],
     title: 'next steps',
@@ -135,9 +142,9 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
   moveKey(['j', 'down'], 'move-down', 'down', 'Move down one row.'),
   moveKey(['k', 'up'], 'move-up', 'up', 'Move up one row.'),
   moveKey(['g', 'home'], 'move-first', 'first', 'Go to the first row. In the events: follow new ones.'),
-  moveKey(['G', 'end'], 'move-last', 'last', 'Go to the last row.'),
-  moveKey(['pagedown'], 'page-down', 'turn page', 'Move down one page.'),
-  moveKey(['pageup'], 'page-up', 'turn page', 'Move up one page.'),
+  moveKey(['G', 'end'], 'move-last', 'last', 'Go to the last row. In a log: follow new lines.'),
+  moveKey(['pagedown'], 'page-down', 'page down', 'Move down one page.'),
+  moveKey(['pageup'], 'page-up', 'page up', 'Move up one page.'),
   {
     chords: ['?'],
     command: 'help',
@@ -152,16 +159,16 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
     command: 'read-config',
     scopes: ['view'],
     title: 'read plasmatop.yaml again',
-    help: 'Read the configuration file again and say whether it is valid. It has no key of its own: find it in the palette ({palette}).',
+    help: 'Read the configuration file again and say whether it is valid.',
     enabled: needsConfigFile,
   },
   {
     chords: ['q'],
-    command: 'quit',
+    command: 'close',
     scopes: ['view'],
-    title: 'quit',
-    help: 'Quit from the home view, unless an action is running.',
-    enabled: needsNoRunningAction,
+    title: 'close',
+    help: 'Close this view. In the home view, that quits, unless an action is running.',
+    enabled: (state) => state.ui.stack.length > 1 || needsNoRunningAction(state),
   },
   {
     chords: ['ctrl-c'],

@@ -110,13 +110,13 @@ export const PALETTE_KEYS: readonly Binding[] = [
     help: 'Close the palette without doing anything.',
   }),
   paletteKey({
-    chords: ['down', 'ctrl-n', 'tab'],
+    chords: ['down', 'ctrl-n'],
     command: 'palette-down',
     title: 'next',
     help: 'Select the next entry.',
   }),
   paletteKey({
-    chords: ['up', 'ctrl-p', 'shift-tab'],
+    chords: ['up', 'ctrl-p'],
     command: 'palette-up',
     title: 'previous',
     help: 'Select the previous entry.',

@@ -11,7 +11,7 @@ export const ownBinding = (own: OwnCommand): Binding => ({
   title: own.name,
   help: `Run \`${remoteCommand(own.run)}\` on ${own.oneNode ? 'one of ' : ''}the selected or marked nodes. ${own.changes ? 'Asks first.' : 'Shows its output.'}`,
   ...(own.changes && { risk: true }),
-  footer: 'live',
+  footer: true,
   enabled: (state) => {
     if (state.mode.source === 'past') return 'this is the past: no command runs';
     const what = own.services.join(' or ') || 'a service or a node';

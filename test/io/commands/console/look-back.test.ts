@@ -18,6 +18,7 @@ import { BINDINGS } from '../../../../src/state/keys/bindings.ts';
 import { press, resolve } from '../../../../src/state/keys/resolve.ts';
 import { createScreenStore } from '../../../../src/state/screen-store.ts';
 import { createAppStore } from '../../../../src/state/store.ts';
+import { choose } from '../../../helpers/keys.ts';
 import { planRestart } from '../../../helpers/plan-restart.ts';
 import { fail, pass, START, worldOf } from '../../../unit/diagnose/world.ts';
 
@@ -186,7 +187,7 @@ describe('a live console', () => {
     one.poll();
     expect(one.store.getState().cluster.verdict).toBe('ok');
     expect(one.screen.getState()).toMatchObject({ cluster: shown, now: { verdict: 'ok' } });
-    one.press('0');
+    choose(one.screen, 'now');
     expect(shownAt(one)).toBe('now');
     expect(one.screen.getState()).toBe(one.store.getState());
     expect(one.screen.getState().ui.stack.at(-1)?.view).toBe('nodes');
@@ -207,7 +208,7 @@ describe('a live console', () => {
     const ended: Action = { ...action, phase: 'done', outcome: 'succeeded', words: 'recovered in 12 s' };
     one.store.dispatch({ kind: 'action', action: ended });
     expect(one.screen.getState().ui.notice?.text).toBe('now: restart iam@node02: recovered in 12 s');
-    one.press('0');
+    choose(one.screen, 'now');
     expect(one.screen.getState().actions).toEqual([ended]);
     await one.close();
   });

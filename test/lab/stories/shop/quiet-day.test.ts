@@ -1,6 +1,8 @@
 /** Tests the questions of a quiet day. Each takes at most four keys; words typed in the palette count as one. */
+
 import { expect, it } from 'vitest';
 import { sayYes } from '../../../e2e/answer.ts';
+import { palette } from '../../../helpers/keys.ts';
 import { bareDesk, dropIn, onHost, sh } from '../../hosts.ts';
 
 const BROKEN = '/etc/nginx/conf.d/broken.conf';
@@ -30,7 +32,7 @@ it('answers the questions of a quiet day in one console', async () => {
   };
   const compare = async (answer: RegExp): Promise<void> => {
     await choose('nginx');
-    await screen.press('U');
+    await screen.press(...palette('unit file'));
     await screen.until(answer);
   };
 

@@ -1,7 +1,9 @@
 /** Tests the console on a cluster of other software, of which it gets only the names of the nodes. */
+
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { palette } from '../../../helpers/keys.ts';
 import {
   bareDesk,
   confirm,
@@ -247,7 +249,7 @@ describe('a shop that no file describes', () => {
     await session.until(/shop-backup is down on node03: failed, exit 1[\s\S]*could not open output file/);
     await onHost('node03', 'rmdir', dump);
     await session.press('/', 'shop-b', 'enter');
-    await confirm(session, 'R', 'Rerun shop-backup on node03');
+    await confirm(session, 'r', 'Rerun shop-backup on node03');
     await session.until(/rerun shop-backup@node03 +done in/);
     await session.until(healthy);
     await onHost('node03', 'systemctl', 'stop', 'shop-backup.timer');
@@ -280,7 +282,7 @@ describe('a shop that no file describes', () => {
     await expect.poll(run).toBeGreaterThanOrEqual(3);
     await watched;
     expect([...others]).toEqual([]);
-    await session.press('N');
+    await session.press(...palette('next steps'));
     await session.until(/^ give it access to \S+shop\.sql: shop-backup@node03 *\n +why /m);
     await onHost('node03', 'chown', 'postgres', dump);
     await session.until(healthy);

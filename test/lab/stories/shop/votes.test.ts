@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { childOf } from '../../../e2e/processes.ts';
+import { palette } from '../../../helpers/keys.ts';
 import {
   bareDesk,
   configDesk,
@@ -92,7 +93,7 @@ describe('a restart of one member of etcd', () => {
     const left = nodes.length - sent().length;
     await next.until(new RegExp(`was cut off: (?:node0\\d(?: and )?){${left}} left. C continues.`));
     await untilConnected(next);
-    await confirm(next, 'C', `Restart etcd on ${left} node`);
+    await confirm(next, palette('continue rollout'), `Restart etcd on ${left} node`);
     await next.until(new RegExp(`${left} of ${left} done`));
     expect(sent().toSorted()).toEqual(nodes);
   });

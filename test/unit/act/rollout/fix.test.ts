@@ -250,7 +250,7 @@ it('the guard accepts the first action of any broken cluster, and the keys ask f
         steps.findIndex((step) => step.action === action),
       );
       const onStep = above.reduce((state) => press(state, 'move-down').state, press().state);
-      expect(press(onStep, 'take-step').effects).toEqual([{ kind: 'plan', request: action }]);
+      expect(press(onStep, 'open').effects).toEqual([{ kind: 'plan', request: action }]);
       expect(steps[0]?.lastResort).toBe(false);
       if (lastResort) return void expect(fixActions(cluster)).not.toContain(action);
       const whole = planSeveral({ verb: 'fix', cluster, sudo: true });

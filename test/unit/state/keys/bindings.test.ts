@@ -5,6 +5,7 @@ import type { Scope } from '../../../../src/state/keys/binding.ts';
 import { BINDINGS } from '../../../../src/state/keys/bindings.ts';
 import { FORBIDDEN_CHORDS } from '../../../../src/state/keys/chords.ts';
 import { press } from '../../../../src/state/keys/resolve.ts';
+import { VIEWS } from '../../../../src/views/registry.ts';
 import { withPlanner } from '../../../helpers/planner.ts';
 import { sampleStore } from '../../../helpers/sample-cluster.ts';
 
@@ -16,6 +17,19 @@ describe('the key table', () => {
   it.each(scopes)('binds no chord twice in %s', (scope) => {
     const chords = chordsIn(scope);
     expect(chords.filter((chord, index) => chords.indexOf(chord) !== index)).toEqual([]);
+  });
+
+  it.each(Object.keys(VIEWS))('has at most 32 keys in %s, with those that work everywhere', (view) => {
+    const live = BINDINGS.filter((one) => one.scopes.some((scope) => scope === view || scope === 'view'));
+    expect(live.filter(({ chords }) => chords.length > 0).length).toBeLessThanOrEqual(32);
+  });
+
+  it('gives a key the same command in all views', () => {
+    const rows = BINDINGS.filter((one) => one.scopes.some((scope) => scope === 'view' || scope in VIEWS));
+    for (const { chords, command } of rows) {
+      const others = rows.filter((one) => one.command !== command).flatMap((one) => one.chords);
+      expect(chords.filter((chord) => others.includes(chord))).toEqual([]);
+    }
   });
 
   it('uses no key that terminals or tmux take', () => {
@@ -43,7 +57,9 @@ describe('the key table', () => {
   });
 
   it('marks restart, confirm and shell as risky', () => {
-    const reaching = BINDINGS.filter(({ command }) => ['restart', 'confirm', 'shell'].includes(command));
+    const reaching = BINDINGS.filter(({ command }) =>
+      ['act', 'restart', 'confirm', 'shell'].includes(command),
+    );
     expect(reaching.every((binding) => binding.risk)).toBe(true);
     expect(reaching.length).toBeGreaterThan(0);
   });

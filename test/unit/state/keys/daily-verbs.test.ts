@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { withUnits } from '../../../../src/act/plan/steps.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { createStoreFrom } from '../../../../src/state/store.ts';
+import { palette } from '../../../helpers/keys.ts';
 import { mount } from '../../../helpers/mount.tsx';
 import { askedPlan, withPlanner } from '../../../helpers/planner.ts';
 import { sampleStore } from '../../../helpers/sample-cluster.ts';
@@ -20,11 +21,14 @@ const consoleWith = (change: (node: string) => Partial<UnitFacts>) => {
 
 const CTRL_E = '\u0005';
 
-test.each([[['e']], [['r', CTRL_E]]])('%j asks to reload one node after the other', (keys) => {
-  const { press } = consoleWith(() => ({ canReload: true }));
-  const frame = press(...keys);
-  expect(frame).toMatch(/Reload chainfire on 3 nodes.*systemctl reload.*stops at the\W+first failure/su);
-});
+test.each([[[...palette('reload')]], [['r', CTRL_E]]])(
+  '%j asks to reload one node after the other',
+  (keys) => {
+    const { press } = consoleWith(() => ({ canReload: true }));
+    const frame = press(...keys);
+    expect(frame).toMatch(/Reload chainfire on 3 nodes.*systemctl reload.*stops at the\W+first failure/su);
+  },
+);
 
 test('the palette reloads a service that is not selected on all its nodes', () => {
   const { press } = consoleWith(() => ({ canReload: true }));
@@ -37,23 +41,29 @@ test('a restart offers a reload only if all its units have one', () => {
   expect(press('r', CTRL_E)).toMatch(/Restart chainfire(?!.*reload instead)/su);
 });
 
-test('E enables what is disabled, and leaves the other nodes alone', () => {
+test(':enable enables what is disabled, and leaves the other nodes alone', () => {
   const { store, press } = consoleWith((node) => ({ unitFile: node === 'node02' ? 'disabled' : 'enabled' }));
-  expect(press('E')).toContain('the only one of 3 that is disabled');
+  expect(press(...palette('enable'))).toContain('the only one of 3 that is disabled');
   expect(askedPlan(store)).toMatchObject({ verb: 'enable', target: { node: 'node02' } });
 });
 
 test('a kill costs a vote', () => {
   const { store, press } = consoleWith(() => ({}));
-  press('l', 'j', 'K');
+  press('l', 'j', ...palette('kill'));
   expect(askedPlan(store)).toMatchObject({
     typed: 'chainfire',
     quorum: [{ now: 3, during: 2 }, { during: 2 }],
   });
 });
 
-test('E goes by the marks, not by the cursor', () => {
-  const { store, press } = consoleWith((node) => ({ unitFile: node === 'node02' ? 'disabled' : 'enabled' }));
-  press('l', 'j', ' ', 'j', 'E');
-  expect(askedPlan(store)).toMatchObject({ verb: 'disable', target: { node: 'node01' } });
+test.each<[string, Partial<UnitFacts>]>([
+  ['restart', {}],
+  ['restart', { active: 'failed', sub: 'failed' }],
+  ['start', { active: 'inactive', sub: 'dead' }],
+  ['thaw', { isFrozen: true }],
+])('r does what the footer says: %s for %j', (verb, change) => {
+  const { store, press } = consoleWith(() => change);
+  expect(press('l', 'j')).toContain(` r ${verb} `);
+  press('r');
+  expect(askedPlan(store).verb).toBe(verb);
 });

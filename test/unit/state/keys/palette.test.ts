@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { bindingLabel, liveBindings } from '../../../../src/state/keys/bindings.ts';
 import { paletteHits, paletteIndex } from '../../../../src/state/keys/palette.ts';
 import { paste, press } from '../../../../src/state/keys/resolve.ts';
 import { selectedRow } from '../../../../src/state/rows.ts';
@@ -29,12 +30,38 @@ describe('the command palette', () => {
     const { store } = opened('healthy', ON_NODE02);
     expect(entry(store, 'restart chainfire on node02')?.chord).toBe('r');
     expect(entry(store, 'logs of chainfire on node02')?.chord).toBe('L');
-    expect(entry(store, 'what if chainfire on node02 stops')?.chord).toBe('w');
-    expect(entry(store, 'shell on node02')?.chord).toBe('S');
+    expect(entry(store, 'what if chainfire on node02 stops')).toMatchObject({ chord: undefined });
+    expect(entry(store, 'shell on node02')).toMatchObject({ chord: undefined });
     expect(entry(store, 'nodes')).toMatchObject({ kind: 'view', chord: '2' });
     expect(words(store)).toContain('flashdns');
     expect(words(store)).toContain('flaredb-cluster-join on node03');
   });
+
+  it('lists what is off last', () => {
+    const areOn = paletteHits(opened('healthy').store.getState()).map(
+      ({ item }) => item.available() === true,
+    );
+    expect(areOn.indexOf(false)).toBe(areOn.lastIndexOf(true) + 1);
+  });
+
+  it.each([[ON_NODE02], [['2']], [['L']]])(
+    'finds each command without a key by its hint, after %j',
+    (keys) => {
+      const { store } = opened('healthy', keys);
+      press(store, ['esc']);
+      const state = store.getState();
+      const keyless = liveBindings(state).filter(({ chords }) => chords.length === 0);
+      expect(keyless.length).toBeGreaterThan(5);
+      for (const binding of keyless) {
+        type(store, bindingLabel(state, binding) ?? '');
+        expect(paletteHits(store.getState())[0]?.item.choice).toEqual({
+          kind: 'command',
+          command: binding.command,
+        });
+        press(store, ['esc']);
+      }
+    },
+  );
 
   it('leaves out the keys that move', () => {
     const commands = paletteHits(opened('healthy', ['4']).store.getState()).map(({ item }) => item.choice);
@@ -139,7 +166,7 @@ describe('the command palette', () => {
     ['impact', 'impact', undefined],
   ])('jumps to the entry found for %s', (query, view, row) => {
     // A filter that hides the row must not prevent the jump.
-    const { store } = opened('starting', ['/', 'zebra', 'enter', '!']);
+    const { store } = opened('starting', ['/', 'zebra', 'enter', ...':broken', 'enter']);
     type(store, query);
     press(store, ['enter']);
     expect(topFrame(store.getState().ui).view).toBe(view);

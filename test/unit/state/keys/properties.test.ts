@@ -22,6 +22,19 @@ const states = new Map<Situation, AppState>(
   SITUATIONS.map((situation) => [situation, sampleStore(situation).getState()]),
 );
 
+/** Keys for commands of the palette, which random letters would hardly find. */
+const KEYS = new Map(
+  Object.entries({
+    stop: ['x'],
+    start: ['s'],
+    rerun: ['R'],
+    'bring-up': ['u'],
+    'reset-failed': ['c'],
+    shell: ['S'],
+    'next-steps': ['N'],
+  }),
+);
+
 /** Random keys: all that have a meaning, some that have none, and more often those that act or answer. */
 const chord: fc.Arbitrary<Chord> = fc.oneof(
   { weight: 6, arbitrary: fc.constantFrom(...new Set(BINDINGS.flatMap(({ chords }) => chords))) },
@@ -99,7 +112,7 @@ type Done = {
 const consoleOf = (from: Situation, mode: Partial<Mode>) => {
   const first = states.get(from);
   if (first === undefined) throw new Error(from);
-  let state: AppState = { ...first, mode: { ...first.mode, ...mode } };
+  let state: AppState = { ...first, mode: { ...first.mode, keys: KEYS, ...mode } };
   const done: Done[] = [];
   let asked: Dialog | undefined;
   let by: Input = { kind: 'answer' };

@@ -19,7 +19,7 @@ const faults = (entries: Readonly<Record<string, readonly string[]>>): readonly 
 
 describe('a command with a configured key', () => {
   it('runs on that key in every view that had the old one, and no longer on the old one', () => {
-    const store = sampleStore('healthy', { keys: keys({ restart: ['Z', 'ctrl-r'] }) });
+    const store = sampleStore('healthy', { keys: keys({ act: ['Z', 'ctrl-r'] }) });
     withPlanner(store);
     press(store, ['l', 'l', 'r']);
     expect(store.getState().ui.dialog).toBeUndefined();
@@ -33,12 +33,12 @@ describe('a command with a configured key', () => {
 
   it('is shown with that key in texts', () => {
     const { mode } = sampleStore('healthy', {
-      keys: keys({ restart: ['Z'], start: [], 'column-right': ['right'] }),
+      keys: keys({ restart: ['Z'], start: [], unfold: ['right'] }),
     }).getState();
     expect(keyLabel({ mode }, 'restart')).toBe('Z');
-    expect(keyLabel({ mode }, 'start')).toBeUndefined();
-    expect(withKeyLabels({ mode }, '{restart}, {start} and {stop} of {node01}; {column-right}')).toBe(
-      'Z, start and x of {node01}; →',
+    expect(keyLabel({ mode }, 'start')).toBe(':start');
+    expect(withKeyLabels({ mode }, '{restart}, {start} and {stop} of {node01}; {unfold}')).toBe(
+      'Z, :start and :stop of {node01}; →',
     );
   });
 
@@ -50,10 +50,11 @@ describe('a command with a configured key', () => {
     expect(availability(state, refusing)).toBe('this has 3 nodes: tab shows them');
   });
 
-  it('may have no key, and is then missing from the key table', () => {
-    const store = sampleStore('healthy', { keys: keys({ shell: [] }) });
-    expect(resolve(store.getState(), 'S')).toEqual({ kind: 'none' });
-    expect(bindingsOf(store.getState()).some(({ command }) => command === 'shell')).toBe(false);
+  it('may have no key, and hints then lead to the palette, if that has one', () => {
+    const state = sampleStore('healthy', { keys: keys({ logs: [] }) }).getState();
+    expect(resolve(state, 'L')).toEqual({ kind: 'none' });
+    expect(keyLabel(state, 'logs')).toBe(':logs');
+    expect(keyLabel({ mode: { ...state.mode, keys: keys({ palette: [] }) } }, 'stop')).toBeUndefined();
   });
 
   it('may get a key if it has none by default', () => {
@@ -61,7 +62,7 @@ describe('a command with a configured key', () => {
       withKeys(BINDINGS, keys(entries)).find(({ command }) => command === 'read-config')?.chords;
     expect(chordsOf({ shell: ['Z'] })).toEqual([]);
     expect(chordsOf({ 'read-config': ['Z'] })).toEqual(['Z']);
-    expect(chordsOf({ 'read-config': [] })).toBeUndefined();
+    expect(chordsOf({ 'read-config': [] })).toEqual([]);
   });
 
   it('is never an answer, an edit of text, or Ctrl-C, whose keys are fixed', () => {
@@ -79,37 +80,35 @@ describe('the check of configured keys', () => {
     const written = Object.fromEntries(
       BINDINGS.filter((one) => !isFixed(one)).map((one) => [one.command, one.chords]),
     );
-    // `back` has one more key on pages, where it replaces quit. Configured, that key would replace quit in all views.
-    const { back: _, ...rest } = written;
-    expect(faults(rest)).toEqual([]);
+    expect(faults(written)).toEqual([]);
     expect(faults({})).toEqual([]);
   });
 
   it('refuses a key of another command in the same view', () => {
     expect(faults({ 'next-problem': ['k'] })).toEqual([
-      'next-problem: k is the key of move-up, too, in tree, nodes, first boot',
+      'next-problem: k is the key of move-up, too, in logs, tree, nodes, first boot',
     ]);
     expect(faults({ pause: ['j'] })).toEqual(['pause: j is the key of move-down, too, in every view']);
   });
 
   it('refuses a key that replaces another command, or is replaced, in a single view', () => {
-    expect(faults({ pause: ['P'] })).toEqual(['pause: P is the key of hold-rollout, too, in events, action']);
+    expect(faults({ pause: ['v'] })).toEqual(['pause: v is the key of logs-level, too, in logs']);
     expect(faults({ 'tree-mode': ['p'] })).toEqual(['tree-mode: p is the key of pause, too, in tree']);
   });
 
-  it('accepts overlaps of the default keys, and keys that other commands have given up', () => {
-    expect(faults({ 'logs-follow': ['f', 'P'], pause: ['P'], 'hold-rollout': ['H'] })).toEqual([]);
+  it('accepts keys of other views, and keys that other commands have given up', () => {
+    expect(faults({ 'what-if': ['w'] })).toEqual([]);
     expect(faults({ 'move-up': ['up'], 'next-problem': ['k'] })).toEqual([]);
     expect(faults({ stop: [], 'next-problem': ['x'] })).toEqual([]);
   });
 
-  it('accepts a spare key for another command, but not for two', () => {
+  it('accepts a free key for another command, but not for two', () => {
     expect(faults({ 'next-problem': ['tab'], pause: ['ctrl-u', 'f1'] })).toEqual([]);
     expect(faults({ copy: ['tab'], pause: ['tab'] })).toHaveLength(1);
   });
 
   it('refuses the key that answers yes for a command that acts', () => {
-    for (const command of ['restart', 'stop', 'take-step', 'shell']) {
+    for (const command of ['restart', 'stop', 'open', 'shell']) {
       expect(faults({ [command]: ['ctrl-y'] }), command).toEqual([
         `${command}: Ctrl-Y answers the confirmation that ${command} asks: pressed twice, it would run`,
       ]);

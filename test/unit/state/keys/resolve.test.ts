@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../../../src/state/events.ts';
 import { paste, press, resolve } from '../../../../src/state/keys/resolve.ts';
 import { selectedRow } from '../../../../src/state/rows.ts';
+import { choose } from '../../../helpers/keys.ts';
 import { askedPlan, withPlanner } from '../../../helpers/planner.ts';
 import { sampleStore } from '../../../helpers/sample-cluster.ts';
 import { sayYes } from '../../../helpers/say-yes.ts';
@@ -13,14 +14,14 @@ describe('resolve', () => {
     const store = sampleStore('healthy');
     expect(resolve(store.getState(), 'l')).toEqual({ kind: 'command', command: 'unfold' });
     press(store, ['2']);
-    expect(resolve(store.getState(), 'l')).toEqual({ kind: 'command', command: 'column-right' });
+    expect(resolve(store.getState(), 'l')).toEqual({ kind: 'command', command: 'unfold' });
     press(store, ['4']);
     expect(resolve(store.getState(), 'l')).toEqual({ kind: 'none' });
   });
 
   it('refuses a command that does not apply to the selected row, with a reason', () => {
     const store = sampleStore('healthy');
-    press(store, ['R']);
+    choose(store, 'rerun');
     expect(store.getState().ui.notice).toMatchObject({ tone: 'refused', text: 'nothing here has failed' });
   });
 
@@ -274,7 +275,7 @@ describe('keys that were meant for another program', () => {
 
 describe('the hint for new users', () => {
   it('disappears with any key, even one without a meaning, and with nothing else', () => {
-    for (const chord of ['j', '%', 'R', '/', ':']) {
+    for (const chord of ['j', '%', '>', '/', ':']) {
       const store = sampleStore('healthy');
       store.dispatch({ kind: 'hint', isShown: true });
       store.dispatch({ kind: 'tick', nowMs: store.getState().nowMs + 60_000 });
