@@ -63,6 +63,7 @@ export const replanned = (
     ...rest,
     plan,
     typed: '',
+    page: 0,
     ...whyOf(state, plan.refusals),
     ...(isPossible && dialog.plan.refusals.length > 0 ? { wasRefused: true } : {}),
   } as Dialog;
@@ -94,6 +95,9 @@ export const turnDialog = (state: AppState, by: 1 | -1): AppState => {
     ? state
     : withUi(state, { dialog: { ...dialog, page: (dialog.page ?? 0) + by } });
 };
+
+export const toggleInFull = (dialog: Dialog | undefined): Dialog | undefined =>
+  dialog === undefined || isPlain(dialog) ? dialog : { ...dialog, isInFull: !dialog.isInFull, page: 0 };
 
 const reasonOf = ({ why }: Dialog): { readonly reason?: string } =>
   why === undefined ? {} : { reason: why.text };

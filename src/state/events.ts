@@ -110,6 +110,7 @@ export type Command =
   | 'confirm'
   | 'give-reason'
   | 'cancel'
+  | 'dialog-full'
   | 'dialog-more'
   | 'dialog-less'
   | 'text-keep'

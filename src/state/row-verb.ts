@@ -3,7 +3,7 @@
 import { isOffered } from '../act/plan/eligibility.ts';
 import type { Verb } from '../model/action.ts';
 import { refOf } from '../model/resource-ref.ts';
-import { isFailing, isRecurring } from '../model/unit.ts';
+import { isFailing, isInactive, isRecurring } from '../model/unit.ts';
 import { nextStepsOf } from './derived.ts';
 import { areAll, resolveTarget, rowTargets } from './resolve-target.ts';
 import { selectedSubject, selectedUnit } from './rows.ts';
@@ -14,7 +14,7 @@ export const rowVerb = (state: AppState): Verb => {
   if (state.ui.marks.size > 0) return 'restart';
   const ref = refOf(selectedSubject(state));
   // Of a unit that is not watched, only its line in the list is known.
-  if (ref === undefined) return selectedUnit(state)?.listed.sub === 'dead' ? 'start' : 'restart';
+  if (ref === undefined) return isInactive(selectedUnit(state)?.listed) ? 'start' : 'restart';
   if (ref.kind === 'step' || ref.kind === 'timing' || areAll(state, isRecurring)) return 'rerun';
   const nodes = ref.kind === 'node' ? [ref.node] : rowTargets(state).map(({ node }) => node);
   const next = nextStepsOf(state).find(({ action }) => action && nodes.includes(action.target.node))?.action;

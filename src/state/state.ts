@@ -85,6 +85,8 @@ export type ActionDialog = Confirmation & {
   readonly wasRefused?: true;
   /** The page shown when the dialog has more lines than fit. Any integer; it wraps around at the last page. */
   readonly page?: number;
+  /** It shows all commands and explanations, not the summary. */
+  readonly isInFull?: boolean;
   readonly typed: string;
 };
 

@@ -6,7 +6,7 @@ import { actionName } from '../model/actions/action-name.ts';
 import { isVerb, type Verb } from '../model/actions/verbs.ts';
 import { pick } from '../model/pick.ts';
 import { sentenceList } from '../model/text/durations.ts';
-import { confirm, editDialog, giveReason, turnDialog, UNSEEN, whyOf } from './dialog.ts';
+import { confirm, editDialog, giveReason, toggleInFull, turnDialog, UNSEEN, whyOf } from './dialog.ts';
 import type { Command, Destination } from './events.ts';
 import { HOST_FIGURES, hostFigures, instanceFiguresOf, UNIT_FIGURES } from './figures.ts';
 import { liveBindings } from './keys/bindings.ts';
@@ -194,6 +194,8 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
       return confirm(state);
     case 'cancel':
       return withoutEffects(withUi(state, { dialog: undefined }));
+    case 'dialog-full':
+      return withoutEffects(withUi(state, { dialog: toggleInFull(state.ui.dialog) }));
     case 'dialog-more':
       return withoutEffects(turnDialog(state, 1));
     case 'dialog-less':
@@ -276,7 +278,10 @@ const pause = (state: AppState): Outcome => {
   const rollout = runningRollout(state);
   if (rollout !== undefined) return holdRollout(state, rollout);
   if (state.logs !== undefined) return runLogsCommand(state, 'logs-follow');
-  return withoutEffects({ ...state, held: pick(state, 'facts', 'cluster', 'fleet', 'events', 'trends', 'nowMs') });
+  return withoutEffects({
+    ...state,
+    held: pick(state, 'facts', 'cluster', 'fleet', 'events', 'trends', 'nowMs'),
+  });
 };
 
 /** Asks before a rollout is ended, a waiting action is taken back, or an action is no longer watched. Pausing never asks. */

@@ -105,7 +105,7 @@ describe('the console', () => {
     await expect.poll(recorded).toHaveLength(1);
     first.kill('SIGKILL');
     await first.exited;
-    await cluster.open([], env).until(/restart chainfire on 3 nodes was cut off: .* left\. C continues\./u);
+    await cluster.open([], env).until(/restart chainfire on 3 nodes was cut off: .* left\. Type :continue/u);
   });
 
   it('lets ssh ask about an unknown host key before the screen opens: a signal ends it, no goes on, yes connects', async () => {

@@ -52,7 +52,7 @@ describe('keys', () => {
     const effects = withPlanner(store);
     const screen = await openScreen(store, 80, 24);
     for (const key of ['l', 'j', 'j', 'r']) await screen.press(key);
-    expect(screen.text()).toContain('ssh node02 -- sudo -n systemctl restart -- chainfire.service');
+    expect(screen.text()).toContain('node02$ sudo -n systemctl restart -- chainfire.service');
     await screen.press('\r');
     expect(screen.text()).not.toContain('systemctl');
     await screen.press('r');
@@ -288,7 +288,7 @@ describe('colour', () => {
     await screen.press('G');
     expect(screen.find('◐ degraded').color).toBe(ORANGE);
     await screen.press('?');
-    for (const key of ['l', 'j', 'j', 'r']) await screen.press(key);
+    for (const key of ['l', 'j', 'j', 'r', '\t']) await screen.press(key);
     expect(screen.find('down, failed').color).toBe(VERMILLION);
     screen.close();
   });

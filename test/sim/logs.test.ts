@@ -32,7 +32,7 @@ describe('the console', () => {
 
   it('follows, pauses, filters and searches the log of an instance', async () => {
     const { screen, onNode } = await openSimulated(SIZE);
-    await screen.press('v', 'j', 'j', 'L');
+    await screen.press('l', 'j', 'j', 'L');
     await screen.until(/LOG chainfire on node02 .*following.*listening on :2379/su);
     await screen.press('p');
     await onNode('node02', 'sudo systemctl kill -s SEGV chainfire');
@@ -42,7 +42,7 @@ describe('the console', () => {
     expect(await screen.until('error+ · following')).not.toContain('listening on');
     await screen.press('v', ...palette('prior boot'));
     await screen.until(/node02 +no journal of the boot before is kept/u);
-    await screen.press(...palette('prior boot'), ...palette('this run'));
+    await screen.press(...palette('this boot'), ...palette('this run'));
     await screen.until('this run · following');
     await screen.press(...palette('whole boot'));
     await screen.until('listening on :2379');

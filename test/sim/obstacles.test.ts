@@ -11,19 +11,19 @@ it.each([
     true,
     /node02.*no sudo/u,
     'this account may not run anything with sudo on node02',
-    'x',
+    palette('stop'),
     'this account may not run sudo systemctl stop on node03',
   ],
   [
     false,
     /node02.*no right/u,
     'only root may run systemctl restart on node02, there is no polkit',
-    'r',
+    ['r'],
     'polkit on node03 may refuse it: only a try shows',
   ],
 ])(
   'with sudo: %s, the console says what the account may not do',
-  async (sudo, row, refusal, key, onNode03) => {
+  async (sudo, row, refusal, keys, onNode03) => {
     const { screen, audit } = await openSimulated({
       ...SIZE,
       scenario: 'no-sudo',
@@ -33,7 +33,7 @@ it.each([
     await screen.press('2');
     expect(await screen.until(row)).toMatch(/node03.*ssh up/u);
     expect(await screen.press('down', 'r')).toContain(refusal);
-    await screen.press('down', key);
+    await screen.press('down', ...keys);
     await screen.until(onNode03);
     expect(audit()).toEqual([]);
   },

@@ -18,9 +18,9 @@ it.each([
   await onNode('node02', 'sudo systemctl stop --no-block fiberlb');
   await hear(/^fiberlb on node02 is down/mu);
   await hear(/Palette: type what to look for/u, ':');
-  await hear(/^rest fiber n2: restart fiberlb on node02, key r; 1 of 1$/mu, 'rest fiber n2');
+  await hear(/^rest fiber n2: restart fiberlb on node02; 1 of 2$/mu, 'rest fiber n2');
   await hear(
-    /^Restart fiberlb on node02$.*^runs, ssh .*restart -- fiberlb\.service$.*^Ctrl-Y for yes, run it\.$/msu,
+    /^Restart fiberlb on node02\?$.*^runs, ssh .*restart -- fiberlb\.service$.*^Ctrl-Y for yes, run it\.$/msu,
     'enter',
   );
   await hear(/^restart fiberlb on node02: succeeded, recovered in /mu, 'ctrl-y');

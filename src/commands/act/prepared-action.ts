@@ -13,9 +13,6 @@ import { rolloutEntries } from '../../views/confirm/rollout-entries.ts';
 import { exitCode } from '../command.ts';
 import type { ActEnd, PlanEntry } from './output.ts';
 
-/** Wide enough that nothing is cut or wrapped, so that a command can be copied in one piece. */
-const COLUMNS = 1000;
-
 export type Ended = Pick<ActEnd, 'outcome' | 'words' | 'exitCode' | 'actions'>;
 
 export type PreparedAction = {
@@ -87,7 +84,7 @@ export const preparedSingle = (app: App, verb: Verb, target: ActionTarget): Prep
   const plan = app.plan({ verb, target });
   return {
     title: actionTitle(plan),
-    entries: entriesOf({ kind: 'confirm', plan, typed: '' }, app.store.getState(), 'full', COLUMNS),
+    entries: entriesOf({ kind: 'confirm', plan, typed: '' }, app.store.getState(), 'full'),
     fields: planFields(plan),
     ...pick(plan, 'refusals', 'typed'),
     ...confirmationOf(app, [plan]),
@@ -137,7 +134,7 @@ export const preparedRollout = (app: App, request: RolloutRequest): PreparedActi
   let isAborted = false;
   return {
     title: rolloutTitle(plan),
-    entries: rolloutEntries({ plan }, app.store.getState(), 'full', COLUMNS),
+    entries: rolloutEntries({ plan }, app.store.getState(), 'full'),
     fields: rolloutFields(plan),
     ...pick(plan, 'refusals', 'typed'),
     ...confirmationOf(

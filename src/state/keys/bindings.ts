@@ -6,7 +6,7 @@
 import { verbPhrase } from '../../model/actions/action-name.ts';
 import { unitSet } from '../../model/topology/service-units.ts';
 import { isUnfolded, matrixRows } from '../boot.ts';
-import { awaitedInput, planOf } from '../dialog.ts';
+import { awaitedInput, isPlain, planOf } from '../dialog.ts';
 import type { Command } from '../events.ts';
 import { runningRollout } from '../rollouts.ts';
 import { rowVerb } from '../row-verb.ts';
@@ -140,6 +140,8 @@ const pauseTitle = (state: AppState): string => {
 export const titleOf = (state: AppState, binding: Binding): string => {
   if (binding.command === 'give-reason' && state.ui.dialog?.kind === 'maintenance') return 'save';
   if (binding.command === 'cancel' && isRefused(state)) return 'close';
+  const { dialog } = state.ui;
+  if (binding.command === 'dialog-full' && dialog && !isPlain(dialog) && dialog.isInFull) return 'summary';
   if (binding.command === 'act') return verbPhrase(rowVerb(state));
   if (binding.command === 'pause') return pauseTitle(state);
   if (binding.command === 'now' && state.mode.source === 'past' && state.now === undefined) return 'end';

@@ -88,17 +88,27 @@ const wordsOf = (state: AppState, binding: Binding): string => {
 /** Entries for the keys that work here. */
 const keyEntries = (state: AppState): readonly PaletteEntry[] => {
   const live = liveBindings(state);
-  // The key that acts stands beside the verb that it would run.
-  const [verb, actKey] = [rowVerb(state), live.find(({ command }) => command === 'act')?.chords[0]];
+  const verb = rowVerb(state);
   const entries = live
-    .filter(({ kind, command }) => kind !== 'move' && command !== 'act')
+    .filter(({ kind, command }) => kind !== 'move' && command !== verb)
+    // The key that acts is listed as the verb that it would run.
+    .map((binding) =>
+      binding.command === 'act'
+        ? {
+            ...binding,
+            command: verb,
+            title: verbPhrase(verb),
+            chords: [...(state.mode.keys?.get(verb) ?? []), ...binding.chords],
+          }
+        : binding,
+    )
     .map((binding): PaletteEntry => {
       const words = wordsOf(state, binding);
       return {
         id: `${binding.command} ${words}`,
         words,
         kind: binding.kind === 'tab' || ['next-steps', 'impact'].includes(binding.command) ? 'view' : '',
-        chord: binding.chords[0] ?? (binding.command === verb ? actKey : undefined),
+        chord: binding.chords[0],
         choice: { kind: 'command', command: binding.command },
         // Unlike Ctrl-C, a chosen entry does not leave a running action behind.
         available: () =>

@@ -57,7 +57,7 @@ const clashes = (table: readonly Binding[], keys: KeyMap): readonly KeyFault[] =
           .flatMap((row) => rows.get(command)?.flatMap((own) => sharedViews(own, row)) ?? []);
         if (views.length === 0) return [];
         const where = views.includes('view') ? 'every view' : [...new Set(views)].join(', ');
-        const message = `${chordLabel(chord)} is the key of ${other}, too, in ${where.replaceAll('-', ' ')}`;
+        const message = `${chordLabel(chord)} is the key of ${other}, too, in ${where}`;
         return {
           command,
           index,

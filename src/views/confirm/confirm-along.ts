@@ -2,93 +2,37 @@
 
 import type { Plan } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
-import { plural } from '../../model/text/durations.ts';
+import { verbs } from '../../model/actions/verbs.ts';
 import type { AppState } from '../../state/state.ts';
-import { type Detail, type Entry, LABEL_COLUMNS, plainWhen, tookText, unitsText } from './entry.ts';
+import { type Detail, type Entry, plainWhen, tookText, unitsText } from './entry.ts';
 
-/** The sentences about side effects may name other units. */
-const nothingText = ({ effects }: Plan): string =>
-  effects === undefined ? 'nothing' : 'only what is named below';
+type Names = (units: readonly string[]) => string;
 
-const takesAlong = ({ plan, detail, names }: AlongOf): string => {
-  const { length } = plan.takesAlong;
-  const took = tookText(plan);
-  if (length === 0) return `${nothingText(plan)}${took}`;
-  if (detail === 'brief') return `${plural(length, 'unit')}${took}`;
-  const what = plan.units.length > 1 ? 'these' : 'it';
-  const why = length === 1 ? `because it requires ${what}` : `because they require ${what}`;
-  const tail = `, ${why}${took}`;
-  return `${names(plan.takesAlong, tail.length)}${tail}`;
+/** "flaredb and iam restart", "iam stops". */
+export const alongText = (units: readonly string[], verb: string, names: Names): string =>
+  `${names(units)} ${verb}${units.length === 1 && !verb.startsWith('may') ? 's' : ''}`;
+
+const withIt = (plan: Plan, units: readonly string[], verb: string, names: Names): readonly Entry[] => {
+  // The sentences about side effects may name other units.
+  const nothing = plan.effects === undefined ? 'nothing else' : 'only what is named below';
+  const took = verbs[plan.verb].leavesDown ? '' : tookText(plan);
+  return plainWhen('with it', `${units.length === 0 ? nothing : alongText(units, verb, names)}${took}`);
 };
-
-type AlongOf = {
-  readonly plan: Plan;
-  readonly detail: Detail;
-  /** Lists the units on one line that also has to hold `rest` other characters. */
-  readonly names: (units: readonly string[], rest: number) => string;
-};
-
-const isOne = (units: readonly string[]): boolean => units.length === 1;
 
 /** Units that require these and are down: the action does not start them. */
-const leavesEntries = ({ plan, names }: AlongOf): readonly Entry[] => {
-  const { leavesStopped, verb } = plan;
-  // In this case the restart is not enough, so the next action is more important than the name of every step.
-  const next = verb === 'restart' ? 'restart next' : 'bring up the node next';
-  return plainWhen(
-    'leaves',
-    leavesStopped.length === 0 ? undefined : `${names(leavesStopped, next.length + 10)} stopped: ${next}`,
-    'degraded',
-  );
-};
-
-/** The effect of a restart on the units that require the restarted one. */
-const restartEntries = (of: AlongOf): readonly Entry[] => {
-  const { plan, names } = of;
-  // If the rerun unit fails again, systemd does not start the units that require it.
-  const isRisky = plan.verb === 'rerun' && plan.takesAlong.length > 0;
-  return [
-    { label: 'also restarts', text: takesAlong(of), tone: 'plain' },
-    ...plainWhen(
-      'if it fails',
-      isRisky
-        ? `${names(plan.takesAlong, 38)} ${isOne(plan.takesAlong) ? 'stays' : 'stay'} stopped: bring up the node then`
-        : undefined,
-    ),
-    ...leavesEntries(of),
-  ];
+const leavesEntries = ({ leavesStopped, verb }: Plan, names: Names): readonly Entry[] => {
+  const next = verb === 'restart' ? 'start them next' : 'bring up the node next';
+  return leavesStopped.length === 0
+    ? []
+    : plainWhen('leaves', `${names(leavesStopped)} stopped: ${next}`, 'degraded');
 };
 
 /** A stop ends when its units are down: starting them again takes another action. */
-const stopEntries = ({ plan, names }: AlongOf): readonly Entry[] => {
-  const { takesAlong: along, target } = plan;
-  const isWhole = target.kind === 'node' || along.length > 0;
-  const alone = target.kind === 'node' ? '' : `, or start only ${unitLabel(plan.unit)}`;
-  const why = isOne(along) ? ', which requires it' : ', which require it';
-  const tail = target.kind === 'node' ? '' : why;
+const undoText = ({ takesAlong, target, unit, hazards, effects }: Plan): string => {
+  if (target.kind === 'node') return `bring up ${target.node}`;
+  if (takesAlong.length > 0) return `bring up ${target.node}, or start only ${unitLabel(unit)}`;
   // A hazard or an effect may say that something starts it again.
-  const staysDown = (plan.hazards ?? plan.effects) ? '' : ': it does not start by itself';
-  return [
-    ...plainWhen('also stops', along.length === 0 ? undefined : `${names(along, tail.length)}${tail}`),
-    ...plainWhen('to undo', isWhole ? `bring up ${target.node}${alone}` : `start it${staysDown}`),
-  ];
-};
-
-const startEntries = (of: AlongOf): readonly Entry[] => {
-  const { plan, names } = of;
-  const tail = tookText(plan);
-  const why = `, which it needs${tail}`;
-  const text =
-    plan.starts.length === 0 ? `${nothingText(plan)}${tail}` : `${names(plan.starts, why.length)}${why}`;
-  return [...plainWhen('also starts', text), ...leavesEntries(of)];
-};
-
-const bringUpEntries = ({ plan, names }: AlongOf): readonly Entry[] => {
-  const tail = tookText(plan);
-  return plainWhen(
-    'starts',
-    plan.starts.length === 0 ? undefined : `${names(plan.starts, tail.length)}${tail}`,
-  );
+  return (hazards ?? effects) ? 'start it' : 'start it: it does not start by itself';
 };
 
 /** systemd only forgets the job: it neither stops a process that starts, nor revives one that stops. */
@@ -99,19 +43,6 @@ const afterCancel = ({ pending, unit }: Plan): string => {
   return job?.type === 'start'
     ? `${name} does not start, until somebody starts it`
     : `${name} stays as it is`;
-};
-
-const cancelEntries = ({ plan, names }: AlongOf): readonly Entry[] => {
-  const { leavesStopped: behind } = plan;
-  const why = isOne(behind) ? ', which requires it' : ', which require it';
-  return [
-    { label: 'then', text: afterCancel(plan), tone: 'plain' },
-    {
-      label: 'also cancels',
-      text: behind.length === 0 ? 'nothing' : `the start of ${names(behind, why.length + 13)}${why}`,
-      tone: behind.length === 0 ? 'plain' : 'degraded',
-    },
-  ];
 };
 
 const THEN = {
@@ -125,38 +56,42 @@ const THEN = {
 } as const;
 
 /** What else stops or starts, and what does not. */
-export const alongEntries = (
-  plan: Plan,
-  state: AppState,
-  detail: Detail,
-  columns: number,
-): readonly Entry[] => {
-  const names = (units: readonly string[], rest: number): string =>
-    unitsText(units, state.topology, columns - LABEL_COLUMNS - rest);
-  const of: AlongOf = { plan, detail, names };
-  switch (plan.verb) {
+export const alongEntries = (plan: Plan, state: AppState, detail: Detail): readonly Entry[] => {
+  const names: Names = (units) => unitsText(units, state.topology, detail);
+  const { verb, takesAlong, starts, leavesStopped } = plan;
+  switch (verb) {
     case 'restart':
-    case 'rerun':
-      return restartEntries(of);
+    case 'rerun': {
+      // If the rerun unit fails again, systemd does not start the units that require it.
+      const isRisky = verb === 'rerun' && takesAlong.length > 0;
+      return [
+        ...withIt(plan, takesAlong, 'restart', names),
+        ...plainWhen(
+          'if it fails',
+          isRisky ? `${alongText(takesAlong, 'stay', names)} stopped: bring up the node then` : undefined,
+        ),
+        ...leavesEntries(plan, names),
+      ];
+    }
     case 'run':
       return plainWhen(
         'counts as',
-        `a restart of ${plan.target.kind === 'node' ? 'the whole node' : names([...plan.units, ...plan.takesAlong], 13)}`,
+        `a restart of ${plan.target.kind === 'node' ? 'the whole node' : names([...plan.units, ...takesAlong])}`,
       );
     case 'stop':
-      return stopEntries(of);
+      return [...withIt(plan, takesAlong, 'stop', names), ...plainWhen('to undo', undoText(plan))];
     case 'start':
-      return startEntries(of);
+      return [...withIt(plan, starts, 'start', names), ...leavesEntries(plan, names)];
     case 'kill':
-      return [
-        ...plainWhen('then', THEN.kill),
-        ...plainWhen('may stop', plan.takesAlong.length === 0 ? undefined : names(plan.takesAlong, 0)),
-      ];
-    case 'cancel':
-      return cancelEntries(of);
+      return [...plainWhen('then', THEN.kill), ...withIt(plan, takesAlong, 'may stop', names)];
+    case 'cancel': {
+      const behind =
+        leavesStopped.length === 0 ? undefined : `the start of ${names(leavesStopped)} is cancelled`;
+      return [...plainWhen('then', afterCancel(plan)), ...plainWhen('with it', behind, 'degraded')];
+    }
     case 'bring-up':
-      return bringUpEntries(of);
+      return starts.length === 0 ? [] : plainWhen('starts', `${names(starts)}${tookText(plan)}`);
     default:
-      return plainWhen('then', THEN[plan.verb]);
+      return plainWhen('then', THEN[verb]);
   }
 };

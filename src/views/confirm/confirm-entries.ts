@@ -23,12 +23,14 @@ import { bootOf } from '../../state/boot.ts';
 import type { ActionDialog, AppState } from '../../state/state.ts';
 import { bootTone } from '../first-boot/boot-words.ts';
 import { alongEntries } from './confirm-along.ts';
-import { commandEntries, type Detail, type Entry, isAskedFor, listed, NARROW, plainWhen } from './entry.ts';
+import { commandEntries, commandLine, type Detail, type Entry, listed, plainWhen } from './entry.ts';
 
 /** More units than this fill a small screen. */
 const MANY = 3;
 
-const NOTHING_LOST = 'no new user impact';
+/** "chainfire 3 → 2 → 3": now, meanwhile and afterwards. A number that stays is said once. */
+const votesText = ({ service, now, during, after }: QuorumForecast): string =>
+  `${service} ${[now, during, after].filter((votes, at, all) => votes !== all[at - 1]).join(' → ')}`;
 
 export const forecastEntry = (
   forecast: QuorumForecast,
@@ -42,16 +44,16 @@ export const forecastEntry = (
     away.length === 0 ? '' : `; ${sentenceList(away)} ${away.length === 1 ? 'is' : 'are'} down, too`;
   const isUnsure = doubt !== undefined && !breaks;
   const tone = (breaks && during < now) || isUnsure ? 'flag' : 'plain';
-  if (verb === 'start') {
+  if (verb === 'start' && !isBrief) {
     const holds = after < needed ? `still BELOW ${needed}` : isLost ? 'regained' : 'holds';
-    const phrase = isBrief
-      ? `${service} ${of(now)} to ${of(after)}: ${holds}`
-      : `${service}${isLost ? ' lost:' : ''} now ${of(now)} · after ${of(after)} ${holds}, ${needed} needed`;
+    const phrase = `${service}${isLost ? ' lost:' : ''} now ${of(now)} · after ${of(after)} ${holds}, ${needed} needed`;
     return { text: `${phrase}${elsewhere}`, tone };
   }
-  const how = isUnsure ? 'NOT SURE' : !breaks ? 'holds' : isLost ? 'already lost' : `BELOW ${needed}`;
+  const how = isUnsure ? 'NOT SURE' : isLost ? 'already lost' : breaks ? `BELOW ${needed}` : 'holds';
+  const isBack = isLost && after >= needed;
+  const outlook = isUnsure ? how : `quorum ${isBack ? 'regained' : breaks && !isLost ? 'LOST' : how}`;
   const phrase = isBrief
-    ? `${service} ${of(now)} to ${of(during)}: ${how}`
+    ? `${outlook}: ${votesText(forecast)} (${needed} needed)`
     : `${service}${isLost ? ' lost:' : ''} now ${of(now)} · during ${of(during)}${isLost ? '' : ` ${how}`} · after ${of(after)}, ${needed} needed`;
   return { text: `${phrase}${elsewhere}${isUnsure ? `; ${doubt}` : ''}`, tone };
 };
@@ -94,7 +96,7 @@ const nowEntry = (dialog: ActionDialog, state: AppState): Entry => {
 
 const leftDownEntries = (plan: Plan): readonly Entry[] =>
   listed(
-    'not',
+    'left down',
     plan.leftDown.map(({ unit, why }) => `${unitLabel(unit)} ${why}`),
     'degraded',
   );
@@ -127,27 +129,38 @@ export const quorumEntries = (
   cluster: Cluster,
   isBrief: boolean,
 ): readonly Entry[] => {
+  const needed = plan.quorum[0]?.needed;
+  const isPlain = (one: QuorumForecast): boolean =>
+    one.needed === needed && one.now >= needed && !one.breaks && (one.doubt ?? one.away) === undefined;
+  const concurrent = concurrentEntries(plan.quorum, cluster);
+  if (isBrief && needed !== undefined && plan.quorum.every(isPlain))
+    return [
+      ...plainWhen('votes', `${plan.quorum.map(votesText).join('   ')}   (${needed} needed)`),
+      ...concurrent,
+    ];
   const forecasts = plan.quorum.map(
     (forecast, index): Entry => ({
-      label: index === 0 ? 'quorum' : '',
+      label: index === 0 ? 'votes' : '',
       ...forecastEntry(forecast, plan.verb, isBrief),
     }),
   );
-  return [...forecasts, ...concurrentEntries(plan.quorum, cluster)];
+  return [...forecasts, ...concurrent];
 };
 
 /** Members that nobody watches may keep the quorum, so no loss is forecast. That is no promise to users. */
-export const isQuorumAtStake = ({ risk, quorum }: Pick<Plan, 'risk' | 'quorum'>): boolean =>
+const isQuorumAtStake = ({ risk, quorum }: Pick<Plan, 'risk' | 'quorum'>): boolean =>
   (risk?.kind === 'quorum' || risk?.kind === 'unknown-votes') &&
   quorum.every(({ now, needed }) => now >= needed);
 
-const usersEntries = (plan: Plan, isBrief: boolean): readonly Entry[] => {
-  const { interrupts, leavesDown } = verbs[plan.verb];
-  if (!interrupts) return [];
-  // A first-boot step serves no users: only units that stop along with it can affect them.
-  const isQuiet = isBrief || plan.target.kind === 'step' || isQuorumAtStake(plan);
-  const label = leavesDown ? 'afterwards' : 'meanwhile';
-  return listed(label, plan.users.length > 0 || isQuiet ? plan.users : [NOTHING_LOST], 'plain');
+/** "notice nothing" is a claim: it needs a healthy cluster, a known purpose of its services, and a plan without a risk. */
+export const usersEntries = (
+  plan: Pick<Plan, 'users' | 'risk' | 'quorum'>,
+  cluster: Cluster,
+): readonly Entry[] => {
+  if (plan.users.length > 0) return listed('users', plan.users, 'flag');
+  if (isQuorumAtStake(plan)) return plainWhen('users', 'not known: the quorum may be lost', 'flag');
+  const isSure = plan.risk === undefined && cluster.verdict === 'ok' && cluster.capabilities.length > 0;
+  return plainWhen('users', isSure ? 'notice nothing' : 'no new loss is expected');
 };
 
 /** Why the plan may not run, or that a refused plan may run by now. */
@@ -215,59 +228,34 @@ export const warningEntries = (plans: readonly Plan[], cluster: Cluster): readon
 
 const turnText = (turn: AwaitedAction): string => `until ${actionName(turn)} ends`;
 
-/** The entries in reading order. Brief ones may not all fit, and come in the order of their importance. */
-export const entriesOf = (
-  dialog: ActionDialog,
-  state: AppState,
-  detail: Detail,
-  columns: number,
-): readonly Entry[] => {
+/** The entries, the most important first, and the commands last. */
+export const entriesOf = (dialog: ActionDialog, state: AppState, detail: Detail): readonly Entry[] => {
   const { plan } = dialog;
+  const { cluster, facts } = state;
   const isBrief = detail === 'brief';
-  const now = nowEntry(dialog, state);
-  const which = unitsEntry(plan, state);
-  const runs = commandEntries(plan);
-  const refused = [...mayRunEntries(dialog), ...hazardEntries([plan])];
-  const behind = listed('waits', (plan.behind ?? []).map(turnText), 'degraded');
-  const pending = listed('pending', plan.pending.map(pendingText), 'degraded');
-  const isKept = detail === 'full' || (detail === 'short' && dialog.chosen !== undefined);
-  const along = [
-    ...alongEntries(plan, state, detail, columns),
+  // Two operators who repair the same thing at once disturb each other.
+  const acts = [...foreignActionTexts([plan], cluster.atMs), ...(dialog.recent ?? [])];
+  const { node } = plan.target;
+  const rights = isUserUnit(plan.unit) || plan.own ? undefined : facts.rights.get(node);
+  return [
+    ...mayRunEntries(dialog),
+    ...(verbs[plan.verb].interrupts ? usersEntries(plan, cluster) : []),
+    ...hazardEntries([plan]),
+    ...quorumEntries(plan, cluster, isBrief),
+    ...unitsEntry(plan, state),
+    ...skipEntries([plan]),
+    ...warningEntries([plan], cluster),
+    ...listed('waits', (plan.behind ?? []).map(turnText), 'degraded'),
+    ...plainWhen('rights', rightsDoubt(node, rights), 'degraded'),
+    ...limitEntries([plan], facts, cluster.atMs),
+    ...listed('pending', plan.pending.map(pendingText), 'degraded'),
+    ...listed('recent', acts.slice(0, 2), 'degraded'),
+    ...plainWhen('safer', saferThan(plan, cluster), 'degraded'),
+    ...alongEntries(plan, state, detail),
     ...effectEntries([plan]),
     ...leftDownEntries(plan),
+    ...(isBrief && dialog.chosen === undefined ? [] : [nowEntry(dialog, state)]),
+    ...clearedLimitEntries([plan], facts),
+    ...(isBrief ? commandLine([plan]) : commandEntries(plan)),
   ];
-  // Two operators who repair the same thing at once disturb each other.
-  const acts = [...foreignActionTexts([plan], state.cluster.atMs), ...(dialog.recent ?? [])];
-  const recent = listed('recent', acts.slice(0, isBrief ? 1 : 2), 'degraded');
-  const quorum = quorumEntries(plan, state.cluster, isBrief || columns < NARROW);
-  const users = usersEntries(plan, isBrief);
-  const { node } = plan.target;
-  const rights = isUserUnit(plan.unit) || plan.own ? undefined : state.facts.rights.get(node);
-  const doubt = plainWhen('rights', rightsDoubt(node, rights), 'degraded');
-  const skips = [...skipEntries([plan]), ...warningEntries([plan], state.cluster)];
-  const limit = limitEntries([plan], state.facts, state.cluster.atMs);
-  const cleared = clearedLimitEntries([plan], state.facts);
-  const safer = plainWhen('safer', saferThan(plan, state.cluster), 'degraded');
-  if (!isBrief) {
-    return [
-      ...refused,
-      ...users,
-      ...quorum,
-      ...behind,
-      ...(isKept ? [now] : []),
-      ...which,
-      ...runs,
-      ...skips,
-      ...doubt,
-      ...limit,
-      ...pending,
-      ...recent,
-      ...along,
-      ...safer,
-      ...cleared,
-    ];
-  }
-  const matters = [...skips, ...behind, ...limit, ...pending, ...quorum, ...users, ...recent, ...safer];
-  const [main, before] = [runs.filter(isAskedFor), runs.filter((entry) => !isAskedFor(entry))];
-  return [...refused, ...which, ...main, ...matters, ...along, ...before];
 };

@@ -2,63 +2,38 @@
 
 import { riskWords } from '../../act/plan/risk.ts';
 import { rolloutTitle } from '../../act/plan/rollout-text.ts';
-import type { Size } from '../../hooks/screen/layout.ts';
+import type { Viewport } from '../../hooks/screen/layout.ts';
 import { actionTitle } from '../../model/actions/action-name.ts';
 import { maintenanceNames } from '../../model/maintenance.ts';
 import { formatAge, plural } from '../../model/text/durations.ts';
 import { awaitedInput, isPlain } from '../../state/dialog.ts';
 import { maintenanceRequest } from '../../state/maintenance.ts';
-import type { AppState, Dialog, MaintenanceDialog, SteerDialog, Why } from '../../state/state.ts';
+import type { AppState, Dialog, MaintenanceDialog, SteerDialog } from '../../state/state.ts';
 import { width, wrap } from '../text.ts';
 import { entriesOf } from './confirm-entries.ts';
-import {
-  type Detail,
-  type Entry,
-  inReadingOrder,
-  isAskedFor,
-  LABEL_COLUMNS,
-  NARROW,
-  plainWhen,
-} from './entry.ts';
+import { type Detail, type Entry, listed, NARROW, plainWhen } from './entry.ts';
 import { rolloutEntries } from './rollout-entries.ts';
 
-type EntryPage = {
-  readonly rows: readonly Entry[];
-  /** The last row of the page, which names the key for the next one; empty if there is no such row. */
-  readonly more: string;
-  /** Number of hidden rows, if `more` does not report them. */
-  readonly unsaid: number;
-};
-
-/** An entry that goes on at the next page stays at the end of this one. */
-const firstPage = (ordered: readonly Entry[], size: number): readonly Entry[] => {
-  const rows = ordered.slice(0, size);
-  const cutAt = ordered[size]?.label === '' ? rows.findLastIndex(({ label }) => label !== '') : size;
-  return [...inReadingOrder(rows.slice(0, cutAt)), ...rows.slice(cutAt)];
-};
-
 /**
- * One page of at most `space` rows; page numbers wrap around. `rows` are entries of one row each, the most important
- * first. `key` turns to the next page.
+ * One page of at most `space` rows; page numbers wrap around. `rows` are entries of one row each. The last `pinned` of
+ * them stand on every page, if that leaves half of it. `key` turns to the next page.
  */
-export const cutTo = (rows: readonly Entry[], space: number, page: number, key: string): EntryPage => {
-  if (rows.length <= space) return { rows: inReadingOrder(rows), more: '', unsaid: 0 };
-  // Why it is refused matters more than a command that cannot run.
-  const commands = rows[0]?.label === 'refused' ? [] : rows.filter(isAskedFor);
-  const usual = Math.max(1, space - 1);
-  const isWhole = rows.slice(0, usual).filter(isAskedFor).length >= commands.length;
-  const ordered = isWhole ? rows : [...commands, ...rows.filter((row) => !isAskedFor(row))];
-  // No row announces further pages if the commands alone fill the first page, or if there is only one row.
-  const first = commands.length === space ? space : usual;
-  const starts = [0];
-  for (let at = first; at < ordered.length; at += usual) starts.push(at);
-  const from = starts.at(page % starts.length) ?? 0;
-  const size = from === 0 ? first : usual;
-  const shown = from === 0 ? firstPage(ordered, size) : ordered.slice(from, from + size);
-  if (size === space) return { rows: shown, more: '', unsaid: rows.length - shown.length };
-  const left = ordered.length - from - size;
+export const cutTo = (
+  rows: readonly Entry[],
+  pinned: number,
+  space: number,
+  page: number,
+  key: string,
+): readonly Entry[] => {
+  if (rows.length <= space) return rows;
+  const foot = pinned > 0 && 2 * pinned < space ? rows.slice(-pinned) : [];
+  const body = rows.slice(0, rows.length - foot.length);
+  const size = Math.max(1, space - foot.length - 1);
+  const pages = Math.ceil(body.length / size);
+  const from = (((page % pages) + pages) % pages) * size;
+  const left = body.length - from - size;
   const more = left > 0 ? `${plural(left, 'more line')}: ${key}` : `end: ${key} shows the start`;
-  return { rows: shown, more, unsaid: 0 };
+  return [...body.slice(from, from + size), ...plainWhen('', more, 'key'), ...foot].slice(0, space);
 };
 
 export type NamePrompt = {
@@ -95,39 +70,13 @@ export const promptFor = (dialog: Dialog, columns: number): Prompt => {
   };
 };
 
-const promptHeight = (prompt: Prompt): number => (prompt.kind === 'name' ? prompt.riskAbove.length + 1 : 1);
+const promptHeight = (prompt: Prompt): number =>
+  prompt.kind === 'name' ? prompt.riskAbove.length + 1 : Number(prompt.kind !== 'yes-or-no');
 
 /** Longer lines are hard to read. */
 const MAX_COLUMNS = 104;
-const PANEL_FROM_ROWS = 12;
 /** What the title and the margins take, with and without a panel. */
-const AROUND = { panel: { columns: 6, rows: 5 }, bare: { columns: 2, rows: 1 } } as const;
-
-/** A narrow dialog has no column of labels. Commands, votes and units need none; these entries start with theirs. */
-const NARROW_LABELS: readonly string[] = [
-  'refused',
-  'hazard',
-  'recent',
-  'meanwhile',
-  'safer',
-  'manual',
-  'leaves',
-  'starts',
-  'also starts',
-  'also stops',
-  'to undo',
-  'afterwards',
-  'pending',
-  'first',
-  'limit',
-  'condition',
-  'changed',
-  'not',
-  'if it fails',
-  'may stop',
-  'also restarts',
-  'silences',
-];
+const AROUND = { panel: { columns: 6, rows: 2 }, bare: { columns: 2, rows: 1 } } as const;
 
 /** What is asked about a running action, and what a yes does. */
 const STEERS: Readonly<
@@ -174,17 +123,12 @@ export const dialogTitle = (dialog: Dialog): string => {
   }
 };
 
-export const dialogEntries = (
-  state: AppState,
-  dialog: Dialog,
-  detail: Detail,
-  columns: number,
-): readonly Entry[] => {
+export const dialogEntries = (state: AppState, dialog: Dialog, detail: Detail): readonly Entry[] => {
   switch (dialog.kind) {
     case 'confirm':
-      return entriesOf(dialog, state, detail, columns);
+      return entriesOf(dialog, state, detail);
     case 'rollout':
-      return rolloutEntries(dialog, state, detail, columns);
+      return rolloutEntries(dialog, state, detail);
     case 'shell':
       return [{ label: 'opens', text: `a login on ${dialog.node}; exit or Ctrl-D returns`, tone: 'plain' }];
     case 'maintenance':
@@ -196,47 +140,54 @@ export const dialogEntries = (
   }
 };
 
-/** The entry as entries of one row each. */
-const wrapEntry = ({ label, text, tone }: Entry, columns: number): readonly Entry[] => {
-  const texts =
-    columns < NARROW
-      ? wrap(NARROW_LABELS.includes(label) ? `${label}: ${text}` : text, columns)
-      : wrap(text, columns - LABEL_COLUMNS);
-  return texts.map((part, index) => ({ label: index === 0 ? label : '', text: part, tone }));
+/** The entry as entries of one row each. Without a column for labels, its text begins with its label. */
+const wrapEntry = ({ label, text, tone }: Entry, columns: number, labelColumns: number): readonly Entry[] =>
+  listed(
+    label,
+    wrap(labelColumns === 0 && label !== '' ? `${label}: ${text}` : text, columns - labelColumns),
+    tone,
+  );
+
+/** Whoever asks for all commands finds them right below the refusals, users, hazards and votes. */
+const commandsEarly = (entries: readonly Entry[]): readonly Entry[] => {
+  const from = entries.findIndex(({ label }) => label === 'first' || label === 'runs');
+  const to = entries.findIndex(
+    ({ label }) => !['', 'refused', 'possible', 'users', 'hazard', 'votes'].includes(label),
+  );
+  return from < 0 ? entries : [...entries.slice(0, to), ...entries.slice(from), ...entries.slice(to, from)];
 };
 
-type Confirmation = EntryPage & {
-  readonly hasPanel: boolean;
+type Confirmation = {
+  readonly rows: readonly Entry[];
   /** Of the text, without margins and border. */
   readonly columns: number;
-  /** Rows of the entries, with `more`. All pages have the same. */
+  /** 0 in a narrow terminal. */
+  readonly labelColumns: number;
+  /** Rows of the entries. All pages have the same. */
   readonly height: number;
-  /** The operator's reason, if it is shown. */
-  readonly reason: Why | undefined;
   readonly prompt: Prompt;
 };
 
-/** If rows are short, the panel is dropped first, then the details. `moreKey` turns to the next page. */
+/** A small terminal has no panel. `moreKey` turns to the next page. */
 export const confirmationFor = (
   state: AppState,
   dialog: Dialog,
-  size: Size,
+  size: Viewport,
   moreKey: string,
 ): Confirmation => {
-  const hasPanel = size.rows >= PANEL_FROM_ROWS;
-  const around = hasPanel ? AROUND.panel : AROUND.bare;
+  const around = size.compact ? AROUND.bare : AROUND.panel;
   const columns = Math.min(size.columns, MAX_COLUMNS) - around.columns;
   const prompt = promptFor(dialog, columns);
-  const spaceBeside = (reason: Why | undefined): number =>
-    Math.max(1, size.rows - around.rows - promptHeight(prompt) - (reason === undefined ? 0 : 1));
-  const rowsAt = (detail: Detail): readonly Entry[] =>
-    dialogEntries(state, dialog, detail, columns).flatMap((entry) => wrapEntry(entry, columns));
-  const brief = rowsAt('brief');
-  // The operator knows the given reason but not the command, so the reason is dropped first.
-  const isCrowded = brief.filter(isAskedFor).length > spaceBeside(dialog.why);
-  const reason = isCrowded && dialog.why?.given === true ? undefined : dialog.why;
-  const space = spaceBeside(reason);
-  const rows = [rowsAt('full'), rowsAt('short')].find(({ length }) => length <= space) ?? brief;
-  const page = cutTo(rows, space, isPlain(dialog) ? 0 : (dialog.page ?? 0), moreKey);
-  return { ...page, hasPanel, columns, height: Math.min(rows.length, space), reason, prompt };
+  const space = Math.max(1, size.rows - around.rows - promptHeight(prompt) - (dialog.why ? 1 : 0));
+  const { page = 0, isInFull = false } = isPlain(dialog) ? {} : dialog;
+  const entries = isInFull
+    ? commandsEarly(dialogEntries(state, dialog, 'full'))
+    : dialogEntries(state, dialog, 'brief');
+  const labelColumns = columns < NARROW ? 0 : 2 + Math.max(...entries.map(({ label }) => label.length));
+  const all = entries.flatMap((entry) => wrapEntry(entry, columns, labelColumns));
+  // Why it is refused matters more than a command that cannot run.
+  const pinned =
+    isInFull || prompt.kind === 'refused' ? 0 : all.filter(({ tone }) => tone === 'strong').length;
+  const rows = cutTo(all, pinned, space, page, moreKey);
+  return { rows, columns, labelColumns, height: Math.min(all.length, space), prompt };
 };

@@ -4,30 +4,30 @@ import type { Tone } from '../../hooks/screen/theme.ts';
 import type { Plan } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { plural, sentenceList } from '../../model/text/durations.ts';
-import { serviceByUnit } from '../../model/topology/graph.ts';
+import { remoteCommand } from '../../model/text/shell-quote.ts';
+import { stepByName } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
 
 export const LABEL_COLUMNS = 14;
-/** Below this width there are no labels, and votes are described briefly. */
+/** Below this width, labels have no column of their own. */
 export const NARROW = 54;
 
 export type Entry = { readonly label: string; readonly text: string; readonly tone: Tone };
 
-/** How much is said: everything; less if rows are few; or the minimum, most important first. */
-export type Detail = 'full' | 'short' | 'brief';
+/** `brief` has every warning, too. `full` adds the explanations, and each command as one would type it here. */
+export type Detail = 'full' | 'brief';
 
-/** Lists units. Services are always named; first-boot steps, which have done their work, only if the line has space. */
-export const unitsText = (units: readonly string[], topology: Topology, columns: number): string => {
-  const all = sentenceList(units.map(unitLabel));
-  const services = units.filter((unit) => serviceByUnit(topology, unit) !== undefined);
-  const steps = units.length - services.length;
-  if (all.length <= columns || steps === 0) return all;
-  return sentenceList([...services.map(unitLabel), plural(steps, 'first-boot step')]);
+/** Lists units. Services are always named; boot steps, which have done their work, only in full. */
+export const unitsText = (units: readonly string[], topology: Topology, detail: Detail): string => {
+  const named = units.filter((unit) => stepByName(topology, unit) === undefined);
+  const steps = units.length - named.length;
+  if (detail === 'full' || steps === 0) return sentenceList(units.map(unitLabel));
+  return sentenceList([...named.map(unitLabel), plural(steps, 'boot step')]);
 };
 
 /** Most steps have no documented duration, because they are quick. */
 export const tookText = ({ expectedMs }: Pick<Plan, 'expectedMs'>): string =>
-  expectedMs === 0 ? '' : `. Takes about ${spanText(expectedMs)}`;
+  expectedMs === 0 ? '' : `, about ${spanText(expectedMs)}`;
 
 /** `10 s`, `3 min`. */
 const spanText = (ms: number): string =>
@@ -47,23 +47,17 @@ export const commandEntries = ({ commandLines }: Pick<Plan, 'commandLines'>): re
       : { label: 'first', text, tone: 'plain' },
   );
 
-/** True for the command that was asked for, which a small screen shows before all others. */
-export const isAskedFor = ({ tone }: Entry): boolean => tone === 'strong';
-
-/** The labels of what is read first: a refusal, then hazards, what users lose, then the votes. */
-const READ_FIRST: readonly (readonly string[])[] = [
-  ['refused', 'possible'],
-  ['hazard'],
-  ['meanwhile', 'afterwards', 'users'],
-  ['quorum'],
-];
-
-/** Moves what is read first to the top. An entry without a label stays below the one before it. */
-export const inReadingOrder = (entries: readonly Entry[]): readonly Entry[] => {
-  const ranks: number[] = [];
-  for (const { label } of entries) {
-    const rank = label === '' ? ranks.at(-1) : READ_FIRST.findIndex((labels) => labels.includes(label));
-    ranks.push(rank ?? -1);
-  }
-  return [...READ_FIRST.keys(), -1].flatMap((rank) => entries.filter((_, index) => ranks[index] === rank));
+/** "node02$ sudo -n systemctl restart -- chainfire.service": the first plan's own command, and a count of the others. */
+export const commandLine = ([plan, ...others]: readonly Plan[]): readonly Entry[] => {
+  const words = plan?.commands.at(-1);
+  if (plan === undefined || words === undefined) return [];
+  // An own command may mean anything by its words, so it is never shortened.
+  const end = plan.own || !words.includes('--') ? words.length : words.indexOf('--') + 2;
+  const units = end < words.length ? ` +${plural(words.length - end, 'unit')}` : '';
+  const more = others.length > 0 ? `  +${others.length} more` : '';
+  return plainWhen(
+    'runs',
+    `${plan.target.node}$ ${remoteCommand(words.slice(0, end))}${units}${more}`,
+    'strong',
+  );
 };

@@ -1,4 +1,4 @@
-/** Builds the confirmation's entries for a rollout: order, commands, the gate between batches, and the effects. */
+/** Builds the confirmation's entries for a rollout: order, commands, the wait between batches, and the effects. */
 
 import { causesLeft } from '../../act/plan/fix-steps.ts';
 import { foreignActionTexts } from '../../act/plan/risk.ts';
@@ -8,30 +8,31 @@ import { saferThanAll } from '../../diagnose/next-steps/alternatives.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { PlannedStep, RolloutPlan } from '../../model/rollout.ts';
-import { formatAge, formatElapsed, plural, sentenceList } from '../../model/text/durations.ts';
+import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
 import { listNames } from '../../model/text/name-lists.ts';
 import type { Topology } from '../../model/topology.ts';
 import type { AppState, RolloutDialog } from '../../state/state.ts';
+import { stepText } from '../frame/story.tsx';
+import { alongText } from './confirm-along.ts';
 import {
   clearedLimitEntries,
   effectEntries,
   hazardEntries,
-  isQuorumAtStake,
   limitEntries,
   mayRunEntries,
   quorumEntries,
   skipEntries,
+  usersEntries,
   warningEntries,
 } from './confirm-entries.ts';
 import {
   commandEntries,
+  commandLine,
   type Detail,
   type Entry,
-  isAskedFor,
-  LABEL_COLUMNS,
   listed,
-  NARROW,
   plainWhen,
+  tookText,
   unitsText,
 } from './entry.ts';
 
@@ -41,9 +42,9 @@ const NAMED_MAX = 12;
 const orderText = (plan: RolloutPlan): string => {
   const { steps, gated, batch } = plan;
   const named = steps.slice(0, NAMED_MAX);
-  const one = ({ plan: { target }, role, stage }: PlannedStep, index: number): string => {
-    const number = gated ? `${stage ?? Math.floor(index / batch) + 1} ` : '';
-    const hasRole = plan.verb === 'fix' ? role === 'leader' : role !== 'plain';
+  const one = ({ plan: { target }, role }: PlannedStep, index: number): string => {
+    const number = gated ? `${Math.floor(index / batch) + 1} ` : '';
+    const hasRole = role !== 'plain';
     const last = gated && role === 'leader' && index === steps.length - 1 ? ', last' : '';
     return `${number}${stepLabel(plan, target)}${hasRole ? ` ${role === 'alone' ? 'isolated leader' : role}` : ''}${last}`;
   };
@@ -52,11 +53,20 @@ const orderText = (plan: RolloutPlan): string => {
   return all.join(gated ? '  ' : ', ');
 };
 
-const runsEntries = ([first, ...others]: readonly PlannedStep[], isBrief: boolean): readonly Entry[] => {
+/** A row for the steps of a fix that begin together, in the words of the header. */
+const stageTexts = ({ steps }: RolloutPlan, topology: Topology): readonly string[] =>
+  [...Map.groupBy(steps, ({ stage }, index) => stage ?? index + 1)].map(([stage, some]) => {
+    const named = some
+      .slice(0, NAMED_MAX)
+      .map(({ plan, role }) => `${stepText(topology, plan)}${role === 'leader' ? ' (leader)' : ''}`);
+    return `${stage} ${named.join(' · ')}${some.length > NAMED_MAX ? ` · ${some.length - NAMED_MAX} more` : ''}`;
+  });
+
+const runsEntries = ([first, ...others]: readonly PlannedStep[]): readonly Entry[] => {
   if (first === undefined) return [];
   const isAlike = others.every((step) => step.plan.own || step.plan.unit === first.plan.unit);
   const names = others.map((step) => (isAlike ? step.plan.target.node : targetName(step.plan.target)));
-  const shown = names.length > NAMED_MAX || isBrief ? plural(names.length, 'other') : sentenceList(names);
+  const shown = names.length > NAMED_MAX ? plural(names.length, 'other') : sentenceList(names);
   return [
     ...commandEntries(first.plan),
     ...(others.length === 0 ? [] : [{ label: '', text: `the same on ${shown}`, tone: 'plain' } as const]),
@@ -64,15 +74,17 @@ const runsEntries = ([first, ...others]: readonly PlannedStep[], isBrief: boolea
 };
 
 /** What a fix starts besides the units that it names, and what it leaves to a person. */
-const fixEntries = ({ steps }: RolloutPlan, cluster: Cluster, space: number): readonly Entry[] => {
-  const starts = [...new Set(steps.flatMap(({ plan }) => plan.starts))];
+const fixEntries = ({ steps }: RolloutPlan, cluster: Cluster, detail: Detail): readonly Entry[] => {
+  // The order names the services of a bring-up.
+  const unnamed = steps.filter(({ plan }) => detail === 'full' || plan.verb !== 'bring-up');
+  const starts = [...new Set(unnamed.flatMap(({ plan }) => plan.starts))];
   const [hand, ...others] = plannedSteps(cluster).filter(
     ({ action, lastResort, isRefused }) => action === undefined && !lastResort && !isRefused,
   );
   const more = others.length === 0 ? '' : `, and ${others.length} more`;
   return [
     ...plainWhen('manual', hand && `${hand.words} (${hand.why})${more}`, 'degraded'),
-    ...plainWhen('starts', starts.length === 0 ? undefined : unitsText(starts, cluster.topology, space)),
+    ...plainWhen('starts', starts.length === 0 ? undefined : unitsText(starts, cluster.topology, detail)),
   ];
 };
 
@@ -81,113 +93,86 @@ const endEntries = (plan: RolloutPlan, cluster: Cluster): readonly Entry[] => {
   if (plan.verb !== 'fix' || plan.steps.length === 0) return [];
   const left = causesLeft(cluster, plan).map(({ where }) => where);
   return left.length === 0
-    ? plainWhen('at the end', 'nothing is down, if every step works')
-    : plainWhen('at the end', `still broken: ${listNames(left)}`, 'degraded');
+    ? plainWhen('then', 'nothing is down, if every step works')
+    : plainWhen('then', `still broken: ${listNames(left)}`, 'degraded');
 };
 
 const hasSharedStage = ({ steps }: RolloutPlan): boolean => (steps.at(-1)?.stage ?? Infinity) < steps.length;
 
-const gateText = (plan: RolloutPlan, detail: Detail): string => {
+const waitText = (plan: RolloutPlan, detail: Detail): string => {
   const { verb, gateMs } = plan;
   if (verb === 'fix') {
-    const failure = 'if a start fails, it tries the other steps';
+    const failure = 'goes on if a start fails';
     return detail === 'brief'
       ? failure
       : `each step waits for lower numbers; a step that is not needed at its turn is passed over; ${failure}`;
   }
   if (detail === 'brief') return 'stops at the first failure';
-  return detail === 'full'
-    ? `each one waits until the one before is healthy, all quorums have their votes and nothing new is broken; stops at the first failure, or after waiting ${formatAge(gateMs)}`
-    : 'each waits for health and all votes; stops at the first failure';
+  return `each one waits until the one before is healthy, all quorums have their votes and nothing new is broken; stops at the first failure, or after waiting ${formatAge(gateMs)}`;
 };
 
 const batchText = (plan: RolloutPlan): string => {
-  const { gated, batch, expectedMs, steps } = plan;
-  const about = expectedMs === 0 ? '' : `; about ${formatElapsed(expectedMs)} in total`;
+  const { gated, batch, steps } = plan;
+  const about = tookText(plan);
   if (!gated) return `all at once${about}`;
-  if (hasSharedStage(plan)) return `steps with the same number together, one per node${about}`;
+  if (hasSharedStage(plan)) return `each row at once${about}`;
   return `${batch === 1 ? 'one' : Math.min(batch, steps.length)} at a time${about}`;
 };
 
-const alongEntry = ({ steps, verb }: RolloutPlan, topology: Topology, space: number): readonly Entry[] => {
+const alongEntry = ({ steps, verb }: RolloutPlan, topology: Topology, detail: Detail): readonly Entry[] => {
   const units = [...new Set(steps.flatMap(({ plan }) => plan.takesAlong))];
-  const tail = ' there, because they require it';
-  const label = verb === 'kill' ? 'may stop' : verb === 'stop' ? 'also stops' : 'also restarts';
+  const does = verb === 'kill' ? 'may stop' : verb === 'stop' ? 'stop' : 'restart';
   return units.length === 0
     ? []
-    : plainWhen(label, `${unitsText(units, topology, space - tail.length)}${tail}`);
+    : plainWhen(
+        'with it',
+        alongText(units, does, () => unitsText(units, topology, detail)),
+      );
 };
 
-/** The entries in reading order. Brief ones may not all fit, and come in the order of their importance. */
+/** The entries, the most important first, and the commands last. */
 export const rolloutEntries = (
   dialog: Pick<RolloutDialog, 'plan' | 'recent' | 'wasRefused'>,
   { topology, cluster, facts }: Pick<AppState, 'topology' | 'cluster' | 'facts'>,
   detail: Detail,
-  columns: number,
 ): readonly Entry[] => {
-  const { plan, recent: acts = [] } = dialog;
+  const { plan, recent = [] } = dialog;
   const isBrief = detail === 'brief';
+  const isFix = plan.verb === 'fix';
   const plans = plan.steps.map((step) => step.plan);
-  const refused = [...mayRunEntries(dialog), ...hazardEntries(plans)];
-  const doings = [...foreignActionTexts(plans, cluster.atMs), ...acts];
-  const recent = listed('recent', doings.slice(0, isBrief ? 1 : 2), 'degraded');
-  const order: Entry = { label: 'order', text: orderText(plan), tone: 'plain' };
-  const pace = plainWhen('pace', plan.why === '' ? batchText(plan) : `${batchText(plan)}; ${plan.why}`);
-  const gate = plainWhen('gate', plan.gated && plan.steps.length > 1 ? gateText(plan, detail) : undefined);
-  const reasons = [...Map.groupBy(plan.leftOut, ({ why }) => why)].map(
+  const pace = [
+    batchText(plan),
+    !isBrief && plan.why,
+    plan.gated && plans.length > 1 && waitText(plan, detail),
+  ];
+  const leftOut = [...Map.groupBy(plan.leftOut, ({ why }) => why)].map(
     ([why, all]) => `${listNames(all.map(({ target }) => targetName(target)))}: ${why}`,
   );
-  const out = listed('skips', reasons, 'degraded');
-  const end = endEntries(plan, cluster);
   // The votes of a fix fall and rise like those of a restart.
   const verb = plan.verb === 'fix' ? 'restart' : plan.verb;
-  const quorum = quorumEntries({ ...plan, verb }, cluster, isBrief || columns < NARROW);
-  const isFix = plan.verb === 'fix';
-  const safer = isFix
-    ? fixEntries(plan, cluster, columns - LABEL_COLUMNS)
-    : plainWhen('safer', saferThanAll(plans, cluster), 'degraded');
-  const label = plan.gated ? 'meanwhile' : 'users';
-  const users = listed(
-    label,
-    plan.users.length > 0 || isBrief || isQuorumAtStake(plan) ? plan.users : ['no new user impact'],
-    'plain',
-  );
-  const along = alongEntry(plan, topology, columns - LABEL_COLUMNS);
   const alike = Map.groupBy(plan.steps, (step) => (isFix ? step.plan.commands.at(-1)?.join(' ') : ''));
-  const runs = [...alike.values()].flatMap((steps) => runsEntries(steps, isBrief));
-  const skips = [...skipEntries(plans, true), ...warningEntries(plans, cluster)];
-  const limit = limitEntries(plans, facts, cluster.atMs);
-  return isBrief
-    ? [
-        ...refused,
-        order,
-        ...(isFix ? [...end, ...out] : []),
-        ...runs.filter(isAskedFor),
-        ...skips,
-        ...limit,
-        ...quorum,
-        ...users,
-        ...recent,
-        ...safer,
-        ...gate,
-        ...(isFix ? [] : out),
-      ]
-    : [
-        ...refused,
-        ...users,
-        ...quorum,
-        order,
-        ...(detail === 'full' ? pace : []),
-        ...end,
-        ...runs,
-        ...skips,
-        ...limit,
-        ...recent,
-        ...out,
-        ...along,
-        ...effectEntries(plans),
-        ...safer,
-        ...gate,
-        ...clearedLimitEntries(plans, facts),
-      ];
+  return [
+    ...mayRunEntries(dialog),
+    ...usersEntries(plan, cluster),
+    ...hazardEntries(plans),
+    ...quorumEntries({ ...plan, verb }, cluster, isBrief),
+    ...skipEntries(plans, true),
+    ...warningEntries(plans, cluster),
+    ...limitEntries(plans, facts, cluster.atMs),
+    ...listed('recent', [...foreignActionTexts(plans, cluster.atMs), ...recent].slice(0, 2), 'degraded'),
+    ...listed('order', isFix ? stageTexts(plan, topology) : [orderText(plan)], 'plain'),
+    ...listed('skips', leftOut, 'degraded'),
+    ...endEntries(plan, cluster),
+    ...(isFix
+      ? fixEntries(plan, cluster, detail)
+      : plainWhen('safer', saferThanAll(plans, cluster), 'degraded')),
+    ...alongEntry(plan, topology, detail),
+    ...effectEntries(plans),
+    ...plainWhen('pace', pace.filter(Boolean).join('; ')),
+    ...(isBrief
+      ? commandLine(isFix ? plans.slice(0, 1) : plans).map((one) =>
+          isFix ? { ...one, label: 'first' } : one,
+        )
+      : [...clearedLimitEntries(plans, facts), ...[...alike.values()].flatMap(runsEntries)]),
+  ];
 };

@@ -71,11 +71,12 @@ export const footerKeys = (state: AppState, columns: number, ascii: boolean): re
     const words = isShort ? (binding.short ?? title) : title;
     // The key for yes works only after a moment, or once a name is typed: without colours, only the words tell.
     const isTooEarly = binding.command === 'confirm' && !isOn;
-    return { label, words: isTooEarly ? 'is yes' : words, isOn };
+    return { label, words: isTooEarly ? 'not yet' : words, isOn };
   };
   const needs = ({ label, words }: FooterKey): number => width(`${label} ${words}`.trim()) + KEY_GAP;
   const isLast = ({ command }: Binding): boolean =>
-    command === 'help' || command === 'back' || (command === 'palette' && columns >= PALETTE_FROM_COLUMNS);
+    ['help', 'back', 'cancel'].includes(command) ||
+    (command === 'palette' && columns >= PALETTE_FROM_COLUMNS);
   const all = offered(state);
   const last = all.filter(isLast).map((binding) => keyOf(binding, false));
   let space = last.reduce((left, key) => left - needs(key), columns + KEY_GAP);

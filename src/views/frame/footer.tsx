@@ -19,15 +19,24 @@ const NOTICE_TONES: Readonly<Record<NoticeTone, Tone>> = {
 };
 
 const Key = memo(({ label, words, isOn }: FooterKey) => (
-  <Cell>
+  <Label>
     <Label tone={isOn ? 'key' : 'faint'}>{label}</Label>
     {words !== '' && ' '}
     <Label tone={isOn ? 'plain' : 'faint'}>{words}</Label>
-  </Cell>
+  </Label>
 ));
 
-const Keys = ({ columns }: { readonly columns: number }) =>
-  footerKeys(useAppState(), columns, useTheme().ascii).map((key) => <Key key={key.label} {...key} />);
+/** One text, so that its gaps cover a border behind it. */
+export const Keys = ({ columns }: { readonly columns: number }) => (
+  <Label>
+    {footerKeys(useAppState(), columns, useTheme().ascii).map((key, index) => (
+      <Label key={key.label}>
+        {index > 0 && ' '.repeat(KEY_GAP)}
+        <Key {...key} />
+      </Label>
+    ))}
+  </Label>
+);
 
 /** The text keeps so many columns before the keys get any. */
 const INPUT_MIN_COLUMNS = 20;
@@ -39,7 +48,9 @@ const Input = ({ text }: { readonly text: string }) => (
       <Cell tone="key">/</Cell>
       <TextInput>{text}</TextInput>
     </Box>
-    <Keys columns={useViewport().columns - 4} />
+    <Cell>
+      <Keys columns={useViewport().columns - 4} />
+    </Cell>
   </>
 );
 
@@ -53,7 +64,9 @@ const Content = () => {
   if (compact && notice === undefined && greeting.length > 0) return <Greeting keys={greeting} />;
   if (typed !== undefined && dialog === undefined) return <Input text={typed} />;
   const isIgnoring = ignored === 'all' || ignored === 'text';
-  if (notice === undefined && !isIgnoring) return <Keys columns={columns - 1} />;
+  // The panel of a confirmation has its keys in its border.
+  if (notice === undefined && !isIgnoring)
+    return (compact || dialog === undefined) && <Keys columns={columns - 1} />;
   return (
     <>
       {isIgnoring && <Cell tone="faint">typing is ignored until you pause</Cell>}

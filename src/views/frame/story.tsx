@@ -83,7 +83,7 @@ const Boot = () => {
   );
 };
 
-const stepText = (topology: Topology, { verb, target, starts }: Plan): string =>
+export const stepText = (topology: Topology, { verb, target, starts }: Plan): string =>
   verb === 'bring-up'
     ? startText(topology, starts, target.node)
     : `${verbPhrase(verb)} ${targetPhrase(target)}`;

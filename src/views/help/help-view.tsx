@@ -123,43 +123,36 @@ const ConfigProblems = () => {
 const KEY_COLUMNS = 6;
 const GAPS = 2;
 
-/** Sections of keys in as many columns as fit, read downwards. Keys that are off now are faint. */
+/** The keys in as many columns as fit, read downwards. Keys that are off now are faint. */
 const KeyCard = () => {
   const theme = useTheme();
   const { columns } = useViewport();
   const all = sectionsOf(useAppState(), theme.ascii);
-  const sections = all.filter(({ title }) => title !== IN_PALETTE);
+  const keys = all.flatMap((section) => (section.title === IN_PALETTE ? [] : section.keys));
   const named = all.find(({ title }) => title === IN_PALETTE)?.keys ?? [];
   // A screen reader hears no colour.
   const words = ({ title, isOn }: KeyHelp): string =>
     isOn || theme.glyph('ok') !== '' ? title : `${title}, off`;
-  const each =
-    KEY_COLUMNS + GAPS + Math.max(0, ...sections.flatMap(({ keys }) => keys.map(words).map(width)));
+  const each = KEY_COLUMNS + GAPS + Math.max(0, ...keys.map(words).map(width));
   const across = Math.max(1, Math.floor((columns - 1) / each));
   return (
     <>
-      {sections.map(({ title, keys }) => (
-        <Stack key={title}>
-          <Label tone="strong">{title}</Label>
-          <Stack flexWrap="wrap" height={Math.ceil(keys.length / across)}>
-            {keys.map((key) => (
-              <Row key={key.id} width={each} gap={1}>
-                <Cell width={KEY_COLUMNS} align="right" tone={key.isOn ? 'key' : 'faint'}>
-                  {key.labels[0]}
-                </Cell>
-                <Label tone={key.isOn ? 'plain' : 'faint'}>{words(key)}</Label>
-              </Row>
-            ))}
-          </Stack>
-        </Stack>
-      ))}
-      <Label tone="strong">{IN_PALETTE}</Label>
-      <Paragraph paddingLeft={1}>{named.map(({ title }) => title).join(', ')}</Paragraph>
+      <Stack flexWrap="wrap" height={Math.ceil(keys.length / across)}>
+        {keys.map((key) => (
+          <Row key={key.id} width={each} gap={1}>
+            <Cell width={KEY_COLUMNS} align="right" tone={key.isOn ? 'key' : 'faint'}>
+              {key.labels[0]}
+            </Cell>
+            <Label tone={key.isOn ? 'plain' : 'faint'}>{words(key)}</Label>
+          </Row>
+        ))}
+      </Stack>
       <Box flexWrap="wrap" columnGap={2} paddingLeft={1}>
         {MEANINGS.map(([verdict]) => (
           <Status key={verdict} verdict={verdict} />
         ))}
       </Box>
+      <Paragraph paddingLeft={1}>{`${IN_PALETTE}: ${named.map(({ title }) => title).join(', ')}`}</Paragraph>
     </>
   );
 };

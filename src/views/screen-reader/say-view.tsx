@@ -101,7 +101,7 @@ export const sayView = (state: AppState): readonly string[] => {
 /** The keys that now answer a confirmation, including the default. */
 const sayKeys = (state: AppState, command?: Command): string =>
   liveBindings(state)
-    .filter((one) => one.footer !== undefined && availability(state, one) === true)
+    .filter((one) => one.footer === true && availability(state, one) === true)
     .filter((one) => command === undefined || one.command === command)
     .map((one) => `${chordLabel(one.chords[0] ?? '', true)} for ${titleOf(state, one)}`)
     .join('; ');
@@ -127,8 +127,11 @@ export const sayDialog = (state: AppState, dialog: Dialog): readonly string[] =>
     'Confirmation.',
     ...sayLines([
       ...spoken(<Title dialog={dialog} columns={columns} />, state),
-      ...entryLines(dialogEntries(state, dialog, 'full', columns)),
-      ...spoken(<PromptRows reason={dialog.why} prompt={promptFor(dialog, columns)} />, state),
+      ...entryLines(dialogEntries(state, dialog, 'full')),
+      ...spoken(
+        <PromptRows labelColumns={LABEL_COLUMNS} reason={dialog.why} prompt={promptFor(dialog, columns)} />,
+        state,
+      ),
     ]),
     `Keys: ${sayKeys(state)}.`,
   ];

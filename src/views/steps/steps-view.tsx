@@ -68,10 +68,7 @@ const canFix = (state: AppState): boolean =>
   liveBindings(state).some((one) => one.command === 'fix' && availability(state, one) === true);
 
 /** What the view of all steps adds to the first `listed` ones. */
-const moreText = (listed: number, all: number): string => {
-  if (listed === all) return 'details';
-  return all === 2 ? 'both steps' : `all ${all} steps`;
-};
+const moreText = (listed: number, all: number): string => (listed === all ? 'for more' : `for all ${all}`);
 
 /** Why there is no step. */
 const noStepsText = (state: AppState): string => {

@@ -74,7 +74,7 @@ describe('a host', () => {
     await session.press('r');
     await session.until(/sudo/);
     await session.press('ctrl-y');
-    await session.until((text) => !text.includes('Go on?'));
+    await session.until((text) => !text.includes('Ctrl-Y yes'));
     expect(at.audit()).toEqual([]);
     expect(await shown('node02', 'fiberlb', 'InvocationID')).toBe(before);
   });

@@ -64,7 +64,7 @@ describe('a service that went down', () => {
     await session.until(/❯node02/);
     await session.until(/5 units on node02 were not restarted/);
     const dialog = await confirm(session, palette('bring up'), 'Bring up node02');
-    expect(dialog).toMatch(/starts flaredb, iam and 3 first-boot steps/);
+    expect(dialog).toMatch(/starts flaredb, iam and 3 boot steps/);
     await session.until(/brought back flaredb, iam and 3 steps in \d+ s/);
     await allActiveOn('node02');
     await expect.poll(at.audit).toMatchObject([
@@ -86,7 +86,7 @@ describe('a service that went down', () => {
     await lab('clear', 'node02', 'fail', 'fiberlb');
     await selectInstance(session, 'fiberlb', 'node02');
     await session.until(/✖ (failed|down)/);
-    const dialog = await confirm(session, palette('start'), 'Start fiberlb on node02');
+    const dialog = await confirm(session, [...palette('start'), 'tab'], 'Start fiberlb on node02');
     expect(dialog).toMatch(/reset-failed -- fiberlb\.service/);
     await session.until(/● start fiberlb@node02[\s\S]*up in <?\d+ s/);
     expect(await state()).toBe('active');

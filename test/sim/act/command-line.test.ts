@@ -12,9 +12,9 @@ describe('an action', () => {
     const { exitCode, stdout } = await cluster.run('restart', 'chainfire@node02', '--dry-run', '--yes');
     expect(exitCode).toBe(0);
     expect(stdout).toMatch(/^Restart chainfire on node02\n/);
-    expect(stdout).toMatch(/^ {2}quorum +chainfire now 3\/3 · during 2\/3 holds/m);
+    expect(stdout).toMatch(/^ {2}votes +chainfire now 3\/3 · during 2\/3 holds/m);
     expect(stdout).toMatch(/^ {2}runs +ssh node02 -- sudo -n systemctl restart -- chainfire\.service$/m);
-    expect(stdout).toMatch(/^ {2}also restarts +flaredb, .*iam/m);
+    expect(stdout).toMatch(/^ {2}with it +flaredb, .*iam/m);
     expect(stdout).toMatch(/^could-run: restart chainfire@node02: .*nothing was sent$/m);
     expectUntouched(cluster);
   });

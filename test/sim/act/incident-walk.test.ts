@@ -19,9 +19,7 @@ it('leads from the outage to the report', async () => {
   };
 
   await screen.until(/lost its quorum[\s\S]*✖ failed +✖ failed[\s\S]* iam +⊘ blocked/u);
-  await screen.until(
-    /NEXT +1 [\s\S]*│ Chainfire {2}✖ down[\s\S]*❯├─▸ chainfire[\s\S]*log of chainfire/u,
-  );
+  await screen.until(/NEXT +1 [\s\S]*│ Chainfire {2}✖ down[\s\S]*❯├─▸ chainfire[\s\S]*log of chainfire/u);
   await press(palette('only broken'), /6 more ok/u);
   await press(palette('only broken'), /k8shost +● ok/u);
 
@@ -43,7 +41,7 @@ it('leads from the outage to the report', async () => {
 
   await press(
     'F',
-    /Fix the cluster[\s\S]*user impact[\s\S]*bring up node02[\s\S]*systemctl[\s\S]*Ctrl-Y yes/u,
+    /Fix the cluster[\s\S]*users[\s\S]*start flaredb, iam on node02[\s\S]*systemctl[\s\S]*Ctrl-Y yes/u,
   );
   await press('y', /Ctrl-Y is yes: this key may be part of a text/u);
   expect(audit()).toEqual([]);

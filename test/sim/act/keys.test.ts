@@ -11,10 +11,10 @@ it('stops a service only after its name is typed, starts it alone, and brings up
   const cluster = await openSimulated(QUICK);
   const { screen, audit } = cluster;
   const stop = plain(await screen.press('l', 'j', 'j', ...palette('stop')));
-  expect(stop).toContain('runs ssh node02 -- sudo -n systemctl stop -- chainfire.service');
-  expect(stop).toContain('also stops flaredb, iam and 3 first-boot steps');
+  expect(stop).toContain('runs node02$ sudo -n systemctl stop -- chainfire.service');
+  expect(stop).toContain('with it flaredb, iam and 3 boot steps stop');
   expect(stop).toContain('to undo bring up node02, or start only chainfire');
-  expect(stop).toContain('quorum chainfire now 3/3 · during 2/3 holds · after 2/3, 2 needed');
+  expect(stop).toContain('votes chainfire 3 → 2 flaredb 3 → 2 (2 needed)');
   await cluster.clock.advance(1000);
   expect(await screen.press('y', 'enter', 'ctrl-y')).toMatch(/type chainfire to go on/iu);
   await screen.press('esc');
@@ -25,7 +25,9 @@ it('stops a service only after its name is typed, starts it alone, and brings up
   await screen.until(/stopped in <?\d+ s; flaredb, iam and 3 steps stopped with it/u);
   expect(await screen.press(...palette('stop'))).toContain('it is already down');
 
-  expect(plain(await screen.press('r'))).toContain('leaves flaredb, iam and 3 first-boot steps stopped');
+  expect(plain(await screen.press(...palette('start')))).toContain(
+    'leaves flaredb, iam and 3 boot steps stopped',
+  );
   await sayYes(screen);
   await screen.until(/● start chainfire@node02[\s\S]*up in \d+ s: active after/u);
   expect(await shown(cluster, 'node02', 'flaredb')).toBe('inactive');
@@ -48,14 +50,14 @@ it('stops a service only after its name is typed, starts it alone, and brings up
 it('stops and starts a whole node, each with one command that names all its services', async () => {
   const cluster = await openSimulated(QUICK);
   const { screen } = cluster;
-  expect(plain(await screen.press('2', 'j', ...palette('stop')))).toMatch(
+  expect(plain(await screen.press('2', 'j', ...palette('stop'), 'tab'))).toMatch(
     /systemctl stop -- chainfire\.service .*k8shost\.service/u,
   );
   await screen.press(...'node02');
   await sayYes(screen);
   await screen.until(/● stop node02[\s\S]*stopped in <?\d+ s; 3 steps stopped with it/u);
   expect(await shown(cluster, 'node02', 'k8shost')).toBe('inactive');
-  expect(plain(await screen.press(...palette('start')))).toMatch(
+  expect(plain(await screen.press(...palette('start'), 'tab'))).toMatch(
     /systemctl start -- chainfire\.service .*k8shost\.service/u,
   );
   await sayYes(screen);
@@ -82,7 +84,7 @@ it('reruns a failed first-boot step after a yes, and not after a no', async () =
   const { screen } = cluster;
   await screen.press('5');
   await screen.until('waiting for flaredb-cluster-join on node03: failed, exit 1');
-  const confirmation = plain(await screen.press('n', 'r'));
+  const confirmation = plain(await screen.press('n', 'r', 'tab'));
   expect(confirmation).toContain(
     'first ssh node03 -- sudo -n systemctl reset-failed -- flaredb-cluster-join',
   );
@@ -102,7 +104,7 @@ it('restarts a service on one node at a time, the leader last, and never loses t
   expect(await screen.press('g', 'r')).toMatch(
     /1 node02 follower {2}2 node03 follower {2}3 node01 leader, last/u,
   );
-  await screen.until('Go on?');
+  await screen.until('Ctrl-Y yes');
   expect(await screen.press('enter')).not.toContain('Restart chainfire on 3 nodes');
   expectUntouched(cluster);
   await screen.press('r');
@@ -127,7 +129,7 @@ it('brings up a node in rescue mode over the connection that is left, and propos
   await screen.until(/❯node02.*no data/u);
   await screen.press(...palette('next steps'));
   expect(await screen.until(/bring up node02.*rescue mode/u)).not.toMatch(/restart|fix ssh/u);
-  await screen.press('esc', '2', 'j', 'r');
+  await screen.press('esc', '2', 'r');
   await sayYes(screen);
   await screen.until(/brought back chainfire/u);
   await screen.until(HEALTHY);
@@ -138,7 +140,7 @@ it('runs neither an action nor a shell without the reason that is required, and 
   const { screen } = cluster;
   await selectOnNode02(screen, 'fiberlb');
   for (const keys of [['r'], palette('shell')]) {
-    expect(await screen.press(key, 'enter')).toContain('a reason is required');
+    expect(await screen.press(...keys, 'enter')).toContain('a reason is required');
     expect(await screen.press('y')).toMatch(/why +y/u);
     await screen.press('esc');
   }

@@ -1,10 +1,15 @@
 /** What operators did, among the changes of the events view. */
+
 import { expect, test } from 'vitest';
+import type { AuditEntry } from '../../../src/act/audit/model.ts';
 import { isAct } from '../../../src/history/incident/act-events.ts';
-import type { Act } from '../../../src/history/incident/acts.ts';
+import { type Act, actsOf } from '../../../src/history/incident/acts.ts';
+import type { Effect } from '../../../src/state/events.ts';
 import { press } from '../../../src/state/keys/resolve.ts';
 import { rowText } from '../../../src/state/row-text.ts';
 import { eventRowsOf, selectedSubject } from '../../../src/state/rows.ts';
+import { watchBoot } from '../../helpers/boot-cluster.ts';
+import { choose } from '../../helpers/keys.ts';
 import { planRestart } from '../../helpers/plan-restart.ts';
 import { NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 
@@ -79,4 +84,20 @@ test('the filter finds it, it can be copied, and enter opens what it was done to
   expect(selectedSubject(store.getState())).toBe('step:iam-initial-setup@node02');
   store.dispatch({ kind: 'command', command: 'move-down' });
   expect(selectedSubject(store.getState())).toBe('node:node02');
+});
+
+test('a fix that comes back to its targets names each once', () => {
+  const targets = ['iam@node02', 'iam@node03', 'iam@node02', 'iam@node03'];
+  const entry: Partial<AuditEntry> = { verb: 'fix', user: { name: 'mara' }, targets };
+  expect(actsOf([entry as AuditEntry], [], [])[0]?.what).toBe('fix iam on node02 and node03');
+});
+
+test('a job of systemd stands above the events, and can be cancelled there', () => {
+  const { store, watch } = watchBoot();
+  watch(6000);
+  const effects: Effect[] = [];
+  store.onEffect((effect) => effects.push(effect));
+  press(store, ['4']);
+  choose(store, 'cancel job');
+  expect(effects.at(-1)).toMatchObject({ kind: 'plan', request: { verb: 'cancel' } });
 });

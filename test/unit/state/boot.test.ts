@@ -112,7 +112,7 @@ describe('the cursor of the first-boot view', () => {
     expect(seen.size).toBeGreaterThan(1);
   });
 
-  it.each(['L', 'enter'])('stays on a node after %s, also when that is folded into a group', (key) => {
+  it.each([':', 'enter'])('stays on a node after %s, also when that is folded into a group', (key) => {
     const { store, watch } = booting(6000, { nodes: 12 });
     const first = holder(store);
     press(store, [key]);

@@ -135,7 +135,7 @@ describe('a running rollout', () => {
   it('prevents quitting the console with q', () => {
     const store = sampleStore('healthy');
     const rollout = begun(store);
-    const quit = BINDINGS.find(({ command, chords }) => command === 'quit' && chords.includes('q'));
+    const quit = BINDINGS.find(({ command, chords }) => command === 'close' && chords.includes('q'));
     if (quit === undefined) throw new Error('no q');
     expect(availability(store.getState(), quit)).toBe(
       'restart chainfire on 3 nodes is still running; Ctrl-C quits anyway',

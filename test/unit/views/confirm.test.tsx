@@ -1,14 +1,17 @@
 /** Checks that the question before an action shows what its answer depends on. */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { frameFor } from '../../../src/hooks/screen/layout.ts';
 import { createTheme } from '../../../src/hooks/screen/theme.ts';
 import type { Command } from '../../../src/state/events.ts';
+import { withUi } from '../../../src/state/outcome.ts';
+import { createStoreFrom } from '../../../src/state/store.ts';
 import { Confirm } from '../../../src/views/confirm/confirm.tsx';
 import { sayDialog } from '../../../src/views/screen-reader/say-view.tsx';
 import { width } from '../../../src/views/text.ts';
 import { cases } from '../../helpers/cases.ts';
-import { textOf } from '../../helpers/mount.tsx';
+import { mount, textOf } from '../../helpers/mount.tsx';
 import { withPlanner } from '../../helpers/planner.ts';
 import { type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
 
@@ -39,21 +42,22 @@ describe('a confirmation', () => {
       });
       fc.assert(
         fc.property(size, fc.boolean(), ({ columns, rows }, ascii) => {
-          const { bodyRows } = frameFor({ columns, rows });
+          const { bodyRows, kind } = frameFor({ columns, rows });
           const theme = createTheme({ ascii, color: 'none' });
           const shown = textOf(<Confirm dialog={{ ...dialog, recent }} />, state, {
             columns,
             rows: bodyRows,
+            compact: kind !== 'full',
             theme,
           });
           expect(Math.max(...shown.split('\n').map(width))).toBeLessThanOrEqual(columns);
           expect(shown).not.toContain('…');
           // The text as it is read: joined across rows, without the border.
           const text = shown.replace(/[│|\s]+/gu, ' ');
-          expect(text).toContain(dialog.plan.commandLines.at(-1));
-          expect(text).toMatch(dialog.plan.typed === undefined ? /Go on\?|cannot run/u : /to go on:/u);
+          expect(text).toContain('node01$ sudo -n systemctl restart -- chainfire.service');
+          expect(text).toMatch(dialog.plan.typed === undefined ? /on node01\?/u : /to go on:/u);
           if (rows >= 24 && columns >= 80) expect(text).toContain('alice restarted chainfire@node02');
-          if (dialog.plan.quorum.some(({ breaks }) => breaks)) expect(text).toMatch(/BELOW|lost/u);
+          if (dialog.plan.quorum.some(({ breaks }) => breaks)) expect(text).toMatch(/LOST|lost/u);
         }),
         {
           numRuns: cases(60),
@@ -66,23 +70,36 @@ describe('a confirmation', () => {
     },
   );
 
-  it('begins with what users lose and with the votes, and the command follows', () => {
+  it('is four lines for a safe restart, and tab shows all commands', () => {
+    const { text, press } = mount(createStoreFrom(asked('healthy', RESTART).state));
+    expect([...text().matchAll(/^ │ (.*?) *│$/gmu)].map(([, line]) => line)).toEqual([
+      'users    notice nothing',
+      'votes    chainfire 3 → 2 → 3   flaredb 3 → 2 → 3   (2 needed)',
+      'with it  flaredb, iam and 3 boot steps restart, about 30 s',
+      'runs     node01$ sudo -n systemctl restart -- chainfire.service',
+    ]);
+    expect(press('\t')).toMatch(/first +ssh node01 .*reset-failed.* runs +ssh node01/su);
+  });
+
+  it('keeps users, hazards, votes and the command at 80×24, however much else there is to say', () => {
     const { state, dialog } = asked('node-lost', RESTART);
-    expect(textOf(<Confirm dialog={dialog} />, state, { rows: 17 })).toMatch(
-      /Restart chainfire on node01[─╮│\s]+meanwhile +New VMs.*\n │ quorum .* BELOW 2 [\s\S]* runs +ssh node01/u,
+    const effects = Array.from({ length: 20 }, (_, index) => `effect ${index}`);
+    const plan = { ...dialog.plan, hazards: ['one', 'two'], effects };
+    expect(mount(createStoreFrom(withUi(state, { dialog: { ...dialog, plan } }))).text()).toMatch(
+      /users +New VMs.*hazard +one.*two.*quorum LOST: chainfire 2 → 1 → 2.*more lines.*runs +node01\$.*Type chainfire/su,
     );
   });
 
   it('is read aloud whole, with one line for each label', () => {
     const { state, dialog } = asked('node-lost', RESTART);
     expect(sayDialog(state, dialog).slice(1, -1)).toEqual([
-      'Restart chainfire on node01',
-      'meanwhile, New VMs, API logins and metrics fail.',
-      expect.stringMatching(/^quorum, chainfire now 2\/3, during 1\/3 BELOW 2, .* flaredb now 2\/3/u),
+      'Restart chainfire on node01?',
+      'users, New VMs, API logins and metrics fail.',
+      expect.stringMatching(/^votes, chainfire now 2\/3, during 1\/3 BELOW 2, .* flaredb now 2\/3/u),
+      expect.stringMatching(/^with it, flaredb, /u),
       'now, ok, leader',
       expect.stringMatching(/^first, ssh node01 .* iam-initial-setup\.service$/u),
       'runs, ssh node01 -- sudo -n systemctl restart -- chainfire.service',
-      expect.stringMatching(/^also restarts flaredb, /u),
       'This breaks the quorum. Type chainfire to go on:',
     ]);
   });

@@ -3,7 +3,7 @@ import { press } from '../../../src/state/keys/resolve.ts';
 import type { AppState } from '../../../src/state/state.ts';
 import { type AppStore, createAppStore } from '../../../src/state/store.ts';
 import { Footer } from '../../../src/views/frame/footer.tsx';
-import { textOf } from '../../helpers/mount.tsx';
+import { mount, textOf } from '../../helpers/mount.tsx';
 import { withPlanner } from '../../helpers/planner.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 import { worldOf } from '../diagnose/world.ts';
@@ -35,9 +35,9 @@ it('shows the key for yes from the start, although it does not work at once', ()
   const store = sampleStore('healthy');
   withPlanner(store);
   for (const key of ['l', 'j', 'r']) press(store, [key]);
-  for (const columns of [40, 80]) expect(footerOf(store.getState(), columns)).toMatch(/Ctrl-Y is yes/u);
+  for (const columns of [40, 80]) expect(mount(store, columns).text()).toMatch(/Ctrl-Y not yet/u);
   store.dispatch({ kind: 'quiet' });
-  for (const columns of [40, 80]) expect(footerOf(store.getState(), columns)).toMatch(/Ctrl-Y yes/u);
+  for (const columns of [40, 80]) expect(mount(store, columns).text()).toMatch(/Ctrl-Y yes/u);
 });
 
 it('names the key of the fix first, while the console can do a step', () => {

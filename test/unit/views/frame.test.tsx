@@ -46,6 +46,6 @@ describe('the hint for new users', () => {
     expect(bottom(80, 24, { keys })[0]).toMatch(/^─ To begin: Z shows all keys, enter opens a row ─+$/u);
     const none = new Map(['help', 'palette', 'open'].map((command) => [command, []]));
     expect(bottom(80, 24, { keys: none })[0]).toBe('─'.repeat(80));
-    expect(bottom(40, 15, { keys: none })[1]).toMatch(/^ r restart {2}L logs/u);
+    expect(bottom(40, 15, { keys: none })[1]).toMatch(/^ L logs {2}r restart/u);
   });
 });

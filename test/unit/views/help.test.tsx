@@ -20,7 +20,7 @@ describe('the card of keys', () => {
     press(store, ['?']);
     const lines = page(store);
     expect(lines[0]).toBe('HELP  enter explains keys');
-    expect(lines.join(' ')).toMatch(/In this view .*\br restart .*Everywhere .*: palette/u);
+    expect(lines.join(' ')).toMatch(/\br restart .*In the palette: .*reload/u);
     const narrow = page(store, 80);
     expect(narrow.length).toBeLessThanOrEqual(18);
     expect(narrow.join('')).not.toContain('…');

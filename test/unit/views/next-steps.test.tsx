@@ -51,7 +51,9 @@ it('lead from a step by hand to the log that it is about', () => {
 it('say in words what a step fixes, and name the key for all steps', () => {
   const text = textOf(<NextSteps rows={2} />, sampleStore('quorum-lost').getState(), { columns: 100 });
   expect(text.split('\n')).toEqual([
-    expect.stringMatching(/^NEXT {3}1 read its log: chainfire@node02 {2}manual +F fix {2}N all 4 steps$/u),
+    expect.stringMatching(
+      /^NEXT {3}1 read its log: chainfire@node02 {2}manual +F fix {2}:next steps for all 4$/u,
+    ),
     '       2 rerun chainfire on node02         0:30  fixes 8 instances',
   ]);
   expect(textOf(<NextSteps rows={2} />, sampleStore('healthy').getState())).toBe('');

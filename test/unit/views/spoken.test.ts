@@ -94,10 +94,9 @@ describe('the screen-reader mode', () => {
     heard(store, 'l', 'j', 'j');
     const question = heard(store, 'r');
     expect(question[0]).toBe('Confirmation.');
-    expect(question).toContain('Restart chainfire on node02');
+    expect(question).toContain('Restart chainfire on node02?');
     expect(question.join('\n')).toContain('ssh node02 -- sudo -n systemctl restart -- chainfire.service');
-    expect(question.at(-2)).toBe('Go on? Ctrl-Y is yes, any other key is no.');
-    expect(question.at(-1)).toBe('Keys: n for no (default).');
+    expect(question.at(-1)).toBe('Keys: esc for no.');
     for (const line of question) expect(line).not.toMatch(DRAWN);
     const before = store.getState();
     store.dispatch({ kind: 'quiet' });

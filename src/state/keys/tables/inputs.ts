@@ -1,5 +1,5 @@
 /** The keys of confirmations, of the palette and of text inputs. They are the same on every console. */
-import { reasonGiven } from '../../dialog.ts';
+import { isPlain, reasonGiven } from '../../dialog.ts';
 import { reloadInstead } from '../../rollouts.ts';
 import type { Binding } from '../binding.ts';
 import { confirmable, textIsNoYes } from '../conditions.ts';
@@ -16,18 +16,18 @@ export const DIALOG_KEYS: readonly Binding[] = [
     enabled: reasonGiven,
   },
   {
-    chords: ['n', 'esc', 'enter', 'q'],
+    chords: ['esc', 'n', 'enter', 'q'],
     command: 'cancel',
     scopes: ['confirm'],
-    title: 'no (default)',
-    help: 'Close the dialog; nothing runs. Every other key that does not scroll does the same.',
+    title: 'no',
+    help: 'Close the dialog; nothing runs. Every key without a meaning here does the same.',
     footer: true,
   },
   {
     chords: ['esc'],
     command: 'cancel',
     scopes: ['confirm-typed', 'confirm-reason'],
-    title: 'cancel (default)',
+    title: 'no',
     help: 'Close the dialog; nothing runs.',
     footer: true,
   },
@@ -62,11 +62,21 @@ export const DIALOG_KEYS: readonly Binding[] = [
     enabled: textIsNoYes,
   },
   {
+    chords: ['tab'],
+    command: 'dialog-full',
+    scopes: ['confirm', 'confirm-typed', 'confirm-reason'],
+    title: 'all commands',
+    short: 'all',
+    help: 'Show every command in full, as you could type it here, and the explanations; or the summary again.',
+    footer: ({ ui: { dialog } }) => dialog !== undefined && !isPlain(dialog),
+  },
+  {
     // A letter would be part of the name that a dangerous restart asks for.
     chords: ['ctrl-e'],
     command: 'reload-instead',
     scopes: ['confirm', 'confirm-typed'],
     title: 'reload instead',
+    short: 'reload',
     help: 'Ask about a reload in place of this restart, if the unit has one.',
     risk: true,
     footer: true,

@@ -24,7 +24,7 @@ it('reboots the three members of etcd in turn, each after the one before it is b
   await untilConnected(screen);
   await screen.press('/', 'etcd', 'enter', 'g');
   const confirmation = await confirm(screen, 'B', 'Run reboot on 3 nodes');
-  expect(confirmation).toMatch(/etcd now 3\/3 · during 2\/3 holds/);
+  expect(confirmation).toMatch(/etcd 3 → 2 → 3/);
   const end = () => at.audit().find(({ phase }) => phase === 'rollout-end');
   const outcomes = () => at.audit().filter(({ phase }) => phase === 'outcome').length;
   for (const done of [1, 2, 3]) await expect.poll(outcomes).toBeGreaterThanOrEqual(done);

@@ -91,7 +91,7 @@ describe('a restart of one member of etcd', () => {
     const next = await at.open();
     // The step that was under way is looked up, and is then no longer among those that are left.
     const left = nodes.length - sent().length;
-    await next.until(new RegExp(`was cut off: (?:node0\\d(?: and )?){${left}} left. C continues.`));
+    await next.until(new RegExp(`was cut off: (?:node0\\d(?: and )?){${left}} left. Type :continue`));
     await untilConnected(next);
     await confirm(next, palette('continue rollout'), `Restart etcd on ${left} node`);
     await next.until(new RegExp(`${left} of ${left} done`));

@@ -153,7 +153,7 @@ describe('the guard assumes the worst', () => {
 
   it('where only a port is checked', () => {
     expect(doubtOf(plan(groupOf(PORT, [{}, {}, {}])))).toBe(
-      'db 3/3 to 2/3: NOT SURE; no check tells who votes',
+      'NOT SURE: db 3 → 2 → 3 (2 needed); no check tells who votes',
     );
   });
 

@@ -82,7 +82,7 @@ describe('the order of a rollout', () => {
     expect(nodes(plan)).toEqual(['node03', 'node02', 'node01']);
     expect(plan.steps.map(({ role }) => role)).toEqual(['alone', 'follower', 'leader']);
     expect(plan.why).toBe('the isolated leader before the others, the leader last');
-    const said = rolloutEntries({ plan }, { topology, cluster, facts: world.facts() }, 'full', 100).map(
+    const said = rolloutEntries({ plan }, { topology, cluster, facts: world.facts() }, 'full').map(
       ({ text }) => text,
     );
     expect(said).toContain('1 node03 isolated leader  2 node02 follower  3 node01 leader, last');

@@ -26,7 +26,7 @@ test.each([[[...palette('reload')]], [['r', CTRL_E]]])(
   (keys) => {
     const { press } = consoleWith(() => ({ canReload: true }));
     const frame = press(...keys);
-    expect(frame).toMatch(/Reload chainfire on 3 nodes.*systemctl reload.*stops at the\W+first failure/su);
+    expect(frame).toMatch(/Reload chainfire on 3 nodes.*stops at the\W+first failure.*systemctl reload/su);
   },
 );
 

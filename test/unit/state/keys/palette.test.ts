@@ -187,7 +187,7 @@ describe('the command palette', () => {
 
   it('moves with the arrow keys, and selects the first entry again after every letter', () => {
     const { store } = opened('healthy');
-    press(store, ['down', 'tab', 'up', 'down']);
+    press(store, ['down', 'ctrl-n', 'up', 'down']);
     expect(paletteIndex(store.getState())).toBe(2);
     type(store, 'i');
     expect(paletteIndex(store.getState())).toBe(0);

@@ -39,7 +39,7 @@ describe('resolve', () => {
     });
     expect(resolve(store.getState(), 'ctrl-c')).toEqual({ kind: 'command', command: 'quit' });
     store.dispatch({ kind: 'action', action: { ...action, phase: 'done', outcome: 'succeeded' } });
-    expect(resolve(store.getState(), 'q')).toEqual({ kind: 'command', command: 'quit' });
+    expect(resolve(store.getState(), 'q')).toEqual({ kind: 'command', command: 'close' });
   });
 
   it('goes back with q from a page', () => {
@@ -66,7 +66,7 @@ describe('resolve', () => {
     expect(store.getState().ui.filter).toEqual({ text: 'qr!', editing: true });
     press(store, ['backspace', 'enter']);
     expect(store.getState().ui.filter).toEqual({ text: 'qr', editing: false });
-    expect(resolve(store.getState(), 'q')).toEqual({ kind: 'command', command: 'quit' });
+    expect(resolve(store.getState(), 'q')).toEqual({ kind: 'command', command: 'close' });
   });
 });
 
@@ -119,18 +119,15 @@ describe('the confirmation', () => {
     expect(ran(effects)).toBe(false);
   });
 
-  it.each(['j', 'r', '?', '1', 'tab', ' ', 'left', 'ctrl-l'])(
-    'takes %j, which is no answer, as no',
-    (chord) => {
-      const { store, effects } = asked('healthy');
-      press(store, [chord]);
-      expect(store.getState().ui).toMatchObject({
-        dialog: undefined,
-        notice: { text: expect.stringMatching(/^Nothing runs: .+ is no answer, Ctrl-Y is yes$/) },
-      });
-      expect(ran(effects)).toBe(false);
-    },
-  );
+  it.each(['j', 'r', '?', '1', ' ', 'left', 'ctrl-l'])('takes %j, which is no answer, as no', (chord) => {
+    const { store, effects } = asked('healthy');
+    press(store, [chord]);
+    expect(store.getState().ui).toMatchObject({
+      dialog: undefined,
+      notice: { text: expect.stringMatching(/^Nothing runs: .+ is no answer, Ctrl-Y is yes$/) },
+    });
+    expect(ran(effects)).toBe(false);
+  });
 
   it('stays open while it is scrolled', () => {
     const { store } = asked('healthy');
