@@ -27,6 +27,8 @@ const withHour = (store: AppStore): void => {
     }),
   );
   store.dispatch({ kind: 'observed', observations, nowMs: NOW_MS });
+  // The next sample of the curves has the hosts.
+  store.dispatch({ kind: 'observed', observations: [], nowMs: NOW_MS + 5000 });
 };
 
 type Shot = {
@@ -40,7 +42,9 @@ type Shot = {
 const LARGE = [200, 60] as const;
 const ENTER = '\r';
 const SHOTS: readonly Shot[] = [
-  { name: 'hosts-tree-healthy', situation: 'healthy', sizes: [LARGE, [120, 40]] },
+  { name: 'hosts-tree-healthy', situation: 'healthy', sizes: [LARGE, [120, 40], [100, 45]] },
+  { name: 'hosts-tree-two-hundred', situation: 'two-hundred-nodes', sizes: [[120, 40]] },
+  { name: 'hosts-nodes-two-hundred', situation: 'two-hundred-nodes', keys: ['2'], sizes: [[120, 40]] },
   { name: 'hosts-tree-quorum-lost', situation: 'quorum-lost', sizes: [LARGE, [120, 40]] },
   { name: 'hosts-tree-instance', situation: 'quorum-lost', keys: ['j', 'j'], sizes: [LARGE] },
   { name: 'hosts-tree-forty-nodes', situation: 'forty-nodes', keys: ['n'], sizes: [LARGE] },
@@ -91,7 +95,7 @@ describe('what is known of the hosts', () => {
       const entry = { unit: 'chainfire.service', priority: 6, from: 'unit', text } as const;
       const lines = Array.from({ length }, (_, at) => ({ ...entry, atMs: NOW_MS + length + at }));
       const observations = [{ kind: 'log', node: 'node01', lines, dropped: 0 }] as const;
-      store.dispatch({ kind: 'observed', observations, nowMs: NOW_MS + 1000 });
+      store.dispatch({ kind: 'observed', observations, nowMs: NOW_MS + 5000 });
       await screen.settle();
       expect(screen.text()).toContain(text);
     };

@@ -131,7 +131,7 @@ const Panes = () => {
   const isTroubled = useSelector(isOutage);
   const log = useSelector(logOf);
   const { title, charts } = useSelector(curvesOf);
-  const hasLists = useSelector(listLinesOf).some(Boolean);
+  const lines = useSelector(listLinesOf);
   // It stays when a dialog takes rows.
   const bodyRows = useSelector(({ ui }) => ui.bodyRows);
   // A filter must not move the panes with every letter.
@@ -143,7 +143,8 @@ const Panes = () => {
   const least = isTroubled && rows >= PANES_FROM_ROWS ? OUTAGE_LOG_ROWS : 0;
   const free = Math.max(least, rows - treeRows - 1 - (isFramed ? FRAME : 0));
   // Without a column of their own, the lists stand below the log.
-  const lists = side === 0 && hasLists && free > TOP_ROWS ? Math.floor(free * 0.45) : 0;
+  const listSpace = side === 0 && free > TOP_ROWS ? Math.floor(free * 0.45) : 0;
+  const lists = listRows(listSpace, lines, false).reduce((sum, one) => sum + one);
   const lower = lowerRows(rows - lists, free - lists, charts.length > 0, log.instances.length > 0);
   const below = lower.curves + lower.log;
   const isLong = bodyRows < treeRows + FRAME + OUTAGE_LOG_ROWS;
@@ -165,7 +166,7 @@ const Panes = () => {
               <LogTail instances={log.instances} />
             </Pane>
           </Region>
-          {side > 0 && !hasPage && hasLists && (
+          {side > 0 && !hasPage && lines.some(Boolean) && (
             <Stack width={side}>
               <Lists rows={below} isFilled />
             </Stack>
