@@ -1,5 +1,6 @@
 /** The impact view: the state of each capability and its cause, and how far a request gets. */
 
+import { causeText } from '../../diagnose/reasons/cause-text.ts';
 import { Box } from 'ink';
 import type { RequestPath } from '../../diagnose/impact/request-path.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
@@ -7,7 +8,7 @@ import { useServiceTitle } from '../../hooks/use-service-title.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { requestPathOf } from '../../state/derived.ts';
-import { Row, Stack } from '../parts/boxes.tsx';
+import { Region, Row, Stack } from '../parts/boxes.tsx';
 import { Headings, StaticTable } from '../parts/data-table.tsx';
 import { Page } from '../parts/page.tsx';
 import { Glyph } from '../parts/status.tsx';
@@ -143,7 +144,7 @@ const FullImpact = ({ path }: { readonly path: RequestPath }) => {
   );
 };
 
-export const ImpactView = () => {
+const Impact = () => {
   const path = requestPathOf(useAppState());
   return useViewport().compact ? (
     <Page title={<CapabilitySummary />}>
@@ -153,5 +154,23 @@ export const ImpactView = () => {
     </Page>
   ) : (
     <FullImpact path={path} />
+  );
+};
+
+/** No capability knows of a request of the users that fails, or of new errors. What was seen comes first. */
+export const ImpactView = () => {
+  const { warnings } = useCluster();
+  const seen = warnings.find(({ verdict }) => verdict === 'down') ?? warnings[0];
+  return (
+    <>
+      {seen && (
+        <Paragraph tone={seen.verdict} paddingX={1} flexShrink={0}>
+          {`${seen.where}: ${causeText(seen)}. Below, "works" means only that the health checks pass.`}
+        </Paragraph>
+      )}
+      <Region>
+        <Impact />
+      </Region>
+    </>
   );
 };
