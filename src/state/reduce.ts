@@ -115,7 +115,7 @@ const apply = (state: AppState, event: PlainEvent): AppState => {
     case 'tick':
       return steady(state, expireNotice(evaluate(asOf(state, event))));
     case 'moment':
-      return steady(state, atMoment(state, event));
+      return steady(state, withStory(state, atMoment(state, event)));
     case 'later':
       return withLater({ ...state, laterActs: event.acts }, event.events);
     case 'journals':

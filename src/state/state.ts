@@ -246,6 +246,8 @@ export type AppState = Shown & {
   readonly steadied?: Cluster;
   /** Set while the whole cluster boots: when the console first saw that. */
   readonly bootSinceMs?: number;
+  /** Since when this console has seen the headline green without a break. */
+  readonly healthySinceMs?: number;
   /** Set while the logs view is open. */
   readonly logs: LogsState | undefined;
   /** Number of logs opened so far. */

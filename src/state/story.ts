@@ -6,9 +6,9 @@
 import { ruleFor } from '../diagnose/causes/rules.ts';
 import type { Plan } from '../model/action.ts';
 import { verbs } from '../model/actions/verbs.ts';
-import { hasSubject, type RootCause, type Subject } from '../model/cause.ts';
+import { hasSubject, type RootCause, type Subject, subjectNode } from '../model/cause.ts';
 import type { Cluster, Verdict } from '../model/cluster.ts';
-import { instanceAt, sshFailureOf, subjectUnit, subjectUnitName } from '../model/lookup.ts';
+import { instancesAmong, sshFailureOf, subjectStep, subjectUnit, subjectUnitName } from '../model/lookup.ts';
 import { hardClosure, serviceByUnit } from '../model/topology/graph.ts';
 import { elapsedOnNode, hasFailed, isSystemBooting, isSystemUp } from '../model/unit.ts';
 import { runningEntries } from './actions.ts';
@@ -18,6 +18,8 @@ import { type AppState, type Entry, shown } from './state.ts';
 
 /** How long a crash and its log line may take to arrive, and sshd to open its port. */
 const SETTLE_MS = 3000;
+/** While everything starts at once, one instance may be slow or silent for so long. */
+const HICCUP_MS = 15_000;
 /** A node that was off when the boot began may take this long to appear. */
 const POWER_ON_MS = 60_000;
 /** systemd may say "starting" for ever, because of one job that hangs. */
@@ -51,7 +53,10 @@ const isComingUp = (verdict: Verdict): boolean => verdict === 'starting' || verd
 
 /** When the boot of the whole cluster began; undefined if there is none, or it has ended. */
 const bootSince = (state: AppState): number | undefined => {
-  const { cluster, facts, nowMs, bootSinceMs } = state;
+  const { cluster, facts, nowMs } = state;
+  // In the past, time may run backwards.
+  const bootSinceMs = (state.bootSinceMs ?? 0) <= nowMs ? state.bootSinceMs : undefined;
+  const sinceMs = bootSinceMs ?? nowMs;
   if (bootSinceMs === undefined) {
     const reached = [...facts.units].flatMap(([node, one]) =>
       cluster.nodes.get(node)?.reachable ? one : [],
@@ -66,17 +71,22 @@ const bootSince = (state: AppState): number | undefined => {
     seen
       ? entries.some(({ name, state: its }) => its !== 'done' && name !== 'ready') ||
         (cluster.headline.verdict === 'unknown' && Math.abs(nowMs - readyAtMs) < 2 * SETTLE_MS)
-      : cluster.nodes.get(node)?.verdict !== 'ok',
+      : cluster.nodes.get(node)?.verdict !== 'ok' && nowMs - sinceMs < POWER_ON_MS,
   );
-  const sinceMs = bootSinceMs ?? nowMs;
   return (isOpen || isComingUp(cluster.verdict)) && nowMs - sinceMs < BOOT_MAX_MS ? sinceMs : undefined;
 };
 
 /** Keeps what the header has to remember from one judgement to the next. */
 export const withStory = (before: AppState, state: AppState): AppState => {
   const told = before.steadied ?? before.cluster;
-  const steadied = isFleeting(told, state.cluster) ? told : undefined;
-  return { ...state, steadied, bootSinceMs: bootSince(state) };
+  const isLive = state.mode.source !== 'past';
+  const isHealthy = isLive && state.cluster.headline.verdict === 'ok';
+  return {
+    ...state,
+    steadied: isLive && isFleeting(told, state.cluster) ? told : undefined,
+    bootSinceMs: bootSince(state),
+    healthySinceMs: isHealthy ? (state.healthySinceMs ?? state.nowMs) : undefined,
+  };
 };
 
 /** The state as the header tells it: without a change that may be gone in a moment. */
@@ -84,19 +94,33 @@ export const toldState = oncePerState((state) =>
   state.steadied === undefined ? state : { ...state, cluster: state.steadied },
 );
 
+/** What has worked in this boot is not starting any more. */
+const hasWorked = (cluster: Cluster, { subjects }: RootCause): boolean =>
+  instancesAmong(cluster, subjects).some(({ provenMs }) => provenMs !== undefined) ||
+  subjects.some((one) => one.kind === 'service' && cluster.services.get(one.service)?.quorum?.everHeld);
+
 const isBootStory = (state: AppState): boolean => {
-  const { cluster, facts, nowMs } = shown(state);
-  const { bootSinceMs } = state;
-  if (bootSinceMs === undefined)
-    return cluster.headline.verdict === 'starting' && [...facts.units.values()].some(isSystemBooting);
+  const { cluster, nowMs } = shown(state);
+  const { bootSinceMs = Infinity } = state;
+  if (bootSinceMs > nowMs)
+    return (
+      cluster.headline.verdict === 'starting' &&
+      bootOf(state).nodes.some(({ seen, over, elapsedMs = 0 }) => seen && !over && elapsedMs < BOOT_MAX_MS)
+    );
   const { phase, nodes } = bootOf(state);
-  const isOnTheWay = (cause: RootCause): boolean =>
-    ruleFor(cause).hidesInstances
-      ? nowMs - bootSinceMs < POWER_ON_MS &&
-        nodes.every(({ node, seen, over }) => !cause.nodes.includes(node) || !seen || over) &&
-        cause.sinceMs <= bootSinceMs + 2 * SETTLE_MS
-      : cause.verdict === 'late' ||
-        (phase === 'booting' && (ruleFor(cause).passes ?? ruleFor(cause).isUnderWay ?? false));
+  const isOnTheWay = (cause: RootCause): boolean => {
+    const { hidesInstances, isUnderWay, passes } = ruleFor(cause);
+    if (hidesInstances || isUnderWay) {
+      const hasBegun = nodes.some(({ node, seen, over }) => cause.nodes.includes(node) && seen && !over);
+      const wasOff = isUnderWay || (!hasBegun && cause.sinceMs <= bootSinceMs + 2 * SETTLE_MS);
+      return wasOff && nowMs - bootSinceMs < POWER_ON_MS;
+    }
+    const isHiccup = cause.verdict !== 'down' && nowMs - cause.sinceMs < HICCUP_MS;
+    return (
+      cause.verdict === 'late' ||
+      (!!passes && phase === 'booting' && (isHiccup || !hasWorked(cluster, cause)))
+    );
+  };
   return (
     faultsOf(cluster).every(isOnTheWay) &&
     nodes.every(({ entries }) => entries.every((entry) => entry.state !== 'failed'))
@@ -110,47 +134,62 @@ const touchedUnits = ({ units, takesAlong, starts }: Plan): readonly string[] =>
   ...starts,
 ];
 
-/** The cause is on units that the plans touch, or is a passing symptom of their services and of those that need them. */
-const isCausedBy = (plans: readonly Plan[], cause: RootCause, cluster: Cluster): boolean => {
+const touches = (plan: Plan, cluster: Cluster, subject: Subject): boolean =>
+  subjectNode(subject) === plan.target.node &&
+  touchedUnits(plan).includes(subjectUnitName(cluster, subject) ?? '');
+
+/** The cause is a passing symptom of the services that the plans touch, or of those that need them. */
+const isEchoOf = (plans: readonly Plan[], cause: RootCause, cluster: Cluster): boolean => {
   const { topology } = cluster;
-  const isTouched = (subject: Subject): boolean =>
-    plans.some(
-      (plan) =>
-        subject.kind !== 'service' &&
-        subject.node === plan.target.node &&
-        touchedUnits(plan).includes(subjectUnitName(cluster, subject) ?? ''),
-    );
-  if (cause.subjects.length > 0 && cause.subjects.every(isTouched)) return true;
   const services = plans.flatMap(touchedUnits).map((unit) => serviceByUnit(topology, unit)?.name);
-  const { passes, isOfGroup } = ruleFor(cause);
   // A member that falls silent beside the one that is restarted is news.
-  const isSilent = cause.subjects.some(
-    (one) => one.kind === 'instance' && instanceAt(cluster, one)?.verdict === 'down',
-  );
+  const isSilent = instancesAmong(cluster, cause.subjects).some(({ verdict }) => verdict === 'down');
   return (
-    passes === true &&
-    (isOfGroup || cause.after !== undefined || !isSilent) &&
+    ruleFor(cause).passes === true &&
+    (cause.after !== undefined || !isSilent) &&
     cause.services.every((name) =>
       [name, ...hardClosure(topology, name)].some((one) => services.includes(one)),
     )
   );
 };
 
+/** A cause is as old as its first subject. This is when this one joined it. */
+const faultSince = (cluster: Cluster, cause: RootCause, subject: Subject): number => {
+  const [instance] = instancesAmong(cluster, [subject]);
+  const own =
+    subject.kind === 'node' ? cluster.nodes.get(subject.node) : (instance ?? subjectStep(cluster, subject));
+  return instance?.downSinceMs ?? (own ?? cause).sinceMs;
+};
+
 const isActionStory = (entry: Entry, cluster: Cluster): boolean => {
-  if (entry.kind === 'action') {
-    const { plan, phase } = entry.action;
-    const isStart = verbs[plan.verb].needsHealth === true && plan.own === undefined && phase !== 'waiting';
-    return isStart && faultsOf(cluster).every((cause) => isCausedBy([plan], cause, cluster));
-  }
-  const { plan, steps, state, startedAtMs } = entry.rollout;
+  const { plan, startedAtMs } = entry.kind === 'action' ? entry.action : entry.rollout;
+  const isOnHold =
+    entry.kind === 'action' ? entry.action.phase === 'waiting' : entry.rollout.state === 'paused';
   const isFix = plan.verb === 'fix';
-  if (state === 'paused' || (plan.verb !== 'fix' && (!verbs[plan.verb].needsHealth || plan.own)))
-    return false;
-  const plans = steps.flatMap((step) => (isFix || step.state !== 'waiting' ? step.plan : []));
-  // The confirmation of a fix has named what it leaves out.
-  return faultsOf(cluster).every(
-    (cause) => isCausedBy(plans, cause, cluster) || (isFix && cause.sinceMs < startedAtMs),
+  if (isOnHold || (plan.verb !== 'fix' && (!verbs[plan.verb].needsHealth || plan.own))) return false;
+  const all = entry.kind === 'action' ? [{ plan: entry.action.plan, state: 'running' }] : entry.rollout.steps;
+  const steps = all.filter(({ state }) => isFix || state !== 'waiting');
+  const plans = steps.map((step) => step.plan);
+  // What fails after its step has ended is news. What a fix leaves out, its confirmation has named.
+  const isExpected = (cause: RootCause): boolean =>
+    isEchoOf(plans, cause, cluster) ||
+    (cause.subjects.length > 0 &&
+      cause.subjects.every(
+        (subject) =>
+          steps.some((step) => step.state !== 'ended' && touches(step.plan, cluster, subject)) ||
+          (isFix && faultSince(cluster, cause, subject) < startedAtMs),
+      ));
+  // Clients complain while their server is away. A unit that complains after its own restart may have a bad setting.
+  const isSpreading = cluster.warnings.some(({ subjects, sinceMs }) =>
+    steps.some(
+      (step) =>
+        !isFix &&
+        sinceMs > startedAtMs &&
+        step.state === 'ended' &&
+        subjects.some((one) => touches(step.plan, cluster, one)),
+    ),
   );
+  return !isSpreading && faultsOf(cluster).every(isExpected);
 };
 
 export type Story = Entry | { readonly kind: 'boot' };
@@ -159,6 +198,6 @@ export type Story = Entry | { readonly kind: 'boot' };
 export const storyOf = (state: AppState): Story | undefined => {
   const { cluster } = shown(state);
   if (state.fleet !== undefined || cluster.oldMs !== undefined) return undefined;
-  const entry = runningEntries(state).find((one) => state.held === undefined && isActionStory(one, cluster));
+  const entry = runningEntries(state).find((one) => isActionStory(one, cluster));
   return entry ?? (isBootStory(state) ? { kind: 'boot' } : undefined);
 };

@@ -1,5 +1,7 @@
 /** Tests the journal as a witness, through the whole program: every unit runs, and every check passes. */
+
 import { expect, it, onTestFinished } from 'vitest';
+import { palette } from '../helpers/keys.ts';
 import { HEALTHY, openSimulated, type Simulation, simulate } from './harness/simulated.ts';
 
 const FULL = 'FATAL: sorry, too many clients already';
@@ -40,6 +42,9 @@ it('takes the green away while a new error repeats, quotes it, and notifies nobo
   expect(text).toMatch(/log +flaredb on node02, 60\/min for \d+ s: sorry, too many clients already/u);
   expect(text).toMatch(/❯.* flaredb +◐ .* errors/u);
   expect(await screen.press('enter')).toMatch(/FlareDB +◐ degraded.*◐ node02/su);
+  expect(await screen.press(...palette('impact'))).toMatch(
+    /flaredb on node02: .*errors.* Below, "works" means only/u,
+  );
   await clock.advance(40_000);
   stop();
   await screen.until(HEALTHY);

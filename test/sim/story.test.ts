@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { sayYes, selectOnNode02 } from './act/helpers.ts';
 import { watchHeader } from './harness/headers.ts';
-import { HEALTHY, openSimulated } from './harness/simulated.ts';
+import { HEALTHY, openSimulated, simulate } from './harness/simulated.ts';
 
 const SMALL = { columns: 80, rows: 24 };
 
@@ -50,4 +50,28 @@ it('does not hide a fault on another node behind its own restart', async () => {
   await screen.until(/◌ Restarting chainfire on node02: 0:02 of about 0:30/u);
   world.request('node03', 'stop', 'chainfire.service');
   await screen.until('✖ Chainfire has lost its quorum', 5000);
+});
+
+it('does not hide a second lost node behind a fix', async () => {
+  const { screen, world } = await openSimulated({ ...SMALL, nodes: 5 });
+  world.inject({ kind: 'vanish', node: 'node05' });
+  world.request('node01', 'stop', 'k8shost.service');
+  await screen.until(/cause +node05.*F fix/su);
+  await screen.press('F');
+  await sayYes(screen);
+  await screen.until('◌ Fixing K8sHost');
+  world.inject({ kind: 'vanish', node: 'node04' });
+  expect(await screen.until(/cause +node04, node05/u)).toMatch(/◌ fix the cluster/u);
+});
+
+it('has the cursor on a failed step in the tree, and reruns it from there', async () => {
+  const simulation = simulate({ scenario: 'join-failure' });
+  await simulation.clock.advance(200_000);
+  const screen = await simulation.open([], SMALL);
+  const row = /flaredb .*\n❯ +└─+ cluster-join ✖ on node03: join refused by leader/u;
+  await screen.until(row);
+  expect(await screen.press('g', 'n')).toMatch(row);
+  await screen.press('r');
+  await sayYes(screen);
+  await screen.until(/❯ +└─+ cluster-join ● on node03: done/u);
 });

@@ -24,16 +24,15 @@ const DAY_MS = 86_400_000;
 export const hereInBrief = (state: AppState): string | undefined =>
   shown(state).cluster.headline.here?.split(/[:,]/u)[0];
 
-/** "Seen to work since 03:00:00. 27 checks pass." */
+/** "Seen healthy since 03:00:00. 27 checks pass." */
 export const proofText = (state: AppState): string => {
-  const { facts, events, cluster, nowMs } = shown(state);
-  const last = events.find(({ subject, from }) => subject.kind === 'cluster' && from !== 'ok');
-  const sinceMs = last?.atMs ?? facts.startedAtMs;
+  const { cluster, nowMs } = shown(state);
+  const sinceMs = state.healthySinceMs ?? nowMs;
   const since = (nowMs - sinceMs < DAY_MS ? formatClock : formatDateTime)(sinceMs, state.timeZone);
   const checks = [...cluster.instances.values()].flatMap((one) => one.checks);
   const passed = checks.filter(({ verdict }) => verdict === 'ok').length;
-  const proof = passed === 0 ? '' : ` ${plural(passed, 'check')} ${passed === 1 ? 'passes' : 'pass'}.`;
-  return state.fleet === undefined ? `Seen to work since ${since}.${proof}` : '';
+  const proof = passed === 0 ? '' : `${plural(passed, 'check')} ${passed === 1 ? 'passes' : 'pass'}.`;
+  return state.healthySinceMs === undefined ? proof : `Seen healthy since ${since}. ${proof}`;
 };
 
 /** The sentence and the effect on users, each in its fullest wording that fits a line; else in the shortest, cut. */

@@ -18,9 +18,10 @@ import { listNodes } from '../../model/text/name-lists.ts';
 import { serviceByUnit, serviceTitle } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
 import { bootOf } from '../../state/boot.ts';
-import type { Entry } from '../../state/state.ts';
+import { type Entry, shown } from '../../state/state.ts';
 import type { Story } from '../../state/story.ts';
 import { Region, Row } from '../parts/boxes.tsx';
+import { KeyHint } from '../parts/key-hint.tsx';
 import { Glyph, Meter } from '../parts/status.tsx';
 import { Cell, Label } from '../parts/text.tsx';
 import { Quorums } from '../quorums.tsx';
@@ -69,12 +70,13 @@ const Boot = () => {
   const names = nodes.flatMap(({ node, seen, over }) => (isWhole || (seen && !over) ? node : []));
   const who = names.length > 1 ? plural(names.length, 'node') : listNodes(names);
   const steps = compact ? '' : ` ${done} of ${total} steps done,`;
-  const left = etaMs === undefined && done < total ? '–:––' : formatElapsed(etaMs ?? 0);
+  const left =
+    etaMs === undefined && done < total ? 'time left not known' : `about ${formatElapsed(etaMs ?? 0)} left`;
   const isOnTime = ['ok', 'starting', 'unknown'].includes(headline.verdict);
   return (
     <>
       <Progress verdict={isOnTime ? 'starting' : 'late'} share={done / total}>
-        {`Booting ${who}:${steps} about ${left} left.`}
+        {`Booting ${who}:${steps} ${left}.`}
       </Progress>
       <Line>{heldBy && <Label>waiting for {heldBy.words}</Label>}</Line>
       {!compact && <Quorums paddingLeft={3} />}
@@ -122,13 +124,13 @@ const rolloutDoing = (topology: Topology, { verb, name, quorum, steps }: Rollout
   const [first = name, ...others] = new Set(
     units.map((unit) => serviceByUnit(topology, unit)?.title ?? unitLabel(unit)),
   );
-  return `fixing ${first}${others.length > 0 ? ' and more' : ''}`;
+  return `fixing ${first}${others.length > 0 ? ` and ${others.length} more` : ''}`;
 };
 
 const Acting = ({ entry }: { readonly entry: Entry }) => {
   const { topology } = useCluster();
   const { plan, startedAtMs } = entry.kind === 'action' ? entry.action : entry.rollout;
-  const elapsedMs = useSelector(({ nowMs }) => Math.max(0, nowMs - startedAtMs));
+  const elapsedMs = useSelector((state) => Math.max(0, shown(state).nowMs - startedAtMs));
   const steps = entry.kind === 'action' ? [] : entry.rollout.steps;
   const begun = Math.max(1, steps.filter(({ state }) => state !== 'waiting').length);
   const doing =
@@ -142,6 +144,12 @@ const Acting = ({ entry }: { readonly entry: Entry }) => {
       </Progress>
       <Users />
       <Region marginLeft={3}>{steps.length > 0 && <Steps steps={steps} />}</Region>
+      {steps.length > 1 && (
+        <Row paddingLeft={3} columnGap={2}>
+          <KeyHint command="pause">pauses</KeyHint>
+          <KeyHint command="cancel-action">ends it</KeyHint>
+        </Row>
+      )}
     </>
   );
 };

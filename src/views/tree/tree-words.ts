@@ -126,8 +126,6 @@ export const stepStatus = (
   if (state !== undefined) return { verdict: 'down', words: log ?? reasonText(state.reason) };
   const unit = cluster.nodes.get(node)?.reachable ? unitOn(cluster, node, step.unit) : undefined;
   if (unit && (isUp(unit) || isStartDone(unit))) return { verdict: 'ok', words: 'done' };
-  return {
-    verdict: unit?.active === 'activating' ? 'starting' : 'unknown',
-    words: unit?.active ?? 'no data',
-  };
+  if (unit?.active === 'activating') return { verdict: 'starting', words: 'running' };
+  return { verdict: 'unknown', words: unit ? 'not done' : 'no data' };
 };

@@ -9,7 +9,7 @@ describe('a first boot', { tags: 'gate' }, () => {
     await Promise.all(nodes.map((node) => lab('firstboot', node, 'hang', 'chainfire')));
     const at = desk();
     const session = await at.open();
-    await session.until(/Cluster is starting: \d+ of 27 instances ready/);
+    await session.until(/Booting 3 nodes: \d+ of 45 steps done/);
     await Promise.all(nodes.map((node) => lab('clear', node)));
     // The view opens by itself.
     await session.until(/● Ready after \d:\d\d/);

@@ -30,7 +30,7 @@ describe('a host', () => {
     const release = await holdStart('node02', 'chainfire');
     await lab('reboot', 'node02');
     await expect.poll(() => shown('node02', 'chainfire', 'SubState')).toBe('start-pre');
-    await session.until(/Cluster is starting|(?:is|are) starting on node02/);
+    await session.until(/◌ Booting node02: /);
     await release();
     await session.until(healthy);
     await untilHeard(session);

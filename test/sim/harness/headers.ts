@@ -3,7 +3,7 @@ import type { Screen, Simulation } from './simulated.ts';
 
 const withoutNumbers = (line: string): string =>
   line
-    .replace(/(?<![a-z\d])[\d–]+|[█░]/gu, '')
+    .replace(/(?<![a-z\d])\d+|[█░]/gu, '')
     .replace(/ +/gu, ' ')
     .trim();
 

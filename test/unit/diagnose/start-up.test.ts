@@ -118,6 +118,16 @@ describe('a service that has just started', () => {
     });
   });
 
+  test('is late, not down, while it refuses connections in a boot, for 90 s at most', () => {
+    const world = rounds(healthy(), 2, silentOn(CHAIN));
+    const verdictAfter = (upMs: number) => {
+      const units = [unit('chainfire', activeFor(upMs, 10_000))];
+      const snapshot = { atMs: world.nowMs, monotonicMs: 1_000_000, units, systemState: 'starting' };
+      return of(seen(world, [{ kind: 'units', node: 'node02', snapshot }]), CHAIN).verdict;
+    };
+    expect([11_000, 81_000].map(verdictAfter)).toEqual(['late', 'down']);
+  });
+
   test('is not degraded by wrong answers from its start-up until a newer check fails', () => {
     const world = looked(rounds(healthy(), 2, candidate), 'node02', [
       unit('chainfire', activeFor(2000, 10_000)),
