@@ -39,7 +39,7 @@ const isJustRetried = (cluster: Cluster, subject: Subject): boolean => {
 const isFleeting = (told: Cluster, now: Cluster): boolean => {
   if (Math.abs(now.atMs - told.atMs) > 2 * SETTLE_MS || now.topology !== told.topology) return false;
   const { units, links, startedAtMs } = now.facts;
-  if (units.size === 0 && now.verdict === 'unknown' && now.atMs - startedAtMs < SETTLE_MS)
+  if (units.size === 0 && ['unknown', 'starting'].includes(now.verdict) && now.atMs - startedAtMs < SETTLE_MS)
     return [...links.values()].some((link) => sshFailureOf(link)?.kind === 'refused');
   const known = { subjects: faultsOf(told).flatMap(({ subjects }) => subjects) };
   return (

@@ -73,8 +73,8 @@ const RECENT_MS = 900_000;
 const BRIEF_MS = 10_000;
 const AT_ONCE_MS = 3000;
 const MANY = 10;
-/** A link that enables a unit matters only at the next boot. */
-const ENABLES = /\.wants\//u;
+/** A link that enables a unit matters only at the next boot, and reset-failed starts and stops nothing. */
+const WITHOUT_EFFECT = /\.wants\/|^systemctl reset-failed\b/u;
 const NETWORK_COMMAND = /^(?:nft|ip6?tables[\w-]*|ufw|firewall-cmd|tc|ip|nmcli|netplan|sysctl) /u;
 const STOP_COMMAND =
   /^(?:p?kill|killall|rm|reboot|poweroff|shutdown)\b|^systemctl .*\b(?:stop|kill|freeze|mask)\b/u;
@@ -154,7 +154,7 @@ const relatedChanges = (
     all.filter((one) => one.kind === kind && Math.abs(one.atMs - atMs) < 60_000).length >= MANY;
   const found = all.filter((change) => {
     const ageMs = untilMs - change.atMs;
-    if (ageMs < -UNCERTAIN_MS || change.kind === 'daemon-reload' || ENABLES.test(subjectText(change)))
+    if (ageMs < -UNCERTAIN_MS || change.kind === 'daemon-reload' || WITHOUT_EFFECT.test(subjectText(change)))
       return false;
     const isQuoted = change.kind === 'file' && cause.log?.includes(change.path);
     const isContent = change.kind === 'file' || change.kind === 'package';
@@ -262,7 +262,7 @@ export const justBeforeText = (cause: RootCause, cluster: Cluster): string | und
       const isOfNote = (one: Change): boolean =>
         one.atMs > bootedMs &&
         !['daemon-reload', 'boot'].includes(one.kind) &&
-        !ENABLES.test(subjectText(one));
+        !WITHOUT_EFFECT.test(subjectText(one));
       return [
         ...changes.filter(isOfNote).map((one) => ({ node, atMs: one.atMs, text: changeText(one) })),
         ...starts.map(({ unit, isReload, atMs }) => ({

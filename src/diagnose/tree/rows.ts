@@ -331,6 +331,12 @@ const stepRows = ({ cluster, filter, kept }: TreeInput): StepRow[] => {
 const withSteps = (rows: readonly TreeRow[], steps: readonly StepRow[]): TreeRow[] => {
   const left = new Set(steps);
   const placed = rows.flatMap((row, at): TreeRow[] => {
+    if (row.kind === 'level' && row.level.verdict === 'ok') {
+      const hasFailed = steps.some(
+        ({ step, state }) => state && row.level.services.includes(step.service ?? ''),
+      );
+      return [hasFailed ? { ...row, level: { ...row.level, verdict: 'degraded' } } : row];
+    }
     if (row.kind !== 'service') return [row];
     const own = steps.filter((one) => one.step.service === row.service.name && left.delete(one));
     const above = row.prefix.map((guide) => (guide === 'tee' || guide === 'line' ? 'line' : 'blank'));

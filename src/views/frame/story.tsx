@@ -121,8 +121,8 @@ const rolloutDoing = (topology: Topology, { verb, name, quorum, steps }: Rollout
   const lost = quorum.find(({ now, needed }) => now < needed);
   if (lost !== undefined) return `fixing ${serviceTitle(topology, lost.service)}'s quorum`;
   const units = steps.flatMap(({ plan }) => (plan.verb === 'bring-up' ? plan.starts : plan.units));
-  const [first = name, ...others] = new Set(
-    units.map((unit) => serviceByUnit(topology, unit)?.title ?? unitLabel(unit)),
+  const [first = unitLabel(units[0] ?? name), ...others] = new Set(
+    units.flatMap((unit) => serviceByUnit(topology, unit)?.title ?? []),
   );
   return `fixing ${first}${others.length > 0 ? ` and ${others.length} more` : ''}`;
 };

@@ -1,5 +1,6 @@
 /** Chooses the words and marks of the tree's rows. Pure. */
 
+import { messageOf } from '../../diagnose/logs/error-line.ts';
 import { reasonText, shortText } from '../../diagnose/reasons/text.ts';
 import type { ServiceRow, TreeRow } from '../../diagnose/tree/rows.ts';
 import type { Theme, Tone } from '../../hooks/screen/theme.ts';
@@ -123,7 +124,7 @@ export const stepStatus = (
 ): { readonly verdict: Verdict; readonly words: string } => {
   if (state?.state === 'held') return { verdict: 'blocked', words: `waits for ${unitLabel(state.by ?? '')}` };
   const log = cluster.causes.find((cause) => hasSubject(cause, stepSubject(step, node)))?.log;
-  if (state !== undefined) return { verdict: 'down', words: log ?? reasonText(state.reason) };
+  if (state !== undefined) return { verdict: 'down', words: log ? messageOf(log) : reasonText(state.reason) };
   const unit = cluster.nodes.get(node)?.reachable ? unitOn(cluster, node, step.unit) : undefined;
   if (unit && (isUp(unit) || isStartDone(unit))) return { verdict: 'ok', words: 'done' };
   if (unit?.active === 'activating') return { verdict: 'starting', words: 'running' };

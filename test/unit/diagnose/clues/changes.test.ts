@@ -73,6 +73,10 @@ it.each([
     'mara ran sudo systemctl stop ia* 2 s',
   ],
   [[sudo('nft -f rules', 5)], 'mara ran sudo nft -f rules 5 s'],
+  [
+    [sudo('systemctl restart iam', 5), sudo('systemctl reset-failed iam', 1)],
+    'mara ran sudo systemctl restart iam 5 s',
+  ],
 ])('names the most telling change: %#', (changes, text) => {
   expect(clue(changes)).toBe(`${text} before, on both nodes`);
 });
