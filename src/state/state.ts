@@ -220,6 +220,10 @@ export type Shown = {
   readonly events: readonly ClusterEvent[];
   readonly trends?: Trends;
   readonly nowMs: number;
+  /** Set while the whole cluster boots: when the console first saw that. */
+  readonly bootSinceMs?: number;
+  /** Since when this console has seen the headline green without a break. */
+  readonly healthySinceMs?: number;
 };
 
 /** The status of the last configuration change, while there is something to report. */
@@ -244,10 +248,6 @@ export type AppState = Shown & {
   readonly cutOff?: CutOffRollout;
   /** The judgement that the header goes on telling, while a change may be gone in a moment. */
   readonly steadied?: Cluster;
-  /** Set while the whole cluster boots: when the console first saw that. */
-  readonly bootSinceMs?: number;
-  /** Since when this console has seen the headline green without a break. */
-  readonly healthySinceMs?: number;
   /** Set while the logs view is open. */
   readonly logs: LogsState | undefined;
   /** Number of logs opened so far. */

@@ -100,8 +100,7 @@ const hasWorked = (cluster: Cluster, { subjects }: RootCause): boolean =>
   subjects.some((one) => one.kind === 'service' && cluster.services.get(one.service)?.quorum?.everHeld);
 
 const isBootStory = (state: AppState): boolean => {
-  const { cluster, nowMs } = shown(state);
-  const { bootSinceMs = Infinity } = state;
+  const { cluster, nowMs, bootSinceMs = Infinity } = shown(state);
   if (bootSinceMs > nowMs)
     return (
       cluster.headline.verdict === 'starting' &&

@@ -280,7 +280,7 @@ const pause = (state: AppState): Outcome => {
   if (state.logs !== undefined) return runLogsCommand(state, 'logs-follow');
   return withoutEffects({
     ...state,
-    held: pick(state, 'facts', 'cluster', 'fleet', 'events', 'trends', 'nowMs'),
+    held: pick(state, 'facts', 'cluster', 'fleet', 'events', 'trends', 'nowMs', 'bootSinceMs', 'healthySinceMs'),
   });
 };
 

@@ -26,13 +26,13 @@ export const hereInBrief = (state: AppState): string | undefined =>
 
 /** "Seen healthy since 03:00:00. 27 checks pass." */
 export const proofText = (state: AppState): string => {
-  const { cluster, nowMs } = shown(state);
-  const sinceMs = state.healthySinceMs ?? nowMs;
+  const { cluster, nowMs, healthySinceMs } = shown(state);
+  const sinceMs = healthySinceMs ?? nowMs;
   const since = (nowMs - sinceMs < DAY_MS ? formatClock : formatDateTime)(sinceMs, state.timeZone);
   const checks = [...cluster.instances.values()].flatMap((one) => one.checks);
   const passed = checks.filter(({ verdict }) => verdict === 'ok').length;
   const proof = passed === 0 ? '' : `${plural(passed, 'check')} ${passed === 1 ? 'passes' : 'pass'}.`;
-  return state.healthySinceMs === undefined ? proof : `Seen healthy since ${since}. ${proof}`;
+  return healthySinceMs === undefined ? proof : `Seen healthy since ${since}. ${proof}`;
 };
 
 /** The sentence and the effect on users, each in its fullest wording that fits a line; else in the shortest, cut. */

@@ -66,7 +66,7 @@ const Boot = () => {
   const { nodes, done, total, etaMs, heldBy } = useSelector(bootOf);
   const { headline } = useCluster();
   const { compact } = useViewport();
-  const isWhole = useSelector(({ bootSinceMs }) => bootSinceMs !== undefined);
+  const isWhole = useSelector((state) => shown(state).bootSinceMs !== undefined);
   const names = nodes.flatMap(({ node, seen, over }) => (isWhole || (seen && !over) ? node : []));
   const who = names.length > 1 ? plural(names.length, 'node') : listNodes(names);
   const steps = compact ? '' : ` ${done} of ${total} steps done,`;
