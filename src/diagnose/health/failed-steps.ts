@@ -37,7 +37,9 @@ const judgeStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits): StepProble
   if (isRemoved(unit)) return undefined;
   const fault = loadFault(unit);
   if (fault !== undefined) return { state: 'failed', reason: { kind: 'unusable', load: fault.kind } };
-  if (isFailing(unit)) return { state: 'failed', reason: failure(unit) };
+  // A step that systemd tries again has failed, until a try succeeds.
+  if (isFailing(unit) || (unit.restarts && phaseOf(unit) === 'starting'))
+    return { state: 'failed', reason: failure(unit) };
   if (skippedBy(unit) === 'assertion') {
     return {
       state: 'failed',
@@ -66,9 +68,6 @@ export const stepsOf = (
     ? []
     : topology.firstBoot.steps.flatMap((step): StepState[] => {
         const unit = unitIn(snapshot, step.unit);
-        const failed = before.find((other) => other.unit === step.unit && other.state === 'failed');
-        // While systemd tries it again, the step has failed as it did last.
-        if (failed && unit?.restarts && phaseOf(unit) === 'starting') return [failed];
         const found = unit === undefined ? undefined : judgeStep(step, unit, snapshot);
         if (found === undefined) return [];
         const known = before.find((other) => other.unit === step.unit && other.state === found.state);

@@ -19,7 +19,7 @@ import { isStandby, unitOn } from '../../model/lookup.ts';
 import { nodeRanges } from '../../model/text/name-lists.ts';
 import { isHard } from '../../model/topology/graph.ts';
 import { SYSTEM_LEVEL } from '../../model/topology.ts';
-import { isStartDone, isUp } from '../../model/unit.ts';
+import { isStartDone, isUp, phaseOf } from '../../model/unit.ts';
 import { width } from '../text.ts';
 import { isDead, shortWord } from '../verdict-words.ts';
 
@@ -127,6 +127,6 @@ export const stepStatus = (
   if (state !== undefined) return { verdict: 'down', words: log ? messageOf(log) : reasonText(state.reason) };
   const unit = cluster.nodes.get(node)?.reachable ? unitOn(cluster, node, step.unit) : undefined;
   if (unit && (isUp(unit) || isStartDone(unit))) return { verdict: 'ok', words: 'done' };
-  if (unit?.active === 'activating') return { verdict: 'starting', words: 'running' };
+  if (unit && phaseOf(unit) === 'starting') return { verdict: 'starting', words: 'running' };
   return { verdict: 'unknown', words: unit ? 'not done' : 'no data' };
 };

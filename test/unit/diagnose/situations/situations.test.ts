@@ -2,11 +2,13 @@
 
 import { describe, expect, test } from 'vitest';
 import { statusSchema } from '../../../../scripts/status-schema.ts';
+import { plannedSteps } from '../../../../src/act/plan/steps.ts';
 import { statusJson } from '../../../../src/commands/status/json.ts';
 import { statusText } from '../../../../src/commands/status/output.ts';
 import { nextSteps } from '../../../../src/diagnose/clues/next-steps.ts';
 import type { RootCause } from '../../../../src/model/cause.ts';
 import { subjectName } from '../../../../src/model/cause.ts';
+import { reduce } from '../../../../src/state/reduce.ts';
 import { schemaJudge } from '../../../helpers/schema-judge.ts';
 import { expectAgreement } from '../impact/agreement.ts';
 import { expectReachable } from '../tree/reachable.ts';
@@ -58,6 +60,22 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, happens, ...expected 
   });
 
   test('has a row for each cause, which the key for the next problem reaches', () => expectReachable(state));
+
+  test('plans the first action of the next steps with the key of a row that is reached so', () => {
+    const wanted = plannedSteps(state).find(({ action, lastResort }) => action && !lastResort)?.action
+      ?.target;
+    let known = incident.known();
+    const offered = Array.from({ length: 10 }, () => {
+      known = reduce(known, { kind: 'command', command: 'next-problem' }).state;
+      return reduce(known, { kind: 'command', command: 'act' }).effects.flatMap((effect) => {
+        if (effect.kind === 'plan') return effect.request.target;
+        return effect.kind === 'plan-rollout' && 'targets' in effect.request ? effect.request.targets : [];
+      });
+    }).flat();
+    // A bring-up names a node. On the row of a service that is down on several, the key starts that service.
+    if (wanted?.kind === 'node') expect(offered.map(({ node }) => node)).toContain(wanted.node);
+    else if (wanted !== undefined) expect(offered).toContainEqual(wanted);
+  });
 
   test('has the expected symptoms', () => {
     const subjects = new Set(state.causes.flatMap((cause) => cause.subjects.map(subjectName)));
