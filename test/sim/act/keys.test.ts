@@ -24,6 +24,7 @@ it('stops a service only after its name is typed, starts it alone, and brings up
   await sayYes(screen);
   await screen.until(/stopped in <?\d+ s; flaredb, iam and 3 steps stopped with it/u);
   expect(await screen.press(...palette('stop'))).toContain('it is already down');
+  await screen.press('esc');
 
   expect(plain(await screen.press(...palette('start')))).toContain(
     'leaves flaredb, iam and 3 boot steps stopped',
