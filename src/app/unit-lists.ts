@@ -1,13 +1,16 @@
-/** Serves the view of all units: asks the nodes, seldom while it is closed, and has a unit watched when a key needs that. */
+/** Serves the units view: the lists, the log under the cursor, and the watching of a unit that a key acts on. */
 
-import type { Clock } from '../lib/clock.ts';
+import type { CancelTimer, Clock } from '../lib/clock.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { isLinkUp, unitOn } from '../model/lookup.ts';
-import type { UnitList } from '../model/unit-list.ts';
+import type { UnitList, UnitLog } from '../model/unit-list.ts';
+import { createLogSessions } from '../observe/systemd/log-sessions.ts';
 import type { EffectOf } from '../state/events.ts';
 import { availability, liveBindings } from '../state/keys/bindings.ts';
 import { selectedUnit } from '../state/rows.ts';
 import { type AppState, topFrame } from '../state/state.ts';
+import type { UnitRow } from '../state/units.ts';
+import { journalOf } from '../views/log-words.ts';
 import type { App } from './app.ts';
 
 const OPEN_EVERY_MS = 5000;
@@ -21,25 +24,53 @@ const MAX_UNITS_OF_NODE = 2000;
 const MAX_UNITS = 100_000;
 /** A key that has waited longer would come as a surprise. */
 const KEY_WAITS_MS = 15_000;
-
-type WatchRequest = EffectOf<'watch-unit'>;
+const CURSOR_RESTS_MS = 250;
+const PREVIEW_LINES = 60;
 
 const isOpen = ({ ui }: AppState): boolean => topFrame(ui).view === 'units';
 
 /** `watchUnit` handles the effect `watch-unit`; `close` stops asking the nodes. */
-export const serveUnitLists = (
-  app: Pick<App, 'store' | 'collect' | 'watchUnit'>,
-  clock: Clock,
-): { readonly watchUnit: (request: WatchRequest) => void; readonly close: () => void } => {
+export const serveUnitLists = (app: App, clock: Clock) => {
   const { store } = app;
   const answers = new Map<NodeName, UnitList>();
   const asked = new Set<NodeName>();
-  let waiting: (WatchRequest & { readonly untilMs: number }) | undefined;
+  let waiting: (EffectOf<'watch-unit'> & { readonly untilMs: number }) | undefined;
+  let log: UnitLog | undefined;
+  let previewed: { node: NodeName; unit: string; cancel?: CancelTimer } = { node: '', unit: '' };
 
   const publish = (): void => {
-    const { unitLists, held } = store.getState();
-    if (held === undefined && [...answers].some(([node, list]) => unitLists.get(node) !== list))
-      store.dispatch({ kind: 'unit-lists', lists: new Map(answers) });
+    const { unitLists, unitLog, held } = store.getState();
+    const isNew = !held && [...answers].some(([node, list]) => unitLists.get(node) !== list);
+    // A paused screen keeps its lines until the cursor moves.
+    if (isNew || (log !== unitLog && !(held && log && unitLog?.lines.length)))
+      store.dispatch({ kind: 'unit-lists', lists: isNew ? new Map(answers) : unitLists, log });
+  };
+
+  const journal = createLogSessions({
+    link: (node) => app.links?.link(node),
+    // sudo may send a mail about each refusal, so it is tried only where the journal is known to open.
+    sudo: () => app.config().ssh.sudo && journalOf(store.getState(), previewed.node)?.state === 'live',
+    clock,
+    use: 'preview',
+    ask: (_, { units }) => ({ units, follow: true, lines: PREVIEW_LINES }),
+    deliver: ({ batches: [batch], sources }) => {
+      const lines = [...(log?.lines ?? []), ...(batch?.entries ?? []).map(({ line }) => line)];
+      log = { lines: lines.slice(-PREVIEW_LINES), source: [...sources.values()][0] ?? log?.source };
+      publish();
+    },
+  });
+
+  const preview = (row: UnitRow | undefined): void => {
+    const [node, unit] = row?.listed.isWatchable ? [row.node, row.listed.unit] : ['', ''];
+    // The connection, or the right to use sudo, may have changed.
+    journal.rebind();
+    if (node === previewed.node && unit === previewed.unit) return;
+    previewed.cancel?.();
+    journal.close();
+    log = undefined;
+    const open = () => journal.open({ session: 0, mode: 'boot', parts: [{ node, units: [unit] }] });
+    previewed = { node, unit, cancel: unit ? clock.after(CURSOR_RESTS_MS, open) : undefined };
+    queueMicrotask(publish);
   };
 
   const ask = async (node: NodeName, maxUnits: number): Promise<void> => {
@@ -83,14 +114,18 @@ export const serveUnitLists = (
     if (waiting !== undefined) queueMicrotask(() => resume(store.getState()));
     const isNewSecond = Math.floor(state.nowMs / 1000) !== Math.floor(before.nowMs / 1000);
     if (isNewSecond || isOpen(state)) askDue(state);
+    preview(state.ui.compact ? undefined : selectedUnit(state));
     if (isNewSecond) queueMicrotask(publish);
   });
-  const watchUnit = (effect: WatchRequest): void => {
-    const isWaiting = app.watchUnit(effect) === 'waits';
-    if (!isWaiting) waiting = { ...effect, untilMs: clock.monotonic() + KEY_WAITS_MS };
-    else
-      store.dispatch({ kind: 'refused', reason: `${effect.unit} is not watched yet: an action still runs` });
+  const watchUnit = (effect: EffectOf<'watch-unit'>): void => {
+    const reason = `${effect.unit} is not watched yet: an action still runs`;
+    if (app.watchUnit(effect) === 'waits') store.dispatch({ kind: 'refused', reason });
+    else waiting = { ...effect, untilMs: clock.monotonic() + KEY_WAITS_MS };
   };
 
-  return { watchUnit, close: unsubscribe };
+  const close = (): void => {
+    unsubscribe();
+    preview(undefined);
+  };
+  return { watchUnit, close };
 };

@@ -1,4 +1,5 @@
 /** Finds, reads and checks the configuration, and combines file, flags and defaults. Never throws. */
+
 import { dirname, join, resolve } from 'node:path';
 import { isUtf8 } from '../model/appearance.ts';
 import { type Inventory, THIS_HOST } from '../model/inventory.ts';
@@ -6,6 +7,7 @@ import type { Problem } from '../model/problem.ts';
 import type { Topology } from '../model/topology.ts';
 import { readPoll, readUsers, withThresholds } from './check-schedule.ts';
 import { readCredentials, readPemFiles, readPrometheus } from './credentials.ts';
+import { UNNAMED } from './discovery/describe.ts';
 import { withIdentity } from './identity.ts';
 import { buildInventory, inventoryOfFlag, sameUnits } from './inventory.ts';
 import { readKeys } from './keys.ts';
@@ -241,6 +243,8 @@ const assemble = (
   }
   const isFleet =
     written.prometheus !== undefined && written.nodes === undefined && named.words === undefined;
+  const [only, other] = inventory.nodes;
+  if (only && !other && !isFleet && cluster === UNNAMED) inventory = { ...inventory, cluster: only.name };
   const names = topology.services.map(({ name }) => name);
   for (const text of isFleet ? sameUnits(topology, names) : []) {
     report(
@@ -305,7 +309,7 @@ const assemble = (
   const config: Config = {
     file,
     files: [file, topologyFile, named.file, ...files.paths].filter((one) => one !== undefined),
-    cluster,
+    cluster: inventory.cluster,
     topology: doors.length > 0 ? { ...topology, doors } : topology,
     ...(needsDiscovery && { needsDiscovery }),
     ignoredUnits: written.ignoreUnits ?? [],

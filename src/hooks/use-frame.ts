@@ -3,6 +3,7 @@
 import { useWindowSize } from 'ink';
 import { useLayoutEffect, useMemo } from 'react';
 import { withBodySize } from '../state/outcome.ts';
+import { isOneHost } from '../state/state.ts';
 import { bodySizeOf, type Frame, frameFor } from './screen/layout.ts';
 import { useSelector, useStore } from './use-store.ts';
 
@@ -10,7 +11,8 @@ import { useSelector, useStore } from './use-store.ts';
 export const useFrame = (): Frame => {
   const { dispatch } = useStore();
   const { columns, rows } = useWindowSize();
-  const frame = useMemo(() => frameFor({ columns, rows }), [columns, rows]);
+  const isOne = useSelector(isOneHost);
+  const frame = useMemo(() => frameFor({ columns, rows }, isOne), [columns, rows, isOne]);
   const isKnown = useSelector((state) => withBodySize(state, bodySizeOf(frame)) === state);
   useLayoutEffect(() => {
     if (!isKnown) dispatch({ kind: 'resized', ...bodySizeOf(frame) });

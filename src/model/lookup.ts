@@ -159,3 +159,11 @@ export const changesOn = ({ changes, manifest }: ClusterFacts, node: NodeName): 
     .flatMap(({ parts }) => parts)
     .flatMap(({ path, changedMs }): Change[] => (changedMs ? [{ kind: 'file', path, atMs: changedMs }] : [])),
 ];
+
+/** On one host: the service may be in a group whose other members are not seen, so nothing can be forecast. */
+export const hasUnseenPeers = (cluster: JudgedCluster, name: ServiceName): boolean => {
+  if (cluster.nodes.size > 1) return false;
+  const { raft, clusterSize } = membersOf(cluster, name)[0] ?? {};
+  const isMember = cluster.services.get(name)?.quorum !== undefined || raft === 'follower';
+  return clusterSize === undefined ? isMember : clusterSize > 1;
+};

@@ -2,14 +2,14 @@
 
 import type { OwnCommand } from './actions/own-command.ts';
 
-export type RemotePageKind = 'differences' | 'unit-file' | 'output';
+export type RemotePageKind = 'differences' | 'unit' | 'unit-file' | 'output';
 
 /** Sanitised. */
 export type ReadLine = { readonly text: string; readonly as?: 'heading' | 'note' | 'added' | 'removed' };
 
 export type RemotePageRequest = {
   readonly kind: RemotePageKind;
-  /** For `output`, what runs where: "uptime on 3 nodes". */
+  /** For `output`, what runs where: "uptime on 3 nodes". For `unit`, its name. */
   readonly service: string;
   /** Undefined for the service as a whole. */
   readonly node: string | undefined;

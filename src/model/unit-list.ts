@@ -1,5 +1,7 @@
 /** All units of a node, watched or not. They are neither judged nor recorded. */
+
 import type { NodeName } from './inventory.ts';
+import type { LogLine } from './observation.ts';
 
 /** Sanitised. What systemd does not know or count is undefined. Times are ms since the epoch, by the node's clock. */
 export type ListedUnit = {
@@ -37,6 +39,9 @@ export type UnitList = {
 
 /** A node without an entry has not been asked yet. */
 export type UnitLists = ReadonlyMap<NodeName, UnitList>;
+
+/** The newest lines of the unit under the cursor, oldest first. */
+export type UnitLog = Readonly<{ lines: readonly LogLine[]; source?: { state: string; detail?: string } }>;
 
 /** In the order in which the key goes through them. */
 export const UNIT_SORTS = ['state', 'memory', 'cpu', 'since', 'name'] as const;

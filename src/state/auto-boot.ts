@@ -31,10 +31,10 @@ const hidesOutage = (state: AppState): boolean =>
 
 /** Changes the view if the newest facts call for it. An operator who is busy when the boot begins is left alone. */
 export const followBoot = (state: AppState): AppState => {
-  const { autoBoot } = state.ui;
+  const { autoBoot, stack, ignored = 'text' } = state.ui;
   // A key on its way was meant for the view that goes: there `q` leads back, and in the tree it quits.
   if (autoBoot === 'open' && hidesOutage(state))
-    return withUi(show(state, 'tree'), { autoBoot: 'over', ignored: state.ui.ignored ?? 'text' });
+    return withUi(show(state, stack[0].view), { autoBoot: 'over', ignored });
   if (autoBoot !== 'due' || state.fleet !== undefined || !isClusterBooting(state)) return state;
   return isIdle(state)
     ? withUi(show(state, 'first-boot'), { autoBoot: 'open' })

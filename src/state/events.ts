@@ -13,7 +13,7 @@ import type { Observation } from '../model/observation.ts';
 import type { RemotePage, RemotePageRequest } from '../model/remote-page.ts';
 import type { FixRequest, Rollout, RolloutPlan, RolloutRequest } from '../model/rollout.ts';
 import type { Topology } from '../model/topology.ts';
-import type { UnitLists } from '../model/unit-list.ts';
+import type { UnitLists, UnitLog } from '../model/unit-list.ts';
 import type { MainView } from './main-views.ts';
 import type {
   AppState,
@@ -160,7 +160,7 @@ export type AppEvent =
   /** The operator comes from the past or goes there, and looks at the same place as before, which is in `ui`. */
   | { readonly kind: 'look-as'; readonly ui: Ui }
   /** As `unitLists` in the state. */
-  | { readonly kind: 'unit-lists'; readonly lists: UnitLists }
+  | { readonly kind: 'unit-lists'; readonly lists: UnitLists; readonly log?: UnitLog }
   /** What Prometheus reports now. */
   | { readonly kind: 'fleet'; readonly report: FleetReport }
   | { readonly kind: 'action'; readonly action: Action }

@@ -7,8 +7,8 @@ type MainViewSpec = {
 };
 
 const TABLE = {
-  tree: { title: 'tree', help: 'Open the home view: levels, services and what is wrong with them.' },
-  nodes: { title: 'nodes', help: 'Open the nodes: every service on every node, and the ssh connections.' },
+  tree: { title: 'tree', help: 'Open the tree: the services, and what is wrong with them.' },
+  nodes: { title: 'nodes', help: 'Open the nodes: every service on every node, and the connections.' },
   units: {
     title: 'units',
     help: 'Open the units: all units and timers of all nodes, watched or not, the failed ones first.',

@@ -68,7 +68,7 @@ export const selectId = (state: AppState, id: string | undefined): AppState => {
 export const pinned = (before: AppState, { state, effects }: Outcome): AppState => {
   const { view } = topFrame(before.ui);
   const isBoot = view === 'first-boot' && holderRow(before) !== undefined;
-  if (!isBoot && (view !== 'tree' || before.cluster.causes.length === 0)) return state;
+  if (!isBoot && view !== 'units' && (view !== 'tree' || before.cluster.causes.length === 0)) return state;
   const { stack, dialog, palette, marks, unfolded, bootNode } = state.ui;
   const frame = stack.find((one) => one.view === view);
   if (frame === undefined || frame.anchor !== undefined) return state;

@@ -11,6 +11,7 @@ import { nodeRowsOf, selectedRow, treeRowsOf } from './rows.ts';
 import { type AppState, shown, topFrame } from './state.ts';
 import { toldState } from './story.ts';
 import { nodeRowId } from './subjects.ts';
+import { unitRowsOf, unitVerdict } from './units.ts';
 
 const VERDICTS: Readonly<Record<BootState, Verdict | undefined>> = {
   failed: 'down',
@@ -76,17 +77,20 @@ const atBrokenNode = (state: AppState, from: string | undefined): AppState | und
     ),
   );
 
+const atTreeProblem: typeof at = (state, from) =>
+  at(state, nextProblem(treeRowsOf(state), from, shown(toldState(state)).cluster));
+
+const atBrokenUnit: typeof at = (state, from) => {
+  const places = unitRowsOf(state).map(({ id, listed }) => ({ id, verdict: unitVerdict(listed) }));
+  return at(state, nextPlace(places, from));
+};
+
 export const goToNextProblem = (state: AppState): Outcome => {
   // Here, every row is a problem.
   if (state.fleet !== undefined && topFrame(state.ui).view === 'tree') return withoutEffects(move(state, 1));
-  const from = selectedRow(state);
   const { view } = topFrame(state.ui);
-  const there =
-    view === 'nodes'
-      ? atBrokenNode(state, from)
-      : view === 'first-boot'
-        ? atBootProblem(state, from)
-        : at(state, nextProblem(treeRowsOf(state), from, shown(toldState(state)).cluster));
+  const finders = { nodes: atBrokenNode, units: atBrokenUnit, 'first-boot': atBootProblem };
+  const there = (new Map(Object.entries(finders)).get(view) ?? atTreeProblem)(state, selectedRow(state));
   return there === undefined
     ? { ...withoutEffects(state), notice: 'nothing is broken here' }
     : withoutEffects(there);

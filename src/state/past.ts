@@ -31,7 +31,8 @@ export const withLater = (state: AppState, later: readonly ClusterEvent[]): AppS
 
 /** How the operator looks at the cluster: this stays the same on the way into the past and back. */
 const viewOf = (ui: Ui): Partial<Ui> => ({
-  ...pick(ui, 'unfolded', 'bootNode', 'filter', 'helpInFull', 'onlyBroken', 'treeMode', 'byTag'),
+  ...pick(ui, 'unfolded', 'bootNode', 'helpInFull', 'treeMode', 'byTag'),
+  ...pick(ui, 'filter', 'otherFilter', 'onlyBroken'),
   // Now may come by itself while the operator types: the letters must not become keys.
   palette: ui.palette,
 });
@@ -42,6 +43,7 @@ export const pastOf = (state: AppState): AppState => ({
   ...shown(state),
   mode: { ...state.mode, readOnly: true, source: 'past' },
   rollouts: [],
+  unitLog: undefined,
   unitLists: new Map(),
   config: undefined,
   held: undefined,

@@ -80,6 +80,7 @@ const undoEsc = (state: AppState, before: AppState): Outcome => {
       'stack',
       'remembered',
       'filter',
+      'otherFilter',
       'helpInFull',
       'onlyBroken',
       'marks',
@@ -121,7 +122,7 @@ const apply = (state: AppState, event: PlainEvent): AppState => {
     case 'journals':
       return steady(state, { ...state, journals: event.events });
     case 'unit-lists':
-      return steady(state, { ...state, unitLists: event.lists });
+      return steady(state, { ...state, unitLists: event.lists, unitLog: event.log });
     case 'now':
       return { ...state, now: event.now };
     case 'look-as':

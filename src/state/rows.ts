@@ -32,6 +32,7 @@ import {
   type Shown,
   shown,
   topFrame,
+  treeFrame,
   type ViewState,
 } from './state.ts';
 import { nodeRowId, subjectOf } from './subjects.ts';
@@ -62,7 +63,7 @@ const actEventsOf = (state: AppState): readonly ActEvent[] => {
 /** Rows of the tree view. */
 export const treeRowsOf = oncePerState((state): readonly TreeRow[] => {
   if (state.fleet !== undefined) return [];
-  const [{ anchor, sort }] = state.ui.stack;
+  const { anchor, sort } = treeFrame(state.ui);
   const rows = treeRows({
     cluster: listedCluster(state),
     mode: sort === undefined ? state.ui.treeMode : 'instances',
@@ -161,10 +162,10 @@ export const nodeRowsOf = oncePerState((state): readonly NodeRow[] => {
 });
 
 /** The name of an event's subject. */
-export const eventSubject = (event: ClusterEvent): string => {
+export const eventSubject = (event: ClusterEvent, isOneHost = false): string => {
   if (isChange(event)) return listNodes(event.change.nodes);
   const { subject } = event;
-  if (subject.kind === 'cluster') return 'cluster';
+  if (subject.kind === 'cluster') return isOneHost ? 'host' : 'cluster';
   return subject.kind === 'instance' ? targetName(subject) : subject.name;
 };
 

@@ -60,9 +60,7 @@ export const back = (before: AppState): AppState => {
   const [first, ...rest] = before.ui.stack;
   const top = rest.at(-1);
   const state = top === undefined ? noteEnds(before) : noteEnd(before);
-  if (top !== undefined) {
-    return withUi(state, { stack: withoutTop(state.ui), remembered: rememberedRows(state.ui), pageLines: 0 });
-  }
+  if (top !== undefined) return withStack(state, withoutTop(state.ui));
   if (state !== before) return state;
   if (state.ui.marks.size > 0) return dropMarks(state);
   if (state.ui.filter.text !== '') return withUi(state, { filter: { text: '', editing: false } });
@@ -81,12 +79,19 @@ const rememberedRows = (ui: Ui): Ui['remembered'] => {
   return kept;
 };
 
+const withStack = (state: AppState, stack: Ui['stack']): AppState => {
+  const { ui } = state;
+  const isUnits = (of: Ui['stack']) => of.findLast(({ view }) => !isPage(view))?.view === 'units';
+  const swapped = { filter: { text: ui.otherFilter, editing: false }, otherFilter: ui.filter.text };
+  const filters = isUnits(stack) !== isUnits(ui.stack) && swapped;
+  return withUi(state, { stack, remembered: rememberedRows(ui), pageLines: 0, ...filters });
+};
+
 export const show = (before: AppState, view: ViewId): AppState => {
   const state = noteEnd(before);
-  const remembered = rememberedRows(state.ui);
   const home = state.ui.stack[0];
-  const frame = remembered.get(view) ?? frameOf(view);
-  return withUi(state, { remembered, stack: view === 'tree' ? [home] : [home, frame], pageLines: 0 });
+  const frame = rememberedRows(state.ui).get(view) ?? frameOf(view);
+  return withStack(state, view === home.view ? [home] : [home, frame]);
 };
 
 /** Opens the events at the action that runs, or whose end is unread, if there is one. */

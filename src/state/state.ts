@@ -8,14 +8,14 @@ import type { OverTrouble } from '../history/incident/troubled-times.ts';
 import type { Action, Plan } from '../model/action.ts';
 import type { OwnCommand } from '../model/actions/own-command.ts';
 import type { Cluster, ClusterEvent, ClusterFacts, JudgeOptions, Verdict } from '../model/cluster.ts';
-import type { InstanceId, Inventory, NodeName } from '../model/inventory.ts';
+import { type InstanceId, type Inventory, type NodeName, THIS_HOST } from '../model/inventory.ts';
 import type { MaintenanceRequest } from '../model/maintenance-schema.ts';
 import type { Problem } from '../model/problem.ts';
 import type { RemotePage } from '../model/remote-page.ts';
 import type { Rollout, RolloutPlan } from '../model/rollout.ts';
 import type { TimeZone } from '../model/text/time-zone.ts';
 import type { ServiceName, Topology } from '../model/topology.ts';
-import type { UnitLists, UnitSort } from '../model/unit-list.ts';
+import type { UnitLists, UnitLog, UnitSort } from '../model/unit-list.ts';
 import type { LogsState } from './logs/state.ts';
 import type { MainView } from './main-views.ts';
 
@@ -139,6 +139,8 @@ export type Ui = {
   /** The node whose boot chart the operator has chosen; empty if the chart was folded. */
   readonly bootNode?: NodeName;
   readonly filter: { readonly text: string; readonly editing: boolean };
+  /** The units have a filter of their own. This is the text of the one that is not on the screen. */
+  readonly otherFilter: string;
   /** The help explains each key; otherwise it shows the card of keys. */
   readonly helpInFull: boolean;
   readonly unitSort: UnitSort;
@@ -253,6 +255,7 @@ export type AppState = Shown & {
   /** Number of logs opened so far. */
   readonly logSessions: number;
   readonly unitLists: UnitLists;
+  readonly unitLog?: UnitLog;
   /** The page that was last read from the nodes. */
   readonly remotePage?: RemotePage;
   readonly ui: Ui;
@@ -297,3 +300,8 @@ export const shown = (state: AppState): Shown => state.held ?? state;
 
 export const isOneHost = ({ inventory, mode }: Pick<AppState, 'inventory' | 'mode'>): boolean =>
   inventory.nodes.length === 1 && !mode.isFleet;
+
+export const treeFrame = ({ stack }: Ui): ViewState => stack.find(({ view }) => view === 'tree') ?? stack[0];
+
+export const isThisHost = (state: AppState): boolean =>
+  isOneHost(state) && state.inventory.nodes[0]?.ssh === THIS_HOST;

@@ -1,6 +1,6 @@
 /** Decides when a new state is not worth a frame. Pure. */
 import { openEntries } from './actions.ts';
-import { type AppState, topFrame } from './state.ts';
+import type { AppState } from './state.ts';
 
 /** No number on a healthy screen is older than this. */
 const STILL_MS = 5000;
@@ -9,7 +9,7 @@ const STILL_MS = 5000;
 const MOVING: ReadonlySet<string> = new Set(['facts', 'cluster', 'trends', 'nowMs']);
 
 /**
- * True if the tree of a healthy cluster is open, and only latencies and ages have changed since a moment ago. Any
+ * True if the home view of a healthy cluster is open, and only latencies and ages have changed since a moment ago. Any
  * change of a verdict is an event, and so never waits.
  */
 export const isStill = (shown: AppState, next: AppState): boolean => {
@@ -17,7 +17,7 @@ export const isStill = (shown: AppState, next: AppState): boolean => {
   const passedMs = next.nowMs - shown.nowMs;
   return (
     is.verdict === 'ok' &&
-    topFrame(next.ui).view === 'tree' &&
+    next.ui.stack.length === 1 &&
     next.held === undefined &&
     passedMs >= 0 &&
     passedMs < STILL_MS &&

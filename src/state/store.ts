@@ -9,7 +9,7 @@ import type { Observation } from '../model/observation.ts';
 import { expectedTargets } from '../model/topology/graph.ts';
 import type { AppEvent, Effect } from './events.ts';
 import { reduce } from './reduce.ts';
-import { type AppState, frameOf } from './state.ts';
+import { type AppState, frameOf, isOneHost } from './state.ts';
 
 type AppInit = Pick<AppState, 'topology' | 'inventory' | 'options' | 'mode' | 'nowMs' | 'timeZone'>;
 
@@ -40,15 +40,16 @@ export const initialState = (init: AppInit): AppState => {
     manualActs: [],
     now: undefined,
     ui: {
-      stack: [frameOf('tree')],
+      stack: [frameOf(isOneHost(init) && inventory.nodes[0]?.ssh !== undefined ? 'units' : 'tree')],
       remembered: new Map(),
       unfolded: new Set(),
       filter: { text: '', editing: false },
+      otherFilter: '',
       helpInFull: false,
       unitSort: 'state',
       onlyBroken: false,
       marks: new Set(),
-      treeMode: 'levels',
+      treeMode: isOneHost(init) ? 'dependencies' : 'levels',
       autoBoot: 'due',
       byTag: false,
       dialog: undefined,

@@ -1,12 +1,15 @@
-/** Runs the commands of the view of all units. A unit that is not watched becomes a service before a key acts on it. */
 import { UNIT_SORTS } from '../model/unit-list.ts';
 import type { Command } from './events.ts';
 import type { Binding } from './keys/binding.ts';
-import { selectId, withFolded } from './move.ts';
+import { withFolded } from './move.ts';
 import { type Outcome, replaceTop, withoutEffects, withUi } from './outcome.ts';
+import { showRemotePage } from './remote-page.ts';
 import { selectedUnit } from './rows.ts';
 import { type AppState, frameOf } from './state.ts';
 import { type UnitRow, watchedAs } from './units.ts';
+
+/** These need no service: looking at a unit must change no verdict. */
+export const LOOKING: readonly Command[] = ['open', 'logs', 'unit-file', 'differences'];
 
 /** The keys of a service work on its page, too. Those that also work in a view without rows are about the cluster. */
 const needsService = ({ command, scopes }: Binding): boolean =>
@@ -33,8 +36,8 @@ export const runUnitsCommand = (
   if (command === 'fold' || command === 'unfold')
     return withoutEffects(withFolded(state, row.parent ?? row.id, command === 'unfold'));
   if (!bindings.some((one) => one.command === command && unitToWatch(state, one))) return undefined;
-  return {
-    state: selectId(state, row.id),
-    effects: [{ kind: 'watch-unit', unit: row.listed.unit, nodes: row.nodes, command }],
-  };
+  if (command === 'logs') return undefined;
+  if (LOOKING.includes(command))
+    return showRemotePage(state, { kind: 'unit', service: row.listed.unit, node: row.node });
+  return { state, effects: [{ kind: 'watch-unit', unit: row.listed.unit, nodes: row.nodes, command }] };
 };

@@ -1,95 +1,116 @@
 /** Computes the rows of the view of all units. Pure. */
 
 import { filterOf } from '../diagnose/tree/filter.ts';
+import type { InstanceState, Verdict } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { nodeByName } from '../model/lookup.ts';
+import { isLinkUp, nodeByName } from '../model/lookup.ts';
 import { partsOf, refOf } from '../model/resource-ref.ts';
-import { serviceByUnit } from '../model/topology/graph.ts';
+import { serviceByName, serviceByUnit } from '../model/topology/graph.ts';
 import { topologyAt } from '../model/topology/same-unit.ts';
 import { byUnitName, unitNames, unitsThere } from '../model/topology/service-units.ts';
-import { hasFailed, hasProcesses, isInactive, isRunning } from '../model/unit.ts';
+import { hasFailed, hasProcesses, isInactive, isLoaded, isRunning } from '../model/unit.ts';
 import type { ListedUnit, UnitLists, UnitSort } from '../model/unit-list.ts';
-import { oncePer } from './derived.ts';
+import { listedCluster, oncePer, shownCluster } from './derived.ts';
 import type { AppState, ResourceId } from './state.ts';
 import { targetOf, unitSubject } from './subjects.ts';
 
-type Placed = { readonly node: NodeName; readonly listed: ListedUnit };
+/** Of a unit that stands for an instance: its verdict, its word ("exit 1", "leader"), and whether it is a cause. */
+type Judged = Partial<Pick<InstanceState, 'verdict' | 'word'> & Record<'isCause' | 'isSystem', boolean>>;
+type Placed = { readonly node: NodeName; readonly listed: ListedUnit & Judged };
 
 /** One unit in one state. Its numbers are those of its first node, which is the first by the sorted column. */
 export type UnitRow = Placed & {
   readonly id: ResourceId;
   readonly nodes: readonly NodeName[];
-  /** Set on a row of several nodes. */
-  readonly isFolded?: boolean;
-  /** Set on the row of one of those nodes. */
+  /** Set on the row of one node below an unfolded row. */
   readonly parent?: ResourceId;
 };
 
-/** Failed, on its way, running, timers, active without a process, inactive. */
-const rankOf = (listed: ListedUnit): number => {
-  if (hasFailed(listed)) return 0;
-  if (isInactive(listed)) return 5;
-  if (!isRunning(listed)) return 1;
-  if (listed.unit.endsWith('.timer')) return 3;
-  return hasProcesses(listed) && listed.unit.endsWith('.service') ? 2 : 4;
+/** Undefined for a unit that is off, and may be. */
+export const unitVerdict = (listed: Placed['listed']): Verdict | undefined => {
+  if ((listed.verdict ?? 'ok') !== 'ok') return listed.verdict;
+  if (hasFailed(listed)) return 'down';
+  return isRunning(listed) ? 'ok' : isInactive(listed) ? undefined : 'starting';
+};
+
+/** The cause, so that the cursor starts there; failed, other trouble, services, daemons, timers, the rest, off. */
+const rankOf = (listed: Placed['listed']): number => {
+  const verdict = unitVerdict(listed);
+  if (verdict === undefined) return 7;
+  if (verdict !== 'ok') return listed.isCause ? 0 : verdict === 'down' ? 1 : 2;
+  if (listed.isSystem === false) return 3;
+  if (listed.unit.endsWith('.timer')) return 5;
+  return hasProcesses(listed) && listed.unit.endsWith('.service') ? 4 : 6;
 };
 
 /** The largest comes first, and what is not known last. */
 const WEIGHTS: Readonly<Record<UnitSort, (listed: ListedUnit) => number | undefined>> = {
-  state: (listed) => (hasFailed(listed) ? (listed.sinceMs ?? 0) : -rankOf(listed)),
+  state: (listed) => -rankOf(listed),
   memory: ({ bytes }) => bytes,
   cpu: ({ cpu }) => cpu?.at(-1),
   since: ({ sinceMs }) => sinceMs,
   name: () => 0,
 };
 
-const rowsOf = ({ inventory, ui }: AppState, lists: UnitLists): readonly UnitRow[] => {
+/** The watched units of each connected node. They are newer than its list, and are also there without one. */
+const watchedOf = oncePer(shownCluster, (state) => {
+  const cluster = listedCluster(state);
+  const cause = cluster.causes.find(({ id }) => id === cluster.headline.causes?.[0]?.ids[0]);
+  const byUnit = Map.groupBy(cluster.instances.values(), ({ node, unit }) => `${node} ${unit?.unit}`);
+  const connected = state.inventory.nodes.filter(({ name }) => isLinkUp(cluster, name));
+  const nodes = connected.map(({ name: node, tags }) => {
+    const watched = cluster.facts.units.get(node)?.units.flatMap(({ unit, id = unit, load, active, sub }) => {
+      const { verdict, word: said, raft, service = '' } = byUnit.get(`${node} ${unit}`)?.[0] ?? {};
+      if (verdict === undefined && (!isLoaded({ load }) || unit.endsWith('.target'))) return [];
+      const word = verdict === 'ok' ? raft : said;
+      const isCause = cause?.services.includes(service) && cause.nodes.includes(node);
+      const isSystem = verdict && serviceByName(state.topology, service)?.system === true;
+      return { unit, id, active, sub, verdict, word, isCause, isSystem, isWatchable: true };
+    });
+    return { node, tags, watched };
+  });
+  return { nodes, key: JSON.stringify(nodes) };
+});
+
+const rowsOf = (state: AppState): readonly UnitRow[] => {
+  const { ui, unitLists } = state;
   const matches = filterOf(ui.filter.text);
   const weigh = ({ listed }: Placed): number => WEIGHTS[ui.unitSort](listed) ?? -1;
   const heavier = (one: Placed, other: Placed): number => weigh(other) - weigh(one);
-  const all = inventory.nodes.flatMap(({ name: node, tags }) =>
-    (lists.get(node)?.units ?? [])
+  const all = watchedOf(state).nodes.flatMap(({ node, tags, watched = [] }) => {
+    const units = new Map(unitLists.get(node)?.units.map((one) => [one.unit, one]));
+    // The numbers of another state are outdated.
+    for (const one of watched)
+      units.set(one.id, { ...(units.get(one.id)?.sub === one.sub && units.get(one.id)), ...one });
+    return [...units.values()]
       .filter(({ unit, active, sub }) => matches?.(`${unit} ${active} ${sub} ${node}`, tags) ?? true)
-      .map((listed) => ({ node, listed })),
-  );
-  const groups = [...Map.groupBy(all, ({ listed }) => listed.unit)].flatMap(([unit, places]) =>
-    [...Map.groupBy(places, ({ listed }) => `${listed.active} ${listed.sub}`).values()].flatMap(
-      (equal, at) => {
-        const members = equal.toSorted(heavier);
-        // The id does not name the state, so that the cursor stays with a unit that is stopped or repaired.
-        return members.slice(0, 1).map((first) => ({ ...first, id: `unit:${unit} ${at}`, members }));
-      },
-    ),
-  );
+      .map((listed) => ({ node, listed }));
+  });
+  const groups = [...Map.groupBy(all, ({ listed }) => listed.unit)].flatMap(([unit, places]) => {
+    const byState = Map.groupBy(places, ({ listed }) => `${unitVerdict(listed)} ${listed.sub}`);
+    return [...byState.values()].flatMap((members, at) => {
+      const [first] = members.sort(heavier);
+      // The id does not name the state, so that the cursor stays with a unit that is stopped or repaired.
+      return first ? { ...first, id: `unit:${unit} ${at}`, members } : [];
+    });
+  });
   groups.sort((one, other) => heavier(one, other) || byUnitName(one.listed.unit, other.listed.unit));
-  return groups.flatMap(({ members, ...group }): readonly UnitRow[] => {
-    const row = { ...group, nodes: members.map(({ node }) => node) };
-    if (members.length === 1) return [row];
-    const isFolded = !ui.unfolded.has(row.id);
-    const below = (isFolded ? [] : members).map((one) => ({
-      ...one,
-      id: `unit:${one.listed.unit} @${one.node}`,
-      nodes: [one.node],
-      parent: row.id,
-    }));
-    return [{ ...row, isFolded }, ...below];
+  return groups.flatMap(({ members, ...row }): readonly UnitRow[] => {
+    const below = members.length > 1 && ui.unfolded.has(row.id) ? members : [];
+    const idOn = (node: NodeName) => `unit:${row.listed.unit} @${node}`;
+    const children = below.map((one) => ({ ...one, id: idOn(one.node), nodes: [one.node], parent: row.id }));
+    return [{ ...row, nodes: members.map(({ node }) => node) }, ...children];
   });
 };
 
 /** There may be a hundred thousand units, and the state changes with every poll. */
-const known = new WeakMap<
-  UnitLists,
-  { readonly from: readonly unknown[]; readonly rows: readonly UnitRow[] }
->();
+const known = new WeakMap<UnitLists, { from: readonly unknown[]; rows: readonly UnitRow[] }>();
 
 export const unitRowsOf = (state: AppState): readonly UnitRow[] => {
-  const { unitLists, inventory, ui, mode } = state;
-  if (unitLists === undefined || mode.source === 'past') return [];
-  const from = [inventory, ui.filter.text, ui.unitSort, ui.unfolded];
-  const before = known.get(unitLists);
-  if (before?.from.every((part, at) => part === from[at])) return before.rows;
-  const rows = rowsOf(state, unitLists);
-  known.set(unitLists, { from, rows });
+  const from = [watchedOf(state).key, state.ui.filter.text, state.ui.unitSort, state.ui.unfolded];
+  const before = known.get(state.unitLists);
+  const rows = before?.from.every((part, at) => part === from[at]) ? before.rows : rowsOf(state);
+  known.set(state.unitLists, { from, rows });
   return rows;
 };
 
@@ -97,14 +118,12 @@ export const unitRowsOf = (state: AppState): readonly UnitRow[] => {
 export const nextTimersOf = oncePer(
   (state) => state.unitLists,
   ({ unitLists }) => {
-    const runs = [...unitLists]
-      .flatMap(([node, { units }]) =>
-        units.flatMap(({ unit, nextMs }) => (nextMs ? { unit, node, nextMs } : [])),
-      )
-      .sort((one, other) => one.nextMs - other.nextMs);
-    return [...Map.groupBy(runs, ({ unit }) => unit).values()].flatMap((same) =>
-      same[0] ? { ...same[0], nodes: same.map(({ node }) => node) } : [],
+    const runs = [...unitLists].flatMap(([node, { units }]) =>
+      units.flatMap(({ unit, nextMs }) => (nextMs ? { unit, node, nextMs } : [])),
     );
+    runs.sort((one, other) => one.nextMs - other.nextMs);
+    const timers = [...Map.groupBy(runs, ({ unit }) => unit).values()];
+    return timers.flatMap((same) => (same[0] ? { ...same[0], nodes: same.map(({ node }) => node) } : []));
   },
 );
 

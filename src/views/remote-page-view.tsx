@@ -9,6 +9,7 @@ import { Label, Paragraph } from './parts/text.tsx';
 const TITLES: Readonly<Record<RemotePageKind, string>> = {
   differences: 'What differs between the nodes of',
   'unit-file': 'The unit file of',
+  unit: 'The unit',
   output: 'Output of',
 };
 

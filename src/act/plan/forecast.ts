@@ -18,7 +18,7 @@ import { type VerbSpec, verbs } from '../../model/actions/verbs.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { CapabilityState, Cluster, InstanceState, QuorumState } from '../../model/cluster.ts';
 import { instanceId, type NodeName } from '../../model/inventory.ts';
-import { membersOf } from '../../model/lookup.ts';
+import { hasUnseenPeers, membersOf } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
@@ -349,17 +349,17 @@ export const forecastCosts = (
 ): ActionCosts => {
   if (units.length === 0) return { quorum: [], users: [] };
   const found = whileOut(scope.cluster, outOf(scope, spec.interrupts ? units : []));
-  const quorum = topologyAt(scope.cluster, scope.node)
-    .services.filter(
-      (service) => service.quorum !== undefined && units.some((unit) => hasUnit(service, unit)),
-    )
-    .flatMap((service) => forecast(scope, service, spec, found));
+  const { cluster, node } = scope;
+  const hit = topologyAt(cluster, node).services.filter((one) => units.some((unit) => hasUnit(one, unit)));
+  const unseen = hit.filter(({ name }) => hasUnseenPeers(cluster, name));
+  const quorum = hit.flatMap((one) => (unseen.includes(one) ? [] : forecast(scope, one, spec, found)));
   if (!spec.interrupts) return { quorum, users: [] };
-  return {
-    quorum,
-    users: usersOf(spec, found),
-    risk: riskOf(scope, spec, quorum, found, units),
-  };
+  const names = unseen.flatMap(({ name }) =>
+    membersOf(cluster, name).some(({ unit }) => !unit || !isOutOfService(unit)) ? name : [],
+  );
+  const users = [`Not known: no other member of ${sentenceList(names, 'or')} is watched.`];
+  if (names.length > 0) return { quorum, users, risk: { kind: 'unknown-votes' } };
+  return { quorum, users: usersOf(spec, found), risk: riskOf(scope, spec, quorum, found, units) };
 };
 
 /** The costs of an action, made worse by the units that stay down. */

@@ -66,7 +66,8 @@ export const bringUp = (cluster: JudgedCluster): Headline => {
   const ready = `${counts.ok} of ${all.length} instances ready.`;
   const users = formingLine(cluster);
   const lines = users === undefined ? {} : { users: users };
-  if (first === undefined) return { verdict, sentence: `Cluster is starting: ${ready}`, ...lines };
+  const who = cluster.nodes.size === 1 ? 'The host' : 'Cluster';
+  if (first === undefined) return { verdict, sentence: `${who} is starting: ${ready}`, ...lines };
 
   const title = serviceTitle(topology, first.service);
   const how = isLate ? 'is late' : 'is starting';
@@ -81,7 +82,7 @@ export const bringUp = (cluster: JudgedCluster): Headline => {
   );
   const whole = isHere
     ? `${title} and ${coming.length - 1} more are starting on ${first.node}: ${ready}`
-    : `Cluster ${how}: ${ready}`;
+    : `${who} ${how}: ${ready}`;
   return {
     verdict,
     sentence: isLate || isOne ? `${title} ${how} on ${where}: ${ready}` : whole,

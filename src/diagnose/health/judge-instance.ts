@@ -16,6 +16,7 @@ import {
   isCrashing,
   isDisabled,
   isFailing,
+  isIdle,
   isInactive,
   isOnCall,
   isOutOfService,
@@ -100,7 +101,7 @@ const unchecked = (input: InstanceInput, unit: UnitFacts | undefined): InstanceV
   return (
     fromUnit(input, unit) ??
     (isUp(unit) || isOnCall(unit) || isRecurring(unit) || input.service.job
-      ? plainVerdict('ok', contradiction(unit))
+      ? plainVerdict('ok', input.service.job && isIdle(unit) ? undefined : contradiction(unit))
       : plainVerdict('unknown', { kind: 'active-state', state: unit.active }))
   );
 };

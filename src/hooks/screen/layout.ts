@@ -31,12 +31,13 @@ const TALLER_ROWS = 32;
  * The frame for a terminal. The header's height depends on nothing else, so that no event moves the rows below it. A
  * full frame has a rule above and below the body, a compact one only above.
  */
-export const frameFor = ({ columns, rows }: Size): Frame => {
+export const frameFor = ({ columns, rows }: Size, isOneHost = false): Frame => {
   if (columns < MIN_COLUMNS || rows < MIN_ROWS) {
     return { kind: 'tiny', columns, rows, headerRows: rows, bodyRows: 0, listRows: 0 };
   }
   const kind = columns < 60 || rows < 20 ? 'compact' : 'full';
-  const headerRows = kind === 'compact' && rows < TALL_ROWS ? 4 : rows < TALLER_ROWS ? 6 : 7;
+  const headerRows =
+    kind === 'compact' && rows < TALL_ROWS ? 4 : (rows < TALLER_ROWS ? 6 : 7) - Number(isOneHost);
   const bodyRows = rows - headerRows - (kind === 'compact' ? 2 : 3);
   return {
     kind,

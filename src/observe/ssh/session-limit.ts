@@ -5,10 +5,10 @@ import type { SshFailure } from '../../model/observation.ts';
 import { waitAtMost } from './wait.ts';
 
 /**
- * What a session is kept open for, in the order in which they give way: the journal and the signals of the node, the
- * shell that the collectors share, and what the operator has opened, such as the log view.
+ * What a session is kept open for, in the order in which they give way: a preview, the journal and the signals of the
+ * node, the shell that the collectors share, and what the operator has opened, such as the log view.
  */
-const USES = ['journal', 'bus', 'shared', 'view'] as const;
+const USES = ['preview', 'journal', 'bus', 'shared', 'view'] as const;
 export type Use = (typeof USES)[number];
 
 /** sshd frees a session only when its command has ended. Until then a further refusal does not close another one. */

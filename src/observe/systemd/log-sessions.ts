@@ -33,6 +33,7 @@ export type LogSessionsOptions = {
   readonly clock: Clock;
   /** Builds the query for a node; by default it depends on the mode of the request. */
   readonly ask?: (request: LogRequest, part: LogPart) => JournalAsk;
+  readonly use?: 'view' | 'preview';
   readonly deliver: (batches: LogBatches) => void;
 };
 
@@ -123,6 +124,7 @@ export const createLogSessions = ({
   sudo,
   clock,
   ask: askFor = askOf,
+  use = 'view',
   deliver,
 }: LogSessionsOptions): LogSessions => {
   let readers: readonly Reader[] = [];
@@ -172,7 +174,7 @@ export const createLogSessions = ({
         link: over,
         ask,
         sudo: maySudo,
-        use: 'view',
+        use,
         clock,
         intake,
         report: soon,

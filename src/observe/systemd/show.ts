@@ -147,7 +147,8 @@ export const spanMs = (value: string | undefined): number | undefined =>
   value === undefined ? undefined : parseSpan(value);
 
 /** Where it does not count, systemd writes "[not set]" or the largest number of 64 bits, which has 20 digits. */
-const counter = (value = ''): number | undefined => (/^\d{1,19}$/u.test(value) && Number(value)) || undefined;
+export const counter = (value = ''): number | undefined =>
+  (/^\d{1,19}$/u.test(value) && Number(value)) || undefined;
 
 const TRIGGER = /^[\w:.\\@-]+\.(?:timer|socket|path)$/u;
 

@@ -1,4 +1,5 @@
 /** Asks a node for all its units and timers, with what they use. Needs no rights. */
+
 import type { Clock } from '../../lib/clock.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { isUnitName } from '../../model/topology/unit-name.ts';
@@ -7,7 +8,8 @@ import type { ListedUnit, UnitList } from '../../model/unit-list.ts';
 import type { Link } from '../ssh/types.ts';
 import { instancesCommand } from './instances.ts';
 import { askParts, type Lines, linesOf } from './parts.ts';
-import { blocksIn, type Properties, parseProperties, spanMs } from './show.ts';
+import { FROM_DISK } from './read-file.ts';
+import { blocksIn, counter, type Properties, parseProperties, spanMs } from './show.ts';
 
 /** Units of other kinds, such as devices and slices, are listed only if they have failed. */
 const KINDS = ['service', 'timer', 'socket', 'mount', 'scope'];
@@ -27,17 +29,14 @@ export const UNIT_LIST_PARTS = {
 };
 export const RSS_COMMAND = ['ps', '-e', '-o', 'rss,unit:256'];
 /** systemd unloads a unit that is stopped and disabled. Static ones, such as `systemd-halt`, are not for starting. */
-export const FILES_COMMAND = ['systemctl', 'list-unit-files', '--no-legend', '--state=disabled,enabled'];
-/** It reads every unit file, which costs more than all the rest. */
-const FILES_REUSES = 11;
-const CPU_SAMPLES = 20;
+export const FILES_COMMAND = `env ${FROM_DISK} systemctl list-unit-files --state=disabled,enabled`.split(' ');
+/** It takes a second of CPU. So it runs seldom, not for the first answer, and not in systemd, which it would block. */
+const FILES_REUSES = 60;
+const CPU_SAMPLES = 8;
 
 const LIMITS = { timeoutMs: 30_000, maxBytes: 4 * 1024 ** 2 };
 const NAME_CHARS = 256;
 const WORD_CHARS = 24;
-
-/** What is not counted is `[not set]`, or in old versions the largest number, which has 20 digits. */
-const counted = (value = ''): number | undefined => (/^\d{1,19}$/u.test(value) ? Number(value) : undefined);
 
 const dateMs = (value = ''): number | undefined => {
   const [, day, time] = /^\w{3} (\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d) UTC$/u.exec(value) ?? [];
@@ -47,7 +46,7 @@ const dateMs = (value = ''): number | undefined => {
 /** A timer may count from the boot and follow a calendar, too: the earlier one fires. */
 const nextOf = (shown: Properties): number | undefined => {
   const changedMs = dateMs(shown.get('StateChangeTimestamp'));
-  const changedUs = counted(shown.get('StateChangeTimestampMonotonic'));
+  const changedUs = counter(shown.get('StateChangeTimestampMonotonic'));
   const afterBootMs = spanMs(shown.get('NextElapseUSecMonotonic'));
   const times = [
     dateMs(shown.get('NextElapseUSecRealtime')),
@@ -70,7 +69,7 @@ const parseUnits = (list: Lines, details: Lines): readonly ListedUnit[] => {
     const isWanted = isFailed || (KINDS.includes(kind) && !(isMissing({ load }) && isInactive({ active })));
     if (sub === undefined || !isWanted || name.endsWith(`@.${kind}`)) return [];
     const shown = byName.get(name) ?? new Map();
-    const cpuNs = counted(shown.get('CPUUsageNSec'));
+    const cpuNs = counter(shown.get('CPUUsageNSec'));
     return [
       {
         unit: sanitiseLine(name, NAME_CHARS),
@@ -82,7 +81,7 @@ const parseUnits = (list: Lines, details: Lines): readonly ListedUnit[] => {
           shown.get(kind === 'timer' && !isFailed ? 'LastTriggerUSec' : 'StateChangeTimestamp'),
         ),
         nextMs: nextOf(shown),
-        bytes: counted(shown.get('MemoryCurrent')),
+        bytes: counter(shown.get('MemoryCurrent')),
         // systemd keeps the time of a run that has ended.
         cpuMs: cpuNs === undefined || isFailed || isInactive({ active }) ? undefined : cpuNs / 1e6,
       },
@@ -95,7 +94,7 @@ const parseRss = (stdout: string): ReadonlyMap<string, number> => {
   const sums = new Map<string, number>();
   for (const line of linesOf(stdout)) {
     const [kib, unit = ''] = line.trim().split(/\s+/u, 2);
-    const bytes = 1024 * (counted(kib) ?? 0);
+    const bytes = 1024 * (counter(kib) ?? 0);
     if (bytes > 0) sums.set(unit, (sums.get(unit) ?? 0) + bytes);
   }
   return sums;
@@ -119,7 +118,7 @@ export const askUnitList = async (
   const times = { atMs, tookMs: clock.monotonic() - atMs };
   if (!ran.ok || parts.list.length === 0)
     return { ...times, units: [], lack: status === 'not-run' ? 'refused' : 'no answer' };
-  const { names: known = [], reuses = 0 } = before?.files ?? {};
+  const { names: known = [], reuses = 1 } = before?.files ?? {};
   const read = reuses > 0 ? undefined : await link.run(FILES_COMMAND, { ...LIMITS, signal });
   const names = read?.ok ? linesOf(read.stdout).flatMap((line) => line.split(' ', 1)) : known;
   // Only a complete list proves that the others are off.

@@ -12,7 +12,7 @@ import { runningRollout } from '../rollouts.ts';
 import { rowVerb } from '../row-verb.ts';
 import { selectedGroup, selectedRow } from '../rows.ts';
 import { type AppState, topFrame } from '../state.ts';
-import { unitToWatch } from '../unit-commands.ts';
+import { LOOKING, unitToWatch } from '../unit-commands.ts';
 import type { Binding, Scope } from './binding.ts';
 import { chordLabel } from './chords.ts';
 import { withKeys } from './remap.ts';
@@ -108,9 +108,10 @@ export const availability = (state: AppState, binding: Binding): true | string =
   }
   if (binding.risk && state.mode.readOnly) return 'read-only: nothing can be changed from here';
   const unwatched = unitToWatch(state, binding);
+  if (unwatched?.listed.isWatchable && LOOKING.includes(binding.command)) return true;
   // Once it is watched, its failure would count.
   if (unwatched && unitSet(state.options.ignoredUnits ?? []).has(unwatched.listed.unit))
-    return 'a unit in ignoreUnits can only be listed';
+    return 'a unit in ignoreUnits can only be looked at';
   if (unwatched) return unwatched.listed.isWatchable || 'a unit of this kind or name can only be listed';
   const answer = binding.enabled?.(state) ?? true;
   return answer === true ? true : withKeyLabels(state, answer);

@@ -11,6 +11,7 @@ import { verbs } from '../../model/actions/verbs.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { isTagged } from '../../model/inventory.ts';
 import {
+  hasUnseenPeers,
   isConnected,
   isSystemdSilent,
   needsPerson,
@@ -93,8 +94,12 @@ export const needsTarget =
   };
 
 /** Levels, summaries and the cluster as a whole have no unit that systemd could stop. */
-export const needsStop = (state: AppState): true | string =>
-  stopOf(state, selectedSubject(state)) === undefined ? 'choose a service or a node first' : true;
+export const needsStop = (state: AppState): true | string => {
+  const stop = stopOf(state, selectedSubject(state));
+  if (stop === undefined) return 'choose a service or a node first';
+  const names = 'service' in stop ? [stop.service] : [...state.cluster.services.keys()];
+  return !names.some((name) => hasUnseenPeers(state.cluster, name)) || 'no other member is watched';
+};
 
 /** A step that a person does by hand has nothing to confirm here. */
 export const needsOwnStep = (state: AppState): true | string => {

@@ -9,7 +9,7 @@ import { topologyAt } from '../../model/topology/same-unit.ts';
 import { unitNames, unitsThere } from '../../model/topology/service-units.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
 import { realNames } from '../../model/unit.ts';
-import { selectedAction, selectedSubject } from '../rows.ts';
+import { selectedAction, selectedSubject, selectedUnit } from '../rows.ts';
 import { type AppState, shown } from '../state.ts';
 import type { LogSubject } from './state.ts';
 
@@ -104,6 +104,11 @@ export const logSubjectOf = (state: AppState): LogSubject | string => {
 const rowSubject = (state: AppState): LogSubject | undefined => {
   const { topology, inventory } = state;
   if (selectedAction(state) !== undefined) return actionSubject(state);
+  const row = selectedUnit(state);
+  if (row !== undefined) {
+    const on = inventory.nodes.filter(({ name }) => row.nodes.includes(name));
+    return subject(state, unitLabel(row.listed.unit), on, () => [row.listed.unit]);
+  }
   const ref = refOf(selectedSubject(state));
   const ofService = (name: ServiceName | undefined) =>
     inventory.nodes.filter(({ services }) => name === undefined || services.includes(name));

@@ -13,7 +13,7 @@ import { bootOf } from '../../state/boot.ts';
 import { listedCluster } from '../../state/derived.ts';
 import { fleetRowsOf, instanceOfSubject, selectedSubject } from '../../state/rows.ts';
 import type { ResourceId } from '../../state/state.ts';
-import { type AppState, shown } from '../../state/state.ts';
+import { type AppState, isOneHost, isThisHost, shown } from '../../state/state.ts';
 import { Curves, hostCharts, spanText } from '../curves.tsx';
 import { type Columns, StaticTable } from '../parts/data-table.tsx';
 import { Background, Field, Page, Preview, Section, useIsPreview } from '../parts/page.tsx';
@@ -99,7 +99,7 @@ const ServicePage = ({ service }: { readonly service: ServiceState }) => {
   const { instances } = useSelector(listedCluster);
   const topology = useSelector((state) => state.topology);
   const known = serviceByName(topology, service.name);
-  const level = topology.levels.find(({ number }) => number === known?.level);
+  const level = !useSelector(isOneHost) && topology.levels.find(({ number }) => number === known?.level);
   return (
     <JudgedPage name={known?.title ?? service.name} subject={service}>
       {known && <DriftWarning unit={known.unit} />}
@@ -168,7 +168,7 @@ const NodePage = ({ node }: { readonly node: NodeState }) => {
     <JudgedPage name={`Node ${name}`} subject={node}>
       <Field label="address">{address}</Field>
       <Field label="tags">{tags.join(', ')}</Field>
-      <Section title="ssh">
+      <Section title={isThisHost(state) ? 'Access' : 'ssh'}>
         {link.state === 'up' && <Note>{`Connected for ${formatAge(nowMs - link.sinceMs)}.`}</Note>}
         {(link.state === 'connecting' || link.state === 'failed') && <LinkTrouble link={link} />}
         <Field label="checks">{checkRouteOf(name, facts) === 'ssh' && 'made on the node, over ssh'}</Field>

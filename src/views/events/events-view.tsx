@@ -11,7 +11,7 @@ import { formatAge, formatClock } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { isQueued } from '../../state/actions.ts';
 import { eventRowId, eventRowsOf, eventSubject, selectedEntry, selectedEvent } from '../../state/rows.ts';
-import { type AppState, shown } from '../../state/state.ts';
+import { type AppState, isOneHost, shown } from '../../state/state.ts';
 import { ActionPage } from '../actions/action-details.tsx';
 import { Row, Rule, Stack } from '../parts/boxes.tsx';
 import { type Columns, DataTable } from '../parts/data-table.tsx';
@@ -58,6 +58,7 @@ const useEventColumns = (): Columns<ClusterEvent> => {
   const { columns, compact } = useViewport();
   const timeZone = useSelector((state) => state.timeZone);
   const nowMs = useSelector((state) => shown(state).nowMs);
+  const isOne = useSelector(isOneHost);
   const time = (event: ClusterEvent): string => (isQueued(event) ? 'now' : formatClock(event.atMs, timeZone));
   if (compact) {
     return [
@@ -67,7 +68,7 @@ const useEventColumns = (): Columns<ClusterEvent> => {
         tone: 'key',
         cell: (event) => (isAct(event) || isChange(event) ? into : <Glyph verdict={event.to} />),
       },
-      { width: 18, cell: eventSubject },
+      { width: 18, cell: (event) => eventSubject(event, isOne) },
       {
         cell: (event) => (
           <Label tone={event.to}>
@@ -90,7 +91,7 @@ const useEventColumns = (): Columns<ClusterEvent> => {
       cell: (event) => (isQueued(event) ? '' : ageText(nowMs - event.atMs)),
     },
     // Fits "lightningstor@node03".
-    { title: 'WHAT', width: isWide ? 25 : 20, cell: eventSubject },
+    { title: 'WHAT', width: isWide ? 25 : 20, cell: (event) => eventSubject(event, isOne) },
     {
       title: 'CHANGE',
       width: isWide ? 22 : 12 + arrow.length,

@@ -10,7 +10,7 @@ import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import { plural } from '../../model/text/durations.ts';
 import { listedCluster } from '../../state/derived.ts';
-import { shown } from '../../state/state.ts';
+import { isOneHost, shown } from '../../state/state.ts';
 import { storyOf, toldState } from '../../state/story.ts';
 import { Bar, Region, Row, Stack } from '../parts/boxes.tsx';
 import { Banner, Glyph } from '../parts/status.tsx';
@@ -29,6 +29,7 @@ import {
   timeOf,
   WRAPPED_COLUMNS,
 } from './header-words.ts';
+import { HostFigures } from './host-figures.tsx';
 import { StoryLines } from './story.tsx';
 
 const Counts = () => {
@@ -60,7 +61,8 @@ const Title = () => {
   const flags = [...(here === undefined ? [] : [[here, 'flag'] as const]), ...flagsOf(state, isNarrow)];
   const time = timeOf(state, isNarrow);
   const { cluster: name, nodes } = state.inventory;
-  const size = plural(state.fleet?.fleet?.nodes ?? nodes.length, 'node');
+  const size =
+    (isOneHost(state) && nodes[0]?.name) || plural(state.fleet?.fleet?.nodes ?? nodes.length, 'node');
   // Flexbox knows no order of importance. The flags and the time stay, then the banner, the name, and the size.
   const taken = (...texts: readonly string[]): number =>
     texts.reduce((sum, text) => sum + width(text) + gap, 0);
@@ -73,13 +75,13 @@ const Title = () => {
       <Box flexWrap="wrap" columnGap={gap} overflow="hidden">
         <Banner maxWidth={forBanner} />
         {(isAlone || taken(name) <= free) && <Cell tone="strong">{clip(name, free - gap)}</Cell>}
-        {taken(name, size) <= free && <Cell>{size}</Cell>}
+        {size !== name && taken(name, size) <= free && <Cell>{size}</Cell>}
         {flags.map(([text, tone]) => (
           <Cell key={text} tone={tone}>
             {text}
           </Cell>
         ))}
-        <Counts />
+        {isOneHost(state) ? <HostFigures /> : <Counts />}
       </Box>
       <Box flexGrow={1} flexShrink={0} justifyContent="flex-end" columnGap={gap}>
         <Time isNarrow={isNarrow} />

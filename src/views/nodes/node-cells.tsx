@@ -10,7 +10,7 @@ import { instanceId } from '../../model/inventory.ts';
 import { isStandby } from '../../model/lookup.ts';
 import { mainServices } from '../../model/topology/graph.ts';
 import { HOST_FIGURES, hostFigures } from '../../state/figures.ts';
-import { type AppState, type Figure, shown, topFrame } from '../../state/state.ts';
+import { type AppState, type Figure, isThisHost, shown, topFrame } from '../../state/state.ts';
 import { FigureTitle } from '../figures.tsx';
 import type { Column, Columns } from '../parts/data-table.tsx';
 import { Cell, Label } from '../parts/text.tsx';
@@ -45,7 +45,9 @@ const nodeWidths = (state: AppState, viewport: Viewport): NodeWidths => {
   const name = Math.min(viewport.compact ? 10 : NAME_MAX, longest);
   const { facts } = shown(state);
   const isSorted = topFrame(state.ui).sort !== undefined;
-  const fixed = viewport.compact ? { name, state: 2, link: 0 } : { name, state: 11, link: 10 };
+  const fixed = viewport.compact
+    ? { name, state: 2, link: 0 }
+    : { name, state: 11, link: isThisHost(state) ? 0 : 10 };
   const left = viewport.columns - 1 - name - 1 - fixed.state - fixed.link;
   const services = mainServices(state.topology);
   const count = Math.max(1, services.length);
@@ -96,27 +98,28 @@ const ServiceCell = ({ instance, width, isDead, isCursor }: ServiceProps) => {
 const PERCENT_COLUMNS = 5;
 const FULL_PERCENT = 90;
 
+export const UsageBar = ({ percent, bar, width }: { percent?: number; bar: number; width?: number }) => {
+  const [used = '', free = ''] = useTheme().symbols.meter;
+  const filled = Math.round((Math.min(100, percent ?? 0) / 100) * bar);
+  return (
+    <Cell width={width}>
+      <Label tone={(percent ?? 0) < FULL_PERCENT ? 'ok' : 'degraded'}>{used.repeat(filled)}</Label>
+      <Label tone="faint">{percent !== undefined && free.repeat(bar - filled)}</Label>
+      {percent !== undefined && `${percent} %`.padStart(PERCENT_COLUMNS)}
+    </Cell>
+  );
+};
+
 type HostProps = { readonly node: NodeState; readonly width: number };
 
 /** What the host lacks, or else what it uses. */
 const HostUse = ({ node: { name, hostFaults, reachable }, width }: HostProps) => {
   const figures = hostFigures(useAppState(), name);
-  const [used = '', free = ''] = useTheme().symbols.meter;
   const [fault] = hostFaults;
   if (!reachable) return <Label tone="down">no reply</Label>;
   if (fault !== undefined) return <Label tone="down">{hostFaultText(fault)}</Label>;
   const bar = Math.max(0, width - HOST_GAP - PERCENT_COLUMNS);
-  return HOST_FIGURES.map((figure) => {
-    const percent = figures[figure];
-    const filled = Math.round((Math.min(100, percent ?? 0) / 100) * bar);
-    return (
-      <Cell key={figure} width={width}>
-        <Label tone={(percent ?? 0) < FULL_PERCENT ? 'ok' : 'degraded'}>{used.repeat(filled)}</Label>
-        <Label tone="faint">{percent !== undefined && free.repeat(bar - filled)}</Label>
-        {percent !== undefined && `${percent} %`.padStart(PERCENT_COLUMNS)}
-      </Cell>
-    );
-  });
+  return HOST_FIGURES.map((name) => <UsageBar key={name} percent={figures[name]} bar={bar} width={width} />);
 };
 
 /** `width`: of each figure with its bar. */

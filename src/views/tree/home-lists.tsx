@@ -1,4 +1,5 @@
 /** The lists in the panes of the home view: nodes, recent changes and the next timers. */
+
 import { isAct } from '../../history/incident/act-events.ts';
 import { isChange } from '../../history/incident/change-events.ts';
 import { useSelector } from '../../hooks/use-store.ts';
@@ -10,7 +11,7 @@ import { nodeRanges } from '../../model/text/name-lists.ts';
 import { oncePerState } from '../../state/derived.ts';
 import { HOST_FIGURES, hostFigures } from '../../state/figures.ts';
 import { allEventsOf, eventSubject } from '../../state/rows.ts';
-import { shown } from '../../state/state.ts';
+import { isOneHost, shown } from '../../state/state.ts';
 import { nextTimersOf } from '../../state/units.ts';
 import { hostColumn } from '../nodes/node-cells.tsx';
 import { type Columns, StaticTable } from '../parts/data-table.tsx';
@@ -58,12 +59,13 @@ export const recentChangesOf = oncePerState((state) =>
 export const RecentChanges = ({ lines }: { readonly lines: number }) => {
   const { glyph } = useTheme();
   const timeZone = useSelector((state) => state.timeZone);
+  const isOne = useSelector(isOneHost);
   const what = (event: ClusterEvent) => {
     if (isAct(event)) return `${event.act.verb} ${eventSubject(event)}: ${event.reason}`;
     if (isChange(event)) return `${event.reason} on ${eventSubject(event)}`;
     return (
       <Label>
-        {eventSubject(event)} <Label tone={toneOf(event.to)}>{`${glyph(event.to)} ${event.to}`}</Label>{' '}
+        {eventSubject(event, isOne)} <Label tone={toneOf(event.to)}>{`${glyph(event.to)} ${event.to}`}</Label>{' '}
         {event.reason}
       </Label>
     );

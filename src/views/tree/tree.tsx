@@ -6,7 +6,7 @@ import { useViewport } from '../../hooks/use-viewport.ts';
 import { dependencyForest } from '../../model/topology/graph.ts';
 import { instanceFiguresOf } from '../../state/figures.ts';
 import { treeRowsOf } from '../../state/rows.ts';
-import { type AppState, shown } from '../../state/state.ts';
+import { type AppState, shown, treeFrame } from '../../state/state.ts';
 import { FigureCells } from '../figures.tsx';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { EmptyList, List } from '../parts/list.tsx';
@@ -63,7 +63,7 @@ const Remedy = ({ children }: { readonly children: string }) => {
 /** In an outage, the reasons need the space of the figures. */
 const columnsOf = (state: AppState, columns: number): TreeColumns => {
   const { topology, inventory, ui } = state;
-  const [{ sort }] = ui.stack;
+  const { sort } = treeFrame(ui);
   if (sort !== undefined) {
     const figures = instanceFiguresOf(state);
     const longest = [...figures.keys()].reduce((most, id) => Math.max(most, width(id)), 0);

@@ -1,132 +1,119 @@
 /** The units view: all units and timers of all nodes, with equal ones in one row. */
 
-import { useAppState } from '../../hooks/use-store.ts';
+import { Box } from 'ink';
+import { PANES_FROM_ROWS } from '../../hooks/screen/layout.ts';
+import { useAppState, useSelector } from '../../hooks/use-store.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Verdict } from '../../model/cluster.ts';
-import { formatAge, formatDateTime, formatSize } from '../../model/text/durations.ts';
+import { isLinkUp } from '../../model/lookup.ts';
+import type { LogLine } from '../../model/observation.ts';
+import { formatAge, formatSize } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
-import { hasFailed, isInactive, isRunning } from '../../model/unit.ts';
-import type { ListedUnit } from '../../model/unit-list.ts';
-import { type AppState, shown } from '../../state/state.ts';
-import { type UnitRow, unitRowsOf } from '../../state/units.ts';
-import { type Columns, DataTable } from '../parts/data-table.tsx';
+import { isInactive } from '../../model/unit.ts';
+import { selectedUnit } from '../../state/rows.ts';
+import { type AppState, isOneHost, shown } from '../../state/state.ts';
+import { type UnitRow, unitRowsOf, unitVerdict } from '../../state/units.ts';
+import { logOf, logTime, logTone } from '../log-words.ts';
+import { Region, Stack } from '../parts/boxes.tsx';
+import { type Columns, DataTable, StaticTable } from '../parts/data-table.tsx';
 import { EmptyList } from '../parts/list.tsx';
-import { Status } from '../parts/status.tsx';
-import { Cell, Label, Paragraph } from '../parts/text.tsx';
+import { Pane } from '../parts/panes.tsx';
+import { Label, Paragraph } from '../parts/text.tsx';
+import { curve } from '../sparkline.ts';
 
-const WIDE_FROM_COLUMNS = 100;
-const NUMBERS_FROM_COLUMNS = 70;
-const [STATE, MEMORY, CPU] = [12, 9, 5];
+const LOG_BESIDE_FROM_COLUMNS = 180;
 
-const verdictOf = (listed: ListedUnit): Verdict => {
-  if (hasFailed(listed)) return 'down';
-  return isRunning(listed) ? 'ok' : 'starting';
-};
+const nameCell = ({ listed, parent }: UnitRow) => (
+  <Label wrap="truncate-middle">{`${parent ? '  ' : ''}${unitLabel(listed.unit)}`}</Label>
+);
 
-/** "12-26 03:10, 9 h ago" for a failure, "ran 9 h, next 14 h" for a timer, else the age of the state. */
-const sinceText = (state: AppState, listed: ListedUnit, isWide: boolean): string => {
-  const { nowMs } = shown(state);
-  const { sinceMs, nextMs } = listed;
-  const age = sinceMs === undefined ? '' : formatAge(nowMs - sinceMs);
-  const [ago, within] = isWide ? [' ago', 'in '] : ['', ''];
-  if (hasFailed(listed) && sinceMs !== undefined)
-    return `${formatDateTime(sinceMs, state.timeZone).slice(5, 16)}, ${age}${ago}`;
-  if (!listed.unit.endsWith('.timer')) return age;
-  return [age && `ran ${age}${ago}`, nextMs && `next ${within}${formatAge(nextMs - nowMs)}`]
-    .filter(Boolean)
-    .join(', ');
+const stateText = ({ listed }: UnitRow, nowMs: number): string => {
+  if (listed.nextMs !== undefined) return `next in ${formatAge(listed.nextMs - nowMs)}`;
+  return listed.word ?? (isInactive(listed) ? 'off' : listed.sub);
 };
 
 const memoryText = ({ listed: { bytes } }: UnitRow) =>
   bytes !== undefined && (bytes < 1024 ** 2 ? '<1 MiB' : formatSize(bytes));
 
-const cpuText = ({ listed: { cpu } }: UnitRow) => cpu && `${Math.round(cpu.at(-1) ?? 0)}%`;
+const cpuText = ({ listed: { cpu } }: UnitRow) => cpu && `${cpu.at(-1)?.toFixed(0)} %`;
+const nodesText = ({ node, nodes }: UnitRow) => (nodes.length > 1 ? `${node} +${nodes.length - 1}` : node);
 
-const unitColumns = (state: AppState, viewportColumns: number): Columns<UnitRow> => {
-  const isWide = viewportColumns >= WIDE_FROM_COLUMNS;
-  const hasNumbers = viewportColumns >= NUMBERS_FROM_COLUMNS;
-  const [nodesWidth, sinceWidth] = isWide ? [18, 31] : [10, 19];
-  const others = 2 + STATE + nodesWidth + (hasNumbers ? MEMORY + CPU + 1 + sinceWidth : 0);
-  return [
-    {
-      title: 'UNIT',
-      width: Math.max(1, Math.min(50, viewportColumns - others)),
-      cell: ({ listed: { unit }, parent }) => (
-        <Label wrap="truncate-middle" tone={parent ? 'faint' : 'plain'}>
-          {`${parent ? '  ' : ''}${isWide ? unit : unit.replace(/\.service$/u, '')}`}
-        </Label>
-      ),
-    },
-    {
-      title: 'STATE',
-      width: STATE,
-      gap: 0,
-      tone: 'faint',
-      cell: ({ listed }) =>
-        isInactive(listed) ? (
-          '  inactive'
-        ) : (
-          <Status verdict={verdictOf(listed)} width={STATE}>
-            {listed.sub}
-          </Status>
-        ),
-    },
-    {
-      title: 'NODES',
-      width: nodesWidth,
-      gap: 0,
-      cell: ({ node, nodes }) => (
-        <>
-          <Label>{node}</Label>
-          <Cell tone="faint">{nodes.length > 1 && ` +${nodes.length - 1}`}</Cell>
-        </>
-      ),
-    },
-    hasNumbers && { title: 'MEMORY', width: MEMORY, gap: 0, align: 'right', cell: memoryText },
-    hasNumbers && { title: 'CPU', width: CPU, align: 'right', cell: cpuText },
-    hasNumbers && {
-      title: 'SINCE',
-      tone: ({ listed }) => (hasFailed(listed) ? 'down' : 'faint'),
-      cell: ({ listed }) => sinceText(state, listed, isWide),
-    },
+const UnitTable = () => {
+  const theme = useTheme();
+  const nowMs = useSelector((state) => shown(state).nowMs);
+  const hasNodes = !useSelector(isOneHost);
+  const room = useViewport().columns - (hasNodes ? 13 : 0);
+  const [hasNumbers, isWide] = [room >= 64, room >= 100];
+  const markOf = (verdict?: Verdict) => (verdict ? theme.glyph(verdict) : theme.symbols.dot);
+  const tone = ({ listed }: UnitRow) => unitVerdict(listed) ?? 'faint';
+  const sinceText = ({ listed: { sinceMs } }: UnitRow) => sinceMs && formatAge(nowMs - sinceMs);
+  const cpuCurve = ({ listed: { cpu: values } }: UnitRow) =>
+    values && curve({ values, top: Math.max(30, ...values) }, { columns: values.length, rows: 1 }, theme);
+  const columns: Columns<UnitRow> = [
+    { width: 1, tone, cell: ({ listed }) => markOf(unitVerdict(listed)) },
+    { title: 'UNIT', width: isWide ? 32 : undefined, cell: nameCell },
+    { title: 'STATE', width: hasNumbers ? 14 : 9, tone, cell: (row) => stateText(row, nowMs) },
+    hasNodes && { title: 'NODES', width: 12, cell: nodesText },
+    room >= 76 && { width: 8, gap: 0, align: 'right', tone: 'ok', cell: cpuCurve },
+    hasNumbers && { title: 'CPU', width: 5, align: 'right', cell: cpuText },
+    hasNumbers && { title: 'MEMORY', width: 8, gap: 2, align: 'right', cell: memoryText },
+    hasNumbers && { title: 'SINCE', width: 7, tone: 'faint', cell: sinceText },
+    isWide && { title: 'DESCRIPTION', tone: 'faint', cell: ({ listed }) => listed.description },
   ];
+  return (
+    <DataTable columns={columns} items={useSelector(unitRowsOf)} idOf={({ id }) => id}>
+      <EmptyList>No units are known yet.</EmptyList>
+    </DataTable>
+  );
 };
 
-/** What the rows leave out: "Not connected: node03." */
-const gapsOf = ({ inventory, unitLists, fleet }: AppState): string => {
-  const gaps = inventory.nodes.flatMap(({ name }) => {
-    const list = unitLists?.get(name);
-    const lack = list === undefined ? 'not asked yet' : list.lack;
-    return [
-      lack,
-      list?.isCut && 'too many units to show all',
-      list?.isRss && 'memory is the sum of RSS',
-    ].flatMap((words) => (words ? [{ name, words }] : []));
+/** What the rows leave out: "not connected: node03". */
+const gapsOf = (state: AppState): string => {
+  if (state.mode.source === 'past') return 'only the watched units are recorded';
+  const names = state.inventory.nodes.map(({ name }) => name);
+  const gaps = Map.groupBy(names, (node) => {
+    const { lack, isCut, isRss } = state.unitLists.get(node) ?? { lack: 'not asked yet' };
+    if (!isLinkUp(shown(state), node)) return 'not connected';
+    return lack ?? (isCut ? 'too many units to show all' : isRss && 'memory is the sum of RSS');
   });
-  return [
-    ...(fleet === undefined ? [] : ['Only the nodes that were opened are asked.']),
-    ...[...Map.groupBy(gaps, ({ words }) => words)].map(
-      ([words, of]) =>
-        `${words.charAt(0).toUpperCase()}${words.slice(1)}: ${listNodes(of.map(({ name }) => name))}.`,
-    ),
-  ].join(' ');
+  const named = [...gaps].flatMap(([words, nodes]) => (words ? `${words}: ${listNodes(nodes)}` : []));
+  return [...(state.fleet ? ['only the opened nodes are asked'] : []), ...named].join(' · ');
+};
+
+/** Until the journal answers, and in the past, it shows the lines that are known of a watched unit. */
+const UnitLog = ({ node, listed }: UnitRow) => {
+  const state = useAppState();
+  const { lines = [], source } = state.unitLog ?? {};
+  const last = (lines.length > 0 ? lines : logOf(state, node, listed.unit)).slice(-useViewport().rows);
+  const columns: Columns<LogLine> = [
+    { width: 'fit', gap: 2, align: 'right', tone: 'faint', cell: (line) => logTime(state, line) },
+    { tone: logTone, cell: ({ text }) => text },
+  ];
+  if (last.length > 0) return <StaticTable columns={columns} items={last} />;
+  return <Label tone="faint"> {source?.state === 'live' ? 'No lines.' : source?.detail}</Label>;
 };
 
 export const UnitsView = () => {
-  const state = useAppState();
-  const columns = unitColumns(state, useViewport().columns);
-  if (state.mode.source === 'past') return <EmptyList>The list of all units is not recorded.</EmptyList>;
-  const gaps = gapsOf(state);
+  const { columns, rows, compact } = useViewport();
+  const [row, gaps] = [useSelector(selectedUnit), useSelector(gapsOf)];
+  const isBeside = columns >= LOG_BESIDE_FROM_COLUMNS;
+  const hasPanes = !compact && rows < Infinity;
+  const table = <UnitTable />;
   return (
-    <>
-      {gaps !== '' && (
-        <Paragraph tone="faint" paddingLeft={1} flexShrink={0}>
-          {gaps}
-        </Paragraph>
+    <Box flexGrow={1} flexDirection={isBeside ? 'row' : 'column'}>
+      <Region flexGrow={isBeside ? 1.3 : rows < PANES_FROM_ROWS ? 3 : 2}>
+        {hasPanes && rows >= PANES_FROM_ROWS ? <Pane title="units">{table}</Pane> : table}
+        <Stack paddingX={1}>{gaps !== '' && <Paragraph tone="faint">{gaps}</Paragraph>}</Stack>
+      </Region>
+      {hasPanes && rows >= 12 && row && (
+        <Region>
+          <Pane title={`log of ${unitLabel(row.listed.unit)} on ${row.node}`}>
+            <UnitLog {...row} />
+          </Pane>
+        </Region>
       )}
-      <DataTable columns={columns} items={unitRowsOf(state)} idOf={({ id }) => id}>
-        <EmptyList>No node has reported its units.</EmptyList>
-      </DataTable>
-    </>
+    </Box>
   );
 };

@@ -23,7 +23,7 @@ import { literalPattern, searchCommand } from '../../../src/observe/systemd/jour
 import { createManifestCollector } from '../../../src/observe/systemd/manifest.ts';
 import { partsLine } from '../../../src/observe/systemd/parts.ts';
 import { PROCESSES_COMMAND, processStatsParts } from '../../../src/observe/systemd/process-stats.ts';
-import { catCommand } from '../../../src/observe/systemd/read-file.ts';
+import { catCommand, statusCommand } from '../../../src/observe/systemd/read-file.ts';
 import { relationsCommand } from '../../../src/observe/systemd/relations.ts';
 import { snapshotCommand } from '../../../src/observe/systemd/systemd.ts';
 import { changesQuery } from '../../../src/observe/systemd/unit-changes.ts';
@@ -103,6 +103,7 @@ describe('the forced command', () => {
       /ran systemctl list-units --all[\s\S]*ran systemctl show --all/,
     ],
     ['their memory', remoteCommand(RSS_COMMAND), /ran ps -e -o rss/],
+    ['a status', remoteCommand(statusCommand('iam.service')), /ran systemctl status/],
     ['their files', remoteCommand(FILES_COMMAND), /ran systemctl list-unit-files/],
     [
       'the journal',

@@ -22,7 +22,7 @@ X
 
     await sh(NODE, 'systemctl kill --signal=KILL worker@2');
     await session.until(/1 of 3 units: worker@2 failed/);
-    await session.press('r');
+    await session.press('1', 'r');
     await session.until(/worker@2, not the other 2/);
     await sayYes(session);
     await session.until(/recovered in/);
@@ -34,7 +34,7 @@ X
     ]);
 
     await sh(NODE, 'systemctl start worker@4');
-    await session.press('esc', 'g', 'l', 'j', 'enter');
+    await session.press('esc', '1', 'g', 'l', 'j', 'enter');
     await session.until(/4 units/);
     await session.until(/worker@4: number 4 is at work/);
 
@@ -79,7 +79,7 @@ X`,
     expect(dialog).toMatch(/XDG_RUNTIME_DIR=\/run\/user\/\d+\S* systemctl --user restart -- sync\.service/u);
     await session.until(/recovered in/);
     expect(await asAccount('systemctl --user is-active sync')).toBe('active');
-    await session.press('esc', 'g', 'l', 'j', 'enter');
+    await session.press('esc', '1', 'g', 'l', 'j', 'enter');
     await session.until(/hello from sync\.service/);
   });
 });

@@ -16,7 +16,7 @@ const read = (name: string): string =>
   readFileSync(new URL(`../../fixtures/systemd/unit-list-${name}.out`, import.meta.url), 'utf8');
 const ANSWER = read('bookworm');
 const FILES =
-  'etcd.service  enabled enabled\nspare.service disabled enabled\nspare@.service disabled enabled\n';
+  'UNIT FILE     STATE   PRESET\netcd.service  enabled enabled\nspare.service disabled enabled\nspare@.service disabled enabled\n';
 
 const listOf = (stdout = ANSWER, most = 2000, last?: UnitList): Promise<UnitList> => {
   const answer = (text: string) => async () => ({ ok: true, truncated: false, exitCode: 0, stdout: text });
@@ -34,6 +34,9 @@ const open = (lists: Readonly<Record<string, UnitList>>, { topology, inventory, 
   const effects: Effect[] = [];
   store.onEffect((effect) => effects.push(effect));
   store.dispatch({ kind: 'unit-lists', lists: new Map(Object.entries(lists)) });
+  const link = { state: 'up', sinceMs: 0 } as const;
+  const observations = Object.keys(lists).map((node) => ({ kind: 'link', node, link }) as const);
+  store.dispatch({ kind: 'observed', observations, nowMs: store.getState().nowMs });
   const { press } = mount(store);
   return { store, effects, press, first: press('3') };
 };
@@ -45,15 +48,15 @@ it('shows the failed first, folds equal units, sorts, and names the nodes that i
     node02: list,
     node03: { units: [], atMs: 0, lack: 'no answer' },
   });
-  expect(first).toMatch(/SINCE\n.backup +. failed +node01 \+1 +12-26 13:10, 7 s/u);
+  expect(first).toMatch(/SINCE\n.✖ backup +failed +node01 \+1 +7 s/u);
   expect(first.replace(/\s+/gu, ' ')).toContain(
-    'sum of RSS: node01, node02. No answer: node03. Not asked yet: node04.',
+    'sum of RSS: node01, node02 · no answer: node03 · not connected: node04',
   );
-  expect(press('O')).toMatch(/SINCE\n.patroni@15-shop +. running +node01 \+1 +136 MiB/u);
-  expect(press('l')).toMatch(/\n {3}patroni@15-shop +. running +node02 +136 MiB/u);
-  const timers = press('/', ...'timer', '\r');
-  expect(timers).toMatch(/cal\.timer .* ran 5 s, next 5 s/u);
-  expect(timers).toMatch(/soon\.timer .*\+1 +next 1 h/u);
+  expect(press('O')).toMatch(/SINCE\n.● patroni@15-shop +running +node01 \+1 +136 MiB/u);
+  expect(press('l')).toMatch(/\n ● {3}patroni@15-shop +running +node02 +136 MiB/u);
+  const timers = press('/', ...'timer waiting', '\r');
+  expect(timers).toMatch(/cal\.timer +next in 5 s .*\+1 +5 s/u);
+  expect(timers).toMatch(/soon\.timer +next in 1 h/u);
 });
 
 it('takes the memory from systemd where it counts any, and the CPU from two answers', async () => {
@@ -110,7 +113,7 @@ it('does not begin to watch an ignored unit', async () => {
   const world = worldOf(4);
   const options = { ...world.options, ignoredUnits: ['back*.service'] };
   const { effects, press } = open({ node01: await listOf() }, { ...world, options });
-  expect(press('\r')).toContain('ignoreUnits');
+  expect(press('r')).toContain('ignoreUnits');
   expect(effects).toEqual([]);
 });
 

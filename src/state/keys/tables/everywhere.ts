@@ -112,14 +112,14 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
     command: 'copy',
     scopes: CLUSTER_VIEWS,
     title: 'copy',
-    help: 'Copy the text of the selected row to the clipboard; works through ssh and tmux (OSC 52).',
+    help: 'Copy the text of the selected row to the clipboard; works in remote sessions and tmux (OSC 52).',
   },
   {
     chords: [],
     command: 'next-steps',
     scopes: ['view'],
     title: 'next steps',
-    help: 'Open the next steps: the actions that would fix the cluster, in the best order.',
+    help: 'Open the next steps: the actions that would fix what is broken, in the best order.',
   },
   {
     chords: [],

@@ -1,7 +1,7 @@
 /** Keys that open, filter and arrange rows. */
 import { goToNextProblem } from '../../next-problem.ts';
 import { needsPlaceToRead } from '../../remote-page.ts';
-import { shown } from '../../state.ts';
+import { isOneHost, shown } from '../../state.ts';
 import { type Binding, LISTS } from '../binding.ts';
 import {
   needsHelpCard,
@@ -43,7 +43,7 @@ export const LOOKING_KEYS: readonly Binding[] = [
   {
     chords: ['n'],
     command: 'next-problem',
-    scopes: ['tree', 'nodes', 'first-boot'],
+    scopes: ['tree', 'nodes', 'units', 'first-boot'],
     title: 'next problem',
     short: 'next',
     help: 'Go to the next row that is not ok; after the last, to the first.',
@@ -115,7 +115,7 @@ export const LOOKING_KEYS: readonly Binding[] = [
     scopes: ['tree', 'units'],
     title: 'unfold',
     help: 'Show the nodes of the selected service. Again: go to its first node.',
-    footer: true,
+    footer: (state) => !isOneHost(state),
   },
   {
     chords: ['h', 'left'],
@@ -138,6 +138,7 @@ export const LOOKING_KEYS: readonly Binding[] = [
     scopes: ['tree'],
     title: 'group by dependency',
     help: 'Group the tree by levels, or by systemd dependencies.',
+    when: (state) => !isOneHost(state),
   },
   {
     chords: [],

@@ -38,10 +38,10 @@ it('answers the questions of a quiet day in one console', async () => {
 
   await onHost('node03', 'systemd-run', '--unit=nightly', '--service-type=oneshot', 'false');
   await fromTree('3');
-  await screen.until(/SINCE *\n.*nightly\.service +\S failed +node03 +\d\d-\d\d \d\d:\d\d/);
+  await screen.until(/SINCE.*\n.*nightly +failed +node03 +\d+ s/);
   await onHost('node03', 'systemctl', 'reset-failed');
   await fromTree('3', 'O');
-  await screen.until(/SINCE *\n.*hog\.service +\S running +node02 +4\d\d MiB/);
+  await screen.until(/SINCE.*\n.*hog +running +node02 .* 4\d\d MiB/);
 
   await compare(/It is the same on both nodes/);
   await dropIn('node02', 'nginx', '[Service]\nNice=5');

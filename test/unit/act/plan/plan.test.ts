@@ -314,6 +314,11 @@ describe('the plan of a restart', () => {
           const node = `node0${target}`;
           const planned = plan(world, `${service}@${node}`);
           const forecast = planned.quorum.find((one) => one.service === service);
+          if (nodes === 1 && service === 'flaredb') {
+            // It reports no size, so one host cannot tell whether it has other members.
+            expect([forecast, planned.typed]).toEqual([undefined, service]);
+            return;
+          }
           const votes = nodes - downs.length;
           const isUp = !downs.includes(node);
           const needed = Math.floor(nodes / 2) + 1;

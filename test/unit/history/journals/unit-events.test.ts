@@ -96,7 +96,9 @@ describe('the beginning of a trouble', () => {
   });
   const first = (...events: readonly JournalEvent[]) => {
     const found = beginningIn(events.toReversed(), KNOWN_MS);
-    return found && [found.first.atMs, ...[found.first, ...found.orFirst].map(eventSubject)];
+    return (
+      found && [found.first.atMs, ...[found.first, ...found.orFirst].map((event) => eventSubject(event))]
+    );
   };
 
   it('is the first unit that went down since all were up', () => {

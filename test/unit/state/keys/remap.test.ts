@@ -86,7 +86,7 @@ describe('the check of configured keys', () => {
 
   it('refuses a key of another command in the same view', () => {
     expect(faults({ 'next-problem': ['k'] })).toEqual([
-      'next-problem: k is the key of move-up, too, in logs, tree, nodes, first-boot',
+      'next-problem: k is the key of move-up, too, in logs, tree, nodes, units, first-boot',
     ]);
     expect(faults({ pause: ['j'] })).toEqual(['pause: j is the key of move-down, too, in every view']);
   });

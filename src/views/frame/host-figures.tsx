@@ -1,0 +1,28 @@
+/** What the first line says of one host: its uptime, and what it uses. */
+
+import { useAppState } from '../../hooks/use-store.ts';
+import { useViewport } from '../../hooks/use-viewport.ts';
+import { formatAge } from '../../model/text/durations.ts';
+import { freshPoll } from '../../model/unit.ts';
+import { hostFigures } from '../../state/figures.ts';
+import { shown } from '../../state/state.ts';
+import { UsageBar } from '../nodes/node-cells.tsx';
+import { Row } from '../parts/boxes.tsx';
+import { Cell } from '../parts/text.tsx';
+
+export const HostFigures = () => {
+  const state = useAppState();
+  const node = state.inventory.nodes[0]?.name ?? '';
+  const upMs = freshPoll(shown(state).facts.units.get(node), shown(state).nowMs)?.monotonicMs;
+  const { cpu, memory: mem, disk } = hostFigures(state, node);
+  const bar = Math.min(20, Math.max(0, Math.floor((useViewport().columns - 80) / 5)));
+  return [
+    upMs !== undefined && <Cell key="up">{`up ${formatAge(upMs)}`}</Cell>,
+    ...Object.entries({ cpu, mem, disk }).map(([name, percent]) => (
+      <Row key={name} columnGap={bar > 0 ? 1 : 0}>
+        <Cell tone="faint">{name}</Cell>
+        <UsageBar percent={percent} bar={bar} width={bar + 5} />
+      </Row>
+    )),
+  ];
+};

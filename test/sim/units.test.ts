@@ -1,0 +1,83 @@
+/** The units view in a cluster, and as the home view of one host. */
+import { expect, it } from 'vitest';
+import { palette } from '../helpers/keys.ts';
+import { plain, sayYes, untilUnit } from './act/helpers.ts';
+import { openSimulated, simulate } from './harness/simulated.ts';
+
+const SMALL = { columns: 80, rows: 24 };
+const UNWATCHED = 'systemd-networkd-wait-online';
+
+it('has the units before it is opened, asks seldom, and keeps its cursor and its own filter', async () => {
+  const { screen, wires, clock } = await openSimulated(SMALL);
+  await clock.advance(20_000);
+  const isList = ({ line }: { readonly line: string }): boolean => line.includes('LastTriggerUSec,');
+  expect(wires.sent.filter(isList).map(({ node }) => node)).toEqual(['node01', 'node02', 'node03']);
+  wires.intercept = (command) => (isList(command) ? { out: '', err: '' } : undefined);
+  expect(await screen.press('3', '/', 'timer', 'enter', 'j')).toMatch(
+    /❯. certbot\.timer {2,}next in.*node01 \+2/u,
+  );
+  expect(await screen.press('1')).toContain('flashdns');
+  expect(await screen.press('3')).toMatch(/❯. certbot\.timer/u);
+  expect(screen.text()).not.toContain('flashdns');
+});
+
+it('follows the log where the cursor rests, and watches a unit only for an action', async () => {
+  const simulation = await openSimulated({ ...SMALL, nodes: 1 });
+  const { screen, wires, clock, onNode } = simulation;
+  await clock.advance(2000);
+  wires.sent.length = 0;
+  await screen.press('j', 'j', 'j', '/', UNWATCHED, 'enter');
+  await screen.until(/Finished/u);
+  expect(wires.sent.filter(({ line }) => line.includes('--follow'))).toHaveLength(1);
+  await onNode('node01', `sudo systemctl stop ${UNWATCHED}`);
+  await screen.until(/ off [\s\S]*Stopped/u);
+
+  await screen.press('enter');
+  await screen.until(/Active: inactive[\s\S]*\[Unit\]/u);
+  await screen.press('esc', 'L');
+  await screen.until('Stopped');
+  expect(await screen.press('esc', '1', '/', 'online', 'enter')).toContain('No row matches');
+
+  await screen.press('esc', 'r');
+  await screen.until(`Start ${UNWATCHED}`);
+  expect(await screen.press('tab')).not.toContain('answers, but');
+  await sayYes(screen);
+  await untilUnit(simulation, 'node01', UNWATCHED, 'active');
+});
+
+it('is the home view of one host, with the cursor on the cause', async () => {
+  const { screen, onNode, clock } = await openSimulated({ ...SMALL, nodes: 1 });
+  await screen.until(/node01 .*up \d+ \w+ +cpu +\d+ % +mem +\d+ %/u);
+  await onNode('node01', 'sudo systemctl stop novanet');
+  await screen.until(/❯✖ novanet/u);
+  expect(await screen.press('G', '2', 'esc')).not.toMatch(/❯✖ novanet/u);
+  expect(await screen.press('n')).toMatch(/❯✖ novanet +stopped/u);
+  await screen.press('q');
+  expect(await clock.resolve(screen.exited)).toBe(0);
+});
+
+it('speaks of no cluster, level or ssh on this host, and forecasts no quorum that it cannot see', async () => {
+  const nodes = [{ name: 'node01', address: '127.0.0.1', ssh: 'this-host' }];
+  const { open, run, onNode } = simulate({ config: { nodes } });
+  const screen = await open([], { columns: 120, rows: 50 });
+  await screen.until(/healthy/u);
+  await screen.press('r');
+  const seen = [await screen.until(/type/iu)];
+  expect(plain(screen.text())).toContain('no other member of chainfire or flaredb is watched');
+  expect(screen.text()).not.toMatch(/needed|→|notice nothing|breaks/u);
+  seen.push(await screen.press('tab'));
+  await screen.press('esc');
+  await onNode('node01', 'sudo systemctl stop novanet');
+  await screen.until(/✖ novanet/u);
+  for (const view of '12345') {
+    for (const key of [view, 'g', 'k', 'enter']) seen.push(await screen.press(key));
+  }
+  for (const keys of [['enter', 'G'], ['?'], ['?', 'enter'], palette('impact'), palette('next steps'), [':']])
+    seen.push(await screen.press('3', ...keys));
+  seen.push((await run('status')).stdout);
+  // These are the names and texts of the topology itself.
+  const lines = seen
+    .flatMap((text) => text.split('\n'))
+    .filter((line) => !/cluster(-| failure| operations)/iu.test(line));
+  expect([...new Set(lines)].filter((line) => /\b(cluster|levels?|ssh|one more)\b/iu.test(line))).toEqual([]);
+});
