@@ -1,4 +1,4 @@
-# Examples of own commands: see own-commands.md. Copy what you need into your plasmatop.yaml.
+# Examples of own commands: see configuration.md. Copy what you need into your plasmatop.yaml.
 nodes: [node01, node02, node03]
 
 commands:

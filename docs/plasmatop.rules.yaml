@@ -1,4 +1,4 @@
-# Alerts for the metrics of `plasmatop metrics`. Copy and adapt them. See metrics.md.
+# Alerts for the metrics of `plasmatop metrics`. Copy and adapt them. See prometheus.md.
 groups:
   - name: plasmatop
     rules:

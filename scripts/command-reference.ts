@@ -83,7 +83,7 @@ export const ENVIRONMENT: readonly Row[] = [
   ['XDG_STATE_HOME', 'directory of the audit and saved logs; default ~/.local/state'],
   ['XDG_CACHE_HOME', 'directory of compiled code; default ~/.cache'],
   ['NO_COLOR', 'if not empty: no colours'],
-  ['SHELL', 'the shell that S opens on this host'],
+  ['SHELL', 'the shell that the console opens on this host'],
   ['INK_SCREEN_READER', 'true: the same as --screen-reader'],
   ['PAGER', 'program that shows long texts; default less'],
   ['TERM, LC_ALL, LC_CTYPE, LANG', 'read by doctor to check the terminal'],

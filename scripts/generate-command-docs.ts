@@ -1,63 +1,51 @@
 /** Writes docs/commands.md and man/plasmatop.1 from the commands; `--check` fails when one is stale. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Row } from '../src/commands/command-line/flags.ts';
-import {
-  type CommandReference,
-  commandReferences,
-  ENVIRONMENT,
-  everywhereRows,
-  exitCodes,
-  FILES,
-  nodesRows,
-} from './command-reference.ts';
+import { type CommandReference, commandReferences, everywhereRows, exitCodes } from './command-reference.ts';
 import { manPage } from './man-page.ts';
 
-const cell = (text: string): string => text.replaceAll('|', '\\|');
+const list = (rows: readonly Row[]): string =>
+  rows.map(([word, means]) => `- \`${word}\`: ${means}`).join('\n');
 
-const table = (left: string, right: string, rows: readonly Row[]): string =>
-  [
-    `| ${left} | ${right} |`,
-    '| --- | --- |',
-    ...rows.map(([word, means]) => `| \`${cell(word)}\` | ${cell(means)} |`),
-  ].join('\n');
+type Use = { readonly command: string; readonly flag: string; readonly help: string };
 
-const chapter = ({ name, spec, flags, sections, without }: CommandReference): string =>
-  [
-    `## ${name}`,
-    `\`${spec.usage}\`: ${spec.help}.`,
-    ...(flags.length === 0 ? [] : [table('flag', 'does', flags)]),
-    ...sections.flatMap(({ title, rows, after }) => [
-      `${title}:`,
-      table('value', 'meaning', rows),
-      ...(after === undefined ? [] : [after]),
-    ]),
-    ['```sh', ...spec.examples.flatMap(([line, why]) => [`# ${why}`, line]), '```'].join('\n'),
-    ...(spec.exits === undefined ? [] : [table('exit code', 'meaning', spec.exits)]),
-    ...(without.length === 0
-      ? []
-      : [`Does not accept: ${without.map((flag) => `\`--${flag}\``).join(', ')}.`]),
-  ].join('\n\n');
+const commandsOf = (uses: readonly Use[]): string => uses.map(({ command }) => command).join(', ');
+
+/** A flag with each meaning that it has. */
+const flagItem = (name: string, uses: readonly Use[]): string => {
+  const meanings = [...Map.groupBy(uses, ({ help }) => help)];
+  if (meanings.length === 1) return `- \`${uses[0]?.flag}\` (*${commandsOf(uses)}*): ${uses[0]?.help}`;
+  return [`- \`${name}\``, ...meanings.map(([help, same]) => `  - *${commandsOf(same)}*: ${help}`)].join(
+    '\n',
+  );
+};
+
+const flagList = (commands: readonly CommandReference[]): string => {
+  const uses = commands.flatMap(({ name, flags }) =>
+    // Only the help of the command has something below.
+    flags.map(([flag, help]) => ({ command: name, flag, help: help.replace('; see below', '') })),
+  );
+  const byName = Map.groupBy(uses, ({ flag }) => /--[a-z-]+/u.exec(flag)?.[0] ?? flag);
+  const names = [...byName.keys()].sort();
+  return names.map((name) => flagItem(name, byName.get(name) ?? [])).join('\n');
+};
 
 /** The whole of docs/commands.md. */
-export const commandsDocument = async (): Promise<string> =>
-  `${[
+export const commandsDocument = async (): Promise<string> => {
+  const commands = await commandReferences();
+  return `${[
     '# Commands',
-    'Generated from the modules in `src/commands/` by `scripts/generate-command-docs.ts`; change those, not this file. `plasmatop COMMAND --help` prints the same for one command. `man plasmatop` shows this whole page; in a checkout, use `man -l man/plasmatop.1`.',
-    table(
-      'command',
-      'does',
-      (await commandReferences()).map(({ spec }) => [spec.usage, spec.help]),
-    ),
-    table('flag of every command', 'does', everywhereRows),
-    `Commands that watch a cluster also accept \`${nodesRows[0]?.[0]}\`. Flags can stand before or after the command.`,
-    ...(await commandReferences()).map(chapter),
+    '<!-- Written by npm run generate. -->',
+    '`plasmatop COMMAND --help` adds the targets, values and examples of a command. `man plasmatop` has them all, with the files and variables; in a checkout, use `man -l man/plasmatop.1`.',
+    list(commands.map(({ spec }) => [spec.usage, spec.help])),
+    '## Common flags',
+    list(everywhereRows),
+    '## Flags of some commands',
+    flagList(commands),
     '## Exit codes',
-    table('exit code', 'meaning', exitCodes),
-    '## Files',
-    table('file', 'content', FILES),
-    '## Environment',
-    table('variable', 'meaning', ENVIRONMENT),
+    list(exitCodes),
   ].join('\n\n')}\n`;
+};
 
 if (import.meta.main) {
   for (const [name, wanted] of [

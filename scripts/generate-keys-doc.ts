@@ -1,66 +1,81 @@
-/** Writes docs/keys.md from the key table; `--check` fails when the file is stale. */
-import { readFileSync, writeFileSync } from 'node:fs';
+/** Writes docs/keys.md from the key table; a test fails when the file is stale. */
+import { writeFileSync } from 'node:fs';
 import type { Binding, Scope } from '../src/state/keys/binding.ts';
-import { BINDINGS, withKeyLabels } from '../src/state/keys/bindings.ts';
+import { BINDINGS, bindingLabel, withKeyLabels } from '../src/state/keys/bindings.ts';
 import { chordLabel } from '../src/state/keys/chords.ts';
 import { isFixed } from '../src/state/keys/remap.ts';
 
-const FILE = new URL('../docs/keys.md', import.meta.url);
+const DEFAULTS = { mode: { readOnly: false, source: 'live' } } as const;
 
-const SECTIONS: readonly (readonly [string, readonly Scope[]])[] = [
-  ['Everywhere', ['view']],
-  ['Tree', ['tree']],
-  ['Nodes', ['nodes']],
-  ['Events', ['events']],
-  ['Page of an action', ['action']],
-  ['First boot', ['first-boot']],
-  ['Impact', ['impact']],
-  ['Units', ['units']],
-  ['Next steps', ['steps']],
-  ['Detail page, what-if page and help', ['detail', 'what-if', 'remote-page', 'help']],
-  ['Logs', ['logs']],
-  ['While the palette is open', ['palette']],
-  ['While typing a filter', ['filter']],
-  ['While searching a log', ['logs-search']],
-  ['When asked for the reason (`audit.reason`)', ['confirm-reason']],
-  ['When asked to confirm', ['confirm']],
-  ["When asked to type the service's name", ['confirm-typed']],
-];
+/** Where a key works, if the name of its scope does not say it. */
+const PLACES: Readonly<Partial<Record<Scope, string>>> = {
+  'first-boot': 'boot view',
+  steps: 'next steps',
+  detail: 'page of a row',
+  'logs-search': 'search of a log',
+};
 
-const keyCell = (binding: Binding): string =>
-  binding.chords.length === 0 ? 'none' : binding.chords.map((chord) => `\`${chordLabel(chord)}\``).join(' ');
+const labelsOf = (binding: Binding): readonly string[] =>
+  binding.chords.length > 0
+    ? binding.chords.map((chord) => chordLabel(chord))
+    : [bindingLabel(DEFAULTS, binding)?.split(' (')[0] ?? ''];
 
-const withDefaults = { mode: { readOnly: false, source: 'live' } } as const;
+/** Where a key works; undefined if in many places. */
+const placeOf = ({ scopes }: Binding): string | undefined => {
+  const places = new Set(
+    scopes.map((scope) => (scope.startsWith('confirm') ? 'confirmation' : (PLACES[scope] ?? scope))),
+  );
+  return places.has('view') || places.size > 2 ? undefined : [...places].join(' and the ');
+};
 
-const row = (binding: Binding): string => {
-  const command = isFixed(binding) ? '' : `\`${binding.command}\``;
-  const help = withKeyLabels(withDefaults, binding.help);
-  return `| ${keyCell(binding)} | ${command} | ${help}${binding.risk ? ' Off with --read-only.' : ''} |`;
+const meaningOf = (binding: Binding): string => {
+  const place = placeOf(binding);
+  return `${place === undefined ? '' : `*In the ${place}:* `}${withKeyLabels(DEFAULTS, binding.help)}`;
+};
+
+const codes = (words: readonly string[]): string =>
+  [...new Set(words)].map((word) => `\`${word}\``).join(' ');
+
+/** One key with all that it does, the general meaning first. */
+const row = (bindings: readonly Binding[]): string => {
+  const commands = bindings.filter((binding) => !isFixed(binding)).map(({ command }) => command);
+  const ordered = [...bindings.filter((binding) => !placeOf(binding)), ...bindings.filter(placeOf)];
+  return `| ${codes(bindings.flatMap(labelsOf))} | ${codes(commands)} | ${ordered.map(meaningOf).join('<br>')} |`;
+};
+
+/** A key stands in the first section that one of its bindings fits. */
+const SECTIONS: Readonly<Record<string, (binding: Binding) => boolean>> = {
+  Moving: ({ kind }) => kind !== undefined,
+  Acting: (binding) =>
+    binding.risk === true && binding.chords.length > 0 && !placeOf(binding) && !isFixed(binding),
+  'Other keys': (binding) =>
+    binding.chords.length > 0 && (!isFixed(binding) || binding.scopes.includes('view')),
+  'In a confirmation or an input': ({ chords }) => chords.length > 0,
+  'Only in the palette': () => true,
 };
 
 /** The whole document. */
 export const keysDocument = (): string => {
-  const sections = SECTIONS.map(([title, scopes]) => {
-    const rows = BINDINGS.filter((binding) => binding.scopes.some((scope) => scopes.includes(scope))).map(
-      row,
-    );
-    return [`## ${title}`, '', '| key | command | what it does |', '| --- | --- | --- |', ...rows].join('\n');
-  });
-  const head = [
+  const ofViews = new Set(BINDINGS.filter((binding) => !isFixed(binding)).flatMap(({ chords }) => chords));
+  // The introduction says what enter, esc and the arrows do in an input.
+  const listed = BINDINGS.filter(
+    (binding) => !isFixed(binding) || !binding.chords.some((chord) => ofViews.has(chord)),
+  );
+  const keys = Map.groupBy(listed, (binding) => labelsOf(binding)[0]).values();
+  const sections = Map.groupBy(keys, (bindings) =>
+    Object.values(SECTIONS).find((fits) => bindings.some(fits)),
+  );
+  return `${[
     '# Keys',
-    '',
-    'Generated from `src/state/keys/bindings.ts` by `scripts/generate-keys-doc.ts`; change the table, not this file.',
-    'A key of a view replaces the same key of "Everywhere". While an input or dialog is open, only its own keys work.',
-    'The setting `keys` in `plasmatop.yaml` assigns other keys to a command: see [configuration.md](configuration.md#keys). Keys without a command name here cannot be changed.',
-  ].join('\n');
-  return `${[head, ...sections].join('\n\n')}\n`;
+    '<!-- Written by npm run generate. -->',
+    'The setting [`keys`](configuration.md#the-settings) gives a command other keys, by the name in the second column. In an input, Enter accepts, Esc cancels, and the arrows select or scroll. A confirmation takes only its own key for yes.',
+    ...Object.entries(SECTIONS).flatMap(([title, fits]) => [
+      `## ${title}`,
+      ['| key | command | what it does |', '|---|---|---|', ...(sections.get(fits) ?? []).map(row)].join(
+        '\n',
+      ),
+    ]),
+  ].join('\n\n')}\n`;
 };
 
-if (import.meta.main) {
-  const wanted = keysDocument();
-  if (!process.argv.includes('--check')) writeFileSync(FILE, wanted);
-  else if (readFileSync(FILE, 'utf8') !== wanted) {
-    console.error('docs/keys.md is stale: run npm run generate');
-    process.exitCode = 1;
-  }
-}
+if (import.meta.main) writeFileSync(new URL('../docs/keys.md', import.meta.url), keysDocument());

@@ -134,7 +134,7 @@ export const manPage = async (): Promise<string> => {
       .join(',\n'),
     '.PP',
     ...prose(
-      'The pages in docs/ of the package: configuration.md, topology.md, keys.md, commands.md, act.md, wait.md, logs.md, audit.md, rights.md.',
+      'The pages in docs/ of the package: daily.md, incident.md, keys.md, configuration.md, topology.md, scripts.md, security.md, rights.md.',
     ),
   ];
   return `${lines.join('\n')}\n`;

@@ -10,7 +10,7 @@ const [summary] = description.split(', ');
 const ABOUT = 'It reads systemd over SSH and the health endpoints over HTTPS, DNS and TCP.';
 
 const EXAMPLE = `# yaml-language-server: $schema=plasmatop.schema.json
-# plasmatop discover writes such a file for your cluster. All settings: ../docs/configuration-reference.md
+# plasmatop discover writes such a file for your cluster. All settings: ../docs/configuration.md
 cluster: example
 topology: plasmacloud
 nodes:

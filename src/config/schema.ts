@@ -1,6 +1,6 @@
 /**
- * Defines the shape of plasmatop.yaml and describes each key. The same descriptions appear in the JSON Schema and in
- * docs/configuration-reference.md. load.ts handles files, references and defaults that depend on each other.
+ * Defines the shape of plasmatop.yaml and describes each key. The same descriptions appear in
+ * docs/plasmatop.schema.json. load.ts handles files, references and defaults that depend on each other.
  */
 import * as z from 'zod';
 import { THEMES } from '../model/appearance.ts';
@@ -341,7 +341,7 @@ export const configSchema = strict({
     'Other keys for commands: one key, a list of keys, or none. keys.md lists the names of the commands.',
     { examples: [{ restart: ['Z', 'ctrl-r'], 'next-problem': 'tab', shell: 'none' }] },
   ),
-  commands: key(z.array(commandSchema), 'Your own commands on keys: see own-commands.md.', {
+  commands: key(z.array(commandSchema), 'Your own commands on keys: see configuration.md.', {
     examples: [[{ name: 'uptime', key: 'V', run: ['uptime', '-p'], changes: false }]],
   }),
   users: key(z.array(userRequestSchema), 'What users do. Its result sets the colour.', {

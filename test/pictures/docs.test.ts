@@ -32,53 +32,56 @@ const compare = (name: Name, svg: string): void => {
 const take = (name: Name, { terminal }: Screen): void => compare(name, screenToSvg(terminal, TITLES[name]));
 
 it('shows a calm cluster, and a confirmation', async () => {
-  const { screen, clock } = await openScene({ columns: 80, rows: 24 });
-  await clock.advance(180_000);
-  await screen.resize(120, 40);
+  // The curves need minutes, which pass faster with few checks.
+  const config = { poll: { interval: '20s' } };
+  const { screen, skip } = await openScene({ columns: 132, rows: 42, config });
+  await skip(610_000);
   await screen.until(HEALTHY);
   take('calm', screen);
   await screen.resize(80, 24);
   await screen.press('l', 'j', 'j', 'r');
-  await screen.until(/Ctrl-Y/u);
+  await screen.until(/Ctrl-Y yes/u);
   take('confirmation', screen);
 });
 
 it('shows an outage, and its fix as a film', async () => {
-  const { screen, clock } = await openScene({ scenario: 'quorum-loss', speed: 2, columns: 100, rows: 28 });
+  const { screen, skip } = await openScene({ scenario: 'quorum-loss', speed: 2, columns: 100, rows: 28 });
   const stills: Still[] = [];
   const hold = (ms: number) => stills.push({ svg: screenToSvg(screen.terminal, TITLES.fix), ms });
-  await screen.until(/lost its quorum.*✖ failed +✖ failed/su);
-  await clock.advance(5000);
+  await skip(40_000);
+  await screen.until(/lost its quorum/u);
+  await screen.resize(120, 36);
   take('outage', screen);
+  await screen.resize(100, 28);
   hold(5000);
   await screen.press('F');
-  await screen.until(/Ctrl-Y/u);
+  await screen.until(/Ctrl-Y yes/u);
   hold(5000);
   await screen.press('ctrl-y');
   while (!HEALTHY.test(screen.text())) {
-    await clock.advance(2000);
-    expect(hold(600), 'the fix ends').toBeLessThan(60);
+    await skip(2000);
+    expect(hold(600), screen.text()).toBeLessThan(60);
   }
-  await clock.advance(10_000);
+  await skip(10_000);
   hold(4000);
   compare('fix', animate(stills));
 });
 
 it('shows a first boot, and its join step that fails', async () => {
-  const { screen, clock } = await openScene({ scenario: 'join-failure', columns: 100, rows: 30 });
+  const { screen, skip } = await openScene({ scenario: 'join-failure', columns: 100, rows: 24 });
+  await skip(25_000);
   await screen.until(/flaredb +█{3}/u);
   take('first-boot', screen);
-  await screen.resize(100, 24);
   await screen.press('1');
-  await clock.advance(120_000);
+  await skip(90_000);
   await screen.press('n');
   await screen.until(/join refused/u);
   take('join-failure', screen);
 });
 
 it('shows one host', async () => {
-  const { screen, clock } = await openScene({ nodes: 1, columns: 100, rows: 30 });
-  await clock.advance(60_000);
+  const { screen, skip } = await openScene({ nodes: 1, columns: 100, rows: 30 });
+  await skip(60_000);
   take('one-host', screen);
 });
 

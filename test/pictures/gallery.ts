@@ -36,13 +36,13 @@ const VIEWS: Readonly<Record<string, readonly string[]>> = {
 };
 
 it.each(Object.entries(SCENES))('%s', async (scene, options) => {
-  const { screen, clock } = await openScene({ ...options, columns: 80, rows: 24 });
-  await clock.advance(options.afterMs);
+  const { screen, skip } = await openScene({ ...options, columns: 80, rows: 24 });
+  await skip(options.afterMs);
   mkdirSync(folder, { recursive: true });
   for (const [view, keys] of Object.entries(VIEWS)) {
     if (!view.match(process.env.PICTURES_VIEWS ?? '.')) continue;
     await screen.press(...keys);
-    await clock.advance(1000);
+    await skip(1000);
     let page = '<!doctype html><body style="background:gray;white-space:nowrap">';
     for (const [columns, rows] of SIZES) {
       await screen.resize(columns, rows);
@@ -55,6 +55,6 @@ it.each(Object.entries(SCENES))('%s', async (scene, options) => {
     }
     writeFileSync(join(folder, `${scene}-${view}.html`), page);
     await screen.press('esc');
-    await clock.advance(500);
+    await skip(500);
   }
 });

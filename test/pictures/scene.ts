@@ -3,7 +3,19 @@ import { type ClusterOptions, type ProgramOptions, simulate } from '../sim/harne
 
 export const openScene = async (options: ClusterOptions & ProgramOptions) => {
   // A recording is compressed in another thread, and depends on the free space of the disk.
-  const simulation = simulate({ ...options, config: { recordHours: 0, ...options.config } });
+  const simulation = simulate({
+    ...options,
+    hasRoutine: true,
+    config: { recordHours: 0, ...options.config },
+  });
   const env = { TERM: 'xterm-256color', COLORTERM: 'truecolor' };
-  return { ...simulation, screen: await simulation.open([], { ...options, env }) };
+  const screen = await simulation.open([], { ...options, env });
+  /** Lets time pass on a tiny terminal: most of the work is drawing. */
+  const skip = async (ms: number): Promise<void> => {
+    const { cols, rows } = screen.terminal;
+    await screen.resize(10, 2);
+    await simulation.clock.advance(ms);
+    await screen.resize(cols, rows);
+  };
+  return { screen, skip };
 };

@@ -1,8 +1,8 @@
 /** Tests a first boot: in the console, as docs/first-boot.md describes it, and with `plasmatop wait`. */
 
 import { describe, expect, it } from 'vitest';
-import { palette } from '../helpers/keys.ts';
 import { HEALTHY, openSimulated, simulate } from './harness/simulated.ts';
+import { walk } from './harness/walk.ts';
 
 const lastLine = (text: string): string => text.split('\n').at(-1) ?? '';
 
@@ -25,13 +25,15 @@ describe('the console', () => {
     await simulation.clock.advance(200_000);
     const screen = await simulation.open([], SMALL);
     await screen.until(/FlareDB has not joined on node03/u);
-    await screen.press('5');
-    await screen.until(/flaredb-cluster-join fail\w+, exit 1.*ERROR join refused by leader/su);
-    expect(await screen.press('n')).toContain('❯✖ flaredb-cluster-join');
-    await screen.press(...palette('rerun'));
-    await screen.until(/flaredb-cluster-join on node03.*restart.*Ctrl-Y yes/su);
-    await screen.press('ctrl-y');
-    await screen.until(/flaredb-cluster-join@node03 .*done in <?\d+ s, exit 0/su);
+    const press = walk('docs/first-boot.md', screen);
+    await press('5', /flaredb-cluster-join fail\w+, exit 1.*ERROR join refused by leader/su);
+    await press('n', /❯✖ flaredb-cluster-join/u);
+    await press('1', /flaredb .*\n.*cluster-join +✖/u);
+    await press('n', /❯\W+cluster-join/u);
+    await press('L', /ERROR join refused by leader/u);
+    await press('esc', /r rerun/u);
+    await press('r', /flaredb-cluster-join on node03.*restart.*Ctrl-Y yes/su);
+    await press('Ctrl-Y', /flaredb-cluster-join@node03 .*done in <?\d+ s, exit 0/su);
     await screen.until(HEALTHY);
   });
 });

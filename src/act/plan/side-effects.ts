@@ -1,6 +1,6 @@
 /**
- * Says what systemd does along with an action, by the settings that the units have on the node. docs/act.md lists the
- * settings. Pure.
+ * Says what systemd does along with an action, by the settings that the units have on the node. docs/security.md lists
+ * the settings. Pure.
  */
 
 import { unitLabel } from '../../model/actions/action-name.ts';

@@ -106,7 +106,7 @@ const actionJson = ({ id, plan, outcome, words, startedAtMs, endedAtMs, runs }: 
   runs: runs === undefined ? undefined : Object.fromEntries(runs),
 });
 
-/** Lines for programs, as described in docs/act.md. */
+/** Lines for programs, as described in docs/scripts.md. */
 export const jsonWriter = ({ verb, title: about }: ActWriterOptions): ActWriter => {
   const line = (kind: 'plan' | 'change' | 'end', atMs: number, more: object): string =>
     jsonLine(atMs, { kind, verb, ...more });

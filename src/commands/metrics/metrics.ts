@@ -32,7 +32,7 @@ export const command = defineCommand({
     ['plasmatop metrics', 'for Prometheus on this host'],
     ['plasmatop metrics --listen 0.0.0.0:9808', 'for every host that can reach this one'],
     ['plasmatop metrics --listen "[::1]:9808"', 'over IPv6'],
-    ['plasmatop metrics --rules > plasmatop.rules.yaml', 'for thousands of nodes; see docs/fleet.md'],
+    ['plasmatop metrics --rules > plasmatop.rules.yaml', 'for thousands of nodes; see docs/prometheus.md'],
   ],
   exits: [
     ['69', 'cannot listen on the address'],

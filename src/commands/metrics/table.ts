@@ -1,4 +1,4 @@
-/** Defines all metrics. Their registration, their values and docs/metrics.md are based on this table. */
+/** Defines all metrics. Their registration and their values are based on this table. */
 
 export type MetricKind = 'gauge' | 'counter' | 'histogram';
 

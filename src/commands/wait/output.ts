@@ -122,7 +122,7 @@ const itemJson = (item: WaitItem) => ({
   expectedMs: item.expectedMs,
 });
 
-/** Lines for programs, as described in docs/wait.md. */
+/** Lines for programs, as described in docs/scripts.md. */
 export const jsonWriter = ({ title }: WriterOptions): WaitWriter => ({
   change: (change, atMs) => jsonLine(atMs, { kind: 'change', ...itemJson(change), from: change.from }),
   end: ({ outcome, afterMs, missing, heldBy, failed, slowest }, atMs) =>

@@ -1,4 +1,5 @@
 /** Tests that docs/commands.md and the manual page are up to date and complete, and that man can show the page. */
+
 import { spawnSync } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -6,6 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { commandReferences, ENVIRONMENT } from '../../../scripts/command-reference.ts';
 import { commandsDocument } from '../../../scripts/generate-command-docs.ts';
 import { manPage, roff } from '../../../scripts/man-page.ts';
+import { everywhere } from '../../../src/commands/command-line/flags.ts';
 import { toolOrSkip } from '../../helpers/tool.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
@@ -18,6 +20,12 @@ describe('generated pages', () => {
     ['man/plasmatop.1', manPage],
   ])('%s is up to date', async (name, made) => {
     expect(read(name), 'run npm run generate').toBe(await made());
+  });
+
+  it('list each flag once in docs/commands.md', () => {
+    const items = read('docs/commands.md').matchAll(/^- `(?:-\w, )?--([a-z-]+)/gmu);
+    const flags = new Set([everywhere, ...all.map((spec) => spec.flags)].flatMap(Object.keys));
+    expect([...items].map(([, name]) => name).sort()).toEqual([...flags].sort());
   });
 
   it('list every environment variable that the program reads', () => {

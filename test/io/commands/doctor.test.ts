@@ -6,7 +6,7 @@ import { runInside } from '../../e2e/inside.ts';
 import { ownCluster } from '../../e2e/owned.ts';
 import { variantOf } from '../../e2e/variant.ts';
 
-/** The shape in docs/doctor.md. It is strict, so that an undocumented field fails the test. */
+/** The shape in docs/scripts.md. It is strict, so that an undocumented field fails the test. */
 const findings = z.array(
   z.strictObject({
     check: z.string(),

@@ -58,8 +58,7 @@ describe('the schema of a topology', () => {
   });
 
   it('refuses a unit name without its suffix', () => {
-    const whole = docs('topology.md').split('## The whole file').at(-1) ?? '';
-    const broken = whole.replace('unit: store.service', 'unit: store');
+    const broken = docs('topology.md').replace('unit: store.service', 'unit: store');
     expect(topology.safeParse(parse(/```yaml\n([\s\S]*?)```/u.exec(broken)?.[1] ?? '')).success).toBe(false);
   });
 });

@@ -1,19 +1,16 @@
-/** Compares the reference of the configuration keys with the loader, the schema and the published files. */
+/** Compares the schema of the configuration with the loader and the published files. */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { fileSchemas } from '../../../scripts/file-schemas.ts';
-import {
-  type ConfigKey,
-  configBlocks,
-  configurationReference,
-} from '../../../scripts/generate-configuration-reference.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { configSchema } from '../../../src/config/schema.ts';
 import type { Config } from '../../../src/config/types.ts';
 import { formatProblems } from '../../../src/model/problem.ts';
+import { type ConfigKey, configBlocks } from './settings.ts';
 
 const docs = (name: string): string =>
   readFileSync(new URL(`../../../docs/${name}`, import.meta.url), 'utf8');
@@ -24,10 +21,6 @@ describe('the published files', () => {
     ['topology.schema.json', fileSchemas.topology],
   ] as const)('include an up-to-date %s', (file, schema) => {
     expect(JSON.parse(docs(file)), 'run npm run generate').toEqual(JSON.parse(JSON.stringify(schema())));
-  });
-
-  it('include an up-to-date reference of the configuration', () => {
-    expect(docs('configuration-reference.md'), 'run npm run generate').toBe(configurationReference());
   });
 });
 
@@ -76,6 +69,11 @@ it('has at most 74 settings, blocks included: a new one must replace an old one'
 });
 
 describe('every configuration key', () => {
+  it('is named in the documentation', () => {
+    const text = ['configuration.md', 'prometheus.md', 'topology.md'].map(docs).join('');
+    expect(keys.filter(({ name }) => !new RegExp(`\\b${name}:`, 'u').test(text))).toEqual([]);
+  });
+
   it('is described in full sentences', () => {
     expect(keys.length).toBeGreaterThan(40);
     expect(keys.filter(({ about }) => !/^[A-Za-z0-9].*\.$/u.test(about)).map(({ path }) => path)).toEqual([]);

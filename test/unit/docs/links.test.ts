@@ -5,7 +5,12 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
-const pages = ['README.md', 'CONTRIBUTING.md', ...globSync('{docs,bench}/**/*.md', { cwd: root })];
+const pages = [
+  'README.md',
+  'CHANGELOG.md',
+  'CONTRIBUTING.md',
+  ...globSync('{docs,bench}/**/*.md', { cwd: root }),
+];
 
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');
 /** The anchor that GitHub makes from a heading. */
@@ -52,6 +57,20 @@ describe('the documentation', () => {
     const isThere = (path: string): boolean =>
       ['.', 'src', 'src/observe', 'src/act'].some((folder) => existsSync(join(root, folder, path)));
     expect(named.filter((path) => path !== 'release/' && path !== 'dist/' && !isThere(path))).toEqual([]);
+  });
+
+  it('has each page that the program, the manual and the packages name', () => {
+    const files = ['{src,scripts,known}/**/*.{ts,tsx,mjs,yaml}', '{man,nix}/*', 'docs/*.{json,yaml}'];
+    const named = globSync(files, { cwd: root }).flatMap(
+      (file) => read(file).match(/(?<=docs\/| |^)[a-z-]+\.md\b/gmu) ?? [],
+    );
+    expect(named).toContain('rights.md');
+    expect(named.filter((page) => !pages.includes(`docs/${page}`))).toEqual([]);
+  });
+
+  it('has at most 20,000 words, generated pages included: a new paragraph must replace an old one', () => {
+    const text = globSync(['README.md', 'docs/*.md'], { cwd: root }).map(read).join('\n');
+    expect(text.match(/\S+/gu)?.length).toBeLessThanOrEqual(20_000);
   });
 
   it('can be reached completely through links from the README', () => {

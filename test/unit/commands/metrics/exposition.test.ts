@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { metricsDocument } from '../../../../scripts/generate-metrics-doc.ts';
 import { createExposition } from '../../../../src/commands/metrics/exposition.ts';
 import { METRICS, type Metric } from '../../../../src/commands/metrics/table.ts';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
@@ -214,10 +213,6 @@ describe('the counters', () => {
 });
 
 describe('the documentation of the metrics', () => {
-  it('matches the table of metrics', () => {
-    expect(read('docs/metrics.md'), 'run npm run generate').toBe(metricsDocument());
-  });
-
   it('has alert rules with existing metrics, labels and values', () => {
     const { groups } = parse(read('docs/plasmatop.rules.yaml')) as {
       readonly groups: readonly {
@@ -225,7 +220,7 @@ describe('the documentation of the metrics', () => {
       }[];
     };
     const expressions = groups.flatMap(({ rules }) => rules.map(({ expr }) => expr));
-    const inDocument = read('docs/metrics.md').split('## Alerts')[1] ?? '';
+    const inDocument = read('docs/prometheus.md');
     expect(expressions.length).toBeGreaterThan(5);
     const found = [...expressions, inDocument].join('\n').matchAll(/\b(plasmatop_[a-z_]+)(?:\{([^}]*)\})?/gu);
     let names = 0;

@@ -1,0 +1,56 @@
+/** Walks through docs/daily.md, key by key. */
+import { expect, it } from 'vitest';
+import { expectUntouched } from './act/helpers.ts';
+import { HEALTHY, openSimulated } from './harness/simulated.ts';
+import { walk } from './harness/walk.ts';
+
+const open = async () => {
+  const simulation = await openSimulated({ columns: 100, rows: 24, speed: 4 });
+  return { ...simulation, press: walk('docs/daily.md', simulation.screen) };
+};
+
+it('finds what uses the memory, a timer and a log, and changes nothing', async () => {
+  const { screen, press, ...simulation } = await open();
+  // The CPU is known from the second reading on.
+  await screen.until(/chainfire .*\d %/u);
+  await press('O', /▾MEMORY.*\n.*❯ +k8shost@node0\d/u);
+  await press('O', /▾CPU/u);
+  await press('esc', /Level 1/u);
+  await press('2', /MEMORY.*❯node01/su);
+  await press('enter', /disks.*memory.*load/su);
+
+  await press('3', /UNIT/u);
+  await screen.press('/', 'backup.timer');
+  await press('enter', /❯.*backup\.timer .*next/u);
+  await screen.press('/', '\u0015', 'flashdns');
+  await press('enter', /❯.*flashdns/u);
+  await press('U', /same on all.*Description=FlashDNS/su);
+
+  await screen.press('1', 'g');
+  await press('L', /^(?=.*node01 )(?=.*node02 )(?!.*Level 1)/su);
+  await press('v', /info\+/u);
+  expect(screen.text()).toMatch(HEALTHY);
+  expectUntouched(simulation);
+});
+
+it('rolls a restart out, finds it in the events and the journals, and announces maintenance', async () => {
+  const { screen, press, audit, run, onNode } = await open();
+  await screen.press('/', 'flashdns', 'enter', 'g');
+  await press(':what if', /What if flashdns/u);
+  await press('esc', /❯.*flashdns/u);
+  await press('r', /Restart flashdns on 3 nodes.*Ctrl-Y yes/su);
+  await press('Ctrl-Y', /3 of 3 done/u);
+  const phases = audit().map(({ phase }) => phase);
+  expect(phases.join(' ')).toBe(`rollout-begin ${'intent outcome '.repeat(3)}rollout-end`);
+  await press('4', /restart flashdns/u);
+  await press(':search all journals', /all journals/u);
+  await screen.press('stopping');
+  await press('enter', /node03 flashdns +Stopping/u);
+
+  await press('2', /❯node01/u);
+  await press('m', /maintenance/iu);
+  await press('3h kernel', /3h kernel/u);
+  await press('enter', /06:0\d/u);
+  await onNode('node01', 'sudo -n systemctl stop -- flashdns.service');
+  expect(await run('status')).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('kernel') });
+});
