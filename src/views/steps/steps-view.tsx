@@ -86,7 +86,7 @@ const HEADED_FROM_ROWS = 6;
 const FIXES_FROM_COLUMNS = 56;
 const WHY_FROM_COLUMNS = 72;
 /** The columns that must be left beside the words of a short list: what to do comes before all of these. */
-const SPARE_FOR = { fix: 16, time: 18, hint: 34, fixes: 54 } as const;
+const SPARE_FOR = { fix: 16, time: 18, hint: 42, fixes: 62 } as const;
 const FIX_COLUMNS = 7;
 
 const widest = (texts: readonly string[]): number => Math.max(...texts.map(width));
