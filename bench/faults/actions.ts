@@ -83,7 +83,11 @@ export const fix = async (session: ProcessSession, operator: Operator, mayType: 
     session.type('esc');
     return { hasRun: false, isPlain, said: name === undefined ? 'not offered' : 'needs the name' };
   }
-  session.type(...(name === undefined ? [YES] : [name, 'enter']));
+  if (name !== undefined) {
+    session.type(name);
+    await pass(READING_MS);
+  }
+  session.type(YES);
   await pass(READING_MS);
   if (!auditOf(operator).includes('rollout-begin')) {
     session.type('esc');

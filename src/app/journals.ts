@@ -98,6 +98,7 @@ export const createJournals = ({
     readReady(() => true);
     await Promise.all(pastReads.values());
   };
+  let isAsking = false;
   const changesAskedMs = new Map<NodeName, number>();
   /** For the home view, if it has room for them. One node at a time, and only at rest: a fault asks for itself. */
   const askChanges = ({ ui, cluster, facts, inventory, nowMs }: AppState): void => {
@@ -106,9 +107,12 @@ export const createJournals = ({
       ({ name }) =>
         isReady(facts, name) && Math.abs(nowMs - (changesAskedMs.get(name) ?? 0)) >= CHANGES_EVERY_MS,
     );
-    if (due === undefined) return;
+    if (due === undefined || isAsking) return;
+    isAsking = true;
     changesAskedMs.set(due.name, nowMs);
-    void collect(due.name, 'events');
+    void collect(due.name, 'events').finally(() => {
+      isAsking = false;
+    });
   };
   const unsubscribe = store.subscribe((state, before) => {
     if (state.nowMs !== before.nowMs) askChanges(state);

@@ -10,7 +10,6 @@ import { availability, liveBindings } from '../state/keys/bindings.ts';
 import { selectedUnit } from '../state/rows.ts';
 import { type AppState, topFrame } from '../state/state.ts';
 import type { UnitRow } from '../state/units.ts';
-import { journalOf } from '../views/log-words.ts';
 import type { App } from './app.ts';
 
 const OPEN_EVERY_MS = 5000;
@@ -48,8 +47,8 @@ export const serveUnitLists = (app: App, clock: Clock) => {
 
   const journal = createLogSessions({
     link: (node) => app.links?.link(node),
-    // sudo may send a mail about each refusal, so it is tried only where the journal is known to open.
-    sudo: () => app.config().ssh.sudo && journalOf(store.getState(), previewed.node)?.state === 'live',
+    // Each move of the cursor would be a line in the sudo log, and each refusal perhaps a mail.
+    sudo: () => false,
     clock,
     use: 'preview',
     ask: (_, { units }) => ({ units, follow: true, lines: PREVIEW_LINES }),
@@ -62,7 +61,7 @@ export const serveUnitLists = (app: App, clock: Clock) => {
 
   const preview = (row: UnitRow | undefined): void => {
     const [node, unit] = row?.listed.isWatchable ? [row.node, row.listed.unit] : ['', ''];
-    // The connection, or the right to use sudo, may have changed.
+    // The connection may have changed.
     journal.rebind();
     if (node === previewed.node && unit === previewed.unit) return;
     previewed.cancel?.();

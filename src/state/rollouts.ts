@@ -111,9 +111,9 @@ export const actionOfStep = (
 
 export const hasEnded = ({ endedAtMs }: Rollout): boolean => endedAtMs !== undefined;
 
-/** The rollout that can be paused: the selected one, or else the newest. */
+/** The rollout that can be paused: the selected one, or else the newest. In a log, the key pauses the log. */
 export const runningRollout = (state: AppState): Rollout | undefined => {
-  if (state.mode.source === 'past') return undefined;
+  if (state.mode.source === 'past' || state.logs !== undefined) return undefined;
   const running = state.rollouts.filter((one) => !hasEnded(one) && one.asked !== 'abort');
   return running.find((one) => one === selectedRollout(state)) ?? running[0];
 };

@@ -35,7 +35,9 @@ export const locate = (ids: readonly ResourceId[], anchor: Anchor | undefined): 
   const exact = ids.indexOf(anchor.id);
   if (exact >= 0) return exact;
   const parent = parentOf(anchor.id);
-  const held = parent === undefined ? -1 : ids.indexOf(parent);
+  // The rows of one unit merge when its nodes get the same state.
+  const [unit] = /^unit:\S+ /u.exec(anchor.id) ?? [];
+  const held = ids.findIndex((id) => (unit === undefined ? id === parent : id.startsWith(unit)));
   return held >= 0 ? held : offHeading(ids, clamp(anchor.index, 0, ids.length - 1));
 };
 

@@ -60,7 +60,9 @@ export const back = (before: AppState): AppState => {
   const [first, ...rest] = before.ui.stack;
   const top = rest.at(-1);
   const state = top === undefined ? noteEnds(before) : noteEnd(before);
-  if (top !== undefined) return withStack(state, withoutTop(state.ui));
+  // On one host, the tree is not the home view.
+  const isNarrowed = top?.view === 'tree' && (state.ui.filter.text !== '' || state.ui.onlyBroken);
+  if (top !== undefined && !isNarrowed) return withStack(state, withoutTop(state.ui));
   if (state !== before) return state;
   if (state.ui.marks.size > 0) return dropMarks(state);
   if (state.ui.filter.text !== '') return withUi(state, { filter: { text: '', editing: false } });

@@ -88,10 +88,11 @@ const rowsOf = (state: AppState): readonly UnitRow[] => {
   });
   const groups = [...Map.groupBy(all, ({ listed }) => listed.unit)].flatMap(([unit, places]) => {
     const byState = Map.groupBy(places, ({ listed }) => `${unitVerdict(listed)} ${listed.sub}`);
-    return [...byState.values()].flatMap((members, at) => {
+    return [...byState.values()].flatMap((members) => {
+      // The id names a node and no state, so that the cursor stays with a unit that is stopped or repaired.
+      const id = `unit:${unit} ${members[0]?.node}`;
       const [first] = members.sort(heavier);
-      // The id does not name the state, so that the cursor stays with a unit that is stopped or repaired.
-      return first ? { ...first, id: `unit:${unit} ${at}`, members } : [];
+      return first ? { ...first, id, members } : [];
     });
   });
   groups.sort((one, other) => heavier(one, other) || byUnitName(one.listed.unit, other.listed.unit));

@@ -357,9 +357,15 @@ export const forecastCosts = (
   const names = unseen.flatMap(({ name }) =>
     membersOf(cluster, name).some(({ unit }) => !unit || !isOutOfService(unit)) ? name : [],
   );
-  const users = [`Not known: no other member of ${sentenceList(names, 'or')} is watched.`];
-  if (names.length > 0) return { quorum, users, risk: { kind: 'unknown-votes' } };
-  return { quorum, users: usersOf(spec, found), risk: riskOf(scope, spec, quorum, found, units) };
+  if (names.length === 0)
+    return { quorum, users: usersOf(spec, found), risk: riskOf(scope, spec, quorum, found, units) };
+  const rest = units.filter((unit) => !unseen.some((one) => hasUnit(one, unit)));
+  const doubt = `Not known: no other member of ${sentenceList(names, 'or')} is watched.`;
+  return {
+    quorum,
+    users: [doubt, ...forecastCosts(scope, spec, rest).users],
+    risk: { kind: 'unknown-votes' },
+  };
 };
 
 /** The costs of an action, made worse by the units that stay down. */

@@ -7,7 +7,7 @@ import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import type { LogLine } from '../../model/observation.ts';
-import { formatAge, formatClock, formatElapsed, formatTook, plural } from '../../model/text/durations.ts';
+import { formatAge, formatElapsed, formatTook, plural } from '../../model/text/durations.ts';
 import { bootLines, bootOf, unfoldedBoot } from '../../state/boot.ts';
 import { type AppState, shown } from '../../state/state.ts';
 import { storyOf } from '../../state/story.ts';
@@ -34,23 +34,15 @@ const isStuck = ({ nodes, heldBy }: BootProgress): boolean => {
   return state === 'failed' || state === 'left-behind';
 };
 
-const bootingAnswer = (progress: BootProgress, clock: (inMs: number) => string): Answer => {
+/** Shown only while the header tells of a fault, and not of the boot. */
+const bootingAnswer = (progress: BootProgress): Answer => {
   const { done, total, etaMs, heldBy } = progress;
-  const count = `${done} of ${total}`;
+  const short = `${done} of ${total} steps done.`;
   const second = heldBy === undefined ? '' : `waiting for ${heldBy.words}`;
-  if (etaMs !== undefined) {
-    const left = formatElapsed(etaMs);
-    const sentence = `${count} steps done, ready in about ${left} (${clock(etaMs)}).`;
-    return { verdict: 'starting', sentence, short: `${count}, ready in about ${left}.`, second };
-  }
+  const left = etaMs === undefined ? '' : ` About ${formatElapsed(etaMs)} left.`;
   return isStuck(progress)
-    ? {
-        verdict: 'down',
-        sentence: `${count} steps done. The failed step blocks the rest.`,
-        short: `${count}, a step failed.`,
-        second,
-      }
-    : { verdict: 'starting', sentence: `${count} steps done.`, short: `${count} steps done.`, second };
+    ? { verdict: 'down', sentence: `${short} The failed step blocks the rest.`, short, second }
+    : { verdict: 'starting', sentence: `${short}${left}`, short, second };
 };
 
 const unfinishedAnswer = (progress: BootProgress): Answer => {
@@ -113,7 +105,7 @@ const bootAnswer = (state: AppState): Answer => {
         second: 'this view shows what systemd reports over ssh',
       };
     case 'booting':
-      return bootingAnswer(progress, (inMs) => formatClock(shown(state).nowMs + inMs, state.timeZone));
+      return bootingAnswer(progress);
     case 'unfinished':
       return unfinishedAnswer(progress);
     case 'ready':

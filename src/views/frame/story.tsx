@@ -21,7 +21,6 @@ import { bootOf } from '../../state/boot.ts';
 import { type Entry, shown } from '../../state/state.ts';
 import type { Story } from '../../state/story.ts';
 import { Region, Row } from '../parts/boxes.tsx';
-import { KeyHint } from '../parts/key-hint.tsx';
 import { Glyph, Meter } from '../parts/status.tsx';
 import { Cell, Label } from '../parts/text.tsx';
 import { Quorums } from '../quorums.tsx';
@@ -144,12 +143,6 @@ const Acting = ({ entry }: { readonly entry: Entry }) => {
       </Progress>
       <Users />
       <Region marginLeft={3}>{steps.length > 0 && <Steps steps={steps} />}</Region>
-      {steps.length > 1 && (
-        <Row paddingLeft={3} columnGap={2}>
-          <KeyHint command="pause">pauses</KeyHint>
-          <KeyHint command="cancel-action">ends it</KeyHint>
-        </Row>
-      )}
     </>
   );
 };
