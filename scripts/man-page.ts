@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import type { Row } from '../src/commands/command-line/flags.ts';
 import { wrapWords } from '../src/model/text/columns.ts';
 import type { Binding } from '../src/state/keys/binding.ts';
-import { BINDINGS, withKeyLabels } from '../src/state/keys/bindings.ts';
+import { BINDINGS, bindingLabel, withKeyLabels } from '../src/state/keys/bindings.ts';
 import { chordLabel } from '../src/state/keys/chords.ts';
 import {
   type CommandReference,
@@ -79,9 +79,9 @@ const chapter = ({ name, spec, flags, sections, without }: CommandReference): re
 
 const withDefaults = { mode: { readOnly: false, source: 'live' } } as const;
 
-const keyRow = ({ chords, help }: Binding): Row => [
-  chords.length === 0 ? 'no key' : chords.map((chord) => chordLabel(chord)).join(', '),
-  withKeyLabels(withDefaults, help),
+const keyRow = (binding: Binding): Row => [
+  binding.chords.map((chord) => chordLabel(chord)).join(', ') || (bindingLabel(withDefaults, binding) ?? ''),
+  withKeyLabels(withDefaults, binding.help),
 ];
 
 /** Those that work where the console begins. */
