@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import { pinnedNode, root, run } from './setup.mjs';
 
 const bin = (name) => join(root, 'node_modules', '.bin', name);
-const QUICK = ['unit', 'sim', 'smoke'];
+const QUICK = ['unit', 'sim', 'pictures', 'smoke'];
 const TIERS = {
   quick: QUICK,
   all: [...QUICK, 'deep', 'io', 'e2e'],

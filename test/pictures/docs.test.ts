@@ -36,7 +36,7 @@ it('shows a calm cluster, and a confirmation', async () => {
   const config = { poll: { interval: '20s' } };
   const { screen, skip } = await openScene({ columns: 132, rows: 42, config });
   await skip(610_000);
-  await screen.until(HEALTHY);
+  await screen.until(/are healthy.*recent changes/su);
   take('calm', screen);
   await screen.resize(80, 24);
   await screen.press('l', 'j', 'j', 'r');
