@@ -54,7 +54,9 @@ export const command = defineCommand({
     if (nodes < least) throw refusal(`${scenario} needs ${least} nodes`, `Add --nodes ${least}`);
     const { startDemo } = await import('../demo/start.ts');
     const topology = builtinTopology();
-    const cluster = await startDemo({ nodes, scenario, speed, clock, random, topology, hasRoutine: true });
+    // Scripts that use a headless demo expect the same logs at any time.
+    const hasRoutine = !flags.headless;
+    const cluster = await startDemo({ nodes, scenario, speed, clock, random, topology, hasRoutine });
     try {
       if (flags['config-out'] !== undefined) {
         const out = resolve(cwd, flags['config-out']);

@@ -66,7 +66,7 @@ it('the console and doctor do not wait for a silent node, at a signal while they
     await waitFor(() => expect(node.connections.size).toBe(0));
   }
   const session = ownSession({ command: words });
-  await session.until(/SERVICE/u);
+  await session.until(/not connected: node01/u);
   await session.press('q');
   expect((await session.exited).code).toBe(0);
   await untilNothingLeft(session.pid);

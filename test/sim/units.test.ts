@@ -38,7 +38,7 @@ it('follows the log where the cursor rests, and watches a unit only for an actio
   await screen.until('Stopped');
   expect(await screen.press('esc', '1', '/', 'online', 'enter')).toContain('No row matches');
 
-  await screen.press('esc', 'r');
+  await screen.press('esc', 'esc', 'r');
   await screen.until(`Start ${UNWATCHED}`);
   expect(await screen.press('tab')).not.toContain('answers, but');
   await sayYes(screen);

@@ -1,8 +1,7 @@
 /** Tests how services that went down recover: by an action in the console, or by systemd. */
 
 import { describe, expect, it } from 'vitest';
-import { sayYes } from '../../e2e/answer.ts';
-import { askRestart, selectInstance } from '../../e2e/select.ts';
+import { selectInstance } from '../../e2e/select.ts';
 import { palette } from '../../helpers/keys.ts';
 import { allActiveOn, confirm, desk, healthy, lab, onHost, sh, shown, statusSays } from '../hosts.ts';
 import { expectReport } from '../report.ts';
@@ -19,8 +18,8 @@ describe('a service that went down', () => {
     expect(await shown('node02', 'chainfire', 'ActiveState')).toBe('inactive');
     expect((await statusSays(at, /chainfire/i)).verdict).not.toBe('ok');
 
-    await askRestart(session, 'chainfire', 'node02');
-    await sayYes(session);
+    await selectInstance(session, 'chainfire', 'node02');
+    await confirm(session, palette('restart'), 'Restart chainfire on node02');
     await session.until(/● restart chainfire@node02[\s\S]*recovered/);
     await session.until(healthy);
     await allActiveOn('node02');
