@@ -4,7 +4,7 @@ import type { Session } from './driver.ts';
 /** Presses Ctrl-Y as soon as the question offers it. */
 export const sayYes = async (session: Session): Promise<void> => {
   await session.until(/Ctrl-Y yes/);
-  session.type('ctrl-y');
+  await session.press('ctrl-y');
 };
 
 /**

@@ -172,7 +172,9 @@ const emulate = (columns: number, rows: number) => {
         alternate: () => terminal.buffer.active.type === 'alternate',
         cursorShown: () => !hidden,
         press: async (...keys: readonly string[]) => {
-          for (const key of keys) {
+          for (const [at, key] of keys.entries()) {
+            // The palette takes enter only for a list that was drawn, and the last ack may be that of a typed key.
+            if (key === '\r' && keys[at - 2] === ':') await until((now) => now.includes(`: ${keys[at - 1]}`));
             const before = acks;
             line.write(named[key] ?? key);
             // A key that quits, or lends the terminal, leaves no screen to draw on.

@@ -6,11 +6,11 @@ export const underCursor = (text: string): string => /❯\W*([\w-]+)/u.exec(text
 
 /** Puts the cursor on a service's row for a node, with the tree filtered to that service. */
 export const selectInstance = async (session: Session, service: string, node: string): Promise<void> => {
-  session.type('/', service, 'enter', 'g', 'right');
+  await session.press('/', service, 'enter', 'g', 'right');
   await session.until(new RegExp(`▾ ${service}`));
   for (let press = 0; press < 12 && underCursor(session.text()) !== node; press += 1) {
     const before = underCursor(session.text());
-    session.type('down');
+    await session.press('down');
     await session.until((text) => underCursor(text) !== before);
   }
 };
@@ -18,6 +18,6 @@ export const selectInstance = async (session: Session, service: string, node: st
 /** Opens the dialog for the restart of one instance. */
 export const askRestart = async (session: Session, service: string, node: string): Promise<string> => {
   await selectInstance(session, service, node);
-  session.type('r');
+  await session.press('r');
   return session.until(new RegExp(`Restart ${service} on ${node}`));
 };

@@ -45,7 +45,7 @@ describe('a host', () => {
     );
     await session.press('2', 'j', 'j');
     await session.until(/❯node03 .* ssh fails/);
-    await session.until(/Connection refused\s+the host is up but its sshd does not answer/);
+    await session.until(/Connection refused[\s│]+the host is up but its sshd does not answer/);
   });
 
   it('has no ssh connection after a reinstallation until its new host key is trusted', async () => {
