@@ -14,7 +14,7 @@ export const bootOf = oncePer(shownCluster, (state) => bootProgress(shownCluster
 export const timingId = (row: StepTiming): ResourceId => `timing:${row.unit}`;
 
 /** With at least this many rows, services outside the boot chain get a line each, too. */
-const ALL_FROM_ROWS = 30;
+const ALL_FROM_ROWS = 26;
 /** So do those of a node with so few in all, and those that hold it up or have a fault. */
 const FEW_LINES = 8;
 /** Worst first. */

@@ -81,3 +81,13 @@ it('speaks of no cluster, level or ssh on this host, and forecasts no quorum tha
     .filter((line) => !/cluster(-| failure| operations)/iu.test(line));
   expect([...new Set(lines)].filter((line) => /\b(cluster|levels?|ssh|one more)\b/iu.test(line))).toEqual([]);
 });
+
+it('keeps the cursor on a stopped unit when it stops on an earlier node, too', async () => {
+  const { screen, onNode } = await openSimulated(SMALL);
+  await onNode('node02', 'sudo systemctl stop novanet');
+  await screen.press('3');
+  await screen.until(/❯✖ novanet/u);
+  await screen.press('j', 'k');
+  await onNode('node01', 'sudo systemctl stop novanet');
+  await screen.until(/❯✖ novanet .*node01/u);
+});

@@ -31,7 +31,7 @@ it('shows the demo with the hint for new users, writes no state, and gives the t
   expect(readdirSync(XDG_STATE_HOME)).toEqual([]);
 });
 
-it('names a service that was stopped, restarts it on a key, writes the audit, and tells a script', async () => {
+it('names a service that was stopped, starts it on a key, writes the audit, and tells a script', async () => {
   const cluster = await ownCluster('--speed', '5');
   const run = (...words: readonly string[]) => runProgram([...words, '--config', cluster.configFile]);
   const session = await ownConsole(cluster);
@@ -40,9 +40,9 @@ it('names a service that was stopped, restarts it on a key, writes the audit, an
   const refused = await run('restart', 'k8shost@node02', '--yes', '--read-only');
   expect(refused).toMatchObject({ exitCode: 77, stderr: expect.stringContaining('read-only') });
   await session.press('/', 'k8shost', 'enter', 'g', 'r');
-  await session.until(/Restart k8shost on node02/u);
+  await session.until(/Start k8shost on node02/u);
   await sayYes(session);
-  await session.until(/recovered in/u);
+  await session.until(/up in <?\d+ s/u);
   expect(await cluster.audit()).toMatchObject([
     { phase: 'intent', node: 'node02', unit: 'k8shost.service' },
     { phase: 'outcome', outcome: 'succeeded' },

@@ -1,7 +1,7 @@
 /** Builds the rows of the home view: what is shown, in which order, how deep. Services keep their order whatever happens. */
 
 import type { RootCause } from '../../model/cause.ts';
-import { hasSubject, instanceSubject, nodeSubject, stepSubject } from '../../model/cause.ts';
+import { hasSubject, stepSubject, subjectName } from '../../model/cause.ts';
 import type {
   Cluster,
   InstanceState,
@@ -407,27 +407,13 @@ export const nextPlace = (places: readonly Position[], fromId: string | undefine
 };
 
 /** True when the row shows a subject of a root cause, or the service of one. */
-const isCauseRow = (row: TreeRow, causes: readonly RootCause[]): boolean => {
-  switch (row.kind) {
-    case 'service':
-      return causes.some(({ services }) => services.includes(row.state.name));
-    case 'step':
-      return causes.some((cause) => hasSubject(cause, stepSubject(row.step, row.node)));
-    case 'instance':
-      return causes.some((cause) => hasSubject(cause, instanceSubject(row.instance)));
-    case 'node':
-      return causes.some((cause) => hasSubject(cause, nodeSubject(row.node.name)));
-    case 'level':
-      return (
-        row.folded &&
-        causes.some(({ services }) => services.some((name) => row.level.services.includes(name)))
-      );
-    case 'summary':
-      return false;
-    default:
-      return row satisfies never;
-  }
-};
+const isCauseRow = (row: TreeRow, causes: readonly RootCause[]): boolean =>
+  causes.some((cause) => {
+    if (row.kind === 'service') return cause.services.includes(row.state.name);
+    if (row.kind === 'level')
+      return row.folded && cause.services.some((name) => row.level.services.includes(name));
+    return cause.subjects.some((subject) => row.id === `${subject.kind}:${subjectName(subject)}`);
+  });
 
 /** `nextPlace` among the rows of the home view, with the causes that the header names. */
 export const nextProblem = (

@@ -54,22 +54,11 @@ const unfinishedAnswer = (progress: BootProgress): Answer => {
     const few = names.length > 3 ? plural(names.length, 'node') : names.join(', ');
     return { verdict: 'unknown', sentence, short: sentence, second: `no data over ssh: ${few}` };
   }
-  const left = `${total - done} of ${total} steps`;
-  const second = heldBy?.words ?? '';
-  // These steps were done before: a restart stopped them, or they stopped along with a restarted unit.
-  return isStuck(progress)
-    ? {
-        verdict: 'down',
-        sentence: `The boot has ended, but ${left} are not done.`,
-        short: `${left} are not done.`,
-        second,
-      }
-    : {
-        verdict: 'starting',
-        sentence: `The boot has ended; ${left} are starting again.`,
-        short: `${left} starting again.`,
-        second,
-      };
+  const verdict = isStuck(progress) ? 'down' : 'starting';
+  // Steps that start were done before: a restart stopped them, or they stopped along with a restarted unit.
+  const short = `${total - done} of ${total} steps are ${verdict === 'down' ? 'not done' : 'starting again'}.`;
+  const sentence = `The boot has ended${verdict === 'down' ? ', but' : ';'} ${short}`;
+  return { verdict, sentence, short, second: heldBy?.words ?? '' };
 };
 
 /** "3 d ago", for a boot that ended before the console started to watch. */

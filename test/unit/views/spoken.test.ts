@@ -112,11 +112,7 @@ describe('the screen-reader mode', () => {
 
   it('reads the card of keys, then the sentence for each', () => {
     const store = sampleStore('healthy');
-    expect(heard(store, '?').slice(0, 3)).toEqual([
-      'HELP, enter explains keys',
-      'In this view',
-      'F fix, off',
-    ]);
+    expect(heard(store, '?').slice(0, 3)).toEqual(['HELP, enter explains keys', 'F fix, off', 'r restart']);
     const explained = heard(store, 'enter').join(' ');
     expect(explained).toContain('Follow the journal');
     expect(explained).not.toMatch(DRAWN);
