@@ -46,7 +46,7 @@ const consoleWith = (text: string, readOnly = false) => {
 it('are refused without trust, with a key that is taken, or for a service that cannot exist', () => {
   expect(problems(`${EXAMPLE}topology: found\n`)).toBe('');
   expect(problems(EXAMPLE, false)).toContain('runs "sudo -n systemctl reboot" on the nodes');
-  expect(problems(EXAMPLE.replace('key: B', 'key: r'))).toContain('r is the key of restart, too');
+  expect(problems(EXAMPLE.replace('key: B', 'key: r'))).toContain('r is the key of act, too');
   expect(problems(EXAMPLE.replace('key: B', 'key: W'))).toContain('W is the key of own:switchover, too');
   expect(problems(`${EXAMPLE}topology: plasmacloud\n`)).toContain('there is no service patroni');
 });
