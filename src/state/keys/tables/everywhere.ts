@@ -63,7 +63,7 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
     command: 'pause',
     scopes: ['view'],
     title: 'pause',
-    help: 'Pause what runs, or continue it: a rollout of this console, after its present step; otherwise the log or the screen. Data are still collected.',
+    help: 'Pause what runs, or continue it: a rollout of this console, after its present step, or else the screen. In a log: the log. Data are still collected.',
     footer: true,
   },
   {

@@ -179,15 +179,15 @@ describe('a shop that no file describes', () => {
     });
 
     await session.press('/', 'etcd', 'enter', 'g');
-    await confirm(session, 'r', 'Restart etcd on 2 nodes');
-    await session.until(/restart etcd on 2 nodes[\s\S]*2 of 2 done/);
+    await confirm(session, 'r', 'Start etcd on 2 nodes');
+    await session.until(/start etcd on 2 nodes[\s\S]*2 of 2 done/);
     await session.until(healthy);
     await replicated();
     // Both start together, so either may be ready first.
     const outcomes = at.audit().filter(({ phase }) => phase === 'outcome');
     expect(outcomes.toSorted((a, b) => String(a.target).localeCompare(String(b.target)))).toMatchObject([
-      { verb: 'restart', target: 'etcd@node02', outcome: 'succeeded' },
-      { verb: 'restart', target: 'etcd@node03', outcome: 'succeeded' },
+      { verb: 'start', target: 'etcd@node02', outcome: 'succeeded' },
+      { verb: 'start', target: 'etcd@node03', outcome: 'succeeded' },
     ]);
   });
 
