@@ -278,10 +278,9 @@ const pause = (state: AppState): Outcome => {
   const rollout = runningRollout(state);
   if (rollout !== undefined) return holdRollout(state, rollout);
   if (state.logs !== undefined) return runLogsCommand(state, 'logs-follow');
-  return withoutEffects({
-    ...state,
-    held: pick(state, 'facts', 'cluster', 'fleet', 'events', 'trends', 'nowMs', 'bootSinceMs', 'healthySinceMs'),
-  });
+  const times = pick(state, 'nowMs', 'bootSinceMs', 'healthySinceMs');
+  const held = { ...pick(state, 'facts', 'cluster', 'fleet', 'events', 'trends'), ...times };
+  return withoutEffects({ ...state, held });
 };
 
 /** Asks before a rollout is ended, a waiting action is taken back, or an action is no longer watched. Pausing never asks. */

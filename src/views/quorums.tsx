@@ -12,7 +12,7 @@ const MARKED_MEMBERS = 7;
 
 const Quorum = ({ service, members, votes, expected, standing, leader }: QuorumState) => {
   const { instances } = useCluster();
-  const note = standing === 'held' ? leader && `leader ${leader}` : standing;
+  const note = standing === 'held' ? leader && `leader ${leader}` : standing.replace('lost', 'no quorum');
   return (
     <Box columnGap={1}>
       <Cell>{service}</Cell>

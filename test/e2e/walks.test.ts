@@ -30,7 +30,7 @@ it('README: the first screen and the keys of an outage', async () => {
   await press('n', /❯├─▸ chainfire/u);
   await press('enter', /^ Chainfire {2}✖ down/mu);
   await press('esc', TREE);
-  await press('L', /node0[23] .*cannot open raft log/u);
+  await press('L', /LOG chainfire +3 nodes.*:\d\d node0[23] /su);
   await press('q', TREE);
   await press('r', /systemctl[\s\S]*Ctrl-Y/u);
   await press('esc', /\? help$/u);

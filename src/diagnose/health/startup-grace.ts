@@ -76,7 +76,9 @@ const justActive = (
     const isOfBoot = isSystemBooting(snapshot) || input.before?.verdict === 'late';
     if (!isOfBoot || unit.inactiveEnterMs || elapsedMs > LATE_MAX_MS || answering(bad).length > 0)
       return undefined;
-    return { verdict: 'late', reason: startingFor(service, elapsedMs), explainable: true, waiting: false };
+    // Before the node's clock is known, every poll counts as grown.
+    const verdict = isLateStart(service, unit, elapsedMs) ? 'late' : 'starting';
+    return { verdict, reason: startingFor(service, elapsedMs), explainable: true, waiting: false };
   }
   const young = bad.filter((_, index) => phases[index] === 'young');
   if (young.length === 0) return plainVerdict('starting', { kind: 'just-active' });

@@ -1,8 +1,8 @@
 /** The impact view: the state of each capability and its cause, and how far a request gets. */
 
-import { causeText } from '../../diagnose/reasons/cause-text.ts';
 import { Box } from 'ink';
 import type { RequestPath } from '../../diagnose/impact/request-path.ts';
+import { causeText } from '../../diagnose/reasons/cause-text.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useServiceTitle } from '../../hooks/use-service-title.ts';
 import { useAppState } from '../../hooks/use-store.ts';

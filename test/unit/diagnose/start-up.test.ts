@@ -128,6 +128,16 @@ describe('a service that has just started', () => {
     expect([11_000, 81_000].map(verdictAfter)).toEqual(['late', 'down']);
   });
 
+  test('is starting while it refuses connections in a boot, before the clock of its node is known', () => {
+    const world = rounds(healthy(), 2, silentOn(CHAIN));
+    const snapshot = {
+      atMs: world.nowMs,
+      units: [unit('chainfire', activeFor(100, 10_000))],
+      systemState: 'starting',
+    };
+    expect(of(seen(world, [{ kind: 'units', node: 'node02', snapshot }]), CHAIN).verdict).toBe('starting');
+  });
+
   test('is not degraded by wrong answers from its start-up until a newer check fails', () => {
     const world = looked(rounds(healthy(), 2, candidate), 'node02', [
       unit('chainfire', activeFor(2000, 10_000)),
