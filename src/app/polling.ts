@@ -424,7 +424,7 @@ export const pollTasks = ({
     'answer' in said && isDeepStrictEqual(cluster().facts[said.kind].get(said.node), said.answer);
 
   const forViews = new PQueue({ concurrency: VIEWS_AT_ONCE });
-  const collectorTasks = ({ node, collectors }: NodeCollector): readonly PollTask[] =>
+  const collectorTasks = ({ node, collectors, blindSpots }: NodeCollector): readonly PollTask[] =>
     collectors.map(({ name, everyMs = Infinity, isRoutine = false, ask }) => {
       const id = taskId(node.name, name);
       const run: PollTask['run'] = async (signal) => {
@@ -437,6 +437,8 @@ export const pollTasks = ({
         const answer = await (isForView ? forViews.add(askNow) : askNow());
         if (answer === undefined && wanted?.retries && !pending.has(id))
           pending.set(id, { ...wanted, retries: wanted.retries - 1 });
+        const blind: Observation = { kind: 'blindSpots', node: node.name, answer: blindSpots() };
+        if (!signal.aborted && !isKnown(blind)) observe(blind, !isAwaited());
         if (answer === undefined || signal.aborted) return false;
         if (answer.kind === 'view') for (const caller of waiting) caller.data = answer.data;
         else if (!isKnown(answer)) observe(answer, isRoutine && !isAwaited());

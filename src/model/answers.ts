@@ -26,6 +26,7 @@ export const REPLACES: { readonly [Name in AnswerName]: (answer: NodeAnswers[Nam
   processStats: always,
   manifest: always,
   changes: always,
+  blindSpots: always,
 };
 
 export const ANSWER_NAMES = Object.keys(REPLACES) as readonly AnswerName[];

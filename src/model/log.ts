@@ -40,9 +40,5 @@ const repeatingErrorSchema = logLineSchema
 /** An error that a unit logs again and again, with one of its lines. */
 export type RepeatingError = Shape<typeof repeatingErrorSchema>;
 
-export const logErrorsSchema = z.object({
-  errors: z.array(repeatingErrorSchema),
-  /** Why the list may lack errors: "no right to read the journal". */
-  unheard: z.string().optional(),
-});
+export const logErrorsSchema = z.object({ errors: z.array(repeatingErrorSchema) });
 export type LogErrors = Shape<typeof logErrorsSchema>;

@@ -4,6 +4,7 @@
  */
 
 import * as z from 'zod';
+import { blindSpotSchema } from './blind-spot.ts';
 import { changesSchema } from './change.ts';
 import { diagnosticsSchema } from './diagnostics.ts';
 import { hostSchema } from './host.ts';
@@ -403,6 +404,8 @@ const rightsSchema = z.discriminatedUnion('by', [
     may: mapOf(z.string(), z.boolean()),
     /** Where systemctl is on the node: a sudo rule must contain this path. */
     systemctl: z.string().optional(),
+    /** Absent for the original sudo. */
+    program: z.enum(['missing', 'sudo-rs']).optional(),
   }),
   z.object({ by: z.literal('account'), atMs: number, privilege: privilegeSchema }),
   z.object({ by: z.literal('unknown'), atMs: number }),
@@ -434,6 +437,8 @@ export const nodeAnswersSchema = z.object({
   manifest: manifestSchema,
   /** Oldest first. */
   changes: changesSchema,
+  /** Of all collectors together. */
+  blindSpots: z.array(blindSpotSchema),
 });
 /** What a node answers to the collectors of which only the latest answer counts. `answers.ts` has one row for each. */
 export type NodeAnswers = Shape<typeof nodeAnswersSchema>;

@@ -29,7 +29,5 @@ export const processStatsSchema = z.object({
   unanswered: z.array(endpointSchema),
   /** The TCP round trip of the node's ssh connections, in whole half seconds; absent below half a second. */
   roundTripMs: z.number().optional(),
-  /** The node's command filter has refused the command. The lists are empty then. */
-  isRefused: z.literal(true).optional(),
 });
 export type ProcessStats = Shape<typeof processStatsSchema>;

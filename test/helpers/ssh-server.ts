@@ -5,6 +5,7 @@ import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import ssh2, { type Connection, type ServerChannel } from 'ssh2';
+import { WHICH_SHELL } from '../../src/observe/ssh/login-shell.ts';
 
 const { Server, utils } = ssh2;
 
@@ -187,6 +188,12 @@ export const startSshServer = async (options: SshServerOptions = {}): Promise<Ss
       accepted += 1;
       session.on('exec', (acceptExec, _reject, { command }) => {
         const channel = acceptExec();
+        // Each connection asks this once. It is answered here, so that a test sees only its own commands.
+        if (command === WHICH_SHELL) {
+          accepted -= 1;
+          answer(channel, 0, 'plasmatop:shell /bin/bash\n');
+          return;
+        }
         commands.push(command);
         sessions += 1;
         peak = Math.max(peak, sessions);

@@ -8,7 +8,7 @@ export const labScript = fileURLToPath(new URL('lab.sh', import.meta.url));
 export const HANG_MS = 90_000;
 
 /** What runs on the hosts. Each cluster has its own stories. */
-const folder = ['shop', 'archive'].find((name) => name === process.env.LAB_CLUSTER);
+const folder = ['shop', 'archive', 'plain'].find((name) => name === process.env.LAB_CLUSTER);
 export const stories = `test/lab/stories/${folder === undefined ? '' : `${folder}/`}*.test.ts`;
 
 /** Each story file has a lab to itself while it runs, so as many files run at a time as there are labs. */

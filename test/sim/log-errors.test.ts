@@ -91,21 +91,27 @@ it('says that a flood is not read in full, and asks the node no more for it', as
   const simulation = await openSimulated(SMALL);
   const { screen, clock, wires } = simulation;
   logAgainAndAgain(simulation, 'iam', 'served a request', 300);
-  await screen.until('Log errors may be missed on node02: lines come too fast');
+  await screen.until('Not seen on node02: errors in the logs (lines come too fast');
   const before = wires.sent.length;
   await clock.advance(10_000);
   expect(wires.sent.slice(before).filter(({ line }) => line.includes('journalctl'))).toEqual([]);
 });
 
 it.each([
-  ['refuses', { err: 'No journal files were opened due to insufficient permissions.', code: 1 }],
-  ['shows nothing', { err: '', code: 0 }],
+  ['refuses', () => ({ err: 'No journal files were opened due to insufficient permissions.', code: 1 })],
+  [
+    'shows nothing',
+    (line: string) => ({
+      err: line.includes('json') ? '' : 'You are currently not seeing messages from other users',
+      code: 0,
+    }),
+  ],
 ])('says so if journalctl %s, and calls no sudo', async (_, answer) => {
   const { run, wires } = simulate();
   wires.intercept = ({ node, line }) =>
-    node === 'node03' && line.includes('journalctl') ? { ...answer, out: '' } : undefined;
+    node === 'node03' && line.includes('journalctl') ? { ...answer(line), out: '' } : undefined;
   expect((await run('status')).stdout).toContain(
-    'Log errors may be missed on node03: no right to read the journal',
+    'Not seen on node03: errors in the logs (no right to read the journal)',
   );
   expect(wires.sent.filter(({ line }) => line.includes('sudo'))).toEqual([]);
 });

@@ -69,7 +69,9 @@ describe('the console', () => {
       config: { ssh: { follow: false } },
     });
     const followers = () => wires.sent.filter(({ line }) => /--follow|systemd-stdio-bridge/u.test(line));
-    expect(await screen.press('2', 'enter')).toMatch(/journal +not followed, as the configuration says/u);
+    expect(await screen.press('2', 'enter')).toMatch(
+      /errors in the logs: not followed, as the configuration says/u,
+    );
     await onNode('node01', 'sudo systemctl stop fiberlb');
     await screen.until('FiberLB is down on node01: stopped');
     expect(followers()).toEqual([]);

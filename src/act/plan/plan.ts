@@ -4,7 +4,7 @@ import { staysDownFor } from '../../diagnose/next-steps/start-warnings.ts';
 import type { Action, ActionRequest, ForeignAction, PendingJob, Plan, Skipped } from '../../model/action.ts';
 import { targetWord } from '../../model/actions/action-name.ts';
 import { ownCommandWords } from '../../model/actions/own-command.ts';
-import { clearable } from '../../model/actions/permissions.ts';
+import { clearable, isRoot } from '../../model/actions/permissions.ts';
 import { RESUME, verbCommands, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { nodeByName } from '../../model/lookup.ts';
@@ -103,7 +103,7 @@ export const guardedAction = (request: PlanInput) => {
   // Targets have no start limit.
   const limited = comesBack.filter((unit) => !unit.endsWith('.target'));
   const account = isOwn ? (newestFacts(context, units[0] ?? '')?.account ?? { lingers: false }) : undefined;
-  const mode = !sudo || isOwn || own ? 'none' : request.sudoAsks ? 'asks' : 'silent';
+  const mode = !sudo || isOwn || own || isRoot(rights) ? 'none' : request.sudoAsks ? 'asks' : 'silent';
   const names = spec.namesJobs ? jobIds(affected.pending, units) : units;
   const isResumed =
     verb === 'thaw' &&

@@ -2,21 +2,19 @@
 
 import { asksRights } from '../../app/polling.ts';
 import type { Config } from '../../config/types.ts';
+import { blindSpotsOn } from '../../diagnose/blind-spots.ts';
 import { DRIFT_REMEDY, driftText, findDrift } from '../../diagnose/drift.ts';
 import { emptyFacts, observe } from '../../diagnose/facts/fold-facts.ts';
-import { isSilent } from '../../diagnose/facts/host-samples.ts';
 import { hangFaultsOf } from '../../diagnose/health/host-faults.ts';
-import { HANG_REMEDY, hostFaultText, SILENT } from '../../diagnose/reasons/host-text.ts';
+import { HANG_REMEDY, hostFaultText } from '../../diagnose/reasons/host-text.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { isPowerless, rightsText } from '../../model/actions/permissions.ts';
-import { rulesOf } from '../../model/actions/sudo.ts';
+import { isPowerless, isRoot, rightsText, sudoRemedy } from '../../model/actions/permissions.ts';
 import type { ClusterFacts } from '../../model/cluster.ts';
 import { type ClusterNode, THIS_HOST } from '../../model/inventory.ts';
 import type { NodeRights, NodeUnits } from '../../model/observation.ts';
 import { plural } from '../../model/text/durations.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { watchedUnits } from '../../model/topology/graph.ts';
-import { isAboutFault } from '../../observe/poll/collectors.ts';
 import { createNodeCollector } from '../../observe/poll/node-collector.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 import { waitAtMost } from '../../observe/ssh/wait.ts';
@@ -28,6 +26,8 @@ import { bad, type Finding, ok, skipped } from './finding.ts';
 import { unitFindings } from './units.ts';
 
 const ASK_MS = 10_000;
+/** These collectors would only repeat the finding about the journal. */
+const OF_JOURNAL = ['log-errors', 'restarts'];
 
 export type NodeSnapshot = {
   readonly node: ClusterNode;
@@ -64,7 +64,6 @@ const clockFinding = async ({ link, clock, signal }: NodeSnapshot): Promise<Find
 const hostFindings = ({ hosts }: ClusterFacts): readonly Finding[] => {
   const [{ now: host } = {}] = hosts.values();
   if (host === undefined) return [];
-  if (isSilent(host)) return [bad('warning', 'host', SILENT.words, SILENT.remedy)];
   const hanging = hangFaultsOf({ now: host }, host.atMs);
   return hanging.map((fault) => bad('warning', 'disks', hostFaultText(fault), HANG_REMEDY));
 };
@@ -83,7 +82,7 @@ const rightsFinding = (
         : 'ssh.checkRights is false';
     return ok('rights', `not checked: ${why}`);
   }
-  const check = ssh.sudo ? 'sudo' : 'rights';
+  const check = ssh.sudo && !isRoot(rights) ? 'sudo' : 'rights';
   if (rights === undefined || rights.by === 'unknown') {
     const there = node.ssh === THIS_HOST ? '' : `ssh ${node.ssh ?? node.name} `;
     const remedy = `try it manually: ${there}${ssh.sudo ? 'sudo -n -l' : 'id'}`;
@@ -91,9 +90,8 @@ const rightsFinding = (
   }
   const words = rightsText(rights);
   if (words === '') return ok(check, 'every action is allowed', ms);
-  const remedy = ssh.sudo
-    ? `copy the rules of docs/rights.md to ${rulesOf(node.name, rights.by === 'sudo' ? rights.systemctl : undefined)}`
-    : 'set ssh.sudo: true, or see docs/rights.md';
+  const remedy =
+    rights.by === 'sudo' ? sudoRemedy(node.name, rights) : 'set ssh.sudo: true, or see docs/rights.md';
   return bad(isPowerless(rights) ? 'failed' : 'warning', check, words, remedy, ms);
 };
 
@@ -170,20 +168,26 @@ export const nodeFindings = async (look: NodeSnapshot): Promise<readonly Finding
   }
   let facts = emptyFacts([], [node], clock.now());
   const tookMs = new Map<string, number>();
-  for (const { name, ask } of nodeCollector.collectors.filter((one) => !isAboutFault(one))) {
+  for (const { name, ask } of nodeCollector.collectors.filter((one) => !OF_JOURNAL.includes(one.name))) {
     const askedMs = clock.monotonic();
     const answer = await ask(signal);
     tookMs.set(name, clock.monotonic() - askedMs);
     if (answer !== undefined && answer.kind !== 'view') facts = observe(facts, [answer]);
   }
+  facts = observe(facts, [
+    { kind: 'link', node: node.name, link: link.state() },
+    { kind: 'blindSpots', node: node.name, answer: nodeCollector.blindSpots() },
+  ]);
+  const rights = facts.rights.get(node.name);
   return [
     systemdFinding(seen.snapshot, ms),
-    ...unitFindings(node, config.ssh.sudo, seen.snapshot.units),
+    ...unitFindings(node, config.ssh.sudo && !isRoot(rights), seen.snapshot.units),
     ...driftFindings(look, facts),
     await clockFinding(look),
     ...hostFindings(facts),
-    rightsFinding(look, facts.rights.get(node.name), tookMs.get('rights')),
+    rightsFinding(look, rights, tookMs.get('rights')),
     await journalFinding(look),
+    ...blindSpotsOn(facts, node.name).map(({ words, remedy }) => bad('warning', 'blind spot', words, remedy)),
     config.ssh.follow
       ? await signalsFinding(look)
       : ok(

@@ -1,6 +1,7 @@
 /** Formats the cluster's state as plain text, for people and pipes. Pure. */
 
 import { plannedSteps } from '../../act/plan/steps.ts';
+import { blindSpotsOn } from '../../diagnose/blind-spots.ts';
 import { longestEvidence } from '../../diagnose/causes/engine/evidence.ts';
 import { withWarningsShown } from '../../diagnose/causes/engine/warnings.ts';
 import { cluesOf, headlineClues } from '../../diagnose/clues/clues.ts';
@@ -25,7 +26,7 @@ import { checkRouteOf, instancesAmong, isStandby } from '../../model/lookup.ts';
 import { maintenanceLines } from '../../model/maintenance.ts';
 import { alignColumns } from '../../model/text/columns.ts';
 import { formatAge, formatElapsed, plural } from '../../model/text/durations.ts';
-import { onNodes } from '../../model/text/name-lists.ts';
+import { listNodes, onNodes } from '../../model/text/name-lists.ts';
 import type { TimeZone } from '../../model/text/time-zone.ts';
 import { isFolded } from '../../model/topology/graph.ts';
 import { exitCode } from '../command.ts';
@@ -135,6 +136,17 @@ const failedUnitLines = ({ nodes }: Cluster): readonly string[] => {
   return rows.length === 0 ? [] : ['', 'Other failed units', ...alignColumns(rows), advice];
 };
 
+const blindSpotLines = ({ facts, nodes }: Cluster): readonly string[] => {
+  const all = [...nodes.keys()].flatMap((node) =>
+    blindSpotsOn(facts, node).map((spot) => ({ node, ...spot })),
+  );
+  const lines = [...Map.groupBy(all, ({ words }) => words)].flatMap(([words, same]) => [
+    `  ${listNodes(same.map(({ node }) => node))}  ${words}`,
+    `    ${same[0]?.remedy}`,
+  ]);
+  return lines.length === 0 ? [] : ['', 'Blind spots', ...lines];
+};
+
 /**
  * The whole state in lines without colour or escape codes: the headline, a row per service with a column per node, then
  * impact, causes, failures and next steps.
@@ -190,6 +202,7 @@ export const statusText = (cluster: Cluster, zone: TimeZone = 0): string => {
     ...failedUnitLines(cluster),
     ...nextLines(cluster),
     ...(drift.length > 0 ? ['', 'Drift from the topology', ...drift] : []),
+    ...blindSpotLines(cluster),
     ...(links.length > 0 ? ['', 'No ssh, so no data from systemd', ...links] : []),
     ...(carried.length > 0
       ? [

@@ -220,9 +220,9 @@ const ls: Command = (shell, args) => {
   return done(names.map((name) => `invocation:${name}\n`).join(''));
 };
 
-/** `ss -n -l -t -u -e` alone, without its heading: the documented ports of the running services. */
+/** `ss -n -l -t -u -e` without its heading: the documented ports of the running services. No connection is listed. */
 const ss: Command = ({ world, manager }, args) => {
-  if (args.join(' ') !== '-n -l -t -u -e') return failed('sh: 1: ss: not found\n', 127);
+  if (args.join(' ') !== '-n -l -t -u -e') return done('');
   const running = world.topology.services.filter(({ unit }) => manager.unit(unit)?.active === 'active');
   const rows = running.flatMap(({ unit, ports }) =>
     ports.map(
@@ -252,6 +252,8 @@ const COMMANDS: ReadonlyMap<string, Command> = new Map<string, Command>([
   // `timeout -s KILL 2 COMMAND`; nothing hangs here.
   ['timeout', (shell, args) => runCommand(shell, args.slice(3))],
   ['pgrep', () => done('', 1)],
+  // The simulated kernel has no processes, addresses or resolver to tell of.
+  ...['ip', 'ps', 'stat', 'getent', 'bash'].map((name): [string, Command] => [name, () => done('')]),
   ['uptime', uptime],
   ['date', date],
   ['ln', ln],

@@ -37,6 +37,7 @@ const SPEC: OptionSpec = {
     identifier: 'identifier',
     t: 'identifier',
     grep: 'grep',
+    namespace: 'ignored',
     'case-sensitive': 'case-sensitive',
   },
   optional: { boot: 'boot', b: 'boot' },

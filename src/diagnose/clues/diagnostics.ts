@@ -39,8 +39,7 @@ export const diagnosticsRows = (
   if (unitDiagnostics === undefined) return needsDiagnostics(instance) ? [['its ports', 'not asked']] : [];
   const { sockets, tries } = unitDiagnostics;
   const holders = sockets === undefined ? NO_ANSWER : holdersText(sockets);
-  const answer = cluster.facts.processStats.get(node);
-  const processStats = answer?.isRefused ? undefined : answer;
+  const processStats = cluster.facts.processStats.get(node);
   if (!isUp(unit)) return [['its ports', holders]];
   const isSuspended = processStats?.processes.some(
     (one) => one.invocation === unit?.invocation && one.fault === 'suspended',

@@ -5,10 +5,11 @@ import type { Headline, InstanceState, JudgedCluster, NodeState } from '../../mo
 import { instancesAmong, membersOf } from '../../model/lookup.ts';
 import { activeMaintenance, maintenanceFor, maintenanceLast } from '../../model/maintenance.ts';
 import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
-import { listNodes, onNodes } from '../../model/text/name-lists.ts';
+import { listNodes } from '../../model/text/name-lists.ts';
 import { isSystemOrJob, mainServices, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { Service, ServiceName, Topology } from '../../model/topology.ts';
 import { isLoaded, isMissing, isRecurring } from '../../model/unit.ts';
+import { blindSpotSentence } from '../blind-spots.ts';
 import type { FoundCauses } from '../causes/engine/find.ts';
 import { networkBehind } from '../causes/engine/network.ts';
 import { soleCheckReason } from '../causes/parts/sentences.ts';
@@ -27,7 +28,6 @@ import {
   oldErrorNote,
   slowNote,
   sshNote,
-  unheardText,
   unreadNodes,
   withoutSshd,
 } from './nodes.ts';
@@ -97,13 +97,6 @@ const hostNote = ({ nodes }: JudgedCluster): string | undefined => {
   return `${first.name} · ${hostFaultText(first.fault)}${more}`;
 };
 
-/** Names the nodes that refuse the process stats: a suspended process or a network cut would go unseen. */
-const refusalNote = ({ nodes, facts }: JudgedCluster): string | undefined => {
-  const names = [...nodes.keys()].filter((name) => facts.processStats.get(name)?.isRefused);
-  if (names.length === 0) return undefined;
-  return `processes not checked on ${onNodes(names, nodes.size)} · refused: update the command filter`;
-};
-
 /** What the next start of a healthy instance would meet. A file that has only changed comes last. */
 const unitNote = (instances: readonly InstanceState[]): string | undefined => {
   const warned = instances.filter((one) => instanceWarning(one) !== undefined);
@@ -168,7 +161,6 @@ const healthy = (cluster: JudgedCluster): Headline => {
     unitNote(all) ??
     missing ??
     certificateSoonest(all) ??
-    refusalNote(cluster) ??
     (retired && `${retired.service} on ${retired.node} · ${reasonText(retired.reason)}`) ??
     oldErrorNote(cluster);
   const cause = note === undefined ? {} : { cause: note };
@@ -184,7 +176,9 @@ const healthy = (cluster: JudgedCluster): Headline => {
     };
   if (awaitsJournal(cluster)) return { verdict: 'unknown', sentence: `Checking ${where} …` };
   const files = topology.isFound && cluster.facts.logErrors.size > 0 && 'Log files are not read.';
-  const depth = [unheardText(cluster), depthOf(placed), files].filter(Boolean).join(' ');
+  const depth = [blindSpotSentence(cluster.facts, 'faults'), depthOf(placed), files]
+    .filter(Boolean)
+    .join(' ');
   return {
     verdict: 'ok',
     ...(depth !== '' && { depth }),

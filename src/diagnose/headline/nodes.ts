@@ -1,7 +1,7 @@
 /** Headlines and notes while no service has failed: ssh fails, all is slow, or other units have failed. */
 
 import type { Cluster, Headline, InstanceState, JudgedCluster } from '../../model/cluster.ts';
-import { isLinkUp, sshFailureOf } from '../../model/lookup.ts';
+import { sshFailureOf } from '../../model/lookup.ts';
 import type { SshFailure, SshFailureKind } from '../../model/observation.ts';
 import { formatLatency, plural } from '../../model/text/durations.ts';
 import { listNames, onNodes } from '../../model/text/name-lists.ts';
@@ -137,13 +137,6 @@ export const newErrors = (cluster: JudgedCluster): Headline | undefined => {
       ? `${title} logs new errors on ${onNodes(first.nodes, cluster.nodes.size)}.`
       : `${title} and ${plural(others.length, 'other service')} log new errors.`;
   return { verdict: 'degraded', sentence, users: 'Whether users notice is not known.', isUnexplained: true };
-};
-
-/** Says where new errors would go unheard; undefined if every journal is heard. */
-export const unheardText = (cluster: JudgedCluster): string | undefined => {
-  const whyOn = (node = '') => isLinkUp(cluster, node) && cluster.facts.logErrors.get(node)?.unheard;
-  const nodes = [...cluster.nodes.keys()].filter(whyOn);
-  return nodes[0] && `Log errors may be missed on ${onNodes(nodes, cluster.nodes.size)}: ${whyOn(nodes[0])}.`;
 };
 
 /** Quotes an error that is as old as its unit's log, so that nothing tells whether it is usual. */

@@ -47,8 +47,7 @@ export const slowLinks = (
   const slow = [...processStats].flatMap(([node, { roundTripMs: ms }]) =>
     ms === undefined ? [] : [[node, { kind: 'slow-link', ms }] as const],
   );
-  const answered = [...processStats.values()].filter(({ isRefused }) => !isRefused);
-  return new Map(2 * slow.length < answered.length ? slow : []);
+  return new Map(2 * slow.length < processStats.size ? slow : []);
 };
 
 /** A process that cannot work is down, although the kernel accepts connections for it. Undefined for other units. */

@@ -47,7 +47,15 @@ const SUFFIX = /\.(?:service|target|socket|mount|automount|swap|timer|path|slice
  * The commands that may have written a sudo message: sudo itself, its wrapper on NixOS, or the program that it has
  * already become when the journal looks.
  */
-const WRITERS: readonly string[] = ['sudo', '.sudo-wrapped', 'systemctl', 'reboot', 'poweroff', 'halt'];
+const WRITERS: readonly string[] = [
+  'sudo',
+  'sudo-rs',
+  '.sudo-wrapped',
+  'systemctl',
+  'reboot',
+  'poweroff',
+  'halt',
+];
 
 /** The verbs of systemctl that change units, each with its past tense. */
 export const UNIT_VERBS: Readonly<Record<string, string>> = {
@@ -118,12 +126,12 @@ export const isSudoAct = (command: string): boolean => parseCommand(`/${command}
 
 /**
  * Parses `alice : TTY=pts/0 ; PWD=/home/alice ; USER=root ; COMMAND=/usr/bin/systemctl restart chainfire` and nothing
- * else. A refusal has a text in place of the first field. A field that occurs twice may come from a crafted directory
+ * else; without a terminal, sudo-rs has a second blank behind the colon. A refusal has a text in place of the first field. A field that occurs twice may come from a crafted directory
  * name.
  */
 const sudoCallIn = (message: string) => {
   if (message.length > MAX_LINE) return;
-  const [, user = '', rest = ''] = /^\s*(\S+) : ([A-Z]+=.*)$/u.exec(message) ?? [];
+  const [, user = '', rest = ''] = /^\s*(\S+) : {1,2}([A-Z]+=.*)$/u.exec(message) ?? [];
   if (!USER.test(user)) return;
   const fields = new Map<string, string>();
   for (const part of rest.split(' ; ')) {

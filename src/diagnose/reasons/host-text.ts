@@ -2,12 +2,6 @@
 import type { HostFault, ScarceResource } from '../../model/host.ts';
 import { formatAge, formatLatency } from '../../model/text/durations.ts';
 
-/** The texts for a node that reports neither disks nor memory. */
-export const SILENT = {
-  words: 'the node does not tell of its disks and its memory',
-  remedy: 'if its key has a forced command, take the filter anew from docs/security.md',
-} as const;
-
 /** What to do about a `df` that hangs. */
 export const HANG_REMEDY =
   'a mount hangs: see its server or program (findmnt, dmesg), or detach it with umount -l';

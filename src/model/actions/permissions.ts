@@ -35,6 +35,10 @@ export const isPowerless = (rights: NodeRights): boolean =>
     ? rights.may.size > 0 && [...rights.may.values()].every((allowed) => !allowed)
     : rights.by === 'account' && rights.privilege === 'none';
 
+/** Root needs no sudo, and many hosts that it logs in to have none. */
+export const isRoot = (rights: NodeRights | undefined): boolean =>
+  rights?.by === 'account' && rights.privilege === 'root';
+
 type SudoRights = Extract<NodeRights, { readonly by: 'sudo' }>;
 
 /** Whether sudo allows `words` (without `sudo -n`). Undefined when this command was not checked: then it is tried. */
@@ -62,11 +66,13 @@ export const clearable = (
   return units.filter((unit) => may(unit) === true).map((unit) => [unit]);
 };
 
-const remedyFor = (node: NodeName, rights: NodeRights): string => {
-  const rules = rulesOf(node, rights.by === 'sudo' ? rights.systemctl : undefined);
+/** What would let the account act with sudo. */
+export const sudoRemedy = (node: NodeName, rights: SudoRights): string => {
+  if (rights.program === 'missing') return `sudo is not installed on ${node}: install it, or log in as root`;
+  const exact = rights.program === 'sudo-rs' ? ' with the exact rules for sudo-rs' : '';
   // An account that may run everything with a password looks like one that may run nothing.
   const asks = isPowerless(rights) ? ', or set ssh.sudoAsks: true if sudo asks for your password' : '';
-  return `allow it in ${rules}${asks}, see docs/rights.md`;
+  return `allow it in ${rulesOf(node, rights.systemctl)}${exact}${asks}, see docs/rights.md`;
 };
 
 const isRefused = (rights: NodeRights, [sudo, , ...words]: readonly string[]): boolean =>
@@ -86,8 +92,8 @@ export const rightsRefusals = (
   const command = commands.at(-1);
   if (rights === undefined || command === undefined || !isRefused(rights, command)) return [];
   const remedy =
-    command[0] === 'sudo'
-      ? remedyFor(node, rights)
+    rights.by === 'sudo'
+      ? sudoRemedy(node, rights)
       : 'without polkit only root can do it: set ssh.sudo: true, or let ssh log in as root, see docs/rights.md';
   return [`no right to \`${command.join(' ')}\` on ${node}: ${remedy}`];
 };
@@ -141,6 +147,7 @@ export const rightsText = (rights: NodeRights): string => {
 };
 
 const sudoText = (rights: SudoRights): string => {
+  if (rights.program === 'missing') return 'sudo is not installed';
   if (isPowerless(rights)) return 'sudo runs nothing for this account without a password';
   const of = (wanted: (answers: readonly boolean[]) => boolean): string => {
     const verbs = ASKED_VERBS.filter((verb) => {

@@ -26,7 +26,7 @@ const OF_ALL = /not in the sudoers|may not run sudo/iu;
 
 /** sudo and sudo-rs refuse in many words and languages: "sudo: a password is required", "sudo : il est nécessaire de saisir un mot de passe". */
 export const isSudoRefusal = (line: string): boolean =>
-  OF_ONE.test(line) || OF_ALL.test(line) || (/^sudo ?: /u.test(line) && !TROUBLE.test(line));
+  OF_ONE.test(line) || OF_ALL.test(line) || (/^sudo(?:-rs)? ?: /u.test(line) && !TROUBLE.test(line));
 
 /** The refusal concerns every command, and not only the one that was tried. */
 export const refusesAll = (line: string): boolean => isSudoRefusal(line) && !OF_ONE.test(line);

@@ -19,8 +19,8 @@ const MAX_BYTES = 64 * 1024;
 const SSH_MS = 5000;
 /** Of the shell and of `timeout`: the program is missing or may not run. */
 const NOT_RUN = [125, 126, 127];
-/** 255 if the shell has made way for `timeout`, which is killed with the command. */
-const KILLED = [137, 255];
+/** 255 if the shell has made way for `timeout`, which is killed with the command. 124 is that of uutils. */
+const KILLED = [124, 137, 255];
 
 const linesIn = (text: string): readonly string[] => text.split(/\r?\n/u).filter((one) => one.trim() !== '');
 

@@ -10,6 +10,7 @@ import { startLimits } from '../../diagnose/next-steps/start-warnings.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Plan } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
+import type { BlindSpot } from '../../model/blind-spot.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
 import { instanceAt } from '../../model/lookup.ts';
@@ -39,6 +40,7 @@ import type { SignalFeed } from '../systemd/signal-feed.ts';
 import { askChanges, askOtherFailures } from '../systemd/unit-changes.ts';
 import { askUnitList } from '../systemd/unit-list.ts';
 import { askUnitSettings } from '../systemd/unit-settings.ts';
+import { askOtherAccounts } from '../systemd/user-units.ts';
 
 /** A node with an ssh connection, and what its collectors may use. */
 export type CollectorContext = {
@@ -116,6 +118,8 @@ type Ask = (
 
 export type Collector = {
   readonly name: string;
+  /** What is not seen if it cannot look. Absent if its own answer says so. */
+  readonly sees?: Pick<BlindSpot, 'subject' | 'hides'>;
   /** How often the console asks, ms. Absent if it asks only at `dueAt`, or gets the same from a feed. */
   readonly everyMs?: number;
   /** On these triggers the console asks at once. */
@@ -149,6 +153,7 @@ const skippedUnits = (topology: Topology, snapshot: NodeUnits | undefined): read
 
 const relations: Collector = {
   name: 'relations',
+  sees: { subject: 'dependencies' },
   // Dependencies change only when an administrator edits unit files, and systemd then signals a reload.
   everyMs: 300_000,
   dueAt: ['login', 'reload', 'new-units'],
@@ -187,6 +192,7 @@ const unitSettings: Collector = {
 
 const conditions: Collector = {
   name: 'conditions',
+  sees: { subject: 'start conditions' },
   // Nothing signals when a condition is met, such as a file that now exists.
   everyMs: 10_000,
   dueAt: ['plan', 'send'],
@@ -229,6 +235,7 @@ const starts: Collector = {
 
 const restarts: Collector = {
   name: 'restarts',
+  sees: { subject: 'earlier restarts' },
   isDue: (now, before) =>
     now.units.some(({ unit, activeEnterMs, restarts: automatic = 0 }) => {
       const known = before?.units.find((one) => one.unit === unit);
@@ -248,6 +255,7 @@ const HOST_MS = 12_000;
 
 const host: Collector = {
   name: 'host',
+  sees: { subject: 'disks and memory', hides: 'faults' },
   everyMs: HOST_MS,
   dueAt: ['reload'],
   // It changes when the first unit fails, and when the last one is fixed. The host's answer says which.
@@ -264,6 +272,7 @@ const host: Collector = {
 
 const processStats: Collector = {
   name: 'processStats',
+  sees: { subject: 'processes and connections', hides: 'faults' },
   // Nothing signals when a process is stopped by a signal, and a program waits for a connection only for seconds.
   everyMs: 4000,
   isSignOfLife: true,
@@ -285,6 +294,7 @@ const hasCauseOn = ({ causes }: Cluster, node: string): boolean =>
 
 const manifest: Collector = {
   name: 'manifest',
+  sees: { subject: 'the files of units' },
   // Nothing signals when a file is changed or deleted, so a restart asks first.
   dueAt: ['fault', 'reload', 'plan', 'send'],
   isNeededBy: ({ verb, takesAlong }) => verb === 'restart' || (verb === 'rerun' && takesAlong.length > 0),
@@ -306,6 +316,7 @@ const manifest: Collector = {
 
 const diagnostics: Collector = {
   name: 'diagnostics',
+  sees: { subject: 'ports and limits' },
   // This often it decides whether to ask. While all is well, nothing is sent.
   everyMs: 4000,
   dueAt: ['fault'],
@@ -336,8 +347,21 @@ const rights: Collector = {
     },
 };
 
+/** It has only blind spots to tell. */
+const accounts: Collector = {
+  name: 'accounts',
+  sees: { subject: 'the units of other accounts', hides: 'faults' },
+  everyMs: 300_000,
+  dueAt: ['login'],
+  begin:
+    ({ link }) =>
+    async (_, signal) =>
+      (await askOtherAccounts(link, signal)) ? { kind: 'view', data: {} } : undefined,
+};
+
 const logSamples: Collector = {
   name: 'log-samples',
+  sees: { subject: 'the logs of failing units' },
   dueAt: ['fault'],
   isOptIn: true,
   begin: ({ node, link, sudo, clock, cluster, isOnce }) => {
@@ -359,6 +383,7 @@ const logSamples: Collector = {
 
 const logErrors: Collector = {
   name: 'log-errors',
+  sees: { subject: 'errors in the logs', hides: 'faults' },
   // This often it counts what the feed has brought. While no error repeats, nothing is sent.
   everyMs: 2000,
   isDue: (_, before) => before === undefined,
@@ -375,6 +400,7 @@ const logErrors: Collector = {
 
 const changes: Collector = {
   name: 'changes',
+  sees: { subject: 'changes', hides: 'changes' },
   // The node remembers, so it is enough to ask when somebody wants to know.
   dueAt: ['fault', 'boot', 'reload', 'events'],
   begin: ({ node, link, topology, clock }) => {
@@ -451,6 +477,7 @@ const sudoLog: Collector = {
 
 const unitList: Collector = {
   name: 'unit-list',
+  sees: { subject: 'the list of all units' },
   dueAt: ['units-view'],
   isOptIn: true,
   begin:
@@ -470,6 +497,7 @@ export const COLLECTORS: readonly Collector[] = [
   host,
   processStats,
   rights,
+  accounts,
   diagnostics,
   logSamples,
   logErrors,

@@ -1,5 +1,6 @@
 /** Takes the snapshots of one node's units, and binds the collectors to that node. The console and the commands share it. */
 
+import type { BlindSpot } from '../../model/blind-spot.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { type Inventory, instanceId, type NodeName } from '../../model/inventory.ts';
 import type { LogObservation, NodeUnits, UnitFacts } from '../../model/observation.ts';
@@ -15,6 +16,7 @@ import { type SnapshotResult, takeSnapshot } from '../systemd/systemd.ts';
 import { triggerNames } from '../systemd/triggers.ts';
 import { createCommandCollector, createMemoryCollector } from '../systemd/unit-details.ts';
 import { createUsageMeter } from '../systemd/usage.ts';
+import { watchForBlindSpots } from './blind-spots.ts';
 import {
   COLLECTORS,
   type Collected,
@@ -59,6 +61,8 @@ export type NodeCollector = CollectorContext & {
    */
   readonly askMemory: (signal: AbortSignal) => Promise<NodeUnits | undefined>;
   readonly collectors: readonly BoundCollector[];
+  /** What the collectors could not see in their last runs. */
+  readonly blindSpots: () => readonly BlindSpot[];
 };
 
 export const createNodeCollector = (
@@ -124,6 +128,7 @@ export const createNodeCollector = (
   };
   /** The first snapshot matters most, so no collector comes between its parts. */
   let firstSnapshot: Promise<unknown> | undefined;
+  const blindSpots = new Map(COLLECTORS.map(({ name }): [string, readonly BlindSpot[]] => [name, []]));
 
   return {
     ...asked,
@@ -148,9 +153,11 @@ export const createNodeCollector = (
       await memory.ask(unwell, signal);
       return last && completed(last);
     },
+    blindSpots: () => [...blindSpots.values()].flat(),
     collectors: COLLECTORS.filter(({ name, isOptIn }) => !isOptIn || also.includes(name)).map(
       ({ begin, ...collector }): BoundCollector => {
-        const ask = begin({ ...asked, cluster });
+        const watch = collector.sees && watchForBlindSpots(link, collector.sees);
+        const ask = begin({ ...asked, cluster, link: watch?.link ?? link });
         return {
           ...collector,
           ask: async (signal, request = {}) => {
@@ -159,6 +166,7 @@ export const createNodeCollector = (
             const snapshot = last ?? cluster?.()?.facts.units.get(node.name);
             const answer = link.state().state === 'up' ? await ask(snapshot, signal, request) : undefined;
             if (answer === undefined && collector.isSignOfLife) snapshotMs = Number.NEGATIVE_INFINITY;
+            if (watch) blindSpots.set(collector.name, watch.settle());
             return answer;
           },
         };

@@ -6,8 +6,9 @@ import { remoteCommand } from '../../model/text/shell-quote.ts';
 import { type SshEndpoint, sshArgv } from './argv.ts';
 import { classifyCommand, noClient } from './classify.ts';
 import { type Destination, type Forwarded, forwardFailure, startForward } from './forward.ts';
+import { type Carried, createLoginShell } from './login-shell.ts';
 import type { Master } from './master.ts';
-import { type OpenProcess, openProcess } from './run.ts';
+import { type OpenProcess, openProcess, runProcess } from './run.ts';
 import { createSessionLimit, FEW_SESSIONS, type SessionLimit, type Use } from './session-limit.ts';
 import { createSharedShell, type SharedShell } from './shared-shell.ts';
 import type { Link, OpenEnd, ShellRoute } from './types.ts';
@@ -15,6 +16,7 @@ import { waitAtMost } from './wait.ts';
 
 /** When a master dies, its end may be noticed a moment after that of its command. */
 const MASTER_DEATH_MS = 250;
+const LOGIN_SHELL_MS = 20_000;
 
 export const CLOSING: SshFailure = { kind: 'cancelled', detail: 'the console is closing', remedy: '' };
 export const CANCELLED: SshFailure = { kind: 'cancelled', detail: 'cancelled', remedy: '' };
@@ -29,6 +31,8 @@ export type Connection = Master & {
   readonly endpoint: SshEndpoint;
   readonly sharedShell: SharedShell;
   readonly sessionLimit: SessionLimit;
+  /** The line as the login shell of the node can read it. */
+  readonly carry: (line: string) => Promise<Carried>;
   readonly open: Link['open'];
   readonly shell: () => ShellRoute;
   readonly forward: (to: Destination, signal: AbortSignal) => Promise<Forwarded>;
@@ -57,6 +61,10 @@ export const createConnection = ({
 }: ConnectionOptions): Connection => {
   const sessionLimit = createSessionLimit(clock, onSessionLimit);
   const processes = new Set<OpenProcess>();
+  const limits = { timeoutMs: LOGIN_SHELL_MS, maxBytes: 65_536, clock, signal: closing };
+  const carry = createLoginShell((line) =>
+    runProcess('ssh', sshArgv(endpoint, { kind: 'command', line }), limits),
+  );
 
   /** Starts a shell line and leaves it running until it ends, has to give way, or the connection is closed. */
   const startLine = async (line: string, use: Use): Promise<OpenProcess> => {
@@ -80,10 +88,13 @@ export const createConnection = ({
     ...master,
     endpoint,
     sessionLimit,
+    carry,
     sharedShell: createSharedShell((line) => startLine(line, 'shared')),
     open: async (command, use = 'view') => {
       if (sessionLimit.isClosedTo(use)) return { ok: false, failure: FEW_SESSIONS };
-      const { stdin, stdout, stderr, close, ...opened } = await startLine(remoteCommand(command), use);
+      const { line, input } = await carry(remoteCommand(command));
+      const { stdin, stdout, stderr, close, ...opened } = await startLine(line, use);
+      stdin.write(input);
       const ended = opened.ended.then(async ({ exitCode, stderr: errorText, reason }): Promise<OpenEnd> => {
         if (closing.aborted) return { kind: 'failed', failure: CLOSING };
         if (reason !== '') return { kind: 'failed', failure: noClient(reason) };

@@ -94,11 +94,10 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     });
     const over = login.connection();
     if (over === undefined) return failed(NO_MASTER, false);
-    const { endpoint, sharedShell, sessionLimit } = over;
+    const { endpoint, sharedShell, sessionLimit, carry } = over;
     const processOptions = {
       maxBytes: options.maxBytes ?? DEFAULT_MAX_BYTES,
       clock,
-      input: options.input,
       signal: options.signal ? AbortSignal.any([options.signal, closing.signal]) : closing.signal,
     };
     // An open session does not notice that the connection's socket is gone: only a new command does.
@@ -107,14 +106,20 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
       deps.maxChannels > 1 &&
       !sessionLimit.isClosedTo('shared') &&
       existsSync(endpoint.controlPath);
-    const ran =
-      (canShare && (await sharedShell.run(line, { timeoutMs, ...processOptions }))) ||
-      (await runProcess('ssh', sshArgv(endpoint, { kind: 'command', line }), {
+    const runAlone = async () => {
+      // Half of the time is left to the command, which shows what a login script that hangs has printed.
+      const known = await waitAtMost(carry(line), timeoutMs / 2, processOptions.signal);
+      const carried = known.kind === 'value' ? known.value : { line, input: '' };
+      return runProcess('ssh', sshArgv(endpoint, { kind: 'command', line: carried.line }), {
         timeoutMs: Math.max(1, timeoutMs - (clock.monotonic() - startedAt)),
         endsWhenFull: options.endsWhenFull,
         lastLine: lastLineOf(line),
         ...processOptions,
-      }));
+        input: `${carried.input}${options.input ?? ''}`,
+      });
+    };
+    const ran =
+      (canShare && (await sharedShell.run(line, { timeoutMs, ...processOptions }))) || (await runAlone());
     switch (ran.end) {
       case 'cancelled':
         return failed(closing.signal.aborted ? CLOSING : CANCELLED, true);

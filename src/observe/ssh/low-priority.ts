@@ -2,12 +2,13 @@
 import PQueue from 'p-queue';
 import type { Link } from './types.ts';
 
-const queues = new WeakMap<Link, PQueue>();
+/** By the function that counts the channels, which all wrappers of one link share. */
+const queues = new WeakMap<Link['spareChannels'], PQueue>();
 
 /** The same link, but its commands wait for a spare channel, and their time starts then. A higher priority goes first. */
 export const lowPriority = (link: Link, priority = 0): Link => {
-  const queue = queues.get(link) ?? new PQueue();
-  queues.set(link, queue);
+  const queue = queues.get(link.spareChannels) ?? new PQueue();
+  queues.set(link.spareChannels, queue);
   const inTurn = <T>(run: () => Promise<T>): Promise<T> => {
     queue.concurrency = link.spareChannels();
     return queue.add(run, { priority });

@@ -107,6 +107,8 @@ export const createHostCollector = (signalFeed?: () => SignalFeed | undefined): 
       if (next === undefined) break;
       last = next;
     }
+    if (last?.host.fileSystems.length === 0 && !last.host.hangingPaths && !isSilent(last.host))
+      request[0].cannotSee?.({ subject: 'disks', why: 'df lists none', remedy: 'try df -kP there' });
     return last?.host;
   };
 };

@@ -20,7 +20,7 @@ const DETAIL_CHARS = 200;
 
 export type FeedTrouble = {
   /**
-   * `refused`: the program is missing or not allowed. The next of `commands` is tried; after the last one, all are
+   * `refused`: the program is missing or not allowed. The `fallback` is tried; without one, the command is
    * retried much later.
    */
   readonly kind: 'ended' | 'refused';
@@ -32,6 +32,7 @@ export type FeedTrouble = {
 /** One run of the command, as its reader sees it. */
 export type FeedSession = {
   readonly command: OpenCommand;
+  readonly words: readonly string[];
   /** Reports that the command works and sends the expected data. */
   readonly live: () => void;
   /** Closes the command and reports why; its further output is ignored. */
@@ -41,11 +42,12 @@ export type FeedSession = {
 export type FeedOptions = {
   readonly node: NodeName;
   readonly feed: FeedName;
-  readonly link: Pick<Link, 'open' | 'state'>;
+  readonly link: Pick<Link, 'open' | 'run' | 'state'>;
   /** Decides which feed gives way when sshd allows too few sessions; the name of the feed if absent. */
   readonly use?: Use;
-  /** Alternative commands for the same data, the one that needs the fewest rights first. */
-  readonly commands: readonly (readonly string[])[];
+  readonly command: readonly string[];
+  /** Another command for the same data, after `words` were refused. */
+  readonly fallback?: (words: readonly string[], refusal: FeedTrouble) => readonly string[] | undefined;
   /** Starts reading stdout; the returned function ends that and is called once, when this run is over. */
   readonly read: (session: FeedSession) => () => void;
   /** Recognises an end with a specific reason; undefined selects the general description. */
@@ -88,13 +90,13 @@ export const troubleOf = (end: OpenEnd, program: string, missing: string): FeedT
 
 /** Creates an idle feed; it opens as soon as `onLink` reports that the connection is up. */
 export const createFeed = (options: FeedOptions): Feed => {
-  const { node, feed, link, commands, clock, observe } = options;
+  const { node, feed, link, clock, observe } = options;
   let reported: FeedState | undefined;
   /** Ends the present run, if there is one. */
   let end: (() => void) | undefined;
   let retryTimer: NodeJS.Timeout | undefined;
   let tries = 0;
-  let commandIndex = 0;
+  let words = options.command;
   let closed = false;
 
   const report = (state: FeedState): void => {
@@ -109,12 +111,12 @@ export const createFeed = (options: FeedOptions): Feed => {
 
   const retry = (trouble: FeedTrouble): void => {
     if (closed) return;
-    if (trouble.kind === 'refused' && commandIndex + 1 < commands.length) {
-      commandIndex += 1;
+    const fallback = trouble.kind === 'refused' ? options.fallback?.(words, trouble) : undefined;
+    words = fallback ?? options.command;
+    if (fallback !== undefined) {
       void open();
       return;
     }
-    commandIndex = 0;
     tries += 1;
     report({
       state: 'failed',
@@ -128,7 +130,6 @@ export const createFeed = (options: FeedOptions): Feed => {
   };
 
   const open = async (): Promise<void> => {
-    const words = commands[commandIndex] ?? [];
     const program = words.find((word) => word !== 'sudo' && !word.startsWith('-')) ?? '';
     const startedMs = clock.monotonic();
     let cleanUp: (() => void) | undefined;
@@ -162,6 +163,7 @@ export const createFeed = (options: FeedOptions): Feed => {
     );
     cleanUp = options.read({
       command,
+      words,
       live: () => {
         if (!over) report({ state: 'live', sinceMs: clock.now() });
       },
@@ -176,7 +178,7 @@ export const createFeed = (options: FeedOptions): Feed => {
       clearTimeout(retryTimer);
       if (closed || end !== undefined || state !== 'up') return;
       // A new connection is a new login, and the account may have got more rights meanwhile.
-      commandIndex = 0;
+      words = options.command;
       tries = 0;
       void open();
     },

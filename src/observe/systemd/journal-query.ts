@@ -16,14 +16,14 @@ import { killedAfter } from '../../model/text/shell-quote.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Link, RunOptions } from '../ssh/types.ts';
 import { type FeedTrouble, troubleOf } from './feed.ts';
-import { type JournalAsk, journalctl, MISSING, refusalAtEnd } from './journal.ts';
+import { fallbackOf, type JournalAsk, journalctl, MISSING, refusalAtEnd, silentRefusal } from './journal.ts';
 import type { JournalIntake } from './journal-intake.ts';
 import { JOURNAL_FIELDS, parseJournalLine } from './journal-line.ts';
 
 const TIMEOUT_MS = 8000;
 const MAX_BYTES = 2 * 1024 * 1024;
 
-export type JournalLink = Pick<Link, 'node' | 'run' | 'state'>;
+export type JournalLink = Pick<Link, 'node' | 'run' | 'state' | 'cannotSee'>;
 
 type Selection = Omit<Parameters<typeof journalctl>[0], 'follow' | 'since' | 'isNewestFirst'> & {
   /** How far back it goes, ms. */
@@ -35,7 +35,7 @@ export type JournalQuery = Selection & {
   readonly sudo: boolean;
   readonly signal?: AbortSignal;
   /** Called if the node has answered, but not with its journal. `isRefused`: the right was lacking, also with sudo. */
-  readonly onUnreadable?: (isRefused: boolean, why: string) => void;
+  readonly onUnreadable?: (isRefused: boolean, trouble: FeedTrouble) => void;
 };
 
 /** The entries as lines of JSON, newest first, so that a cut-off answer loses the oldest. */
@@ -52,17 +52,19 @@ type JournalRun =
       readonly isRefused?: true;
     };
 
-/** Runs a command of journalctl, and once more with `sudo -n` if it is refused and `sudo` allows that. Never rejects. */
+/** Runs a command of journalctl, and its fallbacks while it is refused. `sudo` allows `sudo -n`. Never rejects. */
 export const runJournalctl = async (
-  link: Pick<Link, 'run'>,
+  link: Pick<Link, 'run' | 'state'>,
   words: readonly string[],
   { sudo, ...options }: RunOptions & { readonly sudo: boolean },
 ): Promise<JournalRun> => {
   const ran = await link.run(words, options);
   const end = ran.ok ? ({ kind: 'exited', ...ran } as const) : ({ kind: 'failed', ...ran } as const);
-  const refusal = refusalAtEnd(end);
-  if (refusal !== undefined && sudo)
-    return runJournalctl(link, ['sudo', '-n', ...words], { ...options, sudo: false });
+  const isEmpty = ran.ok && ran.exitCode === 0 && !ran.stdout.includes('{');
+  const refusal =
+    refusalAtEnd(end) ?? (isEmpty ? await silentRefusal(link, words, options.signal) : undefined);
+  const fallback = refusal && fallbackOf(words, refusal, sudo);
+  if (fallback !== undefined) return runJournalctl(link, fallback, { ...options, sudo });
   if (refusal !== undefined) return { ok: false, trouble: refusal, hasAnswered: true, isRefused: true };
   return ran.ok && ran.exitCode === 0
     ? { ok: true, stdout: ran.stdout, usedSudo: words[0] === 'sudo', isCut: ran.truncated }
@@ -80,7 +82,8 @@ export const queryJournal = async (link: JournalLink, query: JournalQuery): Prom
     signal,
   });
   if (ran.ok) return ran.stdout;
-  if (ran.hasAnswered) query.onUnreadable?.(ran.isRefused === true, sanitiseLine(ran.trouble.detail, 200));
+  if (ran.isRefused) link.cannotSee?.({ why: ran.trouble.detail, remedy: ran.trouble.remedy });
+  if (ran.hasAnswered) query.onUnreadable?.(ran.isRefused === true, ran.trouble);
   return undefined;
 };
 
@@ -90,7 +93,7 @@ const TOO_LONG = { detail: 'only the newest 64 MiB of its journal were read', re
 
 /** Puts the newest lines into the intake. Resolves with the reason if the journal was not read in full. Never rejects. */
 export const readJournal = async (
-  link: Pick<Link, 'run'>,
+  link: Pick<Link, 'run' | 'state'>,
   ask: JournalAsk,
   intake: JournalIntake,
   how: Pick<JournalQuery, 'sudo' | 'signal'> & { readonly timeoutMs?: number },

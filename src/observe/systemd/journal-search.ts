@@ -5,9 +5,10 @@ import type { NodeName } from '../../model/inventory.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { Link, RunResult } from '../ssh/types.ts';
 import { troubleOf } from './feed.ts';
-import { type JournalAsk, MISSING, NO_RIGHT, refusalAtEnd, refusalOf } from './journal.ts';
+import { fallbackOf, type JournalAsk, MISSING, NO_RIGHT, refusalAtEnd, silentRefusal } from './journal.ts';
 import { JOURNAL_FIELDS, parseJournalLine } from './journal-line.ts';
 import { queryCommand } from './journal-query.ts';
+import type { Command } from './parts.ts';
 
 const AT_ONCE = 8;
 const SECONDS = 20;
@@ -42,11 +43,9 @@ export const literalPattern = (text: string): string =>
 export const searchCommand = (
   { pattern, withinMs, lines, boot, priority }: JournalSearch,
   units: LogPart['units'],
-  sudo = false,
 ): readonly string[] => [
   // sudo passes TERM on, but not KILL.
   ...['timeout', '-s', 'TERM', String(SECONDS)],
-  ...(sudo ? ['sudo', '-n'] : []),
   // One more line tells whether some are left out. Without --reverse, older versions search only the last --lines.
   ...queryCommand({
     withinMs,
@@ -61,7 +60,7 @@ export const searchCommand = (
   `--grep=${pattern}`,
 ];
 
-type Trouble = { readonly detail: string; readonly remedy: string };
+type Trouble = { readonly kind?: string; readonly detail: string; readonly remedy: string };
 
 const TOO_SLOW: Trouble = {
   detail: `its search was ended after ${SECONDS} s, so lines may be missing`,
@@ -99,7 +98,7 @@ const entriesOf = (ran: RunResult): readonly LogEntry[] =>
   });
 
 type SearchOptions = {
-  readonly link: (node: NodeName) => Pick<Link, 'run'> | undefined;
+  readonly link: (node: NodeName) => Pick<Link, 'run' | 'state'> | undefined;
   /** `sudo -n` may be tried where the user may not read the whole journal. */
   readonly sudo: boolean;
   readonly signal: AbortSignal;
@@ -118,26 +117,25 @@ const searchNode = async (
     found({ node, entries: [], shed: 0 }, { state: 'failed', detail: 'no ssh', remedy: '' });
     return;
   }
-  const ask = (asRoot: boolean): Promise<RunResult> =>
-    over.run(searchCommand(search, units, asRoot), { timeoutMs: TIMEOUT_MS, maxBytes: MAX_BYTES, signal });
-  const isDenied = (ran: RunResult): boolean => troubleWith(ran)?.detail === NO_RIGHT;
-  // With JSON, journalctl does not say that it shows the account only its own lines. With plain text, it does.
-  const plain = await over.run(['journalctl', '--no-pager', '--lines=0'], { timeoutMs: TIMEOUT_MS, signal });
-  const hint = plain.ok && refusalOf(plain.stderr) !== undefined ? plain.stderr : '';
-  const searched = plain.ok ? await ask(false) : plain;
-  const own = searched.ok ? { ...searched, stderr: `${searched.stderr}\n${hint}` } : searched;
-  const asRoot = sudo && isDenied(own) ? await ask(true) : own;
-  // What the account sees of its own lines is better than nothing.
-  const ran = isDenied(asRoot) ? own : asRoot;
+  const ask = async (words: Command): Promise<{ readonly ran: RunResult; readonly trouble?: Trouble }> => {
+    const ran = await over.run(words, { timeoutMs: TIMEOUT_MS, maxBytes: MAX_BYTES, signal });
+    const trouble = troubleWith(ran) ?? (await silentRefusal(over, words, signal));
+    const fallback = trouble?.kind === 'refused' && fallbackOf(words, trouble, sudo);
+    const next = fallback ? await ask(fallback) : undefined;
+    // What the account sees of its own lines is better than nothing.
+    return next && (next.trouble?.detail !== NO_RIGHT || trouble?.detail !== NO_RIGHT)
+      ? next
+      : { ran, trouble };
+  };
+  const { ran, trouble } = await ask(searchCommand(search, units));
   if (signal.aborted) return;
   const all = entriesOf(ran);
   const batch = { node, entries: all.slice(0, search.lines).toReversed(), shed: 0 };
-  const trouble = troubleWith(ran);
   if (trouble === undefined) {
     found(batch, { state: 'read', isCut: all.length > search.lines || (ran.ok && ran.truncated) });
     return;
   }
-  const detail = isDenied(ran) ? 'no right to read the whole journal' : trouble.detail;
+  const detail = trouble.detail === NO_RIGHT ? 'no right to read the whole journal' : trouble.detail;
   found(batch, { state: 'failed', detail: sanitiseLine(detail, NAME_CHARS), remedy: trouble.remedy });
 };
 

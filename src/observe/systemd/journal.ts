@@ -1,13 +1,14 @@
 /** Builds the commands of journalctl, recognises its refusals, and follows a node's journal. */
 import { wallReading } from '../../diagnose/logs/align-clocks.ts';
-import type { NodeUnits } from '../../model/observation.ts';
+import type { LinkState, NodeUnits } from '../../model/observation.ts';
 import { isUserUnit, systemdName, unitSet } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { asWatched, realNames } from '../../model/unit.ts';
-import type { OpenEnd } from '../ssh/types.ts';
+import type { Link, OpenEnd } from '../ssh/types.ts';
 import { createFeed, type Feed, type FeedOptions, type FeedSession, type FeedTrouble } from './feed.ts';
 import { createJournalIntake, type JournalIntake, type SeenLines } from './journal-intake.ts';
 import { JOURNAL_FIELDS } from './journal-line.ts';
+import type { Command } from './parts.ts';
 
 /** Old lines at the beginning of a session; they show how the present state came about. */
 const BACKLOG = 200;
@@ -18,6 +19,7 @@ const DRAIN_MS = 100;
  * live.
  */
 const QUIET_IS_LIVE_MS = 2000;
+const PROBE_MS = 8000;
 const STDERR_CHARS = 4096;
 export const MISSING = 'install systemd there; its units are polled all the same';
 const BRACE = 0x7b;
@@ -58,7 +60,10 @@ type JournalSelection = Partial<JournalAsk> & {
   readonly isNewestFirst?: boolean;
 };
 
-/** The command that prints these entries as lines of JSON. All its options exist since systemd 236. */
+/** A unit with `LogNamespace=` writes to a journal of its own, from systemd 245 on. */
+const ALL_NAMESPACES = '--namespace=*';
+
+/** The command that prints these entries as lines of JSON. All its other options exist since systemd 236. */
 export const journalctl = (selection: JournalSelection): string[] => {
   const { units = [], follow, lines, boot, invocations = [], since, priority, isNewestFirst } = selection;
   const { fields = JOURNAL_FIELDS, matches = [], untilMs } = selection;
@@ -71,6 +76,7 @@ export const journalctl = (selection: JournalSelection): string[] => {
     ...(isNewestFirst ? ['--reverse'] : []),
     '--output=json',
     '--no-pager',
+    ALL_NAMESPACES,
     // Before 2023, journalctl combined `--lines` with `--since` by returning the first lines instead of the newest.
     ...(lines === undefined ? [] : [`--lines=${since === undefined || isNewestFirst ? lines : 'all'}`]),
     `--output-fields=${fields.join(',')}`,
@@ -86,6 +92,7 @@ export const journalctl = (selection: JournalSelection): string[] => {
 type Rule = { readonly says: RegExp; readonly detail: string; readonly remedy: string };
 
 export const NO_RIGHT = 'no right to read the journal';
+const TOO_OLD = 'its journalctl is too old';
 const GROUPS = 'add the user to group adm or systemd-journal';
 
 /**
@@ -99,7 +106,7 @@ const RULES: readonly Rule[] = [
   },
   {
     // Not every message of sudo is a refusal: it may complain about the host name and still work.
-    says: /^sudo: .*(?:password|terminal|not found)|not allowed to execute|may not run sudo|not in the sudoers/imu,
+    says: /^sudo(?:-rs)?: .*(?:password|terminal|not found)|not allowed to execute|may not run sudo|not in the sudoers/imu,
     detail: NO_RIGHT,
     remedy: `${GROUPS}, or let it sudo journalctl`,
   },
@@ -115,7 +122,7 @@ const RULES: readonly Rule[] = [
   },
   {
     says: /unrecognized option|unknown option|invalid option/iu,
-    detail: 'its journalctl is too old',
+    detail: TOO_OLD,
     remedy: 'systemd 236 or newer is needed',
   },
 ];
@@ -133,6 +140,40 @@ export const refusalAtEnd = (end: OpenEnd): FeedTrouble | undefined => {
   return refusalOf(end.stderr) ?? refusalOf(bySudo);
 };
 
+/** The command to try after this refusal: one for an older systemd, or one with sudo if `sudo` allows that. */
+export const fallbackOf = (
+  words: Command,
+  { detail }: Pick<FeedTrouble, 'detail'>,
+  sudo: boolean,
+): Command | undefined => {
+  if (detail === TOO_OLD)
+    return words.includes(ALL_NAMESPACES) ? words.filter((word) => word !== ALL_NAMESPACES) : undefined;
+  const at = words.indexOf('journalctl');
+  return sudo && !words.includes('sudo') ? words.toSpliced(at, 0, 'sudo', '-n') : undefined;
+};
+
+/** The connections on which the account may read the whole journal. Its groups change only with a new login. */
+const mayReadAll = new WeakSet<LinkState>();
+
+/**
+ * Why the command `words` may have missed lines. With JSON, journalctl does not say that it shows the account only its
+ * own lines. With plain text, it does.
+ */
+export const silentRefusal = async (
+  link: Pick<Link, 'run' | 'state'>,
+  words: Command,
+  signal?: AbortSignal,
+): Promise<FeedTrouble | undefined> => {
+  const has = (start: string): boolean => words.some((word) => word.startsWith(start));
+  const state = link.state();
+  if (words.includes('sudo') || (has('--user-unit=') && !has('--unit=')) || mayReadAll.has(state))
+    return undefined;
+  const ran = await link.run(['journalctl', '--no-pager', '--lines=0'], { timeoutMs: PROBE_MS, signal });
+  const refusal = ran.ok ? refusalOf(ran.stderr) : undefined;
+  if (ran.ok && refusal === undefined) mayReadAll.add(state);
+  return refusal;
+};
+
 export type JournalOptions = Pick<FeedOptions, 'node' | 'link' | 'clock' | 'observe'> & {
   readonly units: readonly UnitName[];
   /** `sudo -n` may be tried where the user may not read the journal. */
@@ -147,7 +188,8 @@ export type JournalOptions = Pick<FeedOptions, 'node' | 'link' | 'clock' | 'obse
 
 /** Reads one session until the returned function is called, which also reports the last lines. */
 const readSession = (
-  { command, live, fail }: FeedSession,
+  { command, words, live, fail }: FeedSession,
+  link: FeedOptions['link'],
   intake: JournalIntake,
   backlog: number,
   report: () => void,
@@ -155,14 +197,21 @@ const readSession = (
   let draining: NodeJS.Timeout | undefined;
   let errorText = '';
   intake.restart(backlog);
-  const quiet = setTimeout(live, QUIET_IS_LIVE_MS);
+  const quiet = setTimeout(async () => {
+    const refusal = await silentRefusal(link, words);
+    if (refusal === undefined) live();
+    else fail(refusal);
+  }, QUIET_IS_LIVE_MS);
   const drain = (): void => {
     draining = undefined;
     report();
   };
   const onOut = (chunk: Uint8Array): void => {
     // A brace means a JSON entry. Text such as "-- No entries --" may come before the reason for a refusal.
-    if (chunk.includes(BRACE)) live();
+    if (chunk.includes(BRACE)) {
+      clearTimeout(quiet);
+      live();
+    }
     intake.take(chunk);
     draining ??= setTimeout(drain, DRAIN_MS);
   };
@@ -195,17 +244,16 @@ type FollowOptions = Pick<FeedOptions, 'node' | 'link' | 'use' | 'clock' | 'obse
 };
 
 /** Follows a node's journal until it is closed. `observe` receives the state of the feed. */
-export const followJournal = ({ ask, sudo, intake, report, ...feed }: FollowOptions): Feed => {
-  const words = journalctl(ask);
-  return createFeed({
+export const followJournal = ({ ask, sudo, intake, report, ...feed }: FollowOptions): Feed =>
+  createFeed({
     ...feed,
     feed: 'journal',
-    commands: sudo ? [words, ['sudo', '-n', ...words]] : [words],
-    read: (session) => readSession(session, intake, ask.lines, report),
+    command: journalctl(ask),
+    fallback: (words, refusal) => fallbackOf(words, refusal, sudo),
+    read: (session) => readSession(session, feed.link, intake, ask.lines, report),
     explain: refusalAtEnd,
     missing: MISSING,
   });
-};
 
 /** Follows one node's journal and reports `log` observations, and `job-end` where systemd logs the end of a job. */
 export const journalFeed = (options: JournalOptions): Feed => {

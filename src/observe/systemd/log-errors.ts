@@ -15,7 +15,8 @@ import type { FeedState, LogLine, LogObservation, NodeUnits, WallReading } from 
 import { foreignUnits, serviceByUnit } from '../../model/topology/graph.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import { asWatched, realNames } from '../../model/unit.ts';
-import { NO_RIGHT, withForeign } from './journal.ts';
+import type { Blindness } from '../ssh/types.ts';
+import { withForeign } from './journal.ts';
 import { type JournalEntry, parseJournalLine } from './journal-line.ts';
 import { type JournalLink, type JournalQuery, queryJournal } from './journal-query.ts';
 
@@ -27,8 +28,9 @@ const SAMPLE_AGES_MS = [0, 15_000, 120_000, 900_000, 4 * 3_600_000, PAST_MS];
 const QUIET_MS = 600_000;
 const RETRY_MS = 60_000;
 const MAX_ERRORS_PER_UNIT = 8;
-/** Only an account that may read the whole journal sees a line of systemd. With JSON, journalctl does not warn the others. */
 const ANY_SYSTEM_LINE = { withinMs: 30 * PAST_MS, lines: 1, matches: ['_PID=1'] };
+const NO_ANSWER = { why: 'journalctl did not answer', remedy: 'it is asked again by itself' };
+const FLOOD = { why: 'lines come too fast to read all', remedy: 'find the unit that floods the journal' };
 
 /** Resolves with the entries, oldest first; with undefined if the journal was not read. */
 type Read = (query: Omit<JournalQuery, 'sudo'>) => Promise<readonly JournalEntry[] | undefined>;
@@ -83,7 +85,7 @@ export const createLogErrorsCollector = (
   let isHeard = false;
   let wall: WallReading | undefined;
   let skewMs = 0;
-  let failure: { readonly why: string; readonly atMs: number; readonly withSudo: boolean } | undefined;
+  let failure: (Blindness & { readonly atMs: number; readonly withSudo: boolean }) | undefined;
   let floodMs = -Infinity;
 
   /** The units of one service, such as its workers, are counted together. */
@@ -102,14 +104,15 @@ export const createLogErrorsCollector = (
   ): Promise<LogErrors> => {
     // sudo logs each try, and may send a mail about each refusal. A live feed shows that it is allowed, or not needed.
     const withSudo = sudo && feed?.state === 'live';
-    const fail = (why: string): void => {
-      failure = { why, atMs: clock.monotonic(), withSudo };
+    const fail = (blindness: Blindness): void => {
+      failure = { ...blindness, atMs: clock.monotonic(), withSudo };
     };
     if (failure && (failure.withSudo !== withSudo || clock.monotonic() - failure.atMs > RETRY_MS))
       failure = undefined;
     const read: Read = async (query) => {
       if (failure !== undefined) return undefined;
-      const onUnreadable = (_: boolean, why: string) => fail(why);
+      const onUnreadable: JournalQuery['onUnreadable'] = (_, { detail, remedy }) =>
+        fail({ why: detail, remedy });
       const asked = withForeign(query.units ?? [], foreign);
       const stdout = await queryJournal(link, {
         ...query,
@@ -118,7 +121,7 @@ export const createLogErrorsCollector = (
         signal,
         onUnreadable,
       });
-      if (stdout === undefined && failure === undefined) fail('journalctl did not answer');
+      if (stdout === undefined && failure === undefined) fail(NO_ANSWER);
       const owners = query.units === undefined ? { has: () => true } : new Set(query.units);
       return stdout
         ?.split('\n', query.lines)
@@ -130,7 +133,6 @@ export const createLogErrorsCollector = (
     const units = [...realNames(snapshot, watched), ...foreign];
 
     const recent = isHeard || units.length === 0 ? undefined : await readRecent(read, units);
-    if (recent?.length === 0 && (await read(ANY_SYSTEM_LINE))?.length === 0) fail(NO_RIGHT);
     if (recent !== undefined) {
       isHeard = failure === undefined;
       wall = wallReading(recent);
@@ -161,8 +163,10 @@ export const createLogErrorsCollector = (
     const errors = [...tallies.values()]
       .flatMap((tally) => repeatingErrors(tally, nowMs).slice(-MAX_ERRORS_PER_UNIT))
       .map((error) => asWatched(snapshot, { ...error, sinceMs: error.sinceMs - skewMs }));
-    const flood = clock.monotonic() - floodMs < RETRY_MS ? 'lines come too fast to read all' : undefined;
-    const unheard = feed?.state === 'failed' ? feed.detail : (failure?.why ?? flood);
-    return { errors, ...(unheard !== undefined && { unheard }) };
+    const flood = clock.monotonic() - floodMs < RETRY_MS ? FLOOD : undefined;
+    link.cannotSee?.(
+      feed?.state === 'failed' ? { why: feed.detail, remedy: feed.remedy } : (failure ?? flood),
+    );
+    return { errors };
   };
 };

@@ -8,13 +8,11 @@ import type { Connection, LimitUse } from '../../model/diagnostics.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import type { Endpoint, ProcessFault, ProcessStats } from '../../model/process-stats.ts';
 import { hasProcesses } from '../../model/unit.ts';
-import type { Link, RunResult } from '../ssh/types.ts';
+import type { Link } from '../ssh/types.ts';
 import { askParts, linesOf } from './parts.ts';
 import { parseSocketTable } from './sockets.ts';
 
 const TIMEOUT_MS = 5000;
-/** The exit code of the command filter in docs/security.md. */
-const REFUSED = 126;
 /** Each takes three paths in the command. */
 const PROCESSES_ASKED = 200;
 const ADDRESSES_KEPT = 64;
@@ -30,11 +28,12 @@ const filesOf = (pids: readonly number[], ...names: readonly string[]): readonly
 
 /**
  * From Linux 6.2 on, the size of `/proc/PID/fd` is the number of open files, and every account may read it. The counters
- * of TCP come with the same `grep`.
+ * of TCP come with the same `grep`, and so does process 1, which shows whether processes are hidden.
  */
 export const processCommands = (pids: readonly number[]): readonly (readonly string[])[] => [
   [
     ...['grep', '-s', '-e', 'State:', '-e', 'open.files', '-e', 'TcpExt:', '--', '/proc/net/netstat'],
+    ...filesOf([1], 'status'),
     ...filesOf(pids, 'status', 'limits'),
   ],
   ...(pids.length === 0 ? [] : [['stat', '-c', '%n:%s', '--', ...filesOf(pids, 'fd')]]),
@@ -109,6 +108,12 @@ export const openFilesIn = (lines: readonly string[]): ((pid: number) => LimitUs
   };
 };
 
+const HIDDEN = {
+  subject: 'the processes of units',
+  why: '/proc hides those of other accounts (hidepid)',
+  remedy: 'add the ssh account to the group that gid= names in the mount options of /proc',
+};
+
 const processFaults = (
   lines: readonly string[],
   mains: ReadonlyMap<number, UnitFacts>,
@@ -140,12 +145,6 @@ const roundTripIn = (lines: readonly string[]): Pick<ProcessStats, 'roundTripMs'
   const steps = all.length === 0 ? 0 : Math.floor(all.reduce((a, b) => Math.min(a, b)) / ROUND_TRIP_STEP_MS);
   return steps === 0 ? {} : { roundTripMs: steps * ROUND_TRIP_STEP_MS };
 };
-
-/** For an answer without its end: undefined unless the node has refused the commands. */
-const refusalIn = (ran: RunResult): ProcessStats | undefined =>
-  ran.ok && ran.exitCode === REFUSED
-    ? { processes: [], addresses: [], unanswered: [], isRefused: true }
-    : undefined;
 
 const pathOf = ({ host, port }: Endpoint): string => `${host}/${port}`;
 
@@ -224,23 +223,29 @@ export const createProcessStatsCollector = (
     }));
   };
 
+  const faultsIn = (lines: readonly string[], mains: ReadonlyMap<number, UnitFacts>) => {
+    const has = (file: string): boolean => lines.some((line) => line.startsWith(`/proc/${file}:`));
+    if (has('net/netstat') && !has('1/status')) link.cannotSee?.(HIDDEN);
+    return processFaults(lines, mains);
+  };
+
   return async (units, nowMs, signal, isSought = false) => {
     const mains = await mainProcesses(units, signal);
     const asked = processStatsParts([...mains.keys()]);
     const options = { timeoutMs: TIMEOUT_MS, signal, isShared: true };
     if (listed !== undefined && !isSought && nowMs - listed.atMs < SOCKETS_MS) {
       const { status, parts, ran } = await askParts(link, { processes: asked.processes }, options);
-      if (status !== 'complete') return refusalIn(ran);
+      if (status !== 'complete') return undefined;
       if (ran.durationMs < ROUND_TRIP_STEP_MS && retriesIn(parts.processes) === listed.retries)
         return {
-          processes: processFaults(parts.processes, mains),
+          processes: faultsIn(parts.processes, mains),
           addresses: listed.addresses,
           unanswered: [],
         };
     }
     listed = undefined;
-    const { status, parts, ran } = await askParts(link, asked, options);
-    if (status !== 'complete') return refusalIn(ran);
+    const { status, parts } = await askParts(link, asked, options);
+    if (status !== 'complete') return undefined;
     const addresses = pairsIn(parts.addresses, /^\d+: \S+ +inet6? ([\da-f.:]+)/u)
       .slice(0, ADDRESSES_KEPT)
       .map(([address]) => address);
@@ -250,6 +255,6 @@ export const createProcessStatsCollector = (
     const [retries, slow] = [retriesIn(parts.processes), roundTripIn(parts.logins)];
     if (retries !== undefined && waiting.length + silent.length === 0 && slow.roundTripMs === undefined)
       listed = { atMs: nowMs, retries, addresses };
-    return { processes: processFaults(parts.processes, mains), addresses, unanswered: silent, ...slow };
+    return { processes: faultsIn(parts.processes, mains), addresses, unanswered: silent, ...slow };
   };
 };

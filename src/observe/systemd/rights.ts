@@ -8,7 +8,7 @@ import { serviceByUnit } from '../../model/topology/graph.ts';
 import { isPattern, isUserUnit } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
-import { type Command, marker, parseParts } from './parts.ts';
+import { askParts, type Command, marker, parseParts } from './parts.ts';
 
 const TIMEOUT_MS = 20_000;
 
@@ -17,11 +17,11 @@ const MISSING = /sudo.{0,200}not found/iu;
 const HARMLESS = /^sudo: unable to resolve host /iu;
 
 /** The shell's `command` is called in sh, because csh has none. */
-const WHERE = remoteCommand(['sh', '-c', 'command -v systemctl']);
+const WHERE = remoteCommand(['sh', '-c', 'command -v systemctl; sudo --version 2>&1']);
 const PATH = /^(?:\/[\w.+-]{1,100}){1,10}\/systemctl$/mu;
 
 /** What sudo allows, by `rightsKey`, and the path of systemctl that its rules must contain. */
-export type SudoRights = { readonly may: ReadonlyMap<string, boolean>; readonly systemctl?: string };
+export type SudoRights = Omit<Extract<NodeRights, { readonly by: 'sudo' }>, 'by' | 'atMs'>;
 
 /**
  * One line for the node's shell that prints each answer on its own line; `sudo -l` does not run the command. It contains only fixed text and names from the
@@ -63,9 +63,11 @@ const ask = async (
   const nothing = lines.some((line) => refusesAll(line) || MISSING.test(line));
   // A broken sudo refuses everything and prints an error; that is not an answer.
   const isOdd = !nothing && !lines.every(isSudoRefusal);
+  const isMissing = lines.some((line) => MISSING.test(line));
+  const program = isMissing ? 'missing' : /^sudo-rs \d/mu.test(ran.stdout) ? 'sudo-rs' : undefined;
   return may.size < commands.length || (isOdd && [...may.values()].includes(false))
     ? undefined
-    : { may, nothing, systemctl: PATH.exec(ran.stdout)?.[0] };
+    : { may, nothing, systemctl: PATH.exec(ran.stdout)?.[0], program };
 };
 
 /**
@@ -85,8 +87,8 @@ export const askRights = async (
     signal,
   );
   if (first === undefined) return undefined;
-  const { may, nothing, systemctl } = first;
-  if (nothing) return { may, systemctl };
+  const { may, nothing, ...host } = first;
+  if (nothing) return { may, ...host };
   const refused = ASKED_VERBS.filter((verb) => may.get(rightsKey(rightsCommand(verb, ANY_UNIT))) !== true);
   const commands = refused.flatMap((verb) => {
     if (verbs[verb].namesJobs) return [];
@@ -100,7 +102,7 @@ export const askRights = async (
           .map((unit) => rightsCommand(verb, unit));
   });
   const each = await ask(link, commands, signal);
-  return each && { may: new Map([...may, ...each.may]), systemctl };
+  return each && { may: new Map([...may, ...each.may]), ...host };
 };
 
 /** The polkit action for start, stop, restart and reset-failed alike; systemd passes the unit as a detail. */
@@ -158,6 +160,13 @@ export const askNodeRights = async (
   signal: AbortSignal,
 ): Promise<WithoutTime<NodeRights>> => {
   if (sudo) {
+    const id = await askParts(
+      link,
+      { uid: [['id', '-u']] },
+      { timeoutMs: TIMEOUT_MS, signal, isShared: true },
+    );
+    if (id.status === 'no-answer') return { by: 'unknown' };
+    if (id.parts.uid.includes('0')) return { by: 'account', privilege: 'root' };
     const rights = await askRights(link, topology, units, signal);
     return rights === undefined ? { by: 'unknown' } : { by: 'sudo', ...rights };
   }

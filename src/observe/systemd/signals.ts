@@ -164,7 +164,7 @@ export const busFeed = (options: BusOptions): Feed =>
   createFeed({
     ...options,
     feed: 'bus',
-    commands: [['systemd-stdio-bridge']],
+    command: ['systemd-stdio-bridge'],
     read: (session) => readBus(session, options),
     missing: 'install systemd-stdio-bridge (it comes with systemd); changes are seen by polling meanwhile',
   });

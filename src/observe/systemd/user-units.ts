@@ -1,12 +1,13 @@
 /** Asks the systemd of the account that logs in (`systemctl --user`) about its units. */
 
 import type { UnitFacts } from '../../model/observation.ts';
+import { shortList } from '../../model/text/durations.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
 import { systemdName } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isUnreadable } from '../../model/unit.ts';
 import type { Link, RunOptions } from '../ssh/types.ts';
-import { marker, splitAtMarkers } from './parts.ts';
+import { askParts, marker, splitAtMarkers } from './parts.ts';
 import { UNIT_PROPERTIES, unitFactsIn } from './show.ts';
 
 /** What the script says about the account, before the first unit. */
@@ -69,4 +70,22 @@ export const askUserUnits = async (
 ): Promise<readonly UnitFacts[]> => {
   const ran = await link.runLine(remoteCommand(userUnitsCommand(units)), options);
   return parseUserUnits(ran.ok ? ran.stdout : '', units);
+};
+
+/** Everybody may read which accounts linger: their systemd runs without a login, to keep services running. */
+export const ACCOUNTS_PARTS = { own: [['id', '-un']], lingering: [['ls', '/var/lib/systemd/linger']] };
+
+/** Reports the accounts whose systemd only they and root may ask. False if the node did not answer. */
+export const askOtherAccounts = async (link: Link, signal: AbortSignal): Promise<boolean> => {
+  const { status, parts } = await askParts(link, ACCOUNTS_PARTS, { timeoutMs: 5000, signal, isShared: true });
+  const others = parts.lingering.filter(
+    (name) => /^\w[\w.@-]{0,63}$/u.test(name) && !parts.own.includes(name),
+  );
+  if (others.length > 0)
+    link.cannotSee?.({
+      subject: `the user units of ${shortList(others, 3)}`,
+      why: 'each account has its own systemd',
+      remedy: `to watch them, log in as that account: plasmatop ${others[0]}@${link.node}`,
+    });
+  return status === 'complete';
 };

@@ -1,14 +1,15 @@
 /** Shows what a node reports over ssh: its job queue, its pushed events, its disks, its memory and its load. */
 
-import { disksOf, isSilent } from '../../diagnose/facts/host-samples.ts';
-import { clockHereText, HANG_REMEDY, hostFaultText, SILENT } from '../../diagnose/reasons/host-text.ts';
+import { blindSpotsOn } from '../../diagnose/blind-spots.ts';
+import { disksOf } from '../../diagnose/facts/host-samples.ts';
+import { clockHereText, HANG_REMEDY, hostFaultText } from '../../diagnose/reasons/host-text.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { rightsText } from '../../model/actions/permissions.ts';
 import type { NodeState } from '../../model/cluster.ts';
 import type { HostFacts } from '../../model/host.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import type { FeedState, QueuedJob } from '../../model/observation.ts';
+import type { QueuedJob } from '../../model/observation.ts';
 import { formatAge, plural } from '../../model/text/durations.ts';
 import { HOST_FRESH_MS } from '../../state/figures.ts';
 import { shown } from '../../state/state.ts';
@@ -30,17 +31,14 @@ const jobSummary = (jobs: readonly QueuedJob[]): string => {
   return [runs, waits].filter((part) => part !== '').join('; ');
 };
 
-type FeedProps = { readonly label: string; readonly feed: FeedState | undefined; readonly instead?: string };
-
-const FailedFeed = ({ label, feed, instead }: FeedProps) =>
-  feed?.state === 'failed' && (
-    <>
-      <Field label={label} tone="degraded">
-        {instead ? `${feed.detail}; ${instead}` : feed.detail}
-      </Field>
-      <Field label="">{feed.remedy}</Field>
-    </>
-  );
+const Trouble = ({ label, words, remedy }: Record<'label' | 'words' | 'remedy', string>) => (
+  <>
+    <Field label={label} tone="degraded">
+      {words}
+    </Field>
+    <Field label="">{remedy}</Field>
+  </>
+);
 
 /** Nothing for a node with an empty job queue and nothing missing. */
 export const FeedFields = ({ node: { name, link } }: { readonly node: NodeState }) => {
@@ -55,8 +53,16 @@ export const FeedFields = ({ node: { name, link } }: { readonly node: NodeState 
       {link.state === 'up' && (
         <>
           <Field label="jobs">{jobSummary(facts.units.get(name)?.jobs ?? [])}</Field>
-          <FailedFeed label="signals" feed={feeds?.bus} instead={`polled every ${seconds} s`} />
-          <FailedFeed label="journal" feed={feeds?.journal} />
+          {feeds?.bus?.state === 'failed' && (
+            <Trouble
+              label="signals"
+              words={`${feeds.bus.detail}; polled every ${seconds} s`}
+              remedy={feeds.bus.remedy}
+            />
+          )}
+          {blindSpotsOn(facts, name).map((spot) => (
+            <Trouble key={spot.words} label="blind spot" {...spot} />
+          ))}
           <Field label="rights" tone="degraded">
             {rights && rightsText(rights)}
           </Field>
@@ -96,9 +102,6 @@ export const HostSection = ({ node }: { readonly node: NodeName }) => {
   const disks = disksOf(host).slice(0, DISKS_MAX);
   return (
     <Section title={ageMs > HOST_FRESH_MS ? `Host, ${formatAge(ageMs)} ago` : 'Host'}>
-      <Field label="note" tone="degraded">
-        {isSilent(host) && `${SILENT.words}; ${SILENT.remedy}`}
-      </Field>
       <Field label="problem" tone="down">
         {faults.map((fault) => hostFaultText(fault)).join('\n')}
       </Field>

@@ -29,6 +29,7 @@ import { snapshotCommand } from '../../../src/observe/systemd/systemd.ts';
 import { changesQuery } from '../../../src/observe/systemd/unit-changes.ts';
 import { FILES_COMMAND, RSS_COMMAND, UNIT_LIST_PARTS } from '../../../src/observe/systemd/unit-list.ts';
 import { LINKS_COMMAND } from '../../../src/observe/systemd/unit-settings.ts';
+import { ACCOUNTS_PARTS } from '../../../src/observe/systemd/user-units.ts';
 
 const page = readFileSync(new URL('../../../docs/security.md', import.meta.url), 'utf8');
 const filter = /^```sh\n(#!\/bin\/sh\n[\s\S]*?)^```$/m.exec(page)?.[1] ?? '';
@@ -149,6 +150,7 @@ describe('the forced command', () => {
       partsLine(processStatsParts([process.pid])),
       /State:[\s\S]*open files[\s\S]*fd:\d[\s\S]*ran ss/,
     ],
+    ['the accounts that linger', partsLine(ACCOUNTS_PARTS), /ran id -un/],
     ['the bridge', 'systemd-stdio-bridge', /ran systemd-stdio-bridge/],
   ])('lets %s through', async (_, line, said) => {
     const end = await sent(line);

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { FeedState, LinkState, Observation } from '../../../../src/model/observation.ts';
 import { createLinks } from '../../../../src/observe/ssh/control.ts';
-import type { Link, OpenEnd } from '../../../../src/observe/ssh/types.ts';
+import type { OpenEnd } from '../../../../src/observe/ssh/types.ts';
 import {
   createFeed,
   type Feed,
@@ -36,7 +36,8 @@ const puppet = () => {
   let state: LinkState = { state: 'none' };
   const opened: { readonly words: readonly string[]; closes: number; end: (how: OpenEnd) => void }[] = [];
   let asked = 0;
-  const link: Pick<Link, 'open' | 'state'> = {
+  const link: FeedOptions['link'] = {
+    run: () => Promise.reject(new Error('a feed only opens its command')),
     state: () => state,
     open: async (words) => {
       asked += 1;
@@ -67,7 +68,7 @@ const watched = (options: Partial<FeedOptions> = {}) => {
     node: 'node01',
     feed: 'journal',
     link,
-    commands: [['tail', '-f']],
+    command: ['tail', '-f'],
     read: (session) => {
       sessions.push(session);
       return () => {
@@ -159,7 +160,10 @@ describe('a feed', () => {
   });
 
   it('tries its next command at once if one is refused, and begins with the first one next time', async () => {
-    const { enter, opened, sessions, states } = watched({ commands: [['tail'], ['sudo', '-n', 'tail']] });
+    const { enter, opened, sessions, states } = watched({
+      command: ['tail'],
+      fallback: (words) => (words.length === 1 ? ['sudo', '-n', ...words] : undefined),
+    });
     const refused = { kind: 'refused', detail: 'no \u001b[31mright', remedy: 'ask' } as const;
     enter(UP);
     await settle();
@@ -304,7 +308,7 @@ describe('a feed over ssh', () => {
         node: 'node01',
         feed: 'journal',
         link,
-        commands: [[command]],
+        command: [command],
         read: ({ command: { stdout }, live }) => {
           stdout.on('data', (chunk: Buffer) => {
             heard += chunk.toString();

@@ -126,7 +126,7 @@ it('a log session follows a journal, and closes its command when it is closed', 
   expect(heard.delivered.every(({ session }) => session === 7)).toBe(true);
   expect(server.commands().filter((command) => command.startsWith('journalctl'))).toEqual([
     expect.stringMatching(
-      /^journalctl --follow --boot --output=json --no-pager --lines=500 .*--unit=a\.service$/,
+      /^journalctl --follow --boot --output=json --no-pager .* --lines=500 .*--unit=a\.service$/,
     ),
   ]);
   sessions.close();

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { watchForBlindSpots } from '../../../../src/observe/poll/blind-spots.ts';
 import { createProcessStatsCollector } from '../../../../src/observe/systemd/process-stats.ts';
 import { linksTo } from '../../../helpers/open-links.ts';
 import { startSshd } from '../../../helpers/sshd.ts';
@@ -75,6 +76,8 @@ it.runIf(canRun && statSync('/proc/self/fd').size > 0)(
 it.runIf(canRun)('tells that the filter of a node refuses the question', async () => {
   const sshd = await startSshd('ForceCommand exit 126');
   onTestFinished(sshd.close);
-  const ask = createProcessStatsCollector(linksTo(sshd.configFile).link, new Set(), new Set());
-  await expect.poll(() => ask([], 0, new AbortController().signal)).toMatchObject({ isRefused: true });
+  const { link, settle } = watchForBlindSpots(linksTo(sshd.configFile).link, { subject: 'processes' });
+  const ask = createProcessStatsCollector(link, new Set(), new Set());
+  const blindSpots = () => ask([], 0, new AbortController().signal).then(settle);
+  await expect.poll(blindSpots).toMatchObject([{ why: 'the node refuses the command' }]);
 });

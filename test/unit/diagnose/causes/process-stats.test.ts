@@ -150,11 +150,3 @@ test('a slow link is a cause, unless most nodes have one', () => {
   });
   expect(judged(told({ ...one, previous: judged(one) }, { node02: slow, node03: slow })).verdict).toBe('ok');
 });
-
-test('a healthy cluster names the nodes that have refused the question', () => {
-  expect(judged(told(running(), {})).headline.cause).toBeUndefined();
-  expect(judged(told(running(), { node02: { isRefused: true } })).headline).toMatchObject({
-    verdict: 'ok',
-    cause: 'processes not checked on node02 · refused: update the command filter',
-  });
-});

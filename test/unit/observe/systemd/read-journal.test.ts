@@ -19,7 +19,12 @@ it.each([
   const ran = { ok: true, exitCode: 0, stdout, stderr: '', truncated: rest !== '', durationMs: 1 } as const;
   const intake = createJournalIntake(new Set([UNIT]));
   const ask = { units: [UNIT], follow: false, lines: 10 };
-  const trouble = await readJournal({ run: async () => ran }, ask, intake, { sudo: false });
+  const trouble = await readJournal(
+    { run: async () => ran, state: () => ({ state: 'up', sinceMs: 0 }) },
+    ask,
+    intake,
+    { sudo: false },
+  );
   expect(trouble?.detail).toEqual(detail);
   expect(intake.drain().entries.map(({ line }) => line.text)).toEqual(['line 2', 'line 3']);
 });

@@ -18,7 +18,7 @@ const node = (allows: (command: string) => boolean, stderr = '', path = '/usr/bi
   const runLine = async (line: string): Promise<RunResult> => {
     lines.push(line);
     const questions = line.split('; ');
-    expect(questions.pop()).toBe("sh -c 'command -v systemctl'");
+    expect(questions.splice(-2).join('; ')).toBe("sh -c 'command -v systemctl; sudo --version 2>&1'");
     const stdout = questions
       .map((one, index) => {
         const command = /^sudo -n -l -- (.*) >\/dev\/null && /u.exec(one)?.[1] ?? '';

@@ -1,0 +1,27 @@
+/** Runs commands through a login shell that is no POSIX shell, with the real ssh, sshd and fish. */
+import { text } from 'node:stream/consumers';
+import { expect, it, onTestFinished } from 'vitest';
+import { linksTo } from '../../../helpers/open-links.ts';
+import { startSshd } from '../../../helpers/sshd.ts';
+import { toolOrSkip } from '../../../helpers/tool.ts';
+
+const ANSWER = { timeoutMs: 30_000 };
+/** Between single quotes, fish reads two backslashes as one. */
+const WORD = "it's a\\\\b!";
+
+const canRun = ['sshd', 'fish'].every((name) => toolOrSkip(name) === undefined);
+
+it.runIf(canRun)('words and input arrive unchanged', async () => {
+  const sshd = await startSshd('ForceCommand SHELL=/usr/bin/fish exec fish -N -c "$SSH_ORIGINAL_COMMAND"');
+  onTestFinished(sshd.close);
+  const { link } = linksTo(sshd.configFile);
+  const command = ['sh', '-c', 'printf %s "$0"; cat; exit 3', WORD];
+  expect(await link.run(command, { ...ANSWER, input: ' input' })).toMatchObject({
+    stdout: `${WORD} input`,
+    exitCode: 3,
+  });
+  const opened = await link.open(command);
+  if (!opened.ok) throw new Error(opened.failure.detail);
+  opened.command.stdin.end(' stream');
+  expect(await text(opened.command.stdout)).toBe(`${WORD} stream`);
+});

@@ -1,0 +1,161 @@
+/** Watches, searches and restarts on a host with other tools, shells and rights than Debian's own. */
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { bareDesk, type Desk, lab, onHost, servicesDesk, sh, shown, statusSays } from '../../hosts.ts';
+
+const NODE = 'node01';
+const desk = (login = NODE): Desk => bareDesk(['--nodes', login]);
+
+const restart = (at: Desk) => at.run('restart', `api@${NODE}`, '--confirm', 'api');
+
+const watchSearchRestart = async (at: Desk): Promise<void> => {
+  await statusSays(at, /api on 1 node is healthy/);
+  expect((await at.run('logs', '--grep', 'serving http')).stdout).toContain('Serving HTTP on');
+  await onHost(NODE, 'systemctl', 'kill', '-s', 'KILL', 'api');
+  await statusSays(at, /api is down on node01: failed, killed by SIGKILL/);
+  expect(await restart(at)).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('recovered in') });
+  expect(await shown(NODE, 'api', 'ActiveState')).toBe('active');
+};
+
+type Finding = Readonly<Record<'check' | 'state' | 'words' | 'remedy', string>>;
+
+const problems = async ({ run }: Desk): Promise<readonly Finding[]> =>
+  JSON.parse((await run('doctor', '--json')).stdout).nodes[0].findings.filter(
+    ({ state }: Finding) => state !== 'ok',
+  );
+
+const page = readFileSync(new URL('../../../../docs/rights.md', import.meta.url), 'utf8');
+const [named = '', every = '', exact = ''] = [...page.matchAll(/^```(?:sudoers|sh)\n([\s\S]*?)^```$/gmu)].map(
+  ([, text = '']) => text.replaceAll('iam', 'api'),
+);
+const printing = (text: string): string => `cat <<'END'\n${text}END`;
+/** The scripts that print the files of docs/rights.md. */
+const SUDOERS = { 'named units': printing(named), 'every unit': printing(every), 'exact rules': exact };
+
+const install = (file: keyof typeof SUDOERS) => sh(NODE, `{ ${SUDOERS[file]}\n} >/etc/sudoers.d/plasmatop`);
+const useSudoRs = () => onHost(NODE, 'ln', '-s', '/usr/lib/cargo/bin/sudo', '/usr/local/bin/');
+
+describe('other tools', () => {
+  it('uutils and sudo-rs leave no blind spot, and a check that hangs is told from one that fails', async () => {
+    await install('exact rules');
+    await useSudoRs();
+    await sh(NODE, 'ln -s /usr/lib/cargo/bin/coreutils/* /usr/lib/cargo/bin/findutils/* /usr/local/bin/');
+    expect(await lab('ssh', NODE, 'timeout --version; sudo --version 2>&1')).toMatch(/uutils[\s\S]*sudo-rs/);
+    await watchSearchRestart(desk());
+    expect((await problems(desk())).filter(({ check }) => check !== 'sudo')).toEqual([]);
+
+    const checks = [{ id: 'ask', kind: 'command', run: ['sleep', '60'], timeout: '1s' }];
+    await statusSays(
+      servicesDesk(NODE, [{ name: 'api', unit: 'api.service', checks }]),
+      /did not end within 1 s/,
+    );
+  });
+
+  it('busybox leaves some, each with its remedy', async () => {
+    await sh(
+      NODE,
+      `mkdir /opt/bin; busybox --install -s /opt/bin; cd /usr/bin; ln -s $PWD/*ctl $PWD/systemd-* $PWD/sudo /opt/bin
+      usermod -s /opt/bin/sh ops; echo 'SetEnv PATH=/opt/bin' >/etc/ssh/sshd_config.d/busybox.conf; systemctl restart ssh`,
+    );
+    await watchSearchRestart(desk());
+    expect(await problems(desk())).toEqual(
+      expect.arrayContaining([
+        expect.objectContaining({
+          words: 'ports and connections: ss is not installed',
+          remedy: 'install iproute2 there',
+        }),
+        expect.objectContaining({ words: 'changed files: its find lacks an option' }),
+      ]),
+    );
+  });
+
+  it.each(['elvish', 'fish', 'tcsh'])('%s as login shell', async (shell) => {
+    await onHost(NODE, 'usermod', '-s', `/usr/bin/${shell}`, 'ops');
+    await watchSearchRestart(desk());
+    expect(await problems(desk())).toEqual([]);
+  });
+});
+
+describe('rights', () => {
+  it('root acts without sudo, and another account is told that it is missing', async () => {
+    await sh(
+      NODE,
+      `printf 'PermitRootLogin prohibit-password\\nAllowUsers root\\n' >/etc/ssh/sshd_config.d/0-root.conf
+      install -D -m 600 ~ops/.ssh/authorized_keys /root/.ssh/authorized_keys; rm /usr/bin/sudo; systemctl restart ssh`,
+    );
+    expect(await problems(desk())).toMatchObject([
+      { remedy: expect.stringContaining('sudo is not installed') },
+    ]);
+    await watchSearchRestart(desk(`root@${NODE}`));
+    expect(await problems(desk(`root@${NODE}`))).toEqual([]);
+  });
+
+  it('each file of docs/rights.md allows what its table says, with sudo and with sudo-rs', async () => {
+    const allows = async (): Promise<readonly string[]> => {
+      const cells: string[] = [];
+      for (const file of ['named units', 'every unit', 'exact rules'] as const) {
+        await install(file);
+        cells.push((await restart(desk())).exitCode === 0 ? 'yes' : 'no');
+      }
+      return cells;
+    };
+    expect(await allows()).toEqual(['yes', 'yes', 'yes']);
+    await useSudoRs();
+    const isOld = /0\.2\.\d\b/u.test(await lab('ssh', NODE, 'sudo --version 2>&1'));
+    expect(await allows()).toEqual(['no', isOld ? 'no' : 'yes', 'yes']);
+    await install('named units');
+    expect(await problems(desk())).toMatchObject([
+      { remedy: expect.stringContaining('exact rules for sudo-rs') },
+    ]);
+  });
+
+  it('names who has stopped a service with sudo-rs', async () => {
+    await install('exact rules');
+    await useSudoRs();
+    await lab('ssh', NODE, 'sudo -n systemctl stop -- api.service');
+    expect((await desk().run('status')).stdout).toMatch(/ops ran sudo systemctl stop/);
+  });
+});
+
+describe('what is out of sight', () => {
+  it('reads the journal of a unit with LogNamespace=', async () => {
+    const script =
+      'echo meter is ready; until [ -e /run/break ]; do sleep .2; done; echo db: Permission denied; sleep 1; exit 1';
+    await sh(
+      NODE,
+      `printf '%s\\n' [Service] LogNamespace=meter 'ExecStart=sh -c "${script}"' [Install] WantedBy=multi-user.target \\
+        >/etc/systemd/system/meter.service; systemctl enable --now meter`,
+    );
+    const at = desk();
+    await expect.poll(async () => (await at.run('logs', 'meter')).stdout).toContain('meter is ready');
+    expect((await at.run('logs', '--grep', 'is ready')).stdout).toContain('meter is ready');
+    const screen = await at.open(120);
+    await screen.until(/2 services on 1 node are healthy/);
+    await onHost(NODE, 'touch', '/run/break');
+    await screen.until(/db: Permission denied/);
+  });
+
+  it('names the units of another account, hidden processes and a log of dpkg that may not be read', async () => {
+    await sh(
+      NODE,
+      `install -D /dev/null /var/lib/systemd/linger/viewer; install /dev/null /var/lib/systemd/linger/ops
+      chmod 600 /var/log/dpkg.log; mkdir /etc/systemd/system/ssh.service.d
+      printf '[Service]\\nProtectProc=invisible\\n' >/etc/systemd/system/ssh.service.d/hide.conf
+      systemctl daemon-reload; systemctl restart ssh`,
+    );
+    expect((await problems(desk())).map(({ words }) => words)).toEqual([
+      'the processes of units: /proc hides those of other accounts (hidepid)',
+      'the user units of viewer: each account has its own systemd',
+      '/var/log/dpkg.log: the account may not read it',
+    ]);
+  });
+
+  it('says that an account sees only its own lines of the journal', async () => {
+    await sh(NODE, 'runuser -u viewer logger mine; journalctl --sync');
+    const at = desk(`viewer@${NODE}`);
+    expect(await problems(at)).toContainEqual(expect.objectContaining({ check: 'journal' }));
+    expect((await at.run('logs', 'api')).exitCode).not.toBe(0);
+    const screen = await at.open(120);
+    await screen.until(/Not seen on node01: errors in the logs/);
+  });
+});

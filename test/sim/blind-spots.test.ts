@@ -1,0 +1,115 @@
+/** Tests that what could not be read is said, through the whole program. The errors are those of the real programs. */
+import { expect, it } from 'vitest';
+import { HEALTHY, simulate } from './harness/simulated.ts';
+
+const doctorOn = async ({ run }: ReturnType<typeof simulate>, node: string) =>
+  JSON.parse((await run('doctor', '--json', '--node', node)).stdout).nodes[0].findings.filter(
+    ({ state }: { readonly state: string }) => state === 'warning',
+  );
+
+/** The node answers with all markers of the line, nothing between them, and this on stderr. */
+const failing = (word: string, err: string) => {
+  const cluster = simulate();
+  cluster.wires.intercept = ({ node, line }) =>
+    node === 'node02' && line.includes(word)
+      ? { out: `${line.match(/plasmatop:\w+/gu)?.join('\n')}\n`, err, code: 0 }
+      : undefined;
+  return cluster;
+};
+
+it.each([
+  ['dash', 'sh: 1: eval: ss: not found'],
+  ['bash', 'bash: line 1: ss: command not found'],
+  ['zsh', 'zsh:1: command not found: ss'],
+  ['busybox', 'sh: eval: line 0: ss: not found'],
+  ['the timeout of busybox', "timeout: can't execute 'ss': No such file or directory"],
+  ['the timeout of GNU', "timeout: failed to run command 'ss': No such file or directory"],
+])('names a missing program as %s reports it', async (_, error) => {
+  expect(await doctorOn(failing('syn-sent', error), 'node02')).toEqual([
+    {
+      check: 'blind spot',
+      state: 'warning',
+      words: 'ports and connections: ss is not installed',
+      remedy: 'install iproute2 there',
+    },
+  ]);
+});
+
+it.each([
+  ['find: unrecognized: -cnewer', ['changed files: its find lacks an option']],
+  ['grep: /var/log/dpkg.log: Permission denied', ['/var/log/dpkg.log: the account may not read it']],
+  // These are answers.
+  ["ls: cannot access '/var/lib/systemd/linger': No such file or directory", []],
+  ['Unit iam.service could not be found.', []],
+])('reads "%s"', async (error, words) => {
+  expect(await doctorOn(failing('syn-sent', error), 'node02')).toMatchObject(
+    words.map((one) => ({ words: one })),
+  );
+});
+
+it('shows a refused question in the header and on the page of the node, until it is answered', async () => {
+  const cluster = simulate();
+  cluster.wires.intercept = ({ node, line }) =>
+    node === 'node02' && line.includes('MemTotal') ? { out: '', err: 'only looking', code: 126 } : undefined;
+  expect((await cluster.run('status')).stdout).toMatch(
+    /Blind spots\n {2}node02 {2}disks and memory: the node refuses the command\n +if its key has a forced/u,
+  );
+  const screen = await cluster.open();
+  expect(await screen.until('Not seen on node02: disks and memory')).toMatch(HEALTHY);
+  await screen.press('2', 'down', 'enter');
+  await screen.until(/blind spot +disks and memory: the node refuses the command\s+if its key/u);
+  cluster.wires.intercept = undefined;
+  await cluster.clock.advance(60_000);
+  expect(screen.text()).not.toMatch(/blind spot|Not seen/u);
+});
+
+it('names the lingering accounts, but not its own', async () => {
+  const cluster = simulate();
+  cluster.wires.rewrite = (out, { node }) =>
+    out.replace('plasmatop:lingering\n', `$&ops\n${node === 'node03' ? 'shop\n' : ''}`);
+  const { stdout, exitCode } = await cluster.run('status');
+  expect(stdout).toContain('Not seen on node03: the user units of shop');
+  expect(exitCode).toBe(0);
+});
+
+it('reads the journal of a systemd that knows no namespaces', async () => {
+  const cluster = simulate();
+  const err = "journalctl: unrecognized option '--namespace=*'";
+  cluster.wires.intercept = ({ line }) =>
+    line.includes('--namespace') ? { out: '', err, code: 1 } : undefined;
+  expect(await doctorOn(cluster, 'node01')).toEqual([]);
+  await cluster.onNode('node01', 'sudo systemctl restart flashdns');
+  await cluster.clock.advance(20_000);
+  for (const words of [['flashdns'], ['--grep', 'started']])
+    expect((await cluster.run('logs', ...words)).stdout).toContain('Started');
+  const screen = await cluster.open();
+  await screen.until(HEALTHY);
+  await screen.press('L');
+  await screen.until('Started');
+  expect(cluster.wires.sent.filter(({ line }) => /sudo.* journalctl/u.test(line))).toEqual([]);
+});
+
+it('does not take the silence of journalctl for an empty journal', async () => {
+  const cluster = simulate({ config: { ssh: { sudo: false } } });
+  const hint = 'Hint: You are currently not seeing messages from other users and the system.';
+  cluster.wires.intercept = ({ line }) => {
+    if (!line.startsWith('journalctl')) return undefined;
+    return {
+      out: '',
+      err: line.includes('json') ? '' : hint,
+      code: line.includes('--follow') ? undefined : 0,
+    };
+  };
+  expect((await cluster.run('logs', 'iam')).stderr).toContain('no right to read the journal');
+  const screen = await cluster.open();
+  await screen.until('Not seen on all 3 nodes: errors in the logs');
+  await screen.press('L');
+  await screen.until('no right to read the journal');
+});
+
+it('acts as root without sudo', async () => {
+  const cluster = simulate();
+  Object.assign(cluster.wires, { user: 'root' });
+  expect(await cluster.run('restart', 'flashdns@node01', '--yes')).toMatchObject({ exitCode: 0 });
+  expect(cluster.wires.sent.filter(({ line }) => line.includes('sudo -n'))).toEqual([]);
+});
