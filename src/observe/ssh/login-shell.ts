@@ -10,7 +10,7 @@ export const WHICH_SHELL = remoteCommand(['sh', '-c', 'echo; echo plasmatop:shel
 /** `read` takes no more than its line, so the command gets the rest of the input. */
 const THROUGH_SH = remoteCommand(['sh', '-c', 'IFS= read -r line; eval "$line"']);
 
-const SHELL = /^plasmatop:shell \S*?([^\s/]+)$/mu;
+const SHELL = /^plasmatop:shell (?:\S{0,200}\/)?([^\s/]{1,40})$/mu;
 const POSIX = /^(?:sh|bash|dash|ash|m?ksh|zsh)$/u;
 
 /** What to hand to ssh, and what to write to it first. */
