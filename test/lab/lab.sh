@@ -20,6 +20,7 @@ damage_of_cluster() { echo 0; }
 . "$here/lib/net.sh"
 . "$here/lib/host.sh"
 . "$here/lib/kernel.sh"
+. "$here/lib/nixos.sh"
 
 usage() {
   cat <<X
@@ -50,6 +51,7 @@ usage: npm run lab -- COMMAND
   firstboot NODE [KIND UNIT [MSG]]
                              wiped and booted anew, with this fault from the start
   rekey NODE                 wiped and booted anew with another host key
+  nixos NODE                 laid out like NixOS and booted anew; nixos/nixos-rebuild says how to change it
   kernel check               say why no host can have a kernel of its own here, if so
   kernel on|off NODE         one more host, such as node04, on a kernel of its own (user-mode Linux) with kernel/*.service
   trust                      let the console's ssh know the host keys as they are now
@@ -88,7 +90,7 @@ case $command in
   refuse) stop_all "$1" ;;
   heal) heal_link "$1" ;;
   reboot) back_door "$1" systemctl reboot ;;
-  off | on | yank | firstboot | rekey) beside "$1" "_$command" "${@:2}" ;;
+  off | on | yank | firstboot | rekey | nixos) beside "$1" "_$command" "${@:2}" ;;
   kernel)
     case ${1:-} in
       check) why_no_kernel ;;
@@ -127,6 +129,7 @@ case $command in
     new_host_key "$1"
     boot "$1"
     ;;
+  _nixos) become_nixos "$1" ;;
   _supervise) supervise "$1" ;;
   help | --help | -h) usage ;;
   *)
