@@ -20,11 +20,23 @@ const changeSchema = z.discriminatedUnion('kind', [
     /** Absent for one that was removed. */
     to: version.optional(),
   }),
+  z.object({
+    ...at,
+    kind: z.literal('activation'),
+    /** Generations of NixOS; 0 for a system that is none, as after `nixos-rebuild test`. Absent: not known. */
+    from: z.number().optional(),
+    to: z.number(),
+    /** The units that differ between the two systems. A switch restarts those that run, and starts the new ones. */
+    units: z.object({ changed: z.array(z.string()), dropped: z.array(z.string()) }).optional(),
+    /** The command with which root gets back to the system before; only for the last activation. */
+    undo: z.string().optional(),
+  }),
   z.object({ ...at, kind: z.literal('file'), path: z.string() }),
   z.object({ ...at, kind: z.literal('failed-reload'), unit: z.string() }),
   z.object({ ...at, kind: z.literal('sudo'), who: z.string(), command: z.string() }),
 ]);
 export type Change = Shape<typeof changeSchema>;
+export type Activation = Extract<Change, { kind: 'activation' }>;
 
 export const changesSchema = z.object({
   /** When the node was asked, by our clock. */

@@ -50,6 +50,8 @@ export const hostSchema = z.object({
   failedUnits: z.array(z.string()).optional(),
   /** Units and templates whose file or drop-in was written after systemd last loaded them. */
   changedUnits: z.array(z.string()).optional(),
+  /** /etc/systemd/system is on a read-only mount, as on NixOS. */
+  areUnitsReadOnly: z.literal(true).optional(),
   /** What `shutdown` has scheduled, and for when by the node's clock. */
   shutdown: z.object({ isReboot: z.boolean(), atMs: number }).optional(),
 });

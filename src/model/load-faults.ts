@@ -69,6 +69,8 @@ export const loadFault = (unit: Pick<UnitFacts, 'load' | 'isFrozen'>): LoadFault
   return kind && { kind, ...LOAD_FAULTS[kind] };
 };
 
+export const READ_ONLY_UNITS = '/etc/systemd/system is read-only, so change the configuration of the node';
+
 /** How the settings' names begin. */
 export const SKIP_SETTING: Readonly<Record<SkippedBy, string>> = {
   condition: 'Condition',
@@ -108,6 +110,9 @@ export const unitNotes = (facts: UnitFacts): readonly UnitNote[] => {
     );
   if (facts.needsReload) note('changed-on-disk', 'its file changed on disk: systemctl daemon-reload');
   if (isDisabled(facts) && facts.triggers === undefined && facts.manager === undefined)
-    note('disabled', `it will not start after a reboot: ${systemctlText('enable', facts.unit)}`);
+    note(
+      'disabled',
+      `it will not start after a reboot: ${facts.isReadOnly ? READ_ONLY_UNITS : systemctlText('enable', facts.unit)}`,
+    );
   return notes;
 };

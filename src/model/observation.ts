@@ -223,6 +223,8 @@ const unitSchema = z.object({
   active: z.string(),
   sub: z.string(),
   unitFile: z.string().optional(),
+  /** Taken from the node's host facts: systemctl cannot enable or disable it. */
+  isReadOnly: z.literal(true).optional(),
   /** The cluster manager whose drop-in it has. Pacemaker's is only there where Pacemaker has started the unit. */
   manager: managerSchema.optional(),
   restarts: maybe,

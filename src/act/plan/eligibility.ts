@@ -5,6 +5,7 @@ import type { ActionRequest, LeftDown } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { type Verb, type VerbSpec, verbs } from '../../model/actions/verbs.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import { READ_ONLY_UNITS } from '../../model/load-faults.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
 import {
@@ -107,7 +108,8 @@ const stateOf = (
   none: `nothing here is ${word}`,
 });
 
-const asAtBoot = ({ unitFile = 'neither enabled nor disabled' }: UnitFacts): string => `is ${unitFile}`;
+const asAtBoot = ({ unitFile = 'neither enabled nor disabled', isReadOnly }: UnitFacts): string =>
+  `is ${unitFile}${isReadOnly ? `: ${READ_ONLY_UNITS}` : ''}`;
 
 const whyNoReload = (unit: UnitFacts): string => {
   if (!unit.canReload) return 'has no reload: restart it instead';
@@ -145,8 +147,8 @@ export const FITS: Readonly<Record<NonNullable<VerbSpec['fits']>, FittingState>>
     whyNoReload,
   ),
   known: stateOf((unit) => !isUnreadable(unit), 'known to systemd'),
-  enabled: stateOf(isEnabled, 'enabled', asAtBoot),
-  disabled: stateOf(isDisabled, 'disabled', asAtBoot),
+  enabled: stateOf((unit) => isEnabled(unit) && !unit.isReadOnly, 'enabled and writable', asAtBoot),
+  disabled: stateOf((unit) => isDisabled(unit) && !unit.isReadOnly, 'disabled and writable', asAtBoot),
   alive: stateOf((unit) => isUp(unit) || isStopping(unit) || phaseOf(unit) === 'starting', 'running'),
   frozen: stateOf((unit) => unit.isFrozen === true || unit.isSuspended === true, 'frozen or suspended'),
 };

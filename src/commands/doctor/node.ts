@@ -4,6 +4,7 @@ import { asksRights } from '../../app/polling.ts';
 import type { Config } from '../../config/types.ts';
 import { blindSpotsOn } from '../../diagnose/blind-spots.ts';
 import { DRIFT_REMEDY, driftText, findDrift } from '../../diagnose/drift.ts';
+import { withChangedFiles } from '../../diagnose/facts/changed-files.ts';
 import { emptyFacts, observe } from '../../diagnose/facts/fold-facts.ts';
 import { hangFaultsOf } from '../../diagnose/health/host-faults.ts';
 import { HANG_REMEDY, hostFaultText } from '../../diagnose/reasons/host-text.ts';
@@ -179,9 +180,10 @@ export const nodeFindings = async (look: NodeSnapshot): Promise<readonly Finding
     { kind: 'blindSpots', node: node.name, answer: nodeCollector.blindSpots() },
   ]);
   const rights = facts.rights.get(node.name);
+  const { units } = withChangedFiles(seen.snapshot, facts.hosts.get(node.name)?.now);
   return [
     systemdFinding(seen.snapshot, ms),
-    ...unitFindings(node, config.ssh.sudo && !isRoot(rights), seen.snapshot.units),
+    ...unitFindings(node, config.ssh.sudo && !isRoot(rights), units),
     ...driftFindings(look, facts),
     await clockFinding(look),
     ...hostFindings(facts),

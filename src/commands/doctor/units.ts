@@ -1,7 +1,7 @@
 /** Checks whether a node has the units of the topology, and will start them at boot. Pure. */
 
 import { type ClusterNode, THIS_HOST } from '../../model/inventory.ts';
-import { isUnanswered } from '../../model/load-faults.ts';
+import { isUnanswered, READ_ONLY_UNITS } from '../../model/load-faults.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { isUserUnit, systemdName } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
@@ -103,7 +103,15 @@ export const unitFindings = (
         : node.ssh === THIS_HOST
           ? command
           : `ssh ${node.ssh ?? node.name} ${command}`;
-    return [bad(trouble.state, 'units', `${trouble.words}: ${names.join(', ')}`, remedy)];
+    const isFixed = trouble.verb === 'enable' && these.some((one) => one.isReadOnly);
+    return [
+      bad(
+        trouble.state,
+        'units',
+        `${trouble.words}: ${names.join(', ')}`,
+        isFixed ? READ_ONLY_UNITS : remedy,
+      ),
+    ];
   });
   return found.length > 0 ? found : [ok('units', `${units.length} of ${units.length} there`)];
 };

@@ -2,15 +2,15 @@
 
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { type RootCause, subjectNode } from '../../model/cause.ts';
-import type { Change } from '../../model/change.ts';
+import type { Activation, Change } from '../../model/change.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { changesOn, instanceAt, subjectUnitName, unitOn } from '../../model/lookup.ts';
 import { formatAge } from '../../model/text/durations.ts';
-import { listNodes, onNodes } from '../../model/text/name-lists.ts';
+import { listNames, listNodes, onNodes } from '../../model/text/name-lists.ts';
 import { systemdName } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isUp } from '../../model/unit.ts';
+import { isMissing, isUp } from '../../model/unit.ts';
 import { UNCERTAIN_MS, unhealthySince } from '../causes/parts/timing.ts';
 import { ruleFor } from '../causes/rules.ts';
 import { ourTimeAt } from '../facts/node-clock.ts';
@@ -21,6 +21,18 @@ import { isAgeUnknown } from '../reasons/cause-text.ts';
 export const fileName = (path: string): string => {
   const name = path.slice(path.lastIndexOf('/') + 1);
   return name.includes('.') ? name : path;
+};
+
+const systemText = (generation: number): string =>
+  generation === 0 ? 'a test configuration' : `generation ${generation}`;
+
+/** "NixOS went back from generation 3 to 2 (changed shop; dropped cart)". */
+const activationText = ({ from, to, units }: Activation): string => {
+  if (from === undefined) return `NixOS activated ${systemText(to)}`;
+  const way = `${to > 0 && to < from ? 'back ' : ''}from ${systemText(from)} to ${from && to ? to : systemText(to)}`;
+  const lists = Object.entries(units ?? {}).filter(([, names]) => names.length > 0);
+  const what = lists.map(([verb, names]) => `${verb} ${listNames(names.map(unitLabel))}`).join('; ');
+  return `NixOS went ${way} (${what || 'changed no unit'})`;
 };
 
 /** "hardening.conf changed", "nginx 1.22.1-9 → 1.24.0-1". */
@@ -34,6 +46,8 @@ export const changeText = (change: Change): string => {
       if (from === undefined || from === to) return `${name} ${to} ${from ? 'reinstalled' : 'installed'}`;
       return `${name} ${from} → ${to}`;
     }
+    case 'activation':
+      return activationText(change);
     case 'sudo':
       return `${change.who} ran sudo ${change.command}`;
     case 'failed-reload':
@@ -55,6 +69,7 @@ const subjectText = (change: Change): string => {
   if (change.kind === 'file') return change.path;
   if (change.kind === 'package') return change.name;
   if (change.kind === 'sudo') return change.command;
+  if (change.kind === 'activation') return Object.values(change.units ?? {}).join();
   return change.kind === 'failed-reload' ? change.unit : '';
 };
 
@@ -130,9 +145,8 @@ const relatedChanges = (
   const isNamed = namesOneOf(units);
   const isOwn = (change: Change): boolean => {
     if (isNamed(change)) return true;
-    if (change.kind === 'package') {
-      return change.name === 'NixOS' || manifest.some((unit) => unit.package?.name === change.name);
-    }
+    if (change.kind === 'package') return manifest.some((unit) => unit.package?.name === change.name);
+    if (change.kind === 'activation') return change.units === undefined;
     // A program that was moved away is often found under a longer name.
     return paths.some((path) => subjectText(change).includes(path));
   };
@@ -143,7 +157,7 @@ const relatedChanges = (
   });
   // A file may lie unread for days, until a start reads it. If the unit has run with it since, it is no news.
   const isFirstRead = ({ kind, atMs }: Change): boolean =>
-    (kind === 'file' || kind === 'package') &&
+    (kind === 'file' || kind === 'package' || kind === 'activation') &&
     timesOf(cluster, { node, units }, 'inactiveExitMs').some((startMs) => startMs > untilMs - IMMEDIATE_MS) &&
     (isBrief || timesOf(cluster, { node, units }, 'activeEnterMs').some((upMs) => upMs < atMs));
   const isOfNode = units.length === 0 || ruleFor(cause).isOfNetwork === true || cause.reason?.kind === 'host';
@@ -204,12 +218,16 @@ export const lastChangeText = (cause: RootCause, cluster: Cluster): string | und
   const [last] = changesBefore(cause, cluster);
   if (last === undefined) return undefined;
   const text = changeText(last.change);
+  // Each node numbers its generations by itself.
+  const keyOf = (one: Change) => (one.kind === 'activation' && subjectText(one)) || changeText(one);
   // A change that goes from node to node reaches the second after the first has failed.
   const asked = nodesWithChanges(cause, cluster);
   const having = asked.filter(({ node, units }) => {
     const own = cause.services.flatMap((service) => instanceAt(cluster, { service, node }) ?? []);
     return [beganMs(cause), ...own.map(unhealthySince)].some((untilMs) =>
-      relatedChanges(cause, cluster, { node, units }, untilMs).some((change) => changeText(change) === text),
+      relatedChanges(cause, cluster, { node, units }, untilMs).some(
+        (change) => keyOf(change) === keyOf(last.change),
+      ),
     );
   });
   const age = formatAge(beganMs(cause) - last.change.atMs);
@@ -222,9 +240,13 @@ export const lastChangeText = (cause: RootCause, cluster: Cluster): string | und
   return `${text} ${age} before${isAgeUnknown(cause, cluster.facts) ? ' it was seen' : ''}${where}`;
 };
 
-/** How to take back the last change of a file or package that the present start has read; usually undefined. */
-export const undoText = (cause: RootCause, cluster: Cluster): string | undefined => {
+export type Undo = { readonly words: string; readonly how?: string };
+
+/** How to take back the last change that the present start has read, or that dropped the unit; usually undefined. */
+export const undoOf = (cause: RootCause, cluster: Cluster): Undo | undefined => {
   const beforeStart = (one: NodeWithUnits): readonly Change[] => {
+    if (one.units.some((unit) => isMissing(unitOn(cluster, one.node, unit))))
+      return relatedChanges(cause, cluster, one, beganMs(cause)).filter(({ kind }) => kind === 'activation');
     const [startMs] = timesOf(cluster, one, 'inactiveExitMs');
     const wasHealthy = cause.services.some((service) => {
       const { unit, provenMs } = instanceAt(cluster, { service, node: one.node }) ?? {};
@@ -235,13 +257,15 @@ export const undoText = (cause: RootCause, cluster: Cluster): string | undefined
       return [];
     return relatedChanges(cause, cluster, one, Math.min(startMs, beganMs(cause)));
   };
-  const changes = nodesWithChanges(cause, cluster).flatMap(beforeStart);
-  return changes
+  return nodesWithChanges(cause, cluster)
+    .flatMap((one) => beforeStart(one).map((change) => ({ ...change, node: one.node })))
     .toSorted((one, other) => other.atMs - one.atMs)
-    .flatMap((change) => {
-      if (change.kind === 'file') return `undo the change to ${fileName(change.path)}`;
+    .flatMap((change): Undo | [] => {
+      if (change.kind === 'file') return { words: `undo the change to ${fileName(change.path)}` };
+      if (change.kind === 'activation' && change.undo)
+        return { words: 'undo the switch of NixOS', how: `as root on ${change.node}: ${change.undo}` };
       const isUpdate = change.kind === 'package' && change.from !== undefined && change.from !== change.to;
-      return isUpdate ? `go back to ${change.name} ${change.from}` : [];
+      return isUpdate ? { words: `go back to ${change.name} ${change.from}` } : [];
     })[0];
 };
 

@@ -34,7 +34,7 @@ import {
   startPosition,
   startText,
 } from '../next-steps/proposal.ts';
-import { undoText } from './changes.ts';
+import { type Undo, undoOf } from './changes.ts';
 import { differencesOf } from './differences.ts';
 
 export const RUNNING = { active: 'active', sub: 'running', result: 'success', job: 0 } as const;
@@ -96,11 +96,11 @@ const startsOn = (
   return [bringUp, ...others];
 };
 
-const undoRemedy = (cause: RootCause, cluster: Cluster): string | undefined => {
-  const undo = undoText(cause, cluster);
+const undoRemedy = (cause: RootCause, cluster: Cluster): Undo | undefined => {
+  const undo = undoOf(cause, cluster);
   if (undo !== undefined) return undo;
   const odd = differencesOf(cause, cluster).find(({ kind, paths }) => paths || kind === 'package');
-  return odd && `undo what differs in ${odd.paths ? odd.name : 'its package'}`;
+  return odd && { words: `undo what differs in ${odd.paths ? odd.name : 'its package'}` };
 };
 
 /** The steps of a cause, after one that names what was changed, if they only try a restart or send to the log. */
@@ -112,10 +112,13 @@ const withUndo = (cause: RootCause, cluster: Cluster, steps: readonly Proposal[]
   if (first === undefined || instances.length === 0 || hasRival) return steps;
   const isVague =
     first.lastResort || first.isVague || ruleFor(cause).isPaused || cause.reason?.kind === 'other-port';
-  const remedy = isVague ? undoRemedy(cause, cluster) : undefined;
-  if (remedy === undefined) return steps;
-  const step = manualStep(cause, cluster, `${remedy}: ${firstAndOthers(instances)}`, instances);
-  return [{ ...step, id: `undo ${step.id}`, position: before(steps, 'undo'), brings: [] }, ...steps];
+  const remedy = isVague
+    ? undoRemedy(cause, cluster)
+    : cause.reason?.kind === 'unusable' && undoOf(cause, cluster);
+  if (!remedy) return steps;
+  const step = manualStep(cause, cluster, `${remedy.words}: ${firstAndOthers(instances)}`, instances);
+  const why = remedy.how ?? step.why;
+  return [{ ...step, id: `undo ${step.id}`, why, position: before(steps, 'undo'), brings: [] }, ...steps];
 };
 
 /** A restart as a last resort is a guess, so it is never the first step. */

@@ -1,4 +1,4 @@
-/** Corrects systemd's `NeedDaemonReload`, which is wrong in both directions, by what the node reports its files. Pure. */
+/** Adds whether the unit files are read-only, and corrects `NeedDaemonReload`, which is wrong in both directions. Pure. */
 
 import type { HostFacts } from '../../model/host.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
@@ -11,14 +11,16 @@ import { isLoaded } from '../../model/unit.ts';
  */
 export const withChangedFiles = (snapshot: NodeUnits, host: HostFacts | undefined): NodeUnits => {
   const changed = host?.changedUnits ?? [];
-  if (changed.length === 0 && !snapshot.units.some(({ needsReload }) => needsReload)) return snapshot;
+  const isReadOnly = host?.areUnitsReadOnly;
+  if (!isReadOnly && changed.length === 0 && !snapshot.units.some((one) => one.needsReload)) return snapshot;
   const isCompared = (facts: UnitFacts): boolean => isLoaded(facts) && !isUserUnit(facts.unit);
   const isSaidOfAll = snapshot.units.filter(isCompared).every(({ needsReload }) => needsReload);
   const units = snapshot.units.map((facts) => {
     const template = facts.unit.replace(/@[^@]*$/u, '@.service');
     const needsReload =
       changed.includes(facts.unit) || changed.includes(template) || (facts.needsReload && !isSaidOfAll);
-    return !isCompared(facts) || needsReload === facts.needsReload ? facts : { ...facts, needsReload };
+    const isSame = needsReload === facts.needsReload && isReadOnly === facts.isReadOnly;
+    return !isCompared(facts) || isSame ? facts : { ...facts, needsReload, isReadOnly };
   });
   return { ...snapshot, units };
 };

@@ -306,7 +306,7 @@ export const observe = (facts: ClusterFacts, observations: readonly Observation[
       case 'host': {
         set('hosts', node, withReading(next.hosts.get(node), observation.host));
         const known = next.units.get(node);
-        if (known && observation.host.changedUnits)
+        if (known && (observation.host.changedUnits || observation.host.areUnitsReadOnly))
           set('units', node, withChangedFiles(known, observation.host));
         break;
       }

@@ -20,6 +20,7 @@ const TOGETHER_MS = 60_000;
 const NAMED = 3;
 
 const WORDS: Partial<Record<Change['kind'], string>> = {
+  activation: 'switch',
   'daemon-reload': 'reload',
   'failed-reload': 'reload',
   'scheduled-shutdown': 'shutdown',

@@ -9,6 +9,7 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { remoteSequence } from '../../model/text/shell-quote.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
+import { createActivationsReader, LINKS_COMMAND } from './activations.ts';
 import { clockIn, within } from './host.ts';
 import { queryJournal, readSudoLog } from './journal-query.ts';
 import { linesOf, marker } from './parts.ts';
@@ -27,7 +28,7 @@ const KILLED = 137;
 
 /** Those with few files come first, in case the time runs out. The slash at the end follows a link. */
 const PLACES = [
-  ...['/run/systemd/shutdown', '/var/lib/rpm/', '/nix/var/nix/profiles', '/run/systemd/system', '/etc'],
+  ...['/run/systemd/shutdown', '/var/lib/rpm/', '/run/systemd/system', '/etc'],
   ...['/usr/lib/systemd/system', '/usr/local/bin', '/usr/local/sbin', '/usr/sbin', '/usr/bin'],
 ];
 
@@ -36,8 +37,10 @@ export const CHANGES_COMMAND = remoteSequence([
   ['echo', marker('begin')],
   ['date', '+%s.%N'],
   ['date', '+%z'],
+  LINKS_COMMAND,
   [
-    ...['grep', '-h', '-s', '-e', ' install ', '-e', ' upgrade ', '-e', ' remove '],
+    // A power loss leaves zero bytes in the log, for which grep would take it for binary.
+    ...['grep', '-a', '-h', '-s', '-e', ' install ', '-e', ' upgrade ', '-e', ' remove '],
     ...['/var/log/dpkg.log.1', '/var/log/dpkg.log'],
   ],
   within(
@@ -76,12 +79,11 @@ const TEXT_CHARS = 200;
 const nameOf = (text: string): string => sanitiseLine(text, NAME_CHARS);
 
 const FILE = /^(\d{9,11}(?:\.\d{1,10})?) (\/.*)$/u;
-const GENERATION = /^\/nix\/var\/nix\/profiles\/system-(\d{1,9})-link$/u;
 const RPM_DATABASE = /^\/var\/lib\/rpm\/(?:rpmdb\.sqlite|Packages(?:\.db)?)$/u;
-/** What the system writes by itself. */
+/** What the system writes by itself, and the sources of NixOS, which change nothing until they are activated. */
 const NO_CHANGE = [
-  /^\/(?:var|nix|run\/systemd\/shutdown)\//u,
-  /\.(?:lock|cache|pid|log)$/u,
+  /^\/(?:var|run\/systemd\/shutdown)\//u,
+  /\.(?:lock|cache|pid|log|nix)$/u,
   /^\/etc\/(?:\.|(?:adjtime|mtab|machine-id|blkid\.tab|udev\/hwdb\.bin)$|lvm\/(?:archive|backup|cache)\/|pve\/)/u,
 ];
 
@@ -90,8 +92,6 @@ const filesIn = (lines: readonly string[]): readonly Change[] =>
     const [, seconds, path] = FILE.exec(line) ?? [];
     if (path === undefined) return [];
     const atMs = Math.floor(Number(seconds) * 1000);
-    const generation = GENERATION.exec(path)?.[1];
-    if (generation) return [{ kind: 'package', atMs, name: 'NixOS', to: `generation ${generation}` }];
     if (path === '/run/systemd/shutdown/scheduled') return [{ kind: 'scheduled-shutdown', atMs }];
     const isNoChange = isLeftOver(path) || NO_CHANGE.some((pattern) => pattern.test(path));
     return isNoChange ? [] : [{ kind: 'file', atMs, path: sanitiseLine(path, TEXT_CHARS) }];
@@ -103,7 +103,8 @@ const DPKG = /^(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d) (install|upgrade|remove) ([^ :
 const dpkgIn = (lines: readonly string[]): readonly Change[] => {
   const zone = lines.find((line) => /^[+-]\d{4}$/u.test(line)) ?? 'Z';
   return lines.flatMap((line): Change[] => {
-    const [, day, time, verb, name, from = '', to = ''] = DPKG.exec(line) ?? [];
+    const [, day, time, verb, name, from = '', to = ''] =
+      DPKG.exec(line.slice(line.lastIndexOf('\0') + 1)) ?? [];
     if (name === undefined) return [];
     const versions = {
       ...(verb !== 'install' && { from: nameOf(from) }),
@@ -191,20 +192,27 @@ export type ChangesAnswer = {
   readonly sudo: string | undefined;
   /** To `STARTS_QUERY`. */
   readonly jobs?: string | undefined;
+  readonly nixos?: Awaited<ReturnType<ReturnType<typeof createActivationsReader>>>;
 };
+
+/** An activation writes the accounts and other files of /etc anew, within this time before it sets its link. */
+const WRITING_MS = 5000;
 
 /** By our clock. `aheadMs`: how far the clock of the node is ahead of it. */
 export const parseNodeChanges = (
-  { files, rpm, manager, sudo, jobs = '' }: ChangesAnswer,
+  { files, rpm, manager, sudo, jobs = '', nixos }: ChangesAnswer,
   units: readonly UnitName[],
   { nowMs, aheadMs }: { readonly nowMs: number; readonly aheadMs: number },
 ): Changes => {
   const lines = linesOf(files);
+  const { activations = [], switches = [], linkedMs = 0 } = nixos ?? {};
+  const isOfSwitch = (ms: number): boolean => switches.some(({ atMs, endMs }) => ms >= atMs && ms <= endMs);
   const all = [
-    filesIn(lines),
+    activations,
+    filesIn(lines).filter(({ atMs }) => atMs > linkedMs || atMs < linkedMs - WRITING_MS),
     dpkgIn(lines),
     rpmIn(linesOf(rpm)),
-    managerIn(manager ?? ''),
+    managerIn(manager ?? '').filter(({ kind, atMs }) => kind !== 'daemon-reload' || !isOfSwitch(atMs)),
     sudoIn(sudo ?? ''),
   ]
     .flat()
@@ -213,6 +221,7 @@ export const parseNodeChanges = (
     .filter(({ atMs }) => atMs > nowMs - WITHIN_MS && atMs < nowMs + TIMEOUT_MS);
   const hasJournal = manager !== undefined && sudo !== undefined;
   const starts = startsIn(jobs)
+    .filter(({ atMs }) => !isOfSwitch(atMs))
     .slice(0, OF_A_KIND)
     .map((start) => ({ ...start, atMs: start.atMs - aheadMs }));
   return { atMs: nowMs, hasJournal, changes: bounded(all, units), ...(starts.length > 0 && { starts }) };
@@ -224,6 +233,7 @@ export const createChangesCollector = (link: Link, clock: Clock) => {
   let rpm = { stamp: '', stdout: '' };
   let restsUntilMs = 0;
   let files: readonly string[] = [];
+  const readActivations = createActivationsReader(link);
   return async (units: readonly UnitName[], signal: AbortSignal): Promise<Changes | undefined> => {
     const restMs = restsUntilMs - clock.monotonic();
     if (restMs > 0) await pause(restMs, signal);
@@ -256,7 +266,8 @@ export const createChangesCollector = (link: Link, clock: Clock) => {
       queryJournal(link, { ...STARTS_QUERY, ...how }),
     ]);
     if (!isUnreadable && (manager === undefined || sudo === undefined)) return undefined;
-    const answer = { files: files.join('\n'), rpm: rpm.stdout, manager, sudo, jobs };
+    const nixos = await readActivations(lines, askedMs + aheadMs - WITHIN_MS, options);
+    const answer = { files: files.join('\n'), rpm: rpm.stdout, manager, sudo, jobs, nixos };
     return parseNodeChanges(answer, units, { nowMs: clock.now(), aheadMs });
   };
 };

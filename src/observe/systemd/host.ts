@@ -84,13 +84,14 @@ export const hostCommand = (commands: readonly DiskCommand[], asksSystemd = true
     // Not the mounts of containers, of which there may be hundreds. What is read-only may be full by design.
     [
       'grep',
-      '-s',
+      '-as',
       ...[...REMOTE_TYPES, '/dev/', 'ro,'].flatMap((word) => ['-e', word]),
       '/proc/self/mountinfo',
     ],
     ...(asksSystemd ? FAILED_UNITS : []),
     ['echo', marker('files')],
     CHANGED_FILES,
+    ['findmnt', '-n', '-o', 'VFS-OPTIONS', '-T', '/etc/systemd/system'],
     ['echo', marker('end')],
   ]);
 
@@ -350,6 +351,10 @@ export const parseHost = (stdout: string, atMs: number, answeredMs: number): Hos
   const linked = linkedIn(folders, places);
   const failed = part('failed')?.flatMap((line) => UNIT.exec(line)?.[1] ?? []);
   const changedUnits = changedUnitsIn(part('files') ?? []);
+  // Of several mounts at one place, the last one counts.
+  const areUnitsReadOnly = part('files')
+    ?.findLast((line) => /^r[ow]\b/u.test(line))
+    ?.startsWith('ro');
   const shutdown = shutdownIn(head);
   return {
     atMs,
@@ -366,6 +371,7 @@ export const parseHost = (stdout: string, atMs: number, answeredMs: number): Hos
     ...(clockMs !== undefined && { clockMs }),
     ...(failed !== undefined && { failedUnits: failed.slice(0, FAILED_UNITS_KEPT) }),
     ...(changedUnits.length > 0 && { changedUnits }),
+    ...(areUnitsReadOnly && { areUnitsReadOnly }),
     ...(shutdown !== undefined && { shutdown }),
   };
 };

@@ -24,6 +24,7 @@ export const isPlainPath = (path: string): boolean => /^\/[\w./:@+-]{1,250}$/u.t
 
 const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
+const NIX_UNITS = /\/nix\/store\/\w{32}-system-units\//gu;
 const PATHS_MAX = 20;
 const pathsIn = (text = ''): readonly string[] =>
   text
@@ -65,7 +66,11 @@ export const unitFilesOf = (lines: readonly string[]): UnitFiles => {
     id: properties.get('Id') ?? '',
     invocation: /^\w{1,64}$/u.exec(properties.get('InvocationID') ?? '')?.[0],
     unitFile: pathsIn(properties.get('FragmentPath'))[0],
-    dropIns: pathsIn(properties.get('DropInPaths')).slice(0, PATHS_MAX),
+    // systemd names the drop-ins of NixOS by their place in the store, so that each would be found twice.
+    dropIns: pathsIn(properties.get('DropInPaths')?.replaceAll(NIX_UNITS, '/etc/systemd/system/')).slice(
+      0,
+      PATHS_MAX,
+    ),
     program,
     named: [...new Set(named)].filter((path) => path !== program).slice(0, PATHS_MAX),
     startedMs: Number(properties.get('MainPID')) > 0 && startedMs > 0 ? startedMs : undefined,
