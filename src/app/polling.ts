@@ -23,7 +23,7 @@ import { expectedTargets, serviceByUnit } from '../model/topology/graph.ts';
 import { topologyAt } from '../model/topology/same-unit.ts';
 import { isPattern } from '../model/topology/service-units.ts';
 import { DOOR, type UnitName } from '../model/topology.ts';
-import { unitIn } from '../model/unit.ts';
+import { isNewBoot, unitIn } from '../model/unit.ts';
 import type { Prober } from '../observe/checks/prober.ts';
 import {
   type CollectRequest,
@@ -358,7 +358,7 @@ export const pollTasks = ({
       checkFailing(node);
       return;
     }
-    if (now.bootId !== before.bootId) fire(node, 'boot');
+    if (isNewBoot(now, before)) fire(node, 'boot');
     const moved = movedUnits(now, before);
     if (moved.size > 0) checkMoved(node, moved);
     if (outdatedUnits(now) !== outdatedUnits(before)) fire(node, 'reload');

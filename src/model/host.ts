@@ -44,8 +44,6 @@ export const hostSchema = z.object({
    * answer takes time.
    */
   clockMs: maybe,
-  /** Restarts of all that runs without a restart of the kernel (`systemctl soft-reboot`), since the boot. */
-  softReboots: maybe,
   /** Failed units, also those that the topology does not know. */
   failedUnits: z.array(z.string()).optional(),
   /** Units and templates whose file or drop-in was written after systemd last loaded them. */

@@ -165,6 +165,8 @@ const triggerUnitSchema = z.object({
   unit: z.string(),
   /** `ActiveState`; undefined while the node has not been asked. An inactive trigger starts nothing. */
   active: z.string().optional(),
+  /** The `SubState` of a timer that is meant to repeat. */
+  repeatingSub: z.string().optional(),
   /** When a timer last elapsed. */
   lastMs: maybe,
   /** When a timer elapses next, if that depends on the boot or on its last run. */
@@ -335,6 +337,8 @@ export type FeedState = Shape<typeof feedSchema>;
 export const snapshotSchema = z.object({
   atMs: number,
   bootId: z.string().optional(),
+  /** Restarts of all that runs (`systemctl soft-reboot`), which keep the boot id. systemd counts them from 256 on. */
+  softReboots: maybe,
   /** The node's monotonic clock at the time of the snapshot, ms. */
   monotonicMs: maybe,
   systemdVersion: z.string().optional(),

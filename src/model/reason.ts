@@ -123,6 +123,7 @@ export type UnitReason =
   | { readonly kind: 'stopping'; readonly elapsedMs?: number }
   /** A timer's job still runs although the next run is due. */
   | { readonly kind: 'overrun' }
+  | { readonly kind: 'stalled'; readonly timer: string }
   | Waiting
   /** `start`: how long the start has taken. `because`: what the checks report meanwhile. */
   | { readonly kind: 'starting'; readonly start?: StartProgress; readonly because?: Reason }
@@ -179,7 +180,11 @@ export type InstanceReason =
   /** Its service runs on all these nodes, and should run on fewer. */
   | { readonly kind: 'duplicate'; readonly nodes: readonly NodeName[] }
   /** Its unit is active, but its main process cannot work. `frozen`: by `systemctl freeze`. */
-  | { readonly kind: 'process'; readonly fault: ProcessFault['fault'] | 'frozen'; readonly limit?: number }
+  | {
+      readonly kind: 'process';
+      readonly fault: ProcessFault['fault'] | 'frozen' | 'gone';
+      readonly limit?: number;
+    }
   /** New connections from these nodes get neither an answer nor a refusal. */
   | { readonly kind: 'unheard'; readonly from: readonly NodeName[]; readonly port: number }
   /** The instance fails on a node that cannot store its data. */

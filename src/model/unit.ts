@@ -196,6 +196,24 @@ export const hasJob = ({ job = 0 }: UnitFacts): boolean => job > 0;
 export const isOnCall = ({ active, triggers = [] }: UnitFacts): boolean =>
   active === 'inactive' && triggers.some(isArmed);
 
+/**
+ * The timer that should start the unit again and again, and never will: it has no next time, or waits for the end of a
+ * unit that remains active. While the unit works, or another timer is due to start it, a next time is yet to come.
+ */
+export const stalledTimer = (unit: UnitFacts): TriggerUnit | undefined => {
+  const { triggers = [] } = unit;
+  if (unit.sub === 'exited') return triggers.find(({ repeatingSub }) => repeatingSub === 'running');
+  if (!isOnCall(unit) || hasJob(unit) || triggers.some((one) => one.nextMs ?? one.nextDate)) return undefined;
+  return triggers.find(({ repeatingSub }) => repeatingSub === 'elapsed');
+};
+
+/** Its main process was killed or has failed, and `ExitType=cgroup` or `RemainAfterExit=` keeps the daemon active. */
+export const hasLostMainProcess = (unit: UnitFacts): boolean => {
+  const { type, mainPid, exitHow = 0 } = unit;
+  const hasEndedBadly = exitHow > 1 || (exitHow === 1 && !hasSucceeded(unit));
+  return isRunning(unit) && type !== 'oneshot' && mainPid === undefined && hasEndedBadly;
+};
+
 /** The unit does its work and ends, again and again: a backup, a renewal of certificates. */
 export const isRecurring = ({ type, triggers }: UnitFacts): boolean =>
   type === 'oneshot' && triggers !== undefined;
@@ -336,6 +354,10 @@ export const elapsedOnNode = (
   snapshot.monotonicMs === undefined || sinceMs === undefined || sinceMs <= 0
     ? undefined
     : Math.max(0, snapshot.monotonicMs + (nowMs - snapshot.atMs) - sinceMs);
+
+/** A soft reboot counts as a boot. */
+export const isNewBoot = (now: NodeUnits, before: NodeUnits | undefined): boolean =>
+  now.bootId !== before?.bootId || (now.softReboots ?? 0) > (before?.softReboots ?? 0);
 
 type System = Pick<NodeUnits, 'systemState'>;
 

@@ -9,7 +9,9 @@ export const HANG_MS = 90_000;
 
 /** What runs on the hosts. Each cluster has its own stories. */
 const folder = ['shop', 'archive', 'plain'].find((name) => name === process.env.LAB_CLUSTER);
-export const stories = `test/lab/stories/${folder === undefined ? '' : `${folder}/`}*.test.ts`;
+/** The stories in `trixie/` need a newer systemd than Debian 12 has. */
+const common = process.env.LAB_SUITE === 'trixie' ? '{,trixie/}' : '';
+export const stories = `test/lab/stories/${folder === undefined ? common : `${folder}/`}*.test.ts`;
 
 /** Each story file has a lab to itself while it runs, so as many files run at a time as there are labs. */
 export const storyLabs =

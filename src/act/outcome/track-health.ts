@@ -7,7 +7,7 @@ import { formatAge } from '../../model/text/durations.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isIdle, isRunning } from '../../model/unit.ts';
+import { isIdle, isNewBoot, isRunning } from '../../model/unit.ts';
 import { type RunnerOptions, watchMs } from '../run/runner-options.ts';
 import { watchRecovery } from './await-facts.ts';
 import { bringUpStatus, broughtBackText, type GroupText, notBackText, unitsSummary } from './bring-up.ts';
@@ -85,7 +85,7 @@ export const trackHealth = async (
     const words =
       lost === undefined
         ? recoveredText(verb, activeMs - sent.monotonicMs, healthyMs)
-        : `${recoveredLabel(verb)} in ${formatAge(healthyMs)}, although the ssh connection was lost`;
+        : `${recoveredLabel(verb)} in ${formatAge(healthyMs)}${lost.exitCode ? '' : ', although the ssh connection was lost'}`;
     const still = stillSplitText(options.cluster(), [target.service]);
     return {
       outcome: 'succeeded',
@@ -186,8 +186,8 @@ export const trackOwn = async (options: RunnerOptions, tracked: Tracking): Promi
   const starts = all.filter((unit) => isRunning(factsIn(before, unit)));
   const group = { topology, target, starts, before, isCertain: false };
   const isDone = (): boolean => {
-    const { bootId = before?.bootId } = options.cluster().facts.units.get(target.node) ?? {};
-    return !own.reboots || bootId !== before?.bootId;
+    const now = options.cluster().facts.units.get(target.node);
+    return !own.reboots || (now?.bootId !== undefined && isNewBoot(now, before));
   };
   const did = own.reboots ? 'rebooted' : 'exit 0';
   const checking = starts.length === 0 ? did : `${did}, checking that it stays healthy`;

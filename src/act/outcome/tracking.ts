@@ -85,7 +85,9 @@ export const reportRuns = (options: RunnerOptions, tracked: Tracking, units: rea
 
 /** Prefix of every progress text once the command's result can no longer be learned. */
 export const lostText = (lost: LostResult | undefined): string =>
-  lost === undefined ? '' : `connection lost (${lost.why}), it may be running: checking; `;
+  lost === undefined
+    ? ''
+    : `${lost.exitCode ? lost.why : `connection lost (${lost.why})`}, it may be running: checking; `;
 
 export const noSign = ({ why, timedOut }: LostResult, what: string): ActionEnd => ({
   outcome: timedOut ? 'timeout' : 'unknown',

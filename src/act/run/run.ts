@@ -264,7 +264,9 @@ export const createRunner = (options: RunnerOptions): Runner => {
       },
     });
     const end = tracked.outcome === 'succeeded' && compare ? await compare(tracked, say) : tracked;
-    return result.lost === undefined ? { ...end, exitCode: 0 } : end;
+    const { why, exitCode } = result.lost ?? { exitCode: 0 };
+    const despite = exitCode && end.outcome === 'succeeded' ? `; systemctl ended with ${why}` : '';
+    return { ...end, words: `${end.words}${despite}`, ...(exitCode !== undefined && { exitCode }) };
   };
 
   const closeAction = (action: Action, end: ActionEnd): Action => {

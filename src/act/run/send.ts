@@ -8,7 +8,8 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { Link, RunResult } from '../../observe/ssh/types.ts';
 import { failureSummary } from '../outcome/outcome-text.ts';
 
-export type LostResult = { readonly why: string; readonly timedOut: boolean };
+/** `exitCode`: systemctl has ended with an error that does not tell whether it has worked. */
+export type LostResult = { readonly why: string; readonly timedOut: boolean; readonly exitCode?: number };
 
 export type Sent =
   /** All commands succeeded; or the last one was sent, and `lost` says why its result is not known. */
@@ -25,6 +26,10 @@ export type Sent =
 export const STOPPED_WATCHING = 'no longer watched; systemd continues what was sent';
 
 const failureText = ({ detail, remedy }: SshFailure): string => withRemedy(detail, remedy);
+
+/** systemd has signalled some of the processes, or has lost systemctl (daemon-reexec) and goes on with the job. */
+const MAY_HAVE_WORKED =
+  /^(?:Failed to kill unit \S+ (?!Access denied|Interactive|Unit )|Failed to wait for response)/mu;
 
 const verbOf = (command: readonly string[]): string => command[command.indexOf('systemctl') + 1] ?? '';
 
@@ -83,6 +88,8 @@ export const sendCommands = async (
         return { kind: 'sent', lost: { why: 'the command was ended by a signal', timedOut: false } };
       }
       const words = failureSummary(plan, command, ran.exitCode, ran.stderr, systemctl);
+      if (MAY_HAVE_WORKED.test(ran.stderr))
+        return { kind: 'sent', lost: { why: words, timedOut: false, exitCode: ran.exitCode } };
       return { kind: 'ended', outcome: 'failed', words, exitCode: ran.exitCode };
     }
     if (ran.failure.kind === 'cancelled') {

@@ -131,17 +131,8 @@ const nodeJson = (node: NodeState, { facts }: Cluster) => {
     host: host && {
       ...pick(host, 'atMs', 'fileSystems', 'remoteMounts', 'hangingPaths', 'linkedFolders'),
       ...pick(host, 'changedUnits', 'shutdown'),
-      ...pick(
-        host,
-        'memoryKib',
-        'swapKib',
-        'load',
-        'pressure',
-        'oomKills',
-        'clockMs',
-        'softReboots',
-        'failedUnits',
-      ),
+      softReboots: facts.units.get(node.name)?.softReboots,
+      ...pick(host, 'memoryKib', 'swapKib', 'load', 'pressure', 'oomKills', 'clockMs', 'failedUnits'),
     },
     via: checkRouteOf(node.name, facts),
   };

@@ -7,6 +7,7 @@ import { instanceAt, instancesAmong, isOutOfReach, isSystemdSilent } from '../..
 import { sentenceList } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
+import { isUp } from '../../model/unit.ts';
 import { namedFault } from '../facts/answer.ts';
 import { showsOwnFault } from '../health/blocked.ts';
 import { isLostPage, isRefusal } from '../health/check-verdict.ts';
@@ -41,6 +42,13 @@ const remedySteps = (
 
 const restartSteps = (cause: RootCause, cluster: Cluster): readonly Proposal[] => {
   const instances = instancesAmong(cluster, cause.subjects);
+  if (cause.reason?.kind === 'stalled') {
+    const remains = instances.some(({ unit }) => isUp(unit));
+    const fix = remains
+      ? 'remove RemainAfterExit=yes, and stop it'
+      : 'give its timer a first time, such as OnActiveSec=';
+    return [manualStep(cause, cluster, `${fix}: ${firstAndOthers(instances)}`, instances)];
+  }
   if (cause.reason?.kind !== 'overrun') return remedySteps(cause, cluster, instances);
   // Only its log tells whether a job hangs or has much to do.
   return instances

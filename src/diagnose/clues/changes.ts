@@ -28,7 +28,7 @@ const systemText = (generation: number): string =>
 
 /** "NixOS went back from generation 3 to 2 (changed shop; dropped cart)". */
 const activationText = ({ from, to, units }: Activation): string => {
-  if (from === undefined) return `NixOS activated ${systemText(to)}`;
+  if (from === undefined) return `NixOS activated ${to === 0 ? 'another configuration' : systemText(to)}`;
   const way = `${to > 0 && to < from ? 'back ' : ''}from ${systemText(from)} to ${from && to ? to : systemText(to)}`;
   const lists = Object.entries(units ?? {}).filter(([, names]) => names.length > 0);
   const what = lists.map(([verb, names]) => `${verb} ${listNames(names.map(unitLabel))}`).join('; ');

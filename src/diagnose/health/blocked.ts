@@ -24,6 +24,7 @@ const OWN_FAULTS: ReadonlySet<Reason['kind'] | undefined> = new Set([
   'units',
   'host',
   'process',
+  'stalled',
 ]);
 
 /**

@@ -6,7 +6,7 @@ import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { portsOf } from '../../model/topology/graph.ts';
 import type { Service } from '../../model/topology.ts';
-import { isUp } from '../../model/unit.ts';
+import { hasLostMainProcess, hasProcesses, isUp } from '../../model/unit.ts';
 import { type InstanceInput, type InstanceVerdict, type NodeContext, plainVerdict } from './judge-input.ts';
 
 type Unheard = { readonly from: NodeName; readonly port: number };
@@ -52,6 +52,7 @@ export const slowLinks = (
 
 /** A process that cannot work is down, although the kernel accepts connections for it. Undefined for other units. */
 export const judgeProcess = ({ processes }: NodeContext, unit: UnitFacts): InstanceVerdict | undefined => {
+  if (hasLostMainProcess(unit)) return plainVerdict('down', { kind: 'process', fault: 'gone' });
   const found = processes.find((one) => one.unit === unit.unit && one.invocation === unit.invocation);
   if (found === undefined || !isUp(unit)) return undefined;
   const { fault, limit } = found;
@@ -70,6 +71,9 @@ export const withProcessStats = (
   // Without file descriptors, it still serves those who are connected, and may still lead its group.
   const hasAnswers = verdict === 'ok' && service.checks.some(({ kind }) => kind !== 'tcp');
   if (stuck?.reason?.kind === 'process' && stuck.reason.fault === 'no-files' && hasAnswers)
+    return { ...stuck, verdict: 'degraded' };
+  // The processes that are left may do a part of its work.
+  if (stuck && hasLostMainProcess(unit) && hasProcesses(unit) && verdict !== 'down')
     return { ...stuck, verdict: 'degraded' };
   const unheard = nodeContext.unheard.find((one) => one.service === service.name);
   if (stuck !== undefined || unheard === undefined || !['ok', 'degraded', 'down'].includes(verdict))

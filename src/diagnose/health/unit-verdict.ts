@@ -25,6 +25,7 @@ import {
   isUp,
   phaseOf,
   skippedBy,
+  stalledTimer,
   unitIn,
   wasDropped,
 } from '../../model/unit.ts';
@@ -237,6 +238,9 @@ export const judgeUnit = (
   const fault = isUp(unit) ? undefined : loadFault(unit);
   if (fault !== undefined) return { ...down({ kind: 'unusable', load: fault.kind }), explainable: false };
   if (isCrashing(unit)) return down(failureOf(unit, snapshot, nowMs));
+  const timer = stalledTimer(unit)?.unit;
+  if (timer)
+    return { verdict: 'degraded', reason: { kind: 'stalled', timer }, waiting: false, explainable: false };
   switch (phaseOf(unit)) {
     case 'starting':
     case 'between-tries':

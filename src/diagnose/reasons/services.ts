@@ -48,6 +48,7 @@ export const INSTANCE_ROWS: CellRows<InstanceReason> = {
   process: {
     text: ({ fault, limit }) => {
       if (fault === 'no-files') return `no file descriptors left, limit ${limit}`;
+      if (fault === 'gone') return 'active, but its main process is gone';
       return fault === 'suspended' ? 'suspended by a signal' : fault;
     },
     cell: ({ fault }) => (fault === 'no-files' ? 'no files' : fault),

@@ -131,6 +131,7 @@ export const UNIT_ROWS: CellRows<UnitReason> = {
     steady: ({ kind }) => ({ kind }),
   },
   overrun: { text: 'still runs though its next run is due', cell: 'hangs?' },
+  stalled: { text: ({ timer }) => `${timer} will not fire again`, cell: 'stalled' },
   waiting: { text: waitingText, cell: 'waiting' },
   starting: {
     text: ({ start, because }, format) =>

@@ -33,7 +33,7 @@ const byTime = (one: SystemAt, other: SystemAt): number => one.atMs - other.atMs
 
 const linkIn = (line: string): SystemLink | [] => {
   const [, seconds, name = '', system] = LINK.exec(line) ?? [];
-  const generation = Number(/^system-(\d{1,9})-link$/u.exec(name)?.[1]);
+  const generation = Number(/^system-(\d{1,9})-link$/u.exec(name)?.[1] ?? 0);
   return system ? { name, generation, system, atMs: Math.floor(Number(seconds) * 1000) } : [];
 };
 
@@ -66,65 +66,57 @@ const commandTo = (system: string, generations: readonly SystemLink[], defaultNa
   return `nix-env -p ${PROFILE} --switch-generation ${number} && ${PROFILE}/bin/switch-to-configuration switch`;
 };
 
+/** Prints `PATH TARGET` for the links that the units of a system are made of. */
+export const unitLinksCommand = (system: string): readonly string[] => [
+  ...['find', `${system}/etc/systemd/system/`],
+  ...['-type', 'l', '-printf', '%P %l\\n'],
+];
+
+const unitsIn = (lines: Iterable<string>) =>
+  new Set([...lines].flatMap((line) => UNIT_LINK.exec(line)?.[1] ?? []));
+
+/** The units that differ between two systems; undefined if the garbage collector has removed one of them. */
+const compare = async (link: Link, systems: Lines, watched: Lines, options: RunOptions) => {
+  const answers = await Promise.all(systems.map((system) => link.run(unitLinksCommand(system), options)));
+  const [old, now] = answers.map((ran) => ran.ok && ran.exitCode === 0 && new Set(linesOf(ran.stdout)));
+  if (!old || !now) return undefined;
+  const [all, kept] = [unitsIn(old.symmetricDifference(now)), unitsIn(now)];
+  // An update changes a hundred units, of which only the first are named.
+  const changed = [...new Set([...watched, ...all])].filter((unit) => all.has(unit) && kept.has(unit));
+  return { changed, dropped: [...all.difference(kept)].sort() };
+};
+
 /** Its function takes the answer to `LINKS_COMMAND`, and resolves with undefined on any other system than NixOS. */
 export const createActivationsReader = (link: Link) => {
-  /** The links of each unit, by system. A system never changes, but the garbage collector may remove it. */
-  const known = new Map<string, ReadonlyMap<string | undefined, Lines>>();
-  const unitsOf = async (system: string, options: RunOptions) => {
-    const words = ['find', `${system}/etc/systemd/system/`, '-type', 'l', '-printf', '%P %l\\n'];
-    const ran = known.has(system) ? undefined : await link.run(words, options);
-    if (ran?.ok && ran.exitCode === 0 && !ran.truncated) {
-      const lines = linesOf(ran.stdout).toSorted();
-      known.set(
-        system,
-        Map.groupBy(lines, (line) => UNIT_LINK.exec(line)?.[1]),
-      );
-    }
-    return known.get(system);
-  };
-  const compare = async (from: string, to: string, options: RunOptions): Promise<Activation['units']> => {
-    const [old, now] = [await unitsOf(from, options), await unitsOf(to, options)];
-    if (old === undefined || now === undefined) return undefined;
-    const changed = [...now].flatMap(([unit, links]) =>
-      unit && `${links}` !== `${old.get(unit)}` ? unit : [],
-    );
-    return { changed, dropped: [...old.keys()].flatMap((unit) => (unit && !now.has(unit) ? unit : [])) };
-  };
-
-  return async (lines: Lines, sinceMs: number, options: RunOptions) => {
-    const links = lines.flatMap(linkIn);
+  /** By both systems, which never change. */
+  const known = new Map<string, Activation['units']>();
+  return async (lines: Lines, watched: Lines, sinceMs: number, options: RunOptions) => {
+    const links = lines.flatMap(linkIn).sort((one, other) => one.generation - other.generation);
     const named = (name: string) => links.find((one) => one.name === name);
     const [booted, current] = [named('booted-system'), named('current-system')];
     if (booted === undefined || current === undefined) return undefined;
-    const generations = links
-      .filter((one) => one.generation > 0)
-      .toSorted((a, b) => a.generation - b.generation);
-    const numberOf = (system: string) =>
-      generations.findLast((one) => one.system === system)?.generation ?? 0;
+    const generations = links.filter((one) => one.generation > 0);
+    const numberOf = (system: string) => links.findLast((one) => one.system === system)?.generation ?? 0;
     const journal = await queryJournal(link, { ...QUERY, signal: options.signal });
     const { switches, boots, oldestMs } = historyIn(journal ?? '', generations);
-    const runs = [...boots, ...switches, booted, current]
-      .filter(({ system }) => SYSTEM.test(system))
-      .sort(byTime);
+    const runs = [...boots, ...switches, booted, current].filter((one) => SYSTEM.test(one.system));
     const activations: Activation[] = [];
-    for (const [index, { system, atMs }] of runs.entries()) {
+    for (const [index, { system, atMs }] of runs.sort(byTime).entries()) {
       const before = runs[index - 1];
       if (before === undefined || atMs < sinceMs) continue;
       // Where the journal does not reach, a generation that was made in between may have run, or not.
-      const unseen = generations.filter(
-        (one) => one.atMs > before.atMs && one.atMs < Math.min(atMs, oldestMs),
-      );
-      const isSure = unseen.every((one) => one.system === system);
+      const isUnseen = (one: SystemAt) => one.atMs > before.atMs && one.atMs < Math.min(atMs, oldestMs);
+      const isSure = generations.filter(isUnseen).every((one) => one.system === system);
       if (isSure && before.system === system) continue;
-      const units = isSure ? await compare(before.system, system, options) : undefined;
-      const canUndo = units && runs.slice(index).every((later) => later.system === system);
-      activations.push({
-        kind: 'activation',
-        atMs,
-        to: numberOf(system),
-        ...(units && { from: numberOf(before.system), units }),
-        ...(canUndo && { undo: commandTo(before.system, generations, named('system')?.system) }),
-      });
+      const both = [before.system, system];
+      const units = isSure
+        ? (known.get(`${both}`) ?? (await compare(link, both, watched, options)))
+        : undefined;
+      known.set(`${both}`, units);
+      const isLast = runs.slice(index).every((later) => later.system === system);
+      const undo = isLast ? commandTo(before.system, generations, named('system')?.system) : undefined;
+      const origin = units && { from: numberOf(before.system), units, undo };
+      activations.push({ kind: 'activation', atMs, to: numberOf(system), ...origin });
     }
     return { activations, switches, linkedMs: current.atMs };
   };

@@ -61,7 +61,7 @@ type AskHost = (
  * could not be asked.
  */
 export const createHostCollector = (signalFeed?: () => SignalFeed | undefined): AskHost => {
-  let ofSystemd: Pick<HostFacts, 'failedUnits' | 'softReboots'> = {};
+  let ofSystemd: Pick<HostFacts, 'failedUnits'> = {};
   let systemdAskedMs = Number.NEGATIVE_INFINITY;
   let isBusybox = false;
   let hanging: Hanging = new Map();
@@ -84,8 +84,8 @@ export const createHostCollector = (signalFeed?: () => SignalFeed | undefined): 
     const late = lateDiskCommands(ran.stdout, plan.ask);
     hanging = hangingAfter(hanging, plan, late, clock.monotonic());
     const host = { ...parseHost(ran.stdout, atMs, clock.now()), ...(isKnown && ofSystemd) };
-    const { failedUnits, softReboots } = host;
-    ofSystemd = { ...(failedUnits && { failedUnits }), ...(softReboots !== undefined && { softReboots }) };
+    const { failedUnits } = host;
+    ofSystemd = failedUnits ? { failedUnits } : {};
     if (!isKnown && failedUnits !== undefined) systemdAskedMs = askedMs;
     const silent = [...plan.held, ...late];
     const isOtherDf =

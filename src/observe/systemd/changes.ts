@@ -266,7 +266,7 @@ export const createChangesCollector = (link: Link, clock: Clock) => {
       queryJournal(link, { ...STARTS_QUERY, ...how }),
     ]);
     if (!isUnreadable && (manager === undefined || sudo === undefined)) return undefined;
-    const nixos = await readActivations(lines, askedMs + aheadMs - WITHIN_MS, options);
+    const nixos = await readActivations(lines, units, askedMs + aheadMs - WITHIN_MS, options);
     const answer = { files: files.join('\n'), rpm: rpm.stdout, manager, sudo, jobs, nixos };
     return parseNodeChanges(answer, units, { nowMs: clock.now(), aheadMs });
   };

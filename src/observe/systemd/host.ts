@@ -65,7 +65,7 @@ const diskCommands = (commands: readonly DiskCommand[]): readonly Command[] => [
 
 /**
  * Each part may be missing on a node. Read by `grep`, so that files with hundreds of lines give only those that count.
- * `asksSystemd`: also for the failed units and the soft reboots, which costs more than all the rest.
+ * `asksSystemd`: also for the failed units, which costs more than all the rest.
  */
 export const hostCommand = (commands: readonly DiskCommand[], asksSystemd = true): string =>
   remoteSequence([
@@ -78,7 +78,6 @@ export const hostCommand = (commands: readonly DiskCommand[], asksSystemd = true
       ...['/proc/pressure/cpu', '/proc/pressure/memory', '/proc/pressure/io', '/proc/vmstat'],
       SHUTDOWN,
     ],
-    ...(asksSystemd ? [['systemctl', 'show', '-p', 'SoftRebootsCount']] : []),
     ...diskCommands(commands),
     ['echo', marker('mounts')],
     // Not the mounts of containers, of which there may be hundreds. What is read-only may be full by design.
@@ -331,7 +330,6 @@ export const parseHost = (stdout: string, atMs: number, answeredMs: number): Hos
   const load = numberIn(head, /^\/proc\/loadavg:(\d+\.\d+) /u);
   const cpuTicks = cpuTicksIn(head);
   const oomKills = numberIn(head, /^\/proc\/vmstat:oom_kill (\d+)$/u);
-  const softReboots = numberIn(head, /^SoftRebootsCount=(\d{1,9})$/u);
   const clockMs = clockIn(head, [atMs, answeredMs]);
   const [cpu, memory, io] = [waits('cpu'), waits('memory'), waits('io')];
   const pressure = {
@@ -367,7 +365,6 @@ export const parseHost = (stdout: string, atMs: number, answeredMs: number): Hos
     ...(cpuTicks !== undefined && { cpuTicks }),
     ...(Object.keys(pressure).length > 0 && { pressure }),
     ...(oomKills !== undefined && { oomKills }),
-    ...(softReboots !== undefined && { softReboots }),
     ...(clockMs !== undefined && { clockMs }),
     ...(failed !== undefined && { failedUnits: failed.slice(0, FAILED_UNITS_KEPT) }),
     ...(changedUnits.length > 0 && { changedUnits }),

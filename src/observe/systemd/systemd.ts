@@ -21,6 +21,7 @@ import {
 import { parseParts, partsLine } from './parts.ts';
 import {
   askSingly,
+  counter,
   parseProperties,
   parseShow,
   showProperties,
@@ -91,7 +92,7 @@ const snapshotParts = (...[units, triggers = [], patterns = []]: SnapshotScope) 
     ['cat', '/proc/uptime'],
     ['cat', '/proc/sys/kernel/random/boot_id'],
   ],
-  manager: [['systemctl', 'show', '-p', 'Version,SystemState']],
+  manager: [['systemctl', 'show', '-p', 'Version,SystemState,SoftRebootsCount']],
   instances: patterns.length === 0 ? undefined : [instancesCommand(patterns)],
   // Without units, `show` would print the properties of the manager again.
   units: units.length === 0 ? [] : [showCommand(units)],
@@ -160,6 +161,7 @@ export const parseSnapshot = (
       units: withTriggers(facts, parseTriggers(parts.triggers.join('\n'))),
       jobs,
       bootId,
+      softReboots: counter(properties.get('SoftRebootsCount')),
       monotonicMs,
       ...(version ? { systemdVersion: sanitiseLine(version, 80) } : {}),
       ...(state ? { systemState: sanitiseLine(state, 80) } : {}),

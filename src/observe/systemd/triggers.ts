@@ -8,7 +8,7 @@ import { blocksIn, parseProperties, showProperties, spanMs } from './show.ts';
 const DATE_CHARS = 40;
 
 const PROPERTIES = [
-  ...['Id', 'ActiveState', 'LastTriggerUSecMonotonic'],
+  ...['Id', 'ActiveState', 'SubState', 'LastTriggerUSecMonotonic'],
   ...['NextElapseUSecMonotonic', 'NextElapseUSecRealtime', 'TimersCalendar', 'TimersMonotonic'],
 ];
 
@@ -19,6 +19,8 @@ const DAY_MS = 24 * HOUR_MS;
 /** As systemd writes it: `Mon..Fri *-*-* 06:00:00`, `*-*-* *:00/15:00 UTC`. */
 const CALENDAR = /^TimersCalendar=\{ OnCalendar=(?:([A-Z]\S*) )?\*-\*-\* ([^\s:]+):([^\s:]+):/u;
 const AFTER_START = /^TimersMonotonic=\{ OnUnitActiveUSec=(.+?) ; /u;
+/** `OnBootSec=`, `OnActiveSec=` and a date with its year are meant to elapse once. */
+const REPEATS = /^Timers\w+=\{ (?:OnUnit|OnCalendar=(?:[A-Z]\S* )?\*-)/u;
 
 /** The longest time between two runs by this setting of a timer, ms. */
 const everyOf = (line: string): readonly number[] => {
@@ -37,13 +39,14 @@ export const triggersCommand = (triggers: readonly UnitName[]): string[] =>
 
 const triggerOf = (lines: readonly string[]): TriggerUnit | undefined => {
   const properties = parseProperties(lines);
-  const [unit, active] = [properties.get('Id'), properties.get('ActiveState')];
+  const [unit, active, sub = ''] = ['Id', 'ActiveState', 'SubState'].map((name) => properties.get(name));
   if (!unit || !active) return undefined;
   const every = lines.flatMap(everyOf);
   const date = sanitiseLine(properties.get('NextElapseUSecRealtime') ?? '', DATE_CHARS);
   return {
     unit,
     active: sanitiseLine(active, DATE_CHARS),
+    ...(lines.some((line) => REPEATS.test(line)) && { repeatingSub: sanitiseLine(sub, DATE_CHARS) }),
     // 0 and `infinity` mean never.
     lastMs: spanMs(properties.get('LastTriggerUSecMonotonic')) || undefined,
     nextMs: spanMs(properties.get('NextElapseUSecMonotonic')) || undefined,

@@ -39,6 +39,7 @@ const SOURCE: {
     | 'crashes'
     | 'failedRun'
     | 'isSuspended'
+    | 'isReadOnly'
   >]-?: Property;
 } = {
   load: 'LoadState',

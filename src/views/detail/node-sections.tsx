@@ -95,7 +95,8 @@ export const HostSection = ({ node }: { readonly node: NodeName }) => {
   const { facts, cluster, nowMs } = shown(useAppState());
   const host = facts.hosts.get(node)?.now;
   if (host === undefined) return null;
-  const { memoryKib, swapKib, load, clockMs = 0, softReboots = 0, failedUnits = [] } = host;
+  const { memoryKib, swapKib, load, clockMs = 0, failedUnits = [] } = host;
+  const softReboots = facts.units.get(node)?.softReboots ?? 0;
   const watched = new Set(facts.units.get(node)?.units.map(({ unit }) => unit));
   const ageMs = nowMs - host.atMs;
   const faults = cluster.nodes.get(node)?.hostFaults ?? [];

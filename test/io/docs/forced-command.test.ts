@@ -12,6 +12,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { remoteCommand } from '../../../src/model/text/shell-quote.ts';
 import { LISTENERS_PARTS } from '../../../src/observe/poll/quiet-ports.ts';
+import { unitLinksCommand } from '../../../src/observe/systemd/activations.ts';
 import { LOOK_PARTS } from '../../../src/observe/systemd/ask-host.ts';
 import { CHANGES_COMMAND, RPM_COMMAND } from '../../../src/observe/systemd/changes.ts';
 import { diagnosticsParts } from '../../../src/observe/systemd/diagnostics.ts';
@@ -137,6 +138,11 @@ describe('the forced command', () => {
     ['its disks one by one', hostCommand(singly(false)), /\d \/\n/],
     ['its disks one by one, where df is that of busybox', hostCommand(singly(true)), /% \/\n/],
     ['what was changed', `${CHANGES_COMMAND}; ${RPM_COMMAND}`, /\n[+-]\d{4}\n[\s\S]*ran rpm -qa/],
+    [
+      'the units of a NixOS',
+      `${remoteCommand(unitLinksCommand('/nix/store/0a-nixos-system-a-25.05'))}; echo plasmatop:end`,
+      /plasmatop:end/,
+    ],
     ['who wrote to the log of sudo', remoteCommand(accountsCommand(['0'])), /^root:/],
     ['its ports', partsLine(LISTENERS_PARTS), /ran ss -n -t state listening/],
     [

@@ -78,6 +78,8 @@ export type World = {
     node: NodeName,
     changes?: Readonly<Record<string, Partial<UnitFacts>>>,
   ) => void;
+  /** From the next look on, systemd counts one more. */
+  readonly softReboot: () => void;
   readonly link: (nowMs: number, node: NodeName, link: LinkState) => void;
   readonly subscribe: (listener: () => void) => () => void;
   readonly judging: () => JudgeOptions;
@@ -94,6 +96,7 @@ export const createWorld = (
   const targets = expectedTargets(topology, inventory);
   const listeners = new Set<() => void>();
   let judging = options;
+  let softReboots = 0;
   let facts = emptyFacts(targets, inventory.nodes, startMs);
   let cluster = judge({ topology, inventory, facts, options, nowMs: startMs });
   let leaders: readonly NodeName[] = ['node01'];
@@ -133,9 +136,13 @@ export const createWorld = (
       const snapshot = {
         atMs: nowMs,
         bootId: 'first',
+        softReboots,
         units: units.map((unit) => activeUnit(unit, changes[unit])),
       };
       take([{ kind: 'units', node, snapshot }], nowMs);
+    },
+    softReboot: () => {
+      softReboots += 1;
     },
     judging: () => judging,
     judgeBy: (next) => {

@@ -148,10 +148,6 @@ describe("what a node's own system reports", () => {
     expect(usedUpDisks(overlay)).toMatchObject([{ kind: 'full', mount: '/' }]);
   });
 
-  it('has soft reboots where systemd counts them', () => {
-    expect(parseHost(`SoftRebootsCount=1\n${ANSWER}`, 7, 7)).toMatchObject({ softReboots: 1 });
-  });
-
   it('holds no control characters, wherever a hostile node puts them', () => {
     const hostile = ANSWER.replace('/srv/data\n', '/srv/\u001b[2Jdata\n');
     expect(JSON.stringify(parseHost(hostile, 7, 7))).not.toMatch(/\\u001b/u);

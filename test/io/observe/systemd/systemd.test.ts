@@ -62,7 +62,7 @@ describe('snapshotCommand', () => {
         'cat /proc/uptime',
         'cat /proc/sys/kernel/random/boot_id',
         'echo plasmatop:manager',
-        'systemctl show -p Version,SystemState',
+        'systemctl show -p Version,SystemState,SoftRebootsCount',
         'echo plasmatop:units',
         `${showCommand([]).join(' ')} a.service 'b\\x2dc.service'`,
         'echo plasmatop:jobs',

@@ -31,3 +31,65 @@ it.each<[Verb, string, Facts, Facts]>([
   const plan = planOf({ verb, target: { kind: 'instance', service: 'fiberlb', node: 'node02' } });
   expect(await runner.execute(plan)).toMatchObject({ outcome });
 });
+
+// The first is what systemd 255 prints now and then; the others are from 257.
+const PARTLY =
+  'Failed to kill unit fiberlb.service: Failed to send signal SIGKILL to auxiliary processes: Invalid argument';
+const LOST =
+  'D-Bus connection terminated while waiting for jobs.\nFailed to wait for response: Connection reset by peer';
+
+it.each<[Verb, string, Facts, string]>([
+  ['kill', PARTLY, { invocation: 'after' }, 'succeeded'],
+  ['kill', PARTLY, {}, 'unknown'],
+  // The new run is not of this command.
+  ['kill', 'Failed to kill unit fiberlb.service: Access denied', { invocation: 'after' }, 'failed'],
+  ['restart', LOST, { invocation: 'after' }, 'succeeded'],
+])('%s with exit 1 and "%s" is judged by %j: %s', async (verb, message, after, outcome) => {
+  const { server, runner, planOf, poller, audited } = await bench({
+    units: { [UNIT]: { invocation: 'before' } },
+  });
+  server.handle((command, reply) => {
+    if (!command.includes(verb)) return reply(0);
+    poller.units = { [UNIT]: { invocation: 'before', ...after } };
+    reply(1, '', `${message}\n`);
+  });
+  const action = await runner.execute(
+    planOf({ verb, target: { kind: 'instance', service: 'fiberlb', node: 'node02' } }),
+  );
+  expect(action).toMatchObject({
+    outcome,
+    words: expect.stringContaining(`exit 1: ${message.split('\n')[0]}`),
+  });
+  expect(action.words).not.toContain('ssh');
+  expect(audited().at(-1)).toMatchObject({ exitCode: 1 });
+});
+
+it('takes a soft reboot, which keeps the boot id, for a new boot', async () => {
+  const { server, runner, planOf, world } = await bench();
+  const own = {
+    name: 'soft',
+    services: [],
+    run: ['x'],
+    changes: true,
+    oneNode: false,
+    reboots: true,
+    timeoutMs: 5000,
+  };
+  const plan = planOf({ verb: 'run', own, target: { kind: 'node', node: 'node02' } });
+  server.handle((_command, reply) => reply(0));
+  expect(await runner.execute(plan)).toMatchObject({ outcome: 'timeout' });
+  server.handle((_command, reply) => {
+    world.softReboot();
+    reply(0);
+  });
+  expect(await runner.execute(plan)).toMatchObject({ outcome: 'succeeded' });
+});
+
+it.each<[Verb, string]>([
+  ['enable', 'disabled'],
+  ['disable', 'enabled'],
+])('refuses to %s a unit whose files are read-only', async (verb, unitFile) => {
+  const { planOf } = await bench({ units: { [UNIT]: { unitFile, isReadOnly: true } } });
+  const { refusals } = planOf({ verb, target: { kind: 'instance', service: 'fiberlb', node: 'node02' } });
+  expect(refusals).toEqual([expect.stringContaining('/etc/systemd/system is read-only')]);
+});

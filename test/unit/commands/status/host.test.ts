@@ -7,7 +7,7 @@ import { judged, rounds, seen, worldOf } from '../../diagnose/world.ts';
 
 test('the JSON status has all facts and faults of a host as its schema describes them', () => {
   const world = rounds(worldOf(3), 3);
-  const host: Required<Omit<HostFacts, 'cpuTicks'>> = {
+  const host: Required<Omit<HostFacts, 'cpuTicks' | 'areUnitsReadOnly'>> = {
     atMs: world.nowMs,
     fileSystems: [
       { mounts: ['/'], sizeKib: 1000, freeKib: 0, freeInodes: 9 },
@@ -22,14 +22,16 @@ test('the JSON status has all facts and faults of a host as its schema describes
     pressure: { cpu: 1, memory: 96 },
     oomKills: 3,
     clockMs: 600_000,
-    softReboots: 1,
     failedUnits: ['backup.service'],
     changedUnits: ['iam.service'],
     shutdown: { isReboot: true, atMs: world.nowMs + 1_200_000 },
   };
-  const after = seen(world, [{ kind: 'host', node: 'node02', host }]);
+  const after = seen(world, [
+    { kind: 'host', node: 'node02', host },
+    { kind: 'units', node: 'node02', snapshot: { atMs: world.nowMs, units: [], softReboots: 1 } },
+  ]);
   const told = statusSchema.parse(JSON.parse(statusJson(judged(after))));
-  expect(told.nodes.map((node) => node.host)).toEqual([undefined, host, undefined]);
+  expect(told.nodes.map((node) => node.host)).toEqual([undefined, { ...host, softReboots: 1 }, undefined]);
   expect(told.nodes[1]?.hostFaults.map(({ kind }) => kind)).toEqual([
     'memory',
     'full',

@@ -132,3 +132,28 @@ it('neither names nor undoes a file that the unit has had since before its first
 it('does not take the file of a neighbour with a longer name for its own', () => {
   expect(clue([file('/etc/iam-exporter/main.conf', 3)])).toBeUndefined();
 });
+
+const switched = (changed: readonly string[], dropped: readonly string[] = []): Change => ({
+  kind: 'activation',
+  atMs: -9000,
+  from: 2,
+  to: 3,
+  units: { changed, dropped },
+  undo: 'nixos-rebuild switch --rollback',
+});
+
+it('blames a switch of NixOS only for the units that it has changed', () => {
+  expect(clue([switched(['iam.service'])])).toBe(
+    'NixOS went from generation 2 to 3 (changed iam) 9 s before, on both nodes',
+  );
+  expect(clue([switched(['iam-exporter.service'])])).toBeUndefined();
+});
+
+it.each([
+  [switched(['iam.service']), BRIEF],
+  [switched([], ['iam.service']), { load: 'not-found', active: 'inactive', sub: 'dead', result: 'success' }],
+])('advises the command that undoes a switch, and does not run it: %#', (change, facts) => {
+  const [step] = nextSteps(clusterOf([change], ['node02'], facts));
+  expect(step?.why).toBe('as root on node02: nixos-rebuild switch --rollback');
+  expect(step?.action).toBeUndefined();
+});

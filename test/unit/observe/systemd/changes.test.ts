@@ -59,23 +59,19 @@ it('keeps what names a unit when a burst follows', () => {
   expect(changes.length).toBeLessThan(60);
 });
 
-it('reads rpm 4.18, NixOS and a zone, and corrects the clock of the node', () => {
+it('reads rpm 4.18, a zone and what follows zero bytes, and corrects the clock of the node', () => {
   const rpm = 'shop-agent-2.1-3.el9.noarch                   Sat Dec 26 12:12:44 2026\n';
   const files = [
     '+0530',
     '2026-12-26 17:43:00 upgrade a:amd64 1 2',
     '2026-12-01 17:43:00 upgrade old:amd64 1 2',
-    '1798287300.0 /nix/var/nix/profiles/system-42-link',
+    '2026-12-26 17:4\0\0\u00002026-12-26 17:45:00 upgrade b:amd64 1 2',
     '1798287300.0 /etc/ld.so.cache',
   ].join('\n');
   const changes = parsed({ rpm, files, manager: '', sudo: '' }, 60_000);
   expect(
     changes.map((one) => `${new Date(one.atMs).toISOString().slice(11, 19)} ${changeText(one)}`),
-  ).toEqual([
-    '12:11:44 shop-agent 2.1-3.el9 installed',
-    '12:12:00 a 1 → 2',
-    '12:14:00 NixOS generation 42 installed',
-  ]);
+  ).toEqual(['12:11:44 shop-agent 2.1-3.el9 installed', '12:12:00 a 1 → 2', '12:14:00 b 1 → 2']);
 });
 
 it.each([

@@ -1,0 +1,82 @@
+/** Tests units that are active and do no work, and commands whose usual sign of success does not come. */
+import { expect, it } from 'vitest';
+import { configDesk, confirm, servicesDesk, sh, shown, statusSays } from '../../hosts.ts';
+
+const NODE = 'node02';
+const UNITS = '/etc/systemd/system';
+const deskFor = (name: string) => servicesDesk(NODE, [{ name, unit: `${name}.service` }]);
+
+it('finds a timer that never fires, until a run gives it a time to count from', async () => {
+  await sh(
+    NODE,
+    `printf '[Service]\\nType=oneshot\\nExecStart=true\\n' >${UNITS}/backup.service
+    printf '[Timer]\\nOnUnitActiveSec=1h\\n' >${UNITS}/backup.timer
+    systemctl daemon-reload; systemctl start backup.timer`,
+  );
+  const session = await deskFor('backup').open();
+  await session.until(/backup\.timer will not fire again/);
+  await sh(NODE, 'systemctl start backup');
+  await session.until(/is healthy/);
+});
+
+it('finds a main process that is gone while its helper lives', async () => {
+  await sh(
+    NODE,
+    `printf '[Service]\\nExitType=cgroup\\nExecStart=sh -c "sleep 9000 & exec sleep 9001"\\n' >${UNITS}/family.service
+    systemctl daemon-reload; systemctl start family`,
+  );
+  const at = deskFor('family');
+  const session = await at.open();
+  await session.until(/is healthy/);
+  await sh(NODE, 'systemctl kill --kill-whom=main -s KILL family');
+  await session.until(/main process is gone/);
+  expect(await at.run('restart', `family@${NODE}`, '--confirm', 'family')).toMatchObject({ exitCode: 0 });
+  await statusSays(at, /is healthy/);
+});
+
+it('follows a restart whose systemctl has lost systemd', async () => {
+  await sh(
+    NODE,
+    `printf '[Service]\\nExecStartPre=sh -c "while [ -e /run/hold ]; do sleep .1; done"\\nExecStart=sleep 9000\\n' >${UNITS}/slow.service
+    systemctl daemon-reload; systemctl start slow; touch /run/hold`,
+  );
+  const restart = deskFor('slow').run('restart', `slow@${NODE}`, '--confirm', 'slow');
+  await expect.poll(() => shown(NODE, 'slow', 'SubState')).toBe('start-pre');
+  await sh(NODE, 'systemctl daemon-reexec; rm /run/hold');
+  expect(await restart).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringContaining('systemctl ended with exit 1'),
+  });
+});
+
+it('goes on to the next node after a soft reboot', async () => {
+  const both = ['node01', 'node02'] as const;
+  for (const node of both)
+    await sh(
+      node,
+      `echo 'ops ALL=(root) NOPASSWD: /usr/bin/systemctl soft-reboot' >/etc/sudoers.d/soft
+      printf '[Service]\\nExecStart=sleep 9000\\n[Install]\\nWantedBy=multi-user.target\\n' >${UNITS}/api.service
+      systemctl daemon-reload; systemctl enable --now api`,
+    );
+  const soft =
+    '{ name: soft, key: B, run: [sudo, -n, systemctl, soft-reboot], changes: true, reboots: true }';
+  const at = configDesk(`topology: topology.yaml\nnodes: [${both}]\ncommands: [${soft}]`, {
+    'topology.yaml': JSON.stringify({ name: 'shop', services: [{ name: 'api', unit: 'api.service' }] }),
+  });
+  const session = await at.open();
+  await session.until(/is healthy/);
+  await confirm(session, 'B', 'Run soft on 2 nodes');
+  await expect
+    .poll(() => at.audit().find(({ phase }) => phase === 'outcome'))
+    .toMatchObject({ outcome: 'succeeded' });
+  await expect.poll(() => at.audit().at(-1)).toMatchObject({ phase: 'rollout-end', outcome: 'done' });
+  for (const node of both) expect(await sh(node, 'systemctl show -P SoftRebootsCount')).toBe('1');
+});
+
+it('reads the log of dpkg behind the zero bytes that a power loss has left', async () => {
+  await sh(NODE, `{ head -c 512 /dev/zero; date '+%F %T upgrade api:amd64 1.0 2.0'; } >>/var/log/dpkg.log`);
+  const session = await deskFor('iam').open();
+  await session.until(/is healthy/);
+  await session.press('4');
+  await session.until(/api 1\.0 → 2\.0/);
+});
