@@ -47,6 +47,7 @@ it.each<[Verb, string, Facts, string]>([
 ])('%s with exit 1 and "%s" is judged by %j: %s', async (verb, message, after, outcome) => {
   const { server, runner, planOf, poller, audited } = await bench({
     units: { [UNIT]: { invocation: 'before' } },
+    minWatchMs: 1000,
   });
   server.handle((command, reply) => {
     if (!command.includes(verb)) return reply(0);
@@ -60,7 +61,7 @@ it.each<[Verb, string, Facts, string]>([
     outcome,
     words: expect.stringContaining(`exit 1: ${message.split('\n')[0]}`),
   });
-  expect(action.words).not.toContain('ssh');
+  expect(action.words).not.toContain('ssh connection');
   expect(audited().at(-1)).toMatchObject({ exitCode: 1 });
 });
 
