@@ -103,15 +103,8 @@ export const unitFindings = (
         : node.ssh === THIS_HOST
           ? command
           : `ssh ${node.ssh ?? node.name} ${command}`;
-    const isFixed = trouble.verb === 'enable' && these.some((one) => one.isReadOnly);
-    return [
-      bad(
-        trouble.state,
-        'units',
-        `${trouble.words}: ${names.join(', ')}`,
-        isFixed ? READ_ONLY_UNITS : remedy,
-      ),
-    ];
+    const instead = trouble.verb === 'enable' && these.some((one) => one.isReadOnly) && READ_ONLY_UNITS;
+    return [bad(trouble.state, 'units', `${trouble.words}: ${names.join(', ')}`, instead || remedy)];
   });
   return found.length > 0 ? found : [ok('units', `${units.length} of ${units.length} there`)];
 };

@@ -39,7 +39,7 @@ const linkIn = (line: string): SystemLink | [] => {
 
 /** The switches and the earlier boots that the journal has. A boot logs no system, so the last chosen one is taken. */
 const historyIn = (journal: string, generations: readonly SystemLink[]) => {
-  const entries = linesOf(journal).flatMap((line) => {
+  const entries = journal.split('\n', QUERY.lines).flatMap((line) => {
     const { MESSAGE, __REALTIME_TIMESTAMP: atUs, _BOOT_ID: boot } = parseFields(line) ?? {};
     return typeof MESSAGE === 'string' ? { text: MESSAGE, boot, atMs: Math.floor(Number(atUs) / 1000) } : [];
   });
@@ -109,10 +109,8 @@ export const createActivationsReader = (link: Link) => {
       const isSure = generations.filter(isUnseen).every((one) => one.system === system);
       if (isSure && before.system === system) continue;
       const both = [before.system, system];
-      const units = isSure
-        ? (known.get(`${both}`) ?? (await compare(link, both, watched, options)))
-        : undefined;
-      known.set(`${both}`, units);
+      if (isSure && !known.get(`${both}`)) known.set(`${both}`, await compare(link, both, watched, options));
+      const units = isSure && known.get(`${both}`);
       const isLast = runs.slice(index).every((later) => later.system === system);
       const undo = isLast ? commandTo(before.system, generations, named('system')?.system) : undefined;
       const origin = units && { from: numberOf(before.system), units, undo };

@@ -350,9 +350,7 @@ export const parseHost = (stdout: string, atMs: number, answeredMs: number): Hos
   const failed = part('failed')?.flatMap((line) => UNIT.exec(line)?.[1] ?? []);
   const changedUnits = changedUnitsIn(part('files') ?? []);
   // Of several mounts at one place, the last one counts.
-  const areUnitsReadOnly = part('files')
-    ?.findLast((line) => /^r[ow]\b/u.test(line))
-    ?.startsWith('ro');
+  const unitsMount = part('files')?.findLast((line) => /^r[ow]\b/u.test(line));
   const shutdown = shutdownIn(head);
   return {
     atMs,
@@ -368,7 +366,7 @@ export const parseHost = (stdout: string, atMs: number, answeredMs: number): Hos
     ...(clockMs !== undefined && { clockMs }),
     ...(failed !== undefined && { failedUnits: failed.slice(0, FAILED_UNITS_KEPT) }),
     ...(changedUnits.length > 0 && { changedUnits }),
-    ...(areUnitsReadOnly && { areUnitsReadOnly }),
+    ...(unitsMount?.startsWith('ro') && { areUnitsReadOnly: true }),
     ...(shutdown !== undefined && { shutdown }),
   };
 };

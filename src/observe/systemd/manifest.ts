@@ -224,13 +224,14 @@ export const createManifestCollector = (link: Pick<Link, 'runLine'>, clock: Cloc
     const hashOf = (path: string): string | undefined => hashes.get(path) ?? knownHash(path);
     programHashes = new Map([...stats].map(([path, { stamp }]) => [stamp, hashOf(path)]));
 
+    const inStore = inEtc.includes('/etc/NIXOS') ? ['/nix/store', '/etc/systemd/system'] : ['/nix/store'];
     const times = statsIn(summed.parts.stats);
     const completed = (part: ManifestPart, startedMs: number): ManifestPart => {
       const { path } = part;
       const hash = hashOf(path);
       const writtenMs = (times.get(path) ?? stats.get(path))?.changedMs ?? Number.NaN;
       // Only root and the owner may read /proc/PID/exe. Nix changes the ctime when it links equal files.
-      const isNewer = writtenMs > bootMs + startedMs && !path.startsWith('/nix/store/');
+      const isNewer = writtenMs > bootMs + startedMs && !inStore.some((root) => isWithin(path, root));
       return {
         ...part,
         ...(hash && { hash }),

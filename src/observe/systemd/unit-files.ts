@@ -61,16 +61,14 @@ export const unitFilesOf = (lines: readonly string[]): UnitFiles => {
     ...all('EnvironmentFiles').flatMap(pathsIn),
     ...['ExecStart', 'ExecStartPre', 'Environment'].flatMap(all).flatMap(pathsIn).filter(isConfiguration),
   ];
+  // systemd names the drop-ins of NixOS by their place in the store, so that each would be found twice.
+  const dropIns = properties.get('DropInPaths')?.replaceAll(NIX_UNITS, '/etc/systemd/system/');
   const startedMs = Number(properties.get('ExecMainStartTimestampMonotonic')) / 1000;
   return {
     id: properties.get('Id') ?? '',
     invocation: /^\w{1,64}$/u.exec(properties.get('InvocationID') ?? '')?.[0],
     unitFile: pathsIn(properties.get('FragmentPath'))[0],
-    // systemd names the drop-ins of NixOS by their place in the store, so that each would be found twice.
-    dropIns: pathsIn(properties.get('DropInPaths')?.replaceAll(NIX_UNITS, '/etc/systemd/system/')).slice(
-      0,
-      PATHS_MAX,
-    ),
+    dropIns: pathsIn(dropIns).slice(0, PATHS_MAX),
     program,
     named: [...new Set(named)].filter((path) => path !== program).slice(0, PATHS_MAX),
     startedMs: Number(properties.get('MainPID')) > 0 && startedMs > 0 ? startedMs : undefined,

@@ -1,0 +1,54 @@
+/** Tests what follows from unit files that are links into a read-only store. Paths and mounts are those of the lab. */
+
+import { expect, it } from 'vitest';
+import { unitFindings } from '../../../../src/commands/doctor/units.ts';
+import type { Link } from '../../../../src/observe/ssh/types.ts';
+import { parseHost } from '../../../../src/observe/systemd/host.ts';
+import { createManifestCollector } from '../../../../src/observe/systemd/manifest.ts';
+import { looked, seen, unit, worldOf } from '../../diagnose/world.ts';
+
+/** `mounts`: what findmnt of util-linux 2.41 prints. */
+const unitsWith = (mounts: string) => {
+  const host = parseHost(`plasmatop:files\n${mounts}\nplasmatop:end\n`, 0, 0);
+  const world = looked(worldOf(1), 'node01', [unit('iam', { unitFile: 'disabled' })]);
+  return seen(world, [{ kind: 'host', node: 'node01', host }]).facts.units.get('node01')?.units ?? [];
+};
+
+it.each([
+  ['ro,relatime', /is read-only/u],
+  ['rw,relatime', /systemctl enable iam/u],
+  ['rw,relatime\nro,relatime', /is read-only/u],
+  ['', /systemctl enable iam/u],
+])('advises systemctl enable only where it may work: %j', (mounts, remedy) => {
+  const [finding] = unitFindings({ name: 'node01', ssh: 'node01' }, true, unitsWith(mounts));
+  expect(finding?.remedy).toMatch(remedy);
+});
+
+it('lists a drop-in once, and takes no file of the store for newer than its process', async () => {
+  const [file, dropIn] = ['api.service', 'api.service.d/overrides.conf'].map(
+    (one) => `/etc/systemd/system/${one}`,
+  );
+  const parts: Readonly<Record<string, string>> = {
+    shown: `Id=api.service
+FragmentPath=${file}
+DropInPaths=/nix/store/1bf6c56f1bd881b5c653587c706244d5-system-units/api.service.d/overrides.conf
+MainPID=7
+ExecMainStartTimestampMonotonic=1000000`,
+    uptime: '100.00 1.00',
+    date: '1798480000.000000000',
+    etc: 'NIXOS',
+    paths: `${dropIn}`,
+    // As after `nix-store --optimise`.
+    stats: `1798479999,60,1,${file}`,
+  };
+  const runLine = async (line: string) => {
+    const markers = [...line.matchAll(/plasmatop:(\w+)/gu)];
+    const stdout = markers.map(([marker, name = '']) => `${marker}\n${parts[name] ?? ''}\n`).join('');
+    return { ok: true, stdout, stderr: '', exitCode: 0, durationMs: 0 };
+  };
+  const manifest = await createManifestCollector({ runLine } as unknown as Link)(['api.service']);
+  expect(manifest?.units[0]?.parts).toEqual([
+    { path: file, role: 'unit' },
+    { path: dropIn, role: 'drop-in' },
+  ]);
+});
