@@ -93,13 +93,14 @@ export const createActivationsReader = (link: Link) => {
   return async (lines: Lines, watched: Lines, sinceMs: number, options: RunOptions) => {
     const links = lines.flatMap(linkIn).sort((one, other) => one.generation - other.generation);
     const named = (name: string) => links.find((one) => one.name === name);
-    const [booted, current] = [named('booted-system'), named('current-system')];
-    if (booted === undefined || current === undefined) return undefined;
+    const current = named('current-system');
+    if (current === undefined) return undefined;
     const generations = links.filter((one) => one.generation > 0);
     const numberOf = (system: string) => links.findLast((one) => one.system === system)?.generation ?? 0;
     const journal = await queryJournal(link, { ...QUERY, signal: options.signal });
     const { switches, boots, oldestMs } = historyIn(journal ?? '', generations);
-    const runs = [...boots, ...switches, booted, current].filter((one) => SYSTEM.test(one.system));
+    const linked = links.filter(({ name }) => name.endsWith('-system'));
+    const runs = [...boots, ...switches, ...linked].filter((one) => SYSTEM.test(one.system));
     const activations: Activation[] = [];
     for (const [index, { system, atMs }] of runs.sort(byTime).entries()) {
       const before = runs[index - 1];

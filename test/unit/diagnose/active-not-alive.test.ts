@@ -9,7 +9,7 @@ import { parseSnapshot } from '../../../src/observe/systemd/systemd.ts';
 import { instanceIn, judged, looked, rounds, worldOf } from './world.ts';
 
 const answer = readFileSync(
-  new URL('../../fixtures/systemd/active-not-alive-trixie.out', import.meta.url),
+  new URL('../../fixtures/systemd/active-not-alive/trixie.txt', import.meta.url),
   'utf8',
 );
 const names = [...answer.matchAll(/^Id=(.*\.service)$/gmu)].map(([, name = '']) => name);
