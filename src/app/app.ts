@@ -21,7 +21,7 @@ import type { LinkState, Observation } from '../model/observation.ts';
 import type { KnownRoutes } from '../observe/checks/routes.ts';
 import { type Network, systemNetwork } from '../observe/network.ts';
 import { createInbox } from '../observe/poll/inbox.ts';
-import type { LinkNode, Links } from '../observe/ssh/control.ts';
+import { type Links, linkNodes } from '../observe/ssh/control.ts';
 import { createSeenLines, type SeenLines } from '../observe/systemd/journal-intake.ts';
 import { createLogSessions } from '../observe/systemd/log-sessions.ts';
 import { type EffectHandlers, runEffect } from '../state/events.ts';
@@ -156,7 +156,7 @@ export const createApp = (options: AppOptions): App => {
   const openLinks = (of: Config): Links | undefined =>
     of.ssh.enabled
       ? network.createLinks({
-          nodes: linkNodes(of),
+          nodes: linkNodes(of.inventory),
           ssh: of.ssh,
           runtimeDir,
           clock,
@@ -207,7 +207,7 @@ export const createApp = (options: AppOptions): App => {
   /** Keeps the connections of unchanged nodes: some were opened with a password that would have to be typed again. */
   const reconnect = (before: Config): void => {
     if (links !== undefined && config.ssh.enabled && isSameSsh(before, config)) {
-      links.update(linkNodes(config));
+      links.update(linkNodes(config.inventory));
       return;
     }
     leave(links?.close());
@@ -375,16 +375,13 @@ const placesOf = ({ topology, inventory }: Config) => ({ topology, inventory });
  * The parts of the configuration that need a new session when they change. The display and the policy adapt without
  * one.
  */
-const sessionPartOf = ({ file, files, ui, commands, notify, record, ...rest }: Config) => rest;
+const sessionPartOf = ({ file, files, notes, ui, commands, notify, record, ...rest }: Config) => rest;
 
 /** Whether the settings for ssh connections are the same. */
 const isSameSsh = (one: Config, other: Config): boolean => {
   const settings = ({ ssh: { sudo, sudoAsks, follow, checkRights, ...rest } }: Config) => rest;
   return isDeepStrictEqual(settings(one), settings(other));
 };
-
-const linkNodes = ({ inventory }: Config): readonly LinkNode[] =>
-  inventory.nodes.flatMap(({ name, ssh }) => (ssh === undefined ? [] : [{ name, target: ssh }]));
 
 /** Tells a debug log which checks have failed; not the detail, which may quote what the service said. */
 const noteFailedChecks = (observations: readonly Observation[]): void => {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import type { App, AppOptions } from '../app/app.ts';
 import type { Config } from '../config/types.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { createLinks, type Links } from '../observe/ssh/control.ts';
+import { createLinks, type Links, linkNodes } from '../observe/ssh/control.ts';
 import type { AppState } from '../state/state.ts';
 import type { AppStore } from '../state/store.ts';
 import type { CommandContext } from './command.ts';
@@ -16,9 +16,7 @@ export const connect = (
   only?: readonly NodeName[],
   onState: Parameters<typeof createLinks>[0]['onState'] = () => {},
 ): Links => {
-  const nodes = inventory.nodes.flatMap(({ name, ssh: target }) =>
-    target === undefined || only?.includes(name) === false ? [] : [{ name, target }],
-  );
+  const nodes = linkNodes(inventory).filter(({ name }) => only?.includes(name) ?? true);
   return (network?.createLinks ?? createLinks)({ nodes, ssh, runtimeDir: tmpdir(), clock, onState });
 };
 

@@ -7,6 +7,7 @@ import { candidateFiles, requestedFile } from '../config/paths.ts';
 import type { Config } from '../config/types.ts';
 import { pause } from '../lib/pause.ts';
 import { sshFailureOf } from '../model/lookup.ts';
+import { formatProblems } from '../model/problem.ts';
 import type { Links } from '../observe/ssh/control.ts';
 import { type CommandContext, exitCode, Refusal, refusal, wrongConfig } from './command.ts';
 import { openLinks } from './live.ts';
@@ -53,6 +54,8 @@ export const tryConfig = (
 export const readConfig = (context: CommandContext, discovered?: LoadOptions['discovered']): Config => {
   const loaded = tryConfig(context, undefined, discovered);
   if (!loaded.ok) throw wrongConfig(loaded.problems);
+  const notes = discovered === undefined ? (loaded.config.notes ?? []) : [];
+  for (const note of notes) context.stderr.write(`plasmatop: ${formatProblems([note])}\n`);
   if (!loaded.config.isFleet || context.takesFleet) return loaded.config;
   const remedy = 'name those that are meant: --nodes a,b,c';
   throw refusal('only Prometheus knows the nodes of this configuration', remedy, exitCode.config);

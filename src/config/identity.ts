@@ -52,9 +52,9 @@ export const withIdentity = (
   environment: Environment & { readonly hostName?: string },
 ): { readonly inventory: Inventory & { readonly id: string }; readonly nodeIds: readonly string[] } => {
   const routeTo = sshRoutes(ssh, environment.home);
-  const idOf = ({ name, ssh: target, address, ports }: ClusterNode): string => {
+  const idOf = ({ name, ssh: target, sshOptions, address, ports }: ClusterNode): string => {
     if (target === undefined) return hashOf([name, address, [...ports]]);
-    return hashOf([name, target === THIS_HOST ? environment.hostName : routeTo(target)]);
+    return hashOf([name, target === THIS_HOST ? environment.hostName : routeTo(target, sshOptions)]);
   };
   const nodes = watched.nodes.map((node) => ({ ...node, id: idOf(node) }));
   const own = new Set(nodes.map(({ id }) => id));

@@ -30,6 +30,7 @@ const nodeOf = ({ topology, serverName, via: common }: Common, entry: NodeEntry)
     name: entry.name,
     address,
     ...(entry.ssh === false ? {} : { ssh: entry.ssh ?? address }),
+    ...(entry.sshOptions && { sshOptions: entry.sshOptions }),
     services: topology.services
       .map((service) => service.name)
       .filter((service) => entry.services === undefined || entry.services.includes(service)),

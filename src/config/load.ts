@@ -63,7 +63,7 @@ export const loadConfig = (options: LoadOptions): Assembled => {
   if (!found.ok) return found;
   const { file } = found;
   const isUnnamed = (file ?? options.nodes ?? options.inventoryFile) === undefined;
-  const named = namedNodes(isUnnamed ? { ...options, nodes: THIS_HOST } : options, options.cwd);
+  const named = namedNodes(isUnnamed ? { ...options, nodes: THIS_HOST } : options);
   if ('message' in named) return { ok: false, problems: [named] };
 
   const parsed =
@@ -308,7 +308,8 @@ const assemble = (
   );
   const config: Config = {
     file,
-    files: [file, topologyFile, named.file, ...files.paths].filter((one) => one !== undefined),
+    files: [file, topologyFile, ...(named.files ?? []), ...files.paths].filter((one) => one !== undefined),
+    notes: named.notes,
     cluster: inventory.cluster,
     topology: doors.length > 0 ? { ...topology, doors } : topology,
     ...(needsDiscovery && { needsDiscovery }),

@@ -4,15 +4,15 @@ import { THIS_HOST } from '../model/inventory.ts';
 import type { Problem } from '../model/problem.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 import { readAnsible } from './ansible.ts';
+import type { Environment } from './paths.ts';
 import { expandList, NodesFault } from './ranges.ts';
-import { readText } from './read-text.ts';
 import { isNodeName } from './scalars.ts';
 import type { NodeEntry } from './schema.ts';
 
 export type NodeFlags = {
   /** `--nodes a,b,c`: watch only these nodes. Names that are not in the file are used as addresses. */
   readonly nodes?: string;
-  /** `--inventory`: a file of Ansible. Its hosts are watched, unless `nodes` chooses. */
+  /** `--inventory`: a file or folder of Ansible. Its hosts are watched, unless `nodes` chooses. */
   readonly inventoryFile?: string;
   /** The name of the host that the console runs on. */
   readonly hostName?: string;
@@ -23,38 +23,34 @@ export type NamedNodes = {
   readonly words?: readonly string[];
   /** What the flags tell about nodes besides their names. */
   readonly entries: readonly NodeEntry[];
-  /** The path of the inventory. */
-  readonly file?: string;
+  /** The files and folders of the inventory, and what was passed over there. */
+  readonly files?: readonly string[];
+  readonly notes?: readonly Problem[];
 };
 
-const readInventory = (path: string): readonly NodeEntry[] => {
-  const read = readText(path);
-  if ('text' in read) return readAnsible(path, read.text);
-  throw new NodesFault(`cannot be read: ${read.reason}`, 'name one inventory of Ansible, INI or YAML');
-};
-
-export const namedNodes = (
-  { nodes, inventoryFile, hostName = '' }: NodeFlags,
-  cwd: string,
-): NamedNodes | Problem => {
+export const namedNodes = (options: NodeFlags & Environment): NamedNodes | Problem => {
+  const { nodes, inventoryFile, hostName = '', cwd } = options;
   const file = inventoryFile === undefined ? undefined : resolve(cwd, inventoryFile);
   let source = '--nodes';
+  const problemOf = ({ file = source, line, message, remedy }: NodesFault): Problem => {
+    return { file, ...(line && { line }), path: '', message: sanitiseLine(message, 300), remedy };
+  };
   try {
     const typed = nodes === undefined ? undefined : expandList(nodes);
     source = file ?? source;
-    const listed = file === undefined ? [] : readInventory(file);
+    const { entries: listed = [], files, notes } = file === undefined ? {} : readAnsible(file, options);
     const [short = ''] = hostName.split('.');
     const here = { name: isNodeName(short) ? short : 'localhost', address: '127.0.0.1', ssh: THIS_HOST };
     const words = typed?.map((word) => (word === THIS_HOST ? here.name : word));
     return {
       words: words ?? (file === undefined ? undefined : listed.map(({ name }) => name)),
       entries: typed?.includes(THIS_HOST) ? withEntries(listed, [here]) : listed,
-      file,
+      files,
+      notes: notes?.map(problemOf),
     };
   } catch (error) {
     if (!(error instanceof NodesFault)) throw error;
-    const { line, message, remedy } = error;
-    return { file: source, ...(line && { line }), path: '', message: sanitiseLine(message, 300), remedy };
+    return problemOf(error);
   }
 };
 

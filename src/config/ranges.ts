@@ -7,6 +7,7 @@ const MAX_CHARS = 1000;
 /** What is wrong with the nodes that were named. */
 export class NodesFault extends Error {
   readonly remedy: string;
+  file?: string;
   line?: number;
 
   constructor(message: string, remedy: string) {

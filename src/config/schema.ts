@@ -130,6 +130,9 @@ const nodeSchema = strict({
     'Destination for ssh: an alias of ssh_config, a host name, an address or ssh://user@host:port. Default: the address. this-host: the commands run here, without ssh. false: no ssh to this node; only its health endpoints are checked, and no action can run there.',
     { examples: ['ops@node02'] },
   ),
+  sshOptions: key(z.array(sshOptionSchema), 'Options for this node, which win over ssh.options.', {
+    examples: [['ProxyJump=bastion']],
+  }),
   via: key(
     viaSchema,
     'The route of the health checks to this node. Default: the value of via for all nodes.',

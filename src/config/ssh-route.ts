@@ -89,7 +89,7 @@ export type RouteSettings = { readonly configFile?: string; readonly options: re
 export const sshRoutes = (
   { configFile, options }: RouteSettings,
   home: string,
-): ((target: string) => string) => {
+): ((target: string, own?: readonly string[]) => string) => {
   const own = { home, folder: join(home, '.ssh'), depth: 0 };
   const written = [
     ...settingsOf(configFile ?? join(own.folder, 'config'), EVERYWHERE, own),
@@ -111,5 +111,5 @@ export const sshRoutes = (
     const unsure = all.filter(({ isUnsure }) => isUnsure).map((one) => `${one.key}? ${one.value}`);
     return [...proxies, `${hostName}:${port ?? find('port')?.value ?? 22}`, ...unsure].join(' > ');
   };
-  return (target) => routeTo(target, options, 0);
+  return (target, first = []) => routeTo(target, [...first, ...options], 0);
 };

@@ -74,10 +74,12 @@ const powersOf = ({ value, written }: Settings, topology: Topology | undefined):
   const power = (at: readonly string[], value: string | undefined, does: string): readonly Power[] =>
     value === undefined || value === '' ? [] : [{ at, does: does.replace('%', () => JSON.stringify(value)) }];
   const [sends, logsIn] = ['sends the headers in %', 'logs in with the key %'];
+  const ofNodes = value.nodes?.flatMap((node) => node.sshOptions ?? []);
   const sshConfig = ssh.config === '/dev/null' ? undefined : ssh.config;
   return [
     ...power(['ssh', 'config'], sshConfig, 'lets % run programs on this host'),
     ...power(['ssh', 'options'], ssh.options.join(' '), 'gives ssh the options %'),
+    ...power(['nodes'], ofNodes?.join(' '), 'gives ssh the options %'),
     ...power(['notify', 'command'], notify.command.join(' '), 'runs % on this host'),
     ...commands.flatMap(({ run }) => power(['commands'], remoteCommand(run), 'runs % on the nodes')),
     ...(value.users ?? []).flatMap(({ check }) =>

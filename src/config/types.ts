@@ -4,6 +4,7 @@ import type { OwnCommand } from '../model/actions/own-command.ts';
 import type { ThemeName } from '../model/appearance.ts';
 import type { CheckSchedule } from '../model/cluster.ts';
 import type { Inventory } from '../model/inventory.ts';
+import type { Problem } from '../model/problem.ts';
 import type { ServiceName, Topology } from '../model/topology.ts';
 import type { Credentials, ProbeTls } from '../observe/checks/http-connect.ts';
 import type { PrometheusConfig } from '../observe/prometheus/queries.ts';
@@ -31,6 +32,8 @@ export type Config = {
   readonly file?: string;
   /** All files that were read for it; a change to any of them changes the configuration. */
   readonly files: readonly string[];
+  /** What was passed over in an inventory of Ansible. */
+  readonly notes?: readonly Problem[];
   readonly cluster: string;
   readonly topology: Topology;
   /** Nothing says what runs on the nodes, so they must be asked. Until then, `topology` is only the built-in one. */

@@ -12,6 +12,8 @@ const nodeSchema = z.object({
   address: text,
   /** The name handed to ssh: an alias of ssh_config, a host name or an address. Undefined: no ssh to this node. */
   ssh: text.optional(),
+  /** `Key=value`, for ssh's -o. They come before those for all nodes. */
+  sshOptions: z.array(text).optional(),
   /** The services that run here, in topology order. */
   services: z.array(text),
   /** Documented port → the port to use on this node, for the few that differ. */

@@ -38,6 +38,10 @@ export const doorTarget = ({ check: spec, from: node = '' }: Door): CheckTarget 
   return { id, instance, service: DOOR, node, spec, host, port, via, serverName: host };
 };
 
+/** What follows `ssh` in a command for the operator. */
+export const sshWords = ({ name, ssh = name, sshOptions = [] }: Partial<ClusterNode>): string =>
+  [...sshOptions.map((option) => `-o ${option}`), ssh].join(' ');
+
 /** The tag in `@storage`, which means all nodes with the tag `storage`; undefined for any other word. */
 export const tagInWord = (word: string): string | undefined =>
   word.startsWith('@') ? word.slice(1) : undefined;

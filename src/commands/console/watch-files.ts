@@ -26,6 +26,8 @@ export const followFiles = (app: App, load: (found?: string) => LoadedConfig): F
   const reread = (): Reloaded => app.reload(load(app.config().file));
   // The files may have changed while ssh asked for a password.
   reread();
+  const text = 'a part of the inventory is not followed; plasmatop doctor says which';
+  if (app.config().notes?.length) app.store.dispatch({ kind: 'notice', tone: 'bad', text });
   const reload = (): void => {
     const notice = reloadedNotice(reread(), app.store.getState());
     if (notice !== undefined) app.store.dispatch({ kind: 'notice', ...notice });

@@ -7,9 +7,9 @@ import { CONFIG_FILE } from '../../config/paths.ts';
 import type { NodeEntry } from '../../config/schema.ts';
 import type { Config } from '../../config/types.ts';
 import { canAsk } from '../ask.ts';
-import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from '../command.ts';
+import { type CommandContext, defineCommand, exitCode, refusal } from '../command.ts';
 import { directory, nodes, text } from '../command-line/flags.ts';
-import { hasConfig, tryConfig } from '../load-config.ts';
+import { hasConfig, readConfig } from '../load-config.ts';
 import { trustWritten } from '../trust.ts';
 import { differences } from './differences.ts';
 import { findAll, isBuiltin } from './find-services.ts';
@@ -41,9 +41,7 @@ const findNodes = async (
     const remedy = 'name them with --nodes a,b,c or --inventory FILE; this host is --nodes this-host';
     throw refusal('no configuration names the nodes', remedy, exitCode.config);
   }
-  const loaded = tryConfig(context);
-  if (!loaded.ok) throw wrongConfig(loaded.problems);
-  return loaded;
+  return { config: readConfig({ ...context, takesFleet: true }) };
 };
 
 /** What is written of each node, and the user of `ops@node01`. */

@@ -134,6 +134,9 @@ export const localFindings = async (
   runtimeDir: string,
 ): Promise<readonly Finding[]> => [
   configFinding(config),
+  ...(config.notes ?? []).map(({ file, message, remedy }) =>
+    bad('warning', 'inventory', sanitiseLine(`${file}: ${message}`), remedy),
+  ),
   ok('node.js', process.version),
   await clientFinding(config, context),
   ...(await knownHostsFinding(config, context)),

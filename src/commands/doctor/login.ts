@@ -4,7 +4,7 @@ import { isIP } from 'node:net';
 import type { Config } from '../../config/types.ts';
 import { codeOf } from '../../lib/error-code.ts';
 import { hostPort } from '../../model/checks/kinds.ts';
-import { type ClusterNode, THIS_HOST } from '../../model/inventory.ts';
+import { type ClusterNode, sshWords, THIS_HOST } from '../../model/inventory.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { Links } from '../../observe/ssh/control.ts';
@@ -58,7 +58,7 @@ const keyFinding = ({ key, method }: LoginResult): Finding =>
 /** What the operator has to do manually, as a command for this node where possible. */
 const remedyOf = (
   failure: SshFailure,
-  { ssh = '' }: ClusterNode,
+  node: ClusterNode,
   effective: EffectiveSsh,
   config: Config,
 ): string => {
@@ -73,9 +73,9 @@ const remedyOf = (
     case 'host-key-changed':
       return `find out why; if the node was rebuilt: ssh-keygen ${where}-R '${known}'`;
     case 'host-key-unknown':
-      return `connect once manually and compare the fingerprint: ssh ${flags}${ssh}`;
+      return `connect once manually and compare the fingerprint: ssh ${flags}${sshWords(node)}`;
     case 'auth':
-      return `install your key there: ssh-copy-id ${flags}${ssh}; or run ssh-add, if your key has a passphrase`;
+      return `install your key there: ssh-copy-id ${flags}${sshWords(node)}; or run ssh-add, if your key has a passphrase`;
     default:
       return failure.remedy;
   }
@@ -111,7 +111,8 @@ export const loginFindings = async (
     return { findings: [ok('ssh', 'not used: only its endpoints are checked')], isLoggedIn: false };
   }
   if (target === THIS_HOST) return { findings: [ok('ssh', 'not used: it is this host')], isLoggedIn: true };
-  const { configFile, user, options } = config.ssh;
+  const { configFile, user } = config.ssh;
+  const options = [...(node.sshOptions ?? []), ...config.ssh.options];
   const effective = await effectiveSsh({ target, options, configFile, user }, clock, stopped);
   if (!effective.ok) {
     const remedy = 'correct ssh_config or the ssh section of the configuration';

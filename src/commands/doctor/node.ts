@@ -11,7 +11,7 @@ import { HANG_REMEDY, hostFaultText } from '../../diagnose/reasons/host-text.ts'
 import type { Clock } from '../../lib/clock.ts';
 import { isPowerless, isRoot, rightsText, sudoRemedy } from '../../model/actions/permissions.ts';
 import type { ClusterFacts } from '../../model/cluster.ts';
-import { type ClusterNode, THIS_HOST } from '../../model/inventory.ts';
+import { type ClusterNode, sshWords, THIS_HOST } from '../../model/inventory.ts';
 import type { NodeRights, NodeUnits } from '../../model/observation.ts';
 import { plural } from '../../model/text/durations.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
@@ -85,7 +85,7 @@ const rightsFinding = (
   }
   const check = ssh.sudo && !isRoot(rights) ? 'sudo' : 'rights';
   if (rights === undefined || rights.by === 'unknown') {
-    const there = node.ssh === THIS_HOST ? '' : `ssh ${node.ssh ?? node.name} `;
+    const there = node.ssh === THIS_HOST ? '' : `ssh ${sshWords(node)} `;
     const remedy = `try it manually: ${there}${ssh.sudo ? 'sudo -n -l' : 'id'}`;
     return bad('warning', check, 'the node did not report what the account may do', remedy, ms);
   }

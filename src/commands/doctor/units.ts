@@ -1,6 +1,6 @@
 /** Checks whether a node has the units of the topology, and will start them at boot. Pure. */
 
-import { type ClusterNode, THIS_HOST } from '../../model/inventory.ts';
+import { type ClusterNode, sshWords, THIS_HOST } from '../../model/inventory.ts';
 import { isUnanswered, READ_ONLY_UNITS } from '../../model/load-faults.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { isUserUnit, systemdName } from '../../model/topology/service-units.ts';
@@ -88,7 +88,7 @@ const systemctlOf = (
 };
 
 export const unitFindings = (
-  node: Pick<ClusterNode, 'name' | 'ssh'>,
+  node: Pick<ClusterNode, 'name' | 'ssh' | 'sshOptions'>,
   sudo: boolean,
   units: readonly UnitFacts[],
 ): readonly Finding[] => {
@@ -102,7 +102,7 @@ export const unitFindings = (
         ? `install them, or leave them out with "services:" of ${node.name}`
         : node.ssh === THIS_HOST
           ? command
-          : `ssh ${node.ssh ?? node.name} ${command}`;
+          : `ssh ${sshWords(node)} ${command}`;
     const instead = trouble.verb === 'enable' && these.some((one) => one.isReadOnly) && READ_ONLY_UNITS;
     return [bad(trouble.state, 'units', `${trouble.words}: ${names.join(', ')}`, instead || remedy)];
   });

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import PQueue from 'p-queue';
 import type { Clock } from '../../lib/clock.ts';
 import { makeProcessDirectory } from '../../lib/process-alive.ts';
-import { type NodeName, THIS_HOST } from '../../model/inventory.ts';
+import { type Inventory, type NodeName, THIS_HOST } from '../../model/inventory.ts';
 import type { LinkState, SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { Destination, SshEndpoint } from './argv.ts';
@@ -47,7 +47,11 @@ export type SshSettings = {
   readonly maxChannels?: number;
 };
 
-export type LinkNode = { readonly name: NodeName; readonly target: string };
+export type LinkNode = Pick<Destination, 'target' | 'options'> & { readonly name: NodeName };
+
+/** The nodes that have ssh. */
+export const linkNodes = ({ nodes }: Inventory): readonly LinkNode[] =>
+  nodes.flatMap(({ name, ssh: target, sshOptions: options }) => (target ? [{ name, target, options }] : []));
 
 export type LinksOptions = {
   readonly nodes: readonly LinkNode[];
@@ -160,8 +164,8 @@ export const createLinks = ({
   const leaving = new Set<Promise<unknown>>();
   const endpoints = new WeakMap<ManagedLink, LoginDeps['endpoint']>();
 
-  const add = ({ name, target }: LinkNode): void => {
-    targets.set(name, target);
+  const add = ({ name, target, options = [] }: LinkNode): void => {
+    targets.set(name, `${target} ${options}`);
     if (target === THIS_HOST) {
       const local = createLocalLink(name, ssh.maxChannels ?? MAX_CHANNELS, clock);
       locals.set(name, local);
@@ -169,7 +173,7 @@ export const createLinks = ({
       queueMicrotask(() => onState(name, local.state()));
       return;
     }
-    const to = { target, configFile: ssh.configFile, user: ssh.user, options: ssh.options };
+    const to = { target, configFile: ssh.configFile, user: ssh.user, options: [...options, ...ssh.options] };
     const direct = endpointFor(to);
     const endpoint: LoginDeps['endpoint'] = async (signal, onWaiting) => {
       const found = await direct();
@@ -256,7 +260,8 @@ export const createLinks = ({
     update: (wanted) => {
       const known = [...targets];
       for (const [name, target] of known) {
-        if (!wanted.some((node) => node.name === name && node.target === target)) remove(name);
+        if (!wanted.some((node) => node.name === name && `${node.target} ${node.options ?? []}` === target))
+          remove(name);
       }
       for (const node of wanted) if (!targets.has(node.name)) add(node);
     },

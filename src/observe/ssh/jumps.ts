@@ -34,7 +34,7 @@ const TO_THE_HOST = /^(["']?)(?:%h|\[%h\]):%p\1$/u;
 const OPTION_OF: Readonly<Record<string, string>> = { '-p': 'Port=', '-i': 'IdentityFile=', '-o': '' };
 
 /** `ssh -W %h:%p bastion`, which is older than ProxyJump and means the same; undefined for any other command. */
-const hopOfCommand = (command: string): Destination | undefined => {
+export const hopOfCommand = (command: string): Destination | undefined => {
   const [program, ...words] = command.split(/\s+/u);
   if (program !== 'ssh' && program !== '/usr/bin/ssh') return undefined;
   const options: string[] = [];
