@@ -121,7 +121,7 @@ const FOLLOW_LINES = 10;
 /** Unless it is told, journalctl minds case only if the pattern has a capital. */
 const finderOf = (pattern: string, isSensitive = String(/[A-Z]/u.test(pattern))): RegExp | undefined => {
   try {
-    return new RegExp(pattern, isSensitive === 'true' ? '' : 'i');
+    return new RegExp(pattern.replaceAll(')*+', ')*'), isSensitive === 'true' ? '' : 'i');
   } catch {
     return undefined;
   }

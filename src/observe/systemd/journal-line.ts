@@ -41,6 +41,8 @@ const TEXT_CHARS = 300;
 const WORD_CHARS = 64;
 const CURSOR_CHARS = 256;
 const INFO = 6;
+/** A placeholder for a colour code would split the words that the operator searches for. */
+const COLOUR = /\x1b\[[0-9;]*[mK]/gu;
 const BOOT_ID = /^[0-9a-f]{32}$/u;
 /** journalctl writes null for a field of more than 4096 bytes. */
 const TOO_LONG = '(a line too long to be sent)';
@@ -154,7 +156,7 @@ export const parseJournalLine = (
   const atUs = numberOf(fields.__REALTIME_TIMESTAMP, MAX_US);
   const message = textOf(fields.MESSAGE);
   if (owner === undefined || atUs === undefined || message === undefined) return undefined;
-  const words = sanitiseLine(message, textChars);
+  const words = sanitiseLine(message.replace(COLOUR, ''), textChars);
   if (words === '') return undefined;
   const { unit, from, invocation } = owner;
   const cursor = fields.__CURSOR;

@@ -27,17 +27,33 @@ export type JournalSearch = Pick<JournalAsk, 'lines' | 'boot' | 'priority'> & {
   readonly withinMs: number;
 };
 
+const codesOf = (text: string): string => Buffer.from(text).toString('hex').replace(/../gu, '\\x$&');
+
 /**
- * A pattern for exactly this text, of characters that a command filter allows. The first one is always a code, so that
- * the search does not find its own command in the log of sudo.
+ * A pattern for exactly this text, without signs that a command filter refuses. The first character is always sent as a
+ * code, so that the search does not find its own command in the log of sudo.
  */
 export const literalPattern = (text: string): string =>
-  [...new TextEncoder().encode(text)]
-    .map((byte, at) => {
-      const char = String.fromCharCode(byte);
-      return at > 0 && /[\w :/-]/u.test(char) ? char : `\\x${byte.toString(16).padStart(2, '0')}`;
-    })
-    .join('');
+  text.replace(/^\p{ASCII}|[^\w :/\P{ASCII}-]/gu, codesOf);
+
+const COLOURS = String.raw`(?:\x1b\[[0-9;]*[mK])*+`;
+/** In a pattern: what stands between words, a letter beyond ASCII, or syntax that has to stay as it is. */
+const PARTS =
+  /([ :=,/"'^$-]|\\[\Ws]|\\x(?:2.|3[a-f]|5[b-e]|7[b-e]))|(\P{ASCII})|\\Q.{0,999}?\\E|\\.|\[(?:\[:\w+:\]|\\.|[^\]\\]){1,999}\]|\{[^{}]*\}|\(\?[^:()]*:?/gu;
+
+/**
+ * journalctl compares bytes, so it folds only the case of ASCII, and a colour code splits a phrase. With `(*UTF)` it
+ * would end at the first line that is not UTF-8. A plain word of ASCII stays as it is.
+ */
+export const tolerantPattern = (pattern: string): string =>
+  pattern.replace(PARTS, (part, between?: string, letter?: string) => {
+    if (part === '^') return `^${COLOURS}`;
+    if (letter === undefined) return between === undefined ? part : `(?:${COLOURS}${part}${COLOURS})`;
+    const upper = letter.toUpperCase();
+    // At the end of a word, Σ has another small form.
+    const forms = new Set([letter, upper, upper.toLowerCase(), `a${upper}`.toLowerCase().slice(1)]);
+    return `(?:${[...forms].map(codesOf).join('|')})`;
+  });
 
 /** Without units, it searches the whole journal. */
 export const searchCommand = (
@@ -57,7 +73,7 @@ export const searchCommand = (
   }),
   // By itself, journalctl minds case as soon as the pattern has a capital: "OOM" would miss "oom-kill".
   '--case-sensitive=false',
-  `--grep=${pattern}`,
+  `--grep=${pattern.replace(/\P{ASCII}/gu, codesOf)}`,
 ];
 
 type Trouble = { readonly kind?: string; readonly detail: string; readonly remedy: string };
@@ -76,8 +92,8 @@ const troubleWith = (ran: RunResult): Trouble | undefined => {
   if (NO_PCRE.test(stderr))
     return { detail: 'its journalctl cannot search', remedy: 'it needs systemd 237 or newer, with PCRE2' };
   if (exitCode === 126) {
-    const remedy = 'a command filter must allow it, and allows no signs such as | ( [ in a pattern';
-    return { detail: 'the search may not be run', remedy };
+    const remedy = 'a command filter allows no signs such as | ( [, and no other case of letters such as é';
+    return { detail: 'the search may not be run in full', remedy };
   }
   const end = { kind: 'exited', exitCode, stderr } as const;
   const refusal = refusalAtEnd(end);
@@ -127,7 +143,11 @@ const searchNode = async (
       ? next
       : { ran, trouble };
   };
-  const { ran, trouble } = await ask(searchCommand(search, units));
+  const wide = await ask(searchCommand({ ...search, pattern: tolerantPattern(search.pattern) }, units));
+  // A command filter allows only the plain pattern. If that may miss another case, the refusal is still told.
+  const isFiltered = wide.ran.ok && wide.ran.exitCode === 126;
+  const { ran, trouble: own } = isFiltered ? await ask(searchCommand(search, units)) : wide;
+  const trouble = own ?? (/(?!\p{ASCII})\p{Cased}/u.test(search.pattern) ? wide.trouble : undefined);
   if (signal.aborted) return;
   const all = entriesOf(ran);
   const batch = { node, entries: all.slice(0, search.lines).toReversed(), shed: 0 };

@@ -47,3 +47,32 @@ it.each([
   expect(heard[0]?.[0].entries.map(({ line }) => line.unit)).toEqual(units);
   expect(JSON.stringify(heard[0]?.[1])).toMatch(said);
 });
+
+it.each([
+  ['of memory', 'read'],
+  ['Échec', 'failed'],
+])(
+  'searches for %j as it is written where a filter refuses more, and calls that %s',
+  async (pattern, state) => {
+    const server = await startSshServer({
+      exec: (command, channel) =>
+        /[(|]|\P{ASCII}/u.test(command)
+          ? answer(channel, 126)
+          : answer(channel, 0, entry({ _TRANSPORT: 'kernel' })),
+    });
+    onTestFinished(() => server.close());
+    const { link } = linksTo(server.configFile);
+    const heard: unknown[] = [];
+    await searchJournals(
+      [{ node: 'node01', units: [] }],
+      { pattern, withinMs: 1000, lines: 1 },
+      {
+        link: () => link,
+        sudo: false,
+        signal: new AbortController().signal,
+        found: ({ entries }, source) => heard.push(entries.length, source.state),
+      },
+    );
+    expect(heard).toEqual([1, state]);
+  },
+);

@@ -108,7 +108,7 @@ describe('a journal over ssh', () => {
     });
     const heard = await follow('node01', server.configFile, ['a.service']);
     await waitFor(() => expect(texts(heard)).toEqual(['line 1', 'line 2']));
-    channels[0]?.write(line(3, 'ev\u001b[31mil\nline'));
+    channels[0]?.write(line(3, 'ev\u001b[2Jil\nline'));
     await waitFor(() => expect(texts(heard)).toHaveLength(3));
     expect(texts(heard)[2]).toBe('ev·il line');
     server.handle((_, channel) => void channel.write(line(2) + line(3) + line(4)));

@@ -77,7 +77,7 @@ describe('a line of journalctl -o json', () => {
 
   it('may contain its message in any of the forms of journalctl', () => {
     expect(text('plain')).toBe('plain');
-    expect(text([...Buffer.from('caf\u00e9 \u001b[31mred', 'utf8')])).toBe('café ·red');
+    expect(text([...Buffer.from('caf\u00e9 \u001b[31mred\u001b[2J', 'utf8')])).toBe('café red·');
     expect(text([255, 254, 104, 105])).toBe('\ufffd\ufffdhi');
     expect(text(null)).toBe('(a line too long to be sent)');
     expect(text(['one', 'two'])).toBe('one two');
