@@ -26,7 +26,7 @@ const NO_HOSTS =
 const NO_VARS = /^\.|~$|\.(?!(?:ya?ml|json)$)[^.]*$/u;
 /** A line of ansible.cfg, or a variable of the environment, that changes the user or the route. */
 const ROUTE_SETTING =
-  /^(?:ansible_)?(?:remote_(?:user|port)|ssh_executable|ssh_\w*args(?=.*(?:proxy|hostname|port|user|\W-[FJlp])))\b/imu;
+  /^(?:ansible_)?(?:remote_(?:user|port)|ssh_executable|ssh_\w{0,9}args(?=.{0,999}(?:proxy|hostname|port|user|\W-[FJlp])))\b/imu;
 const NULL = ['', '~', 'null', 'None'];
 const EXPORT = 'name an export in another folder: ansible-inventory -i FILE --list --yaml (it holds secrets)';
 const MOVE = 'Ansible may take another route; set the same in the inventory or in ssh_config';
