@@ -135,7 +135,7 @@ export const localFindings = async (
 ): Promise<readonly Finding[]> => [
   configFinding(config),
   ...(config.notes ?? []).map(({ file, message, remedy }) =>
-    bad('warning', 'inventory', sanitiseLine(`${file}: ${message}`), remedy),
+    bad('warning', 'blind spot', sanitiseLine(`${file}: ${message}`), remedy),
   ),
   ok('node.js', process.version),
   await clientFinding(config, context),

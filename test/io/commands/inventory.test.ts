@@ -22,7 +22,7 @@ it('logs in through the jump host of an inventory, and names the program beside 
   const why = 'site/cloud: not read, because it is a program';
   expect(stderr).toContain(why);
   expect(here).toContainEqual({
-    check: 'inventory',
+    check: 'blind spot',
     state: 'warning',
     words: expect.stringContaining(why),
     remedy: expect.stringContaining('ansible-inventory'),
