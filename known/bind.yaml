@@ -3,10 +3,14 @@ purpose: answers DNS queries
 units: [named, bind9]
 start: 2s
 checks:
-  # It knows this name without asking anybody, unless its configuration says otherwise.
+  # Debian 12 gives it a zone with this name. Debian 13 does not.
   - { id: dns, kind: dns, port: 53, query: localhost, address: 127.0.0.1 }
   - { id: dns, kind: tcp, port: 53 }
+  # Nobody answers this example, so that it is written as a comment, for the operator to fill in.
+  - { id: name, kind: dns, port: 53, query: shop.example, address: 192.0.2.10 }
 unanswered:
+  name: >-
+    no real name is asked, so whether it has its zones and reaches other servers is unknown: add a dns check with one
   dns: its port is only connected to, as it did not give the expected answer
 impact:
   - severity: lost

@@ -4,12 +4,18 @@ units: [ha_cluster_exporter, prometheus-ha_cluster_exporter]
 programs: [ha_cluster_exporter]
 start: 1s
 observes: true
+needs: [{ unit: corosync, sameNode: true, guess: true }]
 checks:
   - id: quorum
     kind: http
     port: 9664
     path: /metrics
     fields:
+      - name: ha_cluster_scrape_success{collector="corosync"}
+        role: fault
+        equals: '0'
+        means: Corosync does not answer it
+        remedy: look at Corosync (corosync-quorumtool)
       # Without a majority, Pacemaker stops its services on this node.
       - { name: ha_cluster_corosync_quorate, role: status, equals: '1', otherwise: Corosync has no majority }
 impact:

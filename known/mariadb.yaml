@@ -7,10 +7,45 @@ checks:
   - id: state
     kind: mariadb
     port: 3306
+    # Under load, flow control holds up writes for moments.
+    fall: 5
+    # Of several faults, the last one counts.
     fields:
+      # All members are Synced and ready meanwhile.
+      - name: wsrep_flow_control_active
+        role: fault
+        equals: 'true'
+        means: writes wait for another member
+        refuses: true
+        byPeer: true
+        remedy: find the member with wsrep_flow_control_requested
+      - name: wsrep_flow_control_requested
+        role: fault
+        equals: 'true'
+        means: all writes wait for it to apply them
+        refuses: true
+        remedy: look for a lock or a slow disk (show processlist)
+      # It stays ready.
+      - name: wsrep_reject_queries
+        role: fault
+        oneOf: [ALL, ALL_KILL]
+        means: is drained, and rejects all queries
+        refuses: true
+        remedy: set global wsrep_reject_queries=NONE
       # Off while it gets its data from another member, too.
       - { name: wsrep_ready, role: status, equals: 'ON', otherwise: refuses all queries }
       - { name: wsrep_cluster_status, role: status, equals: Primary, otherwise: has no majority }
+      # It runs on, outside the cluster.
+      - name: wsrep_local_state_comment
+        role: fault
+        equals: Inconsistent
+        means: was voted out, as its data differ
+        remedy: save the rows that only it has, then restart it for a full copy
+      - name: wsrep_on
+        role: fault
+        equals: 'OFF'
+        means: keeps its writes to itself, as wsrep_on is off
+        remedy: compare its data with the others, then set global wsrep_on=ON
   - id: state
     kind: mariadb
     port: 3306
@@ -26,4 +61,4 @@ votesIf: { check: state, field: role, quorum: { votes: 1 } }
 replication: async
 impact:
   - severity: lost
-    text: Programs cannot read or write their database
+    text: Programs cannot write to their database, and reads may fail

@@ -6,6 +6,8 @@ start: 5s
 checks:
   # "live" answers 200 even when too many disks are lost to write anything.
   - { id: cluster, kind: http, port: 9000, path: /minio/health/cluster }
+# Writes need more than half of the disks, and more with a low parity.
+quorum: {}
 impact:
   - severity: lost
-    text: Programs cannot read or write their files
+    text: Programs cannot write their files, and reads may fail

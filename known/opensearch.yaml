@@ -8,8 +8,17 @@ checks:
     port: 9200
     # Without "local", a node that has no cluster manager answers after 30 seconds.
     path: /_cluster/health?local=true
-    # Red: some data are missing. Yellow: some have no second copy.
-    fields: [{ name: status, role: status, oneOf: [green, yellow] }]
+    fields:
+      # Yellow: some data have no second copy.
+      - name: status
+        role: status
+        oneOf: [green, yellow]
+        otherwise: some of its data are missing
+        byPeer: true
+        remedy: ask why (GET /_cluster/allocation/explain)
+      - { name: discovered_cluster_manager, role: fault, equals: 'false', means: has no cluster manager }
+# A node whose peers have fallen silent stays green for a while. Its answer does not say whether it may vote.
+quorum: {}
 impact:
   - severity: lost
-    text: Searches fail
+    text: Nothing can be indexed, and searches may fail

@@ -21,6 +21,7 @@ checks:
         equals: 'true'
         unless: { pause: 'false', role: master, $.role: primary }
         means: is paused, so no replica takes over
+        byPeer: true
         remedy: &resume end the pause (patronictl resume)
       - name: pause
         role: fault
@@ -42,6 +43,13 @@ checks:
   - { id: clients, kind: tcp, port: 5432, fall: 6 }
 # The members elect nobody: whoever holds the lock in etcd or Consul is the primary.
 quorum: { votes: 1 }
+# With synchronous_mode_strict, each commit waits for a replica.
+votesIf:
+  check: role
+  path: /config
+  field: "$[?(@ == true && $.synchronous_mode_strict == true) && ($.synchronous_mode == true || $.synchronous_mode == 'quorum')]"
+  exists: true
+  quorum: { votes: 2 }
 unanswered:
   clients: >-
     its port is only connected to, so whether it takes clients is unknown: let pg_hba.conf ask the user plasmatop

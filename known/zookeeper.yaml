@@ -10,7 +10,13 @@ checks:
     fields:
       - name: $.server_stats.server_state
         role: raft
-        roles: &roles { leader: leader, follower: follower, observer: observer, standalone: leader }
+        roles: &roles
+          { leader: leader, follower: follower, observer: observer, standalone: leader, read-only: inactive }
+      - name: read_only
+        role: fault
+        equals: 'true'
+        means: &cut is cut off from a majority, and serves only reads
+        remedy: &path check the network between the members
       # Without a quorum, the status is 200, too.
       - name: error
         role: raft
@@ -22,6 +28,7 @@ checks:
     send: srvr
     fields:
       - { name: Mode, role: raft, roles: *roles }
+      - { name: READ-ONLY, role: fault, means: *cut, remedy: *path }
       - { name: This ZooKeeper instance, role: raft, roles: { is not currently serving requests: candidate } }
 quorum: {}
 group:

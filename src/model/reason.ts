@@ -15,7 +15,7 @@ export type AnswerFlaw =
   /** With `field`, the value says nothing without the name of its field: `false`, `1`. `means`: in plain words. */
   | ({ readonly kind: 'status'; readonly value: string; readonly field?: string } & Pick<
       BodyField,
-      'means' | 'refuses' | 'remedy'
+      'means' | 'refuses' | 'byPeer' | 'remedy'
     >)
   /** The service says that it has no connection to the service behind this field. */
   | { readonly kind: 'link'; readonly field: string; readonly value: string }

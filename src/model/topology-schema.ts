@@ -46,6 +46,7 @@ const fields = z.array(
     unless: z.record(text, text).optional(),
     means: text.optional(),
     refuses: z.boolean().optional(),
+    byPeer: z.boolean().optional(),
     remedy: text.optional(),
     roles: z.record(text, text).optional(),
     service: text.optional(),

@@ -4,6 +4,7 @@ import { type KnownSoftware, knownSoftware } from '../../src/config/topology/kno
 import { isHttp } from '../../src/model/checks/kinds.ts';
 import type { ProbeResult } from '../../src/model/observation.ts';
 import type { CheckSpec } from '../../src/model/topology.ts';
+import { readDnsAnswer } from '../../src/observe/checks/dns.ts';
 import { readReply } from '../../src/observe/checks/http-answer.ts';
 import { type HandshakeCheck, handshakeOf } from '../../src/observe/checks/prober.ts';
 
@@ -33,6 +34,10 @@ const readRecorded = async (check: CheckSpec, recorded: Recorded) => {
     return handshakeOf(check).read(
       'base64' in recorded ? Buffer.from(recorded.base64, 'base64') : Buffer.from(recorded.body),
     );
+  // Each question was sent with the id 1.
+  const isDns = check.kind === 'dns' && 'base64' in recorded;
+  const read = isDns ? readDnsAnswer(Buffer.from(recorded.base64, 'base64'), 1, check) : undefined;
+  if (read?.answer) return { answer: read.answer, failure: read.failure };
   if (!isHttp(check) || !('status' in recorded)) throw new Error(`${check.id} does not ask for this`);
   return readReply(check, { ...recorded, statusText: '', body: Buffer.from(recorded.body) });
 };

@@ -61,9 +61,14 @@ const failoverHazards = (input: ActionContext & AffectedUnits): readonly string[
   });
 };
 
-/** The port on which the members of a probable group talk; undefined for other services, and for a known group. */
-export const peerPortOf = ({ quorum, ports }: Service): number | undefined =>
-  quorum === undefined ? ports.find(({ name }) => name === PEER_PORT)?.port : undefined;
+/**
+ * The port on which the members of a probable group talk; undefined for other services, and for a known group. A majority
+ * of members that tell no roles is only the least that they need: not all of them may vote, or have the same data.
+ */
+export const peerPortOf = (service: Service): number | undefined =>
+  service.quorum?.votes === undefined && !(service.quorum && reportsRoles(service))
+    ? service.ports.find(({ name }) => name === PEER_PORT)?.port
+    : undefined;
 
 /**
  * The members may need each other, which is a guess, and the action interrupts one, while another is missing or no
@@ -89,6 +94,19 @@ const probableGroupHazards = (input: HazardInput): readonly string[] => {
     const isSpare = 2 * left > members.length || own.verdict === 'down' || members.length === 1;
     if (left === members.length - 1 && isSpare) return [];
     return `too few members of ${service.name} would be healthy, and they may need each other (a guess: they talk on port ${port})`;
+  });
+};
+
+/** A primary may go on without the store of its lock, but only while all its replicas answer it, as in Patroni's failsafe mode. */
+const lostLockHazards = (input: ActionContext & AffectedUnits): readonly string[] => {
+  const { cluster, topology, verb, units, takesAlong } = input;
+  return (verbs[verb].interrupts ? topology.services : []).flatMap((service) => {
+    const { name, needs, mayNeed = [] } = service;
+    const isHit = [...units, ...takesAlong].some((unit) => hasUnit(service, unit));
+    if (!isHit || !isAsync(service) || !cluster.services.get(name)?.quorum?.leader) return [];
+    return [...needs, ...mayNeed]
+      .filter((one) => cluster.services.get(one)?.quorum?.standing === 'lost')
+      .map((one) => `${name} runs without ${one}: it may lose its primary if any member stops`);
   });
 };
 
@@ -135,6 +153,7 @@ const untriedFileHazards = (input: ActionContext & AffectedUnits): readonly stri
 const FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
   oldAnswerHazards,
   failoverHazards,
+  lostLockHazards,
   managedHazards,
   (input) => sideEffectsOf(input, input).hazards,
   probableGroupHazards,

@@ -134,13 +134,14 @@ const knownCheck = async (
 const isVoter = async (check: WrittenCheck, known: KnownSoftware | undefined, ask: Ask): Promise<boolean> => {
   const votesIf = known?.votesIf;
   if (votesIf?.check !== check.id || !('fields' in check)) return false;
-  const { field, path, equals } = votesIf;
+  const { field, path, equals, exists } = votesIf;
   const { ok, answer } = await ask({
     ...check,
     ...(path !== undefined && { path }),
     fields: [...(check.fields ?? []), { name: field, role: 'info' }],
   });
   const value = valuesOf(answer)?.[field];
+  if (exists) return value !== undefined;
   // An installation that does not say how it keeps its data may need a majority.
   return equals === undefined ? ok && value === undefined : (value ?? equals) === equals;
 };

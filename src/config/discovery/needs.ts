@@ -70,7 +70,7 @@ export const needsIn = (
   const leadsTo = (from: string, to: string): boolean =>
     closure([from], (one) => below.get(one) ?? []).includes(to);
   for (const source of SOURCES) {
-    for (const service of services.filter(({ known }) => !known?.observes)) {
+    for (const service of services.filter(({ known }) => !known?.observes || source === ofSoftware)) {
       const { name } = service;
       for (const one of source(service, services)) {
         const other = one.need.service;

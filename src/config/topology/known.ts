@@ -34,7 +34,7 @@ const knownSchema = strict({
   start: durationSchema.exactOptional(),
   /** What it needs if the cluster has it, by a name from the `units` of that software. */
   needs: z.array(orWord('unit', strict({ unit: lineSchema, ...needKeys }))).exactOptional(),
-  /** It connects to other services only to observe them: it needs none of them. */
+  /** It connects to other services only to observe them: it needs none of them, except for its `needs`. */
   observes: z.boolean().exactOptional(),
   /** It passes requests on, and checks its servers with connections that are open for moments only. */
   balances: z.boolean().exactOptional(),
@@ -53,13 +53,14 @@ const knownSchema = strict({
   replication: z.enum(['async', 'sync']).exactOptional(),
   /**
    * Instead of `quorum`, if only some installations vote: those that answer the check, or its other `path`, with the value
-   * `equals` in `field`. Without `equals`, only the others have the field.
+   * `equals` in `field`. With `exists`, only they have the field; with neither, only the others have it.
    */
   votesIf: strict({
     check: shortNameSchema,
     path: SETTINGS.urlPath.exactOptional(),
     field: lineSchema,
     equals: lineSchema.exactOptional(),
+    exists: z.literal(true).exactOptional(),
     quorum,
   }).exactOptional(),
   /**

@@ -100,6 +100,7 @@ const fieldSchema = strict({
   unless: z.record(z.string(), lineSchema).exactOptional(),
   means: lineSchema.exactOptional(),
   refuses: z.boolean().exactOptional(),
+  byPeer: z.boolean().exactOptional(),
   remedy: lineSchema.exactOptional(),
   roles: z.record(z.string(), lineSchema).exactOptional(),
   service: shortNameSchema.exactOptional(),

@@ -9,11 +9,11 @@ import type { Cluster, InstanceState, JudgedCluster } from '../../model/cluster.
 import { loadFault, SKIP_SETTING } from '../../model/load-faults.ts';
 import { instanceAt, instancesAmong, subjectUnit } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
-import { isFailing, isIdle, skippedBy, unmetNow, wasKilled } from '../../model/unit.ts';
+import { isFailing, isIdle, isInactive, skippedBy, unmetNow, wasKilled } from '../../model/unit.ts';
 import { errorLine, gaveUp } from '../logs/error-line.ts';
 import { knownLine } from '../logs/known-errors.ts';
 import { newLinesOn } from '../logs/new-lines.ts';
-import { knownFailure, missingUnit, withObstacles } from '../next-steps/obstacles.ts';
+import { knownFailure, obstacleOn, withObstacles } from '../next-steps/obstacles.ts';
 import { actionStep, manualStep, manualStepOn, type Proposal, readLog } from '../next-steps/proposal.ts';
 import { commonLine, unanimous } from './parts/instances.ts';
 import type { CauseDraft, CauseRule } from './parts/rule.ts';
@@ -138,8 +138,8 @@ export const skipped: CauseRule = {
   start: startAlone,
 };
 
-const missingRequirement = ({ node, unit }: InstanceState, cluster: JudgedCluster): string | undefined =>
-  unit && missingUnit(cluster.facts, node, unit.unit)?.why;
+const whyStopped = ({ node, unit }: InstanceState, cluster: JudgedCluster): string | undefined =>
+  unit && isInactive(unit) ? obstacleOn(cluster.facts, node, unit.unit)?.why : undefined;
 
 /** The unit is stopping or stopped, and nothing will start it. */
 export const stopped: CauseRule = {
@@ -151,11 +151,11 @@ export const stopped: CauseRule = {
     const unit = downUnit(instance);
     const isStopping = instance.unit !== undefined && instance.reason?.kind === 'stopping';
     if (!isStopping && !(unit && isIdle(unit))) return undefined;
-    // One that systemd did not start, for want of something that it requires, was stopped by nobody.
-    return missingRequirement(instance, cluster) === undefined ? {} : { variant: 'dropped' };
+    // One that systemd did not start, for want of something that it requires, or that gave up, was stopped by nobody.
+    return whyStopped(instance, cluster) === undefined ? {} : { variant: 'dropped' };
   },
   inspect: ({ instances }, cluster) => ({
-    obstacle: unanimous(instances.map((instance) => missingRequirement(instance, cluster))),
+    obstacle: unanimous(instances.map((instance) => whyStopped(instance, cluster))),
   }),
   headline: instancesHeadline,
   start: startAlone,

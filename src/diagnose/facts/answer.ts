@@ -77,9 +77,10 @@ export const hasFault = (field: BodyField, json: Readonly<Record<string, JsonSca
 };
 
 /** What the topology says of a fault. */
-const faultDetailsOf = ({ otherwise, means = otherwise, refuses, remedy }: BodyField) => ({
+const faultDetailsOf = ({ otherwise, means = otherwise, refuses, byPeer, remedy }: BodyField) => ({
   ...(means !== undefined && { means }),
   ...(refuses && { refuses }),
+  ...(byPeer && { byPeer }),
   ...(remedy !== undefined && { remedy }),
 });
 
@@ -216,6 +217,10 @@ export const namedFault = (
   if (reason?.kind === 'checks') return namedFault(reason.first?.because);
   return reason?.kind === 'answer' ? reason.flaws.find((flaw) => flaw.kind === 'status') : undefined;
 };
+
+/** The instance says that it suffers for another member of its group. */
+export const suffersForPeer = ({ reason }: { readonly reason?: Reason | undefined }): boolean =>
+  namedFault(reason)?.byPeer === true;
 
 /** Equal for the same certificate wherever it is seen; undefined when only its names are known. */
 export const certificateKey = ({ fingerprint, serial, issuer }: Certificate): string | undefined =>

@@ -14,10 +14,11 @@ import { closure, isSystemOrJob, needsOf, serviceByName } from '../../model/topo
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import { isVoter, isVoting } from '../../model/votes.ts';
 import type { FoundCauses } from '../causes/engine/find.ts';
-import { commonReason } from '../causes/parts/instances.ts';
+import { commonReason, steadyReason, unanimous } from '../causes/parts/instances.ts';
 import { type CauseHeadline, RANK } from '../causes/parts/rule.ts';
 import { type PlacedService, placedService, soleCheckReason } from '../causes/parts/sentences.ts';
 import { ruleFor } from '../causes/rules.ts';
+import { namedFault, suffersForPeer } from '../facts/answer.ts';
 import { isRefusing, saysItRefuses } from '../health/check-verdict.ts';
 import { closedFront } from '../health/doors.ts';
 import { concurrentLeadersOf } from '../health/split.ts';
@@ -42,12 +43,13 @@ const quorumLost = (
   const outside = expected - members.filter(isVoter).length;
   const most = votes + outside + unseen.filter((one) => isVoter(one) && !isVoting(one)).length;
   const count = most > votes && most < needed ? `at most ${most}` : votes;
+  const why = unanimous(members.filter(isVoting).map(({ reason }) => namedFault(reason)?.means));
   return {
     rank: RANK.quorumLost,
     sentence:
       votes < needed
         ? `${title} has lost its quorum: ${count} of ${plural(expected, 'vote')}, ${needed} needed.`
-        : `${title} has no leader: ${votes} of ${expected} members answer.`,
+        : `${title} has no leader: ${why ?? `${votes} of ${expected} members answer`}.`,
     users: 'It accepts no changes until enough members are back.',
   };
 };
@@ -58,16 +60,20 @@ const twoLeaders = (title: string, nodes: readonly string[]): CauseHeadline => (
   users: `Nothing has stopped, but the ${nodes.length === 2 ? 'two ' : ''}sides may accept different changes.`,
 });
 
+/** The nodes of the instances that have the most common reason: one node's reason is never given to another. */
+const nodesAlike = (instances: readonly InstanceState[]): readonly string[] => {
+  const common = reasonText(commonReason(instances));
+  return instances.flatMap((one) => (reasonText(steadyReason(one)) === common ? one.node : []));
+};
+
 const allDown = (service: PlacedService, [cause, ...others]: readonly RootCause[]): CauseHeadline => {
   const { name, title, members } = service;
-  const refusing = members.filter(saysItRefuses);
+  const all = members.filter(saysItRefuses);
+  const refusing = all.every(suffersForPeer) ? all : all.filter((one) => !suffersForPeer(one));
   const refusal = soleCheckReason(commonReason(refusing));
   // The others may be well, as the replicas of a primary that takes no changes.
   if (refusal !== undefined) {
-    const where = onNodes(
-      refusing.map(({ node }) => node),
-      members.length,
-    );
+    const where = onNodes(nodesAlike(refusing), members.length);
     return { rank: RANK.down, sentence: `${title} fails on ${where}: ${reasonText(refusal)}.` };
   }
   const down = members.filter(({ verdict }) => verdict === 'down');
@@ -79,10 +85,10 @@ const allDown = (service: PlacedService, [cause, ...others]: readonly RootCause[
     return { rank: RANK.down, sentence, users, withoutData: true };
   }
   const obstacle = others.length === 0 && cause?.services.includes(name) ? cause.obstacle : undefined;
-  // The reason of those that are down is not that of those that refuse.
-  const isMixed = down.length > 0 && running.length > 0;
-  const nodes = (isMixed ? down : members).map(({ node }) => node);
-  const reason = commonReason(down.length > 0 ? down : members) ?? service.reason;
+  const failing = down.length > 0 ? down : members;
+  const nodes = obstacle === undefined ? nodesAlike(failing) : failing.map(({ node }) => node);
+  const isMixed = nodes.length < members.length;
+  const reason = commonReason(failing) ?? service.reason;
   // What to do about it is not part of what is wrong.
   const why = reason?.kind === 'left-behind' ? shortText(reason) : reasonText(reason);
   return {

@@ -92,19 +92,24 @@ const judgeReplica = (
   before: ReplicaState | undefined,
 ): ReplicaState => {
   const inTime = isFed ? 'current' : unproved(before);
-  if (own.position >= leader.position) return { standing: inTime };
+  // While nothing is written, a replica that nobody feeds keeps up, too.
+  const hasReached = ({ position }: Pick<Progress, 'position'>): boolean =>
+    leader.replicas !== 0 && own.position >= position;
+  if (hasReached(leader)) return { standing: inTime };
   const { standing = 'new', owes } = before ?? {};
   const next = { position: leader.position, atMs: leader.atMs, from: own.position };
   if (owes === undefined) return { standing: standing === 'current' ? inTime : standing, owes: next };
   const lateMs = own.atMs - owes.atMs;
-  if (own.position >= owes.position) {
+  if (hasReached(owes)) {
     // A replica that is always late reaches each position in the end, and stays what it was.
     const isLate =
       standing === 'behind' ? lateMs >= BEHIND_MS : standing !== 'current' && lateMs >= 2 * CURRENT_MS;
     return { standing: isLate ? standing : inTime, owes: next };
   }
   // Without a past, as in `status`, two signs stand in for the time: it does not move, and the leader misses a replica.
-  const isStalled = standing === 'new' && !isFed && lateMs > 0 && own.position === owes.from;
+  // One that lacks nothing may have connected since the leader was asked.
+  const isMissed = !isFed && (own.position < owes.position || leader.atMs > owes.atMs);
+  const isStalled = standing === 'new' && isMissed && lateMs > 0 && own.position === owes.from;
   if (standing === 'behind' || lateMs >= BEHIND_MS || isStalled) return { standing: 'behind', owes };
   return { standing: standing === 'current' && lateMs < CURRENT_MS ? inTime : unproved(before), owes };
 };

@@ -4,7 +4,7 @@ import type { QuorumFault, QuorumState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Service } from '../../model/topology.ts';
 import { isVoter, isVoting, leadsOrFollows, votesAmong } from '../../model/votes.ts';
-import { namedFault } from '../facts/answer.ts';
+import { namedFault, suffersForPeer } from '../facts/answer.ts';
 import type { JudgedInstance } from './judge-instance.ts';
 import { BOOT_MS, isBooting } from './power.ts';
 
@@ -168,7 +168,9 @@ const unledStanding = (
   sinceMs: number,
 ): QuorumState['standing'] => {
   if (previous?.standing === 'lost') return 'lost';
-  const isHandingOver = !needsLostQuorum && latestPollMs(members.filter(isVoting)) - sinceMs < HANDOVER_MS;
+  const needsPerson = members.some(({ reason }) => namedFault(reason)?.remedy !== undefined);
+  const isHandingOver =
+    !needsLostQuorum && !needsPerson && latestPollMs(members.filter(isVoting)) - sinceMs < HANDOVER_MS;
   // Before the search has found the check that tells the roles, the group is held without a leader.
   const wasLed = previous?.standing === 'held' && (previous.leader ?? previous.unledSinceMs) !== undefined;
   if (isHandingOver && wasLed) return 'held';
@@ -278,7 +280,10 @@ const whilePoweringOn = (
 /** These reasons make a member degraded although its checks pass. */
 const BESIDE_CHECKS: readonly (string | undefined)[] = ['unheard', 'host', 'process'];
 
-/** The member works. Where no check reports roles, that counts as a vote. One that only refuses clients keeps it. */
+/**
+ * The member works. Where no check reports roles, that counts as a vote. One that only refuses clients, or suffers for
+ * another member, keeps it.
+ */
 export const isWorking = ({
   verdict,
   reason,
@@ -289,7 +294,8 @@ export const isWorking = ({
     BESIDE_CHECKS.includes(reason?.kind) &&
     checks?.every((check) => check.verdict === 'ok') === true) ||
   reason?.kind === 'slow' ||
-  (reason?.kind === 'checks' && reason.checks === 1 && namedFault(reason)?.refuses === true);
+  ((reason?.kind !== 'checks' || reason.checks === 1) &&
+    (namedFault(reason)?.refuses === true || suffersForPeer({ reason })));
 
 /** The members with the roles by which they are counted. */
 export const withRoles = <T extends Pick<Member, 'verdict' | 'reason' | 'raft' | 'checks'>>(

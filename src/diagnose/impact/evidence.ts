@@ -4,6 +4,7 @@ import type { InstanceState, JudgedCluster, NodeState } from '../../model/cluste
 import { isOutOfReach, membersOf } from '../../model/lookup.ts';
 import { hardClosure, serviceByUnit } from '../../model/topology/graph.ts';
 import type { Service, ServiceName } from '../../model/topology.ts';
+import { suffersForPeer } from '../facts/answer.ts';
 import { takesNoWrites } from '../health/host-faults.ts';
 import { ownVerdict } from '../health/split.ts';
 import { type ServiceVerdicts, serviceImpactsOf } from './service-impact.ts';
@@ -26,7 +27,7 @@ const isTakenOver = (
   const members = membersOf(state, name);
   const quorum = state.services.get(name)?.quorum;
   if (members.some(({ verdict, node }) => verdict === 'unknown' && !isOutOfReach(state, node))) return false;
-  if (quorum !== undefined && quorum.standing !== 'held') return false;
+  if ((quorum !== undefined && quorum.standing !== 'held') || members.some(suffersForPeer)) return false;
   const isMajority = quorum !== undefined && rule?.votes === undefined;
   const hasRoles = members.some(({ raft }) => raft !== undefined);
   const leaders = members.filter(({ raft }) => raft === 'leader');

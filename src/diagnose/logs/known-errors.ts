@@ -20,6 +20,8 @@ type ErrorPattern = Obstacle & {
   readonly file?: RegExp;
   /** The node lacks something, whatever the files of the unit say. */
   readonly isOfNode?: true;
+  /** The program ends after this line, whatever it logs then, and whatever its exit code is. */
+  readonly isFinal?: true;
   /** What the node may tell more about: the disk that is full, or the clock by which certificates are refused. */
   readonly ask?: 'disks' | 'clock';
 };
@@ -27,6 +29,12 @@ type ErrorPattern = Obstacle & {
 const CONFIGURATION = /\/etc\/|\b(?:conf|cfg|cn?f|ya?ml|toml|ini|directive|configuration file)\b/iu;
 
 const ERROR_PATTERNS: readonly ErrorPattern[] = [
+  {
+    pattern: /has been permanently removed from the cluster/u,
+    why: 'it was removed from its cluster',
+    first: 'add it as a new member, with an empty data folder',
+    isFinal: true,
+  },
   {
     pattern: /failed to load environment files/iu,
     why: 'its environment file cannot be read',
@@ -188,7 +196,8 @@ const findPattern = (
   const signs = lines.map(({ text }, at) => patternIn(text, lines.slice(0, at)));
   const last = signs.findLastIndex((match) => match !== undefined);
   const match = signs[last];
-  if (match === undefined || lines.slice(last + 1).some(({ text }) => isOwnError(text))) return undefined;
+  if (match === undefined) return undefined;
+  if (!match.isFinal && lines.slice(last + 1).some(({ text }) => isOwnError(text))) return undefined;
   const own = lines.filter((_, at) => signs[at] === match);
   const line = own.find(({ text }) => firstFor(match, text) !== match.first) ?? own[0];
   return line && { match, line };
@@ -196,9 +205,15 @@ const findPattern = (
 
 export const knownLine = (lines: readonly LogLine[]): LogLine | undefined => findPattern(lines)?.line;
 
+/** The error after which a program has ended, though it may have told systemd that all went well. */
+export const finalError = (lines: readonly LogLine[]): Obstacle | undefined => {
+  const { match } = findPattern(lines) ?? {};
+  return match?.isFinal && match;
+};
+
 export const blamesNode = (lines: readonly LogLine[]): boolean => findPattern(lines)?.match.isOfNode === true;
 
-/** A pattern in a log is a guess, unless the program itself names the file. `ask`: what the node could confirm it with. */
+/** A pattern in a log is a guess, unless it is final or names the file. `ask`: what the node could confirm it with. */
 export const knownError = (
   lines: readonly LogLine[],
 ): ((Obstacle | Guess) & Pick<ErrorPattern, 'ask'>) | undefined => {
@@ -206,7 +221,7 @@ export const knownError = (
   if (match === undefined || line === undefined) return undefined;
   const { why, ask } = match;
   const first = firstFor(match, line.text);
-  return first === match.first && line.from === 'unit'
+  return first === match.first && line.from === 'unit' && !match.isFinal
     ? { maybe: `${why}: ${first}`, ask }
     : { why, first, ask };
 };

@@ -21,6 +21,7 @@ import {
   hitStartLimit,
   isActivating,
   isFailing,
+  isIdle,
   isInactive,
   isLooping,
   lackedDependency,
@@ -29,7 +30,7 @@ import {
 } from '../../model/unit.ts';
 import { clockFaultsOf, commonClockMs, usedUpDisks } from '../health/host-faults.ts';
 import { blamesPeer, gaveUp } from '../logs/error-line.ts';
-import { knownError, type Obstacle, setupError } from '../logs/known-errors.ts';
+import { finalError, knownError, type Obstacle, setupError } from '../logs/known-errors.ts';
 import { type LogFacts, newLinesOn } from '../logs/new-lines.ts';
 import { hasWorked, lastWords, workedMs } from '../logs/runs.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
@@ -117,7 +118,7 @@ export const obstacleOf = (
   host?: HostHistory,
   hosts: Iterable<HostHistory> = [],
 ): Obstacle | undefined => {
-  if (!isFailing(unit)) return undefined;
+  if (!isFailing(unit)) return isIdle(unit) ? finalError(lastWords(unit, lines)) : undefined;
   if (ranOutOfMemory(unit)) {
     return { why: `it was ${resultText(unit)}`, first: memoryFirst(unit.memory) };
   }

@@ -41,6 +41,8 @@ export type BodyField = {
   readonly means?: string;
   /** For `status` and `fault`: the instance then turns its clients away, or their writes, although it answers. */
   readonly refuses?: boolean;
+  /** For `status` and `fault`: the instance suffers this for another member of its group, and keeps its vote. */
+  readonly byPeer?: boolean;
   /** For `status` and `fault`: what a person does about it, where a restart does not help. */
   readonly remedy?: string;
   /** For `raft`: the role that each value means. Other values say nothing, so that a second field may. */

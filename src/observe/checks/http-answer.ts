@@ -115,7 +115,20 @@ export const narrowed = (rules: BodyRules, bytes: Uint8Array): Buffer => {
 /** The check has no rule for the body. */
 export const isBodyIgnored = (rules: BodyRules): boolean => !isNoMetrics(rules) && !readsMetrics(rules);
 
-/** The values that the fields of the check name, from JSON or from metrics; undefined when the body is neither. */
+const SEPARATOR = /^[:=\s]\s*/u;
+
+/** The values behind these names, each at the beginning of a line: `role:master`, `Mode: leader`. */
+export const lineValues = (text: string, names: readonly string[]): Readonly<Record<string, string>> => {
+  const lines = text.split(/\r?\n/u);
+  return Object.fromEntries(
+    names.flatMap((name) => {
+      const rest = lines.find((one) => one.startsWith(name) && SEPARATOR.test(one.slice(name.length)));
+      return rest === undefined ? [] : [[name, rest.slice(name.length).replace(SEPARATOR, '').trim()]];
+    }),
+  );
+};
+
+/** The values that the fields of the check name, from JSON, from metrics, or from a text that has to match; else undefined. */
 export const valuesIn = (
   rules: BodyRules,
   text: string,
@@ -138,6 +151,7 @@ export const valuesIn = (
     });
     return isJsonObject(value) || found.length > 0 ? { ...own, ...Object.fromEntries(found) } : undefined;
   }
+  if (rules.matches !== undefined && names.length > 0) return lineValues(text, names);
   if (!readsMetrics(rules)) return undefined;
   const samples = names.concat(rules.samples?.name ?? []).flatMap((name) => {
     const sample = sampleOf(text, name);
@@ -230,7 +244,7 @@ export const readReply = (
   const value = text === undefined ? undefined : parseJson(text);
   const values = text === undefined ? undefined : valuesIn(spec, text, value);
   const bodyText = text ?? utf8.decode(reply.body);
-  const isMetrics = value === undefined && values !== undefined;
+  const isMetrics = value === undefined && values !== undefined && readsMetrics(spec);
   const answer: HttpAnswer = {
     kind: 'http',
     status: reply.status,

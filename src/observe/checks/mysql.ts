@@ -114,7 +114,8 @@ const cellsOf = ({ body }: Message): readonly [string, string] => {
 
 /** A member of a Galera cluster has no role: all are equal. */
 const roleOf = (values: ReadonlyMap<string, string>): string | undefined => {
-  if (values.get('wsrep_on') === 'ON') return undefined;
+  // A member on which somebody has turned wsrep_on off stays in its cluster.
+  if (values.get('wsrep_on') === 'ON' || values.get('wsrep_cluster_status') === 'Primary') return undefined;
   if (values.get('slave_running') === 'ON') return 'replica';
   const isReadOnly = values.get('read_only') !== 'OFF';
   // MariaDB: it has followed another server. The one that took over for it is no longer read-only.

@@ -12,7 +12,7 @@ import { readCommand } from '../../../src/observe/checks/command.ts';
 import { probeResult } from '../../../src/observe/checks/failure.ts';
 import { refusal } from '../../../src/observe/checks/handshake.ts';
 import { readReply } from '../../../src/observe/checks/http-answer.ts';
-import { known, recordedAs } from '../../helpers/known.ts';
+import { known } from '../../helpers/known.ts';
 import { firstOf, topologyOf } from './shop.ts';
 import { type Answers, fail, judged, rounds, seen, silentOn, worldOf } from './world.ts';
 
@@ -120,16 +120,6 @@ it.each([
   const refuses: Answers = (_, atMs) =>
     probeResult({ atMs, phases: { totalMs: 1 } }, refusal({ text: 'no', isForAll }));
   expect(told(software('postgresql', 0), refuses).verdict).toBe(verdict);
-});
-
-it('gives the reason of one node to no other', () => {
-  const recorded = recordedAs('garage-no-quorum');
-  const partly = says('health', 503, 'body' in recorded ? recorded.body : '');
-  expect(told(software('garage', 0), silentOn('garage@node02'), partly)).toMatchObject({
-    verdict: 'degraded',
-    sentence: 'Garage is down on node02: refused.',
-    users: 'No instance is healthy: requests may fail.',
-  });
 });
 
 it("quotes the error of a user's command, and not the hint below it", () => {

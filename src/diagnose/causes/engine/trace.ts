@@ -6,6 +6,7 @@ import type { NodeName } from '../../../model/inventory.ts';
 import { instanceAt, isOutOfReach, isSymptomStep, membersOf, stepOn } from '../../../model/lookup.ts';
 import type { ServiceName, UnitName } from '../../../model/topology.ts';
 import { isVoter, leadsOrFollows } from '../../../model/votes.ts';
+import { suffersForPeer } from '../../facts/answer.ts';
 import { saysItRefuses } from '../../health/check-verdict.ts';
 import { isWorking } from '../../health/quorum.ts';
 import { type CauseRule, instanceRoot, type Root, rootAt } from '../parts/rule.ts';
@@ -154,6 +155,10 @@ export const createTracer = (cluster: JudgedCluster): Tracer => {
     if (blockedBy?.node !== undefined) return toInstance(blockedBy.service, blockedBy.node);
     if (blockedBy !== undefined) return toService(blockedBy.service);
     if (unmet !== undefined) return toStep(node, unmet, []);
+    const guilty = (suffersForPeer(instance) ? membersOf(cluster, service) : []).filter(
+      (member) => !suffersForPeer(member) && (hasProblem(member) || isOutOfReach(cluster, member.node)),
+    );
+    if (guilty.length > 0) return { to: 'members', service, members: guilty };
     const quorum = cluster.services.get(service)?.quorum;
     if (quorum !== undefined && lacksPartners(instance, quorum, cluster)) {
       const members = culprits(service);

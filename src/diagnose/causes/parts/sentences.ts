@@ -9,6 +9,7 @@ import { onNodes } from '../../../model/text/name-lists.ts';
 import { serviceTitle } from '../../../model/topology/graph.ts';
 import type { ServiceName, UnitName } from '../../../model/topology.ts';
 import { isVoter } from '../../../model/votes.ts';
+import { suffersForPeer } from '../../facts/answer.ts';
 import { ownVerdict } from '../../health/split.ts';
 import { hasNoUserImpact } from '../../impact/evidence.ts';
 import { doesAnswer } from '../../impact/service-impact.ts';
@@ -97,6 +98,9 @@ const quorumHolds = ({ votes, expected, needed }: QuorumState): string =>
 /** What is left of a service: the quorum holds, other instances work, or it still answers. */
 export const remainingServiceText = (service: PlacedService, cluster: JudgedCluster): string => {
   const { quorum, members } = service;
+  const sufferer = members.find(suffersForPeer);
+  if (sufferer !== undefined && members.some((one) => one.verdict !== 'ok' && !suffersForPeer(one)))
+    return `${asSentence(shortText(soleCheckReason(sufferer.reason)))}.`;
   if (quorum?.standing === 'held' && quorum.votes < quorum.expected) return quorumHolds(quorum);
   if (quorum?.standing === 'unknown') return 'The state of the other members is not known yet.';
   if (quorum?.standing === 'forming')
@@ -117,7 +121,7 @@ export const remainingServiceText = (service: PlacedService, cluster: JudgedClus
 /** Says that a group carries on without one of its members. */
 export const memberLossText = (service: PlacedService, cluster: JudgedCluster): string => {
   const { quorum, members } = service;
-  if (quorum === undefined) return remainingServiceText(service, cluster);
+  if (quorum === undefined || members.some(suffersForPeer)) return remainingServiceText(service, cluster);
   if (quorum.votes < quorum.expected) return quorumHolds(quorum);
   const healthy = members.filter((one) => isVoter(one) && ownVerdict(one) === 'ok').length;
   return left(cluster, `${healthy} of ${quorum.expected} members work, ${quorum.needed} needed.`);

@@ -35,17 +35,23 @@ const choose = async (name: string) => {
   return { kind: check?.kind, fields, connections, source, ...rest };
 };
 
-it('asks a member of a Galera cluster for its cluster, also after the majority was lost', async () => {
-  for (const name of ['mariadb-galera', 'mariadb-galera-no-majority'])
+it('asks a member of a Galera cluster for its cluster, also if it is not well', async () => {
+  for (const name of [
+    'mariadb-galera',
+    'mariadb-galera-no-majority',
+    'mariadb-galera-off',
+    'mariadb-galera-holds',
+  ])
     expect(await choose(name)).toMatchObject({
       kind: 'mariadb',
-      fields: ['wsrep_ready', 'wsrep_cluster_status'],
+      fields: expect.arrayContaining(['wsrep_ready', 'wsrep_cluster_status']) as unknown,
       isVoter: true,
     });
 });
 
 it('asks others for their role', async () => {
-  expect(await choose('mariadb-replica')).toMatchObject({ kind: 'mariadb', fields: ['role'] });
+  for (const name of ['mariadb-replica', 'mariadb-no-galera'])
+    expect(await choose(name)).toMatchObject({ kind: 'mariadb', fields: ['role'] });
 });
 
 it('only logs in to a server that refused everybody when it was found', async () => {

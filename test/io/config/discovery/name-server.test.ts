@@ -23,12 +23,12 @@ const checksWith = async (answers: readonly Answer[], unit = 'unbound.service', 
 };
 
 it('asks a name server for localhost, and only connects to one that does not know it', async () => {
-  expect(await checksWith([{ type: 'A', name: 'localhost', data: '127.0.0.1' }])).toEqual(['dns']);
-  expect(await checksWith([])).toEqual(['tcp', 'a note']);
+  expect(await checksWith([{ type: 'A', name: 'localhost', data: '127.0.0.1' }])).toEqual(['dns', 'a note']);
+  expect(await checksWith([])).toEqual(['tcp', 'a note', 'a note']);
 });
 
 it('takes the refusal of a server that knows only its own domains as a sign of life', async () => {
   const REFUSED = 5;
-  expect(await checksWith([], 'knot.service', REFUSED)).toEqual(['dns']);
-  expect(await checksWith([], 'knot.service')).toEqual(['tcp', 'a note']);
+  expect(await checksWith([], 'knot.service', REFUSED)).toEqual(['dns', 'a note']);
+  expect(await checksWith([], 'knot.service')).toEqual(['tcp', 'a note', 'a note']);
 });

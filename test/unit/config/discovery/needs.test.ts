@@ -53,3 +53,12 @@ it('is guessed from closed connections, if one server of unknown software on the
       : withConnections(text);
   expect(serviceOf('carts', change)).toEqual({ needs: [], mayNeed: ['nginx'] });
 });
+
+it('is guessed for an exporter only from what is known of it', () => {
+  const change = (text: string) =>
+    text
+      .replaceAll('prometheus-node-exporter', 'prometheus-ha_cluster_exporter')
+      .replaceAll('dnsmasq', 'corosync');
+  const guessed = { needs: [], mayNeed: ['corosync'], sameNode: ['corosync'] };
+  expect(serviceOf('prometheus-ha_cluster_exporter', change)).toEqual(guessed);
+});

@@ -18,6 +18,8 @@ const RECORDED = new URL('../../../fixtures/known/', import.meta.url);
 const ANSWERS: Readonly<Record<string, readonly [unit: string, check: string, says: string, role?: string]>> =
   {
     alertmanager: ['alertmanager', 'ready', 'ok'],
+    'bind-name': ['named', 'name', 'ok'],
+    'bind-name-fails': ['named', 'name', 'SERVFAIL'],
     caddy: ['caddy', 'web', 'ok'],
     'consul-client': ['consul', 'agent', 'ok', 'learner'],
     'consul-follower': ['consul', 'agent', 'ok', 'follower'],
@@ -25,7 +27,13 @@ const ANSWERS: Readonly<Record<string, readonly [unit: string, check: string, sa
     'consul-no-quorum': ['consul', 'agent', 'no leader', 'candidate'],
     couchdb: ['couchdb', 'up', 'ok'],
     'couchdb-maintenance': ['couchdb', 'up', '404 Not Found'],
+    dnsmasq: ['dnsmasq', 'dns', 'ok'],
+    'dnsmasq-localhost-as-ever': ['dnsmasq', 'dns', 'ok'],
+    'dnsmasq-name': ['dnsmasq', 'name', 'ok'],
+    'dnsmasq-name-fails': ['dnsmasq', 'name', 'REFUSED'],
+    'etcd-3.5-full-health': ['etcd', 'health', 'takes no changes (ALARM NOSPACE)'],
     'etcd-3.5-health': ['etcd', 'health', 'ok'],
+    'etcd-corrupt-health': ['etcd', 'health', 'takes no changes (ALARM CORRUPT)'],
     'etcd-follower': ['etcd', 'metrics', 'ok', 'follower'],
     'etcd-full': ['etcd', 'metrics', 'ok', 'leader'],
     'etcd-full-health': ['etcd', 'health', 'takes no changes'],
@@ -35,12 +43,17 @@ const ANSWERS: Readonly<Record<string, readonly [unit: string, check: string, sa
     'etcd-no-quorum': ['etcd', 'metrics', 'no leader', 'candidate'],
     'etcd-no-quorum-health': ['etcd', 'health', 'takes no changes'],
     garage: ['garage', 'health', 'ok'],
-    'garage-no-quorum': [
+    'garage-no-quorum': ['garage', 'health', 'some or all writes fail, as too few nodes store data'],
+    'garage-peers-silent': ['garage', 'health', 'ok'],
+    'garage-three-copies-one-down': ['garage', 'health', 'ok'],
+    'garage-two-copies-one-down': [
       'garage',
       'health',
-      'Quorum is not available for some/all partitions, reads and writes will fail',
+      'some or all writes fail, as too few nodes store data',
     ],
     'hacluster-exporter': ['ha_cluster_exporter', 'quorum', 'ok'],
+    'hacluster-exporter-1.4': ['ha_cluster_exporter', 'quorum', 'ok'],
+    'hacluster-exporter-no-corosync': ['ha_cluster_exporter', 'quorum', 'Corosync does not answer it'],
     'hacluster-exporter-no-quorum': ['ha_cluster_exporter', 'quorum', 'Corosync has no majority'],
     haproxy: ['haproxy', 'web', 'ok'],
     'haproxy-3.2-stats-no-server': ['haproxy', 'backends', 'no server for api (1 DOWN, 1 MAINT)'],
@@ -49,8 +62,18 @@ const ANSWERS: Readonly<Record<string, readonly [unit: string, check: string, sa
     'haproxy-no-server': ['haproxy', 'web', '503 Service Unavailable'],
     'haproxy-stats': ['haproxy', 'backends', 'ok'],
     'haproxy-stats-no-server': ['haproxy', 'backends', 'no server for api (1 DOWN, 1 MAINT)'],
+    knot: ['knot', 'dns', 'ok'],
+    'knot-localhost-as-ever': ['knot', 'dns', 'ok'],
+    'knot-name': ['knot', 'name', 'ok'],
+    'knot-name-fails': ['knot', 'name', 'SERVFAIL'],
     'mariadb-full': ['mariadb', 'state', 'says "Too many connections"'],
     'mariadb-galera': ['mariadb', 'state', 'ok'],
+    'mariadb-galera-11': ['mariadb', 'state', 'ok'],
+    'mariadb-galera-drained': ['mariadb', 'state', 'is drained, and rejects all queries'],
+    'mariadb-galera-holds': ['mariadb', 'state', 'all writes wait for it to apply them'],
+    'mariadb-galera-inconsistent': ['mariadb', 'state', 'was voted out, as its data differ'],
+    'mariadb-galera-off': ['mariadb', 'state', 'keeps its writes to itself, as wsrep_on is off'],
+    'mariadb-galera-waits': ['mariadb', 'state', 'writes wait for another member'],
     'mariadb-galera-no-majority': ['mariadb', 'state', 'has no majority'],
     'mariadb-no-user': ['mariadb', 'state', `says "Access denied for user 'plasmatop'@'db' (using pa…"`],
     'mariadb-primary': ['mariadb', 'state', 'ok', 'leader'],
@@ -60,6 +83,8 @@ const ANSWERS: Readonly<Record<string, readonly [unit: string, check: string, sa
     'memcached-full': ['memcached', 'clients', 'says "ERROR Too many open connections"'],
     minio: ['minio', 'cluster', 'ok'],
     'minio-no-quorum': ['minio', 'cluster', '503 Service Unavailable'],
+    'minio-one-down': ['minio', 'cluster', 'ok'],
+    'minio-two-down': ['minio', 'cluster', '503 Service Unavailable'],
     mongodb: ['mongod', 'state', 'ok', 'leader'],
     'mongodb-no-primary': ['mongod', 'state', 'no leader', 'candidate'],
     'mongodb-not-initiated': ['mongod', 'state', 'is not a member of its group', 'removed'],
@@ -92,12 +117,26 @@ const ANSWERS: Readonly<Record<string, readonly [unit: string, check: string, sa
     'nomad-no-quorum': ['nomad', 'agent', 'no leader', 'candidate'],
     'nomad-no-quorum-health': ['nomad', 'health', '500 server is not ok: No cluster leader'],
     opensearch: ['opensearch', 'cluster', 'ok'],
-    'opensearch-no-cluster-manager': ['opensearch', 'cluster', 'says red'],
+    'opensearch-alone': ['opensearch', 'cluster', 'has no cluster manager'],
+    'opensearch-peers-silent': ['opensearch', 'cluster', 'ok'],
+    'opensearch-red': ['opensearch', 'cluster', 'some of its data are missing'],
+    'opensearch-no-cluster-manager': ['opensearch', 'cluster', 'has no cluster manager'],
     'patroni-4-no-etcd': ['patroni', 'role', 'ok', 'follower'],
     'patroni-4-primary': ['patroni', 'role', 'ok', 'leader'],
     'patroni-4-replica': ['patroni', 'role', 'ok', 'follower'],
     'patroni-no-etcd': ['patroni', 'role', 'ok', 'follower'],
     'patroni-paused-no-etcd': ['patroni', 'role', 'ok', 'leader'],
+    'patroni-failsafe-demoted': ['patroni', 'role', 'ok', 'follower'],
+    'patroni-failsafe-primary': ['patroni', 'role', 'ok', 'leader'],
+    'patroni-failsafe-replica': ['patroni', 'role', 'ok', 'follower'],
+    'patroni-paused-stopped-primary': ['patroni', 'role', 'is paused, and PostgreSQL does not run', 'leader'],
+    'patroni-paused-stopped-replica': ['patroni', 'role', 'is paused, so no replica takes over', 'follower'],
+    'patroni-three-primary': ['patroni', 'role', 'ok', 'leader'],
+    'patroni-three-replica': ['patroni', 'role', 'ok', 'follower'],
+    'patroni-unfed-idle-primary': ['patroni', 'role', 'ok', 'leader'],
+    'patroni-unfed-idle-replica': ['patroni', 'role', 'ok', 'follower'],
+    'patroni-unfed-primary': ['patroni', 'role', 'ok', 'leader'],
+    'patroni-unfed-replica': ['patroni', 'role', 'ok', 'follower'],
     'patroni-primary': ['patroni', 'role', 'ok', 'leader'],
     'patroni-replica': ['patroni', 'role', 'ok', 'follower'],
     'patroni-stopped': ['patroni', 'role', 'is paused, and PostgreSQL does not run', 'follower'],
@@ -144,6 +183,10 @@ const ANSWERS: Readonly<Record<string, readonly [unit: string, check: string, sa
     traefik: ['traefik', 'web', 'ok'],
     'traefik-no-server': ['traefik', 'web', '503 Service Unavailable'],
     'traefik-other-host': ['traefik', 'web', 'ok'],
+    unbound: ['unbound', 'dns', 'ok'],
+    'unbound-localhost-as-ever': ['unbound', 'dns', 'ok'],
+    'unbound-name': ['unbound', 'name', 'ok'],
+    'unbound-name-fails': ['unbound', 'name', 'SERVFAIL'],
     'valkey-cluster': ['valkey-server', 'state', 'ok', 'leader'],
     'valkey-cluster-down': ['valkey-server', 'state', 'its cluster is incomplete', 'leader'],
     'valkey-paused': ['valkey-server', 'state', 'takes no changes, as its clients are paused', 'leader'],
@@ -168,16 +211,25 @@ const ANSWERS: Readonly<Record<string, readonly [unit: string, check: string, sa
     'zookeeper-line-follower': ['zookeeper', 'state', 'ok', 'follower'],
     'zookeeper-line-leader': ['zookeeper', 'state', 'ok', 'leader'],
     'zookeeper-line-no-quorum': ['zookeeper', 'state', 'no leader', 'candidate'],
+    'zookeeper-line-read-only': ['zookeeper', 'state', 'is cut off from a majority, and serves only reads'],
+    'zookeeper-read-only': ['zookeeper', 'state', 'is cut off from a majority, and serves only reads'],
     'zookeeper-no-quorum': ['zookeeper', 'state', 'no leader', 'candidate'],
   };
 
 /** Answers by which discovery learns who votes. The tests of discovery read them. */
-const ASKED_ONCE = ['nats-jetstream', 'nats-no-jetstream'];
+const ASKED_ONCE = [
+  'mariadb-no-galera',
+  'nats-jetstream',
+  'nats-no-jetstream',
+  'patroni-config',
+  'patroni-config-strict',
+];
 
 /** The path or the lines that the check sends. */
 const requestOf = (check: KnownSoftware['checks'][number]): string => {
   if ('send' in check) return [check.send].flat().join(', ');
   if (check.kind === 'mongodb') return 'hello';
+  if (check.kind === 'dns') return check.query;
   if (check.kind === 'ldap') return 'root entry';
   if (check.kind === 'postgresql' || check.kind === 'mqtt') return 'login';
   if (check.kind === 'mariadb' || check.kind === 'mysql')
@@ -185,11 +237,15 @@ const requestOf = (check: KnownSoftware['checks'][number]): string => {
   return ('path' in check ? check.path : undefined) ?? '/';
 };
 
+/** The answers of Galera were recorded with several lists of its variables. */
+const asksAlike = (one: string, other: string): boolean =>
+  one === other || (one.startsWith('wsrep_') && other.startsWith('wsrep_'));
+
 /** Of several checks with the same id, a topology has only one: that of the request, or the last one. */
 const oneOfEach = ({ checks }: KnownSoftware, request?: string): KnownSoftware['checks'] => [
   ...new Map(
     checks
-      .filter((check) => request === undefined || requestOf(check) === request)
+      .filter((check) => request === undefined || asksAlike(requestOf(check), request))
       .map((check) => [check.id, check]),
   ).values(),
 ];

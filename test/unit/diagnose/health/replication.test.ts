@@ -114,7 +114,7 @@ describe('an action on a primary', () => {
   it('needs the name if it feeds no replica, although none lacks anything yet', () => {
     const idle = { node01: stuck, node02: stuck, node03: stuck };
     const world = rounds(fresh(), 30, writing(idle, 0));
-    expect(verdicts(world)).toBe('ok ok ok');
+    expect(verdicts(world)).toBe('ok degraded degraded');
     expect(plan(world).hazards).toEqual([NOT_CURRENT]);
     expect(plan(world, 'node02').hazards).toBeUndefined();
   });
