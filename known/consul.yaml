@@ -1,5 +1,6 @@
 title: Consul
 purpose: keeps configuration and knows where services run
+tested: [1.7.3]
 units: [consul]
 start: 10s
 observes: true

@@ -1,5 +1,6 @@
 title: CouchDB
 purpose: keeps the data of programs
+tested: [3.3.1]
 units: [couchdb]
 start: 5s
 checks:

@@ -1,5 +1,6 @@
 title: etcd
 purpose: keeps configuration and locks
+tested: [3.4.23, 3.5.16]
 units: [etcd]
 programs: [etcd]
 start: 5s

@@ -1,5 +1,6 @@
 title: Garage
 purpose: keeps files for programs
+tested: [2.2.0]
 units: [garage]
 programs: [garage]
 start: 2s

@@ -1,5 +1,6 @@
 title: HAProxy
 purpose: passes requests on to the servers that work
+tested: [2.6.12, 3.2.26]
 units: [haproxy]
 programs: [haproxy]
 start: 2s

@@ -1,5 +1,6 @@
 title: MariaDB
 purpose: keeps the data of programs
+tested: [10.11.19]
 units: [mariadb]
 programs: [mariadbd]
 start: 5s

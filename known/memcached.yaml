@@ -1,5 +1,6 @@
 title: Memcached
 purpose: caches data in memory
+tested: [1.6.18]
 units: [memcached]
 programs: [memcached]
 start: 1s

@@ -1,5 +1,6 @@
 title: MinIO
 purpose: keeps files for programs
+tested: [RELEASE.2025-01-20T14-49-07Z]
 units: [minio]
 programs: [minio]
 start: 5s

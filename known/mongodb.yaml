@@ -1,5 +1,6 @@
 title: MongoDB
 purpose: keeps the data of programs
+tested: [8.0.23, 8.3.7]
 units: [mongod, mongodb]
 programs: [mongod]
 start: 5s

@@ -1,5 +1,6 @@
 title: NATS
 purpose: passes messages between programs
+tested: [2.9.10, 2.15.1]
 units: [nats-server, nats]
 start: 1s
 checks:

@@ -1,5 +1,6 @@
 title: nginx
 purpose: serves websites
+tested: [1.22.1]
 units: [nginx]
 programs: [nginx]
 start: 2s

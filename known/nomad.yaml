@@ -1,5 +1,6 @@
 title: Nomad
 purpose: chooses the nodes on which programs run
+tested: [1.11.3]
 units: [nomad]
 programs: [nomad]
 start: 10s

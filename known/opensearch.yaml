@@ -1,5 +1,6 @@
 title: OpenSearch
 purpose: searches in the data of programs
+tested: [3.5.0]
 units: [opensearch]
 start: 30s
 checks:

@@ -1,5 +1,6 @@
 title: PostgreSQL
 purpose: keeps the data of programs
+tested: ['18.6']
 units: [postgresql]
 programs: [postgres]
 start: 5s

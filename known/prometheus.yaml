@@ -1,5 +1,6 @@
 title: Prometheus
 purpose: collects metrics and raises alerts
+tested: [2.34.0, 2.42.0, 3.5.3]
 units: [prometheus]
 start: 10s
 observes: true

@@ -1,5 +1,6 @@
 title: RabbitMQ
 purpose: passes messages between programs
+tested: [3.10.8, 4.2.5]
 units: [rabbitmq-server]
 start: 15s
 checks:

@@ -1,5 +1,6 @@
 title: Redis
 purpose: keeps sessions, queues and caches in memory
+tested: [8.8.0]
 units: [redis-server, redis]
 programs: [redis-server]
 start: 2s

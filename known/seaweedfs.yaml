@@ -1,5 +1,6 @@
 title: SeaweedFS master
 purpose: tells clients where their files are
+tested: ['4.18']
 units: [seaweedfs-master, weed-master, seaweedfs]
 start: 10s
 checks:

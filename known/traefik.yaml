@@ -1,5 +1,6 @@
 title: Traefik
 purpose: passes requests on to the servers that work
+tested: [3.7.1]
 units: [traefik]
 programs: [traefik]
 start: 2s

@@ -1,5 +1,6 @@
 title: Valkey
 purpose: keeps sessions, queues and caches in memory
+tested: [9.1.0]
 units: [valkey-server, valkey]
 programs: [valkey-server]
 start: 2s

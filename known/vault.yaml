@@ -1,5 +1,6 @@
 title: Vault
 purpose: keeps passwords, keys and certificates
+tested: [2.0.1]
 units: [vault, openbao]
 start: 5s
 checks:

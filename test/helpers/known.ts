@@ -4,6 +4,7 @@ import { type KnownSoftware, knownSoftware } from '../../src/config/topology/kno
 import { isHttp } from '../../src/model/checks/kinds.ts';
 import type { ProbeResult } from '../../src/model/observation.ts';
 import type { CheckSpec } from '../../src/model/topology.ts';
+import { readCommand } from '../../src/observe/checks/command.ts';
 import { readDnsAnswer } from '../../src/observe/checks/dns.ts';
 import { readReply } from '../../src/observe/checks/http-answer.ts';
 import { type HandshakeCheck, handshakeOf } from '../../src/observe/checks/prober.ts';
@@ -15,8 +16,19 @@ export const known = (name: string): KnownSoftware => {
   return software;
 };
 
-/** An answer over HTTP has a status. One that is no text is kept in base64. */
-type Recorded = { readonly request: string } & (
+/** An answer over HTTP has a status, and that of a command an exit code. One that is no text is kept in base64. */
+type Recorded = {
+  /** The name of the program, then its version. */
+  readonly software: string;
+  readonly request: string;
+  /** The program was not well. */
+  readonly sick?: true;
+  /** Why this answer does not show that the program was sick. */
+  readonly unseen?: string;
+  /** The program was well, but did not let the console ask. */
+  readonly refused?: true;
+} & (
+  | { readonly exit: number; readonly stdout: string; readonly stderr: string }
   | { readonly status: number; readonly body: string }
   | { readonly body: string }
   | { readonly base64: string }
@@ -30,6 +42,10 @@ const speaksItsOwn = (check: CheckSpec): check is HandshakeCheck & CheckSpec =>
 
 /** Reads the answer as the probe of the check does. */
 const readRecorded = async (check: CheckSpec, recorded: Recorded) => {
+  if ('exit' in recorded) {
+    if (check.kind !== 'command') throw new Error(`${check.id} runs no command`);
+    return readCommand(check, recorded.exit, recorded.stdout, recorded.stderr);
+  }
   if (speaksItsOwn(check))
     return handshakeOf(check).read(
       'base64' in recorded ? Buffer.from(recorded.base64, 'base64') : Buffer.from(recorded.body),

@@ -146,6 +146,8 @@ const minorLine = ({ name, unit, isSystem, isJob }: MinorUnit): string =>
     ...(isJob && { job: true }),
   })}`;
 
+const UNTESTED = 'plasmatop was never tested against this program, so it may miss or misread its faults';
+
 const serviceLines = (
   service: DraftService,
   { requires, wants }: Ties,
@@ -184,6 +186,7 @@ const serviceLines = (
       ...new Set(
         chosen.flatMap(({ isOff, isUntrusted, source }) => (isOff || isUntrusted ? source || [] : [])),
       ),
+      ...(known?.isUntested && known.tested === undefined ? [UNTESTED] : []),
     ]),
     ...quorumLines(service, chosen),
     ...line('replication', isCopied ? known?.replication : undefined),

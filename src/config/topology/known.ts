@@ -18,6 +18,8 @@ const quorum = strict({ votes: quorumSchema.shape.votes });
 const knownSchema = strict({
   title: lineSchema.exactOptional(),
   purpose: lineSchema.exactOptional(),
+  /** The versions of the program whose real answers, well and sick, are in `test/fixtures/known/`. */
+  tested: z.array(lineSchema).nonempty().exactOptional(),
   /** Names of its units without instance and type: `patroni` also stands for `patroni@15-main.service`. */
   units: z
     .array(
@@ -103,6 +105,8 @@ export type KnownSoftware = KnownFile & {
   readonly hasNoChecks?: true;
   /** Only a file of the operator describes it. What that does not say is found as for unknown software. */
   readonly isNew?: true;
+  /** Its shipped file was never run against the program. An operator vouches for a file of their own. */
+  readonly isUntested?: true;
 };
 
 /** The software of a file. What it does not say is taken from `base`, whose checks stay unless it has their ids or none. */
@@ -116,6 +120,12 @@ const softwareOf = (file: KnownFile, base?: KnownSoftware): KnownSoftware => {
   return { ...base, ...file, checks, commands, ...((own ?? base) === undefined && { hasNoChecks: true }) };
 };
 
+/** Without real answers, a file claims no impact. Its checks, needs and quorum stay: they make actions more careful. */
+const withoutUnproved = (software: KnownSoftware): KnownSoftware => {
+  const { impact: _impact, cutOff: _cutOff, ...modest } = software;
+  return software.tested === undefined ? { ...modest, isUntested: true } : software;
+};
+
 const filesIn = (folder: string): readonly string[] =>
   readdirSync(folder)
     .filter((name) => /\.ya?ml$/u.test(name))
@@ -127,7 +137,7 @@ export const readKnownFolder = (folder: string): readonly KnownSoftware[] => {
   const problems: Problem[] = [];
   const all = filesIn(folder).flatMap((file) => {
     const parsed = parseYaml({ file, text: readFileSync(file, 'utf8'), schema: knownSchema });
-    if (parsed.ok) return softwareOf(parsed.written as KnownFile);
+    if (parsed.ok) return withoutUnproved(softwareOf(parsed.written as KnownFile));
     problems.push(...parsed.problems);
     return [];
   });

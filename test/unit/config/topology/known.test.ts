@@ -1,17 +1,18 @@
 /** Reads answers that the known software has really given, and loads a topology with each of its descriptions. */
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { stringify } from 'yaml';
+import { parse, stringify } from 'yaml';
 import { slowLoop } from '../../../../scripts/slow-patterns.ts';
 import type { KnownSoftware } from '../../../../src/config/topology/known.ts';
 import { knownSoftware, readKnownFolder, shippedSoftware } from '../../../../src/config/topology/known.ts';
 import { loadTopology } from '../../../../src/config/topology/load.ts';
 import { readAnswer } from '../../../../src/diagnose/facts/answer.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
-import { recordedAs, recordedResult } from '../../../helpers/known.ts';
+import { known, recordedAs, recordedResult } from '../../../helpers/known.ts';
 
+const KNOWN = new URL('../../../../known/', import.meta.url);
 const RECORDED = new URL('../../../fixtures/known/', import.meta.url);
 
 /** The program and its check, then what the console says about the answer, and the role of the member. */
@@ -203,7 +204,7 @@ const ANSWERS: Readonly<Record<string, readonly [unit: string, check: string, sa
     'vault-not-initialised': ['vault', 'health', 'is not initialised'],
     'vault-sealed': ['vault', 'health', 'is sealed'],
     'vault-standby': ['vault', 'health', 'ok', 'follower'],
-    'vinyl-cache-no-backend': ['vinyl-cache', 'web', '503 Service Unavailable'],
+    'varnish-vinyl-cache-no-backend': ['vinyl-cache', 'web', '503 Service Unavailable'],
     'zookeeper-3.9-leader': ['zookeeper', 'state', 'ok', 'leader'],
     'zookeeper-3.9-no-quorum': ['zookeeper', 'state', 'no leader', 'candidate'],
     'zookeeper-follower': ['zookeeper', 'state', 'ok', 'follower'],
@@ -225,8 +226,9 @@ const ASKED_ONCE = [
   'patroni-config-strict',
 ];
 
-/** The path or the lines that the check sends. */
+/** The path, the command or the lines that the check sends. */
 const requestOf = (check: KnownSoftware['checks'][number]): string => {
+  if (check.kind === 'command') return check.run.join(' ');
   if ('send' in check) return [check.send].flat().join(', ');
   if (check.kind === 'mongodb') return 'hello';
   if (check.kind === 'dns') return check.query;
@@ -267,24 +269,80 @@ const topologyWith = ({ units, title, purpose, start, checks, quorum, impact }: 
     }),
   });
 
+const allChecks = ({ checks, commands = [] }: KnownSoftware) => [...checks, ...commands];
+
 const checkOf = (unit: string, id: string, request: string) => {
   const known = knownSoftware(`${unit}.service`);
-  const loaded = known && topologyWith({ ...known, checks: oneOfEach(known, request) });
+  const loaded =
+    known && topologyWith({ ...known, checks: oneOfEach({ ...known, checks: allChecks(known) }, request) });
   const check = loaded?.ok && loaded.topology.services[0]?.checks.find((candidate) => candidate.id === id);
   if (!check) throw new Error(`${unit} has no ${id}`);
   return check;
 };
 
-describe('a recorded answer', () => {
-  it('is expected of each file', () => {
-    expect(readdirSync(RECORDED).sort()).toEqual(
-      [...Object.keys(ANSWERS), ...ASKED_ONCE].map((name) => `${name}.json`).sort(),
-    );
+const readingOf = async (name: string) => {
+  const [unit = '', id = ''] = ANSWERS[name] ?? [];
+  const check = checkOf(unit, id, recordedAs(name).request.replace(/^GET https?:\/\/[^/]+/u, ''));
+  return readAnswer(check, await recordedResult(check, name));
+};
+
+const namesIn = (folder: URL): readonly string[] =>
+  readdirSync(folder).map((name) => name.replace(/\.[a-z]+$/u, ''));
+
+/** `redis-sentinel-tilt` belongs to `redis-sentinel`, not to `redis`. */
+const fileOf = (fixture: string): string | undefined =>
+  namesIn(KNOWN)
+    .filter((file) => `${fixture}-`.startsWith(`${file}-`))
+    .toSorted((a, b) => b.length - a.length)[0];
+
+const writtenIn = (file: string): Pick<KnownSoftware, 'units' | 'impact'> =>
+  parse(readFileSync(new URL(`${file}.yaml`, KNOWN), 'utf8'));
+
+const softwareIn = (file: string): KnownSoftware => known(writtenIn(file).units[0] ?? '');
+
+/** Such a file claims only an impact. Its fixtures are what a client of the program got, and no check reads them. */
+const readsNoAnswer = (file: string): boolean =>
+  allChecks(softwareIn(file)).every(({ kind }) => kind === 'tcp');
+
+describe.each(namesIn(KNOWN))('known/%s.yaml', (file) => {
+  const software = softwareIn(file);
+  const fixtures = namesIn(RECORDED)
+    .filter((name) => fileOf(name) === file)
+    .map((name) => ({ name, ...recordedAs(name) }));
+  const isProved =
+    fixtures.some(({ sick, refused }) => !sick && !refused) &&
+    fixtures.some(({ sick, unseen }) => sick && !unseen);
+
+  it('names the versions of its fixtures if it has well and sick ones, and else claims no impact', () => {
+    const versions = new Set(fixtures.map((one) => /(?<= )(?:RELEASE\.)?\d[^\s,]*/u.exec(one.software)?.[0]));
+    expect(software.tested?.toSorted()).toEqual(isProved ? [...versions].sort() : undefined);
+    expect(software.impact !== undefined || software.cutOff !== undefined).toBe(isProved);
   });
 
-  it.each(Object.entries(ANSWERS))('%s is read as %j', async (name, [unit, id, says, role]) => {
-    const check = checkOf(unit, id, recordedAs(name).request.replace(/^GET https?:\/\/[^/]+/u, ''));
-    const reading = readAnswer(check, await recordedResult(check, name));
+  // Without that impact, a restart on one of several nodes would be a plain yes.
+  it('has them if users lose it node by node', () => {
+    expect(isProved || !writtenIn(file).impact?.some(({ perNode }) => perNode)).toBe(true);
+  });
+
+  it.each(fixtures.filter(({ name }) => !ASKED_ONCE.includes(name)))(
+    'tells whether the program is well in $name',
+    async (fixture) => {
+      const { name, sick = false, unseen, refused = false } = fixture;
+      if (readsNoAnswer(file)) expect('exit' in fixture && fixture.exit !== 0).toBe(sick);
+      else expect((await readingOf(name)).reason !== undefined).toBe(refused || (sick && !unseen));
+    },
+  );
+});
+
+describe('a recorded answer', () => {
+  it('is expected of each file', () => {
+    expect(namesIn(RECORDED).filter((name) => fileOf(name) === undefined)).toEqual([]);
+    const read = namesIn(RECORDED).filter((name) => !readsNoAnswer(fileOf(name) ?? ''));
+    expect(read.sort()).toEqual([...Object.keys(ANSWERS), ...ASKED_ONCE].sort());
+  });
+
+  it.each(Object.entries(ANSWERS))('%s is read as %j', async (name, [, , says, role]) => {
+    const reading = await readingOf(name);
     expect(reading.reason === undefined ? 'ok' : reasonText(reading.reason)).toBe(says);
     expect(reading.raft).toBe(role);
   });
@@ -301,9 +359,7 @@ describe('known software', () => {
   );
 
   it('has a file for each program', () => {
-    expect(shippedSoftware()).toHaveLength(
-      readdirSync(new URL('../../../../known/', import.meta.url)).length,
-    );
+    expect(shippedSoftware()).toHaveLength(readdirSync(KNOWN).length);
   });
 
   it('names only checks that it has', () => {
