@@ -28,17 +28,28 @@ export type ChosenCheck = {
   readonly isClosed?: true;
 };
 
-/** Where programs commonly tell their health, the most telling first. */
+/** Where programs commonly tell their health, the most telling first. One that only says "alive" hides faults. */
 const HEALTH_PATHS = [
   '/health',
   '/actuator/health',
   '/api/health',
   '/_cluster/health',
+  '/q/health',
+  '/healthcheck',
+  '/_health',
+  '/health/ready',
+  '/-/ready',
   '/readyz',
   '/healthz',
   '/-/healthy',
   '/ready',
+  '/livez',
 ];
+/** These may be any other page of a program. They count only with an answer that is about health. */
+const VAGUE_PATHS = ['/up', '/status', '/ping'];
+/** One word, a status in JSON, or the page of Rails. */
+const OF_HEALTH =
+  /^\W{0,3}(?:ok|pong|up)\W{0,3}$|^\{\s*"status": ?"(?:ok|up|pass|healthy)"|<body style="background-color: (?:green|red)"><\/body>/iu;
 /** Some programs answer 200 to any path; their health page proves nothing. */
 const NO_PAGE = '/no-such-page-of-plasmatop';
 /** A service with more ports than this is asked about the first ones only. */
@@ -164,6 +175,9 @@ const fieldsIn = ({ answer }: ProbeResult): { readonly fields?: Field[] } => {
   return fields.length === 0 ? {} : { fields };
 };
 
+const isAboutHealth = ({ answer }: ProbeResult): boolean =>
+  answer?.kind === 'http' && (answer.status === 503 || OF_HEALTH.test(answer.body));
+
 /** A page that tells the health of a program that nobody described. */
 const healthPage = async (port: number, ask: Ask): Promise<readonly WrittenCheck[]> => {
   for (const kind of ['http', 'https'] as const) {
@@ -171,8 +185,11 @@ const healthPage = async (port: number, ask: Ask): Promise<readonly WrittenCheck
     const none = await ask(page(NO_PAGE));
     if (isPage(none)) return [];
     if (statusOf(none) === undefined) continue;
-    for (const path of HEALTH_PATHS) {
+    for (const path of [...HEALTH_PATHS, ...VAGUE_PATHS]) {
       const result = await ask(page(path));
+      // It asks for fewer requests. Or this page hangs, and a later one would hide that.
+      if (statusOf(result) === 429 || isTimeout(result)) break;
+      if (VAGUE_PATHS.includes(path) && !isAboutHealth(result)) continue;
       if (isPage(result) || (isFailing(result) && !isFailing(none)))
         return [{ ...page(path), ...fieldsIn(result) }];
     }

@@ -11,22 +11,31 @@ import {
   isRunning,
   isStatic,
 } from '../../model/unit.ts';
-import { knownSoftware } from '../topology/known.ts';
+import { baseName, knownSoftware } from '../topology/known.ts';
 import type { FoundUnit } from './node-answers.ts';
 
-/** Nothing but its name tells a unit of the operating system from that of another package. */
-const OF_SYSTEM = new RegExp(
-  `^(?:${[
-    'systemd-.*|init|user@.*|user-runtime-dir@.*|getty.*|serial-getty.*|console-.*|emergency|rescue|initrd-.*',
-    'dbus.*|polkit|ssh|sshd(?:@.*)?|cron|crond|anacron|atd|rsyslog|syslog|auditd|nscd|sssd-.*|accounts-daemon',
-    'NetworkManager.*|networking|network-.*|ifup@.*|dhclient.*|dhcpcd.*|wpa_supplicant.*|resolvconf|nftables|iptables|firewalld|ufw',
-    'avahi-daemon|cups.*|bluetooth|ModemManager|rpcbind|rpc-.*|nfs-(?!ganesha\\.).*|snapd.*|networkd-dispatcher',
-    'cloud-.*|google-.*|amazon-.*|waagent|qemu-guest-agent|vmtoolsd|open-vm-tools|smartd|smartmontools|mdadm.*|lvm2-.*',
-    'multipathd|iscsi.*|irqbalance|tuned|thermald|acpid|udisks2|upower|fwupd.*|packagekit|unattended-upgrades|apt-.*',
-    'dpkg-.*|man-db|logrotate|fstrim|e2scrub.*|kmod.*|modprobe@.*|keyboard-.*|plymouth.*|rc-local|nix-daemon|reload-.*',
-  ].join('|')})\\.service$`,
-  'u',
+/**
+ * The daemons and the timers' jobs of the operating system, without instance. Nothing but the name tells them from those of
+ * other packages, and only the whole name does: `apt-cacher-ng` and `cloud-sql-proxy` are services.
+ */
+const OF_SYSTEM = new Set(
+  `init user user-runtime-dir getty serial-getty console-getty container-getty emergency rescue rc-local nix-daemon
+  dbus dbus-broker dbus-daemon polkit ssh sshd cron crond anacron atd rsyslog syslog auditd nscd accounts-daemon
+  sssd-autofs sssd-ifp sssd-kcm sssd-nss sssd-pac sssd-pam sssd-ssh sssd-sudo
+  NetworkManager NetworkManager-dispatcher networking networkd-dispatcher ifup dhclient dhcpcd wpa_supplicant resolvconf
+  nftables iptables firewalld ufw avahi-daemon cups cups-browsed bluetooth ModemManager
+  rpcbind rpc-gssd rpc-statd rpc-statd-notify rpc-svcgssd nfs-blkmap nfs-idmapd nfs-mountd nfs-ganesha-lock
+  cloud-init-hotplugd cloud-init-main amazon-ssm-agent waagent qemu-guest-agent vmtoolsd open-vm-tools
+  google-guest-agent google-guest-agent-manager google-guest-compat-manager google-osconfig-agent google-oslogin-cache
+  smartd smartmontools mdadm mdadm-last-resort lvm2-lvmetad lvm2-lvmpolld multipathd iscsi iscsid iscsiuio udisks2
+  irqbalance tuned thermald acpid upower fwupd fwupd-refresh plymouth-start snapd snapd.snap-repair packagekit
+  unattended-upgrades apt-daily apt-daily-upgrade apt-listchanges apt-show-versions dpkg-db-backup man-db logrotate
+  fstrim e2scrub_all e2scrub_reap`.split(/\s+/u),
 );
+
+/** Each release of systemd has new units, so its own are told by their programs. `systemd-exporter` runs none of those. */
+const isOfSystemd = ({ unit, type, program }: FoundUnit): boolean =>
+  unit.startsWith('systemd-') && (type === 'oneshot' || program === '' || program.startsWith('systemd-'));
 
 const OF_ADMINISTRATOR = /^\/(?:etc|usr\/local\/lib)\/systemd\/system\//u;
 const OF_PODMAN = '/etc/containers/systemd/';
@@ -42,7 +51,7 @@ export const isWritten = (unit: FoundUnit): boolean =>
 const isKnown = ({ unit, program }: FoundUnit): boolean => knownSoftware(unit, program) !== undefined;
 
 const isOfSystem = (unit: FoundUnit): boolean =>
-  OF_SYSTEM.test(unit.unit) && !isWritten(unit) && !isKnown(unit);
+  (OF_SYSTEM.has(baseName(unit.unit)) || isOfSystemd(unit)) && !isWritten(unit) && !isKnown(unit);
 
 /** The boot starts it, and it is meant to keep running. */
 export const isDaemon = ({ type, unitFile, isOnDemand }: FoundUnit): boolean =>

@@ -53,6 +53,13 @@ const program = async (pageAt: (path: string) => Page, software?: KnownSoftware)
   };
 };
 
+const rails = (colour: string) =>
+  `<!DOCTYPE html><html><body style="background-color: ${colour}"></body></html>`;
+const only =
+  (pages: Readonly<Record<string, Page>>) =>
+  (path: string): Page =>
+    pages[path] ?? [404, ''];
+
 const db = { status: 'DOWN', details: { error: 'Connection to db1:5432 refused' } };
 
 it.each<[string, Page, Page, string]>([
@@ -84,6 +91,12 @@ it.each<[string, Page, Page, string]>([
     [200, { ok: false, checks: [{ name: 'queue', healthy: false }] }],
     'queue is not healthy',
   ],
+  ['/q/health', [200, { status: 'UP', checks: [] }], [503, { status: 'DOWN' }], '503 says DOWN'],
+  ...['/healthcheck', '/_health', '/health/ready', '/-/ready', '/livez', '/ping'].map(
+    (path): [string, Page, Page, string] => [path, [200, 'OK'], [503, ''], '503 Service Unavailable'],
+  ),
+  ['/status', [200, { status: 'ok' }], [503, { status: 'down' }], '503 says down'],
+  ['/up', [200, rails('green')], [500, rails('red')], '500 Internal Server Error'],
   ['/health/', [200, 'working'], [500, 'working'], '500 Internal Server Error'],
 ])('reads %s with %j, and with %j also if that is its first answer', async (page, well, sick, words) => {
   let now = well;
@@ -103,8 +116,26 @@ it.each<[string, Page, Page, string]>([
 it.each<[string, (path: string) => Page, KnownSoftware?]>([
   ['has the same page at each path', () => [200, { status: 'error' }]],
   ['redirects in a circle', (path) => [302, path]],
+  ['has a page for people at /status', only({ '/status': [200, '<h1>Your order is ok</h1>'] })],
+  [
+    'tells of others at /status',
+    only({ '/status': [200, { printers: [{ status: 'ok' }, { status: 'down' }] }] }),
+  ],
+  ['wants a parameter at /ping', only({ '/ping': [500, 'KeyError: host'] })],
+  ['asks for fewer requests', only({ '/api/health': [429, ''], '/ping': [200, 'pong'] })],
   ['is a Caddy without a site at its address', () => [200, ''], known('caddy')],
 ])('has only the port of a program that %s', async (_, pageAt, software = undefined) => {
   const choose = await program(pageAt, software);
   expect((await choose()).kind).toBe('tcp');
+});
+
+it('prefers the page that says "ready" to those that only say "alive", and asks no further', async () => {
+  const asked: string[] = [];
+  const pages = only({ '/-/healthy': [200, 'OK'], '/-/ready': [503, ''], '/ping': [200, 'pong'] });
+  const choose = await program((path) => {
+    asked.push(path);
+    return pages(path);
+  });
+  expect(await (await choose()).says()).toBe('503 Service Unavailable');
+  expect(asked).not.toContain('/up');
 });

@@ -147,8 +147,23 @@ describe('single units', () => {
     ['app', 'ActiveState=inactive WantedBy=multi-user.target', ['app']],
     ['dhcpd', RUNS, ['dhcpd']],
     ['cron', RUNS, []],
+    ['apt-cacher-ng', RUNS, ['apt-cacher-ng']],
+    ['cloud-sql-proxy', RUNS, ['cloud-sql-proxy']],
+    ['google-cloud-ops-agent', RUNS, ['google-cloud-ops-agent']],
+    ['google-guest-agent', RUNS, []],
+    ['network-ups-tools', RUNS, ['network-ups-tools']],
+    ['rpc-gateway', RUNS, ['rpc-gateway']],
+    ['rpc-statd', RUNS, []],
+    ['wpa_supplicant@wlan0', RUNS, []],
   ])('%s with %s gives the services %j', (name, more, services) => {
     expect(cluster(daemon(name, more))).toEqual([services]);
+  });
+
+  it.each([
+    ['systemd-exporter', '/usr/bin/systemd_exporter', ['systemd-exporter']],
+    ['systemd-resolved', '/usr/lib/systemd/systemd-resolved', []],
+  ])('%s, which runs %s, gives the services %j', (name, path, services) => {
+    expect(cluster(`${daemon(name, RUNS)}\nExecStart={ path=${path} ; argv[]=${path} }`)).toEqual([services]);
   });
 
   it('are down where they have ended, if they run on a peer', () => {
