@@ -1,10 +1,23 @@
 title: Alertmanager
 purpose: sends the alerts of Prometheus to people
+tested: [0.28.1, 0.33.1]
 units: [prometheus-alertmanager, alertmanager]
 programs: [alertmanager, prometheus-alertmanager]
 start: 2s
 checks:
   - { id: ready, kind: http, port: 9093, path: /-/ready }
+  # It stays "ready" after a reload that failed.
+  - id: configuration
+    kind: http
+    port: 9093
+    path: /metrics
+    fields:
+      - name: alertmanager_config_last_reload_successful
+        role: status
+        equals: '1'
+        otherwise: runs with its old configuration, as a reload failed
+        # A restart would fail.
+        remedy: mend its configuration (amtool check-config), then reload it
 impact:
   - severity: lost
     text: Nobody is told of alerts

@@ -1,5 +1,6 @@
 title: Apache
 purpose: serves websites
+tested: [2.4.71]
 units: [apache2, httpd]
 start: 2s
 checks:

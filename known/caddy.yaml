@@ -1,5 +1,6 @@
 title: Caddy
 purpose: serves websites
+tested: [2.6.2]
 units: [caddy, caddy-api]
 start: 2s
 checks:

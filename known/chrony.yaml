@@ -1,5 +1,6 @@
 title: chrony
 purpose: keeps the clock right
+tested: [4.6.1]
 units: [chrony, chronyd]
 programs: [chronyd]
 start: 2s
@@ -8,5 +9,6 @@ checks:
   - { id: tracking, kind: command, run: [chronyc, -n, tracking], interval: 1m }
 unanswered:
   tracking: it does not answer chronyc; "cmdport 0" in its configuration turns that off
+unseen: whether it reaches its servers; a wrong clock shows when the nodes are compared
 impact:
   - { severity: degraded, text: Clocks drift apart }

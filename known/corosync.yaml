@@ -1,5 +1,6 @@
 title: Corosync
 purpose: tells Pacemaker which nodes are up
+tested: [3.1.9]
 units: [corosync]
 start: 2s
 # It tells its quorum only to root. Where ha_cluster_exporter runs, that one tells it.

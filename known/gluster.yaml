@@ -1,5 +1,6 @@
 title: GlusterFS
 purpose: manages shared volumes
+tested: ['11.1']
 units: [glusterd]
 start: 5s
 checks:

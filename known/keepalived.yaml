@@ -1,5 +1,6 @@
 title: Keepalived
 purpose: moves an address to a node that works
+tested: [2.3.3]
 units: [keepalived]
 start: 2s
 checks:

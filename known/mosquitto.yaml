@@ -1,5 +1,6 @@
 title: Mosquitto
 purpose: passes messages between devices
+tested: [2.0.11, 2.0.21]
 units: [mosquitto]
 start: 1s
 checks:

@@ -1,5 +1,6 @@
 title: MUNGE
 purpose: vouches for the users of Slurm
+tested: [0.5.16]
 units: [munge]
 programs: [munged]
 start: 2s

@@ -1,5 +1,6 @@
 title: MySQL
 purpose: keeps the data of programs
+tested: [9.6.0]
 units: [mysql, mysqld]
 programs: [mysqld]
 start: 5s
@@ -24,6 +25,7 @@ unanswered:
 # one still works: whoever is healthy has the majority.
 votesIf: { check: state, field: role, quorum: { votes: 1 } }
 replication: async
+unseen: whether a replica reaches its primary
 impact:
   - severity: lost
     text: Programs cannot read or write their database

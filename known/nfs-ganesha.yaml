@@ -1,5 +1,6 @@
 title: NFS-Ganesha
 purpose: serves files over NFS
+tested: ['6.5']
 units: [nfs-ganesha]
 programs: [ganesha.nfsd]
 start: 5s
@@ -9,5 +10,6 @@ checks:
   - { id: port, kind: tcp, port: 2049 }
 unanswered:
   call: it does not answer on 127.0.0.1, so only its port is checked
+unseen: whether its exports work; it answers without any, too
 impact:
   - { severity: lost, text: Programs hang on the shared files }

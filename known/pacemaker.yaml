@@ -1,5 +1,6 @@
 title: Pacemaker
 purpose: keeps each of its services on a node that works
+tested: [3.0.0]
 units: [pacemaker]
 start: 5s
 needs: [{ unit: corosync, sameNode: true }]

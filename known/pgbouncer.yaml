@@ -1,5 +1,6 @@
 title: PgBouncer
 purpose: shares a few connections to PostgreSQL among many programs
+tested: [1.24.1]
 units: [pgbouncer]
 programs: [pgbouncer]
 start: 1s

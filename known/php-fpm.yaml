@@ -1,5 +1,6 @@
 title: PHP
 purpose: makes the pages of websites
+tested: [8.4.27]
 # Debian has one unit for each version of PHP.
 units: [php-fpm, php7.4-fpm, php8.0-fpm, php8.1-fpm, php8.2-fpm, php8.3-fpm, php8.4-fpm, php8.5-fpm]
 start: 1s
@@ -7,4 +8,4 @@ start: 1s
 checks: []
 impact:
   - severity: lost
-    text: Pages that PHP makes fail with 502 Bad Gateway
+    text: Pages that PHP makes fail

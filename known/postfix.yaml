@@ -1,5 +1,6 @@
 title: Postfix
 purpose: sends and receives mail
+tested: [3.10.13]
 units: [postfix]
 start: 2s
 # None: it writes three lines to the log of mail for each connection.

@@ -1,5 +1,6 @@
 title: OpenLDAP
 purpose: keeps accounts and groups
+tested: [2.5.13, 2.6.10]
 units: [slapd]
 start: 2s
 checks:
@@ -8,6 +9,7 @@ checks:
   - { id: ldap, kind: tcp, port: 389 }
 unanswered:
   ldap: its port is only connected to, as it did not give the expected answer
+unseen: whether it takes changes
 impact:
   - severity: lost
     text: Nobody can log in with an account of the directory

@@ -1,5 +1,6 @@
 title: Slurm controller
 purpose: takes jobs and gives them nodes
+tested: [24.11.5]
 units: [slurmctld]
 programs: [slurmctld]
 start: 5s
@@ -8,6 +9,10 @@ needs: [{ unit: munge, sameNode: true }]
 checks:
   # Unlike a ping, this needs the locks of the scheduler. Single nodes are left to slurmd.yaml: the fault is theirs.
   # One node at least must take jobs. Slurm itself drains a node whose prolog fails, and %E says so.
-  - { id: nodes, kind: command, run: [sinfo, --all, --noheader, '--format=%T:%E'], matches: '^(?!down|drain)[^*:]+(?::|$)' }
+  # The nodes of a partition that is down stay "idle", so %a tells the state of the partition.
+  - id: nodes
+    kind: command
+    run: [sinfo, --all, --noheader, '--format=partition %a, nodes %T:%E']
+    matches: '^partition up, nodes (?!down|drain)[^*:]+(?::|$)'
 impact:
   - { severity: lost, text: Nobody can submit or start a job }

@@ -1,5 +1,6 @@
 title: Slurm node
 purpose: runs jobs
+tested: [24.11.5]
 units: [slurmd]
 programs: [slurmd]
 start: 5s
@@ -12,7 +13,8 @@ checks:
   - id: state
     kind: command
     run: [sh, -c, 'sinfo --all --noheader --nodes="$(hostname -s)" --format="%T: %E"']
-    fails: '^(?:down|inval|[a-z_]+\*)'
+    # With these reasons, Slurm has drained it by itself.
+    fails: '^(?:down|inval|[a-z_]+\*|drain[a-z]*: (?:Prolog error|Epilog error|Kill task failed))'
     interval: 30s
 impact:
   - { severity: lost, text: No job runs there, perNode: true }

@@ -1,5 +1,6 @@
 title: Slurm accounting
 purpose: keeps the accounts and the history of jobs
+tested: [24.11.5]
 units: [slurmdbd]
 programs: [slurmdbd]
 start: 5s

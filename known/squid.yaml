@@ -1,10 +1,12 @@
 title: Squid
 purpose: passes on requests to the web
+tested: ['5.7', '6.13']
 units: [squid]
 start: 5s
 checks:
   # It refuses a request for a page of its own, but answers it.
   - { id: proxy, kind: http, port: 3128, status: [400, 200, 403, 404] }
+unseen: whether it reaches the web
 impact:
   - severity: lost
     text: Nobody reaches the web through the proxy

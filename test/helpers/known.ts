@@ -1,10 +1,11 @@
 /** Looks up known software for tests, and reads what it has really answered. */
 import { readFileSync } from 'node:fs';
 import { type KnownSoftware, knownSoftware } from '../../src/config/topology/known.ts';
-import { isHttp } from '../../src/model/checks/kinds.ts';
+import { systemClock } from '../../src/lib/clock.ts';
+import { COMMAND_TIMEOUT_MS, isHttp } from '../../src/model/checks/kinds.ts';
 import type { ProbeResult } from '../../src/model/observation.ts';
 import type { CheckSpec } from '../../src/model/topology.ts';
-import { readCommand } from '../../src/observe/checks/command.ts';
+import { probeCommand } from '../../src/observe/checks/command.ts';
 import { readDnsAnswer } from '../../src/observe/checks/dns.ts';
 import { readReply } from '../../src/observe/checks/http-answer.ts';
 import { type HandshakeCheck, handshakeOf } from '../../src/observe/checks/prober.ts';
@@ -15,6 +16,8 @@ export const known = (name: string): KnownSoftware => {
   if (software === undefined) throw new Error(`${name} is not known`);
   return software;
 };
+
+type Ran = { readonly exit: number; readonly stdout: string; readonly stderr: string };
 
 /** An answer over HTTP has a status, and that of a command an exit code. One that is no text is kept in base64. */
 type Recorded = {
@@ -28,7 +31,7 @@ type Recorded = {
   /** The program was well, but did not let the console ask. */
   readonly refused?: true;
 } & (
-  | { readonly exit: number; readonly stdout: string; readonly stderr: string }
+  | Ran
   | { readonly status: number; readonly body: string }
   | { readonly body: string }
   | { readonly base64: string }
@@ -41,11 +44,7 @@ const speaksItsOwn = (check: CheckSpec): check is HandshakeCheck & CheckSpec =>
   ['ldap', 'line', 'mariadb', 'mongodb', 'mqtt', 'mysql', 'postgresql'].includes(check.kind);
 
 /** Reads the answer as the probe of the check does. */
-const readRecorded = async (check: CheckSpec, recorded: Recorded) => {
-  if ('exit' in recorded) {
-    if (check.kind !== 'command') throw new Error(`${check.id} runs no command`);
-    return readCommand(check, recorded.exit, recorded.stdout, recorded.stderr);
-  }
+const readRecorded = async (check: CheckSpec, recorded: Exclude<Recorded, Ran>) => {
   if (speaksItsOwn(check))
     return handshakeOf(check).read(
       'base64' in recorded ? Buffer.from(recorded.base64, 'base64') : Buffer.from(recorded.body),
@@ -58,8 +57,27 @@ const readRecorded = async (check: CheckSpec, recorded: Recorded) => {
   return readReply(check, { ...recorded, statusText: '', body: Buffer.from(recorded.body) });
 };
 
+/** The exit code of a command that was killed when its time was up. */
+const KILLED = 137;
+
+const replay = (check: CheckSpec, { exit, stdout, stderr }: Ran): Promise<ProbeResult> => {
+  if (check.kind !== 'command') throw new Error(`${check.id} runs no command`);
+  const durationMs = exit === KILLED ? COMMAND_TIMEOUT_MS : 1;
+  const ran = {
+    ok: true,
+    exitCode: exit,
+    stdout: `plasmatop:begin\n${stdout}`,
+    stderr,
+    durationMs,
+    truncated: false,
+  } as const;
+  return probeCommand(check, { runLine: async () => ran }, systemClock, new AbortController().signal);
+};
+
 export const recordedResult = async (check: CheckSpec, name: string): Promise<ProbeResult> => {
-  const { answer, failure } = await readRecorded(check, recordedAs(name));
+  const recorded = recordedAs(name);
+  if ('exit' in recorded) return replay(check, recorded);
+  const { answer, failure } = await readRecorded(check, recorded);
   const common = { atMs: 0, phases: { totalMs: 1 }, answer };
   return failure === undefined ? { ...common, ok: true } : { ...common, ok: false, failure };
 };

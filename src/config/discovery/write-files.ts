@@ -186,6 +186,7 @@ const serviceLines = (
       ...new Set(
         chosen.flatMap(({ isOff, isUntrusted, source }) => (isOff || isUntrusted ? source || [] : [])),
       ),
+      ...(known?.unseen === undefined ? [] : [known.unseen]),
       ...(known?.isUntested && known.tested === undefined ? [UNTESTED] : []),
     ]),
     ...quorumLines(service, chosen),

@@ -50,6 +50,8 @@ const knownSchema = strict({
   checks: z.array(checkSchema).readonly().exactOptional(),
   /** How an operator makes the program answer a check that it does not answer by default, by the id of the check. */
   unanswered: z.record(z.string(), lineSchema).exactOptional(),
+  /** A fault that its checks are known to miss: "whether it reaches its directory". The service's page says so. */
+  unseen: lineSchema.exactOptional(),
   quorum: quorum.exactOptional(),
   /** As in a topology. It does not hold for the installations that `votesIf` finds. */
   replication: z.enum(['async', 'sync']).exactOptional(),

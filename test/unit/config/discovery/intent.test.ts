@@ -77,7 +77,7 @@ describe('the operating system and jobs', () => {
       sentence: 'All 8 services on 1 node are healthy.',
       depth: '1 answers a health check, 1 only a port, 6 only systemd.',
     });
-    expect(topology.services.flatMap(({ unanswered = [] }) => unanswered)).toEqual([off.source]);
+    expect(topology.services.find(({ name }) => name === 'slurmctld')?.unanswered).toEqual([off.source]);
     expect(judged(worldWith({}, topologyOf())).headline).toMatchObject({
       verdict: 'unknown',
       sentence: expect.stringContaining('Asking their ports') as unknown,

@@ -42,6 +42,10 @@ it('says so and claims no impact, unlike a file with real answers', () => {
   expect(claimsOf('nginx')).toEqual({ impact: ['Nobody reaches the websites'] });
 });
 
+it('names the fault that the checks of a tested file miss', () => {
+  expect(claimsOf('sssd').notKnown).toEqual(['whether it reaches its directory']);
+});
+
 it('still needs the name before its last instance is restarted', () => {
   const world = rounds(worldOf(1, undefined, topologyWith('libvirtd')), 3);
   const plan = planAction({
