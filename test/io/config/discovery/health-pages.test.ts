@@ -91,11 +91,21 @@ it.each<[string, Page, Page, string]>([
     [200, { ok: false, checks: [{ name: 'queue', healthy: false }] }],
     'queue is not healthy',
   ],
-  ['/q/health', [200, { status: 'UP', checks: [] }], [503, { status: 'DOWN' }], '503 says DOWN'],
+  [
+    '/q/health',
+    [200, { status: 'UP', checks: [] }],
+    [503, { status: 'DOWN', checks: [{ name: 'db', status: 'DOWN' }] }],
+    '503 db is DOWN',
+  ],
   ...['/healthcheck', '/_health', '/health/ready', '/-/ready', '/livez', '/ping'].map(
     (path): [string, Page, Page, string] => [path, [200, 'OK'], [503, ''], '503 Service Unavailable'],
   ),
-  ['/status', [200, { status: 'ok' }], [503, { status: 'down' }], '503 says down'],
+  [
+    '/status',
+    [200, { status: 'ok' }],
+    [503, { status: 'down', db }],
+    '503 db is DOWN: Connection to db1:5432 refused',
+  ],
   ['/up', [200, rails('green')], [500, rails('red')], '500 Internal Server Error'],
   ['/health/', [200, 'working'], [500, 'working'], '500 Internal Server Error'],
 ])('reads %s with %j, and with %j also if that is its first answer', async (page, well, sick, words) => {

@@ -29,8 +29,14 @@ describe('a command', () => {
     ['slurmd', 'state', 0, 'drained: test\n', '', undefined],
     ['slurmd', 'state', 0, 'down: broken\n', '', 'says "down: broken"'],
     ['slurmd', 'state', 0, 'idle*: none\n', '', 'says "idle*: none"'],
-    ['slurmctld', 'nodes', 0, 'down*\nidle\n', '', undefined],
-    ['slurmctld', 'nodes', 0, 'down*\n', '', 'says "down*"'],
+    [
+      'slurmctld',
+      'nodes',
+      0,
+      'partition up, nodes down*:Not responding\npartition up, nodes idle:none\n',
+      '',
+      undefined,
+    ],
     ['slurmdbd', 'query', 1, '', `sacctmgr: error: slurm_persist_conn_open: …\n${NO_DATABASE}`, NO_DATABASE],
     ['sssd', 'lookup', 2, '', '', undefined],
   ])('of %s, %s, with exit code %i and %j', (unit, id, exit, stdout, stderr, detail) => {
