@@ -1,5 +1,6 @@
 title: BIND
 purpose: answers DNS queries
+tested: [9.20.30]
 units: [named, bind9]
 start: 2s
 checks:

@@ -1,5 +1,6 @@
 title: dnsmasq
 purpose: answers DNS queries and gives out addresses
+tested: ['2.91']
 units: [dnsmasq]
 start: 1s
 checks:

@@ -1,6 +1,6 @@
 title: Exporter of Pacemaker
 purpose: tells whether Pacemaker and Corosync work
-tested: [1.3.1]
+tested: [1.3.1, 1.4.0]
 units: [ha_cluster_exporter, prometheus-ha_cluster_exporter]
 programs: [ha_cluster_exporter]
 start: 1s

@@ -1,5 +1,6 @@
 title: Knot DNS
 purpose: answers DNS queries about its domains
+tested: [3.4.6]
 units: [knot]
 start: 2s
 checks:

@@ -1,6 +1,6 @@
 title: MariaDB
 purpose: keeps the data of programs
-tested: [10.11.19]
+tested: [10.11.19, 11.8.9]
 units: [mariadb]
 programs: [mariadbd]
 start: 5s

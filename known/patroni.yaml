@@ -1,6 +1,6 @@
 title: Patroni
 purpose: runs PostgreSQL and chooses its primary
-tested: [3.0.2, 4.1.5]
+tested: [3.0.2, 4.0.7, 4.1.5]
 units: [patroni]
 programs: [patroni]
 start: 10s

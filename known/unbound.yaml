@@ -1,5 +1,6 @@
 title: Unbound
 purpose: looks up names for other hosts
+tested: [1.26.2]
 units: [unbound]
 start: 1s
 checks:

@@ -1,6 +1,6 @@
 title: ZooKeeper
 purpose: keeps configuration and locks
-tested: [3.8.0, 3.9.6]
+tested: [3.8.0, 3.9.3, 3.9.6]
 units: [zookeeper]
 start: 5s
 checks:
