@@ -391,6 +391,10 @@ const nodeState = z.strictObject({
       ]),
     )
     .describe('what its services lack: space for their data, memory, or the right time'),
+  blindSpots: z
+    .array(z.strictObject({ subject: z.string(), why: z.string(), remedy: z.string() }))
+    .optional()
+    .describe('what could not be read there, so that a fault may be hidden'),
   failedUnits: z
     .array(unit)
     .optional()

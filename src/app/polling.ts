@@ -25,14 +25,10 @@ import { isPattern } from '../model/topology/service-units.ts';
 import { DOOR, type UnitName } from '../model/topology.ts';
 import { isNewBoot, unitIn } from '../model/unit.ts';
 import type { Prober } from '../observe/checks/prober.ts';
-import {
-  type CollectRequest,
-  isAboutFault,
-  type Trigger,
-  type ViewData,
-} from '../observe/poll/collectors.ts';
+import { type CollectRequest, isAboutFault, type ViewData } from '../observe/poll/collectors.ts';
 import type { NodeCollector } from '../observe/poll/node-collector.ts';
 import type { Poller, PollTask } from '../observe/poll/poller.ts';
+import type { Trigger } from '../observe/poll/trigger.ts';
 import { waitAtMost } from '../observe/ssh/wait.ts';
 
 /** The id of a collector's task. The snapshot's has the name `units`. */
@@ -437,8 +433,9 @@ export const pollTasks = ({
         const answer = await (isForView ? forViews.add(askNow) : askNow());
         if (answer === undefined && wanted?.retries && !pending.has(id))
           pending.set(id, { ...wanted, retries: wanted.retries - 1 });
-        const blind: Observation = { kind: 'blindSpots', node: node.name, answer: blindSpots() };
-        if (!signal.aborted && !isKnown(blind)) observe(blind, !isAwaited());
+        const spots = blindSpots();
+        if (!signal.aborted && !isDeepStrictEqual(spots, cluster().facts.blindSpots.get(node.name) ?? []))
+          observe({ kind: 'blindSpots', node: node.name, answer: spots }, !isAwaited());
         if (answer === undefined || signal.aborted) return false;
         if (answer.kind === 'view') for (const caller of waiting) caller.data = answer.data;
         else if (!isKnown(answer)) observe(answer, isRoutine && !isAwaited());

@@ -14,7 +14,7 @@ const FLAGS: Vars = { '-o': '', '-J': 'ProxyJump=', '-p': 'Port=', '-l': 'User='
 const OPTION_OF = { port: 'Port', user: 'User', private_key_file: 'IdentityFile', password: 'password' };
 /** The options of ssh that choose the host, and what is no option at all. */
 const LEADS_ELSEWHERE = /^(?!proxyjump=)(?:proxy|hostname|canonical|tag|(?!\w+=))/iu;
-const SESSION_ONLY = /^(?:-[AaCqTtvXx]+$|control(?:master|persist|path)=|forward)/iu;
+const SESSION_ONLY = /^(?:-[46AaCqTtvXx]+$|control(?:master|persist|path)=|forward)/iu;
 const OWN_SSH = 'to see their units, give them "ssh:" under "nodes:" in the configuration';
 const TO_SSH_CONFIG = 'set up the login in ssh_config instead, which Ansible reads, too';
 
@@ -76,11 +76,12 @@ export const routeOf = (name: string, vars: Vars, note: (fault: NodesFault) => v
     throw new NodesFault(`${name} has both ProxyJump=none and a jump host`, 'remove one of them');
   const sshOptions = options.filter((option) => {
     // Only the name is told: the value may be a secret.
-    const why = `${option.split(/[=\s]/u, 1)} is not passed on to ssh`;
+    const [key] = option.split(/[=\s]/u, 1);
     const isAllowed = sshOptionSchema.safeParse(option).success;
     if (LEADS_ELSEWHERE.test(option) || (!isAllowed && /^(?:proxy|bind)/iu.test(option)))
-      throw new NodesFault(`the route to ${name} is not known: ${why}`, TO_SSH_CONFIG);
-    if (!isAllowed) note(new NodesFault(`${why}, so a login may fail`, TO_SSH_CONFIG));
+      throw new NodesFault(`the route to ${name} is not known: its ${key} cannot be followed`, TO_SSH_CONFIG);
+    if (!isAllowed)
+      note(new NodesFault(`${key} is not passed on to ssh, so a login may fail`, TO_SSH_CONFIG));
     return isAllowed && !/^(?:user|port)=/iu.test(option);
   });
   const login = user === undefined ? address : `${user}@${address}`;

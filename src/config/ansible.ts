@@ -1,9 +1,11 @@
 /** Reads the hosts of an Ansible inventory, INI or YAML, with their groups as tags. It runs and evaluates nothing. */
+
 import { existsSync, readdirSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
 import { tryRead } from '../lib/try-read.ts';
+import { tagInWord } from '../model/inventory.ts';
 import { refuseTemplate, routeOf, type Vars, wordsOf } from './ansible-route.ts';
 import type { Environment } from './paths.ts';
 import { expandRanges, MAX_NODES, NodesFault, tooMany } from './ranges.ts';
@@ -187,8 +189,11 @@ const readHosts = (path: string, text: string, lists: Lists): void => {
   else readIni(text, lists);
 };
 
-/** The hosts of a file or folder in its order, all paths that were read, and what was passed over. Throws a `NodesFault`. */
-export const readAnsible = (path: string, { env, cwd, home }: Environment) => {
+/**
+ * The hosts of a file or folder in its order, all paths that were read, and what was passed over. `chosen`: only these
+ * hosts and `@groups`. Throws a `NodesFault`, also if the route to one of them is not known.
+ */
+export const readAnsible = (path: string, { env, cwd, home }: Environment, chosen?: readonly string[]) => {
   const folder = existsSync(`${path}/.`) ? path : dirname(path);
   const files = [join(folder, 'group_vars'), join(folder, 'host_vars')];
   const notes = new Map<string, NodesFault>();
@@ -227,10 +232,11 @@ export const readAnsible = (path: string, { env, cwd, home }: Environment) => {
   if (lists.hosts.size === 0)
     throw [...notes.values()][0] ?? new NodesFault('it names no host', 'name an inventory of Ansible');
   const beside = new Map(order.map((group) => [group, varsAt(`group_vars/${group.name}`)]));
-  const entries = [...lists.hosts].map(([name, { vars: own, groups }]): NodeEntry => {
+  const entries = [...lists.hosts].flatMap(([name, { vars: own, groups }]): NodeEntry | [] => {
     // A set also visits what is added meanwhile: the host's own groups come first.
     for (const { parents } of groups) for (const parent of parents) groups.add(parent);
     const tags = [...groups].filter((one) => one !== all && one !== ungrouped).map((one) => one.name);
+    if (chosen?.every((word) => word !== name && !tags.includes(tagInWord(word) ?? ''))) return [];
     const inherited = order.filter((one) => (one === ungrouped ? !tags[0] : one === all || groups.has(one)));
     // Even group_vars/all beats what the inventory itself says of any group.
     const layers = [...inherited.map(({ vars }) => vars), ...inherited.map((group) => beside.get(group))];

@@ -42,7 +42,7 @@ const timesOf = (path: readonly string[], own: Times, poll: Times, report: Repor
 /** Reads the `poll` block and fills in its defaults. */
 export const readPoll = (poll: NonNullable<ConfigFile['poll']>, report: Report): Config['poll'] => ({
   ...timesOf(['poll'], poll, {}, report),
-  fall: poll.fall ?? 2,
+  fall: 2,
 });
 
 /** Reads the `users` block. `nodes`: the names of all nodes. */

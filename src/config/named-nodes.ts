@@ -38,7 +38,11 @@ export const namedNodes = (options: NodeFlags & Environment): NamedNodes | Probl
   try {
     const typed = nodes === undefined ? undefined : expandList(nodes);
     source = file ?? source;
-    const { entries: listed = [], files, notes } = file === undefined ? {} : readAnsible(file, options);
+    const {
+      entries: listed = [],
+      files,
+      notes,
+    } = file === undefined ? {} : readAnsible(file, options, typed);
     const [short = ''] = hostName.split('.');
     const here = { name: isNodeName(short) ? short : 'localhost', address: '127.0.0.1', ssh: THIS_HOST };
     const words = typed?.map((word) => (word === THIS_HOST ? here.name : word));

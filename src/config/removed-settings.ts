@@ -8,6 +8,7 @@ const ROTATION =
 
 /** What holds now, by the path of the setting. `NAME` stands for the name of a service. */
 const REMOVED: ReadonlyMap<string, string> = new Map([
+  ['poll.fall', IN_TOPOLOGY],
   ['actions', 'the console restarts one target at a time; the command line has --batch'],
   ['audit.keep', ROTATION],
   ['audit.maxSize', ROTATION],

@@ -166,23 +166,6 @@ export const portsSchema = z
   })
   .meta({ title: 'documented port: port' });
 
-/**
- * Verdicts are based on the polls that the core remembers. This limit is a third of them, which leaves room for other
- * results in between.
- */
-const MAX_IN_ROW = 20;
-
-const notACount = withRemedy(
-  `is not a count from 1 to ${MAX_IN_ROW}`,
-  'to wait longer, use a longer interval',
-);
-
-/** A number of failed polls in a row. */
-export const fallSchema = z
-  .int({ error: notACount })
-  .min(1, { error: notACount })
-  .max(MAX_IN_ROW, { error: notACount });
-
 const notHours = withRemedy(
   'is not a number of hours',
   'write how many hours are kept, such as 24, or 0 to record nothing',

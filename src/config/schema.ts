@@ -8,7 +8,6 @@ import {
   addressSchema,
   bannerTextSchema,
   chordSchema,
-  fallSchema,
   fileSchema,
   hoursSchema,
   keysSchema,
@@ -198,13 +197,8 @@ export const configSchema = strict({
         'Longest time to wait for an answer. Must be shorter than the interval. If the interval is shorter than 2s, the default is three quarters of it.',
         { default: '1500ms' },
       ),
-      fall: key(
-        fallSchema,
-        'Failures in a row until a check counts as failing. A failure is no answer or a wrong one. A single failure shows in its row, but does not change the status. To wait longer, use a longer interval: 20 is the largest value.',
-        { default: 2 },
-      ),
     }),
-    'How often the nodes are checked, and how many results change a status.',
+    'How often the nodes are checked.',
   ),
   services: key(
     z.record(

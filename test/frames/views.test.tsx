@@ -155,11 +155,17 @@ const withoutFeeds = (store: AppStore): void => {
     ...{ kind: 'feed', node: 'node01', feed },
     state: { state: 'failed', sinceMs: NOW_MS, detail, remedy },
   });
+  const spot = {
+    subject: 'errors in the logs',
+    why: 'no right to read the journal',
+    remedy: 'add the user to group adm or systemd-journal',
+    hides: 'faults',
+  } as const;
   store.dispatch({
     kind: 'observed',
     observations: [
       failed('bus', 'systemd-stdio-bridge is not there', 'install systemd, or poll only'),
-      failed('journal', 'no right to read the journal', 'add the user to group adm or systemd-journal'),
+      { kind: 'blindSpots', node: 'node01', answer: [spot] },
       { kind: 'log', node: 'node01', lines: [], dropped: 1234 },
     ],
     nowMs: NOW_MS,

@@ -107,6 +107,20 @@ it('does not take the silence of journalctl for an empty journal', async () => {
   await screen.until('no right to read the journal');
 });
 
+it('does not take the lines of the account for the whole journal, and blames no missing sudo on systemd', async () => {
+  const cluster = simulate();
+  const err = 'Hint: You are currently not seeing messages from other users and the system.';
+  cluster.wires.intercept = ({ line }) => {
+    if (line.startsWith('sudo -n journalctl'))
+      return { out: '', err: 'bash: line 1: sudo: command not found', code: 127 };
+    return line.includes('--lines=0') && line.startsWith('journalctl')
+      ? { out: '', err, code: 0 }
+      : undefined;
+  };
+  expect((await cluster.run('logs', 'iam')).stderr).toContain('no right to read the journal');
+  await (await cluster.open()).until('Not seen on all 3 nodes: errors in the logs (no right');
+});
+
 it('acts as root without sudo', async () => {
   const cluster = simulate();
   Object.assign(cluster.wires, { user: 'root' });

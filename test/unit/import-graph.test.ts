@@ -28,6 +28,7 @@ const FOLDERS = [
 const DIAGNOSE = [
   'reasons',
   'facts',
+  'blind-spots.ts',
   'logs',
   'health',
   'impact',

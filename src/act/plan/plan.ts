@@ -161,11 +161,11 @@ export const planAction = (request: PlanInput): Plan => {
     commandLines: commands.map((command) =>
       mode === 'asks'
         ? // An operator types the password on a terminal, which hides it.
-          sshCommandLine(known?.ssh ?? node, ['sudo', ...command.slice(command.indexOf('systemctl'))], {
+          sshCommandLine(known ?? { name: node }, ['sudo', ...command.slice(command.indexOf('systemctl'))], {
             ...ssh,
             hasTerminal: true,
           })
-        : sshCommandLine(known?.ssh ?? node, command, ssh),
+        : sshCommandLine(known ?? { name: node }, command, ssh),
     ),
     expectedMs: expectedMs(topology, comesBack),
     ...rest,

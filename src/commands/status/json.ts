@@ -135,6 +135,7 @@ const nodeJson = (node: NodeState, { facts }: Cluster) => {
       ...pick(host, 'memoryKib', 'swapKib', 'load', 'pressure', 'oomKills', 'clockMs', 'failedUnits'),
     },
     via: checkRouteOf(node.name, facts),
+    blindSpots: facts.blindSpots.get(node.name)?.map((spot) => pick(spot, 'subject', 'why', 'remedy')),
   };
 };
 

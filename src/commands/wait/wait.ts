@@ -220,7 +220,7 @@ const remedyLine = (failure: FinalFailure, { topology, inventory, ssh }: Config)
   const commands = remedyFor(failure, topology.firstBoot.ready.unit).map((words) =>
     ssh.sudo ? ['sudo', '-n', ...words] : words,
   );
-  const target = nodeByName(inventory, failure.node)?.ssh ?? failure.node;
+  const target = nodeByName(inventory, failure.node) ?? { name: failure.node };
   const [only, ...more] = commands;
   if (only !== undefined && more.length === 0) return sshCommandLine(target, only, ssh);
   return `${sshCommandLine(target, [], ssh)}${shellQuote(remoteSequence(commands))}`;

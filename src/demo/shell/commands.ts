@@ -252,8 +252,11 @@ const COMMANDS: ReadonlyMap<string, Command> = new Map<string, Command>([
   // `timeout -s KILL 2 COMMAND`; nothing hangs here.
   ['timeout', (shell, args) => runCommand(shell, args.slice(3))],
   ['pgrep', () => done('', 1)],
-  // The simulated kernel has no processes, addresses or resolver to tell of.
-  ...['ip', 'ps', 'stat', 'getent', 'bash'].map((name): [string, Command] => [name, () => done('')]),
+  // The simulated kernel has no processes, addresses, mounts or resolver to tell of.
+  ...['ip', 'ps', 'stat', 'getent', 'bash', 'findmnt'].map((name): [string, Command] => [
+    name,
+    () => done(''),
+  ]),
   ['uptime', uptime],
   ['date', date],
   ['ln', ln],

@@ -33,13 +33,15 @@ export type SshLineSettings = {
   readonly hasTerminal?: boolean;
 };
 
+type SshRoute = { readonly name: string; readonly ssh?: string; readonly sshOptions?: readonly string[] };
+
 /**
- * The command that an operator types on the jump host to run `words` on `target` as the console does. It leaves out
+ * The command that an operator types on the jump host to run `words` on a node as the console does. It leaves out
  * settings that only the console needs (its sockets, its timeouts). The words are quoted for the node's shell and, if
  * needed, again for the local shell.
  */
 export const sshCommandLine = (
-  target: string,
+  { name, ssh: target = name, sshOptions = [] }: SshRoute,
   words: readonly string[],
   { configFile, user, options = [], hasTerminal = false }: SshLineSettings = {},
 ): string => {
@@ -49,7 +51,7 @@ export const sshCommandLine = (
     'ssh',
     ...(configFile === undefined ? [] : ['-F', configFile]),
     ...(user === undefined ? [] : ['-l', user]),
-    ...options.map((option) => `-o${option}`),
+    ...[...sshOptions, ...options].map((option) => `-o${option}`),
     ...(hasTerminal ? ['-t'] : []),
     target,
     '--',

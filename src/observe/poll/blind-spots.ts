@@ -27,6 +27,7 @@ const PROGRAMS: ReadonlyMap<string | undefined, readonly [subject: string, from:
   ['ps', ['the processes of units', 'procps']],
   ['pgrep', ['commands that hang', 'procps']],
   ['find', ['changed files', 'findutils']],
+  ['findmnt', ['whether units can be enabled', 'util-linux']],
   ['bash', ['connections between nodes', 'bash']],
   ['getent', ['the names of hosts and accounts', 'the tools of the C library']],
   ['dpkg-query', ['packages', 'dpkg']],

@@ -23,8 +23,9 @@ const TIMEOUT_MS = 8000;
 /** A unit that crashes again and again is a new fault each time. */
 const REST_MS = 3000;
 const LINES_KEPT = 20_000;
-/** The exit code of `timeout` when it has killed its command. */
-const KILLED = 137;
+/** The exit codes of `timeout` when it has killed its command: that of uutils, and that of GNU. */
+const KILLED = [124, 137];
+const TOO_SLOW = { subject: 'changed files', why: 'find took too long', remedy: 'look for them on the node' };
 
 /** Those with few files come first, in case the time runs out. The slash at the end follows a link. */
 const PLACES = [
@@ -40,7 +41,7 @@ export const CHANGES_COMMAND = remoteSequence([
   LINKS_COMMAND,
   [
     // A power loss leaves zero bytes in the log, for which grep would take it for binary.
-    ...['grep', '-a', '-h', '-s', '-e', ' install ', '-e', ' upgrade ', '-e', ' remove '],
+    ...['grep', '-a', '-h', '-e', ' install ', '-e', ' upgrade ', '-e', ' remove '],
     ...['/var/log/dpkg.log.1', '/var/log/dpkg.log'],
   ],
   within(
@@ -71,8 +72,9 @@ const STARTS_QUERY = {
   fields: ['_PID', 'UNIT', 'JOB_TYPE', 'JOB_ID'],
   matches: ['_PID=1', 'JOB_TYPE=start', 'JOB_TYPE=reload'],
 };
-/** What PAM says about each call has another priority. */
-const SUDO_QUERY = { withinMs: WITHIN_MS, lines: 500, matches: ['PRIORITY=5'] };
+/** Leaves out what PAM says about each call. sudo-rs logs with PAM's priority, but to the facility auth. */
+const SUDO_MATCHES = ['PRIORITY=5', '+', 'SYSLOG_IDENTIFIER=sudo', 'SYSLOG_FACILITY=4'];
+const SUDO_QUERY = { withinMs: WITHIN_MS, lines: 500, matches: SUDO_MATCHES };
 
 const NAME_CHARS = 80;
 const TEXT_CHARS = 200;
@@ -247,7 +249,8 @@ export const createChangesCollector = (link: Link, clock: Clock) => {
     // Each reading differs a little, and would make every time another one.
     if (Math.abs(seenAheadMs - aheadMs) > 1000) aheadMs = seenAheadMs;
     // A list that was cut short only adds to the one before. Its last line may be a part of one.
-    const isCut = ran.truncated || ran.exitCode === KILLED;
+    const isCut = ran.truncated || KILLED.includes(ran.exitCode);
+    if (isCut) link.cannotSee?.(TOO_SLOW);
     const whole = linesOf(ran.stdout.slice(0, ran.stdout.lastIndexOf('\n') + 1));
     files = isCut ? [...new Set([...whole, ...files])].slice(0, LINES_KEPT) : whole;
     const stamp = lines.filter((line) => RPM_DATABASE.test(FILE.exec(line)?.[2] ?? '')).join();

@@ -60,13 +60,13 @@ export const runJournalctl = async (
 ): Promise<JournalRun> => {
   const ran = await link.run(words, options);
   const end = ran.ok ? ({ kind: 'exited', ...ran } as const) : ({ kind: 'failed', ...ran } as const);
-  const isEmpty = ran.ok && ran.exitCode === 0 && !ran.stdout.includes('{');
+  const hasRun = ran.ok && ran.exitCode === 0;
   const refusal =
-    refusalAtEnd(end) ?? (isEmpty ? await silentRefusal(link, words, options.signal) : undefined);
+    refusalAtEnd(end) ?? (hasRun ? await silentRefusal(link, words, options.signal) : undefined);
   const fallback = refusal && fallbackOf(words, refusal, sudo);
   if (fallback !== undefined) return runJournalctl(link, fallback, { ...options, sudo });
   if (refusal !== undefined) return { ok: false, trouble: refusal, hasAnswered: true, isRefused: true };
-  return ran.ok && ran.exitCode === 0
+  return hasRun
     ? { ok: true, stdout: ran.stdout, usedSudo: words[0] === 'sudo', isCut: ran.truncated }
     : { ok: false, trouble: troubleOf(end, 'journalctl', MISSING), hasAnswered: ran.ok };
 };

@@ -92,7 +92,7 @@ const troubleWith = (ran: RunResult): Trouble | undefined => {
   if (NO_PCRE.test(stderr))
     return { detail: 'its journalctl cannot search', remedy: 'it needs systemd 237 or newer, with PCRE2' };
   if (exitCode === 126) {
-    const remedy = 'a command filter allows no signs such as | ( [, and no other case of letters such as é';
+    const remedy = 'behind a command filter, leave out signs such as | ( [; there, É does not match é';
     return { detail: 'the search may not be run in full', remedy };
   }
   const end = { kind: 'exited', exitCode, stderr } as const;

@@ -106,7 +106,7 @@ const RULES: readonly Rule[] = [
   },
   {
     // Not every message of sudo is a refusal: it may complain about the host name and still work.
-    says: /^sudo(?:-rs)?: .*(?:password|terminal|not found)|not allowed to execute|may not run sudo|not in the sudoers/imu,
+    says: /^sudo(?:-rs)?: .*(?:password|terminal)|sudo.{0,20}(?:not found|No such file)|not found: sudo|not allowed to execute|may not run sudo|not in the sudoers/imu,
     detail: NO_RIGHT,
     remedy: `${GROUPS}, or let it sudo journalctl`,
   },
@@ -149,7 +149,9 @@ export const fallbackOf = (
   if (detail === TOO_OLD)
     return words.includes(ALL_NAMESPACES) ? words.filter((word) => word !== ALL_NAMESPACES) : undefined;
   const at = words.indexOf('journalctl');
-  return sudo && !words.includes('sudo') ? words.toSpliced(at, 0, 'sudo', '-n') : undefined;
+  return sudo && detail === NO_RIGHT && !words.includes('sudo')
+    ? words.toSpliced(at, 0, 'sudo', '-n')
+    : undefined;
 };
 
 /** The connections on which the account may read the whole journal. Its groups change only with a new login. */
@@ -197,6 +199,7 @@ const readSession = (
   let draining: NodeJS.Timeout | undefined;
   let errorText = '';
   intake.restart(backlog);
+  // Lines are no proof: they may be only those of the account.
   const quiet = setTimeout(async () => {
     const refusal = await silentRefusal(link, words);
     if (refusal === undefined) live();
@@ -208,10 +211,7 @@ const readSession = (
   };
   const onOut = (chunk: Uint8Array): void => {
     // A brace means a JSON entry. Text such as "-- No entries --" may come before the reason for a refusal.
-    if (chunk.includes(BRACE)) {
-      clearTimeout(quiet);
-      live();
-    }
+    if (chunk.includes(BRACE)) live();
     intake.take(chunk);
     draining ??= setTimeout(drain, DRAIN_MS);
   };

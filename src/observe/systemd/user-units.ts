@@ -85,7 +85,7 @@ export const askOtherAccounts = async (link: Link, signal: AbortSignal): Promise
     link.cannotSee?.({
       subject: `the user units of ${shortList(others, 3)}`,
       why: 'each account has its own systemd',
-      remedy: `to watch them, log in as that account: plasmatop ${others[0]}@${link.node}`,
+      remedy: `to watch them, run another console with ${others[0]} as its ssh user`,
     });
   return status === 'complete';
 };

@@ -1,5 +1,6 @@
 /** The events view: every change of a verdict, and what operators did and changed, newest first. */
 
+import { blindSpotSentence } from '../../diagnose/blind-spots.ts';
 import { isFromJournal } from '../../diagnose/logs/model.ts';
 import { isAct } from '../../history/incident/act-events.ts';
 import { isChange } from '../../history/incident/change-events.ts';
@@ -8,7 +9,6 @@ import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { ClusterEvent } from '../../model/cluster.ts';
 import { formatAge, formatClock } from '../../model/text/durations.ts';
-import { listNodes } from '../../model/text/name-lists.ts';
 import { isQueued } from '../../state/actions.ts';
 import { eventRowId, eventRowsOf, eventSubject, selectedEntry, selectedEvent } from '../../state/rows.ts';
 import { type AppState, isOneHost, shown } from '../../state/state.ts';
@@ -109,14 +109,12 @@ export const EventsView = () => {
   const columns = useEventColumns();
   const event = selectedEvent(state);
   const isWatched = selectedEntry(state) !== undefined;
-  const unread = [...shown(state).facts.changes].flatMap(([node, { hasJournal }]) =>
-    hasJournal ? [] : node,
-  );
+  const unseen = blindSpotSentence(shown(state).facts, 'changes');
   return (
     <>
-      {unread.length > 0 && (
+      {unseen && (
         <Row paddingLeft={1}>
-          <Label tone="faint">{`No journal of ${listNodes(unread.toSorted())}: boots, reloads and sudo are missing.`}</Label>
+          <Label tone="faint">{unseen}</Label>
         </Row>
       )}
       <DataTable columns={columns} items={eventRowsOf(state)} idOf={eventRowId}>

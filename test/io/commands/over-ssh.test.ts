@@ -24,6 +24,7 @@ type Choices = {
   readonly options?: string;
   /** A further line of ssh_config. */
   readonly client?: string;
+  readonly fall?: number;
   readonly sshd?: readonly string[];
 };
 
@@ -32,6 +33,7 @@ const configure = async ({
   written = '',
   options = '',
   client = '',
+  fall = 2,
   sshd: settings = [],
 }: Choices): Promise<string> => {
   const sshd = await startSshd(...settings);
@@ -42,7 +44,7 @@ const configure = async ({
     await sshd.close();
     rmSync(directory, { recursive: true, force: true });
   });
-  const service = `{ name: store, unit: store.service, checks: [{ id: port, kind: tcp, port: ${port} }] }`;
+  const service = `{ name: store, unit: store.service, checks: [{ id: port, kind: tcp, port: ${port}, fall: ${fall} }] }`;
   writeFileSync(join(directory, 'topology.yaml'), `name: one\nservices: [${service}]\n`);
   const file = join(directory, 'plasmatop.yaml');
   const lines = [
@@ -76,7 +78,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a node that only ssh reaches'
   });
 
   it('is not called unreachable before ssh has been tried, even if the login is slow', async () => {
-    const file = await configure({ client: SLOW_PROXY, written: 'poll: { fall: 1 }' });
+    const file = await configure({ client: SLOW_PROXY, fall: 1 });
     const status = JSON.parse((await runInside(['status', '--json', '--config', file])).stdout);
     expect(status).toMatchObject({
       instances: [{ checks: [{ id: 'store@node01#port', verdict: 'ok' }] }],

@@ -4,7 +4,7 @@ import type { Screen, Simulation } from '../harness/simulated.ts';
 
 /** sudo for anything but reading or asking, a verb of systemctl that does not only read, or a note in /dev/shm. */
 const CHANGES = [
-  /\bsudo (?!-n (?:journalctl|-l) )/u,
+  /\bsudo (?!-n (?:journalctl|-l) |--version )/u,
   /\bsystemctl (?!(?:--user )?(?:show|status|cat|list-[a-z-]+) )[a-z]/u,
   /\b(?:ln|rm) -/u,
 ];

@@ -46,6 +46,8 @@ const openConsole = () => {
           const stdout = node === 'node02' ? sudoLog.join('\n') : '';
           return { ok: true, truncated: false, exitCode: 0, stderr: '', stdout };
         }
+        // Whether the account sees the whole journal.
+        if (words.includes('--lines=0')) return { ok: true, exitCode: 0, stderr: '', stdout: '' };
         asked.push(node);
         const isRefused = node === 'node02';
         const answer = isRefused

@@ -153,7 +153,8 @@ it('polls failing checks at once when systemd answers for the first time', async
   ].join('\n');
   const ran = { ok: true, exitCode: 0, stdout, stderr: '', truncated: false, durationMs: 1 } as const;
   const answer = async () => ran;
-  const link = { node: 'node02', state: () => ({ state: 'up', sinceMs: 0 }), run: answer, runLine: answer };
+  const state = () => ({ state: 'up', sinceMs: 0 });
+  const link = { node: 'node02', state, run: answer, runLine: answer, spareChannels: () => 1 };
   const { topology, inventory } = worldOf(3);
   const services = topology.services.filter(({ name }) => name === 'iam');
   const only = { ...topology, services, firstBoot: { ...topology.firstBoot, steps: [] } };
@@ -179,6 +180,7 @@ it('asks about a fault once the snapshot is judged, and at three later ones if n
     snapshot: look,
     askMemory: look,
     confirm: async () => undefined,
+    blindSpots: () => [],
   };
   const polled: string[] = [];
   const { all, fire, fireOnFaults } = pollingOf([], [], {
@@ -236,7 +238,8 @@ it('serves the callers of a collector with one run, for the plans that need it',
   };
   const collectors = [{ name: 'why', dueAt: ['plan'], isNeededBy: ({ verb }: Plan) => verb !== 'stop', ask }];
   const { all, collect } = pollingOf([], [], {
-    nodes: [{ node: { name: 'node02' }, collectors } as unknown as NodeCollector],
+    cluster: () => judged(worldOf(3)),
+    nodes: [{ node: { name: 'node02' }, collectors, blindSpots: () => [] } as unknown as NodeCollector],
     pollNow: (ids) => poller.pollNow(ids),
   });
   const tasks = all.filter(({ id }) => id === 'node02#why');

@@ -84,15 +84,15 @@ it.each([
   'ssh -W %h:%p -p 1 -o HostName=other gate',
 ])('takes the ProxyCommand %j for no jump host', (command) => {
   expect(() => load(withArgs(`-o 'ProxyCommand=${command}'`))).toThrow(
-    'the route to a is not known: ProxyCommand is not passed on to ssh',
+    'the route to a is not known: its ProxyCommand cannot be followed',
   );
 });
 
 it.each<[Files, string]>([
-  [withArgs('-F ssh.cfg'), 'the route to a is not known: -F'],
-  [withArgs('-o HostName=other'), 'the route to a is not known: HostName'],
+  [withArgs('-F ssh.cfg'), 'the route to a is not known: its -F'],
+  [withArgs('-o HostName=other'), 'the route to a is not known: its HostName'],
   [withArgs('-o " ProxyCommand=id"'), 'the route to a is not known'],
-  [withArgs('-J "$(id)"'), 'the route to a is not known: ProxyJump'],
+  [withArgs('-J "$(id)"'), 'the route to a is not known: its ProxyJump'],
   [withArgs('-o ProxyJump=none -o ProxyCommand="ssh -W %h:%p gate"'), 'both ProxyJump=none and a jump host'],
   [withArgs('-J'), 'the route to a is not known'],
   [withArgs('-J {{ gate }}'), 'ansible_ssh_common_args of a is a Jinja template'],
@@ -135,6 +135,13 @@ it('names a setting of the environment, and is silent on what changes no route',
   expect(load(files, { env: { ANSIBLE_REMOTE_PORT: '2' } }).notes?.[0]?.message).toContain(
     '$ANSIBLE_REMOTE_PORT',
   );
+});
+
+it('refuses an unknown route only if that host is chosen', () => {
+  const files = { hosts: 'a\n[web]\nb', 'host_vars/a': 'ansible_user: "{{ who }}"' };
+  for (const nodes of ['b', '@web'])
+    expect(load(files, { nodes }).inventory.nodes).toMatchObject([{ name: 'b' }]);
+  expect(() => load(files, { nodes: 'a,b' })).toThrow('ansible_user of a');
 });
 
 it('passes a key on, and watches the files of the variables', () => {

@@ -35,7 +35,6 @@ describe('the schema of plasmatop.yaml', () => {
     'nodes: [{ name: a, ports: { 2379: 70000 } }]',
     'poll: { interval: soon }',
     'poll: { interval: 0 }',
-    'poll: { fall: 21 }',
     'poll:',
     'readOnly: "yes"',
     'ssh: { options: [ServerAliveInterval] }',

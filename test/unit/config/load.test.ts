@@ -150,6 +150,7 @@ describe('tags', () => {
 describe('a removed setting', () => {
   it.each([
     ['ui: { theme: light }', 'ui', /theme: at the top level/u],
+    ['poll: { fall: 3 }', 'poll.fall', /topology file/u],
     ['record: { hours: 1 }', 'record', /recordHours/u],
     ['ssh: { connectTimeout: 30s }', 'ssh.connectTimeout', /ConnectTimeout=30/u],
     ['services: { iam: { checks: { health: { fall: 3 } } } }', 'services.iam.checks', /topology file/u],
@@ -703,8 +704,6 @@ const MISTAKES: readonly (readonly [string, string, RegExp, RegExp])[] = [
     /shorten/u,
   ],
   ['poll: { interval: 1s, timeout: 3s }', 'poll.timeout', /must be shorter/u, /shorten/u],
-  ['poll: { fall: 0 }', 'poll.fall', /"0" is not a count from 1 to 20/u, /longer interval/u],
-  ['poll: { fall: 21 }', 'poll.fall', /"21" is not a count from 1 to 20/u, /longer interval/u],
   ['via: tunnel', 'via', /"tunnel"/u, /direct/u],
   ['services: { iam: { headers: nope } }', 'services.iam.headers', /no such file/u, /Name: value/u],
   ['services: { iam: { cert: client.pem } }', 'services.iam.cert', /"cert" without "key"/u, /add "key:"/u],

@@ -90,8 +90,6 @@ describe('a wrong configuration', () => {
     'poll: { interval: soon }',
     'poll: { interval: 0 }',
     'poll: { interval: 90000000 }',
-    'poll: { fall: 0 }',
-    'poll: { fall: 1.5 }',
     'services: { iam: { timeout: true } }',
     'services: { iam: { slwo: 5s } }',
     'tls: { insecure: "no" }',

@@ -73,20 +73,24 @@ describe('remoteSequence', () => {
 
 describe('sshCommandLine', () => {
   it('looks like a command that an operator types', () => {
-    expect(sshCommandLine('node02', ['sudo', '-n', 'systemctl', 'restart', '--', 'chainfire.service'])).toBe(
-      'ssh node02 -- sudo -n systemctl restart -- chainfire.service',
-    );
+    expect(
+      sshCommandLine({ name: 'node02' }, ['sudo', '-n', 'systemctl', 'restart', '--', 'chainfire.service']),
+    ).toBe('ssh node02 -- sudo -n systemctl restart -- chainfire.service');
   });
 
   it('includes the ssh settings of the console', () => {
     const settings = { configFile: '/etc/plasmatop/ssh_config', user: 'ops', options: ['Port=2222'] };
     expect(
-      sshCommandLine('node02', ['sudo', '-n', 'systemctl', 'restart', '--', 'chainfire.service'], settings),
+      sshCommandLine(
+        { name: 'node02' },
+        ['sudo', '-n', 'systemctl', 'restart', '--', 'chainfire.service'],
+        settings,
+      ),
     ).toBe(
       'ssh -F /etc/plasmatop/ssh_config -l ops -oPort=2222 node02 -- sudo -n systemctl restart -- chainfire.service',
     );
     const spaced = { configFile: '/home/o ps/ssh_config', options: ['SetEnv=A="b c"'] };
-    expect(wordsOf(sshCommandLine('node02', ['true'], spaced))).toEqual([
+    expect(wordsOf(sshCommandLine({ name: 'node02' }, ['true'], spaced))).toEqual([
       'ssh',
       '-F',
       '/home/o ps/ssh_config',
@@ -99,8 +103,15 @@ describe('sshCommandLine', () => {
 
   it('quotes twice, for the local and the remote shell', () => {
     const list = ['systemctl', 'restart', '--', 'a\\x2db.service'];
-    const line = sshCommandLine('node02', list);
+    const line = sshCommandLine({ name: 'node02' }, list);
     const [, , , remote] = wordsOf(line);
     expect(wordsOf(remote ?? '')).toEqual(list);
   });
+});
+
+it('shows the jump host of a node, without which its address may be another machine', () => {
+  const node = { name: 'db', ssh: '10.0.0.5', sshOptions: ['ProxyJump=gate'] };
+  expect(sshCommandLine(node, ['true'], { options: ['Port=2'] })).toBe(
+    'ssh -oProxyJump=gate -oPort=2 10.0.0.5 -- true',
+  );
 });

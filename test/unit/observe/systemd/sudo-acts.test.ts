@@ -32,10 +32,10 @@ const closed = ended({
 });
 
 describe('the search for sudo actions in a journal', () => {
-  it('is one command, and returns the logged actions', async () => {
+  it('is one query beside that for its rights, and returns the logged actions', async () => {
     const open = node(() => ended({}));
     expect(await open.acts(true)).toMatchObject([{ node: 'node02', user: 'alice', verb: 'restart' }]);
-    expect(open.asked).toHaveLength(1);
+    expect(open.asked.slice(1)).toEqual(['journalctl --no-pager --lines=0']);
   });
 
   it('uses sudo only if the journal is not readable without it and sudo is allowed', async () => {
