@@ -15,6 +15,8 @@ const TIMEOUT_MS = 20_000;
 const MISSING = /sudo.{0,200}not found/iu;
 /** A warning that does not keep sudo from working. */
 const HARMLESS = /^sudo: unable to resolve host /iu;
+/** sudo quotes a rule that it cannot parse, and answers by the others. */
+const SKIPS_RULE = /^\/etc\/sudoers[^\s:]{0,200}:\d+:\d+: /mu;
 
 /** The shell's `command` is called in sh, because csh has none. */
 const WHERE = remoteCommand(['sh', '-c', 'command -v systemctl; sudo --version 2>&1']);
@@ -62,7 +64,7 @@ const ask = async (
   // sudo needs a password even for `-l`, is missing, or does not know the account: then nothing is allowed.
   const nothing = lines.some((line) => refusesAll(line) || MISSING.test(line));
   // A broken sudo refuses everything and prints an error; that is not an answer.
-  const isOdd = !nothing && !lines.every(isSudoRefusal);
+  const isOdd = !nothing && !SKIPS_RULE.test(ran.stderr) && !lines.every(isSudoRefusal);
   const isMissing = lines.some((line) => MISSING.test(line));
   const program = isMissing ? 'missing' : /^sudo-rs \d/mu.test(ran.stdout) ? 'sudo-rs' : undefined;
   return may.size < commands.length || (isOdd && [...may.values()].includes(false))

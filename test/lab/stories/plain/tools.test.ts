@@ -47,7 +47,7 @@ describe('other tools', () => {
     const checks = [{ id: 'ask', kind: 'command', run: ['sleep', '60'], timeout: '1s' }];
     await statusSays(
       servicesDesk(NODE, [{ name: 'api', unit: 'api.service', checks }]),
-      /did not end within 1 s/,
+      /api is down on node01: timeout/,
     );
   });
 
@@ -139,7 +139,7 @@ describe('what is out of sight', () => {
     await sh(
       NODE,
       `install -D /dev/null /var/lib/systemd/linger/viewer; install /dev/null /var/lib/systemd/linger/ops
-      chmod 600 /var/log/dpkg.log; mkdir /etc/systemd/system/ssh.service.d
+      install -m 600 /dev/null /var/log/dpkg.log; mkdir /etc/systemd/system/ssh.service.d
       printf '[Service]\\nProtectProc=invisible\\n' >/etc/systemd/system/ssh.service.d/hide.conf
       systemctl daemon-reload; systemctl restart ssh`,
     );
@@ -151,7 +151,7 @@ describe('what is out of sight', () => {
   });
 
   it('says that an account sees only its own lines of the journal', async () => {
-    await sh(NODE, 'runuser -u viewer logger mine; journalctl --sync');
+    await sh(NODE, 'cp ~ops/.ssh/authorized_keys ~viewer/.ssh/; runuser -u viewer logger mine; journalctl --sync');
     const at = desk(`viewer@${NODE}`);
     expect(await problems(at)).toContainEqual(expect.objectContaining({ check: 'journal' }));
     expect((await at.run('logs', 'api')).exitCode).not.toBe(0);
