@@ -2,8 +2,7 @@
 
 import { resolve } from 'node:path';
 import type { AuditEntry } from '../act/audit/model.ts';
-import type { AuditRead } from '../act/audit/read.ts';
-import { isWanted } from '../act/audit/read.ts';
+import { type AuditRead, isWanted } from '../act/audit/read.ts';
 import { readWholeAudit } from '../act/audit-file/read.ts';
 import { isUnresolved } from '../act/outcome/unresolved.ts';
 import type { Config } from '../config/types.ts';

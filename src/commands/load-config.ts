@@ -1,8 +1,7 @@
 /** Loads the configuration that the flags select, or refuses to go on. */
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
-import type { LoadedConfig, LoadOptions } from '../config/load.ts';
-import { loadConfig } from '../config/load.ts';
+import { type LoadedConfig, type LoadOptions, loadConfig } from '../config/load.ts';
 import { candidateFiles, requestedFile } from '../config/paths.ts';
 import type { Config } from '../config/types.ts';
 import { pause } from '../lib/pause.ts';

@@ -3,8 +3,7 @@
 import type { ActionTarget } from '../model/action.ts';
 import { instanceSubject } from '../model/cause.ts';
 import type { InstanceState } from '../model/cluster.ts';
-import type { InstanceId } from '../model/inventory.ts';
-import { instanceId } from '../model/inventory.ts';
+import { type InstanceId, instanceId } from '../model/inventory.ts';
 import { refOf } from '../model/resource-ref.ts';
 import { isSystemOrJob, serviceByName } from '../model/topology/graph.ts';
 import { withUi } from './outcome.ts';

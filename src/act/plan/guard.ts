@@ -17,8 +17,7 @@ import { closure, requirementsOf, serviceByName, stepByName } from '../../model/
 import { isPattern } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import { isFailing, isInactive, isMasked, isMissing, isUnloaded, lacksManager } from '../../model/unit.ts';
-import type { ActionContext, AffectedUnits } from './affected-units.ts';
-import { newestFacts } from './affected-units.ts';
+import { type ActionContext, type AffectedUnits, newestFacts } from './affected-units.ts';
 import { eligibility, nodeEligibility } from './eligibility.ts';
 import { isIdleAction } from './turn.ts';
 

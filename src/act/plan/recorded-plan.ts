@@ -2,8 +2,7 @@
 
 import type { Plan, Verb } from '../../model/action.ts';
 import type { Topology } from '../../model/topology.ts';
-import type { AuditEntry } from '../audit/model.ts';
-import { recordedTarget } from '../audit/model.ts';
+import { type AuditEntry, recordedTarget } from '../audit/model.ts';
 
 export type Recorded = Pick<AuditEntry, 'target' | 'node' | 'units' | 'takesAlong'> &
   Partial<Pick<AuditEntry, 'commands' | 'commandLines' | 'starts' | 'expectedMs'>>;

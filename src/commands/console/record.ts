@@ -3,8 +3,7 @@
 import type { AppOptions } from '../../app/app.ts';
 import { keepIdentity } from '../../config/identity.ts';
 import type { Config } from '../../config/types.ts';
-import type { Recorder } from '../../history/recording/writer.ts';
-import { createRecorder } from '../../history/recording/writer.ts';
+import { createRecorder, type Recorder } from '../../history/recording/writer.ts';
 import type { Clock } from '../../lib/clock.ts';
 
 const MEGABYTES_A_DAY = 200;

@@ -2,8 +2,7 @@
 
 import parseJsonPath from 'jsonpath-rfc9535/parser';
 import * as z from 'zod';
-import type { SettingSchemas } from '../../model/checks/check-kind.ts';
-import { FIELD_ROLES } from '../../model/checks/check-kind.ts';
+import { FIELD_ROLES, type SettingSchemas } from '../../model/checks/check-kind.ts';
 import {
   CHECK_KINDS,
   COMMAND_INTERVAL_MS,

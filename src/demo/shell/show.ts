@@ -1,8 +1,7 @@
 /** `systemctl show`: the properties of units and of the manager, in systemd's order and spelling. */
 
 import type { UnitName } from '../../model/topology.ts';
-import type { Unit } from '../sim/unit-state.ts';
-import { canReload, START_LIMIT_BURST, START_LIMIT_INTERVAL_MS } from '../sim/unit-state.ts';
+import { canReload, START_LIMIT_BURST, START_LIMIT_INTERVAL_MS, type Unit } from '../sim/unit-state.ts';
 import { TIMERS } from '../sim/units.ts';
 import { unitCpuMs, unitMemoryAt } from '../sim/usage.ts';
 import { monotonicMs, type Shell, systemdDate } from './reply.ts';

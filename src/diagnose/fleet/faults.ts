@@ -2,10 +2,8 @@
 
 import type { NodeName } from '../../model/inventory.ts';
 import type { ServiceName } from '../../model/topology.ts';
-import type { UnitPhase } from '../../model/unit.ts';
-import { phaseOf } from '../../model/unit.ts';
-import type { Fault, FaultKind, NodeFault, Sample } from './model.ts';
-import { VAGUE_FAULTS } from './model.ts';
+import { phaseOf, type UnitPhase } from '../../model/unit.ts';
+import { type Fault, type FaultKind, type NodeFault, type Sample, VAGUE_FAULTS } from './model.ts';
 import { countOf, type FleetInput, type Place, placeOf, probedNode, probedService } from './read.ts';
 
 /** What is wrong with nodes, whatever runs there. */

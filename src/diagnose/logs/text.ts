@@ -1,8 +1,7 @@
 /** Formats log rows as plain lines for a file, a pager or a pipe. */
 
 import { priorityLabel } from './filter-rows.ts';
-import type { LogMark, LogRow } from './model.ts';
-import { WARNING } from './model.ts';
+import { type LogMark, type LogRow, WARNING } from './model.ts';
 
 /** The text of a mark between two lines. */
 export const markText = (node: string, mark: LogMark): string => {

@@ -1,7 +1,6 @@
 /** Builds the rows of the home view: what is shown, in which order, how deep. Services keep their order whatever happens. */
 
-import type { RootCause } from '../../model/cause.ts';
-import { hasSubject, stepSubject, subjectName } from '../../model/cause.ts';
+import { hasSubject, type RootCause, stepSubject, subjectName } from '../../model/cause.ts';
 import type {
   Cluster,
   InstanceState,
@@ -13,8 +12,8 @@ import type {
 } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instancesOf } from '../../model/lookup.ts';
-import type { Dependency } from '../../model/topology/graph.ts';
-import { type DependencyNode, dependencyForest, isFolded } from '../../model/topology/graph.ts';
+import type { Dependency, DependencyNode } from '../../model/topology/graph.ts';
+import { dependencyForest, isFolded } from '../../model/topology/graph.ts';
 import { type Service, type Step, SYSTEM_LEVEL, type Topology } from '../../model/topology.ts';
 import { reasonText } from '../reasons/text.ts';
 import { type Filter, filterOf } from './filter.ts';

@@ -3,8 +3,7 @@
 import * as z from 'zod';
 import { emptyFacts } from '../../diagnose/facts/fold-facts.ts';
 import { judge } from '../../diagnose/judge.ts';
-import type { Action } from '../../model/action.ts';
-import { actionSchema } from '../../model/action.ts';
+import { type Action, actionSchema } from '../../model/action.ts';
 import type { CheckFacts, Cluster, ClusterEvent, ClusterFacts, OwnLag } from '../../model/cluster.ts';
 import { eventSchema, lagSchema, optionsSchema } from '../../model/cluster-schema.ts';
 import type { CheckTarget, Inventory } from '../../model/inventory.ts';

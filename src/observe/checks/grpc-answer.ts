@@ -3,8 +3,7 @@
  * that of the other HTTP checks: a gRPC library would bring its own, which knows neither our deadlines nor ssh.
  */
 
-import type { Check, GrpcAnswer } from '../../model/checks/kinds.ts';
-import { GRPC_STATES } from '../../model/checks/kinds.ts';
+import { type Check, GRPC_STATES, type GrpcAnswer } from '../../model/checks/kinds.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { type Outcome, probeFailure } from './failure.ts';
 import type { HttpReply } from './http-answer.ts';

@@ -8,8 +8,7 @@ import { gunzipSync } from 'node:zlib';
 import { Client, type Dispatcher } from 'undici';
 import { codeOf } from '../../lib/error-code.ts';
 import { SHORT_BYTES } from '../../lib/try-read.ts';
-import type { Check } from '../../model/checks/kinds.ts';
-import { hostPort } from '../../model/checks/kinds.ts';
+import { type Check, hostPort } from '../../model/checks/kinds.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { Phases, ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
 import { DOOR, type OwnSchedule } from '../../model/topology.ts';
@@ -25,8 +24,7 @@ import {
   type Stage,
 } from './failure.ts';
 import { grpcRequest, readGrpcReply } from './grpc-answer.ts';
-import type { HttpReply } from './http-answer.ts';
-import { hasOwnPattern, narrowed, readReply, readsMetrics } from './http-answer.ts';
+import { type HttpReply, hasOwnPattern, narrowed, readReply, readsMetrics } from './http-answer.ts';
 import {
   type Connection,
   connectPhases,

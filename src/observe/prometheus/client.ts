@@ -8,9 +8,9 @@ import { isJsonObject, parseJson } from '../../model/json.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { failureOf } from '../checks/failure.ts';
 import { createMask, type Mask } from '../checks/mask.ts';
-import type { PrometheusConfig } from './queries.ts';
 import {
   ageQuery,
+  type PrometheusConfig,
   probesQuery,
   queriesOf,
   queryOfSeries,

@@ -6,8 +6,7 @@ import type { LogEntry } from '../../diagnose/logs/model.ts';
 import { isJsonObject, parseJson } from '../../model/json.ts';
 import type { LogLine } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import type { UnitSet } from '../../model/topology/service-units.ts';
-import { userUnit } from '../../model/topology/service-units.ts';
+import { type UnitSet, userUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 
 /** The fields that are requested; journalctl always adds cursor, times and boot id. */

@@ -8,8 +8,7 @@ import type { Verb } from '../../model/action.ts';
 import { actionName } from '../../model/actions/action-name.ts';
 import { verbBarred } from '../../model/actions/permissions.ts';
 import { verbs } from '../../model/actions/verbs.ts';
-import type { NodeName } from '../../model/inventory.ts';
-import { isTagged } from '../../model/inventory.ts';
+import { isTagged, type NodeName } from '../../model/inventory.ts';
 import {
   hasUnseenPeers,
   isConnected,
@@ -23,8 +22,7 @@ import { runningEntries } from '../actions.ts';
 import { bootOf } from '../boot.ts';
 import { askedOf, isAnswerable } from '../dialog.ts';
 import { canMark } from '../marks.ts';
-import type { ResolvedTarget } from '../resolve-target.ts';
-import { resolveShellNode, resolveTarget } from '../resolve-target.ts';
+import { type ResolvedTarget, resolveShellNode, resolveTarget } from '../resolve-target.ts';
 import { entryToCancel, hasEnded, markedFor, restOfCutOff, severalOf } from '../rollouts.ts';
 import {
   selectedEntry,
