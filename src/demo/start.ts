@@ -16,8 +16,7 @@ import { createPki, type Pki } from './servers/pki.ts';
 import { PortPool } from './servers/ports.ts';
 import { Runner } from './servers/runner.ts';
 import { newSshKey, parsedKey, type Ssh2, SshNode } from './servers/ssh.ts';
-import { withRoutine } from './sim/routine.ts';
-import { buildScenario, type ScenarioName } from './sim/scenarios.ts';
+import { buildScenario, type ScenarioName, withRoutine } from './sim/scenarios.ts';
 import { World } from './sim/world.ts';
 
 export type DemoOptions = {

@@ -1,8 +1,7 @@
 /** An action as data: what would run, which units it affects, why it may be refused, and how it ended. */
 import * as z from 'zod';
 import { ACTION_OUTCOMES, ALL_VERBS, type Verb } from './actions/verbs.ts';
-import { mapOf, type Shape } from './schema.ts';
-import { targetSchema } from './target.ts';
+import { mapOf, type Shape, targetSchema } from './schema.ts';
 
 export type { Verb };
 

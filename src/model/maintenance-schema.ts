@@ -1,7 +1,6 @@
 /** Maintenance: somebody has said that a node, a service on it, or one failure needs nobody's attention for a time. */
 import * as z from 'zod';
-import { mapOf, type Shape } from './schema.ts';
-import { targetSchema } from './target.ts';
+import { mapOf, type Shape, targetSchema } from './schema.ts';
 
 export const maintenanceSchema = z.object({
   target: targetSchema,

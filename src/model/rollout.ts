@@ -5,8 +5,7 @@
 import * as z from 'zod';
 import { type Action, forecastSchema, planSchema, requestSchema, riskSchema } from './action.ts';
 import { ALL_VERBS } from './actions/verbs.ts';
-import type { Shape } from './schema.ts';
-import { targetSchema } from './target.ts';
+import { type Shape, targetSchema } from './schema.ts';
 
 const number = z.number();
 

@@ -1,4 +1,3 @@
-/** Parts that the schemas of recorded facts share. A recording may come from anybody, so it is validated when read. */
 import * as z from 'zod';
 
 /** `chainfire@node02`. */
@@ -19,3 +18,10 @@ type Frozen<T> =
 
 /** What a schema describes, read-only throughout. Its fields keep their docstrings. */
 export type Shape<Schema extends z.ZodType> = Frozen<z.output<Schema>>;
+
+/** What an action, or maintenance, is about. */
+export const targetSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('instance'), service: z.string(), node: z.string() }),
+  z.object({ kind: z.literal('step'), step: z.string(), node: z.string() }),
+  z.object({ kind: z.literal('node'), node: z.string() }),
+]);

@@ -7,8 +7,8 @@ import type { RolloutPlan } from '../model/rollout.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 import type { Effect } from './events.ts';
 import { maintenanceRequest } from './maintenance.ts';
-import { dropMarks } from './marks.ts';
 import { type Outcome, withoutEffects, withUi } from './outcome.ts';
+import { dropMarks } from './resolve-target.ts';
 import type { AppState, Dialog, PlainDialog, Why } from './state.ts';
 
 const TYPED_MAX = 80;

@@ -2,9 +2,9 @@
 
 import type { ActionTarget } from '../model/action.ts';
 import type { OwnCommand } from '../model/actions/own-command.ts';
-import { markedTargets } from './marks.ts';
 import { type Outcome, withoutEffects } from './outcome.ts';
 import { showRemotePage } from './remote-page.ts';
+import { markedTargets } from './resolve-target.ts';
 import { selectedSubject, selectedUnit } from './rows.ts';
 import type { AppState } from './state.ts';
 import { stopOf } from './what-if.ts';

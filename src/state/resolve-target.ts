@@ -1,6 +1,10 @@
-/** Determines the target of an action: what the selected row names, or the only sensible choice below it. */
+/**
+ * Determines the target of an action: the marked instances, what the selected row names, or the only sensible choice
+ * below it.
+ */
 
 import { FITS, type FittingState, isOffered } from '../act/plan/eligibility.ts';
+import { askGuard } from '../act/plan/steps.ts';
 import { deadUnits } from '../diagnose/health/units-to-start.ts';
 import { LONE_LEADER, loneLeader } from '../diagnose/next-steps/alternatives.ts';
 import type { ActionTarget } from '../model/action.ts';
@@ -8,20 +12,74 @@ import { targetName, targetWord } from '../model/actions/action-name.ts';
 import { type Verb, verbs } from '../model/actions/verbs.ts';
 import { instanceSubject } from '../model/cause.ts';
 import type { InstanceState, Verdict } from '../model/cluster.ts';
-import type { NodeName } from '../model/inventory.ts';
+import { type InstanceId, instanceId, type NodeName } from '../model/inventory.ts';
 import { nodeByName, subjectUnit } from '../model/lookup.ts';
 import type { UnitFacts } from '../model/observation.ts';
 import { refOf } from '../model/resource-ref.ts';
 import { sentenceList } from '../model/text/durations.ts';
-import { serviceByName, serviceByUnit, stepByName, watchedUnits } from '../model/topology/graph.ts';
+import {
+  isSystemOrJob,
+  serviceByName,
+  serviceByUnit,
+  stepByName,
+  watchedUnits,
+} from '../model/topology/graph.ts';
 import { topologyAt } from '../model/topology/same-unit.ts';
 import { isUserUnit, unitNames, unitSet, unitsThere } from '../model/topology/service-units.ts';
 import type { ServiceName, UnitName } from '../model/topology.ts';
-import { isFailing, isRecurring } from '../model/unit.ts';
+import { isFailing, isInactive, isRecurring } from '../model/unit.ts';
+import { nextStepsOf } from './derived.ts';
+import { withUi } from './outcome.ts';
 import { instanceOfSubject, selectedSubject, selectedUnit, treeRowsOf } from './rows.ts';
 import { parentOf } from './selection.ts';
 import { type AppState, type ResourceId, shown, topFrame } from './state.ts';
 import { targetOf, unitSubject } from './subjects.ts';
+
+const idOf = ({ service, node }: Pick<InstanceState, 'service' | 'node'>) => instanceId(service, node);
+
+/** The instances that the selected row covers, in the topology's order. */
+const belowSelected = (state: AppState): readonly InstanceId[] => {
+  const ref = refOf(selectedSubject(state));
+  return placedInstances(state)
+    .filter(({ service: name, node }) => {
+      if (ref?.kind === 'service') return name === ref.service;
+      if (ref?.kind === 'node')
+        return node === ref.node && !isSystemOrJob(serviceByName(state.topology, name));
+      return ref?.kind === 'instance' && name === ref.service && node === ref.node;
+    })
+    .map(idOf);
+};
+
+/** Each service on each of its nodes, in the topology's order. */
+export const placedInstances = ({ topology, inventory }: Pick<AppState, 'topology' | 'inventory'>) =>
+  topology.services.flatMap(({ name: service }) =>
+    inventory.nodes
+      .filter(({ services }) => services.includes(service))
+      .map(({ name: node }) => instanceSubject({ service, node })),
+  );
+
+export const canMark = (state: AppState): boolean => belowSelected(state).length > 0;
+
+/** Marks all instances that the row covers. If all of them are marked already, removes their marks. */
+export const toggleMarks = (state: AppState): AppState => {
+  const below = new Set(belowSelected(state));
+  const { marks } = state.ui;
+  return withUi(state, { marks: below.isSubsetOf(marks) ? marks.difference(below) : marks.union(below) });
+};
+
+export const dropMarks = (state: AppState): AppState => withUi(state, { marks: new Set() });
+
+/** Marks are set, shown and used in these views only; elsewhere an action applies to the selected row. */
+const isMarking = (state: AppState): boolean => {
+  const { view } = topFrame(state.ui);
+  return view === 'tree' || view === 'nodes';
+};
+
+/** The marked instances in the topology's order; empty in views that ignore marks. */
+export const markedTargets = (state: AppState): readonly ActionTarget[] =>
+  !isMarking(state) || state.ui.marks.size === 0
+    ? []
+    : placedInstances(state).filter((target) => state.ui.marks.has(idOf(target)));
 
 export type ResolvedTarget =
   | { readonly kind: 'selected'; readonly target: ActionTarget }
@@ -341,4 +399,22 @@ export const resolveShellNode = (state: AppState): ShellNode => {
   const why =
     resolved.kind === 'several' ? `${resolved.words}; choose one` : 'choose a node, or what is on it';
   return { kind: 'none', why };
+};
+
+/** The verb that the selected row needs. Marked rows may need different things: a restart suits them all. */
+export const rowVerb = (state: AppState): Verb => {
+  if (markedTargets(state).length > 0) return 'restart';
+  const ref = refOf(selectedSubject(state));
+  // Of a unit that is not watched, only its line in the list is known.
+  if (ref === undefined) return isInactive(selectedUnit(state)?.listed) ? 'start' : 'restart';
+  if (ref.kind === 'step' || ref.kind === 'timing' || areAll(state, isRecurring)) return 'rerun';
+  const nodes = ref.kind === 'node' ? [ref.node] : rowTargets(state).map(({ node }) => node);
+  const next = nextStepsOf(state).find(({ action }) => action && nodes.includes(action.target.node))?.action;
+  if (ref.kind === 'node')
+    return next && next.target.kind !== 'instance' && next.verb !== 'cancel' ? next.verb : 'restart';
+  if (areAll(state, (unit) => isOffered('thaw', unit))) return 'thaw';
+  if (!areAll(state, (unit) => isOffered('start', unit) && !isFailing(unit))) return 'restart';
+  if (next?.verb !== 'bring-up' || !('target' in resolveTarget(state, 'bring-up'))) return 'start';
+  const { starts } = askGuard(state.cluster, next).affected;
+  return areAll(state, ({ unit }) => starts.includes(unit)) ? 'bring-up' : 'start';
 };

@@ -13,13 +13,12 @@ import { liveBindings } from './keys/bindings.ts';
 import { editSearch, runLogsCommand } from './logs/reduce.ts';
 import { MAIN_VIEWS } from './main-views.ts';
 import { maintenanceDialog } from './maintenance.ts';
-import { toggleMarks } from './marks.ts';
 import { fold, move, moveColumn, pageStep, selectId, toFirst } from './move.ts';
 import { goToNextProblem } from './next-problem.ts';
 import { type Outcome, replaceTop, withoutEffects, withUi } from './outcome.ts';
 import { isOwnKey, type OwnKey, runOwn } from './own-commands.ts';
 import { openRemotePage } from './remote-page.ts';
-import { resolveShellNode } from './resolve-target.ts';
+import { resolveShellNode, rowVerb, toggleMarks } from './resolve-target.ts';
 import {
   entryToCancel,
   hasEnded,
@@ -31,7 +30,6 @@ import {
   singleTarget,
 } from './rollouts.ts';
 import { rowText } from './row-text.ts';
-import { rowVerb } from './row-verb.ts';
 import { nodeToWatch, rowIds, selectedEvent, selectedQueued, selectedStep } from './rows.ts';
 import {
   back,

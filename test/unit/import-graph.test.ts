@@ -137,13 +137,13 @@ describe('import graph', () => {
 
   it('loads the schemas of facts, and zod with them, only to read a recording', () => {
     const schemas =
-      /^model\/(?:schema|observation|link|host|log|process-stats|action|\w+-schema|target|rollout|change|manifest|diagnostics)\.ts$/;
+      /^model\/(?:schema|observation|link|host|log|process-stats|action|\w+-schema|rollout|change|manifest|diagnostics)\.ts$/;
     const loading = files.filter((file) =>
       [...withoutComments(read(file)).matchAll(/^(?:import|export) (?!type )[^;=]*?from '([^']+)'/gm)].some(
         ([, specifier = '']) => schemas.test(targetOf({ file, specifier }) ?? ''),
       ),
     );
-    expect(loading).toContain('history/recording/observations.ts');
+    expect(loading).toContain('history/recording/decode.ts');
     expect(loading.filter((file) => !schemas.test(file) && !file.startsWith('history/recording/'))).toEqual(
       [],
     );

@@ -1,6 +1,6 @@
 /** Types of the audit log: the records as they are written, and the entries that are read back. */
 
-import type { ActionOutcome, ActionTarget, QuorumForecast, Verb } from '../../model/action.ts';
+import type { ActionOutcome, ActionTarget, Plan, QuorumForecast, Verb } from '../../model/action.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
 import { nodeByName } from '../../model/lookup.ts';
 import { partsOf } from '../../model/resource-ref.ts';
@@ -222,4 +222,29 @@ export type AuditEntry = RecordIdentity & {
   readonly untilMs?: number;
   readonly cause?: string;
   readonly end?: AuditEnd;
+};
+
+type Recorded = Pick<AuditEntry, 'target' | 'node' | 'units' | 'takesAlong'> &
+  Partial<Pick<AuditEntry, 'commands' | 'commandLines' | 'starts' | 'expectedMs'>>;
+
+/** Restores a plan, as far as it was recorded, from the audit or from a note on a node. */
+export const recordedPlan = (recorded: Recorded, verb: Verb, topology: Topology): Plan => {
+  const { units, takesAlong, commands = [], commandLines = [], starts = [], expectedMs = 0 } = recorded;
+  return {
+    verb,
+    target: recordedTarget(recorded, topology),
+    unit: units[0] ?? '',
+    units,
+    commands,
+    commandLines,
+    takesAlong,
+    leavesStopped: [],
+    starts,
+    pending: [],
+    leftDown: [],
+    expectedMs,
+    quorum: [],
+    users: [],
+    refusals: [],
+  };
 };

@@ -11,10 +11,10 @@ import { ACTION_OUTCOMES, isVerb } from '../../model/actions/verbs.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
 import type { Topology } from '../../model/topology.ts';
 import { type CutOffRollout, cutOffRollout } from '../audit/cut-off.ts';
-import { type AuditEntry, type AuditRecord, isSameWriter, personOf, type Writer } from '../audit/model.ts';
+import type { AuditEntry, AuditRecord, Writer } from '../audit/model.ts';
+import { isSameWriter, personOf, recordedPlan } from '../audit/model.ts';
 import type { Audit } from '../audit-file/audit.ts';
 import { readRecentAudit } from '../audit-file/read.ts';
-import { recordedPlan } from '../plan/recorded-plan.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
 import { isUnresolved, isUnseen, type Resolution, resolutionOf } from './unresolved.ts';
 

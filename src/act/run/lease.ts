@@ -10,8 +10,7 @@ import { isVerb } from '../../model/actions/verbs.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
 import type { Topology } from '../../model/topology.ts';
-import type { Writer } from '../audit/model.ts';
-import { recordedPlan } from '../plan/recorded-plan.ts';
+import { recordedPlan, type Writer } from '../audit/model.ts';
 
 /** In memory, writable for every account and emptied at boot. systemd creates it on every host. */
 const PLACE = '/dev/shm';

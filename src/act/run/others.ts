@@ -3,10 +3,9 @@
 import { isRunning } from '../../lib/process-alive.ts';
 import type { Action } from '../../model/action.ts';
 import { isVerb } from '../../model/actions/verbs.ts';
-import { type AuditEntry, isOfCluster, isSameWriter, personOf } from '../audit/model.ts';
+import { type AuditEntry, isOfCluster, isSameWriter, personOf, recordedPlan } from '../audit/model.ts';
 import { readRecentAudit } from '../audit-file/read.ts';
 import { isUnseen } from '../outcome/unresolved.ts';
-import { recordedPlan } from '../plan/recorded-plan.ts';
 import { LEASE_MS } from './lease.ts';
 import { createLeases, type LeaseOptions, type Leases } from './leases.ts';
 

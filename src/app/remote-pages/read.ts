@@ -1,13 +1,19 @@
 /** Reads the lines of a page from the nodes, as the ssh account. To add a page: its kind, its reader here, and its key. */
 
+import PQueue from 'p-queue';
+import { type OwnCommand, ownCommandWords, ownExitText, ownWaitMs } from '../../model/actions/own-command.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import { instancesOf, isLinkUp } from '../../model/lookup.ts';
 import type { ReadLine, RemotePageKind, RemotePageRequest } from '../../model/remote-page.ts';
+import { plural } from '../../model/text/durations.ts';
+import { allNodes, listNodes, nodeRanges } from '../../model/text/name-lists.ts';
+import { sanitiseBlock } from '../../model/text/sanitise.ts';
+import { remoteCommand } from '../../model/text/shell-quote.ts';
+import { lowPriority } from '../../observe/ssh/low-priority.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 import { catCommand, readText, statusCommand } from '../../observe/systemd/read-file.ts';
-import { readDifferences } from './differences.ts';
-import { readOutput } from './output.ts';
-import { readUnitFile } from './unit-file.ts';
+import { note, patchLines, readDifferences } from './differences.ts';
 
 type Reader = (
   request: RemotePageRequest,
@@ -25,6 +31,111 @@ const readUnit: Reader = async ({ service: unit, node = '' }, _, linkTo) => {
     { text: at === 0 ? `Status on ${node}` : 'Unit file', as: 'heading' } as const,
     ...('text' in one ? one.text.trimEnd() : one.problem).split('\n').map((text) => ({ text })),
   ]);
+};
+
+const NODES_MAX = 100;
+const DIFFS_MAX = 12;
+const LINE_CHARS = 2000;
+
+const where = (some: readonly { readonly node: NodeName }[]): string =>
+  listNodes(some.map(({ node }) => node));
+
+/** Reads the unit file of a service with its drop-ins, and folds the nodes on which it is the same. */
+const readUnitFile: Reader = async (request, cluster, linkTo) => {
+  const members = instancesOf(cluster, request.service).filter(({ node }) => node === (request.node ?? node));
+  const answers = await Promise.all(
+    members.slice(0, NODES_MAX).map(async ({ node, unit }) => {
+      const link = isLinkUp(cluster, node) ? linkTo(node) : undefined;
+      return {
+        node,
+        unit,
+        ...(link && unit ? await readText(lowPriority(link), catCommand(unit)) : { problem: 'no answer' }),
+      };
+    }),
+  );
+  const read = answers.filter((one) => 'text' in one);
+  const unread = answers.filter((one) => 'problem' in one);
+  const problems = [...Map.groupBy(unread, ({ problem }) => problem)].map(([problem, some]) =>
+    note(`${where(some)}: ${problem}`),
+  );
+  const groups = [...Map.groupBy(read, ({ text }) => text)]
+    .toSorted(([, one], [, other]) => other.length - one.length)
+    .map(([text, some]) => ({ text, label: where(some) }));
+  const [usual, ...others] = groups;
+  if (usual === undefined) return [{ text: 'It could not be read.' }, ...problems];
+  const whole =
+    read.length === members.length
+      ? allNodes(read.length)
+      : `the ${read.length} of ${members.length} nodes that were read`;
+  const verdict =
+    others.length === 0
+      ? `It is the same on ${whole}.`
+      : `Not the same on ${whole}: ${groups.map(({ label }) => label).join(' | ')}.`;
+  const stale = read.filter(({ unit }) => unit?.needsReload);
+  return [
+    ...(members.length > 1 ? [{ text: verdict }] : []),
+    ...problems,
+    ...(stale.length === 0
+      ? []
+      : [{ text: `On ${where(stale)}, systemd has not read it yet: daemon-reload.` }]),
+    ...others.slice(0, DIFFS_MAX).flatMap((other) => patchLines(usual, other)),
+    { text: usual.label, as: 'heading' },
+    ...usual.text
+      .trimEnd()
+      .split('\n')
+      .map((line) => (line.length > LINE_CHARS ? `${line.slice(0, LINE_CHARS)}…` : line))
+      .map((text): ReadLine => (text.startsWith('#') ? note(text) : { text })),
+  ];
+};
+
+const NODES_AT_ONCE = 32;
+const MAX_KIB = 64;
+const OUTPUT_CHARS = 400;
+/** Shared by the groups, so that a long output does not push the others off the page. */
+const LINES = 450;
+
+type Answer = { readonly end: string; readonly text: string };
+
+const ask = async (own: OwnCommand, link: Link | undefined): Promise<Answer> => {
+  if (link === undefined) return { end: 'no ssh connection', text: '' };
+  const maxBytes = MAX_KIB * 1024;
+  const ran = await lowPriority(link).run(ownCommandWords(own), {
+    timeoutMs: ownWaitMs(own),
+    maxBytes,
+    endsWhenFull: true,
+  });
+  const clean = (text: string): string => sanitiseBlock(text, maxBytes).trimEnd();
+  if (!ran.ok) return { end: ran.failure.detail, text: clean(ran.printed ?? '') };
+  const text = [clean(ran.stdout), clean(ran.stderr)].filter(Boolean).join('\n');
+  if (ran.truncated) return { end: `ended after ${MAX_KIB} KiB of output`, text };
+  return { end: ownExitText(own, ran.exitCode, ran.durationMs), text };
+};
+
+/** Runs one of the operator's own commands that changes nothing. Nodes with the same output and end are shown once. */
+const readOutput: Reader = async ({ run }, cluster, linkTo) => {
+  if (run === undefined) return [];
+  const answers = await new PQueue({ concurrency: NODES_AT_ONCE }).addAll(
+    run.nodes.map((node) => async () => ({
+      node,
+      ...(await ask(run.own, isLinkUp(cluster, node) ? linkTo(node) : undefined)),
+    })),
+  );
+  const groups = [...Map.groupBy(answers, ({ end, text }) => `${end}\n${text}`).values()];
+  const share = Math.max(1, Math.floor(LINES / groups.length) - 2);
+  const linesOf = (group: typeof answers): readonly ReadLine[] => {
+    const { end = '', text = '' } = group[0] ?? {};
+    const lines = text === '' ? [] : text.split('\n');
+    const more = lines.length - share;
+    return [
+      { text: `${nodeRanges(group.map(({ node }) => node))} (${group.length}): ${end}`, as: 'heading' },
+      ...lines.slice(0, share).map((line) => ({ text: sanitiseBlock(line, OUTPUT_CHARS) })),
+      ...(more > 0 ? [{ text: `${plural(more, 'more line')} left out.`, as: 'note' } as const] : []),
+    ];
+  };
+  return [
+    { text: remoteCommand(run.own.run), as: 'note' },
+    ...groups.toSorted((one, other) => other.length - one.length).flatMap(linesOf),
+  ];
 };
 
 const READERS: Readonly<Record<RemotePageKind, Reader>> = {

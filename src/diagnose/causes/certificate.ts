@@ -9,8 +9,7 @@ import { plural } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { certificateKey } from '../facts/answer.ts';
 import { manualStep } from '../next-steps/proposal.ts';
-import { draftInstances } from './parts/instances.ts';
-import { type CauseRule, RANK } from './parts/rule.ts';
+import { type CauseRule, draftInstances, RANK } from './parts/rule.ts';
 import { instancesHeadline, otherNodesText, placeText } from './parts/sentences.ts';
 
 type CertificateDetails = {

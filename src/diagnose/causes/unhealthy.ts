@@ -24,8 +24,7 @@ import {
   tryRestart,
 } from '../next-steps/proposal.ts';
 import { causeText } from '../reasons/cause-text.ts';
-import { readRunningLogs, unanimous } from './parts/instances.ts';
-import { type CauseRule, RANK } from './parts/rule.ts';
+import { type CauseRule, RANK, readRunningLogs, unanimous } from './parts/rule.ts';
 import { instancesHeadline } from './parts/sentences.ts';
 
 /** A remedy that the topology names takes the place of the restart. */

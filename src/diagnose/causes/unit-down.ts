@@ -15,8 +15,7 @@ import { knownLine } from '../logs/known-errors.ts';
 import { newLinesOn } from '../logs/new-lines.ts';
 import { knownFailure, obstacleOn, withObstacles } from '../next-steps/obstacles.ts';
 import { actionStep, manualStep, manualStepOn, type Proposal, readLog } from '../next-steps/proposal.ts';
-import { commonLine, unanimous } from './parts/instances.ts';
-import type { CauseDraft, CauseRule } from './parts/rule.ts';
+import { type CauseDraft, type CauseRule, commonLine, unanimous } from './parts/rule.ts';
 import { instancesHeadline } from './parts/sentences.ts';
 
 /** The unit of an instance that is down. Beside others that run, a unit that is down is a fault all the same. */

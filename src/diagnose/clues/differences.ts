@@ -5,7 +5,7 @@ import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { membersOf, unitNameAt, unitOn } from '../../model/lookup.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { isRunning } from '../../model/unit.ts';
-import { unanimous } from '../causes/parts/instances.ts';
+import { unanimous } from '../causes/parts/rule.ts';
 import { ABSENT, REPLACED, type Trait, traitsOf, type UnitOnNode } from './traits.ts';
 
 /** The nodes of one side, as the subject of a sentence. */

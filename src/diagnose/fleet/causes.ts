@@ -5,9 +5,8 @@ import { allNodes } from '../../model/text/name-lists.ts';
 import { hardClosure } from '../../model/topology/graph.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import { asSentence } from '../impact/user-impact.ts';
-import type { Fault, FaultKind, FleetCause, FleetService, NodeFault } from './model.ts';
-import { VAGUE_FAULTS } from './model.ts';
-import { countOf, type Place } from './read.ts';
+import type { Fault, FaultKind, FleetCause, FleetService, NodeFault, Place } from './model.ts';
+import { countOf, VAGUE_FAULTS } from './model.ts';
 
 /** From this share of a group on, what its nodes have in common is the group: a rack, a switch, a release. */
 const GROUP_SHARE = 0.5;

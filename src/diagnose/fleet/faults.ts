@@ -3,8 +3,8 @@
 import type { NodeName } from '../../model/inventory.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { phaseOf, type UnitPhase } from '../../model/unit.ts';
-import { type Fault, type FaultKind, type NodeFault, type Sample, VAGUE_FAULTS } from './model.ts';
-import { countOf, type FleetInput, type Place, placeOf, probedNode, probedService } from './read.ts';
+import type { Fault, FaultKind, FleetInput, NodeFault, Place, Sample } from './model.ts';
+import { countOf, placeOf, probedNode, probedService, VAGUE_FAULTS } from './model.ts';
 
 /** What is wrong with nodes, whatever runs there. */
 export const nodeFaults = (input: FleetInput): readonly NodeFault[] => {

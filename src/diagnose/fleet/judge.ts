@@ -6,8 +6,20 @@ import type { Service, Topology } from '../../model/topology.ts';
 import { worst } from '../health/rollup.ts';
 import { faultVerdict, fleetCauses } from './causes.ts';
 import { nodeFaults, serviceFaults } from './faults.ts';
-import type { Fault, FaultKind, Fleet, FleetService, NodeFault, Sample, Tally } from './model.ts';
-import { countOf, type FleetInput, type FleetLabels, groupOf, probedService } from './read.ts';
+import {
+  countOf,
+  type Fault,
+  type FaultKind,
+  type Fleet,
+  type FleetInput,
+  type FleetLabels,
+  type FleetService,
+  groupOf,
+  type NodeFault,
+  probedService,
+  type Sample,
+  type Tally,
+} from './model.ts';
 
 /** The samples' values in each group, put together. */
 const byGroup = (

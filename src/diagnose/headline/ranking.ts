@@ -14,8 +14,7 @@ import { closure, isSystemOrJob, needsOf, serviceByName } from '../../model/topo
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import { isVoter, isVoting } from '../../model/votes.ts';
 import type { FoundCauses } from '../causes/engine/find.ts';
-import { commonReason, steadyReason, unanimous } from '../causes/parts/instances.ts';
-import { type CauseHeadline, RANK } from '../causes/parts/rule.ts';
+import { type CauseHeadline, commonReason, RANK, steadyReason, unanimous } from '../causes/parts/rule.ts';
 import { type PlacedService, placedService, soleCheckReason } from '../causes/parts/sentences.ts';
 import { ruleFor } from '../causes/rules.ts';
 import { namedFault, suffersForPeer } from '../facts/answer.ts';

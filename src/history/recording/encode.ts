@@ -23,8 +23,8 @@ import { pick } from '../../model/pick.ts';
 import { share } from '../../model/share.ts';
 import { deltaOf } from './delta.ts';
 import { FORMAT, VERSION } from './format.ts';
-import { expectedMonotonicMs, knownSubjects, RESULTS, type Recorded, subjectOf } from './moment.ts';
-import { writtenRollout } from './rollouts.ts';
+import type { Recorded } from './moment.ts';
+import { expectedMonotonicMs, knownSubjects, RESULTS, subjectOf, writtenRollout } from './moment.ts';
 import type { Memory, WrittenCheck } from './schema/facts.ts';
 import { writtenZone } from './zone.ts';
 

@@ -3,8 +3,7 @@ import { observe } from '../../diagnose/facts/fold-facts.ts';
 import { judge } from '../../diagnose/judge.ts';
 import type { JudgeOptions } from '../../model/cluster.ts';
 import { openFile, timeIn, type Written } from './decode.ts';
-import type { Moment, Recorded } from './moment.ts';
-import { withRollouts } from './rollouts.ts';
+import { type Moment, type Recorded, withRollouts } from './moment.ts';
 
 const ACTIONS_KEPT = 200;
 const EVENTS_KEPT = 1000;

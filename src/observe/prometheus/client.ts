@@ -2,8 +2,7 @@
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { Agent, request } from 'undici';
-import type { Answers, QueryName, Sample } from '../../diagnose/fleet/model.ts';
-import { hostIn } from '../../diagnose/fleet/read.ts';
+import { type Answers, hostIn, type QueryName, type Sample } from '../../diagnose/fleet/model.ts';
 import { isJsonObject, parseJson } from '../../model/json.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { failureOf } from '../checks/failure.ts';

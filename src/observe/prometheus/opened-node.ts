@@ -1,7 +1,6 @@
 /** Finds out from Prometheus how a node has to be watched directly: with which services, and with which other nodes. */
 
-import type { Sample } from '../../diagnose/fleet/model.ts';
-import { hostIn, probedService } from '../../diagnose/fleet/read.ts';
+import { hostIn, probedService, type Sample } from '../../diagnose/fleet/model.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';

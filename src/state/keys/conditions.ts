@@ -21,8 +21,7 @@ import { refOf } from '../../model/resource-ref.ts';
 import { runningEntries } from '../actions.ts';
 import { bootOf } from '../boot.ts';
 import { askedOf, isAnswerable } from '../dialog.ts';
-import { canMark } from '../marks.ts';
-import { type ResolvedTarget, resolveShellNode, resolveTarget } from '../resolve-target.ts';
+import { canMark, type ResolvedTarget, resolveShellNode, resolveTarget } from '../resolve-target.ts';
 import { entryToCancel, hasEnded, markedFor, restOfCutOff, severalOf } from '../rollouts.ts';
 import {
   selectedEntry,

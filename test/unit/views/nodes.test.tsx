@@ -1,8 +1,8 @@
 /** Checks the nodes view: what is calm, what is loud, and how many nodes are grouped. */
 import { describe, expect, it } from 'vitest';
 import { press } from '../../../src/state/keys/resolve.ts';
-import { markedTargets } from '../../../src/state/marks.ts';
 import { goTo } from '../../../src/state/palette.ts';
+import { markedTargets } from '../../../src/state/resolve-target.ts';
 import { rowText } from '../../../src/state/row-text.ts';
 import { nodeRowsOf, selectedSubject } from '../../../src/state/rows.ts';
 import type { AppState } from '../../../src/state/state.ts';

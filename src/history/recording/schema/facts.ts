@@ -23,8 +23,7 @@ import {
   snapshotSchema,
 } from '../../../model/observation.ts';
 import { roleSchema, rolloutPlanSchema, rolloutStateSchema } from '../../../model/rollout.ts';
-import { instanceIdSchema, mapOf } from '../../../model/schema.ts';
-import { targetSchema } from '../../../model/target.ts';
+import { instanceIdSchema, mapOf, targetSchema } from '../../../model/schema.ts';
 
 const nodes = z.array(z.string());
 const number = z.number();

@@ -4,8 +4,8 @@ import { verbPhrase } from '../../../model/actions/action-name.ts';
 import type { Verb } from '../../../model/actions/verbs.ts';
 import { MAIN_VIEWS } from '../../main-views.ts';
 import { maintenanceDialog } from '../../maintenance.ts';
+import { rowVerb } from '../../resolve-target.ts';
 import { runningRollout } from '../../rollouts.ts';
-import { rowVerb } from '../../row-verb.ts';
 import { type Binding, LISTS } from '../binding.ts';
 import { needsCutOff, needsFix, needsOwnStep, needsShell, needsTarget } from '../conditions.ts';
 

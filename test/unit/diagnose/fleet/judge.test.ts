@@ -2,8 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import { judgeFleet } from '../../../../src/diagnose/fleet/judge.ts';
-import type { Answers, Fleet, Sample } from '../../../../src/diagnose/fleet/model.ts';
-import { hostIn } from '../../../../src/diagnose/fleet/read.ts';
+import { type Answers, type Fleet, hostIn, type Sample } from '../../../../src/diagnose/fleet/model.ts';
 import { fleetRows } from '../../../../src/diagnose/fleet/rows.ts';
 
 const topology = builtinTopology();
