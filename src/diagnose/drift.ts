@@ -212,8 +212,6 @@ export const driftText = (drift: Drift, where = ''): string => {
       return `${relationText(drift, expected)}: only ${described} it${place}`;
     case 'stronger':
       return `${relationText(drift, expected)}: ${described} it${place}`;
-    default:
-      return kind satisfies never;
   }
 };
 

@@ -84,7 +84,5 @@ export const runChoice = (state: AppState, choice: Choice): Outcome => {
       return choice.on === undefined
         ? runCommand(closed, choice.command)
         : runOn(closed, choice.command, choice.on);
-    default:
-      return choice satisfies never;
   }
 };

@@ -200,8 +200,6 @@ const apply = (state: AppState, event: PlainEvent): AppState => {
         ? state
         : withUi(state, { palette: { ...palette, at: event.id }, notice: undefined });
     }
-    default:
-      return event satisfies never;
   }
 };
 

@@ -97,8 +97,6 @@ const progressOf = (
         ? { seenMs: status.seenMs, moving }
         : missing(`active, ${status.reason}`, false, status.unseen, `active, ${status.stage}`);
     }
-    default:
-      return run satisfies never;
   }
 };
 

@@ -202,7 +202,5 @@ export const trackRerun = async (options: RunnerOptions, tracked: Tracking): Pro
           ? { outcome: 'unknown', words: 'it has not failed again, and systemd has forgotten its run' }
           : { outcome: 'succeeded', words: 'done, and systemd has forgotten its run' };
       return { outcome: 'failed', words: `${noRunText(status.unit, plan)}${behind}` };
-    default:
-      return status satisfies never;
   }
 };

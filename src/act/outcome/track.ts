@@ -278,7 +278,5 @@ export const track = (options: RunnerOptions, tracked: Tracking): Promise<Action
         : trackRerun(options, tracked);
     case 'bring-up':
       return trackGroup(options, tracked, { units: plan.starts, done: 'brought back', not: 'not back' });
-    default:
-      return tracking satisfies never;
   }
 };

@@ -153,8 +153,6 @@ const runOutcome = (lookup: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
       return { kind: 'failed', why: `${name} stopped again`, run };
     case 'moving':
       return { kind: 'open', why: `${name} is ${unit.active}` };
-    default:
-      return end satisfies never;
   }
 };
 

@@ -160,8 +160,6 @@ const namedBy = (input: ActionContext, factsOf: FactsOf): Named => {
         topology,
         factsOf,
       );
-    default:
-      return target satisfies never;
   }
 };
 

@@ -86,8 +86,6 @@ const linkRefusal = ({ verb }: GuardInput, node: NodeName, link: LinkState): str
       return link.after === undefined ? [`ssh to ${node} is still connecting`] : [noSsh(node, link.after)];
     case 'failed':
       return [isSystemdSilent(link) ? noData(node, link.failure) : noSsh(node, link.failure)];
-    default:
-      return link satisfies never;
   }
 };
 
@@ -106,8 +104,6 @@ const foreignNodeRefusal = (topology: Topology, target: ActionTarget, known: Clu
         step !== undefined && (step.service === undefined || known.services.includes(step.service));
       return isThere ? [] : [`${target.step} is not a first-boot step of ${known.name}`];
     }
-    default:
-      return target satisfies never;
   }
 };
 

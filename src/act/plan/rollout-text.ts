@@ -65,7 +65,5 @@ export const rolloutText = ({ plan, state, asked, steps, words }: Rollout): stri
       const after = failed === undefined ? '' : `${stepLabel(plan, failed.plan.target)} did not help; `;
       return `${plan.verb === 'fix' ? after : ''}${now === '' ? 'begins' : `${now} now`}${then}${words === '' ? '' : `; ${words}`}`;
     }
-    default:
-      return state satisfies never;
   }
 };

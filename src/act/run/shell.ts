@@ -72,8 +72,6 @@ export const createShells = (options: ShellsOptions): Shells => {
         }
         return { outcome: 'ended', words: `${name} ended (${end.code}) ${after}`, exitCode: end.code };
       }
-      default:
-        return end satisfies never;
     }
   };
 

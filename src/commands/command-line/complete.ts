@@ -151,8 +151,6 @@ const offerValues = async (
         ...(kinds.includes('node') ? [...nodes, ...tagRows(usable)] : []),
       ]);
     }
-    default:
-      return offers satisfies never;
   }
 };
 

@@ -41,8 +41,6 @@ const remedyOf = (kind: ProbeFailureKind, target: CheckTarget): string => {
       return `the login to ${node} must work, and its account be able to run this command there`;
     case 'unread':
       return 'simplify the pattern or JSONPath of this check; if it has none, this is a fault of plasmatop';
-    default:
-      return kind satisfies never;
   }
 };
 

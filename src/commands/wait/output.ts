@@ -78,8 +78,6 @@ const holdsText = ({ goal, inventory }: WriterOptions, { slowest }: WaitEnd): st
       return `ok on ${plural(goal.nodes.length, 'node')}`;
     case 'step':
       return `done on ${plural(goal.nodes.length, 'node')}`;
-    default:
-      return goal satisfies never;
   }
 };
 

@@ -294,8 +294,6 @@ export const buildScenario = (
           },
         })),
       };
-    default:
-      return name satisfies never;
   }
 };
 

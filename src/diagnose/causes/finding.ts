@@ -25,8 +25,6 @@ const remedyOf = (found: DiagnosticFinding, where: string, who: string): string 
       return `free port ${found.port} on ${where}, held by ${found.unit}`;
     case 'no-name':
       return `check /etc/hosts and /etc/resolv.conf on ${where}`;
-    default:
-      return found satisfies never;
   }
 };
 

@@ -60,8 +60,6 @@ export const changeText = (change: Change): string => {
       return 'a shutdown was scheduled';
     case 'daemon-reload':
       return 'daemon-reload';
-    default:
-      return change satisfies never;
   }
 };
 

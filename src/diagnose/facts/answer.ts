@@ -55,8 +55,6 @@ export const failureReason = ({ kind, detail }: Failure): Reason => {
     case 'status':
     case 'body':
       return { kind: 'answer', flaws: [], detail };
-    default:
-      return kind satisfies never;
   }
 };
 

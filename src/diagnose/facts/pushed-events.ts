@@ -102,7 +102,5 @@ export const withPushed = (events: PushedEvents, observation: PushedObservation)
       };
     case 'feed':
       return { ...events, feeds: { ...events.feeds, [observation.feed]: observation.state } };
-    default:
-      return observation satisfies never;
   }
 };

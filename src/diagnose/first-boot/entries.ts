@@ -211,8 +211,6 @@ const entryTextOf = (
       return entryText(
         isUnreadable(unit) ? reasonText({ kind: 'unit-note', how: 'unreadable' }) : unit.active,
       );
-    default:
-      return state satisfies never;
   }
 };
 

@@ -61,8 +61,6 @@ const ownMs = (raw: RawBootEntry): number => {
     case 'failed':
     case 'left-behind':
       return Number.POSITIVE_INFINITY;
-    default:
-      return raw.state satisfies never;
   }
 };
 

@@ -357,8 +357,6 @@ const clusterLines = (cluster: JudgedCluster, found: FoundCauses): Headline => {
         ...(worstService(cluster) ?? unseen(cluster)),
         verdict: cluster.verdict,
       };
-    default:
-      return cluster.verdict satisfies never;
   }
 };
 

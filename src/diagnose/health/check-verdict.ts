@@ -164,8 +164,6 @@ const judgeFailed = (
         verdict: 'unknown',
         reason: { ...count, failures: facts.failuresInRow, after: 'nothing' },
       };
-    default:
-      return trend satisfies never;
   }
 };
 

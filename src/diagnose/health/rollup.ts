@@ -241,8 +241,6 @@ const withQuorum = (members: readonly Member[], quorum: QuorumState, sum: Servic
       const isVoteUnreachable = counted.verdict === 'unknown' && members.some((member) => member.unreachable);
       return withFaults(isVoteUnreachable ? { ...counted, verdict: 'degraded' } : counted, quorum);
     }
-    default:
-      return quorum.standing satisfies never;
   }
 };
 

@@ -54,8 +54,6 @@ export const stillSplit = (service: ServiceState | undefined): string => {
       return `${leadersLabel(split.nodes)} still: ${split.nodes.join(', ')}`;
     case 'sizes':
       return `sizes still differ: ${distinctSizes(split.sizes.values()).slice(0, SIZES_SHOWN).join(', ')}`;
-    default:
-      return split.kind satisfies never;
   }
 };
 

@@ -12,8 +12,6 @@ export const markText = (node: string, mark: LogMark): string => {
       return `log of ${node} interrupted: lines may be missing`;
     case 'shed':
       return `${mark.count} lines of ${node} dropped: too many at once`;
-    default:
-      return mark satisfies never;
   }
 };
 

@@ -15,8 +15,6 @@ const flawText = (flaw: AnswerFlaw): string => {
       return `no ${flaw.field} field`;
     case 'no-leader':
       return flaw.term === undefined ? 'no leader' : `no leader, term ${flaw.term}`;
-    default:
-      return flaw satisfies never;
   }
 };
 
@@ -32,8 +30,6 @@ const flawCell = (flaw: AnswerFlaw): string => {
       return `no ${flaw.field}`;
     case 'no-leader':
       return 'no leader';
-    default:
-      return flaw satisfies never;
   }
 };
 

@@ -37,7 +37,5 @@ export const hostFaultText = (fault: HostFault): string => {
       return `${mount} is read-only`;
     case 'filling':
       return `${mount} will be full in ${formatAge(ms)}`;
-    default:
-      return kind satisfies never;
   }
 };

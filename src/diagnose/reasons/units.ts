@@ -54,8 +54,6 @@ export const failedText = (
       return joined(why, again, waits && waitingText(waits));
     case 'between-tries':
       return joined(why === '' ? 'keeps restarting' : why, again, next);
-    default:
-      return state satisfies never;
   }
 };
 
@@ -81,8 +79,6 @@ const stoppedText = ({ how, end, by, manager }: ReasonOf<'stopped'>): string => 
       return `${manager} runs it on no node`;
     case 'stopped':
       return joined('stopped', end && resultText(end));
-    default:
-      return how satisfies never;
   }
 };
 

@@ -218,8 +218,6 @@ const itemsOf = (cluster: Cluster, goal: WaitGoal): WaitItem[] => {
         ...quorumItems(cluster),
         clusterItem(cluster),
       ];
-    default:
-      return goal satisfies never;
   }
 };
 
@@ -430,7 +428,5 @@ export const remedyFor = (
     case 'broken':
     case 'skipped':
       return [['systemctl', 'status', unit]];
-    default:
-      return kind satisfies never;
   }
 };

@@ -152,8 +152,6 @@ export const sentenceOf = (cluster: Cluster, found: StopEffects, severity: StopS
       const safe = found.unreachable.length === 0 && found.isHarmless ? 'Safe' : 'Safe as far as is known';
       return `${safe}: ${remainingText(cluster, found)}, ${doubtText(cluster.topology, found) ?? 'no user impact'}.`;
     }
-    default:
-      return severity satisfies never;
   }
 };
 

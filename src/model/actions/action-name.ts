@@ -18,8 +18,6 @@ export const targetWord = (target: ActionTarget): string => {
       return target.step;
     case 'node':
       return target.node;
-    default:
-      return target satisfies never;
   }
 };
 

@@ -76,8 +76,6 @@ const askOf = ({ mode }: LogRequest, { units, runs = [] }: LogPart): JournalAsk 
       return { units, follow: false, boot: -1, lines: BACKLOG };
     case 'run':
       return { units, follow: true, lines: BACKLOG, invocations: runs };
-    default:
-      return mode satisfies never;
   }
 };
 

@@ -225,8 +225,6 @@ export const runLogsCommand = (state: AppState, command: LogsCommand): Outcome =
         effects: [{ kind: 'page', title: logs.subject.title, text }],
       };
     }
-    default:
-      return command satisfies never;
   }
 };
 

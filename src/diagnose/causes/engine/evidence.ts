@@ -124,8 +124,6 @@ export const evidenceFor = (cluster: Cluster, id: InstanceId): readonly Evidence
         const cause = byRoot.get(link.root.key);
         return cause === undefined ? [] : lastLinks(cluster, from, link.root, cause);
       }
-      default:
-        return link satisfies never;
     }
   };
 

@@ -191,8 +191,6 @@ export const createTracer = (cluster: JudgedCluster): Tracer => {
         return follow(link.then);
       case 'members':
         return mostCommon(link.members.map(rootOf), link.service);
-      default:
-        return link satisfies never;
     }
   };
 
