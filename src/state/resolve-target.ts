@@ -372,7 +372,7 @@ export const resolveTarget = (state: AppState, verb: Verb): ResolvedTarget => {
 };
 
 /** The instances, or the node, that a restart of the selected row would mean. */
-export const rowTargets = (state: AppState): readonly ActionTarget[] => {
+const rowTargets = (state: AppState): readonly ActionTarget[] => {
   const resolved = resolveTarget(state, 'restart');
   if ('target' in resolved) return [resolved.target];
   const of = resolved.kind === 'several' ? resolved.of : undefined;
@@ -380,7 +380,7 @@ export const rowTargets = (state: AppState): readonly ActionTarget[] => {
 };
 
 /** True if the row has such targets, and the unit of each passes the test. */
-export const areAll = (state: AppState, test: (unit: UnitFacts) => boolean): boolean => {
+const areAll = (state: AppState, test: (unit: UnitFacts) => boolean): boolean => {
   const units = rowTargets(state).map((target) => subjectUnit(shown(state).cluster, target));
   return units.length > 0 && units.every((unit) => unit !== undefined && test(unit));
 };
