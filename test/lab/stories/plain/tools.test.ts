@@ -151,7 +151,10 @@ describe('what is out of sight', () => {
   });
 
   it('says that an account sees only its own lines of the journal', async () => {
-    await sh(NODE, 'cp ~ops/.ssh/authorized_keys ~viewer/.ssh/; runuser -u viewer logger mine; journalctl --sync');
+    await sh(
+      NODE,
+      'cp ~ops/.ssh/authorized_keys ~viewer/.ssh/; runuser -u viewer logger mine; journalctl --sync',
+    );
     const at = desk(`viewer@${NODE}`);
     expect(await problems(at)).toContainEqual(expect.objectContaining({ check: 'journal' }));
     expect((await at.run('logs', 'api')).exitCode).not.toBe(0);
