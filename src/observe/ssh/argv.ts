@@ -1,5 +1,4 @@
 /** Builds the command line of the OpenSSH client. */
-import { randomUUID } from 'node:crypto';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
 
 export type Destination = {
@@ -17,6 +16,8 @@ export type SshEndpoint = Destination & {
   readonly options: readonly string[];
   readonly connectTimeoutMs: number;
   readonly controlPath: string;
+  /** The variables that ssh_config has ssh send with each command. */
+  readonly environment?: Readonly<Record<string, string>>;
   /** The client is older than OpenSSH 8.7. */
   readonly isOldClient?: boolean;
   /** Replaces the way through a jump host. `openFailure`: why that host has last failed to connect onwards. */
@@ -27,24 +28,14 @@ export type SshEndpoint = Destination & {
 
 /**
  * `master` connects and keeps the connection; if it `isPatient`, it waits two minutes for a login to be approved.
- * `command` runs one line over an existing master, `shell` a login with a
- * terminal. `forward` connects its input and output to a port that the node reaches. `login-test` opens a connection of its own: it runs only `true` and logs on stderr how it connected.
+ * Over an existing master, `shell` is a login with a terminal, and `forward` connects its input and output to a port that
+ * the node reaches. `login-test` opens a connection of its own: it runs only `true` and logs on stderr how it connected.
  */
 export type SshRole =
   | { readonly kind: 'master'; readonly batch: boolean; readonly isPatient?: boolean }
   | { readonly kind: 'login-test' }
   | { readonly kind: 'shell' }
-  | { readonly kind: 'forward'; readonly to: string }
-  | { readonly kind: 'command'; readonly line: string };
-
-/** Printed on stderr by an ssh that got no session from a master connection. */
-const NO_MASTER_WORDS = 'plasmatop: no connection to share';
-
-/**
- * The same for a command, which shares its stderr with ssh and may print any of ssh's words. The random part never
- * reaches a node, so this line proves that it was our own ssh that got no session.
- */
-export const NO_SESSION_PROOF = `${NO_MASTER_WORDS} ${randomUUID()}`;
+  | { readonly kind: 'forward'; readonly to: string };
 
 /**
  * Override what ssh_config may hold for the operator's own logins: a client in the background, without input or with
@@ -93,7 +84,6 @@ export const sshArgv = (endpoint: SshEndpoint, role: SshRole): string[] => {
   const asks = master && !role.batch;
   const proxy = endpoint.proxy?.command ?? (asks ? undefined : endpoint.unattended?.proxyCommand);
   const seconds = Math.max(1, Math.ceil(endpoint.connectTimeoutMs / 1000));
-  const noMaster = role.kind === 'command' ? NO_SESSION_PROOF : NO_MASTER_WORDS;
   const settings = [
     `BatchMode=${asks ? 'no' : 'yes'}`,
     `ControlMaster=${master ? 'yes' : 'no'}`,
@@ -110,9 +100,9 @@ export const sshArgv = (endpoint: SshEndpoint, role: SshRole): string[] => {
     ...(isLoginTest ? ['FingerprintHash=sha256'] : []),
     ...(endpoint.isOldClient ? [] : SETTINGS_OF_8_7),
     ...(endpoint.isOldClient || master ? [] : ['SessionType=default']),
-    // Without a master, a command would open a connection of its own. This makes it fail at once with a message,
+    // Without a master, ssh would open a connection of its own. This makes it fail at once with a message,
     // because ssh itself may print none.
-    ...(master || isLoginTest ? [] : [`ProxyCommand=sh -c 'echo ${noMaster} >&2'`]),
+    ...(master || isLoginTest ? [] : ["ProxyCommand=sh -c 'echo plasmatop: no connection to share >&2'"]),
     ...((master || isLoginTest) && proxy !== undefined ? [`ProxyCommand=${proxy}`] : []),
     ...endpoint.options,
     'ServerAliveInterval=5',
@@ -130,6 +120,6 @@ export const sshArgv = (endpoint: SshEndpoint, role: SshRole): string[] => {
     ...(master ? ['-N'] : role.kind === 'forward' ? ['-W', role.to] : []),
     '--',
     endpoint.target,
-    ...(role.kind === 'command' ? [role.line] : isLoginTest ? ['true'] : []),
+    ...(isLoginTest ? ['true'] : []),
   ];
 };

@@ -1,7 +1,7 @@
 /** Classifies a failure from the stderr of the OpenSSH client and suggests a remedy. Pure. */
 import type { SshFailure, SshFailureKind } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { NO_SESSION_PROOF, PROMPT_MARKER, type SshEndpoint } from './argv.ts';
+import { PROMPT_MARKER, type SshEndpoint } from './argv.ts';
 
 type Rule = {
   readonly kind: SshFailureKind;
@@ -77,11 +77,6 @@ const RULES: readonly Rule[] = [
     kind: 'dns',
     says: /Could not resolve hostname|Name or service not known|nodename nor servname/u,
     remedy: 'correct the ssh name in the configuration, or add the host to ssh_config or DNS',
-  },
-  {
-    kind: 'busy',
-    says: /Session open refused by peer|session request failed/u,
-    remedy: 'raise MaxSessions on the node',
   },
   {
     kind: 'refused',
@@ -169,19 +164,3 @@ export const classifyConnection = (stderr: string): SshFailure => {
 /** The node runs no command until the password is changed; undefined for any other end of a command. */
 export const expiredPassword = (stderr: string): SshFailure | undefined =>
   /^Password change required but no TTY available/mu.test(stderr) ? classifyConnection(stderr) : undefined;
-
-/**
- * Why a command over a master ended with 255; undefined when 255 is the remote command's own exit code. The client
- * returns 255 for its own failures, when its master ended, and when a signal ended the remote command. `busy` is
- * the only failure for which the command is proved not to have begun.
- */
-export const classifyCommand = (stderr: string, masterAlive: boolean): SshFailure | undefined => {
-  const hadNoSession = stderr.includes(NO_SESSION_PROOF);
-  const refusal = linesOf(stderr).find((line) =>
-    /Session open refused by peer|session request failed/u.test(line),
-  );
-  // The client then tries a connection of its own, whose end would look like the failure of a jump host.
-  if (hadNoSession && refusal !== undefined) return classifyConnection(refusal);
-  if (masterAlive && !hadNoSession) return undefined;
-  return { kind: 'closed', detail: 'the connection ended under the command', remedy: CLOSED_REMEDY };
-};

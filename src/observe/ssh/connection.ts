@@ -1,14 +1,18 @@
 /** One established connection, with the long-running commands that keep a session of it open. */
 
+import type { Socket } from 'node:net';
+import { finished } from 'node:stream/promises';
 import type { Clock } from '../../lib/clock.ts';
 import type { SshFailure } from '../../model/observation.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
 import { type SshEndpoint, sshArgv } from './argv.ts';
-import { classifyCommand, noClient } from './classify.ts';
+import { CLOSED_REMEDY, noClient } from './classify.ts';
 import { type Destination, type Forwarded, forwardFailure, startForward } from './forward.ts';
 import { type Carried, createLoginShell } from './login-shell.ts';
 import type { Master } from './master.ts';
-import { type OpenProcess, openProcess, runProcess } from './run.ts';
+import { createMux } from './mux.ts';
+import { keepStderr, type OpenProcess, runToEnd, SSH_ENVIRONMENT } from './run.ts';
 import { createSessionLimit, FEW_SESSIONS, type SessionLimit, type Use } from './session-limit.ts';
 import { createSharedShell, type SharedShell } from './shared-shell.ts';
 import type { Link, OpenEnd, ShellRoute } from './types.ts';
@@ -17,6 +21,8 @@ import { waitAtMost } from './wait.ts';
 /** When a master dies, its end may be noticed a moment after that of its command. */
 const MASTER_DEATH_MS = 250;
 const LOGIN_SHELL_MS = 20_000;
+/** About as long as a kernel tries to connect. */
+const FORWARD_MS = 130_000;
 
 export const CLOSING: SshFailure = { kind: 'cancelled', detail: 'the console is closing', remedy: '' };
 export const CANCELLED: SshFailure = { kind: 'cancelled', detail: 'cancelled', remedy: '' };
@@ -27,10 +33,28 @@ export const NO_MASTER: SshFailure = {
   remedy: 'it is opened again by itself',
 };
 
+export const NO_SESSION: SshFailure = {
+  kind: 'busy',
+  detail: 'its sshd refuses another session',
+  remedy: 'raise MaxSessions on the node',
+};
+
+/** A command may have been sent before. */
+export const CUT_OFF: SshFailure = {
+  kind: 'closed',
+  detail: 'the connection ended under the command',
+  remedy: CLOSED_REMEDY,
+};
+
+/** The code of RFC 4254 for a connection that sshd forbids. */
+const PROHIBITED = 1;
+
 export type Connection = Master & {
   readonly endpoint: SshEndpoint;
   readonly sharedShell: SharedShell;
   readonly sessionLimit: SessionLimit;
+  /** Starts a shell line in a session of its own. It counts as not started only if sshd has no session for it. */
+  readonly start: (line: string) => OpenProcess;
   /** The line as the login shell of the node can read it. */
   readonly carry: (line: string) => Promise<Carried>;
   readonly open: Link['open'];
@@ -38,7 +62,7 @@ export type Connection = Master & {
   readonly forward: (to: Destination, signal: AbortSignal) => Promise<Forwarded>;
   /** Why the master has ended; undefined if it is still alive a moment after one of its commands has ended. */
   readonly death: () => Promise<SshFailure | undefined>;
-  /** Ends the master and all open commands; `ended` then resolves with `failure`. */
+  /** Ends the master, and with it all commands; `ended` then resolves with `failure`. */
   readonly close: (failure: SshFailure) => Promise<void>;
 };
 
@@ -60,71 +84,105 @@ export const createConnection = ({
   onSessionLimit,
 }: ConnectionOptions): Connection => {
   const sessionLimit = createSessionLimit(clock, onSessionLimit);
-  const processes = new Set<OpenProcess>();
-  const limits = { timeoutMs: LOGIN_SHELL_MS, maxBytes: 65_536, clock, signal: closing };
-  const carry = createLoginShell((line) =>
-    runProcess('ssh', sshArgv(endpoint, { kind: 'command', line }), limits),
-  );
-
-  /** Starts a shell line and leaves it running until it ends, has to give way, or the connection is closed. */
-  const startLine = async (line: string, use: Use): Promise<OpenProcess> => {
-    const opened = await openProcess('ssh', sshArgv(endpoint, { kind: 'command', line }));
-    const release = sessionLimit.hold(use, opened.close);
-    processes.add(opened);
-    void opened.ended.then(() => {
-      processes.delete(opened);
-      release();
-    });
-    if (closing.aborted) opened.close();
-    return opened;
-  };
+  const mux = createMux(endpoint.controlPath);
+  const variables = Object.entries({ ...endpoint.environment, ...SSH_ENVIRONMENT });
+  /** The destinations whose last attempt has led to no connection. */
+  const failing = new Set<string>();
 
   const death = async (): Promise<SshFailure | undefined> => {
     const died = await waitAtMost(master.ended, MASTER_DEATH_MS);
     return died.kind === 'value' ? died.value : undefined;
+  };
+  void mux.ended.then(async (fault) => {
+    // A master that dies says why.
+    if (fault === undefined) await death();
+    master.kill({ ...NO_MASTER, ...(fault && { detail: `the connection was given up: ${fault}` }) });
+  });
+
+  const start: Connection['start'] = (line) => {
+    const requests = [...variables.map((variable) => ['env', false, ...variable]), ['exec', true, line]];
+    const { stream, stderr, ...channel } = sessionLimit.ask(() => mux.open({ type: 'session', requests }));
+    const closed = Promise.withResolvers<Awaited<OpenProcess['ended']>>();
+    void channel.ended.then(async ({ refusal, exitCode }) => {
+      const outputs = [stream, stderr].map((output) => finished(output.resume(), { writable: false }));
+      await Promise.allSettled(outputs);
+      closed.resolve({ exitCode, reason: refusal ? NO_SESSION.detail : '' });
+    });
+    const close = (): void => {
+      stream.destroy();
+      closed.resolve({ exitCode: undefined, reason: '' });
+    };
+    return { stdin: stream, stdout: stream, stderr, ended: closed.promise, close };
+  };
+  const limits = { timeoutMs: LOGIN_SHELL_MS, maxBytes: 65_536, clock, signal: closing };
+  const carry = createLoginShell((line) => runToEnd(start(line), limits));
+
+  /** Leaves it running until it ends, has to give way, or the connection is closed. */
+  const startFor = (line: string, use: Use): OpenProcess => {
+    const started = start(line);
+    void started.ended.then(sessionLimit.hold(use, started.close));
+    return started;
+  };
+
+  const forwardByChannel: Connection['forward'] = async (to, signal) => {
+    const fields = [to.host, to.port, '127.0.0.1', 0];
+    const { stream, opened, ended } = mux.open({ type: 'direct-tcpip', fields });
+    const end = await waitAtMost(Promise.race([opened, ended]), FORWARD_MS, signal);
+    // TLS and undici use no more of a socket than this stream has.
+    if (end.kind === 'value' && !end.value) return { ok: true, socket: stream as Socket };
+    stream.destroy();
+    if (end.kind === 'aborted') return { ok: false, failure: CANCELLED };
+    const refusal = end.kind === 'late' ? { code: 0, words: 'timed out' } : end.value?.refusal;
+    if (refusal === undefined) return { ok: false, failure: (await death()) ?? NO_MASTER };
+    const words = refusal.code === PROHIBITED ? 'administratively prohibited' : refusal.words;
+    return { ok: false, failure: forwardFailure(to, sanitiseLine(words, 200)) };
+  };
+
+  const forwardByClient: Connection['forward'] = async (to, signal) => {
+    const started = await startForward(endpoint, to, signal);
+    if ('socket' in started) return { ok: true, socket: started.socket };
+    if (signal.aborted) return { ok: false, failure: CANCELLED };
+    if ('unstarted' in started) return { ok: false, failure: noClient(started.unstarted) };
+    const isRefused = /Session open refused by peer/u.test(started.stderr);
+    if (isRefused) return { ok: false, failure: forwardFailure(to, master.openFailure()) };
+    return { ok: false, failure: (await death()) ?? NO_MASTER };
   };
 
   return {
     ...master,
     endpoint,
     sessionLimit,
+    start,
     carry,
-    sharedShell: createSharedShell((line) => startLine(line, 'shared')),
+    sharedShell: createSharedShell((line) => startFor(line, 'shared')),
     open: async (command, use = 'view') => {
       if (sessionLimit.isClosedTo(use)) return { ok: false, failure: FEW_SESSIONS };
       const { line, input } = await carry(remoteCommand(command));
-      const { stdin, stdout, stderr, close, ...opened } = await startLine(line, use);
-      stdin.write(input);
-      const ended = opened.ended.then(async ({ exitCode, stderr: errorText, reason }): Promise<OpenEnd> => {
+      const started = startFor(line, use);
+      const stderr = keepStderr(started);
+      started.stdin.write(input);
+      const ended = started.ended.then(async ({ exitCode, reason }): Promise<OpenEnd> => {
         if (closing.aborted) return { kind: 'failed', failure: CLOSING };
-        if (reason !== '') return { kind: 'failed', failure: noClient(reason) };
-        if (exitCode !== undefined && exitCode !== 255)
-          return { kind: 'exited', exitCode, stderr: errorText };
-        const isAlive = (await death()) === undefined;
-        const failure =
-          classifyCommand(errorText, isAlive) ?? (exitCode === undefined ? CANCELLED : undefined);
-        if (failure?.kind === 'busy') sessionLimit.refused(use);
-        if (isAlive && sessionLimit.isClosedTo(use)) return { kind: 'failed', failure: FEW_SESSIONS };
-        return failure ? { kind: 'failed', failure } : { kind: 'exited', exitCode: 255, stderr: errorText };
+        if (exitCode !== undefined) return { kind: 'exited', exitCode, stderr: stderr() };
+        if (reason !== '') sessionLimit.refused(use);
+        else if (await death()) return { kind: 'failed', failure: CUT_OFF };
+        if (sessionLimit.isClosedTo(use)) return { kind: 'failed', failure: FEW_SESSIONS };
+        return { kind: 'failed', failure: reason === '' ? CANCELLED : NO_SESSION };
       });
-      return { ok: true, command: { stdin, stdout, stderr, ended, close } };
+      return { ok: true, command: { ...started, ended } };
     },
     shell: () => ({ ok: true, words: ['ssh', ...sshArgv(endpoint, { kind: 'shell' })], lost: death }),
     forward: async (to, signal) => {
-      const started = await startForward(endpoint, to, signal);
-      if ('socket' in started) return { ok: true, socket: started.socket };
-      if (signal.aborted) return { ok: false, failure: CANCELLED };
-      if ('unstarted' in started) return { ok: false, failure: noClient(started.unstarted) };
-      const isRefused = /Session open refused by peer/u.test(started.stderr);
-      if (isRefused) return { ok: false, failure: forwardFailure(to, master.openFailure()) };
-      return { ok: false, failure: (await death()) ?? NO_MASTER };
+      const key = `${to.host} ${to.port}`;
+      const forwarded = await (failing.has(key) ? forwardByClient : forwardByChannel)(to, signal);
+      if (forwarded.ok) failing.delete(key);
+      else failing.add(key);
+      return forwarded;
     },
     death,
     close: async (failure) => {
-      const open = [...processes];
-      for (const one of open) one.close();
       master.kill(failure);
-      await Promise.all([master.ended, ...open.map(({ ended }) => ended)]);
+      await master.ended;
     },
   };
 };

@@ -1,5 +1,6 @@
 /** Asks the ssh client of this host, without connecting: its effective configuration (`ssh -G`), and what it knows. */
 import { homedir } from 'node:os';
+import { matchesGlob } from 'node:path';
 import type { Clock } from '../../lib/clock.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
@@ -28,6 +29,8 @@ export type EffectiveSsh = {
   readonly certificateFiles: readonly string[];
   /** The known_hosts files: the user's, then the system's. */
   readonly knownHosts: readonly string[];
+  /** The variables of `SendEnv` and `SetEnv`. */
+  readonly environment: Readonly<Record<string, string>>;
 };
 
 export type Effective =
@@ -45,6 +48,13 @@ const certificateFilesOf = (stdout: string): readonly string[] =>
   [...stdout.matchAll(/^(identity|certificate)file (.+)$/gmu)]
     .map(([, kind, file = '']) => (kind === 'identity' ? `${file}-cert.pub` : file))
     .map((file) => file.replace(/^~(?=\/)/u, homedir()));
+
+const environmentOf = (stdout: string): EffectiveSsh['environment'] => {
+  const patterns = [...stdout.matchAll(/^sendenv (.+)$/gmu)].map(([, pattern = '']) => pattern);
+  const sent = Object.entries(process.env).filter(([name]) => patterns.some((one) => matchesGlob(name, one)));
+  const set = [...stdout.matchAll(/^setenv ([^=\n]+)=(.*)$/gmu)].map(([, name, value]) => [name, value]);
+  return Object.fromEntries([...sent, ...set]);
+};
 
 /** Parses the output of `ssh -G`; undefined when it is not valid. */
 export const parseEffective = (stdout: string): EffectiveSsh | undefined => {
@@ -73,6 +83,7 @@ export const parseEffective = (stdout: string): EffectiveSsh | undefined => {
     hostKeyAlias,
     identityAgent: agent === 'SSH_AUTH_SOCK' ? undefined : agent?.replace(/^~(?=\/)/u, homedir()),
     certificateFiles: certificateFilesOf(stdout),
+    environment: environmentOf(stdout),
     knownHosts: ['userknownhostsfile', 'globalknownhostsfile'].flatMap(
       (key) => value(key)?.split(' ').filter(Boolean) ?? [],
     ),

@@ -1,7 +1,6 @@
 /**
- * Opens a TCP connection from a node, to a port that only the node can reach. Each connection has an ssh client of its
- * own. A port that the master forwards (`ssh -O forward`) would need none, but the master accepts every connection
- * itself, before it knows whether the port does.
+ * Opens a TCP connection from a node by an ssh client of its own. That is for a port that has failed last time: the master
+ * frees the channel of such a client after a refusal, but never one of `mux.ts`.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';

@@ -176,13 +176,14 @@ export const createJumps = ({ endpointFor, clock }: JumpsOptions): Jumps => {
       else if (state !== 'connecting') wake();
     });
 
-  const route: Jumps['route'] = async (login, to, signal, onWaiting) => {
-    const effective = await effectiveSsh(to, clock, signal);
+  const route: Jumps['route'] = async (login, given, signal, onWaiting) => {
+    const effective = await effectiveSsh(given, clock, signal);
     through.delete(login);
     // Without its configuration, ssh might go through a jump host all the same.
     if (!effective.ok) return signal.aborted ? CLOSING : effective.failure;
-    const hop = hopOf(effective.ssh, to.configFile);
-    const { proxyCommand, proxied } = effective.ssh;
+    const hop = hopOf(effective.ssh, given.configFile);
+    const { proxyCommand, proxied, environment } = effective.ssh;
+    const to = { ...given, environment };
     if (hop === undefined) {
       if (proxyCommand === undefined) return to;
       // The proxy of SSSD logs in nowhere.

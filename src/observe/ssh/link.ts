@@ -6,11 +6,10 @@ import { afterServed } from '../../lib/served.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
-import { type SshEndpoint, sshArgv } from './argv.ts';
-import { classifyCommand, expiredPassword, noClient } from './classify.ts';
-import { CANCELLED, CLOSING, NO_MASTER } from './connection.ts';
+import { expiredPassword } from './classify.ts';
+import { CANCELLED, CLOSING, type Connection, CUT_OFF, NO_MASTER, NO_SESSION } from './connection.ts';
 import { createLogin, type Login, type LoginDeps } from './login.ts';
-import { runProcess } from './run.ts';
+import { runToEnd } from './run.ts';
 import { createNoiseFilter } from './said.ts';
 import type { Link, RunOptions, RunResult, ShellRoute } from './types.ts';
 import { waitAtMost } from './wait.ts';
@@ -78,10 +77,9 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
   const isOnlyCommand = (): boolean => channels.pending <= 1;
 
   /** A command that uses ssh itself may pass on the words of another sshd. Ours says them for every command. */
-  const isPasswordExpired = async (endpoint: SshEndpoint): Promise<boolean> => {
+  const isPasswordExpired = async ({ start }: Connection): Promise<boolean> => {
     const limits = { timeoutMs: PROBE_MS, maxBytes: DEFAULT_MAX_BYTES, clock, signal: closing.signal };
-    const { stderr } = await runProcess('ssh', sshArgv(endpoint, { kind: 'command', line: 'true' }), limits);
-    return expiredPassword(stderr) !== undefined;
+    return expiredPassword((await runToEnd(start('true'), limits)).stderr) !== undefined;
   };
 
   const runOnce = async (line: string, timeoutMs: number, options: RunOptions): Promise<RunResult> => {
@@ -100,17 +98,12 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
       clock,
       signal: options.signal ? AbortSignal.any([options.signal, closing.signal]) : closing.signal,
     };
-    // An open session does not notice that the connection's socket is gone: only a new command does.
-    const canShare =
-      options.isShared &&
-      deps.maxChannels > 1 &&
-      !sessionLimit.isClosedTo('shared') &&
-      existsSync(endpoint.controlPath);
+    const canShare = options.isShared && deps.maxChannels > 1 && !sessionLimit.isClosedTo('shared');
     const runAlone = async () => {
       // Half of the time is left to the command, which shows what a login script that hangs has printed.
       const known = await waitAtMost(carry(line), timeoutMs / 2, processOptions.signal);
       const carried = known.kind === 'value' ? known.value : { line, input: '' };
-      return runProcess('ssh', sshArgv(endpoint, { kind: 'command', line: carried.line }), {
+      return runToEnd(over.start(carried.line), {
         timeoutMs: Math.max(1, timeoutMs - (clock.monotonic() - startedAt)),
         endsWhenFull: options.endsWhenFull,
         lastLine: lastLineOf(line),
@@ -124,7 +117,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
       case 'cancelled':
         return failed(closing.signal.aborted ? CLOSING : CANCELLED, true);
       case 'not-started':
-        return failed(noClient(ran.reason), false);
+        return failed(NO_SESSION, false);
       case 'timeout': {
         const failure: SshFailure = {
           kind: 'timeout',
@@ -141,18 +134,15 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
         return { ...failed(failure, true), printed: ran.stdout };
       }
       case 'exited': {
-        if (ran.exitCode === undefined || ran.exitCode === 255) {
-          const died = (await over.death()) !== undefined;
-          const failure = classifyCommand(ran.stderr, !died);
-          // The master lives, but its socket is gone, so no command reaches it. Commands that already run over it may
-          // finish first.
-          if (failure?.kind === 'closed' && !died && isOnlyCommand()) over.kill(failure);
-          // A refused session never reached the node. When the connection ended, the command may have been sent before.
-          if (failure !== undefined) return failed(failure, failure.kind !== 'busy');
-          if (ran.exitCode === undefined) return failed(NO_MASTER, true);
+        if (ran.exitCode === undefined) {
+          // The state of the link changes first.
+          await over.death();
+          return failed(closing.signal.aborted ? CLOSING : CUT_OFF, true);
         }
+        // The operator's shell needs the socket, which a cleaner of old files may have removed.
+        if (isOnlyCommand() && !existsSync(endpoint.controlPath)) over.kill(NO_MASTER);
         const expired = ran.exitCode === 1 ? expiredPassword(ran.stderr) : undefined;
-        if (expired !== undefined && (await isPasswordExpired(endpoint))) {
+        if (expired !== undefined && (await isPasswordExpired(over))) {
           // sshd notices a new password only at the next login.
           over.kill(expired);
           return failed(expired, false);
@@ -185,7 +175,6 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
       const ran = await runOnce(line, remainingMs(), options);
       debugNote(() => ({ what: 'command', node, line: line.slice(0, NOTED_CHARS), ...endOf(ran) }));
       const isRefused = !ran.ok && ran.failure.kind === 'busy';
-      if (!isRefused) sessionLimit?.ended();
       const isCancelled = closing.signal.aborted || options.signal?.aborted === true;
       if (!isRefused || isCancelled) return ran;
       hasFewSessions = true;

@@ -8,7 +8,7 @@ import { remoteCommand } from '../../model/text/shell-quote.ts';
 import { CANCELLED, CLOSING } from './connection.ts';
 import { forwardFailure } from './forward.ts';
 import { DEFAULT_MAX_BYTES, lastLineOf, type ManagedLink, seconds } from './link.ts';
-import { openProcess, runProcess } from './run.ts';
+import { keepStderr, openProcess, runProcess } from './run.ts';
 import type { Link, OpenEnd } from './types.ts';
 
 export type LocalLink = Omit<ManagedLink, 'login'>;
@@ -85,10 +85,11 @@ export const createLocalLink = (node: NodeName, maxChannels: number, clock: Cloc
     const started = await openProcess('sh', shellArgv(remoteCommand(command)));
     opened.add(started.close);
     if (closing.signal.aborted) started.close();
-    const ended = track(started.ended).then(({ exitCode, stderr, reason }): OpenEnd => {
+    const stderr = keepStderr(started);
+    const ended = track(started.ended).then(({ exitCode, reason }): OpenEnd => {
       opened.delete(started.close);
       if (closing.signal.aborted) return { kind: 'failed', failure: CLOSING };
-      if (exitCode !== undefined) return { kind: 'exited', exitCode, stderr };
+      if (exitCode !== undefined) return { kind: 'exited', exitCode, stderr: stderr() };
       return { kind: 'failed', failure: reason === '' ? CANCELLED : noShell(reason) };
     });
     return { ok: true, command: { ...started, ended } };

@@ -52,7 +52,7 @@ export type ProcessOptions = {
 };
 
 export type ProcessResult = {
-  /** Undefined when the process was killed here, or did not start. */
+  /** Undefined when the process was killed here, has lost its connection, or did not start. */
   readonly exitCode: number | undefined;
   readonly stdout: string;
   readonly stderr: string;
@@ -86,12 +86,21 @@ export const createCollector = (maxBytes: number) => {
   };
 };
 
-/** Starts `file` with pipes. It is killed with TERM, then KILL, and at the latest when this process exits. */
-const start = async (
+export type OpenProcess = {
+  readonly stdin: Writable;
+  readonly stdout: Readable;
+  readonly stderr: Readable;
+  /** Resolves when its output has been read to the end; never rejects. */
+  readonly ended: Promise<Pick<ProcessResult, 'exitCode' | 'reason'>>;
+  readonly close: () => void;
+};
+
+/** Starts `file` with pipes. It is ended with TERM, then KILL, and at the latest when this process exits. */
+export const openProcess = async (
   file: string,
   argv: readonly string[],
-  { env, signal }: Pick<ProcessOptions, 'env' | 'signal'> = {},
-) => {
+  env?: ProcessOptions['env'],
+): Promise<OpenProcess> => {
   const { execa } = await import('execa');
   const subprocess = execa(file, argv, {
     buffer: false,
@@ -100,115 +109,75 @@ const start = async (
     env: { ...SSH_ENVIRONMENT, ...env },
     ...DETACHED,
     forceKillAfterDelay: KILL_AFTER_MS,
-    cancelSignal: signal,
   });
   endWithUs(subprocess, subprocess);
-  const child = subprocess.nodeChildProcess;
+  const { stdin, stdout, stderr, nodeChildProcess: child } = subprocess;
   // The children of a killed shell keep its pipes open. They lose them, as on a node when ssh ends.
   child.once('exit', (_code, endedBy) => {
     if (file === 'sh' && endedBy !== null) for (const pipe of child.stdio) pipe?.destroy();
   });
   // The process may end before it has read its input: its result says what happened.
-  for (const pipe of [subprocess.stdin, subprocess.stdout, subprocess.stderr]) pipe.on('error', () => {});
-  return { subprocess };
+  for (const pipe of [stdin, stdout, stderr]) pipe.on('error', () => {});
+  const ended = subprocess.then(({ exitCode, signal, originalMessage = 'it did not start' }) => ({
+    exitCode,
+    reason: exitCode === undefined && signal === undefined ? sanitiseBlock(originalMessage, 200) : '',
+  }));
+  return { stdin, stdout, stderr, ended, close: () => subprocess.kill() };
 };
 
-/** Runs `file` to its end: reads and limits both pipes, and at the deadline sends TERM, then KILL. Never rejects. */
-export const runProcess = async (
-  file: string,
-  argv: readonly string[],
-  {
-    timeoutMs,
-    maxBytes,
-    maxStderrChars = STDERR_KEPT_CHARS,
-    clock,
-    signal,
-    input,
-    env,
-    lastLine,
-    endsWhenFull,
-  }: ProcessOptions,
-): Promise<ProcessResult> => {
-  const { subprocess } = await start(file, argv, { env, signal });
+/** Returns a function that gives the beginning of its stderr, sanitised. */
+export const keepStderr = ({ stderr }: OpenProcess): (() => string) => {
+  const kept = createCollector(STDERR_KEPT_CHARS);
+  stderr.on('data', kept.take);
+  return () => sanitiseBlock(kept.text(), STDERR_KEPT_CHARS);
+};
+
+/** Gives a process its input, reads and limits both pipes, and closes it at the deadline. Never rejects. */
+export const runToEnd = async (running: OpenProcess, options: ProcessOptions): Promise<ProcessResult> => {
+  const { maxBytes, maxStderrChars = STDERR_KEPT_CHARS, clock, signal, lastLine } = options;
   const startedAt = clock.monotonic();
-  subprocess.stdin.end(input);
-  const out = createCollector(maxBytes);
-  const err = createCollector(maxBytes);
+  const [out, err] = [createCollector(maxBytes), createCollector(maxBytes)];
+  /** Why it was closed here. `exited`: its answer is complete. */
+  let closedAs: ProcessResult['end'] | undefined;
+  const closeAs = (end: ProcessResult['end']) => (): void => {
+    closedAs ??= end;
+    running.close();
+  };
   let tail = '';
-  let isComplete = false;
   let endLingering: (() => void) | undefined;
-  subprocess.stdout.on('data', (chunk: Buffer) => {
+  running.stdout.on('data', (chunk: Buffer) => {
     out.take(chunk);
     if (lastLine === undefined) return;
     tail = (tail + chunk.toString('latin1')).slice(-lastLine.length - 2);
     endLingering?.();
-    if (tail !== `\n${lastLine}\n`) return;
-    endLingering = afterServed(LINGER_MS, () => {
-      isComplete = true;
-      subprocess.kill();
-    });
+    if (tail === `\n${lastLine}\n`) endLingering = afterServed(LINGER_MS, closeAs('exited'));
   });
-  subprocess.stderr.on('data', err.take);
-  const endIfFull = (): void => {
-    if (isComplete || !(out.full() || err.full())) return;
-    isComplete = true;
-    subprocess.kill();
-  };
-  if (endsWhenFull) for (const pipe of [subprocess.stdout, subprocess.stderr]) pipe.on('data', endIfFull);
-  let hasTimedOut = false;
-  const endDeadline = afterServed(timeoutMs, () => {
-    hasTimedOut = true;
-    subprocess.kill();
-  });
-  const result = await subprocess;
+  running.stderr.on('data', err.take);
+  for (const pipe of options.endsWhenFull ? [running.stdout, running.stderr] : [])
+    pipe.on('data', () => (out.full() || err.full()) && closeAs('exited')());
+  running.stdin.end(options.input);
+  const endDeadline = afterServed(options.timeoutMs, closeAs('timeout'));
+  const cancel = closeAs('cancelled');
+  signal?.addEventListener('abort', cancel);
+  if (signal?.aborted) cancel();
+  const { exitCode, reason } = await running.ended;
+  signal?.removeEventListener('abort', cancel);
   endDeadline();
   endLingering?.();
-  const ended = result.exitCode !== undefined || result.signal !== undefined;
   return {
-    exitCode: isComplete ? 0 : result.exitCode,
+    exitCode: closedAs === 'exited' ? 0 : exitCode,
     stdout: out.text(),
     stderr: sanitiseBlock(err.text(), maxStderrChars),
     truncated: out.full() || err.full(),
-    end:
-      hasTimedOut && !isComplete
-        ? 'timeout'
-        : result.isCanceled
-          ? 'cancelled'
-          : ended
-            ? 'exited'
-            : 'not-started',
-    reason: ended ? '' : sanitiseBlock(result.originalMessage ?? '', 200),
+    end: closedAs ?? (reason === '' ? 'exited' : 'not-started'),
+    reason,
     durationMs: clock.monotonic() - startedAt,
   };
 };
 
-export type OpenProcess = {
-  readonly stdin: Writable;
-  readonly stdout: Readable;
-  readonly stderr: Readable;
-  /** Never rejects. */
-  readonly ended: Promise<Pick<ProcessResult, 'exitCode' | 'stderr' | 'reason'>>;
-  /** Sends TERM, and KILL a little later. */
-  readonly close: () => void;
-};
-
-/** Starts a process whose pipes stay open, so that its output can be read as it arrives. */
-export const openProcess = async (file: string, argv: readonly string[]): Promise<OpenProcess> => {
-  const { subprocess } = await start(file, argv);
-  const err = createCollector(STDERR_KEPT_CHARS);
-  subprocess.stderr.on('data', err.take);
-  return {
-    stdin: subprocess.stdin,
-    stdout: subprocess.stdout,
-    stderr: subprocess.stderr,
-    ended: subprocess.then((result) => {
-      const isStarted = result.exitCode !== undefined || result.signal !== undefined;
-      return {
-        exitCode: result.exitCode,
-        stderr: sanitiseBlock(err.text(), STDERR_KEPT_CHARS),
-        reason: isStarted ? '' : sanitiseBlock(result.originalMessage ?? '', 200),
-      };
-    }),
-    close: () => subprocess.kill(),
-  };
-};
+/** Runs `file` to its end, as `runToEnd` does. */
+export const runProcess = async (
+  file: string,
+  argv: readonly string[],
+  options: ProcessOptions,
+): Promise<ProcessResult> => runToEnd(await openProcess(file, argv, options.env), options);

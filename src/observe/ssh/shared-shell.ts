@@ -1,4 +1,4 @@
-/** Runs the short commands for a node in one shell that stays open: a new ssh process costs more than most of them. */
+/** Runs the short commands for a node in one shell that stays open: a new session costs the node more than most of them. */
 
 import { afterServed } from '../../lib/served.ts';
 import { sanitiseBlock } from '../../model/text/sanitise.ts';
@@ -12,7 +12,7 @@ export const OVER = 'plasmatop:over';
 const ENDS_WITH_OVER = new RegExp(`\\n${OVER} (\\d{1,3})\\n$`, 'u');
 const TAIL_CHARS = OVER.length + 6;
 
-/** A line waits so long for those before it. Then it gets an ssh process of its own. */
+/** A line waits so long for those before it. Then it gets a session of its own. */
 const TURN_MS = 300;
 
 /** Runs each line that it reads. */
@@ -80,7 +80,6 @@ const createSession = ({ stdin, stdout, stderr, ended, close }: OpenProcess): Se
           },
         );
       };
-      // The signal may have been aborted while the session was being opened.
       if (signal?.aborted) {
         cancel();
         return;
@@ -99,7 +98,7 @@ export type SharedShell = {
 };
 
 /** `start` runs a shell line on the node and leaves it running. */
-export const createSharedShell = (start: (line: string) => Promise<OpenProcess>): SharedShell => {
+export const createSharedShell = (start: (line: string) => OpenProcess): SharedShell => {
   let session: Session | undefined;
   let busy: Promise<void> | undefined;
   /** The node does not allow the shell, for example because of a forced command. */
@@ -116,7 +115,7 @@ export const createSharedShell = (start: (line: string) => Promise<OpenProcess>)
       const turn = Promise.withResolvers<void>();
       busy = turn.promise;
       try {
-        session ??= createSession(await start(SHARED_SHELL));
+        session ??= createSession(start(SHARED_SHELL));
         const ran = await session.ask(line, options);
         if (ran?.end !== 'exited') session = undefined;
         hasAnswered ||= ran?.end === 'exited';

@@ -3,12 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import {
-  NO_SESSION_PROOF,
-  type SshEndpoint,
-  type SshRole,
-  sshArgv,
-} from '../../../../src/observe/ssh/argv.ts';
+import { type SshEndpoint, type SshRole, sshArgv } from '../../../../src/observe/ssh/argv.ts';
 
 const bare: SshEndpoint = {
   target: 'node02',
@@ -74,65 +69,6 @@ describe('sshArgv', () => {
     expect(words.some((word) => word.startsWith('ProxyCommand='))).toBe(true);
   });
 
-  it('runs a command over the master connection and over no other', () => {
-    const endpoint = {
-      ...bare,
-      configFile: '/etc/pt/ssh_config',
-      user: 'ops',
-      options: ['Port=2222', 'Compression=yes'],
-    };
-    expect(sshArgv(endpoint, { kind: 'command', line: 'systemctl restart -- a.service' })).toEqual([
-      '-F',
-      '/etc/pt/ssh_config',
-      '-l',
-      'ops',
-      '-S',
-      '/run/user/1000/plasmatop-7-aB/0',
-      '-T',
-      '-a',
-      '-x',
-      '-o',
-      'BatchMode=yes',
-      '-o',
-      'ControlMaster=no',
-      '-o',
-      'ControlPersist=no',
-      '-o',
-      'ConnectTimeout=5',
-      '-o',
-      'ConnectionAttempts=1',
-      '-o',
-      'ClearAllForwardings=yes',
-      '-o',
-      'PermitLocalCommand=no',
-      '-o',
-      'RemoteCommand=none',
-      '-o',
-      'LogLevel=ERROR',
-      '-o',
-      'ForkAfterAuthentication=no',
-      '-o',
-      'StdinNull=no',
-      '-o',
-      'LogVerbose=none',
-      '-o',
-      'SessionType=default',
-      '-o',
-      `ProxyCommand=sh -c 'echo ${NO_SESSION_PROOF} >&2'`,
-      '-o',
-      'Port=2222',
-      '-o',
-      'Compression=yes',
-      '-o',
-      'ServerAliveInterval=5',
-      '-o',
-      'ServerAliveCountMax=2',
-      '--',
-      'node02',
-      'systemctl restart -- a.service',
-    ]);
-  });
-
   it('lets ssh ask questions only outside of batch mode', () => {
     expect(sshArgv(bare, { kind: 'master', batch: false })).toContain('BatchMode=no');
   });
@@ -146,46 +82,44 @@ describe('sshArgv', () => {
     expect(argv).toContain('/tmp/100%%h/0');
   });
 
-  it.each<SshRole>([
-    { kind: 'master', batch: true },
-    { kind: 'login-test' },
-    { kind: 'shell' },
-    { kind: 'command', line: 'true' },
-  ])('overrides what ssh_config holds for other logins ($kind)', (role) => {
-    const directory = mkdtempSync(join(tmpdir(), 'pt-argv-'));
-    onTestFinished(() => rmSync(directory, { recursive: true }));
-    const settingsWith = (...lines: readonly string[]): readonly string[] => {
-      const configFile = join(directory, 'ssh_config');
-      writeFileSync(configFile, ['Host *', 'HostName 127.0.0.1', ...lines].join('\n'));
-      const argv = ['-G', ...sshArgv({ ...bare, configFile }, role)];
-      return execFileSync('ssh', argv, { encoding: 'utf8', stdio: 'pipe' }).split('\n');
-    };
-    const others = [
-      'ForkAfterAuthentication yes',
-      'StdinNull yes',
-      'SessionType none',
-      'RequestTTY force',
-      'RemoteCommand tmux attach',
-      'LocalForward 9000 localhost:9000',
-      'RemoteForward 9001 localhost:9000',
-      'DynamicForward 9002',
-      'Tunnel yes',
-      'PermitLocalCommand yes',
-      'ControlMaster auto',
-      'ControlPath ~/.ssh/%C',
-      'ControlPersist yes',
-      'LogLevel DEBUG3',
-      'LogVerbose *:1000',
-      'ForwardX11 yes',
-      'ForwardAgent yes',
-      'BatchMode no',
-      'ConnectTimeout 99',
-      'ConnectionAttempts 20',
-      'ServerAliveInterval 300',
-      'ServerAliveCountMax 9',
-    ];
-    expect(settingsWith(...others)).toEqual(settingsWith());
-  });
+  it.each<SshRole>([{ kind: 'master', batch: true }, { kind: 'login-test' }, { kind: 'shell' }])(
+    'overrides what ssh_config holds for other logins ($kind)',
+    (role) => {
+      const directory = mkdtempSync(join(tmpdir(), 'pt-argv-'));
+      onTestFinished(() => rmSync(directory, { recursive: true }));
+      const settingsWith = (...lines: readonly string[]): readonly string[] => {
+        const configFile = join(directory, 'ssh_config');
+        writeFileSync(configFile, ['Host *', 'HostName 127.0.0.1', ...lines].join('\n'));
+        const argv = ['-G', ...sshArgv({ ...bare, configFile }, role)];
+        return execFileSync('ssh', argv, { encoding: 'utf8', stdio: 'pipe' }).split('\n');
+      };
+      const others = [
+        'ForkAfterAuthentication yes',
+        'StdinNull yes',
+        'SessionType none',
+        'RequestTTY force',
+        'RemoteCommand tmux attach',
+        'LocalForward 9000 localhost:9000',
+        'RemoteForward 9001 localhost:9000',
+        'DynamicForward 9002',
+        'Tunnel yes',
+        'PermitLocalCommand yes',
+        'ControlMaster auto',
+        'ControlPath ~/.ssh/%C',
+        'ControlPersist yes',
+        'LogLevel DEBUG3',
+        'LogVerbose *:1000',
+        'ForwardX11 yes',
+        'ForwardAgent yes',
+        'BatchMode no',
+        'ConnectTimeout 99',
+        'ConnectionAttempts 20',
+        'ServerAliveInterval 300',
+        'ServerAliveCountMax 9',
+      ];
+      expect(settingsWith(...others)).toEqual(settingsWith());
+    },
+  );
 
   it('leaves out what an older client refuses', () => {
     const argv = sshArgv({ ...bare, isOldClient: true }, { kind: 'shell' }).join(' ');

@@ -469,10 +469,7 @@ describe('a connection that may be dead', () => {
     expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
     const [directory = ''] = readdirSync(runtimeDir);
     rmSync(join(runtimeDir, directory, '0'));
-    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({
-      ok: false,
-      failure: { kind: 'closed' },
-    });
+    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
     await waitFor(() => expect(states.map(({ state }) => state)).toContain('failed'));
     await waitFor(() => expect(link.state().state).toBe('up'));
     expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true, exitCode: 0 });
@@ -590,7 +587,7 @@ describe('preflight and close', () => {
     const { links, link, runtimeDir } = bench(server.configFile);
     const running = link.run(['hang'], { timeoutMs: 20_000 });
     await waitFor(() => expect(server.commands()).toEqual(['hang']));
-    expect(sshProcessesUsing(runtimeDir).length).toBe(2);
+    expect(sshProcessesUsing(runtimeDir).length).toBe(1);
     await links.close();
     expect(await running).toMatchObject({ ok: false, failure: { kind: 'cancelled' } });
     expect(sshProcessesUsing(runtimeDir)).toEqual([]);

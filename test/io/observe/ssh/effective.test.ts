@@ -24,6 +24,7 @@ describe('the effective ssh configuration', () => {
         proxied: false,
         jump: 'ops@bastion:22',
         hostKeyAlias: 'far-key',
+        environment: {},
         certificateFiles: ['/keys/ops-cert.pub', join(homedir(), 'ops.pub')],
         knownHosts: ['/a', '/b'],
       },

@@ -2,8 +2,7 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { SshFailureKind } from '../../../../src/model/observation.ts';
-import { NO_SESSION_PROOF } from '../../../../src/observe/ssh/argv.ts';
-import { classifyCommand, classifyConnection } from '../../../../src/observe/ssh/classify.ts';
+import { classifyConnection } from '../../../../src/observe/ssh/classify.ts';
 
 /** What the OpenSSH client really printed, see test/fixtures/ssh. */
 const said = (name: string): string =>
@@ -26,11 +25,6 @@ describe('classifyConnection', () => {
     ['cut-link-new-ssh.err', 'timeout', 'ssh: connect to host 10.77.0.13 port 22: Connection timed out'],
     ['cut-drop-mux-cmd.err', 'timeout', 'ssh: connect to host 10.77.0.13 port 22: Connection timed out'],
     ['perm-root-login.err', 'auth', 'root@10.77.0.11: Permission denied (publickey).'],
-    [
-      'mux-maxsessions.err',
-      'busy',
-      'mux_client_request_session: session request failed: Session open refused by peer',
-    ],
     ['parallel-30-maxstartups.out', 'busy', '8 kex_exchange_identification: read: Connection reset by peer'],
   ])('%s is %s', (name, kind, detail) => {
     const failure = classifyConnection(said(name));
@@ -94,47 +88,5 @@ describe('classifyConnection', () => {
         expect(detail).not.toBe('');
       }),
     );
-  });
-});
-
-describe('classifyCommand', () => {
-  it('reports no ssh failure for a remote command that was ended by a signal', () => {
-    expect(classifyCommand('', true)).toBeUndefined();
-  });
-
-  it('recognises a master connection that broke during the command', () => {
-    expect(classifyCommand('', false)).toMatchObject({ kind: 'closed' });
-  });
-
-  it('recognises a master connection that was closed before the command', () => {
-    expect(classifyCommand(`${NO_SESSION_PROOF}\n`, true)).toMatchObject({ kind: 'closed' });
-  });
-
-  it('recognises a session that the server refused', () => {
-    expect(classifyCommand(`${said('mux-maxsessions.err')}${NO_SESSION_PROOF}\n`, true)).toMatchObject({
-      kind: 'busy',
-    });
-  });
-
-  it('takes no words of a command for proof that it has not begun', () => {
-    const words = `${said('mux-maxsessions.err')}plasmatop: no connection to share\n`;
-    expect(classifyCommand(words, true)).toBeUndefined();
-    expect(classifyCommand(words, false)).toMatchObject({ kind: 'closed' });
-  });
-});
-
-it('a refused session is no failure of a jump host', () => {
-  const failure = classifyCommand(
-    [
-      'mux_client_request_session: session request failed: Session open refused by peer',
-      NO_SESSION_PROOF,
-      'kex_exchange_identification: Connection closed by remote host',
-    ].join('\n'),
-    true,
-  );
-  expect(failure).toEqual({
-    kind: 'busy',
-    detail: expect.any(String),
-    remedy: expect.stringContaining('MaxSessions'),
   });
 });

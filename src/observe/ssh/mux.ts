@@ -1,0 +1,256 @@
+/**
+ * Opens channels over the control socket of an OpenSSH master, so that no command needs a process of its own here. After
+ * `MUX_C_PROXY` (PROTOCOL.mux of OpenSSH 7.4 and later), that socket carries the messages of RFC 4254 as the node sends
+ * them. So its bytes are hostile.
+ */
+import { connect } from 'node:net';
+import { Duplex, Readable } from 'node:stream';
+
+const MUX = { hello: 1, version: 4, askProxy: 0x1000000f, proxy: 0x8000000f } as const;
+const SSH = {
+  ...{ open: 90, confirmation: 91, openFailure: 92, windowAdjust: 93, data: 94, extendedData: 95 },
+  ...{ eof: 96, close: 97, request: 98, failure: 100 },
+} as const;
+
+/** The most that a node may send on a channel beyond what has been read, bytes. */
+const WINDOW = 1024 * 1024;
+const PACKET = 32 * 1024;
+/** OpenSSH takes no larger message from a server, and no larger one from us. */
+const MESSAGE_MAX = 256 * 1024;
+
+/** A uint32, a boolean or a string of RFC 4251. */
+type Field = number | boolean | string | Buffer;
+
+const encode = (fields: readonly Field[]): Buffer =>
+  Buffer.concat(
+    fields.flatMap((field) => {
+      if (typeof field === 'boolean') return Buffer.of(Number(field));
+      const head = Buffer.alloc(4);
+      head.writeUInt32BE(typeof field === 'number' ? field : Buffer.byteLength(field));
+      return typeof field === 'number' ? head : [head, Buffer.from(field)];
+    }),
+  );
+
+/** Reads the fields of a message in order. Throws a `RangeError` beyond its end. */
+const readerOf = (message: Buffer) => {
+  let at = 0;
+  const take = (bytes: number): Buffer => {
+    at += bytes;
+    if (at > message.length) throw new RangeError('a message is too short');
+    return message.subarray(at - bytes, at);
+  };
+  const uint32 = (): number => take(4).readUInt32BE();
+  return { uint32, byte: (): number => take(1).readUInt8(), string: (): Buffer => take(uint32()) };
+};
+type Reader = ReturnType<typeof readerOf>;
+
+/** `code` is that of RFC 4254, section 5.1; `words` are not sanitised. */
+export type Refusal = { readonly code: number; readonly words: string };
+
+export type ChannelEnd = {
+  /** The node has not opened the channel, so nothing has reached it. */
+  readonly refusal?: Refusal;
+  /** The node has closed the channel. 255 if it named no exit code, as after a signal. */
+  readonly exitCode?: number;
+};
+
+export type Channel = {
+  /** While it is not read, the node cannot send more. It reports no errors. To destroy it closes the channel. */
+  readonly stream: Duplex & { bytesRead: number };
+  readonly stderr: Readable;
+  /** Resolves when the node has opened the channel, which it may never do. */
+  readonly opened: Promise<void>;
+  /**
+   * Resolves when the node has let go of the channel, or the connection has ended. sshd keeps that of a session until its
+   * command has ended.
+   */
+  readonly ended: Promise<ChannelEnd>;
+};
+
+export type ChannelAsk = {
+  readonly type: 'session' | 'direct-tcpip';
+  readonly fields?: readonly Field[];
+  /** The requests to send when it is open, each with its name first. */
+  readonly requests?: readonly (readonly Field[])[];
+};
+
+type Send = (type: number, ...fields: readonly Field[]) => void;
+
+const createChannel = (send: Send, { type, requests = [] }: ChannelAsk) => {
+  const [opened, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<ChannelEnd>()];
+  let peer: { readonly id: number; readonly packet: number; window: number } | undefined;
+  let isClosed = false;
+  let hasEof = false;
+  let exitCode = 255;
+  /** Bytes that have come, and for which the node has got no new window. */
+  let used = 0;
+  /** Goes on with what waits for the node: a write, or the end of the input. */
+  let resume: (() => void) | undefined;
+
+  const tell = (message: number, ...fields: readonly Field[]): void => {
+    if (peer !== undefined && !isClosed) send(message, peer.id, ...fields);
+    isClosed ||= peer !== undefined && message === SSH.close;
+  };
+  const grant = (): void => {
+    const read = used - stream.readableLength - stderr.readableLength;
+    if (read < WINDOW / 2) return;
+    used -= read;
+    tell(SSH.windowAdjust, read);
+  };
+  /** Null is the end of the input. */
+  const write = (chunk: Buffer | null, done: () => void): void => {
+    let rest = chunk;
+    while (peer !== undefined && !isClosed && rest?.length && peer.window > 0) {
+      const part = rest.subarray(0, Math.min(peer.window, peer.packet));
+      peer.window -= part.length;
+      tell(SSH.data, part);
+      rest = rest.subarray(part.length);
+    }
+    resume = !isClosed && (peer === undefined || rest?.length) ? () => write(rest, done) : undefined;
+    if (resume !== undefined) return;
+    if (chunk === null) tell(SSH.eof);
+    done();
+  };
+  // A stream asks for more before its reader has taken what it holds.
+  const read = (): void => queueMicrotask(grant);
+  const stderr = new Readable({ read });
+  const duplex = new Duplex({
+    // A connection ends as a socket does. A session stays after its output, for its exit code.
+    allowHalfOpen: type === 'session',
+    autoDestroy: type !== 'session',
+    read,
+    write: (chunk, _encoding, done) => write(chunk, done),
+    final: (done) => write(null, done),
+    destroy: (error, done) => {
+      tell(SSH.close);
+      stderr.destroy();
+      done(error);
+    },
+  });
+  const stream = Object.assign(duplex, { bytesRead: 0 }).on('error', () => {});
+
+  const endOutput = (): void => {
+    if (!hasEof) for (const output of [stream, stderr]) output.push(null);
+    hasEof = true;
+  };
+  const end = (how: ChannelEnd): void => {
+    isClosed = true;
+    endOutput();
+    resume?.();
+    ended.resolve(how);
+  };
+  const take = (output: Readable, data: Buffer): void => {
+    used += data.length;
+    stream.bytesRead += data.length;
+    if (used > WINDOW) throw new RangeError('the node ignores the window');
+    // A copy, so that a few bytes do not keep all that came with them.
+    if (!hasEof && data.length > 0) output.push(Buffer.from(data));
+    grant();
+  };
+
+  /** Returns true for the last message of the channel. Throws a `RangeError` for one that breaks the protocol. */
+  const receive = (message: number, from: Reader): boolean => {
+    const isAnswer = message === SSH.confirmation || message === SSH.openFailure;
+    if (isAnswer !== (peer === undefined)) throw new RangeError('a message is out of order');
+    if (message === SSH.confirmation) {
+      peer = { id: from.uint32(), window: from.uint32(), packet: Math.min(PACKET, from.uint32() || 1) };
+      // A command that was given up meanwhile must not run.
+      if (stream.destroyed) tell(SSH.close);
+      for (const request of requests) tell(SSH.request, ...request);
+      opened.resolve();
+    } else if (message === SSH.windowAdjust && peer) peer.window += from.uint32();
+    else if (message === SSH.data) take(stream, from.string());
+    else if (message === SSH.extendedData && from.uint32() === 1) take(stderr, from.string());
+    else if (message === SSH.eof) endOutput();
+    else if (message === SSH.request) {
+      const [name, wantsReply] = [from.string().toString(), from.byte()];
+      if (name === 'exit-status') exitCode = Math.min(255, from.uint32());
+      // With ClientAliveInterval, sshd asks on a channel, and ends a connection that does not answer.
+      if (wantsReply) tell(SSH.failure);
+    } else if (message === SSH.openFailure)
+      end({ refusal: { code: from.uint32(), words: from.string().toString() } });
+    // A failure is that of the command's request.
+    else if (message === SSH.failure || message === SSH.close) tell(SSH.close);
+    if (message === SSH.close) end({ exitCode });
+    resume?.();
+    return message === SSH.close || message === SSH.openFailure;
+  };
+  return { channel: { stream, stderr, opened: opened.promise, ended: ended.promise }, receive, end };
+};
+
+/** A session that is refused without asking the node. */
+export const refusedChannel = (): Channel => {
+  const { channel, end } = createChannel(() => {}, { type: 'session' });
+  end({ refusal: { code: 0, words: '' } });
+  return channel;
+};
+
+export type Mux = {
+  /**
+   * Each channel that the node refuses stays in the master, which gets slower with them, and ends at 16,384. So the caller
+   * must not repeat a refused one for ever.
+   */
+  readonly open: (ask: ChannelAsk) => Channel;
+  /** Resolves when no channel can be opened any more; with the reason, unless the master has simply ended. */
+  readonly ended: Promise<string | undefined>;
+};
+
+/** Never throws. It ends with the master, or with the first message that breaks the protocol. */
+export const createMux = (controlPath: string): Mux => {
+  const socket = connect(controlPath).on('error', () => {});
+  const channels = new Map<number, ReturnType<typeof createChannel>>();
+  const greetings: number[] = [MUX.hello, MUX.proxy];
+  let lastId = 0;
+  let rest: Buffer = Buffer.alloc(0);
+  let fault: string | undefined;
+
+  // Unencrypted, a packet is a string whose first byte says that it has no padding.
+  const send: Send = (type, ...fields) =>
+    void socket.write(encode([Buffer.concat([Buffer.of(0, type), encode(fields)])]));
+  socket.write(encode([encode([MUX.hello, MUX.version]), encode([MUX.askProxy, 0])]));
+
+  const receive = (from: Reader): void => {
+    if (greetings.length > 0) {
+      if (from.uint32() !== greetings.shift()) throw new RangeError('this ssh is older than OpenSSH 7.4');
+      return;
+    }
+    const [, message, id] = [from.byte(), from.byte(), from.uint32()];
+    if (channels.get(id)?.receive(message, from)) channels.delete(id);
+  };
+  socket.on('data', (chunk: Buffer) => {
+    rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
+    try {
+      while (rest.length >= 4) {
+        const end = 4 + rest.readUInt32BE();
+        if (end > MESSAGE_MAX) throw new RangeError('a message is too long');
+        if (end > rest.length) return;
+        const message = rest.subarray(4, end);
+        rest = rest.subarray(end);
+        receive(readerOf(message));
+      }
+    } catch (error) {
+      if (!(error instanceof RangeError)) throw error;
+      fault = error.message;
+      socket.destroy();
+    }
+  });
+
+  return {
+    open: (ask) => {
+      const { channel, ...inner } = createChannel(send, ask);
+      if (socket.destroyed) inner.end({});
+      else {
+        lastId = (lastId + 1) >>> 0;
+        channels.set(lastId, { channel, ...inner });
+        send(SSH.open, ask.type, lastId, WINDOW, PACKET, ...(ask.fields ?? []));
+      }
+      return channel;
+    },
+    ended: new Promise((resolve) => {
+      socket.on('close', () => {
+        for (const { end } of channels.values()) end({});
+        resolve(fault);
+      });
+    }),
+  };
+};
