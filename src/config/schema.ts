@@ -291,7 +291,7 @@ export const configSchema = strict({
       ),
       follow: setting(
         z.boolean(),
-        "Follow the journal and systemd's signals on each node. This needs two more ssh processes per node on this host, about 2 MB each. false: only poll systemd; no log lines.",
+        "Follow the journal and systemd's signals on each node. This keeps two processes running there. false: only poll systemd; no log lines.",
         true,
       ),
       checkRights: setting(

@@ -65,8 +65,6 @@ describe('the console', () => {
     const cluster = await ownCluster('--speed', '20');
     cluster.edit('plasmatop.yaml', 'sudo: true', 'sudo: true, follow: false');
     const session = cluster.open([], { PAGER: 'head -n 1 "$1"; read line; :' });
-    const followers = async () =>
-      (await sshClientsOf(session.pid)).filter((line) => line.includes('--follow'));
     await session.until(HEALTHY);
     await session.press('l', 'j', 'j', 'L');
     await session.until(/LOG chainfire on node02 .*following.*listening on/su);
@@ -77,13 +75,12 @@ describe('the console', () => {
     const log = await session.until(/Stopped chainfire/iu);
     expect(log.match(/listening on/gu)).toHaveLength(1);
     expect(log).not.toContain('lines may be missing');
-    expect(await followers()).toHaveLength(1);
+    expect(await sshClientsOf(session.pid)).toHaveLength(3);
     await session.press(...palette('pager'));
     await session.until(/Z node02 chainfire\.service /u);
     session.type('enter');
     await session.until((text) => text.includes('LOG chainfire') && !text.includes('typing is ignored'));
     await session.press('q');
-    await expect.poll(followers).toEqual([]);
     cluster.edit('plasmatop.yaml', 'sudo: true', 'enabled: false');
     await expect.poll(() => sshClientsOf(session.pid)).toEqual([]);
   });

@@ -130,7 +130,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
   /** Members that gave no answer. They are asked again when there is news. */
   const mute = new Set<string>();
   const unitsOf = async (name: NodeName): Promise<readonly FoundUnit[] | undefined> => {
-    // The long command comes last: behind it, each short one would give up waiting and start its own ssh.
+    // The long command comes last: behind it, each short one would give up waiting and start its own session.
     const [ofAccount = [], units] = await Promise.all([
       answerOf(link(name), userUnitsLine, parseUserUnits, signal),
       answerOf(link(name), unitsLine, parseUnits, signal),

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -69,9 +70,17 @@ describe('a command that is left open', () => {
   });
 
   it('ends when it is closed, and its connection stays', async () => {
-    const { link } = await connect(echo);
+    let isClosedThere = false;
+    const { link } = await connect((_command, channel) => {
+      channel.resume().write('up');
+      channel.on('close', () => {
+        isClosedThere = true;
+      });
+    });
     const command = await opened(link);
+    await once(command.stdout, 'data');
     command.close();
+    await waitFor(() => expect(isClosedThere).toBe(true));
     expect(await command.ended).toMatchObject({ kind: 'failed', failure: { kind: 'cancelled' } });
     expect(link.state()).toMatchObject({ state: 'up' });
   });
