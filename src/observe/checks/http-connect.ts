@@ -198,6 +198,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
     connection.reaching = reachTcp({
       host: target.host,
       port: target.port,
+      needsSocket: isGrpc,
       route: routeTo(target),
       onResolved: () => {
         connection.dnsMs = lap();

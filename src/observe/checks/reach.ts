@@ -4,6 +4,7 @@ import { connect, isIP, type Socket } from 'node:net';
 import { codeOf } from '../../lib/error-code.ts';
 import { afterServed } from '../../lib/served.ts';
 import type { SshFailure } from '../../model/observation.ts';
+import type { Destination } from '../ssh/forward.ts';
 import type { Link } from '../ssh/types.ts';
 import { NO_ROUTE_CODE } from './failure.ts';
 
@@ -97,7 +98,7 @@ export const reach = <T>({ host, onResolved, attempt, onReached, onFailed }: Ste
 /** The ssh connection of a node, for ports that only the node can reach. */
 export type Route = Pick<Link, 'forward' | 'state' | 'isIndirect'>;
 
-type TcpSteps = Omit<Steps<Socket>, 'attempt'> & { readonly port: number };
+type TcpSteps = Omit<Steps<Socket>, 'attempt'> & Destination;
 
 const CODE_OF: Readonly<Partial<Record<SshFailure['kind'], string>>> = {
   refused: 'ECONNREFUSED',
@@ -117,9 +118,12 @@ const errorOf = ({ kind, detail, remedy, atJump }: SshFailure): Error => {
 
 const CONNECTING = errorOf({ kind: 'busy', detail: 'ssh is still connecting', remedy: '' });
 
-const reachFromNode = (route: Route, { host, port, onReached, onFailed }: TcpSteps): Reaching => {
+const reachFromNode = (
+  route: Route,
+  { host, port, needsSocket, onReached, onFailed }: TcpSteps,
+): Reaching => {
   const stopping = new AbortController();
-  void route.forward({ host, port }, stopping.signal).then((forwarded) => {
+  void route.forward({ host, port, needsSocket }, stopping.signal).then((forwarded) => {
     if (stopping.signal.aborted) {
       if (forwarded.ok) forwarded.socket.destroy();
     } else if (forwarded.ok) onReached(forwarded.socket);

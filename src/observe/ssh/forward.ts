@@ -1,6 +1,6 @@
 /**
- * Opens a TCP connection from a node by an ssh client of its own. That is for a port that has failed last time: the master
- * frees the channel of such a client after a refusal, but never one of `mux.ts`.
+ * Opens a TCP connection from a node by an ssh client of its own. That is for `needsSocket`, and for a port that has failed
+ * last time: the master frees the channel of such a client after a refusal, but never one of `mux.ts`.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
@@ -13,6 +13,8 @@ export type Destination = {
   /** A host name or address, as the node sees it. */
   readonly host: string;
   readonly port: number;
+  /** A socket of the kernel. Over any other stream, undici loses the body of an HTTP/2 answer that has trailers. */
+  readonly needsSocket?: boolean;
 };
 
 export type Forwarded =
