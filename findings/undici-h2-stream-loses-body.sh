@@ -11,6 +11,7 @@ folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 cd "$folder"
 npm install --silent --no-audit --no-fund --prefix . undici@8.12.4 node@24.21.0
+PATH=$folder/node_modules/.bin:$PATH
 
 cat >try.mjs <<'END'
 import { once } from 'node:events';
@@ -49,8 +50,7 @@ for (const [name, wrap] of [['socket', (socket) => socket], ['stream', streamOve
 process.exit();
 END
 
-node=node_modules/.bin/node
-echo "version: undici $($node -p 'require("undici/package.json").version'), Node $($node -v)"
-$node try.mjs | tee seen
+echo "version: undici $(node -p 'require("undici/package.json").version'), Node $(node -v)"
+node try.mjs | tee seen
 grep -qx 'over a socket: 200, body "serving", grpc-status 0' seen && grep -qx 'over a stream: 200, body "", grpc-status 0' seen ||
   { echo 'changed: this is no longer so' >&2; exit 1; }
