@@ -174,10 +174,8 @@ export const createConnection = ({
     shell: () => ({ ok: true, words: ['ssh', ...sshArgv(endpoint, { kind: 'shell' })], lost: death }),
     forward: async (to, signal) => {
       const key = `${to.host} ${to.port}`;
-      const forwarded = await (to.needsSocket || failing.has(key) ? forwardByClient : forwardByChannel)(
-        to,
-        signal,
-      );
+      const forward = to.needsSocket || failing.has(key) ? forwardByClient : forwardByChannel;
+      const forwarded = await forward(to, signal);
       if (forwarded.ok) failing.delete(key);
       else failing.add(key);
       return forwarded;
