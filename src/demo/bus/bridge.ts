@@ -127,7 +127,7 @@ export class Bridge {
       }
     }
     // As of systemd 246 a unit's change is sent before the end of its job.
-    for (const { seq, id, unit, result } of manager.jobEventsAfter(this.#lastJobSeq)) {
+    for (const { seq, id, unit, result } of manager.queue.eventsAfter(this.#lastJobSeq)) {
       this.#lastJobSeq = seq;
       const isNew = result === undefined;
       this.#signal(
@@ -208,7 +208,7 @@ export class Bridge {
     this.#seenChanges = shell.manager.changes;
     this.#seenReloads = shell.manager.reloads;
     this.#seen = new Map(this.#fingerprints(shell));
-    this.#lastJobSeq = shell.manager.jobEventsAfter(0).at(-1)?.seq ?? 0;
+    this.#lastJobSeq = shell.manager.queue.eventsAfter(0).at(-1)?.seq ?? 0;
     this.#reply(message, SYSTEMD_NAME);
   }
 

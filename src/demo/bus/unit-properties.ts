@@ -31,7 +31,7 @@ const ofService = (shell: Shell, unit: Readonly<Unit>): Dict => {
 };
 
 const ofUnit = (shell: Shell, unit: Readonly<Unit>): Dict => {
-  const job = shell.manager.job(unit.definition.name);
+  const job = shell.manager.queue.of(unit.definition.name);
   return [
     ['ActiveState', ['s', unit.active]],
     ['FreezerState', ['s', unit.isFrozen ? 'frozen' : 'running']],
@@ -65,6 +65,6 @@ export const fingerprint = (shell: Shell, unit: Readonly<Unit>): string =>
       unit.statusText,
       unit.stateChangeMs,
       unit.conditionMs,
-      shell.manager.job(unit.definition.name)?.id,
+      shell.manager.queue.of(unit.definition.name)?.id,
     ],
   ].join(' ');

@@ -1,5 +1,5 @@
 /** A throw-away certificate authority and one certificate per node: EC P-256, kept in memory. */
-import { webcrypto } from 'node:crypto';
+import { KeyObject, webcrypto } from 'node:crypto';
 import type { CertificateState } from '../sim/scenarios.ts';
 
 export type Issued = {
@@ -24,14 +24,6 @@ const VALIDITY: Readonly<Record<CertificateState, readonly [from: number, to: nu
   valid: [-10, 355],
   expired: [-92, -2],
   soon: [-85, 5],
-};
-
-const pemKey = (der: ArrayBuffer): string => {
-  const lines =
-    Buffer.from(der)
-      .toString('base64')
-      .match(/.{1,64}/gu) ?? [];
-  return `-----BEGIN PRIVATE KEY-----\n${lines.join('\n')}\n-----END PRIVATE KEY-----\n`;
 };
 
 const serialNumber = (): string =>
@@ -88,10 +80,8 @@ export const createPki = async (nowMs: number): Promise<Pki> => {
         await x509.AuthorityKeyIdentifierExtension.create(caKeys.publicKey),
       ],
     });
-    return {
-      cert: cert.toString('pem'),
-      key: pemKey(await webcrypto.subtle.exportKey('pkcs8', keys.privateKey)),
-    };
+    const key = KeyObject.from(keys.privateKey).export({ type: 'pkcs8', format: 'pem' }).toString();
+    return { cert: cert.toString('pem'), key };
   };
   return { ca: ca.toString('pem'), issue };
 };

@@ -75,6 +75,36 @@ const MESSAGE_IDS: readonly (readonly [RegExp, string])[] = [
   [/: Main process exited, /u, '98e322203f7a4ed290d09fe03c09fe15'],
 ];
 
+const messageIdOf = ({ from, message }: JournalEntry): string | undefined =>
+  from === 'systemd' ? MESSAGE_IDS.find(([words]) => words.test(message))?.[1] : undefined;
+
+type Fields = Readonly<Record<string, string | undefined>>;
+
+/** The fields of an entry, apart from its time and its host. All values are strings, as journald's are. */
+export const fieldsOf = (entry: JournalEntry): Fields => {
+  const { from, identifier, unit, invocation, job } = entry;
+  const common = {
+    PRIORITY: String(entry.priority),
+    SYSLOG_IDENTIFIER: identifier,
+    _PID: String(entry.pid),
+    MESSAGE: entry.message,
+  };
+  if (from === 'session') {
+    const comm = { _TRANSPORT: 'syslog', _COMM: identifier, _EXE: `/usr/bin/${identifier}` };
+    return { ...common, ...comm, _UID: '0', _SYSTEMD_UNIT: unit };
+  }
+  if (from === 'process')
+    return { ...common, _TRANSPORT: 'stdout', _SYSTEMD_UNIT: unit, _SYSTEMD_INVOCATION_ID: invocation };
+  return {
+    ...common,
+    _TRANSPORT: 'journal',
+    _SYSTEMD_UNIT: 'init.scope',
+    UNIT: unit,
+    INVOCATION_ID: invocation,
+    ...(job && { JOB_ID: String(job.id), JOB_TYPE: job.type, JOB_RESULT: job.result }),
+  };
+};
+
 /** Values of one field are alternatives, different fields must all match, and `+` begins a new alternative. */
 const matcherOf = (matches: readonly string[]): ((entry: JournalEntry) => boolean) => {
   if (matches.length === 0) return () => true;
@@ -83,39 +113,14 @@ const matcherOf = (matches: readonly string[]): ((entry: JournalEntry) => boolea
     if (word === '+') alternatives.push([]);
     else alternatives.at(-1)?.push(word);
   }
-  const fieldOf = (entry: JournalEntry, name: string): string | undefined => {
-    const isOwn = entry.from !== 'systemd';
-    switch (name) {
-      case '_SYSTEMD_INVOCATION_ID':
-        return isOwn ? entry.invocation : undefined;
-      case 'INVOCATION_ID':
-        return isOwn ? undefined : entry.invocation;
-      case '_SYSTEMD_UNIT':
-        return isOwn ? entry.unit : 'init.scope';
-      case 'UNIT':
-        return isOwn ? undefined : entry.unit;
-      case 'MESSAGE_ID':
-        return isOwn ? undefined : MESSAGE_IDS.find(([words]) => words.test(entry.message))?.[1];
-      case 'SYSLOG_IDENTIFIER':
-        return entry.identifier;
-      case '_PID':
-        return String(entry.pid);
-      case '_COMM':
-        return entry.from === 'session' ? entry.identifier : undefined;
-      case 'JOB_TYPE':
-        return entry.job?.type;
-      case 'PRIORITY':
-        return String(entry.priority);
-      default:
-        return undefined;
-    }
-  };
-  return (entry) =>
-    alternatives.some((words) =>
+  return (entry) => {
+    const fields: Fields = { ...fieldsOf(entry), MESSAGE_ID: messageIdOf(entry) };
+    return alternatives.some((words) =>
       [...Map.groupBy(words, (word) => word.split('=')[0] ?? '')].every(([name, same]) =>
-        same.includes(`${name}=${fieldOf(entry, name) ?? ''}`),
+        same.includes(`${name}=${fields[name] ?? ''}`),
       ),
     );
+  };
 };
 
 export const sieveOf = (shell: Shell, { units, boot, priority, since, matches }: SieveOptions): Sieve => {

@@ -1,6 +1,6 @@
 /** Simulates `journalctl` on a node: selects entries and prints them. */
 import type { Manager } from '../sim/manager.ts';
-import { type Kept, sieveOf } from './journal-sieve.ts';
+import { fieldsOf, type Kept, sieveOf } from './journal-sieve.ts';
 import { type OptionSpec, readOptions } from './options.ts';
 import { done, failed, loadedUnits, monotonicMs, type Reply, type Shell, unitName } from './reply.ts';
 
@@ -8,39 +8,21 @@ const FORMATS = ['short', 'short-iso', 'json', 'cat'] as const;
 export type JournalFormat = (typeof FORMATS)[number];
 
 const SPEC: OptionSpec = {
-  flags: {
-    follow: 'follow',
-    f: 'follow',
-    'no-pager': 'ignored',
-    quiet: 'quiet',
-    q: 'quiet',
-    x: 'ignored',
-    e: 'ignored',
-    reverse: 'reverse',
-    r: 'reverse',
-    all: 'ignored',
-    a: 'ignored',
-  },
-  values: {
-    unit: 'unit',
-    u: 'unit',
-    lines: 'lines',
-    n: 'lines',
-    output: 'output',
-    o: 'output',
-    'output-fields': 'output-fields',
-    priority: 'priority',
-    p: 'priority',
-    since: 'since',
-    S: 'since',
-    until: 'until',
-    identifier: 'identifier',
-    t: 'identifier',
-    grep: 'grep',
-    namespace: 'ignored',
-    'case-sensitive': 'case-sensitive',
-  },
-  optional: { boot: 'boot', b: 'boot' },
+  flags: ['follow|f', 'no-pager', 'quiet|q', 'x', 'e', 'reverse|r', 'all|a'],
+  values: [
+    'unit|u',
+    'lines|n',
+    'output|o',
+    'output-fields',
+    'priority|p',
+    'since|S',
+    'until',
+    'identifier|t',
+    'grep',
+    'namespace',
+    'case-sensitive',
+  ],
+  optional: ['boot|b'],
 };
 
 const shortDate = (wallMs: number): string => {
@@ -50,42 +32,18 @@ const shortDate = (wallMs: number): string => {
 
 const micros = (ms: number): string => String(Math.round(ms * 1000));
 
-/** The fields of one line of `-o json`. All values are strings, as journald's are. */
-const jsonFields = (shell: Shell, { entry, manager }: Kept): Readonly<Record<string, string>> => {
+/** The fields of one line of `-o json`. */
+const jsonFields = (shell: Shell, { entry, manager }: Kept) => {
   const monotonic = micros(monotonicMs(manager, entry.atMs));
   const bootId = manager.bootId.replaceAll('-', '');
   const wall = micros(shell.wallMs(entry.atMs));
-  const common = {
+  return {
     __CURSOR: `s=${bootId};i=${entry.seq.toString(16)};b=${bootId};m=${Number(monotonic).toString(16)}`,
     __REALTIME_TIMESTAMP: wall,
     __MONOTONIC_TIMESTAMP: monotonic,
     _BOOT_ID: bootId,
     _HOSTNAME: shell.node,
-    PRIORITY: String(entry.priority),
-    SYSLOG_IDENTIFIER: entry.identifier,
-    _PID: String(entry.pid),
-    MESSAGE: entry.message,
-  };
-  if (entry.from === 'session') {
-    const comm = { _TRANSPORT: 'syslog', _COMM: entry.identifier, _EXE: `/usr/bin/${entry.identifier}` };
-    return { ...common, ...comm, _UID: '0', _SYSTEMD_UNIT: entry.unit };
-  }
-  if (entry.from === 'process') {
-    return {
-      ...common,
-      _TRANSPORT: 'stdout',
-      _SYSTEMD_UNIT: entry.unit,
-      _SYSTEMD_INVOCATION_ID: entry.invocation,
-    };
-  }
-  return {
-    ...common,
-    _TRANSPORT: 'journal',
-    _SYSTEMD_UNIT: 'init.scope',
-    UNIT: entry.unit,
-    INVOCATION_ID: entry.invocation,
-    ...(entry.job === undefined ? {} : { JOB_ID: String(entry.job.id), JOB_TYPE: entry.job.type }),
-    ...(entry.job?.result === undefined ? {} : { JOB_RESULT: entry.job.result }),
+    ...fieldsOf(entry),
   };
 };
 

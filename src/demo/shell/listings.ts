@@ -14,7 +14,7 @@ const table = (rows: readonly (readonly string[])[]): string =>
     .join('');
 
 export const listJobs = (shell: Shell, noLegend: boolean): string => {
-  const rows = shell.manager.jobs().map((job) => [String(job.id), job.unit, job.type, job.state]);
+  const rows = shell.manager.queue.all().map((job) => [String(job.id), job.unit, job.type, job.state]);
   if (noLegend) return table(rows);
   if (rows.length === 0) return 'No jobs running.\n';
   return `${table([['JOB', 'UNIT', 'TYPE', 'STATE'], ...rows])}\n${rows.length} jobs listed.\n`;
@@ -29,7 +29,7 @@ export const listUnits = ({ manager }: Shell, names: readonly UnitName[], option
   const types = options.get('type') ?? [];
   const listsIdle = options.has('all') || states.length > 0;
   const rows = manager.units().flatMap(({ definition: { name, kind, description }, active, sub }) => {
-    if (!listsIdle && active === 'inactive' && manager.job(name) === undefined) return [];
+    if (!listsIdle && active === 'inactive' && manager.queue.of(name) === undefined) return [];
     if (!passes(names, name) || !passes(types, kind) || !passes(states, active, sub)) return [];
     return [[`${active === 'failed' ? '●' : ' '} ${name}`, 'loaded', active, sub, description]];
   });
@@ -67,7 +67,7 @@ const oneStatus = (shell: Shell, unit: Readonly<Unit>, lines: number): string =>
 /** `systemctl status`. Exit code: 0 active, 3 not active, 4 no such unit. */
 export const statusText = (shell: Shell, names: readonly UnitName[], lines: number): Reply => {
   if (names.length === 0) {
-    const { jobs } = shell.manager.counts;
+    const jobs = shell.manager.queue.size;
     const broken = shell.manager.units().filter((unit) => unit.active === 'failed').length;
     return done(
       `● ${shell.node}\n    State: ${shell.manager.systemState}\n     Jobs: ${jobs} queued\n   Failed: ${broken} units\n`,

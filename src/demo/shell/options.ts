@@ -1,15 +1,15 @@
 /** Reads the options of systemctl and journalctl as getopt does: clusters, `--name=value`, `--name value`, `--`. */
 
+/** Each option is its canonical name without dashes, and perhaps a single letter: `unit|u`. */
 export type OptionSpec = {
-  /** Maps a long name without dashes, or a single letter, to the canonical name. */
-  readonly flags: Readonly<Record<string, string>>;
+  readonly flags: readonly string[];
   /** Those that take a value. */
-  readonly values: Readonly<Record<string, string>>;
+  readonly values: readonly string[];
   /**
    * Those that may take one, as journalctl's --boot[=ID]. After the single letter, a next word that is a number is the
    * value.
    */
-  readonly optional?: Readonly<Record<string, string>>;
+  readonly optional?: readonly string[];
 };
 
 const NUMBER = /^[+-]?\d+$/u;
@@ -21,6 +21,10 @@ export type ReadOptions =
   | { readonly ok: true; readonly options: Options; readonly rest: readonly string[] }
   /** The message names the option as systemd does: `unrecognized option '--x'`. */
   | { readonly ok: false; readonly message: string };
+
+/** The canonical name of an option as a flag, with a value, and with an optional value. */
+const namesOf = (name: string, { flags, values, optional = [] }: OptionSpec) =>
+  [flags, values, optional].map((all) => all.find((one) => one.split('|').includes(name))?.split('|')[0]);
 
 export const readOptions = (words: readonly string[], spec: OptionSpec): ReadOptions => {
   const options = new Map<string, string[]>();
@@ -35,9 +39,7 @@ export const readOptions = (words: readonly string[], spec: OptionSpec): ReadOpt
     }
     if (word.startsWith('--')) {
       const [name = '', given] = word.slice(2).split(/=(.*)/su);
-      const flag = spec.flags[name];
-      const valued = spec.values[name];
-      const optional = spec.optional?.[name];
+      const [flag, valued, optional] = namesOf(name, spec);
       if (optional !== undefined) add(optional, given ?? '');
       else if (flag !== undefined && given === undefined) add(flag, '');
       else if (valued !== undefined) {
@@ -48,9 +50,7 @@ export const readOptions = (words: readonly string[], spec: OptionSpec): ReadOpt
     } else if (word.startsWith('-') && word !== '-') {
       for (let at = 1; at < word.length; at += 1) {
         const letter = word.charAt(at);
-        const flag = spec.flags[letter];
-        const valued = spec.values[letter];
-        const optional = spec.optional?.[letter];
+        const [flag, valued, optional] = namesOf(letter, spec);
         if (optional !== undefined) {
           const attached = word.slice(at + 1);
           add(optional, attached === '' && NUMBER.test(queue[0] ?? '') ? (queue.shift() ?? '') : attached);

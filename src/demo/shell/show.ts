@@ -111,7 +111,7 @@ export const unitProperties = (shell: Shell, name: UnitName): readonly Property[
     ...timestamps(shell, unit),
     ['StartLimitIntervalUSec', span(START_LIMIT_INTERVAL_MS)],
     ['StartLimitBurst', String(START_LIMIT_BURST)],
-    ['Job', String(manager.job(name)?.id ?? '')],
+    ['Job', String(manager.queue.of(name)?.id ?? '')],
     ['NeedDaemonReload', yes(manager.needsReload(name))],
     ['ConditionResult', yes(unit.condition)],
     ['AssertResult', yes(unit.invocation !== '')],
@@ -151,7 +151,7 @@ const timestamps = (shell: Shell, unit: Readonly<Unit> | undefined): readonly Pr
 /** Properties of the manager itself: `systemctl show` without units. */
 export const managerProperties = (shell: Shell): readonly Property[] => {
   const { manager } = shell;
-  const { jobs, installed, failedJobs } = manager.counts;
+  const { size: jobs, installed, failed: failedJobs } = manager.queue;
   const finishedMs = manager.finishedBootAtMs;
   const micros = (worldMs: number): string => String(Math.round(monotonicMs(manager, worldMs) * 1000));
   return [

@@ -8,35 +8,21 @@ import { done, failed, isRoot, loadedUnits, type Reply, refusalFor, type Shell, 
 import { managerProperties, printProperties, SYSTEMD_VERSION, unitProperties } from './show.ts';
 
 const SPEC: OptionSpec = {
-  flags: {
-    'no-block': 'no-block',
-    'no-pager': 'ignored',
-    'no-legend': 'no-legend',
-    'no-ask-password': 'ignored',
-    plain: 'plain',
-    full: 'ignored',
-    l: 'ignored',
-    quiet: 'quiet',
-    q: 'quiet',
-    all: 'all',
-    a: 'all',
-    failed: 'failed',
-    value: 'value',
-    version: 'version',
-    reverse: 'reverse',
-  },
-  values: {
-    property: 'property',
-    p: 'property',
-    P: 'property-value',
-    lines: 'lines',
-    n: 'lines',
-    signal: 'signal',
-    s: 'signal',
-    type: 'type',
-    t: 'type',
-    state: 'state',
-  },
+  flags: [
+    'no-block',
+    'no-pager',
+    'no-legend',
+    'no-ask-password',
+    'plain',
+    'full|l',
+    'quiet|q',
+    'all|a',
+    'failed',
+    'value',
+    'version',
+    'reverse',
+  ],
+  values: ['property|p', 'P', 'lines|n', 'signal|s', 'type|t', 'state'],
 };
 
 /** systemd's message for a job that did not succeed; the result of the unit gives the reason. */
@@ -77,7 +63,7 @@ const changeUnits = (shell: Shell, type: JobType, units: readonly UnitName[], op
       let text = err;
       err = '';
       waiting = waiting.filter(({ unit, job }) => {
-        const result = shell.manager.jobResult(job);
+        const result = shell.manager.queue.result(job);
         if (result === undefined) return true;
         if (result !== 'done') {
           text += jobFailure(shell, unit, result);
@@ -102,16 +88,11 @@ const resetFailed = (shell: Shell, units: readonly UnitName[]): Reply => {
 };
 
 const cancelJobs = (shell: Shell, ids: readonly string[]): Reply => {
-  const all = ids.length > 0 ? ids : shell.manager.jobs().map(({ id }) => String(id));
+  const all = ids.length > 0 ? ids : shell.manager.queue.all().map(({ id }) => String(id));
   const odd = all.find((id) => !/^\d+$/u.test(id));
   if (odd !== undefined) return failed(`Failed to parse job id "${odd}": Invalid argument\n`, 1);
   const missing = all.filter((id) => !shell.manager.cancel(Number(id), shell.world.nowMs));
   return endWith(missing.map((id) => `Failed to cancel job ${id}: Job ${id} does not exist.\n`));
-};
-
-const daemonReload = (shell: Shell): Reply => {
-  shell.world.daemonReload(shell.node);
-  return done('');
 };
 
 const SETTINGS = {
@@ -153,7 +134,7 @@ const matching = (shell: Shell, name: string, isAll: boolean): readonly UnitName
 
 const show = (shell: Shell, names: readonly string[], options: Options): Reply => {
   const named = options.get('property') ?? [];
-  const bare = options.get('property-value') ?? [];
+  const bare = options.get('P') ?? [];
   const wanted = [...named, ...bare].flatMap((list) => list.split(','));
   const asked = wanted.length === 0 ? undefined : wanted;
   const valueOnly = options.has('value') || bare.length > 0;
@@ -220,28 +201,12 @@ const TOO_FEW = 'Too few arguments.\n';
  */
 const refusedOf = (shell: Shell, verb: string, units: readonly UnitName[]): Reply | undefined => {
   const onEach = (what: string): readonly string[] => units.map((unit) => `${what} ${unit}`);
-  switch (verb) {
-    case 'start':
-    case 'stop':
-    case 'restart':
-    case 'reload':
-    case 'isolate':
-      return refusalFor(shell, onEach(verb), 4);
-    case 'reset-failed':
-      return refusalFor(shell, onEach('reset failed state of unit'), 1);
-    case 'cancel':
-      return refusalFor(shell, ['cancel job'], 1);
-    case 'enable':
-    case 'disable':
-    case 'freeze':
-    case 'thaw':
-    case 'kill':
-      return refusalFor(shell, onEach(`${verb} unit`), 1);
-    case 'daemon-reload':
-      return refusalFor(shell, ['reload daemon'], 1);
-    default:
-      return undefined;
-  }
+  if (['start', 'stop', 'restart', 'reload', 'isolate'].includes(verb))
+    return refusalFor(shell, onEach(verb), 4);
+  if (verb === 'kill' || Object.hasOwn(SETTINGS, verb)) return refusalFor(shell, onEach(`${verb} unit`), 1);
+  if (verb === 'reset-failed') return refusalFor(shell, onEach('reset failed state of unit'), 1);
+  if (verb === 'cancel') return refusalFor(shell, ['cancel job'], 1);
+  return verb === 'daemon-reload' ? refusalFor(shell, ['reload daemon'], 1) : undefined;
 };
 
 /** Runs `systemctl` with these arguments. */
@@ -272,7 +237,9 @@ export const systemctl = (shell: Shell, args: readonly string[]): Reply => {
     case 'cancel':
       return cancelJobs(shell, words);
     case 'daemon-reload':
-      return words.length > 0 ? failed('Too many arguments.\n', 1) : daemonReload(shell);
+      if (words.length > 0) return failed('Too many arguments.\n', 1);
+      shell.world.daemonReload(shell.node);
+      return done('');
     case 'kill':
       return units.length === 0 ? failed(TOO_FEW, 1) : kill(shell, units, options);
     case 'reload':

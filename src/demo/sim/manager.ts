@@ -1,6 +1,6 @@
 /** Simulates systemd (PID 1) on one node: units, jobs, restarts and the start limit, as observed in systemd 252. */
 import type { UnitName } from '../../model/topology.ts';
-import { type JobEvent, JobQueue } from './job-queue.ts';
+import { JobQueue } from './job-queue.ts';
 import { type Job, type JobResult, type JobType, transaction, type UnitGraph, unitGraph } from './jobs.ts';
 import { Journal } from './journal.ts';
 import { hex, type Program, ServiceMachine, titled } from './service-machine.ts';
@@ -33,7 +33,7 @@ export class Manager {
   >();
   #sessionPid = 21_000;
   readonly #units: ReadonlyMap<UnitName, Unit>;
-  readonly #queue: JobQueue;
+  readonly queue: JobQueue;
   #graph: UnitGraph;
   /** Changes of unit files since systemd last read them. */
   readonly #edited = new Map<UnitName, UnitEdit>();
@@ -50,13 +50,13 @@ export class Manager {
   constructor(options: ManagerOptions) {
     this.#graph = unitGraph(options.definitions);
     this.#units = new Map(options.definitions.map((definition) => [definition.name, newUnit(definition)]));
-    this.#queue = new JobQueue(() => this.#graph);
+    this.queue = new JobQueue(() => this.#graph);
     this.#machine = new ServiceMachine({
       journal: this.journal,
       program: options.program,
       random: options.random,
       nowMs: () => this.#nowMs,
-      jobOf: (unit) => this.#queue.of(unit.definition.name),
+      jobOf: (unit) => this.queue.of(unit.definition.name),
       events: {
         started: (unit) => this.#started(unit),
         stopped: (unit) => this.#stopped(unit),
@@ -91,15 +91,9 @@ export class Manager {
     return this.#changes;
   }
 
-  get counts(): { readonly jobs: number; readonly installed: number; readonly failedJobs: number } {
-    return { jobs: this.#queue.size, installed: this.#queue.installed, failedJobs: this.#queue.failed };
-  }
-
   /** The share of the boot's jobs that is done, 0 to 1; 1 after the boot. */
   get progress(): number {
-    return this.#finishedBootAtMs === undefined
-      ? 1 - this.#queue.size / Math.max(1, this.#queue.installed)
-      : 1;
+    return this.#finishedBootAtMs === undefined ? 1 - this.queue.size / Math.max(1, this.queue.installed) : 1;
   }
 
   /** The answer of `systemctl is-system-running`. */
@@ -114,24 +108,6 @@ export class Manager {
 
   units(): readonly Readonly<Unit>[] {
     return [...this.#units.values()];
-  }
-
-  jobs(): readonly Job[] {
-    return this.#queue.all();
-  }
-
-  job(unit: UnitName): Job | undefined {
-    return this.#queue.of(unit);
-  }
-
-  /** How a job ended; undefined while it is queued or running. */
-  jobResult(id: number): JobResult | undefined {
-    return this.#queue.result(id);
-  }
-
-  /** Jobs that were queued or ended after the event `afterSeq`, oldest first. */
-  jobEventsAfter(afterSeq: number): readonly JobEvent[] {
-    return this.#queue.eventsAfter(afterSeq);
   }
 
   /** World time of the next event that happens by itself; Infinity when there is none. */
@@ -153,7 +129,7 @@ export class Manager {
     if (definition === undefined) return { kind: 'not-found', unit: name };
     if (type === 'start' && name === MULTI_USER) this.#isRescue = false;
     this.#enqueue(type, name);
-    const job = this.#queue.of(name)?.id;
+    const job = this.queue.of(name)?.id;
     this.#settle();
     return { kind: 'queued', job };
   }
@@ -161,9 +137,9 @@ export class Manager {
   /** systemctl cancel: what runs for the job goes on. False when there is no such job. */
   cancel(id: number, nowMs: number): boolean {
     this.#nowMs = Math.max(this.#nowMs, nowMs);
-    const job = this.jobs().find((one) => one.id === id);
+    const job = this.queue.all().find((one) => one.id === id);
     if (job === undefined) return false;
-    this.#queue.end(job, 'canceled');
+    this.queue.end(job, 'canceled');
     if (job.type === 'start') this.#failDependents(job);
     this.#settle();
     return true;
@@ -284,12 +260,12 @@ export class Manager {
 
   #isRedundant(name: UnitName, wanted: JobType): boolean {
     const unit = this.#units.get(name);
-    if (unit === undefined || this.#queue.of(name) !== undefined) return unit === undefined;
+    if (unit === undefined || this.queue.of(name) !== undefined) return unit === undefined;
     return wanted === 'start' ? unit.active === 'active' : wanted === 'stop' && !isStoppable(unit);
   }
 
   #enqueue(type: JobType, anchor: UnitName): void {
-    for (const [name, wanted] of this.#plan(type, anchor)) this.#queue.install(name, wanted);
+    for (const [name, wanted] of this.#plan(type, anchor)) this.queue.install(name, wanted);
   }
 
   #settle(): void {
@@ -297,20 +273,20 @@ export class Manager {
     let progressed = true;
     while (progressed) {
       progressed = false;
-      for (const job of this.#queue.runnable()) {
+      for (const job of this.queue.runnable()) {
         const unit = this.#units.get(job.unit);
         // An earlier job of this round may have changed or ended this one.
-        if (unit !== undefined && this.#queue.of(job.unit) === job && this.#run(unit, job)) progressed = true;
+        if (unit !== undefined && this.queue.of(job.unit) === job && this.#run(unit, job)) progressed = true;
       }
     }
-    if (this.#queue.size === 0) this.#finishedBootAtMs ??= this.#nowMs;
+    if (this.queue.size === 0) this.#finishedBootAtMs ??= this.#nowMs;
     this.#nextMs = Math.min(...[...this.#units.values()].map(nextTimer));
   }
 
   /** Runs a job that may start now; false when the unit is not ready for it. */
   #run(unit: Unit, job: Job): boolean {
     if (job.type === 'start') return this.#runStart(unit, job);
-    this.#queue.begin(job);
+    this.queue.begin(job);
     if (isStoppable(unit)) this.#machine.stop(unit);
     else this.#stopped(unit);
     return true;
@@ -323,20 +299,20 @@ export class Manager {
     }
     // A start waits until the process has stopped, and between two tries until RestartSec has passed.
     if (unit.active === 'deactivating' || unit.sub === 'auto-restart') return false;
-    this.#queue.begin(job);
+    this.queue.begin(job);
     if (unit.active !== 'activating') this.#machine.start(unit);
     return true;
   }
 
   #finish(job: Job, result: JobResult): void {
-    this.#queue.end(job, result);
+    this.queue.end(job, result);
     if (result !== 'done' && result !== 'canceled') this.#failDependents(job);
   }
 
   /** The starts of the units that require this one end with the result `dependency`. */
   #failDependents(job: Job): void {
     for (const name of this.graph.requiredBy.get(job.unit) ?? []) {
-      const dependent = this.#queue.of(name);
+      const dependent = this.queue.of(name);
       const unit = this.#units.get(name);
       if (dependent?.type !== 'start' || unit === undefined) continue;
       const result = `${name}: Job ${name}/start failed with result 'dependency'.`;
@@ -348,19 +324,19 @@ export class Manager {
 
   /** The stop half of a stop or restart job is over. */
   #stopped(unit: Unit): void {
-    const job = this.#queue.of(unit.definition.name);
+    const job = this.queue.of(unit.definition.name);
     if (job?.state !== 'running') return;
     if (job.type === 'stop') this.#finish(job, 'done');
-    else if (job.type === 'restart') this.#queue.turnIntoStart(job);
+    else if (job.type === 'restart') this.queue.turnIntoStart(job);
   }
 
   #started(unit: Unit): void {
-    const job = this.#queue.of(unit.definition.name);
+    const job = this.queue.of(unit.definition.name);
     if (job?.type === 'start') this.#finish(job, 'done');
   }
 
   #startFailed(unit: Unit): void {
-    const job = this.#queue.of(unit.definition.name);
+    const job = this.queue.of(unit.definition.name);
     if (job?.type === 'start' && job.state === 'running') this.#finish(job, 'failed');
   }
 }

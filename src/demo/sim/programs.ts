@@ -2,8 +2,10 @@
  * Decides what the units' programs do in the simulated cluster: daemons warm up, joins wait for other nodes, and checks
  * ask the services.
  */
+
 import type { NodeName } from '../../model/inventory.ts';
-import type { Service, ServiceName, Step, Topology, UnitName } from '../../model/topology.ts';
+import { serviceByName } from '../../model/topology/graph.ts';
+import type { ServiceName, Step, Topology, UnitName } from '../../model/topology.ts';
 import type { Raft } from './raft.ts';
 import type { Fault } from './scenarios.ts';
 import type { ProcessStep } from './unit-state.ts';
@@ -31,12 +33,9 @@ const CHECK_MS = 500;
 /** Start times vary by up to this share in either direction. */
 const START_SPREAD = 0.04;
 
-const serviceOf = (topology: Topology, name: ServiceName | undefined): Service | undefined =>
-  topology.services.find((service) => service.name === name);
-
 /** Why a step cannot do its work yet; undefined when it can. */
 const heldBy = (step: Step, node: NodeName, world: Environment): string | undefined => {
-  const service = serviceOf(world.topology, step.service);
+  const service = serviceByName(world.topology, step.service ?? '');
   if (service === undefined) {
     const sick = world.servicesOf(node).find((name) => !world.healthy(node, name));
     return sick === undefined ? undefined : `waiting for ${sick} to be healthy`;
@@ -53,7 +52,7 @@ const heldBy = (step: Step, node: NodeName, world: Environment): string | undefi
 };
 
 const finishStep = (step: Step, node: NodeName, world: Environment): string => {
-  const service = serviceOf(world.topology, step.service);
+  const service = serviceByName(world.topology, step.service ?? '');
   const raft = service === undefined ? undefined : world.rafts.get(service.name);
   if (service === undefined) return 'all services healthy, cluster ready';
   if (raft === undefined) return `${service.title} is set up`;

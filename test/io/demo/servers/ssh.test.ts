@@ -31,7 +31,7 @@ test('a restart returns when its job is done, while dependents are still startin
     'sudo -n systemctl restart -- chainfire.service && systemctl is-active flaredb',
   ]);
   const { world } = demo;
-  await waitFor(() => expect(world.node('node02')?.manager?.jobs()).not.toEqual([]));
+  await waitFor(() => expect(world.node('node02')?.manager?.queue.all()).not.toEqual([]));
   demo.advanceTo(world.nowMs + 5000);
   expect(stateOf(world, 'node02', 'chainfire.service')).toBe('activating/start');
   demo.advanceTo(world.nowMs + 7000);

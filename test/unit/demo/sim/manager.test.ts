@@ -57,11 +57,11 @@ describe('a restart', () => {
     world.advance(1000);
     expect(stateOf(world, NODE, CHAINFIRE)).toBe('activating/start');
     expect(states(world, DEPENDENTS)).toEqual(DEPENDENTS.map(() => 'inactive/dead'));
-    expect(managerOf(world).job(FLAREDB)).toMatchObject({ type: 'start', state: 'waiting' });
+    expect(managerOf(world).queue.of(FLAREDB)).toMatchObject({ type: 'start', state: 'waiting' });
     expect(stateOf(world, NODE, 'plasmavmc.service')).toBe('active/running');
 
     world.advance(12_000);
-    expect(managerOf(world).jobResult(job)).toBe('done');
+    expect(managerOf(world).queue.result(job)).toBe('done');
     expect(stateOf(world, NODE, FLAREDB)).toBe('activating/start');
 
     world.advance(60_000);
@@ -69,7 +69,7 @@ describe('a restart', () => {
       expect(managerOf(world).unit(unit)?.active).toBe('active');
       expect(managerOf(world).unit(unit)?.invocation).not.toBe(before.get(unit));
     }
-    expect(managerOf(world).jobs()).toEqual([]);
+    expect(managerOf(world).queue.all()).toEqual([]);
   });
 
   test('of a stopped unit does not start its dependents', () => {
@@ -84,17 +84,17 @@ describe('a restart', () => {
 
   test('that fails leaves its dependents stopped, with the result dependency', () => {
     const world = worldOf('steady');
-    const flaredbJob = managerOf(world).counts.installed;
+    const flaredbJob = managerOf(world).queue.installed;
     world.inject(exits(CHAINFIRE));
     const job = jobOf(world, 'restart', CHAINFIRE);
     world.advance(1000);
-    expect(managerOf(world).jobResult(job)).toBe('failed');
+    expect(managerOf(world).queue.result(job)).toBe('failed');
     expect(stateOf(world, NODE, CHAINFIRE)).toBe('activating/auto-restart');
     expect(managerOf(world).unit(FLAREDB)).toMatchObject({ active: 'inactive', result: 'success' });
     expect(messages(world, FLAREDB)).toContain(
       `${FLAREDB}: Job ${FLAREDB}/start failed with result 'dependency'.`,
     );
-    expect(managerOf(world).counts.installed).toBeGreaterThan(flaredbJob);
+    expect(managerOf(world).queue.installed).toBeGreaterThan(flaredbJob);
     world.clearFaults();
     world.advance(60_000);
     expect(stateOf(world, NODE, CHAINFIRE)).toBe('active/running');
@@ -157,17 +157,17 @@ describe('stop and start jobs', () => {
     world.inject(exits(CHAINFIRE));
     const job = jobOf(world, 'start', FLAREDB);
     world.advance(4000);
-    expect(managerOf(world).jobResult(job)).toBe('dependency');
+    expect(managerOf(world).queue.result(job)).toBe('dependency');
   });
 
   test('replace each other: a start cancels a running stop and waits for the process to end', () => {
     const world = worldOf('steady');
     const stop = jobOf(world, 'stop', 'fiberlb.service');
     const start = jobOf(world, 'start', 'fiberlb.service');
-    expect(managerOf(world).jobResult(stop)).toBe('canceled');
+    expect(managerOf(world).queue.result(stop)).toBe('canceled');
     expect(stateOf(world, NODE, 'fiberlb.service')).toBe('deactivating/stop-sigterm');
     world.advance(30_000);
-    expect(managerOf(world).jobResult(start)).toBe('done');
+    expect(managerOf(world).queue.result(start)).toBe('done');
   });
 
   test('are not created for a unit that does not exist', () => {
@@ -251,7 +251,7 @@ describe('a failing unit', () => {
     limited.inject(exits(CHAINFIRE, { kills: true }));
     while (stateOf(limited, NODE, CHAINFIRE) !== 'failed/failed') limited.advance(limited.nowMs + 100);
     const refused = jobOf(limited, 'restart', CHAINFIRE);
-    expect(managerOf(limited).jobResult(refused)).toBe('failed');
+    expect(managerOf(limited).queue.result(refused)).toBe('failed');
     limited.resetFailed(NODE, CHAINFIRE);
     expect(managerOf(limited).unit(CHAINFIRE)).toMatchObject({
       active: 'inactive',
@@ -260,13 +260,13 @@ describe('a failing unit', () => {
     });
     const allowed = jobOf(limited, 'restart', CHAINFIRE);
     limited.advance(limited.nowMs + 20_000);
-    expect(managerOf(limited).jobResult(allowed)).toBe('done');
+    expect(managerOf(limited).queue.result(allowed)).toBe('done');
 
     world.advance(70_000 + START_LIMIT_INTERVAL_MS);
     world.clearFaults();
     const later = jobOf(world, 'restart', CHAINFIRE);
     world.advance(world.nowMs + 20_000);
-    expect(managerOf(world).jobResult(later)).toBe('done');
+    expect(managerOf(world).queue.result(later)).toBe('done');
   });
 
   test('has the result timeout if its start exceeds TimeoutStartSec, and is tried again', () => {
@@ -274,7 +274,7 @@ describe('a failing unit', () => {
     world.inject({ kind: 'slow-start', node: NODE, unit: CHAINFIRE, factor: 10 });
     const job = jobOf(world, 'restart', CHAINFIRE);
     world.advance(61_000);
-    expect(managerOf(world).jobResult(job)).toBe('failed');
+    expect(managerOf(world).queue.result(job)).toBe('failed');
     expect(managerOf(world).unit(CHAINFIRE)).toMatchObject({ sub: 'auto-restart', result: 'timeout' });
   });
 
@@ -284,9 +284,9 @@ describe('a failing unit', () => {
     const job = jobOf(world, 'start', 'novanet.service');
     world.advance(5000);
     expect(stateOf(world, NODE, 'novanet.service')).toBe('activating/auto-restart');
-    expect(managerOf(world).jobResult(job)).toBeUndefined();
+    expect(managerOf(world).queue.result(job)).toBeUndefined();
     world.advance(30_000);
-    expect(managerOf(world).jobResult(job)).toBe('done');
+    expect(managerOf(world).queue.result(job)).toBe('done');
   });
 });
 
@@ -296,8 +296,8 @@ describe('the boot of a node', () => {
     world.advance(8000);
     expect(managerOf(world, 'node01').systemState).toBe('starting');
     expect(managerOf(world, 'node01').progress).toBeLessThan(1);
-    expect(managerOf(world, 'node01').job(CHAINFIRE)?.state).toBe('running');
-    expect(managerOf(world, 'node01').job('k8shost.service')?.state).toBe('waiting');
+    expect(managerOf(world, 'node01').queue.of(CHAINFIRE)?.state).toBe('running');
+    expect(managerOf(world, 'node01').queue.of('k8shost.service')?.state).toBe('waiting');
     expect(stateOf(world, 'node01', 'k8shost.service')).toBe('inactive/dead');
     world.advance(120_000);
     expect(managerOf(world, 'node01').systemState).toBe('running');
@@ -308,7 +308,7 @@ describe('the boot of a node', () => {
     const world = worldOf('first-boot');
     world.advance(8000);
     world.request(NODE, 'stop', 'novanet.service');
-    expect(managerOf(world).job('novanet.service')).toBeUndefined();
+    expect(managerOf(world).queue.of('novanet.service')).toBeUndefined();
     world.advance(60_000);
     expect(stateOf(world, NODE, 'novanet.service')).toBe('inactive/dead');
     expect(stateOf(world, NODE, 'plasmavmc.service')).toBe('active/running');
@@ -319,9 +319,9 @@ describe('the boot of a node', () => {
     world.advance(8000);
     const job = jobOf(world, 'restart', 'k8shost.service');
     world.advance(20_000);
-    expect(managerOf(world).jobResult(job)).toBeUndefined();
+    expect(managerOf(world).queue.result(job)).toBeUndefined();
     world.advance(120_000);
-    expect(managerOf(world).jobResult(job)).toBe('done');
+    expect(managerOf(world).queue.result(job)).toBe('done');
   });
 
   test('shows a unit of Type=simple as active before it serves', () => {

@@ -68,7 +68,7 @@ const checkInvariants = (world: World): void => {
         expect(`${needed} ${each.manager?.unit(needed)?.active}`).not.toBe(`${needed} inactive`);
       }
     }
-    for (const job of each.manager?.jobs() ?? []) expect(units.concat(job.unit)).toContain(job.unit);
+    for (const job of each.manager?.queue.all() ?? []) expect(units.concat(job.unit)).toContain(job.unit);
   }
 };
 
