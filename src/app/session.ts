@@ -4,7 +4,7 @@
  */
 
 import { personOf } from '../act/audit/model.ts';
-import { type Audit, currentOperator, openAudit, thisProcess } from '../act/audit-file/audit.ts';
+import { currentOperator, openAudit, thisProcess } from '../act/audit-file/audit.ts';
 import { type UnresolvedWatch, watchUnresolved } from '../act/outcome/watch-unresolved.ts';
 import { planAction } from '../act/plan/plan.ts';
 import { planSeveral } from '../act/rollout/fix.ts';
@@ -186,7 +186,13 @@ export const createSession = ({
     for (const { target } of plans) tasks.takeSnapshot(target.node);
     return collectFor('plan', plans);
   };
-  const audit = lazyAudit(config, clock, (text) => store.dispatch({ kind: 'notice', text, tone: 'bad' }));
+  const onTrouble = (text: string) => store.dispatch({ kind: 'notice', text, tone: 'bad' });
+  const audit = openAudit(config.audit.file, undefined, {
+    syslog: config.audit.syslog,
+    clock,
+    onTrouble,
+    inventory,
+  });
   const shells = createShells(
     withGate(gate, { routeTo: links?.shell, audit, cluster: inventory.cluster, clock }),
   );
@@ -285,8 +291,7 @@ export const createSession = ({
 
   let stopWatchingMaintenance: (() => void) | undefined;
   const observeMaintenance = async (): Promise<void> => {
-    const tell = (text: string) => store.dispatch({ kind: 'notice', text, tone: 'bad' });
-    const observations = await readMaintenance(config, clock.now(), tell, facts().maintenance.keys());
+    const observations = await readMaintenance(config, clock.now(), onTrouble, facts().maintenance.keys());
     if (stopWatchingMaintenance !== undefined) for (const one of observations) observe(one);
   };
 
@@ -315,7 +320,7 @@ export const createSession = ({
         nowMs: clock.now(),
       });
       if (text === undefined) await observeMaintenance();
-      else store.dispatch({ kind: 'notice', text, tone: 'bad' });
+      else onTrouble(text);
     },
     collectEvents: () => {
       for (const { name } of inventory.nodes) tasks.fire(name, 'events');
@@ -393,21 +398,3 @@ const withGate = <T extends object>(gate: Policy, options: T): T & Policy =>
     readOnly: { get: () => gate.readOnly, enumerable: true },
     needsReason: { get: () => gate.needsReason, enumerable: true },
   }) as T & Policy;
-
-/** Opens the audit file at the first action, because watching must not need a writable disk. */
-const lazyAudit = (
-  { audit: { file, syslog }, inventory }: Config,
-  clock: Clock,
-  onTrouble: (words: string) => void,
-): Pick<Audit, 'write' | 'writeOnce' | 'settled'> => {
-  let opened: ReturnType<typeof openAudit> | undefined;
-  const open = (): Promise<Audit> => {
-    opened ??= openAudit(file, undefined, { syslog, clock, onTrouble, inventory });
-    return opened;
-  };
-  return {
-    write: async (record) => (await open()).write(record),
-    writeOnce: async (record, isStillDue) => (await open()).writeOnce(record, isStillDue),
-    settled: async () => (await opened)?.settled(),
-  };
-};

@@ -1,6 +1,7 @@
 /** Connects a command without a screen to the nodes, and waits for what it sees there. */
 
 import { tmpdir } from 'node:os';
+import { aborted } from 'node:util';
 import type { App, AppOptions } from '../app/app.ts';
 import type { Config } from '../config/types.ts';
 import type { NodeName } from '../model/inventory.ts';
@@ -63,11 +64,7 @@ export const loginMs = (nodes: number): number => FIRST_DATA_MS * Math.ceil(node
 export const firstDataMs = ({ inventory }: Config): number =>
   Math.min(FIRST_DATA_MAX_MS, loginMs(inventory.nodes.length));
 
-export const untilAborted = (signal: AbortSignal): Promise<void> =>
-  new Promise((resolve) => {
-    if (signal.aborted) resolve();
-    else signal.addEventListener('abort', () => resolve(), { once: true });
-  });
+export const untilAborted = (signal: AbortSignal): Promise<void> => aborted(signal, signal);
 
 /**
  * Waits until `holds` accepts the state, the time is up, or a signal comes. Time in which this process could not run

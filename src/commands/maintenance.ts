@@ -160,7 +160,7 @@ export const command = defineCommand({
     const [objection] = policyObjections(gate, reason);
     if (objection !== undefined) throw refusal(objection, '', exitCode.noPermission);
     const request = { ...(await (what === 'add' ? toAdd : toRemove)(names, config, context)), reason };
-    const audit = await openAudit(config.audit.file, undefined, {
+    const audit = openAudit(config.audit.file, undefined, {
       ...config.audit,
       inventory: config.inventory,
     });

@@ -1,12 +1,7 @@
 /** Lists the views that have a tab. Their keys, commands and help come from here. */
 
-type MainViewSpec = {
-  readonly title: string;
-  /** A sentence for the help and the docs. */
-  readonly help: string;
-};
-
-const TABLE = {
+/** `help` is a sentence for the help and the docs. */
+export const MAIN_VIEW_SPECS = {
   tree: { title: 'tree', help: 'Open the tree: the services, and what is wrong with them.' },
   nodes: { title: 'nodes', help: 'Open the nodes: every service on every node, and the connections.' },
   units: {
@@ -21,11 +16,9 @@ const TABLE = {
     title: 'boot',
     help: 'Open the boot: the progress of each node, what it waits for, and when it will be ready.',
   },
-} satisfies Record<string, MainViewSpec>;
+} as const;
 
-export type MainView = keyof typeof TABLE;
-
-export const MAIN_VIEW_SPECS: Readonly<Record<MainView, MainViewSpec>> = TABLE;
+export type MainView = keyof typeof MAIN_VIEW_SPECS;
 
 /** In the order of their keys, from `1` on. The command of each is `view-tree`, `view-nodes` and so on. */
-export const MAIN_VIEWS = Object.keys(TABLE) as readonly MainView[];
+export const MAIN_VIEWS = Object.keys(MAIN_VIEW_SPECS) as readonly MainView[];

@@ -3,6 +3,7 @@
  * no news. Only the screen is told so: verdicts, events, notifications and the guard see every change. Pure.
  */
 
+import { touchedUnits } from '../act/plan/turn.ts';
 import { ruleFor } from '../diagnose/causes/rules.ts';
 import type { Plan } from '../model/action.ts';
 import { verbs } from '../model/actions/verbs.ts';
@@ -127,11 +128,6 @@ const isBootStory = (state: AppState): boolean => {
 };
 
 /** The units that an action stops or starts. */
-const touchedUnits = ({ units, takesAlong, starts }: Plan): readonly string[] => [
-  ...units,
-  ...takesAlong,
-  ...starts,
-];
 
 const touches = (plan: Plan, cluster: Cluster, subject: Subject): boolean =>
   subjectNode(subject) === plan.target.node &&

@@ -59,23 +59,44 @@ export const runCommand = (state: AppState, command: Command): Outcome => {
   return withoutEffects(show(state, view));
 };
 
+/** The commands that do nothing but change the state. */
+const CHANGES = {
+  'move-up': (state) => move(state, -1),
+  'move-down': (state) => move(state, 1),
+  'page-up': (state) => move(state, -pageStep(state)),
+  'page-down': (state) => move(state, pageStep(state)),
+  'move-first': toFirst,
+  'move-last': (state) => move(state, Number.POSITIVE_INFINITY),
+  impact: (state) => show(state, 'impact'),
+  'what-if': openWhatIf,
+  'next-steps': (state) => show(state, 'steps'),
+  help: toggleHelp,
+  palette: (state) => withUi(state, { palette: { text: '', at: undefined } }),
+  'palette-close': (state) => withUi(state, { palette: undefined }),
+  'only-broken': (state) => withUi(state, { onlyBroken: !state.ui.onlyBroken }),
+  'tree-mode': (state) =>
+    withUi(unsorted(state), { treeMode: state.ui.treeMode === 'levels' ? 'dependencies' : 'levels' }),
+  'by-tag': (state) => withUi(unsorted(state), { byTag: !state.ui.byTag }),
+  maintenance: (state) => withUi(state, { dialog: maintenanceDialog(state) }),
+  mark: toggleMarks,
+  cancel: (state) => withUi(state, { dialog: undefined }),
+  'dialog-full': (state) => withUi(state, { dialog: toggleInFull(state.ui.dialog) }),
+  'dialog-more': (state) => turnDialog(state, 1),
+  'dialog-less': (state) => turnDialog(state, -1),
+  'text-keep': (state) => withUi(state, { filter: { ...state.ui.filter, editing: false } }),
+  'text-drop': (state) => withUi(state, { filter: { text: '', editing: false } }),
+  'text-erase': (state) => editText(state, (text) => [...text].slice(0, -1).join('')),
+  'text-clear': (state) => editText(state, () => ''),
+} satisfies Partial<Record<Command, (state: AppState) => AppState>>;
+
+const isChange = (command: Command): command is keyof typeof CHANGES => Object.hasOwn(CHANGES, command);
+
 type OtherCommand = Exclude<Command, `view-${string}` | OwnKey>;
 
 const run = (state: AppState, command: OtherCommand): Outcome => {
+  if (isChange(command)) return withoutEffects(CHANGES[command](state));
   const { view } = topFrame(state.ui);
   switch (command) {
-    case 'move-up':
-      return withoutEffects(move(state, -1));
-    case 'move-down':
-      return withoutEffects(move(state, 1));
-    case 'page-up':
-      return withoutEffects(move(state, -pageStep(state)));
-    case 'page-down':
-      return withoutEffects(move(state, pageStep(state)));
-    case 'move-first':
-      return withoutEffects(toFirst(state));
-    case 'move-last':
-      return withoutEffects(move(state, Number.POSITIVE_INFINITY));
     case 'open': {
       if (view === 'steps') return planFor(state, selectedStep(state)?.action);
       if (view === 'first-boot') return withoutEffects(toggle(state));
@@ -86,10 +107,6 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
         effects: node === undefined ? [] : [{ kind: 'watch-node', node }],
       };
     }
-    case 'impact':
-      return withoutEffects(show(state, 'impact'));
-    case 'what-if':
-      return withoutEffects(openWhatIf(state));
     case 'differences':
     case 'unit-file':
       return openRemotePage(state, command);
@@ -103,8 +120,6 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
     case 'unfold':
       if (view === 'nodes') return withoutEffects(moveColumn(state, command === 'unfold' ? 1 : -1));
       return withoutEffects(fold(state, command === 'unfold'));
-    case 'next-steps':
-      return withoutEffects(show(state, 'steps'));
     case 'act':
       return act(state, rowVerb(state));
     case 'reload-instead': {
@@ -115,12 +130,6 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
     }
     case 'fix':
       return { state, effects: [{ kind: 'plan-rollout', request: { verb: 'fix' } }] };
-    case 'help':
-      return withoutEffects(toggleHelp(state));
-    case 'palette':
-      return withoutEffects(withUi(state, { palette: { text: '', at: undefined } }));
-    case 'palette-close':
-      return withoutEffects(withUi(state, { palette: undefined }));
     case 'palette-up':
     case 'palette-down':
     case 'palette-choose':
@@ -129,18 +138,10 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
     case 'filter':
       if (view === 'logs') return runLogsCommand(state, 'logs-search');
       return withoutEffects(withUi(state, { filter: { ...state.ui.filter, editing: true } }));
-    case 'only-broken':
-      return withoutEffects(withUi(state, { onlyBroken: !state.ui.onlyBroken }));
     case 'next-problem':
       return view === 'logs' ? runLogsCommand(state, 'logs-older') : goToNextProblem(state);
-    case 'tree-mode':
-      return withoutEffects(
-        withUi(unsorted(state), { treeMode: state.ui.treeMode === 'levels' ? 'dependencies' : 'levels' }),
-      );
     case 'sort':
       return sortByNext(state);
-    case 'by-tag':
-      return withoutEffects(withUi(unsorted(state), { byTag: !state.ui.byTag }));
     case 'shell': {
       const resolved = resolveShellNode(state);
       if (resolved.kind !== 'node') return withoutEffects(state);
@@ -148,8 +149,6 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
         withUi(state, { dialog: { kind: 'shell', node: resolved.node, ...whyOf(state) } }),
       );
     }
-    case 'maintenance':
-      return withoutEffects(withUi(state, { dialog: maintenanceDialog(state) }));
     case 'log-in':
       return { state: withUi(state, { away: true }), effects: [{ kind: 'log-in' }] };
     case 'cancel-action':
@@ -162,8 +161,6 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
       const request = restOfCutOff(state);
       return { state, effects: typeof request === 'string' ? [] : [{ kind: 'plan-rollout', request }] };
     }
-    case 'mark':
-      return withoutEffects(toggleMarks(state));
     case 'copy': {
       const text = rowText(state);
       return text === undefined
@@ -190,22 +187,6 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
       return giveReason(state);
     case 'confirm':
       return confirm(state);
-    case 'cancel':
-      return withoutEffects(withUi(state, { dialog: undefined }));
-    case 'dialog-full':
-      return withoutEffects(withUi(state, { dialog: toggleInFull(state.ui.dialog) }));
-    case 'dialog-more':
-      return withoutEffects(turnDialog(state, 1));
-    case 'dialog-less':
-      return withoutEffects(turnDialog(state, -1));
-    case 'text-keep':
-      return withoutEffects(withUi(state, { filter: { ...state.ui.filter, editing: false } }));
-    case 'text-drop':
-      return withoutEffects(withUi(state, { filter: { text: '', editing: false } }));
-    case 'text-erase':
-      return withoutEffects(editText(state, (text) => [...text].slice(0, -1).join('')));
-    case 'text-clear':
-      return withoutEffects(editText(state, () => ''));
     default:
       return isVerb(command) ? act(state, command) : runLogsCommand(state, command);
   }

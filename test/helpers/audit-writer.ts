@@ -5,7 +5,7 @@
 import { openAudit } from '../../src/act/audit-file/audit.ts';
 
 const [file = '', name = '', count = '0', maxSize = '0', keep = '0'] = process.argv.slice(2);
-const audit = await openAudit(file, { name }, { maxSize: Number(maxSize), keep: Number(keep) });
+const audit = openAudit(file, { name }, { maxSize: Number(maxSize), keep: Number(keep) });
 for (let number = 0; number < Number(count); number += 1) {
   const id = `${name}-${number}`;
   const written = await audit.write({

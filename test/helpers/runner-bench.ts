@@ -90,7 +90,7 @@ export const runnerBench = async (
     topology,
     inventory,
     links,
-    audit: await openAudit(auditFile, { name: 'tester' }),
+    audit: openAudit(auditFile, { name: 'tester' }),
     clock: systemClock,
     readOnly: false,
     cluster: world.cluster,

@@ -125,10 +125,11 @@ const syslogText = (record: AuditRecord, { name, sudoUser }: Operator): string =
 };
 
 /** Identifies this process in audit records. */
-export const thisProcess = (): Writer => {
-  const start = processStart(process.pid);
-  return { host: hostname(), pid: process.pid, start };
-};
+export const thisProcess = (): Writer => ({
+  host: hostname(),
+  pid: process.pid,
+  start: processStart(process.pid),
+});
 
 /** The user who runs this process, with the sudo caller and the SSH connection if there are any. */
 export const currentOperator = (env: Readonly<Record<string, string | undefined>>): Operator => {
@@ -173,19 +174,17 @@ const ownerIds = (sudoUid = process.env.SUDO_UID): readonly number[] => [
 ];
 
 /**
- * Opens the audit in `file`. Creates its directory with mode 0700; the file itself is created with mode 0600 at the
- * first record. Always resolves: where the file cannot be written, the console still watches and only actions are
- * refused.
+ * Opens the audit in `file`. Its directory (mode 0700) and the file (mode 0600) are created at the first record, because
+ * watching must not need a writable disk. Where they cannot be written, only actions are refused.
  */
-export const openAudit = async (
+export const openAudit = (
   file: string,
   user: Operator = currentOperator(process.env),
   settings: Partial<AuditSettings> = {},
-): Promise<Audit> => {
+): Audit => {
   const { syslog, onTrouble, inventory, ...rest } = { ...DEFAULTS, ...settings };
   const place: Place = { ...rest, file: resolve(file), owners: ownerIds() };
   const writer: Writer = thisProcess();
-  await mkdir(dirname(place.file), { recursive: true, mode: 0o700 }).catch(() => {});
 
   let copied: Promise<void> = Promise.resolve();
   const copy = (record: AuditRecord): void => {
@@ -210,8 +209,9 @@ export const openAudit = async (
     return { ok: true };
   };
 
-  let last: Promise<unknown> = Promise.resolve();
+  let last: Promise<unknown> | undefined;
   const inTurn = <T>(work: () => Promise<T>): Promise<T> => {
+    last ??= mkdir(dirname(place.file), { recursive: true, mode: 0o700 }).catch(() => {});
     // One write at a time: the check for an incomplete last line and the write must not be interleaved.
     const result = last.then(work);
     last = result.catch(() => {});

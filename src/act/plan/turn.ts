@@ -16,7 +16,7 @@ type Touching = Pick<Plan, 'verb' | 'target' | 'units' | 'takesAlong' | 'starts'
 export const isIdleAction = ({ phase, from, hasReturned }: Action): boolean =>
   from === undefined && (phase === 'waiting' || (phase === 'watching' && hasReturned === true));
 
-const touched = ({ units, takesAlong, starts }: Touching): readonly UnitName[] => [
+export const touchedUnits = ({ units, takesAlong, starts }: Touching): readonly UnitName[] => [
   ...units,
   ...takesAlong,
   ...starts,
@@ -26,9 +26,9 @@ type Present = { readonly cluster: Cluster; readonly running?: readonly Action[]
 
 /** Both affect the same unit, and on two nodes it belongs to the same service. */
 const isShared = (cluster: Cluster, one: Touching, other: Touching): boolean =>
-  touched(one).some(
+  touchedUnits(one).some(
     (unit) =>
-      touched(other).includes(unit) && isSameService(cluster, unit, one.target.node, other.target.node),
+      touchedUnits(other).includes(unit) && isSameService(cluster, unit, one.target.node, other.target.node),
   );
 
 /** Actions on the same node that share units with this one: if both ran, their effects could not be told apart. */

@@ -51,7 +51,6 @@ export class JobQueue {
   }
 
   /** How a job ended; undefined while it is queued or running, and again once it is forgotten. */
-  /** How a job ended; undefined while it is queued or running. */
   result(id: number): JobResult | undefined {
     return this.#finished.get(id);
   }

@@ -171,7 +171,15 @@ export const failureOf = (error: unknown): ProbeFailure => {
 };
 
 /** The part of a probe that was in progress. */
-export type Stage = 'name' | 'connect' | 'tls' | 'answer' | 'body';
+export type Stage = keyof typeof OVERDUE;
+
+const OVERDUE = {
+  name: 'no answer from the resolver within',
+  connect: 'no connection within',
+  tls: 'connected, but no TLS within',
+  answer: 'no answer within',
+  body: 'answer begun, but unfinished after',
+};
 
 /**
  * The failure of a probe that ended before its answer, by timeout or because it was stopped. `refusal` is the error of
@@ -185,16 +193,5 @@ export const overdueFailure = (
 ): ProbeFailure => {
   if (why === 'aborted') return probeFailure('timeout', 'stopped before it was answered');
   if (refusal !== undefined) return failureOf(refusal);
-  switch (stage) {
-    case 'name':
-      return probeFailure('dns', `no answer from the resolver within ${timeoutMs} ms`);
-    case 'connect':
-      return probeFailure('timeout', `no connection within ${timeoutMs} ms`);
-    case 'tls':
-      return probeFailure('timeout', `connected, but no TLS within ${timeoutMs} ms`);
-    case 'answer':
-      return probeFailure('timeout', `no answer within ${timeoutMs} ms`);
-    case 'body':
-      return probeFailure('timeout', `answer begun, but unfinished after ${timeoutMs} ms`);
-  }
+  return probeFailure(stage === 'name' ? 'dns' : 'timeout', `${OVERDUE[stage]} ${timeoutMs} ms`);
 };

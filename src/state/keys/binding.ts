@@ -3,16 +3,18 @@ import type { Command } from '../events.ts';
 import type { AppState, ViewId } from '../state.ts';
 import type { Chord } from './chords.ts';
 
-/** Where a key works. `view` means every view; an open input or dialog hides the view's keys. */
-export type Scope =
-  | 'view'
-  | ViewId
-  | 'filter'
-  | 'palette'
-  | 'logs-search'
-  | 'confirm'
-  | 'confirm-typed'
-  | 'confirm-reason';
+/** The inputs and dialogs. While one is open, it hides the keys of the view. */
+export const INPUT_SCOPES = [
+  'filter',
+  'palette',
+  'logs-search',
+  'confirm',
+  'confirm-typed',
+  'confirm-reason',
+] as const;
+
+/** Where a key works. `view` means every view. */
+export type Scope = 'view' | ViewId | (typeof INPUT_SCOPES)[number];
 
 export type Binding = {
   /** Empty if only the palette has the command. In all views, a chord belongs to one command. */

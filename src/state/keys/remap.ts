@@ -1,17 +1,11 @@
 /** Applies the operator's own keys to the key table, and checks them. */
+
 import type { KeyMap } from '../state.ts';
-import type { Binding, Scope } from './binding.ts';
+import { type Binding, INPUT_SCOPES, type Scope } from './binding.ts';
 import { chordLabel } from './chords.ts';
 
 /** Scopes of an open input or confirmation. */
-export const INPUTS: readonly Scope[] = [
-  'filter',
-  'palette',
-  'logs-search',
-  'confirm',
-  'confirm-typed',
-  'confirm-reason',
-];
+export const INPUTS: readonly Scope[] = INPUT_SCOPES;
 
 /**
  * True for keys that cannot be changed: answers to a confirmation, text editing, and the way out. They are the same on

@@ -1,6 +1,7 @@
 /** Keys that work in every view. */
+
 import { MAIN_VIEW_SPECS, MAIN_VIEWS } from '../../main-views.ts';
-import type { Binding } from '../binding.ts';
+import { type Binding, INPUT_SCOPES } from '../binding.ts';
 import {
   hasRefusedLogin,
   needsConfigFile,
@@ -9,15 +10,7 @@ import {
   needsRecording,
 } from '../conditions.ts';
 
-const EVERY_SCOPE = [
-  'view',
-  'filter',
-  'palette',
-  'logs-search',
-  'confirm',
-  'confirm-typed',
-  'confirm-reason',
-] as const;
+const EVERY_SCOPE = ['view', ...INPUT_SCOPES] as const;
 
 /** The views that show the cluster, now or in the past. */
 const CLUSTER_VIEWS = [...MAIN_VIEWS, 'steps', 'detail', 'action', 'impact', 'what-if'] as const;

@@ -4,6 +4,7 @@ import {
   chmodSync,
   chownSync,
   existsSync,
+  mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
@@ -73,7 +74,7 @@ const recordsIn = (file: string): Record<string, unknown>[] =>
 describe('the audit writer', () => {
   it('appends one JSON line per record to a private file in a private directory', async () => {
     const file = join(directory(), 'state', 'plasmatop', 'audit.jsonl');
-    const audit = await openAudit(file, user);
+    const audit = openAudit(file, user);
     const written = { host: hostname(), pid: process.pid, pidStart: thisProcess().start };
     expect(await audit.write(intent)).toEqual({ ok: true });
     expect(await audit.write(outcome)).toEqual({ ok: true });
@@ -88,7 +89,7 @@ describe('the audit writer', () => {
   it('keeps existing lines, and does not mix the lines of two writers', async () => {
     const file = join(directory(), 'audit.jsonl');
     appendFileSync(file, '{"id":"old"}\n');
-    const [one, two] = [await openAudit(file, user), await openAudit(file, user)];
+    const [one, two] = [openAudit(file, user), await openAudit(file, user)];
     const records = Array.from({ length: 40 }, (_, index) => ({ ...intent, id: `j${index}` }));
     await Promise.all(records.map((record, index) => (index % 2 === 0 ? one : two).write(record)));
     const ids = recordsIn(file).map((record) => record.id);
@@ -99,7 +100,7 @@ describe('the audit writer', () => {
   it('starts a new line after a partial line that a crash left', async () => {
     const file = join(directory(), 'audit.jsonl');
     appendFileSync(file, '{"id":"torn","ve');
-    const audit = await openAudit(file, user);
+    const audit = openAudit(file, user);
     await audit.write(intent);
     await audit.write(outcome);
     const lines = readFileSync(file, 'utf8').split('\n');
@@ -110,7 +111,7 @@ describe('the audit writer', () => {
   it('creates the file again after it was removed', async () => {
     const base = directory();
     const file = join(base, 'audit.jsonl');
-    const audit = await openAudit(file, user);
+    const audit = openAudit(file, user);
     await audit.write(intent);
     rmSync(file);
     await audit.write(outcome);
@@ -118,7 +119,7 @@ describe('the audit writer', () => {
   });
 
   it('reports a full disk', async () => {
-    const audit = await openAudit('/dev/full', user);
+    const audit = openAudit('/dev/full', user);
     expect(await audit.write(intent)).toEqual({
       ok: false,
       problem: 'the audit cannot be written: no space left on device: /dev/full',
@@ -133,7 +134,7 @@ describe('the audit writer', () => {
     // Root can write anywhere, so the test switches to another user.
     if (isRoot) process.seteuid?.(65_534);
     try {
-      const audit = await openAudit(join(base, 'audit.jsonl'), user);
+      const audit = openAudit(join(base, 'audit.jsonl'), user);
       expect(await audit.write(intent)).toMatchObject({
         ok: false,
         remedy: expect.stringContaining('make it writable'),
@@ -144,7 +145,7 @@ describe('the audit writer', () => {
   });
 
   it('reports a path that is a directory', async () => {
-    const audit = await openAudit(directory(), user);
+    const audit = openAudit(directory(), user);
     expect(await audit.write(intent)).toMatchObject({
       ok: false,
       remedy: expect.stringContaining('names a directory'),
@@ -154,10 +155,11 @@ describe('the audit writer', () => {
   it('writes again once a missing directory is back', async () => {
     const base = directory();
     const file = join(base, 'gone', 'audit.jsonl');
-    const audit = await openAudit(file, user);
+    const audit = openAudit(file, user);
+    expect(await audit.write(intent)).toEqual({ ok: true });
     rmSync(join(base, 'gone'), { recursive: true });
     expect(await audit.write(intent)).toMatchObject({ ok: false });
-    await openAudit(file, user);
+    mkdirSync(join(base, 'gone'), { mode: 0o700 });
     expect(await audit.write(outcome)).toEqual({ ok: true });
   });
 });
@@ -169,7 +171,7 @@ describe('an unsafe audit path', () => {
     const base = directory();
     writeFileSync(join(base, 'elsewhere'), 'precious\n');
     symlinkSync(join(base, 'elsewhere'), join(base, 'audit.jsonl'));
-    const audit = await openAudit(join(base, 'audit.jsonl'), user);
+    const audit = openAudit(join(base, 'audit.jsonl'), user);
     expect(await audit.write(intent)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('it is a symbolic link'),
@@ -182,7 +184,7 @@ describe('an unsafe audit path', () => {
     const file = join(directory(), 'audit.jsonl');
     writeFileSync(file, '');
     chmodSync(file, 0o666);
-    const audit = await openAudit(file, user);
+    const audit = openAudit(file, user);
     expect(await audit.write(intent)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('every user can write to it'),
@@ -194,7 +196,7 @@ describe('an unsafe audit path', () => {
 
   it('is refused when every user can replace the file in its directory', async () => {
     const base = directory();
-    const audit = await openAudit(join(base, 'audit.jsonl'), user);
+    const audit = openAudit(join(base, 'audit.jsonl'), user);
     chmodSync(base, 0o777);
     expect(await audit.write(intent)).toMatchObject({
       ok: false,
@@ -208,7 +210,7 @@ describe('an unsafe audit path', () => {
     const file = join(directory(), 'audit.jsonl');
     writeFileSync(file, '', { mode: 0o600 });
     chownSync(file, 4711, 4711);
-    const audit = await openAudit(file, user);
+    const audit = openAudit(file, user);
     expect(await audit.write(intent)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('it belongs to another user (uid 4711)'),
@@ -221,7 +223,7 @@ describe('an unsafe audit path', () => {
     "is refused in another user's directory, unless a group can write to the file",
     async () => {
       const base = directory();
-      const audit = await openAudit(join(base, 'audit.jsonl'), user);
+      const audit = openAudit(join(base, 'audit.jsonl'), user);
       expect(await audit.write(intent)).toEqual({ ok: true });
       chownSync(base, 4711, 4711);
       expect(await audit.write(intent)).toMatchObject({
@@ -247,7 +249,7 @@ describe('a full disk', () => {
     const base = mounted();
     if (base === undefined) context.skip('only root can mount a small disk');
     const file = join(base ?? '', 'audit.jsonl');
-    const audit = await openAudit(file, user, { maxSize: 16_384 });
+    const audit = openAudit(file, user, { maxSize: 16_384 });
     let written = 0;
     for (; written < 400; written += 1) {
       const result = await audit.write({ ...intent, id: `j${written}` });
@@ -285,7 +287,7 @@ describe('the system log', () => {
   it('gets each record in order, as arguments without a shell, cut to 1 KiB', async () => {
     const out = join(directory(), 'out');
     fakeLogger(`for word; do printf '%s\\n' "$word" >> ${out}; done`);
-    const audit = await openAudit(join(directory(), 'audit.jsonl'), user, { syslog: true });
+    const audit = openAudit(join(directory(), 'audit.jsonl'), user, { syslog: true });
     await audit.write({ ...intent, reason: '$(touch /tmp/pt-owned) `id` "; \u001b[2J' });
     await audit.write({ ...outcome, words: 'ä'.repeat(900) });
     const lines = await waitFor(() => {
@@ -308,7 +310,7 @@ describe('the system log', () => {
   it('has received every record once the audit is settled', async () => {
     const out = join(directory(), 'out');
     fakeLogger(`sleep 0.1; echo line >> ${out}`);
-    const audit = await openAudit(join(directory(), 'audit.jsonl'), user, { syslog: true });
+    const audit = openAudit(join(directory(), 'audit.jsonl'), user, { syslog: true });
     await audit.write(intent);
     await audit.write(outcome);
     await audit.settled();
@@ -318,7 +320,7 @@ describe('the system log', () => {
   it('can fail: the problem is reported, and the write still succeeds', async () => {
     fakeLogger('echo no socket >&2; exit 1');
     const told: string[] = [];
-    const audit = await openAudit(join(directory(), 'audit.jsonl'), user, {
+    const audit = openAudit(join(directory(), 'audit.jsonl'), user, {
       syslog: true,
       onTrouble: (words) => told.push(words),
     });
@@ -328,9 +330,9 @@ describe('the system log', () => {
 
   it('gets no record that could not be written to the file', async () => {
     const base = fakeLogger('echo "$@" >> "$(dirname "$0")/out"');
-    const audit = await openAudit('/dev/full', user, { syslog: true });
+    const audit = openAudit('/dev/full', user, { syslog: true });
     expect(await audit.write(intent)).toMatchObject({ ok: false });
-    const other = await openAudit(join(directory(), 'audit.jsonl'), user, { syslog: true });
+    const other = openAudit(join(directory(), 'audit.jsonl'), user, { syslog: true });
     await other.write({ ...intent, id: 'second' });
     const out = await waitFor(() => readFileSync(join(base, 'out'), 'utf8'));
     expect(out).not.toContain('id=j1');

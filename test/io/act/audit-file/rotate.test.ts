@@ -121,7 +121,7 @@ const writer = (file: string, name: string, count: number, keep = 1000): Writing
 describe('a full audit file', () => {
   it('is renamed to .1, the old .1 to .2, and no file exceeds the size limit', async () => {
     const file = auditFile();
-    const audit = await openAudit(file, { name: 'ops' }, { maxSize: MAX_SIZE, keep: 100 });
+    const audit = openAudit(file, { name: 'ops' }, { maxSize: MAX_SIZE, keep: 100 });
     const ids = Array.from({ length: 60 }, (_, index) => `j${index}`);
     for (const id of ids) expect(await audit.write(record(id))).toEqual({ ok: true });
     expect(idsIn(file)).toEqual(ids);
@@ -135,7 +135,7 @@ describe('a full audit file', () => {
 
   it('leaves only the newest old files, as many as are configured', async () => {
     const file = auditFile();
-    const audit = await openAudit(file, { name: 'ops' }, { maxSize: MAX_SIZE, keep: 3 });
+    const audit = openAudit(file, { name: 'ops' }, { maxSize: MAX_SIZE, keep: 3 });
     const ids = Array.from({ length: 60 }, (_, index) => `j${index}`);
     for (const id of ids) await audit.write(record(id));
     expect(filesOf(file).map((path) => path.slice(file.length))).toEqual(['', '.1', '.2', '.3']);
@@ -146,7 +146,7 @@ describe('a full audit file', () => {
     const file = auditFile();
     writeFileSync(file, `${JSON.stringify({ id: 'old', text: 'x'.repeat(MAX_SIZE) })}\n`, { mode: 0o600 });
     chmodSync(file, 0o660);
-    const audit = await openAudit(file, { name: 'ops' }, { maxSize: MAX_SIZE, keep: 3 });
+    const audit = openAudit(file, { name: 'ops' }, { maxSize: MAX_SIZE, keep: 3 });
     await audit.write(record('j1'));
     expect(statSync(file).mode & 0o777).toBe(0o660);
     expect(idsIn(file)).toEqual(['old', 'j1']);
@@ -184,7 +184,7 @@ describe('a full audit file', () => {
 
   it('loses no record when an earlier rotation was killed half way', async () => {
     const file = auditFile();
-    const audit = await openAudit(file, { name: 'ops' }, { maxSize: 400, keep: 20 });
+    const audit = openAudit(file, { name: 'ops' }, { maxSize: 400, keep: 20 });
     for (const id of ['a', 'b', 'c', 'd']) await audit.write(record(id));
     // The state after a kill while the old files were renumbered.
     renameSync(`${file}.1`, `${file}.moved`);
@@ -208,7 +208,7 @@ describe('a full audit file', () => {
       child.once('exit', () => resolve(child.pid ?? 0));
     });
     writeFileSync(`${file}.lock`, `${gone}  ${hostname()}\n`);
-    const audit = await openAudit(file, { name: 'ops' }, { maxSize: 400, keep: 20 });
+    const audit = openAudit(file, { name: 'ops' }, { maxSize: 400, keep: 20 });
     for (const id of ['a', 'b']) await audit.write(record(id));
     expect(filesOf(file)).toHaveLength(2);
     expect(existsSync(`${file}.lock`)).toBe(false);
@@ -217,7 +217,7 @@ describe('a full audit file', () => {
   it('is not rotated while another process holds the lock, and still takes records', async () => {
     const file = auditFile();
     writeFileSync(`${file}.lock`, `${process.pid}  ${hostname()}\n`);
-    const audit = await openAudit(file, { name: 'ops' }, { maxSize: 400, keep: 20 });
+    const audit = openAudit(file, { name: 'ops' }, { maxSize: 400, keep: 20 });
     for (const id of ['a', 'b']) expect(await audit.write(record(id))).toEqual({ ok: true });
     expect(filesOf(file)).toHaveLength(1);
     expect(idsIn(file)).toEqual(['a', 'b']);
@@ -253,7 +253,7 @@ describe('several processes that write at once', () => {
       await one.done;
     }
     await kept.done;
-    const audit = await openAudit(file, { name: 'ops' }, { maxSize: MAX_SIZE, keep: 1000 });
+    const audit = openAudit(file, { name: 'ops' }, { maxSize: MAX_SIZE, keep: 1000 });
     for (let number = 0; number < 10; number += 1) await audit.write(record(`last-${number}`));
     const ids = idsIn(file);
     expect(new Set(ids).size).toBe(ids.length);
