@@ -2,7 +2,9 @@
  * Reads what the checks and the queries to Prometheus present: certificates, keys and HTTP headers. The files are read
  * once, at loading, so that an invalid one is reported before anything starts.
  */
+
 import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { tryRead } from '../lib/try-read.ts';
 import type { ServiceName } from '../model/topology.ts';
 import type { Credentials } from '../observe/checks/http-connect.ts';
 import type { PrometheusConfig, SeriesNames } from '../observe/prometheus/queries.ts';
@@ -20,15 +22,8 @@ const NAMES: Readonly<Record<Kind, string>> = {
   key: 'PEM private key without a passphrase',
 };
 
-const isPem = (kind: Kind, text: string): boolean => {
-  try {
-    if (kind === 'key') createPrivateKey(text);
-    else new X509Certificate(text);
-    return true;
-  } catch {
-    return false;
-  }
-};
+const isPem = (kind: Kind, text: string): boolean =>
+  tryRead(() => (kind === 'key' ? createPrivateKey(text) : new X509Certificate(text))).ok;
 
 type Pem = { readonly [K in Kind]?: string };
 

@@ -21,16 +21,9 @@ const unfit = (stats: Stats, maxKib: number): Unread | undefined => {
 };
 
 const unread = (error: unknown): Unread => {
-  switch (codeOf(error)) {
-    case 'ENOENT':
-    case 'ENOTDIR':
-      return { reason: 'no such file' };
-    case 'EACCES':
-    case 'EPERM':
-      return { reason: 'permission denied' };
-    default:
-      return { reason: error instanceof Error ? error.message : 'it cannot be read' };
-  }
+  if (['ENOENT', 'ENOTDIR'].includes(codeOf(error))) return { reason: 'no such file' };
+  if (['EACCES', 'EPERM'].includes(codeOf(error))) return { reason: 'permission denied' };
+  return { reason: error instanceof Error ? error.message : 'it cannot be read' };
 };
 
 /** Why the file cannot be read, as far as this shows without opening it. To open a device may have effects. */

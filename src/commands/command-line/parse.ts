@@ -75,12 +75,10 @@ export const locateCommand = async (argv: readonly string[]): Promise<Located> =
     : { name: 'watch', command: watch, at };
 };
 
-const unknown = (what: string, name: string, candidates: readonly string[], help: string): Refusal => {
+const unknownFlag = (name: string, candidates: readonly string[], help: string): Refusal => {
   const near = nearestName(name, candidates);
-  return refusal(
-    `unknown ${what} "${name}"`,
-    near ? `Did you mean ${near}?` : `Choose one of: ${candidates.join(', ')}. See: ${help}`,
-  );
+  const remedy = near ? `Did you mean ${near}?` : `Choose one of: ${candidates.join(', ')}. See: ${help}`;
+  return refusal(`unknown flag "${name}"`, remedy);
 };
 
 /** Words that ask the program for something, although they are not its commands. */
@@ -185,7 +183,7 @@ export const parseCommandLine = async (argv: readonly string[]): Promise<Invocat
         '--anonymise was removed',
         'A recording names your nodes: pass it only to people you trust',
       );
-    if (!flag) throw unknown('flag', token.rawName, names, help);
+    if (!flag) throw unknownFlag(token.rawName, names, help);
     if (flag.type === undefined) {
       if (token.value !== undefined) throw refusal(`--${token.name} takes no value`, `See: ${help}`);
       checked.push(`--${token.name}`);

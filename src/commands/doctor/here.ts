@@ -1,7 +1,9 @@
 /** Checks the host that the console runs on. Writes nothing. */
+
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Config } from '../../config/types.ts';
+import { tryRead } from '../../lib/try-read.ts';
 import { localeOf } from '../../model/appearance.ts';
 import { THIS_HOST } from '../../model/inventory.ts';
 import { plural } from '../../model/text/durations.ts';
@@ -59,14 +61,7 @@ const knownHostsFinding = async (
   return [bad('warning', 'known hosts', `${own} does not exist: no host key is known`, remedy)];
 };
 
-const mayWrite = (path: string): boolean => {
-  try {
-    accessSync(path, constants.W_OK);
-    return true;
-  } catch {
-    return false;
-  }
-};
+const mayWrite = (path: string): boolean => tryRead(() => accessSync(path, constants.W_OK)).ok;
 
 /** The path itself, or its nearest parent that exists. */
 const existingParent = (path: string): string =>

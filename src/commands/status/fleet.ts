@@ -9,7 +9,7 @@ import { alignColumns } from '../../model/text/columns.ts';
 import { createPrometheusClient } from '../../observe/prometheus/client.ts';
 import type { PrometheusConfig } from '../../observe/prometheus/queries.ts';
 import { type CommandContext, exitCode, refusal } from '../command.ts';
-import { VERDICT_EXITS } from './output.ts';
+import { section, VERDICT_EXITS } from './output.ts';
 
 /** More nodes than these are only counted in the text. */
 const NODES_SHOWN = 50;
@@ -27,10 +27,11 @@ const fleetText = (fleet: Fleet, { cluster, topology }: Config): string => {
     ...(fleet.users === undefined ? [] : [`  users  ${fleet.users}`]),
     '',
     ...alignColumns([['SERVICE', 'STATE', 'WORK', 'DOWN', 'STARTING', 'UNKNOWN'], ...services]),
-    ...(fleet.causes.length === 0
-      ? []
-      : ['', 'Causes', ...fleet.causes.map(({ sentence }) => `  ${sentence}`)]),
-    ...(nodes.length === 0 ? [] : ['', 'Not healthy', ...alignColumns(nodes)]),
+    ...section(
+      'Causes',
+      fleet.causes.map(({ sentence }) => `  ${sentence}`),
+    ),
+    ...section('Not healthy', alignColumns(nodes)),
     ...(rows.length > NODES_SHOWN ? [`  and ${rows.length - NODES_SHOWN} more nodes`] : []),
     '',
   ].join('\n');

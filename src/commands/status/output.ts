@@ -45,6 +45,10 @@ export const VERDICT_EXITS: Readonly<Record<Verdict, number>> = {
   unknown: exitCode.unknown,
 };
 
+/** An empty line, a heading and its lines; nothing without lines. */
+export const section = (heading: string, lines: readonly string[]): readonly string[] =>
+  lines.length === 0 ? [] : ['', heading, ...lines];
+
 /**
  * Lines like `  New VMs  lost  chainfire: quorum lost, 1 of 3 votes  Existing VMs run`, for each capability that does
  * not fully work.
@@ -100,10 +104,7 @@ const causeLines = (cluster: Cluster): readonly string[] => {
     ];
   });
   const against = contradictions.map(({ words }) => `  ${words}`);
-  return [
-    ...(lines.length === 0 ? [] : ['', 'Causes', ...lines]),
-    ...(against.length === 0 ? [] : ['', 'Contradictions', ...against]),
-  ];
+  return [...section('Causes', lines), ...section('Contradictions', against)];
 };
 
 /**
@@ -112,7 +113,6 @@ const causeLines = (cluster: Cluster): readonly string[] => {
  */
 const nextLines = (cluster: Cluster): readonly string[] => {
   const steps = plannedSteps(cluster);
-  if (steps.length === 0) return [];
   const rows = steps.map(({ action, words, why, expectedMs, clears, lastResort }, index) => [
     `  ${index + 1}`,
     words,
@@ -124,7 +124,7 @@ const nextLines = (cluster: Cluster): readonly string[] => {
     const action = steps[index]?.action;
     return action === undefined ? [line] : [line, `       ${actionCommand(action)}`];
   });
-  return ['', 'Next', ...lines];
+  return section('Next', lines);
 };
 
 const failedUnitLines = ({ nodes }: Cluster): readonly string[] => {
@@ -144,7 +144,7 @@ const blindSpotLines = ({ facts, nodes }: Cluster): readonly string[] => {
     `  ${listNodes(same.map(({ node }) => node))}  ${words}`,
     `    ${same[0]?.remedy}`,
   ]);
-  return lines.length === 0 ? [] : ['', 'Blind spots', ...lines];
+  return section('Blind spots', lines);
 };
 
 /**
@@ -188,9 +188,9 @@ export const statusText = (cluster: Cluster, zone: TimeZone = 0): string => {
         ? [`  ${name}  not connected in time`]
         : [],
   );
-  const carried = inventory.nodes.filter(
-    ({ name, via }) => via === undefined && checkRouteOf(name, facts) === 'ssh',
-  );
+  const carried = inventory.nodes
+    .filter(({ name, via }) => via === undefined && checkRouteOf(name, facts) === 'ssh')
+    .map(({ name }) => name);
   const { relations } = facts;
   const drift = findDrift({ topology, inventory, relations }).map((one) => `  ${driftLine(one)}`);
   return [
@@ -198,20 +198,14 @@ export const statusText = (cluster: Cluster, zone: TimeZone = 0): string => {
     ...(cluster.services.size === 0 ? [] : ['', ...alignColumns(rows)]),
     ...impactLines(cluster),
     ...causeLines(cluster),
-    ...(failing.length > 0 ? ['', 'Failing', ...alignColumns(failing)] : []),
+    ...section('Failing', alignColumns(failing)),
     ...failedUnitLines(cluster),
     ...nextLines(cluster),
-    ...(drift.length > 0 ? ['', 'Drift from the topology', ...drift] : []),
+    ...section('Drift from the topology', drift),
     ...blindSpotLines(cluster),
-    ...(links.length > 0 ? ['', 'No ssh, so no data from systemd', ...links] : []),
+    ...section('No ssh, so no data from systemd', links),
     ...(carried.length > 0
-      ? [
-          '',
-          `Checked over ssh, the only way there: ${onNodes(
-            carried.map(({ name }) => name),
-            inventory.nodes.length,
-          )}`,
-        ]
+      ? ['', `Checked over ssh, the only way there: ${onNodes(carried, inventory.nodes.length)}`]
       : []),
     '',
   ].join('\n');

@@ -2,6 +2,7 @@
 
 import parseJsonPath from 'jsonpath-rfc9535/parser';
 import * as z from 'zod';
+import { tryRead } from '../../lib/try-read.ts';
 import { FIELD_ROLES, type SettingSchemas } from '../../model/checks/check-kind.ts';
 import {
   CHECK_KINDS,
@@ -57,16 +58,7 @@ const units = z.array(unitSchema).default([]);
 const dependencies = { after: units, requires: units, wants: units };
 const unitTypeSchema = z.enum(UNIT_TYPES);
 
-const isAccepted = (parse: () => unknown): boolean => {
-  try {
-    parse();
-    return true;
-  } catch {
-    return false;
-  }
-};
-
-const isFieldName = (name: string): boolean => !name.startsWith('$') || isAccepted(() => parseJsonPath(name));
+const isFieldName = (name: string): boolean => !name.startsWith('$') || tryRead(() => parseJsonPath(name)).ok;
 
 /** jsonpath-rfc9535 1.3.0 reads `a && b && c` as `a && (b || c)`. */
 const hasAndChain = (path: string): boolean => {
@@ -81,7 +73,7 @@ const hasAndChain = (path: string): boolean => {
   return false;
 };
 
-const isPattern = (text: string): boolean => isAccepted(() => new RegExp(text, 'u'));
+const isPattern = (text: string): boolean => tryRead(() => new RegExp(text, 'u')).ok;
 
 const fieldSchema = strict({
   name: lineSchema

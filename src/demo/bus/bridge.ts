@@ -26,13 +26,13 @@ const parseRule = (text: string): MatchRule =>
   new Map([...text.matchAll(/\b(\w+)='([^']*)'/gu)].map(([, key = '', value = '']) => [key, value]));
 
 /** `senders` maps well-known names to their owners. A rule about arguments matches no signal of a unit or a job. */
-const matches = (rule: MatchRule, signal: Signal, senders: ReadonlyMap<string, string>): boolean =>
+const matches = (rule: MatchRule, signal: Signal): boolean =>
   [...rule].every(([key, value]) => {
     switch (key) {
       case 'type':
         return value === 'signal';
       case 'sender':
-        return (senders.get(value) ?? value) === signal.sender;
+        return (value === SYSTEMD ? SYSTEMD_NAME : value) === signal.sender;
       case 'path':
       case 'interface':
       case 'member':
@@ -51,7 +51,6 @@ const MANAGER_PATH = '/org/freedesktop/systemd1';
 /** systemd is the first client of its bus; an ssh login is a later one. */
 const SYSTEMD_NAME = ':1.0';
 const OWN_NAME = ':1.7';
-const SENDERS: ReadonlyMap<string, string> = new Map([[SYSTEMD, SYSTEMD_NAME]]);
 const SERVER_ID = 'd1e5a2b36c74489fa0b1c2d3e4f50617';
 
 export type BridgeOptions = {
@@ -229,7 +228,7 @@ export class Bridge {
 
   #signal(signal: Omit<Signal, 'sender'>, signature: string, body: readonly unknown[]): void {
     const sent = { ...signal, sender: SYSTEMD_NAME };
-    if (!this.#rules.some((rule) => matches(rule, sent, SENDERS))) return;
+    if (!this.#rules.some((rule) => matches(rule, sent))) return;
     this.#send({ type: MESSAGE_TYPE.signal, ...sent, signature, body });
   }
 

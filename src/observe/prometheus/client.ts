@@ -11,6 +11,7 @@ import {
   ageQuery,
   type PrometheusConfig,
   probesQuery,
+  QUERY_NAMES,
   queriesOf,
   queryOfSeries,
   recordedQuery,
@@ -88,17 +89,8 @@ const refusal = (status: number, body: unknown, mask: Mask): Trouble => {
   };
 };
 
-const LISTS: readonly QueryName[] = [
-  'silentNodeList',
-  'lostNodeList',
-  'staleNodeList',
-  'inactiveUnitList',
-  'lostUnitList',
-  'staleUnitList',
-  'failedProbeList',
-  'silentProbeList',
-];
 const TOTALS: readonly QueryName[] = ['nodes', 'units', 'probes'];
+const LISTS = QUERY_NAMES.filter((name) => !TOTALS.includes(name));
 
 export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): PrometheusClient => {
   const agent = new Agent({ connect: ca === undefined ? {} : { ca }, bodyTimeout: TIMEOUT_MS });
@@ -186,7 +178,7 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): 
     const { node } = watched.prometheus;
     const kept = await recorded(watched);
     const read = kept ?? (await fromSeries(watched));
-    const found = { ...Object.fromEntries([...TOTALS, ...LISTS].map((name) => [name, []])), ...read.found };
+    const found = { ...Object.fromEntries(QUERY_NAMES.map((name) => [name, []])), ...read.found };
     const inactive = (found as Answers).inactiveUnitList.flatMap(({ labels }) => labels[node] ?? []);
     const asked = new Set([...new Set(inactive)].slice(0, STATES_MAX));
     const silent = (found as Answers).silentNodeList.flatMap(

@@ -46,6 +46,7 @@ const RECORDED: Readonly<Record<QueryName, string>> = {
   failedProbeList: 'failed_probe',
   silentProbeList: 'silent_probe',
 };
+export const QUERY_NAMES = Object.keys(RECORDED) as readonly QueryName[];
 
 /** How long after it was last seen a node or unit is still missed. */
 const MISSED = '1h';
@@ -192,7 +193,7 @@ export const recordedQuery = ({ cluster }: Watched, names: readonly QueryName[])
 
 /** The query that a recorded series answers. */
 export const queryOfSeries = (series: string): QueryName | undefined =>
-  (Object.keys(RECORDED) as QueryName[]).find((name) => `${PREFIX}${RECORDED[name]}` === series);
+  QUERY_NAMES.find((name) => `${PREFIX}${RECORDED[name]}` === series);
 
 /** How old the newest data are, in seconds. */
 export const ageQuery = (watched: Watched, isRecorded: boolean): string =>

@@ -57,32 +57,29 @@ export class Frames {
 
 export const MESSAGE_TYPE = { call: 1, reply: 2, error: 3, signal: 4 } as const;
 
-export type OutgoingMessage = {
-  readonly type: (typeof MESSAGE_TYPE)[keyof typeof MESSAGE_TYPE];
-  /** Starts at 1. */
-  readonly serial: number;
+type HeaderFields = {
   readonly path?: string;
   readonly interface?: string;
   readonly member?: string;
   readonly errorName?: string;
   readonly replySerial?: number;
-  readonly destination?: string;
   readonly sender?: string;
+};
+
+export type OutgoingMessage = HeaderFields & {
+  readonly type: (typeof MESSAGE_TYPE)[keyof typeof MESSAGE_TYPE];
+  /** Starts at 1. */
+  readonly serial: number;
+  readonly destination?: string;
   /** A variant is written as [signature, value], a dict as an array of [key, value]. */
   readonly signature?: string;
   readonly body?: readonly unknown[];
 };
 
 /** A received message. Its fields come from the other side and are not sanitised. */
-export type Message = {
+export type Message = HeaderFields & {
   readonly type: number;
   readonly serial: number;
-  readonly path: string | undefined;
-  readonly interface: string | undefined;
-  readonly member: string | undefined;
-  readonly errorName: string | undefined;
-  readonly replySerial: number | undefined;
-  readonly sender: string | undefined;
   /**
    * Decodes the body: a variant is [type, [value]], bytes are a Buffer, 64-bit numbers are doubles. Throws a DbusError.
    */
