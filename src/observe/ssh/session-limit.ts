@@ -1,5 +1,6 @@
 /** Keeps a session free for commands where sshd allows only few of them over one connection (`MaxSessions`). */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock } from '../../lib/clock.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import { type Channel, refusedChannel } from './mux.ts';
@@ -17,6 +18,8 @@ const SETTLE_MS = 1000;
 
 /** For this long after a refusal, sshd is asked for no more sessions than it has ever had open: see `Mux`. */
 const FULL_MS = 600_000;
+/** sshd still counts a session if its end and the request for the next one come together. */
+const FREE_MS = 50;
 
 export const FEW_SESSIONS: SshFailure = {
   kind: 'busy',
@@ -61,12 +64,14 @@ export const createSessionLimit = (clock: Clock, onClosed: () => void): SessionL
         await channel.ended;
         open -= 1;
       });
-      void channel.ended.then(({ refusal }) => {
+      const freed = channel.ended.then(async (end) => {
+        if (end.refusal) fullUntilMs = clock.monotonic() + FULL_MS;
+        else if (clock.monotonic() < fullUntilMs) await sleep(FREE_MS);
         asked -= 1;
-        if (refusal) fullUntilMs = clock.monotonic() + FULL_MS;
-        else ended();
+        if (!end.refusal) ended();
+        return end;
       });
-      return channel;
+      return { ...channel, ended: freed };
     },
     hold: (use, close) => {
       const session = { use, close };

@@ -94,14 +94,20 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a real master', () => {
 
   it('tells a refused session from a command that ends with 255 and uses the words of ssh', async () => {
     const { link, open } = await connect(['MaxSessions 2']);
-    const words = 'echo Session open refused by peer >&2; exit 255';
-    expect(await link.runLine(words, LIMIT)).toMatchObject({ ok: true, exitCode: 255 });
-    for (const feed of [await open('cat'), await open('cat')]) {
+    for (const _ of ['one session', 'the other']) {
+      const feed = await open('cat');
       feed.stdin.write('up');
       await once(feed.stdout, 'data');
     }
     expect(await (await open('true')).ended).toMatchObject({ kind: 'failed', failure: { kind: 'busy' } });
-    expect(await link.run(['true'], LIMIT)).toMatchObject({ ok: true, exitCode: 0 });
+    const words = 'echo Session open refused by peer >&2; exit 255';
+    expect(await link.runLine(words, LIMIT)).toMatchObject({ ok: true, exitCode: 255 });
+  });
+
+  it('runs one command after the other where sshd allows a single session', async () => {
+    const { link } = await connect(['MaxSessions 1']);
+    for (let code = 0; code < 20; code += 1)
+      expect(await link.runLine(`exit ${code}`, LIMIT)).toMatchObject({ exitCode: code });
   });
 
   it('gives a forced command the line, and the variables of ssh_config', async () => {
