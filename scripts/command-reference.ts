@@ -86,6 +86,7 @@ export const ENVIRONMENT: readonly Row[] = [
   ['SHELL', 'the shell that the console opens on this host'],
   ['INK_SCREEN_READER', 'true: the same as --screen-reader'],
   ['PAGER', 'program that shows long texts; default less'],
+  ['ANSIBLE_CONFIG', 'read with an inventory, to say which of its settings for ssh are not followed'],
   ['TERM, LC_ALL, LC_CTYPE, LANG', 'read by doctor to check the terminal'],
   ['TMUX', 'set inside tmux: notifications are wrapped, so that tmux passes them on'],
   ['SUDO_USER, SUDO_UID', 'the user behind sudo, recorded in the audit'],
