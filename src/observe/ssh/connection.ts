@@ -1,7 +1,9 @@
 /** One established connection, with the long-running commands that keep a session of it open. */
 
+import { existsSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { finished } from 'node:stream/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock } from '../../lib/clock.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
@@ -21,6 +23,10 @@ import { waitAtMost } from './wait.ts';
 /** When a master dies, its end may be noticed a moment after that of its command. */
 const MASTER_DEATH_MS = 250;
 const LOGIN_SHELL_MS = 20_000;
+/** sshd still counts a session if its end and the request for the next one come together. */
+const FREE_MS = 50;
+/** See `Mux`. */
+const REFUSALS_MAX = 2000;
 /** About as long as a kernel tries to connect. */
 const FORWARD_MS = 130_000;
 
@@ -57,6 +63,10 @@ export type Connection = Master & {
   readonly start: (line: string) => OpenProcess;
   /** The line as the login shell of the node can read it. */
   readonly carry: (line: string) => Promise<Carried>;
+  /** sshd has refused a session. */
+  readonly hasFewSessions: () => boolean;
+  /** It should be replaced: its master is full of refused channels, or the socket that a shell needs was removed. */
+  readonly isWorn: () => boolean;
   readonly open: Link['open'];
   readonly shell: () => ShellRoute;
   readonly forward: (to: Destination, signal: AbortSignal) => Promise<Forwarded>;
@@ -89,6 +99,8 @@ export const createConnection = ({
   /** The destinations whose last attempt has led to no connection. */
   const failing = new Set<string>();
 
+  let hasFewSessions = false;
+
   const death = async (): Promise<SshFailure | undefined> => {
     const died = await waitAtMost(master.ended, MASTER_DEATH_MS);
     return died.kind === 'value' ? died.value : undefined;
@@ -101,11 +113,13 @@ export const createConnection = ({
 
   const start: Connection['start'] = (line) => {
     const requests = [...variables.map((variable) => ['env', false, ...variable]), ['exec', true, line]];
-    const { stream, stderr, ...channel } = sessionLimit.ask(() => mux.open({ type: 'session', requests }));
+    const { stream, stderr, ...channel } = mux.open({ type: 'session', requests });
     const closed = Promise.withResolvers<Awaited<OpenProcess['ended']>>();
     void channel.ended.then(async ({ refusal, exitCode }) => {
       const outputs = [stream, stderr].map((output) => finished(output.resume(), { writable: false }));
-      await Promise.allSettled(outputs);
+      hasFewSessions ||= refusal !== undefined;
+      await Promise.allSettled([...outputs, hasFewSessions && !refusal && sleep(FREE_MS)]);
+      if (!refusal) sessionLimit.ended();
       closed.resolve({ exitCode, reason: refusal ? NO_SESSION.detail : '' });
     });
     const close = (): void => {
@@ -154,6 +168,8 @@ export const createConnection = ({
     sessionLimit,
     start,
     carry,
+    hasFewSessions: () => hasFewSessions,
+    isWorn: () => mux.refusals() > REFUSALS_MAX || !existsSync(endpoint.controlPath),
     sharedShell: createSharedShell((line) => startFor(line, 'shared')),
     open: async (command, use = 'view') => {
       if (sessionLimit.isClosedTo(use)) return { ok: false, failure: FEW_SESSIONS };

@@ -1,5 +1,4 @@
 /** Runs a limited number of commands over the login to one node. */
-import { existsSync } from 'node:fs';
 import PQueue from 'p-queue';
 import { debugNote } from '../../lib/debug-channel.ts';
 import { afterServed } from '../../lib/served.ts';
@@ -56,7 +55,6 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
   const withoutNoise = createNoiseFilter();
   let lastResponseMs = 0;
   let silences = 0;
-  let hasFewSessions = false;
   let indirect: Promise<boolean> | undefined;
   const login = createLogin({
     ...deps,
@@ -67,7 +65,6 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
         // Its configuration may have changed since the last connection.
         indirect = undefined;
         silences = 0;
-        hasFewSessions = false;
       }
       deps.onState(state);
     },
@@ -113,6 +110,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     };
     const ran =
       (canShare && (await sharedShell.run(line, { timeoutMs, ...processOptions }))) || (await runAlone());
+    if (isOnlyCommand() && over.isWorn()) over.kill(NO_MASTER);
     switch (ran.end) {
       case 'cancelled':
         return failed(closing.signal.aborted ? CLOSING : CANCELLED, true);
@@ -139,8 +137,6 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
           await over.death();
           return failed(closing.signal.aborted ? CLOSING : CUT_OFF, true);
         }
-        // The operator's shell needs the socket, which a cleaner of old files may have removed.
-        if (isOnlyCommand() && !existsSync(endpoint.controlPath)) over.kill(NO_MASTER);
         const expired = ran.exitCode === 1 ? expiredPassword(ran.stderr) : undefined;
         if (expired !== undefined && (await isPasswordExpired(over))) {
           // sshd notices a new password only at the next login.
@@ -177,7 +173,6 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
       const isRefused = !ran.ok && ran.failure.kind === 'busy';
       const isCancelled = closing.signal.aborted || options.signal?.aborted === true;
       if (!isRefused || isCancelled) return ran;
-      hasFewSessions = true;
       sessionLimit?.refused();
       await sessionLimit?.free();
       if (remainingMs() < LEAST_MS) return ran;
@@ -280,7 +275,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     forward,
     run: (command, options) => runLine(remoteCommand(command), options),
     runLine,
-    spareChannels: () => (hasFewSessions ? 1 : Math.max(1, deps.maxChannels - 1)),
+    spareChannels: () => (login.connection()?.hasFewSessions() ? 1 : Math.max(1, deps.maxChannels - 1)),
     close: async () => {
       closing.abort();
       await Promise.all([login.close(), channels.onIdle()]);

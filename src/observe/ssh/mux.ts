@@ -17,6 +17,11 @@ const WINDOW = 1024 * 1024;
 const PACKET = 32 * 1024;
 /** OpenSSH takes no larger message from a server, and no larger one from us. */
 const MESSAGE_MAX = 256 * 1024;
+/** No honest node leaves so many channels open, or so many of our bytes unread. */
+const CHANNELS_MAX = 1000;
+const UNREAD_MAX = 16 * WINDOW;
+/** As a shell tells of a command that may not be run. */
+const NOT_RUN = 126;
 
 /** A uint32, a boolean or a string of RFC 4251. */
 type Field = number | boolean | string | Buffer;
@@ -50,7 +55,7 @@ export type Refusal = { readonly code: number; readonly words: string };
 export type ChannelEnd = {
   /** The node has not opened the channel, so nothing has reached it. */
   readonly refusal?: Refusal;
-  /** The node has closed the channel. 255 if it named no exit code, as after a signal. */
+  /** The command has ended. 255 if it named no exit code, as after a signal. */
   readonly exitCode?: number;
 };
 
@@ -81,7 +86,7 @@ const createChannel = (send: Send, { type, requests = [] }: ChannelAsk) => {
   let peer: { readonly id: number; readonly packet: number; window: number } | undefined;
   let isClosed = false;
   let hasEof = false;
-  let exitCode = 255;
+  let exitCode: number | undefined;
   /** Bytes that have come, and for which the node has got no new window. */
   let used = 0;
   /** Goes on with what waits for the node: a write, or the end of the input. */
@@ -123,7 +128,8 @@ const createChannel = (send: Send, { type, requests = [] }: ChannelAsk) => {
     final: (done) => write(null, done),
     destroy: (error, done) => {
       tell(SSH.close);
-      stderr.destroy();
+      // The node may keep the channel for long, and with it all that its readers have collected.
+      for (const output of [stream, stderr.destroy()]) output.removeAllListeners('data');
       done(error);
     },
   });
@@ -169,28 +175,24 @@ const createChannel = (send: Send, { type, requests = [] }: ChannelAsk) => {
       if (wantsReply) tell(SSH.failure);
     } else if (message === SSH.openFailure)
       end({ refusal: { code: from.uint32(), words: from.string().toString() } });
-    // A failure is that of the command's request.
-    else if (message === SSH.failure || message === SSH.close) tell(SSH.close);
-    if (message === SSH.close) end({ exitCode });
+    else if (message === SSH.failure) {
+      exitCode = NOT_RUN;
+      take(stderr, Buffer.from('its sshd refuses to run a command\n'));
+    }
+    if (message === SSH.failure || message === SSH.close) tell(SSH.close);
+    if (message === SSH.close) end({ exitCode: exitCode ?? 255 });
     resume?.();
     return message === SSH.close || message === SSH.openFailure;
   };
-  return { channel: { stream, stderr, opened: opened.promise, ended: ended.promise }, receive, end };
-};
-
-/** A session that is refused without asking the node. */
-export const refusedChannel = (): Channel => {
-  const { channel, end } = createChannel(() => {}, { type: 'session' });
-  end({ refusal: { code: 0, words: '' } });
-  return channel;
+  /** A command that has told its output and its exit code has ended, whatever becomes of the connection. */
+  const lose = (): void => end(hasEof && exitCode !== undefined ? { exitCode } : {});
+  return { channel: { stream, stderr, opened: opened.promise, ended: ended.promise }, receive, lose };
 };
 
 export type Mux = {
-  /**
-   * Each channel that the node refuses stays in the master, which gets slower with them, and ends at 16,384. So the caller
-   * must not repeat a refused one for ever.
-   */
   readonly open: (ask: ChannelAsk) => Channel;
+  /** Each channel that the node has refused stays in the master, which gets slower with them, and ends at 16,384. */
+  readonly refusals: () => number;
   /** Resolves when no channel can be opened any more; with the reason, unless the master has simply ended. */
   readonly ended: Promise<string | undefined>;
 };
@@ -201,6 +203,7 @@ export const createMux = (controlPath: string): Mux => {
   const channels = new Map<number, ReturnType<typeof createChannel>>();
   const greetings: number[] = [MUX.hello, MUX.proxy];
   let lastId = 0;
+  let refusals = 0;
   let rest: Buffer = Buffer.alloc(0);
   let fault: string | undefined;
 
@@ -215,7 +218,10 @@ export const createMux = (controlPath: string): Mux => {
       return;
     }
     const [, message, id] = [from.byte(), from.byte(), from.uint32()];
+    if (message === SSH.openFailure) refusals += 1;
     if (channels.get(id)?.receive(message, from)) channels.delete(id);
+    if (channels.size > CHANNELS_MAX || socket.writableLength > UNREAD_MAX)
+      throw new RangeError('the node does not keep up');
   };
   socket.on('data', (chunk: Buffer) => {
     rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
@@ -238,7 +244,7 @@ export const createMux = (controlPath: string): Mux => {
   return {
     open: (ask) => {
       const { channel, ...inner } = createChannel(send, ask);
-      if (socket.destroyed) inner.end({});
+      if (socket.destroyed) inner.lose();
       else {
         lastId = (lastId + 1) >>> 0;
         channels.set(lastId, { channel, ...inner });
@@ -246,9 +252,10 @@ export const createMux = (controlPath: string): Mux => {
       }
       return channel;
     },
+    refusals: () => refusals,
     ended: new Promise((resolve) => {
       socket.on('close', () => {
-        for (const { end } of channels.values()) end({});
+        for (const { lose } of channels.values()) lose();
         resolve(fault);
       });
     }),

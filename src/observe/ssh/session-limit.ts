@@ -1,9 +1,7 @@
 /** Keeps a session free for commands where sshd allows only few of them over one connection (`MaxSessions`). */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock } from '../../lib/clock.ts';
 import type { SshFailure } from '../../model/observation.ts';
-import { type Channel, refusedChannel } from './mux.ts';
 import { waitAtMost } from './wait.ts';
 
 /**
@@ -16,11 +14,6 @@ export type Use = (typeof USES)[number];
 /** sshd frees a session only when its command has ended. Until then a further refusal does not close another one. */
 const SETTLE_MS = 1000;
 
-/** For this long after a refusal, sshd is asked for no more sessions than it has ever had open: see `Mux`. */
-const FULL_MS = 600_000;
-/** sshd still counts a session if its end and the request for the next one come together. */
-const FREE_MS = 50;
-
 export const FEW_SESSIONS: SshFailure = {
   kind: 'busy',
   detail: 'its sshd allows too few sessions at once',
@@ -31,12 +24,12 @@ export const FEW_SESSIONS: SshFailure = {
 export type SessionLimit = {
   /** Closed for good, until the next connection: there is no session for it. */
   readonly isClosedTo: (use: Use) => boolean;
-  /** Opens a session, unless sshd is known to refuse it. */
-  readonly ask: (open: () => Channel) => Channel;
   /** Registers an open session; the returned function is called when it has ended. */
   readonly hold: (use: Use, close: () => void) => () => void;
   /** sshd has refused a session, for a command or for `use`: closes the first that gives way. */
   readonly refused: (use?: Use) => void;
+  /** Must be called when sshd has let go of a session. */
+  readonly ended: () => void;
   /** Resolves when a session may be free: one has ended, or some time has passed. */
   readonly free: () => Promise<void>;
 };
@@ -46,7 +39,6 @@ export const createSessionLimit = (clock: Clock, onClosed: () => void): SessionL
   const held = new Set<{ readonly use: Use; readonly close: () => void }>();
   const closed = new Set<Use>();
   let madeMs = Number.NEGATIVE_INFINITY;
-  let [asked, open, most, fullUntilMs] = [0, 0, 1, Number.NEGATIVE_INFINITY];
   let waiting = Promise.withResolvers<void>();
   const ended = (): void => {
     waiting.resolve();
@@ -54,25 +46,6 @@ export const createSessionLimit = (clock: Clock, onClosed: () => void): SessionL
   };
   return {
     isClosedTo: (use) => closed.has(use),
-    ask: (openChannel) => {
-      if (asked >= most && clock.monotonic() < fullUntilMs) return refusedChannel();
-      const channel = openChannel();
-      asked += 1;
-      void channel.opened.then(async () => {
-        open += 1;
-        most = Math.max(most, open);
-        await channel.ended;
-        open -= 1;
-      });
-      const freed = channel.ended.then(async (end) => {
-        if (end.refusal) fullUntilMs = clock.monotonic() + FULL_MS;
-        else if (clock.monotonic() < fullUntilMs) await sleep(FREE_MS);
-        asked -= 1;
-        if (!end.refusal) ended();
-        return end;
-      });
-      return { ...channel, ended: freed };
-    },
     hold: (use, close) => {
       const session = { use, close };
       held.add(session);
@@ -89,6 +62,7 @@ export const createSessionLimit = (clock: Clock, onClosed: () => void): SessionL
       if (next === 'journal' || next === 'bus') onClosed();
       for (const { use, close } of held) if (use === next) close();
     },
+    ended,
     free: async () => {
       await waitAtMost(waiting.promise, SETTLE_MS);
     },

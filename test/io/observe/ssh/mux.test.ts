@@ -10,8 +10,7 @@ import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createLinks } from '../../../../src/observe/ssh/control.ts';
-import { createMux, refusedChannel } from '../../../../src/observe/ssh/mux.ts';
-import { createSessionLimit } from '../../../../src/observe/ssh/session-limit.ts';
+import { createMux } from '../../../../src/observe/ssh/mux.ts';
 import { freePort, startSshd } from '../../../helpers/sshd.ts';
 import { toolOrSkip } from '../../../helpers/tool.ts';
 
@@ -110,6 +109,19 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a real master', () => {
       expect(await link.runLine(`exit ${code}`, LIMIT)).toMatchObject({ exitCode: code });
   });
 
+  it('is replaced before it is full of refused channels', async () => {
+    const { link, processes } = await connect(['AllowTcpForwarding no']);
+    const before = processes();
+    await Promise.all(
+      [0, 1, 2].map(async (part) => {
+        for (let port = 1; port <= 700; port += 1)
+          await link.forward({ host: `127.0.0.${part + 1}`, port }, NEVER);
+      }),
+    );
+    expect(await link.run(['true'], LIMIT)).toMatchObject({ exitCode: 0 });
+    await expect.poll(() => processes().filter((pid) => !before.includes(pid))).toHaveLength(1);
+  });
+
   it('gives a forced command the line, and the variables of ssh_config', async () => {
     const forced = 'ForceCommand echo "$SSH_ORIGINAL_COMMAND|$SITE|$LC_ALL"; exit 126';
     const { link } = await connect([forced, 'AcceptEnv SITE LC_*'], ['SetEnv=SITE=tokyo']);
@@ -160,21 +172,6 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a real master', () => {
   });
 });
 
-it('asks sshd for no session that it has just refused', async () => {
-  const limit = createSessionLimit(systemClock, () => {});
-  let asked = 0;
-  const held = { ...refusedChannel(), opened: Promise.resolve(), ended: new Promise<never>(() => {}) };
-  await limit.ask(() => held).opened;
-  for (let tries = 0; tries < 3; tries += 1) {
-    const { ended } = limit.ask(() => {
-      asked += 1;
-      return refusedChannel();
-    });
-    expect(await ended).toHaveProperty('refusal');
-  }
-  expect(asked).toBe(1);
-});
-
 describe('a socket that breaks the protocol', () => {
   const u32 = (value: number): Buffer => Buffer.from(value.toString(16).padStart(8, '0'), 'hex');
   const sized = (...parts: readonly Buffer[]): Buffer =>
@@ -212,6 +209,18 @@ describe('a socket that breaks the protocol', () => {
     // Neither an exit code, nor a refusal, which would prove that the command has not begun.
     expect(await channel.ended).toEqual({});
     expect(await mux.open({ type: 'session' }).ended).toEqual({});
+  });
+
+  it('keeps an exit code that has come before the connection ends', async () => {
+    const exit = message(98, sized(Buffer.from('exit-status')), Buffer.of(0), u32(3));
+    const { channel } = await muxOver(Buffer.concat([...GREETING, CONFIRMED, message(96), exit]));
+    expect(await channel.ended).toEqual({ exitCode: 3 });
+  });
+
+  it('tells that the node refuses to run the command', async () => {
+    const { channel } = await muxOver(Buffer.concat([...GREETING, CONFIRMED, message(100), message(97)]));
+    expect(await channel.ended).toEqual({ exitCode: 126 });
+    expect(await text(channel.stderr)).toContain('refuses');
   });
 
   it('throws nothing at any message of any length', async () => {
