@@ -89,7 +89,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     });
     const over = login.connection();
     if (over === undefined) return failed(NO_MASTER, false);
-    const { endpoint, sharedShell, sessionLimit, carry } = over;
+    const { sharedShell, sessionLimit, carry } = over;
     const processOptions = {
       maxBytes: options.maxBytes ?? DEFAULT_MAX_BYTES,
       clock,
