@@ -5,7 +5,6 @@ import { isIPv6 } from 'node:net';
 import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
 import { tryRead } from '../lib/try-read.ts';
-import { tagInWord } from '../model/inventory.ts';
 import { refuseTemplate, routeOf, type Vars, wordsOf } from './ansible-route.ts';
 import type { Environment } from './paths.ts';
 import { expandRanges, MAX_NODES, NodesFault, tooMany } from './ranges.ts';
@@ -190,8 +189,8 @@ const readHosts = (path: string, text: string, lists: Lists): void => {
 };
 
 /**
- * The hosts of a file or folder in its order, all paths that were read, and what was passed over. `chosen`: only these
- * hosts and `@groups`. Throws a `NodesFault`, also if the route to one of them is not known.
+ * The hosts of a file or folder in its order, all paths that were read, and what was passed over. `chosen`: the words
+ * of `--nodes`, which leave other hosts out. Throws a `NodesFault`, also if the route to one of them is not known.
  */
 export const readAnsible = (path: string, { env, cwd, home }: Environment, chosen?: readonly string[]) => {
   const folder = existsSync(`${path}/.`) ? path : dirname(path);
@@ -232,11 +231,14 @@ export const readAnsible = (path: string, { env, cwd, home }: Environment, chose
   if (lists.hosts.size === 0)
     throw [...notes.values()][0] ?? new NodesFault('it names no host', 'name an inventory of Ansible');
   const beside = new Map(order.map((group) => [group, varsAt(`group_vars/${group.name}`)]));
-  const entries = [...lists.hosts].flatMap(([name, { vars: own, groups }]): NodeEntry | [] => {
+  // The configuration may give a tag to any host.
+  const mayName = (name: string) => (word: string) =>
+    /(?:^|@)@/u.test(word) || word.split('@').at(-1) === name;
+  const hosts = [...lists.hosts].filter(([name]) => chosen?.some(mayName(name)) ?? true);
+  const entries = hosts.map(([name, { vars: own, groups }]): NodeEntry => {
     // A set also visits what is added meanwhile: the host's own groups come first.
     for (const { parents } of groups) for (const parent of parents) groups.add(parent);
     const tags = [...groups].filter((one) => one !== all && one !== ungrouped).map((one) => one.name);
-    if (chosen?.every((word) => word !== name && !tags.includes(tagInWord(word) ?? ''))) return [];
     const inherited = order.filter((one) => (one === ungrouped ? !tags[0] : one === all || groups.has(one)));
     // Even group_vars/all beats what the inventory itself says of any group.
     const layers = [...inherited.map(({ vars }) => vars), ...inherited.map((group) => beside.get(group))];

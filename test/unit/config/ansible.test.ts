@@ -137,11 +137,11 @@ it('names a setting of the environment, and is silent on what changes no route',
   );
 });
 
-it('refuses an unknown route only if that host is chosen', () => {
+it('refuses an unknown route only if that host may be chosen', () => {
   const files = { hosts: 'a\n[web]\nb', 'host_vars/a': 'ansible_user: "{{ who }}"' };
-  for (const nodes of ['b', '@web'])
+  for (const nodes of ['b', 'root@b'])
     expect(load(files, { nodes }).inventory.nodes).toMatchObject([{ name: 'b' }]);
-  expect(() => load(files, { nodes: 'a,b' })).toThrow('ansible_user of a');
+  for (const nodes of ['a,b', '@web']) expect(() => load(files, { nodes })).toThrow('ansible_user of a');
 });
 
 it('passes a key on, and watches the files of the variables', () => {
