@@ -1,5 +1,5 @@
 /** Reads a node's certificate into text that is safe to show, and describes what is wrong with it. */
-import type { DetailedPeerCertificate, PeerCertificate } from 'node:tls';
+import type { PeerCertificate } from 'node:tls';
 import type { Certificate } from '../../model/observation.ts';
 import { formatDate } from '../../model/text/durations.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
@@ -9,12 +9,10 @@ const NAME_CHARS = 200;
 const NAMES_KEPT = 16;
 const NAMES_SHOWN = 3;
 
-type DistinguishedName = PeerCertificate['subject'];
-
 /** `CN=node01, O=Plasma`: common name first, the rest in the certificate's order. */
-const nameOf = (name: DistinguishedName | undefined): string => {
+const nameOf = (name: PeerCertificate['subject'] | undefined): string => {
   const parts = Object.entries(name ?? {}).flatMap(([key, value]) =>
-    (Array.isArray(value) ? value : [value]).map((one) => `${key}=${String(one)}`),
+    [value].flat().map((one) => `${key}=${String(one)}`),
   );
   parts.sort((left, right) => Number(right.startsWith('CN=')) - Number(left.startsWith('CN=')));
   return sanitiseLine(parts.join(', '), NAME_CHARS);
@@ -36,20 +34,18 @@ const digits = (text: string | undefined, shape: RegExp): string | undefined => 
 };
 
 /** Reads Node's peer certificate; undefined when there is none or its dates are invalid. */
-export const readCertificate = (peer: PeerCertificate | DetailedPeerCertificate): Certificate | undefined => {
+export const readCertificate = (peer: PeerCertificate): Certificate | undefined => {
   const notBeforeMs = Date.parse(peer.valid_from ?? '');
   const notAfterMs = Date.parse(peer.valid_to ?? '');
   if (Number.isNaN(notBeforeMs) || Number.isNaN(notAfterMs)) return undefined;
   const names = namesOf(peer.subjectaltname);
-  const serial = digits(peer.serialNumber, SERIAL);
-  const fingerprint = digits(peer.fingerprint256, FINGERPRINT);
   return {
     subject: nameOf(peer.subject),
     issuer: nameOf(peer.issuer),
     names: names.slice(0, NAMES_KEPT),
     ...(names.length > NAMES_KEPT ? { namesCut: true } : {}),
-    serial,
-    fingerprint,
+    serial: digits(peer.serialNumber, SERIAL),
+    fingerprint: digits(peer.fingerprint256, FINGERPRINT),
     notBeforeMs,
     notAfterMs,
   };
@@ -64,27 +60,19 @@ export const withCertificate = (
 ): ProbeFailure => {
   if (certificate === undefined) return failure;
   const { names, notBeforeMs, notAfterMs, issuer } = certificate;
-  switch (failure.kind) {
-    case 'tls-expired':
-      return probeFailure(
-        'tls-expired',
-        notBeforeMs > nowMs
-          ? `certificate is not valid before ${formatDate(notBeforeMs)}`
-          : notAfterMs <= nowMs
-            ? `certificate expired on ${formatDate(notAfterMs)}`
-            : // The certificate itself is valid, so one of the authorities above it is not.
-              `${failure.detail}: an authority of it, ${issuer}`,
-      );
-    case 'tls-name': {
-      const listed = names.slice(0, NAMES_SHOWN).join(', ') || certificate.subject;
-      const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : '';
-      return probeFailure('tls-name', `certificate is for ${listed}${more}, not for ${serverName}`);
-    }
-    case 'tls-untrusted':
-      return failure.detail.includes('client certificate')
-        ? failure
-        : probeFailure('tls-untrusted', `${failure.detail}, issuer ${issuer}`);
-    default:
-      return failure;
+  const { kind, detail } = failure;
+  if (kind === 'tls-expired') {
+    if (notBeforeMs > nowMs)
+      return probeFailure(kind, `certificate is not valid before ${formatDate(notBeforeMs)}`);
+    if (notAfterMs <= nowMs) return probeFailure(kind, `certificate expired on ${formatDate(notAfterMs)}`);
+    // The certificate itself is valid, so one of the authorities above it is not.
+    return probeFailure(kind, `${detail}: an authority of it, ${issuer}`);
   }
+  if (kind === 'tls-name') {
+    const listed = names.slice(0, NAMES_SHOWN).join(', ') || certificate.subject;
+    const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : '';
+    return probeFailure(kind, `certificate is for ${listed}${more}, not for ${serverName}`);
+  }
+  const isOfIssuer = kind === 'tls-untrusted' && !detail.includes('client certificate');
+  return isOfIssuer ? probeFailure(kind, `${detail}, issuer ${issuer}`) : failure;
 };

@@ -6,7 +6,7 @@ import { sanitiseBlock } from '../../model/text/sanitise.ts';
 import { killedAfter, remoteSequence } from '../../model/text/shell-quote.ts';
 import type { OwnSchedule } from '../../model/topology.ts';
 import type { Link, RunResult } from '../ssh/types.ts';
-import { type Outcome, probeFailure, probeResult, readOrFail } from './failure.ts';
+import { failed, type Outcome, probeFailure, readOrFail } from './failure.ts';
 import { BODY_KEPT_CHARS } from './http-answer.ts';
 import { startStopwatch } from './timing.ts';
 
@@ -51,19 +51,17 @@ export const readCommand = (
 };
 
 const outcomeOf = (spec: Spec, ran: RunResult, timeoutMs: number): Outcome => {
-  const hung = { failure: probeFailure('hung', `${spec.run[0]} did not end within ${timeoutMs / 1000} s`) };
+  const hung = failed('hung', `${spec.run[0]} did not end within ${timeoutMs / 1000} s`);
   const isLate = ran.durationMs >= timeoutMs;
   if (!ran.ok)
     // Not even KILL ends a process that waits for a disk.
     return isLate && ran.printed?.includes(BEGIN)
       ? hung
-      : { failure: probeFailure('unasked', `not asked: ${ran.failure.detail}`) };
+      : failed('unasked', `not asked: ${ran.failure.detail}`);
   const { exitCode, stdout, stderr } = ran;
   const at = stdout.indexOf(BEGIN);
-  if (at === -1 || NOT_RUN.includes(exitCode)) {
-    const why = linesIn(stderr).at(-1) ?? 'the node allows no such command';
-    return { failure: probeFailure('not-run', `not run: ${why}`) };
-  }
+  if (at === -1 || NOT_RUN.includes(exitCode))
+    return failed('not-run', `not run: ${linesIn(stderr).at(-1) ?? 'the node allows no such command'}`);
   if (isLate && KILLED.includes(exitCode)) return hung;
   const hasPattern = (spec.matches ?? spec.fails) !== undefined;
   return readOrFail(() => readCommand(spec, exitCode, stdout.slice(at + BEGIN.length), stderr), hasPattern);
@@ -77,14 +75,10 @@ export const probeCommand = async (
   signal: AbortSignal,
 ): Promise<ProbeResult> => {
   const { timeoutMs = COMMAND_TIMEOUT_MS } = spec;
-  const atMs = clock.now();
   const watch = startStopwatch(clock);
   // Some programs do not end on TERM while they wait for their server.
   const line = remoteSequence([['echo', BEGIN], killedAfter(timeoutMs / 1000, ...spec.run)]);
   const ran = await link?.runLine(line, { timeoutMs: timeoutMs + SSH_MS, signal, maxBytes: MAX_BYTES });
-  const outcome: Outcome =
-    ran === undefined
-      ? { failure: probeFailure('not-run', 'not run: ssh is off for the node') }
-      : outcomeOf(spec, ran, timeoutMs);
-  return probeResult({ atMs, phases: watch.total() }, outcome);
+  if (ran === undefined) return watch.result(failed('not-run', 'not run: ssh is off for the node'));
+  return watch.result(outcomeOf(spec, ran, timeoutMs));
 };

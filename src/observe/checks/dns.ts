@@ -8,13 +8,13 @@ import { type DecodedPacket, decode, encode, type Packet, RECURSION_DESIRED, str
 import { SHORT_BYTES } from '../../lib/try-read.ts';
 import type { Check, DnsAnswer } from '../../model/checks/kinds.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
-import type { Phases, ProbeResult } from '../../model/observation.ts';
+import type { ProbeResult } from '../../model/observation.ts';
 import { plural } from '../../model/text/durations.ts';
-import { failureOf, type Outcome, overdueFailure, probeFailure, probeResult, readOrFail } from './failure.ts';
+import { failed, failureOf, type Outcome, overdueFailure, probeFailure, readOrFail } from './failure.ts';
 import type { Handshake } from './handshake.ts';
 import { reach } from './reach.ts';
 import { type ProbeOptions, probeTcp } from './tcp.ts';
-import { startDeadline, startStopwatch } from './timing.ts';
+import { type Laps, startDeadline, startStopwatch } from './timing.ts';
 
 /** `decode` also returns `rcode`, which its published type lacks. */
 type Decoded = DecodedPacket & { readonly rcode: string };
@@ -36,14 +36,9 @@ const isOurQuestion = (packet: Decoded, spec: Check<'dns'>): boolean => {
   );
 };
 
-/** The last CNAME in the answer, if there is one. */
-const aliasOf = (packet: Decoded): string | undefined =>
-  (packet.answers ?? []).flatMap((record) => (record.type === 'CNAME' ? [record.data] : [])).at(-1);
-
-const addressesOf = (packet: Decoded): string[] =>
-  (packet.answers ?? [])
-    .flatMap((record) => (record.type === 'A' ? [record.data] : []))
-    .slice(0, MAX_ADDRESSES);
+/** The addresses, or the aliases, in the answer. */
+const recordsOf = ({ answers = [] }: Decoded, type: 'A' | 'CNAME'): string[] =>
+  answers.flatMap((record) => (record.type === type ? [record.data] : []));
 
 /** Parses a datagram as the answer to `spec` with this `id`; undefined when it answers another question. */
 export const readDnsAnswer = (message: Buffer, id: number, spec: Check<'dns'>): DnsOutcome | undefined => {
@@ -52,24 +47,22 @@ export const readDnsAnswer = (message: Buffer, id: number, spec: Check<'dns'>): 
   try {
     packet = decode(message) as Decoded;
   } catch {
-    return { failure: probeFailure('protocol', `${message.length} bytes that are not DNS`) };
+    return failed('protocol', `${message.length} bytes that are not DNS`);
   }
   // `decode` reads missing bytes at the end as nothing, which would give an address of three numbers.
-  if ((decode.bytes ?? 0) > message.length) {
-    return { failure: probeFailure('protocol', `an answer cut short after ${message.length} bytes`) };
-  }
-  if (packet.type !== 'response') {
-    return { failure: probeFailure('protocol', 'the question itself came back, not an answer') };
-  }
+  if ((decode.bytes ?? 0) > message.length)
+    return failed('protocol', `an answer cut short after ${message.length} bytes`);
+  if (packet.type !== 'response') return failed('protocol', 'the question itself came back, not an answer');
   if (!isOurQuestion(packet, spec)) return undefined;
 
-  const answer: DnsAnswer = { kind: 'dns', rcode: packet.rcode, addresses: addressesOf(packet) };
+  const addresses = recordsOf(packet, 'A').slice(0, MAX_ADDRESSES);
+  const answer: DnsAnswer = { kind: 'dns', rcode: packet.rcode, addresses };
   if (spec.rcode !== undefined && answer.rcode === spec.rcode) return { answer };
   if (answer.rcode !== 'NOERROR') return { answer, failure: probeFailure('status', answer.rcode) };
-  if (spec.address !== undefined && answer.addresses.includes(spec.address)) return { answer };
-  const alias = aliasOf(packet);
+  if (spec.address !== undefined && addresses.includes(spec.address)) return { answer };
+  const alias = recordsOf(packet, 'CNAME').at(-1);
   const none = alias === undefined ? 'no address' : `an alias without an address, ${alias}`;
-  const came = answer.addresses.length > 0 ? answer.addresses.join(', ') : none;
+  const came = addresses.length > 0 ? addresses.join(', ') : none;
   const cut = packet.flag_tc ? ' (truncated answer)' : '';
   return {
     answer,
@@ -89,9 +82,8 @@ const overTcp = (spec: Check<'dns'>, id: number): Handshake<DnsOutcome> => ({
   request: streamEncode(questionOf(spec, id)),
   isWhole: (received) => received.length >= 2 && received.length >= 2 + received.readUInt16BE(0),
   read: (received) =>
-    readDnsAnswer(received.subarray(2, 2 + received.readUInt16BE(0)), id, spec) ?? {
-      failure: probeFailure('protocol', 'an answer to another question'),
-    },
+    readDnsAnswer(received.subarray(2, 2 + received.readUInt16BE(0)), id, spec) ??
+    failed('protocol', 'an answer to another question'),
 });
 
 /** Asks the target for the A record of `spec.query`; never rejects. `random` in [0, 1) gives the id of the question. */
@@ -105,28 +97,21 @@ export const probeDns = (
   const id = Math.floor(options.random() * 0x1_0000);
   if (route !== undefined) return probeTcp(target, { ...options, handshake: overTcp(spec, id) }, signal);
   return new Promise((resolve) => {
-    const atMs = clock.now();
     const watch = startStopwatch(clock);
-    const startedMs = watch.now();
-    let resolvedMs: number | undefined;
+    const laps: Laps = {};
     let unrelatedReplies = 0;
 
     const end = (outcome: DnsOutcome): void => {
       endDeadline();
       reaching.stop();
-      const nowMs = watch.now();
-      const phases: Phases = {
-        ...(resolvedMs !== undefined && { dnsMs: resolvedMs - startedMs }),
-        ...(outcome.answer !== undefined && { firstByteMs: nowMs - (resolvedMs ?? startedMs) }),
-        ...watch.total(),
-      };
-      resolve(probeResult({ atMs, phases }, outcome));
+      if (outcome.answer !== undefined) laps.firstByteMs = watch.lap();
+      resolve(watch.result(outcome, laps));
     };
 
     const reaching = reach<DnsOutcome>({
       host: target.host,
       onResolved: () => {
-        resolvedMs = watch.now();
+        laps.dnsMs = watch.lap();
       },
       attempt: ({ address, family }, { onReached, onFailed }) => {
         const socket = createSocket(family === 6 ? 'udp6' : 'udp4');
@@ -154,16 +139,9 @@ export const probeDns = (
     });
 
     const endDeadline = startDeadline(timeoutMs, signal, (why) => {
-      if (why === 'timeout' && unrelatedReplies > 0) {
-        end({
-          failure: probeFailure(
-            'protocol',
-            `${plural(unrelatedReplies, 'answer')}, none to the question asked`,
-          ),
-        });
-        return;
-      }
-      const stage = resolvedMs === undefined && isIP(target.host) === 0 ? 'name' : 'answer';
+      if (why === 'timeout' && unrelatedReplies > 0)
+        return end(failed('protocol', `${plural(unrelatedReplies, 'answer')}, none to the question asked`));
+      const stage = laps.dnsMs === undefined && isIP(target.host) === 0 ? 'name' : 'answer';
       end({ failure: overdueFailure(why, stage, timeoutMs, reaching.refusal()) });
     });
   });

@@ -33,6 +33,9 @@ export const probeFailure = (kind: ProbeFailureKind, detail: string): ProbeFailu
   detail: sanitiseLine(detail, DETAIL_CHARS),
 });
 
+/** The outcome of a probe that has no answer to keep. */
+export const failed = (kind: ProbeFailureKind, detail: string) => ({ failure: probeFailure(kind, detail) });
+
 /**
  * What `read` makes of an answer; the failure `unread` if it throws, or if it `mayBeSlow` and takes too long. `read` must
  * have no effects.
@@ -42,7 +45,7 @@ export const readOrFail = <T>(
   mayBeSlow: boolean,
 ): T | { readonly answer?: undefined; readonly failure: ProbeFailure } => {
   const tried = tryRead(read, mayBeSlow);
-  return tried.ok ? tried.value : { failure: probeFailure('unread', unreadText(tried.why)) };
+  return tried.ok ? tried.value : failed('unread', unreadText(tried.why));
 };
 
 type Entry = readonly [kind: ProbeFailureKind, words?: string];
@@ -152,21 +155,15 @@ const wordsOf = (thrown: unknown): string => {
 };
 
 /**
- * undici reports an unrequested status 100 or 101 with the same code as a closed connection; only the message differs.
- */
-const isUnrequestedReply = (error: unknown): string | undefined =>
-  error instanceof Error && /^bad (?:response|upgrade)$/u.test(error.message)
-    ? 'answers with 100 or 101, which was not asked for'
-    : undefined;
-
-/**
  * Converts an error to a failure. An error that is not in the table becomes a `protocol` failure with its own message.
  */
 export const failureOf = (error: unknown): ProbeFailure => {
   const code = keyOf(codeOf(error) || (error instanceof AggregateError ? codeOf(error.errors[0]) : ''));
   const entry = Object.hasOwn(CODES, code) ? CODES[code] : undefined;
   const [kind, words] = entry ?? (['protocol'] as const);
-  const text = isUnrequestedReply(error) ?? words;
+  // undici reports an unrequested status 100 or 101 with the same code as a closed connection; only the message differs.
+  const isUnrequested = error instanceof Error && /^bad (?:response|upgrade)$/u.test(error.message);
+  const text = isUnrequested ? 'answers with 100 or 101, which was not asked for' : words;
   return probeFailure(kind, text ?? (messageOf(error) || code || 'failed without a reason'));
 };
 

@@ -5,7 +5,7 @@
 
 import { type Check, GRPC_STATES, type GrpcAnswer } from '../../model/checks/kinds.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { type Outcome, probeFailure } from './failure.ts';
+import { failed, type Outcome, probeFailure } from './failure.ts';
 import type { HttpReply } from './http-answer.ts';
 
 /** A flag for compression and four bytes of length come before each message. */
@@ -44,28 +44,19 @@ export const readGrpcReply = (
   { service }: Check<'grpc'>,
   { status, body, fields = {}, broken }: HttpReply,
 ): Outcome<GrpcAnswer> => {
-  if (status !== 200 || fields['content-type']?.startsWith('application/grpc') !== true) {
-    return { failure: probeFailure('protocol', `answers with HTTP ${status}, but not with gRPC`) };
-  }
+  if (status !== 200 || fields['content-type']?.startsWith('application/grpc') !== true)
+    return failed('protocol', `answers with HTTP ${status}, but not with gRPC`);
   if (broken !== undefined) return { failure: broken };
   const code = fields['grpc-status'];
-  switch (code) {
-    case '0': {
-      const state = stateOf(body);
-      if (state === undefined)
-        return { failure: probeFailure('protocol', 'an answer that is no health status') };
-      const answer: GrpcAnswer = { kind: 'grpc', state };
-      return state === 'SERVING' ? { answer } : { answer, failure: probeFailure('status', `says ${state}`) };
-    }
-    case UNIMPLEMENTED:
-      return { failure: probeFailure('status', 'has no gRPC health service (UNIMPLEMENTED)') };
-    case NOT_FOUND:
-      return { failure: probeFailure('status', `its health service does not know "${service}" (NOT_FOUND)`) };
-    default: {
-      const message = sanitiseLine(fields['grpc-message'] ?? '', 100);
-      return {
-        failure: probeFailure('status', `gRPC status ${code ?? 'missing'}: ${message}`.replace(/: $/u, '')),
-      };
-    }
+  if (code === UNIMPLEMENTED) return failed('status', 'has no gRPC health service (UNIMPLEMENTED)');
+  if (code === NOT_FOUND)
+    return failed('status', `its health service does not know "${service}" (NOT_FOUND)`);
+  if (code !== '0') {
+    const message = sanitiseLine(fields['grpc-message'] ?? '', 100);
+    return failed('status', `gRPC status ${code ?? 'missing'}: ${message}`.replace(/: $/u, ''));
   }
+  const state = stateOf(body);
+  if (state === undefined) return failed('protocol', 'an answer that is no health status');
+  const answer: GrpcAnswer = { kind: 'grpc', state };
+  return state === 'SERVING' ? { answer } : { answer, failure: probeFailure('status', `says ${state}`) };
 };

@@ -137,9 +137,7 @@ export const valuesIn = (
   const { fields } = rules;
   const names = fields.map(({ name }) => name);
   const paths = names.filter((name) => name.startsWith('$'));
-  const sizes = fields.flatMap(({ name, role }) =>
-    role === 'cluster-size' || role === 'replicas' ? [name] : [],
-  );
+  const sizes = fields.flatMap(({ name, role }) => (['cluster-size', 'replicas'].includes(role) ? name : []));
   if (value !== undefined) {
     const own = isJsonObject(value) ? scalarFields(value, names) : {};
     const found = paths.flatMap((path) => {
@@ -216,11 +214,8 @@ export const bodyFailure = (
   if (text === undefined) return probeFailure('body', 'not valid UTF-8');
   if (text.trim() === '') return probeFailure('body', 'empty body');
   const { json, matches, samples, fields } = rules;
-  if (json && !isJsonObject(value))
-    return probeFailure(
-      'body',
-      `${value === undefined ? 'not JSON' : 'JSON, but not an object'}: ${excerpt(text)}`,
-    );
+  const instead = value === undefined ? 'not JSON' : 'JSON, but not an object';
+  if (json && !isJsonObject(value)) return probeFailure('body', `${instead}: ${excerpt(text)}`);
   // The body comes from the node: a pattern that is slow on long texts must not stop the console.
   if (matches !== undefined && !new RegExp(matches, 'u').test(text.slice(0, BODY_KEPT_CHARS)))
     return probeFailure('body', `no match of /${matches}/ in "${excerpt(text)}"`);

@@ -117,11 +117,8 @@ const brokenBody = (error: unknown, bytes: number): ProbeFailure =>
 const unpacked = (reply: HttpReply, maxBytes: number): HttpReply => {
   if (reply.contentEncoding?.trim().toLowerCase() !== 'gzip' || reply.broken !== undefined) return reply;
   try {
-    return {
-      ...reply,
-      contentEncoding: undefined,
-      body: gunzipSync(reply.body, { maxOutputLength: maxBytes }),
-    };
+    const body = gunzipSync(reply.body, { maxOutputLength: maxBytes });
+    return { ...reply, contentEncoding: undefined, body };
   } catch (error) {
     const isLarge = codeOf(error) === 'ERR_BUFFER_TOO_LARGE';
     return { ...reply, broken: isLarge ? tooLarge(maxBytes) : probeFailure('body', 'broken gzip') };
@@ -170,7 +167,6 @@ const isIgnored = (result: ProbeResult): boolean =>
   result.phases.firstByteMs === undefined;
 
 const STALE_CODES = new Set(['UND_ERR_SOCKET', 'ECONNRESET', 'EPIPE']);
-const isStale = (error: unknown): boolean => STALE_CODES.has(codeOf(error));
 
 /** Opens nothing before the first probe. */
 export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: number }): HttpProbe => {
@@ -220,9 +216,8 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
 
   const giveBack = (line: Line): void => {
     if (!open.has(line)) return;
-    const { key } = line;
-    if (idle.has(key) || serial.has(line.server)) void drop(line);
-    else idle.set(key, line);
+    if (idle.has(line.key) || serial.has(line.server)) void drop(line);
+    else idle.set(line.key, line);
   };
 
   /** One request and its answer. `extraMs` is added to the timeout. */
@@ -234,8 +229,7 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
     extraMs = 0,
   ): Promise<ProbeResult> =>
     new Promise((resolve) => {
-      const atMs = clock.now();
-      const watch = startStopwatch(clock);
+      const { atMs, total } = startStopwatch(clock);
       const { request, maxBytes } = exchangeOf(spec);
       const { headers: own = {} } = credentials?.get(target.service) ?? {};
       const mask = createMask(own);
@@ -269,8 +263,8 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
       const phases = (): Phases => ({
         ...(dialled() && connectPhases(line.connection)),
         ...(headMs !== undefined && sentMs !== undefined && { firstByteMs: headMs - sentMs }),
-        ...(headMs !== undefined && { bodyMs: watch.now() - headMs }),
-        ...watch.total(),
+        ...(headMs !== undefined && { bodyMs: clock.served() - headMs }),
+        ...total(),
       });
 
       /** Ends the exchange. `broken` means that the reply is incomplete. Only a pass keeps the connection. */
@@ -310,12 +304,12 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
 
       const handler: Dispatcher.DispatchHandler = {
         onRequestStart: () => {
-          sentMs = watch.now();
+          sentMs = clock.served();
           watchSize();
         },
         onResponseStart: (_controller, status, headers, statusText = '') => {
           if (status < 200) return;
-          headMs = watch.now();
+          headMs = clock.served();
           keepFields(headers);
           const location = first(headers.location);
           const contentEncoding = first(headers['content-encoding']);
@@ -328,7 +322,7 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
         },
         onResponseData: (_controller, chunk) => {
           const free = maxBytes - bytes;
-          chunks.push(chunk.length <= free ? chunk : chunk.subarray(0, free));
+          chunks.push(chunk.subarray(0, free));
           bytes += Math.min(chunk.length, free);
           if (chunk.length > free) end(tooLarge(maxBytes));
         },
@@ -346,7 +340,13 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
           const error = line.connection.error ?? reported;
           // The node may close an idle connection just as the request is sent. That says nothing about its health, so
           // the request is repeated once on a new connection.
-          if (!ended && open.has(line) && !dialled() && head === undefined && isStale(error)) {
+          if (
+            !ended &&
+            open.has(line) &&
+            !dialled() &&
+            head === undefined &&
+            STALE_CODES.has(codeOf(error))
+          ) {
             retried = true;
             sentMs = undefined;
             void drop(line);

@@ -16,7 +16,7 @@ const ldapRequest = Buffer.concat([
 type Element = { readonly tag: number; readonly body: Buffer; readonly rest: Buffer };
 
 /** The first element: its type, its length, and the rest. A long length has its own length before it. */
-const first = (bytes: Buffer): Element | undefined => {
+const first = (bytes: Buffer = Buffer.alloc(0)): Element | undefined => {
   const [tag, short] = bytes;
   if (tag === undefined || short === undefined) return undefined;
   const more = short > 0x80 ? short - 0x80 : 0;
@@ -38,14 +38,12 @@ const resultIn = (received: Buffer): Buffer | undefined => {
   for (let read = 0; read < MESSAGES_MAX; read += 1) {
     const message = first(left);
     if (message === undefined) return undefined;
-    const operation = first(first(message.body)?.rest ?? Buffer.alloc(0));
+    const operation = first(first(message.body)?.rest);
     if (operation?.tag === SEARCH_RESULT_DONE) return operation.body;
     left = message.rest;
   }
   return undefined;
 };
-
-const isWholeSearch = (received: Buffer): boolean => resultIn(received) !== undefined;
 
 /** Those that meet everybody. */
 const BUSY: ReadonlyMap<number, string> = new Map([
@@ -61,13 +59,13 @@ const ldapError = (received: Buffer): Refusal | undefined => {
   const number = code.body[0] ?? 0;
   if (number === 0) return undefined;
   // Behind the code stand the name of an entry, and what the server says.
-  const serverMessage = first(first(code.rest)?.rest ?? Buffer.alloc(0))?.body.toString('utf8');
+  const serverMessage = first(first(code.rest)?.rest)?.body.toString('utf8');
   const busy = BUSY.get(number);
   return { text: serverMessage || (busy ?? `LDAP result ${number}`), isForAll: busy !== undefined };
 };
 
 export const handshake = (): Handshake => ({
   request: ldapRequest,
-  isWhole: isWholeSearch,
+  isWhole: (received) => resultIn(received) !== undefined,
   read: readError(ldapError, HAS_ROOT_ENTRY),
 });

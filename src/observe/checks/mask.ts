@@ -14,10 +14,8 @@ const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>',
 const ESCAPE =
   /(?:%(?:25){0,3}|\\{1,8}(?:u00|x))([0-7][0-9a-f])|\\{1,8}([^a-z0-9])|&(?:amp;){0,3}(?:#x0{0,4}([0-7][0-9a-f])|#0{0,4}(\d{2,3})|(amp|lt|gt|quot|apos));|\+/giu;
 
-const characterOf = ([, hex, quoted, htmlHex, decimal, entity = '']: readonly (
-  | string
-  | undefined
-)[]): string => {
+const characterOf = (match: readonly (string | undefined)[]): string => {
+  const [, hex, quoted, htmlHex, decimal, entity = ''] = match;
   const code = decimal === undefined ? Number.parseInt(hex ?? htmlHex ?? '', 16) : Number(decimal);
   const character = quoted ?? ENTITIES[entity.toLowerCase()] ?? (code >= 0 ? String.fromCharCode(code) : '+');
   // In a form, a plus stands for a space.
@@ -40,14 +38,11 @@ const placesIn = (text: string): readonly number[] => {
 
 const withoutEscaped = (text: string, secrets: readonly string[]): string => {
   const plain = unescaped(text);
-  const found = secrets.filter((secret) => plain.includes(secret));
-  if (found.length === 0) return text;
-  const spans = found.flatMap((secret) => {
-    const own: (readonly [number, number])[] = [];
+  const spans: (readonly [number, number])[] = [];
+  for (const secret of secrets)
     for (let at = plain.indexOf(secret); at !== -1; at = plain.indexOf(secret, at + secret.length))
-      own.push([at, at + secret.length]);
-    return own;
-  });
+      spans.push([at, at + secret.length]);
+  if (spans.length === 0) return text;
   const places = placesIn(text);
   let shown = '';
   let done = 0;

@@ -39,9 +39,6 @@ const helloRequest = Buffer.concat([
   Buffer.alloc(1),
 ]);
 
-const isWholeMessage = (received: Buffer): boolean =>
-  received.length >= 4 && received.length >= received.readInt32LE(0);
-
 /** More than a replica set can have members. */
 const MOST_TEXTS = 100;
 
@@ -121,7 +118,7 @@ const readHello = (received: Buffer): Readonly<Record<string, Value>> => {
 
 export const handshake = (spec: Check<'mongodb'>): Handshake => ({
   request: helloRequest,
-  isWhole: isWholeMessage,
+  isWhole: (received) => received.length >= 4 && received.length >= received.readInt32LE(0),
   read: (received) => {
     const hello = readHello(received);
     const values = spec.fields.flatMap(({ name }) =>

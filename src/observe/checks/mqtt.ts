@@ -5,13 +5,10 @@ import { type Handshake, type Refusal, readError } from './handshake.ts';
 /** No name: the broker invents one, so that two consoles do not end each other's session. It forgets the session. */
 const CONNECT = Buffer.from([0x10, 12, 0, 4, ...Buffer.from('MQTT'), 4, 2, 0, 10, 0, 0]);
 const DISCONNECT = Buffer.from([0xe0, 0]);
-const mqttRequest = Buffer.concat([CONNECT, DISCONNECT]);
 
 const CONNACK = 0x20;
 const ANSWER_BYTES = 4;
 const UNAVAILABLE = 3;
-
-const isWholeConnack = (received: Buffer): boolean => received.length >= ANSWER_BYTES;
 
 /** A refusal of the console shows that the broker can check logins. */
 const mqttError = (received: Buffer): Refusal | undefined => {
@@ -20,7 +17,7 @@ const mqttError = (received: Buffer): Refusal | undefined => {
 };
 
 export const handshake = (): Handshake => ({
-  request: mqttRequest,
-  isWhole: isWholeConnack,
+  request: Buffer.concat([CONNECT, DISCONNECT]),
+  isWhole: (received) => received.length >= ANSWER_BYTES,
   read: readError(mqttError, ANSWERS_LOGINS),
 });

@@ -12,7 +12,7 @@ import type { ServiceName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
 import { probeCommand } from './command.ts';
 import { probeDns } from './dns.ts';
-import { failureOf, probeResult } from './failure.ts';
+import { failureOf } from './failure.ts';
 import type { Handshake } from './handshake.ts';
 import type { HttpProbe } from './http.ts';
 import type { Credentials, ProbeTls } from './http-connect.ts';
@@ -114,7 +114,6 @@ export const createProber = (options: ProberOptions): Prober => {
   };
 
   const attempt = async (target: CheckTarget, signal: AbortSignal): Promise<ProbeResult> => {
-    const atMs = clock.now();
     const watch = startStopwatch(clock);
     try {
       const result = await dispatch(target, signal);
@@ -123,13 +122,10 @@ export const createProber = (options: ProberOptions): Prober => {
       return read.ok ? result : unreadResult(result, read.why);
     } catch (error) {
       // A host or path that cannot be requested at all: the target is wrong, and the console must go on.
-      return probeResult({ atMs, phases: watch.total() }, { failure: failureOf(error) });
+      return watch.result({ failure: failureOf(error) });
     }
   };
-  const byRoute = createRoutes({
-    link: ({ node }) => options.link?.(node),
-    known: options.knownRoutes ?? new WeakMap(),
-  });
+  const byRoute = createRoutes(options.knownRoutes ?? new WeakMap(), ({ node }) => options.link?.(node));
 
   return {
     probe: (target, signal) =>

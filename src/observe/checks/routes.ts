@@ -15,11 +15,6 @@ export type KnownRoutes = WeakMap<Route, { readonly address: string; readonly vi
 
 type Probe = (target: CheckTarget) => Promise<ProbeResult>;
 
-export type RoutesOptions = {
-  readonly link: (target: CheckTarget) => Route | undefined;
-  readonly known: KnownRoutes;
-};
-
 const LOOPBACK = '127.0.0.1';
 
 const isRefused = (result: ProbeResult): boolean => !result.ok && result.failure.kind === 'refused';
@@ -53,7 +48,7 @@ type Attempt = {
 };
 
 /** Returns a function that makes one check, with `probe` for each attempt. */
-export const createRoutes = ({ link, known }: RoutesOptions) => {
+export const createRoutes = (known: KnownRoutes, link: (target: CheckTarget) => Route | undefined) => {
   /** Where on its node each port was found last. */
   const accepted = new Map<string, string>();
   const attempts = new Map<CheckId, Attempt>();

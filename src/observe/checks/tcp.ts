@@ -3,20 +3,19 @@ import { isIP, type Socket } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
 import { SHORT_BYTES } from '../../lib/try-read.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
-import type { Phases, ProbeResult } from '../../model/observation.ts';
+import type { ProbeResult } from '../../model/observation.ts';
 import {
   failureOf,
   type Outcome,
   overdueFailure,
   type ProbeFailure,
   probeFailure,
-  probeResult,
   readOrFail,
   type Stage,
 } from './failure.ts';
 import type { Handshake } from './handshake.ts';
 import { type Route, reachTcp } from './reach.ts';
-import { startDeadline, startStopwatch } from './timing.ts';
+import { type Laps, startDeadline, startStopwatch } from './timing.ts';
 
 const ANSWER_MAX_BYTES = 65_536;
 /** All that has come is looked at with each piece. An honest answer comes in a few. */
@@ -28,9 +27,6 @@ export type ProbeOptions = {
   readonly route?: Route | undefined;
   readonly handshake?: Handshake<Outcome>;
 };
-
-const closedEarly = (): ProbeFailure =>
-  failureOf(Object.assign(new Error('closed without an answer'), { code: 'ECONNRESET' }));
 
 /** Sends the request and collects the answer. */
 const converse = (
@@ -62,7 +58,9 @@ const converse = (
     })
     // A service that refuses its clients often cuts the connection right after it has said why: the close follows.
     .on('error', () => {})
-    .on('close', () => end(received.length === 0 || isWhole !== undefined ? closedEarly() : undefined));
+    .on('close', () =>
+      end(received.length === 0 || isWhole !== undefined ? failureOf({ code: 'ECONNRESET' }) : undefined),
+    );
   // Not every protocol has a word for goodbye, but all services close a connection on which no more will come.
   if (isWhole === undefined) socket.end(request);
   else socket.write(request);
@@ -75,27 +73,16 @@ export const probeTcp = (
   signal: AbortSignal,
 ): Promise<ProbeResult> =>
   new Promise((resolve) => {
-    const atMs = clock.now();
     const watch = startStopwatch(clock);
-    const startedMs = watch.now();
+    const laps: Laps = {};
     let stage: Stage = isIP(target.host) === 0 ? 'name' : 'connect';
-    let resolvedMs: number | undefined;
-    let connectedMs: number | undefined;
-    let firstByteMs: number | undefined;
     let socket: Socket | undefined;
 
-    const phases = (): Phases => ({
-      ...(resolvedMs !== undefined && { dnsMs: resolvedMs - startedMs }),
-      ...(connectedMs !== undefined && { connectMs: connectedMs - (resolvedMs ?? startedMs) }),
-      ...(connectedMs !== undefined &&
-        firstByteMs !== undefined && { firstByteMs: firstByteMs - connectedMs }),
-      ...watch.total(),
-    });
     const end = (outcome: Outcome): void => {
       endDeadline();
       reaching.stop();
       socket?.destroy();
-      resolve(probeResult({ atMs, phases: phases() }, outcome));
+      resolve(watch.result(outcome, laps));
     };
     const endDeadline = startDeadline(timeoutMs, signal, (why) =>
       end({ failure: overdueFailure(why, stage, timeoutMs, reaching.refusal()) }),
@@ -106,31 +93,22 @@ export const probeTcp = (
       port: target.port,
       route,
       onResolved: () => {
-        resolvedMs = watch.now();
+        laps.dnsMs = watch.lap();
         stage = 'connect';
       },
       onReached: (reached) => {
-        connectedMs = watch.now();
+        laps.connectMs = watch.lap();
         socket = reached;
-        if (handshake === undefined) {
-          end({ answer: { kind: 'tcp' } });
-          return;
-        }
+        if (handshake === undefined) return end({ answer: { kind: 'tcp' } });
         stage = 'answer';
         const onFirstByte = (): void => {
-          firstByteMs = watch.now();
+          laps.firstByteMs = watch.lap();
           stage = 'body';
         };
-        converse(reached, handshake, onFirstByte, (received, failure) =>
-          end(
-            failure === undefined
-              ? readOrFail(
-                  () => handshake.read(received),
-                  handshake.hasOwnPattern === true || received.length > SHORT_BYTES,
-                )
-              : { failure },
-          ),
-        );
+        converse(reached, handshake, onFirstByte, (received, failure) => {
+          const mayBeSlow = handshake.hasOwnPattern === true || received.length > SHORT_BYTES;
+          end(failure ? { failure } : readOrFail(() => handshake.read(received), mayBeSlow));
+        });
       },
       onFailed: (error) => end({ failure: failureOf(error) }),
     });

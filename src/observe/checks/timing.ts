@@ -1,25 +1,32 @@
 /** Times a probe, and ends it when it is overdue. Time in which this process did not run is not the fault of a node. */
 import type { Clock } from '../../lib/clock.ts';
 import { afterServed } from '../../lib/served.ts';
-import type { Phases } from '../../model/observation.ts';
+import type { ProbeResult } from '../../model/observation.ts';
+import { type Outcome, probeResult } from './failure.ts';
 
-type Stopwatch = {
-  /** Time in ms, without time in which this process did not run; for the phases of a poll. */
-  readonly now: () => number;
-  readonly total: () => Pick<Phases, 'totalMs' | 'lateMs'>;
-};
+export type Laps = { dnsMs?: number; connectMs?: number; firstByteMs?: number };
 
 /** Measures how long a poll took, and reports apart how long this process did not run meanwhile. */
-export const startStopwatch = ({ monotonic, served }: Clock): Stopwatch => {
-  const startedMs = monotonic();
-  const startedServedMs = served();
+export const startStopwatch = ({ now, monotonic, served }: Clock) => {
+  const [atMs, startedMs, startedServedMs] = [now(), monotonic(), served()];
+  let lapMs = startedServedMs;
+  const total = () => {
+    const totalMs = served() - startedServedMs;
+    const lateMs = Math.round(monotonic() - startedMs - totalMs);
+    return lateMs > 0 ? { totalMs, lateMs } : { totalMs };
+  };
   return {
-    now: served,
-    total: () => {
-      const totalMs = served() - startedServedMs;
-      const lateMs = Math.round(monotonic() - startedMs - totalMs);
-      return lateMs > 0 ? { totalMs, lateMs } : { totalMs };
+    atMs,
+    total,
+    /** The ms since the last lap or the start, without time in which this process did not run. */
+    lap: (): number => {
+      const beganMs = lapMs;
+      lapMs = served();
+      return lapMs - beganMs;
     },
+    /** The result of a poll that ends now. */
+    result: (outcome: Outcome, laps: Laps = {}): ProbeResult =>
+      probeResult({ atMs, phases: { ...laps, ...total() } }, outcome),
   };
 };
 

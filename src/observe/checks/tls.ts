@@ -12,7 +12,6 @@ export const createTlsProbe = (options: DiallerOptions) => {
   const connectorFor = createDialler(options);
   return (target: CheckTarget, timeoutMs: number, signal: AbortSignal): Promise<ProbeResult> =>
     new Promise((resolve) => {
-      const atMs = clock.now();
       const watch = startStopwatch(clock);
       const connection: Connection = { dials: 0, stage: 'connect' };
 
@@ -21,7 +20,7 @@ export const createTlsProbe = (options: DiallerOptions) => {
         connection.reaching?.stop();
         const { certificate } = connection;
         const common = {
-          atMs,
+          atMs: watch.atMs,
           phases: { ...connectPhases(connection), ...watch.total() },
           ...(certificate !== undefined && { certificate }),
           ...(tls.insecure && { insecure: true }),

@@ -33,9 +33,11 @@ const LABEL_CHARS = 200;
 /** Longer than any header, so that a token that is repeated there is whole when it is masked. */
 const ERROR_CHARS = 256 * 1024;
 
-export type Trouble = { readonly problem: string; readonly remedy: string };
+export type Trouble = { readonly ok: false; readonly problem: string; readonly remedy: string };
 
-type Asked = { readonly ok: true; readonly samples: readonly Sample[] } | ({ readonly ok: false } & Trouble);
+export const trouble = (problem: string, remedy: string): Trouble => ({ ok: false, problem, remedy });
+
+type Asked = { readonly ok: true; readonly samples: readonly Sample[] } | Trouble;
 
 export type Looked =
   | {
@@ -46,7 +48,7 @@ export type Looked =
       /** The rules of `plasmatop metrics --rules` are in use. */
       readonly isRecorded: boolean;
     }
-  | ({ readonly ok: false } & Trouble);
+  | Trouble;
 
 export type PrometheusClient = {
   /** One query in PromQL. */
@@ -83,10 +85,8 @@ const refusal = (status: number, body: unknown, mask: Mask): Trouble => {
     isJsonObject(body) && typeof body.error === 'string'
       ? `: ${clean(mask.text(body.error.slice(0, ERROR_CHARS)))}`
       : '';
-  return {
-    problem: `Prometheus answers ${status}${error}`,
-    remedy: REMEDIES[status] ?? 'look into the log of Prometheus, and check prometheus.select',
-  };
+  const remedy = REMEDIES[status] ?? 'look into the log of Prometheus, and check prometheus.select';
+  return trouble(`Prometheus answers ${status}${error}`, remedy);
 };
 
 const TOTALS: readonly QueryName[] = ['nodes', 'units', 'probes'];
@@ -119,33 +119,20 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): 
       const raw = Buffer.concat(chunks);
       const isZipped = response.headers['content-encoding'] === 'gzip';
       const body = parseJson(String(isZipped ? await unzip(raw, { maxOutputLength: MAX_BYTES }) : raw));
-      if (response.statusCode !== 200) return { ok: false, ...refusal(response.statusCode, body, mask) };
+      if (response.statusCode !== 200) return refusal(response.statusCode, body, mask);
       if (isJsonObject(body) && body.isPartial === true) {
         const problem = 'a part of the stores behind Prometheus does not answer';
-        return { ok: false, problem, remedy: 'look into the log of VictoriaMetrics' };
+        return trouble(problem, 'look into the log of VictoriaMetrics');
       }
       const samples = samplesIn(body);
       return samples === undefined
-        ? {
-            ok: false,
-            problem: `${clean(url)} does not answer like Prometheus`,
-            remedy: 'check prometheus.url',
-          }
+        ? trouble(`${clean(url)} does not answer like Prometheus`, 'check prometheus.url')
         : { ok: true, samples };
     } catch (error) {
-      return {
-        ok: false,
-        problem: `Prometheus does not answer: ${failureOf(error).detail}`,
-        remedy: 'check that it runs, and that prometheus.url and prometheus.ca are right',
-      };
+      const remedy = 'check that it runs, and that prometheus.url and prometheus.ca are right';
+      return trouble(`Prometheus does not answer: ${failureOf(error).detail}`, remedy);
     }
   };
-
-  /** Sorts recorded series by the query that they answer. */
-  const sorted = (samples: readonly Sample[]): Partial<Record<QueryName, readonly Sample[]>> =>
-    Object.fromEntries(
-      Map.groupBy(samples, ({ labels: { __name__ = '' } }) => queryOfSeries(__name__) ?? 'none'),
-    );
 
   /** Ends a look at its first query that fails. */
   const samplesOf = async (query: string): Promise<readonly Sample[]> => {
@@ -164,7 +151,8 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): 
     const [names] = await samplesOf(`count (${list})`);
     const isCounted = (names?.value ?? 0) > NAMES_MAX;
     const listed = await samplesOf(isCounted ? `count by (${labels.join(', ')}) (${list})` : list);
-    return { isCounted, found: sorted([...totals, ...listed]) };
+    const queryOf = ({ labels }: Sample) => queryOfSeries(labels.__name__ ?? '') ?? 'none';
+    return { isCounted, found: Object.groupBy([...totals, ...listed], queryOf) };
   };
 
   const fromSeries = async (watched: Watched) => {
@@ -177,26 +165,18 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): 
   const look: PrometheusClient['look'] = async (watched) => {
     const { node } = watched.prometheus;
     const kept = await recorded(watched);
-    const read = kept ?? (await fromSeries(watched));
-    const found = { ...Object.fromEntries(QUERY_NAMES.map((name) => [name, []])), ...read.found };
-    const inactive = (found as Answers).inactiveUnitList.flatMap(({ labels }) => labels[node] ?? []);
+    const { isCounted, found: read } = kept ?? (await fromSeries(watched));
+    const found = { ...Object.fromEntries(QUERY_NAMES.map((name) => [name, []])), ...read } as Answers;
+    const inactive = found.inactiveUnitList.flatMap(({ labels }) => labels[node] ?? []);
     const asked = new Set([...new Set(inactive)].slice(0, STATES_MAX));
-    const silent = (found as Answers).silentNodeList.flatMap(
-      ({ labels }) => hostIn(labels[node] ?? '') || [],
-    );
+    const silent = found.silentNodeList.flatMap(({ labels }) => hostIn(labels[node] ?? '') || []);
     const [age] = await samplesOf(ageQuery(watched, kept !== undefined));
     // Nothing matches an empty list, so an answer without series costs almost nothing.
     const states = await samplesOf(statesQuery(watched, [...asked]));
     const answeringProbeList = await samplesOf(probesQuery(watched, silent.slice(0, STATES_MAX), 1));
     return {
       ok: true,
-      answers: {
-        ...(found as Answers),
-        states,
-        asked,
-        answeringProbeList,
-        isCounted: read.isCounted,
-      },
+      answers: { ...found, states, asked, answeringProbeList, isCounted },
       ageMs: (age?.value ?? 0) * 1000,
       isRecorded: kept !== undefined,
     };
@@ -204,8 +184,7 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): 
 
   return {
     ask,
-    look: (watched) =>
-      look(watched).catch(({ message, cause }) => cause ?? { ok: false, problem: message, remedy: '' }),
+    look: (watched) => look(watched).catch(({ message, cause }) => cause ?? trouble(message, '')),
     close: () => agent.close(),
   };
 };

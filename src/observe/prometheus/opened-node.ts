@@ -1,11 +1,11 @@
 /** Finds out from Prometheus how a node has to be watched directly: with which services, and with which other nodes. */
 
-import { hostIn, probedService, type Sample } from '../../diagnose/fleet/model.ts';
+import { hostIn, probedService } from '../../diagnose/fleet/model.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import type { Service, ServiceName } from '../../model/topology.ts';
-import type { PrometheusClient, Trouble } from './client.ts';
+import { type PrometheusClient, type Trouble, trouble } from './client.ts';
 import { membersQuery, probesQuery, unitsQuery, type Watched } from './queries.ts';
 
 export type OpenedNodes =
@@ -16,7 +16,7 @@ export type OpenedNodes =
       /** Services with a quorum that are left out: votes could not be counted, because not all members are known. */
       readonly leftOut: readonly ServiceName[];
     }
-  | ({ readonly ok: false } & Trouble);
+  | Trouble;
 
 /** A quorum is judged only if all members of its group are watched. */
 export const openedNodes = async (
@@ -25,7 +25,7 @@ export const openedNodes = async (
   ask: PrometheusClient['ask'],
 ): Promise<OpenedNodes> => {
   const { topology, prometheus } = watched;
-  const nodes = new Map<NodeName, readonly ServiceName[]>();
+  const nodes = new Map<NodeName, readonly Service[]>();
   const leftOut = new Set<ServiceName>();
   const asked = new Set<ServiceName>();
   const waiting = [node];
@@ -34,16 +34,13 @@ export const openedNodes = async (
     const [units, probes] = [await ask(unitsQuery(watched, name)), await ask(probesQuery(watched, [name]))];
     if (!units.ok) return units;
     if (!probes.ok) return probes;
-    const isThere = (samples: readonly Sample[], service: Service): boolean =>
-      samples.some(
+    const here = topology.services.filter((service) =>
+      [...units.samples, ...probes.samples].some(
         ({ labels }) =>
           hasUnit(service, labels.name ?? '') || probedService(topology.services, labels) === service.name,
-      );
-    const here = topology.services.filter((one) => isThere([...units.samples, ...probes.samples], one));
-    nodes.set(
-      name,
-      here.map((one) => one.name),
+      ),
     );
+    nodes.set(name, here);
     for (const service of here) {
       if (service.quorum === undefined || asked.has(service.name)) continue;
       asked.add(service.name);
@@ -54,18 +51,15 @@ export const openedNodes = async (
     }
   }
   if (nodes.get(node)?.length === 0) {
-    return {
-      ok: false,
-      problem: `Prometheus knows no service on ${node}`,
-      remedy: `check the name, or watch the node alone: plasmatop --nodes ${node}`,
-    };
+    const remedy = `check the name, or watch the node alone: plasmatop --nodes ${node}`;
+    return trouble(`Prometheus knows no service on ${node}`, remedy);
   }
   const watchable = [...nodes]
-    .map(([name, services]) => [name, services.filter((service) => !leftOut.has(service))] as const)
+    .map(([name, all]) => [name, all.flatMap((one) => (leftOut.has(one.name) ? [] : one.name))] as const)
     .filter(([, services]) => services.length > 0);
   if (!watchable.some(([name]) => name === node)) {
     const problem = `${node} runs only ${sentenceList([...leftOut])}, whose members are too many to watch`;
-    return { ok: false, problem, remedy: 'give those that matter: plasmatop --nodes A,B,C' };
+    return trouble(problem, 'give those that matter: plasmatop --nodes A,B,C');
   }
   return { ok: true, nodes: new Map(watchable), leftOut: [...leftOut] };
 };

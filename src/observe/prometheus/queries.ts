@@ -99,7 +99,7 @@ const nodesOf = ({ prometheus: { job, select } }: Watched, matcher = ''): string
 export const queriesOf = (watched: Watched): Readonly<Record<QueryName, string>> => {
   const { select, job, node, group, scrapeMs } = watched.prometheus;
   const nodes = nodesOf(watched);
-  const units = selector('node_systemd_unit_state', ['state="active"', unitMatcher(watched), select]);
+  const units = activeUnits(watched, [unitMatcher(watched)]);
   const probes = selector('probe_success', [select]);
   const probers = `${selector('up', [`job!=${JSON.stringify(job)}`, select])} and on (job) last_over_time(${probes}[${MISSED}])`;
   // A target that one server reaches is there. A unit or probe that one has seen to fail does not work.
@@ -200,20 +200,12 @@ export const ageQuery = (watched: Watched, isRecorded: boolean): string =>
   `time() - max(timestamp(${isRecorded ? recordedQuery(watched, ['nodes']) : nodesOf(watched)}))`;
 
 /** The rules file for Prometheus, as YAML. */
-export const recordingRules = (watched: Watched): string =>
-  stringify(
-    {
-      groups: [
-        {
-          name: `plasmatop ${watched.cluster}`,
-          interval: RULES_EVERY,
-          rules: Object.entries(queriesOf(watched)).map(([name, expr]) => ({
-            record: `${PREFIX}${RECORDED[name as QueryName]}`,
-            expr,
-            labels: { fleet: watched.cluster },
-          })),
-        },
-      ],
-    },
-    { lineWidth: 0 },
-  );
+export const recordingRules = (watched: Watched): string => {
+  const rules = Object.entries(queriesOf(watched)).map(([name, expr]) => ({
+    record: `${PREFIX}${RECORDED[name as QueryName]}`,
+    expr,
+    labels: { fleet: watched.cluster },
+  }));
+  const group = { name: `plasmatop ${watched.cluster}`, interval: RULES_EVERY, rules };
+  return stringify({ groups: [group] }, { lineWidth: 0 });
+};
