@@ -66,8 +66,10 @@ type Ask = (check: WrittenCheck) => Promise<ProbeResult>;
 export const tellsRole = (check: WrittenCheck): boolean =>
   'fields' in check && check.fields?.some(({ role }) => role === 'raft') === true;
 
-const statusOf = ({ answer }: ProbeResult): number | undefined =>
-  answer?.kind === 'http' ? answer.status : undefined;
+const pageOf = ({ answer }: ProbeResult) => (answer?.kind === 'http' ? answer : undefined);
+
+/** 0 if no web server has answered. */
+const statusOf = (result: ProbeResult): number => pageOf(result)?.status ?? 0;
 
 const isOfWeb = ({ kind }: WrittenCheck): boolean => ['http', 'https', 'grpc'].includes(kind);
 
@@ -78,24 +80,19 @@ const isPage = (result: ProbeResult): boolean => statusOf(result) === 200;
 
 /** A server with named sites may give an empty page for each path to whoever asks by address, however the sites are. */
 const isBlank = async (check: WrittenCheck, result: ProbeResult, ask: Ask): Promise<boolean> => {
-  const isEmpty = ({ answer }: ProbeResult): boolean =>
-    answer?.kind === 'http' && answer.status === 200 && answer.body === '';
+  const isEmpty = (one: ProbeResult): boolean => isPage(one) && pageOf(one)?.body === '';
   if (check.kind !== 'http' && check.kind !== 'https') return false;
   return check.path === undefined && isEmpty(result) && isEmpty(await ask({ ...check, path: NO_PAGE }));
 };
 
 /** A server error comes from the right place, too: during an incident, the check must not be lost. */
 const isFailing = (result: ProbeResult): boolean =>
-  result.answer?.kind === 'http'
-    ? result.answer.status >= 500
-    : result.answer?.kind === 'text' && !result.ok && result.failure.kind === 'status';
+  statusOf(result) >= 500 ||
+  (result.answer?.kind === 'text' && !result.ok && result.failure.kind === 'status');
 
 /** The answer has the samples that the check reads, whatever their values are. */
-const hasSamples = (check: WrittenCheck, { answer }: ProbeResult): boolean =>
-  'samples' in check &&
-  check.samples !== undefined &&
-  answer?.kind === 'http' &&
-  answer.json?.[check.samples.name] !== undefined;
+const hasSamples = (check: WrittenCheck, result: ProbeResult): boolean =>
+  'samples' in check && !!check.samples && pageOf(result)?.json?.[check.samples.name] !== undefined;
 
 /**
  * It passes or fails as this check does, or tells at least its role, as a member without a leader does. Of
@@ -114,8 +111,7 @@ const withTwin = (check: WrittenCheck): readonly WrittenCheck[] => {
 };
 
 /** It sends everybody elsewhere, often to its own port for https, and says nothing of how things are there. */
-const isRedirecting = ({ answer }: ProbeResult): boolean =>
-  answer?.kind === 'http' && answer.status >= 300 && answer.status < 400;
+const isRedirecting = (result: ProbeResult): boolean => statusOf(result) >= 300 && statusOf(result) < 400;
 
 /** The check of known software on the port where it answers; its own port first, but a redirect last. */
 const knownCheck = async (
@@ -123,10 +119,7 @@ const knownCheck = async (
   ports: readonly number[],
   ask: Ask,
 ): Promise<readonly WrittenCheck[]> => {
-  const ordered = [
-    ...ports.filter((port) => port === check.port),
-    ...ports.filter((port) => port !== check.port),
-  ];
+  const ordered = ports.toSorted((a, b) => Number(b === check.port) - Number(a === check.port));
   if (check.kind === 'tcp') return ordered.slice(0, 1).map((port) => ({ ...check, port }));
   let redirecting: WrittenCheck | undefined;
   for (const port of ordered) {
@@ -160,23 +153,20 @@ const isVoter = async (check: WrittenCheck, known: KnownSoftware | undefined, as
 type Field = { name: string; role: 'raft' | 'status'; equals?: string };
 
 /** `status: healthy` may later say something else; `raft: follower` tells who votes and who leads. */
-const fieldsIn = ({ answer }: ProbeResult): { readonly fields?: Field[] } => {
-  const values = answer?.kind === 'http' ? Object.entries(answer.json ?? {}) : [];
+const fieldsIn = (result: ProbeResult): { readonly fields?: Field[] } => {
+  const values = Object.entries(pageOf(result)?.json ?? {});
   const status = values.find(
     ([name, value]) => /^(?:status|health)$/iu.test(name) && /^(?:healthy|ok|up|pass)$/iu.test(String(value)),
   );
   const raft = values.find(([name, value]) => /raft|role|state/iu.test(name) && raftRole(String(value)));
-  const fields: Field[] = [
-    ...(status === undefined
-      ? []
-      : [{ name: status[0], role: 'status' as const, equals: String(status[1]) }]),
-    ...(raft === undefined ? [] : [{ name: raft[0], role: 'raft' as const }]),
-  ];
+  const fields: Field[] = [];
+  if (status) fields.push({ name: status[0], role: 'status', equals: String(status[1]) });
+  if (raft) fields.push({ name: raft[0], role: 'raft' });
   return fields.length === 0 ? {} : { fields };
 };
 
-const isAboutHealth = ({ answer }: ProbeResult): boolean =>
-  answer?.kind === 'http' && (answer.status === 503 || OF_HEALTH.test(answer.body));
+const isAboutHealth = (result: ProbeResult): boolean =>
+  statusOf(result) === 503 || OF_HEALTH.test(pageOf(result)?.body ?? '');
 
 /** A page that tells the health of a program that nobody described. */
 const healthPage = async (port: number, ask: Ask): Promise<readonly WrittenCheck[]> => {
@@ -184,7 +174,7 @@ const healthPage = async (port: number, ask: Ask): Promise<readonly WrittenCheck
     const page = (path: string): WrittenCheck => ({ id: 'health', kind, port, path });
     const none = await ask(page(NO_PAGE));
     if (isPage(none)) return [];
-    if (statusOf(none) === undefined) continue;
+    if (pageOf(none) === undefined) continue;
     for (const path of [...HEALTH_PATHS, ...VAGUE_PATHS]) {
       const result = await ask(page(path));
       // It asks for fewer requests. Or this page hangs, and a later one would hide that.
@@ -249,16 +239,8 @@ export const targetOf = (
   const id = `${service}@${node}#${spec.kind}${isHttp(spec) ? spec.path : ''}` as const;
   const at = spec.host?.replace('{address}', host);
   const way = at === undefined ? { host, via } : { host: at, via: 'ssh' as const };
-  return {
-    id,
-    instance: `${service}@${node}`,
-    service,
-    node,
-    spec,
-    port: spec.port,
-    ...way,
-    serverName: host,
-  };
+  const instance = `${service}@${node}` as const;
+  return { id, instance, service, node, spec, port: spec.port, ...way, serverName: host };
 };
 
 /**
@@ -359,10 +341,8 @@ export const chooseChecks = async (
     .toSorted((a, b) => Number(usual.has(b)) - Number(usual.has(a)));
 
   const ways = new Map<number, Route>();
-  for (const port of (own.length > 0 ? own : open).slice(
-    0,
-    known?.balances ? BALANCER_PORTS_ASKED : PORTS_ASKED,
-  )) {
+  const most = known?.balances ? BALANCER_PORTS_ASKED : PORTS_ASKED;
+  for (const port of (own.length > 0 ? own : open).slice(0, most)) {
     for (const way of localPorts.includes(port) ? FROM_NODE : WAYS) {
       if (ways.has(port) || !(await probe({ id: 'port', kind: 'tcp', port, ...way })).ok) continue;
       ways.set(port, way);
@@ -381,24 +361,17 @@ export const chooseChecks = async (
     // Behind a load balancer, a port without HTTP may be a database: it is not bothered again.
     if (known?.balances && result.answer === undefined) mute.set(way, result);
     isUntrusted ||= !result.ok && result.failure.kind === 'tls-untrusted';
-    if (!result.ok && result.answer?.kind === 'http' && result.answer.status === 401)
-      locked.set(check.id, placed(check));
+    if (!result.ok && statusOf(result) === 401) locked.set(check.id, placed(check));
     return result;
   };
   const chosen = (checks: readonly WrittenCheck[], source: string): readonly ChosenCheck[] =>
     checks.map((check) => ({ check: placed(check), source }));
   // A filter or a full queue must not leave the service without a check, and so healthy.
-  const dropped = [...silent]
-    .map((port): ChosenCheck => {
-      const check = {
-        id: `port-${port}`,
-        kind: 'tcp',
-        port,
-        ...(localPorts.includes(port) && { host: LOOPBACK }),
-      } as const;
-      return { check, source: `${node} listens there, but takes no connection`, isGuess: true };
-    })
-    .filter(({ check }) => !ways.has(check.port));
+  const dropped = [...silent.difference(ways)].map((port): ChosenCheck => {
+    const way = localPorts.includes(port) && { host: LOOPBACK };
+    const check = { id: `port-${port}`, kind: 'tcp', port, ...way } as const;
+    return { check, source: `${node} listens there, but takes no connection`, isGuess: true };
+  });
 
   const found: WrittenCheck[] = [];
   for (const one of known?.checks ?? []) {
@@ -430,11 +403,7 @@ export const chooseChecks = async (
       ? `${node} listens there; tls.ca lacks the CA of its certificate, so its health could not be asked`
       : `${node} listens there`,
   );
-  return [
-    ...(isUntrusted ? connected.map((one) => ({ ...one, isUntrusted })) : connected),
-    ...dropped,
-    ...off,
-  ];
+  return [...connected.map((one) => (isUntrusted ? { ...one, isUntrusted } : one)), ...dropped, ...off];
 };
 
 /** How many more members are asked if the first one hangs, or cannot be reached. */

@@ -27,12 +27,9 @@ export const chooseCommands = (
         const result = await prober.probe(targetOf(name, asked, check), signal);
         const { kind, detail = '' } = result.ok ? {} : result.failure;
         const advice = known?.unanswered?.[check.id];
+        const source = (kind === 'status' && advice) || `on ${asked.node}: ${detail}`;
         if (kind === 'not-run' || (kind === 'status' && (advice !== undefined || FORBIDDEN.test(detail))))
-          return {
-            check,
-            source: (kind === 'status' && advice) || `on ${asked.node}: ${detail}`,
-            isOff: true,
-          };
+          return { check, source, isOff: true };
         return { check, source: `${asked.node} can run it` };
       }),
   );

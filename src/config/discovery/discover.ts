@@ -72,25 +72,6 @@ const REFUSED_LOOKS = 30;
 /** A program may open a port without a signal of systemd. So even a calm node is asked at one of so many looks. */
 const SEARCHES_PER_QUIET_NODE = 6;
 
-/** Undefined if the node gave no whole answer. `isShared`: false for a command that takes its time. */
-const answerOf = async <T>(
-  link: Link | undefined,
-  command: string,
-  parse: (text: string) => T | undefined,
-  signal: AbortSignal,
-  isShared = true,
-): Promise<T | undefined> => {
-  const ended = await link?.runLine(command, {
-    timeoutMs: ANSWER_MS,
-    signal,
-    maxBytes: ANSWER_BYTES,
-    isShared,
-  });
-  if (ended?.ok !== true || ended.truncated) return undefined;
-  const read = tryRead(() => parse(ended.stdout), ended.stdout.length > SHORT_BYTES, READ_MS);
-  return read.ok ? read.value : undefined;
-};
-
 /** What makes a different topology; the number of connections does not. */
 const shapeOf = ({ draft: { services, minor = [] }, checks, silent }: DiscoveryResult) => [
   minor.map(({ name, nodes }) => [name, nodes]),
@@ -129,16 +110,24 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
   const memberships = new Map<UnitName, Map<NodeName, GroupAnswer>>();
   /** Members that gave no answer. They are asked again when there is news. */
   const mute = new Set<string>();
+  /** Undefined if the node gave no whole answer. `isShared`: false for a command that takes its time. */
+  const answerOf = async <T>(node: NodeName, line: string, parse: (text: string) => T, isShared = true) => {
+    const limits = { timeoutMs: ANSWER_MS, maxBytes: ANSWER_BYTES };
+    const ended = await link(node)?.runLine(line, { ...limits, signal, isShared });
+    if (ended?.ok !== true || ended.truncated) return undefined;
+    const read = tryRead(() => parse(ended.stdout), ended.stdout.length > SHORT_BYTES, READ_MS);
+    return read.ok ? read.value : undefined;
+  };
   const unitsOf = async (name: NodeName): Promise<readonly FoundUnit[] | undefined> => {
     // The long command comes last: behind it, each short one would give up waiting and start its own session.
     const [ofAccount = [], units] = await Promise.all([
-      answerOf(link(name), userUnitsLine, parseUserUnits, signal),
-      answerOf(link(name), unitsLine, parseUnits, signal),
+      answerOf(name, userUnitsLine, parseUserUnits),
+      answerOf(name, unitsLine, parseUnits),
     ]);
     const ignored = unitSet(options.ignored?.() ?? []);
     return units && [...units, ...ofAccount].filter(({ unit }) => !ignored.has(unit));
   };
-  const socketsOf = (node: NodeName) => answerOf(link(node), socketsLine, parseSockets, signal);
+  const socketsOf = (node: NodeName) => answerOf(node, socketsLine, parseSockets);
   const askUnits = async ({ name, address }: Place): Promise<NodeFindings | undefined> => {
     const [sockets, units] = await Promise.all([socketsOf(name), unitsOf(name)]);
     if (units === undefined) return undefined;
@@ -183,12 +172,10 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
       return;
     }
     const addresses = present().flatMap((one) => one.sockets?.addresses.slice(0, ADDRESSES_ASKED) ?? []);
-    const more = await answerOf(link(node), connectionsLine(addresses), parseConnections, signal, false);
+    const more = await answerOf(node, connectionsLine(addresses), parseConnections, false);
     if (more === undefined) return;
-    answered.set(node, {
-      ...findings,
-      sockets: { ...sockets, connections: joined(sockets.connections, more.filter(isNew)) },
-    });
+    const connections = joined(sockets.connections, more.filter(isNew));
+    answered.set(node, { ...findings, sockets: { ...sockets, connections } });
   };
   const membersOf = (service: DraftService): readonly AskedNode[] =>
     present()
@@ -268,15 +255,12 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
   };
 
   /** What ran and listened on a node when it was asked last, and what of that has been looked at. */
-  const running = new Map<
-    NodeName,
-    { readonly now: ReadonlySet<string>; readonly seen: ReadonlySet<string> }
-  >();
+  const running = new Map<NodeName, Readonly<Record<'now' | 'seen', ReadonlySet<string>>>>();
   let hasNews = false;
   /** Looks at a node again if anything new has been there for a while. */
   const lookAgain = async (findings: NodeFindings): Promise<void> => {
     const { node } = findings;
-    const now = await answerOf(link(node), runningLine, parseRunning, signal);
+    const now = await answerOf(node, runningLine, parseRunning);
     if (now === undefined) return;
     const before = running.get(node);
     const lasting = now.intersection(before?.now ?? new Set());

@@ -5,7 +5,7 @@ import { systemdName } from '../../model/topology/service-units.ts';
 import { isInactive, isRunning } from '../../model/unit.ts';
 import type { HostPort } from '../../observe/systemd/sockets.ts';
 import { type KnownSoftware, knownSoftware } from '../topology/known.ts';
-import { type Groups, type GroupUnits, groupUnits, hasGroups, renamed, withoutGroup } from './group-units.ts';
+import { type Groups, groupUnits, hasGroups, renamed, withoutGroup } from './group-units.ts';
 import { isCandidate, isDaemon, isManual, isNotable, isOwn, isSystemDaemon, isWritten } from './intent.ts';
 import type { FoundSockets, FoundUnit, Listener } from './node-answers.ts';
 
@@ -95,43 +95,30 @@ const pools = (found: readonly NodeFindings[]): ReadonlySet<string> => {
       return template === undefined ? [] : [{ template, name, isAlike, node, port }];
     }),
   );
-  return new Set(
-    [...Map.groupBy(instances, ({ template }) => template)].flatMap(([template, all]) =>
-      all.every(({ isAlike }) => isAlike) &&
-      new Set(all.map(({ name }) => name)).size > 1 &&
-      !haveOwnPorts(all)
-        ? [template]
-        : [],
-    ),
-  );
+  const isPool = (all: typeof instances): boolean =>
+    all.every(({ isAlike }) => isAlike) &&
+    new Set(all.map(({ name }) => name)).size > 1 &&
+    !haveOwnPorts(all);
+  const byTemplate = Map.groupBy(instances, ({ template }) => template);
+  return new Set([...byTemplate].flatMap(([template, all]) => (isPool(all) ? [template] : [])));
 };
 
 /** The findings with the instances of each such template as one unit: `worker@*.service`. */
 const withPools = (found: readonly NodeFindings[]): readonly NodeFindings[] => {
   const templates = pools(found);
   if (templates.size === 0) return found;
-  const poolOf = (unit: string): string => {
-    const template = templateOf(unit);
-    return template !== undefined && templates.has(template) ? `${template}*.service` : unit;
-  };
+  const poolOf = (unit: string): string =>
+    templates.has(templateOf(unit) ?? '') ? `${templateOf(unit)}*.service` : unit;
   return found.map((findings) => renamed(findings, poolOf));
 };
 
 export const isLoopback = (host: string): boolean => /^(?:127\.|::1$)/u.test(host);
 export const isAnyAddress = (host: string): boolean => host === '0.0.0.0' || host === '::' || host === '*';
 
-type Places = {
-  /** The node to which this address leads from `node`; undefined for hosts that are not watched. */
-  readonly nodeAt: (node: NodeName, host: string) => NodeName | undefined;
-  /** The listener that a connection from `node` to this address reaches; undefined for hosts that are not watched. */
-  readonly reached: (
-    node: NodeName,
-    to: HostPort,
-  ) => { readonly node: NodeName; readonly listener: Listener } | undefined;
-};
+type Places = ReturnType<typeof placesOf>;
 
 /** Finds the unit that a connection reaches, from the sockets of all nodes. */
-export const placesOf = (found: readonly NodeFindings[]): Places => {
+export const placesOf = (found: readonly NodeFindings[]) => {
   const own = new Map(
     found.map(({ node, address, sockets }) => [node, new Set([address, ...(sockets?.addresses ?? [])])]),
   );
@@ -153,8 +140,10 @@ export const placesOf = (found: readonly NodeFindings[]): Places => {
     return others.length === 0 ? only : undefined;
   };
   return {
+    /** The node to which this address leads from a node; undefined for hosts that are not watched. */
     nodeAt,
-    reached: (from, { host, port }) => {
+    /** The listener that a connection from a node to this address reaches; undefined for hosts that are not watched. */
+    reached: (from: NodeName, { host, port }: HostPort) => {
       const node = nodeAt(from, host);
       const listener = listeners.get(`${node} ${host} ${port}`) ?? listeners.get(`${node} * ${port}`);
       return node === undefined || listener === undefined ? undefined : { node, listener };
@@ -233,8 +222,7 @@ const tieClosed = (
   ties: Ties,
   { node, sockets }: NodeFindings,
   places: Places,
-  callers: ReadonlyMap<NodeName, Callers>,
-  found: ReadonlyMap<NodeName, NodeFindings>,
+  found: ReadonlyMap<NodeName, NodeFindings & { readonly callers: Callers }>,
 ): void => {
   const counted = new Map<string, number>();
   for (const { local, peer } of sockets?.closed ?? []) {
@@ -243,13 +231,13 @@ const tieClosed = (
     const from = accepting === undefined ? node : places.nodeAt(node, peer.host);
     if (called === undefined || from === undefined || from === called.node) continue;
     const { unit, port } = called.listener;
-    const { units = [], isGuess } = callers.get(from) ?? {};
+    const caller = found.get(from);
+    if (caller === undefined) continue;
+    const { units, isGuess } = caller.callers;
     const [only, ...others] = units;
     if (only === undefined || others.length > 0 || only === unit) continue;
     const isOfOthers = [...(ties.callers.get(`${from} ${unit}`) ?? [])].some((caller) => caller !== only);
-    if (isOfOthers || ties.peerPorts.get(unit)?.has(port)) continue;
-    const caller = found.get(from);
-    if (caller !== undefined && isElecting(caller, unit)) continue;
+    if (isOfOthers || ties.peerPorts.get(unit)?.has(port) || isElecting(caller, unit)) continue;
     const key = `${from} ${called.node} ${unit}`;
     const times = (counted.get(key) ?? 0) + 1;
     counted.set(key, times);
@@ -269,9 +257,8 @@ const tiesOf = (found: readonly NodeFindings[]): Ties => {
     guessed: new Set(),
   };
   for (const findings of found) tieOpen(ties, findings, places);
-  const callers = new Map(found.map((findings) => [findings.node, shortCallersOn(findings)]));
-  const byNode = new Map(found.map((findings) => [findings.node, findings]));
-  for (const findings of found) tieClosed(ties, findings, places, callers, byNode);
+  const byNode = new Map(found.map((one) => [one.node, { ...one, callers: shortCallersOn(one) }]));
+  for (const findings of found) tieClosed(ties, findings, places, byNode);
   return ties;
 };
 
@@ -279,7 +266,7 @@ const tiesOf = (found: readonly NodeFindings[]): Ties => {
 const namesOf = (
   units: readonly string[],
   given: Names,
-  labelOf: GroupUnits['labelOf'],
+  labelOf: (unit: string) => string | undefined,
 ): ReadonlyMap<string, string> => {
   const plain = (text: string): string =>
     text
@@ -291,21 +278,17 @@ const namesOf = (
   const bare = (unit: string): string => systemdName(unit).replace(/\.service$/u, '');
   const short = (unit: string): string => plain(bare(unit).replace(/@.*/su, ''));
   const alike = Map.groupBy(units, short);
+  const wantedFor = (unit: string): string => {
+    const label = labelOf(unit);
+    if (label === undefined) return alike.get(short(unit))?.length === 1 ? short(unit) : plain(bare(unit));
+    return plain(label).startsWith(short(unit)) ? plain(label) : plain(`${short(unit)}-${label}`);
+  };
   const taken = new Set(units.flatMap((unit) => given.get(unit) ?? []));
   return new Map(
     units.map((unit) => {
       const before = given.get(unit);
       if (before !== undefined) return [unit, before];
-      const isOnly = alike.get(short(unit))?.length === 1;
-      const label = labelOf(unit);
-      const wanted =
-        label === undefined
-          ? isOnly
-            ? short(unit)
-            : plain(bare(unit))
-          : plain(label).startsWith(short(unit))
-            ? plain(label)
-            : plain(`${short(unit)}-${label}`);
+      const wanted = wantedFor(unit);
       let name = wanted;
       for (let next = 2; taken.has(name); next += 1) name = `${wanted}-${next}`;
       taken.add(name);

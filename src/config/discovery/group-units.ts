@@ -5,7 +5,7 @@
 import type { NodeName } from '../../model/inventory.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isRunning } from '../../model/unit.ts';
-import type { FoundSockets, FoundUnit } from './node-answers.ts';
+import type { NodeFindings } from './draft.ts';
 
 export type Group = {
   /** Stays the same while members come and go. */
@@ -21,14 +21,8 @@ export const hasGroups = (groups: readonly Group[]): boolean => groups.some(({ n
 /** By unit, for those whose members belong to several groups. */
 export type Groups = ReadonlyMap<UnitName, readonly Group[]>;
 
-type Findings = {
-  readonly node: NodeName;
-  readonly units: readonly FoundUnit[];
-  readonly sockets?: FoundSockets;
-};
-
 /** The findings with other names for some units. Of those that get the same name, the one that runs is kept. */
-export const renamed = <T extends Findings>(findings: T, nameOf: (unit: UnitName) => UnitName): T => {
+export const renamed = (findings: NodeFindings, nameOf: (unit: UnitName) => UnitName): NodeFindings => {
   const rename = <U extends { readonly unit: UnitName }>(one: U): U => ({ ...one, unit: nameOf(one.unit) });
   const { units, sockets } = findings;
   // In a map, the last one with a name counts.
@@ -55,18 +49,11 @@ const unitOfGroup = (unit: UnitName, { key }: Group): UnitName =>
 /** The name by which systemd knows the unit of a group. */
 export const withoutGroup = (unit: UnitName): UnitName => unit.replace(/@?=.{0,300}\.service$/u, '.service');
 
-export type GroupUnits = {
-  /** The name of a unit on a node: that of its group, if its members belong to several. */
-  readonly nameOn: (node: NodeName, unit: UnitName) => UnitName;
-  /** What tells the group from others; undefined for units that are none. */
-  readonly labelOf: (name: UnitName) => string | undefined;
-};
-
 /**
  * `hasName`: whether a unit has its name already. A group that was the only one keeps it, and with it its past. Members
  * of which nobody knows the group keep the name of the unit, too.
  */
-export const groupUnits = (groups: Groups, hasName: (unit: UnitName) => boolean): GroupUnits => {
+export const groupUnits = (groups: Groups, hasName: (unit: UnitName) => boolean) => {
   const labels = new Map<UnitName, string>();
   const names = new Map<string, UnitName>();
   for (const [unit, all] of groups) {
@@ -79,7 +66,9 @@ export const groupUnits = (groups: Groups, hasName: (unit: UnitName) => boolean)
     });
   }
   return {
-    nameOn: (node, unit) => names.get(`${node} ${unit}`) ?? unit,
-    labelOf: (name) => labels.get(name),
+    /** The name of a unit on a node: that of its group, if its members belong to several. */
+    nameOn: (node: NodeName, unit: UnitName): UnitName => names.get(`${node} ${unit}`) ?? unit,
+    /** What tells the group from others; undefined for units that are none. */
+    labelOf: (name: UnitName): string | undefined => labels.get(name),
   };
 };

@@ -67,11 +67,10 @@ const groupsAmong = (said: ReadonlyMap<NodeName, GroupAnswer>): readonly Gathere
       ids: new Set([...own.flatMap((group) => [...group.ids]), ...ids]),
       name: own[0]?.name ?? name,
     };
-    const [first] = own;
-    groups =
-      first === undefined
-        ? [...groups, joined]
-        : groups.flatMap((group) => (group === first ? [joined] : own.includes(group) ? [] : [group]));
+    const kept = groups.flatMap((group) =>
+      group === own[0] ? [joined] : own.includes(group) ? [] : [group],
+    );
+    groups = own.length === 0 ? [...groups, joined] : kept;
   }
   return groups;
 };
@@ -108,10 +107,7 @@ export const withTold = (draft: Draft, memberships: Memberships): Draft => ({
 });
 
 /** The units whose members belong to several groups. */
-export const groupsIn = (memberships: Memberships): Groups =>
-  new Map(
-    [...memberships].flatMap(([unit, said]): [UnitName, readonly Group[]][] => {
-      const groups = groupsAmong(said);
-      return groups.length < 2 ? [] : [[unit, labelled(groups)]];
-    }),
-  );
+export const groupsIn = (memberships: Memberships): Groups => {
+  const all = [...memberships].map(([unit, said]) => [unit, labelled(groupsAmong(said))] as const);
+  return new Map(all.filter(([, groups]) => groups.length > 1));
+};

@@ -7,16 +7,7 @@ import { isUserUnit } from '../../model/topology/service-units.ts';
 import { hasFailed, isRunning } from '../../model/unit.ts';
 import { type NodeFindings, placesOf } from './draft.ts';
 import { isCandidate, isNotable } from './intent.ts';
-import {
-  type Ends,
-  type FoundSockets,
-  type FoundUnit,
-  type Listener,
-  openPort,
-  runningUnit,
-} from './node-answers.ts';
-
-export type LaterAnswers = { readonly units: readonly FoundUnit[]; readonly sockets?: FoundSockets };
+import { type Ends, type FoundUnit, type Listener, openPort, runningUnit } from './node-answers.ts';
 
 const withListeners = (
   before: readonly Listener[],
@@ -38,7 +29,7 @@ const isSettled = (unit: FoundUnit | undefined): boolean =>
 /** `lasting`: the units and ports that were there for a while. Many others, such as nightly jobs, run for moments. */
 export const withLater = (
   before: NodeFindings,
-  { units: unitsNow, sockets: now }: LaterAnswers,
+  { units: unitsNow, sockets: now }: Pick<NodeFindings, 'units' | 'sockets'>,
   lasting: ReadonlySet<string>,
 ): NodeFindings => {
   const units = new Map(before.units.map((unit) => [unit.unit, unit]));
@@ -52,6 +43,7 @@ export const withLater = (
   const { sockets } = before;
   if (now === undefined) return found;
   if (sockets === undefined) return { ...found, sockets: now, hidesSockets: false };
+  const { listeners } = sockets;
   return {
     ...found,
     sockets: {
@@ -61,10 +53,7 @@ export const withLater = (
       // The connections that were seen before led there.
       formerAddresses: [...new Set([...(sockets.formerAddresses ?? []), ...sockets.addresses])],
       open: sockets.open.union(now.open),
-      listeners:
-        now.listeners === undefined
-          ? sockets.listeners
-          : withListeners(sockets.listeners ?? [], now.listeners, lasting),
+      listeners: now.listeners ? withListeners(listeners ?? [], now.listeners, lasting) : listeners,
     },
   };
 };

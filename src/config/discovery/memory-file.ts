@@ -20,13 +20,10 @@ export const remember = (
   const file = join(statePath(environment, 'clusters'), `${clusterId}.json`);
   const read = readSafeText(file, NO_OTHERS, MAX_KIB);
   const recalled = tryRead(() => {
-    const both = withMemory(
-      now,
-      'text' in read ? memorySchema.parse(JSON.parse(read.text)) : undefined,
-      nowMs,
-    );
+    const before = 'text' in read ? memorySchema.parse(JSON.parse(read.text)) : undefined;
+    const both = withMemory(now, before, nowMs);
     // It throws if the memory makes no valid topology.
-    if ('text' in read) describe(both.found);
+    if (before !== undefined) describe(both.found);
     return both;
   });
   const { found, memory } = recalled.ok ? recalled.value : withMemory(now, undefined, nowMs);

@@ -65,15 +65,10 @@ const recent = (memory: Memory | undefined, nowMs: number): ReadonlyMap<string, 
 };
 
 /** It only connects or asks for a page, or known software has the same check. So no command comes from the memory. */
-const isHarmless = <Check extends { readonly kind: string }>(
-  check: Check,
-  known: () => readonly Check[],
-): boolean => {
-  const anywhere = (one: Check) => ({ ...one, port: 0, host: '' });
-  return (
-    ['tcp', 'http', 'https'].includes(check.kind) ||
-    known().some((one) => isDeepStrictEqual(anywhere(one), anywhere(check)))
-  );
+const isHarmless = (check: WrittenCheck, { known }: DraftService): boolean => {
+  const anywhere = (one: WrittenCheck) => ({ ...one, port: 0, host: '' });
+  if (['tcp', 'http', 'https'].includes(check.kind)) return true;
+  return (known?.checks ?? []).some((one) => isDeepStrictEqual(anywhere(one), anywhere(check)));
 };
 
 /**
@@ -104,13 +99,8 @@ const hidden = (found: DiscoveryResult, before: Iterable<Remembered>): readonly 
     const isFound = found.draft.services.some((one) => one.name === name || one.unit.unit === unit);
     if (untold === undefined || isFound || !nodes.some(({ node }) => isHiddenOn(found, old, node))) return [];
     const nothing = { ports: new Map(), localPorts: [], needs: new Map(), peerPorts: [], isApart: false };
-    return {
-      id,
-      name,
-      unit: { ...untold, program, manager },
-      known: knownSoftware(unit, program),
-      ...nothing,
-    };
+    const known = knownSoftware(unit, program);
+    return { id, name, unit: { ...untold, program, manager }, known, ...nothing };
   });
 
 const runsOn = ({ nodes }: DiscoveryResult, { unit, ports }: DraftService, node: string): boolean =>
@@ -143,8 +133,8 @@ const hasFallenBack = ({ kind, port }: WrittenCheck, now: readonly ChosenCheck[]
   return isPortOnly && kind !== 'tcp';
 };
 
-const withChecks = (now: readonly ChosenCheck[], { known }: DraftService, checks: Remembered['checks']) => {
-  const earlier = checks.filter(({ check }) => isHarmless(check, () => known?.checks ?? []));
+const withChecks = (now: readonly ChosenCheck[], service: DraftService, checks: Remembered['checks']) => {
+  const earlier = checks.filter(({ check }) => isHarmless(check, service));
   const has = (all: typeof checks, { id }: WrittenCheck) => all.some(({ check }) => check.id === id);
   const kept = now.filter(({ check }) => check.kind !== 'tcp' || !has(earlier, check));
   const added = earlier.filter(({ check }) => !has(kept, check));
@@ -168,7 +158,7 @@ export const withMemory = (
     .map((one) => ({ ...one, nodes: elsewhere(one.id) }))
     .filter(({ id, nodes }) => !names.has(id) && nodes.length > 0);
   const both = all.map((service): readonly [DraftService, Remembered] => {
-    const { id, name, unit, known, needs, sameNodeNeeds = [] } = service;
+    const { id, name, unit, needs, sameNodeNeeds = [] } = service;
     const old = before.get(id);
     const ports = old === undefined ? service.ports : withPorts(found, service, old);
     const running = [...service.ports.keys()].filter((node) => runsOn(found, service, node)).length;
@@ -197,18 +187,16 @@ export const withMemory = (
         sameNodeNeeds: [...sameNodeNeeds, ...added.filter(({ isHere }) => isHere).map(nameOf)],
       },
       {
-        ...{
-          id,
-          name,
-          unit: unit.unit,
-          program: unit.program,
-          description: unit.description,
-          // The drop-in goes when the unit stops.
-          manager: unit.manager ?? (running === 0 ? old?.manager : undefined),
-          isApart,
-          areAlone,
-          ...(peerPorts.length > 0 && { peerPorts }),
-        },
+        id,
+        name,
+        unit: unit.unit,
+        program: unit.program,
+        description: unit.description,
+        // The drop-in goes when the unit stops.
+        manager: unit.manager ?? (running === 0 ? old?.manager : undefined),
+        isApart,
+        areAlone,
+        ...(peerPorts.length > 0 && { peerPorts }),
         nodes: [
           ...[...ports].map(([node, own]) => ({ node, ports: own, seenMs: seenMs(node) })),
           ...elsewhere(id),
@@ -219,7 +207,7 @@ export const withMemory = (
           ...unseen.filter((one) => unwatched.some((other) => other.id === one.id)),
         ],
         checks: (checks.get(name) ?? [])
-          .filter(({ check, isOff }) => !isOff && isHarmless(check, () => known?.checks ?? []))
+          .filter(({ check, isOff }) => !isOff && isHarmless(check, service))
           .filter(({ check, isGuess }) => !isGuess || check.kind !== 'postgresql')
           .map(({ check, isVoter }) => ({ check, isVoter })),
       },

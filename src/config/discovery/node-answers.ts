@@ -189,14 +189,15 @@ const SHORT_RUN_US = 60_000_000;
 /** The code of systemd for a process that ended by itself, not by a signal. */
 const EXITED = '1';
 
+const timeUs = (properties: Properties, of: string): number =>
+  Number(properties.get(`${of}TimestampMonotonic`));
+
 const isDone = (properties: Properties): boolean => {
-  const [beganUs, endedUs] = ['ExecMainStartTimestampMonotonic', 'ExecMainExitTimestampMonotonic'].map(
-    (key) => Number(properties.get(key)),
-  );
-  const ranUs = (endedUs ?? 0) - (beganUs ?? 0);
+  const [beganUs, endedUs] = [timeUs(properties, 'ExecMainStart'), timeUs(properties, 'ExecMainExit')];
+  const ranUs = endedUs - beganUs;
   // A unit that is stopped ceases to be active before its process ends, and many servers then exit with 0.
-  const leftUs = Number(properties.get('ActiveExitTimestampMonotonic'));
-  const wasStopped = leftUs > (beganUs ?? 0) && leftUs < (endedUs ?? 0);
+  const leftUs = timeUs(properties, 'ActiveExit');
+  const wasStopped = leftUs > beganUs && leftUs < endedUs;
   return (
     !wasStopped &&
     properties.get('RemainAfterExit') !== 'yes' &&
@@ -238,16 +239,14 @@ const accountsIn = (lines: readonly string[]): ReadonlyMap<string, string> => {
 
 const unitOf = (
   properties: Properties,
-  owners: Owners,
+  owners: Owners = new Map(),
   accounts?: ReadonlyMap<string, string>,
 ): FoundUnit | undefined => {
   const get = (key: string): string => sanitiseLine(properties.get(key) ?? '', WORD_CHARS);
   const unit = get('Id');
   if (!isUnitName(unit)) return undefined;
-  const [beganUs, readyUs] = ['InactiveExitTimestampMonotonic', 'ActiveEnterTimestampMonotonic'].map((key) =>
-    Number(properties.get(key)),
-  );
-  const tookMs = ((readyUs ?? 0) - (beganUs ?? 0)) / 1000;
+  const [beganUs, readyUs] = [timeUs(properties, 'InactiveExit'), timeUs(properties, 'ActiveEnter')];
+  const tookMs = (readyUs - beganUs) / 1000;
   return {
     unit,
     description: get('Description'),
@@ -256,7 +255,7 @@ const unitOf = (
     active: get('ActiveState'),
     unitFile: get('UnitFileState'),
     manager: managerByDropIns(properties.get('DropInPaths')),
-    hasRun: Number(properties.get('ActiveEnterTimestampMonotonic')) > 0,
+    hasRun: readyUs > 0,
     remains: get('RemainAfterExit') === 'yes',
     isDone: isDone(properties),
     file: get('FragmentPath'),
@@ -267,7 +266,7 @@ const unitOf = (
     program: /^\{ path=\S*\/([^\s/;]+) ;/u.exec(get('ExecStart'))?.[1] ?? '',
     dataFolder: folderOf(get('User') || (accounts?.get(unit) ?? ''), owners),
     isTransient: get('Transient') === 'yes',
-    isSkipped: get('ConditionResult') === 'no' && Number(properties.get('ConditionTimestampMonotonic')) > 0,
+    isSkipped: get('ConditionResult') === 'no' && timeUs(properties, 'Condition') > 0,
     requires: [...namesIn(properties.get('Requires')), ...namesIn(properties.get('BindsTo'))],
     wants: namesIn(properties.get('Wants')),
     after: namesIn(properties.get('After')),
@@ -278,10 +277,7 @@ const unitOf = (
 
 /** A unit of which no node tells anything now. */
 export const placeholderUnit = (unit: string, description: string): FoundUnit | undefined => {
-  const found = unitOf(
-    new Map(Object.entries({ Id: 'untold.service', Description: description })),
-    new Map(),
-  );
+  const found = unitOf(new Map(Object.entries({ Id: 'untold.service', Description: description })));
   return found && { ...found, unit };
 };
 

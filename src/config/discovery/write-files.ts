@@ -47,10 +47,8 @@ export const modelNode = (service: DraftService): NodeName | undefined => {
   return [...service.ports].find(([, ports]) => ports === documented)?.[0];
 };
 
-const startText = ({ known, unit }: DraftService): KnownSoftware['start'] => {
-  if (known?.start !== undefined) return known.start;
-  return unit.startMs === undefined ? undefined : `${Math.max(1, Math.ceil(unit.startMs / 1000))}s`;
-};
+const tookText = ({ startMs }: DraftService['unit']): string | undefined =>
+  startMs === undefined ? undefined : `${Math.max(1, Math.ceil(startMs / 1000))}s`;
 
 /**
  * What its loss means: what becomes of a program that needs nothing else, else what is known of the software itself.
@@ -158,22 +156,16 @@ const serviceLines = (
   const chosen = checks.get(name) ?? [];
   const impact = losses(service, draft);
   const isCopied = service.ports.size > 1 && !chosen.some(({ isVoter }) => isVoter);
+  const data = unit.dataFolder === dataFolder({ name }) ? undefined : unit.dataFolder;
   const rows = [
     ...line('name', name),
     ...line('title', titleOf(service, draft)),
     ...line('purpose', known?.purpose ?? (unit.description || undefined)),
     ...line('unit', systemdName(unit.unit)),
     ...line('scope', isUserUnit(unit.unit) ? 'user' : undefined, 'it belongs to the account that logs in'),
-    ...line(
-      'start',
-      startText(service),
-      known?.start === undefined ? 'its last start took so long' : undefined,
-    ),
-    ...line(
-      'data',
-      unit.dataFolder === dataFolder({ name }) ? undefined : unit.dataFolder,
-      'it belongs to the account of the unit',
-    ),
+    ...line('start', known?.start),
+    ...line('start', known?.start === undefined ? tookText(unit) : undefined, 'its last start took so long'),
+    ...line('data', data, 'it belongs to the account of the unit'),
     ...line('requires', requires.map(systemdName), 'systemd stops and restarts both together'),
     ...line('wants', wants.map(systemdName), 'systemd starts both together'),
     ...line(
@@ -275,11 +267,7 @@ const listed = ([first = '', ...others]: readonly string[]): string =>
   others.length === 0 ? first : `${first} and ${others.length} more`;
 
 /** The services that run on a node, but are left out there, because nobody knows on which port. */
-const lostServices = ({
-  draft,
-  nodes,
-  checks,
-}: DiscoveryResult): readonly { readonly name: string; readonly node: NodeName }[] =>
+const lostServices = ({ draft, nodes, checks }: DiscoveryResult) =>
   nodes.flatMap((findings) =>
     draft.services
       .filter((service) => service.ports.has(findings.node) && isLost(service, findings, checks))
@@ -316,8 +304,6 @@ const mayMoveTo = (
 
 /** The nodes with their services, and the ports that differ from the documented ones. A silent node has only those that are remembered. */
 export const nodeEntries = ({ draft, nodes, silent, checks }: DiscoveryResult): readonly NodeEntry[] => {
-  const named = (name: NodeName, address: string): NodeEntry =>
-    address === name ? { name } : { name, address };
   const untold = silent.map(({ name, address }): NodeFindings => ({ node: name, address, units: [] }));
   return [...nodes, ...untold].map((findings): NodeEntry => {
     const { node, address } = findings;
@@ -326,7 +312,8 @@ export const nodeEntries = ({ draft, nodes, silent, checks }: DiscoveryResult): 
     );
     const others = here.flatMap((service) => [...(portsInstead(service, node, checks) ?? [])]);
     return {
-      ...named(node, address),
+      name: node,
+      ...(address !== node && { address }),
       services: [...here, ...(draft.minor ?? []).filter((one) => one.nodes.includes(node))].map(
         ({ name }) => name,
       ),
@@ -342,11 +329,8 @@ export const configurationText = (
   written: readonly NodeEntry[] = [],
 ): string => {
   const rows = nodeEntries(found).map(({ ports, ...entry }) => {
-    const {
-      services: _services,
-      ports: _ports,
-      ...own
-    } = written.find(({ name }) => name === entry.name) ?? {};
+    const before = written.find(({ name }) => name === entry.name);
+    const { services: _services, ports: _ports, ...own } = before ?? {};
     return `  - ${inlineYaml({ ...own, ...entry, ...(ports && { ports: Object.fromEntries(ports) }) })}`;
   });
   return [
