@@ -2,7 +2,7 @@
 import { COMMAND_LIMITS } from '../model/checks/kinds.ts';
 import { type CheckSpec, DOOR_SCHEDULE, type Door, type Service, type Topology } from '../model/topology.ts';
 import type { ConfigFile } from './schema.ts';
-import { suggestName } from './topology/names.ts';
+import { checkAmong } from './topology/references.ts';
 import type { Report } from './topology/source.ts';
 import type { Config } from './types.ts';
 
@@ -51,14 +51,11 @@ export const readUsers = ({ users = [] }: ConfigFile, nodes: readonly string[], 
     const at = ['users', index];
     if ((check.kind === 'command' ? from : check.host) === undefined)
       report(at, 'does not say where to ask', 'give a request a host, and a command "from: NODE"');
-    if (from !== undefined && !nodes.includes(from))
-      report([...at, 'from'], `there is no node ${from}`, suggestName(from, nodes));
+    if (from !== undefined) checkAmong('node', from, nodes, [...at, 'from'], report);
     if (users.findIndex((other) => other.check.id === check.id) < index)
       report([...at, 'check', 'id'], `there are two checks ${check.id}`, 'give each its own id');
     return { title: name, check: { ...DOOR_SCHEDULE, ...check }, ...(from !== undefined && { from }) };
   });
-
-type ServiceSettings = NonNullable<ConfigFile['services']>[string];
 
 /** Returns the topology with these settings. `reportUnknown` gets the services that it does not have. */
 export const withThresholds = (
@@ -71,11 +68,10 @@ export const withThresholds = (
   const names = topology.services.map(({ name }) => name);
   const entries = Object.entries(written);
   if (entries.length === 0) return topology;
-  for (const [name] of entries) {
-    if (!names.includes(name))
-      reportUnknown(['services', name], `there is no service ${name}`, suggestName(name, names));
-  }
-  const withOwn = (service: Service, own: ServiceSettings): Service => {
+  for (const [name] of entries) checkAmong('service', name, names, ['services', name], reportUnknown);
+  const services = topology.services.map((service): Service => {
+    const own = written[service.name];
+    if (own === undefined) return service;
     const hasOwnTimes = (own.interval ?? own.timeout) !== undefined;
     const times = hasOwnTimes ? timesOf(['services', service.name], own, poll, report) : read;
     const checks = service.checks.map((check): CheckSpec => {
@@ -91,12 +87,6 @@ export const withThresholds = (
       };
     });
     return { ...service, checks };
-  };
-  return {
-    ...topology,
-    services: topology.services.map((service) => {
-      const own = written[service.name];
-      return own === undefined ? service : withOwn(service, own);
-    }),
-  };
+  });
+  return { ...topology, services };
 };

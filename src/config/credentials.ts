@@ -39,20 +39,15 @@ export const readPemFiles = (
     if (file === undefined) return {};
     const at = [...path, kind];
     const remedy = `name a readable ${NAMES[kind]}`;
-    const text = source.read(file, at, {
-      maxKib: PEM_MAX_KIB,
-      isSecret: kind === 'key',
-      isOfService: true,
-      remedy,
-    });
+    const wanted = { maxKib: PEM_MAX_KIB, isSecret: kind === 'key', isOfService: true, remedy };
+    const text = source.read(file, at, wanted);
     if (text === undefined) return {};
     if (isPem(kind, text)) return { [kind]: text };
     report(at, `"${file}" holds no ${NAMES[kind]}`, 'convert it with openssl, or name another file');
     return {};
   };
   if ((files.cert === undefined) !== (files.key === undefined)) {
-    const [there, absent] =
-      files.cert === undefined ? (['key', 'cert'] as const) : (['cert', 'key'] as const);
+    const [there, absent] = files.cert === undefined ? ['key', 'cert'] : ['cert', 'key'];
     report([...path, there], `"${there}" without "${absent}"`, `add "${absent}:" or remove "${there}"`);
   }
   return { ...read('ca'), ...read('cert'), ...read('key') };
@@ -60,6 +55,7 @@ export const readPemFiles = (
 
 const HEADERS_MAX_KIB = 64;
 const HEADER = /^([!#$%&'*+.^_`|~\w-]+):([\t\x20-\x7e]*)$/u;
+const HEADER_REMEDY = 'write it like Authorization: Bearer TOKEN';
 /** They describe the connection, which is not the business of a file. */
 const OF_CONNECTION = new Set([
   ...['connection', 'content-length', 'expect', 'keep-alive'],
@@ -68,15 +64,12 @@ const OF_CONNECTION = new Set([
 
 /** Reads one `Name: value` per line, as `curl -H @FILE` does. No message contains text of the file. */
 const readHeaders = (
-  file: string,
+  file: string | undefined,
   path: readonly string[],
   { read, report }: NamedFiles,
 ): Credentials['headers'] => {
-  const text = read(file, path, {
-    maxKib: HEADERS_MAX_KIB,
-    isSecret: true,
-    remedy: 'name a readable file with "Name: value" lines',
-  });
+  const remedy = 'name a readable file with "Name: value" lines';
+  const text = file && read(file, path, { maxKib: HEADERS_MAX_KIB, isSecret: true, remedy });
   if (text === undefined) return undefined;
   const headers = new Map<string, string>();
   text.split(/\r?\n/u).forEach((line, index) => {
@@ -84,14 +77,11 @@ const readHeaders = (
     const [, written = '', padded = ''] = HEADER.exec(line) ?? [];
     const value = padded.trim();
     const name = written.toLowerCase();
-    const before = headers.get(name);
     // A list in one line means the same as several lines with one name.
-    if (value !== '' && !OF_CONNECTION.has(name)) {
-      headers.set(name, before === undefined ? value : `${before}, ${value}`);
-      return;
-    }
-    const remedy = 'write it like Authorization: Bearer TOKEN';
-    report(path, `line ${index + 1} of "${file}" is no header to send`, remedy);
+    const before = headers.get(name);
+    if (value === '' || OF_CONNECTION.has(name))
+      report(path, `line ${index + 1} of "${file}" is no header to send`, HEADER_REMEDY);
+    else headers.set(name, before === undefined ? value : `${before}, ${value}`);
   });
   return Object.fromEntries(headers);
 };
@@ -105,7 +95,7 @@ export const readCredentials = (
     Object.entries(services).flatMap(([name, { headers: file, ca, cert, key }]) => {
       if ((file ?? ca ?? cert ?? key) === undefined) return [];
       const path = ['services', name];
-      const headers = file === undefined ? undefined : readHeaders(file, [...path, 'headers'], source);
+      const headers = readHeaders(file, [...path, 'headers'], source);
       const credentials = { ...readPemFiles({ ca, cert, key }, path, source), ...(headers && { headers }) };
       return [[name, credentials] as const];
     }),
@@ -123,7 +113,7 @@ export const readPrometheus = (
   const path = ['prometheus'];
   return {
     url: url.replace(/(?<!\/)\/+$/u, ''),
-    headers: (headers === undefined ? undefined : readHeaders(headers, [...path, 'headers'], source)) ?? {},
+    headers: readHeaders(headers, [...path, 'headers'], source) ?? {},
     ...readPemFiles({ ca }, path, source),
     ...USUAL_NAMES,
     ...names,

@@ -16,8 +16,8 @@ import { expandList, NodesFault } from './ranges.ts';
 import { isNodeName, isUserName } from './scalars.ts';
 import type { NodeEntry } from './schema.ts';
 import { isAddress, suggestName } from './topology/names.ts';
-import { checkAmong } from './topology/references.ts';
-import type { Report } from './topology/source.ts';
+import { checkAmong, within } from './topology/references.ts';
+import type { Refused, Report } from './topology/source.ts';
 
 type Common = {
   readonly topology: Topology;
@@ -46,10 +46,10 @@ const nodeOf = ({ topology, serverName, via: common }: Common, entry: NodeEntry)
   };
 };
 
-/** "db-a and db-b are both patroni.service": a node runs a unit once, so it cannot run both. */
-export const sameUnits = (topology: Topology, names: readonly ServiceName[]): readonly string[] => {
+/** "db-a and db-b are both patroni.service": a node runs a unit once, so it cannot run both. `names`: all by default. */
+export const sameUnits = (topology: Topology, names?: readonly ServiceName[]): readonly string[] => {
   const alike = servicesAlike(topology);
-  const here = topology.services.filter(({ name }) => names.includes(name) && alike.has(name));
+  const here = topology.services.filter(({ name }) => names?.includes(name) !== false && alike.has(name));
   return here.flatMap((one, index) =>
     here.slice(index + 1).flatMap((other) => {
       const unit = unitInBoth(one, other);
@@ -66,53 +66,35 @@ export const buildInventory = (
     readonly report: Report;
   },
 ): Inventory => {
-  const { topology, entries, report } = source;
+  const { topology, entries } = source;
   const services = topology.services.map((service) => service.name);
-  const ports = new Set(
-    topology.services.flatMap((service) => [...service.ports, ...service.checks].map(({ port }) => port)),
-  );
+  const used = topology.services.flatMap((service) => [...service.ports, ...service.checks]);
+  const ports = [...new Set(used.map(({ port }) => String(port)))];
   const seen = new Set<NodeName>();
-  entries.forEach((entry, index) => {
-    if (seen.has(entry.name)) {
-      report(['nodes', index, 'name'], `node ${entry.name} is there twice`, 'remove or rename one of them');
-    }
+  for (const [index, entry] of entries.entries()) {
+    const report = within(source.report, 'nodes', index);
+    if (seen.has(entry.name))
+      report(['name'], `node ${entry.name} is there twice`, 'remove or rename one of them');
     seen.add(entry.name);
-    if (entry.address === undefined && !isAddress(entry.name)) {
-      report(['nodes', index, 'name'], `"${entry.name}" is no address`, 'add "address:" to this node');
-    }
-    (entry.services ?? []).forEach((service, at) => {
-      checkAmong('service', service, services, ['nodes', index, 'services', at], report);
-    });
-    for (const text of sameUnits(topology, entry.services ?? services)) {
+    if (entry.address === undefined && !isAddress(entry.name))
+      report(['name'], `"${entry.name}" is no address`, 'add "address:" to this node');
+    for (const [at, service] of entry.services?.entries() ?? [])
+      checkAmong('service', service, services, ['services', at], report);
+    for (const text of sameUnits(topology, entry.services))
       report(
-        ['nodes', index, entry.services === undefined ? 'name' : 'services'],
+        [entry.services === undefined ? 'name' : 'services'],
         `${text}, so ${entry.name} cannot run both`,
         `list under "services:" of ${entry.name} only the one that runs there`,
       );
-    }
-    if (entry.via === 'ssh' && entry.ssh === false) {
-      report(['nodes', index, 'via'], '"via: ssh" with "ssh: false"', 'remove one of them');
-    }
-    for (const port of entry.ports?.keys() ?? []) {
-      if (!ports.has(port)) {
-        const known = [...ports].map(String);
-        report(
-          ['nodes', index, 'ports', String(port)],
-          `no service of the topology uses port ${port}`,
-          suggestName(String(port), known),
-        );
-      }
-    }
-  });
-  return {
-    cluster: source.cluster,
-    nodes: entries.map((entry) => nodeOf(source, entry)),
-  };
+    if (entry.via === 'ssh' && entry.ssh === false)
+      report(['via'], '"via: ssh" with "ssh: false"', 'remove one of them');
+    for (const port of [...(entry.ports?.keys() ?? [])].map(String).filter((one) => !ports.includes(one)))
+      report(['ports', port], `no service of the topology uses port ${port}`, suggestName(port, ports));
+  }
+  return { cluster: source.cluster, nodes: entries.map((entry) => nodeOf(source, entry)) };
 };
 
-export type ChosenNodes =
-  | { readonly ok: true; readonly inventory: Inventory }
-  | { readonly ok: false; readonly problems: readonly Problem[] };
+export type ChosenNodes = { readonly ok: true; readonly inventory: Inventory } | Refused;
 
 /** Takes `ops@node01` apart. */
 const splitUser = (word: string): { readonly user?: string; readonly name: string } => {
@@ -156,17 +138,9 @@ export const inventoryOfFlag = (
     if (isIP(word) === 0 && !(isNodeName(word) && isAddress(word)))
       return [problem(`"${word}" is neither a host name nor an IP address`, 'write --nodes a,b,c')];
     // Without an entry, it is taken to run everything.
-    return sameUnits(
-      source.topology,
-      source.topology.services.map(({ name }) => name),
-    )
-      .slice(0, 1)
-      .map((text) =>
-        problem(
-          `${text}, and nobody says which one ${word} runs`,
-          `add ${word} to "nodes:" in the configuration, with its "services:"`,
-        ),
-      );
+    const [both] = sameUnits(source.topology);
+    const remedy = `add ${word} to "nodes:" in the configuration, with its "services:"`;
+    return both === undefined ? [] : [problem(`${both}, and nobody says which one ${word} runs`, remedy)];
   });
   if (problems.length > 0) return { ok: false, problems };
   const users = new Map<NodeName, string | undefined>();

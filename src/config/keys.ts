@@ -7,6 +7,7 @@ import { ownBinding } from '../state/keys/tables/own.ts';
 import { ownKey } from '../state/own-commands.ts';
 import type { ConfigFile } from './schema.ts';
 import { suggestName } from './topology/names.ts';
+import { checkAmong } from './topology/references.ts';
 import type { Report } from './topology/source.ts';
 import type { Config } from './types.ts';
 
@@ -95,10 +96,8 @@ export const readCommands = (
     const at = ['commands', index];
     if (written.findIndex((other) => other.name === name) < index)
       report([...at, 'name'], `there are two commands ${name}`, 'give each its own name');
-    for (const [place, service] of services.entries()) {
-      if (known?.includes(service) === false)
-        report([...at, 'services', place], `there is no service ${service}`, suggestName(service, known));
-    }
+    for (const [place, service] of services.entries())
+      if (known !== undefined) checkAmong('service', service, known, [...at, 'services', place], report);
     if (reboots && (!changes || services.length > 0))
       report([...at, 'reboots'], 'a reboot changes the whole node', 'write changes: true, and no services');
     const timeoutMs = timeout ?? (reboots ? REBOOT_MS : changes ? CHANGE_MS : LOOK_MS);

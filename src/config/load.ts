@@ -20,7 +20,7 @@ import { type ConfigFile, configSchema, DEFAULT_RECORD_HOURS, type NodeEntry } f
 import { builtinTopology } from './topology/builtin.ts';
 import { learnSoftware } from './topology/known.ts';
 import { loadTopology } from './topology/load.ts';
-import { type Parsed, type ProblemAt, parseYaml, type Report, sortProblems } from './topology/source.ts';
+import { type Parsed, parseYaml, type Refused, type Report, refused } from './topology/source.ts';
 import { programDigest, type Trust, trustNeeded, trustState } from './trust.ts';
 import type { Config } from './types.ts';
 
@@ -47,8 +47,6 @@ export type LoadOptions = Environment &
     readonly color?: boolean;
     readonly screenReader?: boolean;
   };
-
-type Refused = { readonly ok: false; readonly problems: readonly Problem[] };
 
 export type LoadedConfig = { readonly ok: true; readonly config: Config } | Refused;
 
@@ -88,7 +86,7 @@ export const loadConfig = (options: LoadOptions): Assembled => {
   const problems = powers.map(({ at, does }) =>
     parsed.problemAt(at, `${does}, but this configuration of the current folder ${why}`, remedy),
   );
-  return { ok: false, problems: sortProblems(problems) };
+  return refused(problems);
 };
 
 /** `trust`: what the file needs if it is only found in the current folder. */
@@ -110,6 +108,9 @@ const withFound = (written: readonly NodeEntry[], found?: readonly NodeEntry[]):
 /** `needsTrust`: it is only found in the current folder. */
 type SourceFile = SafeText & { readonly path: string; readonly needsTrust: boolean };
 
+const refusal = (message: string, remedy: string, file?: string): Refused =>
+  refused([{ file, path: '', message, remedy }]);
+
 const findFile = (options: LoadOptions): { readonly ok: true; readonly file?: SourceFile } | Refused => {
   const requested = requestedFile(options.file, options);
   const fixed = requested ?? options.found;
@@ -122,33 +123,22 @@ const findFile = (options: LoadOptions): { readonly ok: true; readonly file?: So
       const needsTrust = requested === undefined && !usual.includes(path) && !options.isTrusting;
       return { ok: true, file: { ...read, path, needsTrust } };
     }
-    const refused = (message: string, remedy: string): Refused => ({
-      ok: false,
-      problems: [{ file: path, path: '', message, remedy }],
-    });
     if ('fault' in read)
-      return refused(`${read.fault}: not used`, read.remedy ?? `if you trust it: --config ${path}`);
+      return refusal(`${read.fault}: not used`, read.remedy ?? `if you trust it: --config ${path}`, path);
     // A file that exists but cannot be read must not be skipped: the next one may be for another cluster.
     if (fixed !== undefined || read.reason !== 'no such file') {
       const remedy =
         read.reason === 'permission denied'
           ? `make ${path} readable, or name another file with --config`
           : 'name a configuration with --config, or write one there';
-      return refused(`cannot be read: ${read.reason}`, remedy);
+      return refusal(`cannot be read: ${read.reason}`, remedy, path);
     }
   }
   if ((options.nodes ?? options.inventoryFile) !== undefined || options.orThisHost) return { ok: true };
-  return {
-    ok: false,
-    problems: [
-      {
-        path: '',
-        message: `no configuration found; looked for ${candidates.join(', ')}`,
-        remedy:
-          'name nodes ("plasmatop node01 node02", --nodes a,b,c, --nodes this-host or --inventory FILE), or try "plasmatop demo"',
-      },
-    ],
-  };
+  return refusal(
+    `no configuration found; looked for ${candidates.join(', ')}`,
+    'name nodes ("plasmatop node01 node02", --nodes a,b,c, --nodes this-host or --inventory FILE), or try "plasmatop demo"',
+  );
 };
 
 type ParsedFile = Extract<Parsed<ConfigFile>, { readonly ok: true }>;
@@ -202,11 +192,8 @@ const assemble = (
   const file = source?.path;
   const written = parsed?.value ?? configSchema.parse({});
   const problems: Problem[] = [];
-  const problemAt: ProblemAt =
-    parsed?.problemAt ?? ((_path, message, remedy) => ({ path: '', message, remedy }));
-  const report: Report = (path, message, remedy) => {
-    problems.push(problemAt(path, message, remedy));
-  };
+  const report: Report = (path, message, remedy) =>
+    problems.push(parsed?.problemAt(path, message, remedy) ?? { path: '', message, remedy });
   const locate = fromDirectory(file === undefined ? options.cwd : dirname(file), options.home);
   const files = namedFiles(locate, source?.owners ?? NO_OTHERS, report);
 
@@ -216,8 +203,7 @@ const assemble = (
   const topology = withThresholds(documented, written, poll, report, isFound ? () => {} : report);
   const cluster = written.cluster ?? topology.name;
   const isTopologyNamed = !isFound && (options.topologyFile ?? written.topology) !== undefined;
-  const serverName = written.tls.serverName;
-  const common = { topology, serverName, via: written.via };
+  const common = { topology, serverName: written.tls.serverName, via: written.via };
   const all = buildInventory({
     ...common,
     cluster,
@@ -244,8 +230,7 @@ const assemble = (
     written.prometheus !== undefined && written.nodes === undefined && named.words === undefined;
   const [only, other] = inventory.nodes;
   if (only && !other && !isFleet && cluster === UNNAMED) inventory = { ...inventory, cluster: only.name };
-  const names = topology.services.map(({ name }) => name);
-  for (const text of isFleet ? sameUnits(topology, names) : []) {
+  for (const text of isFleet ? sameUnits(topology) : []) {
     report(
       ['prometheus'],
       `${text}, and Prometheus cannot tell which one a node runs`,
@@ -285,22 +270,15 @@ const assemble = (
   const needsDiscovery =
     isBare(options, written) ||
     (named.words !== undefined && written.nodes === undefined && !isTopologyNamed);
-  if (
-    needsDiscovery &&
-    inventory.nodes.length > 0 &&
-    inventory.nodes.every((node) => node.ssh === undefined)
-  ) {
+  if (needsDiscovery && only && inventory.nodes.every((node) => node.ssh === undefined)) {
     report(
       ['topology'],
       'nothing says what runs on the nodes, and without ssh they cannot be asked',
       `write "topology: ${BUILTIN}", or the path of a topology file`,
     );
   }
-  const commands = readCommands(
-    written.commands ?? [],
-    needsDiscovery || isFound ? undefined : names,
-    report,
-  );
+  const names = needsDiscovery || isFound ? undefined : topology.services.map(({ name }) => name);
+  const commands = readCommands(written.commands ?? [], names, report);
   const nodeNames = [...all.nodes, ...inventory.nodes].map(({ name }) => name);
   const doors = [...readUsers(written, nodeNames, report), ...(topology.doors ?? [])].filter(
     ({ from }) => from === undefined || inventory.nodes.some(({ name }) => name === from),
@@ -320,11 +298,7 @@ const assemble = (
     poll,
     tls: { ...pem, insecure: options.insecure || written.tls.insecure },
     credentials,
-    ssh: {
-      ...ssh,
-      ...route,
-      connectTimeoutMs: connectTimeoutMs(ssh.options),
-    },
+    ssh: { ...ssh, ...route, connectTimeoutMs: connectTimeoutMs(ssh.options) },
     ui: {
       ascii: options.ascii ?? !isUtf8(options.env),
       color: options.color ?? true,
@@ -349,18 +323,12 @@ const assemble = (
     },
     ...(commands.length > 0 && { commands }),
   };
-  if (problems.length > 0) return { ok: false, problems: sortProblems(problems) };
+  if (problems.length > 0) return refused(problems);
   const texts = [source?.text, sshText, program && programDigest(program)];
-  return {
-    ok: true,
-    config,
-    trust: trustNeeded(
-      { value: written, written: parsed?.written },
-      // What was found has only checks of known software.
-      options.topologyFile === undefined && !topology.isFound ? topology : undefined,
-      texts,
-    ),
-  };
+  // What was found has only checks of known software.
+  const doubted = options.topologyFile === undefined && !topology.isFound ? topology : undefined;
+  const trust = trustNeeded({ value: written, written: parsed?.written }, doubted, texts);
+  return { ok: true, config, trust };
 };
 
 const DEFAULT_CONNECT_SECONDS = 5;

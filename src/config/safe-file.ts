@@ -151,18 +151,16 @@ const withServices = (owners: Owners): Owners =>
     ? owners
     : { ...owners, users: owners.users.union(new Set(Array.from({ length: FIRST_PERSON }).keys())) };
 
+const COPY_IT = 'if you trust it, copy it to a folder of your own';
+
 /**
  * Reads the files that a configuration names. All must be as safe from other accounts as the configuration itself, which
  * has these `owners`. `locate` resolves a path.
  */
 export const namedFiles = (locate: (path: string) => string, owners: Owners, report: Report): NamedFiles => {
   const paths: string[] = [];
-  const refuse = (file: string, at: readonly string[], { fault, remedy }: Unsafe): void =>
-    report(
-      at,
-      `"${file}" is not used: ${fault}`,
-      remedy ?? 'if you trust it, copy it to a folder of your own',
-    );
+  const refuse = (file: string, at: readonly string[], { fault, remedy = COPY_IT }: Unsafe): void =>
+    report(at, `"${file}" is not used: ${fault}`, remedy);
   return {
     report,
     paths,

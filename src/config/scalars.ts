@@ -58,35 +58,27 @@ export const isSshName = (destination: string): boolean => {
 /** A name that a certificate may carry; every `{node}` is replaced by a node's name. */
 const isServerName = (name: string): boolean => isAddress(name.replaceAll('{node}', 'node'));
 
-/** What is wrong with a `Key=value` option for `ssh -o`; undefined when it is allowed. */
-const sshOptionFault = (
-  option: string,
-): { readonly message: string; readonly remedy: string } | undefined => {
+/** What is wrong with a `Key=value` option for `ssh -o`, with its remedy; undefined when it is allowed. */
+const sshOptionFault = (option: string): string | undefined => {
   const [, key = '', value = ''] = SSH_OPTION.exec(option) ?? [];
-  if (key === '' || CONTROL.test(option)) {
-    return {
-      message: 'is not an ssh option',
-      remedy: 'write it as Key=value, for example ServerAliveInterval=5',
-    };
-  }
+  if (key === '' || CONTROL.test(option))
+    return withRemedy('is not an ssh option', 'write it as Key=value, for example ServerAliveInterval=5');
   const name = key.toLowerCase();
   if (/^StrictHostKeyChecking=(?:yes|ask)$/iu.test(option)) return undefined;
-  if (!SSH_OPTIONS.some((allowed) => allowed.toLowerCase() === name)) {
-    return {
-      message: 'is not allowed here, where no option may run a program or weaken the connection',
-      remedy: `put it in ssh_config; allowed are ${SSH_OPTIONS.join(', ')} and StrictHostKeyChecking=yes`,
-    };
-  }
+  if (!SSH_OPTIONS.some((allowed) => allowed.toLowerCase() === name))
+    return withRemedy(
+      'is not allowed here, where no option may run a program or weaken the connection',
+      `put it in ssh_config; allowed are ${SSH_OPTIONS.join(', ')} and StrictHostKeyChecking=yes`,
+    );
   if (name === 'connecttimeout' && !/^[1-9]\d{0,3}$/u.test(value))
-    return { message: 'is not a number of seconds', remedy: 'write it as ConnectTimeout=30' };
-  if (name === 'proxyjump') {
+    return withRemedy('is not a number of seconds', 'write it as ConnectTimeout=30');
+  if (name === 'proxyjump')
     return JUMP_HOSTS.test(value)
       ? undefined
-      : { message: 'is not a list of jump hosts', remedy: 'write it as ProxyJump=user@host:port,host' };
-  }
+      : withRemedy('is not a list of jump hosts', 'write it as ProxyJump=user@host:port,host');
   return PLAIN_VALUE.test(value)
     ? undefined
-    : { message: 'has a value that a shell could read as code', remedy: 'put it in ssh_config' };
+    : withRemedy('has a value that a shell could read as code', 'put it in ssh_config');
 };
 
 export const nodeNameSchema = checkedText(
@@ -144,6 +136,11 @@ export const bannerTextSchema = lineSchema
 
 export const fileSchema = lineSchema.meta({ title: 'file' });
 
+const notAPort = withRemedy(
+  'is not a port',
+  'write the documented port and the one to use instead: 2379: 21379',
+);
+
 /** Keys are text in JSON and YAML, so ports written as keys are converted to numbers here. */
 export const portsSchema = z
   .record(z.string().meta({ pattern: '^[0-9]+$' }), portSchema)
@@ -151,16 +148,7 @@ export const portsSchema = z
     const map = new Map<number, number>();
     for (const [key, port] of Object.entries(ports)) {
       if (portSchema.safeParse(Number(key)).success) map.set(Number(key), port);
-      else {
-        context.addIssue({
-          code: 'custom',
-          path: [key],
-          message: withRemedy(
-            'is not a port',
-            'write the documented port and the one to use instead: 2379: 21379',
-          ),
-        });
-      }
+      else context.addIssue({ code: 'custom', path: [key], message: notAPort });
     }
     return map;
   })
@@ -172,16 +160,15 @@ const notHours = withRemedy(
 );
 
 export const hoursSchema = z
-  .int({ error: notHours })
-  .min(0, { error: notHours })
-  .max(24 * 366, { error: notHours });
+  .int(notHours)
+  .min(0, notHours)
+  .max(24 * 366, notHours);
 
 export const sshOptionSchema = z
   .string()
   .superRefine((option, context) => {
-    const fault = sshOptionFault(option);
-    if (fault !== undefined)
-      context.addIssue({ code: 'custom', message: withRemedy(fault.message, fault.remedy) });
+    const message = sshOptionFault(option);
+    if (message !== undefined) context.addIssue({ code: 'custom', message });
   })
   .meta({ title: 'Key=value', pattern: '^[A-Za-z][A-Za-z0-9]*=.+$' });
 
@@ -215,16 +202,13 @@ export const urlSchema = lineSchema
   })
   .meta({ title: 'URL', pattern: '^https?://' });
 
-const LABEL = /^[A-Za-z_][A-Za-z0-9_]*$/u;
 export const labelSchema = z
   .string()
-  .regex(LABEL, { error: withRemedy('is not a label', 'use letters, digits and "_"') })
+  .regex(/^[A-Za-z_][A-Za-z0-9_]*$/u, withRemedy('is not a label', 'use letters, digits and "_"'))
   .meta({ title: 'label' });
 
 /** One matcher, or several separated by commas, with quoted values. */
 const MATCHERS = /^(?:(?:^|,)\s*[A-Za-z_][A-Za-z0-9_]*\s*(?:=~|!~|!=|=)\s*"(?:[^"\\]|\\.)*"\s*)+$/u;
 export const selectSchema = lineSchema
-  .regex(MATCHERS, {
-    error: withRemedy('selects no series', 'write matchers as in PromQL: cluster="prod",env!="test"'),
-  })
+  .regex(MATCHERS, withRemedy('selects no series', 'write matchers as in PromQL: cluster="prod",env!="test"'))
   .meta({ title: 'matchers' });

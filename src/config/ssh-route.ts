@@ -13,13 +13,8 @@ const ROUTE_KEYS = ['hostname', 'port', 'proxyjump', 'proxycommand'];
 
 type Applies = (host: string) => boolean;
 /** `isUnsure`: it stands under a `Match`, which is not evaluated. */
-type Setting = {
-  readonly key: string;
-  readonly value: string;
-  readonly applies: Applies;
-  readonly isUnsure: boolean;
-};
-type Scope = Pick<Setting, 'applies' | 'isUnsure'>;
+type Scope = { readonly applies: Applies; readonly isUnsure: boolean };
+type Setting = Scope & { readonly key: string; readonly value: string };
 
 const EVERYWHERE: Scope = { applies: () => true, isUnsure: false };
 
@@ -56,12 +51,8 @@ const settingsIn = (lines: readonly string[], outer: Scope, place: Place): reado
       scope = { ...outer, applies: (host) => outer.applies(host) && test(host) };
     }
     if (key === 'include' && place.depth < DEPTH_MAX) {
-      const patterns = words.map((word) =>
-        resolve(
-          place.folder,
-          word.replace(/^~(?=\/)/u, () => place.home),
-        ),
-      );
+      const paths = words.map((word) => word.replace(/^~(?=\/)/u, () => place.home));
+      const patterns = paths.map((path) => resolve(place.folder, path));
       const files = patterns.flatMap((pattern) => globSync(pattern.replace(/\*+/gu, '*')).toSorted());
       return files.flatMap((file) => settingsOf(file, scope, { ...place, depth: place.depth + 1 }));
     }

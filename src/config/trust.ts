@@ -7,7 +7,7 @@ import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { kindOf } from '../model/checks/kinds.ts';
 import { remoteCommand } from '../model/text/shell-quote.ts';
-import type { CheckSpec, Topology } from '../model/topology.ts';
+import type { CheckSpec, Service, Topology } from '../model/topology.ts';
 import { type Environment, statePath } from './paths.ts';
 import { NO_OTHERS, readSafeText } from './safe-file.ts';
 import type { ConfigFile } from './schema.ts';
@@ -35,7 +35,7 @@ export const programDigest = (path: string): string | undefined => {
 };
 
 /** A line may be any command of the service. Those of the files that come with plasmatop only ask. */
-const ownLines = ({ services }: Topology): readonly string[] => {
+const ownLines = (services: readonly Service[]): readonly string[] => {
   const sent = (checks: readonly object[]): readonly string[] =>
     checks.flatMap((check) => ('send' in check ? [check.send].flat().map(String) : []));
   const isKnown = (line: string): boolean =>
@@ -44,7 +44,7 @@ const ownLines = ({ services }: Topology): readonly string[] => {
 };
 
 /** The same for commands. Their arguments count, too, and so does the load: how often and how long they run. */
-const ownCommands = ({ services }: Topology): readonly string[] => {
+const ownCommands = (services: readonly Service[]): readonly string[] => {
   const runs = (checks: readonly CheckSpec[]) =>
     checks.flatMap((check) => {
       const { intervalMs = 0, timeoutMs = 0 } = check;
@@ -69,7 +69,7 @@ const ownCommands = ({ services }: Topology): readonly string[] => {
 /** `value` has the defaults filled in, and `written` has not. */
 type Settings = { readonly value: ConfigFile; readonly written: unknown };
 
-const powersOf = ({ value, written }: Settings, topology: Topology | undefined): readonly Power[] => {
+const powersOf = ({ value, written }: Settings, described: readonly Service[] = []): readonly Power[] => {
   const { ssh, notify, audit, recordHours, tls, prometheus, services = {}, commands = [] } = value;
   const power = (at: readonly string[], value: string | undefined, does: string): readonly Power[] =>
     value === undefined || value === '' ? [] : [{ at, does: does.replace('%', () => JSON.stringify(value)) }];
@@ -96,12 +96,8 @@ const powersOf = ({ value, written }: Settings, topology: Topology | undefined):
       ...power(['services', name, 'headers'], headers, sends),
       ...power(['services', name, 'key'], key, logsIn),
     ]),
-    ...(topology === undefined ? [] : ownLines(topology)).flatMap((line) =>
-      power(['topology'], line, 'sends % to a service'),
-    ),
-    ...(topology === undefined ? [] : ownCommands(topology)).flatMap((line) =>
-      power(['topology'], line, 'runs % on the nodes'),
-    ),
+    ...ownLines(described).flatMap((line) => power(['topology'], line, 'sends % to a service')),
+    ...ownCommands(described).flatMap((line) => power(['topology'], line, 'runs % on the nodes')),
   ];
 };
 
@@ -111,7 +107,7 @@ export const trustNeeded = (
   topology: Topology | undefined,
   texts: readonly (string | undefined)[],
 ): Trust => {
-  const powers = powersOf(settings, topology);
+  const powers = powersOf(settings, topology?.services);
   return { powers, digest: sha256(JSON.stringify([texts, powers])) };
 };
 

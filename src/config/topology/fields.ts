@@ -53,11 +53,7 @@ export const shortNameSchema = checkedText(
 
 const notAPort = withRemedy('is not a port', 'write a whole number from 1 to 65535');
 
-export const portSchema = z
-  .int({ error: notAPort })
-  .min(1, { error: notAPort })
-  .max(65_535, { error: notAPort })
-  .meta({ title: 'port' });
+export const portSchema = z.int(notAPort).min(1, notAPort).max(65_535, notAPort).meta({ title: 'port' });
 
 /** Where a service listens, as its node sees it; `{address}` is replaced by the address of the node. */
 export const listenSchema = checkedText(

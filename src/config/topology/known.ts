@@ -15,6 +15,8 @@ import { parseYaml, strict, withRemedy } from './source.ts';
 /** Without the name of a check, because a node may not answer that one: then the healthy members count. */
 const quorum = strict({ votes: quorumSchema.shape.votes });
 
+const { severity, perNode } = impactSchema.shape;
+
 const knownSchema = strict({
   title: lineSchema.exactOptional(),
   purpose: lineSchema.exactOptional(),
@@ -81,15 +83,7 @@ const knownSchema = strict({
     )
     .exactOptional(),
   /** What users notice when it works nowhere, or with `perNode` when it fails on one node. */
-  impact: z
-    .array(
-      strict({
-        severity: impactSchema.shape.severity,
-        text: lineSchema,
-        perNode: impactSchema.shape.perNode,
-      }),
-    )
-    .exactOptional(),
+  impact: z.array(strict({ severity, text: lineSchema, perNode })).exactOptional(),
   /** What users notice when it runs without the services that it needs: "PostgreSQL is read-only". */
   cutOff: lineSchema.exactOptional(),
 });
@@ -204,9 +198,7 @@ export const learnSoftware = (folders: readonly string[]): readonly Problem[] =>
       problems.push(...parsed.problems);
       return [];
     }
-    checkKnownChecks(parsed.value.checks ?? [], (path, message, remedy) => {
-      problems.push(parsed.problemAt(path, message, remedy));
-    });
+    checkKnownChecks(parsed.value.checks ?? [], (...problem) => problems.push(parsed.problemAt(...problem)));
     return ownSoftware(parsed.written as KnownFile);
   });
   if (problems.length === 0) own = all;
@@ -216,14 +208,11 @@ export const learnSoftware = (folders: readonly string[]): readonly Problem[] =>
 /** `redis-server@cart.service` → `redis-server`. */
 export const baseName = (unit: string): string => unit.replace(/(?:@.{0,255})?\.[a-z]+$/u, '');
 
-/** The operator's first. */
-const allSoftware = (): readonly KnownSoftware[] =>
-  own.length === 0 ? shippedSoftware() : [...own, ...shippedSoftware()];
-
 /** The software that runs as this unit: by the name of the unit, else by the program that it runs. */
 export const knownSoftware = (unit: string, program = ''): KnownSoftware | undefined => {
   const name = baseName(unit);
-  const all = allSoftware();
+  // The operator's first.
+  const all = own.length === 0 ? shippedSoftware() : [...own, ...shippedSoftware()];
   const runs = ({ programs }: KnownSoftware) => programs?.includes(program);
   const found = all.find(({ units }) => units.includes(name)) ?? all.find(runs);
   const base = found?.isNew && shippedSoftware().find(runs);

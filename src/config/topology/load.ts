@@ -6,17 +6,11 @@ import type { Problem } from '../../model/problem.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { isDispensable, isFolded } from '../../model/topology/graph.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
-import {
-  type Level,
-  type Service,
-  type ServiceName,
-  SYSTEM_LEVEL,
-  type Topology,
-} from '../../model/topology.ts';
+import { type Level, type Service, SYSTEM_LEVEL, type Topology } from '../../model/topology.ts';
 import { knownSoftware } from './known.ts';
 import { checkReferences } from './references.ts';
 import { topologySchema, type WrittenService, type WrittenTopology } from './schema.ts';
-import { parseYaml, sortProblems } from './source.ts';
+import { parseYaml, type Refused, refused } from './source.ts';
 
 const dependsOn = (service: WrittenService, other: WrittenService): boolean =>
   service.needs.includes(other.name) ||
@@ -24,8 +18,8 @@ const dependsOn = (service: WrittenService, other: WrittenService): boolean =>
   [...service.requires, ...service.wants].some((unit) => hasUnit(other, unit) && !hasUnit(service, unit));
 
 /** The level of each service: as written, or one above the highest level that it depends on, also by Wants=. */
-const levelsOf = (services: readonly WrittenService[]): ReadonlyMap<ServiceName, number> => {
-  const levels = new Map<ServiceName, number>();
+const levelsOf = (services: readonly WrittenService[]): ReadonlyMap<Service['name'], number> => {
+  const levels = new Map<Service['name'], number>();
   const entered = new Set<WrittenService>();
   const levelOf = (service: WrittenService): number => {
     const known = service.level ?? (service.system ? SYSTEM_LEVEL : levels.get(service.name));
@@ -109,9 +103,7 @@ const complete = (written: WrittenTopology): Topology => {
   };
 };
 
-export type LoadedTopology =
-  | { readonly ok: true; readonly topology: Topology }
-  | { readonly ok: false; readonly problems: readonly Problem[] };
+export type LoadedTopology = { readonly ok: true; readonly topology: Topology } | Refused;
 
 /** Parses the text of a topology file. `path` only appears in problems; no file is read. Never throws. */
 export const loadTopology = (source: { readonly path?: string; readonly text: string }): LoadedTopology => {
@@ -119,8 +111,6 @@ export const loadTopology = (source: { readonly path?: string; readonly text: st
   if (!parsed.ok) return parsed;
   const topology = complete(parsed.value);
   const problems: Problem[] = [];
-  checkReferences(topology, (path, message, remedy) => {
-    problems.push(parsed.problemAt(path, message, remedy));
-  });
-  return problems.length === 0 ? { ok: true, topology } : { ok: false, problems: sortProblems(problems) };
+  checkReferences(topology, (...problem) => problems.push(parsed.problemAt(...problem)));
+  return problems.length === 0 ? { ok: true, topology } : refused(problems);
 };

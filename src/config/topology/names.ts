@@ -11,6 +11,7 @@ export const UNIT_PATTERN =
 export const SHORT_NAME = /^[a-z0-9][a-z0-9_.-]*$/u;
 /** Printable ASCII without white space, starting with a slash. */
 export const URL_PATH = /^\/[\x21-\x7e]*$/u;
+/** A DNS name; labels may hold underscores, as SRV-like names do. */
 export const HOST_NAME =
   /^(?=.{1,253}$)[A-Za-z0-9_](?:[A-Za-z0-9_-]*[A-Za-z0-9_])?(?:\.[A-Za-z0-9_](?:[A-Za-z0-9_-]*[A-Za-z0-9_])?)*\.?$/u;
 
@@ -23,19 +24,15 @@ export const isShortName = (name: string): boolean => name.length <= 63 && SHORT
 /** An absolute URL path of printable characters, at most 1024. */
 export const isUrlPath = (path: string): boolean => path.length <= 1024 && URL_PATH.test(path);
 
-/** A DNS name; labels may hold underscores, as SRV-like names do. */
-const isHostName = (name: string): boolean => HOST_NAME.test(name);
-
 /** A DNS name, an IPv4 or an IPv6 address (with a zone if need be). */
-export const isAddress = (address: string): boolean => isIP(address) !== 0 || isHostName(address);
+export const isAddress = (address: string): boolean => isIP(address) !== 0 || HOST_NAME.test(address);
 
 /** The candidate that `name` was probably meant to be, ignoring case; undefined when none is similar. */
 export const nearestName = (name: string, candidates: readonly string[]): string | undefined => {
   const wanted = name.toLowerCase();
-  const ranked = candidates
+  const [best] = candidates
     .map((candidate) => ({ candidate, edits: distance(wanted, candidate.toLowerCase()) }))
     .sort((a, b) => a.edits - b.edits);
-  const [best] = ranked;
   if (best === undefined) return undefined;
   // Two swapped letters count as two edits. In longer names a third of the letters may differ, but not more: "kafka" is
   // not taken for "iam".

@@ -76,6 +76,12 @@ export const checkAmong = (
   if (!known.includes(name)) report(at, `there is no ${what} ${name}`, suggestName(name, known));
 };
 
+/** Reports at paths that begin with `start`. */
+export const within =
+  (report: Report, ...start: Path): Report =>
+  (path, message, remedy) =>
+    report([...start, ...path], message, remedy);
+
 const checkNames = (topology: Topology, report: Report): void => {
   const { levels, capabilities, bootTargets } = topology;
   checkUniqueKey('level', levels, 'number', ['levels'], report);
@@ -114,113 +120,86 @@ const checkOwners = (topology: Topology, report: Report): void => {
   }
 };
 
-const checkServices = (topology: Topology, report: Report): void => {
+type CheckService = (name: string, path: Path, report: Report) => void;
+
+const checkServices = (topology: Topology, whole: Report): void => {
   const names = topology.services.map((service) => service.name);
   const levels = topology.levels.map((level) => level.number);
   const capabilities = topology.capabilities.map((capability) => capability.id);
-  const known = (name: string, path: Path): void => checkAmong('service', name, names, path, report);
+  const known: CheckService = (name, path, report) => checkAmong('service', name, names, path, report);
 
-  topology.services.forEach((service, index) => {
-    const at = (...rest: Path): Path => ['services', index, ...rest];
-    if (!levels.includes(service.level)) {
+  for (const [index, service] of topology.services.entries()) {
+    const report = within(whole, 'services', index);
+    const { level, needs, mayNeed, startAfter, backend } = service;
+    if (!levels.includes(level))
       report(
-        at('level'),
-        `level ${service.level} is not described`,
+        ['level'],
+        `level ${level} is not described`,
         `add it to "levels" or use one of ${levels.join(', ')}`,
       );
-    }
-    service.needs.forEach((name, place) => {
-      // Guesses stand between them in the file.
-      known(name, service.mayNeed === undefined ? at('needs', place) : at('needs'));
-    });
-    for (const name of service.mayNeed ?? []) known(name, at('needs'));
-    if (service.startAfter !== undefined) known(service.startAfter, at('startAfter'));
-    if (service.backend !== undefined) known(service.backend.service, at('backend', 'service'));
-    for (const key of ['impact', 'mitigations'] as const) {
-      service[key].forEach((row, rowIndex) => {
-        row.capabilities?.forEach((id, idIndex) => {
-          checkAmong('capability', id, capabilities, at(key, rowIndex, 'capabilities', idIndex), report);
-        });
-      });
-    }
+    // Guesses stand between them in the file.
+    for (const [place, name] of needs.entries()) known(name, mayNeed ? ['needs'] : ['needs', place], report);
+    for (const name of mayNeed ?? []) known(name, ['needs'], report);
+    if (startAfter !== undefined) known(startAfter, ['startAfter'], report);
+    if (backend !== undefined) known(backend.service, ['backend', 'service'], report);
+    for (const key of ['impact', 'mitigations'] as const)
+      for (const [row, { capabilities: ids = [] }] of service[key].entries())
+        for (const [place, id] of ids.entries())
+          checkAmong('capability', id, capabilities, [key, row, 'capabilities', place], report);
     const ports = service.ports.map(({ port, protocol }) => `${port}/${protocol}`);
-    checkUnique('port', ports, (place) => at('ports', place, 'port'), report);
-    checkChecks(service, at, known, report);
-  });
-  topology.firstBoot.steps.forEach((step, index) => {
-    if (step.service !== undefined) known(step.service, ['firstBoot', 'steps', index, 'service']);
-  });
+    checkUnique('port', ports, (place) => ['ports', place, 'port'], report);
+    checkChecks(service, known, report);
+  }
+  for (const [index, { service }] of topology.firstBoot.steps.entries())
+    if (service !== undefined) known(service, ['firstBoot', 'steps', index, 'service'], whole);
 };
 
-const checkChecks = (
-  service: Service,
-  at: (...rest: Path) => Path,
-  known: (name: string, path: Path) => void,
-  report: Report,
-): void => {
-  const ids = service.checks.map((check) => check.id);
-  checkUniqueKey('check', service.checks, 'id', at('checks'), report);
-  service.checks.forEach((check, index) => {
-    checkFields(check, (...rest) => at('checks', index, ...rest), known, report);
-  });
-  const check = service.quorum?.check;
+const checkChecks = ({ name, checks, quorum }: Service, known: CheckService, report: Report): void => {
+  const ids = checks.map((check) => check.id);
+  checkUniqueKey('check', checks, 'id', ['checks'], report);
+  checkFields(checks, known, report);
+  const check = quorum?.check;
   if (check === undefined) return;
-  const spec = service.checks.find((candidate) => candidate.id === check);
-  if (spec === undefined) {
-    report(at('quorum', 'check'), `there is no check ${check} in ${service.name}`, suggestName(check, ids));
-  } else if (!fieldsOf(spec).some((field) => field.role === 'raft')) {
-    report(
-      at('quorum', 'check'),
-      `check ${check} tells nothing of Raft`,
-      'give it a field with "role: raft"',
-    );
-  }
+  const spec = checks.find((candidate) => candidate.id === check);
+  if (spec === undefined)
+    report(['quorum', 'check'], `there is no check ${check} in ${name}`, suggestName(check, ids));
+  else if (!fieldsOf(spec).some((field) => field.role === 'raft'))
+    report(['quorum', 'check'], `check ${check} tells nothing of Raft`, 'give it a field with "role: raft"');
 };
 
 /** The same for a file of known software. There, checks of ports with the same id stand in for each other. */
 export const checkKnownChecks = (checks: readonly CheckSpec[], report: Report): void => {
   const ids = checks.map(({ kind, id }, index) => (kind === 'command' ? id : index));
   checkUnique('command', ids, (index) => ['checks', index, 'id'], report);
-  const refuse = (name: string, path: Path): void =>
+  const refuse: CheckService = (name, path, report) =>
     report(path, `a cluster may have no service ${name}`, 'use "role: status" without "service"');
-  checks.forEach((check, index) => {
-    checkFields(check, (...rest) => ['checks', index, ...rest], refuse, report);
-  });
+  checkFields(checks, refuse, report);
 };
 
-const checkFields = (
-  check: CheckSpec,
-  at: (...rest: Path) => Path,
-  known: (name: string, path: Path) => void,
-  report: Report,
-): void => {
-  const fields = fieldsOf(check);
-  checkUniqueKey('field', fields, 'name', at('fields'), report);
-  fields.forEach((field, index) => {
-    if (field.service !== undefined) known(field.service, at('fields', index, 'service'));
-    for (const other of comparedWith(field).filter((one) => !fields.some(({ name }) => name === one)))
-      report(at('fields', index), `the check has no field ${other}`, 'add it, with "role: info"');
-    if (field.role === 'raft') {
-      const role = (word: string, ...place: Path): void => {
-        if (ROLE_WORDS.includes(word.toLowerCase())) return;
-        const remedy = `who has a vote goes by these: ${ROLE_WORDS.join(', ')}`;
-        report(at('fields', index, ...place), `${word} is no Raft role`, remedy);
-      };
-      // With "roles", the program's own words are on the left.
-      field.oneOf?.forEach((word, place) => {
-        role(field.roles?.[word] ?? word, 'oneOf', place);
-      });
-      for (const [said, word] of Object.entries(field.roles ?? {})) role(word, 'roles', said);
+const checkFields = (checks: readonly CheckSpec[], known: CheckService, ofChecks: Report): void => {
+  for (const [at, fields] of checks.map(fieldsOf).entries()) {
+    checkUniqueKey('field', fields, 'name', ['checks', at, 'fields'], ofChecks);
+    for (const [index, field] of fields.entries()) {
+      const report = within(ofChecks, 'checks', at, 'fields', index);
+      if (field.service !== undefined) known(field.service, ['service'], report);
+      for (const other of comparedWith(field).filter((one) => !fields.some(({ name }) => name === one)))
+        report([], `the check has no field ${other}`, 'add it, with "role: info"');
+      if (field.role === 'raft') checkRoles(field, report);
+      const lacks = missingFor(field);
+      if (lacks !== undefined)
+        report([], `a ${field.role} field needs "${lacks}"`, `add "${lacks}:" to ${field.name}`);
     }
-    const lacks = missingFor(field);
-    if (lacks !== undefined) {
-      report(
-        at('fields', index),
-        `a ${field.role} field needs "${lacks}"`,
-        `add "${lacks}:" to ${field.name}`,
-      );
-    }
-  });
+  }
+};
+
+const checkRoles = ({ oneOf = [], roles }: BodyField, report: Report): void => {
+  const role = (word: string, ...path: Path): void => {
+    if (!ROLE_WORDS.includes(word.toLowerCase()))
+      report(path, `${word} is no Raft role`, `who has a vote goes by these: ${ROLE_WORDS.join(', ')}`);
+  };
+  // With "roles", the program's own words are on the left.
+  for (const [place, word] of oneOf.entries()) role(roles?.[word] ?? word, 'oneOf', place);
+  for (const [said, word] of Object.entries(roles ?? {})) role(word, 'roles', said);
 };
 
 /** The key that a field of this role lacks. */
@@ -257,19 +236,12 @@ const checkUnits = (topology: Topology, report: Report): void => {
     const near = known.has(unit) ? undefined : nearestName(systemdName(unit), alike);
     if (near !== undefined) report(path, `there is no unit ${systemdName(unit)}`, `did you mean ${near}?`);
   };
-  for (const { unit, at } of unitsIn(topology)) {
-    for (const relation of RELATIONS) {
-      namesOf(unit, relation).forEach((name, index) => {
-        check(name, [...at, relation, index]);
-      });
-    }
-  }
-  topology.bootTargets.forEach((target, index) => {
-    if (target.after !== undefined) check(target.after, ['bootTargets', index, 'after']);
-  });
-  topology.firstBoot.chain.forEach((unit, index) => {
-    check(unit, ['firstBoot', 'chain', index]);
-  });
+  for (const { unit, at } of unitsIn(topology))
+    for (const relation of RELATIONS)
+      for (const [index, name] of namesOf(unit, relation).entries()) check(name, [...at, relation, index]);
+  for (const [index, { after }] of topology.bootTargets.entries())
+    if (after !== undefined) check(after, ['bootTargets', index, 'after']);
+  for (const [index, unit] of topology.firstBoot.chain.entries()) check(unit, ['firstBoot', 'chain', index]);
   checkUnique('unit', topology.firstBoot.chain, (index) => ['firstBoot', 'chain', index], report);
   check(topology.firstBoot.ready.unit, ['firstBoot', 'ready', 'unit']);
 };
@@ -297,10 +269,7 @@ const checkCycles = (topology: Topology, report: Report): void => {
     for (const later of namesOf(unit, 'before')) waits.get(ownerOf(later))?.push(unit.unit);
   }
   const seen = new Set<string>();
-  for (const [ways, word] of [
-    [needs, 'needs'],
-    [waits, 'starts after'],
-  ] as const) {
+  for (const [word, ways] of Object.entries({ needs, 'starts after': waits })) {
     for (const cycle of cyclesOf(ways)) {
       const key = cycle.toSorted().join(' ');
       if (seen.has(key)) continue;
@@ -334,9 +303,7 @@ const cyclesOf = (edges: ReadonlyMap<UnitName, readonly UnitName[]>): UnitName[]
 
 const checkFlow = (topology: Topology, report: Report): void => {
   const known = [...[...topology.services, ...(topology.outside ?? [])].map(({ name }) => name), 'client'];
-  topology.flow.forEach((hop, index) => {
-    for (const end of ['from', 'to'] as const) {
+  for (const [index, hop] of topology.flow.entries())
+    for (const end of ['from', 'to'] as const)
       checkAmong('service', hop[end], known, ['flow', index, end], report);
-    }
-  });
 };

@@ -46,14 +46,13 @@ const notUnits = withRemedy(
   'write it in full, like chainfire.service, or ceph-osd@*.service for all instances; letters, digits and :_.@\\- only, not starting with "-"',
 );
 const oneOrAllSchema = z
-  .string({ error: notUnits })
-  .refine(isUnitPattern, { error: notUnits })
+  .string(notUnits)
+  .refine(isUnitPattern, notUnits)
   .meta({ pattern: UNIT_PATTERN.source, maxLength: 255 });
 /** What a service consists of. */
-const serviceUnitsSchema = z.union([oneOrAllSchema, z.array(oneOrAllSchema).nonempty({ error: notUnits })], {
-  error: notUnits,
-});
+const serviceUnitsSchema = z.union([oneOrAllSchema, z.array(oneOrAllSchema).nonempty(notUnits)], notUnits);
 
+const flag = z.boolean().exactOptional();
 const units = z.array(unitSchema).default([]);
 const dependencies = { after: units, requires: units, wants: units };
 const unitTypeSchema = z.enum(UNIT_TYPES);
@@ -90,8 +89,8 @@ const fieldSchema = strict({
   atLeast: z.union([lineSchema, z.number()]).exactOptional(),
   unless: z.record(z.string(), lineSchema).exactOptional(),
   means: lineSchema.exactOptional(),
-  refuses: z.boolean().exactOptional(),
-  byPeer: z.boolean().exactOptional(),
+  refuses: flag,
+  byPeer: flag,
   remedy: lineSchema.exactOptional(),
   roles: z.record(z.string(), lineSchema).exactOptional(),
   service: shortNameSchema.exactOptional(),
@@ -197,8 +196,6 @@ export const quorumSchema = strict({
   votes: z.number().int().min(1).exactOptional(),
 });
 
-const flag = z.boolean().exactOptional();
-
 export const impactSchema = strict({
   severity: z.enum(['lost', 'degraded', 'works']),
   text: lineSchema,
@@ -226,7 +223,7 @@ const ofAccount = ({ unit, after, requires, wants }: Units) => ({
 });
 
 /** Where a need is met, and how sure it is. */
-export const needKeys = { sameNode: z.boolean().exactOptional(), guess: z.boolean().exactOptional() };
+export const needKeys = { sameNode: flag, guess: flag };
 
 const needSchema = orWord('service', strict({ service: shortNameSchema, ...needKeys }));
 export type Need = Readonly<z.output<typeof needSchema>>;
@@ -269,8 +266,8 @@ const serviceSchema = strict({
   replication: z.enum(['async', 'sync']).exactOptional(),
   checks: z.array(checkSchema).default([]),
   unanswered: z.array(lineSchema).exactOptional(),
-  system: z.boolean().exactOptional(),
-  job: z.boolean().exactOptional(),
+  system: flag,
+  job: flag,
   impact: z.array(impactSchema).default([]),
   mitigations: z.array(mitigationSchema).default([]),
   excerpt: excerptSchema.exactOptional(),
@@ -319,9 +316,7 @@ export const topologySchema: z.ZodType<WrittenTopology> = strict({
   capabilities: z
     .array(strict({ id: shortNameSchema, title: lineSchema, forOperators: flag, flow: flag }))
     .default([]),
-  services: z.array(serviceSchema).nonempty({
-    error: withRemedy('holds no service', 'describe at least one service'),
-  }),
+  services: z.array(serviceSchema).nonempty(withRemedy('holds no service', 'describe at least one service')),
   bootTargets: z
     .array(
       strict({ unit: unitSchema, after: unitSchema.exactOptional(), does: z.array(lineSchema).default([]) }),

@@ -1,6 +1,7 @@
 /** Parses YAML, checks it against a zod schema, and converts every error to a Problem with its line. */
 import { isMap, isNode, isScalar, isSeq, LineCounter, type Node, parseDocument, stringify } from 'yaml';
 import * as z from 'zod';
+import { tryRead } from '../../lib/try-read.ts';
 import type { Problem } from '../../model/problem.ts';
 import { suggestName } from './names.ts';
 
@@ -13,12 +14,14 @@ export type Path = readonly PropertyKey[];
 /** Reports a problem at a path of the document, with its remedy. */
 export type Report = (path: Path, message: string, remedy: string) => void;
 
-export type ProblemAt = (path: Path, message: string, remedy: string, at?: 'value' | 'key') => Problem;
+type ProblemAt = (path: Path, message: string, remedy: string, at?: 'value' | 'key') => Problem;
+
+export type Refused = { readonly ok: false; readonly problems: readonly Problem[] };
 
 /** `written`: the value as the file has it, without defaults. */
 export type Parsed<T> =
   | { readonly ok: true; readonly value: T; readonly written: unknown; readonly problemAt: ProblemAt }
-  | { readonly ok: false; readonly problems: readonly Problem[] };
+  | Refused;
 
 /**
  * Combines an error message with its remedy. zod messages are a single string, so a line feed separates the two. The
@@ -51,13 +54,13 @@ export const strict = <S extends z.ZodRawShape>(shape: S) =>
 export const inlineYaml = (value: unknown): string =>
   stringify(value, { collectionStyle: 'flow', flowCollectionPadding: false, lineWidth: 0 }).trimEnd();
 
+const lineOf = ({ line = Number.MAX_SAFE_INTEGER }: Problem): number => line;
+
 /** Sorts by line; problems without a position come last. */
-export const sortProblems = (problems: readonly Problem[]): Problem[] =>
-  problems.toSorted(
-    (a, b) =>
-      (a.line ?? Number.MAX_SAFE_INTEGER) - (b.line ?? Number.MAX_SAFE_INTEGER) ||
-      (a.column ?? 0) - (b.column ?? 0),
-  );
+export const refused = (problems: readonly Problem[]): Refused => ({
+  ok: false,
+  problems: problems.toSorted((a, b) => lineOf(a) - lineOf(b) || (a.column ?? 0) - (b.column ?? 0)),
+});
 
 /** Parses and validates YAML 1.2. Returns the schema's value, or all problems sorted by line. */
 export const parseYaml = <T>(source: {
@@ -69,11 +72,7 @@ export const parseYaml = <T>(source: {
   const document = parseDocument(source.text, { lineCounter: lines, prettyErrors: false });
   const at = (offset: number): Pick<Problem, 'file' | 'line' | 'column'> => {
     const { line, col } = lines.linePos(offset);
-    return {
-      file: source.file,
-      line: Math.max(1, line),
-      column: Math.max(1, col),
-    };
+    return { file: source.file, line: Math.max(1, line), column: Math.max(1, col) };
   };
   const problemAt: ProblemAt = (path, message, remedy, part = 'value') => ({
     ...at(offsetOf(document.contents, path, part)),
@@ -87,10 +86,7 @@ export const parseYaml = <T>(source: {
   if (tooDeep !== undefined) {
     // Further errors are only consequences of this one.
     const remedy = 'write it flatter: nothing in this file is nested more than a few levels';
-    return {
-      ok: false,
-      problems: [{ ...at(tooDeep.pos[0]), path: '', message: 'is nested too deeply to be read', remedy }],
-    };
+    return refused([{ ...at(tooDeep.pos[0]), path: '', message: 'is nested too deeply to be read', remedy }]);
   }
   if (complaints.length > 0) {
     const problems = complaints.map((complaint) => ({
@@ -99,23 +95,15 @@ export const parseYaml = <T>(source: {
       message: complaint.message,
       remedy: 'correct the YAML: indentation, quotes and colons are the usual causes',
     }));
-    return { ok: false, problems: sortProblems(problems) };
+    return refused(problems);
   }
 
-  let plain: unknown;
-  try {
-    // Limits aliases, so that a small file cannot expand to a huge one.
-    plain = document.toJS({ maxAliasCount: 100 });
-  } catch (error) {
-    const message = error instanceof Error ? error.message : 'cannot be read';
-    return { ok: false, problems: [problemAt([], message, 'write the values out instead of using aliases')] };
-  }
-  const result = source.schema.safeParse(plain, { reportInput: true });
-  if (result.success) return { ok: true, value: result.data, written: plain, problemAt };
-  return {
-    ok: false,
-    problems: sortProblems(result.error.issues.flatMap((issue) => problemsOf(issue, problemAt))),
-  };
+  // Limits aliases, so that a small file cannot expand to a huge one.
+  const plain = tryRead((): unknown => document.toJS({ maxAliasCount: 100 }));
+  if (!plain.ok) return refused([problemAt([], plain.why, 'write the values out instead of using aliases')]);
+  const result = source.schema.safeParse(plain.value, { reportInput: true });
+  if (result.success) return { ok: true, value: result.data, written: plain.value, problemAt };
+  return refused(result.error.issues.flatMap((issue) => problemsOf(issue, problemAt)));
 };
 
 /** The position of a path in the text; for a missing value, that of its parent. */
@@ -154,7 +142,7 @@ const quote = (value: unknown, name: string): string => {
 };
 
 const problemsOf = (issue: z.core.$ZodIssue, problemAt: ProblemAt): Problem[] => {
-  const { path } = issue;
+  const { path, input } = issue;
   if (issue.code === 'unrecognized_keys') {
     const remedies = issue.message.split('\n');
     return issue.keys.map((key, index) =>
@@ -165,34 +153,24 @@ const problemsOf = (issue: z.core.$ZodIssue, problemAt: ProblemAt): Problem[] =>
   // The item of a list is named with the list: services[1].
   const name = last === undefined ? 'the file' : typeof last === 'number' ? formatPath(path) : String(last);
   // For a union with a discriminator, the path names the discriminator key, but the input is the whole object.
-  const written =
-    issue.code === 'invalid_union' &&
-    typeof issue.input === 'object' &&
-    issue.input !== null &&
-    'discriminator' in issue
-      ? Reflect.get(issue.input, name)
-      : issue.input;
+  const isOfKey = issue.code === 'invalid_union' && 'discriminator' in issue;
+  const written = isOfKey && typeof input === 'object' && input !== null ? Reflect.get(input, name) : input;
   if (written === undefined) return [problemAt(path, `"${name}" is missing`, `add "${name}:" here`)];
   const [message = '', remedy] = issue.message.split('\n');
   if (remedy !== undefined) return [problemAt(path, `${quote(written, name)} ${message}`, remedy)];
-  switch (issue.code) {
-    case 'invalid_type':
-      return [
-        problemAt(path, `"${name}" must be ${inWords(issue.expected)}`, `write ${inWords(issue.expected)}`),
-      ];
-    case 'invalid_value':
-      return [oneOf(issue.values.map(String))];
-    case 'invalid_union':
-      // Every other union has a message of its own; these are distinguished by a key such as "kind".
-      return [oneOf('options' in issue && Array.isArray(issue.options) ? issue.options.map(String) : [])];
-    default:
-      return [problemAt(path, `${quote(written, name)}: ${message}`, `correct "${name}"`)];
-  }
-
-  function oneOf(allowed: readonly string[]): Problem {
-    const text = quote(written, name);
-    return problemAt(path, `${text} is none of ${allowed.join(', ')}`, suggestName(String(written), allowed));
-  }
+  const oneOf = (values: readonly unknown[]): Problem[] => {
+    const allowed = values.map(String);
+    const text = `${quote(written, name)} is none of ${allowed.join(', ')}`;
+    return [problemAt(path, text, suggestName(String(written), allowed))];
+  };
+  if (issue.code === 'invalid_value') return oneOf(issue.values);
+  // Every other union has a message of its own; these are distinguished by a key such as "kind".
+  if (issue.code === 'invalid_union')
+    return oneOf('options' in issue && Array.isArray(issue.options) ? issue.options : []);
+  if (issue.code !== 'invalid_type')
+    return [problemAt(path, `${quote(written, name)}: ${message}`, `correct "${name}"`)];
+  const type = TYPE_WORDS[issue.expected] ?? `a ${issue.expected}`;
+  return [problemAt(path, `"${name}" must be ${type}`, `write ${type}`)];
 };
 
 const TYPE_WORDS: Readonly<Record<string, string>> = {
@@ -203,5 +181,3 @@ const TYPE_WORDS: Readonly<Record<string, string>> = {
   int: 'a whole number',
   string: 'text',
 };
-
-const inWords = (expected: string): string => TYPE_WORDS[expected] ?? `a ${expected}`;
