@@ -5,7 +5,7 @@
 import type { NodeName } from '../../model/inventory.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isRunning } from '../../model/unit.ts';
-import type { NodeFindings } from './draft.ts';
+import type { FoundSockets, FoundUnit } from './node-answers.ts';
 
 export type Group = {
   /** Stays the same while members come and go. */
@@ -21,8 +21,10 @@ export const hasGroups = (groups: readonly Group[]): boolean => groups.some(({ n
 /** By unit, for those whose members belong to several groups. */
 export type Groups = ReadonlyMap<UnitName, readonly Group[]>;
 
+type Findings = { readonly units: readonly FoundUnit[]; readonly sockets?: FoundSockets };
+
 /** The findings with other names for some units. Of those that get the same name, the one that runs is kept. */
-export const renamed = (findings: NodeFindings, nameOf: (unit: UnitName) => UnitName): NodeFindings => {
+export const renamed = <T extends Findings>(findings: T, nameOf: (unit: UnitName) => UnitName): T => {
   const rename = <U extends { readonly unit: UnitName }>(one: U): U => ({ ...one, unit: nameOf(one.unit) });
   const { units, sockets } = findings;
   // In a map, the last one with a name counts.

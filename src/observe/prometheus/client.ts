@@ -166,7 +166,8 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): 
     const { node } = watched.prometheus;
     const kept = await recorded(watched);
     const { isCounted, found: read } = kept ?? (await fromSeries(watched));
-    const found = { ...Object.fromEntries(QUERY_NAMES.map((name) => [name, []])), ...read } as Answers;
+    const lists = QUERY_NAMES.map((name) => [name, read[name] ?? []]);
+    const found = Object.fromEntries(lists) as Record<QueryName, readonly Sample[]>;
     const inactive = found.inactiveUnitList.flatMap(({ labels }) => labels[node] ?? []);
     const asked = new Set([...new Set(inactive)].slice(0, STATES_MAX));
     const silent = found.silentNodeList.flatMap(({ labels }) => hostIn(labels[node] ?? '') || []);
