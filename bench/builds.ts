@@ -2,7 +2,6 @@
 import { existsSync, mkdirSync, mkdtempSync, renameSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { execa } from 'execa';
 import { type LaunchOptions, launch, type ProcessSession, repository } from '../test/e2e/driver.ts';
 
@@ -28,11 +27,10 @@ export const both = <T, R>([ours, theirs]: Pair<T>, read: (one: T) => R): Pair<R
   read(theirs),
 ];
 
-/** The program of a built checkout, with the flags that its own `npm start` gives to Node. */
-export const commandOf = async (folder: string): Promise<Command> => {
+/** The program of a built checkout. Node gets no flags, as when an operator starts it without npm. */
+export const commandOf = (folder: string): Command => {
   if (!existsSync(join(folder, 'dist', 'cli.js'))) throw new Error(`${folder} is not built: npm run build`);
-  const { nodeFlags = [] } = await import(pathToFileURL(join(folder, 'scripts', 'setup.mjs')).href);
-  return [process.execPath, ...nodeFlags, join(folder, 'bin', 'plasmatop.js')];
+  return [process.execPath, join(folder, 'bin', 'plasmatop.js')];
 };
 
 /** A folder is taken as it is. A revision is exported and built, once. */
@@ -55,6 +53,9 @@ export const checkoutOf = async (against: string): Promise<string> => {
   return folder;
 };
 
+/** The driver sets these for tests. */
+const AS_FOR_OPERATORS = { PLASMATOP_TEST_ACK_KEYS: '', PLASMATOP_TEST_NO_STRETCH: '' };
+
 /** Opens a console for as long as `use` takes. `sinceMs` is the time since its start. */
 export const withConsole = async <T>(
   command: Command,
@@ -62,7 +63,7 @@ export const withConsole = async <T>(
   use: (session: ProcessSession, sinceMs: () => number) => Promise<T>,
 ): Promise<T> => {
   const begunMs = performance.now();
-  const session = launch({ ...options, args: [], command });
+  const session = launch({ ...options, env: { ...AS_FOR_OPERATORS, ...options.env }, args: [], command });
   try {
     return await use(session, () => performance.now() - begunMs);
   } finally {

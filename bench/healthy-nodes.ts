@@ -80,8 +80,6 @@ const serve = async (cert: string, key: string): Promise<void> => {
 
 export type HealthyNodes = {
   readonly configFile: string;
-  /** Writes a configuration with the first of them only. */
-  readonly configOf: (count: number) => Promise<string>;
   readonly stop: () => Promise<void>;
 };
 
@@ -95,22 +93,18 @@ export const startHealthyNodes = async (): Promise<HealthyNodes> => {
   const ports = [...portsOf(topology)].map(([from, to]) => `${from}: ${to}`).join(', ');
   const rest = [`tls: { ca: ${JSON.stringify(ca)}, serverName: ${NAME} }`, 'ssh: { enabled: false }'];
   const audit = `audit: { file: ${JSON.stringify(join(directory, 'audit.jsonl'))} }`;
-  const configOf = async (count: number): Promise<string> => {
-    const nodes = Array.from(
-      { length: count },
-      (_, index) =>
-        `  - { name: node${String(index + 1).padStart(4, '0')}, address: ${addressOf(index)}, ports: { ${ports} } }`,
-    );
-    const file = join(directory, `${count}.yaml`);
-    await writeFile(file, [`cluster: of ${count}`, 'nodes:', ...nodes, ...rest, audit, ''].join('\n'));
-    return file;
-  };
+  const nodes = Array.from(
+    { length: NODES },
+    (_, index) =>
+      `  - { name: node${String(index + 1).padStart(4, '0')}, address: ${addressOf(index)}, ports: { ${ports} } }`,
+  );
+  const configFile = join(directory, 'plasmatop.yaml');
+  await writeFile(configFile, [`cluster: of ${NODES}`, 'nodes:', ...nodes, ...rest, audit, ''].join('\n'));
   const child: ChildProcess = fork(fileURLToPath(import.meta.url));
   child.send(await pki.issue(NAME, 'valid'));
   await once(child, 'message', { signal: AbortSignal.timeout(60_000) });
   return {
-    configOf,
-    configFile: await configOf(NODES),
+    configFile,
     stop: async () => {
       child.kill();
       rmSync(directory, { recursive: true, force: true });

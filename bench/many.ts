@@ -1,79 +1,42 @@
-/** The parts with many nodes, which another process serves. */
-import { readFileSync, writeFileSync } from 'node:fs';
+/** Measures the console with all its ssh processes on many nodes of the demo, which another process serves. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startDemoCluster } from '../test/e2e/demo-cluster.ts';
-import { type Command, ending, healthyOn, type Setting, withConsole } from './builds.ts';
-import { startHealthyNodes } from './healthy-nodes.ts';
-import { type Figure, tableLine } from './statistics.ts';
-import { cpuOfTree, memoryOf, perMinute, sum, treeOf } from './usage.ts';
+import { both, type Command, ending, healthyOn, inTurn, type Setting, withConsole } from './builds.ts';
+import { type Figure, median } from './statistics.ts';
+import { memoryOf, sum, treeOf } from './usage.ts';
 
-const VERDICTS_MS = 240_000;
+const [FEW, MANY] = [12, 200];
+const VERDICTS_MS = 120_000;
 
-export const measureMemory = async ({ builds, windowMs }: Setting): Promise<readonly Figure[]> => {
-  const { configOf, stop } = await startHealthyNodes();
-  const configFile = await configOf(50);
-  const memory = (build: Command): Promise<number> =>
-    withConsole([...build, '--config', configFile], {}, async (session) => {
-      await sleep(windowMs(35));
-      await session.until(healthyOn(50));
-      return memoryOf(session.pid, 'Rss');
-    });
-  return ending(stop, async () => [{ values: await Promise.all([memory(builds[0]), memory(builds[1])]) }]);
-};
-
-/** Sizes by the interval of the checks, s. One core cannot check 200 nodes at the usual one. */
-const SIZES = [
-  [2, [3, 12, 50, 200]],
-  [10, [12, 50, 200]],
-] as const;
-const DIGITS = [2, 1, 1];
-
-const sizeOf = async (build: Command, nodes: number, seconds: number, windowMs: Setting['windowMs']) => {
+/** Each build gets a new demo, so that none finds what another has left. */
+const watch = async (build: Command, nodes: number, { windowMs }: Setting) => {
   const { configFile, stop } = await startDemoCluster('--nodes', String(nodes));
-  writeFileSync(
-    configFile,
-    readFileSync(configFile, 'utf8').replace('interval: 2s', `interval: ${seconds}s`),
-  );
   return ending(stop, () =>
     withConsole([...build, '--config', configFile], {}, async (session, sinceMs) => {
-      const verdictMs = await session.until(healthyOn(nodes), VERDICTS_MS).then(sinceMs);
+      const verdictsMs = await session.until(healthyOn(nodes), VERDICTS_MS).then(sinceMs);
       await sleep(windowMs(6));
-      // A console that has given up on nodes, or checks them less often, only seems cheap.
-      let trouble = '';
-      const isTroubled = (text: string) => !healthyOn(nodes).test(text) || /too (slow|busy)/u.test(text);
-      const watching = session.until(isTroubled, windowMs(20)).then(
-        () => {
-          trouble = session.screen().slice(1, 4).join(' ').replace(/\s+/gu, ' ').trim();
-        },
-        () => {},
-      );
-      const [cpu] = await Promise.all([perMinute(() => cpuOfTree(session.pid), windowMs(20)), watching]);
-      const tree = treeOf(session.pid);
-      const costs = [cpu, sum(tree.map((pid) => memoryOf(pid, 'Pss'))), tree.length];
-      return { nodes, costs, verdictMs, trouble };
+      // A process that runs for a moment is not one of a node.
+      const counts: number[] = [];
+      while (counts.length < 5)
+        counts.push(await sleep(windowMs(0.5)).then(() => treeOf(session.pid).length));
+      const memory = sum(treeOf(session.pid).map((pid) => memoryOf(pid, 'Pss')));
+      // A console that has given up on nodes only seems cheap.
+      await session.until(healthyOn(nodes));
+      return { verdictsMs, processes: median(counts), memory };
     }),
   );
 };
 
-/** The lines of a table of what the console and its ssh processes use. */
-export async function* growth(build: Command, windowMs: Setting['windowMs']): AsyncGenerator<string> {
-  const titles = ['CPU, s a minute', 'memory (PSS), MB', 'processes'].flatMap((one) => [
-    one,
-    'per further node',
-  ]);
-  yield tableLine(['nodes', 'checks every', ...titles, 'all healthy after'], true);
-  for (const [seconds, sizes] of SIZES) {
-    let before: Awaited<ReturnType<typeof sizeOf>> | undefined;
-    for (const nodes of sizes) {
-      const now = await sizeOf(build, nodes, seconds, windowMs);
-      const cells = now.costs.flatMap((cost, at) => [
-        cost.toFixed(at === 0 ? 1 : 0),
-        before ? ((cost - (before.costs[at] ?? 0)) / (nodes - before.nodes)).toFixed(DIGITS[at]) : '',
-      ]);
-      if (now.trouble || before?.trouble) cells[1] = 'not comparable';
-      const after = `${(now.verdictMs / 1000).toFixed(1)} s${now.trouble && `, then "${now.trouble}"`}`;
-      yield tableLine([String(nodes), `${seconds} s`, ...cells, after]);
-      before = now;
-    }
-  }
-}
+export const measureMany = async (setting: Setting): Promise<readonly Figure[]> => {
+  const sizes = await inTurn(setting.builds, async (build) => ({
+    few: await watch(build, FEW, setting),
+    many: await watch(build, MANY, setting),
+  }));
+  const perNode = (key: 'processes' | 'memory') =>
+    both(sizes, ({ few, many }) => (many[key] - few[key]) / (MANY - FEW));
+  return [
+    { values: both(perNode('processes'), (count) => Math.round(count * 10) / 10) },
+    { values: perNode('memory') },
+    { values: both(sizes, ({ many }) => many.verdictsMs / 1000) },
+  ];
+};

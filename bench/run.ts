@@ -3,42 +3,45 @@ import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { repository } from '../test/e2e/driver.ts';
 import { checkoutOf, commandOf, type Setting } from './builds.ts';
-import { growth, measureMemory } from './many.ts';
-import { measureRest, measureScreen } from './screen.ts';
-import { measureCost, measureQuorum, measureStatus } from './shop.ts';
+import { measureChange } from './change.ts';
+import { measureKeys } from './keys.ts';
+import { measureMany } from './many.ts';
+import { measureNode, measureStatus } from './shop.ts';
 import { type Figure, tableLine } from './statistics.ts';
 
-/** The target is the most that our value may be, or its ratio to the baseline's. */
-type Goal = readonly [what: string, unit: string, target?: { value: number } | { ratio: number }];
+/** The most that our value may be, or its ratio to the baseline's. */
+type Target = { readonly value: number } | { readonly ratio: number };
+type Goal = readonly [what: string, unit: string, target?: Target];
 
 /** Each part returns one figure for each of its goals. */
 const PARTS: Record<string, readonly [(setting: Setting) => Promise<readonly Figure[]>, ...Goal[]]> = {
-  status: [
-    measureStatus,
-    ['`status` on the shop, the first time, × by hand', '×', { value: 6 }],
-    ['the same, remembered', '×', { value: 3.5 }],
+  keys: [
+    measureKeys,
+    ['cursor key to frame, 120×40, p50', ' ms', { ratio: 0.3 }],
+    ['the same, p95', ' ms', { ratio: 0.3 }],
+    ['CPU for each key that is held', ' ms', { ratio: 0.3 }],
+    ['another view, p50', ' ms', { ratio: 0.5 }],
+    ['memory after the held key, 3 nodes', ' MB', { ratio: 0.55 }],
   ],
-  quorum: [
-    measureQuorum,
-    ['console opened during a lost quorum, until the cause, × by hand', '×', { value: 4 }],
-    ['the same, remembered', '×', { value: 4 }],
-  ],
-  cost: [
-    measureCost,
-    ['CPU a minute that a watched node pays, beyond its own', ' s', { ratio: 0.35 }],
-    ['CPU a minute of the console and its ssh processes, 3 real nodes', ' s', { ratio: 0.5 }],
-  ],
-  memory: [measureMemory, ['memory, 50 nodes', ' MB', { ratio: 0.8 }]],
-  rest: [measureRest, ['bytes a minute to a terminal of 120×40, at rest', ' B']],
-  screen: [
-    measureScreen,
+  change: [
+    measureChange,
     ['a change on a node until it is drawn, p50', ' ms', { value: 150 }],
     ['the same, p95', ' ms', { value: 150 }],
-    ['key to frame, p50', ' ms', { value: 20 }],
-    ['the same, p95', ' ms'],
+  ],
+  many: [
+    measureMany,
+    ['processes for each node', '', { value: 1 }],
+    ['memory for each further node, ssh included', ' MB', { ratio: 0.5 }],
+    ['200 nodes over ssh, until all have a verdict', ' s', { ratio: 0.5 }],
+  ],
+  status: [measureStatus, ['`status` on unknown hosts, × by hand', '×', { value: 6 }]],
+  node: [
+    measureNode,
+    ['CPU a minute that a watched node pays', ' s'],
+    ['the same, × node_exporter', '×', { value: 2 }],
   ],
 };
-const WORDS = [...Object.keys(PARTS), 'growth'];
+const WORDS = Object.keys(PARTS);
 const USAGE = `usage: npm run bench -- [--against REV|FOLDER] [--quick] [${WORDS.join('|')}]…`;
 
 const refuse = (why: string): never => {
@@ -50,16 +53,17 @@ const readWords = () => {
   try {
     return parseArgs({
       allowPositionals: true,
-      options: { against: { type: 'string', default: 'edde1f42' }, quick: { type: 'boolean' } },
+      options: { against: { type: 'string', default: 'e0928369' }, quick: { type: 'boolean' } },
     });
   } catch (error) {
     return refuse((error as Error).message);
   }
 };
 
-const lineOf = ([what, unit, target]: Goal, { values: [ours, theirs], note }: Figure): string => {
+const lineOf = ([what, unit, target]: Goal, { values: [ours, theirs], beside, note }: Figure): string => {
   const shown = (value: number): string => `${value.toFixed(value < 3 ? 2 : value < 30 ? 1 : 0)}${unit}`;
   const cells = [note ? `${what} (${note})` : what, shown(ours), shown(theirs), (ours / theirs).toFixed(2)];
+  cells.push(beside ? `${beside[0]}: ${shown(beside[1])}` : '');
   if (target === undefined) return tableLine([...cells, '', '']);
   const [limit, isMet] =
     'ratio' in target
@@ -81,33 +85,22 @@ const isWanted = (word: string): boolean => positionals.length === 0 || position
 // Labs and servers are ended at the exit.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(130));
 
-const ours = await commandOf(repository);
+const ours = commandOf(repository);
+const theirs = await checkoutOf(flags.against)
+  .then(commandOf)
+  .catch(({ message }: Error) => refuse(message));
 const windowMs = (seconds: number): number => seconds * (flags.quick ? 250 : 1000);
 const rounds = (count: number): number => (flags.quick ? Math.ceil(count / 4) : count);
-const parts = Object.entries(PARTS).filter(([word]) => isWanted(word));
 
 console.log(
-  `Node ${process.versions.node}, ${availableParallelism()} cores${flags.quick ? ', --quick' : ''}`,
+  `Node ${process.versions.node}, ${availableParallelism()} cores${flags.quick ? ', --quick' : ''}\n`,
 );
-if (parts.length > 0) {
-  const theirs = await checkoutOf(flags.against)
-    .then(commandOf)
-    .catch(({ message }: Error) => refuse(message));
-  console.log(`\n${tableLine(['measure', 'ours', `\`${flags.against}\``, 'ratio', 'target', ''], true)}`);
-  for (const [, [measure, ...goals]] of parts) {
-    const figures = await measure({ builds: [ours, theirs], windowMs, rounds }).catch(whyNot);
-    for (const [at, goal] of goals.entries()) {
-      const figure = typeof figures === 'string' ? undefined : figures[at];
-      console.log(figure ? lineOf(goal, figure) : tableLine([goal[0], '', '', '', '', String(figures)]));
-    }
-  }
-}
-if (isWanted('growth')) {
-  console.log('\nThe console and its ssh processes, on the demo:\n');
-  try {
-    for await (const line of growth(ours, windowMs)) console.log(line);
-  } catch (error) {
-    console.log(`\nFurther sizes were ${whyNot(error as Error)}`);
+console.log(tableLine(['measure', 'ours', `\`${flags.against}\``, 'ratio', 'beside', 'target', ''], true));
+for (const [, [measure, ...goals]] of Object.entries(PARTS).filter(([word]) => isWanted(word))) {
+  const figures = await measure({ builds: [ours, theirs], windowMs, rounds }).catch(whyNot);
+  for (const [at, goal] of goals.entries()) {
+    const figure = typeof figures === 'string' ? undefined : figures[at];
+    console.log(figure ? lineOf(goal, figure) : tableLine([goal[0], '', '', '', '', '', String(figures)]));
   }
 }
 process.exit();

@@ -1,6 +1,6 @@
 /** The parts that need real hosts. Each boots the lab's shop, which the console knows by the names of its nodes alone. */
 import { once } from 'node:events';
-import { cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -16,19 +16,15 @@ import {
   type Setting,
   withConsole,
 } from './builds.ts';
-import { type Figure, median } from './statistics.ts';
-import { cpuOfTree, perMinute, sum } from './usage.ts';
+import { type Figure, mean, median } from './statistics.ts';
 
 const NODES = ['node01', 'node02', 'node03'];
 const NAMES = ['--nodes', NODES.join(',')];
 const SETTLE_MS = 120_000;
-const OUTAGE_MS = 12_000;
-/** systemd keeps the manager of an account for 10 s after its last login. */
-const LOGOUT_MS = 12_000;
+const SCRAPE_MS = 15_000;
 
 type Shop = {
   readonly root: (node: string, ...words: readonly string[]) => Promise<{ readonly stdout: string }>;
-  readonly settle: () => Promise<void>;
   /** The command line that runs another beside the hosts. */
   readonly beside: (...words: readonly string[]) => Command;
   /** An empty folder. */
@@ -36,7 +32,7 @@ type Shop = {
 };
 
 const withShop = async <T>(name: string, use: (shop: Shop) => Promise<T>): Promise<T> => {
-  const env = { LAB_CLUSTER: 'shop', LAB_NAME: name, LAB_DIR: labHome };
+  const env = { LAB_CLUSTER: 'shop', LAB_NAME: `${process.env.LAB_NAME ?? ''}${name}`, LAB_DIR: labHome };
   const lab = execa({ env });
   const check = await lab(labScript, ['check'], { reject: false });
   if (check.failed) throw new Error(`no lab can run here: ${check.stdout.replaceAll('\n', '; ')}`);
@@ -61,7 +57,6 @@ const withShop = async <T>(name: string, use: (shop: Shop) => Promise<T>): Promi
     await once(door.stdout, 'data');
     return use({
       root: (node, ...words) => lab(labScript, ['exec', node, ...words]),
-      settle,
       beside: (...words) => [
         'nsenter',
         '-t',
@@ -101,110 +96,81 @@ const RIGHT = [
   /^patroni +ok +3\/3 leader/mu,
 ];
 
-const status = ({ beside }: Shop, build: Command, home: string): Promise<number> =>
+const status = ({ beside, newHome }: Shop, build: Command): Promise<number> =>
   timed(async () => {
-    const { stdout } = await run(beside(...build, 'status', ...NAMES), envOf(home));
+    const { stdout } = await run(beside(...build, 'status', ...NAMES), envOf(newHome()));
     if (!RIGHT.every((line) => line.test(stdout))) throw new Error(`${build.at(-1)} is wrong:\n${stdout}`);
   });
 
-/** The times of one build in one round: with an empty state folder, with a used one, and by hand. */
-type Round = { readonly first: number; readonly again: number; readonly hand: readonly number[] };
-
-const timesByHand = (rounds: readonly Pair<Round>[]): readonly Figure[] => {
-  const handMs = median(rounds.flat().flatMap(({ hand }) => hand));
-  return (['first', 'again'] as const).map((key) => ({
-    values: both([0, 1] as const, (side) => median(rounds.map((round) => round[side][key])) / handMs),
-    note: `by hand: ${handMs.toFixed(0)} ms`,
-  }));
-};
-
-const round = async (
-  shop: Shop,
-  first: () => Promise<number>,
-  again: () => Promise<number>,
-): Promise<Round> => {
-  const [before, firstMs, between] = [await byHand(shop), await first(), await byHand(shop)];
-  return { first: firstMs, again: await again(), hand: [before, between] };
-};
-
 export const measureStatus = ({ builds, rounds }: Setting): Promise<readonly Figure[]> =>
-  withShop('bench1', async (shop) => {
+  withShop('b1', async (shop) => {
     // Fills the compile cache and the page cache.
-    await inTurn(builds, (build) => status(shop, build, shop.newHome()));
-    const all: Pair<Round>[] = [];
-    while (all.length < rounds(3)) {
-      const twice = (build: Command): Promise<Round> => {
-        const home = shop.newHome();
-        const ask = () => status(shop, build, home);
-        return round(shop, ask, ask);
-      };
-      all.push(await inTurn(builds, twice));
-    }
-    return timesByHand(all);
-  });
-
-export const measureQuorum = ({ builds, rounds }: Setting): Promise<readonly Figure[]> =>
-  withShop('bench1', async (shop) => {
-    const etcd = (verb: string) =>
-      Promise.all(NODES.slice(1).map((node) => shop.root(node, 'systemctl', verb, 'etcd')));
-    const open = (build: Command, home: string, until: RegExp): Promise<number> =>
-      withConsole(shop.beside(...build, ...NAMES), { env: envOf(home) }, (session, sinceMs) =>
-        session.until(until).then(sinceMs),
-      );
-    const known = await inTurn(builds, async (build) => {
-      const used = shop.newHome();
-      // Fills the compile cache of the console.
-      await open(build, shop.newHome(), /node01/u);
-      await status(shop, build, used);
-      return { build, used };
-    });
-    const twice = ({ build, used }: (typeof known)[0]): Promise<Round> => {
-      // A copy, so that no console knows of an outage before.
-      const copy = shop.newHome();
-      cpSync(used, copy, { recursive: true });
-      const cause = (home: string) => () => open(build, home, /etcd has lost its quorum/u);
-      return round(shop, cause(shop.newHome()), cause(copy));
+    await inTurn(builds, (build) => status(shop, build));
+    const hand: number[] = [];
+    const all: Pair<number>[] = [];
+    const afterHand = async (build: Command): Promise<number> => {
+      hand.push(await byHand(shop));
+      return status(shop, build);
     };
-    const all: Pair<Round>[] = [];
-    while (all.length < rounds(3)) {
-      if (all.length > 0) await etcd('start').then(shop.settle);
-      await etcd('stop');
-      await sleep(OUTAGE_MS);
-      all.push(await inTurn(known, twice));
-    }
-    return timesByHand(all);
+    while (all.length < rounds(3)) all.push(await inTurn(builds, afterHand));
+    const values = both([0, 1] as const, (side) => median(all.map((round) => round[side])) / median(hand));
+    return [{ values, note: `by hand: ${median(hand).toFixed(0)} ms` }];
   });
 
 /** Seconds so far, of an average node with all its processes. */
 const nodeCpu = async ({ root }: Shop): Promise<number> => {
   const stats = await Promise.all(NODES.map((node) => root(node, 'cat', '/sys/fs/cgroup/cpu.stat')));
-  return sum(stats.map(({ stdout }) => Number(/usage_usec (\d+)/u.exec(stdout)?.[1]))) / 1e6 / NODES.length;
+  return mean(stats.map(({ stdout }) => Number(/usage_usec (\d+)/u.exec(stdout)?.[1]))) / 1e6;
+};
+
+/** Seconds a minute that an average node uses while `during` runs. */
+const cpuDuring = async (shop: Shop, during: () => Promise<unknown>): Promise<number> => {
+  const before = await nodeCpu(shop);
+  const ms = await timed(during);
+  return (((await nodeCpu(shop)) - before) * 60_000) / ms;
+};
+
+/** As Prometheus does it, with gzip. Debian's node_exporter has the systemd collector on. */
+const scrape = async ({ beside }: Shop, node: string): Promise<void> => {
+  const { stdout } = await run(
+    beside('curl', '-fsS', '--compressed', '--noproxy', '*', `${node}:9100/metrics`),
+  );
+  if (!stdout.includes('\nnode_systemd_unit_state{')) throw new Error('node_exporter does not read systemd');
 };
 
 /** Each build watches a shop of its own, at the same time, so that other load affects both. */
-export const measureCost = ({ builds, windowMs }: Setting): Promise<readonly Figure[]> => {
+export const measureNode = ({ builds, windowMs, rounds }: Setting): Promise<readonly Figure[]> => {
   const cost = async (shop: Shop, build: Command) => {
-    const ofNode = () => perMinute(() => nodeCpu(shop), windowMs(60));
     const env = envOf(shop.newHome());
-    const [watched, here] = await withConsole(shop.beside(...build, ...NAMES), { env }, async (session) => {
+    const watched = await withConsole(shop.beside(...build, ...NAMES), { env }, async (session) => {
       // The first search for connections takes about 35 s.
-      await Promise.all([session.until(healthyOn(3)), sleep(windowMs(45))]);
-      const used = await Promise.all([ofNode(), perMinute(() => cpuOfTree(session.pid), windowMs(60))]);
+      await Promise.all([session.until(healthyOn(3)), sleep(windowMs(40))]);
+      const used = await cpuDuring(shop, () => sleep(windowMs(60)));
       await session.until(healthyOn(3));
       return used;
     });
-    await sleep(LOGOUT_MS);
-    return { watched, here, alone: await ofNode() };
+    const scrapeAll = () => Promise.all([...NODES.map((node) => scrape(shop, node)), sleep(SCRAPE_MS)]);
+    // The first scrape costs more than later ones. Meanwhile systemd ends the manager of the account that has logged out.
+    await scrapeAll();
+    const scraped: number[] = [];
+    const alone: number[] = [];
+    while (scraped.length < rounds(2)) {
+      scraped.push(await cpuDuring(shop, scrapeAll));
+      alone.push(await cpuDuring(shop, () => sleep(SCRAPE_MS)));
+    }
+    return { console: watched - mean(alone), exporter: mean(scraped) - mean(alone), alone: mean(alone) };
   };
-  return withShop('bench1', (one) =>
-    withShop('bench2', async (other) => {
+  return withShop('b1', (one) =>
+    withShop('b2', async (other) => {
       const costs = await Promise.all([cost(one, builds[0]), cost(other, builds[1])]);
+      const exporter = mean(costs.map((each) => each.exporter));
       return [
         {
-          values: both(costs, ({ watched, alone }) => watched - alone),
-          note: `alone: ${both(costs, ({ alone }) => alone.toFixed(2)).join(' and ')}`,
+          values: both(costs, (each) => each.console),
+          beside: ['node_exporter', exporter],
+          note: `beyond its own ${mean(costs.map(({ alone }) => alone)).toFixed(2)} s`,
         },
-        { values: both(costs, ({ here }) => here) },
+        { values: both(costs, (each) => each.console / exporter) },
       ];
     }),
   );

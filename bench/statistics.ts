@@ -8,10 +8,17 @@ export const percentile = (samples: readonly number[], share: number): number =>
 
 export const median = (samples: readonly number[]): number => percentile(samples, 0.5);
 
+export const mean = (samples: readonly number[]): number =>
+  samples.reduce((all, one) => all + one, 0) / samples.length;
+
 export type Row = { readonly what: string; readonly value: string };
 
-/** Our value and the baseline's, and what else is needed to read them. */
-export type Figure = { readonly values: readonly [number, number]; readonly note?: string };
+/** Our value and the baseline's, and what else is needed to read them: `beside` is that of another program. */
+export type Figure = {
+  readonly values: readonly [number, number];
+  readonly beside?: readonly [name: string, value: number];
+  readonly note?: string;
+};
 
 export const tableLine = (cells: readonly string[], isHead = false): string =>
   `| ${cells.join(' | ')} |${isHead ? `\n|${'---|'.repeat(cells.length)}` : ''}`;

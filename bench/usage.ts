@@ -1,6 +1,5 @@
 /** Reads what a process and all that it has started use, from /proc. */
 import { readdirSync, readFileSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 
 /** A process may end at any time. */
 const read = (pid: number, file: string): string => {
@@ -26,22 +25,13 @@ export const treeOf = (pid: number): readonly number[] => {
 export const sum = (values: readonly number[]): number => values.reduce((all, one) => all + one, 0);
 
 /** Seconds so far, with those of its ended children. */
-const cpuOf = (pid: number): number => {
+export const cpuOf = (pid: number): number => {
   const stat = statOf(pid);
   // A tick is 10 ms, more than an idle ssh uses in a minute. schedstat is exact, but counts one thread only.
   const exact = stat[17] === 1 ? Number.parseInt(read(pid, 'schedstat'), 10) / 1e9 : 0;
   return (exact || sum(stat.slice(11, 13)) / 100) + sum(stat.slice(13, 15)) / 100;
 };
 
-export const cpuOfTree = (pid: number): number => sum(treeOf(pid).map(cpuOf));
-
 /** MB. `Pss` divides each shared page among the processes that have it. */
 export const memoryOf = (pid: number, kind: 'Rss' | 'Pss'): number =>
   (Number(new RegExp(`^${kind}: +(\\d+)`, 'mu').exec(read(pid, 'smaps_rollup'))?.[1] ?? 0) * 1024) / 1e6;
-
-/** By how much a counter grows in a minute. */
-export const perMinute = async (count: () => number | Promise<number>, windowMs: number): Promise<number> => {
-  const [first, begunMs] = [await count(), performance.now()];
-  await sleep(windowMs);
-  return (((await count()) - first) * 60_000) / (performance.now() - begunMs);
-};

@@ -45,6 +45,8 @@ export type ProcessSession = Session & {
   readonly kill: (signal?: string) => void;
   /** Closes the terminal, as a broken connection does. Nothing can be read or typed any more. */
   readonly hangUp: () => void;
+  /** Calls the listener as soon as the program writes, before the emulator has read it. */
+  readonly onOutput: IPty['onData'];
 };
 
 export type OpenOptions = {
@@ -220,6 +222,7 @@ export const launch = ({
   return {
     ...emulator.session({ write: (text) => pty.write(text), resize: (...size) => pty.resize(...size) }),
     pid: pty.pid,
+    onOutput: pty.onData,
     kill: (signal = 'SIGTERM') => pty.kill(signal),
     // The pty library has no function for this; its own destroy() also sends a signal.
     hangUp: () => (pty as unknown as { readonly _socket: Socket })._socket.destroy(),
