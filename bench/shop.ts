@@ -144,7 +144,7 @@ export const measureNode = ({ builds, windowMs, rounds }: Setting): Promise<read
     const env = envOf(shop.newHome());
     const watched = await withConsole(shop.beside(...build, ...NAMES), { env }, async (session) => {
       // The first search for connections takes about 35 s.
-      await Promise.all([session.until(healthyOn(3)), sleep(windowMs(40))]);
+      await Promise.all([session.until(healthyOn(3)), sleep(windowMs(50))]);
       const used = await cpuDuring(shop, () => sleep(windowMs(60)));
       await session.until(healthyOn(3));
       return used;

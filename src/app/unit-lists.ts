@@ -5,6 +5,7 @@ import type { NodeName } from '../model/inventory.ts';
 import { isLinkUp, unitOn } from '../model/lookup.ts';
 import type { UnitList, UnitLog } from '../model/unit-list.ts';
 import { createLogSessions } from '../observe/systemd/log-sessions.ts';
+import { hasNoSignalSince } from '../observe/systemd/signal-feed.ts';
 import type { EffectOf } from '../state/events.ts';
 import { availability, liveBindings } from '../state/keys/bindings.ts';
 import { selectedUnit } from '../state/rows.ts';
@@ -14,6 +15,8 @@ import type { App } from './app.ts';
 
 const OPEN_EVERY_MS = 5000;
 const CLOSED_EVERY_MS = 120_000;
+/** While it is closed, only the timers are shown. systemd signals their changes, so a quiet node is asked seldom. */
+const QUIET_EVERY_MS = 900_000;
 /** In a large cluster, the interval grows so that on average one node is asked in this time. */
 const CLOSED_MS_PER_NODE = 3000;
 const CLOSED_NODES_PER_SECOND = 3;
@@ -86,7 +89,9 @@ export const serveUnitLists = (app: App, clock: Clock) => {
     for (const { name } of nodes) {
       if (!isOpen(state) && asked.size >= CLOSED_NODES_PER_SECOND) return;
       const { atMs = -Infinity, tookMs = 0, lack } = answers.get(name) ?? {};
-      const dueMs = atMs + Math.max(isOpen(state) ? OPEN_EVERY_MS : closedMs, REST_TIMES * tookMs);
+      const quietMs = !lack && hasNoSignalSince(app.signalFeed(name), atMs) ? QUIET_EVERY_MS : 0;
+      const everyMs = isOpen(state) ? OPEN_EVERY_MS : Math.max(closedMs, quietMs);
+      const dueMs = atMs + Math.max(everyMs, REST_TIMES * tookMs);
       if (isLinkUp(state, name) && !asked.has(name) && lack !== 'refused' && clock.monotonic() >= dueMs)
         void ask(name, Math.min(MAX_UNITS_OF_NODE, Math.ceil(MAX_UNITS / nodes.length)));
     }

@@ -6,11 +6,11 @@ import { openSimulated, simulate } from './harness/simulated.ts';
 
 const SMALL = { columns: 80, rows: 24 };
 const UNWATCHED = 'systemd-networkd-wait-online';
+const isList = ({ line }: { readonly line: string }): boolean => line.includes('LastTriggerUSec,');
 
 it('has the units before it is opened, asks seldom, and keeps its cursor and its own filter', async () => {
   const { screen, wires, clock } = await openSimulated(SMALL);
   await clock.advance(20_000);
-  const isList = ({ line }: { readonly line: string }): boolean => line.includes('LastTriggerUSec,');
   expect(wires.sent.filter(isList).map(({ node }) => node)).toEqual(['node01', 'node02', 'node03']);
   wires.intercept = (command) => (isList(command) ? { out: '', err: '' } : undefined);
   expect(await screen.press('3', '/', 'timer', 'enter', 'j')).toMatch(
@@ -19,6 +19,22 @@ it('has the units before it is opened, asks seldom, and keeps its cursor and its
   expect(await screen.press('1')).toContain('flashdns');
   expect(await screen.press('3')).toMatch(/❯. certbot\.timer/u);
   expect(screen.text()).not.toContain('flashdns');
+});
+
+it('lists the units of a quiet node again only at a signal, or when it is opened', async () => {
+  const simulation = await openSimulated(SMALL);
+  const { screen, wires, clock } = simulation;
+  await clock.advance(130_000);
+  const before = wires.sent.length;
+  const listed = () => wires.sent.slice(before).flatMap((one) => (isList(one) ? one.node : []));
+  await clock.advance(130_000);
+  expect(listed()).toEqual([]);
+  simulation.world.request('node02', 'stop', `${UNWATCHED}.service`);
+  await clock.advance(2000);
+  expect(listed()).toEqual(['node02']);
+  await screen.press('3');
+  await clock.advance(1000);
+  expect(listed()).toEqual(['node02', 'node01', 'node03']);
 });
 
 it('follows the log where the cursor rests, and watches a unit only for an action', async () => {

@@ -11,43 +11,22 @@ import type { Prober } from '../checks/prober.ts';
 import { createPeriods } from '../checks/renewal.ts';
 import type { Link } from '../ssh/types.ts';
 import { waitAtMost } from '../ssh/wait.ts';
-import { askParts, type Lines } from '../systemd/parts.ts';
-import { parseSocketTable } from '../systemd/sockets.ts';
+import { askParts } from '../systemd/parts.ts';
+import { parseSocketTable, type SocketRow } from '../systemd/sockets.ts';
 
 const TIMEOUT_MS = 5000;
 
 /** Asks a node on which TCP ports it listens. Needs no rights. `ss -l` would make the kernel go through all connections. */
 export const LISTENERS_PARTS = { begin: [['ss', '-n', '-t', 'state', 'listening']] };
 
-/** The local addresses of each port, as one text. A socket whose queue is full accepts nobody, and is left out. */
-export type Listeners = ReadonlyMap<number, string>;
+type Sockets = readonly SocketRow[];
 
-/** Undefined if `ss` has printed no table. */
-const parseListeners = (lines: Lines): Listeners | undefined => {
-  if (!lines.some((line) => line.startsWith('Recv-Q'))) return undefined;
-  const accepting = parseSocketTable(lines).filter(
-    ({ receiveQueue, sendQueue }) => receiveQueue <= sendQueue,
+/** The local addresses of a port, as one text. A socket whose queue is full accepts nobody, and is left out. */
+const localsOf = (sockets: Sockets, port: number): string => {
+  const accepting = sockets.filter(
+    ({ local, receiveQueue, sendQueue }) => local.port === port && receiveQueue <= sendQueue,
   );
-  const byPort = Map.groupBy(accepting, ({ local }) => local.port);
-  return new Map(
-    [...byPort].map(([port, rows]) => [
-      port,
-      [...new Set(rows.map(({ local }) => local.host))].toSorted().join(' '),
-    ]),
-  );
-};
-
-/** `unanswered`: ssh has failed this time. `untold`: the node has no `ss`, or may not run it. Never rejects. */
-const askListeners = async (
-  link: Link,
-  signal: AbortSignal,
-): Promise<Listeners | 'unanswered' | 'untold'> => {
-  const { parts, ran } = await askParts(link, LISTENERS_PARTS, {
-    timeoutMs: TIMEOUT_MS,
-    signal,
-    isShared: true,
-  });
-  return ran.ok ? (parseListeners(parts.begin) ?? 'untold') : 'unanswered';
+  return [...new Set(accepting.map(({ local }) => local.host))].toSorted().join(' ');
 };
 
 /** A node that does not tell its ports is asked again after this time. */
@@ -72,7 +51,7 @@ export type QuietOptions = {
 type Accepted = {
   readonly result: ProbeResult & { readonly ok: true };
   readonly atMs: number;
-  readonly locals: Promise<string | undefined>;
+  readonly locals: Promise<string>;
 };
 
 /** Returns a `probe` that connects only where the node's word is not enough. A failure is always that of a connection. */
@@ -80,17 +59,21 @@ export const withQuietPorts = ({ probe, link, intervalMs, clock }: QuietOptions)
   const accepted = new Map<CheckId, Accepted>();
   const periodOf = createPeriods();
   /** The newest request to each node, which serves all its checks until `untilMs`. */
-  const asked = new Map<NodeName, { untilMs: number; readonly answer: Promise<Listeners | undefined> }>();
+  const asked = new Map<NodeName, { untilMs: number; readonly answer: Promise<Sockets> }>();
 
-  const listenersOf = (node: NodeName, signal: AbortSignal): Promise<Listeners | undefined> | undefined => {
+  /** None if the node does not tell. Never rejects. */
+  const listenersOf = async (node: NodeName, signal: AbortSignal): Promise<Sockets> => {
     const way = link(node);
-    if (way?.state().state !== 'up') return undefined;
+    if (way?.state().state !== 'up') return [];
     const nowMs = clock.monotonic();
     const known = asked.get(node);
     if (known !== undefined && nowMs < known.untilMs) return known.answer;
-    const answer = askListeners(way, signal).then((found) => {
-      request.untilMs = nowMs + (found === 'untold' ? UNTOLD_MS : intervalMs / 2);
-      return typeof found === 'string' ? undefined : found;
+    const options = { timeoutMs: TIMEOUT_MS, signal, isShared: true };
+    const answer = askParts(way, LISTENERS_PARTS, options).then(({ parts, ran }) => {
+      // Without a table, the node has no `ss`, or may not run it.
+      const isUntold = ran.ok && !parts.begin.some((line) => line.startsWith('Recv-Q'));
+      request.untilMs = nowMs + (isUntold ? UNTOLD_MS : intervalMs / 2);
+      return isUntold ? [] : parseSocketTable(parts.begin);
     });
     const request = { untilMs: Number.POSITIVE_INFINITY, answer };
     asked.set(node, request);
@@ -101,14 +84,17 @@ export const withQuietPorts = ({ probe, link, intervalMs, clock }: QuietOptions)
     if (!canBeSpared(target)) return probe(target, signal);
     const { slowMs = DEFAULT_SLOW_MS } = target.spec;
     const atMs = clock.now();
-    const locals = Promise.resolve(listenersOf(target.node, signal)).then((all) => all?.get(target.port));
     const last = accepted.get(target.id);
-    if (last !== undefined && clock.monotonic() - last.atMs < periodOf(target)) {
+    const isDue = last !== undefined && clock.monotonic() - last.atMs >= periodOf(target);
+    // A poll that connects anyway needs no list: if the addresses have changed, the next one connects again.
+    const locals = isDue
+      ? last.locals
+      : listenersOf(target.node, signal).then((all) => localsOf(all, target.port));
+    if (last !== undefined && !isDue) {
       // A slow answer may come from a slow network, which only a connection can measure.
       const told = await waitAtMost(Promise.all([locals, last.locals]), slowMs, signal, clock);
       const [now, then] = told.kind === 'value' ? told.value : [];
-      if (now !== undefined && now === then)
-        return { ...last.result, atMs, answer: { kind: 'tcp', isListed: true } };
+      if (now && now === then) return { ...last.result, atMs, answer: { kind: 'tcp', isListed: true } };
     }
     const result = await probe(target, signal);
     if (result.ok && result.phases.totalMs <= slowMs)

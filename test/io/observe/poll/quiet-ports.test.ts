@@ -1,5 +1,5 @@
 /** Tests how often a plain TCP check connects, with a real port and the real `ss` of this machine behind ssh. */
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { targetOf } from '../../../../src/config/discovery/choose-checks.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createProber } from '../../../../src/observe/checks/prober.ts';
@@ -24,6 +24,7 @@ const watch = async (node: SshServerOptions = {}, intervalMs?: number) => {
     clock: systemClock,
     random: Math.random,
   });
+  const lists = vi.spyOn(link, 'runLine');
   let [nowMs, connects] = [0, 0];
   const probe = withQuietPorts({
     probe: (...check) => {
@@ -47,7 +48,7 @@ const watch = async (node: SshServerOptions = {}, intervalMs?: number) => {
     return probe(target, new AbortController().signal);
   };
   for (let polls = 0; polls < 5; polls += 1) expect(await poll()).toMatchObject({ ok: true });
-  return { service, poll, connects: () => connects };
+  return { service, poll, lists, connects: () => connects };
 };
 
 describe.skipIf(toolOrSkip('ss') !== undefined)('a plain TCP check', () => {
@@ -57,6 +58,14 @@ describe.skipIf(toolOrSkip('ss') !== undefined)('a plain TCP check', () => {
     expect(connects()).toBe(1);
     await poll(RENEW_MS);
     expect(connects()).toBe(2);
+  });
+
+  it('asks the node for no list in a poll that connects anyway, and takes its word afterwards', async () => {
+    const { poll, lists } = await watch();
+    lists.mockClear();
+    await poll(RENEW_MS);
+    expect(lists).not.toHaveBeenCalled();
+    expect(await poll()).toMatchObject({ answer: { isListed: true } });
   });
 
   it('fails at the next poll when the port is closed', async () => {
