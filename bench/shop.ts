@@ -144,9 +144,11 @@ export const measureNode = ({ builds, windowMs, rounds }: Setting): Promise<read
     const env = envOf(shop.newHome());
     const watched = await withConsole(shop.beside(...build, ...NAMES), { env }, async (session) => {
       // The first search for connections takes about 35 s.
-      await Promise.all([session.until(healthyOn(3)), sleep(windowMs(50))]);
+      await Promise.all([session.until(healthyOn(3), SETTLE_MS), sleep(windowMs(50))]);
       const used = await cpuDuring(shop, () => sleep(windowMs(60)));
-      await session.until(healthyOn(3));
+      const screen = await session.until(healthyOn(3));
+      // A console that checks less often only seems cheap.
+      if (/too (?:slow|busy)/u.test(screen)) throw new Error('this host is too busy');
       return used;
     });
     const scrapeAll = () => Promise.all([...NODES.map((node) => scrape(shop, node)), sleep(SCRAPE_MS)]);

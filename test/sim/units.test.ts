@@ -22,7 +22,7 @@ it('has the units before it is opened, asks seldom, and keeps its cursor and its
 });
 
 it('lists the units of a quiet node again only at a signal, or when it is opened', async () => {
-  const simulation = await openSimulated(SMALL);
+  const simulation = await openSimulated({ ...SMALL, config: { poll: { interval: '1h' } } });
   const { screen, wires, clock } = simulation;
   await clock.advance(130_000);
   const before = wires.sent.length;
