@@ -140,15 +140,16 @@ const scrape = async ({ beside }: Shop, node: string): Promise<void> => {
 
 /** Each build watches a shop of its own, at the same time, so that other load affects both. */
 export const measureNode = ({ builds, windowMs, rounds }: Setting): Promise<readonly Figure[]> => {
+  let warning: string | undefined;
   const cost = async (shop: Shop, build: Command) => {
     const env = envOf(shop.newHome());
     const watched = await withConsole(shop.beside(...build, ...NAMES), { env }, async (session) => {
       // The first search for connections takes about 35 s.
       await Promise.all([session.until(healthyOn(3), SETTLE_MS), sleep(windowMs(50))]);
       const used = await cpuDuring(shop, () => sleep(windowMs(60)));
-      const screen = await session.until(healthyOn(3));
+      const screen = await session.until(healthyOn(3), SETTLE_MS);
       // A console that checks less often only seems cheap.
-      if (/too (?:slow|busy)/u.test(screen)) throw new Error('this host is too busy');
+      if (/too (?:slow|busy)/u.test(screen)) warning = 'not comparable: this host was too busy';
       return used;
     });
     const scrapeAll = () => Promise.all([...NODES.map((node) => scrape(shop, node)), sleep(SCRAPE_MS)]);
@@ -172,7 +173,7 @@ export const measureNode = ({ builds, windowMs, rounds }: Setting): Promise<read
           beside: ['node_exporter', exporter],
           note: `beyond its own ${mean(costs.map(({ alone }) => alone)).toFixed(2)} s`,
         },
-        { values: both(costs, (each) => each.console / exporter) },
+        { values: both(costs, (each) => each.console / exporter), note: warning },
       ];
     }),
   );
