@@ -17,6 +17,7 @@ import {
   withConsole,
 } from './builds.ts';
 import { type Figure, mean, median } from './statistics.ts';
+import { sum } from './usage.ts';
 
 const NODES = ['node01', 'node02', 'node03'];
 const NAMES = ['--nodes', NODES.join(',')];
@@ -117,17 +118,30 @@ export const measureStatus = ({ builds, rounds }: Setting): Promise<readonly Fig
     return [{ values, note: `by hand: ${median(hand).toFixed(0)} ms` }];
   });
 
-/** Seconds so far, of an average node with all its processes. */
-const nodeCpu = async ({ root }: Shop): Promise<number> => {
-  const stats = await Promise.all(NODES.map((node) => root(node, 'cat', '/sys/fs/cgroup/cpu.stat')));
-  return mean(stats.map(({ stdout }) => Number(/usage_usec (\d+)/u.exec(stdout)?.[1]))) / 1e6;
+/** The cgroups that work for a scrape. They are idle otherwise, so they show its cost without the noise of the rest. */
+const SCRAPED = ['init.scope', 'system.slice/dbus.service', 'system.slice/prometheus-node-exporter.service'];
+
+/** Seconds so far, of an average node: of all its processes, and of those in `SCRAPED`. */
+const nodeCpu = async ({ root }: Shop) => {
+  const files = ['.', ...SCRAPED].map((group) => `/sys/fs/cgroup/${group}/cpu.stat`);
+  const stats = await Promise.all(NODES.map((node) => root(node, 'grep', '-h', 'usage_usec', ...files)));
+  const seconds = stats.map(({ stdout }) =>
+    stdout.split('\n').map((line) => Number(line.split(' ')[1]) / 1e6),
+  );
+  return {
+    whole: mean(seconds.map(([whole = Number.NaN]) => whole)),
+    scraped: mean(seconds.map(([, ...groups]) => sum(groups))),
+  };
 };
 
-/** Seconds a minute that an average node uses while `during` runs. */
-const cpuDuring = async (shop: Shop, during: () => Promise<unknown>): Promise<number> => {
+/** The same in seconds a minute, while `during` runs. */
+const cpuDuring = async (shop: Shop, during: () => Promise<unknown>) => {
   const before = await nodeCpu(shop);
-  const ms = await timed(during);
-  return (((await nodeCpu(shop)) - before) * 60_000) / ms;
+  const begunMs = performance.now();
+  await during();
+  const minutes = (performance.now() - begunMs) / 60_000;
+  const { whole, scraped } = await nodeCpu(shop);
+  return { whole: (whole - before.whole) / minutes, scraped: (scraped - before.scraped) / minutes };
 };
 
 /** As Prometheus does it, with gzip. Debian's node_exporter has the systemd collector on. */
@@ -155,13 +169,11 @@ export const measureNode = ({ builds, windowMs, rounds }: Setting): Promise<read
     const scrapeAll = () => Promise.all([...NODES.map((node) => scrape(shop, node)), sleep(SCRAPE_MS)]);
     // The first scrape costs more than later ones. Meanwhile systemd ends the manager of the account that has logged out.
     await scrapeAll();
-    const scraped: number[] = [];
-    const alone: number[] = [];
-    while (scraped.length < rounds(2)) {
-      scraped.push(await cpuDuring(shop, scrapeAll));
-      alone.push(await cpuDuring(shop, () => sleep(SCRAPE_MS)));
-    }
-    return { console: watched - mean(alone), exporter: mean(scraped) - mean(alone), alone: mean(alone) };
+    const { whole, scraped } = await cpuDuring(shop, async () => {
+      for (let count = 0; count < rounds(4); count++) await scrapeAll();
+    });
+    const alone = whole - scraped;
+    return { console: watched.whole - alone, exporter: scraped, alone };
   };
   return withShop('b1', (one) =>
     withShop('b2', async (other) => {
