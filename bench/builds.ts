@@ -10,7 +10,7 @@ export type Command = readonly [string, ...string[]];
 /** Ours, and the baseline's. */
 export type Pair<T> = readonly [T, T];
 
-/** What every part gets. `--quick` shortens its windows and its rounds. */
+/** What every part gets. `--quick` shortens its windows, and its counts of rounds and nodes. */
 export type Setting = {
   readonly builds: Pair<Command>;
   readonly windowMs: (seconds: number) => number;

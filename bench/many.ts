@@ -5,7 +5,6 @@ import { both, type Command, ending, healthyOn, inTurn, type Setting, withConsol
 import { type Figure, median } from './statistics.ts';
 import { memoryOf, sum, treeOf } from './usage.ts';
 
-const [FEW, MANY] = [12, 200];
 const VERDICTS_MS = 120_000;
 
 /** Each build gets a new demo, so that none finds what another has left. */
@@ -28,12 +27,13 @@ const watch = async (build: Command, nodes: number, { windowMs }: Setting) => {
 };
 
 export const measureMany = async (setting: Setting): Promise<readonly Figure[]> => {
+  const [fewNodes, manyNodes] = [setting.rounds(12), setting.rounds(200)];
   const sizes = await inTurn(setting.builds, async (build) => ({
-    few: await watch(build, FEW, setting),
-    many: await watch(build, MANY, setting),
+    few: await watch(build, fewNodes, setting),
+    many: await watch(build, manyNodes, setting),
   }));
   const perNode = (key: 'processes' | 'memory') =>
-    both(sizes, ({ few, many }) => (many[key] - few[key]) / (MANY - FEW));
+    both(sizes, ({ few, many }) => (many[key] - few[key]) / (manyNodes - fewNodes));
   return [
     { values: both(perNode('processes'), (count) => Math.round(count * 10) / 10) },
     { values: perNode('memory') },
