@@ -1,39 +1,37 @@
 /** Gives components the store, and the parts of its state that they show. */
-import { createContext, use, useSyncExternalStore } from 'react';
+import { createContext, use, useRef, useSyncExternalStore } from 'react';
+import { share } from '../model/share.ts';
 import type { AppState } from '../state/state.ts';
-import { isStill } from '../state/still.ts';
+import type { DrawnStores } from '../state/still.ts';
 import type { StateStore } from '../state/store.ts';
 
-export const StoreContext = createContext<StateStore | undefined>(undefined);
+export const StoreContext = createContext<DrawnStores | undefined>(undefined);
+
+type Pace = keyof DrawnStores;
 
 /** Throws without a `StoreContext` above. */
-export const useStore = (): StateStore => {
-  const store = use(StoreContext);
-  if (store === undefined) throw new Error('useStore needs a StoreContext above it');
-  return store;
-};
-
-const drawn = new WeakMap<StateStore, AppState>();
-
-/** The newest state that is worth a frame. Without this, a healthy screen would be rendered anew after each poll. */
-const worthAFrame = (store: StateStore): AppState => {
-  const [before, now] = [drawn.get(store), store.getState()];
-  if (before === now || (before !== undefined && isStill(before, now))) return before;
-  drawn.set(store, now);
-  return now;
+export const useStore = (pace: Pace = 'live'): StateStore => {
+  const stores = use(StoreContext);
+  if (stores === undefined) throw new Error('useStore needs a StoreContext above it');
+  return stores[pace];
 };
 
 /** Renders again when the selected value is another one. `select` must not build a new object at each call. */
-export const useSelector = <Value>(select: (state: AppState) => Value): Value => {
-  const store = useStore();
-  return useSyncExternalStore(store.subscribe, () => select(worthAFrame(store)));
+export const useSelector = <Value>(select: (state: AppState) => Value, pace: Pace = 'rest'): Value => {
+  const { subscribe, getState } = useStore(pace);
+  return useSyncExternalStore(subscribe, () => select(getState()));
 };
 
-/** The whole state, for the pure functions that choose the words. Renders again at every change. */
+/** For a `select` that builds a few plain objects, such as words: renders again when their contents differ. */
+export const useDerived = <Value>(select: (state: AppState) => Value, pace?: Pace): Value => {
+  const last = useRef<Value>(undefined);
+  let from: AppState | undefined;
+  return useSelector((state) => {
+    if (state !== from) last.current = share(last.current, select(state));
+    from = state;
+    return last.current as Value;
+  }, pace);
+};
+
+/** The whole state, for a page that shows much of it. Renders again at every change. */
 export const useAppState = (): AppState => useSelector((state) => state);
-
-/** As `useAppState`, but also while the screen is still. It is for the clock, which shows that the console lives. */
-export const useLiveState = (): AppState => {
-  const store = useStore();
-  return useSyncExternalStore(store.subscribe, store.getState);
-};

@@ -156,6 +156,8 @@ export const confirm = (state: AppState): Outcome => {
 const QUIET_MS = 400;
 /** On a slow link, a user may press the key for no again within this time, because the screen has not changed yet. */
 const AGAIN_MS = 1500;
+/** Longer than the pauses of a key that is held. */
+const REST_MS = 100;
 
 /** `of` identifies the wait: another value starts a new one. */
 type Wait = { readonly of: unknown; readonly ms: number };
@@ -163,19 +165,21 @@ type Wait = { readonly of: unknown; readonly ms: number };
 const isReady = (dialog: Dialog): boolean => awaitedInput(dialog) !== 'reason' && !dialog.awaitsNodes;
 
 /** What waits for a quiet keyboard, and how long it must be quiet; undefined if nothing waits. */
-export const awaitedQuiet = ({ ui: { dialog, ignored } }: AppState): Wait | undefined => {
+export const awaitedQuiet = ({ ui: { dialog, ignored, isMoving } }: AppState): Wait | undefined => {
   if (dialog !== undefined && isReady(dialog) && !isSeen(dialog)) {
     return { of: askedOf(dialog), ms: QUIET_MS };
   }
-  return ignored && { of: ignored, ms: ignored === 'answers' ? AGAIN_MS : QUIET_MS };
+  if (ignored) return { of: ignored, ms: ignored === 'answers' ? AGAIN_MS : QUIET_MS };
+  return isMoving ? { of: 'cursor', ms: REST_MS } : undefined;
 };
 
-/** Runs when the keyboard was quiet: the open confirmation accepts an answer, and ignored keys count again. */
+/** Runs when the keyboard was quiet: the open confirmation accepts an answer, ignored keys count, the cursor rests. */
 export const afterQuiet = (state: AppState): AppState => {
   const { dialog } = state.ui;
   const isAsked = dialog !== undefined && isReady(dialog);
   return withUi(state, {
     ignored: undefined,
+    isMoving: false,
     ...(isAsked ? { dialog: { ...dialog, seen: askedOf(dialog) } } : {}),
   });
 };

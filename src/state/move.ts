@@ -16,11 +16,13 @@ export const move = (state: AppState, by: number): AppState => {
   if (frame.view === 'logs') return scrollLogs(state, by);
   if (isPage(frame.view)) {
     const scroll = Math.min(Math.max(frame.scroll + by, 0), state.ui.pageLines);
-    return withUi(state, { stack: replaceTop(state.ui, { ...frame, scroll }) });
+    return withUi(state, { stack: replaceTop(state.ui, { ...frame, scroll }), isMoving: true });
   }
   const ids = rowIds(state, frame);
   const index = Math.min(Math.max(ids.indexOf(selectedRow(state) ?? '') + by, 0), ids.length - 1);
-  return select(state, ids, offHeading(ids, index, by));
+  // The details of a step, and the log of a boot, do not name their row: they must not lag.
+  const isMoving = frame.view !== 'steps' && frame.view !== 'first-boot';
+  return withUi(select(state, ids, offHeading(ids, index, by)), { isMoving });
 };
 
 /** Outside the tree and a boot, the cursor then stays on the first row, even when another row takes that place. */

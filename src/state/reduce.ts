@@ -232,7 +232,8 @@ const atMoment = (
 
 /** Any key removes the notice, because it covers the line that lists the keys. */
 const pressed = (state: AppState, run: (state: AppState) => Outcome): Outcome => {
-  const outcome = closeLogs(run(withUi(keepView(state), { notice: undefined, ignored: undefined })));
+  const cleared = withUi(keepView(state), { notice: undefined, ignored: undefined, isMoving: false });
+  const outcome = closeLogs(run(cleared));
   const next = pinned(state, outcome);
   return {
     ...outcome,

@@ -163,6 +163,8 @@ export type Ui = {
   /** Another program has the terminal, or is about to get it: keys typed now are not for the console. */
   readonly away: boolean;
   readonly ignored: Ignored | undefined;
+  /** The cursor has just moved, and may move on. */
+  readonly isMoving: boolean;
   /** Rows of the body, for paging and for keeping the cursor visible. */
   readonly bodyRows: number;
   /** The terminal is small: headings of levels are left out. */

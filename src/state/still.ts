@@ -1,12 +1,16 @@
-/** Decides when a new state is not worth a frame. Pure. */
+/** Decides when a new state is not worth a frame. */
 import { openEntries } from './actions.ts';
-import type { AppState } from './state.ts';
+import { type AppState, topFrame } from './state.ts';
+import type { StateStore } from './store.ts';
 
 /** No number on a healthy screen is older than this. */
 const STILL_MS = 5000;
 
 /** What every poll changes. */
-const MOVING: ReadonlySet<string> = new Set(['facts', 'cluster', 'trends', 'nowMs']);
+const POLLED = ['facts', 'cluster', 'trends', 'nowMs'] as const;
+
+const differOnlyIn = <Value extends object>(one: Value, other: Value, keys: readonly (keyof Value)[]) =>
+  (Object.keys(other) as (keyof Value)[]).every((key) => other[key] === one[key] || keys.includes(key));
 
 /**
  * True if the home view of a healthy cluster is open, and only latencies and ages have changed since a moment ago. Any
@@ -21,7 +25,7 @@ export const isStill = (shown: AppState, next: AppState): boolean => {
     next.held === undefined &&
     passedMs >= 0 &&
     passedMs < STILL_MS &&
-    (Object.keys(next) as (keyof AppState)[]).every((key) => MOVING.has(key) || next[key] === shown[key]) &&
+    differOnlyIn(shown, next, POLLED) &&
     (['verdict', 'sentence', 'cause', 'here'] as const).every((key) => is[key] === was[key]) &&
     (['links', 'pushed', 'relations', 'rights', 'changes'] as const).every(
       (key) => next.facts[key] === shown.facts[key],
@@ -30,3 +34,46 @@ export const isStill = (shown: AppState, next: AppState): boolean => {
     openEntries(next).length === 0
   );
 };
+
+/** As `isStill`, but a cursor that is on its way is no change either. */
+const isStillAtRest = (shown: AppState, next: AppState): boolean => {
+  const isMove =
+    next.ui.isMoving &&
+    differOnlyIn(shown.ui, next.ui, ['stack', 'isMoving']) &&
+    differOnlyIn(topFrame(shown.ui), topFrame(next.ui), ['anchor', 'scroll']);
+  const rested = isMove ? { ...next, ui: shown.ui } : next;
+  return differOnlyIn(shown, rested, []) || isStill(shown, rested);
+};
+
+/** The store without the states that `isSkipped` finds not worth a frame. */
+const skipping = (store: StateStore, isSkipped: typeof isStill): StateStore => {
+  let shown = store.getState();
+  let seen = shown;
+  const getState = (): AppState => {
+    const next = store.getState();
+    if (next !== seen && !isSkipped(shown, next)) shown = next;
+    seen = next;
+    return shown;
+  };
+  const subscribe: StateStore['subscribe'] = (listener) => {
+    let told = getState();
+    return store.subscribe(() => {
+      const before = told;
+      told = getState();
+      if (told !== before) listener(told, before);
+    });
+  };
+  return { getState, subscribe, dispatch: store.dispatch };
+};
+
+/** The store at the three paces at which the screen follows it. */
+export const drawnStores = (store: StateStore) => ({
+  /** Every state: for keys, and for the clock, which shows that the console lives. */
+  live: store,
+  /** Every step of the cursor: for its rows, and for the keys that the footer offers there. */
+  cursor: skipping(store, isStill),
+  /** For all else. It follows the cursor when that rests, or with the next change of the cluster. */
+  rest: skipping(store, isStillAtRest),
+});
+
+export type DrawnStores = ReturnType<typeof drawnStores>;

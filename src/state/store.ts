@@ -59,6 +59,7 @@ export const initialState = (init: AppInit): AppState => {
       noted: new Set(),
       away: false,
       ignored: undefined,
+      isMoving: false,
       bodyRows: 16,
       compact: false,
       roomy: false,

@@ -1,10 +1,11 @@
 /** What every component needs above it. */
 
 import chalk from 'chalk';
-import type { PropsWithChildren } from 'react';
+import { type PropsWithChildren, useMemo } from 'react';
 import type { Theme } from '../hooks/screen/theme.ts';
 import { StoreContext } from '../hooks/use-store.ts';
 import { ThemeContext } from '../hooks/use-theme.ts';
+import { drawnStores } from '../state/still.ts';
 import type { StateStore } from '../state/store.ts';
 import { DrawErrorContext, type OnDrawError } from './parts/error-boundary.tsx';
 
@@ -18,7 +19,7 @@ type Props = PropsWithChildren<{
 }>;
 
 export const Providers = ({ store, theme, onDrawError, children }: Props) => (
-  <StoreContext value={store}>
+  <StoreContext value={useMemo(() => drawnStores(store), [store])}>
     <ThemeContext value={theme}>
       <DrawErrorContext value={onDrawError}>{children}</DrawErrorContext>
     </ThemeContext>

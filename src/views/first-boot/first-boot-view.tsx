@@ -2,7 +2,7 @@
 
 import { Box } from 'ink';
 import type { BootProgress, NodeBoot } from '../../diagnose/first-boot/model.ts';
-import { useSelection } from '../../hooks/use-selection.ts';
+import { selectedRow } from '../../state/rows.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Verdict } from '../../model/cluster.ts';
@@ -140,7 +140,7 @@ const lastLines = (lines: readonly LogLine[], rows: number): readonly LogLine[] 
 /** Follows the step under the cursor, or else the one that holds up the node. It fills its viewport. */
 const BootLog = ({ boot }: { readonly boot: NodeBoot }) => {
   const state = useAppState();
-  const { selected } = useSelection();
+  const selected = useSelector(selectedRow);
   const { rows, compact } = useViewport();
   const entry = bootLines(state, boot).find(({ id }) => id === selected)?.entry ?? boot.at;
   if (entry === undefined || entry.unit.endsWith('.target')) return null;

@@ -2,7 +2,7 @@
 import { Box } from 'ink';
 import { memo } from 'react';
 import type { Tone } from '../../hooks/screen/theme.ts';
-import { useAppState } from '../../hooks/use-store.ts';
+import { useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { NoticeTone } from '../../state/state.ts';
@@ -18,25 +18,21 @@ const NOTICE_TONES: Readonly<Record<NoticeTone, Tone>> = {
   bad: 'down',
 };
 
-const Key = memo(({ label, words, isOn }: FooterKey) => (
-  <Label>
+const Key = memo(({ label, words, isOn, gap }: FooterKey & { readonly gap: number }) => (
+  <>
+    {' '.repeat(gap)}
     <Label tone={isOn ? 'key' : 'faint'}>{label}</Label>
     {words !== '' && ' '}
     <Label tone={isOn ? 'plain' : 'faint'}>{words}</Label>
-  </Label>
+  </>
 ));
 
 /** One text, so that its gaps cover a border behind it. */
-export const Keys = ({ columns }: { readonly columns: number }) => (
-  <Label>
-    {footerKeys(useAppState(), columns, useTheme().ascii).map((key, index) => (
-      <Label key={key.label}>
-        {index > 0 && ' '.repeat(KEY_GAP)}
-        <Key {...key} />
-      </Label>
-    ))}
-  </Label>
-);
+export const Keys = ({ columns }: { readonly columns: number }) => {
+  const { ascii } = useTheme();
+  const keys = useDerived((state) => footerKeys(state, columns, ascii), 'cursor');
+  return <Label>{keys.map((key, index) => <Key key={key.label} gap={index && KEY_GAP} {...key} />)}</Label>;
+};
 
 /** The text keeps so many columns before the keys get any. */
 const INPUT_MIN_COLUMNS = 20;
@@ -55,18 +51,18 @@ const Input = ({ text }: { readonly text: string }) => (
 );
 
 const Content = () => {
-  const state = useAppState();
   const { columns, compact } = useViewport();
   const greeting = useGreeting();
-  const { notice, dialog, ignored } = state.ui;
-  const typed = typedText(state);
+  const { notice, ignored } = useDerived(({ ui }) => ({ notice: ui.notice, ignored: ui.ignored }));
+  const hasDialog = useSelector(({ ui }) => ui.dialog !== undefined);
+  const typed = useSelector(typedText);
   // A small terminal has no rule for it.
   if (compact && notice === undefined && greeting.length > 0) return <Greeting keys={greeting} />;
-  if (typed !== undefined && dialog === undefined) return <Input text={typed} />;
+  if (typed !== undefined && !hasDialog) return <Input text={typed} />;
   const isIgnoring = ignored === 'all' || ignored === 'text';
   // The panel of a confirmation has its keys in its border.
   if (notice === undefined && !isIgnoring)
-    return (compact || dialog === undefined) && <Keys columns={columns - 1} />;
+    return (compact || !hasDialog) && <Keys columns={columns - 1} />;
   return (
     <>
       {isIgnoring && <Cell tone="faint">typing is ignored until you pause</Cell>}

@@ -4,7 +4,7 @@ import { Box } from 'ink';
 import { MIN_COLUMNS, MIN_ROWS } from '../../hooks/screen/layout.ts';
 import type { BarTone } from '../../hooks/screen/theme.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
-import { useAppState, useLiveState, useSelector } from '../../hooks/use-store.ts';
+import { useAppState, useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Verdict } from '../../model/cluster.ts';
@@ -44,7 +44,7 @@ const Counts = () => {
 };
 
 const Time = ({ isNarrow }: { readonly isNarrow: boolean }) =>
-  timeOf(useLiveState(), isNarrow).map(([text, tone]) => (
+  useDerived((state) => timeOf(state, isNarrow), 'live').map(([text, tone]) => (
     <Cell key={text.replace(/\d/gu, '')} tone={tone}>
       {text}
     </Cell>

@@ -1,7 +1,7 @@
 /** What stands around the view for a while: a rollout that was cut off, the configuration, actions, the present. */
 import { Box } from 'ink';
 import { useKeyLabel } from '../../hooks/use-key-label.ts';
-import { useAppState, useSelector } from '../../hooks/use-store.ts';
+import { useAppState, useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { openEntries } from '../../state/actions.ts';
 import type { Command } from '../../state/events.ts';
@@ -91,10 +91,8 @@ const HINTS: readonly Hint[] = [
 const LONG_FROM_COLUMNS = 76;
 
 /** The keys that a new user needs, until the first key is pressed. */
-export const useGreeting = (): readonly Hint[] => {
-  const state = useAppState();
-  return state.ui.hint ? HINTS.filter(({ command }) => keyLabel(state, command) !== undefined) : [];
-};
+export const useGreeting = (): readonly Hint[] =>
+  useDerived((state) => HINTS.filter(({ command }) => state.ui.hint && keyLabel(state, command)));
 
 export const Greeting = ({ keys }: { readonly keys: readonly Hint[] }) => {
   const { columns, compact } = useViewport();
@@ -136,11 +134,11 @@ const PresentLine = ({ verdict, sentence }: Present) => (
 
 /** Below the view. With nothing to report, it is a rule; a small terminal has none. */
 export const StatusLines = () => {
-  const state = useAppState();
   const { compact } = useViewport();
   const greeting = useGreeting();
-  const { config, now } = state;
-  if (config === undefined && now === undefined && !hasActionStatus(state))
+  const [config, now] = [useSelector((state) => state.config), useSelector((state) => state.now)];
+  const hasAction = useSelector(hasActionStatus);
+  if (config === undefined && now === undefined && !hasAction)
     return !compact && <Rule>{greeting.length > 0 && <Greeting keys={greeting} />}</Rule>;
   return (
     <>

@@ -2,7 +2,7 @@
 
 import { Box } from 'ink';
 import type { Theme } from '../../hooks/screen/theme.ts';
-import { useAppState } from '../../hooks/use-store.ts';
+import { useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { subjectName } from '../../model/cause.ts';
@@ -68,12 +68,11 @@ const tabsOf = (state: AppState, columns: number, { ascii, symbols }: Theme): re
 };
 
 export const Tabs = () => {
-  const state = useAppState();
   const theme = useTheme();
   const { columns } = useViewport();
-  const tabs = tabsOf(state, columns, theme);
+  const tabs = useDerived((state) => tabsOf(state, columns, theme));
   const space = tabs.reduce((left, { label }) => left - width(label) - 2, columns - 5);
-  const note = listNote(state, theme);
+  const note = useSelector((state) => listNote(state, theme));
   return (
     <Rule
       right={

@@ -1,12 +1,12 @@
 /** Lists with a cursor. */
-import type { PropsWithChildren, ReactNode } from 'react';
+import { memo, type PropsWithChildren, type ReactNode } from 'react';
 import { useKeyLabel } from '../../hooks/use-key-label.ts';
-import { useSelection } from '../../hooks/use-selection.ts';
 import { useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
+import { selectedRow } from '../../state/rows.ts';
 import { follow } from '../../state/selection.ts';
-import type { ResourceId } from '../../state/state.ts';
+import { type ResourceId, topFrame } from '../../state/state.ts';
 import { Bar, Region, Stack } from './boxes.tsx';
 import { KeyHint } from './key-hint.tsx';
 import { Cell, Label } from './text.tsx';
@@ -43,18 +43,24 @@ export type ListProps<Item> = {
   readonly children: (item: Item, isSelected: boolean) => ReactNode;
 };
 
+type ItemProps = { readonly item: unknown; readonly isSelected: boolean; readonly cells: ListProps<never>['children'] };
+
+/** A move of the cursor renders only the row that it leaves, and the one that it reaches. */
+const ItemRow = memo(({ item, isSelected, cells }: ItemProps) => (
+  <ListRow isSelected={isSelected}>{cells(item as never, isSelected)}</ListRow>
+));
+
 const VisibleRows = <Item,>({ items, idOf, isHeading, isKept, children }: ListProps<Item>) => {
   const { rows } = useViewport();
-  const { selected, scroll } = useSelection();
+  const selected = useSelector(selectedRow, 'cursor');
+  const scroll = useSelector(({ ui }) => topFrame(ui).scroll, 'cursor');
   const index = items.findIndex((item) => idOf(item) === selected);
   const scrolled = follow(scroll, index < 0 && isKept ? items.findIndex(isKept) : index, rows, items.length);
   const above = items[scrolled - 1];
   const top =
     above !== undefined && isHeading?.(above) && index < scrolled + rows - 1 ? scrolled - 1 : scrolled;
   return items.slice(top, top + rows).map((item, at) => (
-    <ListRow key={idOf(item)} isSelected={top + at === index}>
-      {children(item, top + at === index)}
-    </ListRow>
+    <ItemRow key={idOf(item)} item={item} isSelected={top + at === index} cells={children} />
   ));
 };
 

@@ -3,7 +3,8 @@ import { Box, Spacer } from 'ink';
 import { createContext, memo, type PropsWithChildren, type ReactNode, use } from 'react';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import { usePageLength } from '../../hooks/use-page-length.ts';
-import { useSelection } from '../../hooks/use-selection.ts';
+import { useSelector } from '../../hooks/use-store.ts';
+import { topFrame } from '../../state/state.ts';
 import { useSize, useViewport } from '../../hooks/use-viewport.ts';
 import { Region, Row, Stack } from './boxes.tsx';
 import { KeyHint } from './key-hint.tsx';
@@ -27,12 +28,12 @@ export const Background = ({ children }: PropsWithChildren) => (useIsPreview() ?
 export const Page = ({ title, children }: PropsWithChildren<{ readonly title: ReactNode }>) => {
   const isPreview = useIsPreview();
   const space = useViewport().rows - 1;
-  const { scroll } = useSelection();
+  const scroll = useSelector(({ ui }) => (isPreview ? 0 : topFrame(ui).scroll), 'cursor');
   const [ref, size] = useSize();
   const length = size?.rows ?? 0;
   const hidden = space > 0 ? Math.max(0, length - space) : 0;
   usePageLength(isPreview || size === undefined ? undefined : hidden);
-  const top = isPreview ? 0 : Math.min(scroll, hidden);
+  const top = Math.min(scroll, hidden);
   return (
     <>
       <Row paddingLeft={1}>

@@ -4,7 +4,7 @@ import { Box, Spacer } from 'ink';
 import { DRIFT_REMEDY, driftLine } from '../../diagnose/drift.ts';
 import type { NextStep } from '../../diagnose/next-steps/proposal.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
-import { useSelection } from '../../hooks/use-selection.ts';
+import { selectedRow } from '../../state/rows.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { targetName } from '../../model/actions/action-name.ts';
@@ -176,7 +176,7 @@ export const StepsView = () => {
   const viewport = useViewport();
   // Above a confirmation, the few rows are for the steps that it is about.
   const compact = viewport.compact || viewport.rows < HEADED_FROM_ROWS;
-  const { selected } = useSelection();
+  const selected = useSelector(selectedRow);
   if (steps.length === 0) return <NoSteps />;
   const step = steps.find((one) => nextStepId(one) === selected);
   return (

@@ -3,7 +3,6 @@
 import { Box } from 'ink';
 import { isTrouble } from '../../history/incident/troubled-times.ts';
 import { PANES_FROM_ROWS, paneColumns } from '../../hooks/screen/layout.ts';
-import { useSelection } from '../../hooks/use-selection.ts';
 import { useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { InstanceState } from '../../model/cluster.ts';
@@ -48,7 +47,7 @@ const instancesOf = (state: AppState, ref: ResourceRef | undefined): readonly In
 
 const nameOf = (ref: ResourceRef | undefined): string => {
   if (ref?.kind === 'service' || ref?.kind === 'instance') return ref.service;
-  return ref?.kind === 'level' ? 'this level' : ref?.kind === 'node' ? ref.node : 'all services';
+  return ref?.kind === 'level' ? `level ${ref.level}` : ref?.kind === 'node' ? ref.node : 'all services';
 };
 
 /** The log of the selected row, the selected and the broken nodes first. A healthy row without lines gets all logs. */
@@ -127,7 +126,7 @@ const Lists = ({ rows, isFilled }: { readonly rows: number; readonly isFilled: b
 
 const Panes = () => {
   const { columns, rows } = useViewport();
-  const { selected } = useSelection();
+  const selected = useSelector(selectedRow);
   const isTroubled = useSelector(isOutage);
   const log = useSelector(logOf);
   const { title, charts } = useSelector(curvesOf);
