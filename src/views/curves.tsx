@@ -10,7 +10,7 @@ import { type Figures, HOST_FIGURES, hostFigures } from '../state/figures.ts';
 import type { AppState } from '../state/state.ts';
 import { drawnSamples, SAMPLE_MS, trendOf } from '../state/trends.ts';
 import { Stack } from './parts/boxes.tsx';
-import { Label } from './parts/text.tsx';
+import { Label, Span } from './parts/text.tsx';
 import { curve, peakOf, type Series, serviceSeries } from './sparkline.ts';
 import { CURVED, UNIT_COLUMNS } from './tree/columns.ts';
 
@@ -55,7 +55,7 @@ export const Curves = ({ charts, tone = 'ok', rows }: Props) => {
       {charts.map(({ name, text, ...series }) => (
         <Stack key={name} width={size.columns}>
           <Label>
-            {name.toUpperCase()} <Label tone="faint">{`max ${text(peakOf(series.values) ?? 0)}`}</Label>
+            {name.toUpperCase()} <Span tone="faint">{`max ${text(peakOf(series.values) ?? 0)}`}</Span>
           </Label>
           <Label tone={tone}>{curve(series, size, theme)}</Label>
         </Stack>

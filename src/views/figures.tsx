@@ -1,19 +1,30 @@
 /** The columns with what services and nodes use. */
 
+import { Fragment } from 'react';
 import { useTheme } from '../hooks/use-theme.ts';
 import type { Figures } from '../state/figures.ts';
 import type { Figure } from '../state/state.ts';
 import { Row } from './parts/boxes.tsx';
-import { Cell, Label } from './parts/text.tsx';
+import { Span, Spans } from './parts/text.tsx';
 import { curve, serviceSeries } from './sparkline.ts';
 import { CURVED, type TreeColumns, UNIT_COLUMNS } from './tree/columns.ts';
 
-/** The heading of a column, with a mark if the rows are sorted by it. */
-export const FigureTitle = ({ name, sort }: { readonly name: keyof Figures; readonly sort?: Figure }) => {
+type TitleProps = {
+  readonly name: keyof Figures;
+  readonly sort?: Figure;
+  readonly width: number;
+  readonly align?: 'right';
+};
+
+/** The heading of a column, with a mark if the rows are sorted by it. It is a span. */
+export const FigureTitle = ({ name, sort, ...span }: TitleProps) => {
   const { unfolded } = useTheme().symbols;
-  const title = name === 'uptime' ? 'UP' : name.toUpperCase();
+  const mark = name === sort ? unfolded : '';
   return (
-    <Label tone={name === sort ? 'key' : 'column'}>{name === sort ? `${unfolded}${title}` : title}</Label>
+    <Span
+      tone={mark ? 'key' : 'column'}
+      {...span}
+    >{`${mark}${name === 'uptime' ? 'UP' : name.toUpperCase()}`}</Span>
   );
 };
 
@@ -25,21 +36,28 @@ export const FigureCells = ({ figures, sort, curve: space, now, trend = [] }: Pr
   const cells = figures.map((name) => {
     const { width, text } = UNIT_COLUMNS[name];
     const curved = CURVED.find((one) => one === name);
+    const value = now?.[name];
     return (
-      <Row key={name} gap={1}>
-        <Cell width={width} align="right" tone={now && name !== sort ? 'faint' : 'plain'}>
-          {now ? now[name] !== undefined && text(now[name]) : <FigureTitle name={name} sort={sort} />}
-        </Cell>
-        {curved && space && (
-          <Cell tone="ok">{curve(serviceSeries(trend, curved), { columns: space - 1, rows: 1 }, theme)}</Cell>
+      <Fragment key={name}>
+        {now ? (
+          <Span width={width} align="right" tone={name === sort ? 'plain' : 'faint'}>
+            {value === undefined ? '' : text(value)}
+          </Span>
+        ) : (
+          <FigureTitle name={name} sort={sort} width={width} align="right" />
         )}
-      </Row>
+        {curved && space && (
+          <Span tone="ok" width={space} align="right">
+            {curve(serviceSeries(trend, curved), { columns: space - 1, rows: 1 }, theme)}
+          </Span>
+        )}
+      </Fragment>
     );
   });
   return (
     cells.length > 0 && (
-      <Row flexGrow={1} justifyContent="flex-end" marginLeft={-1} marginRight={1}>
-        {cells}
+      <Row flexGrow={1} justifyContent="flex-end" marginRight={1}>
+        <Spans>{cells}</Spans>
       </Row>
     )
   );

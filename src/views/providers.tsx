@@ -1,6 +1,5 @@
 /** What every component needs above it. */
 
-import chalk from 'chalk';
 import { type PropsWithChildren, useMemo } from 'react';
 import type { Theme } from '../hooks/screen/theme.ts';
 import { StoreContext } from '../hooks/use-store.ts';
@@ -8,9 +7,6 @@ import { ThemeContext } from '../hooks/use-theme.ts';
 import { drawnStores } from '../state/still.ts';
 import type { StateStore } from '../state/store.ts';
 import { DrawErrorContext, type OnDrawError } from './parts/error-boundary.tsx';
-
-// Ink paints with chalk, which would guess the terminal's colours. The theme knows them, and asks for no others.
-chalk.level = 3;
 
 type Props = PropsWithChildren<{
   readonly store: StateStore;

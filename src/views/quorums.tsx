@@ -1,29 +1,34 @@
 /** The votes of each group in one row. */
 import { Box } from 'ink';
 import { useCluster } from '../hooks/use-cluster.ts';
+import { useTheme } from '../hooks/use-theme.ts';
 import type { QuorumState } from '../model/cluster.ts';
 import { instanceId } from '../model/inventory.ts';
 import { Row } from './parts/boxes.tsx';
-import { Glyph } from './parts/status.tsx';
-import { Cell, Label } from './parts/text.tsx';
+import { Cell, Label, Span } from './parts/text.tsx';
 
 /** A larger group is only counted. */
 const MARKED_MEMBERS = 7;
 
 const Quorum = ({ service, members, votes, expected, standing, leader }: QuorumState) => {
   const { instances } = useCluster();
+  const { glyph } = useTheme();
   const note = standing === 'held' ? leader && `leader ${leader}` : standing.replace('lost', 'no quorum');
   return (
     <Box columnGap={1}>
-      <Cell>{service}</Cell>
-      {members.length <= MARKED_MEMBERS && (
-        <Row>
-          {members.map((node) => (
-            <Glyph key={node} verdict={instances.get(instanceId(service, node))?.verdict ?? 'unknown'} />
-          ))}
-        </Row>
-      )}
-      <Cell>{`${votes} of ${expected}`}</Cell>
+      <Cell>
+        {service}{' '}
+        {members.length <= MARKED_MEMBERS &&
+          members.map((node, at) => {
+            const verdict = instances.get(instanceId(service, node))?.verdict ?? 'unknown';
+            return (
+              <Span key={node} tone={verdict} gap={at === members.length - 1 ? 1 : 0}>
+                {glyph(verdict)}
+              </Span>
+            );
+          })}
+        {`${votes} of ${expected}`}
+      </Cell>
       <Label tone={standing === 'lost' ? 'down' : 'faint'}>{note}</Label>
     </Box>
   );

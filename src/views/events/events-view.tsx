@@ -13,7 +13,7 @@ import { isQueued } from '../../state/actions.ts';
 import { eventRowId, eventRowsOf, eventSubject, selectedEntry, selectedEvent } from '../../state/rows.ts';
 import { type AppState, isOneHost, shown } from '../../state/state.ts';
 import { ActionPage } from '../actions/action-details.tsx';
-import { Row, Rule, Stack } from '../parts/boxes.tsx';
+import { Region, Row, Rule, Stack } from '../parts/boxes.tsx';
 import { type Columns, DataTable } from '../parts/data-table.tsx';
 import { EmptyList } from '../parts/list.tsx';
 import { Preview } from '../parts/page.tsx';
@@ -126,9 +126,11 @@ export const EventsView = () => {
       {isWatched && (
         <Stack height="55%">
           <Rule />
-          <Preview>
-            <ActionPage />
-          </Preview>
+          <Region>
+            <Preview>
+              <ActionPage />
+            </Preview>
+          </Region>
         </Stack>
       )}
     </>

@@ -2,13 +2,13 @@
 
 import { Box } from 'ink';
 import type { BootProgress, NodeBoot } from '../../diagnose/first-boot/model.ts';
-import { selectedRow } from '../../state/rows.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import type { LogLine } from '../../model/observation.ts';
 import { formatAge, formatElapsed, formatTook, plural } from '../../model/text/durations.ts';
 import { bootLines, bootOf, unfoldedBoot } from '../../state/boot.ts';
+import { selectedRow } from '../../state/rows.ts';
 import { type AppState, shown } from '../../state/state.ts';
 import { storyOf } from '../../state/story.ts';
 import { journalOf, logOf, logSkewMs, logTime, logTone, skewText } from '../log-words.ts';

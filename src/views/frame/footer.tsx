@@ -1,14 +1,14 @@
 /** The last row: an open input, a notice, or the keys that work here. */
 import { Box } from 'ink';
-import { memo } from 'react';
+import { Fragment } from 'react';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import { useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { NoticeTone } from '../../state/state.ts';
 import { Row } from '../parts/boxes.tsx';
-import { Cell, Label, TextInput } from '../parts/text.tsx';
-import { type FooterKey, footerKeys, KEY_GAP, typedText } from './footer-words.ts';
+import { Cell, Label, Span, TextInput } from '../parts/text.tsx';
+import { footerKeys, KEY_GAP, typedText } from './footer-words.ts';
 import { Greeting, useGreeting } from './status-lines.tsx';
 
 const NOTICE_TONES: Readonly<Record<NoticeTone, Tone>> = {
@@ -18,20 +18,23 @@ const NOTICE_TONES: Readonly<Record<NoticeTone, Tone>> = {
   bad: 'down',
 };
 
-const Key = memo(({ label, words, isOn, gap }: FooterKey & { readonly gap: number }) => (
-  <>
-    {' '.repeat(gap)}
-    <Label tone={isOn ? 'key' : 'faint'}>{label}</Label>
-    {words !== '' && ' '}
-    <Label tone={isOn ? 'plain' : 'faint'}>{words}</Label>
-  </>
-));
-
 /** One text, so that its gaps cover a border behind it. */
 export const Keys = ({ columns }: { readonly columns: number }) => {
   const { ascii } = useTheme();
   const keys = useDerived((state) => footerKeys(state, columns, ascii), 'cursor');
-  return <Label>{keys.map((key, index) => <Key key={key.label} gap={index && KEY_GAP} {...key} />)}</Label>;
+  return (
+    <Label>
+      {keys.map(({ label, words, isOn }, index) => (
+        <Fragment key={label}>
+          {index > 0 && ' '.repeat(KEY_GAP)}
+          <Span tone={isOn ? 'key' : 'faint'} gap={words ? 1 : 0}>
+            {label}
+          </Span>
+          <Span tone={isOn ? 'plain' : 'faint'}>{words}</Span>
+        </Fragment>
+      ))}
+    </Label>
+  );
 };
 
 /** The text keeps so many columns before the keys get any. */
@@ -61,8 +64,7 @@ const Content = () => {
   if (typed !== undefined && !hasDialog) return <Input text={typed} />;
   const isIgnoring = ignored === 'all' || ignored === 'text';
   // The panel of a confirmation has its keys in its border.
-  if (notice === undefined && !isIgnoring)
-    return (compact || !hasDialog) && <Keys columns={columns - 1} />;
+  if (notice === undefined && !isIgnoring) return (compact || !hasDialog) && <Keys columns={columns - 1} />;
   return (
     <>
       {isIgnoring && <Cell tone="faint">typing is ignored until you pause</Cell>}

@@ -1,16 +1,16 @@
 /** The top of the screen: what is wrong, what it means for users, why, and what to do first. */
 
 import { Box } from 'ink';
-import { MIN_COLUMNS, MIN_ROWS } from '../../hooks/screen/layout.ts';
+import { MIN_COLUMNS, MIN_ROWS, type Viewport } from '../../hooks/screen/layout.ts';
 import type { BarTone } from '../../hooks/screen/theme.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
-import { useAppState, useDerived, useSelector } from '../../hooks/use-store.ts';
+import { useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import { plural } from '../../model/text/durations.ts';
 import { listedCluster } from '../../state/derived.ts';
-import { isOneHost, shown } from '../../state/state.ts';
+import { type AppState, isOneHost, shown } from '../../state/state.ts';
 import { storyOf, toldState } from '../../state/story.ts';
 import { Bar, Region, Row, Stack } from '../parts/boxes.tsx';
 import { Banner, Glyph } from '../parts/status.tsx';
@@ -52,9 +52,7 @@ const Time = ({ isNarrow }: { readonly isNarrow: boolean }) =>
 
 const NARROW_BELOW_COLUMNS = 60;
 
-const Title = () => {
-  const state = useAppState();
-  const { columns, compact } = useViewport();
+const titleOf = (state: AppState, { columns, compact }: Viewport) => {
   const isNarrow = columns < NARROW_BELOW_COLUMNS;
   const gap = isNarrow ? 1 : 2;
   const here = compact ? undefined : hereInBrief(state);
@@ -69,19 +67,33 @@ const Title = () => {
   const forBanner = columns - 2 - taken(...[...flags, ...time].map(([text]) => text));
   const free = forBanner - (state.mode.banner === undefined ? 0 : taken(`[${state.mode.banner}]`)) + gap;
   const isAlone = flags.length === 0 && state.mode.banner === undefined;
+  const shownName = (isAlone || taken(name) <= free) && clip(name, free - gap);
+  return {
+    isNarrow,
+    gap,
+    forBanner,
+    flags,
+    name: shownName,
+    size: size !== name && taken(name, size) <= free && size,
+  };
+};
+
+const Title = () => {
+  const viewport = useViewport();
+  const { isNarrow, gap, forBanner, flags, name, size } = useDerived((state) => titleOf(state, viewport));
   return (
     <Row paddingX={1} columnGap={gap}>
       {/* Counts that do not fit wrap into a second row, which is hidden. */}
       <Box flexWrap="wrap" columnGap={gap} overflow="hidden">
         <Banner maxWidth={forBanner} />
-        {(isAlone || taken(name) <= free) && <Cell tone="strong">{clip(name, free - gap)}</Cell>}
-        {size !== name && taken(name, size) <= free && <Cell>{size}</Cell>}
+        {name !== false && <Cell tone="strong">{name}</Cell>}
+        {size !== false && <Cell>{size}</Cell>}
         {flags.map(([text, tone]) => (
           <Cell key={text} tone={tone}>
             {text}
           </Cell>
         ))}
-        {isOneHost(state) ? <HostFigures /> : <Counts />}
+        {useSelector(isOneHost) ? <HostFigures /> : <Counts />}
       </Box>
       <Box flexGrow={1} flexShrink={0} justifyContent="flex-end" columnGap={gap}>
         <Time isNarrow={isNarrow} />
@@ -109,11 +121,10 @@ const LABEL_COLUMNS = 7;
 
 /** The causes, and in the rows that they leave, the next steps. Where nothing scrolls, nobody can take a step. */
 const Notes = () => {
-  const state = useSelector(toldState);
   const { columns, rows } = useViewport();
-  const notes = notesOf(state, columns - LABEL_COLUMNS - 1, rows);
+  const notes = useDerived((state) => notesOf(toldState(state), columns - LABEL_COLUMNS - 1, rows));
   const spare = rows - notes.reduce((sum, { lines }) => sum + lines.length, 0);
-  const isHealthy = shown(state).cluster.headline.verdict === 'ok';
+  const isHealthy = useSelector((state) => shown(toldState(state)).cluster.headline.verdict === 'ok');
   return (
     <>
       {notes.map(({ label, lines }) => (
@@ -179,10 +190,10 @@ const CompactAnswer = ({ rows }: { readonly rows: number }) => {
 };
 
 const Lines = ({ rows }: { readonly rows: number }) => {
-  const story = storyOf(useAppState());
+  const hasStory = useSelector((state) => storyOf(state) !== undefined);
   const { compact } = useViewport();
   // What is printed once, as in a report, names the faults.
-  if (story !== undefined && rows < Infinity) return <StoryLines story={story} />;
+  if (hasStory && rows < Infinity) return <StoryLines />;
   return compact ? <CompactAnswer rows={rows} /> : <Answer />;
 };
 

@@ -5,7 +5,7 @@ import type { PropsWithChildren } from 'react';
 import { asSentence } from '../../diagnose/impact/user-impact.ts';
 import { startText } from '../../diagnose/next-steps/proposal.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
-import { useSelector } from '../../hooks/use-store.ts';
+import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Plan } from '../../model/action.ts';
@@ -19,7 +19,7 @@ import { serviceByUnit, serviceTitle } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
 import { bootOf } from '../../state/boot.ts';
 import { type Entry, shown } from '../../state/state.ts';
-import type { Story } from '../../state/story.ts';
+import { storyOf } from '../../state/story.ts';
 import { Region, Row } from '../parts/boxes.tsx';
 import { Glyph, Meter } from '../parts/status.tsx';
 import { Cell, Label } from '../parts/text.tsx';
@@ -147,5 +147,7 @@ const Acting = ({ entry }: { readonly entry: Entry }) => {
   );
 };
 
-export const StoryLines = ({ story }: { readonly story: Story }) =>
-  story.kind === 'boot' ? <Boot /> : <Acting entry={story} />;
+export const StoryLines = () => {
+  const story = storyOf(useAppState());
+  return story && (story.kind === 'boot' ? <Boot /> : <Acting entry={story} />);
+};

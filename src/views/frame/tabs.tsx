@@ -1,6 +1,5 @@
 /** The rule below the header: the views with the current one marked, and what narrows the list. */
 
-import { Box } from 'ink';
 import type { Theme } from '../../hooks/screen/theme.ts';
 import { useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
@@ -11,7 +10,7 @@ import { bindingLabel, bindingsOf } from '../../state/keys/bindings.ts';
 import { MAIN_VIEW_SPECS } from '../../state/main-views.ts';
 import { type AppState, type ResourceId, topFrame, type ViewState } from '../../state/state.ts';
 import { Rule } from '../parts/boxes.tsx';
-import { Cell } from '../parts/text.tsx';
+import { Cell, Span } from '../parts/text.tsx';
 import { width } from '../text.ts';
 
 type Tab = { readonly label: string; readonly isOpen: boolean };
@@ -84,13 +83,13 @@ export const Tabs = () => {
       }
     >
       {tabs.length > 0 && (
-        <Box columnGap={2}>
-          {tabs.map(({ label, isOpen }) => (
-            <Cell key={label} tone={isOpen ? 'key' : 'faint'}>
+        <Cell>
+          {tabs.map(({ label, isOpen }, at) => (
+            <Span key={label} tone={isOpen ? 'key' : 'faint'} gap={at < tabs.length - 1 ? 2 : 0}>
               {label}
-            </Cell>
+            </Span>
           ))}
-        </Box>
+        </Cell>
       )}
     </Rule>
   );

@@ -3,7 +3,7 @@
 import { hostFaultText } from '../../diagnose/reasons/host-text.ts';
 import type { Viewport } from '../../hooks/screen/layout.ts';
 import type { Theme } from '../../hooks/screen/theme.ts';
-import { useAppState, useSelector } from '../../hooks/use-store.ts';
+import { useDerived } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import type { InstanceState, NodeState } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
@@ -13,8 +13,9 @@ import { HOST_FIGURES, hostFigures } from '../../state/figures.ts';
 import { type AppState, type Figure, isThisHost, shown, topFrame } from '../../state/state.ts';
 import { FigureTitle } from '../figures.tsx';
 import type { Column, Columns } from '../parts/data-table.tsx';
-import { Cell, Label } from '../parts/text.tsx';
+import { Cell, Label, Span } from '../parts/text.tsx';
 import { clip, width } from '../text.ts';
+import { shownVerdict } from '../tree/tree-words.ts';
 import { isDead, linkLabel, shortWord } from '../verdict-words.ts';
 
 type NodeWidths = {
@@ -70,30 +71,6 @@ const cellWord = (instance: InstanceState): string => {
   return verdict === 'blocked' ? '' : shortWord(instance);
 };
 
-type ServiceProps = {
-  readonly instance: InstanceState | undefined;
-  readonly width: number;
-  readonly isDead: boolean;
-  readonly isCursor: boolean;
-};
-
-const ServiceCell = ({ instance, width, isDead, isCursor }: ServiceProps) => {
-  const { glyph, symbols } = useTheme();
-  const isMarked = useSelector(({ ui }) => instance !== undefined && ui.marks.has(instance.id));
-  const verdict = instance && (isDead ? 'down' : instance.verdict);
-  const whole = instance && width >= WORDS_FROM && !isDead ? cellWord(instance) : '';
-  // Half a word is none.
-  const word = whole.length + 3 <= width ? whole : '';
-  const mark = verdict === undefined || isStandby(instance) ? symbols.dot : glyph(verdict);
-  return (
-    <Cell width={width} paddingRight={isMarked ? 0 : 1} tone={isCursor ? 'cursor' : (verdict ?? 'faint')}>
-      {mark}
-      {isMarked && symbols.mark}
-      {word !== '' && ` ${word}`}
-    </Cell>
-  );
-};
-
 /** Fits "100 %". */
 const PERCENT_COLUMNS = 5;
 const FULL_PERCENT = 90;
@@ -103,8 +80,8 @@ export const UsageBar = ({ percent, bar, width }: { percent?: number; bar: numbe
   const filled = Math.round((Math.min(100, percent ?? 0) / 100) * bar);
   return (
     <Cell width={width}>
-      <Label tone={(percent ?? 0) < FULL_PERCENT ? 'ok' : 'degraded'}>{used.repeat(filled)}</Label>
-      <Label tone="faint">{percent !== undefined && free.repeat(bar - filled)}</Label>
+      <Span tone={(percent ?? 0) < FULL_PERCENT ? 'ok' : 'degraded'}>{used.repeat(filled)}</Span>
+      {percent !== undefined && <Span tone="faint">{free.repeat(bar - filled)}</Span>}
       {percent !== undefined && `${percent} %`.padStart(PERCENT_COLUMNS)}
     </Cell>
   );
@@ -114,7 +91,7 @@ type HostProps = { readonly node: NodeState; readonly width: number };
 
 /** What the host lacks, or else what it uses. */
 const HostUse = ({ node: { name, hostFaults, reachable }, width }: HostProps) => {
-  const figures = hostFigures(useAppState(), name);
+  const figures = useDerived((state) => hostFigures(state, name));
   const [fault] = hostFaults;
   if (!reachable) return <Label tone="down">no reply</Label>;
   if (fault !== undefined) return <Label tone="down">{hostFaultText(fault)}</Label>;
@@ -124,11 +101,13 @@ const HostUse = ({ node: { name, hostFaults, reachable }, width }: HostProps) =>
 
 /** `width`: of each figure with its bar. */
 export const hostColumn = (width: number, sort?: Figure): Column<Pick<HostProps, 'node'>> => ({
-  title: HOST_FIGURES.map((name) => (
-    <Cell key={name} width={width}>
-      <FigureTitle name={name} sort={sort} />
+  title: (
+    <Cell>
+      {HOST_FIGURES.map((name) => (
+        <FigureTitle key={name} name={name} sort={sort} width={width} />
+      ))}
     </Cell>
-  )),
+  ),
   cell: ({ node }) => <HostUse node={node} width={width} />,
 });
 
@@ -136,7 +115,11 @@ const SILENCE = { booting: 'boots?', stopping: 'stops', none: 'no reply' } as co
 
 type NodeItem = { readonly node: NodeState; readonly isSelected: boolean };
 
-export const nodeColumns = (state: AppState, viewport: Viewport, { glyph }: Theme): Columns<NodeItem> => {
+export const nodeColumns = (
+  state: AppState,
+  viewport: Viewport,
+  { glyph, symbols }: Theme,
+): Columns<NodeItem> => {
   const widths = nodeWidths(state, viewport);
   const { cluster, facts } = shown(state);
   const { column: selectedService, sort } = topFrame(state.ui);
@@ -150,6 +133,19 @@ export const nodeColumns = (state: AppState, viewport: Viewport, { glyph }: Them
         (name) => reachable && !hasTitles && !sort && cluster.instances.get(instanceId(name, node))?.because,
       )
       .join(', ');
+  const verdictOf = (service: string, { name }: NodeState) => {
+    const instance = cluster.instances.get(instanceId(service, name));
+    return instance && shownVerdict(instance, cluster);
+  };
+  const serviceText = (service: string, { name }: NodeState): string => {
+    const instance = cluster.instances.get(instanceId(service, name));
+    if (instance === undefined) return symbols.dot;
+    const word = widths.cell >= WORDS_FROM && !isDead(cluster, name) ? cellWord(instance) : '';
+    const glyphs = isStandby(instance) ? symbols.dot : glyph(shownVerdict(instance, cluster));
+    const mark = state.ui.marks.has(instance.id) ? `${glyphs}${symbols.mark}` : glyphs;
+    // Half a word is none.
+    return word !== '' && word.length + 3 <= widths.cell ? `${mark} ${word}` : mark;
+  };
   const hasWords = widths.state > 2;
   const stateText = ({ node: { verdict, reachable, power } }: NodeItem): string =>
     hasWords ? `${glyph(verdict)} ${reachable ? verdict : SILENCE[power ?? 'none']}` : glyph(verdict);
@@ -171,27 +167,24 @@ export const nodeColumns = (state: AppState, viewport: Viewport, { glyph }: Them
       tone: ({ node }) => linkOf(node)[1],
       cell: ({ node }) => linkOf(node)[0],
     },
-    ...services.map(({ name, title }, index) => ({
-      title: hasTitles ? (
-        <Label tone={name === selectedService ? 'key' : 'column'}>{clip(title, widths.cell - 1)}</Label>
-      ) : (
-        index === 0 && (
-          <Cell tone="column" width={services.length * MARK_COLUMNS}>
-            SERVICES
-          </Cell>
-        )
-      ),
-      width: widths.cell,
-      gap: 0,
-      cell: ({ node, isSelected }: NodeItem) => (
-        <ServiceCell
-          instance={cluster.instances.get(instanceId(name, node.name))}
-          width={widths.cell}
-          isDead={isDead(cluster, node.name)}
-          isCursor={isSelected && name === selectedService}
-        />
-      ),
-    })),
+    ...services.map(
+      ({ name, title }, index): Column<NodeItem> => ({
+        title: hasTitles ? (
+          <Label tone={name === selectedService ? 'key' : 'column'}>{clip(title, widths.cell - 1)}</Label>
+        ) : (
+          index === 0 && (
+            <Cell tone="column" width={services.length * MARK_COLUMNS}>
+              SERVICES
+            </Cell>
+          )
+        ),
+        width: widths.cell,
+        gap: 0,
+        tone: ({ node, isSelected }) =>
+          isSelected && name === selectedService ? 'cursor' : (verdictOf(name, node) ?? 'faint'),
+        cell: ({ node }) => serviceText(name, node),
+      }),
+    ),
     [...cluster.nodes.values()].some(brokenOn)
       ? { title: 'IN TROUBLE', cell: ({ node }) => brokenOn(node) }
       : widths.host > 0 && hostColumn(widths.host, sort),

@@ -4,7 +4,7 @@ import type { Tone } from '../../hooks/screen/theme.ts';
 import { width } from '../text.ts';
 import { Row } from './boxes.tsx';
 import { List, type ListProps } from './list.tsx';
-import { Cell } from './text.tsx';
+import { Span, Spans } from './text.tsx';
 
 export type Column<Item> = {
   readonly title?: ReactNode;
@@ -38,18 +38,35 @@ const sizeColumns = <Item,>(columns: Columns<Item>, items: readonly Item[]): rea
       return { ...column, gap, width: Math.min(maxWidth, widest) };
     });
 
-const drawCell = <Item,>(column: SizedColumn<Item>, key: number, content: ReactNode, tone?: Tone) => {
-  const { width, gap, align } = column;
-  const size = width === undefined ? { flexGrow: 1, flexBasis: 0 } : { width };
-  return typeof content === 'string' ? (
-    <Cell key={key} {...size} marginRight={gap} align={align} tone={tone}>
-      {content}
-    </Cell>
-  ) : (
-    <Row key={key} {...size} marginRight={gap}>
-      {content}
-    </Row>
-  );
+type Drawn<Item> = { readonly column: SizedColumn<Item>; readonly content: ReactNode; readonly tone?: Tone };
+
+const isText = (content: ReactNode): boolean => typeof content === 'string' || !content;
+
+/** Texts that follow each other make one node of Ink, up to a column that takes what is left. */
+const drawCells = <Item,>(cells: readonly Drawn<Item>[]): readonly ReactNode[] => {
+  const boxes: ReactNode[] = [];
+  let spans: ReactNode[] = [];
+  for (const [key, { column, content, tone }] of cells.entries()) {
+    const { width, gap, align } = column;
+    const next = cells[key + 1];
+    const goesOn = isText(content) && width !== undefined && next !== undefined && isText(next.content);
+    const props = { tone, width, align, gap: goesOn ? gap : 0 };
+    if (isText(content))
+      spans.push(
+        <Span key={key} {...props}>
+          {String(content || '')}
+        </Span>,
+      );
+    if (goesOn) continue;
+    const size = width === undefined ? { flexGrow: 1, flexBasis: 0 } : !isText(content) && { width };
+    boxes.push(
+      <Row key={key} {...size} marginRight={gap}>
+        {isText(content) ? <Spans>{spans}</Spans> : content}
+      </Row>,
+    );
+    spans = [];
+  }
+  return boxes;
 };
 
 type HeadingsProps<Item> = { readonly columns: Columns<Item>; readonly indent?: number };
@@ -57,16 +74,18 @@ type HeadingsProps<Item> = { readonly columns: Columns<Item>; readonly indent?: 
 /** The row of titles. The default `indent` is that of a list's cursor. */
 export const Headings = <Item,>({ columns, indent = 1 }: HeadingsProps<Item>) => (
   <Row paddingLeft={indent}>
-    {sizeColumns(columns, []).map((column, key) => drawCell(column, key, column.title, 'column'))}
+    {drawCells(sizeColumns(columns, []).map((column) => ({ column, content: column.title, tone: 'column' })))}
   </Row>
 );
 
 /** The cells of one item, for a view that arranges its rows itself. A `fit` column fits only this item. */
 export const Cells = <Item,>({ columns, item }: { readonly columns: Columns<Item>; readonly item: Item }) =>
-  sizeColumns(columns, [item]).map((column, key) => {
-    const { cell, tone } = column;
-    return drawCell(column, key, cell(item), typeof tone === 'function' ? tone(item) : tone);
-  });
+  drawCells(
+    sizeColumns(columns, [item]).map((column) => {
+      const { cell, tone } = column;
+      return { column, content: cell(item), tone: typeof tone === 'function' ? tone(item) : tone };
+    }),
+  );
 
 type TableProps<Item> = {
   readonly columns: Columns<Item>;

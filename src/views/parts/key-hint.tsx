@@ -3,7 +3,7 @@ import { memo } from 'react';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import { useKeyLabel } from '../../hooks/use-key-label.ts';
 import type { Command } from '../../state/events.ts';
-import { Label } from './text.tsx';
+import { Label, Span } from './text.tsx';
 
 type Props = { readonly command: Command; readonly tone?: Tone; readonly children: string };
 
@@ -13,7 +13,7 @@ export const KeyHint = memo(({ command, tone = 'faint', children }: Props) => {
   if (key === undefined) return null;
   return (
     <Label>
-      <Label tone="key">{key}</Label> <Label tone={tone}>{children}</Label>
+      <Span tone="key">{key}</Span> <Span tone={tone}>{children}</Span>
     </Label>
   );
 });

@@ -18,10 +18,8 @@ export const ListRow = ({
 }: PropsWithChildren<{ readonly isSelected?: boolean }>) => {
   const { cursor } = useTheme().symbols;
   return (
-    <Bar tone={isSelected ? 'cursor' : undefined}>
-      <Cell width={1} tone="key">
-        {isSelected ? cursor : ''}
-      </Cell>
+    <Bar tone={isSelected ? 'cursor' : undefined} paddingLeft={isSelected ? 0 : 1}>
+      {isSelected && <Cell tone="key">{cursor}</Cell>}
       {children}
     </Bar>
   );
@@ -43,7 +41,11 @@ export type ListProps<Item> = {
   readonly children: (item: Item, isSelected: boolean) => ReactNode;
 };
 
-type ItemProps = { readonly item: unknown; readonly isSelected: boolean; readonly cells: ListProps<never>['children'] };
+type ItemProps = {
+  readonly item: unknown;
+  readonly isSelected: boolean;
+  readonly cells: ListProps<never>['children'];
+};
 
 /** A move of the cursor renders only the row that it leaves, and the one that it reaches. */
 const ItemRow = memo(({ item, isSelected, cells }: ItemProps) => (
@@ -59,9 +61,11 @@ const VisibleRows = <Item,>({ items, idOf, isHeading, isKept, children }: ListPr
   const above = items[scrolled - 1];
   const top =
     above !== undefined && isHeading?.(above) && index < scrolled + rows - 1 ? scrolled - 1 : scrolled;
-  return items.slice(top, top + rows).map((item, at) => (
-    <ItemRow key={idOf(item)} item={item} isSelected={top + at === index} cells={children} />
-  ));
+  return items
+    .slice(top, top + rows)
+    .map((item, at) => (
+      <ItemRow key={idOf(item)} item={item} isSelected={top + at === index} cells={children} />
+    ));
 };
 
 /** The rows of the current view, scrolled so that the cursor is visible. Only visible rows are rendered. */

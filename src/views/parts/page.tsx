@@ -4,9 +4,9 @@ import { createContext, memo, type PropsWithChildren, type ReactNode, use } from
 import type { Tone } from '../../hooks/screen/theme.ts';
 import { usePageLength } from '../../hooks/use-page-length.ts';
 import { useSelector } from '../../hooks/use-store.ts';
-import { topFrame } from '../../state/state.ts';
 import { useSize, useViewport } from '../../hooks/use-viewport.ts';
-import { Region, Row, Stack } from './boxes.tsx';
+import { topFrame } from '../../state/state.ts';
+import { Row, Stack } from './boxes.tsx';
 import { KeyHint } from './key-hint.tsx';
 import { Cell, Label, Paragraph } from './text.tsx';
 
@@ -14,9 +14,7 @@ const PreviewContext = createContext(false);
 
 /** A page in here stands beside a list: it does not scroll, and says how many lines it leaves out. */
 export const Preview = ({ children }: PropsWithChildren) => (
-  <Region>
-    <PreviewContext value={true}>{children}</PreviewContext>
-  </Region>
+  <PreviewContext value={true}>{children}</PreviewContext>
 );
 
 export const useIsPreview = (): boolean => use(PreviewContext);

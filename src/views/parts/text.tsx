@@ -1,8 +1,10 @@
 /** Text in the tones of the theme: on one line, in a column, wrapped, with marked parts, or as it is typed. */
+import chalk, { type ForegroundColorName } from 'chalk';
 import { Box, type BoxProps, Text, type TextProps, Transform } from 'ink';
-import { Fragment, memo, type ReactNode } from 'react';
-import type { Tone } from '../../hooks/screen/theme.ts';
+import { Fragment, memo, type PropsWithChildren, type ReactNode } from 'react';
+import type { TextStyle, Tone } from '../../hooks/screen/theme.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
+import { clip, width } from '../text.ts';
 
 type LabelProps = Pick<TextProps, 'wrap'> & { readonly tone?: Tone; readonly children?: ReactNode };
 
@@ -23,6 +25,42 @@ export const Cell = memo(({ tone, wrap, align, children, ...box }: CellProps) =>
     </Label>
   </Box>
 ));
+
+// Ink paints with chalk, which would guess the terminal's colours. The theme knows them, and asks for no others.
+chalk.level = 3;
+
+const paint = (text: string, { color, backgroundColor: ground, dimColor, ...rest }: TextStyle): string => {
+  const indexOf = (ansi256: string): number => Number(ansi256.slice('ansi256('.length, -1));
+  let pen = dimColor ? chalk.dim : chalk;
+  if (color?.startsWith('ansi256')) pen = pen.ansi256(indexOf(color));
+  else if (color) pen = color.startsWith('#') ? pen.hex(color) : pen[color as ForegroundColorName];
+  if (ground) pen = ground.startsWith('#') ? pen.bgHex(ground) : pen.bgAnsi256(indexOf(ground));
+  return (['bold', 'underline', 'inverse'] as const).reduce(
+    (now, name) => (rest[name] ? now[name] : now),
+    pen,
+  )(text);
+};
+
+type SpanProps = Pick<CellProps, 'tone' | 'align'> & {
+  /** The text is cut or padded to so many columns. */
+  readonly width?: number;
+  /** Blanks after it. */
+  readonly gap?: number;
+  readonly children?: string;
+};
+
+/** A part of a text in a tone of its own. It is no node of Ink, which visits each of those in every frame. */
+export const Span = ({ tone = 'plain', width: columns, align, gap = 0, children = '' }: SpanProps) => {
+  const { styles } = useTheme();
+  const text = columns === undefined ? children : clip(children, columns);
+  const free = columns === undefined ? 0 : Math.max(0, columns - width(text));
+  const blanks = (count: number): string => paint(' '.repeat(count), styles.plain);
+  const before = align === 'right' ? free : 0;
+  return blanks(before) + paint(text, styles[tone]) + blanks(free - before + gap);
+};
+
+/** One line of spans and nothing else, cut where its box ends. Unlike a label, it adds no tone to theirs. */
+export const Spans = ({ children }: PropsWithChildren) => <Text wrap="truncate">{children}</Text>;
 
 const NO_BREAK = '\u00a0';
 /** The blank between a number and its unit. */

@@ -1,7 +1,6 @@
 /** The rows of the tree: a level, a service with its nodes, an instance, a node at fault. */
 
-import { Box } from 'ink';
-import { memo, useMemo } from 'react';
+import { useMemo } from 'react';
 import { reasonText, shortText } from '../../diagnose/reasons/text.ts';
 import type { ServiceRow, TreeRow } from '../../diagnose/tree/rows.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
@@ -18,7 +17,7 @@ import { shown } from '../../state/state.ts';
 import { drawnSamples, trendOf } from '../../state/trends.ts';
 import { FigureCells } from '../figures.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
-import { Cell, Label } from '../parts/text.tsx';
+import { Cell, Span, Spans } from '../parts/text.tsx';
 import { width } from '../text.ts';
 import { type NodeCells, type TreeColumns, VERDICT_COLUMNS } from './columns.ts';
 import {
@@ -33,14 +32,19 @@ import {
   toneOf,
 } from './tree-words.ts';
 
-type MarkProps = { readonly verdict: Verdict; readonly words?: string; readonly width?: number };
+type MarkProps = {
+  readonly verdict: Verdict;
+  readonly words?: string;
+  readonly width?: number;
+  readonly gap?: number;
+};
 
-/** A verdict's glyph, and words in its tone. With a width it keeps that; without, it is cut where space ends. */
-const Mark = memo(({ verdict, words = '', width: columns }: MarkProps) => (
-  <Cell tone={toneOf(verdict)} width={columns} flexShrink={columns === undefined ? 1 : 0}>
+/** A verdict's glyph, and words in its tone. */
+const Mark = ({ verdict, words = '', ...span }: MarkProps) => (
+  <Span tone={toneOf(verdict)} {...span}>
     {`${useTheme().glyph(verdict)} ${words}`.trimEnd()}
-  </Cell>
-));
+  </Span>
+);
 
 type NameProps = {
   readonly branch: string;
@@ -49,12 +53,16 @@ type NameProps = {
   readonly width: number;
 };
 
-const Name = memo(({ branch, name, isPlain, width: columns }: NameProps) => (
-  <Box width={columns} flexShrink={0} columnGap={1}>
-    <Cell tone="faint">{branch}</Cell>
-    <Label tone={isPlain ? 'plain' : 'strong'}>{name}</Label>
-  </Box>
-));
+const Name = ({ branch, name, isPlain, width: columns }: NameProps) => (
+  <>
+    <Span tone="faint" gap={1}>
+      {branch}
+    </Span>
+    <Span tone={isPlain ? 'plain' : 'strong'} width={columns - width(branch) - 1} gap={1}>
+      {name}
+    </Span>
+  </>
+);
 
 const Level = ({ level, isFolded }: { readonly level: LevelState; readonly isFolded: boolean }) => {
   const { verdict, services } = level;
@@ -62,7 +70,7 @@ const Level = ({ level, isFolded }: { readonly level: LevelState; readonly isFol
   return (
     <>
       <Mark verdict={verdict} words={levelName(level)} />
-      {isFolded && <Cell tone="faint">{`${folded} ${verdict}, ${plural(services.length, 'service')}`}</Cell>}
+      {isFolded && <Span tone="faint">{` ${folded} ${verdict}, ${plural(services.length, 'service')}`}</Span>}
     </>
   );
 };
@@ -71,35 +79,31 @@ type InstancesProps = { readonly instances: readonly InstanceState[] };
 
 const Cells = ({ instances, cells }: InstancesProps & { readonly cells: NodeCells }) => {
   const cluster = useCluster();
-  const { symbols } = useTheme();
+  const { glyph, symbols } = useTheme();
   return [...cluster.nodes.keys()].map((name) => {
     const instance = instances.find(({ node }) => node === name);
-    if (instance === undefined) return <Box key={name} width={cells.width} flexShrink={0} />;
-    const words = cellWord(instance, cells.width - 2);
+    if (instance === undefined) return <Span key={name} gap={cells.width + 1} />;
+    const verdict = shownVerdict(instance, cluster);
     // A standby must not look like one more copy that runs.
-    if (isStandby(instance))
-      return (
-        <Cell key={name} tone="faint" width={cells.width} flexShrink={0}>
-          {`${symbols.dot} ${words}`.trimEnd()}
-        </Cell>
-      );
-    return <Mark key={name} verdict={shownVerdict(instance, cluster)} words={words} width={cells.width} />;
+    const [mark, tone] = isStandby(instance)
+      ? [symbols.dot, 'faint' as const]
+      : [glyph(verdict), toneOf(verdict)];
+    return (
+      <Span key={name} tone={tone} width={cells.width + 1}>
+        {` ${mark} ${cellWord(instance, cells.width - 2)}`.trimEnd()}
+      </Span>
+    );
   });
 };
 
 const Exceptions = ({ instances }: InstancesProps) => {
-  const cluster = useCluster();
   const { glyph } = useTheme();
-  return (
-    <Label>
-      {nodeGroups(instances, cluster).map(({ verdict, words }, index) => (
-        <Label
-          key={verdict}
-          tone={toneOf(verdict)}
-        >{`${index === 0 ? '' : '  '}${glyph(verdict)} ${words}`}</Label>
-      ))}
-    </Label>
-  );
+  return nodeGroups(instances, useCluster()).map(({ verdict, words }, index) => (
+    <Span
+      key={verdict}
+      tone={toneOf(verdict)}
+    >{`${index === 0 ? ' ' : '  '}${glyph(verdict)} ${words}`}</Span>
+  ));
 };
 
 type RowProps<Row> = { readonly row: Row; readonly columns: TreeColumns };
@@ -116,11 +120,11 @@ const Use = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'service' | 'in
 };
 
 const Service = ({ row, columns }: RowProps<ServiceRow>) => {
-  const { name, state, cells, figures } = columns;
-  const facts = useSelector((now) => shown(now).facts);
+  const { name, state, cells } = columns;
   const { verdict } = row.state;
   const words = stateText(row.state, state - 2);
-  const aside = asideText(row, facts, state - width(words) - 4);
+  const marked = Math.min(state, width(words) + 2);
+  const aside = useSelector((now) => asideText(row, shown(now).facts, state - width(words) - 4));
   return (
     <>
       <Name
@@ -129,16 +133,15 @@ const Service = ({ row, columns }: RowProps<ServiceRow>) => {
         isPlain={verdict === 'ok'}
         width={name}
       />
-      <Box width={state} flexShrink={0} columnGap={2}>
-        <Mark verdict={verdict} words={words} width={Math.min(state, width(words) + 2)} />
-        {aside !== '' && <Label tone="faint">{aside}</Label>}
-      </Box>
+      <Mark verdict={verdict} words={words} width={marked} />
+      <Span tone="faint" width={state - marked}>
+        {aside && `  ${aside}`}
+      </Span>
       {cells === undefined ? (
         <Exceptions instances={row.instances} />
       ) : (
         <Cells instances={row.instances} cells={cells} />
       )}
-      {figures.length > 0 && <Use row={row} columns={columns} />}
     </>
   );
 };
@@ -161,15 +164,9 @@ const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance'
         verdict={shownVerdict(instance, useCluster())}
         words={columns.state > 1 ? verdict : ''}
         width={Math.min(columns.state, VERDICT_COLUMNS)}
+        gap={1}
       />
-      <Box flexGrow={1} flexBasis={0}>
-        <Label>{[raft, reasonText(reason)].filter(Boolean).join(', ')}</Label>
-      </Box>
-      {columns.figures.length > 0 && (
-        <Box flexShrink={0}>
-          <Use row={row} columns={columns} />
-        </Box>
-      )}
+      <Span>{[raft, reasonText(reason)].filter(Boolean).join(', ')}</Span>
     </>
   );
 };
@@ -185,8 +182,12 @@ const StepRow = ({ row }: { readonly row: Extract<TreeRow, { kind: 'step' }> }) 
   const { name, service } = row.step;
   return (
     <>
-      <Cell tone="faint">{branchText(row, false, useTheme())}</Cell>
-      <Cell tone="strong">{row.depth === 0 ? name : name.replace(`${service}-`, '')}</Cell>
+      <Span tone="faint" gap={1}>
+        {branchText(row, false, useTheme())}
+      </Span>
+      <Span tone="strong" gap={1}>
+        {row.depth === 0 ? name : name.replace(`${service}-`, '')}
+      </Span>
       <Mark verdict={verdict} words={`on ${row.node}: ${words}`} />
     </>
   );
@@ -203,17 +204,14 @@ const CompactService = ({ row }: { readonly row: ServiceRow }) => {
   const theme = useTheme();
   const isGuided = useSelector(({ ui }) => ui.treeMode === 'dependencies');
   const hasCells = useSelector(({ inventory }) => inventory.nodes.length <= COMPACT_NODES_MAX);
+  const guide = isGuided ? branchText(row, false, theme).slice(0, -1) : '';
   return (
     <>
-      <Mark verdict={verdict} width={1} />
-      <Cell width={COMPACT_NAME_COLUMNS + (isGuided ? 2 : 0)}>
-        {isGuided && <Label tone="faint">{branchText(row, false, theme).slice(0, -1)}</Label>}
-        {row.service.name}
-      </Cell>
+      <Mark verdict={verdict} gap={1} />
+      <Span tone="faint">{guide}</Span>
+      <Span width={COMPACT_NAME_COLUMNS + (isGuided ? 2 : 0) - width(guide)}>{row.service.name}</Span>
       {hasCells && <Cells instances={row.instances} cells={COMPACT_CELLS} />}
-      <Box marginLeft={1}>
-        <Label tone={toneOf(verdict)}>{shortText(reason) || verdict}</Label>
-      </Box>
+      <Span tone={toneOf(verdict)}>{`  ${shortText(reason) || verdict}`}</Span>
     </>
   );
 };
@@ -224,12 +222,14 @@ const CompactInstance = ({ instance }: { readonly instance: InstanceState }) => 
   const { mark } = useTheme().symbols;
   return (
     <>
-      <Cell width={1} tone="key">
+      <Span width={1} gap={1} tone="key">
         {useSelector(({ ui }) => ui.marks.has(id)) ? mark : ''}
-      </Cell>
-      <Mark verdict={verdict} width={1} />
-      <Cell width={COMPACT_NAME_COLUMNS - 3}>{node}</Cell>
-      <Label tone={toneOf(verdict)}>{reasonText(reason) || verdict}</Label>
+      </Span>
+      <Mark verdict={verdict} gap={1} />
+      <Span width={COMPACT_NAME_COLUMNS - 3} gap={1}>
+        {node}
+      </Span>
+      <Span tone={toneOf(verdict)}>{reasonText(reason) || verdict}</Span>
     </>
   );
 };
@@ -252,24 +252,25 @@ const Content = ({ row, columns }: RowProps<TreeRow>) => {
     case 'node':
       return <NodeAtFault node={row.node} />;
     case 'summary':
-      return (
-        <>
-          <Mark verdict="ok" words={row.text} />
-          {!compact && (
-            <Cell marginLeft={1}>
-              <KeyHint command="back">shows them</KeyHint>
-            </Cell>
-          )}
-        </>
-      );
-    default:
-      return row satisfies never;
+      return <Mark verdict="ok" words={row.text} />;
   }
 };
 
 /** The cells of any row, for a `<List>`. */
-export const TreeCells = (props: RowProps<TreeRow>) => (
-  <Box flexGrow={1} columnGap={1}>
-    <Content {...props} />
-  </Box>
-);
+export const TreeCells = ({ row, columns }: RowProps<TreeRow>) => {
+  const { compact } = useViewport();
+  const hasUse = columns.figures.length > 0 && (!compact || columns.sort !== undefined);
+  return (
+    <>
+      <Spans>
+        <Content row={row} columns={columns} />
+      </Spans>
+      {hasUse && (row.kind === 'service' || row.kind === 'instance') && <Use row={row} columns={columns} />}
+      {row.kind === 'summary' && !compact && (
+        <Cell marginLeft={2}>
+          <KeyHint command="back">shows them</KeyHint>
+        </Cell>
+      )}
+    </>
+  );
+};

@@ -1,7 +1,7 @@
 /** The tree of services, by level or by dependency. */
 
 import { useCluster } from '../../hooks/use-cluster.ts';
-import { useAppState } from '../../hooks/use-store.ts';
+import { useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { dependencyForest } from '../../model/topology/graph.ts';
 import { instanceFiguresOf } from '../../state/figures.ts';
@@ -10,7 +10,7 @@ import { type AppState, shown, treeFrame } from '../../state/state.ts';
 import { FigureCells } from '../figures.tsx';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { EmptyList, List } from '../parts/list.tsx';
-import { Cell, Paragraph } from '../parts/text.tsx';
+import { Paragraph, Span, Spans } from '../parts/text.tsx';
 import { width } from '../text.ts';
 import { isDead } from '../verdict-words.ts';
 import {
@@ -28,20 +28,24 @@ const Heading = (columns: TreeColumns) => {
   const cluster = useCluster();
   const areDead = [...cluster.nodes.keys()].map((node) => isDead(cluster, node));
   return (
-    <Row paddingLeft={1} columnGap={1}>
-      <Cell width={name} tone="column">
-        SERVICE
-      </Cell>
-      <Cell width={state} tone="column">
-        {state > 1 && 'STATE'}
-      </Cell>
-      {cells === undefined
-        ? sort === undefined && <Cell tone="column">NODES</Cell>
-        : cells.labels.map((label, index) => (
-            <Cell key={label} width={cells.width} tone={areDead[index] ? 'down' : 'column'}>
-              {label}
-            </Cell>
-          ))}
+    <Row paddingLeft={1}>
+      <Spans>
+        <Span width={name} gap={1} tone="column">
+          SERVICE
+        </Span>
+        <Span width={state} tone="column">
+          {state > 1 ? 'STATE' : ''}
+        </Span>
+        {cells === undefined
+          ? sort === undefined && <Span tone="column"> NODES</Span>
+          : cells.labels.map((label, index) => (
+              <Span
+                key={label}
+                width={cells.width + 1}
+                tone={areDead[index] ? 'down' : 'column'}
+              >{` ${label}`}</Span>
+            ))}
+      </Spans>
       <FigureCells {...columns} />
     </Row>
   );
@@ -81,12 +85,12 @@ const columnsOf = (state: AppState, columns: number): TreeColumns => {
 
 /** Takes no more rows than it needs. */
 export const Tree = () => {
-  const state = useAppState();
   const { remedy } = useCluster().headline;
   const viewport = useViewport();
-  if (state.topology.services.length === 0 && remedy !== undefined) return <Remedy>{remedy}</Remedy>;
-  const rows = treeRowsOf(state);
-  const columns = columnsOf(state, viewport.columns);
+  const isEmpty = useSelector(({ topology }) => topology.services.length === 0);
+  const rows = useSelector(treeRowsOf);
+  const columns = useDerived((state) => columnsOf(state, viewport.columns));
+  if (isEmpty && remedy !== undefined) return <Remedy>{remedy}</Remedy>;
   return (
     <>
       {/* With a dialog open, there may be space for little more than the row that it is about. */}
