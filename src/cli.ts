@@ -68,6 +68,13 @@ const begin: ProcessAccess['begin'] = (command) => {
   };
 };
 
+// By default V8 lets a program that draws take 100 MB more. A flag on Node's command line would miss some ways to start.
+// Not at once: after a flag has changed, V8 refuses the code that it has cached.
+setTimeout(() => {
+  for (const flag of ['--semi-space-growth-factor=1', '--optimize-for-size'])
+    process.getBuiltinModule('node:v8').setFlagsFromString(flag);
+}, 2000).unref();
+
 /** Time for an orderly end: closing connections and removing directories. */
 const ORDERLY_MS = 2000;
 // A reader or terminal that is gone (`plasmatop | head -1`) is no error. The command still ends in order: exiting at

@@ -38,35 +38,35 @@ const sizeColumns = <Item,>(columns: Columns<Item>, items: readonly Item[]): rea
       return { ...column, gap, width: Math.min(maxWidth, widest) };
     });
 
-type Drawn<Item> = { readonly column: SizedColumn<Item>; readonly content: ReactNode; readonly tone?: Tone };
-
-const isText = (content: ReactNode): boolean => typeof content === 'string' || !content;
-
 /** Texts that follow each other make one node of Ink, up to a column that takes what is left. */
-const drawCells = <Item,>(cells: readonly Drawn<Item>[]): readonly ReactNode[] => {
-  const boxes: ReactNode[] = [];
-  let spans: ReactNode[] = [];
-  for (const [key, { column, content, tone }] of cells.entries()) {
-    const { width, gap, align } = column;
-    const next = cells[key + 1];
-    const goesOn = isText(content) && width !== undefined && next !== undefined && isText(next.content);
-    const props = { tone, width, align, gap: goesOn ? gap : 0 };
-    if (isText(content))
+const drawCells = <Item,>(columns: readonly SizedColumn<Item>[], item: Item): readonly ReactNode[] => {
+  const contents = columns.map(({ cell }) => cell(item));
+  const spans: ReactNode[] = [];
+  return [...columns.entries()].map(([key, { width, gap, align, tone }]) => {
+    const content = contents[key];
+    const isText = typeof content === 'string';
+    const goesOn = isText && width !== undefined && typeof contents[key + 1] === 'string';
+    const props = {
+      width,
+      align,
+      gap: goesOn ? gap : 0,
+      tone: typeof tone === 'function' ? tone(item) : tone,
+    };
+    if (isText)
       spans.push(
         <Span key={key} {...props}>
-          {String(content || '')}
+          {content}
         </Span>,
       );
-    if (goesOn) continue;
-    const size = width === undefined ? { flexGrow: 1, flexBasis: 0 } : !isText(content) && { width };
-    boxes.push(
-      <Row key={key} {...size} marginRight={gap}>
-        {isText(content) ? <Spans>{spans}</Spans> : content}
-      </Row>,
+    const size = width === undefined ? { flexGrow: 1, flexBasis: 0 } : !isText && { width };
+    return (
+      !goesOn && (
+        <Row key={key} {...size} marginRight={gap}>
+          {isText ? <Spans>{spans.splice(0)}</Spans> : content}
+        </Row>
+      )
     );
-    spans = [];
-  }
-  return boxes;
+  });
 };
 
 type HeadingsProps<Item> = { readonly columns: Columns<Item>; readonly indent?: number };
@@ -74,18 +74,16 @@ type HeadingsProps<Item> = { readonly columns: Columns<Item>; readonly indent?: 
 /** The row of titles. The default `indent` is that of a list's cursor. */
 export const Headings = <Item,>({ columns, indent = 1 }: HeadingsProps<Item>) => (
   <Row paddingLeft={indent}>
-    {drawCells(sizeColumns(columns, []).map((column) => ({ column, content: column.title, tone: 'column' })))}
+    {drawCells(
+      sizeColumns(columns, []).map((one) => ({ ...one, tone: 'column', cell: () => one.title })),
+      null,
+    )}
   </Row>
 );
 
 /** The cells of one item, for a view that arranges its rows itself. A `fit` column fits only this item. */
 export const Cells = <Item,>({ columns, item }: { readonly columns: Columns<Item>; readonly item: Item }) =>
-  drawCells(
-    sizeColumns(columns, [item]).map((column) => {
-      const { cell, tone } = column;
-      return { column, content: cell(item), tone: typeof tone === 'function' ? tone(item) : tone };
-    }),
-  );
+  drawCells(sizeColumns(columns, [item]), item);
 
 type TableProps<Item> = {
   readonly columns: Columns<Item>;
@@ -108,11 +106,7 @@ export const DataTable = <Item,>({
   return (
     <>
       {hasHeadings && <Headings columns={sized} />}
-      {list.items.length === 0 ? (
-        children
-      ) : (
-        <List {...list}>{(item) => <Cells columns={sized} item={item} />}</List>
-      )}
+      {list.items.length === 0 ? children : <List {...list}>{(item) => drawCells(sized, item)}</List>}
     </>
   );
 };
@@ -130,7 +124,7 @@ export const StaticTable = <Item,>({
       {hasHeadings && <Headings columns={sized} indent={indent} />}
       {[...items.entries()].map(([place, item]) => (
         <Row key={place} paddingLeft={indent}>
-          <Cells columns={sized} item={item} />
+          {drawCells(sized, item)}
         </Row>
       ))}
     </>

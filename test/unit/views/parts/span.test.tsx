@@ -1,0 +1,51 @@
+import { styledCharsFromTokens, tokenize } from '@alcalzone/ansi-tokenize';
+import type { ReactNode } from 'react';
+import { expect, it } from 'vitest';
+import { createTheme, type Tone } from '../../../../src/hooks/screen/theme.ts';
+import { Label, Span, Spans } from '../../../../src/views/parts/text.tsx';
+import { textOf } from '../../../helpers/mount.tsx';
+import { sampleStore } from '../../../helpers/sample-cluster.ts';
+
+const state = sampleStore('healthy').getState();
+
+it.each(['truecolor', '256', '16', 'mono', 'none'] as const)(
+  'paints each tone as Ink does, in %s',
+  (color) => {
+    const plain = createTheme({ ascii: false, color });
+    for (const theme of [plain, plain.onBar('cursor')]) {
+      const looks = (node: ReactNode) =>
+        styledCharsFromTokens(tokenize(textOf(node, state, { theme }))).map(({ styles }) =>
+          styles.map(({ code }) => code).sort(),
+        );
+      const tones = Object.keys(theme.styles) as Tone[];
+      const spans = tones.map((tone) => (
+        <Spans key={tone}>
+          <Span tone={tone}>x</Span>
+        </Spans>
+      ));
+      expect(looks(spans)).toEqual(
+        looks(
+          tones.map((tone) => (
+            <Label key={tone} tone={tone}>
+              x
+            </Label>
+          )),
+        ),
+      );
+    }
+  },
+);
+
+it('cuts and pads by columns', () => {
+  const line = (
+    <Spans>
+      <Span width={4} gap={1}>
+        データベース
+      </Span>
+      <Span width={4} align="right">
+        7
+      </Span>
+    </Spans>
+  );
+  expect(textOf(line, state)).toBe('デ…     7');
+});
