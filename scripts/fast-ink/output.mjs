@@ -41,26 +41,26 @@ export default class Output {
     }
   }
 
-  #render(writes) {
-    const output = new Published({ width: this.#width, height: 1 });
-    for (const [x, x1, x2, line] of writes) {
-      const isCut = x < x1 || x + stringWidth(line) > x2;
-      if (isCut) output.clip({ x1, x2 });
-      output.write(x, 0, line, { transformers: [] });
-      if (isCut) output.unclip();
+  /** All in one call, so that Ink parses once what they have in common. */
+  #render(rows) {
+    const output = new Published({ width: this.#width, height: rows.length });
+    for (const [y, writes] of rows.entries()) {
+      for (const [x, x1, x2, line] of writes) {
+        const isCut = x < x1 || x + stringWidth(line) > x2;
+        if (isCut) output.clip({ x1, x2 });
+        output.write(x, y, line, { transformers: [] });
+        if (isCut) output.unclip();
+      }
     }
-    return output.get().output;
+    return output.get().output.split('\n');
   }
 
   get() {
-    const before = kept;
-    kept = new Map();
-    const rows = this.#rows.map((writes) => {
-      const key = `${this.#width}\n${writes.join('\n')}`;
-      const row = kept.get(key) ?? before.get(key) ?? this.#render(writes);
-      kept.set(key, row);
-      return row;
-    });
-    return { output: rows.join('\n'), height: rows.length };
+    const keys = this.#rows.map((writes) => `${this.#width}\n${writes.join('\n')}`);
+    const changed = new Map(keys.flatMap((key, y) => (kept.has(key) ? [] : [[key, this.#rows[y]]])));
+    const rendered = this.#render([...changed.values()]);
+    for (const [at, key] of [...changed.keys()].entries()) kept.set(key, rendered[at]);
+    kept = new Map(keys.map((key) => [key, kept.get(key)]));
+    return { output: keys.map((key) => kept.get(key)).join('\n'), height: keys.length };
   }
 }

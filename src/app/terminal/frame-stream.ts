@@ -39,12 +39,14 @@ const changedRuns = (
   return runs;
 };
 
-const changedRow = (row: number, before: string, after: string): string => {
+const changedRow = (row: number, before: string, after: string, isWhole: boolean): string => {
   if (before === after) return '';
   if (before === '') return `${place(row, 0)}${after}`;
+  const whole = `${place(row, 0)}${ERASE_REST}${after}`;
+  if (isWhole) return whole;
   const [old, now] = [styledCharsFromTokens(tokenize(before)), styledCharsFromTokens(tokenize(after))];
   // Terminals disagree on the width of some characters: after one of them, no cell of the row is where it should be.
-  if (![...old, ...now].every(({ value }) => isNarrow(value))) return `${place(row, 0)}${ERASE_REST}${after}`;
+  if (![...old, ...now].every(({ value }) => isNarrow(value))) return whole;
   return changedRuns(old, now)
     .map(([from, to], index) => {
       const move = index === 0 ? place(row, from) : placeInRow(from);
@@ -52,6 +54,9 @@ const changedRow = (row: number, before: string, after: string): string => {
     })
     .join('');
 };
+
+/** If more rows change, it is another view or a scroll: to compare their cells would take long, and save little. */
+const COMPARED_ROWS = 24;
 
 /** More than this may reach the terminal in pieces. */
 const ONE_PIECE_CHARS = 300;
@@ -65,8 +70,9 @@ const atOnce = (text: string): string =>
  * same. Without `before`, it may show anything. Each row ends the styles that it begins, as Ink's rows do.
  */
 export const changedCells = (before: readonly string[] | undefined, after: readonly string[]): string => {
+  const isWhole = after.filter((row, at) => row !== before?.[at]).length > COMPARED_ROWS;
   const rows = Array.from({ length: Math.max(after.length, before?.length ?? 0) }, (_, row) =>
-    changedRow(row, before?.[row] ?? '', after[row] ?? ''),
+    changedRow(row, before?.[row] ?? '', after[row] ?? '', isWhole),
   );
   return atOnce(`${before === undefined ? ERASE_ALL : ''}${rows.join('')}`);
 };

@@ -166,17 +166,17 @@ type InstanceListProps = {
 
 /** A preview has no latencies: they change with every poll, and a healthy screen is still. */
 export const InstanceList = ({ instances, namedBy }: InstanceListProps) => {
-  const { none } = useTheme().symbols;
+  const { glyph, symbols } = useTheme();
   const isPreview = useIsPreview();
   const isWide = useViewport().columns >= LATENCY_FROM_COLUMNS;
   const notable =
     instances.length > ALL_SHOWN ? instances.filter(({ verdict }) => verdict !== 'ok') : instances;
   const listed = notable.slice(0, ALL_SHOWN);
   const latency = ({ latencyMs }: InstanceState) =>
-    latencyMs === undefined ? none : formatLatency(latencyMs);
+    latencyMs === undefined ? symbols.none : formatLatency(latencyMs);
   const hasLatency = !isPreview && (isWide || listed.every(({ reason }) => reason === undefined));
   const columns: Columns<InstanceState> = [
-    { width: 1, cell: ({ verdict }) => <Glyph verdict={verdict} /> },
+    { width: 1, tone: ({ verdict }) => verdict, cell: ({ verdict }) => glyph(verdict) },
     { width: 'fit', minWidth: 6, gap: 2, cell: (instance) => instance[namedBy] },
     { width: 9, gap: 0, tone: ({ verdict }) => verdict, cell: ({ verdict }) => verdict },
     hasLatency && { width: 7, gap: 2, align: 'right', tone: 'faint', cell: latency },

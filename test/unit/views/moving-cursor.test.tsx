@@ -77,7 +77,7 @@ it('names the row that a pane still shows, while the footer and the keys are tho
   store.dispatch({ kind: 'quiet' });
   expect(screen.text()).not.toContain('│ chainfire on node01');
   expect(screen.text().split('\n').at(-1)).toBe(footer);
-  expect(footer).toContain('h fold');
+  expect(footer).not.toContain('r restart');
 
   press(store, ['j', 'j', 'j']);
   press(store, ['r']);
