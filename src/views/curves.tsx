@@ -55,7 +55,7 @@ export const Curves = ({ charts, tone = 'ok', rows }: Props) => {
       {charts.map(({ name, text, ...series }) => (
         <Stack key={name} width={size.columns}>
           <Label>
-            {name.toUpperCase()} <Span tone="faint">{`max ${text(peakOf(series.values) ?? 0)}`}</Span>
+            {name.toUpperCase()} <Span tone="faint" text={`max ${text(peakOf(series.values) ?? 0)}`} />
           </Label>
           <Label tone={tone}>{curve(series, size, theme)}</Label>
         </Stack>

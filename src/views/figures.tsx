@@ -5,16 +5,11 @@ import { useTheme } from '../hooks/use-theme.ts';
 import type { Figures } from '../state/figures.ts';
 import type { Figure } from '../state/state.ts';
 import { Row } from './parts/boxes.tsx';
-import { Span, Spans } from './parts/text.tsx';
+import { Span, type SpanProps, Spans } from './parts/text.tsx';
 import { curve, serviceSeries } from './sparkline.ts';
 import { CURVED, type TreeColumns, UNIT_COLUMNS } from './tree/columns.ts';
 
-type TitleProps = {
-  readonly name: keyof Figures;
-  readonly sort?: Figure;
-  readonly width: number;
-  readonly align?: 'right';
-};
+type TitleProps = SpanProps & { readonly name: keyof Figures; readonly sort?: Figure };
 
 /** The heading of a column, with a mark if the rows are sorted by it. It is a span. */
 export const FigureTitle = ({ name, sort, ...span }: TitleProps) => {
@@ -24,7 +19,8 @@ export const FigureTitle = ({ name, sort, ...span }: TitleProps) => {
     <Span
       tone={mark ? 'key' : 'column'}
       {...span}
-    >{`${mark}${name === 'uptime' ? 'UP' : name.toUpperCase()}`}</Span>
+      text={`${mark}${name === 'uptime' ? 'UP' : name.toUpperCase()}`}
+    />
   );
 };
 
@@ -40,16 +36,22 @@ export const FigureCells = ({ figures, sort, curve: space, now, trend = [] }: Pr
     return (
       <Fragment key={name}>
         {now ? (
-          <Span width={width} align="right" tone={name === sort ? 'plain' : 'faint'}>
-            {value === undefined ? '' : text(value)}
-          </Span>
+          <Span
+            width={width}
+            align="right"
+            tone={name === sort ? 'plain' : 'faint'}
+            text={value === undefined ? '' : text(value)}
+          />
         ) : (
           <FigureTitle name={name} sort={sort} width={width} align="right" />
         )}
         {curved && space && (
-          <Span tone="ok" width={space} align="right">
-            {curve(serviceSeries(trend, curved), { columns: space - 1, rows: 1 }, theme)}
-          </Span>
+          <Span
+            tone="ok"
+            width={space}
+            align="right"
+            text={curve(serviceSeries(trend, curved), { columns: space - 1, rows: 1 }, theme)}
+          />
         )}
       </Fragment>
     );

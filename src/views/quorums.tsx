@@ -14,21 +14,15 @@ const Quorum = ({ service, members, votes, expected, standing, leader }: QuorumS
   const { instances } = useCluster();
   const { glyph } = useTheme();
   const note = standing === 'held' ? leader && `leader ${leader}` : standing.replace('lost', 'no quorum');
+  const marks = (members.length > MARKED_MEMBERS ? [] : members).map((node) => {
+    const verdict = instances.get(instanceId(service, node))?.verdict ?? 'unknown';
+    return <Span key={node} tone={verdict} text={glyph(verdict)} />;
+  });
   return (
     <Box columnGap={1}>
-      <Cell>
-        {service}{' '}
-        {members.length <= MARKED_MEMBERS &&
-          members.map((node, at) => {
-            const verdict = instances.get(instanceId(service, node))?.verdict ?? 'unknown';
-            return (
-              <Span key={node} tone={verdict} gap={at === members.length - 1 ? 1 : 0}>
-                {glyph(verdict)}
-              </Span>
-            );
-          })}
-        {`${votes} of ${expected}`}
-      </Cell>
+      <Cell>{service}</Cell>
+      {marks.length > 0 && <Cell>{marks}</Cell>}
+      <Cell>{`${votes} of ${expected}`}</Cell>
       <Label tone={standing === 'lost' ? 'down' : 'faint'}>{note}</Label>
     </Box>
   );

@@ -66,8 +66,6 @@ export const linkLabel = (
       return pushed?.feeds.journal?.state === 'failed' ? ['no log', 'unknown'] : ['ssh up', 'plain'];
     case 'failed':
       return [isSystemdSilent(link) ? 'no data' : 'ssh fails', 'degraded'];
-    default:
-      return link satisfies never;
   }
 };
 

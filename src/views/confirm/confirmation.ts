@@ -118,8 +118,6 @@ export const dialogTitle = (dialog: Dialog): string => {
       return `${dialog.ends ? 'End maintenance' : 'Maintenance'} on ${maintenanceNames(dialog.scopes)}`;
     case 'steer':
       return `${STEERS[dialog.how].title} ${dialog.name}`;
-    default:
-      return dialog satisfies never;
   }
 };
 
@@ -135,8 +133,6 @@ export const dialogEntries = (state: AppState, dialog: Dialog, detail: Detail): 
       return maintenanceEntries(dialog);
     case 'steer':
       return [{ ...STEERS[dialog.how], tone: 'plain' }];
-    default:
-      return dialog satisfies never;
   }
 };
 

@@ -99,8 +99,6 @@ const bootAnswer = (state: AppState): Answer => {
       return unfinishedAnswer(progress);
     case 'ready':
       return readyAnswer(progress, shown(state).nowMs);
-    default:
-      return progress.phase satisfies never;
   }
 };
 

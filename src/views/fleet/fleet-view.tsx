@@ -14,7 +14,7 @@ import { type Columns, DataTable, StaticTable } from '../parts/data-table.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
 import { EmptyList } from '../parts/list.tsx';
 import { Glyph } from '../parts/status.tsx';
-import { Cell, Label } from '../parts/text.tsx';
+import { Cell, Label, Span } from '../parts/text.tsx';
 import { width } from '../text.ts';
 
 const NAME_MAX = 16;
@@ -46,14 +46,10 @@ const bundled = (groups: readonly string[], columns: number): readonly Bundle[] 
   return [...Map.groupBy(groups, (_, index) => Math.floor(index / each)).values()];
 };
 
+type MarksProps = { readonly service: FleetService; readonly bundles: readonly Bundle[] };
+
 /** The worst state in each bundle; a gap where the service does not run. */
-const GroupMarks = ({
-  service,
-  bundles,
-}: {
-  readonly service: FleetService;
-  readonly bundles: readonly Bundle[];
-}) => {
+const GroupMarks = ({ service, bundles }: MarksProps) => {
   const { glyph } = useTheme();
   return (
     <Label>
@@ -61,11 +57,7 @@ const GroupMarks = ({
         const verdicts = groups.flatMap((group) => service.byGroup.get(group) ?? []).map(tallyVerdict);
         if (verdicts.length === 0) return ' ';
         const verdict = worst(verdicts);
-        return (
-          <Label key={groups[0]} tone={verdict === 'ok' ? 'faint' : verdict}>
-            {glyph(verdict)}
-          </Label>
-        );
+        return <Span key={groups[0]} tone={verdict === 'ok' ? 'faint' : verdict} text={glyph(verdict)} />;
       })}
     </Label>
   );

@@ -27,10 +27,8 @@ export const Keys = ({ columns }: { readonly columns: number }) => {
       {keys.map(({ label, words, isOn }, index) => (
         <Fragment key={label}>
           {index > 0 && ' '.repeat(KEY_GAP)}
-          <Span tone={isOn ? 'key' : 'faint'} gap={words ? 1 : 0}>
-            {label}
-          </Span>
-          <Span tone={isOn ? 'plain' : 'faint'}>{words}</Span>
+          <Span tone={isOn ? 'key' : 'faint'} gap={words ? 1 : 0} text={label} />
+          <Span tone={isOn ? 'plain' : 'faint'} text={words} />
         </Fragment>
       ))}
     </Label>

@@ -85,9 +85,12 @@ export const Tabs = () => {
       {tabs.length > 0 && (
         <Cell>
           {tabs.map(({ label, isOpen }, at) => (
-            <Span key={label} tone={isOpen ? 'key' : 'faint'} gap={at < tabs.length - 1 ? 2 : 0}>
-              {label}
-            </Span>
+            <Span
+              key={label}
+              tone={isOpen ? 'key' : 'faint'}
+              gap={at < tabs.length - 1 ? 2 : 0}
+              text={label}
+            />
           ))}
         </Cell>
       )}

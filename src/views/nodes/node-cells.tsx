@@ -80,8 +80,8 @@ export const UsageBar = ({ percent, bar, width }: { percent?: number; bar: numbe
   const filled = Math.round((Math.min(100, percent ?? 0) / 100) * bar);
   return (
     <Cell width={width}>
-      <Span tone={(percent ?? 0) < FULL_PERCENT ? 'ok' : 'degraded'}>{used.repeat(filled)}</Span>
-      {percent !== undefined && <Span tone="faint">{free.repeat(bar - filled)}</Span>}
+      <Span tone={(percent ?? 0) < FULL_PERCENT ? 'ok' : 'degraded'} text={used.repeat(filled)} />
+      {percent !== undefined && <Span tone="faint" text={free.repeat(bar - filled)} />}
       {percent !== undefined && `${percent} %`.padStart(PERCENT_COLUMNS)}
     </Cell>
   );

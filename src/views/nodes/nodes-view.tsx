@@ -18,7 +18,7 @@ import { Cells, Headings } from '../parts/data-table.tsx';
 import { EmptyList, List } from '../parts/list.tsx';
 import { Pane } from '../parts/panes.tsx';
 import { Status } from '../parts/status.tsx';
-import { Cell, Label, Paragraph } from '../parts/text.tsx';
+import { Cell, Label, Paragraph, Span } from '../parts/text.tsx';
 import { WORST_FIRST } from '../verdict-words.ts';
 import { nodeColumns } from './node-cells.tsx';
 
@@ -35,9 +35,7 @@ const NodeMap = () => {
             {members.map(({ name }) => {
               const verdict = nodes.get(name)?.verdict ?? 'unknown';
               return (
-                <Label key={name} tone={verdict}>
-                  {verdict === 'ok' ? symbols.dot : glyph(verdict)}
-                </Label>
+                <Span key={name} tone={verdict} text={verdict === 'ok' ? symbols.dot : glyph(verdict)} />
               );
             })}
           </Paragraph>

@@ -52,12 +52,7 @@ const drawCells = <Item,>(columns: readonly SizedColumn<Item>[], item: Item): re
       gap: goesOn ? gap : 0,
       tone: typeof tone === 'function' ? tone(item) : tone,
     };
-    if (isText)
-      spans.push(
-        <Span key={key} {...props}>
-          {content}
-        </Span>,
-      );
+    if (isText) spans.push(<Span key={key} {...props} text={content} />);
     const size = width === undefined ? { flexGrow: 1, flexBasis: 0 } : !isText && { width };
     return (
       !goesOn && (

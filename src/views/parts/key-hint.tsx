@@ -13,7 +13,7 @@ export const KeyHint = memo(({ command, tone = 'faint', children }: Props) => {
   if (key === undefined) return null;
   return (
     <Label>
-      <Span tone="key">{key}</Span> <Span tone={tone}>{children}</Span>
+      <Span tone="key" text={key} /> <Span tone={tone} text={children} />
     </Label>
   );
 });

@@ -41,18 +41,18 @@ const paint = (text: string, { color, backgroundColor: ground, dimColor, ...rest
   )(text);
 };
 
-type SpanProps = Pick<CellProps, 'tone' | 'align'> & {
+export type SpanProps = Pick<CellProps, 'tone' | 'align'> & {
   /** The text is cut or padded to so many columns. */
   readonly width?: number;
   /** Blanks after it. */
   readonly gap?: number;
-  readonly children?: string;
+  readonly text?: string;
 };
 
 /** A part of a text in a tone of its own. It is no node of Ink, which visits each of those in every frame. */
-export const Span = ({ tone = 'plain', width: columns, align, gap = 0, children = '' }: SpanProps) => {
+export const Span = ({ tone = 'plain', width: columns, align, gap = 0, text: whole = '' }: SpanProps) => {
   const { styles } = useTheme();
-  const text = columns === undefined ? children : clip(children, columns);
+  const text = columns === undefined ? whole : clip(whole, columns);
   const free = columns === undefined ? 0 : Math.max(0, columns - width(text));
   const blanks = (count: number): string => paint(' '.repeat(count), styles.plain);
   const before = align === 'right' ? free : 0;
@@ -97,7 +97,7 @@ export const Highlight = ({ ranges, tone, hasBrackets = false, children: text }:
     {ranges.map(([start, end], index) => (
       <Fragment key={start}>
         {text.slice(ranges[index - 1]?.[1] ?? 0, start)}
-        <Label tone={tone}>{hasBrackets ? `[${text.slice(start, end)}]` : text.slice(start, end)}</Label>
+        <Span tone={tone} text={hasBrackets ? `[${text.slice(start, end)}]` : text.slice(start, end)} />
       </Fragment>
     ))}
     {text.slice(ranges.at(-1)?.[1] ?? 0)}

@@ -1,6 +1,6 @@
 /** The rows of the tree: a level, a service with its nodes, an instance, a node at fault. */
 
-import { useMemo } from 'react';
+import { type ReactElement, useMemo } from 'react';
 import { reasonText, shortText } from '../../diagnose/reasons/text.ts';
 import type { ServiceRow, TreeRow } from '../../diagnose/tree/rows.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
@@ -17,7 +17,7 @@ import { shown } from '../../state/state.ts';
 import { drawnSamples, trendOf } from '../../state/trends.ts';
 import { FigureCells } from '../figures.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
-import { Cell, Span, Spans } from '../parts/text.tsx';
+import { Cell, Span, type SpanProps, Spans } from '../parts/text.tsx';
 import { width } from '../text.ts';
 import { type NodeCells, type TreeColumns, VERDICT_COLUMNS } from './columns.ts';
 import {
@@ -32,35 +32,19 @@ import {
   toneOf,
 } from './tree-words.ts';
 
-type MarkProps = {
-  readonly verdict: Verdict;
-  readonly words?: string;
-  readonly width?: number;
-  readonly gap?: number;
-};
+type MarkProps = SpanProps & { readonly verdict: Verdict; readonly words?: string };
 
 /** A verdict's glyph, and words in its tone. */
 const Mark = ({ verdict, words = '', ...span }: MarkProps) => (
-  <Span tone={toneOf(verdict)} {...span}>
-    {`${useTheme().glyph(verdict)} ${words}`.trimEnd()}
-  </Span>
+  <Span tone={toneOf(verdict)} {...span} text={`${useTheme().glyph(verdict)} ${words}`.trimEnd()} />
 );
 
-type NameProps = {
-  readonly branch: string;
-  readonly name: string;
-  readonly isPlain: boolean;
-  readonly width: number;
-};
+type NameProps = Record<'branch' | 'name', string> & { readonly isPlain: boolean; readonly width: number };
 
 const Name = ({ branch, name, isPlain, width: columns }: NameProps) => (
   <>
-    <Span tone="faint" gap={1}>
-      {branch}
-    </Span>
-    <Span tone={isPlain ? 'plain' : 'strong'} width={columns - width(branch) - 1} gap={1}>
-      {name}
-    </Span>
+    <Span tone="faint" gap={1} text={branch} />
+    <Span tone={isPlain ? 'plain' : 'strong'} width={columns - width(branch) - 1} gap={1} text={name} />
   </>
 );
 
@@ -70,7 +54,9 @@ const Level = ({ level, isFolded }: { readonly level: LevelState; readonly isFol
   return (
     <>
       <Mark verdict={verdict} words={levelName(level)} />
-      {isFolded && <Span tone="faint">{` ${folded} ${verdict}, ${plural(services.length, 'service')}`}</Span>}
+      {isFolded && (
+        <Span tone="faint" text={` ${folded} ${verdict}, ${plural(services.length, 'service')}`} />
+      )}
     </>
   );
 };
@@ -89,9 +75,12 @@ const Cells = ({ instances, cells }: InstancesProps & { readonly cells: NodeCell
       ? [symbols.dot, 'faint' as const]
       : [glyph(verdict), toneOf(verdict)];
     return (
-      <Span key={name} tone={tone} width={cells.width + 1}>
-        {` ${mark} ${cellWord(instance, cells.width - 2)}`.trimEnd()}
-      </Span>
+      <Span
+        key={name}
+        tone={tone}
+        width={cells.width + 1}
+        text={` ${mark} ${cellWord(instance, cells.width - 2)}`.trimEnd()}
+      />
     );
   });
 };
@@ -102,7 +91,8 @@ const Exceptions = ({ instances }: InstancesProps) => {
     <Span
       key={verdict}
       tone={toneOf(verdict)}
-    >{`${index === 0 ? ' ' : '  '}${glyph(verdict)} ${words}`}</Span>
+      text={`${index === 0 ? ' ' : '  '}${glyph(verdict)} ${words}`}
+    />
   ));
 };
 
@@ -134,9 +124,7 @@ const Service = ({ row, columns }: RowProps<ServiceRow>) => {
         width={name}
       />
       <Mark verdict={verdict} words={words} width={marked} />
-      <Span tone="faint" width={state - marked}>
-        {aside && `  ${aside}`}
-      </Span>
+      <Span tone="faint" width={state - marked} text={aside && `  ${aside}`} />
       {cells === undefined ? (
         <Exceptions instances={row.instances} />
       ) : (
@@ -166,7 +154,7 @@ const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance'
         width={Math.min(columns.state, VERDICT_COLUMNS)}
         gap={1}
       />
-      <Span>{[raft, reasonText(reason)].filter(Boolean).join(', ')}</Span>
+      <Span text={[raft, reasonText(reason)].filter(Boolean).join(', ')} />
     </>
   );
 };
@@ -182,12 +170,8 @@ const StepRow = ({ row }: { readonly row: Extract<TreeRow, { kind: 'step' }> }) 
   const { name, service } = row.step;
   return (
     <>
-      <Span tone="faint" gap={1}>
-        {branchText(row, false, useTheme())}
-      </Span>
-      <Span tone="strong" gap={1}>
-        {row.depth === 0 ? name : name.replace(`${service}-`, '')}
-      </Span>
+      <Span tone="faint" gap={1} text={branchText(row, false, useTheme())} />
+      <Span tone="strong" gap={1} text={row.depth === 0 ? name : name.replace(`${service}-`, '')} />
       <Mark verdict={verdict} words={`on ${row.node}: ${words}`} />
     </>
   );
@@ -208,10 +192,10 @@ const CompactService = ({ row }: { readonly row: ServiceRow }) => {
   return (
     <>
       <Mark verdict={verdict} gap={1} />
-      <Span tone="faint">{guide}</Span>
-      <Span width={COMPACT_NAME_COLUMNS + (isGuided ? 2 : 0) - width(guide)}>{row.service.name}</Span>
+      <Span tone="faint" text={guide} />
+      <Span width={COMPACT_NAME_COLUMNS + (isGuided ? 2 : 0) - width(guide)} text={row.service.name} />
       {hasCells && <Cells instances={row.instances} cells={COMPACT_CELLS} />}
-      <Span tone={toneOf(verdict)}>{`  ${shortText(reason) || verdict}`}</Span>
+      <Span tone={toneOf(verdict)} text={`  ${shortText(reason) || verdict}`} />
     </>
   );
 };
@@ -222,19 +206,15 @@ const CompactInstance = ({ instance }: { readonly instance: InstanceState }) => 
   const { mark } = useTheme().symbols;
   return (
     <>
-      <Span width={1} gap={1} tone="key">
-        {useSelector(({ ui }) => ui.marks.has(id)) ? mark : ''}
-      </Span>
+      <Span width={1} gap={1} tone="key" text={useSelector(({ ui }) => ui.marks.has(id)) ? mark : ''} />
       <Mark verdict={verdict} gap={1} />
-      <Span width={COMPACT_NAME_COLUMNS - 3} gap={1}>
-        {node}
-      </Span>
-      <Span tone={toneOf(verdict)}>{reasonText(reason) || verdict}</Span>
+      <Span width={COMPACT_NAME_COLUMNS - 3} gap={1} text={node} />
+      <Span tone={toneOf(verdict)} text={reasonText(reason) || verdict} />
     </>
   );
 };
 
-const Content = ({ row, columns }: RowProps<TreeRow>) => {
+const Content = ({ row, columns }: RowProps<TreeRow>): ReactElement => {
   const { compact } = useViewport();
   switch (row.kind) {
     case 'level':

@@ -30,20 +30,17 @@ const Heading = (columns: TreeColumns) => {
   return (
     <Row paddingLeft={1}>
       <Spans>
-        <Span width={name} gap={1} tone="column">
-          SERVICE
-        </Span>
-        <Span width={state} tone="column">
-          {state > 1 ? 'STATE' : ''}
-        </Span>
+        <Span width={name} gap={1} tone="column" text="SERVICE" />
+        <Span width={state} tone="column" text={state > 1 ? 'STATE' : ''} />
         {cells === undefined
-          ? sort === undefined && <Span tone="column"> NODES</Span>
+          ? sort === undefined && <Span tone="column" text=" NODES" />
           : cells.labels.map((label, index) => (
               <Span
                 key={label}
                 width={cells.width + 1}
                 tone={areDead[index] ? 'down' : 'column'}
-              >{` ${label}`}</Span>
+                text={` ${label}`}
+              />
             ))}
       </Spans>
       <FigureCells {...columns} />

@@ -20,7 +20,7 @@ it.each(['truecolor', '256', '16', 'mono', 'none'] as const)(
       const tones = Object.keys(theme.styles) as Tone[];
       const spans = tones.map((tone) => (
         <Spans key={tone}>
-          <Span tone={tone}>x</Span>
+          <Span tone={tone} text="x" />
         </Spans>
       ));
       expect(looks(spans)).toEqual(
@@ -39,12 +39,8 @@ it.each(['truecolor', '256', '16', 'mono', 'none'] as const)(
 it('cuts and pads by columns', () => {
   const line = (
     <Spans>
-      <Span width={4} gap={1}>
-        データベース
-      </Span>
-      <Span width={4} align="right">
-        7
-      </Span>
+      <Span width={4} gap={1} text="データベース" />
+      <Span width={4} align="right" text="7" />
     </Spans>
   );
   expect(textOf(line, state)).toBe('デ…     7');
