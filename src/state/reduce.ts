@@ -88,6 +88,7 @@ const undoEsc = (state: AppState, before: AppState): Outcome => {
       'palette',
       'pageLines',
       'ignored',
+      'isMoving',
     ),
     dialog: state.ui.dialog ?? askedAgain(before.ui.dialog),
   });
