@@ -37,6 +37,11 @@ const interrupted = (): void => {
   else onInterrupt();
 };
 
+/** Set here, and not on Node's command line, they hold however the program was started. */
+const SMALL_HEAP = '--semi-space-growth-factor=1 --optimize-for-size --no-parallel-scavenge';
+/** Once a flag has changed, V8 refuses the code that it has cached. By then all modules are loaded. */
+const LOADED_MS = 2000;
+
 const { env, stdout, stderr } = process;
 const environment = { env, cwd: process.cwd(), home: homedir(), stdout, stderr };
 
@@ -56,6 +61,8 @@ const begin: ProcessAccess['begin'] = (command) => {
     clock: systemClock,
     random: Math.random,
     stopped: stop.signal,
+    keepHeapSmall: () =>
+      setTimeout(() => process.getBuiltinModule('node:v8').setFlagsFromString(SMALL_HEAP), LOADED_MS).unref(),
     takeCrashes: (handler) => {
       onCrash = handler ?? crash;
     },
@@ -67,13 +74,6 @@ const begin: ProcessAccess['begin'] = (command) => {
     },
   };
 };
-
-// By default V8 lets a program that draws take 100 MB more. A flag on Node's command line would miss some ways to start.
-// Not at once: after a flag has changed, V8 refuses the code that it has cached.
-setTimeout(() => {
-  for (const flag of ['--semi-space-growth-factor=1', '--optimize-for-size'])
-    process.getBuiltinModule('node:v8').setFlagsFromString(flag);
-}, 2000).unref();
 
 /** Time for an orderly end: closing connections and removing directories. */
 const ORDERLY_MS = 2000;
