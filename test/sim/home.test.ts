@@ -13,7 +13,10 @@ it('fills every pane without a key, holds still under the cursor, and turns to t
   expect(calm).toMatch(/log of chainfire[\s\S]*saved snapshot/u);
   expect(calm).toMatch(/node02 ■+·+ \d\d %/u);
   expect(calm).toMatch(/\d+–\d+ VMs\/node/u);
-  expect(rowOf(await screen.press('j'), 'log of flaredb')).toBe(rowOf(calm, 'log of chainfire'));
+  await screen.press('j');
+  expect(rowOf(await screen.until('log of flaredb', 200), 'log of flaredb')).toBe(
+    rowOf(calm, 'log of chainfire'),
+  );
 
   await onNode('node02', 'sudo systemctl stop k8shost');
   await screen.until('✖ stopped');

@@ -31,15 +31,16 @@ const Heading = (columns: TreeColumns) => {
     <Row paddingLeft={1}>
       <Spans>
         <Span width={name} gap={1} tone="column" text="SERVICE" />
-        <Span width={state} tone="column" text={state > 1 ? 'STATE' : ''} />
+        <Span width={state} gap={1} tone="column" text={state > 1 ? 'STATE' : ''} />
         {cells === undefined
-          ? sort === undefined && <Span tone="column" text=" NODES" />
+          ? sort === undefined && <Span tone="column" text="NODES" />
           : cells.labels.map((label, index) => (
               <Span
                 key={label}
-                width={cells.width + 1}
+                width={cells.width}
+                gap={index < cells.labels.length - 1 ? 1 : 0}
                 tone={areDead[index] ? 'down' : 'column'}
-                text={` ${label}`}
+                text={label}
               />
             ))}
       </Spans>
