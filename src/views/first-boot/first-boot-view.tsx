@@ -2,13 +2,13 @@
 
 import { Box } from 'ink';
 import type { BootProgress, NodeBoot } from '../../diagnose/first-boot/model.ts';
-import { useSelection } from '../../hooks/use-selection.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import type { LogLine } from '../../model/observation.ts';
 import { formatAge, formatElapsed, formatTook, plural } from '../../model/text/durations.ts';
 import { bootLines, bootOf, unfoldedBoot } from '../../state/boot.ts';
+import { selectedRow } from '../../state/rows.ts';
 import { type AppState, shown } from '../../state/state.ts';
 import { storyOf } from '../../state/story.ts';
 import { journalOf, logOf, logSkewMs, logTime, logTone, skewText } from '../log-words.ts';
@@ -99,8 +99,6 @@ const bootAnswer = (state: AppState): Answer => {
       return unfinishedAnswer(progress);
     case 'ready':
       return readyAnswer(progress, shown(state).nowMs);
-    default:
-      return progress.phase satisfies never;
   }
 };
 
@@ -140,7 +138,7 @@ const lastLines = (lines: readonly LogLine[], rows: number): readonly LogLine[] 
 /** Follows the step under the cursor, or else the one that holds up the node. It fills its viewport. */
 const BootLog = ({ boot }: { readonly boot: NodeBoot }) => {
   const state = useAppState();
-  const { selected } = useSelection();
+  const selected = useSelector(selectedRow);
   const { rows, compact } = useViewport();
   const entry = bootLines(state, boot).find(({ id }) => id === selected)?.entry ?? boot.at;
   if (entry === undefined || entry.unit.endsWith('.target')) return null;

@@ -1,8 +1,7 @@
 /** The rule below the header: the views with the current one marked, and what narrows the list. */
 
-import { Box } from 'ink';
 import type { Theme } from '../../hooks/screen/theme.ts';
-import { useAppState } from '../../hooks/use-store.ts';
+import { useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { subjectName } from '../../model/cause.ts';
@@ -11,7 +10,7 @@ import { bindingLabel, bindingsOf } from '../../state/keys/bindings.ts';
 import { MAIN_VIEW_SPECS } from '../../state/main-views.ts';
 import { type AppState, type ResourceId, topFrame, type ViewState } from '../../state/state.ts';
 import { Rule } from '../parts/boxes.tsx';
-import { Cell } from '../parts/text.tsx';
+import { Cell, Span } from '../parts/text.tsx';
 import { width } from '../text.ts';
 
 type Tab = { readonly label: string; readonly isOpen: boolean };
@@ -68,12 +67,11 @@ const tabsOf = (state: AppState, columns: number, { ascii, symbols }: Theme): re
 };
 
 export const Tabs = () => {
-  const state = useAppState();
   const theme = useTheme();
   const { columns } = useViewport();
-  const tabs = tabsOf(state, columns, theme);
+  const tabs = useDerived((state) => tabsOf(state, columns, theme));
   const space = tabs.reduce((left, { label }) => left - width(label) - 2, columns - 5);
-  const note = listNote(state, theme);
+  const note = useSelector((state) => listNote(state, theme));
   return (
     <Rule
       right={
@@ -85,13 +83,16 @@ export const Tabs = () => {
       }
     >
       {tabs.length > 0 && (
-        <Box columnGap={2}>
-          {tabs.map(({ label, isOpen }) => (
-            <Cell key={label} tone={isOpen ? 'key' : 'faint'}>
-              {label}
-            </Cell>
+        <Cell>
+          {tabs.map(({ label, isOpen }, at) => (
+            <Span
+              key={label}
+              tone={isOpen ? 'key' : 'faint'}
+              gap={at < tabs.length - 1 ? 2 : 0}
+              text={label}
+            />
           ))}
-        </Box>
+        </Cell>
       )}
     </Rule>
   );

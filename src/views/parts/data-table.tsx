@@ -4,7 +4,7 @@ import type { Tone } from '../../hooks/screen/theme.ts';
 import { width } from '../text.ts';
 import { Row } from './boxes.tsx';
 import { List, type ListProps } from './list.tsx';
-import { Cell } from './text.tsx';
+import { Span, Spans } from './text.tsx';
 
 export type Column<Item> = {
   readonly title?: ReactNode;
@@ -38,18 +38,30 @@ const sizeColumns = <Item,>(columns: Columns<Item>, items: readonly Item[]): rea
       return { ...column, gap, width: Math.min(maxWidth, widest) };
     });
 
-const drawCell = <Item,>(column: SizedColumn<Item>, key: number, content: ReactNode, tone?: Tone) => {
-  const { width, gap, align } = column;
-  const size = width === undefined ? { flexGrow: 1, flexBasis: 0 } : { width };
-  return typeof content === 'string' ? (
-    <Cell key={key} {...size} marginRight={gap} align={align} tone={tone}>
-      {content}
-    </Cell>
-  ) : (
-    <Row key={key} {...size} marginRight={gap}>
-      {content}
-    </Row>
-  );
+/** Texts that follow each other make one node of Ink, up to a column that takes what is left. */
+const drawCells = <Item,>(columns: readonly SizedColumn<Item>[], item: Item): readonly ReactNode[] => {
+  const contents = columns.map(({ cell }) => cell(item));
+  const spans: ReactNode[] = [];
+  return [...columns.entries()].map(([key, { width, gap, align, tone }]) => {
+    const content = contents[key];
+    const isText = typeof content === 'string';
+    const goesOn = isText && width !== undefined && typeof contents[key + 1] === 'string';
+    const props = {
+      width,
+      align,
+      gap: goesOn ? gap : 0,
+      tone: typeof tone === 'function' ? tone(item) : tone,
+    };
+    if (isText) spans.push(<Span key={key} {...props} text={content} />);
+    const size = width === undefined ? { flexGrow: 1, flexBasis: 0 } : !isText && { width };
+    return (
+      !goesOn && (
+        <Row key={key} {...size} marginRight={gap}>
+          {isText ? <Spans>{spans.splice(0)}</Spans> : content}
+        </Row>
+      )
+    );
+  });
 };
 
 type HeadingsProps<Item> = { readonly columns: Columns<Item>; readonly indent?: number };
@@ -57,16 +69,16 @@ type HeadingsProps<Item> = { readonly columns: Columns<Item>; readonly indent?: 
 /** The row of titles. The default `indent` is that of a list's cursor. */
 export const Headings = <Item,>({ columns, indent = 1 }: HeadingsProps<Item>) => (
   <Row paddingLeft={indent}>
-    {sizeColumns(columns, []).map((column, key) => drawCell(column, key, column.title, 'column'))}
+    {drawCells(
+      sizeColumns(columns, []).map((one) => ({ ...one, tone: 'column', cell: () => one.title })),
+      null,
+    )}
   </Row>
 );
 
 /** The cells of one item, for a view that arranges its rows itself. A `fit` column fits only this item. */
 export const Cells = <Item,>({ columns, item }: { readonly columns: Columns<Item>; readonly item: Item }) =>
-  sizeColumns(columns, [item]).map((column, key) => {
-    const { cell, tone } = column;
-    return drawCell(column, key, cell(item), typeof tone === 'function' ? tone(item) : tone);
-  });
+  drawCells(sizeColumns(columns, [item]), item);
 
 type TableProps<Item> = {
   readonly columns: Columns<Item>;
@@ -89,11 +101,7 @@ export const DataTable = <Item,>({
   return (
     <>
       {hasHeadings && <Headings columns={sized} />}
-      {list.items.length === 0 ? (
-        children
-      ) : (
-        <List {...list}>{(item) => <Cells columns={sized} item={item} />}</List>
-      )}
+      {list.items.length === 0 ? children : <List {...list}>{(item) => drawCells(sized, item)}</List>}
     </>
   );
 };
@@ -111,7 +119,7 @@ export const StaticTable = <Item,>({
       {hasHeadings && <Headings columns={sized} indent={indent} />}
       {[...items.entries()].map(([place, item]) => (
         <Row key={place} paddingLeft={indent}>
-          <Cells columns={sized} item={item} />
+          {drawCells(sized, item)}
         </Row>
       ))}
     </>
