@@ -73,15 +73,10 @@ const pendingJobSchema = z.object({
 export type PendingJob = Shape<typeof pendingJobSchema>;
 
 export const riskSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('split') }),
-  z.object({ kind: z.literal('quorum') }),
-  z.object({ kind: z.literal('capability'), titles: z.array(z.string()) }),
-  z.object({ kind: z.literal('unknown-votes') }),
-  z.object({ kind: z.literal('system') }),
-  z.object({ kind: z.literal('last-instance'), titles: z.array(z.string()) }),
-  z.object({ kind: z.literal('stays-down') }),
-  z.object({ kind: z.literal('may-stay-down') }),
-  z.object({ kind: z.literal('hazard') }),
+  z.object({ kind: z.enum(['capability', 'last-instance']), titles: z.array(z.string()) }),
+  z.object({
+    kind: z.enum(['split', 'quorum', 'unknown-votes', 'system', 'stays-down', 'may-stay-down', 'hazard']),
+  }),
 ]);
 /**
  * Why the operator must type a word to confirm.

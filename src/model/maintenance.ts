@@ -2,10 +2,10 @@
 
 import type { ActionTarget } from './action.ts';
 import { targetName } from './actions/action-name.ts';
-import { instanceSubject, isSameSubject, type RootCause, type Subject } from './cause.ts';
+import { hasSubject, instanceSubject, isSameSubject, type RootCause, type Subject } from './cause.ts';
 import type { Cluster, JudgedCluster } from './cluster.ts';
 import type { NodeName } from './inventory.ts';
-import { subjectUnit, subjectUnitName, unitOn } from './lookup.ts';
+import { explainedBy, subjectUnit, subjectUnitName, unitOn } from './lookup.ts';
 import type { Maintenance, MaintenanceRequest } from './maintenance-schema.ts';
 import type { UnitFacts } from './observation.ts';
 import { formatDateTime } from './text/durations.ts';
@@ -52,7 +52,7 @@ const maintenanceOnNode = (cluster: Observed, node: NodeName): readonly Maintena
 type Caused = JudgedCluster & Partial<Pick<Cluster, 'causes' | 'warnings'>>;
 
 const causeKind = ({ causes = [], warnings = [] }: Caused, subject: Subject): string | undefined =>
-  [...causes, ...warnings].find(({ subjects }) => subjects.some((one) => isSameSubject(one, subject)))?.kind;
+  [...causes, ...warnings].find((cause) => hasSubject(cause, subject))?.kind;
 
 /** The maintenance windows that hold now. */
 export const activeMaintenance = (cluster: Observed): readonly Maintenance[] =>
@@ -77,10 +77,8 @@ export const maintenanceFor = (cluster: Caused, subject: Subject, kind?: string)
           (cause === undefined || cause === (kind ?? causeKind(cluster, subject))),
       ) ?? maintenanceOnUnit(cluster, subject.node, subjectUnitName(cluster, subject) ?? ''));
 
-const inMaintenance = (
-  { kind, verdict, subjects, services, explains }: RootCause,
-  cluster: JudgedCluster,
-): boolean => {
+const inMaintenance = (cause: RootCause, cluster: JudgedCluster): boolean => {
+  const { kind, verdict, subjects, services, explains } = cause;
   const isJob =
     services.length > 0 && services.every((name) => isSystemOrJob(serviceByName(cluster.topology, name)));
   return (
@@ -88,8 +86,7 @@ const inMaintenance = (
     (verdict !== 'down' || (isJob && explains.length === 0)) &&
     subjects.every((subject) => maintenanceFor(cluster, subject, kind)) &&
     // What only waits for it is part of the maintenance. What has broken beside it is not.
-    explains
-      .flatMap((id) => cluster.instances.get(id) ?? [])
+    explainedBy(cause, cluster)
       .filter(({ verdict, unit }) => verdict === 'down' || (unit !== undefined && isFailing(unit)))
       .every((instance) => maintenanceFor(cluster, instanceSubject(instance)))
   );

@@ -4,6 +4,7 @@
  */
 
 import * as z from 'zod';
+import { answerSchema } from './answer-schema.ts';
 import { blindSpotSchema } from './blind-spot.ts';
 import { changesSchema } from './change.ts';
 import { diagnosticsSchema } from './diagnostics.ts';
@@ -80,22 +81,6 @@ const certificateSchema = z.object({
   notAfterMs: z.number(),
 });
 export type Certificate = Shape<typeof certificateSchema>;
-
-const text = {
-  body: z.string(),
-  json: z.record(z.string(), z.union([z.string(), number, z.boolean(), z.null()])).optional(),
-};
-
-export const answerSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('http'), status: number, ...text, quote: z.string().optional() }),
-  z.object({ kind: z.literal('text'), ...text }),
-  z.object({ kind: z.literal('dns'), rcode: z.string(), addresses: z.array(z.string()) }),
-  z.object({ kind: z.literal('tcp'), isListed: z.literal(true).optional() }),
-  z.object({
-    kind: z.literal('grpc'),
-    state: z.enum(['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN']),
-  }),
-]);
 
 const probed = {
   atMs: number,

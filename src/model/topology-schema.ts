@@ -18,11 +18,7 @@ const dependencies = { after: units, requires: units, wants: units };
 export type UnitDependencies = Shape<z.ZodObject<typeof dependencies>>;
 
 /** The schedule of a single check, if the configuration sets one; absent fields are the same as for all checks. */
-export type OwnSchedule = {
-  readonly intervalMs?: number;
-  readonly timeoutMs?: number;
-  readonly fall?: number;
-};
+export type OwnSchedule = Pick<Shape<z.ZodObject<typeof check>>, 'intervalMs' | 'timeoutMs' | 'fall'>;
 
 export type CheckSpec = AnyCheck & OwnSchedule;
 

@@ -11,14 +11,8 @@ export const targetName = (target: ActionTarget): string =>
  * The target without its node, as the operator types it to confirm a risky action: the service, the step or the node.
  */
 export const targetWord = (target: ActionTarget): string => {
-  switch (target.kind) {
-    case 'instance':
-      return target.service;
-    case 'step':
-      return target.step;
-    case 'node':
-      return target.node;
-  }
+  if (target.kind === 'instance') return target.service;
+  return target.kind === 'step' ? target.step : target.node;
 };
 
 /** "chainfire on node02", "node02". */
@@ -54,11 +48,9 @@ export const unitLabel = (unit: string): string => unit.replace(/\.service$/u, '
 export const pendingText = ({ unit, id, type, state }: PendingJob): string =>
   [`${type ?? 'job'} of ${unitLabel(unit)}`, `job ${id}`, ...(state === undefined ? [] : [state])].join(', ');
 
-const BETWEEN = ' – ';
-
 /** "exit 1: Job for iam.service failed. – read its log: journalctl -u iam.service" */
 export const withRemedy = (fault: string, remedy = ''): string =>
-  remedy === '' ? fault : `${fault}${BETWEEN}${remedy}`;
+  remedy === '' ? fault : `${fault} – ${remedy}`;
 
 /** A text may have several of them: each ends with its part of the text. */
 export const withoutRemedy = (text: string): string => text.replace(/ – [^;]*/gu, '');

@@ -146,30 +146,23 @@ export const rightsText = (rights: NodeRights): string => {
   return rights.by === 'sudo' ? sudoText(rights) : ACCOUNT_WORDS[rights.privilege];
 };
 
+/** The answers about the verb on single units; one yes if it is allowed on any unit. */
+const answersTo = (rights: SudoRights, verb: Verb): readonly boolean[] => {
+  const start = rightsKey(rightsCommand(verb, ''));
+  const any = `${start}${ANY_UNIT}`;
+  if (rights.may.get(any) === true) return [true];
+  return [...rights.may].flatMap(([key, allowed]) => (key.startsWith(start) && key !== any ? [allowed] : []));
+};
+
 const sudoText = (rights: SudoRights): string => {
   if (rights.program === 'missing') return 'sudo is not installed';
   if (isPowerless(rights)) return 'sudo runs nothing for this account without a password';
-  const of = (wanted: (answers: readonly boolean[]) => boolean): string => {
-    const verbs = ASKED_VERBS.filter((verb) => {
-      const start = rightsKey(rightsCommand(verb, ''));
-      const any = rights.may.get(`${start}${ANY_UNIT}`);
-      const answers = [...rights.may].flatMap(([key, allowed]) =>
-        key.startsWith(start) && key !== `${start}${ANY_UNIT}` ? [allowed] : [],
-      );
-      return wanted(any === true ? [true] : answers);
-    });
-    return sentenceList(verbs);
-  };
-  const isAll = (answers: readonly boolean[]): boolean => answers.length > 0 && answers.every(Boolean);
-  const isNone = (answers: readonly boolean[]): boolean => answers.length > 0 && !answers.some(Boolean);
-  const some = of((answers) => answers.some(Boolean) && !answers.every(Boolean));
-  const none = of(isNone);
-  if (some === '' && none === '') return '';
-  const all = of(isAll);
-  const parts = [
-    all === '' ? '' : `${all} ok`,
-    some === '' ? '' : `${some} for some units`,
-    none === '' ? '' : `${none} no`,
-  ];
-  return `sudo: ${parts.filter((part) => part !== '').join('; ')}`;
+  const byWord = Map.groupBy(ASKED_VERBS, (verb) => {
+    const answers = answersTo(rights, verb);
+    if (answers.length === 0) return undefined;
+    return answers.every(Boolean) ? 'ok' : answers.some(Boolean) ? 'for some units' : 'no';
+  });
+  const words = (['ok', 'for some units', 'no'] as const).filter((word) => byWord.has(word));
+  if (words.every((word) => word === 'ok')) return '';
+  return `sudo: ${words.map((word) => `${sentenceList(byWord.get(word) ?? [])} ${word}`).join('; ')}`;
 };

@@ -3,6 +3,7 @@
  * recordings follow from these entries.
  */
 import type * as z from 'zod';
+import type { Answer } from '../answer-schema.ts';
 import { remoteCommand } from '../text/shell-quote.ts';
 import type {
   BodyField,
@@ -16,43 +17,16 @@ import type {
   SettingSchemas,
 } from './check-kind.ts';
 
+export type { Answer };
+export type HttpAnswer = Extract<Answer, { kind: 'http' }>;
+export type DnsAnswer = Extract<Answer, { kind: 'dns' }>;
+type TcpAnswer = Extract<Answer, { kind: 'tcp' }>;
+export type GrpcAnswer = Extract<Answer, { kind: 'grpc' }>;
+export type TextAnswer = Extract<Answer, { kind: 'text' }>;
 type Values = Readonly<Record<string, JsonScalar>>;
-
-export type HttpAnswer = {
-  readonly kind: 'http';
-  readonly status: number;
-  /** At most BODY_KEPT_CHARS characters; a cut is marked. */
-  readonly body: string;
-  /** The fields of the check by name, and the other top-level scalars of a JSON object. */
-  readonly json?: Values;
-  /** The part of the body that names a fault: "db is DOWN". */
-  readonly quote?: string;
-};
-
-export type DnsAnswer = {
-  readonly kind: 'dns';
-  readonly rcode: string;
-  readonly addresses: readonly string[];
-};
-
-/** `isListed`: no connection was made this time, but the node says that the port listens as before. */
-type TcpAnswer = { readonly kind: 'tcp'; readonly isListed?: true };
 
 /** The states of the gRPC health service, by their numbers. */
 export const GRPC_STATES = ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'] as const;
-
-export type GrpcAnswer = { readonly kind: 'grpc'; readonly state: (typeof GRPC_STATES)[number] };
-
-/** The answer in any other protocol. */
-export type TextAnswer = {
-  readonly kind: 'text';
-  readonly body: string;
-  /** The fields of the check by name. */
-  readonly json?: Values;
-};
-
-/** The answer, whether or not it was the expected one. All text is sanitised and bounded. */
-export type Answer = HttpAnswer | DnsAnswer | TcpAnswer | GrpcAnswer | TextAnswer;
 
 /** Lets the compiler derive the type of a check from its settings. */
 const checkKind = <const Name extends string, Shape extends z.ZodRawShape, Own extends Answer>(
@@ -254,17 +228,22 @@ const mysql = checkKind({
   answerText: valuesText,
 });
 
+/** A kind without settings, whose healthy answer is always `body`. */
+const handshake = (body: string) => ({
+  settings: () => ({}),
+  protocol: 'tcp' as const,
+  healthyAnswer: (): TextAnswer => ({ kind: 'text', body }),
+  answerText: wholeText,
+});
+
 export const HAS_ROOT_ENTRY = 'gives its root entry';
 
 /** Asks a directory server for its root entry, which everybody may read. */
 const ldap = checkKind({
   names: ['ldap'],
-  settings: () => ({}),
-  protocol: 'tcp',
+  ...handshake(HAS_ROOT_ENTRY),
   request: (_, host, port) => `ldapsearch -x -H ldap://${hostPort(host, port)} -s base -b '' 1.1`,
   expectation: ({ port }) => `the directory on port ${port} ${HAS_ROOT_ENTRY}`,
-  healthyAnswer: (): TextAnswer => ({ kind: 'text', body: HAS_ROOT_ENTRY }),
-  answerText: wholeText,
 });
 
 export const ANSWERS_LOGINS = 'answers logins';
@@ -272,12 +251,9 @@ export const ANSWERS_LOGINS = 'answers logins';
 /** Asks a broker of MQTT for a session, without a password. A refusal is an answer, too. */
 const mqtt = checkKind({
   names: ['mqtt'],
-  settings: () => ({}),
-  protocol: 'tcp',
+  ...handshake(ANSWERS_LOGINS),
   request: (_, host, port) => `MQTT CONNECT to ${hostPort(host, port)}`,
   expectation: ({ port }) => `the broker on port ${port} ${ANSWERS_LOGINS}`,
-  healthyAnswer: (): TextAnswer => ({ kind: 'text', body: ANSWERS_LOGINS }),
-  answerText: wholeText,
 });
 
 export const ASKS_FOR_PASSWORD = 'asks for a password';
@@ -285,12 +261,9 @@ export const ASKS_FOR_PASSWORD = 'asks for a password';
 /** Asks PostgreSQL for a login, as its clients do, and leaves when it wants the password. */
 const postgresql = checkKind({
   names: ['postgresql'],
-  settings: () => ({}),
-  protocol: 'tcp',
+  ...handshake(ASKS_FOR_PASSWORD),
   request: (_, host, port) => `psql postgresql://plasmatop@${hostPort(host, port)}/postgres`,
   expectation: ({ port }) => `PostgreSQL on port ${port} ${ASKS_FOR_PASSWORD}`,
-  healthyAnswer: (): TextAnswer => ({ kind: 'text', body: ASKS_FOR_PASSWORD }),
-  answerText: wholeText,
 });
 
 /** Stands for the port of a command. */

@@ -25,8 +25,10 @@ const CONTROL_BUT_LINES = /[\x00-\x08\x0b-\x1f\x7f-\x9f]/gu;
 const PLACEHOLDER = '\u00b7';
 const CUT_MARK = '…';
 
-const strip = (text: string): string =>
+const strip = (text: string, maxChars: number): string =>
   text
+    // Cut first (with room for what is stripped), so that a huge text costs no more than a small one.
+    .slice(0, maxChars * 4)
     .replace(STRING_SEQUENCE, PLACEHOLDER)
     .replace(CSI_SEQUENCE, PLACEHOLDER)
     .replace(OTHER_ESCAPE, PLACEHOLDER)
@@ -41,22 +43,12 @@ const cut = (text: string, maxChars: number): string =>
 
 /** One line: every control character, line break and tab becomes visible or a space; at most `maxChars` characters. */
 export const sanitiseLine = (text: string, maxChars = 400): string => {
-  // Cut first (with room for what is stripped), so that a huge text costs no more than a small one.
-  const bounded = text.length > maxChars * 4 ? text.slice(0, maxChars * 4) : text;
-  return cut(
-    strip(bounded)
-      .replace(/[\t\r\n\v\f\u0085]+/gu, ' ')
-      .replace(CONTROL_BUT_LINES, PLACEHOLDER)
-      .trim(),
-    maxChars,
-  );
+  const line = strip(text, maxChars).replace(/[\t\r\n\v\f\u0085]+/gu, ' ');
+  return cut(line.replace(CONTROL_BUT_LINES, PLACEHOLDER).trim(), maxChars);
 };
 
 /** Several lines: line feeds stay, CRLF becomes LF, tabs become two spaces; at most `maxChars` characters. */
 export const sanitiseBlock = (text: string, maxChars = 4096): string => {
-  const bounded = text.length > maxChars * 4 ? text.slice(0, maxChars * 4) : text;
-  return cut(
-    strip(bounded).replace(/\r\n?/gu, '\n').replace(/\t/gu, '  ').replace(CONTROL_BUT_LINES, PLACEHOLDER),
-    maxChars,
-  );
+  const lines = strip(text, maxChars).replace(/\r\n?/gu, '\n').replace(/\t/gu, '  ');
+  return cut(lines.replace(CONTROL_BUT_LINES, PLACEHOLDER), maxChars);
 };

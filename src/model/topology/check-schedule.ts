@@ -24,10 +24,8 @@ export const signalsEveryMs = ({ checks }: Pick<Service, 'checks'>, { intervalMs
 
 /** How often the cluster can show something new, ms. `ssh`: systemd snapshots are taken as well. */
 export const anySignalEveryMs = ({ services }: Topology, common: CheckSchedule, ssh: boolean): number => {
-  const paced = services.filter(({ checks }) => checks.length > 0);
-  if (ssh || paced.length === 0)
-    return Math.min(common.intervalMs, ...paced.map((one) => signalsEveryMs(one, common)));
-  return Math.min(...paced.map((one) => signalsEveryMs(one, common)));
+  const paces = services.flatMap((one) => (one.checks.length > 0 ? signalsEveryMs(one, common) : []));
+  return Math.min(...paces, ssh || paces.length === 0 ? common.intervalMs : Infinity);
 };
 
 /** The longest poll interval of any of these checks, ms. */

@@ -123,23 +123,15 @@ export const requiredBy = (
   const units = [...topology.services, ...topology.firstBoot.steps].flatMap((of) =>
     unitNames(of).map((name) => ({ name, requires: of.requires })),
   );
-  const found: UnitName[] = [];
-  const seen = new Set([unit]);
-  let front = [unit];
-  while (front.length > 0) {
-    const next = units.filter(
-      ({ name, requires }) =>
-        !seen.has(name) &&
-        isThere(name) &&
-        requires.some((required) => front.some((other) => fits(other, required))),
-    );
-    front = [...new Set(next.map(({ name }) => name))];
-    for (const name of front) {
-      seen.add(name);
-      found.push(name);
-    }
+  const found = new Set([unit]);
+  for (let front = [unit]; front.length > 0; ) {
+    const isInFront = (required: UnitName): boolean => front.some((other) => fits(other, required));
+    front = units
+      .filter(({ name, requires }) => !found.has(name) && isThere(name) && requires.some(isInFront))
+      .map(({ name }) => name);
+    for (const name of front) found.add(name);
   }
-  return found;
+  return [...found].slice(1);
 };
 
 /** The services that this one depends on, hard ones first; an unknown name has none. */
@@ -233,14 +225,7 @@ export const dependencyForest = (topology: Topology): DependencyNode[] => {
     names.flatMap((child) => {
       const entry = placed.get(child);
       if (entry === undefined || entry.parent?.service !== name) return [];
-      return [
-        {
-          service: child,
-          edge: entry.parent?.by,
-          also: entry.also,
-          children: childrenOf(child),
-        },
-      ];
+      return { service: child, edge: entry.parent?.by, also: entry.also, children: childrenOf(child) };
     });
   return childrenOf(undefined);
 };

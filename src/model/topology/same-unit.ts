@@ -3,6 +3,7 @@
  * different nodes. Pure.
  */
 import type { ClusterNode, Inventory, NodeName } from '../inventory.ts';
+import { nodeByName } from '../lookup.ts';
 import type { Service, ServiceName, Topology, UnitName } from '../topology.ts';
 import { serviceByUnit } from './graph.ts';
 import { unitNames } from './service-units.ts';
@@ -60,12 +61,7 @@ type Placed = { readonly topology: Topology; readonly inventory: Inventory };
 
 /** `topologyOn` for the name of a node. */
 export const topologyAt = ({ topology, inventory }: Placed, node: NodeName): Topology =>
-  servicesAlike(topology).size === 0
-    ? topology
-    : topologyOn(
-        topology,
-        inventory.nodes.find(({ name }) => name === node),
-      );
+  servicesAlike(topology).size === 0 ? topology : topologyOn(topology, nodeByName(inventory, node));
 
 /** Whether a unit belongs to the same service on both nodes, or to none on either. */
 export const isSameService = (placed: Placed, unit: UnitName, one: NodeName, other: NodeName): boolean =>

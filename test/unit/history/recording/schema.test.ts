@@ -1,10 +1,7 @@
 /** The schemas of a recording have every field of those types that are not derived from them. The compiler checks it. */
 import { expect, test } from 'vitest';
-import type * as z from 'zod';
 import type { WrittenFacts } from '../../../../src/history/recording/schema/facts.ts';
-import type { Answer } from '../../../../src/model/checks/kinds.ts';
 import type { ClusterFacts } from '../../../../src/model/cluster.ts';
-import type { answerSchema } from '../../../../src/model/observation.ts';
 
 /** The type with every optional field required and nothing read-only. */
 type Shape<T> = T extends string | number | boolean | null
@@ -16,12 +13,8 @@ type Shape<T> = T extends string | number | boolean | null
       : { readonly [Key in keyof T]-?: Shape<Exclude<T[Key], undefined>> };
 
 type IsSame<One, Type> = [Shape<One>, Shape<Type>] extends [Shape<Type>, Shape<One>] ? true : false;
-type IsWhole<Schema extends z.ZodType, Type> = IsSame<z.infer<Schema>, Type>;
 
 test('no field is lost', () => {
-  const areWhole: readonly [
-    IsWhole<typeof answerSchema, Answer>,
-    IsSame<Omit<WrittenFacts, 'checks'>, Omit<ClusterFacts, 'checks'>>,
-  ] = [true, true];
-  expect(areWhole).toHaveLength(2);
+  const isWhole: IsSame<Omit<WrittenFacts, 'checks'>, Omit<ClusterFacts, 'checks'>> = true;
+  expect(isWhole).toBe(true);
 });

@@ -1,0 +1,26 @@
+/** What a health check gets back. Its types come through checks/kinds.ts, which loads no zod. */
+import * as z from 'zod';
+import type { Shape } from './schema.ts';
+
+const text = {
+  /** Of HTTP at most BODY_KEPT_CHARS characters; a cut is marked. */
+  body: z.string(),
+  /** The fields of the check by name; of HTTP also the other top-level scalars of a JSON object. */
+  json: z.record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.null()])).optional(),
+};
+
+export const answerSchema = z.discriminatedUnion('kind', [
+  // `quote`: the part of the body that names a fault: "db is DOWN".
+  z.object({ kind: z.literal('http'), status: z.number(), ...text, quote: z.string().optional() }),
+  // The answer in any other protocol.
+  z.object({ kind: z.literal('text'), ...text }),
+  z.object({ kind: z.literal('dns'), rcode: z.string(), addresses: z.array(z.string()) }),
+  // `isListed`: no connection was made this time, but the node says that the port listens as before.
+  z.object({ kind: z.literal('tcp'), isListed: z.literal(true).optional() }),
+  z.object({
+    kind: z.literal('grpc'),
+    state: z.enum(['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN']),
+  }),
+]);
+/** The answer, whether or not it was the expected one. All text is sanitised and bounded. */
+export type Answer = Shape<typeof answerSchema>;
