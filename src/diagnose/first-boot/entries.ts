@@ -150,12 +150,8 @@ const stateOf = (
 };
 
 /** "0:07 of 0:15"; without an expected time only the first part. */
-const progressText = (elapsedMs: number | undefined, expectedMs: number | undefined): string =>
-  elapsedMs === undefined
-    ? ''
-    : expectedMs === undefined
-      ? formatElapsed(elapsedMs)
-      : `${formatElapsed(elapsedMs)} of ${formatElapsed(expectedMs)}`;
+const progressText = (elapsedMs: number, expectedMs: number | undefined): string =>
+  `${formatElapsed(elapsedMs)}${expectedMs === undefined ? '' : ` of ${formatElapsed(expectedMs)}`}`;
 
 const doneText = (unit: UnitFacts, isOfBoot: boolean, elapsedMs: number | undefined): string => {
   const restarts = unit.restarts ?? 0;
@@ -193,8 +189,9 @@ const entryTextOf = (
     }
     case 'starting':
     case 'late': {
+      if (elapsedMs === undefined) return entryText(state, '');
       const progress = progressText(elapsedMs, of.startMs);
-      return entryText(progress === '' ? state : `${state} ${progress}`, progress);
+      return entryText(`${state} ${progress}`, progress);
     }
     case 'left-behind': {
       if (isStopping(unit)) return entryText('stopping');
@@ -218,7 +215,7 @@ const since = (timeMs: number | undefined, begunMs: number | undefined): number 
   timeMs === undefined || timeMs <= 0 || begunMs === undefined ? undefined : Math.max(0, timeMs - begunMs);
 
 const readUnit = (
-  { unit: name, name: title, inChain }: BootUnit,
+  boot: BootUnit,
   of: Service | Step,
   unit: UnitFacts,
   context: BootContext,
@@ -227,26 +224,21 @@ const readUnit = (
   const startingMs = elapsedOnNode(snapshot, unit.inactiveExitMs, nowMs);
   const state = stateOf(unit, of, startingMs, context);
   const isOfBoot = !(over && wasDown(unit));
-  const isAtOnce = isActiveAtOnce(of.type);
   // For a unit that is down, the start time belongs to an earlier run, if there was one.
   const isBegun = state !== 'waiting' && state !== 'left-behind' && isOfBoot;
   const beginMs = isBegun ? since(unit.inactiveExitMs, begunMs) : undefined;
   const upMs = isInactive(unit) ? unit.inactiveEnterMs : unit.activeEnterMs;
   const endMs = state === 'done' && isOfBoot ? since(upMs, begunMs) : undefined;
-  const tookMs =
-    isAtOnce || beginMs === undefined || endMs === undefined ? undefined : Math.max(0, endMs - beginMs);
-  const elapsedMs = state === 'starting' || state === 'late' ? startingMs : tookMs;
+  const tookMs = beginMs === undefined || endMs === undefined ? undefined : Math.max(0, endMs - beginMs);
+  const elapsedMs =
+    state === 'starting' || state === 'late' ? startingMs : isActiveAtOnce(of.type) ? undefined : tookMs;
   return {
-    unit: name,
-    name: title,
-    inChain,
+    ...unseen(boot),
     state,
     beginMs,
     endMs,
     elapsedMs,
-    expectedMs: of.startMs,
     ...entryTextOf(unit, of, state, elapsedMs, isOfBoot, context),
-    isActiveAtOnce: isAtOnce,
     isQueued: isToStart(unit, snapshot),
   };
 };

@@ -48,26 +48,12 @@ const edgesOf = (topology: Topology, raw: RawBootEntry, all: readonly RawBootEnt
   };
 };
 
-const ownMs = (raw: RawBootEntry): number => {
-  switch (raw.state) {
-    case 'done':
-      return 0;
-    case 'starting':
-    case 'late':
-      return Math.max((raw.expectedMs ?? 0) - (raw.elapsedMs ?? 0), QUICK_MS);
-    case 'unknown':
-    case 'waiting':
-      return raw.isQueued ? (raw.expectedMs ?? QUICK_MS) : Number.POSITIVE_INFINITY;
-    case 'failed':
-    case 'left-behind':
-      return Number.POSITIVE_INFINITY;
-  }
+/** The time that an entry still needs by itself, if it is not done. */
+const ownMs = ({ state, isQueued, expectedMs, elapsedMs = 0 }: RawBootEntry): number => {
+  if (state === 'starting' || state === 'late') return Math.max((expectedMs ?? 0) - elapsedMs, QUICK_MS);
+  const willStart = isQueued && (state === 'waiting' || state === 'unknown');
+  return willStart ? (expectedMs ?? QUICK_MS) : Number.POSITIVE_INFINITY;
 };
-
-type When = 'endsInMs' | 'releasesInMs';
-
-const later = (one: Forecast | undefined, other: Forecast, when: When): Forecast =>
-  one === undefined || other[when] > one[when] ? other : one;
 
 /** The forecast of every entry of one node. Always ends: a dependency that closes a cycle is not followed. */
 export const forecastOf = (
@@ -78,23 +64,22 @@ export const forecastOf = (
   const found = new Map<UnitName, Forecast>();
   const entered = new Set<UnitName>();
 
-  const longest = (units: readonly UnitName[], when: When): Forecast | undefined => {
+  const longest = (units: readonly UnitName[], when: 'endsInMs' | 'releasesInMs'): Forecast | undefined => {
     let worst: Forecast | undefined;
     for (const unit of units) {
       const raw = byUnit.get(unit);
       const forecast = raw === undefined || raw.state === 'done' ? undefined : visit(raw);
-      if (forecast !== undefined && forecast[when] > 0) worst = later(worst, forecast, when);
+      if (forecast !== undefined && forecast[when] > (worst?.[when] ?? 0)) worst = forecast;
     }
     return worst;
   };
 
   const visit = (raw: RawBootEntry): Forecast | undefined => {
-    const known = found.get(raw.unit);
-    if (known !== undefined || entered.has(raw.unit)) return known;
-    entered.add(raw.unit);
-    const forecast = forecastFor(raw);
-    found.set(raw.unit, forecast);
-    return forecast;
+    if (!entered.has(raw.unit)) {
+      entered.add(raw.unit);
+      found.set(raw.unit, forecastFor(raw));
+    }
+    return found.get(raw.unit);
   };
 
   const forecastFor = (raw: RawBootEntry): Forecast => {
@@ -123,6 +108,16 @@ export const forecastOf = (
 
 const isOpen = (state: BootState): boolean => state === 'waiting' || state === 'starting' || state === 'late';
 
+const expectedSpan = (
+  beginMs: number | undefined,
+  { beginsInMs, endsInMs }: Forecast,
+  elapsedMs: number,
+) => ({
+  beginMs: beginMs ?? elapsedMs + beginsInMs,
+  // The node's clock may lag behind its own time stamps: the end must not come before the start.
+  endMs: Math.max(beginMs ?? 0, elapsedMs + endsInMs),
+});
+
 /** `elapsedMs` is the time since the node's boot began; undefined when not known. */
 export const buildEntries = (
   rawEntries: readonly RawBootEntry[],
@@ -137,18 +132,10 @@ export const buildEntries = (
     const isHeld = state === 'waiting' && isQueued && holder.unit !== unit;
     const waits = `waits for ${holder.name}: ${holder.words}`;
     // When a failure ends is not known, and so neither is when the entries after it start.
-    const isExpected = isOpen(state) && Number.isFinite(forecast?.endsInMs);
+    const isExpected = isOpen(state) && forecast !== undefined && Number.isFinite(forecast.endsInMs);
     return {
       ...entry,
-      ...(isExpected && forecast !== undefined && elapsedMs !== undefined
-        ? {
-            expected: {
-              beginMs: beginMs ?? elapsedMs + forecast.beginsInMs,
-              // The node's clock may lag behind its own time stamps: the end must not come before the start.
-              endMs: Math.max(beginMs ?? 0, elapsedMs + forecast.endsInMs),
-            },
-          }
-        : {}),
+      ...(isExpected && elapsedMs !== undefined && { expected: expectedSpan(beginMs, forecast, elapsedMs) }),
       waitsFor: isHeld ? holder.name : undefined,
       ...(isHeld && holder.words !== '' && { words: waits, detail: waits }),
     };

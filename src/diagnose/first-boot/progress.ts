@@ -11,7 +11,7 @@ import { topologyOn } from '../../model/topology/same-unit.ts';
 import { elapsedOnNode } from '../../model/unit.ts';
 import { readNode } from './entries.ts';
 import { buildEntries, forecastOf } from './forecast.ts';
-import type { BootEntry, BootPhase, BootProgress, Holder, NodeBoot, StepTiming } from './model.ts';
+import type { BootPhase, BootProgress, Holder, NodeBoot, StepTiming } from './model.ts';
 
 /** One row per service and step, in boot order; targets take no time of their own. */
 const timingsOf = (nodes: readonly NodeBoot[]): StepTiming[] => {
@@ -71,7 +71,7 @@ const bootOn = (node: ClusterNode, cluster: Cluster): OwnBoot => {
     remainingMs,
     begunAtMs,
     readyAtMs,
-    ...(snapshot === undefined ? {} : { snapshotAgeMs: Math.max(0, nowMs - snapshot.atMs) }),
+    snapshotAgeMs: snapshot && Math.max(0, nowMs - snapshot.atMs),
   };
 };
 
@@ -93,23 +93,16 @@ const compared = (boots: readonly OwnBoot[]): NodeBoot[] => {
 const isExpected = (node: ClusterNode, facts: ClusterFacts): boolean =>
   node.ssh !== undefined && sshFailureOf(facts.links.get(node.name)) === undefined;
 
-const holderOf = ({ node }: NodeBoot, entry: BootEntry): Holder => ({
-  node,
-  unit: entry.unit,
-  words: `${entry.name} on ${node}: ${entry.words}`,
-});
-
 /** What holds up the cluster: stuck entries first, then the longest path, then nodes without a snapshot. */
 const heldBy = (nodes: readonly NodeBoot[]): Holder | undefined => {
   const [stuck] = ['failed', 'left-behind'].flatMap((state) => nodes.filter(({ at }) => at?.state === state));
-  if (stuck?.at !== undefined) return holderOf(stuck, stuck.at);
-  const slowest = nodes
+  const [slowest] = nodes
     .filter((node) => node.at !== undefined && node.remainingMs !== undefined)
-    .toSorted((a, b) => (b.remainingMs ?? 0) - (a.remainingMs ?? 0))[0];
-  if (slowest?.at !== undefined) return holderOf(slowest, slowest.at);
-  const unseen = nodes.find((node) => node.done < node.entries.length);
-  const entry = unseen?.entries.find((one) => one.state !== 'done');
-  return unseen === undefined || entry === undefined ? undefined : holderOf(unseen, entry);
+    .toSorted((a, b) => (b.remainingMs ?? 0) - (a.remainingMs ?? 0));
+  const boot = stuck ?? slowest ?? nodes.find((node) => node.done < node.entries.length);
+  const entry = (stuck ?? slowest)?.at ?? boot?.entries.find((one) => one.state !== 'done');
+  if (boot === undefined || entry === undefined) return undefined;
+  return { node: boot.node, unit: entry.unit, words: `${entry.name} on ${boot.node}: ${entry.words}` };
 };
 
 const etaOf = (nodes: readonly NodeBoot[], cluster: Cluster): number | undefined => {
@@ -178,22 +171,18 @@ export const bootProgress = (cluster: Cluster, only?: readonly NodeName[]): Boot
   const asked = cluster.inventory.nodes.filter(({ name }) => only?.includes(name) ?? true);
   const nodes = compared(asked.map((node) => bootOn(node, cluster)));
   const phase = bootPhase(nodes);
-  const done = nodes.reduce((sum, node) => sum + node.done, 0);
   const timings = timingsOf(nodes);
-  const etaMs = phase === 'ready' || phase === 'unseen' ? undefined : etaOf(nodes, cluster);
-  const holder = phase === 'ready' || phase === 'unseen' ? undefined : heldBy(nodes);
-  const tookMs = phase === 'ready' ? tookOf(nodes) : undefined;
-  const slowest = slowestOf(timings);
+  const isOpen = phase === 'booting' || phase === 'unfinished';
   return {
     phase,
     nodes,
-    done,
+    done: nodes.reduce((sum, node) => sum + node.done, 0),
     total: nodes.reduce((sum, node) => sum + node.entries.length, 0),
     past: phase !== 'booting' && phase !== 'unseen' && isPast(nodes, cluster),
-    etaMs,
-    heldBy: holder,
-    tookMs,
-    slowest,
+    etaMs: isOpen ? etaOf(nodes, cluster) : undefined,
+    heldBy: isOpen ? heldBy(nodes) : undefined,
+    tookMs: phase === 'ready' ? tookOf(nodes) : undefined,
+    slowest: slowestOf(timings),
     timings,
   };
 };

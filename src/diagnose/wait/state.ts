@@ -4,6 +4,7 @@ import { hasRecurringCause } from '../../model/cause.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { instanceId, type NodeName } from '../../model/inventory.ts';
 import { sshFailureOf, unitOn } from '../../model/lookup.ts';
+import { pick } from '../../model/pick.ts';
 import { formatAge, formatTook, plural } from '../../model/text/durations.ts';
 import { hasEnoughResults } from '../../model/topology/check-schedule.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
@@ -33,8 +34,6 @@ import {
   type WaitState,
 } from './model.ts';
 
-type NodesGoal = Extract<WaitGoal, { readonly kind: 'ready' | 'step' }>;
-
 const stateOf = (cluster: Cluster, node: NodeName, entry: BootEntry): WaitState => {
   if (entry.state !== 'failed') return entry.state;
   const snapshot = currentSnapshot(cluster, node);
@@ -52,22 +51,15 @@ const wordsOf = (cluster: Cluster, { unit, state, endMs, detail }: BootEntry): s
   return detail;
 };
 
-const entryItem = (cluster: Cluster, node: NodeName, entry: BootEntry): WaitItem => {
-  const unit = unitOn(cluster, node, entry.unit);
-  const isFailed = entry.state === 'failed';
-  return {
-    what: 'unit',
-    node,
-    name: entry.name,
-    unit: entry.unit,
-    state: stateOf(cluster, node, entry),
-    ok: entry.state === 'done',
-    words: wordsOf(cluster, entry),
-    elapsedMs: entry.elapsedMs,
-    expectedMs: entry.expectedMs,
-    ...(isFailed && unit?.restarts !== undefined ? { count: unit.restarts } : {}),
-  };
-};
+const entryItem = (cluster: Cluster, node: NodeName, entry: BootEntry): WaitItem => ({
+  what: 'unit',
+  node,
+  ...pick(entry, 'name', 'unit', 'elapsedMs', 'expectedMs'),
+  state: stateOf(cluster, node, entry),
+  ok: entry.state === 'done',
+  words: wordsOf(cluster, entry),
+  count: entry.state === 'failed' ? unitOn(cluster, node, entry.unit)?.restarts : undefined,
+});
 
 /** The item for a node's systemd: while it cannot be reached, no items follow for its units. */
 const bootItem = (cluster: Cluster, { node, seen, done, entries, snapshotAgeMs = 0 }: NodeBoot): WaitItem => {
@@ -77,13 +69,8 @@ const bootItem = (cluster: Cluster, { node, seen, done, entries, snapshotAgeMs =
     return { ...item, state: 'seen', ok: true, words: `${done} of ${entries.length} done` };
   }
   if (!seen) return { ...item, state: 'unseen', ok: false, words: failure?.detail ?? NOT_SEEN };
-  const age = `last seen ${formatAge(snapshotAgeMs)} ago`;
-  return {
-    ...item,
-    state: 'lost',
-    ok: false,
-    words: failure === undefined ? age : `${age}: ${failure.detail}`,
-  };
+  const words = `last seen ${formatAge(snapshotAgeMs)} ago${failure === undefined ? '' : `: ${failure.detail}`}`;
+  return { ...item, state: 'lost', ok: false, words };
 };
 
 const bootItems = (cluster: Cluster, boot: NodeBoot): WaitItem[] => {
@@ -91,14 +78,9 @@ const bootItems = (cluster: Cluster, boot: NodeBoot): WaitItem[] => {
   if (!node.ok) return [node];
   const { unit: readyUnit } = cluster.topology.firstBoot.ready;
   const isReady = (entry: BootEntry): boolean => entry.unit === readyUnit;
-  const units = boot.entries.filter((entry) => !entry.unit.endsWith('.target'));
-  const ready = boot.entries.filter(isReady);
-  return [
-    node,
-    ...[...units.filter((entry) => !isReady(entry)), ...ready].map((entry) =>
-      entryItem(cluster, boot.node, entry),
-    ),
-  ];
+  const units = boot.entries.filter((entry) => !entry.unit.endsWith('.target') && !isReady(entry));
+  const entries = [...units, ...boot.entries.filter(isReady)];
+  return [node, ...entries.map((entry) => entryItem(cluster, boot.node, entry))];
 };
 
 const stepItems = (cluster: Cluster, goal: Extract<WaitGoal, { readonly kind: 'step' }>): WaitItem[] => {
@@ -129,15 +111,10 @@ const quorumItem = (cluster: Cluster, service: ServiceName): WaitItem[] => {
   // The quorum is held, but no member has reported to be the leader yet: the next poll will show it.
   const nobody = isHeld ? 'leader not seen yet' : 'no leader';
   const leader = quorum.leader === undefined ? nobody : `leader ${quorum.leader}`;
-  return [
-    {
-      what: 'quorum',
-      name: service,
-      state: isHeld && !ok ? state.verdict : quorum.standing,
-      ok,
-      words: `${votes}, ${isHeld && !ok ? reasonText(state.reason) : leader}`,
-    },
-  ];
+  const item = { what: 'quorum', name: service, ok } as const;
+  if (isHeld && !ok)
+    return [{ ...item, state: state.verdict, words: `${votes}, ${reasonText(state.reason)}` }];
+  return [{ ...item, state: quorum.standing, words: `${votes}, ${leader}` }];
 };
 
 const quorumItems = (cluster: Cluster): WaitItem[] =>
@@ -168,22 +145,12 @@ const instanceItem = (cluster: Cluster, service: ServiceName, node: NodeName): W
   };
 };
 
-const reachItem = (cluster: Cluster, node: NodeName): WaitItem => {
-  const state = cluster.nodes.get(node);
-  const ok = state?.reachable !== false;
-  return {
-    what: 'node',
-    node,
-    name: 'node',
-    state: ok ? 'reachable' : 'unreachable',
-    ok,
-    words: ok ? '' : reasonText(state?.reason),
-  };
-};
-
 const instanceItems = (cluster: Cluster, node: NodeName, services: readonly ServiceName[]): WaitItem[] => {
-  const reach = reachItem(cluster, node);
-  return reach.ok ? [reach, ...services.map((service) => instanceItem(cluster, service, node))] : [reach];
+  const item = { what: 'node', node, name: 'node' } as const;
+  const { reachable = true, reason } = cluster.nodes.get(node) ?? {};
+  if (!reachable) return [{ ...item, state: 'unreachable', ok: false, words: reasonText(reason) }];
+  const instances = services.map((service) => instanceItem(cluster, service, node));
+  return [{ ...item, state: 'reachable', ok: true, words: '' }, ...instances];
 };
 
 const clusterItem = (cluster: Cluster): WaitItem => ({
@@ -193,9 +160,6 @@ const clusterItem = (cluster: Cluster): WaitItem => ({
   ok: cluster.verdict === 'ok',
   words: cluster.headline.sentence,
 });
-
-/** True for goals that are judged from systemd alone. */
-const isOfSystemd = (goal: WaitGoal): goal is NodesGoal => goal.kind === 'ready' || goal.kind === 'step';
 
 /** All items of a goal in the order in which they are shown: by node, each in boot order, the cluster last. */
 const itemsOf = (cluster: Cluster, goal: WaitGoal): WaitItem[] => {
@@ -254,7 +218,8 @@ const rank = ({ what, state }: WaitItem): number => {
 
 /** The units that have finally failed among those that the missing items need. */
 const suspectsOf = (cluster: Cluster, goal: WaitGoal, missing: readonly WaitItem[]): Suspect[] => {
-  const leftBehind = isOfSystemd(goal);
+  // These goals are judged from systemd alone.
+  const leftBehind = goal.kind === 'ready' || goal.kind === 'step';
   const found = new Map<string, Suspect>();
   for (const { node, unit } of missing) {
     if (node === undefined || unit === undefined) continue;
@@ -279,12 +244,9 @@ export const waitState = (cluster: Cluster, goal: WaitGoal, memory: WaitMemory):
   }
   const found = confirm(suspectsOf(cluster, goal, missing), memory, cluster.options.intervalMs);
   const [suspect] = found.confirmed;
-  if (suspect !== undefined) {
-    const { node, unit, name, kind, words } = suspect;
-    const failure = { node, unit, name, kind, words };
-    return { items, outcome: { kind: 'failed', failure, missing }, memory: found.memory };
-  }
-  return { items, outcome: { kind: 'not-yet', missing }, memory: found.memory };
+  if (suspect === undefined) return { items, outcome: { kind: 'not-yet', missing }, memory: found.memory };
+  const failure = pick(suspect, 'node', 'unit', 'name', 'kind', 'words');
+  return { items, outcome: { kind: 'failed', failure, missing }, memory: found.memory };
 };
 
 /**
@@ -343,20 +305,22 @@ export const changesSince = (
     next.set(key, { state, count });
     const isSame = known?.state === state && known.count === count;
     const isWorthALine = known === undefined ? !PLAIN.has(state) : !isSame && state !== 'waiting';
-    if (isWorthALine) changes.push({ ...item, ...(known === undefined ? {} : { from: known.state }) });
+    if (isWorthALine) changes.push({ ...item, from: known?.state });
   }
   return { changes, reported: next };
 };
 
-const holderIn = (entries: readonly BootEntry[], item: WaitItem): WaitHolder | undefined => {
-  const entry = entries.find((one) => one.unit === item.unit);
+/** The entry of the node's boot that the item's unit waits for. */
+const holderIn = (cluster: Cluster, node: NodeName, { unit }: WaitItem): WaitHolder | undefined => {
+  if (currentSnapshot(cluster, node) === undefined) return undefined;
+  const entries = bootProgress(cluster, [node]).nodes[0]?.entries ?? [];
+  const entry = entries.find((one) => one.unit === unit);
   const holder = entries.find((one) => one.name === entry?.waitsFor);
-  if (holder === undefined || item.node === undefined) return undefined;
-  return { node: item.node, name: holder.name, words: holder.words };
+  return holder && { node, name: holder.name, words: holder.words };
 };
 
-const blockerOf = (cluster: Cluster, { node, name }: WaitItem): WaitHolder | undefined => {
-  const blocker = node === undefined ? undefined : cluster.instances.get(instanceId(name, node))?.blockedBy;
+const blockerOf = (cluster: Cluster, node: NodeName, { name }: WaitItem): WaitHolder | undefined => {
+  const blocker = cluster.instances.get(instanceId(name, node))?.blockedBy;
   if (blocker === undefined) return undefined;
   const { service, node: at } = blocker;
   const state =
@@ -365,21 +329,13 @@ const blockerOf = (cluster: Cluster, { node, name }: WaitItem): WaitHolder | und
 };
 
 /** Only nodes with a fresh snapshot can hold up the boot. */
-const bootHolder = (
-  cluster: Cluster,
-  goal: Extract<WaitGoal, { readonly kind: 'ready' }>,
-): WaitHolder | undefined => {
-  const progress = bootProgress(
-    cluster,
-    goal.nodes.filter((name) => currentSnapshot(cluster, name) !== undefined),
-  );
-  const { heldBy } = progress;
-  const entry = progress.nodes
+const bootHolder = (cluster: Cluster, names: readonly NodeName[]): WaitHolder | undefined => {
+  const fresh = names.filter((name) => currentSnapshot(cluster, name) !== undefined);
+  const { heldBy, nodes } = bootProgress(cluster, fresh);
+  const entry = nodes
     .find(({ node }) => node === heldBy?.node)
     ?.entries.find(({ unit }) => unit === heldBy?.unit);
-  return heldBy === undefined || entry === undefined
-    ? undefined
-    : { node: heldBy.node, name: entry.name, words: entry.words };
+  return entry && { node: heldBy?.node, name: entry.name, words: entry.words };
 };
 
 /**
@@ -391,42 +347,28 @@ export const holderOf = (
   goal: WaitGoal,
   missing: readonly WaitItem[],
 ): WaitHolder | undefined => {
-  if (goal.kind === 'ready') return bootHolder(cluster, goal);
+  if (goal.kind === 'ready') return bootHolder(cluster, goal.nodes);
   for (const item of missing) {
-    const { node } = item;
-    if (node === undefined) continue;
-    const blocker = blockerOf(cluster, item);
-    if (blocker !== undefined) return blocker;
-    if (currentSnapshot(cluster, node) === undefined) continue;
-    const [boot] = bootProgress(cluster, [node]).nodes;
-    const holder = boot === undefined ? undefined : holderIn(boot.entries, item);
+    if (item.node === undefined) continue;
+    const holder = blockerOf(cluster, item.node, item) ?? holderIn(cluster, item.node, item);
     if (holder !== undefined) return holder;
   }
   return undefined;
+};
+
+const REMEDY_VERBS: Readonly<Record<FinalFailure['kind'], readonly string[]>> = {
+  // systemd may refuse a start until the count of failed starts is reset.
+  failed: ['reset-failed', 'restart'],
+  'left-behind': ['start'],
+  masked: ['unmask', 'start'],
+  'not-found': ['status'],
+  broken: ['status'],
+  skipped: ['status'],
 };
 
 /** Commands to run on the node that fix the unit or show more about it; without `sudo`. */
 export const remedyFor = (
   { kind, unit }: FinalFailure,
   readyUnit: UnitName,
-): readonly (readonly string[])[] => {
-  switch (kind) {
-    case 'failed':
-      // systemd may refuse a start until the count of failed starts is reset.
-      return [
-        ['systemctl', 'reset-failed', unit],
-        ['systemctl', 'restart', unit],
-      ];
-    case 'left-behind':
-      return [['systemctl', 'start', readyUnit]];
-    case 'masked':
-      return [
-        ['systemctl', 'unmask', unit],
-        ['systemctl', 'start', unit],
-      ];
-    case 'not-found':
-    case 'broken':
-    case 'skipped':
-      return [['systemctl', 'status', unit]];
-  }
-};
+): readonly (readonly string[])[] =>
+  REMEDY_VERBS[kind].map((verb) => ['systemctl', verb, kind === 'left-behind' ? readyUnit : unit]);

@@ -3,7 +3,7 @@
  * Pure.
  */
 
-import type { JsonScalar } from '../../model/checks/check-kind.ts';
+import type { BodyField, JsonScalar } from '../../model/checks/check-kind.ts';
 import { fieldsOf, valuesOf } from '../../model/checks/kinds.ts';
 import type { CheckFacts, CheckSchedule, Cluster, ClusterFacts, Sample } from '../../model/cluster.ts';
 import type { CheckId, InstanceId, NodeName } from '../../model/inventory.ts';
@@ -36,9 +36,6 @@ const refusedAt = (atMs: number): Failed => ({
   failure: { kind: 'refused', detail: 'refused' },
 });
 
-const jsonOf = ({ last, lastOk }: CheckFacts): Readonly<Record<string, JsonScalar>> =>
-  valuesOf(last?.answer ?? lastOk?.answer) ?? {};
-
 /**
  * A failed answer with status 503 and the changed body fields; fields that are undefined are left out. Checks without a
  * JSON body are refused instead.
@@ -51,7 +48,7 @@ const unavailable = (
   if (!('fields' in facts.target.spec)) return refusedAt(atMs);
   const failure = { kind: 'status', detail: '503 Service Unavailable' } as const;
   const json = Object.fromEntries(
-    Object.entries({ ...jsonOf(facts), ...changes }).filter(
+    Object.entries({ ...valuesOf(facts.last?.answer ?? facts.lastOk?.answer), ...changes }).filter(
       (entry): entry is [string, JsonScalar] => entry[1] !== undefined,
     ),
   );
@@ -63,11 +60,8 @@ const STOPPED = { active: 'inactive', sub: 'dead', result: 'success' };
 
 const stoppedUnit = (unit: UnitFacts, monotonicMs: number | undefined): UnitFacts => {
   const { job: _job, mainPid: _mainPid, ...rest } = unit;
-  const stamps =
-    monotonicMs === undefined
-      ? {}
-      : { activeExitMs: monotonicMs, inactiveEnterMs: monotonicMs, stateChangeMs: monotonicMs };
-  return { ...rest, ...STOPPED, ...stamps };
+  const stamps = { activeExitMs: monotonicMs, inactiveEnterMs: monotonicMs, stateChangeMs: monotonicMs };
+  return { ...rest, ...STOPPED, ...(monotonicMs !== undefined && stamps) };
 };
 
 const stoppedSnapshot = (snapshot: NodeUnits, units: ReadonlySet<UnitName>): NodeUnits => ({
@@ -75,7 +69,7 @@ const stoppedSnapshot = (snapshot: NodeUnits, units: ReadonlySet<UnitName>): Nod
   units: snapshot.units.map((unit) =>
     units.has(unit.unit) ? stoppedUnit(unit, snapshot.monotonicMs) : unit,
   ),
-  ...(snapshot.jobs === undefined ? {} : { jobs: snapshot.jobs.filter((job) => !units.has(job.unit)) }),
+  jobs: snapshot.jobs?.filter((job) => !units.has(job.unit)),
 });
 
 /** A snapshot for a node that has none: these units are down, and none is still starting. */
@@ -84,16 +78,18 @@ const assumedSnapshot = (units: ReadonlySet<UnitName>, atMs: number): NodeUnits 
   units: [...units].map((unit) => ({ unit, load: 'loaded', ...STOPPED })),
 });
 
+const fieldWith = ({ target }: CheckFacts, wanted: BodyField['role']): string | undefined =>
+  fieldsOf(target.spec).find(({ role }) => role === wanted)?.name;
+
 /**
  * Stopping a member does not change the size of its group. Where the size is known only from what the members report,
  * the remaining ones go on reporting it.
  */
 const withSize = (facts: CheckFacts, cluster: Cluster): CheckFacts => {
-  const { spec, service } = facts.target;
-  const quorum = cluster.services.get(service)?.quorum;
-  const { last } = facts;
+  const { target, last } = facts;
+  const quorum = cluster.services.get(target.service)?.quorum;
   if (quorum === undefined || last?.answer?.kind !== 'http') return facts;
-  const field = fieldsOf(spec).find(({ role }) => role === 'cluster-size')?.name;
+  const field = fieldWith(facts, 'cluster-size');
   const reported = field === undefined ? undefined : last.answer.json?.[field];
   if (field === undefined || typeof reported !== 'number') return facts;
   if (Math.max(reported, quorum.expected) <= quorum.members.length) return facts;
@@ -132,15 +128,6 @@ const fieldsTo = (facts: CheckFacts, service: ServiceName): readonly string[] =>
     role === 'link' && other === service ? [name] : [],
   );
 
-const raftField = (facts: CheckFacts): string | undefined =>
-  fieldsOf(facts.target.spec).find(({ role }) => role === 'raft')?.name;
-
-/** The instance answers, so its answer can become worse. */
-const isAnswering = (cluster: Cluster, id: InstanceId): boolean => {
-  const verdict = cluster.instances.get(id)?.verdict;
-  return verdict === 'ok' || verdict === 'degraded';
-};
-
 /**
  * The facts once `lost` no longer works: its own members try to elect a leader in vain, and the instances that need it
  * and still answer report the failure. `needs` are the instances that require it; some of them have no field for it in
@@ -159,9 +146,10 @@ export const withoutFunction = (
   }
   for (const [id, known] of facts.checks) {
     const { instance, service } = known.target;
-    if (!isAnswering(cluster, instance)) continue;
-    const field = raftField(known);
-    const role = cluster.instances.get(instance)?.raft;
+    const { verdict, raft: role } = cluster.instances.get(instance) ?? {};
+    // Only an instance that answers can give a worse answer.
+    if (verdict !== 'ok' && verdict !== 'degraded') continue;
+    const field = fieldWith(known, 'raft');
     const links = fieldsTo(known, lost);
     const changes: Record<string, JsonScalar | undefined> = {};
     // A member that reports no role has no vote and does not take part in an election.

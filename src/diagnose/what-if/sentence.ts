@@ -18,9 +18,6 @@ const FEW = 3;
 export const isWorsened = ({ before, during }: CapabilityChange): boolean =>
   (during === 'lost' || during === 'degraded') && isWorse(during, before);
 
-const worsened = ({ capabilities }: StopEffects): readonly CapabilityChange[] =>
-  capabilities.filter(isWorsened);
-
 /** The topology's own sentences about what users lose, where they belong to no capability. */
 export const newEffects = ({ effects }: Pick<StopEffects, 'effects'>): readonly string[] =>
   effectSentences(effects.filter(isWorsened));
@@ -54,7 +51,8 @@ export const severityOf = (found: StopEffects): StopSeverity => {
   if (cascades.length === 0) {
     return stop.kind !== 'service' && unreachable.includes(stop.node) ? 'unseen' : 'nothing';
   }
-  if (brokenQuorums(found).length + worsened(found).length + newEffects(found).length > 0) return 'harm';
+  if ([...found.capabilities, ...found.effects].some(isWorsened) || brokenQuorums(found).length > 0)
+    return 'harm';
   const isDoubtful = uncertainQuorums(found).length + lostAlready(found).length + found.gone.length > 0;
   return isDoubtful ? 'risk' : 'safe';
 };
@@ -68,7 +66,7 @@ const subjectOf = (topology: Topology, stop: Stop): string => {
 /** "New VMs, API logins and metrics would fail. Pods would be degraded." */
 const usersText = (topology: Topology, found: StopEffects): readonly string[] => {
   const sentence = (state: CapabilityChange['during'], ending: string): readonly string[] => {
-    const changes = worsened(found).filter(({ during }) => during === state);
+    const changes = found.capabilities.filter((one) => isWorsened(one) && one.during === state);
     return clauses(forUsers(topology, changes), ending).slice(0, 1);
   };
   return [
@@ -83,7 +81,7 @@ const votesText = ({ during, expected }: QuorumChange): string => `${during} of 
 const works = ({ verdict }: InstanceState): boolean => verdict === 'ok' || verdict === 'degraded';
 
 /** What keeps working: the remaining votes, or the instances. */
-const remainingText = ({ topology }: Cluster, { quorums, stop, during }: StopEffects): string => {
+const remainingText = (topology: Topology, { quorums, stop, during }: StopEffects): string => {
   const [first, ...others] = quorums;
   if (first !== undefined) {
     const isSame = others.every((other) => votesText(other) === votesText(first));
@@ -94,24 +92,18 @@ const remainingText = ({ topology }: Cluster, { quorums, stop, during }: StopEff
   return `${all.filter(works).length} of ${all.length} ${serviceTitle(topology, stop.service)} stay`;
 };
 
-const harmText = (cluster: Cluster, found: StopEffects): readonly string[] => {
+/** "No IAM would be left." */
+const goneText = (topology: Topology, { gone }: StopEffects): string =>
+  `No ${sentenceList(gone.map((name) => serviceTitle(topology, name)))} would be left.`;
+
+const harmText = (topology: Topology, found: StopEffects): string => {
   const [quorum] = brokenQuorums(found);
-  const users = usersText(cluster.topology, found);
-  const usersLines = users.length > 0 ? users : [noImpactText(cluster.topology, found)];
-  if (quorum !== undefined) {
-    return [
-      `Breaks ${serviceTitle(cluster.topology, quorum.service)}'s quorum: ${votesText(quorum)}.`,
-      ...usersLines,
-    ];
-  }
-  const gone = found.gone.map((name) => serviceTitle(cluster.topology, name));
+  const users = usersText(topology, found).join(' ') || noImpactText(topology, found);
+  if (quorum !== undefined)
+    return `Breaks ${serviceTitle(topology, quorum.service)}'s quorum: ${votesText(quorum)}. ${users}`;
   const isHeld = found.quorums.length > 0 && found.quorums.every(({ becomes }) => becomes === 'held');
-  const votes = isHeld ? remainingText(cluster, found) : '';
-  return [
-    ...(gone.length === 0 ? [] : [`No ${sentenceList(gone)} would be left.`]),
-    ...usersLines,
-    ...(votes === '' ? [] : [`${asSentence(votes)}.`]),
-  ];
+  const votes = isHeld ? ` ${asSentence(remainingText(topology, found))}.` : '';
+  return `${found.gone.length === 0 ? '' : `${goneText(topology, found)} `}${users}${votes}`;
 };
 
 /** "node03 votes": the members whose vote is not known. */
@@ -120,7 +112,7 @@ export const votersText = ({ unseen }: QuorumChange): string =>
     ? 'members outside this inventory vote'
     : `${sentenceList(unseen)} ${unseen.length === 1 ? 'votes' : 'vote'}`;
 
-const riskSummary = ({ topology }: Cluster, found: StopEffects): string => {
+const riskSummary = (topology: Topology, found: StopEffects): string => {
   const [hangs] = uncertainQuorums(found);
   if (hangs !== undefined) {
     const title = serviceTitle(topology, hangs.service);
@@ -131,12 +123,12 @@ const riskSummary = ({ topology }: Cluster, found: StopEffects): string => {
     const title = serviceTitle(topology, lost.service);
     return `${title}'s quorum is already lost: ${votesText(lost)} left. ${doubtText(topology, found) === undefined ? 'No further user impact.' : noImpactText(topology, found)}`;
   }
-  return `No ${sentenceList(found.gone.map((name) => serviceTitle(topology, name)))} would be left. ${noImpactText(topology, found)}`;
+  return `${goneText(topology, found)} ${noImpactText(topology, found)}`;
 };
 
 /** The summary, ending in a full stop. */
-export const sentenceOf = (cluster: Cluster, found: StopEffects, severity: StopSeverity): string => {
-  const subject = subjectOf(cluster.topology, found.stop);
+export const sentenceOf = ({ topology }: Cluster, found: StopEffects, severity: StopSeverity): string => {
+  const subject = subjectOf(topology, found.stop);
   switch (severity) {
     case 'nothing':
       return found.stop.kind === 'node'
@@ -145,12 +137,12 @@ export const sentenceOf = (cluster: Cluster, found: StopEffects, severity: StopS
     case 'unseen':
       return `${found.stop.kind === 'instance' ? found.stop.node : subject} is unreachable: the effect of a stop is not known.`;
     case 'harm':
-      return harmText(cluster, found).join(' ');
+      return harmText(topology, found);
     case 'risk':
-      return riskSummary(cluster, found);
+      return riskSummary(topology, found);
     case 'safe': {
       const safe = found.unreachable.length === 0 && found.isHarmless ? 'Safe' : 'Safe as far as is known';
-      return `${safe}: ${remainingText(cluster, found)}, ${doubtText(cluster.topology, found) ?? 'no user impact'}.`;
+      return `${safe}: ${remainingText(topology, found)}, ${doubtText(topology, found) ?? 'no user impact'}.`;
     }
   }
 };

@@ -4,9 +4,9 @@
  */
 
 import { unitLabel } from '../../model/actions/action-name.ts';
-import type { CapabilityState, Cluster, ClusterFacts, QuorumState } from '../../model/cluster.ts';
+import type { CapabilityState, Cluster, QuorumState } from '../../model/cluster.ts';
 import { type ClusterNode, type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
-import { instanceAt, isOutOfReach, unitOn } from '../../model/lookup.ts';
+import { instanceAt, instancesOf, isOutOfReach, unitOn } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import {
   type Dependency,
@@ -68,17 +68,13 @@ export const isOut = (
 /** The units and instances that stop, without those on unreachable nodes. */
 const stoppedOf = (cluster: Cluster, out: UnitsOut): Stopped => {
   const seen = [...out].filter(([node, units]) => units.length > 0 && !isOutOfReach(cluster, node));
+  const instances = seen.flatMap(([node, units]) =>
+    units
+      .flatMap((unit) => serviceByUnit(topologyAt(cluster, node), unit) ?? [])
+      .flatMap((service) => (isOut(cluster, service, node, units) ? instanceId(service.name, node) : [])),
+  );
   return {
-    instances: new Set(
-      seen.flatMap(([node, units]) =>
-        units.flatMap((unit): InstanceId[] => {
-          const service = serviceByUnit(topologyAt(cluster, node), unit);
-          return service !== undefined && isOut(cluster, service, node, units)
-            ? [instanceId(service.name, node)]
-            : [];
-        }),
-      ),
-    ),
+    instances: new Set(instances),
     units: new Map(seen.map(([node, units]) => [node, new Set(units)])),
   };
 };
@@ -104,41 +100,35 @@ const failingWithout = (
 ): ReadonlySet<InstanceId> => {
   const { topology } = during;
   const isAnywhere = !servicesAlike(topology).has(gone);
-  const isThere = (id: InstanceId): boolean =>
-    during.instances.has(instanceId(gone, during.instances.get(id)?.node ?? ''));
-  const failing = dependentsOf(topology, gone).filter((one) => failsWithout(one, during, lost));
-  return new Set(
-    failing.flatMap(({ service, by }) =>
-      (during.services.get(service)?.instances ?? []).filter(
-        (id) => by === 'needs' || isAnywhere || isThere(id),
-      ),
-    ),
-  );
+  const isThere = (node: NodeName): boolean => during.instances.has(instanceId(gone, node));
+  const failing = dependentsOf(topology, gone)
+    .filter((one) => failsWithout(one, during, lost))
+    .flatMap(({ service, by }) =>
+      instancesOf(during, service).filter(({ node }) => by === 'needs' || isAnywhere || isThere(node)),
+    );
+  return new Set(failing.map(({ id }) => id));
 };
 
 /** The cluster once the effects of the stop have spread: each service that fails takes along those that need it. */
 const settled = (cluster: Cluster, stopped: Stopped): Cluster => {
   const { topology, inventory, options } = cluster;
-  const judged = (facts: ClusterFacts): Cluster =>
-    judge({
-      topology,
-      inventory,
-      facts,
-      options,
-      nowMs: cluster.atMs,
-      previous: cluster,
-      isHypothetical: true,
-    });
+  const input = {
+    topology,
+    inventory,
+    options,
+    nowMs: cluster.atMs,
+    previous: cluster,
+    isHypothetical: true,
+  };
   const shown = new Set(lostServices(cluster));
-  let during = judged(withStopped(cluster, stopped));
+  let during = judge({ ...input, facts: withStopped(cluster, stopped) });
   for (;;) {
     const lost = lostServices(during);
     const [gone] = [...lost].filter((name) => !shown.has(name));
     if (gone === undefined) return during;
     shown.add(gone);
-    const needs = failingWithout(gone, during, lost);
-    const next = withoutFunction(during, gone, needs);
-    if (next !== during.facts) during = judged(next);
+    const facts = withoutFunction(during, gone, failingWithout(gone, during, lost));
+    if (facts !== during.facts) during = judge({ ...input, facts });
   }
 };
 
@@ -149,25 +139,23 @@ const unseenMembers = (cluster: Cluster, quorum: QuorumState): readonly NodeName
   });
 
 const quorumChanges = (before: Cluster, during: Cluster, { instances }: Stopped): readonly QuorumChange[] =>
-  [...before.services.values()].flatMap(({ name, quorum: was }): QuorumChange[] => {
+  [...before.services.values()].flatMap(({ name, quorum: was }): QuorumChange | [] => {
     const becomes = during.services.get(name)?.quorum;
     if (was === undefined || becomes === undefined) return [];
     const isTouched = was.members.some((node) => instances.has(instanceId(name, node)));
     if (!isTouched && was.standing === becomes.standing) return [];
     const leads = was.leader !== undefined && instances.has(instanceId(name, was.leader));
-    return [
-      {
-        service: name,
-        expected: becomes.expected,
-        needed: becomes.needed,
-        before: was.votes,
-        during: becomes.votes,
-        was: was.standing,
-        becomes: becomes.standing,
-        ...(leads && was.leader !== undefined ? { leader: was.leader } : {}),
-        unseen: unseenMembers(during, becomes),
-      },
-    ];
+    return {
+      service: name,
+      expected: becomes.expected,
+      needed: becomes.needed,
+      before: was.votes,
+      during: becomes.votes,
+      was: was.standing,
+      becomes: becomes.standing,
+      leader: leads ? was.leader : undefined,
+      unseen: unseenMembers(during, becomes),
+    };
   });
 
 const lossesOf = (before: Cluster, during: Cluster, { instances }: Stopped): readonly Loss[] =>
@@ -192,7 +180,6 @@ const capabilityChanges = (
 
 /** What changes while these units are stopped, judged from the current facts. */
 export const whileOut = (cluster: Cluster, out: UnitsOut): Consequences => {
-  const { inventory } = cluster;
   const stopped = stoppedOf(cluster, out);
   const during = stopped.units.size === 0 ? cluster : settled(cluster, stopped);
   const lostBefore = lostServices(cluster);
@@ -211,7 +198,9 @@ export const whileOut = (cluster: Cluster, out: UnitsOut): Consequences => {
     effects: capabilityChanges(judgeEffects(cluster), judgeEffects(during)),
     touched: [...new Set([...stops, ...losses.map(({ service }) => service)])],
     gone: [...lostServices(during)].filter((name) => !lostBefore.has(name)),
-    unreachable: inventory.nodes.map((node) => node.name).filter((name) => isOutOfReach(cluster, name)),
+    unreachable: cluster.inventory.nodes
+      .map((node) => node.name)
+      .filter((name) => isOutOfReach(cluster, name)),
     during,
   };
 };
@@ -253,12 +242,19 @@ const stopFrom = (cluster: Cluster, node: NodeName, unit: UnitName): StopFrom | 
   return seen === undefined ? 'unseen' : fromFacts(seen);
 };
 
-/** What stopping `targets` does on this node; undefined when there is nothing to stop. */
-const cascadeOn = (
-  cluster: Cluster,
-  node: ClusterNode,
-  targets: readonly UnitName[],
-): Cascade | undefined => {
+/** The units to stop on a node; none if the stop is not about it. */
+const targetsOn = ({ topology, facts }: Cluster, node: ClusterNode, stop: Stop): readonly UnitName[] => {
+  if (stop.kind !== 'service' && stop.node !== node.name) return [];
+  const snapshot = facts.units.get(node.name);
+  if (stop.kind === 'node') return watchedUnits(topology, node, snapshot);
+  const service = serviceByName(topology, stop.service);
+  return service && node.services.includes(service.name) ? unitsThere(unitNames(service), snapshot) : [];
+};
+
+/** What the stop does on this node; undefined when there is nothing to stop, or the node is unreachable. */
+const cascadeOn = (cluster: Cluster, node: ClusterNode, stop: Stop): Cascade | undefined => {
+  const targets = targetsOn(cluster, node, stop);
+  if (targets.length === 0 || isOutOfReach(cluster, node.name)) return undefined;
   const topology = topologyOn(cluster.topology, node);
   const snapshot = cluster.facts.units.get(node.name);
   const here = watchedUnits(topology, node, snapshot);
@@ -298,29 +294,9 @@ const cascadeOn = (
   };
 };
 
-/** The affected nodes, each with the units to stop there. */
-const targetsOf = (
-  { topology, inventory, facts }: Cluster,
-  stop: Stop,
-): readonly (readonly [ClusterNode, readonly UnitName[]])[] => {
-  if (stop.kind === 'node') {
-    return inventory.nodes
-      .filter((node) => node.name === stop.node)
-      .map((node) => [node, watchedUnits(topology, node, facts.units.get(node.name))]);
-  }
-  const service = serviceByName(topology, stop.service);
-  if (service === undefined) return [];
-  return inventory.nodes
-    .filter((node) => node.services.includes(stop.service))
-    .filter((node) => stop.kind === 'service' || node.name === stop.node)
-    .map((node) => [node, unitsThere(unitNames(service), facts.units.get(node.name))]);
-};
-
 /** The forecast from the current facts; no node is asked. */
 export const whatIf = (cluster: Cluster, stop: Stop): WhatIf => {
-  const cascades = targetsOf(cluster, stop).flatMap(([node, units]) =>
-    isOutOfReach(cluster, node.name) ? [] : (cascadeOn(cluster, node, units) ?? []),
-  );
+  const cascades = cluster.inventory.nodes.flatMap((node) => cascadeOn(cluster, node, stop) ?? []);
   const out = new Map(cascades.map(({ node, stops }) => [node, stops.map(({ unit }) => unit)]));
   const found = { stop, cascades, ...whileOut(cluster, out) };
   const severity = severityOf(found);
