@@ -15,6 +15,14 @@ import { nodeTimeAt } from './facts/node-clock.ts';
 import { contradiction as unitContradiction } from './health/unit-verdict.ts';
 import { reasonText } from './reasons/text.ts';
 
+/** `about`: what tells it from the others of its kind. */
+const contradiction = (
+  kind: Contradiction['kind'],
+  about: string,
+  words: string,
+  instances: Contradiction['instances'],
+): Contradiction => ({ id: `${kind}:${about}`, kind, words, instances });
+
 /** When one of the instance's checks last passed, by our clock; -Infinity if none ever did. */
 const lastHealthyMs = ({ checks }: InstanceState, { facts }: JudgedCluster): number =>
   Math.max(...checks.map(({ id }) => facts.checks.get(id)?.lastOk?.atMs ?? Number.NEGATIVE_INFINITY));
@@ -41,14 +49,8 @@ const withoutParent = (
     if (other === undefined) return [];
     // If the instance was last seen healthy before the other went down, it merely was not polled since.
     if (lastHealthyMs(instance, cluster) <= other.sinceMs) return [];
-    return [
-      {
-        id: `child-without-parent:${instance.id}:${name}`,
-        kind: 'child-without-parent',
-        words: `${instance.id} is healthy, but requires ${name}, which is down`,
-        instances: [instance.id, other.id],
-      },
-    ];
+    const words = `${instance.id} is healthy, but requires ${name}, which is down`;
+    return [contradiction('child-without-parent', `${instance.id}:${name}`, words, [instance.id, other.id])];
   });
 };
 
@@ -67,14 +69,11 @@ const withUnit = (instance: InstanceState, cluster: JudgedCluster): readonly Con
   const isSince = answeredMs === undefined || answeredMs > (unit.stateChangeMs ?? unit.inactiveEnterMs ?? 0);
   const isAnswering = isSince && checks.some((check) => check.verdict === 'ok');
   const yet = isAnswering ? unitContradiction(unit) : undefined;
-  if (yet !== undefined) {
-    const words = `${id} ${reasonText(yet)}`;
-    return [{ id: `answers-but-stopped:${id}`, kind: 'answers-but-stopped', words, instances: [id] }];
-  }
+  if (yet !== undefined) return [contradiction('answers-but-stopped', id, `${id} ${reasonText(yet)}`, [id])];
   // If this is true for everything on the node, it is one cause (see `causes/network-path.ts`) and not a contradiction.
   if (verdict !== 'down' || !isUp(unit) || isFailing(unit) || isOverdue(cluster, instance)) return [];
   const words = `systemd reports ${id} as active, but its health check fails: ${reasonText(reason)}`;
-  return [{ id: `active-but-silent:${id}`, kind: 'active-but-silent', words, instances: [id] }];
+  return [contradiction('active-but-silent', id, words, [id])];
 };
 
 const ofGroup = (service: Service, cluster: JudgedCluster): Contradiction[] =>
@@ -82,13 +81,13 @@ const ofGroup = (service: Service, cluster: JudgedCluster): Contradiction[] =>
     if (fault.kind === 'two-leaders') {
       const words = `${service.title} has ${plural(fault.nodes.length, 'leader')}: ${sentenceList(fault.nodes)}`;
       const instances = fault.nodes.map((node) => instanceId(service.name, node));
-      return [{ id: `two-leaders:${service.name}`, kind: 'two-leaders', words, instances }];
+      return [contradiction('two-leaders', service.name, words, instances)];
     }
     if (fault.kind !== 'size-disagreement') return [];
     const reports = [...fault.sizes].map(([node, size]) => `${node} says ${size}`);
     const words = `members of ${service.title} report different cluster sizes: ${sentenceList(reports.slice(0, 5))}`;
     const instances = [...fault.sizes.keys()].map((node) => instanceId(service.name, node));
-    return [{ id: `sizes:${service.name}`, kind: 'sizes', words, instances }];
+    return [contradiction('sizes', service.name, words, instances)];
   });
 
 const matchesName = (pattern: string, name: string): boolean => {
@@ -147,27 +146,19 @@ const nodeNamed = (
 
 /** One certificate on several nodes that it does not all name: a key was copied, or one host answers for several. */
 const sharedOnes = (presented: readonly Presented[], cluster: JudgedCluster): readonly Contradiction[] =>
-  [...Map.groupBy(presented, ({ certificate }) => certificateKey(certificate))].flatMap(
-    ([key, found]): Contradiction[] => {
-      const [first] = found;
-      const at = new Set(found.map(({ instance }) => instance.node));
-      if (key === undefined || first === undefined || at.size < 2) return [];
-      // If the list of names was cut, the nodes may be among the missing ones.
-      if (first.certificate.namesCut === true || found.every(({ isOwn }) => isOwn)) return [];
-      const nodes = cluster.inventory.nodes.flatMap(({ name }) => (at.has(name) ? [name] : []));
-      const owner = nodeNamed(cluster, first.certificate) ?? certificateNames(first.certificate)[0];
-      const whose = owner === undefined ? 'which has no name' : `the one of ${owner}`;
-      const ids = [...new Set(found.map(({ instance }) => instance.id))];
-      return [
-        {
-          id: `shared-certificate:${ids[0] ?? ''}`,
-          kind: 'shared-certificate',
-          words: `${onNodes(nodes, cluster.inventory.nodes.length)} use the same certificate, ${whose}`,
-          instances: ids,
-        },
-      ];
-    },
-  );
+  [...Map.groupBy(presented, ({ certificate }) => certificateKey(certificate))].flatMap(([key, found]) => {
+    const [first] = found;
+    const at = new Set(found.map(({ instance }) => instance.node));
+    if (key === undefined || first === undefined || at.size < 2) return [];
+    // If the list of names was cut, the nodes may be among the missing ones.
+    if (first.certificate.namesCut === true || found.every(({ isOwn }) => isOwn)) return [];
+    const nodes = cluster.inventory.nodes.flatMap(({ name }) => (at.has(name) ? [name] : []));
+    const owner = nodeNamed(cluster, first.certificate) ?? certificateNames(first.certificate)[0];
+    const whose = owner === undefined ? 'which has no name' : `the one of ${owner}`;
+    const ids = [...new Set(found.map(({ instance }) => instance.id))];
+    const words = `${onNodes(nodes, cluster.inventory.nodes.length)} use the same certificate, ${whose}`;
+    return [contradiction('shared-certificate', ids[0] ?? '', words, ids)];
+  });
 
 /** The instances that answer with the certificate of another host, which may be answering for them. One that several nodes share is reported once. */
 const identityContradictions = (
@@ -183,7 +174,7 @@ const identityContradictions = (
     const whose =
       nodeNamed(cluster, certificate, instance.node) ?? certificateNames(certificate)[0] ?? 'another node';
     const words = `${instance.id} answers with the certificate of ${whose}`;
-    return { id: `identity:${instance.id}`, kind: 'identity', words, instances: [instance.id] };
+    return contradiction('identity', instance.id, words, [instance.id]);
   });
   return [...shared, ...own];
 };

@@ -12,10 +12,11 @@ import { topologyOn } from '../model/topology/same-unit.ts';
 import type { Topology, UnitName } from '../model/topology.ts';
 
 /** How a unit depends on another, weakest first; `after` only sets the order. */
-export type Tie = 'wants' | 'part-of' | 'requires' | 'requisite' | 'binds-to';
-export type Relation = Tie | 'after';
+const TIES = ['wants', 'part-of', 'requires', 'requisite', 'binds-to'] as const;
+type Tie = (typeof TIES)[number];
+type Relation = Tie | 'after';
 
-export type DriftKind = 'missing' | 'extra' | 'weaker' | 'stronger';
+type DriftKind = 'missing' | 'extra' | 'weaker' | 'stronger';
 
 /** One dependency that differs from the topology, the same on all of `nodes`. */
 export type Drift = {
@@ -33,23 +34,21 @@ export type Drift = {
   readonly of: number;
 };
 
-const RANK: Readonly<Record<Tie, number>> = {
-  wants: 1,
-  'part-of': 2,
-  requires: 3,
-  requisite: 4,
-  'binds-to': 5,
-};
+const isWeaker = (one: Tie, other: Tie): boolean => TIES.indexOf(one) < TIES.indexOf(other);
 
 /** The dependencies of one unit in the topology. */
 type Expected = {
-  readonly ties: ReadonlyMap<UnitName, 'requires' | 'wants'>;
+  readonly ties: ReadonlyMap<UnitName, Tie>;
   readonly after: ReadonlySet<UnitName>;
   /** All units that it starts after, directly or through others: an explicit After= to one of them changes nothing. */
   readonly afterAll: ReadonlySet<UnitName>;
 };
 
 const ownersIn = (topology: Topology) => [...topology.services, ...topology.firstBoot.steps];
+
+/** The strongest dependency on each unit. */
+const tiesOf = (lists: Readonly<Partial<Record<Tie, readonly UnitName[]>>>): ReadonlyMap<UnitName, Tie> =>
+  new Map(TIES.flatMap((tie) => (lists[tie] ?? []).map((name) => [name, tie] as const)));
 
 /** For each service and step. */
 const expectations = (topology: Topology): ReadonlyMap<UnitName, Expected> => {
@@ -60,28 +59,12 @@ const expectations = (topology: Topology): ReadonlyMap<UnitName, Expected> => {
     ownersIn(topology).map(({ unit, requires, wants }): [UnitName, Expected] => [
       unit,
       {
-        ties: new Map([
-          ...wants.map((name) => [name, 'wants'] as const),
-          ...requires.map((name) => [name, 'requires'] as const),
-        ]),
+        ties: tiesOf({ wants, requires }),
         after: order.get(unit) ?? new Set(),
         afterAll: new Set(closure(order.get(unit) ?? [], (before) => order.get(before) ?? [])),
       },
     ]),
   );
-};
-
-/** The strongest dependency on each unit. */
-const tiesOf = (relations: UnitRelations): ReadonlyMap<UnitName, Tie> => {
-  const { wants, partOf, requires, requisite, bindsTo } = relations;
-  const entries = (names: readonly UnitName[], tie: Tie) => names.map((name) => [name, tie] as const);
-  return new Map([
-    ...entries(wants, 'wants'),
-    ...entries(partOf, 'part-of'),
-    ...entries(requires, 'requires'),
-    ...entries(requisite, 'requisite'),
-    ...entries(bindsTo, 'binds-to'),
-  ]);
 };
 
 type Finding = Pick<Drift, 'unit' | 'on' | 'kind' | 'expected' | 'found'>;
@@ -90,7 +73,7 @@ const compareTie = (expected: Tie | undefined, found: Tie | undefined): DriftKin
   if (expected === undefined) return found === undefined ? undefined : 'extra';
   if (found === undefined) return 'missing';
   if (expected === found) return undefined;
-  return RANK[found] < RANK[expected] ? 'weaker' : 'stronger';
+  return isWeaker(found, expected) ? 'weaker' : 'stronger';
 };
 
 /**
@@ -103,7 +86,7 @@ const findingsOf = (
   here: ReadonlySet<UnitName>,
 ): readonly Finding[] => {
   const { unit } = relations;
-  const ties = tiesOf(relations);
+  const ties = tiesOf({ ...relations, 'part-of': relations.partOf, 'binds-to': relations.bindsTo });
   const after = new Set(relations.after);
   const isHere = (name: UnitName): boolean => here.has(name) || name.endsWith('.target');
   const names = new Set([...expected.ties.keys(), ...expected.after, ...ties.keys(), ...after]);
@@ -140,7 +123,7 @@ const describedIn = (topology: Topology): ((one: Finding) => boolean) => {
     if (kind === 'extra' && (minor.has(unit) || minor.has(on))) return false;
     if (kind !== 'extra' || found === undefined) return true;
     if (found === 'after') return described.order;
-    return RANK[found] < RANK.requires ? described.weak : described.strong;
+    return isWeaker(found, 'requires') ? described.weak : described.strong;
   };
 };
 
@@ -190,29 +173,17 @@ const RELATION_WORDS: Readonly<Record<Relation, string>> = {
   after: 'starts after',
 };
 
-const relationText = ({ unit, on }: Drift, relation: Relation | undefined): string =>
-  [unitLabel(unit), relation === undefined ? 'depends on' : RELATION_WORDS[relation], unitLabel(on)].join(
-    ' ',
-  );
-
 /**
  * "flaredb requires chainfire: missing on node02"; `where` is "on node02", or empty when the context already names the
  * node.
  */
-export const driftText = (drift: Drift, where = ''): string => {
-  const { kind, expected, found } = drift;
+export const driftText = ({ unit, on, kind, expected, found }: Drift, where = ''): string => {
   const place = where === '' ? '' : ` ${where}`;
-  const described = found === undefined ? '' : RELATION_WORDS[found];
-  switch (kind) {
-    case 'missing':
-      return `${relationText(drift, expected)}: missing${place}`;
-    case 'extra':
-      return `${relationText(drift, found)}${place}: not in the topology`;
-    case 'weaker':
-      return `${relationText(drift, expected)}: only ${described} it${place}`;
-    case 'stronger':
-      return `${relationText(drift, expected)}: ${described} it${place}`;
-  }
+  const words = (relation: Relation | undefined) => (relation ? RELATION_WORDS[relation] : 'depends on');
+  const tie = `${unitLabel(unit)} ${words(expected ?? found)} ${unitLabel(on)}`;
+  if (kind === 'missing') return `${tie}: missing${place}`;
+  if (kind === 'extra') return `${tie}${place}: not in the topology`;
+  return `${tie}: ${kind === 'weaker' ? 'only ' : ''}${words(found)} it${place}`;
 };
 
 /** The same with its nodes: "iam requires flaredb: only wants it on all 3 nodes". */

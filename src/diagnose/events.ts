@@ -53,14 +53,8 @@ const instanceChange = (previous: Cluster | undefined, next: Cluster, instance: 
   // The lag of this console is one event, that of the cluster.
   const isLag = isOld(next, instance) || (isOld(previous, before) && !isTrouble);
   if (cameBackFine || isFirstResult || isLag) return [];
-  return [
-    {
-      subject: instanceSubject(instance),
-      from: before?.verdict,
-      to: instance.verdict,
-      reason: reasonText(instance.reason),
-    },
-  ];
+  const reason = reasonText(instance.reason);
+  return [{ subject: instanceSubject(instance), from: before?.verdict, to: instance.verdict, reason }];
 };
 
 /** The quorum's status, or `split`. A lost quorum outweighs a dispute about its leader. */
@@ -82,13 +76,9 @@ const serviceChange = (before: ServiceState | undefined, service: ServiceState, 
   const wasSeen = was !== undefined && was !== 'unknown';
   if (status === 'unknown' && (!wasSeen || awaitsFirstAnswers(next, service.instances))) return [];
   if (status === 'held' && !wasSeen && service.verdict === 'unknown') return [];
+  const reason = `${status === 'held' ? 'has quorum, ' : ''}${reasonText(service.reason)}`;
   return [
-    {
-      subject: { kind: 'service', name: service.name },
-      from: before?.verdict,
-      to: service.verdict,
-      reason: status === 'held' ? `has quorum, ${reasonText(service.reason)}` : reasonText(service.reason),
-    },
+    { subject: { kind: 'service', name: service.name }, from: before?.verdict, to: service.verdict, reason },
   ];
 };
 
@@ -101,18 +91,18 @@ const moveOf = (before: ServiceState | undefined, { name, placed, verdict }: Ser
   return [{ subject: { kind: 'service', name }, from: before?.verdict, to: verdict, reason }];
 };
 
+const clusterEvent = (previous: Cluster | undefined, next: Cluster, reason: string): Change => ({
+  subject: { kind: 'cluster' },
+  from: previous?.verdict,
+  to: next.verdict,
+  reason,
+});
+
 const clusterChange = (previous: Cluster | undefined, next: Cluster): Change[] =>
   previous?.verdict === next.verdict ||
   (next.verdict === 'unknown' && (previous === undefined || awaitsFirstAnswers(next, next.instances.keys())))
     ? []
-    : [
-        {
-          subject: { kind: 'cluster' },
-          from: previous?.verdict,
-          to: next.verdict,
-          reason: next.headline.sentence,
-        },
-      ];
+    : [clusterEvent(previous, next, next.headline.sentence)];
 
 /** New contradictions between facts, which leave the verdict as it was. */
 const contradictionChanges = (previous: Cluster | undefined, next: Cluster): Change[] => {
@@ -153,23 +143,16 @@ const withoutRepeats = (
   const isIn = (some: readonly RootCause[], { id }: RootCause): boolean => some.some((one) => one.id === id);
   const going = [...before, ...now].filter((cause) => isIn(previous.causes, cause) && isIn(now, cause));
   const isAll = [...previous.causes, ...next.causes].every((cause) => isIn(going, cause));
-  const clusterEvent = (reason: string): Change => ({
-    subject: { kind: 'cluster' },
-    from: previous.verdict,
-    to: next.verdict,
-    reason,
-  });
+  const begun = now
+    .filter((one) => !isIn(before, one))
+    .map((one) => `${one.where} fails again and again: ${causeText(one)}`);
+  const ended = before
+    .filter((one) => !isIn(now, one) && previous.verdict === next.verdict)
+    .map(
+      (one) => `${one.where} ${isIn(next.causes, one) ? 'now fails for good' : 'no longer comes and goes'}`,
+    );
   return [
-    ...now
-      .filter((one) => !isIn(before, one))
-      .map((one) => clusterEvent(`${one.where} fails again and again: ${causeText(one)}`)),
-    ...before
-      .filter((one) => !isIn(now, one) && previous.verdict === next.verdict)
-      .map((one) =>
-        clusterEvent(
-          `${one.where} ${isIn(next.causes, one) ? 'now fails for good' : 'no longer comes and goes'}`,
-        ),
-      ),
+    ...[...begun, ...ended].map((reason) => clusterEvent(previous, next, reason)),
     ...changes.filter((change) =>
       change.subject.kind === 'cluster'
         ? !isAll

@@ -68,10 +68,7 @@ const placedServices = (
   services: readonly Service[],
   states: ReadonlyMap<ServiceName, ServiceState>,
 ): readonly ServiceState[] =>
-  services.flatMap((service) => {
-    const state = states.get(service.name);
-    return state === undefined || state.instances.length === 0 ? [] : [state];
-  });
+  services.flatMap(({ name }) => states.get(name) ?? []).filter(({ instances }) => instances.length > 0);
 
 const judgeLevels = (
   topology: Topology,
@@ -153,14 +150,7 @@ export const judge = (input: JudgeInput): Cluster => {
     const sinceMs = before?.verdict === found.verdict ? before.sinceMs : nowMs;
     const { wokeMs, refusingSinceMs } = nodeContext;
     const link = facts.links.get(name) ?? { state: 'none' };
-    return {
-      name,
-      ...found,
-      ...(wokeMs !== undefined && { wokeMs }),
-      ...(refusingSinceMs !== undefined && { refusingSinceMs }),
-      sinceMs,
-      link,
-    };
+    return { name, ...found, wokeMs, refusingSinceMs, sinceMs, link };
   });
   const nodes = shareMap(previous?.nodes, new Map(nodeStates.map((state) => [state.name, state])));
   const judgedServices = shareMap(previous?.services, services);

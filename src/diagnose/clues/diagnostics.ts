@@ -1,5 +1,6 @@
 /** Lists what the node of a failing instance was asked, and what it has answered. Pure. */
 
+import { hostPort } from '../../model/checks/kinds.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { Connection, LimitUse, Socket, UnitDiagnostics } from '../../model/diagnostics.ts';
 import { formatLatency } from '../../model/text/durations.ts';
@@ -16,7 +17,7 @@ const END: Readonly<Record<Connection, string>> = {
 };
 
 const socketText = ({ address = '*', port, waiting }: Socket): string =>
-  `${address.includes(':') ? `[${address}]` : address}:${port}${waiting > 0 ? ` (${waiting} waiting)` : ''}`;
+  `${hostPort(address, port)}${waiting > 0 ? ` (${waiting} waiting)` : ''}`;
 
 const holdersText = (sockets: readonly Socket[]): string =>
   [...Map.groupBy(sockets, ({ unit, uid }) => unit ?? `uid ${uid}`)]

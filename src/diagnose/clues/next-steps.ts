@@ -134,11 +134,8 @@ const withLogFirst = (steps: readonly NextStep[]): readonly NextStep[] => {
 type SshObstacle = 'off' | SshFailure;
 
 /** Why no action can run on a node; undefined if it can, or while its connection is being made. */
-const sshObstacleOn = (cluster: Cluster, node: NodeName): SshObstacle | undefined => {
-  if (nodeByName(cluster.inventory, node)?.ssh === undefined) return 'off';
-  const link = cluster.nodes.get(node)?.link;
-  return sshFailureOf(link);
-};
+const sshObstacleOn = ({ inventory, nodes }: Cluster, node: NodeName): SshObstacle | undefined =>
+  nodeByName(inventory, node)?.ssh === undefined ? 'off' : sshFailureOf(nodes.get(node)?.link);
 
 const sshStepText = (
   why: SshObstacle,
@@ -172,23 +169,21 @@ const withSshFirst = (cluster: Cluster, proposals: readonly Proposal[]): readonl
     if (why.kind === 'no-systemd') return `${why.kind} ${one.nodes[0]}`;
     return `${why.kind}${why.atJump ? ' jump-host' : ''}`;
   });
-  const first = [...byObstacle].flatMap(([key, found]): Proposal[] => {
+  const first = [...byObstacle].flatMap(([key, found]): Proposal | [] => {
     const [{ one, why } = {}] = found;
     if (one === undefined || why === undefined) return [];
     const concerned = new Set(found.flatMap((each) => each.one.nodes));
     const nodes = cluster.inventory.nodes.flatMap(({ name }) => (concerned.has(name) ? [name] : []));
-    return [
-      {
-        id: `ssh ${key}`,
-        cause: one.cause,
-        nodes,
-        lastResort: false,
-        ...sshStepText(why, onNodes(nodes, cluster.inventory.nodes.length), nodes),
-        // All other steps on the node need ssh.
-        position: atService(-1),
-        brings: found.flatMap((each) => (isReplaced(each) ? each.one.brings : [])),
-      },
-    ];
+    return {
+      id: `ssh ${key}`,
+      cause: one.cause,
+      nodes,
+      lastResort: false,
+      ...sshStepText(why, onNodes(nodes, cluster.inventory.nodes.length), nodes),
+      // All other steps on the node need ssh.
+      position: atService(-1),
+      brings: found.flatMap((each) => (isReplaced(each) ? each.one.brings : [])),
+    };
   });
   const replaced = new Set(barred.filter(isReplaced).map(({ one }) => one));
   return [...first, ...proposals.filter((one) => !replaced.has(one))];
@@ -205,35 +200,27 @@ const ofGroup = (cluster: Cluster, quorum: QuorumState): readonly Proposal[] => 
     cluster.causes.find(({ nodes }) => coming.some(({ node }) => nodes.includes(node)));
   if (coming.length === 0 || cause === undefined) return [];
   const nodes = coming.map(({ node }) => node);
-  const [first] = coming;
-  const about = first && instanceSubject(first);
-  const position = {
-    ...atService(topology.services.findIndex(({ name }) => name === service)),
-    phase: 'wait',
-  } as const;
+  const index = topology.services.findIndex(({ name }) => name === service);
+  const common = { cause: cause.id, nodes, position: { ...atService(index), phase: 'wait' } } as const;
   // From then on, a start counts as late.
   const lateMs = 2 * (serviceByName(topology, service)?.startMs ?? 0);
   return [
     {
+      ...common,
       id: `wait ${service}`,
-      cause: cause.id,
       words: `wait for ${service} on ${listNodes(nodes)}`,
       why: votes < needed ? `${votes} of ${plural(expected, 'vote')}, ${needed} needed` : 'no leader yet',
       lastResort: false,
       isWait: true,
-      nodes,
-      position,
       brings: coming,
     },
     {
+      ...common,
       id: `await ${service}`,
-      cause: cause.id,
       words: readLog(coming),
-      ...(about && { about }),
+      about: coming[0] && instanceSubject(coming[0]),
       why: `if not up after ${formatElapsed(lateMs)}: do the members reach each other?`,
       lastResort: true,
-      nodes,
-      position,
       brings: [],
     },
   ];
@@ -272,13 +259,9 @@ const whatFor = (cluster: Cluster, service: ServiceName): Pick<Proposal, 'words'
     : { words: `wait for ${service}`, why: `${after} is back; ${service} follows` };
 };
 
-const waitFor = (
-  cluster: Cluster,
-  service: ServiceName,
-  instead: readonly [Proposal, ...Proposal[]],
-): Proposal => ({
+const waitFor = (cluster: Cluster, service: ServiceName, instead: readonly Proposal[]): Proposal => ({
   id: `wait ${service}`,
-  cause: instead[0].cause,
+  cause: instead[0]?.cause ?? '',
   ...whatFor(cluster, service),
   lastResort: false,
   nodes: [...new Set(instead.flatMap((one) => one.nodes))],
@@ -287,23 +270,23 @@ const waitFor = (
   brings: [...new Set(instead.flatMap(({ brings }) => brings))],
 });
 
-/** Replaces each last resort whose service recovers, or where it or one that it needs has only just started. */
+/** What a last resort should wait for: its service if that recovers, or it or one that it needs if that has just started. */
+const awaitedBy = (cluster: Cluster, { lastResort, action }: Proposal): ServiceName | undefined => {
+  if (!lastResort || action?.target.kind !== 'instance') return undefined;
+  const { service } = action.target;
+  if (recoversAfter(cluster.services.get(service)) !== undefined) return service;
+  // What the others need comes last in the closure.
+  const needs = [service, ...hardClosure(cluster.topology, service)];
+  return needs.findLast((name) => newOn(cluster, name).length > 0);
+};
+
+/** Replaces each last resort that should wait. */
 const waitingFirst = (cluster: Cluster, proposals: readonly Proposal[]): readonly Proposal[] => {
-  const awaited = new Map<ServiceName, [Proposal, ...Proposal[]]>();
-  const rest = proposals.filter((one) => {
-    const target = one.lastResort ? one.action?.target : undefined;
-    if (target?.kind !== 'instance') return true;
-    // What the others need comes last in the closure.
-    const needs = [target.service, ...hardClosure(cluster.topology, target.service)];
-    const isRecovering = recoversAfter(cluster.services.get(target.service)) !== undefined;
-    const service = isRecovering ? target.service : needs.findLast((name) => newOn(cluster, name).length > 0);
-    if (service === undefined) return true;
-    const known = awaited.get(service);
-    if (known === undefined) awaited.set(service, [one]);
-    else known.push(one);
-    return false;
-  });
-  const waits = [...awaited].map(([service, instead]) => waitFor(cluster, service, instead));
+  const awaited = Map.groupBy(proposals, (one) => awaitedBy(cluster, one));
+  const rest = awaited.get(undefined) ?? [];
+  const waits = [...awaited].flatMap(([service, instead]) =>
+    service ? waitFor(cluster, service, instead) : [],
+  );
   const waited = new Map(waits.map((wait) => [wait.id, wait]));
   const merged = rest.map((one) => {
     const same = waited.get(one.id);

@@ -112,21 +112,15 @@ const serviceCauses = (
   const shared = Map.groupBy(alike, (same) =>
     [same[0]?.kind, ...same.map(({ group, node = '' }) => `${group} ${node}`).toSorted()].join(),
   );
-  return [...shared.values()].flatMap((together): FleetCause[] => {
-    const [first] = together;
-    const [fault] = first ?? [];
-    if (first === undefined || fault === undefined) return [];
+  return [...shared.values()].flatMap((together): FleetCause | [] => {
+    const [first = []] = together;
+    const [fault] = first;
+    if (fault === undefined) return [];
     const names = together.flatMap((same) => same[0]?.service ?? []);
     const titles = topology.services.flatMap(({ name, title }) => (names.includes(name) ? [title] : []));
     const place = placeText(first, (group) => sizeOf(fault.service, group));
-    return [
-      {
-        sentence: `${services(titles, fault.kind)} on ${place}.`,
-        verdict: faultVerdict(fault.kind),
-        count: countOf(first),
-        services: names,
-      },
-    ];
+    const sentence = `${services(titles, fault.kind)} on ${place}.`;
+    return { sentence, verdict: faultVerdict(fault.kind), count: countOf(first), services: names };
   });
 };
 

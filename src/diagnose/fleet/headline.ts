@@ -40,13 +40,7 @@ const headlineOf = (report: FleetReport, nowMs: number): Headline => {
   const { verdict, sentence, users, causes } = fleet;
   const [, second, ...others] = causes;
   const more = others.length === 0 ? '' : ` · +${others.length} more`;
-  return {
-    ...here,
-    verdict,
-    sentence,
-    ...(users === undefined ? {} : { users }),
-    ...(second === undefined ? {} : { cause: `also: ${second.sentence}${more}` }),
-  };
+  return { ...here, verdict, sentence, users, cause: second && `also: ${second.sentence}${more}` };
 };
 
 /** The cluster with the fleet's headline, verdict and counts. The nodes that are watched directly keep their own states. */

@@ -2,6 +2,7 @@
 
 import type { Verdict } from '../../model/cluster.ts';
 import { plural } from '../../model/text/durations.ts';
+import { byUnitName } from '../../model/topology/service-units.ts';
 import type { Service, Topology } from '../../model/topology.ts';
 import { worst } from '../health/rollup.ts';
 import { faultVerdict, fleetCauses } from './causes.ts';
@@ -111,8 +112,6 @@ const deadByGroup = (ofNodes: readonly NodeFault[]): ReadonlyMap<string, number>
   return new Map([...Map.groupBy(dead, ({ group }) => group)].map(([group, all]) => [group, countOf(all)]));
 };
 
-const byName = new Intl.Collator('en', { numeric: true });
-
 /** For a cluster without a known cause. */
 const sentenceOf = (nodes: number, services: readonly FleetService[], topology: Topology): string => {
   if (nodes === 0) return 'Prometheus knows no node of this cluster.';
@@ -151,14 +150,12 @@ export const judgeFleet = (input: FleetInput): Fleet => {
   const worstFirst = services.toSorted(
     (one, other) => Number(first?.services.includes(other.name)) - Number(first?.services.includes(one.name)),
   );
-  const users = usersOf(worstFirst);
   return {
     nodes: count,
-    groups: [...nodes.keys()].toSorted(byName.compare),
+    groups: [...nodes.keys()].toSorted(byUnitName),
     services,
     faults: faults.toSorted(
-      (one, other) =>
-        byName.compare(one.group, other.group) || byName.compare(one.node ?? '', other.node ?? ''),
+      (one, other) => byUnitName(one.group, other.group) || byUnitName(one.node ?? '', other.node ?? ''),
     ),
     nodeFaults: ofNodes,
     causes,
@@ -167,6 +164,6 @@ export const judgeFleet = (input: FleetInput): Fleet => {
       ...(ofNodes.length > 0 ? (['degraded'] as const) : []),
     ]),
     sentence: first?.sentence ?? sentenceOf(count, services, topology),
-    ...(users === undefined ? {} : { users }),
+    users: usersOf(worstFirst),
   };
 };

@@ -66,14 +66,11 @@ export type FaultKind =
 /** These faults leave open whether the service works, so they say less than a probe that fails. */
 export const VAGUE_FAULTS: readonly FaultKind[] = ['unprobed', 'unreported', 'stale', 'no-data'];
 
-/** A service that is not known to work, on one node or, where there are too many to name, on `count` nodes of a group. */
-export type Fault = {
-  readonly service: ServiceName;
-  readonly group: string;
-  readonly node?: NodeName;
-  readonly count: number;
-  readonly kind: FaultKind;
-};
+/** One node or, where there are too many to name, `count` nodes of a group. */
+export type Place = { readonly group: string; readonly node?: NodeName; readonly count: number };
+
+/** A service that is not known to work there. */
+export type Fault = Place & { readonly service: ServiceName; readonly kind: FaultKind };
 
 /**
  * - `silent`: neither its exporter nor any of its probed services answers.
@@ -81,12 +78,7 @@ export type Fault = {
  * - `lost`: Prometheus does not scrape it any more.
  * - `stale`: Prometheus has no new data of it.
  */
-export type NodeFault = {
-  readonly group: string;
-  readonly node?: NodeName;
-  readonly count: number;
-  readonly kind: 'silent' | 'exporter' | 'lost' | 'stale';
-};
+export type NodeFault = Place & { readonly kind: 'silent' | 'exporter' | 'lost' | 'stale' };
 
 /** On how many nodes a service runs, and on how many of them it is down, starts, or is unknown. */
 export type Tally = {
@@ -150,8 +142,6 @@ export const hostIn = (instance: string): NodeName => {
 
 export const groupOf = ({ labels }: Sample, { group }: FleetLabels): string =>
   group === undefined ? '' : (labels[group] ?? '');
-
-export type Place = Pick<Fault, 'group' | 'node' | 'count'>;
 
 /** The node that a sample of a list names, or how many nodes it counts. */
 export const placeOf = (sample: Sample, { labels, answers }: FleetInput): Place => {

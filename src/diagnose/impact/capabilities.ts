@@ -10,6 +10,7 @@ import {
   type ServiceImpact,
   type ServiceVerdicts,
   serviceImpactsOf,
+  wording,
 } from './service-impact.ts';
 
 /** "Raft quorum (3/5)" → "Raft quorum". The documented numbers are replaced by those of this cluster. */
@@ -21,11 +22,8 @@ const mitigationText = (service: Service, when: Mitigation['when'], id: Capabili
   )?.text;
 
 /** "Raft quorum: 2 of 3 hold". */
-const counted = (what: string, count: number, total: number, verb: string): Wording => ({
-  words: `${what}: ${count} of ${total} ${verb}`,
-  brief: `${what}: ${count} of ${total}`,
-  least: what,
-});
+const counted = (what: string, count: number, total: number, verb: string): Wording =>
+  wording(`${what}: ${count} of ${total} ${verb}`, `${what}: ${count} of ${total}`, what);
 
 /**
  * The mitigation as text with the present numbers: "Raft quorum: 2 of 3 hold", "Multiple instances: 1 of 3 works",
@@ -39,7 +37,7 @@ const mitigationInForce = (
   const { kind, working, total, out } = impact;
   if (kind === 'lost' || kind === 'failing') {
     const text = mitigationText(service, 'loss', id);
-    return text === undefined ? undefined : { words: text, brief: text, least: text };
+    return text === undefined ? undefined : wording(text);
   }
   if (kind === 'starting' || kind === 'unseen' || impact.risk?.kind === 'split') return undefined;
   if (out.length === 0) return undefined;
@@ -148,7 +146,7 @@ export const judgeCapabilities = (state: ServiceVerdicts): readonly CapabilitySt
     if (parts.length === 0) return [];
     const sum = worstEffect(parts);
     if (flow && unwatched !== undefined && sum === 'works') {
-      const cause = { service: unwatched, words: 'not watched', brief: 'not watched', least: 'not watched' };
+      const cause = { service: unwatched, ...wording('not watched') };
       return [{ id, title, state: 'unknown', because: [unwatched], causes: [cause] }];
     }
     // Without any data even the capabilities that no single failure affects may be down.

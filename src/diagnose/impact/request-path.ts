@@ -37,10 +37,10 @@ export type RequestPath = {
   readonly meanwhile: readonly { readonly service: ServiceName; readonly text: string }[];
 };
 
-type Context = { readonly state: ServiceVerdicts; readonly impacts: Impacts };
+type Context = ServiceVerdicts & { readonly impacts: Impacts };
 
 /** Calls to a Raft service end at its leader, so a slow leader slows down every caller. */
-const slowLeader = ({ state }: Context, name: ServiceName): string | undefined => {
+const slowLeader = (state: Context, name: ServiceName): string | undefined => {
   const leader = instanceAt(state, { service: name, node: state.services.get(name)?.quorum?.leader ?? '' });
   const reason = leader?.checks.find((check) => check.reason?.kind === 'slow')?.reason;
   return leader === undefined || reason === undefined
@@ -54,8 +54,7 @@ const PASSES: Received = { state: 'passes', verdict: 'ok', why: '', brief: '', l
 
 /** The receiver decides: a request passes while any of the receiver's instances works. */
 const receive = (context: Context, name: ServiceName): Received => {
-  if (serviceByName(context.state.topology, name) === undefined)
-    return { state: 'unwatched', verdict: 'unknown', why: '', brief: '', least: '' };
+  if (!serviceByName(context.topology, name)) return { ...PASSES, state: 'unwatched', verdict: 'unknown' };
   const impact = context.impacts.get(name);
   if (impact === undefined) {
     const why = 'runs on no watched node';
@@ -64,7 +63,7 @@ const receive = (context: Context, name: ServiceName): Received => {
   const { kind, words: why, brief, least, slow, risk } = impact;
   const text = { why, brief, least };
   if (kind === 'lost') {
-    const isBlocked = context.state.services.get(name)?.verdict === 'blocked';
+    const isBlocked = context.services.get(name)?.verdict === 'blocked';
     return { state: 'dead', verdict: isBlocked ? 'blocked' : 'down', ...text };
   }
   if (kind === 'failing' && slow) return { state: 'slow', verdict: 'degraded', ...text };
@@ -84,7 +83,7 @@ const rootOf = (context: Context, name: ServiceName): ServiceName => {
   let at = name;
   while (!seen.has(at)) {
     seen.add(at);
-    const next = context.state.services.get(at)?.blockedBy?.service;
+    const next = context.services.get(at)?.blockedBy?.service;
     if (next === undefined || context.impacts.get(next)?.kind !== 'lost') return at;
     at = next;
   }
@@ -93,14 +92,13 @@ const rootOf = (context: Context, name: ServiceName): ServiceName => {
 
 const rootText = (context: Context, name: ServiceName, place: ServiceName): string => {
   const root = rootOf(context, name);
-  const { quorum, verdict } = context.state.services.get(root) ?? {};
-  const title = serviceTitle(context.state.topology, root);
-  const subject = root === place ? '' : `${title} `;
+  const { quorum, verdict } = context.services.get(root) ?? {};
+  const title = serviceTitle(context.topology, root);
   if (quorum?.standing === 'lost' && verdict !== 'blocked') {
     const lack = quorum.votes < quorum.needed ? 'no quorum' : 'no leader';
     return root === place ? lack : `${title} has ${lack}`;
   }
-  return `${subject}${subject === '' ? '' : 'is '}${context.impacts.get(root)?.words ?? 'lost'}`;
+  return `${root === place ? '' : `${title} is `}${context.impacts.get(root)?.words ?? 'lost'}`;
 };
 
 /**
@@ -109,19 +107,19 @@ const rootText = (context: Context, name: ServiceName, place: ServiceName): stri
 const placeOf = ({ from, to, kind }: FlowHop): ServiceName => (kind === 'call' ? from : to);
 
 const sentenceOf = (context: Context, hops: readonly PathHop[]): string => {
-  const what = context.state.topology.request ?? 'request';
+  const what = context.topology.request ?? 'request';
   const first = (state: HopState): PathHop | undefined => hops.find((hop) => hop.state === state);
   const dead = first('dead');
   if (dead !== undefined) {
     const place = placeOf(dead.hop);
-    return `A ${what} fails at ${serviceTitle(context.state.topology, place)}: ${rootText(context, dead.hop.to, place)}.`;
+    return `A ${what} fails at ${serviceTitle(context.topology, place)}: ${rootText(context, dead.hop.to, place)}.`;
   }
   // Its capability may need more than the hops.
-  const own = context.state.topology.capabilities.find(({ flow }) => flow);
-  if (judgeCapabilities(context.state).some(({ id, state }) => id === own?.id && state === 'lost')) return '';
+  const own = context.topology.capabilities.find(({ flow }) => flow);
+  if (judgeCapabilities(context).some(({ id, state }) => id === own?.id && state === 'lost')) return '';
   const unsure = first('uncertain');
   if (unsure !== undefined) {
-    const title = serviceTitle(context.state.topology, unsure.hop.to);
+    const title = serviceTitle(context.topology, unsure.hop.to);
     if (unsure.verdict === 'starting') return `A ${what} does not succeed yet: ${title} is ${unsure.why}.`;
     return unsure.verdict === 'degraded'
       ? `A ${what} may fail at ${title}: ${unsure.why}.`
@@ -129,43 +127,41 @@ const sentenceOf = (context: Context, hops: readonly PathHop[]): string => {
   }
   const slow = first('slow');
   if (slow !== undefined)
-    return `A ${what} would succeed slowly: ${serviceTitle(context.state.topology, slow.hop.to)}, ${slow.why}.`;
+    return `A ${what} would succeed slowly: ${serviceTitle(context.topology, slow.hop.to)}, ${slow.why}.`;
   return first('passes') === undefined ? '' : `A ${what} would succeed.`;
 };
 
 const WORST: readonly HopState[] = ['dead', 'uncertain', 'slow', 'passes'];
 
 /** What works without the service in general; if there is nothing, what helps only some capabilities. */
-const withoutIt = (service: Service): string | undefined => {
-  const loss = service.mitigations.filter((mitigation) => mitigation.when === 'loss');
+const withoutIt = (service: Service | undefined): string | undefined => {
+  const loss = service?.mitigations.filter((mitigation) => mitigation.when === 'loss') ?? [];
   return (loss.find((mitigation) => mitigation.capabilities === undefined) ?? loss[0])?.text;
 };
 
-const unique = <T>(items: readonly T[]): readonly T[] => [...new Set(items)];
+/** The receivers of those hops that are in one of these states, each once. */
+const receivers = (hops: readonly PathHop[], ...states: readonly HopState[]): readonly ServiceName[] => [
+  ...new Set(hops.filter(({ state }) => states.includes(state)).map(({ hop }) => hop.to)),
+];
 
 /** Applies the documented path of a request to the judged cluster. */
 export const requestPath = (state: ServiceVerdicts): RequestPath => {
   const { topology } = state;
-  const context: Context = { state, impacts: serviceImpactsOf(state) };
+  const context: Context = { ...state, impacts: serviceImpactsOf(state) };
   const received = topology.flow.map((hop) => ({ hop, ...receive(context, hop.to) }));
   const died = received.findIndex((one) => one.state === 'dead');
   const hops = received.map((one, index): PathHop => ({ ...one, reached: died < 0 || index <= died }));
   const sum = WORST.find((one) => hops.some((hop) => hop.state === one)) ?? 'unwatched';
   const dead = hops[died];
-  const behind = dead === undefined ? [] : hops.slice(died + 1);
-  const lost = unique(hops.filter((one) => one.state === 'dead').map((one) => one.hop.to));
   return {
     hops,
     state: sum,
     verdict: sum === 'dead' ? 'down' : (hops.find((hop) => hop.state === sum)?.verdict ?? 'unknown'),
     sentence: sentenceOf(context, hops),
-    ...(dead === undefined ? {} : { diesAt: placeOf(dead.hop) }),
-    behind: unique(
-      behind.filter((one) => one.state === 'passes' || one.state === 'slow').map((one) => one.hop.to),
-    ),
-    meanwhile: lost.flatMap((name) => {
-      const service = serviceByName(context.state.topology, name);
-      const text = service === undefined ? undefined : withoutIt(service);
+    diesAt: dead && placeOf(dead.hop),
+    behind: dead === undefined ? [] : receivers(hops.slice(died + 1), 'passes', 'slow'),
+    meanwhile: receivers(hops, 'dead').flatMap((name) => {
+      const text = withoutIt(serviceByName(topology, name));
       return text === undefined ? [] : [{ service: name, text }];
     }),
   };

@@ -74,13 +74,10 @@ const isNew = (node: NodeState | undefined): boolean =>
 
 const isUnseen = (member: Member): boolean => member.verdict === 'unknown' && !member.unreachable;
 
-const everywhere = (total: number, nodes: readonly NodeName[]): string =>
-  total === 1 ? `on ${nodes[0]}` : `on ${allNodes(total)}`;
+const onOf = (nodes: readonly NodeName[], total = nodes.length): string =>
+  `on ${nodes.length === total && total !== 1 ? allNodes(total) : listNodes(nodes)}`;
 
-const onOf = (nodes: readonly NodeName[], total: number): string =>
-  nodes.length === total ? everywhere(total, nodes) : `on ${listNodes(nodes)}`;
-
-const wording = (words: string, brief = words, least = brief): Wording => ({ words, brief, least });
+export const wording = (words: string, brief = words, least = brief): Wording => ({ words, brief, least });
 
 /** For a text without numbers that may still be too long: "down on node02" and, as its shortest form, "down". */
 const wordingOrLeast = (words: string, least: string): Wording => wording(words, words, least);
@@ -109,11 +106,10 @@ const lostText = (topology: Topology, state: ServiceState, members: readonly Mem
       ? wording(`quorum lost, ${quorum.votes} of ${quorum.expected} votes`, 'quorum lost')
       : wording(`no leader, ${quorum.votes} of ${quorum.expected} answer`, 'no leader');
   }
-  const nodes = members.map((member) => member.node);
-  if (members.every((member) => member.verdict === 'down'))
-    return wordingOrLeast(`down ${everywhere(nodes.length, nodes)}`, 'down');
+  const where = onOf(members.map((member) => member.node));
+  if (members.every((member) => member.verdict === 'down')) return wordingOrLeast(`down ${where}`, 'down');
   if (members.every((member) => member.unreachable))
-    return wordingOrLeast(`unreachable ${everywhere(nodes.length, nodes)}`, 'unreachable');
+    return wordingOrLeast(`unreachable ${where}`, 'unreachable');
   const isRefused = members.every(isRefusing) || members.some(saysItRefuses);
   return isRefused ? failingText(members) : wording(`0 of ${members.length} work`);
 };
@@ -226,15 +222,13 @@ const serviceImpactOf = (
 ): ServiceImpact | undefined => {
   const state = all.services.get(service.name);
   if (state === undefined || state.instances.length === 0) return undefined;
-  const members = membersOf(all, service.name).map((instance): Member => {
-    const unreachable = isOutOfReach(all, instance.node);
+  const members = membersOf(all, service.name).map((instance) => ({
+    ...instance,
     // A split is a risk of the group and no fault of this member: each side goes on working.
-    return {
-      ...instance,
-      verdict: isPartlyBlocked(instance) ? 'degraded' : ownVerdict(instance),
-      unreachable,
-    };
-  });
+    verdict: isPartlyBlocked(instance) ? 'degraded' : ownVerdict(instance),
+    unreachable: isOutOfReach(all, instance.node),
+  }));
+  const out = members.filter((member) => isOut(member) && !isNew(all.nodes.get(member.node)));
   const answering = members.filter((member) => member.verdict === 'degraded' && !member.unreachable);
   const isAllSlow = answering.length > 0 && answering.every(isSlow);
   return {
@@ -243,11 +237,7 @@ const serviceImpactOf = (
       ? { kind: 'unseen', ...wording('no node answers') }
       : standingOf(all.topology, state, members)),
     slow: isAllSlow && !members.some((member) => member.verdict === 'ok'),
-    out: hasNoData
-      ? []
-      : members
-          .filter((member) => isOut(member) && !isNew(all.nodes.get(member.node)))
-          .map(({ node }) => node),
+    out: hasNoData ? [] : out.map(({ node }) => node),
     working: members.filter((member) => member.verdict === 'ok' || doesAnswer(member)).length,
     total: members.length,
     passesChecks: state.verdict === 'ok' && service.checks.some(({ kind }) => kind !== 'tcp'),
@@ -260,13 +250,9 @@ export type Impacts = ReadonlyMap<ServiceName, ServiceImpact>;
  * `lost` if everything that the service cannot work without is lost; `failing` if it can still do a part of its work with
  * the rest: a proxy without one of its backends, or a program without its cache, which is slower.
  */
-const withoutNeeds = (
-  topology: Topology,
-  service: Service,
-  own: ServiceImpact,
-  impacts: Impacts,
-): ServiceImpact | undefined => {
-  if (own.kind !== 'works' && own.kind !== 'at-risk' && own.kind !== 'failing') return undefined;
+const withoutNeeds = (topology: Topology, service: Service, impacts: Impacts): ServiceImpact | undefined => {
+  const own = impacts.get(service.name);
+  if (own?.kind !== 'works' && own?.kind !== 'at-risk' && own?.kind !== 'failing') return undefined;
   const isLost = (name: ServiceName): boolean => impacts.get(name)?.kind === 'lost';
   const { vital, helpful } = needsOf(topology, service);
   const watched = vital.filter((name) => impacts.has(name));
@@ -287,15 +273,11 @@ const withoutNeeds = (
 };
 
 /** The same impacts, with services made worse whose `needs` are lost, directly or through others. */
-const passedOn = (topology: Topology, impacts: Impacts): Impacts => {
-  const found = new Map(impacts);
+const passedOn = (topology: Topology, impacts: readonly ServiceImpact[]): Impacts => {
+  const found = new Map(impacts.map((impact) => [impact.service, impact]));
   // Each round goes one step further. An impact only gets worse, so this also ends where services need each other.
   for (;;) {
-    const worse = topology.services.flatMap((service): ServiceImpact[] => {
-      const own = found.get(service.name);
-      const impact = own && withoutNeeds(topology, service, own, found);
-      return impact === undefined ? [] : [impact];
-    });
+    const worse = topology.services.flatMap((service) => withoutNeeds(topology, service, found) ?? []);
     if (worse.length === 0) return found;
     for (const impact of worse) found.set(impact.service, impact);
   }
@@ -308,11 +290,6 @@ const passedOn = (topology: Topology, impacts: Impacts): Impacts => {
 export const serviceImpactsOf = (state: ServiceVerdicts): ReadonlyMap<ServiceName, ServiceImpact> => {
   const { topology } = state;
   const hasNoData = state.nodes.size > 0 && [...state.nodes.values()].every((node) => !node.reachable);
-  const own = new Map(
-    topology.services.flatMap((service): [ServiceName, ServiceImpact][] => {
-      const impact = serviceImpactOf(service, state, hasNoData);
-      return impact === undefined ? [] : [[service.name, impact]];
-    }),
-  );
+  const own = topology.services.flatMap((service) => serviceImpactOf(service, state, hasNoData) ?? []);
   return passedOn(topology, own);
 };

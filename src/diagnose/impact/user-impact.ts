@@ -53,9 +53,7 @@ const unaffectedCapability = (
   topology: Topology,
   capabilities: readonly CapabilityState[],
 ): CapabilityState | undefined => {
-  const works = new Map(
-    capabilities.filter((state) => state.state === 'works').map((state) => [state.id, state]),
-  );
+  const works = new Map(capabilities.flatMap((one) => (one.state === 'works' ? [[one.id, one]] : [])));
   // While something is lost, merely degraded capabilities do not influence the choice.
   const worst = capabilities.some(({ state }) => state === 'lost') ? 'lost' : 'degraded';
   const worse = capabilities.filter(({ state }) => state === worst);
@@ -64,10 +62,7 @@ const unaffectedCapability = (
   const touching = topology.services.filter((service) =>
     service.impact.some((row) => row.capabilities.some((id) => hurt.has(id))),
   );
-  const ordered = [
-    ...touching.filter((service) => responsible.has(service.name)),
-    ...touching.filter((service) => !responsible.has(service.name)),
-  ];
+  const ordered = [...touching.filter(({ name }) => responsible.has(name)), ...touching];
   const rows = ordered.flatMap(({ impact }) => impact).filter(({ severity }) => severity === 'works');
   return rows.flatMap((row) => row.capabilities).flatMap((id) => works.get(id) ?? [])[0];
 };

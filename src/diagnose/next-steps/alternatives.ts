@@ -4,6 +4,7 @@
  */
 
 import type { Plan } from '../../model/action.ts';
+import { targetName } from '../../model/actions/action-name.ts';
 import type { Blocker, Cluster, InstanceState } from '../../model/cluster.ts';
 import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
 import { instanceAt, membersOf } from '../../model/lookup.ts';
@@ -64,7 +65,7 @@ type Safer = {
 
 const restartFirst = (service: ServiceName, node: NodeName | undefined, why: string): Safer => ({
   words: `restart ${service}${node === undefined ? '' : ` on ${node}`} first: ${why}`,
-  ...(node === undefined ? {} : { instead: instanceId(service, node) }),
+  instead: node === undefined ? undefined : instanceId(service, node),
 });
 
 const fixFirst = ({ first, why }: Obstacle): Safer => ({ words: `${first} first: ${why}` });
@@ -128,11 +129,7 @@ export const saferThan = (plan: Plan, cluster: Cluster): string | undefined =>
  * rollout orders them.
  */
 export const saferThanAll = (plans: readonly Plan[], cluster: Cluster): string | undefined => {
-  const own = new Set(
-    plans.flatMap(({ target }) =>
-      target.kind === 'instance' ? [instanceId(target.service, target.node)] : [],
-    ),
-  );
+  const own = new Set(plans.flatMap(({ target }) => (target.kind === 'instance' ? targetName(target) : [])));
   const [first] = plans
     .flatMap((plan) => findSafer(plan, cluster) ?? [])
     .filter(({ instead }) => instead === undefined || !own.has(instead));

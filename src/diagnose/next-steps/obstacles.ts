@@ -190,7 +190,6 @@ type Held = { readonly one: Proposal; readonly obstacle: Obstacle; readonly isTr
 const heldBy = (cluster: Cluster, one: Proposal): Held | undefined => {
   const [node = ''] = one.nodes;
   const unit = proposedUnit(cluster, one);
-  const disk = diskObstacle(one.brings[0]?.reason);
   const reason = one.brings[0]?.reason;
   // systemd starts it again each time, so one more start is no cure.
   const crashes =
@@ -198,37 +197,33 @@ const heldBy = (cluster: Cluster, one: Proposal): Held | undefined => {
       ? { why: 'it keeps crashing', first: READ_LOG }
       : undefined;
   const obstacle =
-    disk ?? (unit === undefined ? undefined : obstacleOn(cluster.facts, node, unit)) ?? crashes;
+    diskObstacle(reason) ??
+    (unit === undefined ? undefined : obstacleOn(cluster.facts, node, unit)) ??
+    crashes;
   if (obstacle === undefined) return undefined;
   return { one, obstacle, isTried: isActivating(unitOn(cluster, node, unit ?? '')) };
 };
 
-const nameOf = ({ action }: Proposal): string => (action === undefined ? '' : targetName(action.target));
-
 /** Puts each obstacle once before the reruns that it holds up. Where systemd keeps restarting a unit by itself, no rerun is needed. */
 export const withObstacles = (cluster: Cluster, reruns: readonly Proposal[]): readonly Proposal[] => {
   const held = reruns.flatMap((one) => heldBy(cluster, one) ?? []);
-  const first = [...Map.groupBy(held, ({ obstacle }) => obstacle.first)].flatMap(
-    ([words, found]): Proposal[] => {
-      const [{ one, obstacle } = {}] = found;
-      if (one === undefined || obstacle === undefined) return [];
-      const more = found.length === 1 ? '' : ` and ${plural(found.length - 1, 'other')}`;
-      return [
-        {
-          id: `first ${one.id}`,
-          cause: one.cause,
-          ...(one.action && { about: one.action.target }),
-          words: `${words}: ${nameOf(one)}${more}`,
-          why: obstacle.why,
-          lastResort: false,
-          isVague: words === READ_LOG,
-          nodes: found.flatMap((each) => each.one.nodes),
-          position: before(found.map((each) => each.one)),
-          brings: found.flatMap((each) => (each.isTried ? each.one.brings : [])),
-        },
-      ];
-    },
-  );
+  const first = [...Map.groupBy(held, ({ obstacle }) => obstacle.first)].flatMap(([words, found]) => {
+    const [{ one, obstacle } = {}] = found;
+    if (one === undefined || obstacle === undefined) return [];
+    const more = found.length === 1 ? '' : ` and ${plural(found.length - 1, 'other')}`;
+    return {
+      id: `first ${one.id}`,
+      cause: one.cause,
+      about: one.action?.target,
+      words: `${words}: ${one.action ? targetName(one.action.target) : ''}${more}`,
+      why: obstacle.why,
+      lastResort: false,
+      isVague: words === READ_LOG,
+      nodes: found.flatMap((each) => each.one.nodes),
+      position: before(found.map((each) => each.one)),
+      brings: found.flatMap((each) => (each.isTried ? each.one.brings : [])),
+    };
+  });
   const tried = new Set(held.flatMap(({ one, isTried }) => (isTried ? [one] : [])));
   return [...first, ...reruns.filter((one) => !tried.has(one))];
 };

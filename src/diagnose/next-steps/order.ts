@@ -1,6 +1,6 @@
 /** Sorts steps: first those that give a quorum back, then those not tried in vain, last resorts last. */
 
-import type { Cluster, InstanceState, QuorumState } from '../../model/cluster.ts';
+import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { InstanceId, NodeName } from '../../model/inventory.ts';
 import { subjectUnit } from '../../model/lookup.ts';
 import { hardClosure } from '../../model/topology/graph.ts';
@@ -59,16 +59,10 @@ const doubtsOf = (cluster: Cluster, proposals: readonly Proposal[]): ((one: Prop
   return (one) => doubts.get(one) ?? 0;
 };
 
-/** 0: gives a quorum back, or leads to that. 1: other steps. 2: last resorts. */
-type Rank = 0 | 1 | 2;
-
 type Doubt = ReturnType<typeof doubtsOf>;
 
 /** The instance has a vote that is missing now and comes back with it. */
 const addsVote = (instance: InstanceState): boolean => isVoter(instance) && !leadsOrFollows(instance);
-
-const lostQuorums = (cluster: Cluster): readonly QuorumState[] =>
-  [...cluster.services.values()].flatMap(({ quorum }) => (quorum?.standing === 'lost' ? [quorum] : []));
 
 /** For each service that lost its quorum: the fewest proposals that give it back. */
 const quorumSteps = (
@@ -79,7 +73,9 @@ const quorumSteps = (
   const order = new Map(cluster.inventory.nodes.map(({ name }, index) => [name, index]));
   const chosen = new Set<NodeName>();
   const found = new Map<ServiceName, readonly Proposal[]>();
-  for (const { service, needed, votes } of lostQuorums(cluster)) {
+  for (const { quorum } of cluster.services.values()) {
+    if (quorum?.standing !== 'lost') continue;
+    const { service, needed, votes } = quorum;
     const members = proposals.flatMap((proposal) =>
       proposal.brings
         .filter((instance) => instance.service === service && addsVote(instance))
@@ -122,13 +118,8 @@ const ordered = (
     [...wanted].some(
       (one) => byPosition(position, one.position) < 0 && one.nodes.some((node) => nodes.includes(node)),
     );
-  const ranks = new Map(
-    proposals.map((one): [Proposal, Rank] => [
-      one,
-      wanted.has(one) || leadsTo(one) ? 0 : one.lastResort ? 2 : 1,
-    ]),
-  );
-  const rankOf = (one: Proposal): Rank => ranks.get(one) ?? 1;
+  const urgent = new Set(proposals.filter((one) => wanted.has(one) || leadsTo(one)));
+  const rankOf = (one: Proposal): number => (urgent.has(one) ? 0 : one.lastResort ? 2 : 1);
   const nodes = new Map(cluster.inventory.nodes.map(({ name }, index) => [name, index]));
   const nodeAt = ({ nodes: [node] }: Proposal): number => nodes.get(node ?? '') ?? 0;
 
@@ -141,14 +132,6 @@ const ordered = (
       nodeAt(a) - nodeAt(b),
   );
 };
-
-const FAILING: ReadonlySet<InstanceState['verdict']> = new Set([
-  'down',
-  'degraded',
-  'late',
-  'blocked',
-  'unknown',
-]);
 
 /** For each instance with a problem, the index of the step that solves it; -1 if none does. */
 const clearingSteps = (
@@ -181,7 +164,7 @@ const clearingSteps = (
     return ofCause.get(`${because} ${node}`) ?? ofCause.get(because) ?? -1;
   };
   return [...instances.values()]
-    .filter(({ verdict, because }) => because !== undefined && FAILING.has(verdict))
+    .filter(({ verdict, because }) => because !== undefined && verdict !== 'ok' && verdict !== 'starting')
     .map(stepFor);
 };
 
@@ -190,12 +173,8 @@ export const orderSteps = (cluster: Cluster, proposals: readonly Proposal[]): re
   const doubt = doubtsOf(cluster, proposals);
   const quorums = quorumSteps(cluster, proposals, doubt);
   const steps = ordered(cluster, proposals, quorums, doubt);
-  const places = new Map(steps.map((one, index) => [one, index]));
   const regainedAt = new Map(
-    [...quorums].map(([service, wanted]) => [
-      service,
-      Math.max(-1, ...wanted.map((one) => places.get(one) ?? -1)),
-    ]),
+    [...quorums].map(([service, wanted]) => [service, steps.findLastIndex((one) => wanted.includes(one))]),
   );
   const cleared = Map.groupBy(clearingSteps(cluster, steps, regainedAt), (index) => index);
   return steps.map(({ position: _position, brings: _brings, isVague: _isVague, ...step }, index) => ({

@@ -80,17 +80,12 @@ export const skippedText = ({ verb }: Pick<Plan, 'verb'>, { unit, condition }: S
   return `systemd would ${what}: ${condition} is not met`;
 };
 
-const WHY: Readonly<Record<NonNullable<ReturnType<typeof skippedBy>>, string>> = {
-  condition: 'a condition of its unit is not met',
-  assertion: 'an assertion of its unit is not met',
-};
-
 /** After the action: "ConditionPathExists=/etc/iam.yaml is not met"; undefined if systemd did not skip the start. */
 export const whySkipped = (unit: UnitFacts, skips: readonly Skipped[] = []): string | undefined => {
   const known = skips.find((one) => one.unit === unit.unit);
   if (known !== undefined) return `${known.condition} is not met`;
   const by = skippedBy(unit);
-  return by && WHY[by];
+  return by && `${by === 'condition' ? 'a condition' : 'an assertion'} of its unit is not met`;
 };
 
 /** The start limits that may stop the plan: the account may not clear them, so its commands do not do it first. */
@@ -136,19 +131,12 @@ export const startLimitWarning = (
 ): string | undefined =>
   plans.map((plan) => limitWarning(plan, facts, nowMs)).find((words) => words !== undefined);
 
-/** How often systemd is known to have started the unit within the time that counts; there may be more. */
-const startsWithin = (
-  unit: UnitFacts,
-  { monotonicMs = 0 }: NodeUnits,
-  { withinMs }: StartLimit,
-  starts: readonly number[],
-  nowMs: number,
-): number => {
+/** How often systemd has started the unit after a crash, within the time that counts. */
+const crashStarts = (unit: UnitFacts, { monotonicMs = 0 }: NodeUnits, withinMs: number): number => {
   const { crashes } = unit;
-  const known = starts.filter((atMs) => atMs > nowMs - withinMs).length;
   const isRecent = crashes?.firstMs !== undefined && monotonicMs - crashes.firstMs < withinMs;
   // After each of these crashes, systemd has started it again; after the last one, it is about to.
-  return Math.max(known, isRecent ? crashes.count - (isInRestartDelay(unit) ? 1 : 0) : 0);
+  return isRecent ? crashes.count - (isInRestartDelay(unit) ? 1 : 0) : 0;
 };
 
 /** "4 starts in 5 m, 5 are allowed: …" for a unit with at most one start left; undefined for others, and for stopped ones. */
@@ -163,7 +151,9 @@ export const lastStartNote = (
   const isTried = isUp(unit) || isInRestartDelay(unit);
   if (limit === undefined || snapshot === undefined || !isTried) return undefined;
   const starts = facts.starts.get(node)?.get(unit.unit) ?? [];
-  const count = startsWithin(unit, snapshot, limit, starts, nowMs);
+  const known = starts.filter((atMs) => atMs > nowMs - limit.withinMs).length;
+  // There may have been more.
+  const count = Math.max(known, crashStarts(unit, snapshot, limit.withinMs));
   // A limit of one start is a wish, and no sign of trouble.
   if (limit.starts < 2 || count < limit.starts - 1) return undefined;
   const next =

@@ -12,9 +12,13 @@ import type {
 } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instancesOf } from '../../model/lookup.ts';
-import type { Dependency, DependencyNode } from '../../model/topology/graph.ts';
-import { dependencyForest, isFolded } from '../../model/topology/graph.ts';
-import { type Service, type Step, SYSTEM_LEVEL, type Topology } from '../../model/topology.ts';
+import {
+  type Dependency,
+  type DependencyNode,
+  dependencyForest,
+  isFolded,
+} from '../../model/topology/graph.ts';
+import { type Service, type Step, SYSTEM_LEVEL } from '../../model/topology.ts';
 import { reasonText } from '../reasons/text.ts';
 import { type Filter, filterOf } from './filter.ts';
 
@@ -80,6 +84,18 @@ type Candidate = {
   readonly opened: boolean;
 };
 
+/** What a row at the root has that cannot be folded. */
+const PLAIN_ROOT = { depth: 0, foldable: false, folded: false, prefix: [] } as const;
+
+const instanceRows = ({ service, shown }: Candidate): TreeRow[] =>
+  shown.map((instance) => ({
+    kind: 'instance',
+    id: `instance:${instance.id}`,
+    ...PLAIN_ROOT,
+    service,
+    instance,
+  }));
+
 /** The row of a service and, when it is unfolded, the rows of its instances. */
 const serviceRows = (
   candidate: Candidate,
@@ -105,22 +121,12 @@ const serviceRows = (
     instances,
     ...tie,
   };
-  if (!isOpen) return [row];
-  return [
-    row,
-    ...shown.map(
-      (instance, index): TreeRow => ({
-        kind: 'instance',
-        id: `instance:${instance.id}`,
-        depth: depth + 1,
-        foldable: false,
-        folded: false,
-        prefix: below(index === shown.length - 1),
-        service,
-        instance,
-      }),
-    ),
-  ];
+  const under = (one: TreeRow, at: number) => ({
+    ...one,
+    depth: depth + 1,
+    prefix: below(at === shown.length - 1),
+  });
+  return isOpen ? [row, ...instanceRows(candidate).map(under)] : [row];
 };
 
 type Kept = {
@@ -153,10 +159,7 @@ const draw = (
     const own: readonly Guide[] = isRoot ? [] : [...above, isLast ? 'corner' : 'tee'];
     const onward: readonly Guide[] = isRoot ? [] : [...above, isLast ? 'blank' : 'line'];
     const below: readonly Guide[] = [...onward, children.length > 0 ? 'line' : 'blank'];
-    const tie = {
-      also: node.also,
-      ...(isRoot || !tied || node.edge === undefined ? {} : { edge: node.edge }),
-    };
+    const tie = { also: node.also, edge: isRoot || !tied ? undefined : node.edge };
     return [
       ...serviceRows(candidate, unfolded, depth, own, () => below, tie),
       ...draw(children, unfolded, depth + 1, onward),
@@ -164,13 +167,9 @@ const draw = (
   });
 
 /** The selected services as trees. Their order depends only on the topology. */
-const dependencyRows = (
-  topology: Topology,
-  unfolded: ReadonlySet<string>,
-  candidates: readonly Candidate[],
-): TreeRow[] => {
+const dependencyRows = ({ cluster, unfolded }: TreeInput, candidates: readonly Candidate[]): TreeRow[] => {
   const selected = new Map(candidates.map((candidate) => [candidate.service.name, candidate]));
-  return draw(keep(dependencyForest(topology), selected), unfolded, 0, []);
+  return draw(keep(dependencyForest(cluster.topology), selected), unfolded, 0, []);
 };
 
 export type TreeInput = {
@@ -186,15 +185,6 @@ export type TreeInput = {
   /** Filter text, parsed by filter.ts; empty shows all. */
   readonly filter: string;
   readonly onlyBroken: boolean;
-};
-
-/** What a row at the root has that cannot be folded. */
-const PLAIN_ROOT = { depth: 0, foldable: false, folded: false, prefix: [] } as const;
-
-type Selection = {
-  readonly candidates: readonly Candidate[];
-  /** Healthy services that pass the filter and are hidden by `onlyBroken`. */
-  readonly hidden: number;
 };
 
 const serviceText = (service: Service, state: ServiceState): string =>
@@ -235,19 +225,16 @@ const consider = (
   return { service, state, instances, shown, opened: !isHit };
 };
 
-const select = (input: TreeInput): Selection => {
+/** The services that pass the filter. `hidden`: how many healthy ones of them `onlyBroken` hides. */
+const select = (input: TreeInput) => {
+  const { topology, inventory } = input.cluster;
   const matches = filterOf(input.filter);
-  const tagsOf = new Map(input.cluster.inventory.nodes.map(({ name, tags }) => [name, tags]));
-  const candidates: Candidate[] = [];
-  let hidden = 0;
-  for (const service of input.cluster.topology.services) {
-    const candidate = consider(service, input, tagsOf, matches);
-    if (candidate === undefined) continue;
-    const isHealthy = candidate.opened ? candidate.shown.length === 0 : candidate.state.verdict === 'ok';
-    if (input.onlyBroken && isHealthy) hidden += 1;
-    else candidates.push(candidate);
-  }
-  return { candidates, hidden };
+  const tagsOf = new Map(inventory.nodes.map(({ name, tags }) => [name, tags]));
+  const all = topology.services.flatMap((service) => consider(service, input, tagsOf, matches) ?? []);
+  const isHealthy = ({ opened, shown, state }: Candidate) =>
+    opened ? shown.length === 0 : state.verdict === 'ok';
+  const candidates = input.onlyBroken ? all.filter((one) => !isHealthy(one)) : all;
+  return { candidates, hidden: all.length - candidates.length };
 };
 
 const levelRows = (input: TreeInput, candidates: readonly Candidate[]): TreeRow[] =>
@@ -270,15 +257,6 @@ const levelRows = (input: TreeInput, candidates: readonly Candidate[]): TreeRow[
       ...(folded ? [] : branches),
     ];
   });
-
-const instanceRows = ({ service, shown }: Candidate): TreeRow[] =>
-  shown.map((instance) => ({
-    kind: 'instance',
-    id: `instance:${instance.id}`,
-    ...PLAIN_ROOT,
-    service,
-    instance,
-  }));
 
 /** So many nodes get a row for one cause. All are in the views of the nodes and of the boot. */
 const NODE_ROWS_MAX = 3;
@@ -356,10 +334,7 @@ export const treeRows = (input: TreeInput): readonly TreeRow[] => {
   const drawn = candidates.filter(
     ({ service, state }) => !(isShut && isFolded(service) && state.verdict === 'ok'),
   );
-  const services =
-    input.mode === 'levels'
-      ? levelRows(input, candidates)
-      : dependencyRows(input.cluster.topology, input.unfolded, drawn);
+  const services = input.mode === 'levels' ? levelRows(input, candidates) : dependencyRows(input, drawn);
   const rows = [...withSteps(services, steps), ...nodes];
   if (hidden === 0) return rows;
   const text = rows.length === 0 ? `all ${hidden} ok` : `${hidden} more ok`;
