@@ -111,15 +111,8 @@ const failingWithout = (
 
 /** The cluster once the effects of the stop have spread: each service that fails takes along those that need it. */
 const settled = (cluster: Cluster, stopped: Stopped): Cluster => {
-  const { topology, inventory, options } = cluster;
-  const input = {
-    topology,
-    inventory,
-    options,
-    nowMs: cluster.atMs,
-    previous: cluster,
-    isHypothetical: true,
-  };
+  const { topology, inventory, options, atMs: nowMs } = cluster;
+  const input = { topology, inventory, options, nowMs, previous: cluster, isHypothetical: true } as const;
   const shown = new Set(lostServices(cluster));
   let during = judge({ ...input, facts: withStopped(cluster, stopped) });
   for (;;) {
