@@ -186,10 +186,8 @@ export const rejoinMs = (service: Pick<Service, 'startMs'> | undefined): number 
   REJOIN_MS + (service?.startMs ?? 0);
 
 /** The service without which this one cannot work, on whatever node. */
-const missingFor = ({
-  lacks,
-  blockedBy,
-}: Pick<ServiceState, 'lacks' | 'blockedBy'>): ServiceName | undefined => lacks ?? blockedBy?.service;
+const missingFor = (state: Pick<ServiceState, 'lacks' | 'blockedBy'>): ServiceName | undefined =>
+  state.lacks ?? state.blockedBy?.service;
 
 /**
  * What the service could not work without until a moment ago. If that one has itself recovered after another one, the

@@ -123,54 +123,32 @@ const judgePassing = (facts: CheckFacts, read: ProbeResult, pace: CheckSchedule)
 const isLastRefusal = ({ target, lastAnswer }: CheckFacts): boolean =>
   lastAnswer !== undefined && isRefusal(readAnswer(target.spec, lastAnswer).reason);
 
-const judgeFailed = (
-  facts: CheckFacts,
-  last: ProbeResult,
-  trend: Trend,
-  pace: CheckSchedule,
-): CheckJudgement => {
+const judgeFailed = (facts: CheckFacts, last: ProbeResult, pace: CheckSchedule): CheckJudgement => {
   const isAnswered = last.ok || isAnswer(last.failure.kind);
   const { reason, ...answer } = isAnswered
     ? readAnswer(facts.target.spec, last)
     : { reason: failureReason(last.failure), brokenLinks: [] };
-  const explainable = last.ok || isAnswered || isSilence(last.failure.kind);
+  const explainable = isAnswered || isSilence(last.failure.kind);
   const count = { kind: 'failing', needed: pace.fall, because: reason } as const;
-  switch (trend) {
+  const tooFew = { ...count, failures: facts.failuresInRow, after: 'nothing' } as const;
+  switch (trendOf(facts, pace)) {
     case 'passing': {
       // Too few failures to count: the last good answer is still valid.
       const judged = judgePassing(facts, facts.lastOk ?? last, pace);
-      if (!isAnswered || judged.status !== 'passing') return judged;
-      return { ...judged, reason: { ...count, failures: facts.failuresInRow, after: 'nothing' } };
+      return isAnswered && judged.status === 'passing' ? { ...judged, reason: tooFew } : judged;
     }
     case 'wrong': {
       const common = { status: 'answering', verdict: 'degraded', explainable } as const;
       if (isAnswered) return { ...answer, ...common, readAtMs: last.atMs, reason };
-      return {
-        ...PLAIN,
-        ...common,
-        reason: {
-          ...count,
-          failures: silencesInRow(facts),
-          after: isLastRefusal(facts) ? 'refusal' : 'wrong-answer',
-        },
-      };
+      const after = isLastRefusal(facts) ? 'refusal' : 'wrong-answer';
+      return { ...PLAIN, ...common, reason: { ...count, failures: silencesInRow(facts), after } };
     }
     case 'silent':
       return { ...PLAIN, status: 'silent', verdict: 'failing', reason, explainable };
     case 'pending':
-      return {
-        ...PLAIN,
-        status: 'pending',
-        verdict: 'unknown',
-        reason: { ...count, failures: facts.failuresInRow, after: 'nothing' },
-      };
+      return { ...PLAIN, status: 'pending', verdict: 'unknown', reason: tooFew };
   }
 };
-
-const judgeSeen = (facts: CheckFacts, last: ProbeResult, pace: CheckSchedule): CheckJudgement =>
-  facts.failuresInRow > 0
-    ? judgeFailed(facts, last, trendOf(facts, pace), pace)
-    : judgePassing(facts, last, pace);
 
 /** The failure is not that of the service. After a single one of ssh, the last pass still counts. */
 const saysNothing = (kind: ProbeFailureKind, facts: CheckFacts, pace: CheckSchedule): boolean =>
@@ -189,7 +167,7 @@ const judge = (facts: CheckFacts | undefined, common: Scheduled, nowMs: number):
   }
   if (!last.ok && saysNothing(last.failure.kind, facts, pace))
     return { ...PLAIN, status: 'pending', verdict: 'unknown', reason: failureReason(last.failure) };
-  return judgeSeen(facts, last, pace);
+  return facts.failuresInRow > 0 ? judgeFailed(facts, last, pace) : judgePassing(facts, last, pace);
 };
 
 /** A front page has these codes as a failure only after it was served. */

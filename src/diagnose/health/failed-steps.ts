@@ -64,23 +64,14 @@ export const stepsOf = (
   before: readonly StepState[],
   nowMs: number,
 ): readonly StepState[] =>
-  snapshot === undefined
-    ? []
-    : topology.firstBoot.steps.flatMap((step): StepState[] => {
-        const unit = unitIn(snapshot, step.unit);
-        const found = unit === undefined ? undefined : judgeStep(step, unit, snapshot);
-        if (found === undefined) return [];
-        const known = before.find((other) => other.unit === step.unit && other.state === found.state);
-        return [
-          {
-            name: step.name,
-            unit: step.unit,
-            service: step.service,
-            ...found,
-            sinceMs: known?.sinceMs ?? nowMs,
-          },
-        ];
-      });
+  topology.firstBoot.steps.flatMap((step): StepState | [] => {
+    const { name, unit, service } = step;
+    const facts = unitIn(snapshot, unit);
+    const found = snapshot && facts && judgeStep(step, facts, snapshot);
+    if (found === undefined) return [];
+    const known = before.find((other) => other.unit === unit && other.state === found.state);
+    return { name, unit, service, ...found, sinceMs: known?.sinceMs ?? nowMs };
+  });
 
 /** The step has a problem of its own; it is not merely held by another unit. */
 export const isStepCause = ({ state }: StepState): boolean => state !== 'held';

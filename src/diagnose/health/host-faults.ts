@@ -121,14 +121,6 @@ export const hangFaultsOf = (history: HostAnswers | undefined, nowMs: number): r
     .map((path) => ({ kind: 'hanging', path }));
 };
 
-export const shutdownFaultsOf = (
-  history: HostAnswers | undefined,
-  nowMs: number,
-): readonly ShutdownFault[] =>
-  history?.now.shutdown !== undefined && isFresh(history, nowMs)
-    ? [{ kind: 'shutdown', ...history.now.shutdown }]
-    : [];
-
 /** The node's CPU is overloaded. That is no fault by itself: a healthy node may work to capacity. */
 export const isOverloaded = (history: HostShortages | undefined, nowMs: number): boolean =>
   isLacking('cpu', history, nowMs);
@@ -148,16 +140,31 @@ export const diskFaultsOf = (
 ): readonly DiskFault[] => {
   if (history === undefined || !isFresh(history, nowMs)) return [];
   const held = Map.groupBy(services, (service) => fileSystemOf(dataFolder(service), history.now));
-  const faults = [...held].flatMap(([fileSystem, here]): DiskFault[] => {
+  const faultOf = (fileSystem: FileSystem | undefined, here: readonly Service[] = []): DiskFault | [] => {
     const found = fileSystem && kindOf(fileSystem, history);
-    if (fileSystem === undefined || found === undefined) return [];
-    return [{ ...found, mount: fileSystem.mounts[0] ?? '/', services: here.map(({ name }) => name) }];
-  });
-  const others = history.now.fileSystems.flatMap((fileSystem): DiskFault[] => {
-    const [mount = '/'] = fileSystem.mounts;
-    const found =
-      held.has(fileSystem) || IGNORED_MOUNTS.test(mount) ? undefined : kindOf(fileSystem, history);
-    return found === undefined ? [] : [{ ...found, mount, services: [] }];
-  });
-  return [...faults, ...others.filter(takesNoWrites)];
+    return found
+      ? { ...found, mount: fileSystem.mounts[0] ?? '/', services: here.map(({ name }) => name) }
+      : [];
+  };
+  const others = history.now.fileSystems
+    .filter((one) => !held.has(one) && !IGNORED_MOUNTS.test(one.mounts[0] ?? '/'))
+    .flatMap((one) => faultOf(one));
+  return [...[...held].flatMap(([one, here]) => faultOf(one, here)), ...others.filter(takesNoWrites)];
+};
+
+/** All that a node's own answers show. `commonMs`: see `commonClockMs`. */
+export const hostFaultsOf = (
+  history: HostHistory | undefined,
+  services: readonly Service[],
+  commonMs: number,
+  nowMs: number,
+): readonly HostFault[] => {
+  const shutdown = history && isFresh(history, nowMs) ? history.now.shutdown : undefined;
+  return [
+    ...memoryFaultsOf(history, nowMs),
+    ...diskFaultsOf(history, services, nowMs),
+    ...hangFaultsOf(history, nowMs),
+    ...(shutdown ? [{ kind: 'shutdown', ...shutdown } satisfies ShutdownFault] : []),
+    ...clockFaultsOf(history, commonMs, nowMs),
+  ];
 };

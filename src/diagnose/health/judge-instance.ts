@@ -2,7 +2,7 @@
 
 import type { CheckFacts, InstanceState, RaftRole } from '../../model/cluster.ts';
 import { unitNotes } from '../../model/load-faults.ts';
-import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
+import type { UnitFacts } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
 import { formatLatency, shownAgeMs } from '../../model/text/durations.ts';
 import { signalsEveryMs } from '../../model/topology/check-schedule.ts';
@@ -143,10 +143,7 @@ const judgeTogether = (
 
   if (passing.length === results.length) {
     const against = unit && contradiction(unit);
-    return plainVerdict(
-      'ok',
-      against ?? results.find(({ state }) => state.reason !== undefined)?.state.reason,
-    );
+    return plainVerdict('ok', against ?? results.find(({ state }) => state.reason)?.state.reason);
   }
   const excused = awaitingFirstPoll(input, results) ?? (unit && comingUp(input, unit, results));
   if (excused !== undefined) return excused;
@@ -168,30 +165,8 @@ const judgeTogether = (
   if (why !== undefined) return why;
   const pending = results.find((check) => check.status === 'pending');
   if (pending !== undefined) return plainVerdict('unknown', pending.state.reason);
-  const [first] = silent;
-  return {
-    ...plainVerdict('down', first?.state.reason),
-    explainable: silent.every((check) => check.explainable),
-  };
-};
-
-const certificateEnd = (facts: readonly CheckFacts[]): number | undefined => {
-  const ends = facts.flatMap(
-    ({ last, lastOk }) => (last?.certificate ?? lastOk?.certificate)?.notAfterMs ?? [],
-  );
-  return ends.length === 0 ? undefined : Math.min(...ends);
-};
-
-/** Undefined while the certificate is valid for longer than `warnMs`. */
-const certificateReason = (
-  notAfterMs: number | undefined,
-  warnMs: number,
-  nowMs: number,
-): Reason | undefined => {
-  if (notAfterMs === undefined || notAfterMs - nowMs > warnMs) return undefined;
-  return notAfterMs > nowMs
-    ? { kind: 'certificate-ends', in: 'future', ms: shownAgeMs(notAfterMs - nowMs) }
-    : { kind: 'certificate-ends', in: 'past', ms: shownAgeMs(nowMs - notAfterMs) };
+  const explainable = silent.every((check) => check.explainable);
+  return { ...plainVerdict('down', silent[0]?.state.reason), explainable };
 };
 
 const highest = (values: readonly number[]): number | undefined =>
@@ -263,8 +238,9 @@ const warningOf = (
   unit: UnitFacts | undefined,
   notAfterMs: number | undefined,
 ): Reason | undefined => {
-  const ending = certificateReason(notAfterMs, input.options.certificateWarnMs, input.nowMs);
-  if (ending !== undefined) return ending;
+  const leftMs = (notAfterMs ?? Infinity) - input.nowMs;
+  if (notAfterMs !== undefined && leftMs <= input.options.certificateWarnMs)
+    return { kind: 'certificate-ends', in: leftMs > 0 ? 'future' : 'past', ms: shownAgeMs(Math.abs(leftMs)) };
   const step = faultyStep(input.nodeContext.steps, input.service.name);
   if (step !== undefined) return { kind: 'despite-step', step: step.name, because: step.reason };
   // Whether it matters that it is disabled depends on its peers: see next-start.ts.
@@ -379,7 +355,10 @@ const judgeInstance = (input: InstanceInput): JudgedInstance => {
       : withProcessStats(input, forWantOfDisk(input, found, unit), unit);
   const isOk = judged.verdict === 'ok';
   const latencyMs = highest(facts.flatMap(({ last }) => (last?.ok ? Math.round(last.phases.totalMs) : [])));
-  const notAfterMs = certificateEnd(facts);
+  const ends = facts.flatMap(
+    ({ last, lastOk }) => (last?.certificate ?? lastOk?.certificate)?.notAfterMs ?? [],
+  );
+  const notAfterMs = ends.length === 0 ? undefined : Math.min(...ends);
   const looked = results.filter((check) => check.status !== 'unseen');
 
   const seenMs = highest(facts.flatMap(({ last }) => last?.atMs ?? []));
@@ -412,20 +391,6 @@ const judgeInstance = (input: InstanceInput): JudgedInstance => {
   };
 };
 
-type JudgedUnit = { readonly unit: UnitFacts; readonly found: InstanceVerdict | undefined };
-
-/** A unit that is starting is no fault as long as others run. */
-const isBad = ({ found }: JudgedUnit): boolean => found?.verdict === 'down' || found?.verdict === 'late';
-
-const judgeEach = (
-  { service, nodeContext, nowMs }: InstanceInput,
-  snapshot: NodeUnits,
-): readonly JudgedUnit[] =>
-  inService(unitsOf(service, snapshot)).map((unit) => ({
-    unit,
-    found: judgeProcess(nodeContext, unit) ?? judgeUnit(service, unit, snapshot, nowMs),
-  }));
-
 /**
  * The whole instance is judged as if it had only one unit: one that is up if there is any, else the worst. Units that are
  * down beside others that are up make it degraded.
@@ -433,15 +398,19 @@ const judgeEach = (
 export const judgeUnits = (input: InstanceInput): JudgedInstance => {
   const { service, nowMs } = input;
   const snapshot = hasSeveralUnits(service) ? freshPoll(input.snapshot, nowMs) : undefined;
-  const units = snapshot === undefined ? [] : judgeEach(input, snapshot);
-  const bad = units.filter(isBad);
+  if (snapshot === undefined) return judgeInstance(input);
+  const units = inService(unitsOf(service, snapshot)).map((unit) => ({
+    unit,
+    found: judgeProcess(input.nodeContext, unit) ?? judgeUnit(service, unit, snapshot, nowMs),
+  }));
+  // A unit that is starting is no fault as long as others run.
+  const bad = units.filter(({ found }) => found?.verdict === 'down' || found?.verdict === 'late');
   const worst = bad.find(({ unit }) => isFailing(unit)) ?? bad[0];
-  const others = units.filter((one) => !isBad(one));
+  const others = units.filter((one) => !bad.includes(one));
   const standing = others.find(({ unit }) => isUp(unit)) ?? others[0] ?? worst;
   if (standing === undefined) return judgeInstance(input);
   const instance = judgeInstance({ ...input, service: { ...service, unit: standing.unit.unit } });
-  const hasClearVerdict =
-    instance.verdict === 'ok' || instance.verdict === 'degraded' || instance.verdict === 'down';
+  const hasClearVerdict = ['ok', 'degraded', 'down'].includes(instance.verdict);
   if (worst === undefined || standing === worst || !hasClearVerdict) return instance;
   const first = { unit: worst.unit.unit, because: worst.found?.reason };
   const reason: Reason = { kind: 'units', down: bad.length, total: units.length, first };

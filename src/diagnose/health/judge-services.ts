@@ -6,7 +6,7 @@ import { isStandby } from '../../model/lookup.ts';
 import { type DependencyOrder, dependencyOrderOf } from '../../model/topology/dependency-order.ts';
 import { dependentsOf, isHard, isSystemOrJob } from '../../model/topology/graph.ts';
 import { type Placements, placementsIn } from '../../model/topology/placements.ts';
-import type { Service, ServiceName, Topology } from '../../model/topology.ts';
+import type { Service, ServiceName } from '../../model/topology.ts';
 import { ourTimeAt } from '../facts/node-clock.ts';
 import { ourSideFaultOf } from '../reasons/our-side.ts';
 import { reasonCell } from '../reasons/text.ts';
@@ -26,7 +26,7 @@ import type { JudgedInstance } from './judge-instance.ts';
 import { ourSideFaultsOf, withOurSideFault } from './our-side.ts';
 import { placedOf, withPlacement, withRetired } from './placed.ts';
 import { hasBootGrace } from './power.ts';
-import { judgeQuorum } from './quorum.ts';
+import { hasFieldOf, judgeQuorum } from './quorum.ts';
 import { judgeService } from './rollup.ts';
 
 /**
@@ -44,19 +44,6 @@ const lastWorked = (
   const endMs = unit?.crashes?.firstMs ?? unit?.activeExitMs ?? 0;
   const atMs = endMs === 0 ? undefined : ourTimeAt(facts.clocks.get(node) ?? [], endMs);
   return atMs === undefined ? 0 : atMs - intervalMs;
-};
-
-/**
- * From effects to causes: what fell silent first stays the cause when the others fall silent, too. `silentSince`: when
- * those instances that are down worked for the last time, ms; undefined if none is. It must come from the facts alone: the
- * same facts must always lead to the same order.
- */
-const judgingOrder = (
-  { services }: Topology,
-  silentSince: (name: ServiceName) => number | undefined,
-): readonly Service[] => {
-  const since = new Map(services.map(({ name }) => [name, silentSince(name) ?? Number.MAX_VALUE]));
-  return services.toSorted((a, b) => (since.get(b.name) ?? 0) - (since.get(a.name) ?? 0));
 };
 
 /** A replica that is this late is no longer proved to be current. */
@@ -114,9 +101,6 @@ const judgeReplica = (
   return { standing: standing === 'current' && lateMs < CURRENT_MS ? inTime : unproved(before), owes };
 };
 
-const tellsPositions = ({ checks }: Service): boolean =>
-  checks.some((check) => fieldsOf(check).some(({ role }) => role === 'position'));
-
 /** The members of one service, each with its `replica` state. One that is behind is degraded, and has no vote. */
 const withReplication = (
   service: Service,
@@ -124,7 +108,7 @@ const withReplication = (
   facts: ClusterFacts,
   previous: Cluster | undefined,
 ): readonly JudgedInstance[] => {
-  if (!tellsPositions(service)) return members;
+  if (!hasFieldOf(service, 'position')) return members;
   const [leader, rival] = members.filter(({ raft }) => raft === 'leader');
   const ahead = leader && rival === undefined ? progressOf(leader, facts) : undefined;
   const isFed = (ahead?.replicas ?? Infinity) >= members.filter(({ raft }) => raft === 'follower').length;
@@ -159,13 +143,8 @@ const explained = (
     const isOnlyWorse = dependencyOrder.helpful.includes(blockedBy.service) && !isOutOfWork(instance);
     if (isOnlyWorse) return { ...instance, blockedBy };
     const isGuess = dependencyOrder.guesses.includes(blockedBy.service);
-    return {
-      ...instance,
-      verdict: 'blocked',
-      word: 'blocked',
-      reason: { kind: 'blocked', by: blockedBy.service, ...(isGuess && { isGuess }) },
-      blockedBy,
-    };
+    const reason = { kind: 'blocked', by: blockedBy.service, ...(isGuess && { isGuess }) } as const;
+    return { ...instance, verdict: 'blocked', word: 'blocked', reason, blockedBy };
   }
   const ignored = ignoredDependency(instance, dependencyOrder, judged);
   return ignored === undefined
@@ -183,6 +162,7 @@ const judgeOne = (
 ): JudgedService => {
   const { topology, facts, options, nowMs, previous } = input;
   const { service } = dependencyOrder;
+  const serviceOf = (name: ServiceName) => judgedSoFar.get(name)?.state;
   const here = placementsIn(places, service.name);
   const alone = here.places.flatMap(({ index }) => instances[index] ?? []);
   const placed = placedOf(input, service, alone);
@@ -200,14 +180,14 @@ const judgeOne = (
       : judgeQuorum(service, voters, before?.quorum, nowMs - facts.startedAtMs, {
           hasGrace,
           hasUnreadNodes: topology.unreadNodes !== undefined,
-          needsLostQuorum: needsLostQuorum(dependencyOrder, (name) => judgedSoFar.get(name)?.state),
+          needsLostQuorum: needsLostQuorum(dependencyOrder, serviceOf),
         });
   const members = here.places.flatMap(({ at }, slot): JudgedInstance | readonly [] => {
     const instance = own[slot];
     if (instance === undefined) return [];
     if (isStandby(instance) || ourSideFaultOf(instance.reason) !== undefined) return instance;
     return explained(instance, dependencyOrder, {
-      service: (name) => judgedSoFar.get(name)?.state,
+      service: serviceOf,
       neighbour: (name) => judgedSoFar.get(name)?.members[placementsIn(places, name).slots[at] ?? -1],
     });
   });
@@ -223,10 +203,8 @@ const judgeOne = (
     sum === 'down' && isSystemOrJob(service) && !dependentsOf(topology, service.name).some(isHard)
       ? 'degraded'
       : sum;
-  const lacks = lackOf(dependencyOrder, verdict, (name) => judgedSoFar.get(name)?.state);
-  const recovers = recoveryOf(service, { lacks, blockedBy }, { previous, nowMs }, (name) =>
-    isServing(judgedSoFar.get(name)?.state),
-  );
+  const lacks = lackOf(dependencyOrder, verdict, serviceOf);
+  const recovers = recoveryOf(service, { lacks, blockedBy }, input, (name) => isServing(serviceOf(name)));
   const state = {
     name: service.name,
     verdict,
@@ -258,20 +236,19 @@ export const judgeServices = (
     const fault = faults.get(index);
     return fault === undefined ? instance : withOurSideFault(instance, fault);
   });
-  const silentSince = (name: ServiceName): number | undefined => {
+  const silentSince = (name: ServiceName): number => {
     const down = placementsIn(places, name).places.flatMap(({ index }) => {
       const instance = instances[index];
       return instance?.verdict === 'down' ? lastWorked(instance, facts, input.options) : [];
     });
-    return down.length === 0 ? undefined : Math.max(...down);
+    return down.length === 0 ? Number.MAX_VALUE : Math.max(...down);
   };
-  const entries = judgingOrder(topology, silentSince);
+  // From effects to causes: what fell silent first stays the cause when the others fall silent, too. The times come from
+  // the facts alone: the same facts must always lead to the same order.
+  const since = new Map(topology.services.map(({ name }) => [name, silentSince(name)]));
+  const entries = topology.services.toSorted((a, b) => (since.get(b.name) ?? 0) - (since.get(a.name) ?? 0));
   const judgedSoFar = new Map<ServiceName, JudgedService>();
-  for (const dependencyOrder of dependencyOrderOf(topology, entries)) {
-    judgedSoFar.set(
-      dependencyOrder.service.name,
-      judgeOne(input, dependencyOrder, places, instances, judgedSoFar),
-    );
-  }
+  for (const order of dependencyOrderOf(topology, entries))
+    judgedSoFar.set(order.service.name, judgeOne(input, order, places, instances, judgedSoFar));
   return topology.services.flatMap(({ name }) => judgedSoFar.get(name) ?? []);
 };

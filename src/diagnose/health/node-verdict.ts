@@ -1,13 +1,6 @@
 /** Judges a node: first what its instances have in common, such as whether it is reachable, then the whole. */
 
-import type {
-  CheckFacts,
-  InstanceState,
-  NodeState,
-  Overdue,
-  StepState,
-  Verdict,
-} from '../../model/cluster.ts';
+import type { CheckFacts, InstanceState, NodeState, Overdue, StepState } from '../../model/cluster.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import type { ReasonOf } from '../../model/reason.ts';
@@ -16,14 +9,7 @@ import { freshPoll, isUp } from '../../model/unit.ts';
 import { ourSideFaultOf } from '../reasons/our-side.ts';
 import { findFailedUnits, isStepCause, NONE_FAILED, stepsOf } from './failed-steps.ts';
 import { heldPort } from './findings.ts';
-import {
-  clockFaultsOf,
-  commonClockMs,
-  diskFaultsOf,
-  hangFaultsOf,
-  memoryFaultsOf,
-  shutdownFaultsOf,
-} from './host-faults.ts';
+import { commonClockMs, hostFaultsOf } from './host-faults.ts';
 import type { JudgeInput, NodeContext } from './judge-input.ts';
 import { awaitsFirstPoll, isAnswering, isSnapshotDue, powerOf } from './power.ts';
 import { slowLinks, unheardByNode, unheardServices } from './process-stats.ts';
@@ -36,7 +22,7 @@ import {
   type Responses,
   responsesOf,
 } from './reachability.ts';
-import { countVerdicts, isWorse, worst } from './rollup.ts';
+import { countVerdicts, isWorse, SEVERITY, worst } from './rollup.ts';
 
 export const NO_CONTEXT: NodeContext = {
   reachable: true,
@@ -120,14 +106,7 @@ export const contextJudge = (
       refusingSinceMs,
       power,
       isUndecided: isOpen,
-      hostFaults: [
-        ...[slow.get(name) ?? []].flat(),
-        ...memoryFaultsOf(host, nowMs),
-        ...diskFaultsOf(host, services, nowMs),
-        ...hangFaultsOf(host, nowMs),
-        ...shutdownFaultsOf(host, nowMs),
-        ...clockFaultsOf(host, clockMs, nowMs),
-      ],
+      hostFaults: [slow.get(name) ?? [], hostFaultsOf(host, services, clockMs, nowMs)].flat(),
       processes: facts.processStats.get(name)?.processes ?? [],
       displaced: (facts.diagnostics.get(name)?.instances ?? []).flatMap((one) =>
         heldPort(one, name, { topology, facts }) ? one.service : [],
@@ -142,8 +121,6 @@ export const contextJudge = (
   };
 };
 
-const LISTED: readonly Verdict[] = ['down', 'degraded', 'late', 'blocked', 'starting', 'unknown'];
-
 type NodeReason = ReasonOf<'node'>;
 
 const instancesOf = (instances: readonly InstanceState[]): Pick<NodeReason, 'instances'> => {
@@ -152,12 +129,8 @@ const instancesOf = (instances: readonly InstanceState[]): Pick<NodeReason, 'ins
   if (first === undefined) return {};
   if (bad.length === 1) return { instances: { service: first.service, because: first.reason } };
   const counts = countVerdicts(bad);
-  return {
-    instances: LISTED.filter((verdict) => counts[verdict] > 0).map((verdict) => ({
-      verdict,
-      count: counts[verdict],
-    })),
-  };
+  const listed = SEVERITY.filter((verdict) => counts[verdict] > 0);
+  return { instances: listed.map((verdict) => ({ verdict, count: counts[verdict] })) };
 };
 
 const stepsReason = (steps: readonly StepState[]): Pick<NodeReason, 'steps'> => {
@@ -183,11 +156,7 @@ const isOverdue = ({ verdict, checks, unit, reason }: InstanceState): boolean =>
  * The running instances of a node on which every check times out; undefined when the services themselves may be the
  * cause.
  */
-const overdueOf = (
-  instances: readonly InstanceState[],
-  { allTimedOut }: Pick<NodeContext, 'allTimedOut'>,
-): Overdue | undefined => {
-  if (!allTimedOut) return undefined;
+const overdueOf = (instances: readonly InstanceState[]): Overdue | undefined => {
   const overdue = instances.filter(isOverdue).map(({ id }) => id);
   // A check with a longer interval may have passed before the others went silent.
   const silent = instances.filter(({ verdict }) => verdict !== 'ok');
@@ -220,7 +189,7 @@ export const judgeNode = (
   const sum = instances.length === 0 ? 'ok' : worst(instances.map((instance) => instance.verdict));
   // An instance that a step holds back already names the step in its own reason.
   const unnamed = steps.filter((step) => !instances.some((instance) => instance.unmet === step.unit));
-  const overdue = overdueOf(instances, { allTimedOut });
+  const overdue = allTimedOut ? overdueOf(instances) : undefined;
   const counted =
     overdue === undefined ? instances : instances.filter(({ id }) => !overdue.instances.includes(id));
   // A failed instance already names what it lacks.
@@ -238,16 +207,12 @@ export const judgeNode = (
     ...(host === undefined ? {} : { host }),
     ...(failedUnits.length === 0 ? {} : { failedUnits }),
   };
-  const isHealthy = Object.keys(found).length === 0;
+  const idle = instances.length === 0 ? ({ kind: 'node-idle' } as const) : undefined;
   const hasFaults = steps.length + hostFaults.length + failedUnits.length > 0;
   return {
     verdict: hasFaults && isWorse('degraded', sum) ? 'degraded' : sum,
     reachable,
-    reason: !isHealthy
-      ? { kind: 'node', ...found }
-      : instances.length === 0
-        ? { kind: 'node-idle' }
-        : undefined,
+    reason: Object.keys(found).length > 0 ? { kind: 'node', ...found } : idle,
     steps: allSteps,
     hostFaults,
     ...((failedUnits.length > 0 || failed.others === undefined) && { failedUnits }),

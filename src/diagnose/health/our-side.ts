@@ -132,19 +132,6 @@ const isSlowEverywhere = ({ places }: Input, failing: readonly Failing[]): boole
   );
 };
 
-/** When the current failures of these instances began, and whether one of their checks ever passed. */
-const beganAt = (members: readonly Failing[], facts: ClusterFacts) => {
-  const checks = members.flatMap(({ place }) => place.checks.flatMap((id) => facts.checks.get(id) ?? []));
-  return {
-    sinceMs: Math.min(
-      ...checks.flatMap(({ failuresInRow, firstFailure }) =>
-        failuresInRow > 0 ? (firstFailure?.atMs ?? []) : [],
-      ),
-    ),
-    hasPassed: checks.some(({ lastOk }) => lastOk !== undefined),
-  };
-};
-
 /**
  * True when all instances of a service fail alike, but most instances that require it are healthy and none reports it
  * as disconnected. If the service passed before, the dependents must have passed NOTICED_MS or more after it began to
@@ -163,21 +150,19 @@ const isContradicted = (input: Input, members: readonly Failing[]): boolean => {
     dependentsOf(topology, service.name).flatMap((one) => (isHard(one) ? one.service : [])),
   );
   const dependants = places.filter((place) => hard.has(place.service.name));
-  const { sinceMs, hasPassed } = beganAt(members, facts);
+  const checks = members.flatMap(({ place }) => place.checks.flatMap((id) => facts.checks.get(id) ?? []));
+  const began = checks.flatMap((one) => (one.failuresInRow > 0 ? (one.firstFailure?.atMs ?? []) : []));
+  const hasPassed = checks.some(({ lastOk }) => lastOk !== undefined);
   // A service that answered before and now times out hangs: its port was right.
   // And where new clients are shut out, dependents go on with the connections that they have.
   if (hasPassed && (first.failure === 'timeout' || isShutOut(first.failure))) return false;
-  const fromMs = hasPassed ? sinceMs + NOTICED_MS : Number.NEGATIVE_INFINITY;
+  const fromMs = hasPassed ? Math.min(...began) + NOTICED_MS : Number.NEGATIVE_INFINITY;
   const isHealthy = (place: Placement): boolean =>
     instances[place.index]?.verdict === 'ok' &&
     place.checks.every((id) => (facts.checks.get(id)?.lastOk?.atMs ?? Number.NEGATIVE_INFINITY) >= fromMs);
   const isAgainst = ({ index }: Placement): boolean =>
     instances[index]?.brokenLinks.includes(service.name) === true;
-  return (
-    dependants.length > 0 &&
-    !dependants.some(isAgainst) &&
-    2 * dependants.filter(isHealthy).length > dependants.length
-  );
+  return !dependants.some(isAgainst) && 2 * dependants.filter(isHealthy).length > dependants.length;
 };
 
 /** The fault of a single instance whose request never left this host. */
@@ -210,8 +195,6 @@ export const ourSideFaultsOf = (input: Input): ReadonlyMap<number, OurSideFault>
       if (fault !== undefined) found.set(one.place.index, fault);
     }
   };
-  const ofTls = ({ failure }: Failing): OurSideFault | undefined =>
-    failure === undefined || failure === 'slow' ? undefined : OF_TLS[failure];
 
   mark(failing, (one) => ownFault(one, input));
   if (isSilentEverywhere(input))
@@ -222,11 +205,11 @@ export const ourSideFaultsOf = (input: Input): ReadonlyMap<number, OurSideFault>
     mark(failing, ({ failure }) => (failure === 'slow' ? 'slow' : undefined));
   for (const members of Map.groupBy(failing, ({ place }) => place.service).values()) {
     const [first] = members;
-    const isAlike = first?.failure !== undefined && members.every(({ failure }) => failure === first.failure);
-    if (!isAlike || first.failure === 'slow' || first.failure === 'hung' || found.has(first.place.index))
-      continue;
+    const failure = first?.failure;
+    if (!first || !failure || members.some((one) => one.failure !== failure)) continue;
+    if (failure === 'slow' || failure === 'hung' || found.has(first.place.index)) continue;
     const fault =
-      ofTls(first) ?? (first.failure === 'tls-expired' || first.failure === 'too-large' ? undefined : 'port');
+      OF_TLS[failure] ?? (failure === 'tls-expired' || failure === 'too-large' ? undefined : 'port');
     if (fault !== undefined && isContradicted(input, members)) mark(members, () => fault);
   }
   return found;

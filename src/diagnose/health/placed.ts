@@ -135,14 +135,13 @@ export const withPlacement = (
     (one) => one.unit !== undefined && !one.unreachable && !isDown(one),
   ).length;
   const failed = instances.filter(({ unit }) => hasFailed(unit));
-  const installed = instances.filter(({ unit }) => !isMissing(unit));
   // If the service runs nowhere, blame the nodes where it has failed, else those where it ran last. It may run on a
   // node not yet polled.
   const [blamed = instances] = [
     running === 0 ? failed : [],
     instances.filter(({ node }) => nodes.includes(node)),
     instances.filter(({ unit }) => unit === undefined),
-    installed,
+    instances.filter(({ unit }) => !isMissing(unit)),
   ].filter(({ length }) => length > 0);
   const isComplete = running >= Math.max(1, nodes.length);
   return instances.map((instance) => {

@@ -78,9 +78,6 @@ export const withProcessStats = (
   const unheard = nodeContext.unheard.find((one) => one.service === service.name);
   if (stuck !== undefined || unheard === undefined || !['ok', 'degraded', 'down'].includes(verdict))
     return stuck ?? judged;
-  return plainVerdict(verdict === 'ok' ? 'degraded' : verdict, {
-    kind: 'unheard',
-    from: unheard.from,
-    port: unheard.port,
-  });
+  const { from, port } = unheard;
+  return plainVerdict(verdict === 'ok' ? 'degraded' : verdict, { kind: 'unheard', from, port });
 };

@@ -1,7 +1,7 @@
 /** Computes the quorum state of a Raft service: who votes, who leads, and where members contradict each other. */
+import type { BodyField } from '../../model/checks/check-kind.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { QuorumFault, QuorumState } from '../../model/cluster.ts';
-import type { NodeName } from '../../model/inventory.ts';
 import type { Service } from '../../model/topology.ts';
 import { isVoter, isVoting, leadsOrFollows, votesAmong } from '../../model/votes.ts';
 import { namedFault, suffersForPeer } from '../facts/answer.ts';
@@ -87,6 +87,8 @@ type Group = Size &
   Omit<QuorumContext, 'hasGrace'> & {
     readonly service: Service;
     readonly members: readonly Member[];
+    /** Those of them that vote now. */
+    readonly voters: readonly Member[];
     readonly previous: QuorumState | undefined;
     readonly watchedMs: number;
   };
@@ -97,7 +99,7 @@ const statedSize = (members: readonly Member[]): number | undefined => {
   const agreed = reportedSizes.find(
     (size) => 2 * reportedSizes.filter((other) => other === size).length > reportedSizes.length,
   );
-  return agreed ?? newestLeader(members.filter((member) => member.raft === 'leader'))?.clusterSize;
+  return agreed ?? newestLeader(members)?.clusterSize;
 };
 
 /**
@@ -137,11 +139,16 @@ const isLedFromElsewhere = ({ service, members, previous }: Group): boolean => {
   return members.every(({ raft }) => raft === 'follower') && settledForMs(members) >= ELECTION_MS;
 };
 
-const newestLeader = (leaders: readonly Member[]): Member | undefined =>
-  leaders.toSorted((a, b) => (b.raftSinceMs ?? 0) - (a.raftSinceMs ?? 0))[0];
+const newestLeader = (members: readonly Member[]): Member | undefined =>
+  members
+    .filter(({ raft }) => raft === 'leader')
+    .toSorted((a, b) => (b.raftSinceMs ?? 0) - (a.raftSinceMs ?? 0))[0];
 
-export const reportsRoles = ({ checks }: Service): boolean =>
-  checks.some((check) => fieldsOf(check).some(({ role }) => role === 'raft'));
+/** One of the service's checks reads a field with this role. */
+export const hasFieldOf = ({ checks }: Service, wanted: BodyField['role']): boolean =>
+  checks.some((check) => fieldsOf(check).some(({ role }) => role === wanted));
+
+export const reportsRoles = (service: Service): boolean => hasFieldOf(service, 'raft');
 
 /** Something else chooses who leads, as for databases with one writer: without that one, the group does not work. */
 const isSingleWriter = (service: Service): boolean =>
@@ -154,8 +161,7 @@ const latestPollMs = (voters: readonly Member[]): number =>
   Math.max(0, ...voters.map(({ raftSeenMs }) => raftSeenMs ?? 0));
 
 /** When a single-writer group was first seen without a leader; undefined if it has one. */
-const unledSince = ({ service, members, outside, previous }: Group): number | undefined => {
-  const voters = members.filter(isVoting);
+const unledSince = ({ service, voters, outside, previous }: Group): number | undefined => {
   if (!isSingleWriter(service) || outside > 0 || voters.length === 0) return undefined;
   if (voters.some(({ raft }) => raft === 'leader')) return undefined;
   // The clock may have been set back.
@@ -164,13 +170,12 @@ const unledSince = ({ service, members, outside, previous }: Group): number | un
 
 /** The standing of a single-writer group while nobody is seen to lead it. Once lost, it is lost until somebody is. */
 const unledStanding = (
-  { service, members, previous, watchedMs, hasUnreadNodes, needsLostQuorum }: Group,
+  { service, members, voters, previous, watchedMs, hasUnreadNodes, needsLostQuorum }: Group,
   sinceMs: number,
 ): QuorumState['standing'] => {
   if (previous?.standing === 'lost') return 'lost';
   const needsPerson = members.some(({ reason }) => namedFault(reason)?.remedy !== undefined);
-  const isHandingOver =
-    !needsLostQuorum && !needsPerson && latestPollMs(members.filter(isVoting)) - sinceMs < HANDOVER_MS;
+  const isHandingOver = !needsLostQuorum && !needsPerson && latestPollMs(voters) - sinceMs < HANDOVER_MS;
   // Before the search has found the check that tells the roles, the group is held without a leader.
   const wasLed = previous?.standing === 'held' && (previous.leader ?? previous.unledSinceMs) !== undefined;
   if (isHandingOver && wasLed) return 'held';
@@ -185,13 +190,12 @@ const unledStanding = (
  * and none leads, there is no leader.
  */
 const isLeaderless = (
-  { service, members, needed, outside }: Group,
+  { service, members, voters, needed, outside }: Group,
   standing: QuorumState['standing'],
 ): boolean => {
   if (standing !== 'held') return standing === 'lost';
   // The leader may be outside the inventory; a follower then proves that there is one.
   if (outside > 0) return false;
-  const voters = members.filter(isVoting);
   if (members.filter(leadsOrFollows).length < needed) return true;
   // If no size is reported, the members may follow a leader outside the inventory, too.
   return (
@@ -204,22 +208,20 @@ const isLeaderless = (
 };
 
 const faultsOf = (
-  { members, expected, outside }: Group,
+  { members, voters, expected, outside }: Group,
   leaderless: boolean,
   elsewhere: boolean,
 ): QuorumFault[] => {
   const faults: QuorumFault[] = [];
-  const voters = members.filter(isVoting);
   const concurrent = concurrentLeaders(
     voters.filter(({ raft, yields }) => raft === 'leader' && yields !== true),
   );
   if (concurrent.length > 1)
     faults.push({ kind: 'two-leaders', nodes: concurrent.map((member) => member.node) });
   if (leaderless) faults.push({ kind: 'no-leader' });
-  const sizes = new Map<NodeName, number>();
-  for (const member of voters) {
-    if (member.clusterSize !== undefined) sizes.set(member.node, member.clusterSize);
-  }
+  const sizes = new Map(
+    voters.flatMap(({ node, clusterSize }) => (clusterSize === undefined ? [] : [[node, clusterSize]])),
+  );
   // Members are compared in pairs only if the sizes differ: in a large group that agrees, this would be slow.
   const isDisputed = new Set(sizes.values()).size > 1;
   if (isDisputed && voters.some((one) => voters.some((other) => isSizeDispute(one, other)))) {
@@ -239,8 +241,7 @@ const comingOf = ({ service, members, previous, watchedMs }: Group): readonly Me
   );
 
 const standingOf = (group: Group): QuorumState['standing'] => {
-  const { members, needed, outside, previous } = group;
-  const voters = members.filter(isVoting);
+  const { members, voters, needed, outside, previous } = group;
   const led = members.filter(leadsOrFollows).length;
   if (led >= needed) return 'held';
   // The inventory has too few members for a majority. If all of them lead or follow, there is one.
@@ -323,9 +324,9 @@ export const judgeQuorum = (
   const members = instances.filter(isVoter);
   const voteless = instances.filter((member) => !isVoter(member));
   const size = sizeOf(service, members, voteless, previous);
-  const group = { service, members, previous, watchedMs, ...context, ...size };
-  const { expected, needed } = group;
   const voters = members.filter(isVoting);
+  const group = { service, members, voters, previous, watchedMs, ...context, ...size };
+  const { expected, needed } = group;
   const unledSinceMs = unledSince(group);
   const byCount = unledSinceMs === undefined ? standingOf(group) : unledStanding(group, unledSinceMs);
   const { standing: counted, begunAfterMs } =
@@ -333,7 +334,7 @@ export const judgeQuorum = (
   const elsewhere = isLedFromElsewhere(group);
   const standing = counted === 'lost' && elsewhere ? 'unknown' : counted;
   const leaderless = isLeaderless(group, standing);
-  const leader = leaderless ? undefined : newestLeader(voters.filter((member) => member.raft === 'leader'));
+  const leader = leaderless ? undefined : newestLeader(voters);
   return {
     service: service.name,
     members: members.map((member) => member.node),

@@ -13,7 +13,15 @@ import { concurrentLeadersOf } from './split.ts';
  * Worst first. `late` is worse than `blocked` because it is a cause. `blocked` is worse than `starting` because it does
  * not end by waiting. `unknown` comes last before `ok`, so that missing data does not hide a known problem.
  */
-const SEVERITY: readonly Verdict[] = ['down', 'degraded', 'late', 'blocked', 'starting', 'unknown', 'ok'];
+export const SEVERITY: readonly Verdict[] = [
+  'down',
+  'degraded',
+  'late',
+  'blocked',
+  'starting',
+  'unknown',
+  'ok',
+];
 
 /** The worst verdict; `unknown` when there are none. */
 export const worst = (verdicts: Iterable<Verdict>): Verdict => {
@@ -69,13 +77,9 @@ const blockerOf = (members: readonly Member[]): Blocker | undefined => {
 const blockedService = (members: readonly Member[]): ServiceVerdict => {
   const blockedBy = blockerOf(members);
   const isGuess = members.some(({ reason }) => reason?.kind === 'blocked' && reason.isGuess);
-  return blockedBy === undefined
-    ? { verdict: 'blocked', reason: { kind: 'blocked' } }
-    : {
-        verdict: 'blocked',
-        reason: { kind: 'blocked', by: blockedBy.service, ...(isGuess && { isGuess }) },
-        blockedBy,
-      };
+  if (blockedBy === undefined) return { verdict: 'blocked', reason: { kind: 'blocked' } };
+  const reason: Reason = { kind: 'blocked', by: blockedBy.service, ...(isGuess && { isGuess }) };
+  return { verdict: 'blocked', reason, blockedBy };
 };
 
 /** Some members are healthy, some are blocked, and none is worse. */
@@ -93,35 +97,15 @@ const partlyBlocked = (members: readonly Member[], count: number, total: number)
     : { verdict: 'degraded', reason: { ...reason, by: blockedBy.service }, partlyBlockedBy: blockedBy };
 };
 
-/**
- * Some members are healthy, the others are on unreachable nodes. The reason contains both, and the service is degraded.
- */
-const partlyUnreachable = (
-  members: readonly Member[],
-  withoutContact: readonly Member[],
-  ready: number,
-): ServiceVerdict => ({
-  verdict: 'degraded',
-  reason: {
-    kind: 'partly-unseen',
-    count: ready,
-    total: members.length,
-    nodes: withoutContact.map(({ node }) => node),
-  },
-});
-
 const unseenService = (members: readonly Member[], unknown: readonly Member[]): ServiceVerdict => {
   if (unknown.length < members.length) {
     return { verdict: 'unknown', reason: countOf(unknown.length, members.length, 'unseen') };
   }
-  const stale = unknown.filter((member) => member.stale);
   if (members.every(({ reason }) => reason?.kind === 'this-end')) {
     return { verdict: 'unknown', reason: agreedReason(members, { kind: 'unseen' }) };
   }
-  const reason =
-    stale.length === members.length
-      ? agreedReason(stale, { kind: 'all-stale' })
-      : ({ kind: 'unseen' } as const);
+  const isStale = members.every((member) => member.stale);
+  const reason: Reason = isStale ? agreedReason(members, { kind: 'all-stale' }) : { kind: 'unseen' };
   return { verdict: 'unknown', reason: members.length === 1 ? (members[0]?.reason ?? reason) : reason };
 };
 
@@ -168,32 +152,22 @@ const addUp = (members: readonly Member[], hasGrace: boolean): ServiceVerdict =>
   }
   if (unknown.length === 0) return { verdict: 'ok', reason: undefined };
   // An instance without data may be in any state; an unreachable node is a known problem.
-  return unknown.length === withoutContact.length
-    ? partlyUnreachable(members, withoutContact, ready)
-    : unseenService(members, unknown);
+  if (unknown.length > withoutContact.length) return unseenService(members, unknown);
+  const nodes = withoutContact.map(({ node }) => node);
+  return { verdict: 'degraded', reason: { kind: 'partly-unseen', count: ready, total, nodes } };
 };
-
-const votesOf = ({ votes, expected, leader }: QuorumState): Reason => ({
-  kind: 'votes',
-  votes,
-  expected,
-  leader,
-});
-
-const formingOf = ({ votes, expected }: QuorumState): Reason => ({ kind: 'forming', votes, expected });
 
 const withFaults = (sum: ServiceVerdict, { faults: [fault] }: QuorumState): ServiceVerdict => {
   // `blocked` already has a better explanation.
   if (fault?.kind === 'no-leader' && sum.verdict !== 'blocked' && !isWorse(sum.verdict, 'degraded'))
     return { verdict: 'degraded', reason: { kind: 'no-leader' } };
   if (fault?.kind !== 'size-disagreement' || sum.verdict !== 'ok') return sum;
-  return {
-    verdict: 'degraded',
-    reason: { kind: 'sizes-differ', sizes: distinctSizes(fault.sizes.values()) },
-  };
+  const sizes = distinctSizes(fault.sizes.values());
+  return { verdict: 'degraded', reason: { kind: 'sizes-differ', sizes } };
 };
 
 const withQuorum = (members: readonly Member[], quorum: QuorumState, sum: ServiceVerdict): ServiceVerdict => {
+  const { votes, expected, needed, leader } = quorum;
   const concurrentLeaders = concurrentLeadersOf({ quorum });
   // Two leaders are a fault, whatever the other members answer. Without a quorum neither of them can do any work.
   if (concurrentLeaders.length > 0 && quorum.standing !== 'lost') {
@@ -208,7 +182,6 @@ const withQuorum = (members: readonly Member[], quorum: QuorumState, sum: Servic
       if (failing.length > 0 && failing.every((member) => member.verdict === 'blocked')) {
         return blockedService(members);
       }
-      const { votes, expected, needed } = quorum;
       return {
         verdict: 'down',
         reason:
@@ -223,19 +196,19 @@ const withQuorum = (members: readonly Member[], quorum: QuorumState, sum: Servic
       if (isPartlyBlocked(members)) return blockedService(members);
       return sum.verdict === 'blocked' || sum.verdict === 'late'
         ? sum
-        : { verdict: 'starting', reason: formingOf(quorum) };
+        : { verdict: 'starting', reason: { kind: 'forming', votes, expected } };
     case 'unknown':
       // A member without data may already vote. Until it is polled, the quorum counts as forming.
       return sum.verdict === 'starting' && quorum.everHeld !== true
-        ? { ...sum, reason: formingOf(quorum) }
+        ? { ...sum, reason: { kind: 'forming', votes, expected } }
         : sum;
     case 'held': {
       // A step that failed says more than the vote that it costs.
-      const isShort = quorum.votes < quorum.expected && sum.reason?.kind !== 'unmet-step';
+      const isShort = votes < expected && sum.reason?.kind !== 'unmet-step';
       const counted = isPartlyBlocked(members)
-        ? partlyBlocked(members, quorum.votes, quorum.expected)
+        ? partlyBlocked(members, votes, expected)
         : sum.verdict === 'ok' || (isShort && sum.verdict !== 'blocked')
-          ? { ...sum, reason: votesOf(quorum) }
+          ? { ...sum, reason: { kind: 'votes', votes, expected, leader } as const }
           : sum;
       // A member on an unreachable node is a known missing vote.
       const isVoteUnreachable = counted.verdict === 'unknown' && members.some((member) => member.unreachable);

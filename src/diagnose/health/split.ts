@@ -34,12 +34,9 @@ export const splitIn = (service: Pick<ServiceState, 'verdict' | 'quorum'>): Spli
   if (quorum?.standing !== 'held' || (verdict !== 'down' && verdict !== 'degraded')) return undefined;
   const dispute = quorum.faults.find((fault) => fault.kind === 'size-disagreement');
   if (dispute === undefined) return undefined;
-  const minority = outvoted(dispute.sizes);
-  return {
-    kind: 'sizes',
-    nodes: quorum.members.filter((node) => minority.includes(node)),
-    sizes: dispute.sizes,
-  };
+  const { sizes } = dispute;
+  const minority = outvoted(sizes);
+  return { kind: 'sizes', nodes: quorum.members.filter((node) => minority.includes(node)), sizes };
 };
 
 /**
@@ -49,12 +46,9 @@ export const splitIn = (service: Pick<ServiceState, 'verdict' | 'quorum'>): Spli
 export const stillSplit = (service: ServiceState | undefined): string => {
   const split = service && splitIn(service);
   if (split === undefined) return '';
-  switch (split.kind) {
-    case 'two-leaders':
-      return `${leadersLabel(split.nodes)} still: ${split.nodes.join(', ')}`;
-    case 'sizes':
-      return `sizes still differ: ${distinctSizes(split.sizes.values()).slice(0, SIZES_SHOWN).join(', ')}`;
-  }
+  return split.kind === 'two-leaders'
+    ? `${leadersLabel(split.nodes)} still: ${split.nodes.join(', ')}`
+    : `sizes still differ: ${distinctSizes(split.sizes.values()).slice(0, SIZES_SHOWN).join(', ')}`;
 };
 
 type MemberState = Pick<InstanceState, 'node' | 'verdict' | 'word' | 'reason' | 'split'>;

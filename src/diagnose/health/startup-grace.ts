@@ -9,25 +9,23 @@ import type { JudgedCheck } from './check-verdict.ts';
 import { type InstanceInput, type InstanceVerdict, joinChecks, plainVerdict } from './judge-input.ts';
 import { isLateStart, judgeUnit, startingFor } from './unit-verdict.ts';
 
-/** A check that is not healthy, and its newest result. */
-type FailingCheck = { readonly check: JudgedCheck; readonly last: ProbeResult };
+/** A check that is not healthy, with its newest result. */
+type FailingCheck = JudgedCheck & { readonly last: ProbeResult };
 
 const failingChecks = (input: InstanceInput, results: readonly JudgedCheck[]): readonly FailingCheck[] =>
   results.flatMap((check) => {
     const { status } = check;
     if (status !== 'answering' && status !== 'silent' && status !== 'pending') return [];
     const last = input.checks.get(check.state.id)?.last;
-    return last === undefined ? [] : [{ check, last }];
+    return last === undefined ? [] : [{ ...check, last }];
   });
 
 /** Wrong answers, silence and broken connections can end with the start; a bad certificate does not. */
 const mayPass = ({ last }: FailingCheck): boolean =>
   last.ok || isAnswer(last.failure.kind) || isSilence(last.failure.kind) || last.failure.kind === 'protocol';
 
-const resultsOf = (bad: readonly FailingCheck[]): readonly JudgedCheck[] => bad.map(({ check }) => check);
-
 const answering = (bad: readonly FailingCheck[]): readonly JudgedCheck[] =>
-  resultsOf(bad).filter((check) => check.status === 'answering');
+  bad.filter((check) => check.status === 'answering');
 
 /** The verdict for an instance whose own answer says why it is not ready yet. */
 const startingText = (answered: readonly JudgedCheck[], total: number): InstanceVerdict => ({
@@ -86,13 +84,9 @@ const justActive = (
   if (answered.length > 0) return startingText(answered, total);
   // Until its port opens, failing checks are normal.
   const isExpected = isActiveAtOnce(unit.type ?? service.type);
-  const because = isExpected ? undefined : joinChecks(resultsOf(young), total);
-  return {
-    verdict: 'starting',
-    reason: { ...startingFor(service, elapsedMs), ...(because === undefined ? {} : { because }) },
-    explainable: true,
-    waiting: true,
-  };
+  const because = isExpected ? undefined : joinChecks(young, total);
+  const reason = { ...startingFor(service, elapsedMs), ...(because && { because }) };
+  return { verdict: 'starting', reason, explainable: true, waiting: true };
 };
 
 /**
@@ -140,9 +134,9 @@ export const awaitingFirstPoll = (
   input: InstanceInput,
   results: readonly JudgedCheck[],
 ): InstanceVerdict | undefined => {
-  const bad = failingChecks(input, results).filter(({ check }) => check.status !== 'pending');
+  const bad = failingChecks(input, results).filter((check) => check.status !== 'pending');
   if (!input.nodeContext.awaitsFirstPoll || bad.length === 0 || !bad.every(mayPass)) return undefined;
   if (answering(bad).length > 0) return undefined;
-  const because = joinChecks(resultsOf(bad), results.length);
+  const because = joinChecks(bad, results.length);
   return plainVerdict('unknown', { kind: 'systemd-not-asked', because });
 };

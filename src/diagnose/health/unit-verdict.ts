@@ -1,6 +1,6 @@
 /** Judges a unit whose endpoint is silent by systemd's data: why it is silent, since when, and for how much longer. */
 
-import type { LeftBehind, Verdict } from '../../model/cluster.ts';
+import type { LeftBehind } from '../../model/cluster.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import type { Reason, ReasonOf, StartProgress, Waiting } from '../../model/reason.ts';
@@ -29,6 +29,7 @@ import {
   unitIn,
   wasDropped,
 } from '../../model/unit.ts';
+import { type InstanceVerdict, plainVerdict } from './judge-input.ts';
 
 /**
  * `held`: a unit that it requires is not up. `left-behind`: all units that it requires are up, but one of them went
@@ -66,10 +67,7 @@ export const inactiveReasonOf = (
   requires: readonly UnitName[],
   snapshot: NodeUnits,
 ): InactiveReason => {
-  const required = requires.flatMap((name) => {
-    const found = unitIn(snapshot, name);
-    return found === undefined || !isReported(found) ? [] : [found];
-  });
+  const required = requires.flatMap((name) => unitIn(snapshot, name) ?? []).filter(isReported);
   const missing = required.find((other) => !isUp(other) && !isStartDone(other) && !isOnCall(other));
   if (missing !== undefined) return { kind: 'held', by: missing.unit };
   const [latest] = required
@@ -77,16 +75,6 @@ export const inactiveReasonOf = (
     .toSorted((a, b) => presentStart(b) - presentStart(a));
   if (latest !== undefined) return { kind: 'left-behind', after: latest.unit };
   return (unit.inactiveEnterMs ?? 0) === 0 ? { kind: 'never' } : { kind: 'stopped' };
-};
-
-export type UnitVerdict = {
-  readonly verdict: Verdict & ('starting' | 'late' | 'degraded' | 'down');
-  readonly reason: Reason;
-  /** The start has not begun: a job waits for the units in After=, and they may take their time. */
-  readonly waiting: boolean;
-  /** A failing dependency may be the cause; a unit that does not exist is a cause itself. */
-  readonly explainable: boolean;
-  readonly left?: LeftBehind;
 };
 
 const waitsFor = (service: Service, snapshot: NodeUnits): Waiting => {
@@ -97,12 +85,8 @@ const waitsFor = (service: Service, snapshot: NodeUnits): Waiting => {
   return { kind: 'waiting', unit };
 };
 
-const down = (reason: Reason): UnitVerdict => ({
-  verdict: 'down',
-  reason,
-  waiting: false,
-  explainable: true,
-});
+/** Down, perhaps for want of a dependency. A unit that does not exist, for one, is a cause itself. */
+const down = (reason: Reason): InstanceVerdict => ({ ...plainVerdict('down', reason), explainable: true });
 
 /** As it is shown. */
 const wholeSeconds = (ms: number): number => Math.floor(ms / 1000) * 1000;
@@ -121,14 +105,10 @@ export const isLateStart = (service: Service, unit: UnitFacts, elapsedMs: number
   elapsedMs > 2 * service.startMs ||
   elapsedMs > (unit.timeoutStartMs ?? service.timeoutStartMs ?? Number.POSITIVE_INFINITY);
 
-const starting = (service: Service, unit: UnitFacts, elapsedMs: number | undefined): UnitVerdict => {
+const starting = (service: Service, unit: UnitFacts, elapsedMs: number | undefined): InstanceVerdict => {
+  const reason = startingFor(service, elapsedMs);
   const isLate = elapsedMs !== undefined && isLateStart(service, unit, elapsedMs);
-  return {
-    verdict: isLate ? 'late' : 'starting',
-    reason: startingFor(service, elapsedMs),
-    waiting: false,
-    explainable: isLate,
-  };
+  return { verdict: isLate ? 'late' : 'starting', reason, waiting: false, explainable: isLate };
 };
 
 /** Time until systemd's next attempt, ms, in whole seconds; undefined when unknown. */
@@ -176,12 +156,11 @@ const activating = (
   unit: UnitFacts,
   snapshot: NodeUnits,
   nowMs: number,
-): UnitVerdict | undefined => {
+): InstanceVerdict | undefined => {
   // It is at work, which says nothing yet of how that ends.
   if (isRecurring(unit) && !isInRestartDelay(unit)) {
     // It may hang, or honestly take that long.
-    if (isOverrun(unit, snapshot, nowMs))
-      return { verdict: 'degraded', reason: { kind: 'overrun' }, waiting: false, explainable: false };
+    if (isOverrun(unit, snapshot, nowMs)) return plainVerdict('degraded', { kind: 'overrun' });
     return unit.failedRun && down({ kind: 'failed', state: 'failed', end: unit.failedRun, restarts: 0 });
   }
   const failure = failureOf(unit, snapshot, nowMs);
@@ -201,12 +180,12 @@ export const stopping = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): R
 };
 
 /** Down without a fault of its own. */
-const idle = (service: Service, unit: UnitFacts, snapshot: NodeUnits): UnitVerdict => {
+const idle = (service: Service, unit: UnitFacts, snapshot: NodeUnits): InstanceVerdict => {
   const [trigger] = unit.triggers ?? [];
   if (trigger !== undefined)
-    return { ...down({ kind: 'stopped', how: 'untriggered', by: trigger.unit }), explainable: false };
+    return plainVerdict('down', { kind: 'stopped', how: 'untriggered', by: trigger.unit });
   const by = skippedBy(unit);
-  if (by !== undefined) return { ...down({ kind: 'skipped', by }), explainable: false };
+  if (by !== undefined) return plainVerdict('down', { kind: 'skipped', by });
   // A unit that is disabled at boot is not started by the boot target either.
   if (isDisabled(unit)) return down({ kind: 'stopped', how: 'disabled' });
   const hasBooted = isBootOver(snapshot);
@@ -216,11 +195,7 @@ const idle = (service: Service, unit: UnitFacts, snapshot: NodeUnits): UnitVerdi
       return down({ kind: 'stopped', how: 'stopped', end: endOf(unit) });
     return down({ kind: 'stopped', how: hasBooted && wasDropped(unit) ? 'dropped' : 'not-since-boot' });
   }
-  return {
-    ...down({ kind: 'left-behind', of: 'service' }),
-    explainable: false,
-    left: { after: inactive.after },
-  };
+  return { ...plainVerdict('down', { kind: 'left-behind', of: 'service' }), left: { after: inactive.after } };
 };
 
 /**
@@ -231,16 +206,15 @@ export const judgeUnit = (
   unit: UnitFacts,
   snapshot: NodeUnits,
   nowMs: number,
-): UnitVerdict | undefined => {
+): InstanceVerdict | undefined => {
   if (service.job && isIdle(unit)) return undefined;
-  if (unit.isFrozen) return { ...down({ kind: 'process', fault: 'frozen' }), explainable: false };
+  if (unit.isFrozen) return plainVerdict('down', { kind: 'process', fault: 'frozen' });
   // A unit that runs does not need its file.
   const fault = isUp(unit) ? undefined : loadFault(unit);
-  if (fault !== undefined) return { ...down({ kind: 'unusable', load: fault.kind }), explainable: false };
+  if (fault !== undefined) return plainVerdict('down', { kind: 'unusable', load: fault.kind });
   if (isCrashing(unit)) return down(failureOf(unit, snapshot, nowMs));
   const timer = stalledTimer(unit)?.unit;
-  if (timer)
-    return { verdict: 'degraded', reason: { kind: 'stalled', timer }, waiting: false, explainable: false };
+  if (timer) return plainVerdict('degraded', { kind: 'stalled', timer });
   switch (phaseOf(unit)) {
     case 'starting':
     case 'between-tries':
@@ -251,10 +225,8 @@ export const judgeUnit = (
       return down(stopping(unit, snapshot, nowMs));
     case 'inactive':
       if (isOnCall(unit)) return undefined;
-      if (isHeldBetweenTries(unit)) {
-        const failure = failureOf(unit, snapshot, nowMs);
-        return down({ ...failure, waits: waitsFor(service, snapshot) });
-      }
+      if (isHeldBetweenTries(unit))
+        return down({ ...failureOf(unit, snapshot, nowMs), waits: waitsFor(service, snapshot) });
       return isIdle(unit)
         ? idle(service, unit, snapshot)
         : { verdict: 'starting', reason: waitsFor(service, snapshot), waiting: true, explainable: true };
