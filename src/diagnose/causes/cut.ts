@@ -1,6 +1,6 @@
 /** Network faults that the nodes report: they do not reach each other, or a link is slow. */
 
-import { instanceSubject, nodeSubject } from '../../model/cause.ts';
+import { instanceSubject } from '../../model/cause.ts';
 import type { InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { explainedBy, instancesAmong } from '../../model/lookup.ts';
@@ -8,7 +8,7 @@ import { listNodes } from '../../model/text/name-lists.ts';
 import { isOpenAt, mayLackPartner, unitDiagnosticsOf, unreachedBy } from '../health/findings.ts';
 import { manualStep, tryRestart } from '../next-steps/proposal.ts';
 import { reasonText } from '../reasons/text.ts';
-import { type CauseDraft, type CauseRule, oncePerCluster, RANK, ruleRoot } from './parts/rule.ts';
+import { type CauseDraft, type CauseRule, ofNodes, oncePerCluster, RANK, ruleRoot } from './parts/rule.ts';
 import { instancesHeadline } from './parts/sentences.ts';
 import { earliestSince, nodeChange, pollBefore } from './parts/timing.ts';
 
@@ -97,15 +97,7 @@ const draftCut = (cut: Cut, cluster: JudgedCluster): CauseDraft => {
       },
     };
   const from = distinct(flows.flatMap(endsOf)).filter((end) => end !== node);
-  const nodes = new Map([[node, changed]]);
-  return {
-    ...common,
-    subjects: [nodeSubject(node)],
-    instances: [],
-    nodes,
-    what: '',
-    reason: { kind: 'cut-off', from },
-  };
+  return { ...common, ...ofNodes([[node, changed]]), reason: { kind: 'cut-off', from } };
 };
 
 export const cut: CauseRule = {
@@ -144,14 +136,11 @@ export const cut: CauseRule = {
       : `between ${listNodes(cause.nodes)} and ${listNodes(from)}`;
     const subjects = instancesAmong(cluster, cause.subjects);
     const explained = explainedBy(cause, cluster);
+    // A server that hangs with a full queue looks the same, until its node has been asked.
+    const mayHang = subjects.filter(({ verdict }) => verdict === 'down' && reason?.kind === 'unheard');
     return [
       manualStep(cause, cluster, `check firewall and routes ${ends}`, [...explained, ...subjects]),
-      // A server that hangs with a full queue looks the same, until its node has been asked.
-      ...tryRestart(
-        cause,
-        cluster,
-        subjects.filter(({ verdict }) => verdict === 'down' && reason?.kind === 'unheard'),
-      ),
+      ...tryRestart(cause, cluster, mayHang),
     ];
   },
 };
@@ -180,16 +169,8 @@ export const slowLink: CauseRule = {
       const here = [...cluster.instances.values()].filter(
         ({ node, verdict }) => node === name && verdict !== 'ok',
       );
-      const nodes = new Map([[name, nodeChange(sinceMs, here, cluster)]]);
-      return {
-        subjects: [nodeSubject(name)],
-        instances: [],
-        nodes,
-        what: '',
-        reason,
-        sinceMs,
-        roots: [slowRoot(name)],
-      };
+      const changed = nodeChange(sinceMs, here, cluster);
+      return { ...ofNodes([[name, changed]]), reason, sinceMs, roots: [slowRoot(name)] };
     }),
 
   headline: ({ nodes }) => ({
@@ -198,12 +179,8 @@ export const slowLink: CauseRule = {
     users: 'What waits for that node may run out of time.',
   }),
 
-  steps: (cause, cluster) => [
-    manualStep(
-      cause,
-      cluster,
-      `measure the link to ${listNodes(cause.nodes)}: ping, mtr`,
-      explainedBy(cause, cluster),
-    ),
-  ],
+  steps: (cause, cluster) => {
+    const words = `measure the link to ${listNodes(cause.nodes)}: ping, mtr`;
+    return [manualStep(cause, cluster, words, explainedBy(cause, cluster))];
+  },
 };

@@ -70,23 +70,21 @@ export const disk: CauseRule = {
     const alike = Map.groupBy(faultyDisks(cluster), ({ fault, named }) =>
       [fault.kind, fault.mount, ...named.map(({ service }) => service)].join(' '),
     );
-    return [...alike.values()].flatMap((same): CauseDraft[] => {
+    return [...alike.values()].flatMap((same): CauseDraft | [] => {
       const [first] = same;
       if (first === undefined) return [];
       const instances = same.flatMap(({ running }) => running);
       const nodes = same.map(({ node }) => node);
       const isNamed = first.named.length > 0;
-      return [
-        {
-          subjects: isNamed ? instances.map(instanceSubject) : nodes.map(({ name }) => nodeSubject(name)),
-          instances,
-          nodes: new Map(nodes.map(({ name, sinceMs }) => [name, pollBefore(sinceMs, cluster.options)])),
-          what: isNamed ? listNames(first.named.map(({ service }) => service)) : '',
-          reason: { kind: 'host', fault: first.fault },
-          sinceMs: earliestSince(instances.length > 0 ? instances : nodes),
-          roots: same.flatMap(({ roots }) => roots),
-        },
-      ];
+      return {
+        subjects: isNamed ? instances.map(instanceSubject) : nodes.map(({ name }) => nodeSubject(name)),
+        instances,
+        nodes: new Map(nodes.map(({ name, sinceMs }) => [name, pollBefore(sinceMs, cluster.options)])),
+        what: isNamed ? listNames(first.named.map(({ service }) => service)) : '',
+        reason: { kind: 'host', fault: first.fault },
+        sinceMs: earliestSince(instances.length > 0 ? instances : nodes),
+        roots: same.flatMap(({ roots }) => roots),
+      };
     });
   },
 

@@ -45,12 +45,8 @@ const ruleOf = (kind: DiagnosticFinding['kind']): CauseRule => ({
     const instances = instancesAmong(cluster, cause.subjects);
     const found = instances[0] && findingOf(instances[0], cluster);
     if (found === undefined) return [];
-    const fix = manualStep(
-      cause,
-      cluster,
-      remedyOf(found, listNodes(cause.nodes), firstAndOthers(instances)),
-      instances,
-    );
+    const words = remedyOf(found, listNodes(cause.nodes), firstAndOthers(instances));
+    const fix = manualStep(cause, cluster, words, instances);
     // systemd may have given up.
     const reruns = (kind === 'port-held' ? instances : []).flatMap((one) =>
       isActivating(one.unit) ? [] : (actionStep(cause, cluster, 'rerun', instanceSubject(one)) ?? []),

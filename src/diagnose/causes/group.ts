@@ -1,7 +1,7 @@
 /** Causes where a group has a problem although each member is healthy by itself: they disagree, or nobody leads. */
 
-import { instanceSubject, type RootCause } from '../../model/cause.ts';
-import type { InstanceState, JudgedCluster } from '../../model/cluster.ts';
+import { instanceSubject } from '../../model/cause.ts';
+import type { InstanceState } from '../../model/cluster.ts';
 import { instanceAt, instancesAmong, membersOf } from '../../model/lookup.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { isVoting } from '../../model/votes.ts';
@@ -9,22 +9,15 @@ import { concurrentLeadersOf, splitIn } from '../health/split.ts';
 import { CUT_FIRST, findCut, LONE_LEADER, loneLeader } from '../next-steps/alternatives.ts';
 import { manualStep, tryRestart } from '../next-steps/proposal.ts';
 import { reasonText } from '../reasons/text.ts';
-import { type CauseHeadline, type CauseRule, oncePerCluster, RANK, type Root } from './parts/rule.ts';
+import { type CauseRule, oncePerCluster, RANK, type Root } from './parts/rule.ts';
 import { placedService, remainingServiceText } from './parts/sentences.ts';
 import { checkBefore } from './parts/timing.ts';
 
-const groupHeadline = (
-  { services: [name] }: RootCause,
-  cluster: JudgedCluster,
-): CauseHeadline | undefined => {
+const groupHeadline: CauseRule['headline'] = ({ services: [name] }, cluster) => {
   const service = placedService(cluster, name);
-  return (
-    service && {
-      rank: RANK.degraded,
-      sentence: `${service.title} is degraded: ${reasonText(service.reason)}.`,
-      users: remainingServiceText(service, cluster),
-    }
-  );
+  if (service === undefined) return undefined;
+  const sentence = `${service.title} is degraded: ${reasonText(service.reason)}.`;
+  return { rank: RANK.degraded, sentence, users: remainingServiceText(service, cluster) };
 };
 
 const splitRoot = (service: ServiceName): Root => ({
@@ -99,13 +92,10 @@ export const split: CauseRule = {
     }
     const leaders = nodes.flatMap((node) => instanceAt(cluster, { service, node }) ?? []);
     const lone = loneLeader(service, cluster);
+    const restarts = tryRestart(cause, cluster, lone ? [lone] : []);
     return [
       { ...manualStep({ ...cause, nodes }, cluster, findCut(nodes), leaders), why: CUT_FIRST },
-      ...tryRestart(cause, cluster, lone ? [lone] : []).map((one) => ({
-        ...one,
-        why: LONE_LEADER,
-        brings: [],
-      })),
+      ...restarts.map((one) => ({ ...one, why: LONE_LEADER, brings: [] })),
     ];
   },
 };

@@ -15,7 +15,7 @@ import { leastTimeoutMs } from '../../model/topology/check-schedule.ts';
 import { elapsedOnNode } from '../../model/unit.ts';
 import { isOverloaded } from '../health/host-faults.ts';
 import { atService, type Proposal } from '../next-steps/proposal.ts';
-import { type CauseRule, RANK, type Root, ruleRoot } from './parts/rule.ts';
+import { type CauseRule, ofNodes, RANK, type Root, ruleRoot } from './parts/rule.ts';
 import { capitalPlaceText, nodeLossText, OTHERS_MAY_SEE } from './parts/sentences.ts';
 import { nodeChange, unhealthySince } from './parts/timing.ts';
 
@@ -111,10 +111,7 @@ export const networkPath: CauseRule<PathDetails> = {
     };
     return [
       {
-        subjects: nodes.map(nodeSubject),
-        instances: [],
-        nodes: new Map(found.map(({ name, here }) => [name, nodeChange(sinceMs, here, cluster)])),
-        what: '',
+        ...ofNodes(found.map(({ name, here }) => [name, nodeChange(sinceMs, here, cluster)])),
         ...(isOurs && { place: allNodes(nodes.length) }),
         reason: { kind: 'bad-path', everywhere: isOurs, ...(lacks !== undefined && { lacks }) },
         sinceMs,

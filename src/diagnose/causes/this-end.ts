@@ -101,7 +101,7 @@ export const thisEnd: CauseRule<{ readonly fault: OurSideFault }> = {
     const { nodes, subjects, explains, services, reason, details } = cause;
     const { hosts = [], ports = [], because } = reason?.kind === 'end-fault' ? reason : {};
     const count = services.length === 1 ? subjects.length : explains.length;
-    const sentences = OUR_SIDE_FAULTS[details.fault].sentences({
+    const sentence = OUR_SIDE_FAULTS[details.fault].sentences({
       hosts,
       ports,
       checkText: reasonText(because),
@@ -109,7 +109,7 @@ export const thisEnd: CauseRule<{ readonly fault: OurSideFault }> = {
       only: services.length === 1 ? placedService(cluster, services[0])?.title : undefined,
       unseen: `${count} ${count === 1 ? 'instance is' : 'instances are'} not checked.`,
     });
-    return { rank: RANK.unchecked, sentence: sentences, users: dependentsText(cause, cluster) };
+    return { rank: RANK.unchecked, sentence, users: dependentsText(cause, cluster) };
   },
 
   // A single step, however many services cannot be checked. It changes nothing on a node.
@@ -127,17 +127,7 @@ export const thisEnd: CauseRule<{ readonly fault: OurSideFault }> = {
       canCarry: nodes.every((node) => isLinkUp(cluster, node)) && check?.last?.fromNode === undefined,
     });
     const first = isSshdSilent(fault, nodes, cluster) ? `check sshd and the firewall of ${where}` : words;
-    return [
-      {
-        id,
-        cause: id,
-        words: first,
-        why,
-        nodes,
-        lastResort: false,
-        position: atService(0),
-        brings: unchecked,
-      },
-    ];
+    const position = atService(0);
+    return [{ id, cause: id, words: first, why, nodes, lastResort: false, position, brings: unchecked }];
   },
 };

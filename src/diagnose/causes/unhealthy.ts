@@ -136,14 +136,10 @@ export const duplicate: CauseRule = {
     users: 'The copies may accept different changes.',
   }),
   // Only a person can tell which copy has the right data.
-  steps: (cause, cluster) => [
-    manualStep(
-      cause,
-      cluster,
-      `stop the copy of ${sentenceList(cause.services)} that should not run`,
-      instancesAmong(cluster, cause.subjects),
-    ),
-  ],
+  steps: (cause, cluster) => {
+    const words = `stop the copy of ${sentenceList(cause.services)} that should not run`;
+    return [manualStep(cause, cluster, words, instancesAmong(cluster, cause.subjects))];
+  },
 };
 
 export const recurring: CauseRule = {

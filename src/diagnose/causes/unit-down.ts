@@ -74,12 +74,8 @@ export const readFailedLogs = (
     const { lines, isCompared } = newLinesOn(cluster.facts, subject.node, unit.unit);
     if (!gaveUp(unit, lines)) return undefined;
     const known = knownFailure(unit, lines, hosts.get(subject.node), hosts.values());
-    return {
-      error: errorLine(unit, lines, knownLine, isCompared),
-      why: undefined,
-      maybe: undefined,
-      ...known,
-    };
+    const error = errorLine(unit, lines, knownLine, isCompared);
+    return { error, why: undefined, maybe: undefined, ...known };
   });
   const log = commonLine(found.map((one) => one?.error));
   // What is known of its disk tells more than "no space left on device".

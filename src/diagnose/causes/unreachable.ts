@@ -1,6 +1,6 @@
 /** Causes where a whole node is gone: no check gets through, or it refuses everything while it boots or shuts down. */
 
-import { nodeSubject, type RootCause } from '../../model/cause.ts';
+import type { RootCause } from '../../model/cause.ts';
 import type { InstanceState, JudgedCluster, NodeState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt, isOutOfReach, nodeByName } from '../../model/lookup.ts';
@@ -8,7 +8,7 @@ import type { Reason } from '../../model/reason.ts';
 import { plural } from '../../model/text/durations.ts';
 import { listNodes, onNodes } from '../../model/text/name-lists.ts';
 import { manualStep } from '../next-steps/proposal.ts';
-import { type CauseDraft, type CauseRule, RANK, type Root, ruleRoot } from './parts/rule.ts';
+import { type CauseDraft, type CauseRule, ofNodes, RANK, type Root, ruleRoot } from './parts/rule.ts';
 import { capitalPlaceText, nodeLossText, OTHERS_MAY_SEE, tightestQuorum } from './parts/sentences.ts';
 import { earliestSince, nodeChange } from './parts/timing.ts';
 
@@ -28,17 +28,8 @@ const draftNodes = (cluster: JudgedCluster, nodes: readonly NodeState[], reason:
   const changes = nodes.map(
     ({ name, sinceMs }) => [name, nodeChange(sinceMs, instancesOn(cluster, name), cluster)] as const,
   );
-  return [
-    {
-      subjects: nodes.map(({ name }) => nodeSubject(name)),
-      instances: [],
-      nodes: new Map(changes),
-      what: '',
-      reason,
-      sinceMs: earliestSince(nodes),
-      roots: nodes.map(({ name }) => nodeRoot(name)),
-    },
-  ];
+  const roots = nodes.map(({ name }) => nodeRoot(name));
+  return [{ ...ofNodes(changes), reason, sinceMs: earliestSince(nodes), roots }];
 };
 
 const areUnreachable = ({ nodes }: RootCause): string => `${nodes.length === 1 ? 'is' : 'are'} unreachable`;

@@ -27,18 +27,13 @@ export type FoundCauses = {
 
 /** The instances that need a cause: they fail, or a fault keeps them from being checked. */
 const troubledInstances = (cluster: JudgedCluster): readonly InstanceState[] => {
-  const gone = new Set(
-    [...cluster.nodes.values()].flatMap(({ name, reachable }) => (reachable ? [] : [name])),
-  );
   // The first answers come one by one: a member that has lost the others would be blamed if it answers first.
   const isBeginning = cluster.atMs - cluster.facts.startedAtMs < cluster.options.firstPollMs;
-  const found: InstanceState[] = [];
-  for (const instance of cluster.instances.values()) {
+  return [...cluster.instances.values()].filter((instance) => {
     const isUncheckable = instance.verdict === 'unknown' && ourSideFaultOf(instance.reason) !== undefined;
-    if (!hasProblem(instance) && !isUncheckable && !gone.has(instance.node)) continue;
-    if (!isBeginning || !awaitsOthers(instance, cluster)) found.push(instance);
-  }
-  return found;
+    const isTroubled = hasProblem(instance) || isUncheckable || isOutOfReach(cluster, instance.node);
+    return isTroubled && !(isBeginning && awaitsOthers(instance, cluster));
+  });
 };
 
 /** The roots of a service's problem to which no failing instance leads. */

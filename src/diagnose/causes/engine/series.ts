@@ -26,17 +26,15 @@ const HABIT_MS = 12 * 3_600_000;
 /** What fails this soon after a start belongs to that start, ms. */
 const AFTER_START_MS = 15_000;
 
-type SeriesScope = Pick<FaultSeries, 'nodes' | 'services'>;
+type SeriesScope = Pick<FaultSeries, 'kind' | 'nodes' | 'services'>;
 
 const overlaps = (one: SeriesScope, other: SeriesScope): boolean =>
   one.services.some((name) => other.services.includes(name)) &&
   one.nodes.some((name) => other.nodes.includes(name));
 
 /** A failing check only shows that something is wrong: beside another fault in its place, it is a part of that. */
-const isPartOf = (
-  one: SeriesScope & Pick<FaultSeries, 'kind'>,
-  other: SeriesScope & Pick<FaultSeries, 'kind'>,
-): boolean => ruleFor(one).passes === true && ruleFor(other).passes !== true && overlaps(one, other);
+const isPartOf = (one: SeriesScope, other: SeriesScope): boolean =>
+  ruleFor(one).passes === true && ruleFor(other).passes !== true && overlaps(one, other);
 
 /** When somebody last started each service, by our clock. */
 export const startsIn = oncePerCluster(({ instances, facts, atMs }) => {

@@ -57,12 +57,8 @@ export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
     (isLinkUp(cluster, node) ? errors : []).flatMap((error) => {
       const service = serviceByUnit(topologyAt(cluster, node), error.unit);
       const name = service?.name ?? withoutSuffix(systemdName(error.unit));
-      const found = {
-        ...error,
-        name,
-        node,
-        instance: service && instanceAt(cluster, { service: name, node }),
-      };
+      const instance = service && instanceAt(cluster, { service: name, node });
+      const found = { ...error, name, node, instance };
       const counts = service
         ? !mayEchoCheck(error, service)
         : foreignUnits(cluster.topology, node).includes(error.unit);

@@ -4,6 +4,7 @@ import {
   type ChangeInterval,
   type Evidence,
   instanceSubject,
+  nodeSubject,
   type RootCause,
   type Subject,
   subjectName,
@@ -265,3 +266,11 @@ export const draftInstances = (found: readonly FaultyInstance[], what: string): 
     roots: instances.map(instanceRoot),
   };
 };
+
+/** The part of a cause that is about the nodes themselves, and about none of their services. */
+export const ofNodes = (changes: readonly (readonly [NodeName, ChangeInterval])[]) => ({
+  subjects: changes.map(([node]) => nodeSubject(node)),
+  instances: [],
+  nodes: new Map(changes),
+  what: '',
+});
