@@ -169,13 +169,7 @@ const readFields = (
   }
   // "degraded" adds nothing to "no leader" or "database disconnected", so it is reported only when it stands alone.
   if (statusFlaw !== undefined && flaws.length === 0) flaws.push(statusFlaw);
-  return {
-    flaws,
-    brokenLinks,
-    missing,
-    raft,
-    clusterSize,
-  };
+  return { flaws, brokenLinks, missing, raft, clusterSize };
 };
 
 /**
@@ -196,16 +190,9 @@ export const readAnswer = (spec: CheckSpec, result: ProbeResult): AnswerVerdict 
   const code = (answer && kindOf(spec).errorCode?.(answer, spec)) ?? status;
   // Such an error of PostgreSQL meets every client.
   const refusal = { kind: 'status', value: 'refuses', means: detail, refuses: true } as const;
-  return {
-    ...rest,
-    reason: {
-      kind: 'answer',
-      flaws: kind === 'status' ? (spec.kind === 'postgresql' ? [refusal] : flaws) : [],
-      code,
-      detail,
-      ...quoted,
-    },
-  };
+  const ofStatus = spec.kind === 'postgresql' ? [refusal] : flaws;
+  const why = { flaws: kind === 'status' ? ofStatus : [], code, detail, ...quoted };
+  return { ...rest, reason: { kind: 'answer', ...why } };
 };
 
 /** The fault that an answer names, also if it is that of the first of several checks. */

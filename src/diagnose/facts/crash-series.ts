@@ -41,12 +41,13 @@ const seriesBeforeStart = (unit: UnitFacts, nowMs: number): CrashSeries | undefi
 const continuedSeries = (unit: UnitFacts, known: UnitFacts): CrashSeries | undefined => {
   const { crashes: series } = known;
   const { restarts = 0, activeExitMs } = unit;
+  const before = series?.restarts ?? known.restarts ?? 0;
   const isNewRun = unit.invocation !== known.invocation;
   // systemd counts its own restarts only. systemd 252 keeps the count after a manual restart, 257 resets it.
-  if (isNewRun && restarts <= (series?.restarts ?? known.restarts ?? 0)) return undefined;
+  if (isNewRun && restarts <= before) return undefined;
   const isCrash = (isNewRun || isInRestartDelay(unit)) && activeExitMs !== undefined;
   const end = isInRestartDelay(unit) ? endOf(unit) : series?.end;
-  const counted = isNewRun ? restarts : (series?.restarts ?? known.restarts ?? 0);
+  const counted = isNewRun ? restarts : before;
   if (!isCrash || activeExitMs === series?.lastMs) return series && { ...series, restarts: counted, end };
   const isApart = series === undefined || activeExitMs - series.lastMs > APART_MS;
   return {
@@ -71,11 +72,8 @@ export const withCrashes = (
   if (nowMs === undefined) return unit;
   // A oneshot is up because it has ended well, after however many tries.
   const hasEnded = unit.type === 'oneshot' || isIdle(unit) || (hasFailed(unit) && !awaitsAutoRestart(unit));
-  const series = hasEnded
-    ? undefined
-    : known === undefined
-      ? seriesBeforeStart(unit, nowMs)
-      : continuedSeries(unit, known);
+  if (hasEnded) return unit;
+  const series = known === undefined ? seriesBeforeStart(unit, nowMs) : continuedSeries(unit, known);
   const crashes = series && afterUptime(isUp(unit) ? nowMs - (unit.activeEnterMs ?? 0) : 0, series);
   return crashes === undefined ? unit : { ...unit, crashes };
 };

@@ -2,7 +2,7 @@
 
 import { type AnswerName, mapAnswers, REPLACES } from '../../model/answers.ts';
 import { COMMAND_INTERVAL_MS, isFrontPage } from '../../model/checks/kinds.ts';
-import type { CheckFacts, ClockReading, ClusterFacts, Sample } from '../../model/cluster.ts';
+import type { CheckFacts, ClockReading, ClusterFacts } from '../../model/cluster.ts';
 import type { CheckTarget, NodeName } from '../../model/inventory.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
 import type {
@@ -84,10 +84,8 @@ export const carriedFacts = (
         if (share(known.target, empty.target) === known.target) return [id, known];
         // Only the schedule or a threshold has changed: the old results stay valid and are judged anew.
         const asks = requestOf(known.target);
-        return [
-          id,
-          share(asks, requestOf(empty.target)) === asks ? { ...known, target: empty.target } : empty,
-        ];
+        const isSame = share(asks, requestOf(empty.target)) === asks;
+        return [id, isSame ? { ...known, target: empty.target } : empty];
       }),
     ),
     units: kept(facts.units),
@@ -108,17 +106,6 @@ export const failureOf = ({ spec }: CheckTarget, result: ProbeResult): ProbeFail
   return readAnswer(spec, result).reason?.kind === 'answer' ? 'body' : undefined;
 };
 
-const sampleOf = ({ atMs, phases }: ProbeResult, failure: ProbeFailureKind | undefined): Sample => {
-  const { totalMs, lateMs } = phases;
-  return {
-    atMs,
-    ok: failure === undefined,
-    totalMs,
-    lateMs,
-    failure,
-  };
-};
-
 const append = <T>(kept: readonly T[], next: T): readonly T[] =>
   (kept.length < HISTORY_LENGTH ? kept : kept.slice(1 - HISTORY_LENGTH)).concat([next]);
 
@@ -127,11 +114,8 @@ const comparedWithLast = ({ target, lastOk }: CheckFacts, result: ProbeResult): 
   const [before, now] = [lastOk?.answer, result.answer];
   if (before?.kind !== 'http' || now?.kind !== 'http' || !isFrontPage(target.spec)) return result;
   if (before.status >= 400 || ![403, 404].includes(now.status)) return result;
-  return {
-    ...result,
-    ok: false,
-    failure: { kind: 'status', detail: `${now.status}, where it gave ${before.status}` },
-  };
+  const detail = `${now.status}, where it gave ${before.status}`;
+  return { ...result, ok: false, failure: { kind: 'status', detail } };
 };
 
 /** The facts after one more result. */
@@ -140,6 +124,7 @@ export const keepVerdicts = (facts: CheckFacts, seen: ProbeResult): CheckFacts =
   const { target, failuresInRow, passesInRow, firstFailure } = facts;
   const failure = failureOf(target, result);
   const isPass = failure === undefined;
+  const { totalMs, lateMs } = result.phases;
   return {
     target,
     last: result,
@@ -149,7 +134,7 @@ export const keepVerdicts = (facts: CheckFacts, seen: ProbeResult): CheckFacts =
     passesInRow: isPass ? passesInRow + 1 : 0,
     firstFailure: isPass ? firstFailure : (failuresInRow > 0 && firstFailure) || result,
     lastFailure: isPass ? facts.lastFailure : result,
-    history: append(facts.history, sampleOf(result, failure)),
+    history: append(facts.history, { atMs: result.atMs, ok: isPass, totalMs, lateMs, failure }),
   };
 };
 
@@ -165,19 +150,11 @@ const readClock = (
   return append(isSameBoot ? readings : [], { atMs, monotonicMs });
 };
 
-/** When the last connection ended. */
-const goneAt = (
-  known: LinkState | undefined,
-  link: Exclude<LinkState, { readonly state: 'none' }>,
-): number | undefined => {
-  if (known === undefined || known.state === 'none') return undefined;
-  return known.state === 'up' && link.state !== 'up' ? link.sinceMs : known.goneMs;
-};
-
 /** While a link reconnects, it keeps the reason of the last failure and the time when the last connection ended. */
 const withLinkHistory = (known: LinkState | undefined, link: LinkState): LinkState => {
   if (link.state === 'none') return link;
-  const goneMs = goneAt(known, link);
+  const before = known?.state === 'none' ? undefined : known;
+  const goneMs = before?.state === 'up' && link.state !== 'up' ? link.sinceMs : before?.goneMs;
   const next = goneMs === undefined ? link : { ...link, goneMs };
   if (next.state !== 'connecting') return next;
   const after = sshFailureOf(known);
@@ -229,12 +206,8 @@ const unlessHeldTwice = (
     if (other.service !== service || other.node === node || theirs === undefined || theirs.atMs < sinceMs)
       continue;
     const claim = claimsIn(theirs).find((one) => kept.includes(one));
-    if (claim !== undefined)
-      return {
-        ...result,
-        ok: false,
-        failure: { kind: 'body', detail: `${claim}, and so does ${other.node}` },
-      };
+    if (claim === undefined) continue;
+    return { ...result, ok: false, failure: { kind: 'body', detail: `${claim}, and so does ${other.node}` } };
   }
   return result;
 };

@@ -43,13 +43,10 @@ const resultsNoLater = (facts: CheckFacts, nowMs: number): CheckFacts => {
   };
 };
 
-const pushesNoLater = (snapshot: NodeUnits, nowMs: number): NodeUnits =>
-  snapshot.pushedMs === undefined
-    ? snapshot
-    : {
-        ...snapshot,
-        pushedMs: new Map([...snapshot.pushedMs].map(([unit, atMs]) => [unit, Math.min(atMs, nowMs)])),
-      };
+const snapshotNoLater = (snapshot: NodeUnits, nowMs: number): NodeUnits => {
+  const pushed = [...(snapshot.pushedMs ?? [])].map(([unit, atMs]) => [unit, Math.min(atMs, nowMs)] as const);
+  return { ...noLater(snapshot, nowMs), ...(snapshot.pushedMs && { pushedMs: new Map(pushed) }) };
+};
 
 /**
  * Moves every timestamp later than `nowMs` to `nowMs`, so that the facts age from now on. The readings of the nodes'
@@ -59,8 +56,6 @@ export const clockSetBack = (facts: ClusterFacts, nowMs: number): ClusterFacts =
   ...facts,
   startedAtMs: Math.min(facts.startedAtMs, nowMs),
   checks: new Map([...facts.checks].map(([id, known]) => [id, resultsNoLater(known, nowMs)])),
-  units: new Map(
-    [...facts.units].map(([node, snapshot]) => [node, pushesNoLater(noLater(snapshot, nowMs), nowMs)]),
-  ),
+  units: new Map([...facts.units].map(([node, snapshot]) => [node, snapshotNoLater(snapshot, nowMs)])),
   clocks: new Map(),
 });

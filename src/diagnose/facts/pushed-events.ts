@@ -52,13 +52,10 @@ export const withUnit = (snapshot: NodeUnits, pushed: UnitFacts, atMs: number): 
 const keepPushed = (snapshot: NodeUnits, known: NodeUnits | undefined): NodeUnits => {
   const pushedMs = new Map([...(known?.pushedMs ?? [])].filter(([, atMs]) => atMs >= snapshot.atMs));
   if (known === undefined || pushedMs.size === 0 || known.bootId !== snapshot.bootId) return snapshot;
-  const pushed = new Map(
-    known.units.filter(({ unit }) => pushedMs.has(unit)).map((unit) => [unit.unit, unit]),
-  );
   return {
     ...snapshot,
     units: snapshot.units.map((unit) => {
-      const other = pushed.get(unit.unit);
+      const other = pushedMs.has(unit.unit) ? unitIn(known, unit.unit) : undefined;
       return other !== undefined && isNewer(other, unit) ? other : unit;
     }),
     pushedMs,

@@ -3,6 +3,7 @@
 import type { ChangeInterval, RootCause } from '../../model/cause.ts';
 import type { CauseParts } from '../../model/cluster.ts';
 import { formatAge } from '../../model/text/durations.ts';
+import { unanimous } from '../causes/parts/rule.ts';
 import { causeText } from '../reasons/cause-text.ts';
 import { joined } from '../reasons/row.ts';
 
@@ -67,18 +68,10 @@ const describe = (causes: readonly RootCause[], nowMs: number): CauseParts => {
   };
   const why = first === undefined ? '' : causeText(first);
   if (!causes.every((cause) => causeText(cause) === why))
-    return {
-      ...common,
-      where: causes.map((cause) => `${cause.where}: ${causeText(cause)}`).join('; '),
-      why: '',
-    };
-  const log = causes.every((cause) => logOf(cause) === logOf(first)) ? logOf(first) : undefined;
-  return {
-    ...common,
-    where: causes.map(({ where }) => where).join(', '),
-    why: joined(why, rhythmText(first?.rhythm, nowMs)),
-    log,
-  };
+    return { ...common, where: causes.map((one) => `${one.where}: ${causeText(one)}`).join('; '), why: '' };
+  const where = causes.map((cause) => cause.where).join(', ');
+  const log = unanimous(causes.map(logOf));
+  return { ...common, where, why: joined(why, rhythmText(first?.rhythm, nowMs)), log };
 };
 
 /** A line for each cause. Those of the same services that say the same share one. */

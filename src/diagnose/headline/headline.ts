@@ -36,6 +36,8 @@ import { bringUp } from './starting-up.ts';
 
 const instancesOf = (cluster: JudgedCluster): readonly InstanceState[] => [...cluster.instances.values()];
 
+const unknown = (sentence: string): Headline => ({ verdict: 'unknown', sentence });
+
 const unseen = (cluster: JudgedCluster): Headline => {
   const { topology } = cluster;
   const all = instancesOf(cluster);
@@ -44,47 +46,36 @@ const unseen = (cluster: JudgedCluster): Headline => {
   const looking = `Checking ${plural(cluster.nodes.size, 'node')}`;
   if (cluster.services.size === 0) {
     const sentence = `Looking for services on ${plural(cluster.nodes.size, 'node')} …`;
-    return failedUnits(cluster) ?? { verdict: 'unknown', sentence };
+    return failedUnits(cluster) ?? unknown(sentence);
   }
-  if (all.length === 0) return { verdict: 'unknown', sentence: 'No service is assigned to any node.' };
-  if (seen === 0) return { verdict: 'unknown', sentence: `${looking} …` };
+  if (all.length === 0) return unknown('No service is assigned to any node.');
+  if (seen === 0) return unknown(`${looking} …`);
   if (stale === all.length) {
     const age = cluster.dataAgeMs === undefined ? '' : ` for ${formatAge(cluster.dataAgeMs)}`;
-    return { verdict: 'unknown', sentence: `No data${age}. This screen may be out of date.` };
+    return unknown(`No data${age}. This screen may be out of date.`);
   }
-  if (stale > 0) {
-    return {
-      verdict: 'unknown',
-      sentence: `No recent data from ${stale} of ${plural(all.length, 'instance')}.`,
-    };
-  }
+  if (stale > 0) return unknown(`No recent data from ${stale} of ${plural(all.length, 'instance')}.`);
   const silent = new Set(all.flatMap(({ node, reason }) => (reason?.kind === 'asked-again' ? [node] : [])));
   if (silent.size > 0) {
     const which = silent.size === cluster.nodes.size ? 'any node' : listNodes([...silent]);
-    return { verdict: 'unknown', sentence: `No answer from ${which}. Trying again.` };
+    return unknown(`No answer from ${which}. Trying again.`);
   }
   const awaited = [...cluster.nodes.values()].filter(({ reason }) => reason?.kind === 'node-unread');
   if (cluster.counts.unknown === 0 && awaited.length > 0)
     return {
-      verdict: 'unknown',
-      sentence: `It is not known yet what runs on ${listNodes(awaited.map(({ name }) => name))}.`,
+      ...unknown(`It is not known yet what runs on ${listNodes(awaited.map(({ name }) => name))}.`),
       ...(topology.missing !== undefined && { cause: `not found: ${topology.missing}` }),
     };
   const known = all.length - cluster.counts.unknown;
-  return { verdict: 'unknown', sentence: `${looking}: ${known} of ${all.length} instances known.` };
+  return unknown(`${looking}: ${known} of ${all.length} instances known.`);
 };
 
 /** For a problem without a known cause, such as a member that is back but that the others have not counted yet. */
-const worstService = (cluster: JudgedCluster): Headline | undefined => {
-  const { topology } = cluster;
-  const found = topology.services.find(({ name }) => cluster.services.get(name)?.verdict === cluster.verdict);
-  const reason = found === undefined ? undefined : cluster.services.get(found.name)?.reason;
+const worstService = ({ topology, services, verdict }: JudgedCluster): Headline | undefined => {
+  const found = topology.services.find(({ name }) => services.get(name)?.verdict === verdict);
   if (found === undefined) return undefined;
-  const why = reason === undefined ? '' : `: ${reasonText(reason)}`;
-  return {
-    verdict: cluster.verdict,
-    sentence: `${found.title} is ${cluster.verdict}${why}.`,
-  };
+  const reason = services.get(found.name)?.reason;
+  return { verdict, sentence: `${found.title} is ${verdict}${reason ? `: ${reasonText(reason)}` : ''}.` };
 };
 
 /** What is wrong with a node whose services are healthy, such as a disk that will soon be full; undefined if nothing is. */
@@ -96,6 +87,9 @@ const hostNote = ({ nodes }: JudgedCluster): string | undefined => {
   const more = others.length === 0 ? '' : ` · +${others.length} more`;
   return `${first.name} · ${hostFaultText(first.fault)}${more}`;
 };
+
+const instanceNote = (one: InstanceState | undefined): string | undefined =>
+  one && `${one.service} on ${one.node} · ${reasonText(one.reason)}`;
 
 /** What the next start of a healthy instance would meet. A file that has only changed comes last. */
 const unitNote = (instances: readonly InstanceState[]): string | undefined => {
@@ -114,9 +108,7 @@ const certificateSoonest = (instances: readonly InstanceState[]): string | undef
   const [soonest] = instances
     .filter((instance) => instance.reason?.kind === 'certificate-ends')
     .toSorted((a, b) => (a.certificateNotAfterMs ?? 0) - (b.certificateNotAfterMs ?? 0));
-  return soonest === undefined
-    ? undefined
-    : `${soonest.service} on ${soonest.node} · ${reasonText(soonest.reason)}`;
+  return instanceNote(soonest);
 };
 
 /** What "healthy" rests on for these services; undefined if all of them answer a health check. */
@@ -147,21 +139,18 @@ const healthy = (cluster: JudgedCluster): Headline => {
   if (warning !== undefined) return { ...warning, cause: failed?.sentence ?? hostNote(cluster) };
   if (topology.isAsking)
     return (
-      failed ?? {
-        verdict: 'unknown',
-        sentence: `${plural(placed.length, 'service')} on ${where}: all units run. Asking their ports …`,
-      }
+      failed ??
+      unknown(`${plural(placed.length, 'service')} on ${where}: all units run. Asking their ports …`)
     );
   const missing = topology.missing === undefined ? undefined : `not found: ${topology.missing}`;
   const all = instancesOf(cluster);
-  const retired = all.find(({ reason }) => reason?.kind === 'retired');
   const note =
     hostNote(cluster) ??
     sshNote(cluster) ??
     unitNote(all) ??
     missing ??
     certificateSoonest(all) ??
-    (retired && `${retired.service} on ${retired.node} · ${reasonText(retired.reason)}`) ??
+    instanceNote(all.find(({ reason }) => reason?.kind === 'retired')) ??
     oldErrorNote(cluster);
   const cause = note === undefined ? {} : { cause: note };
   if (failed !== undefined)
@@ -169,12 +158,8 @@ const healthy = (cluster: JudgedCluster): Headline => {
   const blind = withoutSshd(cluster);
   if (blind !== undefined) return { ...blind, cause: sshNote(cluster) };
   if (first === undefined)
-    return {
-      verdict: 'unknown',
-      sentence: `No service runs on ${where}, beside the operating system.`,
-      ...cause,
-    };
-  if (awaitsJournal(cluster)) return { verdict: 'unknown', sentence: `Checking ${where} …` };
+    return { ...unknown(`No service runs on ${where}, beside the operating system.`), ...cause };
+  if (awaitsJournal(cluster)) return unknown(`Checking ${where} …`);
   const files = topology.isFound && cluster.facts.logErrors.size > 0 && 'Log files are not read.';
   const depth = [blindSpotSentence(cluster.facts, 'faults'), depthOf(placed), files]
     .filter(Boolean)
@@ -265,12 +250,8 @@ const besideMaintenance = (headline: Headline, cluster: JudgedCluster, found: Fo
   if (warning === undefined)
     return headline.verdict === 'unknown' ? headline : { ...headline, verdictWithoutMaintenance: 'ok' };
   if (causes.length === 0) return headline;
-  return {
-    ...headline,
-    sentence: warning.sentence,
-    shorter: undefined,
-    verdictWithoutMaintenance: warning.verdict,
-  };
+  const { sentence, verdict } = warning;
+  return { ...headline, sentence, shorter: undefined, verdictWithoutMaintenance: verdict };
 };
 
 /** "etcd is back, and Patroni is recovering: no leader." Undefined if one of the causes has nothing to do with that. */
@@ -297,10 +278,7 @@ const recoveringLine = (topology: Topology, { causes }: HeadlineCandidate): read
  */
 export const buildHeadline = (cluster: JudgedCluster, found: FoundCauses): Headline => {
   const here = lagText(cluster.options.lag, cluster.nodes.size) ?? slowNote(instancesOf(cluster));
-  return {
-    ...besideMaintenance(clusterLines(cluster, found), cluster, found),
-    ...(here === undefined ? {} : { here }),
-  };
+  return { ...besideMaintenance(clusterLines(cluster, found), cluster, found), ...(here && { here }) };
 };
 
 /** Nothing has failed where nothing was ever installed: the topology is of another cluster. */
@@ -353,10 +331,7 @@ const clusterLines = (cluster: JudgedCluster, found: FoundCauses): Headline => {
     case 'degraded':
     case 'down':
     case 'blocked':
-      return {
-        ...(worstService(cluster) ?? unseen(cluster)),
-        verdict: cluster.verdict,
-      };
+      return { ...(worstService(cluster) ?? unseen(cluster)), verdict: cluster.verdict };
   }
 };
 

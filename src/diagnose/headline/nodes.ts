@@ -1,6 +1,6 @@
 /** Headlines and notes while no service has failed: ssh fails, all is slow, or other units have failed. */
 
-import type { Cluster, Headline, InstanceState, JudgedCluster } from '../../model/cluster.ts';
+import type { Cluster, Headline, InstanceState, JudgedCluster, NodeState } from '../../model/cluster.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
 import type { SshFailure, SshFailureKind } from '../../model/observation.ts';
 import { formatLatency, plural } from '../../model/text/durations.ts';
@@ -39,6 +39,12 @@ const failureWords = ({ kind, isGoingDown }: SshFailure): string =>
 const sshWords = (failure: SshFailure): string =>
   `${failureWords(failure)}${failure.atJump === true ? ' at the jump host' : ''}`;
 
+const sshFailures = (nodes: readonly NodeState[]) =>
+  nodes.flatMap(({ name, link }) => {
+    const failure = sshFailureOf(link);
+    return failure === undefined ? [] : [{ name, failure }];
+  });
+
 /** Undefined unless everything that answers is slow. Shown before any other text. */
 export const slowNote = (instances: readonly InstanceState[]): string | undefined => {
   const slow = instances.filter(({ reason }) => ourSideFaultOf(reason) === 'slow');
@@ -53,10 +59,7 @@ export const slowNote = (instances: readonly InstanceState[]): string | undefine
  * The reason that most nodes have comes first.
  */
 export const sshNote = ({ nodes }: Pick<Cluster, 'nodes'>): string | undefined => {
-  const failing = [...nodes.values()].flatMap(({ name, link }) => {
-    const failure = sshFailureOf(link);
-    return failure === undefined ? [] : [{ name, failure }];
-  });
+  const failing = sshFailures([...nodes.values()]);
   const [found] = [...Map.groupBy(failing, ({ failure }) => sshWords(failure)).values()].toSorted(
     (one, other) => other.length - one.length,
   );
@@ -69,10 +72,7 @@ export const sshNote = ({ nodes }: Pick<Cluster, 'nodes'>): string | undefined =
 
 /** Nothing is known of these nodes, because ssh fails and no check tells more. Undefined if there is none. */
 export const unreadNodes = ({ nodes }: JudgedCluster): Headline | undefined => {
-  const unread = [...nodes.values()].flatMap(({ name, verdict, link }) => {
-    const failure = verdict === 'unknown' ? sshFailureOf(link) : undefined;
-    return failure === undefined ? [] : [{ name, failure }];
-  });
+  const unread = sshFailures([...nodes.values()].filter(({ verdict }) => verdict === 'unknown'));
   // A refused login says more than a silence, and the operator can fix it from here.
   const reported = unread.find(({ failure }) => failure.kind !== 'timeout') ?? unread[0];
   if (reported === undefined) return undefined;

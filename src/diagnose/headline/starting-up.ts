@@ -17,12 +17,8 @@ const hasBegun = (instance: InstanceState): boolean => !isInactive(instance.unit
  * the inventory's.
  */
 const mostAwaited = (cluster: JudgedCluster, coming: readonly InstanceState[]): InstanceState | undefined => {
-  const followers = new Map<ServiceName, ReadonlySet<ServiceName>>(
-    [...new Set(coming.map((instance) => instance.service))].map((name) => [
-      name,
-      startedAfter(cluster.topology, name),
-    ]),
-  );
+  const names = new Set(coming.map(({ service }) => service));
+  const followers = new Map([...names].map((name) => [name, startedAfter(cluster.topology, name)]));
   const isWaiting = (name: ServiceName, instance: InstanceState): boolean => {
     const other = cluster.instances.get(instanceId(name, instance.node));
     return other !== undefined && other.verdict !== 'ok' && !hasBegun(other);
@@ -48,8 +44,7 @@ const formingLine = (cluster: JudgedCluster): string | undefined => {
     const quorum = service?.quorum;
     if (quorum === undefined || quorum.everHeld === true) continue;
     const isForming = quorum.standing === 'forming' || service?.verdict === 'starting';
-    if (!isForming) continue;
-    return `${title} has no quorum yet: ${formingText(quorum)}.`;
+    if (isForming) return `${title} has no quorum yet: ${formingText(quorum)}.`;
   }
   return undefined;
 };
@@ -65,7 +60,7 @@ export const bringUp = (cluster: JudgedCluster): Headline => {
   const first = mostAwaited(cluster, coming);
   const ready = `${counts.ok} of ${all.length} instances ready.`;
   const users = formingLine(cluster);
-  const lines = users === undefined ? {} : { users: users };
+  const lines = users === undefined ? {} : { users };
   const who = cluster.nodes.size === 1 ? 'The host' : 'Cluster';
   if (first === undefined) return { verdict, sentence: `${who} is starting: ${ready}`, ...lines };
 

@@ -10,11 +10,8 @@ const bare = (boot: string | undefined): string | undefined => boot?.replaceAll(
 
 /** The node's wall clock and monotonic clock, from the newest entry that has both and its boot id. */
 export const wallReading = (entries: readonly EntryTime[]): WallReading | undefined => {
-  const newest = entries.findLast(({ monotonicUs }) => monotonicUs !== undefined);
-  const { atUs, monotonicUs, boot } = newest ?? {};
-  return atUs === undefined || monotonicUs === undefined || boot === undefined
-    ? undefined
-    : { atUs, monotonicUs, boot };
+  const { atUs = 0, monotonicUs, boot } = entries.findLast((one) => one.monotonicUs !== undefined) ?? {};
+  return monotonicUs === undefined || boot === undefined ? undefined : { atUs, monotonicUs, boot };
 };
 
 /** How far the node's wall clock is ahead of ours, µs; undefined without a snapshot of that boot. */

@@ -97,11 +97,8 @@ export const sampleOn = (facts: LogFacts, node: NodeName, unit: UnitName): LogSa
 
 /** The hashes of the unit's usual lines, from all nodes; undefined if none has seen the unit healthy. */
 const usualOf = (facts: LogFacts, unit: UnitName): ReadonlySet<string> | undefined => {
-  const known = [...facts.logSamples.keys()].flatMap((node) => {
-    const usual = sampleOn(facts, node, unit)?.usual;
-    return usual === undefined ? [] : [usual];
-  });
-  return known.length === 0 ? undefined : new Set(known.flat());
+  const known = [...facts.logSamples.keys()].map((node) => sampleOn(facts, node, unit)?.usual);
+  return known.some(Boolean) ? new Set(known.flatMap((usual) => usual ?? [])) : undefined;
 };
 
 /** `isCompared`: it is known what the unit usually logs. */

@@ -19,18 +19,10 @@ const flawText = (flaw: AnswerFlaw): string => {
 };
 
 const flawCell = (flaw: AnswerFlaw): string => {
-  switch (flaw.kind) {
-    case 'status':
-      return flaw.field === undefined ? flaw.value : 'bad reply';
-    case 'role':
-      return flaw.value;
-    case 'link':
-      return flaw.field;
-    case 'no-role':
-      return `no ${flaw.field}`;
-    case 'no-leader':
-      return 'no leader';
-  }
+  if (flaw.kind === 'status') return flaw.field === undefined ? flaw.value : 'bad reply';
+  if (flaw.kind === 'no-leader') return 'no leader';
+  if (flaw.kind === 'no-role') return `no ${flaw.field}`;
+  return flaw.kind === 'role' ? flaw.value : flaw.field;
 };
 
 /** "503 status degraded, no leader" */

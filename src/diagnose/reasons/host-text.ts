@@ -17,6 +17,8 @@ export const clockHereText = (ms: number): string =>
 export const lackText = (lacks: ScarceResource): string =>
   lacks === 'memory' ? hostFaultText({ kind: 'memory' }) : 'the CPU is overloaded';
 
+const DISK = { full: 'is full', 'no-inodes': 'has no inodes left', 'read-only': 'is read-only' };
+
 /** "/var/lib/flaredb is full", "its clock is 12 s ahead" */
 export const hostFaultText = (fault: HostFault): string => {
   if (fault.kind === 'clock') return `its clock is ${clockText(fault.ms)}`;
@@ -28,14 +30,5 @@ export const hostFaultText = (fault: HostFault): string => {
     return `${fault.isReboot ? 'reboots' : 'powers off'} at ${time.slice(0, 5)} UTC on ${day}`;
   }
   const { kind, mount, ms = 0 } = fault;
-  switch (kind) {
-    case 'full':
-      return `${mount} is full`;
-    case 'no-inodes':
-      return `${mount} has no inodes left`;
-    case 'read-only':
-      return `${mount} is read-only`;
-    case 'filling':
-      return `${mount} will be full in ${formatAge(ms)}`;
-  }
+  return `${mount} ${kind === 'filling' ? `will be full in ${formatAge(ms)}` : DISK[kind]}`;
 };

@@ -3,6 +3,7 @@
 import { isThrottled, reachedLimit } from '../../model/memory-limit.ts';
 import type { UnitEnd, UnitMemory } from '../../model/observation.ts';
 import { formatSize } from '../../model/text/durations.ts';
+import { joined } from './row.ts';
 
 /** "killed at its memory limit of 64 MiB", "killed for lack of memory, it used 40 MiB, limit 64 MiB" */
 const killedText = (memory: UnitMemory | undefined): string => {
@@ -12,26 +13,20 @@ const killedText = (memory: UnitMemory | undefined): string => {
     return `killed at ${whose} memory limit of ${formatSize(reached.bytes)}`;
   }
   const { peak, limit } = memory ?? {};
-  return [
-    'killed for lack of memory',
-    ...(peak === undefined ? [] : [`it used ${formatSize(peak)}`]),
-    ...(limit === undefined ? [] : [`limit ${formatSize(limit)}`]),
-  ].join(', ');
+  const used = peak === undefined ? '' : `it used ${formatSize(peak)}`;
+  return joined('killed for lack of memory', used, limit === undefined ? '' : `limit ${formatSize(limit)}`);
 };
 
 /** "498 MiB used", "limit 512 MiB", "limit of shop.slice 1 GiB, 900 MiB used" */
 export const memoryItems = (memory: UnitMemory): readonly string[] => {
   const { used, peak, limit, slice } = memory;
   const most = used ?? peak;
+  const inSlice = slice?.used === undefined ? '' : `, ${formatSize(slice.used)} used`;
   return [
     ...(most === undefined ? [] : [`${formatSize(most)} used`]),
     ...(limit === undefined ? [] : [`limit ${formatSize(limit)}`]),
     ...(isThrottled(memory) ? ['slowed down by MemoryHigh='] : []),
-    ...(slice?.limit === undefined
-      ? []
-      : [
-          `limit of ${slice.name} ${formatSize(slice.limit)}${slice.used === undefined ? '' : `, ${formatSize(slice.used)} used`}`,
-        ]),
+    ...(slice?.limit === undefined ? [] : [`limit of ${slice.name} ${formatSize(slice.limit)}${inSlice}`]),
   ];
 };
 
@@ -97,7 +92,7 @@ export const resultText = ({ failedCommand, ...unit }: UnitEnd): string => {
       return killedText(unit.memory);
     case 'start-limit-hit':
       // From systemd 262 on this replaces the result of the last run.
-      return [processText(unit), 'start limit hit'].filter((part) => part !== '').join(', ');
+      return joined(processText(unit), 'start limit hit');
     case 'protocol':
       return PROTOCOL[unit.type ?? ''] ?? 'never reported ready';
     case 'resources':
