@@ -21,6 +21,7 @@ import {
   skippedBy,
   unitIn,
 } from '../../model/unit.ts';
+import type { FailedUnits } from './judge-input.ts';
 import { inactiveReasonOf } from './unit-verdict.ts';
 
 type StepProblem = Pick<StepState, 'state' | 'reason' | 'by'>;
@@ -89,13 +90,6 @@ export const heldStep = (steps: readonly StepState[], service: string): StepStat
 
 /** A node's list of failed units is cut after so many. */
 export const FAILED_UNITS_KEPT = 200;
-
-export type FailedUnits = {
-  /** Units that the topology names. */
-  readonly watched: readonly UnitName[];
-  /** All others; undefined if there may be one that the node has not named. */
-  readonly others: readonly UnitName[] | undefined;
-};
 
 export const NONE_FAILED: FailedUnits = { watched: [], others: [] };
 

@@ -18,7 +18,6 @@ import type { ProcessFault } from '../../model/process-stats.ts';
 import type { PowerTransition, Reason } from '../../model/reason.ts';
 import type { Service, ServiceName, UnitName } from '../../model/topology.ts';
 import type { JudgedCheck } from './check-verdict.ts';
-import type { FailedUnits } from './failed-steps.ts';
 
 export type JudgeInput = ObservedCluster & {
   /** Wall time of the judgement, ms. */
@@ -27,6 +26,13 @@ export type JudgeInput = ObservedCluster & {
   readonly previous?: Cluster | undefined;
   /** The facts are hypothetical: there will be no further poll, so silence is judged at once. */
   readonly isHypothetical?: true;
+};
+
+export type FailedUnits = {
+  /** Units that the topology names. */
+  readonly watched: readonly UnitName[];
+  /** All others; undefined if there may be one that the node has not named. */
+  readonly others: readonly UnitName[] | undefined;
 };
 
 /** What all instances of a node have in common. */
