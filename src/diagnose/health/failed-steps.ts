@@ -21,6 +21,7 @@ import {
   skippedBy,
   unitIn,
 } from '../../model/unit.ts';
+import type { FailedUnits } from './judge-input.ts';
 import { inactiveReasonOf } from './unit-verdict.ts';
 
 type StepProblem = Pick<StepState, 'state' | 'reason' | 'by'>;
@@ -64,23 +65,14 @@ export const stepsOf = (
   before: readonly StepState[],
   nowMs: number,
 ): readonly StepState[] =>
-  snapshot === undefined
-    ? []
-    : topology.firstBoot.steps.flatMap((step): StepState[] => {
-        const unit = unitIn(snapshot, step.unit);
-        const found = unit === undefined ? undefined : judgeStep(step, unit, snapshot);
-        if (found === undefined) return [];
-        const known = before.find((other) => other.unit === step.unit && other.state === found.state);
-        return [
-          {
-            name: step.name,
-            unit: step.unit,
-            service: step.service,
-            ...found,
-            sinceMs: known?.sinceMs ?? nowMs,
-          },
-        ];
-      });
+  topology.firstBoot.steps.flatMap((step): StepState | [] => {
+    const { name, unit, service } = step;
+    const facts = unitIn(snapshot, unit);
+    const found = snapshot && facts && judgeStep(step, facts, snapshot);
+    if (found === undefined) return [];
+    const known = before.find((other) => other.unit === unit && other.state === found.state);
+    return { name, unit, service, ...found, sinceMs: known?.sinceMs ?? nowMs };
+  });
 
 /** The step has a problem of its own; it is not merely held by another unit. */
 export const isStepCause = ({ state }: StepState): boolean => state !== 'held';
@@ -98,13 +90,6 @@ export const heldStep = (steps: readonly StepState[], service: string): StepStat
 
 /** A node's list of failed units is cut after so many. */
 export const FAILED_UNITS_KEPT = 200;
-
-export type FailedUnits = {
-  /** Units that the topology names. */
-  readonly watched: readonly UnitName[];
-  /** All others; undefined if there may be one that the node has not named. */
-  readonly others: readonly UnitName[] | undefined;
-};
 
 export const NONE_FAILED: FailedUnits = { watched: [], others: [] };
 
