@@ -18,19 +18,17 @@ export type FactsSource = {
   readonly signal: AbortSignal;
 };
 
-export type WaitStep<End> =
-  | { readonly kind: 'end'; readonly end: End }
-  /** `isIdle`: what is waited for has happened, and polls at their normal interval are enough. */
-  | { readonly kind: 'open'; readonly isIdle: boolean };
+/** The wait goes on, but what is waited for has happened, and polls at their normal interval are enough. */
+export const IDLE = Symbol('idle');
 
 /**
- * Calls `turn` until it ends or the signal aborts. `turn` gets the monotonic time and the wall time from which polls
+ * Calls `turn` until it returns an end or the signal aborts. It gets the monotonic time and the wall time from which polls
  * count. `isSetBack` is true once after the wall clock was set back: polls from before and after cannot be compared.
  */
 export const awaitFacts = <End>(
   { subscribe, pollNow, clock, signal }: FactsSource,
   sinceMs: number,
-  turn: (nowMs: number, sinceMs: number, isSetBack: boolean) => WaitStep<End>,
+  turn: (nowMs: number, sinceMs: number, isSetBack: boolean) => End | typeof IDLE | undefined,
 ): Promise<End | 'cancelled'> =>
   new Promise((resolve) => {
     let countsFromMs = sinceMs;
@@ -54,11 +52,9 @@ export const awaitFacts = <End>(
       if (isSetBack) countsFromMs = wallMs;
       wallAheadMs = wallMs - nowMs;
       const result = turn(nowMs, countsFromMs, isSetBack);
-      if (result.kind === 'end') {
-        end(result.end);
-        return;
-      }
-      if (!result.isIdle && nowMs - polledMs >= POLL_EVERY_MS) {
+      if (result === IDLE) return;
+      if (result !== undefined) end(result);
+      else if (nowMs - polledMs >= POLL_EVERY_MS) {
         polledMs = nowMs;
         pollNow();
       }
@@ -110,7 +106,7 @@ export const watchRecovery = <S extends RecoveryStatus>(
     if (status.green && (sign || !needsSign)) {
       healthy ??= { fromMs: nowMs, seenMs: status.seenMs };
       if (nowMs - healthy.fromMs >= stableMs && status.seenMs > healthy.seenMs) {
-        return { kind: 'end', end: { kind: 'recovered', healthyAtMs: healthy.fromMs } };
+        return { kind: 'recovered', healthyAtMs: healthy.fromMs };
       }
     } else {
       healthy = undefined;
@@ -119,9 +115,8 @@ export const watchRecovery = <S extends RecoveryStatus>(
     // have stopped.
     const graceMs = healthy === undefined ? 0 : 3 * stableMs;
     const patienceMs = status.unseen ? UNSEEN_TIMES * timeoutMs : timeoutMs + graceMs;
-    return status.hopeless === true || clock.served() - startedMs >= patienceMs
-      ? { kind: 'end', end: { kind: 'late', status, sign } }
-      : // When only the confirming poll is missing, it is requested, because the next regular one may be far off.
-        { kind: 'open', isIdle: healthy !== undefined && nowMs - healthy.fromMs < stableMs };
+    if (status.hopeless || clock.served() - startedMs >= patienceMs) return { kind: 'late', status, sign };
+    // When only the confirming poll is missing, it is requested, because the next regular one may be far off.
+    return healthy !== undefined && nowMs - healthy.fromMs < stableMs ? IDLE : undefined;
   });
 };

@@ -23,7 +23,7 @@ import {
   skippedBy,
 } from '../../model/unit.ts';
 import { commandMs, type RunnerOptions } from '../run/runner-options.ts';
-import { awaitFacts } from './await-facts.ts';
+import { awaitFacts, IDLE } from './await-facts.ts';
 import { doneText, noRunText, runFailedText } from './outcome-text.ts';
 import { trackHealth } from './track-health.ts';
 import {
@@ -49,10 +49,8 @@ const behind = (topology: Topology, unit: UnitName): readonly UnitName[] => {
   ];
 };
 
-const describe = (units: readonly UnitName[], one: string, many: string, rest = ''): readonly string[] =>
-  units.length === 0
-    ? []
-    : [`${sentenceList(units.map(unitLabel))} ${units.length === 1 ? one : many}${rest}`];
+const describe = (units: readonly UnitName[], one: string, many: string): string =>
+  units.length === 0 ? '' : `; ${sentenceList(units.map(unitLabel))} ${units.length === 1 ? one : many}`;
 
 /**
  * For example "; iam-initial-setup is starting; flaredb-cluster-join stays dead: a bring-up starts it". Empty when none
@@ -82,28 +80,13 @@ const aftermathText = (
     else if (isInactive(now) && (!isUp || (starts.includes(name) && skippedBy(now) === undefined)))
       dead.push(name);
   }
-  const words = [
-    ...describe(up, 'is up', 'are up'),
-    ...describe(starting, 'is starting', 'are starting'),
-    ...describe(
-      dead,
-      'stays stopped',
-      'stay stopped',
-      isUp ? `: bring up the node to start ${dead.length === 1 ? 'it' : 'them'}` : '',
-    ),
-  ];
-  return words.map((text) => `; ${text}`).join('');
+  const remedy = isUp ? `: bring up the node to start ${dead.length === 1 ? 'it' : 'them'}` : '';
+  return [
+    describe(up, 'is up', 'are up'),
+    describe(starting, 'is starting', 'are starting'),
+    describe(dead, `stays stopped${remedy}`, `stay stopped${remedy}`),
+  ].join('');
 };
-
-type RunEnd =
-  | { readonly kind: 'seen'; readonly status: Exclude<RunStatus, { readonly kind: 'open' }> }
-  | {
-      readonly kind: 'late';
-      readonly words: string;
-      readonly unseen: boolean;
-      /** The unit was started, and takes its time. */
-      readonly isAtWork: boolean;
-    };
 
 /** How long to wait for the log line that explains a failure: it may arrive shortly after the run has ended. */
 const LOG_DUE_MS = 1500;
@@ -114,8 +97,8 @@ const runOf = ({ unit, invocation }: UnitFacts): Runs =>
 const isLogDue = (facts: ClusterFacts, { target }: Plan, unit: UnitFacts): boolean =>
   isJournalLive(facts, target.node) && lastMessages(facts, target.node, runOf(unit)) === undefined;
 
-/** Waits until the job has led to a new run and that run has ended. */
-const trackRun = async (options: RunnerOptions, tracked: Tracking): Promise<RunEnd | 'cancelled'> => {
+/** Waits until the job has led to a new run and that run has ended. The status is `open` if the time is over first. */
+const trackRun = async (options: RunnerOptions, tracked: Tracking): Promise<RunStatus | 'cancelled'> => {
   const { plan, sent, before, lost, say } = tracked;
   const { clock } = options;
   const timeoutMs = commandMs(options, plan.expectedMs);
@@ -128,26 +111,17 @@ const trackRun = async (options: RunnerOptions, tracked: Tracking): Promise<RunE
   };
   const fromMs = clock.served();
   let failedMs: number | undefined;
-  return awaitFacts<RunEnd>(sourceOf(options, tracked), sinceMs(tracked), (nowMs, since) => {
+  return awaitFacts<RunStatus>(sourceOf(options, tracked), sinceMs(tracked), (nowMs, since) => {
     reportRuns(options, tracked, [plan.unit]);
     const status = runStatus(options.cluster().facts, { ...sought, sinceMs: since });
     if (status.kind === 'failed' && isLogDue(options.cluster().facts, plan, status.unit)) {
       failedMs ??= nowMs;
-      if (nowMs - failedMs < LOG_DUE_MS) return { kind: 'open', isIdle: true };
+      if (nowMs - failedMs < LOG_DUE_MS) return IDLE;
     }
-    if (status.kind !== 'open') return { kind: 'end', end: { kind: 'seen', status } };
-    if (clock.served() - fromMs >= timeoutMs) {
-      const { words, unit } = status;
-      const isAtWork =
-        unit !== undefined &&
-        isRecurring(unit) &&
-        isActivating(unit) &&
-        isNewRun(unit, sought.invocationBefore);
-      return { kind: 'end', end: { kind: 'late', words, unseen: unit === undefined, isAtWork } };
-    }
+    if (status.kind !== 'open' || clock.served() - fromMs >= timeoutMs) return status;
     const elapsed = formatElapsed(clock.monotonic() - sent.monotonicMs);
     say(`${lostText(lost)}${status.words}, ${elapsed}`, status.words);
-    return { kind: 'open', isIdle: false };
+    return undefined;
   });
 };
 
@@ -163,19 +137,18 @@ const tookMs = (unit: UnitFacts, oursMs: number): number => {
 export const trackRerun = async (options: RunnerOptions, tracked: Tracking): Promise<ActionEnd> => {
   const { plan, sent, before, lost } = tracked;
   const { topology, inventory, clock } = options;
-  const end = await trackRun(options, tracked);
-  if (end === 'cancelled') return CANCELLED;
+  const status = await trackRun(options, tracked);
+  if (status === 'cancelled') return CANCELLED;
   const oursMs = clock.monotonic() - sent.monotonicMs;
-  if (end.kind === 'late') {
+  if (status.kind === 'open') {
+    const { words, unit } = status;
     if (lost !== undefined) return noSign(lost, 'it was run again');
+    if (unit === undefined) return { outcome: 'unknown', words: `not known if it ran: ${words}` };
     // A backup may take hours.
-    if (end.isAtWork)
-      return { outcome: 'succeeded', words: `started; still at work after ${formatElapsed(oursMs)}` };
-    return end.unseen
-      ? { outcome: 'unknown', words: `not known if it ran: ${end.words}` }
-      : { outcome: 'timeout', words: `not done after ${formatElapsed(oursMs)}: ${end.words}` };
+    return isRecurring(unit) && isActivating(unit) && isNewRun(unit, factsIn(before, plan.unit)?.invocation)
+      ? { outcome: 'succeeded', words: `started; still at work after ${formatElapsed(oursMs)}` }
+      : { outcome: 'timeout', words: `not done after ${formatElapsed(oursMs)}: ${words}` };
   }
-  const { status } = end;
   const node: ClusterNode | undefined = nodeByName(inventory, plan.target.node);
   const behind = node === undefined ? '' : aftermathText(topology, node, plan.unit, before, status.snapshot);
   switch (status.kind) {

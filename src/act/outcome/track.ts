@@ -67,11 +67,10 @@ const awaitGoal = async (options: RunnerOptions, tracked: Tracking, goal: Goal):
     seen = units ?? seen;
     const open = units?.find((unit) => !goal.isReached(unit));
     const haveAllReached = units !== undefined && open === undefined;
-    if (haveAllReached || clock.served() - fromMs >= goal.timeoutMs)
-      return { kind: 'end', end: goal.end(units, seen) };
+    if (haveAllReached || clock.served() - fromMs >= goal.timeoutMs) return goal.end(units, seen);
     const why = open === undefined ? NO_DATA : goal.waitsFor(open);
     say(`${lostText(lost)}${why}, ${formatElapsed(clock.monotonic() - sent.monotonicMs)}`, why);
-    return { kind: 'open', isIdle: false };
+    return undefined;
   });
   return end === 'cancelled' ? CANCELLED : end;
 };

@@ -46,9 +46,8 @@ export type Tracking = {
 export const CANCELLED: ActionEnd = { outcome: 'cancelled', words: STOPPED_WATCHING, isLeft: true };
 
 export const sourceOf = (options: RunnerOptions, { plan, signal }: Tracking): FactsSource => ({
-  subscribe: options.subscribe,
+  ...options,
   pollNow: () => options.pollNow(plan.target.node),
-  clock: options.clock,
   signal,
 });
 

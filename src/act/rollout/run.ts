@@ -13,7 +13,7 @@ import type { Rollout, RolloutPlan, RolloutStep } from '../../model/rollout.ts';
 import { formatAge, formatTook, plural, shortList } from '../../model/text/durations.ts';
 import type { RolloutRecord } from '../audit/model.ts';
 import type { Audit } from '../audit-file/audit.ts';
-import { awaitFacts } from '../outcome/await-facts.ts';
+import { awaitFacts, IDLE } from '../outcome/await-facts.ts';
 import { RECOVERING, stepLabel } from '../plan/rollout-text.ts';
 import type { ExecuteOptions, Runner } from '../run/run.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
@@ -157,48 +157,34 @@ export const createRollouts = (options: RolloutsOptions): Rollouts => {
     return actions;
   };
 
-  /** `interrupted`: the operator asked for a pause or an abort meanwhile. */
+  /** `cancelled`: the operator asked for a pause or an abort meanwhile. */
   const waitAtGate = async (
     progress: Progress,
     baseline: Baseline,
     sinceMs: number,
     next: () => readonly NodeName[],
-  ): Promise<'open' | 'interrupted' | { readonly late: string }> => {
+  ): Promise<'open' | 'cancelled' | { readonly late: string }> => {
     const { plan, steps } = progress.now();
     const touched = new Set(
       steps.filter(({ state }) => state === 'ended').map((step) => step.plan.target.node),
     );
     const fromMs = clock.served();
-    let words = '';
-    const end = await awaitFacts<'open' | 'late'>(
-      {
-        subscribe: options.subscribe,
-        clock,
-        signal: progress.interrupted(),
-        pollNow: () => {
-          const members = [...options.cluster().services.values()].flatMap(
-            ({ quorum }) => quorum?.members ?? [],
-          );
-          for (const node of new Set([...members, ...touched, ...next()])) options.pollNow(node);
-        },
-      },
-      sinceMs,
-      (_, since) => {
-        const cluster = options.cluster();
-        const status: Gate =
-          cluster.oldMs === undefined
-            ? gateStatus(baseline, cluster, since, touched, next())
-            : { open: false, words: 'waiting for new answers' };
-        if (status.open) return { kind: 'end', end: 'open' };
-        words = status.words;
-        progress.say('gate', words);
-        return clock.served() - fromMs >= plan.gateMs
-          ? { kind: 'end', end: 'late' }
-          : { kind: 'open', isIdle: false };
-      },
-    );
-    if (end === 'cancelled') return 'interrupted';
-    return end === 'open' ? 'open' : { late: `${formatAge(plan.gateMs)} of ${words}` };
+    const pollNow = (): void => {
+      const members = [...options.cluster().services.values()].flatMap(({ quorum }) => quorum?.members ?? []);
+      for (const node of new Set([...members, ...touched, ...next()])) options.pollNow(node);
+    };
+    const source = { ...options, signal: progress.interrupted(), pollNow };
+    return awaitFacts<'open' | { readonly late: string }>(source, sinceMs, (_, since) => {
+      const cluster = options.cluster();
+      const status: Gate =
+        cluster.oldMs === undefined
+          ? gateStatus(baseline, cluster, since, touched, next())
+          : { open: false, words: 'waiting for new answers' };
+      if (status.open) return 'open';
+      progress.say('gate', status.words);
+      const isLate = clock.served() - fromMs >= plan.gateMs;
+      return isLate ? { late: `${formatAge(plan.gateMs)} of ${status.words}` } : undefined;
+    });
   };
 
   const waiting = (progress: Progress): readonly RolloutStep[] => {
@@ -241,7 +227,7 @@ export const createRollouts = (options: RolloutsOptions): Rollouts => {
       if (plan.gated && gateSinceMs !== undefined) {
         const nodes = (): readonly NodeName[] => next().map((step) => step.plan.target.node);
         const gate = await waitAtGate(progress, baseline, gateSinceMs, nodes);
-        if (gate === 'interrupted') continue;
+        if (gate === 'cancelled') continue;
         if (gate !== 'open') return stopped(progress, `stopped after ${gate.late}`);
         progress.note();
       }
@@ -277,19 +263,19 @@ export const createRollouts = (options: RolloutsOptions): Rollouts => {
     const pollNow = (): void => {
       if (!isBusy) for (const node of new Set(plan.targets.map((one) => one.node))) options.pollNow(node);
     };
-    const source = { subscribe: options.subscribe, clock, signal: progress.interrupted(), pollNow };
+    const source = { ...options, signal: progress.interrupted(), pollNow };
     return awaitFacts<Plan | 'over' | 'idle' | 'moved'>(source, clock.now(), () => {
-      if (progress.now().steps !== steps) return { kind: 'end', end: 'moved' };
+      if (progress.now().steps !== steps) return 'moved';
       const cluster = options.cluster();
       const due = dueStep(cluster, steps);
-      if (due !== undefined) return { kind: 'end', end: due };
-      if (isBusy) return { kind: 'open', isIdle: true };
-      if (hasOutageEnded(cluster, steps)) return { kind: 'end', end: 'over' };
+      if (due !== undefined) return due;
+      if (isBusy) return IDLE;
+      if (hasOutageEnded(cluster, steps)) return 'over';
       progress.say('gate', RECOVERING);
       const nowMs = clock.served();
       if (isRecovering(cluster)) recoveringMs = nowMs;
       const isLate = nowMs - recoveringMs >= SETTLE_MS || nowMs - fromMs >= plan.gateMs;
-      return isLate ? { kind: 'end', end: 'idle' } : { kind: 'open', isIdle: false };
+      return isLate ? 'idle' : undefined;
     });
   };
 

@@ -34,20 +34,12 @@ const refreshSnapshots = async (options: RunnerOptions, plan: Plan): Promise<voi
     .filter((node) => node.services.some((service) => services.includes(service)))
     .map(({ name }) => name);
   const begunMs = clock.monotonic();
-  await awaitFacts<'seen'>(
-    {
-      subscribe: options.subscribe,
-      pollNow: () => nodes.forEach(options.pollNow),
-      clock,
-      signal: new AbortController().signal,
-    },
-    clock.now(),
-    (nowMs, sinceMs) =>
-      nowMs - begunMs >= REFRESH_MS ||
-      nodes.every((node) => (options.cluster().facts.units.get(node)?.atMs ?? 0) >= sinceMs)
-        ? { kind: 'end', end: 'seen' }
-        : { kind: 'open', isIdle: false },
-  );
+  const { signal } = new AbortController();
+  const source = { ...options, signal, pollNow: () => nodes.forEach(options.pollNow) };
+  await awaitFacts(source, clock.now(), (nowMs, sinceMs) => {
+    const isSeen = nodes.every((node) => (options.cluster().facts.units.get(node)?.atMs ?? 0) >= sinceMs);
+    return isSeen || nowMs - begunMs >= REFRESH_MS ? 'over' : undefined;
+  });
 };
 
 export type Claiming = {
