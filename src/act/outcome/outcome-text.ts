@@ -14,67 +14,27 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
 import { hasFailed, isInRestartDelay } from '../../model/unit.ts';
 
-type FailedCommand = {
-  readonly plan: Plan;
-  readonly command: readonly string[];
-  readonly line: string;
-  /** Where systemctl is on the node, if known. */
-  readonly systemctl: string | undefined;
-};
-type Rule = { readonly says: (line: string) => boolean; readonly remedy: (failed: FailedCommand) => string };
-
-const matches =
-  (pattern: RegExp) =>
-  (line: string): boolean =>
-    pattern.test(line);
-
-/** Names the command that was refused, with the full path of the program as sudoers requires. */
-const sudoersRemedy = ({ command, systemctl }: FailedCommand): string =>
-  ruleFor(command.slice(command.indexOf('systemctl') + 1), systemctl);
+/** What systemctl or sudo says, and the remedy. `unit`: the one that the line mentions. */
+const REMEDIES: readonly (readonly [says: RegExp, remedy: (unit: UnitName) => string])[] = [
+  [/sudo.{0,200}not found/u, () => 'install sudo there, or set ssh.sudo: false'],
+  [/Access denied|Interactive authentication required/u, () => 'set ssh.sudo: true, or allow it with polkit'],
+  [/Unit .{1,300} not (?:found|loaded)/u, () => 'check the unit name in the topology'],
+  [/Unit .{1,300} is masked/u, (unit) => `systemctl unmask ${unit} first`],
+  [/Job \d+ does not exist/u, () => 'it has ended by itself'],
+  // `reset-failed` has run before, unless the account has no right to it.
+  [/attempted too often/u, (unit) => `systemctl reset-failed ${unit} first, which docs/rights.md allows`],
+  [/^(?:Job for .* failed|A dependency job for .* failed)/u, (unit) => `read its log: journalctl -u ${unit}`],
+];
 
 /** The unit that the line mentions. Only names from the plan are used, never text from the node. */
-const unitIn = ({ plan, line }: FailedCommand): UnitName => {
+const unitIn = (plan: Plan, line: string): UnitName => {
   const all = [...plan.units, ...plan.starts, ...plan.takesAlong];
   return all.find((unit) => line.split(/[\s'"]+/u).includes(unit)) ?? plan.unit;
 };
 
-const RULES: readonly Rule[] = [
-  {
-    says: matches(/sudo.{0,200}not found/u),
-    remedy: () => 'install sudo there, or set ssh.sudo: false',
-  },
-  {
-    says: matches(/Access denied|Interactive authentication required/u),
-    remedy: () => 'set ssh.sudo: true, or allow it with polkit',
-  },
-  {
-    says: matches(/Unit .{1,300} not (?:found|loaded)/u),
-    remedy: () => 'check the unit name in the topology',
-  },
-  {
-    says: matches(/Unit .{1,300} is masked/u),
-    remedy: (failed) => `systemctl unmask ${unitIn(failed)} first`,
-  },
-  {
-    says: matches(/Job \d+ does not exist/u),
-    remedy: () => 'it has ended by itself',
-  },
-  {
-    // `reset-failed` has run before, unless the account has no right to it.
-    says: matches(/attempted too often/u),
-    remedy: (failed) => `systemctl reset-failed ${unitIn(failed)} first, which docs/rights.md allows`,
-  },
-  {
-    says: matches(/^(?:Job for .* failed|A dependency job for .* failed)/u),
-    remedy: (failed) => `read its log: journalctl -u ${unitIn(failed)}`,
-  },
-  // Last, because sudo may also warn in its own language and then run the command.
-  { says: isSudoRefusal, remedy: sudoersRemedy },
-];
-
 const ADVICE = /^See /u;
 
-/** Why the command failed: `exit 1: Job for … – remedy`. */
+/** Why the command failed: `exit 1: Job for … – remedy`. `systemctl`: where it is on the node, if known. */
 export const failureSummary = (
   plan: Plan,
   command: readonly string[],
@@ -86,15 +46,17 @@ export const failureSummary = (
     .split('\n')
     .map((line) => sanitiseLine(line, 200))
     .filter((line) => line !== '' && !ADVICE.test(line));
-  const rule = RULES.find(({ says }) => lines.some(says));
-  const line =
-    (rule && lines.findLast((candidate) => rule.says(candidate))) ?? lines[0] ?? 'no error message';
+  const [says, remedyFor] = REMEDIES.find(([pattern]) => lines.some((line) => pattern.test(line))) ?? [];
+  // sudo comes last, because it may also warn in its own language and then run the command.
+  const known = lines.findLast((line) => (says ? says.test(line) : isSudoRefusal(line)));
+  const line = known ?? lines[0] ?? 'no error message';
   // A unit that fails to restart has already stopped the units that require it, and systemd does not start them again.
   const left =
     plan.verb !== 'stop' && plan.takesAlong.length > 0 && /^Job for .* failed/u.test(line)
       ? `; ${plural(plan.takesAlong.length, 'unit')} that require it may stay stopped`
       : '';
-  const remedy = rule?.remedy({ plan, command, line, systemctl });
+  const refused = command.slice(command.indexOf('systemctl') + 1);
+  const remedy = known && (remedyFor?.(unitIn(plan, line)) ?? ruleFor(refused, systemctl));
   return `${withRemedy(`exit ${exitCode}: ${line}`, remedy)}${left}`;
 };
 

@@ -6,7 +6,7 @@
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import type { Plan } from '../../model/action.ts';
 import { pendingText, unitLabel } from '../../model/actions/action-name.ts';
-import { verbs } from '../../model/actions/verbs.ts';
+import { type VerbSpec, verbs } from '../../model/actions/verbs.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { formatElapsed, sentenceList } from '../../model/text/durations.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
@@ -250,32 +250,23 @@ const trackStart = (options: RunnerOptions, tracked: Tracking): Promise<ActionEn
   return trackHealth(options, tracked, sinceMs(tracked), returned.monotonicMs);
 };
 
-/** Never rejects; ends early as cancelled when the signal aborts. */
-export const track = (options: RunnerOptions, tracked: Tracking): Promise<ActionEnd> => {
-  const { plan } = tracked;
-  const { tracking } = verbs[plan.verb];
-  switch (tracking) {
-    case 'start':
-      return trackStart(options, tracked);
-    case 'stop':
-      return trackStop(options, tracked);
-    case 'reload':
-      return trackReload(options, tracked);
-    case 'kill':
-      return trackKill(options, tracked);
-    case 'setting':
-      return trackSetting(options, tracked);
-    case 'reset':
-      return trackReset(options, tracked);
-    case 'cancel':
-      return trackCancel(options, tracked);
-    case 'own':
-      return trackOwn(options, tracked);
-    case 'rerun':
-      return plan.units.length > 1
-        ? trackGroup(options, tracked, restartedGroup(plan))
-        : trackRerun(options, tracked);
-    case 'bring-up':
-      return trackGroup(options, tracked, { units: plan.starts, done: 'brought back', not: 'not back' });
-  }
+const TRACKERS: Readonly<Record<VerbSpec['tracking'], typeof trackStart>> = {
+  start: trackStart,
+  stop: trackStop,
+  reload: trackReload,
+  kill: trackKill,
+  setting: trackSetting,
+  reset: trackReset,
+  cancel: trackCancel,
+  own: trackOwn,
+  rerun: (options, tracked) =>
+    tracked.plan.units.length > 1
+      ? trackGroup(options, tracked, restartedGroup(tracked.plan))
+      : trackRerun(options, tracked),
+  'bring-up': (options, tracked) =>
+    trackGroup(options, tracked, { units: tracked.plan.starts, done: 'brought back', not: 'not back' }),
 };
+
+/** Never rejects; ends early as cancelled when the signal aborts. */
+export const track = (options: RunnerOptions, tracked: Tracking): Promise<ActionEnd> =>
+  TRACKERS[verbs[tracked.plan.verb].tracking](options, tracked);

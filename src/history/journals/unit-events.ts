@@ -53,29 +53,11 @@ const subjectsOf = ({ services, node }: NodeOfRecords) => {
   };
 };
 
-/** Whether this only repeats, or explains better, what the last event of the unit says. */
-const relationTo = (
-  last: Last | undefined,
-  kind: Change['kind'],
-  atMs: number,
-): 'new' | 'same' | 'better' => {
-  if (last === undefined) return 'new';
-  const isSoon = atMs - last.atMs <= SAME_END_MS;
-  switch (kind) {
-    case 'stopped':
-      // systemd also writes "Stopped" before it starts a failed unit again.
-      return last.kind === 'ended' && isSoon
-        ? 'better'
-        : last.kind === 'failed' || last.kind === 'ended'
-          ? 'same'
-          : 'new';
-    case 'finished':
-      return last.kind === 'ended' && isSoon ? 'better' : 'new';
-    case 'failed':
-      return last.kind === 'oom' && isSoon ? 'better' : 'new';
-    default:
-      return 'new';
-  }
+/** The kind of event that a change explains better, if it comes soon after it. */
+const EXPLAINS: Partial<Record<Change['kind'], Change['kind']>> = {
+  stopped: 'ended',
+  finished: 'ended',
+  failed: 'oom',
 };
 
 /** `records`: oldest first. Returns the events newest first. */
@@ -93,8 +75,10 @@ export const unitEvents = (records: readonly UnitRecord[], of: NodeOfRecords): r
     }
     if (change.kind === 'booted') lasts.clear();
     const last = lasts.get(unit);
-    const relation = relationTo(last, change.kind, atMs);
-    if (relation === 'same') continue;
+    const isBetter = last && last.kind === EXPLAINS[change.kind] && atMs - last.atMs <= SAME_END_MS;
+    // systemd also writes "Stopped" before it starts a failed unit again.
+    if (!isBetter && change.kind === 'stopped' && (last?.kind === 'failed' || last?.kind === 'ended'))
+      continue;
     const exit = exits.get(unit);
     const told: RecordMeaning =
       change.kind === 'failed'
@@ -106,7 +90,7 @@ export const unitEvents = (records: readonly UnitRecord[], of: NodeOfRecords): r
     // A unit that cannot start fails again and again with the same words, and at last without a process.
     const isAgain = change.kind === 'failed' && last?.kind === 'failed';
     if (isAgain && (exit === undefined || events[last.event]?.told === words)) continue;
-    if (relation === 'better' && last !== undefined) events[last.event] = undefined;
+    if (isBetter) events[last.event] = undefined;
     // The node's own time identifies the event, also when our knowledge of its clock changes.
     const event: JournalEvent = {
       seq: -atUs,

@@ -29,24 +29,15 @@ export type Moment = Recorded & {
   readonly changes: readonly ClusterEvent[];
 };
 
+const IN_FULL: readonly Observation['kind'][] = ['link', 'conditions', 'unit', 'job-end', 'log', 'feed'];
+
 /**
  * What an observation is about: the next one about the same is written as the difference. Undefined for those that are
  * always written in full.
  */
 export const subjectOf = (observation: Observation): string | undefined => {
-  switch (observation.kind) {
-    case 'probe':
-      return `probe ${observation.check}`;
-    case 'link':
-    case 'conditions':
-    case 'unit':
-    case 'job-end':
-    case 'log':
-    case 'feed':
-      return undefined;
-    default:
-      return `${observation.kind} ${observation.node}`;
-  }
+  if (observation.kind === 'probe') return `probe ${observation.check}`;
+  return IN_FULL.includes(observation.kind) ? undefined : `${observation.kind} ${observation.node}`;
 };
 
 /** The newest observation of each subject in the facts: the first difference of a file refers to it. */
