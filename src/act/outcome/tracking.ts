@@ -5,7 +5,6 @@ import type { ActionOutcome, Plan } from '../../model/action.ts';
 import type { NodeUnits } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
-import { type LostResult, STOPPED_WATCHING } from '../run/send.ts';
 import type { FactsSource } from './await-facts.ts';
 import { factsIn, isNewRun } from './unit-run.ts';
 
@@ -27,6 +26,9 @@ export type ActionEnd = {
   readonly isLeft?: true;
 };
 
+/** `exitCode`: systemctl has ended with an error that does not tell whether it has worked. */
+export type LostResult = { readonly why: string; readonly timedOut: boolean; readonly exitCode?: number };
+
 export type Tracking = {
   readonly plan: Plan;
   readonly sent: Moment;
@@ -43,6 +45,7 @@ export type Tracking = {
   readonly onRuns: (runs: ReadonlyMap<UnitName, string>) => void;
 };
 
+const STOPPED_WATCHING = 'no longer watched; systemd continues what was sent';
 export const CANCELLED: ActionEnd = { outcome: 'cancelled', words: STOPPED_WATCHING, isLeft: true };
 
 export const sourceOf = (options: RunnerOptions, { plan, signal }: Tracking): FactsSource => ({

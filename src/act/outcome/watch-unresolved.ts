@@ -8,6 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isRunning } from '../../lib/process-alive.ts';
 import type { Action, Verb } from '../../model/action.ts';
 import { ACTION_OUTCOMES, isVerb } from '../../model/actions/verbs.ts';
+import { pick } from '../../model/pick.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
 import type { Topology } from '../../model/topology.ts';
 import { type CutOffRollout, cutOffRollout } from '../audit/cut-off.ts';
@@ -41,11 +42,7 @@ export type UnresolvedWatch = {
 const INTERVAL_MS = 2000;
 
 /** The action of an audit entry; undefined when the entry is not an action with a verb. */
-const actionOf = (
-  entry: AuditEntry,
-  topology: Topology,
-  resolution: Resolution | undefined,
-): Action | undefined => {
+const actionOf = (entry: AuditEntry, topology: Topology, resolution?: Resolution): Action | undefined => {
   if (!isVerb(entry.verb)) return undefined;
   const { user, end } = entry;
   const lead = {
@@ -64,23 +61,16 @@ const actionOf = (
   return { ...lead, ...elsewhere, phase: 'watching', words: resolution.words };
 };
 
-const recordOf = (
-  entry: AuditEntry,
-  verb: Verb,
-  found: Extract<Resolution, { readonly kind: 'found' }>,
-  nowMs: number,
-): AuditRecord => ({
+type Found = Extract<Resolution, { readonly kind: 'found' }>;
+
+const recordOf = (entry: AuditEntry, verb: Verb, found: Found, nowMs: number): AuditRecord => ({
   phase: 'outcome',
   ts: new Date(nowMs).toISOString(),
-  id: entry.id,
-  cluster: entry.cluster,
+  ...pick(entry, 'id', 'cluster'),
   verb,
-  target: entry.target,
-  node: entry.node,
+  ...pick(entry, 'target', 'node'),
   unit: entry.units[0] ?? '',
-  units: entry.units,
-  commands: entry.commands,
-  commandLines: entry.commandLines,
+  ...pick(entry, 'units', 'commands', 'commandLines'),
   quorum: [],
   outcome: found.outcome,
   words: found.words,
@@ -113,7 +103,7 @@ export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => 
     onAction(action);
   };
 
-  const recordEnd = async (entry: AuditEntry, found: Extract<Resolution, { readonly kind: 'found' }>) => {
+  const recordEnd = async (entry: AuditEntry, found: Found) => {
     if (settling.has(entry.id) || !isVerb(entry.verb)) return;
     settling.add(entry.id);
     const record = recordOf(entry, entry.verb, found, clock.now());
@@ -145,7 +135,7 @@ export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => 
       const sinceMs = shown.get(entry.id);
       if (!isUnresolved(entry, options.inventory, nowMs)) {
         // Another console, or the one that ran the action, has recorded the result.
-        if (sinceMs !== undefined && entry.end !== undefined) report(actionOf(entry, topology, undefined));
+        if (sinceMs !== undefined && entry.end !== undefined) report(actionOf(entry, topology));
         continue;
       }
       if (sinceMs === undefined) shown.set(entry.id, nowMs);

@@ -8,6 +8,7 @@ import type { Action, AwaitedAction, Plan, RolloutPart } from '../../model/actio
 import { actionName, targetName } from '../../model/actions/action-name.ts';
 import { ownWaitMs } from '../../model/actions/own-command.ts';
 import { isHandedOver, verbs } from '../../model/actions/verbs.ts';
+import { pick } from '../../model/pick.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { isUserUnit, systemdName } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
@@ -95,20 +96,12 @@ export const createRunner = (options: RunnerOptions): Runner => {
 
   const momentNow = (): Moment => ({ wallMs: clock.now(), monotonicMs: clock.monotonic() });
 
-  const newId = (): string => {
-    started += 1;
-    return `${new Date(clock.now()).toISOString()}-${process.pid}-${started}`;
-  };
-
   const report = (action: Action): void => {
     options.onAction(action);
     for (const check of [...onMoved]) check();
   };
 
-  const update = (
-    id: string,
-    change: Partial<Pick<Action, 'phase' | 'words' | 'stage' | 'runs' | 'startedAtMs' | 'hasReturned'>>,
-  ): void => {
+  const update = (id: string, change: Partial<Omit<Action, 'id' | 'plan'>>): void => {
     const entry = actions.get(id);
     const next = entry && { ...entry.action, ...change };
     if (entry === undefined || next === undefined || isAlike(entry.action, next)) return;
@@ -128,9 +121,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
     const gate = policyObjections(options, reason);
     if (gate.length > 0) return { against: gate, behind: [] };
     const fresh = planAction({
-      verb: plan.verb,
-      target: plan.target,
-      own: plan.own,
+      ...pick(plan, 'verb', 'target', 'own'),
       cluster: options.cluster(),
       sudo: plan.commands[0]?.[0] === 'sudo',
       running: [...before, ...(options.others?.open() ?? [])],
@@ -196,11 +187,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
     ...(plan.own && { own: plan.own.name }),
     target: targetName(plan.target),
     node: plan.target.node,
-    unit: plan.unit,
-    units: plan.units,
-    commands: plan.commands,
-    commandLines: plan.commandLines,
-    quorum: plan.quorum,
+    ...pick(plan, 'unit', 'units', 'commands', 'commandLines', 'quorum'),
     ...(reason === undefined || reason.trim() === '' ? {} : { reason }),
     ...(part === undefined ? {} : { rollout: part.rollout, step: `step ${part.step} of ${part.of}` }),
   });
@@ -243,13 +230,10 @@ export const createRunner = (options: RunnerOptions): Runner => {
         else update(id, { words: 'clearing the start limit' });
       },
     });
-    if (result.kind === 'ended') return result;
-    const returned =
-      result.lost === undefined && !isHandedOver(plan.verb) && !plan.own?.reboots
-        ? ({ hasReturned: true } as const)
-        : {};
+    if ('outcome' in result) return result;
+    const hasReturned = result.lost === undefined && !isHandedOver(plan.verb) && !plan.own?.reboots;
     const say = (words: string, stage = words): void =>
-      update(id, { phase: 'watching', words, stage, ...returned });
+      update(id, { phase: 'watching', words, stage, ...(hasReturned && { hasReturned }) });
     const tracked = await track(options, {
       plan,
       sent,
@@ -286,7 +270,8 @@ export const createRunner = (options: RunnerOptions): Runner => {
   };
 
   const execute = async (plan: Plan, request: ExecuteOptions): Promise<Action> => {
-    const id = newId();
+    started += 1;
+    const id = `${new Date(clock.now()).toISOString()}-${process.pid}-${started}`;
     const begunMs = clock.monotonic();
     const action: Action = {
       id,
@@ -327,13 +312,10 @@ export const createRunner = (options: RunnerOptions): Runner => {
     const against = objections();
     if (against.length > 0) return refuse(against.join('; '));
 
-    const { takesAlong, starts, expectedMs } = plan;
     const intent: AuditRecord = {
       phase: 'intent',
       ...record(id, plan, request),
-      takesAlong,
-      starts,
-      expectedMs,
+      ...pick(plan, 'takesAlong', 'starts', 'expectedMs'),
       before: runsBefore(plan),
     };
     const claim = await claimTurn(options, { intent, plan, objections });

@@ -3,29 +3,13 @@
 import type { Plan } from '../../model/action.ts';
 import { withRemedy } from '../../model/actions/action-name.ts';
 import { type OwnCommand, ownExitText } from '../../model/actions/own-command.ts';
-import type { SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { Link, RunResult } from '../../observe/ssh/types.ts';
 import { failureSummary } from '../outcome/outcome-text.ts';
+import { type ActionEnd, CANCELLED, type LostResult, type Tracking } from '../outcome/tracking.ts';
 
-/** `exitCode`: systemctl has ended with an error that does not tell whether it has worked. */
-export type LostResult = { readonly why: string; readonly timedOut: boolean; readonly exitCode?: number };
-
-export type Sent =
-  /** All commands succeeded; or the last one was sent, and `lost` says why its result is not known. */
-  | { readonly kind: 'sent'; readonly lost?: LostResult; readonly said?: string }
-  | {
-      readonly kind: 'ended';
-      readonly outcome: 'failed' | 'cancelled';
-      readonly words: string;
-      readonly exitCode?: number;
-      readonly isLeft?: true;
-      readonly said?: string;
-    };
-
-export const STOPPED_WATCHING = 'no longer watched; systemd continues what was sent';
-
-const failureText = ({ detail, remedy }: SshFailure): string => withRemedy(detail, remedy);
+/** All commands succeeded; or the last one was sent, and `lost` says why its result is not known. */
+type Sent = Partial<Pick<Tracking, 'lost' | 'said'>>;
 
 /** systemd has signalled some of the processes, or has lost systemctl (daemon-reexec) and goes on with the job. */
 const MAY_HAVE_WORKED =
@@ -40,13 +24,11 @@ const lastLine = (text: string): string => {
 };
 
 /** Of what an own command prints, the last line is shown. */
-const ownEnd = (
-  own: OwnCommand,
-  { exitCode, stdout, stderr, durationMs }: RunResult & { ok: true },
-): Sent => {
-  if (exitCode === 0) return { kind: 'sent', said: lastLine(stdout) };
+const ownEnd = (own: OwnCommand, ran: RunResult & { ok: true }): Sent | ActionEnd => {
+  const { exitCode, stdout, stderr, durationMs } = ran;
+  if (exitCode === 0) return { said: lastLine(stdout) };
   const words = ownExitText(own, exitCode, durationMs);
-  return { kind: 'ended', outcome: 'failed', words, exitCode, said: lastLine(stderr) || lastLine(stdout) };
+  return { outcome: 'failed', words, exitCode, said: lastLine(stderr) || lastLine(stdout) };
 };
 
 export type SendOptions = {
@@ -68,7 +50,7 @@ export const sendCommands = async (
   plan: Plan,
   link: Link,
   { timeoutMs, signal, input, systemctl, onCommand }: SendOptions,
-): Promise<Sent> => {
+): Promise<Sent | ActionEnd> => {
   let before = '';
   for (const [index, command] of plan.commands.entries()) {
     const isLast = index === plan.commands.length - 1;
@@ -85,28 +67,25 @@ export const sendCommands = async (
       }
       if (ran.exitCode === 255) {
         // The signal ended systemctl, not the job that it had given to systemd.
-        return { kind: 'sent', lost: { why: 'the command was ended by a signal', timedOut: false } };
+        return { lost: { why: 'the command was ended by a signal', timedOut: false } };
       }
       const words = failureSummary(plan, command, ran.exitCode, ran.stderr, systemctl);
       if (MAY_HAVE_WORKED.test(ran.stderr))
-        return { kind: 'sent', lost: { why: words, timedOut: false, exitCode: ran.exitCode } };
-      return { kind: 'ended', outcome: 'failed', words, exitCode: ran.exitCode };
+        return { lost: { why: words, timedOut: false, exitCode: ran.exitCode } };
+      return { outcome: 'failed', words, exitCode: ran.exitCode };
     }
     if (ran.failure.kind === 'cancelled') {
-      if (ran.sent && isLast) {
-        return { kind: 'ended', outcome: 'cancelled', words: STOPPED_WATCHING, isLeft: true };
-      }
+      if (ran.sent && isLast) return CANCELLED;
       const unsent = `${verbOf(command)} may have run, nothing else was sent`;
-      return { kind: 'ended', outcome: 'cancelled', words: ran.sent ? unsent : nothing };
+      return { outcome: 'cancelled', words: ran.sent ? unsent : nothing };
     }
-    if (!ran.sent) {
-      return { kind: 'ended', outcome: 'failed', words: `${nothing}: ${failureText(ran.failure)}` };
-    }
-    const lost: LostResult = { why: ran.failure.detail, timedOut: ran.failure.kind === 'timeout' };
-    if (isLast) return { kind: 'sent', lost };
+    const { detail, remedy } = ran.failure;
+    if (!ran.sent) return { outcome: 'failed', words: `${nothing}: ${withRemedy(detail, remedy)}` };
+    const lost: LostResult = { why: detail, timedOut: ran.failure.kind === 'timeout' };
+    if (isLast) return { lost };
     // The command that matters was not sent. If systemd starts the unit by itself, this action did not cause it.
     const unsent = verbOf(plan.commands.at(-1) ?? []);
-    return { kind: 'ended', outcome: 'failed', words: `${lost.why}; ${unsent} was not sent` };
+    return { outcome: 'failed', words: `${lost.why}; ${unsent} was not sent` };
   }
-  return { kind: 'sent' };
+  return {};
 };
