@@ -11,7 +11,7 @@ import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
 import type { NodeUnits } from '../../model/observation.ts';
-import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
+import { plural, sentenceList } from '../../model/text/durations.ts';
 import { serviceByUnit, stepByName } from '../../model/topology/graph.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import { isInactive, isInRestartDelay, isRunning, isStartDone, unitIn } from '../../model/unit.ts';
@@ -131,38 +131,23 @@ export const unitsSummary = (topology: Topology, units: readonly UnitName[]): st
 /** `done`: what happened to the units, such as "brought back". `not`: the opposite, "not back". */
 export type GroupText = { readonly done: string; readonly not: string };
 
-/** "brought back flaredb, iam and 3 steps in 31 s". */
-export const broughtBackText = (
-  topology: Topology,
-  { done }: GroupText,
-  units: readonly UnitName[],
-  tookMs: number,
-): string =>
-  `${done} ${unitsSummary(topology, units)} in ${formatAge(Math.max(1000, Math.round(tookMs / 1000) * 1000))}`;
-
 /** "brought back flaredb; not back: iam failed, exit 3; not known if back: novanet, no systemd data since then". */
 export const notBackText = (
   topology: Topology,
   { done, not }: GroupText,
   { back, notBack }: BringUpStatus,
 ): string => {
-  const healthy = back.length === 0 ? '' : `${done} ${unitsSummary(topology, back)}; `;
   const describe = (units: readonly NotBack[]): string =>
     units.map(({ unit, why }) => `${unitLabel(unit)} ${why}`).join(', ');
   const unhealthy = notBack.filter(({ unseen }) => !unseen);
   const unreachable = notBack.filter(({ unseen }) => unseen);
   const [first] = unreachable;
   const isAlike = unreachable.length > 1 && unreachable.every(({ why }) => why === first?.why);
-  const unknown = isAlike
-    ? `${unitsSummary(
-        topology,
-        unreachable.map(({ unit }) => unit),
-      )}, ${first?.why}`
-    : describe(unreachable);
+  const names = unreachable.map(({ unit }) => unit);
+  const unknown = isAlike ? `${unitsSummary(topology, names)}, ${first?.why}` : describe(unreachable);
   return [
-    ...(unhealthy.length === 0 ? [] : [`${healthy}${not}: ${describe(unhealthy)}`]),
-    ...(unreachable.length === 0
-      ? []
-      : [`${unhealthy.length === 0 ? healthy : ''}not known if back: ${unknown}`]),
+    ...(back.length === 0 || notBack.length === 0 ? [] : [`${done} ${unitsSummary(topology, back)}`]),
+    ...(unhealthy.length === 0 ? [] : [`${not}: ${describe(unhealthy)}`]),
+    ...(unreachable.length === 0 ? [] : [`not known if back: ${unknown}`]),
   ].join('; ');
 };

@@ -10,7 +10,7 @@ import type { UnitName } from '../../model/topology.ts';
 import { isIdle, isNewBoot, isRunning } from '../../model/unit.ts';
 import { type RunnerOptions, watchMs } from '../run/runner-options.ts';
 import { watchRecovery } from './await-facts.ts';
-import { bringUpStatus, broughtBackText, type GroupText, notBackText, unitsSummary } from './bring-up.ts';
+import { bringUpStatus, type GroupText, notBackText, unitsSummary } from './bring-up.ts';
 import {
   noRunText,
   recoveredIn,
@@ -97,24 +97,14 @@ export const trackHealth = async (
   if (lost !== undefined && !end.sign) return noSign(lost, `it was ${did}`);
   const idle = idleSince(fromMs);
   if (idle !== undefined) {
-    const isNew = isNewRun(idle, invocationBefore);
-    return {
-      outcome: 'failed',
-      words:
-        verb === 'reload'
-          ? 'reloaded, but it has stopped'
-          : isNew
-            ? `${did}, but it has stopped again`
-            : `down: ${noRunText(idle, plan)}`,
-    };
+    if (verb === 'reload') return { outcome: 'failed', words: 'reloaded, but it has stopped' };
+    return isNewRun(idle, invocationBefore)
+      ? { outcome: 'failed', words: `${did}, but it has stopped again` }
+      : { outcome: 'failed', words: `down: ${noRunText(idle, plan)}` };
   }
-  if (end.status.unseen) {
-    return { outcome: 'unknown', words: `${did}, health not known: ${now}` };
-  }
-  return {
-    outcome: 'not-healthy',
-    words: `${did}, but not healthy after ${formatAge(timeoutMs)}: ${now}`,
-  };
+  return end.status.unseen
+    ? { outcome: 'unknown', words: `${did}, health not known: ${now}` }
+    : { outcome: 'not-healthy', words: `${did}, but not healthy after ${formatAge(timeoutMs)}: ${now}` };
 };
 
 type Group = GroupText & {
@@ -132,23 +122,15 @@ export const trackGroup = async (
   const { plan, sent, before, lost, say } = tracked;
   const { cluster } = options;
   const topology = topologyAt(options, plan.target.node);
-  const group = {
-    topology,
-    target: plan.target,
-    starts: units,
-    again,
-    before,
-    isCertain: lost === undefined,
-    skips: plan.skips,
-  };
+  const { target, skips } = plan;
+  const group = { topology, target, starts: units, again, before, isCertain: lost === undefined, skips };
   const services = units.flatMap((unit) => serviceByUnit(topology, unit)?.name ?? []);
-  const timeoutMs = watchMs(options, plan.expectedMs);
   const end = await watchRecovery({
     ...sourceOf(options, tracked),
     status: (since) => bringUpStatus(group, cluster(), since),
     sinceMs: sinceMs(tracked),
     stableMs: options.stableMs(services),
-    timeoutMs,
+    timeoutMs: watchMs(options, plan.expectedMs),
     needsSign: lost !== undefined,
     onStatus: (status) => {
       reportRuns(options, tracked, units);
@@ -162,8 +144,8 @@ export const trackGroup = async (
   });
   if (end === 'cancelled') return CANCELLED;
   if (end.kind === 'recovered') {
-    const tookMs = end.healthyAtMs - sent.monotonicMs;
-    const done = broughtBackText(topology, words, units, tookMs);
+    const tookS = Math.max(1, Math.round((end.healthyAtMs - sent.monotonicMs) / 1000));
+    const done = `${words.done} ${unitsSummary(topology, units)} in ${formatAge(tookS * 1000)}`;
     const still = stillSplitText(cluster(), services);
     return { outcome: 'succeeded', words: `${done}${stoppedPartText(plan.leavesStopped)}${still}` };
   }

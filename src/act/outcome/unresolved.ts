@@ -17,6 +17,7 @@ import { serviceByUnit, stepByName } from '../../model/topology/graph.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import { hasFailed, hasJob, isIdle, isInactive, isStopping, wasKilled } from '../../model/unit.ts';
 import { type AuditEntry, isOfCluster, personOf, type Writer } from '../audit/model.ts';
+import { touchedUnits } from '../plan/turn.ts';
 import { stillSplitText } from './outcome-text.ts';
 import { recoveryStatusOf } from './recovery-status.ts';
 import { factsIn, runEnd } from './unit-run.ts';
@@ -83,9 +84,7 @@ const byAnother = (
   const name = unitLabel(unit.unit);
   const what = run === undefined ? 'stopped' : 'started again';
   for (const { entry: other, isRunning } of concurrent) {
-    const about = [...other.units, ...other.takesAlong, ...other.starts];
-    if (other.id === entry.id || other.node !== entry.node || !isAlike(other)) continue;
-    if (!about.includes(unit.unit)) continue;
+    if (other.node !== entry.node || !isAlike(other) || !touchedUnits(other).includes(unit.unit)) continue;
     const { end } = other;
     const isClaimed = run !== undefined && end?.runs.get(unit.unit) === run;
     const isBetween =
@@ -269,40 +268,6 @@ const elsewhere = (entry: AuditEntry, { nowMs, host, isRunning }: ResolutionCont
   return isRunning(writer) ? `running in another console ${who}` : undefined;
 };
 
-/** Other actions on the cluster, each with whether it may still be running. */
-const concurrentActionsOf = ({ id }: AuditEntry, context: ResolutionContext): readonly ConcurrentAction[] =>
-  context.entries
-    .filter((other) => other.id !== id && isOfCluster(other, context.cluster.inventory))
-    .map((other) => ({ entry: other, isRunning: elsewhere(other, context) !== undefined }));
-
-type Unrecovered = { readonly why: string; readonly unseen: boolean };
-
-/**
- * Why the first unhealthy service among the units is not healthy, or that there is no data; undefined when all are
- * healthy.
- */
-const unhealthy = (
-  entry: AuditEntry,
-  units: readonly UnitName[],
-  { topology, cluster, sinceMs }: ResolutionContext,
-): Unrecovered | undefined => {
-  for (const unit of units) {
-    const service = serviceByUnit(topology, unit);
-    if (service === undefined) continue;
-    const { node } = entry;
-    const status = recoveryStatusOf(cluster, {
-      instance: instanceId(service.name, node),
-      node,
-      unit,
-      sinceMs,
-    });
-    if (status.green) continue;
-    const why = units.length === 1 ? status.reason : `${service.name} ${status.reason}`;
-    return { why, unseen: status.unseen };
-  }
-  return undefined;
-};
-
 const found = (
   outcome: ActionOutcome,
   words: string,
@@ -314,14 +279,13 @@ export const resolutionOf = (entry: AuditEntry, context: ResolutionContext): Res
   const { topology, cluster, nowMs, sinceMs } = context;
   const away = elsewhere(entry, context);
   if (away !== undefined) return { kind: 'elsewhere', words: away };
-  if (!isVerb(entry.verb)) return found('unknown', 'outcome not known');
-  const { tracking, needsHealth, did, done = did } = verbs[entry.verb];
-  const outcomeOf = OUTCOMES[tracking];
-  if (outcomeOf === undefined) return found('unknown', 'outcome not known');
+  const spec = isVerb(entry.verb) ? verbs[entry.verb] : undefined;
+  const outcomeOf = spec && OUTCOMES[spec.tracking];
+  if (spec === undefined || outcomeOf === undefined) return found('unknown', 'outcome not known');
+  const { tracking, needsHealth, did, done = did } = spec;
   const snapshot = cluster.facts.units.get(entry.node);
   if (snapshot === undefined || snapshot.atMs < sinceMs) {
-    const isUp = isLinkUp(cluster, entry.node);
-    const why = isUp ? '' : `: no ssh to ${entry.node} yet`;
+    const why = isLinkUp(cluster, entry.node) ? '' : `: no ssh to ${entry.node} yet`;
     return { kind: 'looking', words: `it may have run: checking${why}` };
   }
   const booted = sinceSent({ entry, snapshot }, 1);
@@ -340,12 +304,10 @@ export const resolutionOf = (entry: AuditEntry, context: ResolutionContext): Res
   if (isSearching && nowMs - sinceMs < SEARCH_MS)
     return { kind: 'looking', words: 'it may have run: checking once the services are found' };
   if (units.length === 0) return found('unknown', `outcome not known: ${entry.node} has none of its units`);
-  const seen: UnresolvedAction = {
-    entry,
-    snapshot,
-    topology,
-    concurrent: concurrentActionsOf(entry, context),
-  };
+  const concurrent = context.entries
+    .filter((other) => other.id !== entry.id && isOfCluster(other, cluster.inventory))
+    .map((other) => ({ entry: other, isRunning: elsewhere(other, context) !== undefined }));
+  const seen: UnresolvedAction = { entry, snapshot, topology, concurrent };
   const outcomes = units.map((unit) => [unit.unit, outcomeOf(seen, unit)] as const);
   const runs = new Map(
     outcomes.flatMap(([unit, one]) =>
@@ -375,9 +337,16 @@ export const resolutionOf = (entry: AuditEntry, context: ResolutionContext): Res
     return found('not-healthy', `found: ${done}${what}${when}; not ${not}`, runs);
   }
   if (!needsHealth) return found('succeeded', `found: ${done}${what}${when}`, runs);
-  const unrecovered = unhealthy(entry, names, context);
+  const services = names.flatMap((name) => serviceByUnit(topology, name)?.name ?? []);
+  const [unrecovered] = names.flatMap((unit) => {
+    const { node } = entry;
+    const name = serviceByUnit(topology, unit)?.name;
+    if (name === undefined) return [];
+    const status = recoveryStatusOf(cluster, { instance: instanceId(name, node), node, unit, sinceMs });
+    const why = names.length === 1 ? status.reason : `${name} ${status.reason}`;
+    return status.green ? [] : { why, unseen: status.unseen };
+  });
   if (unrecovered === undefined) {
-    const services = names.flatMap((name) => serviceByUnit(topology, name)?.name ?? []);
     const health = services.length === 0 ? '' : `, healthy${stillSplitText(cluster, services)}`;
     return found('succeeded', `found: ${done}${what}${when}, active since${health}`, runs);
   }

@@ -65,6 +65,9 @@ const isStopped = (unit: UnitFacts | undefined): boolean => unit !== undefined &
 /** A timer or socket starts the unit when there is something to do. */
 const isWaiting = (unit: UnitFacts | undefined): boolean => unit !== undefined && isOnCall(unit);
 
+const watchedHere = ({ topology, known, snapshot }: ActionContext): readonly UnitName[] =>
+  known === undefined ? [] : watchedUnits(topology, known, snapshot);
+
 /** Leaves out the units of services that the node does not run. */
 const onNode = ({ topology, known }: ActionContext, names: readonly UnitName[]): UnitName[] => {
   const runs = known?.services ?? [];
@@ -82,10 +85,11 @@ type FactsOf = (unit: UnitName) => UnitFacts | undefined;
 type Named = { readonly units: readonly UnitName[]; readonly leftDown: readonly LeftDown[] };
 
 /** The units that the verb applies to when the target is the whole node, in the topology's order. */
-const namedOnNode = (verb: Verb, here: readonly UnitName[], topology: Topology, factsOf: FactsOf): Named => {
+const namedOnNode = (input: ActionContext, factsOf: FactsOf): Named => {
+  const { verb, topology } = input;
   const { onNode, needsHealth } = verbs[verb];
   if (onNode === 'boot-target') return { units: [topology.firstBoot.ready.unit], leftDown: [] };
-  const units = here.filter(
+  const units = watchedHere(input).filter(
     (unit) =>
       // The account's own systemd takes commands of its own.
       (verb === 'run' || !isUserUnit(unit)) &&
@@ -142,7 +146,7 @@ const namedOfService = (
 };
 
 const namedBy = (input: ActionContext, factsOf: FactsOf): Named => {
-  const { topology, target, verb, known, snapshot } = input;
+  const { topology, target, known, snapshot } = input;
   const own = topology.services.filter(
     ({ name }) => input.own?.services.includes(name) && known?.services.includes(name),
   );
@@ -154,12 +158,7 @@ const namedBy = (input: ActionContext, factsOf: FactsOf): Named => {
     case 'step':
       return { units: [stepByName(topology, target.step)?.unit ?? `${target.step}.service`], leftDown: [] };
     case 'node':
-      return namedOnNode(
-        verb,
-        known === undefined ? [] : watchedUnits(topology, known, snapshot),
-        topology,
-        factsOf,
-      );
+      return namedOnNode(input, factsOf);
   }
 };
 
@@ -172,14 +171,12 @@ export const pulledIn = (
   units: readonly UnitName[],
   factsOf: FactsOf,
 ): readonly UnitName[] => {
-  const { topology, known, snapshot } = input;
   const found = closure(units, (name) => {
-    const { requires = [], wants = [] } = ownerOfUnit(topology, name) ?? {};
+    const { requires = [], wants = [] } = ownerOfUnit(input.topology, name) ?? {};
     // A unit that is up is left out: it already has what it needs, or does not get it through this start.
     return onNode(input, [...requires, ...wants]).filter((other) => isStopped(factsOf(other)));
   });
-  const here = known === undefined ? [] : watchedUnits(topology, known, snapshot);
-  return here.filter((unit) => found.includes(unit) && !units.includes(unit));
+  return watchedHere(input).filter((unit) => found.includes(unit) && !units.includes(unit));
 };
 
 /** The units that require any of `units`, nearest first. */

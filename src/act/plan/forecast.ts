@@ -21,6 +21,7 @@ import { instanceId, type NodeName } from '../../model/inventory.ts';
 import { hasUnseenPeers, membersOf } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { sentenceList } from '../../model/text/durations.ts';
+import { onNodes } from '../../model/text/name-lists.ts';
 import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import { isSameService, topologyAt } from '../../model/topology/same-unit.ts';
 import { hasSeveralUnits, hasUnit, unitNames } from '../../model/topology/service-units.ts';
@@ -75,13 +76,9 @@ const outElsewhere = (scope: ForecastScope, units: readonly UnitName[]): UnitsOu
   for (const action of elsewhere(scope)) add(action.plan.target.node, interrupts(action));
   for (const [node, snapshot] of scope.cluster.facts.units) {
     const fresh = node === scope.node ? undefined : freshPoll(snapshot, scope.cluster.atMs);
-    const moving = (fresh?.units ?? []).filter(
-      (unit) => isMoving(unit) && isAmong(scope, units, unit.unit, node),
-    );
-    add(
-      node,
-      moving.map(({ unit }) => unit),
-    );
+    const moving = (fresh?.units ?? []).filter(isMoving).map(({ unit }) => unit);
+    const among = moving.filter((unit) => isAmong(scope, units, unit, node));
+    add(node, among);
   }
   return out;
 };
@@ -101,16 +98,6 @@ const membersWithRoles = (cluster: Cluster, service: Service): readonly Instance
 const countedMembers = (cluster: Cluster, service: Service): readonly InstanceState[] => {
   const members = membersWithRoles(cluster, service);
   return members.filter(members.some(leadsOrFollows) ? leadsOrFollows : isVoting);
-};
-
-/** The counted members that still answer in the state `during`. */
-const remainingMembers = (cluster: Cluster, during: Cluster, service: Service): readonly InstanceState[] => {
-  const answering = new Set(
-    membersWithRoles(during, service)
-      .filter(isVoting)
-      .map(({ node }) => node),
-  );
-  return countedMembers(cluster, service).filter(({ node }) => answering.has(node));
 };
 
 /** Whether the group has the vote of this node's member now; undefined without data. */
@@ -155,11 +142,6 @@ const unreadNodes = ({ inventory, facts }: Cluster): readonly NodeName[] =>
     services.length === 0 && !facts.units.has(name) ? [name] : [],
   );
 
-const NAMED = 3;
-
-const named = (nodes: readonly NodeName[]): string =>
-  nodes.length > NAMED ? `${nodes.length} nodes` : sentenceList(nodes);
-
 /**
  * Why the `remaining` members may be too few although they seem to be enough: "node04 does not answer, and may be a
  * member". Undefined if they are enough in the worst case, too.
@@ -174,19 +156,19 @@ export const doubtAbout = (
   if (needsMajority && !service.checks.some(reportsHealth)) return 'no check tells who votes';
   const unhealthy = remaining.filter((member) => followsInName(service, member)).map(({ node }) => node);
   const sure = remaining.length - unhealthy.length;
-  if (unhealthy.length > 0 && sure < needed) return `${named(unhealthy)} may not vote while unhealthy`;
+  if (unhealthy.length > 0 && sure < needed) return `${onNodes(unhealthy, 0)} may not vote while unhealthy`;
   const all = membersOf(cluster, service.name);
   // A member goes on calling itself a follower for a while after it was cut off.
   const apart = all.flatMap(({ node, reason }) =>
     reason?.kind === 'unheard' && reason.from.some((from) => members.includes(from)) ? [node] : [],
   );
-  if (apart.length > 0) return `${named(apart)} cannot be reached by all members`;
+  if (apart.length > 0) return `${onNodes(apart, 0)} cannot be reached by all members`;
   if (!needsMajority || all.some(({ clusterSize }) => clusterSize !== undefined)) return undefined;
   if (all.filter(({ raft }) => raft === 'follower').length === members.length)
     return 'its leader is not watched, so its size is not known';
   const unread = unreadNodes(cluster);
   return unread.length > 0 && sure < votesNeeded(expected + unread.length)
-    ? `it may have members on ${named(unread)}, which gave no answer`
+    ? `it may have members on ${onNodes(unread, 0)}, which gave no answer`
     : undefined;
 };
 
@@ -201,7 +183,8 @@ const forecast = (
   if (known === undefined) return [];
   const { expected, needed } = known;
   const counted = countedMembers(scope.cluster, service);
-  const remaining = remainingMembers(scope.cluster, found.during, service);
+  const answering = membersWithRoles(found.during, service).filter(isVoting);
+  const remaining = counted.filter(({ node }) => answering.some((one) => one.node === node));
   const [now, during] = [counted.length, remaining.length];
   const holds = holdsVote(scope.cluster, service, scope.node);
   // A unit that is started has a vote afterwards, but not yet during the action.

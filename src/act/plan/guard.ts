@@ -11,7 +11,7 @@ import { verbs } from '../../model/actions/verbs.ts';
 import { type ClusterNode, type NodeName, THIS_HOST } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import { isConnected, isSystemdSilent } from '../../model/lookup.ts';
-import type { LinkState, NodeRights, SshFailure } from '../../model/observation.ts';
+import type { LinkState, NodeRights } from '../../model/observation.ts';
 import type { LoadFaultKind } from '../../model/reason.ts';
 import { closure, requirementsOf, serviceByName, stepByName } from '../../model/topology/graph.ts';
 import { isPattern } from '../../model/topology/service-units.ts';
@@ -67,26 +67,17 @@ const verbRefusals = (input: GuardInput): string[] => {
   return verb === 'rerun' && facts !== undefined ? missing(input) : [];
 };
 
-const noSsh = (node: NodeName, { detail, remedy }: SshFailure): string =>
-  `no ssh to ${node}: ${detail} – ${remedy}`;
-
-const noData = (node: NodeName, { detail, remedy }: SshFailure): string =>
-  `no data from systemd on ${node}: ${detail} – ${remedy}`;
-
 const linkRefusal = ({ verb }: GuardInput, node: NodeName, link: LinkState): string[] => {
   // A start of the boot target needs no data, and is what brings systemd's bus back.
-  if (verb === 'bring-up' && isSystemdSilent(link)) return [];
-  switch (link.state) {
-    case 'up':
-      return [];
-    case 'none':
-      return [`there is no ssh connection to ${node} yet`];
-    case 'connecting':
-      // This is a new attempt; the failure of the previous one is the useful reason.
-      return link.after === undefined ? [`ssh to ${node} is still connecting`] : [noSsh(node, link.after)];
-    case 'failed':
-      return [isSystemdSilent(link) ? noData(node, link.failure) : noSsh(node, link.failure)];
-  }
+  if (link.state === 'up' || (verb === 'bring-up' && isSystemdSilent(link))) return [];
+  if (link.state === 'none') return [`there is no ssh connection to ${node} yet`];
+  // During a new attempt, the failure of the previous one is the useful reason.
+  const failure = link.state === 'connecting' ? link.after : link.failure;
+  if (failure === undefined) return [`ssh to ${node} is still connecting`];
+  const isSilent = link.state === 'failed' && isSystemdSilent(link);
+  return [
+    `${isSilent ? 'no data from systemd on' : 'no ssh to'} ${node}: ${failure.detail} – ${failure.remedy}`,
+  ];
 };
 
 /** Refuses a target that does not exist on the node. */
@@ -171,12 +162,7 @@ const pendingRefusal = (input: GuardInput): string[] => {
     const isItsOwn = facts !== undefined && isFailing(facts);
     const isWaiting = (job.state ?? (isInactive(facts) ? 'waiting' : 'running')) === 'waiting';
     const isStart = (job.type ?? 'start') === 'start';
-    const collides =
-      verb === 'restart'
-        ? !isItsOwn && (isWaiting || !isStart)
-        : verb === 'stop'
-          ? !isStart && !isItsOwn
-          : false;
+    const collides = !isItsOwn && (verb === 'restart' ? isWaiting || !isStart : verb === 'stop' && !isStart);
     return collides ? [`${pendingText(job)} on ${target.node}: wait until it ends`] : [];
   });
 };

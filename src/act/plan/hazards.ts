@@ -20,6 +20,13 @@ import { sideEffectsOf } from './side-effects.ts';
 /** An action with the units that it affects, and the actions that have not ended yet. */
 type HazardInput = ActionContext & AffectedUnits & { readonly running?: readonly Action[] };
 
+const hits = ({ units, takesAlong }: AffectedUnits, service: Service): boolean =>
+  [...units, ...takesAlong].some((unit) => hasUnit(service, unit));
+
+/** The services of which the action interrupts a unit. */
+const interrupted = (input: HazardInput): readonly Service[] =>
+  verbs[input.verb].interrupts ? input.topology.services.filter((service) => hits(input, service)) : [];
+
 /** The risk of a plan that has hazards and no higher risk. */
 export const HAZARD: Risk = { kind: 'hazard' };
 
@@ -37,13 +44,10 @@ const isAsync = (service: Service): boolean => {
 const mayRun = ({ unit }: InstanceState): boolean => unit === undefined || !isDownForGood(unit);
 
 /** One sentence for each service whose primary the action may interrupt, unless all its replicas are proved current. */
-const failoverHazards = (input: ActionContext & AffectedUnits): readonly string[] => {
-  const { cluster, topology, verb, target, units, takesAlong } = input;
-  if (!verbs[verb].interrupts) return [];
-  const interrupted = topology.services.filter(
-    (service) => isAsync(service) && [...units, ...takesAlong].some((unit) => hasUnit(service, unit)),
-  );
-  return interrupted.flatMap(({ name, quorum }) => {
+const failoverHazards = (input: HazardInput): readonly string[] => {
+  const { cluster, verb, target } = input;
+  const services = interrupted(input).filter(isAsync);
+  return services.flatMap(({ name, quorum }) => {
     const members = membersOf(cluster, name).filter(mayRun);
     const own = members.find(({ node }) => node === target.node);
     const hasOtherLeader = quorum !== undefined && members.some(({ raft }) => raft === 'leader');
@@ -75,20 +79,17 @@ export const peerPortOf = (service: Service): number | undefined =>
  * majority would be left.
  */
 const probableGroupHazards = (input: HazardInput): readonly string[] => {
-  const { cluster, topology, verb, target, running = [] } = input;
-  if (!verbs[verb].interrupts) return [];
-  return topology.services.flatMap((service) => {
+  const { cluster, target, running = [] } = input;
+  return interrupted(input).flatMap((service) => {
     const port = peerPortOf(service);
-    const isHit = ({ units, takesAlong }: Record<'units' | 'takesAlong', readonly UnitName[]>): boolean =>
-      [...units, ...takesAlong].some((unit) => hasUnit(service, unit));
-    if (port === undefined || !isHit(input)) return [];
+    if (port === undefined) return [];
     const members = membersOf(cluster, service.name);
     const own = members.find(({ node }) => node === target.node);
     if (own === undefined || (own.unit !== undefined && !isUp(own.unit))) return [];
     const isTaken = ({ node }: InstanceState): boolean =>
       running.some(
         ({ phase, plan }) =>
-          phase !== 'done' && plan.target.node === node && verbs[plan.verb].interrupts && isHit(plan),
+          phase !== 'done' && plan.target.node === node && verbs[plan.verb].interrupts && hits(plan, service),
       );
     const left = members.filter((one) => one !== own && one.verdict === 'ok' && !isTaken(one)).length;
     const isSpare = 2 * left > members.length || own.verdict === 'down' || members.length === 1;
@@ -98,12 +99,11 @@ const probableGroupHazards = (input: HazardInput): readonly string[] => {
 };
 
 /** A primary may go on without the store of its lock, but only while all its replicas answer it, as in Patroni's failsafe mode. */
-const lostLockHazards = (input: ActionContext & AffectedUnits): readonly string[] => {
-  const { cluster, topology, verb, units, takesAlong } = input;
-  return (verbs[verb].interrupts ? topology.services : []).flatMap((service) => {
+const lostLockHazards = (input: HazardInput): readonly string[] => {
+  const { cluster } = input;
+  return interrupted(input).flatMap((service) => {
     const { name, needs, mayNeed = [] } = service;
-    const isHit = [...units, ...takesAlong].some((unit) => hasUnit(service, unit));
-    if (!isHit || !isAsync(service) || !cluster.services.get(name)?.quorum?.leader) return [];
+    if (!isAsync(service) || !cluster.services.get(name)?.quorum?.leader) return [];
     return [...needs, ...mayNeed]
       .filter((one) => cluster.services.get(one)?.quorum?.standing === 'lost')
       .map((one) => `${name} runs without ${one}: it may lose its primary if any member stops`);

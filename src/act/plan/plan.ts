@@ -84,15 +84,8 @@ export const guardedAction = (request: PlanInput) => {
   const spec = verbs[verb];
   const known = nodeByName(cluster.inventory, node);
   const topology = topologyOn(cluster.topology, known);
-  const context: ActionContext = {
-    verb,
-    target,
-    own,
-    cluster,
-    topology,
-    known,
-    snapshot: cluster.facts.units.get(node),
-  };
+  const snapshot = cluster.facts.units.get(node);
+  const context: ActionContext = { verb, target, own, cluster, topology, known, snapshot };
   const { affected, stops, effects, refusals: bySystemd } = sideEffectsOf(context, affectedUnitsOf(context));
   const { units, takesAlong, starts } = affected;
   const about = [...units, ...takesAlong, ...starts];

@@ -16,10 +16,10 @@ type Touching = Pick<Plan, 'verb' | 'target' | 'units' | 'takesAlong' | 'starts'
 export const isIdleAction = ({ phase, from, hasReturned }: Action): boolean =>
   from === undefined && (phase === 'waiting' || (phase === 'watching' && hasReturned === true));
 
-export const touchedUnits = ({ units, takesAlong, starts }: Touching): readonly UnitName[] => [
-  ...units,
-  ...takesAlong,
-  ...starts,
+export const touchedUnits = (plan: Pick<Plan, 'units' | 'takesAlong' | 'starts'>): readonly UnitName[] => [
+  ...plan.units,
+  ...plan.takesAlong,
+  ...plan.starts,
 ];
 
 type Present = { readonly cluster: Cluster; readonly running?: readonly Action[] };
@@ -29,25 +29,6 @@ const isShared = (cluster: Cluster, one: Touching, other: Touching): boolean =>
   touchedUnits(one).some(
     (unit) =>
       touchedUnits(other).includes(unit) && isSameService(cluster, unit, one.target.node, other.target.node),
-  );
-
-/** Actions on the same node that share units with this one: if both ran, their effects could not be told apart. */
-const before = ({ cluster, running = [] }: Present, plan: Touching): readonly Action[] =>
-  running.filter(
-    (action) =>
-      isIdleAction(action) &&
-      action.plan.target.node === plan.target.node &&
-      isShared(cluster, action.plan, plan),
-  );
-
-/** Actions on other nodes that interrupt the same units there. */
-const alike = ({ cluster, running = [] }: Present, plan: Touching): readonly Action[] =>
-  running.filter(
-    (action) =>
-      isIdleAction(action) &&
-      action.plan.target.node !== plan.target.node &&
-      verbs[action.plan.verb].interrupts &&
-      isShared(cluster, action.plan, plan),
   );
 
 type Costs = { readonly risk?: Risk };
@@ -61,10 +42,14 @@ export const turnOf = <C extends Costs>(
   plan: Touching,
   costs: (running: readonly Action[]) => C,
 ): { readonly costs: C; readonly behind: readonly Action[] } => {
-  const { running = [] } = present;
-  const here = before(present, plan);
+  const { cluster, running = [] } = present;
+  const sharing = running.filter((action) => isIdleAction(action) && isShared(cluster, action.plan, plan));
+  // If two on the same node ran at once, their effects could not be told apart.
+  const here = sharing.filter((action) => action.plan.target.node === plan.target.node);
   const now = costs(running);
-  const others = now.risk === undefined ? [] : alike(present, plan);
+  const others = sharing.filter(
+    (action) => now.risk !== undefined && !here.includes(action) && verbs[action.plan.verb].interrupts,
+  );
   if (others.length === 0) return { costs: now, behind: here };
   const later = costs(running.filter((action) => !others.includes(action)));
   return isHigherRisk(now.risk, later.risk)

@@ -83,19 +83,11 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
   const batch = Math.max(1, Math.floor(input.batch));
   const targets = unique(input.targets);
   const asked: RolloutRequest = { verb, targets, name, batch, ...(input.own && { own: input.own }) };
-  const nothing = {
-    steps: [],
-    leftOut: [],
-    quorum: [],
-    users: [],
-    gateMs: gateMsOf([]),
-    expectedMs: 0,
-    why: '',
-  };
-  if (targets.length === 0) return { ...asked, ...nothing, gated, refusals: ['no targets'] };
-  if (targets.length > TARGETS_MAX) {
-    const refusal = `${targets.length} targets are too many: ${TARGETS_MAX} at most`;
-    return { ...asked, ...nothing, gated, refusals: [refusal] };
+  if (targets.length === 0 || targets.length > TARGETS_MAX) {
+    const refusal =
+      targets.length === 0 ? 'no targets' : `${targets.length} targets are too many: ${TARGETS_MAX} at most`;
+    const nothing = { steps: [], leftOut: [], quorum: [], users: [], expectedMs: 0, why: '' };
+    return { ...asked, ...nothing, gateMs: MIN_GATE_MS, gated, refusals: [refusal] };
   }
 
   const plan = (target: ActionTarget, beside: readonly Plan[]): Plan => {
@@ -126,25 +118,21 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
 
   const size = gated ? batch : Math.max(1, kept.length);
   const steps: PlannedStep[] = [];
+  let expectedMs = 0;
   for (let from = 0; from < kept.length; from += size) {
     const side: PlannedStep[] = [];
     for (const one of kept.slice(from, from + size)) {
-      const planned =
-        side.length === 0
-          ? one
-          : plan(
-              one.target,
-              side.map((step) => step.plan),
-            );
+      const beside = side.map((step) => step.plan);
+      const planned = beside.length === 0 ? one : plan(one.target, beside);
       side.push({
         plan: withRestoredVotes(cluster.topology, planned, steps),
         role: roleOf(cluster, one.target),
       });
     }
     steps.push(...together(side));
+    expectedMs += Math.max(...side.map((step) => step.plan.expectedMs));
   }
   const plans = steps.map((step) => step.plan);
-  const durations = plans.map(({ expectedMs }) => expectedMs);
   return {
     ...asked,
     steps,
@@ -154,9 +142,7 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
     quorum: worstOf(plans, kept, interrupts),
     users: [...new Set((gated ? plans : plans.slice(-1)).flatMap(({ users }) => users))],
     gateMs: gateMsOf(plans),
-    expectedMs: durations
-      .filter((_, index) => index % size === 0)
-      .reduce((sum, _, index) => sum + Math.max(...durations.slice(index * size, (index + 1) * size)), 0),
+    expectedMs,
     refusals: [
       // Several targets are often refused for the same reason.
       ...new Set(plans.flatMap(({ refusals }) => refusals.slice(0, 1))),

@@ -188,13 +188,12 @@ export const createRollouts = (options: RolloutsOptions): Rollouts => {
   };
 
   const waiting = (progress: Progress): readonly RolloutStep[] => {
-    const steps = progress.now().steps.filter(({ state }) => state === 'waiting');
+    const steps = progress.now().steps.filter(isWaiting);
     const cluster = options.cluster();
-    const items = steps.map((step) => ({
-      ...step,
-      role: roleOf(cluster, step.plan.target),
-      target: step.plan.target,
-    }));
+    const items = steps.map((step) => {
+      const { target } = step.plan;
+      return { ...step, role: roleOf(cluster, target), target };
+    });
     return progress.now().plan.gated ? inOrder(cluster, items) : items;
   };
 
