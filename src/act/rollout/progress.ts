@@ -9,25 +9,7 @@ import { targetName } from '../../model/actions/action-name.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { PlannedStep, Rollout, RolloutPlan, RolloutState, RolloutStep } from '../../model/rollout.ts';
 
-export type Progress = {
-  readonly now: () => Rollout;
-  readonly asked: () => Rollout['asked'];
-  readonly ask: (what: 'pause' | 'abort') => void;
-  readonly resume: () => void;
-  /** Resolves when the rollout is resumed or aborted. */
-  readonly resumed: () => Promise<void>;
-  /** Aborts when the operator asks for a pause or an abort, to end a wait. */
-  readonly interrupted: () => AbortSignal;
-  readonly say: (state: RolloutState, words: string) => void;
-  /** Replaces the steps that have not begun, with their present order and roles. */
-  readonly reorder: (waiting: readonly RolloutStep[]) => void;
-  /** Returns the number of the step, from 1. */
-  readonly begin: (plan: Plan) => number;
-  readonly end: (plan: Plan, action: Action) => void;
-  /** Adds to each step that restarted a leader which node leads now. */
-  readonly note: () => void;
-  readonly close: (state: 'stopped' | 'done', words: string) => Rollout;
-};
+export type Progress = ReturnType<typeof createProgress>;
 
 const isSame = (a: Plan, b: Plan): boolean => targetName(a.target) === targetName(b.target);
 
@@ -45,7 +27,7 @@ export const createProgress = (
   clock: Clock,
   leaderOf: (plan: Plan) => NodeName | undefined,
   onRollout: (rollout: Rollout) => void,
-): Progress => {
+) => {
   let rollout: Rollout = {
     id,
     plan,
@@ -67,9 +49,9 @@ export const createProgress = (
     change({ steps: rollout.steps.map((step) => (isSame(step.plan, of) ? next(step) : step)) });
 
   return {
-    now: () => rollout,
+    now: (): Rollout => rollout,
     asked: () => rollout.asked,
-    ask: (what) => {
+    ask: (what: 'pause' | 'abort'): void => {
       if (rollout.endedAtMs !== undefined || rollout.asked === 'abort') return;
       change({ asked: what });
       interruption.abort();
@@ -77,35 +59,39 @@ export const createProgress = (
     },
     resume: () => {
       if (rollout.asked !== 'pause') return;
-      const { asked: _, ...rest } = rollout;
-      rollout = rest;
       interruption = new AbortController();
-      change({ state: 'running', words: '' });
+      change({ asked: undefined, state: 'running', words: '' });
       wake?.();
     },
-    resumed: () =>
+    /** Resolves when the rollout is resumed or aborted. */
+    resumed: (): Promise<void> =>
       new Promise((resolve) => {
         wake = resolve;
         if (rollout.asked !== 'pause') resolve();
       }),
+    /** Aborts when the operator asks for a pause or an abort, to end a wait. */
     interrupted: () => interruption.signal,
-    say: (state, words) => {
+    say: (state: RolloutState, words: string): void => {
       if (rollout.state !== state || rollout.words !== words) change({ state, words });
     },
-    reorder: (waiting) =>
+    /** Replaces the steps that have not begun, with their present order and roles. */
+    reorder: (waiting: readonly RolloutStep[]): void =>
       change({
         steps: [
           ...rollout.steps.filter(hasBegun),
           ...waiting.map((step): RolloutStep => ({ ...planned(step), state: 'waiting' })),
         ],
       }),
-    begin: (of) => {
+    /** Returns the number of the step, from 1. */
+    begin: (of: Plan): number => {
       if (leaderOf(of) === of.target.node) led.add(targetName(of.target));
       withStep(of, (step) => ({ ...planned(step), state: 'running' }));
       return rollout.steps.findIndex((step) => isSame(step.plan, of)) + 1;
     },
-    end: (of, action) => withStep(of, (step) => ({ ...planned(step), state: 'ended', action })),
-    note: () => {
+    end: (of: Plan, action: Action): void =>
+      withStep(of, (step) => ({ ...planned(step), state: 'ended', action })),
+    /** Adds to each step that restarted a leader which node leads now. */
+    note: (): void => {
       for (const step of rollout.steps) {
         const leader = leaderOf(step.plan);
         const { node } = step.plan.target;
@@ -115,10 +101,9 @@ export const createProgress = (
         withStep(step.plan, () => ({ ...step, note }));
       }
     },
-    close: (state, words) => {
-      const { asked: _, ...rest } = rollout;
-      rollout = rest;
+    close: (state: 'stopped' | 'done', words: string): Rollout => {
       change({
+        asked: undefined,
         state,
         words,
         endedAtMs: clock.now(),

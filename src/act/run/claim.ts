@@ -42,23 +42,18 @@ const refreshSnapshots = async (options: RunnerOptions, plan: Plan): Promise<voi
   });
 };
 
-export type Claiming = {
-  readonly plan: Plan;
-  readonly intent: AuditRecord;
-  /** Why the action may not run, as of now. */
-  readonly objections: () => readonly string[];
-};
-
 export type Claim =
   /** The intent record is in the audit. `end` takes back the announcement. */
   | { readonly ok: true; readonly end: (end: ActionEnd) => Promise<void> }
   /** Nothing may be sent. */
   | { readonly ok: false; readonly words: string };
 
-/** Never rejects. */
+/** `objections`: why the action may not run, as of now. Never rejects. */
 export const claimTurn = async (
   options: RunnerOptions,
-  { plan, intent, objections }: Claiming,
+  plan: Plan,
+  intent: AuditRecord,
+  objections: () => readonly string[],
 ): Promise<Claim> => {
   const { audit, others } = options;
   let against: readonly string[] = [];

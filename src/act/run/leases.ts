@@ -39,18 +39,6 @@ export type Lease = {
   readonly end: (isOpen: boolean) => Promise<void>;
 };
 
-export type Leases = {
-  /** What other consoles interrupt, from the newest answers of the nodes. */
-  readonly others: () => readonly Action[];
-  /** Asks the nodes for their notes. */
-  readonly refresh: () => Promise<void>;
-  /**
-   * Writes the note to one node and then, if `isFree` still holds with that node's answer, to the others. Never
-   * rejects; undefined when another console was first.
-   */
-  readonly take: (id: string, plan: Plan, isFree: () => boolean) => Promise<Lease | undefined>;
-};
-
 /**
  * Each note goes to up to this many nodes, so that two consoles that reach different nodes still have one in common.
  */
@@ -71,7 +59,7 @@ const meetingNodes = ({ services }: Topology, { nodes }: Inventory): readonly No
   return (voters.length > 0 ? voters : nodes).map(({ name }) => name).toSorted();
 };
 
-export const createLeases = (options: LeaseOptions): Leases => {
+export const createLeases = (options: LeaseOptions) => {
   const { topology, inventory, clock, self, user } = options;
   const places = meetingNodes(topology, inventory);
   const own = notePrefix(self);
@@ -100,6 +88,7 @@ export const createLeases = (options: LeaseOptions): Leases => {
     return true;
   };
 
+  /** What other consoles interrupt, from the newest answers of the nodes. */
   const others = (): readonly Action[] => {
     const found = new Map<string, Action>();
     for (const { atMs, notes } of answers.values()) {
@@ -111,11 +100,16 @@ export const createLeases = (options: LeaseOptions): Leases => {
     return [...found.values()];
   };
 
+  /** Asks the nodes for their notes. */
   const refresh = async (): Promise<void> => {
     await Promise.all(links().map((link) => ask(link)));
   };
 
-  const take: Leases['take'] = async (id, plan, isFree) => {
+  /**
+   * Writes the note to one node and then, if `isFree` still holds with that node's answer, to the others. Never
+   * rejects; undefined when another console was first.
+   */
+  const take = async (id: string, plan: Plan, isFree: () => boolean): Promise<Lease | undefined> => {
     made += 1;
     const noted: NoteContent = { name: `${own}${made}`, id, plan, user, host: self.host };
     ours.add(noted.name);

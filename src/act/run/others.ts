@@ -7,20 +7,12 @@ import { type AuditEntry, isOfCluster, isSameWriter, personOf, recordedPlan } fr
 import { readRecentAudit } from '../audit-file/read.ts';
 import { isUnseen } from '../outcome/unresolved.ts';
 import { LEASE_MS } from './lease.ts';
-import { createLeases, type LeaseOptions, type Leases } from './leases.ts';
+import { createLeases, type LeaseOptions } from './leases.ts';
 
 /** How often the list is refreshed while it is not empty, so that an action that has ended blocks nothing. */
 const AGAIN_MS = 3000;
 
-export type Others = {
-  /** From the newest answers, without expired ones. */
-  readonly open: () => readonly Action[];
-  readonly readAudit: () => Promise<void>;
-  /** Reads the audit file and asks the nodes. Never rejects. */
-  readonly refresh: () => Promise<void>;
-  readonly take: Leases['take'];
-  readonly close: () => void;
-};
+export type Others = ReturnType<typeof createOthers>;
 
 type Open = { readonly entry: AuditEntry; readonly action: Action };
 
@@ -47,7 +39,7 @@ const openIn = (
     return [{ entry, action: { id, plan, from, phase: 'running', startedAtMs: atMs, words: '' } }];
   });
 
-export const createOthers = (options: LeaseOptions & { readonly auditFile: string }): Others => {
+export const createOthers = (options: LeaseOptions & { readonly auditFile: string }) => {
   const leases = createLeases(options);
   const { clock, self, auditFile } = options;
   let audited: readonly Open[] = [];
@@ -61,6 +53,7 @@ export const createOthers = (options: LeaseOptions & { readonly auditFile: strin
     audited = openIn(read.entries, options);
     ended = new Set(read.entries.filter((entry) => !isUnseen(entry)).map(({ id }) => id));
   };
+  /** From the newest answers, without expired ones. */
   const open = (): readonly Action[] => {
     const nowMs = clock.now();
     const known = audited
@@ -74,6 +67,7 @@ export const createOthers = (options: LeaseOptions & { readonly auditFile: strin
     clearTimeout(again);
     if (!isClosed && open().length > 0) again = setTimeout(() => void refresh(), AGAIN_MS).unref();
   };
+  /** Reads the audit file and asks the nodes. Never rejects. */
   const refresh = async (): Promise<void> => {
     await Promise.all([readAudit(), leases.refresh()]);
     track();
@@ -82,7 +76,7 @@ export const createOthers = (options: LeaseOptions & { readonly auditFile: strin
     open,
     readAudit,
     refresh,
-    take: async (...asked) => {
+    take: async (...asked: Parameters<typeof leases.take>) => {
       const lease = await leases.take(...asked);
       track();
       return lease;

@@ -318,7 +318,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
       ...pick(plan, 'takesAlong', 'starts', 'expectedMs'),
       before: runsBefore(plan),
     };
-    const claim = await claimTurn(options, { intent, plan, objections });
+    const claim = await claimTurn(options, plan, intent, objections);
     if (!claim.ok) return refuse(claim.words);
     const end: ActionEnd = abort.signal.aborted
       ? { outcome: 'cancelled', words: 'nothing was sent' }

@@ -20,19 +20,10 @@ export type ChildEnd =
 /** The message for the operator about a shell that ended or was refused. */
 export type ShellNotice = { readonly text: string; readonly tone: 'info' | 'refused' | 'bad' };
 
-export type Shells = {
-  /**
-   * Opens a shell with `run`, which hands it the terminal until it ends. `reason`: given by the operator. Never
-   * rejects.
-   */
-  readonly open: (
-    node: NodeName,
-    run: (words: readonly [string, ...string[]], says: string) => Promise<ChildEnd>,
-    reason?: string,
-  ) => Promise<ShellNotice>;
-  /** Resolves when the ends of all opened shells are in the audit. */
-  readonly settled: () => Promise<void>;
-};
+export type Shells = ReturnType<typeof createShells>;
+
+/** Hands the terminal to a program until it ends. */
+type Run = (words: readonly [string, ...string[]], says: string) => Promise<ChildEnd>;
 
 export type ShellsOptions = Policy & {
   /** Undefined when ssh is off in the configuration. */
@@ -46,7 +37,7 @@ const refused = (text: string): ShellNotice => ({ text, tone: 'refused' });
 
 type Ended = Pick<Extract<ShellRecord, { readonly phase: 'outcome' }>, 'outcome' | 'words' | 'exitCode'>;
 
-export const createShells = (options: ShellsOptions): Shells => {
+export const createShells = (options: ShellsOptions) => {
   const { routeTo, audit, cluster, clock } = options;
   const open = new Set<Promise<ShellNotice>>();
   let opened = 0;
@@ -59,23 +50,17 @@ export const createShells = (options: ShellsOptions): Shells => {
   ): Promise<Ended> => {
     const after = `after ${formatElapsed(tookMs)}`;
     const name = `shell on ${node}`;
-    switch (end.kind) {
-      case 'not-started':
-        return { outcome: 'failed', words: `no ${name}: ${end.reason}` };
-      case 'killed':
-        return { outcome: 'failed', words: `${name}: ssh was ended by ${end.signal} ${after}` };
-      case 'exited': {
-        // ssh exits with 255 when the connection fails, but the remote shell may exit with 255 as well.
-        const failure = end.code === 255 ? await route.lost() : undefined;
-        if (failure !== undefined) {
-          return { outcome: 'failed', words: `${name} lost ${after}: ${failure.detail}`, exitCode: end.code };
-        }
-        return { outcome: 'ended', words: `${name} ended (${end.code}) ${after}`, exitCode: end.code };
-      }
-    }
+    if (end.kind === 'not-started') return { outcome: 'failed', words: `no ${name}: ${end.reason}` };
+    if (end.kind === 'killed')
+      return { outcome: 'failed', words: `${name}: ssh was ended by ${end.signal} ${after}` };
+    // ssh exits with 255 when the connection fails, but the remote shell may exit with 255 as well.
+    const failure = end.code === 255 ? await route.lost() : undefined;
+    return failure === undefined
+      ? { outcome: 'ended', words: `${name} ended (${end.code}) ${after}`, exitCode: end.code }
+      : { outcome: 'failed', words: `${name} lost ${after}: ${failure.detail}`, exitCode: end.code };
   };
 
-  const openOne: Shells['open'] = async (node, run, reason) => {
+  const openOne = async (node: NodeName, run: Run, reason?: string): Promise<ShellNotice> => {
     const [against] = policyObjections(options, reason);
     if (against !== undefined) return refused(against);
     if (routeTo === undefined) return refused('ssh is off in the configuration');
@@ -104,11 +89,13 @@ export const createShells = (options: ShellsOptions): Shells => {
   };
 
   return {
-    open: (node, run, reason) => {
+    /** Opens a shell with `run`. `reason`: given by the operator. Never rejects. */
+    open: (node: NodeName, run: Run, reason?: string): Promise<ShellNotice> => {
       const one = openOne(node, run, reason).finally(() => open.delete(one));
       open.add(one);
       return one;
     },
+    /** Resolves when the ends of all opened shells are in the audit. */
     settled: async () => {
       await Promise.all(open);
     },

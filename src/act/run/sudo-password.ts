@@ -8,29 +8,23 @@ import type { Link } from '../../observe/ssh/types.ts';
 /** Undefined when the operator gave none, or there is no terminal to ask on. Never rejects. */
 export type AskPassword = (prompt: string) => Promise<string | undefined>;
 
-export type SudoPassword = {
-  /** The input for the commands of an action on the link's node, or why nothing can be sent. Never rejects. */
-  readonly inputFor: (
-    link: Link,
-    signal: AbortSignal,
-  ) => Promise<
-    { readonly ok: true; readonly input: string } | { readonly ok: false; readonly words: string }
-  >;
-  /** To call after a failure: the password is tried again before the next action on the node. */
-  readonly doubt: (node: NodeName) => void;
-};
+export type SudoPassword = ReturnType<typeof createSudoPassword>;
+
+type Secret = { readonly ok: true; readonly input: string } | { readonly ok: false; readonly words: string };
 
 const TRY_MS = 20_000;
 /** A wrong password is tried only once, because some nodes lock the account after a few. */
 const TRY = ['sudo', '-S', '--prompt=', '-v'];
 const IS_WRONG = /incorrect password|no password was provided|try again|authentication/iu;
 
-export const createSudoPassword = (ask: AskPassword): SudoPassword => {
+export const createSudoPassword = (ask: AskPassword) => {
   let asked: Promise<string | undefined> | undefined;
   const tried = new Set<NodeName>();
   return {
-    doubt: (node) => tried.delete(node),
-    inputFor: async (link, signal) => {
+    /** To call after a failure: the password is tried again before the next action on the node. */
+    doubt: (node: NodeName): void => void tried.delete(node),
+    /** The input for the commands of an action on the link's node, or why nothing can be sent. Never rejects. */
+    inputFor: async (link: Link, signal: AbortSignal): Promise<Secret> => {
       const { node } = link;
       // Actions on several nodes at once share one prompt.
       asked ??= ask(`sudo on ${node} asks for your password: `);

@@ -49,7 +49,9 @@ const numbers = z.array(z.number()).default([]);
 
 const momentSchema = z.object({
   t: z.number(),
+  /** Results that came again: the place of the check, and how long before `t`. */
   r: numbers,
+  /** Snapshots that came again: the place of the node, how long before `t`, and how far its clock was ahead. */
   u: numbers,
   l: lagSchema.nullable().optional(),
   m: z.unknown().optional(),
@@ -70,9 +72,6 @@ const firstOf = (line: string): unknown => {
   }
   return value;
 };
-
-const headerOf = (line: string): z.infer<typeof headerSchema> =>
-  checked(headerSchema, cleaned(firstOf(line)));
 
 const factsOf = (
   written: WrittenFacts,
@@ -135,49 +134,6 @@ const subjectsIn = (start: unknown, targets: readonly CheckTarget[]): Map<string
   });
 };
 
-type Begin = {
-  readonly state: Recorded;
-  /** A judgement without any node. */
-  readonly blank: Cluster;
-  /** What is known at the start, as it is written. */
-  readonly raw: Map<string, unknown>;
-  readonly memory: unknown;
-};
-
-const begin = (header: z.infer<typeof headerSchema>, line: string): Begin => {
-  const value = cleaned(parsed(line));
-  const start = checked(startSchema, value);
-  const { topology, inventory, options } = header;
-  const targets = expectedTargets(topology, inventory);
-  const facts = factsOf(start.facts, targets, inventory);
-  const nowMs = start.atMs;
-  // The next judgement takes nothing else from the one before, so no node needs to be judged for it.
-  const blank = judge({
-    topology,
-    inventory: { ...inventory, nodes: [] },
-    facts: emptyFacts([], [], nowMs),
-    options,
-    nowMs,
-  });
-  return {
-    blank,
-    memory: (value as { readonly memory: unknown }).memory,
-    state: {
-      topology,
-      inventory,
-      options,
-      facts,
-      nowMs,
-      timeZone: zoneIn(header),
-      cluster: remembered(start.memory, blank),
-      events: start.events,
-      actions: start.actions,
-      rollouts: withRollouts([], start.rollouts.toReversed(), start.actions),
-    },
-    raw: subjectsIn(value, targets),
-  };
-};
-
 /** What is written of one moment. */
 export type Written = {
   readonly observations: readonly Observation[];
@@ -189,24 +145,7 @@ export type Written = {
   readonly lag: OwnLag | null | undefined;
 };
 
-export type OpenedFile = {
-  /** The state before the first moment. */
-  readonly start: Recorded;
-  /** Must be called for each moment, oldest first: each is written as the difference to those before. */
-  readonly read: (line: string) => Written;
-  /** What the judgement of the last moment that was read has left for the next one. */
-  readonly remembered: () => Cluster;
-};
-
-/** The observations of one line. */
-type Entries = {
-  readonly t: number;
-  /** Results that came again: the place of the check, and how long before `t`. */
-  readonly r: readonly number[];
-  /** Snapshots that came again: the place of the node, how long before `t`, and how far its clock was ahead. */
-  readonly u: readonly number[];
-  readonly o: readonly unknown[];
-};
+type Entries = Pick<z.infer<typeof momentSchema>, 't' | 'r' | 'u' | 'o'>;
 
 const numberAt = (list: readonly number[], place: number): number => list[place] ?? Number.NaN;
 
@@ -262,15 +201,32 @@ const createObservationReader = (
 };
 
 /** Reads the first two lines. Throws `Unreadable`, as `read` does. */
-export const openFile = ([first = '', second = '']: readonly string[]): OpenedFile => {
-  const { state, raw, blank, memory } = begin(headerOf(first), second);
-  const readObservations = createObservationReader(state.facts, state.inventory, raw);
-  let known = memory;
+export const openFile = ([first = '', second = '']: readonly string[]) => {
+  const { topology, inventory, options, ...zone } = checked(headerSchema, cleaned(firstOf(first)));
+  const raw = cleaned(parsed(second));
+  const { atMs: nowMs, memory, events, actions, ...written } = checked(startSchema, raw);
+  const targets = expectedTargets(topology, inventory);
+  const facts = factsOf(written.facts, targets, inventory);
+  const observed = { topology, inventory, options, facts, nowMs };
+  // The next judgement takes nothing else from the one before, so no node needs to be judged for it.
+  const blank = judge({
+    ...observed,
+    inventory: { ...inventory, nodes: [] },
+    facts: emptyFacts([], [], nowMs),
+  });
+  const cluster = remembered(memory, blank);
+  const rollouts = withRollouts([], written.rollouts.toReversed(), actions);
+  const start: Recorded = { ...observed, timeZone: zoneIn(zone), cluster, events, actions, rollouts };
+  const readObservations = createObservationReader(facts, inventory, subjectsIn(raw, targets));
+  let known = (raw as { readonly memory: unknown }).memory;
 
   return {
-    start: state,
-    remembered: () => remembered(checked(memorySchema, cleaned(known)), blank),
-    read: (line) => {
+    /** The state before the first moment. */
+    start,
+    /** What the judgement of the last moment that was read has left for the next one. */
+    remembered: (): Cluster => remembered(checked(memorySchema, cleaned(known)), blank),
+    /** Must be called for each moment, oldest first: each is written as the difference to those before. */
+    read: (line: string): Written => {
       const { m, l, e, j, p, ...entries } = checked(momentSchema, parsed(line));
       if (m !== undefined) known = changed(known, m);
       return {
@@ -289,13 +245,11 @@ const ownerSchema = z.object({
   inventory: z.object({ cluster: z.string(), id: z.string().optional(), nodes: z.array(z.unknown()) }),
 });
 
-/** Whose file it is, without reading more of it: many are opened at once. Throws `Unreadable` if it is none. */
-export const ownerOf = ([first = '']: readonly string[]): {
-  readonly cluster: string;
-  /** The id of the cluster; its name if it has none. */
-  readonly owner: string;
-  readonly nodes: number;
-} => {
+/**
+ * Whose file it is, without reading more of it: many are opened at once. `owner`: the id of the cluster, or its name if
+ * it has none. Throws `Unreadable` if the file is no recording.
+ */
+export const ownerOf = ([first = '']: readonly string[]) => {
   const { cluster, id = cluster, nodes } = checked(ownerSchema, firstOf(first)).inventory;
   return { cluster: sanitiseLine(cluster), owner: sanitiseLine(id), nodes: nodes.length };
 };

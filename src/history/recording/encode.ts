@@ -163,15 +163,10 @@ const wasSetBack = ({ checks, units }: ClusterFacts, observations: readonly Obse
     return one.kind === 'units' && one.snapshot.atMs < (units.get(one.node)?.atMs ?? 0);
   });
 
-export type Encoder = {
-  /** The lines of one moment. `before`: the state to which these observations were added. */
-  readonly moment: (observations: readonly Observation[], before: Recorded, after: Recorded) => string;
-};
-
-export type Begun = { readonly encoder: Encoder; readonly lines: string };
+export type Encoder = ReturnType<typeof beginFile>['encoder'];
 
 /** Begins a file with everything that is known, so that it can be read without the files before it. */
-export const beginFile = (state: Recorded): Begun => {
+export const beginFile = (state: Recorded) => {
   const { topology, inventory, options, facts, cluster, events, actions, nowMs, timeZone } = state;
   const rollouts = state.rollouts.slice(0, ROLLOUTS_KEPT);
   /** The place of each check, its result that was last written in full, and in which moment that was. */
@@ -238,31 +233,22 @@ export const beginFile = (state: Recorded): Begun => {
     return { results, snapshots, others };
   };
 
+  const header = { format: FORMAT, version: VERSION, topology, inventory, options };
+  const start = {
+    atMs: nowMs,
+    facts: factsOf(facts),
+    memory,
+    events: events.slice(0, EVENTS_KEPT),
+    actions: actions
+      .filter(({ part }, place) => place < ACTIONS_KEPT || writtenRollouts.has(part?.rollout ?? ''))
+      .map(withoutOutput),
+    rollouts: rollouts.map((one) => writtenRollout(one, false)),
+  };
   return {
-    lines: [
-      {
-        format: FORMAT,
-        version: VERSION,
-        topology,
-        inventory,
-        options,
-        ...writtenZone(timeZone, nowMs),
-      },
-      {
-        atMs: nowMs,
-        facts: factsOf(facts),
-        memory,
-        events: events.slice(0, EVENTS_KEPT),
-        actions: actions
-          .filter(({ part }, place) => place < ACTIONS_KEPT || writtenRollouts.has(part?.rollout ?? ''))
-          .map(withoutOutput),
-        rollouts: rollouts.map((one) => writtenRollout(one, false)),
-      },
-    ]
-      .map((line) => `${json(line)}\n`)
-      .join(''),
+    lines: `${json({ ...header, ...writtenZone(timeZone, nowMs) })}\n${json(start)}\n`,
     encoder: {
-      moment: (observations, before, after) => {
+      /** The lines of one moment. `before`: the state to which these observations were added. */
+      moment: (observations: readonly Observation[], before: Recorded, after: Recorded): string => {
         const lastSeq = before.events[0]?.seq ?? 0;
         const fresh = after.events === before.events ? [] : after.events.filter(({ seq }) => seq > lastSeq);
         const news = after.actions.filter((action) => isNews(action, written.get(action.id)));
@@ -275,11 +261,8 @@ export const beginFile = (state: Recorded): Begun => {
         const forgotten = memory;
         memory = memoryOf(after.cluster);
         const learned = deltaOf(forgotten, memory);
-        const { results, snapshots, others } = pack(
-          observations,
-          after.nowMs,
-          wasSetBack(before.facts, observations),
-        );
+        const isInOrder = wasSetBack(before.facts, observations);
+        const { results, snapshots, others } = pack(observations, after.nowMs, isInOrder);
         const line = json({
           // The reader finds the time without parsing the line, so it comes first.
           t: after.nowMs,

@@ -1,5 +1,8 @@
 /** Parses the lines of a recording. They may come from anybody: their texts are cleaned, and their shape is checked. Pure. */
+
 import type * as z from 'zod';
+import { tryRead } from '../../lib/try-read.ts';
+import { parseJson } from '../../model/json.ts';
 import { sanitiseBlock, sanitiseLine } from '../../model/text/sanitise.ts';
 import { applyDelta } from './delta.ts';
 
@@ -27,11 +30,9 @@ export const cleaned = (value: unknown, name = ''): unknown => {
 };
 
 export const parsed = (line: string): unknown => {
-  try {
-    return JSON.parse(line);
-  } catch {
-    throw new Unreadable('a line is no JSON');
-  }
+  const value = parseJson(line);
+  if (value === undefined) throw new Unreadable('a line is no JSON');
+  return value;
 };
 
 export const checked = <T>(schema: z.ZodType<T>, value: unknown): T => {
@@ -43,9 +44,7 @@ export const checked = <T>(schema: z.ZodType<T>, value: unknown): T => {
 
 /** The value with a difference that was written. */
 export const changed = (before: unknown, delta: unknown): unknown => {
-  try {
-    return applyDelta(before, delta);
-  } catch (error) {
-    throw new Unreadable(error instanceof Error ? error.message : String(error));
-  }
+  const read = tryRead(() => applyDelta(before, delta));
+  if (!read.ok) throw new Unreadable(read.why);
+  return read.value;
 };

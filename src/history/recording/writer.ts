@@ -34,12 +34,7 @@ export type RecorderOptions = {
   readonly onNews: (text: string) => void;
 };
 
-export type Recorder = {
-  /** Records one moment. `before`: the state to which these observations were added. */
-  readonly record: (observations: readonly Observation[], before: Recorded, after: Recorded) => void;
-  /** Resolves when everything is written. Never rejects. */
-  readonly close: () => Promise<void>;
-};
+export type Recorder = ReturnType<typeof createRecorder>;
 
 type OpenFile = {
   readonly gzip: Gzip;
@@ -59,7 +54,7 @@ type Full = {
 };
 
 /** Creates a recorder that writes nothing before the first moment. */
-export const createRecorder = (options: RecorderOptions): Recorder => {
+export const createRecorder = (options: RecorderOptions) => {
   const { directory, limits, clock, pid, onStopped, onNews } = options;
   const writer = `${pid}-${Math.floor(clock.now()).toString(36)}`;
   let number = Promise.resolve(0);
@@ -176,13 +171,15 @@ export const createRecorder = (options: RecorderOptions): Recorder => {
   };
 
   return {
-    record: (observations, before, after) => {
+    /** Records one moment. `before`: the state to which these observations were added. */
+    record: (observations: readonly Observation[], before: Recorded, after: Recorded): void => {
       if (isStopped || isFull()) return;
       if (file === undefined || needsNewFile(file, before)) file = open(before, after.nowMs);
       last = after.cluster;
       file.gzip.write(file.encoder.moment(observations, before, after));
       if (file.gzip.writableLength > WAITING_CHARS) stop('the disk is too slow');
     },
+    /** Resolves when everything is written. Never rejects. */
     close: async () => {
       isStopped = true;
       file?.gzip.end();
