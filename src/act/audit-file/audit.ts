@@ -158,14 +158,6 @@ export type AuditSettings = Rotation & {
   readonly onTrouble: (words: string) => void;
 };
 
-const DEFAULTS: AuditSettings = {
-  maxSize: 10 * 1024 * 1024,
-  keep: 10,
-  syslog: false,
-  clock: systemClock,
-  onTrouble: () => {},
-};
-
 const LOCK_WAIT_MS = 2000;
 
 const ownerIds = (sudoUid = process.env.SUDO_UID): readonly number[] => [
@@ -182,8 +174,9 @@ export const openAudit = (
   user: Operator = currentOperator(process.env),
   settings: Partial<AuditSettings> = {},
 ): Audit => {
-  const { syslog, onTrouble, inventory, ...rest } = { ...DEFAULTS, ...settings };
-  const place: Place = { ...rest, file: resolve(file), owners: ownerIds() };
+  const { maxSize = 10 * 1024 * 1024, keep = 10, clock = systemClock } = settings;
+  const { syslog = false, onTrouble = () => {}, inventory } = settings;
+  const place: Place = { maxSize, keep, clock, file: resolve(file), owners: ownerIds() };
   const writer: Writer = thisProcess();
 
   let copied: Promise<void> = Promise.resolve();

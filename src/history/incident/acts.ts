@@ -106,25 +106,16 @@ const ofAudit = (entry: AuditEntry): Act => {
   };
 };
 
-const ofAction = ({
-  id,
-  startedAtMs,
-  from = '',
-  plan,
-  part,
-  endedAtMs,
-  outcome = 'unknown',
-  words,
-}: Action): Act => ({
-  id,
-  atMs: startedAtMs,
-  who: from,
+const ofAction = ({ plan, part, endedAtMs, ...action }: Action): Act => ({
+  id: action.id,
+  atMs: action.startedAtMs,
+  who: action.from ?? '',
   ...whatOf(plan.own?.name ?? plan.verb, targetName(plan.target)),
   why: '',
   node: plan.target.node,
   ...effectOf(plan.verb),
   ...(part && { partOf: part.rollout }),
-  ...(endedAtMs === undefined ? {} : endOf(endedAtMs, outcome, words)),
+  ...(endedAtMs === undefined ? {} : endOf(endedAtMs, action.outcome ?? 'unknown', action.words)),
 });
 
 const ofRollout = ({ id, startedAtMs, plan, endedAtMs, state, words }: Rollout): Act => ({

@@ -2,6 +2,7 @@
  * Names the files of a recording. A name tells when the file begins and who wrote it, so that a moment is found without
  * opening every file.
  */
+import { basename } from 'node:path';
 
 export const FORMAT = 'plasmatop recording';
 /** Increased whenever an older reader would misread a new file. */
@@ -32,3 +33,12 @@ export const readFileName = (name: string): FileName | undefined => {
   const startMs = Date.parse(`${year}-${month}-${day}T${hour}:${minute}:${second}.${ms}Z`);
   return Number.isNaN(startMs) ? undefined : { startMs, writer, number: Number(number) };
 };
+
+export type File = FileName & { readonly path: string };
+
+/** The files of a recording among these paths. */
+export const recordedFiles = (paths: readonly string[]): readonly File[] =>
+  paths.flatMap((path) => {
+    const name = readFileName(basename(path));
+    return name === undefined ? [] : [{ ...name, path }];
+  });

@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import type { ClusterEvent } from '../../model/cluster.ts';
 import { changesIn, lastChangeBefore, timesIn } from './decode.ts';
-import { fileName, readFileName } from './format.ts';
+import { fileName, recordedFiles } from './format.ts';
 import type { Moment } from './moment.ts';
 import { Unreadable } from './parse.ts';
 import { momentsOf } from './play.ts';
@@ -50,9 +50,6 @@ export type OpenOptions = {
   readonly nowMs?: number;
 };
 
-const isLater = (path: string, nowMs: number): boolean =>
-  (readFileName(basename(path))?.startMs ?? 0) > nowMs;
-
 /**
  * Opens these files, or all files of these directories. Throws `Unreadable` with the reason if none of them can be read,
  * or if they belong to several clusters.
@@ -67,10 +64,9 @@ export const openRecording = async (
     if (!problems.includes(text)) problems.push(text);
   };
   const files = (await Promise.all(paths.map(filesIn))).flat();
-  const past = files.filter((path) => !isLater(path, nowMs));
-  const hasPast = past.some((path) => readFileName(basename(path)) !== undefined);
-  const writers = await writersOf(hasPast ? past : files, known, note);
-  if (hasPast && past.length < files.length) {
+  const past = recordedFiles(files).flatMap(({ path, startMs }) => (startMs > nowMs ? [] : path));
+  const writers = await writersOf(past.length > 0 ? past : files, known, note);
+  if (past.length > 0 && past.length < recordedFiles(files).length) {
     problems.push('some files begin later than now: the clock of this host was wrong, or is');
   }
   const [newest] = writers.toSorted((one, other) => other.endMs - one.endMs);
@@ -110,7 +106,6 @@ export const openRecording = async (
     }
   }
 
-  const readLines = async ({ path }: Span): Promise<readonly string[]> => (await read(path)).lines;
   /** The changes of one file that count, as far as it can be read, oldest first. */
   const changesOf = (lines: readonly string[], { path, afterMs, untilMs }: Span): readonly ClusterEvent[] => {
     const found: ClusterEvent[] = [];
@@ -134,11 +129,8 @@ export const openRecording = async (
     }
   };
 
-  const within = ({ fromMs = Number.NEGATIVE_INFINITY, toMs = Number.POSITIVE_INFINITY }: Range = {}) => ({
-    spans: spans.filter(({ startMs, untilMs }) => untilMs >= fromMs && startMs <= toMs),
-    has: (atMs: number): boolean => atMs >= fromMs && atMs <= toMs,
-    isAfterRange: (atMs: number): boolean => atMs > toMs,
-  });
+  const within = (fromMs: number, toMs: number): readonly Span[] =>
+    spans.filter(({ startMs, untilMs }) => untilMs >= fromMs && startMs <= toMs);
 
   return {
     cluster,
@@ -146,12 +138,11 @@ export const openRecording = async (
     fromMs: Math.min(...writers.flatMap(({ files }) => files.map(({ startMs }) => startMs))),
     toMs: Math.max(...writers.map(({ endMs }) => endMs)),
     covers: (atMs) => spans.some(({ afterMs, untilMs }) => atMs > afterMs && atMs <= untilMs),
-    moments: async function* (range) {
-      const { spans: chosen, has, isAfterRange } = within(range);
-      for (const span of chosen) {
-        for await (const moment of momentsIn(span, () => range?.fromMs ?? Number.NEGATIVE_INFINITY)) {
-          if (isAfterRange(moment.nowMs)) break;
-          if (has(moment.nowMs)) yield moment;
+    moments: async function* ({ fromMs = -Infinity, toMs = Infinity } = {}) {
+      for (const span of within(fromMs, toMs)) {
+        for await (const moment of momentsIn(span, () => fromMs)) {
+          if (moment.nowMs > toMs) break;
+          if (moment.nowMs >= fromMs) yield moment;
         }
       }
     },
@@ -177,17 +168,17 @@ export const openRecording = async (
         if (span.afterMs >= atMs) continue;
         // Leaves out quiet hours: each file tells when its console had seen the last change before it.
         if (span.writer === quiet?.writer && span.afterMs >= (quiet.sinceMs ?? atMs)) continue;
-        const lines = await readLines(span);
+        const { lines } = await read(span.path);
         yield* changesOf(lines, span)
           .filter((change) => change.atMs <= atMs)
           .toReversed();
         quiet = { writer: span.writer, sinceMs: changeBefore(lines, span) };
       }
     },
-    changes: async function* (range) {
-      const { spans: chosen, has } = within(range);
-      for (const span of chosen) {
-        yield* changesOf(await readLines(span), span).filter(({ atMs }) => has(atMs));
+    changes: async function* ({ fromMs = -Infinity, toMs = Infinity } = {}) {
+      for (const span of within(fromMs, toMs)) {
+        const { lines } = await read(span.path);
+        yield* changesOf(lines, span).filter(({ atMs }) => atMs >= fromMs && atMs <= toMs);
       }
     },
   };

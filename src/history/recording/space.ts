@@ -6,7 +6,7 @@ import { mkdir, readdir, stat, statfs, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Clock } from '../../lib/clock.ts';
 import { codeOf } from '../../lib/error-code.ts';
-import { type FileName, readFileName } from './format.ts';
+import { type File, recordedFiles } from './format.ts';
 
 const HOUR_MS = 3_600_000;
 /** What is deleted at once on a full disk, and what must be free before writing goes on: enough for some minutes. */
@@ -14,13 +14,10 @@ const ROOM = 1_000_000;
 
 export type Limits = { readonly hours: number; readonly bytes: number };
 
-type Stored = FileName & { readonly path: string; readonly size: number; readonly mtimeMs: number };
+type Stored = File & { readonly size: number; readonly mtimeMs: number };
 
-const namesIn = async (directory: string): Promise<readonly (FileName & { readonly path: string })[]> =>
-  (await readdir(directory)).flatMap((name) => {
-    const known = readFileName(name);
-    return known === undefined ? [] : [{ ...known, path: join(directory, name) }];
-  });
+const namesIn = async (directory: string): Promise<readonly File[]> =>
+  recordedFiles((await readdir(directory)).map((name) => join(directory, name)));
 
 /** The number of the file that was begun last; 0 if there is none. */
 export const newestNumber = async (directory: string): Promise<number> =>

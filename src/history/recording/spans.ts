@@ -2,12 +2,12 @@
 
 import { createReadStream } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { constants, createGunzip } from 'node:zlib';
 import { codeOf, reasonIn } from '../../lib/error-code.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { ownerOf, timesIn } from './decode.ts';
-import { FILE_MS, type FileName, readFileName } from './format.ts';
+import { FILE_MS, type File, recordedFiles } from './format.ts';
 import { Unreadable } from './parse.ts';
 
 /** More than a console writes into one file; a small file can grow to any size when it is unpacked. */
@@ -46,8 +46,6 @@ export const linesOf = async (path: string): Promise<Lines> => {
 
 export const filesIn = async (path: string): Promise<readonly string[]> =>
   (await stat(path)).isDirectory() ? (await readdir(path)).map((name) => join(path, name)) : [path];
-
-type File = FileName & { readonly path: string };
 
 /** A file, and the time for which it counts: where two consoles wrote at once, only one of them is read. */
 export type Span = {
@@ -90,12 +88,8 @@ export const writersOf = async (
   known: Endings,
   note: (path: string, reason: string) => void,
 ): Promise<readonly Writer[]> => {
-  const files = paths.flatMap((path): readonly File[] => {
-    const name = readFileName(basename(path));
-    return name === undefined ? [] : [{ ...name, path }];
-  });
   const writers: Writer[] = [];
-  for (const own of Map.groupBy(files, ({ writer }) => writer).values()) {
+  for (const own of Map.groupBy(recordedFiles(paths), ({ writer }) => writer).values()) {
     const sorted = own.toSorted((one, other) => one.number - other.number);
     // Usually the last file is good. If the console was killed as it began, it holds nothing yet.
     for (let last = sorted.at(-1); last !== undefined; last = sorted.at(-1)) {
