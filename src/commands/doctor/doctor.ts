@@ -1,6 +1,5 @@
 /** `plasmatop doctor`: checks this host, the ssh connection to every node and its endpoints, and says what to do. */
 
-import { tmpdir } from 'node:os';
 import PQueue from 'p-queue';
 import { judgeOptionsOf, probeOptionsOf } from '../../config/judge-options.ts';
 import type { Config } from '../../config/types.ts';
@@ -116,9 +115,10 @@ const doctor = async (context: CommandContext<typeof flags>): Promise<number> =>
     const sections: Section[] = [];
     // Sections are written in the order of the configuration, each once those before it are written.
     for (const pending of [
-      Promise.all([localFindings(config, context, tmpdir()), prometheusFindings(config, context)]).then(
-        (findings) => ({ title: 'here', findings: findings.flat() }),
-      ),
+      Promise.all([localFindings(config, context), prometheusFindings(config, context)]).then((findings) => ({
+        title: 'here',
+        findings: findings.flat(),
+      })),
       ...nodeSections,
     ]) {
       const section = await pending;

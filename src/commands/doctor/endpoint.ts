@@ -3,7 +3,7 @@ import { failureReason, readAnswer } from '../../diagnose/facts/answer.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
-import { bad, type Finding, ok } from './finding.ts';
+import { type Finding, failed, ok, warning } from './finding.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -62,21 +62,16 @@ export const endpointFinding = (
   if (!result.ok) {
     const { kind, detail } = result.failure;
     const words = detail === '' ? reasonText(failureReason(result.failure)) : detail;
-    return bad('failed', service, `${where}: ${words}`, remedyOf(kind, target), ms);
+    return failed(service, `${where}: ${words}`, remedyOf(kind, target), ms);
   }
   const lasts = lastsText(result, nowMs);
   const leftMs = (result.certificate?.notAfterMs ?? Number.POSITIVE_INFINITY) - nowMs;
   if (leftMs < warnMs)
-    return bad('warning', service, `${where}${lasts}`, 'renew the certificate before it expires', ms);
+    return warning(service, `${where}${lasts}`, 'renew the certificate before it expires', ms);
   const { reason } = readAnswer(spec, result);
+  const remedy = `plasmatop explain ${service}; plasmatop status`;
   if (reason?.kind === 'answer')
-    return bad(
-      'warning',
-      service,
-      `${where}: ${reasonText(reason)}${lasts}`,
-      `plasmatop explain ${service}; plasmatop status`,
-      ms,
-    );
+    return warning(service, `${where}: ${reasonText(reason)}${lasts}`, remedy, ms);
   const route = result.fromNode === undefined ? '' : ', over ssh';
   return ok(service, `${where}${route}${lasts}${result.insecure ? ', not verified' : ''}`, ms);
 };

@@ -20,26 +20,18 @@ export type Section = {
   readonly findings: readonly Finding[];
 };
 
-export const ok = (check: string, words: string, ms?: number): Finding => ({
-  check,
-  state: 'ok',
-  words,
-  ms,
-});
+export const ok = (check: string, words: string, ms?: number): Finding => ({ check, state: 'ok', words, ms });
 
-export const bad = (
-  state: 'warning' | 'failed',
-  check: string,
-  words: string,
-  remedy: string,
-  ms?: number,
-): Finding => ({
-  check,
-  state,
-  words,
-  ...(remedy === '' ? {} : { remedy }),
-  ms,
-});
+const bad =
+  (state: 'warning' | 'failed') =>
+  (check: string, words: string, remedy: string, ms?: number): Finding => ({
+    ...ok(check, words, ms),
+    state,
+    ...(remedy === '' ? {} : { remedy }),
+  });
+
+export const warning = bad('warning');
+export const failed = bad('failed');
 
 export const skipped = (check: string, words: string): Finding => ({ check, state: 'skipped', words });
 

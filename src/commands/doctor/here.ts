@@ -1,6 +1,7 @@
 /** Checks the host that the console runs on. Writes nothing. */
 
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
 import type { Config } from '../../config/types.ts';
 import { tryRead } from '../../lib/try-read.ts';
@@ -11,7 +12,7 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { effectiveSsh } from '../../observe/ssh/effective.ts';
 import { runProcess } from '../../observe/ssh/run.ts';
 import type { CommandContext } from '../command.ts';
-import { bad, type Finding, ok } from './finding.ts';
+import { type Finding, failed, ok, warning } from './finding.ts';
 
 const modeOf = (path: string): string => (statSync(path).mode & 0o777).toString(8).padStart(4, '0');
 
@@ -22,7 +23,7 @@ const configFinding = ({ file, inventory }: Config): Finding => {
   // Anyone who can write to this file can name an ssh_config in it, and an ssh_config can run programs as the operator.
   return (statSync(file).mode & 0o022) === 0
     ? ok('config', words)
-    : bad('warning', 'config', `${words}: other users can write to it`, `chmod go-w ${file}`);
+    : warning('config', `${words}: other users can write to it`, `chmod go-w ${file}`);
 };
 
 const clientFinding = async (
@@ -33,14 +34,9 @@ const clientFinding = async (
   if (inventory.nodes.every((node) => node.ssh === THIS_HOST)) return ok('ssh client', 'not used');
   const ran = await runProcess('ssh', ['-V'], { timeoutMs: 5000, maxBytes: 1024, clock, signal: stopped });
   const version = sanitiseLine(ran.stderr.trim().split('\n')[0] ?? '', 80);
-  return ran.exitCode === 0
-    ? ok('ssh client', version, ran.durationMs)
-    : bad(
-        'failed',
-        'ssh client',
-        ran.reason || version,
-        'install the OpenSSH client, and make sure that ssh is in PATH',
-      );
+  if (ran.exitCode === 0) return ok('ssh client', version, ran.durationMs);
+  const remedy = 'install the OpenSSH client, and make sure that ssh is in PATH';
+  return failed('ssh client', ran.reason || version, remedy);
 };
 
 /** The files in which ssh looks for known host keys, taken from its settings for the first node. */
@@ -58,7 +54,7 @@ const knownHostsFinding = async (
   const [own = ''] = found.ssh.knownHosts;
   if (files.length > 0) return [ok('known hosts', files.join(', '))];
   const remedy = 'connect to each node once manually and compare its fingerprint';
-  return [bad('warning', 'known hosts', `${own} does not exist: no host key is known`, remedy)];
+  return [warning('known hosts', `${own} does not exist: no host key is known`, remedy)];
 };
 
 const mayWrite = (path: string): boolean => tryRead(() => accessSync(path, constants.W_OK)).ok;
@@ -74,18 +70,18 @@ const auditFinding = ({ audit, readOnly }: Config): Finding => {
   const around = dirname(file);
   if (isFile ? !statSync(file).isFile() : !statSync(place).isDirectory()) {
     const what = isFile ? 'it is not a regular file' : `${place} is not a directory`;
-    return bad('failed', 'audit', `${file}: ${what}`, 'set audit.file to a file of your own');
+    return failed('audit', `${file}: ${what}`, 'set audit.file to a file of your own');
   }
   if (!mayWrite(place)) {
     // No action runs without an audit record, but a read-only console needs none.
-    const state = readOnly ? 'warning' : 'failed';
+    const finding = readOnly ? warning : failed;
     const remedy = 'make it writable, or set audit.file to a file of your own';
-    return bad(state, 'audit', `${file}: ${isFile ? 'it' : place} is not writable`, remedy);
+    return finding('audit', `${file}: ${isFile ? 'it' : place} is not writable`, remedy);
   }
   if (isFile && (statSync(file).mode & 0o002) !== 0)
-    return bad('failed', 'audit', `${file}: all users can write to it`, `chmod o-w ${file}`);
+    return failed('audit', `${file}: all users can write to it`, `chmod o-w ${file}`);
   if (existsSync(around) && (statSync(around).mode & 0o1002) === 0o002)
-    return bad('failed', 'audit', `${file}: all users can replace it`, `chmod o-w ${around}`);
+    return failed('audit', `${file}: all users can replace it`, `chmod o-w ${around}`);
   return ok('audit', isFile ? `${file}, mode ${modeOf(file)}` : `${file}, created at the first action`);
 };
 
@@ -96,17 +92,12 @@ const auditFinding = ({ audit, readOnly }: Config): Finding => {
 const RUNTIME_BYTES = 55;
 
 const socketFinding = (runtimeDir: string): Finding => {
-  if (!existsSync(runtimeDir) || !mayWrite(runtimeDir)) {
-    return bad('failed', 'sockets', `${runtimeDir} is not writable`, 'set TMPDIR to a directory of your own');
+  if (!mayWrite(runtimeDir)) {
+    return failed('sockets', `${runtimeDir} is not writable`, 'set TMPDIR to a directory of your own');
   }
-  return Buffer.byteLength(runtimeDir) > RUNTIME_BYTES
-    ? bad(
-        'failed',
-        'sockets',
-        `${runtimeDir}: the path is too long for a socket`,
-        'set TMPDIR to a shorter path, like /tmp',
-      )
-    : ok('sockets', `in ${runtimeDir}`);
+  if (Buffer.byteLength(runtimeDir) <= RUNTIME_BYTES) return ok('sockets', `in ${runtimeDir}`);
+  const remedy = 'set TMPDIR to a shorter path, like /tmp';
+  return failed('sockets', `${runtimeDir}: the path is too long for a socket`, remedy);
 };
 
 const COLORS: Readonly<Record<number, string>> = { 4: '16 colours', 8: '256 colours', 24: 'true colour' };
@@ -117,25 +108,21 @@ const terminalFinding = ({ stdout, stdin, env }: CommandContext): Finding => {
   if (!(stdin.isTTY && stdout.isTTY)) return ok('terminal', `none; ${name}`);
   const size = `${stdout.columns}x${stdout.rows}, ${sanitiseLine(env.TERM ?? 'no TERM', 40)}`;
   if (stdout.columns < 40 || stdout.rows < 15)
-    return bad('warning', 'terminal', `${size}: small`, 'make it at least 40x15; 80x24 shows more');
+    return warning('terminal', `${size}: small`, 'make it at least 40x15; 80x24 shows more');
   const colors = COLORS[stdout.getColorDepth()] ?? 'no colour';
   return ok('terminal', `${size}, ${colors}; ${name}`);
 };
 
 /** Runs the checks; the findings have a fixed order. */
-export const localFindings = async (
-  config: Config,
-  context: CommandContext,
-  runtimeDir: string,
-): Promise<readonly Finding[]> => [
+export const localFindings = async (config: Config, context: CommandContext): Promise<readonly Finding[]> => [
   configFinding(config),
   ...(config.notes ?? []).map(({ file, message, remedy }) =>
-    bad('warning', 'blind spot', sanitiseLine(`${file}: ${message}`), remedy),
+    warning('blind spot', sanitiseLine(`${file}: ${message}`), remedy),
   ),
   ok('node.js', process.version),
   await clientFinding(config, context),
   ...(await knownHostsFinding(config, context)),
   auditFinding(config),
-  socketFinding(runtimeDir),
+  socketFinding(tmpdir()),
   terminalFinding(context),
 ];

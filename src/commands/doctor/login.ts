@@ -12,7 +12,7 @@ import { type EffectiveSsh, effectiveSsh } from '../../observe/ssh/effective.ts'
 import type { LoginResult } from '../../observe/ssh/login-test.ts';
 import { waitAtMost } from '../../observe/ssh/wait.ts';
 import type { CommandContext } from '../command.ts';
-import { bad, type Finding, ok, skipped } from './finding.ts';
+import { type Finding, failed, ok, skipped, warning } from './finding.ts';
 
 const LOOKUP_MS = 5000;
 
@@ -30,17 +30,11 @@ export const nameFinding = async (
     const ms = clock.monotonic() - startedMs;
     return result.kind === 'value'
       ? ok('name', `${address} is ${result.value.map((one) => one.address).join(', ')}`, ms)
-      : bad('failed', 'name', `the resolver did not answer for ${address}`, remedy, ms);
+      : failed('name', `the resolver did not answer for ${address}`, remedy, ms);
   } catch (error) {
     if (!isNeeded) return ok('name', `${address} is not known here: its checks go over ssh`);
     const code = codeOf(error) || String(error);
-    return bad(
-      'failed',
-      'name',
-      `cannot resolve ${address} (${code})`,
-      remedy,
-      clock.monotonic() - startedMs,
-    );
+    return failed('name', `cannot resolve ${address} (${code})`, remedy, clock.monotonic() - startedMs);
   }
 };
 
@@ -87,11 +81,11 @@ const isAboutHostKey = ({ kind, atJump }: SshFailure): boolean =>
 const hostKeyFinding = ({ hostKey, knownFrom, certified, failure }: LoginResult, remedy: string): Finding => {
   const print = hostKey ?? 'no key was shown';
   if (failure !== undefined && isAboutHostKey(failure))
-    return bad('failed', 'host key', `${print}: ${failure.detail}`, remedy);
+    return failed('host key', `${print}: ${failure.detail}`, remedy);
   if (hostKey === undefined) return skipped('host key', print);
   const by = certified ? ', signed by a known authority' : '';
   return knownFrom === undefined
-    ? bad('warning', 'host key', `${print}: it is not checked`, 'set StrictHostKeyChecking yes in ssh_config')
+    ? warning('host key', `${print}: it is not checked`, 'set StrictHostKeyChecking yes in ssh_config')
     : ok('host key', `${print}, known from ${sanitiseLine(knownFrom, 120)}${by}`);
 };
 
@@ -116,7 +110,7 @@ export const loginFindings = async (
   const effective = await effectiveSsh({ target, options, configFile, user }, clock, stopped);
   if (!effective.ok) {
     const remedy = 'correct ssh_config or the ssh section of the configuration';
-    return { findings: [bad('failed', 'ssh', effective.reason, remedy)], isLoggedIn: false };
+    return { findings: [failed('ssh', effective.reason, remedy)], isLoggedIn: false };
   }
   const { ssh } = effective;
   const login = await links.testLogin(node.name, stopped);
@@ -131,5 +125,5 @@ export const loginFindings = async (
   }
   const words = `${routeText(ssh)}: ${failure.detail}`;
   const advice = isAboutHostKey(failure) ? 'see host key below' : remedy;
-  return { findings: [bad('failed', 'ssh', words, advice, durationMs), hostKey], isLoggedIn: false };
+  return { findings: [failed('ssh', words, advice, durationMs), hostKey], isLoggedIn: false };
 };

@@ -23,7 +23,7 @@ import { BusClient } from '../../observe/systemd/bus-client.ts';
 import { troubleOf } from '../../observe/systemd/feed.ts';
 import { journalctl } from '../../observe/systemd/journal.ts';
 import { runJournalctl } from '../../observe/systemd/journal-query.ts';
-import { bad, type Finding, ok, skipped } from './finding.ts';
+import { type Finding, failed, ok, skipped, warning } from './finding.ts';
 import { unitFindings } from './units.ts';
 
 const ASK_MS = 10_000;
@@ -41,7 +41,7 @@ export type NodeSnapshot = {
 const systemdFinding = ({ systemdVersion, systemState }: NodeUnits, ms: number): Finding => {
   const words = `systemd ${systemdVersion ?? 'of no version'}, ${systemState ?? 'state unknown'}`;
   return systemdVersion === undefined
-    ? bad('warning', 'systemd', words, 'systemctl did not answer: does this node run systemd?', ms)
+    ? warning('systemd', words, 'systemctl did not answer: does this node run systemd?', ms)
     : ok('systemd', words, ms);
 };
 
@@ -59,14 +59,14 @@ const clockFinding = async ({ link, clock, signal }: NodeSnapshot): Promise<Find
   const offMs = Math.max(aheadMs, behindMs);
   if (offMs <= 1000) return ok('clock', 'the same as here, to the second', ms);
   const words = `${Math.floor(offMs / 1000)} s ${aheadMs > behindMs ? 'ahead of' : 'behind'} this host`;
-  return bad('warning', 'clock', words, 'synchronise both with NTP: timedatectl set-ntp true', ms);
+  return warning('clock', words, 'synchronise both with NTP: timedatectl set-ntp true', ms);
 };
 
 const hostFindings = ({ hosts }: ClusterFacts): readonly Finding[] => {
   const [{ now: host } = {}] = hosts.values();
   if (host === undefined) return [];
   const hanging = hangFaultsOf({ now: host }, host.atMs);
-  return hanging.map((fault) => bad('warning', 'disks', hostFaultText(fault), HANG_REMEDY));
+  return hanging.map((fault) => warning('disks', hostFaultText(fault), HANG_REMEDY));
 };
 
 const rightsFinding = (
@@ -87,20 +87,20 @@ const rightsFinding = (
   if (rights === undefined || rights.by === 'unknown') {
     const there = node.ssh === THIS_HOST ? '' : `ssh ${sshWords(node)} `;
     const remedy = `try it manually: ${there}${ssh.sudo ? 'sudo -n -l' : 'id'}`;
-    return bad('warning', check, 'the node did not report what the account may do', remedy, ms);
+    return warning(check, 'the node did not report what the account may do', remedy, ms);
   }
   const words = rightsText(rights);
   if (words === '') return ok(check, 'every action is allowed', ms);
   const remedy =
     rights.by === 'sudo' ? sudoRemedy(node.name, rights) : 'set ssh.sudo: true, or see docs/rights.md';
-  return bad(isPowerless(rights) ? 'failed' : 'warning', check, words, remedy, ms);
+  return (isPowerless(rights) ? failed : warning)(check, words, remedy, ms);
 };
 
 /** Differences between the dependencies in this node's systemd and those in the topology. */
 const driftFindings = ({ config, node }: NodeSnapshot, { relations }: ClusterFacts): readonly Finding[] => {
   const { topology, inventory } = config;
   const drifts = findDrift({ topology, inventory: { ...inventory, nodes: [node] }, relations });
-  return drifts.map((drift) => bad('warning', 'drift', driftText(drift), DRIFT_REMEDY));
+  return drifts.map((drift) => warning('drift', driftText(drift), DRIFT_REMEDY));
 };
 
 const journalFinding = async ({ link, config, clock, signal, node }: NodeSnapshot): Promise<Finding> => {
@@ -110,7 +110,7 @@ const journalFinding = async ({ link, config, clock, signal, node }: NodeSnapsho
   const ms = clock.monotonic() - startedMs;
   if (ran.ok) return ok('journal', `can be read${ran.usedSudo ? ', with sudo' : ''}`, ms);
   const { detail, remedy } = ran.trouble;
-  return bad('warning', 'journal', sanitiseLine(detail, 200), sanitiseLine(remedy, 200), ms);
+  return warning('journal', sanitiseLine(detail, 200), sanitiseLine(remedy, 200), ms);
 };
 
 const BRIDGE = 'systemd-stdio-bridge';
@@ -121,7 +121,7 @@ const signalsFinding = async ({ link, clock, signal }: NodeSnapshot): Promise<Fi
   const tookMs = (): number => clock.monotonic() - startedMs;
   const missing = `install ${BRIDGE} (it comes with systemd); until then changes are found by polling`;
   const trouble = (detail: string, remedy: string): Finding =>
-    bad('warning', 'signals', sanitiseLine(detail, 200), sanitiseLine(remedy, 200), tookMs());
+    warning('signals', sanitiseLine(detail, 200), sanitiseLine(remedy, 200), tookMs());
   const opened = await link.open([BRIDGE]);
   if (!opened.ok) return trouble(opened.failure.detail, opened.failure.remedy);
   const { command } = opened;
@@ -165,7 +165,7 @@ export const nodeFindings = async (look: NodeSnapshot): Promise<readonly Finding
   const ms = clock.monotonic() - startedMs;
   if (!seen.ok) {
     const { kind, detail, remedy } = seen.failure;
-    return [bad('failed', kind === 'no-commands' ? 'commands' : 'systemd', detail, remedy, ms)];
+    return [failed(kind === 'no-commands' ? 'commands' : 'systemd', detail, remedy, ms)];
   }
   let facts = emptyFacts([], [node], clock.now());
   const tookMs = new Map<string, number>();
@@ -189,7 +189,7 @@ export const nodeFindings = async (look: NodeSnapshot): Promise<readonly Finding
     ...hostFindings(facts),
     rightsFinding(look, rights, tookMs.get('rights')),
     await journalFinding(look),
-    ...blindSpotsOn(facts, node.name).map(({ words, remedy }) => bad('warning', 'blind spot', words, remedy)),
+    ...blindSpotsOn(facts, node.name).map(({ words, remedy }) => warning('blind spot', words, remedy)),
     config.ssh.follow
       ? await signalsFinding(look)
       : ok(

@@ -5,7 +5,7 @@ import { plural } from '../../model/text/durations.ts';
 import { createPrometheusClient } from '../../observe/prometheus/client.ts';
 import { namelessQuery, scrapeQuery, strangersQuery } from '../../observe/prometheus/queries.ts';
 import type { CommandContext } from '../command.ts';
-import { bad, type Finding, ok } from './finding.ts';
+import { type Finding, failed, ok, warning } from './finding.ts';
 
 const STRANGERS_SHOWN = 10;
 /** Recording rules are worth their trouble from this number of nodes on. */
@@ -13,19 +13,13 @@ const RULES_FROM = 1000;
 /** Scrapes are never exactly on time. */
 const SAME_SCRAPE = 1.5;
 
-const scrapeFinding = (configuredMs: number, seconds: number | undefined): readonly Finding[] => {
-  if (seconds === undefined || !Number.isFinite(seconds)) return [];
+const firstFew = (names: readonly string[]): string => names.slice(0, STRANGERS_SHOWN).join(', ');
+
+const scrapeFinding = (configuredMs: number, seconds: number): Finding => {
   const words = `each node every ${Math.round(seconds)} s`;
-  return seconds * 1000 <= configuredMs * SAME_SCRAPE
-    ? [ok('its scrapes', words)]
-    : [
-        bad(
-          'warning',
-          'its scrapes',
-          `${words}, which is rarer than prometheus.scrape says: healthy nodes may count as stale`,
-          `set prometheus.scrape to ${Math.round(seconds)}s`,
-        ),
-      ];
+  if (seconds * 1000 <= configuredMs * SAME_SCRAPE) return ok('its scrapes', words);
+  const why = `${words}, which is rarer than prometheus.scrape says: healthy nodes may count as stale`;
+  return warning('its scrapes', why, `set prometheus.scrape to ${Math.round(seconds)}s`);
 };
 
 /** Nothing if the configuration names no Prometheus. */
@@ -40,7 +34,7 @@ export const prometheusFindings = async (
     const begunMs = clock.monotonic();
     const looked = await client.look(watched);
     const tookMs = clock.monotonic() - begunMs;
-    if (!looked.ok) return [bad('failed', 'Prometheus', looked.problem, looked.remedy, tookMs)];
+    if (!looked.ok) return [failed('Prometheus', looked.problem, looked.remedy, tookMs)];
     const { node, group } = prometheus;
     const fleet = judgeFleet({ topology, labels: { node, group }, answers: looked.answers });
     const found = new Set(fleet.services.map(({ name }) => name));
@@ -52,55 +46,36 @@ export const prometheusFindings = async (
     ];
     const names = strangers.ok ? strangers.samples.flatMap(({ labels }) => labels.instance ?? []) : [];
     const unnamed = nameless.ok ? (nameless.samples[0]?.value ?? 0) : 0;
-    const isLarge = fleet.nodes >= RULES_FROM && !looked.isRecorded;
-    return [
-      isLarge
-        ? bad(
-            'warning',
-            'Prometheus',
-            `without recording rules, each look costs it seconds of CPU time`,
-            'plasmatop metrics --rules > plasmatop.rules.yaml, and load that file there',
-            tookMs,
-          )
-        : ok('Prometheus', `${prometheus.url}${looked.isRecorded ? ', with recording rules' : ''}`, tookMs),
-      fleet.nodes > 0
-        ? ok('its nodes', `${plural(fleet.nodes, 'node')} in ${plural(fleet.groups.length, 'group')}`)
-        : bad(
-            'failed',
-            'its nodes',
-            `no node exporter in job "${prometheus.job}"`,
-            'set prometheus.job, and check prometheus.select',
-          ),
-      ...(unnamed === 0
-        ? []
-        : [
-            bad(
-              'warning',
-              'their names',
-              `${plural(unnamed, 'node')} without the label "${node}"`,
-              'set prometheus.node to a label that every exporter has, such as instance',
-            ),
-          ]),
-      missing.length === 0
-        ? ok('its services', `all ${found.size} of the topology`)
-        : bad(
-            'warning',
-            'its services',
-            `no series of ${missing.slice(0, STRANGERS_SHOWN).join(', ')}`,
-            'start the node exporters with --collector.systemd, or probe these services',
-          ),
-      ...(names.length === 0
-        ? []
-        : [
-            bad(
-              'warning',
-              'its probes',
-              `of no known node: ${names.slice(0, STRANGERS_SHOWN).join(', ')}`,
-              'set prometheus.node to a label that exporters and probes share',
-            ),
-          ]),
-      ...scrapeFinding(prometheus.scrapeMs, scrape.ok ? scrape.samples[0]?.value : undefined),
-    ];
+    const seconds = (scrape.ok ? scrape.samples[0]?.value : undefined) ?? Number.NaN;
+    const findings: Finding[] = [];
+    if (fleet.nodes >= RULES_FROM && !looked.isRecorded) {
+      const words = 'without recording rules, each look costs it seconds of CPU time';
+      const remedy = 'plasmatop metrics --rules > plasmatop.rules.yaml, and load that file there';
+      findings.push(warning('Prometheus', words, remedy, tookMs));
+    } else {
+      const rules = looked.isRecorded ? ', with recording rules' : '';
+      findings.push(ok('Prometheus', `${prometheus.url}${rules}`, tookMs));
+    }
+    if (fleet.nodes === 0) {
+      const remedy = 'set prometheus.job, and check prometheus.select';
+      findings.push(failed('its nodes', `no node exporter in job "${prometheus.job}"`, remedy));
+    } else
+      findings.push(
+        ok('its nodes', `${plural(fleet.nodes, 'node')} in ${plural(fleet.groups.length, 'group')}`),
+      );
+    if (unnamed !== 0) {
+      const remedy = 'set prometheus.node to a label that every exporter has, such as instance';
+      findings.push(warning('their names', `${plural(unnamed, 'node')} without the label "${node}"`, remedy));
+    }
+    if (missing.length > 0) {
+      const remedy = 'start the node exporters with --collector.systemd, or probe these services';
+      findings.push(warning('its services', `no series of ${firstFew(missing)}`, remedy));
+    } else findings.push(ok('its services', `all ${found.size} of the topology`));
+    if (names.length > 0) {
+      const remedy = 'set prometheus.node to a label that exporters and probes share';
+      findings.push(warning('its probes', `of no known node: ${firstFew(names)}`, remedy));
+    }
+    return Number.isFinite(seconds) ? [...findings, scrapeFinding(prometheus.scrapeMs, seconds)] : findings;
   } finally {
     await client.close();
   }

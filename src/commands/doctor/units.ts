@@ -15,10 +15,10 @@ import {
   isUnreadable,
   lacksManager,
 } from '../../model/unit.ts';
-import { bad, type Finding, ok } from './finding.ts';
+import { type Finding, failed, ok, warning } from './finding.ts';
 
 type Trouble = {
-  readonly state: 'failed' | 'warning';
+  readonly as: typeof failed;
   readonly words: string;
   readonly is: (facts: UnitFacts) => boolean;
   /** The verb of systemctl that fixes or shows it; undefined when there is none. */
@@ -29,45 +29,45 @@ type Trouble = {
 
 /** Only the first that applies to a unit is reported. */
 const TROUBLES: readonly Trouble[] = [
-  { state: 'failed', words: 'not installed', is: isMissing },
+  { as: failed, words: 'not installed', is: isMissing },
   {
-    state: 'failed',
+    as: failed,
     words: 'not running, because systemd does not run for their account',
     is: lacksManager,
     command: 'loginctl enable-linger',
   },
   {
-    state: 'failed',
+    as: failed,
     words: 'masked',
     is: (unit) => isMasked(unit) || hasMaskedFile(unit),
     verb: 'unmask',
   },
   {
-    state: 'failed',
+    as: failed,
     words: 'cannot be read',
     is: hasBrokenFile,
     verb: 'status',
   },
   {
-    state: 'warning',
+    as: warning,
     words: 'without an answer of systemctl --user',
     is: isUnanswered,
     verb: 'status',
   },
   {
-    state: 'warning',
+    as: warning,
     words: 'a byte of the command line is not UTF-8, so that systemctl show fails',
     is: isUnreadable,
     verb: 'cat',
   },
   {
-    state: 'warning',
+    as: warning,
     words: 'disabled, so they do not start at boot',
     is: (unit) => !isUnloaded(unit) && isDisabled(unit),
     verb: 'enable',
   },
   {
-    state: 'warning',
+    as: warning,
     words: 'running only while their account is logged in, as it is now',
     is: ({ account }) => account?.lingers === false,
     command: 'loginctl enable-linger',
@@ -104,7 +104,7 @@ export const unitFindings = (
           ? command
           : `ssh ${sshWords(node)} ${command}`;
     const instead = trouble.verb === 'enable' && these.some((one) => one.isReadOnly) && READ_ONLY_UNITS;
-    return [bad(trouble.state, 'units', `${trouble.words}: ${names.join(', ')}`, instead || remedy)];
+    return [trouble.as('units', `${trouble.words}: ${names.join(', ')}`, instead || remedy)];
   });
   return found.length > 0 ? found : [ok('units', `${units.length} of ${units.length} there`)];
 };

@@ -1,7 +1,14 @@
 /** Tests the doctor's findings about units, ssh logins and endpoints, and its text output. */
 import { describe, expect, it } from 'vitest';
 import { endpointFinding } from '../../../../src/commands/doctor/endpoint.ts';
-import { bad, ok, type Section, skipped, worstOf } from '../../../../src/commands/doctor/finding.ts';
+import {
+  failed,
+  ok,
+  type Section,
+  skipped,
+  warning,
+  worstOf,
+} from '../../../../src/commands/doctor/finding.ts';
 import { sectionText, summaryText } from '../../../../src/commands/doctor/output.ts';
 import { unitFindings } from '../../../../src/commands/doctor/units.ts';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
@@ -161,13 +168,12 @@ describe('the text output', () => {
     title: 'node01',
     findings: [
       ok('ssh', 'ops@10.0.0.1:22', 1234),
-      bad(
-        'failed',
+      failed(
         'host key',
         `SHA256:${'x'.repeat(90)} is not known`,
         'compare its fingerprint and say yes once: ssh node01',
       ),
-      bad('warning', 'clock', '5 s behind', 'let both follow NTP', 3),
+      warning('clock', '5 s behind', 'let both follow NTP', 3),
       skipped('the rest', 'cannot be asked'),
     ],
   };
