@@ -3,6 +3,7 @@
  * line. Pure.
  */
 
+import { utcOffsetMinutes } from '../../lib/clock.ts';
 import type { Action, ActionOutcome, ActionPhase, ActionTarget } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import type { Verb } from '../../model/actions/verbs.ts';
@@ -50,7 +51,6 @@ export type ActWriterOptions = {
   /** "chainfire@node02", "chainfire on 3 nodes". */
   readonly title: string;
   readonly targets: readonly ActionTarget[];
-  readonly utcOffsetMinutes: (atMs: number) => number;
   readonly ascii: boolean;
 };
 
@@ -69,18 +69,13 @@ export const changeKey = (action: Action): string =>
 
 /** Lines for people: `09:41:07  chainfire@node02  watching     active, health not green yet`. */
 export const textWriter = (options: ActWriterOptions): ActWriter => {
-  const { verb, title: about, targets, utcOffsetMinutes, ascii } = options;
+  const { verb, title: about, targets, ascii } = options;
   const width = Math.max(...targets.map((target) => targetName(target).length));
   const line = (text: string): string => printedLine(text, ascii);
-  const row = (atMs: number, target: string, phase: string, words: string): string =>
-    line(
-      [
-        formatClock(atMs, utcOffsetMinutes(atMs)),
-        target.padEnd(width),
-        phase.padEnd(PHASE_WIDTH),
-        words,
-      ].join('  '),
-    );
+  const row = (atMs: number, target: string, phase: string, words: string): string => {
+    const time = formatClock(atMs, utcOffsetMinutes(atMs));
+    return line(`${time}  ${target.padEnd(width)}  ${phase.padEnd(PHASE_WIDTH)}  ${words}`);
+  };
   return {
     plan: (title, _fields, entries) =>
       [

@@ -3,7 +3,6 @@ import { chooseVerb } from '../../act/plan/choose-verb.ts';
 import type { App } from '../../app/app.ts';
 import { asksRights } from '../../app/polling.ts';
 import { isLookedAt } from '../../diagnose/wait/state.ts';
-import { utcOffsetMinutes } from '../../lib/clock.ts';
 import type { Action } from '../../model/action.ts';
 import { targetWord } from '../../model/actions/action-name.ts';
 import type { Verb } from '../../model/actions/verbs.ts';
@@ -129,7 +128,7 @@ export const planAndRun = async (app: App, order: Order, context: CommandContext
   const missing = await untilSeen(app, asked, needed, context);
   const { verb, why } = chooseVerb(app.store.getState().cluster, asked, targets);
 
-  const options = { verb, title, targets, utcOffsetMinutes, ascii: config.ui.ascii };
+  const options = { verb, title, targets, ascii: config.ui.ascii };
   const forPeople = textWriter(options);
   const writer: ActWriter = isJson ? jsonWriter(options) : forPeople;
   const write = lineWriter(stdout);

@@ -99,12 +99,9 @@ export const findAll = async (
   const links = openLinks(config, context);
   let last: DiscoveryResult | undefined;
   let count = 0;
+  const cluster = { config: () => config, links };
   try {
-    for await (const found of findServices(
-      { config: () => config, links },
-      { rounds: ROUNDS.files },
-      context,
-    )) {
+    for await (const found of findServices(cluster, { rounds: ROUNDS.files }, context)) {
       // At first, only one node has answered.
       if (count === 1)
         context.stderr.write(
@@ -137,11 +134,8 @@ export const search = async (
 ): Promise<Discovered | undefined> => {
   let last: DiscoveryResult | undefined;
   let asks = isEnough;
-  for await (const found of findServices(
-    { config: () => config, links },
-    { rounds: ROUNDS.command },
-    context,
-  )) {
+  const cluster = { config: () => config, links };
+  for await (const found of findServices(cluster, { rounds: ROUNDS.command }, context)) {
     if (isBuiltin(found, last !== undefined)) return undefined;
     last = found;
     const isUnread = found.silent.length > 0 || found.nodes.some(({ hidesSockets }) => hidesSockets);

@@ -18,6 +18,9 @@ export const table = (rows: readonly Row[], indent = 2): Part[] =>
 export const block = (heading: string, parts: readonly Part[]): Part[] =>
   parts.length === 0 ? [] : ['', heading, ...parts];
 
+/** Lines that stay as they are. */
+export const indented = (lines: readonly string[]): Part[] => lines.map((line) => `  ${line}`);
+
 /** The lines of the parts, wrapped to `columns`, which may be infinite. */
 export const layOut = (parts: readonly Part[], columns: number): readonly string[] =>
   parts.flatMap((part) => {
@@ -32,10 +35,8 @@ export const unitFile = (text: string): string[] =>
     .split('\n')
     .flatMap((line) => {
       const parts = wrapWords(line, WIDTH - 6);
-      return parts.map((part, index) =>
-        index === parts.length - 1
-          ? `${index === 0 ? '  ' : '    '}${part}`
-          : `${index === 0 ? '  ' : '    '}${part} \\`,
+      return parts.map(
+        (part, at) => `${at === 0 ? '  ' : '    '}${part}${at < parts.length - 1 ? ' \\' : ''}`,
       );
     });
 

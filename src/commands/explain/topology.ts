@@ -22,7 +22,7 @@ import type {
   UnitName,
 } from '../../model/topology.ts';
 import { stopOverview, stopSection } from './stop.ts';
-import { block, layOut, type Part, type Row, table, toAscii, unitFile, WIDTH } from './text.ts';
+import { block, indented, layOut, type Part, type Row, table, toAscii, unitFile, WIDTH } from './text.ts';
 
 export type ExplainOptions = {
   /** The nodes for which to say what a stop would do; without them this is left out. */
@@ -35,11 +35,11 @@ export type ExplainOptions = {
 
 const severityMark: Readonly<Record<Severity, string>> = { lost: '✗', degraded: '⚠', works: '✓' };
 
-const SEVERITY_LEGEND: Readonly<Record<Severity, string>> = {
-  lost: 'Complete service failure',
-  degraded: 'Partial service degradation',
-  works: 'No impact or minimal impact',
-};
+const SEVERITY_LEGEND = [
+  `${severityMark.lost} Complete service failure`,
+  `${severityMark.degraded} Partial service degradation`,
+  `${severityMark.works} No impact or minimal impact`,
+];
 
 const RELATION_LEGEND = [
   ['Requires', 'Hard dependency (service fails if dependency fails)'],
@@ -63,13 +63,8 @@ export const explainService = (
     : topology.services.filter(({ unit, title }) =>
         [unit, title].some((known) => known.toLowerCase() === wanted),
       );
-  if (services.length > 0) {
-    const texts = services.map((service) => serviceText(topology, service, options));
-    return finish(
-      texts.flatMap((text, index) => (index === 0 ? text : ['', ...text])),
-      options,
-    );
-  }
+  const texts = services.flatMap((service) => ['', ...serviceText(topology, service, options)]);
+  if (texts.length > 0) return finish(texts.slice(1), options);
   const step = topology.firstBoot.steps.find((candidate) =>
     [candidate.name, candidate.unit].some((known) => known.toLowerCase() === wanted),
   );
@@ -98,12 +93,7 @@ export const explainAll = (topology: Topology, options: ExplainOptions = {}): st
       ...block('First boot, in this order', table(chain)),
       ...block('Path of a request', flowTable(topology, topology.flow)),
       ...block('Dependencies', table(RELATION_LEGEND)),
-      ...block(
-        'When a service fails',
-        (['lost', 'degraded', 'works'] as const).map(
-          (key) => `  ${severityMark[key]} ${SEVERITY_LEGEND[key]}`,
-        ),
-      ),
+      ...block('When a service fails', indented(SEVERITY_LEGEND)),
       ...(options.inventory === undefined ? [] : stopOverview(topology, options.inventory)),
     ],
     options,
@@ -170,10 +160,7 @@ const serviceText = (topology: Topology, service: Service, { inventory }: Explai
         ]),
       ),
     ),
-    ...block(
-      'What reduces the effect',
-      service.mitigations.map(({ text }) => `  ${text}`),
-    ),
+    ...block('What reduces the effect', indented(service.mitigations.map(({ text }) => text))),
     ...(inventory === undefined ? [] : stopSection(topology, inventory, service)),
     ...block('Path of a request', flowTable(topology, path)),
     ...block('First boot', table(steps.map((step) => [step.name, step.does.join(', ')]))),
@@ -202,10 +189,7 @@ const stepText = (topology: Topology, step: Step): Part[] => {
     `${step.title}, a first-boot step`,
     '',
     ...table(facts, 0),
-    ...block(
-      'What it does',
-      step.does.map((line) => `  ${line}`),
-    ),
+    ...block('What it does', indented(step.does)),
     ...block('Unit file', step.excerpt === undefined ? [] : unitFile(step.excerpt)),
   ];
 };

@@ -47,14 +47,14 @@ export type Exposition = {
 
 type Labels = Readonly<Record<string, string>>;
 
-type Gauges = {
-  readonly set: (name: MetricName, labels: Labels, value: number) => void;
-  /** Sets the series of `word` to 1 and those of the other words to 0; all are 0 when `word` is undefined. */
-  readonly setWord: (name: MetricName, labels: Labels, word: string | undefined) => void;
-  readonly reset: () => void;
+const settingsOf = (registry: Registry, name: MetricName) => {
+  const { help, labels }: Metric = METRICS[name];
+  return { name, help, labelNames: labels, registers: [registry] };
 };
 
-const createGauges = (registry: Registry): Gauges => {
+type Gauges = ReturnType<typeof createGauges>;
+
+const createGauges = (registry: Registry) => {
   const gauges = new Map<string, Gauge>();
   const unlabelled = new Set<string>();
   for (const [name, { kind, help, labels }] of Object.entries<Metric>(METRICS)) {
@@ -63,8 +63,12 @@ const createGauges = (registry: Registry): Gauges => {
     if (labels.length === 0) unlabelled.add(name);
   }
   return {
-    set: (name, labels, value) => gauges.get(name)?.set(labels, value),
-    setWord: (name, labels, word) => {
+    /** Without a value there is no series. */
+    set: (name: MetricName, labels: Labels, value: number | undefined): void => {
+      if (value !== undefined) gauges.get(name)?.set(labels, value);
+    },
+    /** Sets the series of `word` to 1 and those of the other words to 0. */
+    setWord: (name: MetricName, labels: Labels, word: string): void => {
       const { words = [], labels: names }: Metric = METRICS[name];
       const last = names.at(-1) ?? '';
       for (const one of words) gauges.get(name)?.set({ ...labels, [last]: one }, one === word ? 1 : 0);
@@ -101,9 +105,7 @@ const fillCluster = (gauges: Gauges, { cluster, options }: ScrapedState): void =
   set('plasmatop_host_too_busy', {}, options.lag?.everyMs === undefined ? 0 : 1);
   set('plasmatop_causes', {}, cluster.causes.length);
   set('plasmatop_contradictions', {}, cluster.contradictions.length);
-  if (cluster.dataAgeMs !== undefined) {
-    set('plasmatop_data_age_seconds', {}, cluster.dataAgeMs / SECOND_MS);
-  }
+  set('plasmatop_data_age_seconds', {}, cluster.dataAgeMs && cluster.dataAgeMs / SECOND_MS);
   for (const { number, verdict } of cluster.levels) {
     setWord('plasmatop_level_verdict', { level: String(number) }, verdict);
   }
@@ -155,12 +157,9 @@ const fillReasons = ({ set }: Gauges, { cluster }: ScrapedState): void => {
 };
 
 const fillInstances = ({ set, setWord }: Gauges, { cluster, facts, nowMs }: ScrapedState): void => {
-  for (const { service, node, verdict, certificateNotAfterMs } of cluster.instances.values()) {
-    const labels = { service, node };
-    setWord('plasmatop_instance_verdict', labels, verdict);
-    if (certificateNotAfterMs !== undefined) {
-      set('plasmatop_certificate_expiry_timestamp_seconds', labels, certificateNotAfterMs / SECOND_MS);
-    }
+  for (const { service, node, verdict, certificateNotAfterMs: endMs } of cluster.instances.values()) {
+    setWord('plasmatop_instance_verdict', { service, node }, verdict);
+    set('plasmatop_certificate_expiry_timestamp_seconds', { service, node }, endMs && endMs / SECOND_MS);
   }
   const newestMs = new Map<string, { readonly labels: Labels; readonly atMs: number }>();
   for (const { target, last } of facts.checks.values()) {
@@ -183,20 +182,17 @@ const KIB = 1024;
 
 /** What the nodes report of themselves. A node that has not answered for long, or does not report a value, has none. */
 const fillHosts = ({ set }: Gauges, { facts, nowMs }: ScrapedState): void => {
-  const setIf = (name: MetricName, labels: Labels, value: number | undefined): void => {
-    if (value !== undefined) set(name, labels, value);
-  };
   for (const [node, readings] of facts.hosts) {
     if (!isFresh(readings, nowMs)) continue;
     const { load, pressure = {}, memoryKib } = readings.now;
     const [disk] = disksOf(readings.now);
-    setIf('plasmatop_node_load1', { node }, load);
+    set('plasmatop_node_load1', { node }, load);
     for (const [resource, percent] of Object.entries(pressure))
       set('plasmatop_node_pressure_ratio', { node, resource }, percent / 100);
-    setIf('plasmatop_node_memory_size_bytes', { node }, memoryKib && memoryKib.total * KIB);
-    setIf('plasmatop_node_memory_available_bytes', { node }, memoryKib && memoryKib.available * KIB);
-    setIf('plasmatop_node_disk_size_bytes', { node }, disk && disk.sizeKib * KIB);
-    setIf('plasmatop_node_disk_available_bytes', { node }, disk && disk.freeKib * KIB);
+    set('plasmatop_node_memory_size_bytes', { node }, memoryKib && memoryKib.total * KIB);
+    set('plasmatop_node_memory_available_bytes', { node }, memoryKib && memoryKib.available * KIB);
+    set('plasmatop_node_disk_size_bytes', { node }, disk && disk.sizeKib * KIB);
+    set('plasmatop_node_disk_available_bytes', { node }, disk && disk.freeKib * KIB);
   }
 };
 
@@ -205,21 +201,11 @@ const createCounters = (
   registry: Registry,
   { topology, inventory }: ExpositionOptions,
 ): Exposition['count'] => {
-  const counter = (name: MetricName): Counter => {
-    const { help, labels } = METRICS[name];
-    return new Counter({ name, help, labelNames: [...labels], registers: [registry] });
-  };
-  const probes = counter('plasmatop_probes_total');
-  const failures = counter('plasmatop_probe_failures_total');
-  const snapshots = counter('plasmatop_unit_looks_total');
-  const { help, labels } = METRICS.plasmatop_probe_duration_seconds;
-  const durations = new Histogram({
-    name: 'plasmatop_probe_duration_seconds',
-    help,
-    labelNames: [...labels],
-    buckets: BUCKETS_S,
-    registers: [registry],
-  });
+  const probes = new Counter(settingsOf(registry, 'plasmatop_probes_total'));
+  const failures = new Counter(settingsOf(registry, 'plasmatop_probe_failures_total'));
+  const snapshots = new Counter(settingsOf(registry, 'plasmatop_unit_looks_total'));
+  const histogram = settingsOf(registry, 'plasmatop_probe_duration_seconds');
+  const durations = new Histogram({ ...histogram, buckets: BUCKETS_S });
   const targets = new Map<string, CheckTarget>();
   for (const target of expectedTargets(topology, inventory)) {
     targets.set(target.id, target);

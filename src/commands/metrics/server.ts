@@ -64,13 +64,8 @@ const shared = (text: () => Promise<string>, clock: Clock): (() => Promise<strin
 };
 
 /** Serves until closed. Never rejects. */
-export const serveMetrics = ({
-  address,
-  clock,
-  contentType,
-  text,
-  health,
-}: MetricsServerOptions): Promise<Listening> => {
+export const serveMetrics = (options: MetricsServerOptions): Promise<Listening> => {
+  const { address, clock, contentType, text, health } = options;
   const textNow = shared(text, clock);
   const handle = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const [path] = (request.url ?? '').split('?');

@@ -100,16 +100,8 @@ const auditOf = async (file: string, recording: Recording): Promise<readonly Aud
 };
 
 /** Writes the report; never over a file that somebody may have edited. */
-const deliver = async (text: string, { stdout, stderr }: CommandContext, file?: string): Promise<number> => {
-  if (file === undefined) {
-    stdout.write(text);
-    return exitCode.ok;
-  }
-  try {
-    await writeFile(file, text, { flag: 'wx', mode: 0o600 });
-    stderr.write(`plasmatop: wrote ${file}\n`);
-    return exitCode.ok;
-  } catch (error) {
+const save = (file: string, text: string): Promise<void> =>
+  writeFile(file, text, { flag: 'wx', mode: 0o600 }).catch((error: unknown) => {
     throw codeOf(error) === 'EEXIST'
       ? refusal(
           `${file} exists already`,
@@ -117,8 +109,7 @@ const deliver = async (text: string, { stdout, stderr }: CommandContext, file?: 
           exitCode.cannotCreate,
         )
       : refusal(`${file} cannot be written: ${reasonIn(error)}`, '', exitCode.cannotCreate);
-  }
-};
+  });
 
 /** The incidents that were recorded and were not over by then. */
 const recordedIncidents = async (
@@ -183,10 +174,10 @@ const report = async (context: CommandContext<typeof flags>): Promise<number> =>
     reason: reasonIn(error),
   }));
   const recording = 'reason' in opened ? undefined : opened;
-  const missed: Unrecorded =
-    config === undefined || named !== undefined
-      ? { events: [], unread: [] }
-      : await unrecorded(config, fromMs, recording, context);
+  const asksNodes = config !== undefined && named === undefined;
+  const missed = asksNodes
+    ? await unrecorded(config, fromMs, recording, context)
+    : { events: [], unread: [] };
   const isUnknown = named !== undefined || missed.unread.length === config?.inventory.nodes.length;
   if ('reason' in opened && isUnknown) {
     const remedy =
@@ -198,10 +189,7 @@ const report = async (context: CommandContext<typeof flags>): Promise<number> =>
   const audit =
     config === undefined || recording === undefined ? [] : await auditOf(config.audit.file, recording);
   const recorded = recording === undefined ? [] : await recordedIncidents(recording, fromMs, audit);
-  const incidents =
-    config === undefined || named !== undefined
-      ? recorded
-      : await withManualActs(recorded, audit, config, context);
+  const incidents = asksNodes ? await withManualActs(recorded, audit, config, context) : recorded;
   for (const problem of recording?.problems ?? []) stderr.write(`plasmatop: ${problem}\n`);
   const firstMs = incidents[0]?.incident.fromMs ?? missed.events[0]?.atMs;
   if (firstMs === undefined) {
@@ -216,7 +204,12 @@ const report = async (context: CommandContext<typeof flags>): Promise<number> =>
   const blocks = reportBlocks(title, incidents, zone, missed);
   const out = context.flags.out;
   const text = out?.endsWith('.html') ? toHtml(title, blocks) : toMarkdown(blocks);
-  return deliver(text, context, out === undefined ? undefined : resolve(cwd, out));
+  if (out === undefined) context.stdout.write(text);
+  else {
+    await save(resolve(cwd, out), text);
+    stderr.write(`plasmatop: wrote ${resolve(cwd, out)}\n`);
+  }
+  return exitCode.ok;
 };
 
 export const command = defineCommand({

@@ -1,6 +1,7 @@
 /** Draws what the console showed at a moment, as a picture for people who have no console. */
 
 import type { Moment } from '../../history/recording/moment.ts';
+import { pick } from '../../model/pick.ts';
 import { BINDINGS } from '../../state/keys/bindings.ts';
 import type { KeyMap } from '../../state/state.ts';
 import { initialState } from '../../state/store.ts';
@@ -19,13 +20,9 @@ type Shown = Pick<
 
 /** The home view as it was at this moment. */
 export const screenOf = (moment: Shown): Screen => {
-  const { topology, inventory, options, nowMs, timeZone, facts, cluster, events } = moment;
+  const { facts, cluster, events } = moment;
   const blank = initialState({
-    topology,
-    inventory,
-    options,
-    nowMs,
-    timeZone,
+    ...pick(moment, 'topology', 'inventory', 'options', 'nowMs', 'timeZone'),
     mode: { readOnly: true, source: 'past', keys: NO_KEYS },
   });
   const state = { ...blank, facts, cluster, events };

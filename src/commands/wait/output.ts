@@ -65,20 +65,12 @@ const holderLine = ({ heldBy, missing }: WaitEnd): string => {
 };
 
 const holdsText = ({ goal, inventory }: WriterOptions, { slowest }: WaitEnd): string => {
-  switch (goal.kind) {
-    case 'ready': {
-      const nodes = plural(goal.nodes.length, 'node');
-      return slowest === undefined
-        ? nodes
-        : `${nodes}, slowest ${slowest.name} on ${slowest.node} ${formatTook(slowest.tookMs)}`;
-    }
-    case 'healthy':
-      return plural(inventory.nodes.length, 'node');
-    case 'service':
-      return `ok on ${plural(goal.nodes.length, 'node')}`;
-    case 'step':
-      return `done on ${plural(goal.nodes.length, 'node')}`;
-  }
+  const nodes = plural((goal.kind === 'healthy' ? inventory : goal).nodes.length, 'node');
+  if (goal.kind === 'service') return `ok on ${nodes}`;
+  if (goal.kind === 'step') return `done on ${nodes}`;
+  return goal.kind === 'ready' && slowest !== undefined
+    ? `${nodes}, slowest ${slowest.name} on ${slowest.node} ${formatTook(slowest.tookMs)}`
+    : nodes;
 };
 
 const endingText = (options: WriterOptions, end: WaitEnd): string => {
@@ -115,10 +107,8 @@ export const textWriter = (options: WriterOptions): WaitWriter => {
   };
 };
 
-const itemJson = (item: WaitItem) => ({
-  ...pick(item, 'what', 'node', 'name', 'unit', 'state', 'words', 'elapsedMs'),
-  expectedMs: item.expectedMs,
-});
+const itemJson = (item: WaitItem) =>
+  pick(item, 'what', 'node', 'name', 'unit', 'state', 'words', 'elapsedMs', 'expectedMs');
 
 /** Lines for programs, as described in docs/scripts.md. */
 export const jsonWriter = ({ title }: WriterOptions): WaitWriter => ({

@@ -18,6 +18,7 @@ import { utcOffsetMinutes } from '../../lib/clock.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { nodeByName } from '../../model/lookup.ts';
+import { pick } from '../../model/pick.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { remoteSequence, shellQuote, sshCommandLine } from '../../model/text/shell-quote.ts';
 import { isStep } from '../../model/topology/graph.ts';
@@ -210,9 +211,7 @@ const reachable = (cluster: Cluster): readonly NodeName[] =>
 const slowestSince = (beganAtMs: number, cluster: Cluster): WaitEnd['slowest'] => {
   const { nodes, slowest } = bootProgress(cluster);
   const isOfNow = nodes.some(({ readyAtMs }) => readyAtMs !== undefined && readyAtMs >= beganAtMs);
-  return isOfNow && slowest !== undefined
-    ? { name: slowest.name, node: slowest.node, tookMs: slowest.tookMs }
-    : undefined;
+  return isOfNow ? slowest && pick(slowest, 'name', 'node', 'tookMs') : undefined;
 };
 
 /** The command that the operator can run on this host to fix it. */
