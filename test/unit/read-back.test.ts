@@ -44,7 +44,7 @@ const COMPARED = new RegExp(
 /** These compare texts only to say, or to offer, the same thing once. */
 const SAY_ONCE = [
   'act/outcome/bring-up.ts',
-  'diagnose/causes/parts/instances.ts',
+  'diagnose/causes/parts/rule.ts',
   'diagnose/headline/cause-line.ts',
   'diagnose/health/rollup.ts',
   'history/incident/seen-causes.ts',
