@@ -2,7 +2,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { repository } from '../e2e/driver.ts';
 import { toolOrSkip } from '../helpers/tool.ts';
 
@@ -19,7 +19,10 @@ const evaluate = (settings: string): string => `
   in
   (import ./nix/module.nix { inherit lib config; pkgs = { }; }).config`;
 
-describe.skipIf(toolOrSkip('nix-instantiate') !== undefined)('for Nix', () => {
+describe('for Nix', () => {
+  // Only when a test runs: the gate loads this file, too, and does not install that program.
+  beforeEach(({ skip }) => skip(toolOrSkip('nix-instantiate') !== undefined));
+
   const nix = async (...args: readonly string[]) =>
     execa('nix-instantiate', ['--store', 'dummy://', ...args], { cwd: repository });
 

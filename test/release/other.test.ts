@@ -13,7 +13,8 @@ describe('the release', () => {
     expect(stdout.match(/: OK$/gmu)).toHaveLength(8);
   });
 
-  it.skipIf(toolOrSkip('rpm') !== undefined)('has an .rpm that rpm checks and installs', async () => {
+  it('has an .rpm that rpm checks and installs', async ({ skip }) => {
+    skip(toolOrSkip('rpm') !== undefined);
     const file = released(`plasmatop-${version}-1.${machine.rpm}.rpm`);
     await execa('rpm', ['--checksig', '--nosignature', file]);
     const root = await mkdtemp(join(tmpdir(), 'pt-rpm-'));
@@ -28,17 +29,15 @@ describe('the release', () => {
     }
   });
 
-  it.skipIf(process.arch !== 'x64' || toolOrSkip('qemu-aarch64-static') !== undefined)(
-    'has an executable for arm64',
-    async () => {
-      const run = async (...args: readonly string[]) => {
-        const emulator = ['-L', '/usr/aarch64-linux-gnu', released('plasmatop-linux-arm64')];
-        return execa('qemu-aarch64-static', [...emulator, ...args], { reject: false });
-      };
-      expect((await run('--version')).stdout).toBe(`plasmatop ${version}`);
-      expect((await run('status', '--nodes', '127.0.0.1', '--topology', 'plasmacloud')).stdout).toMatch(
-        /chainfire .*\n.*flaredb/u,
-      );
-    },
-  );
+  it('has an executable for arm64', async ({ skip }) => {
+    skip(process.arch !== 'x64' || toolOrSkip('qemu-aarch64-static') !== undefined);
+    const run = async (...args: readonly string[]) => {
+      const emulator = ['-L', '/usr/aarch64-linux-gnu', released('plasmatop-linux-arm64')];
+      return execa('qemu-aarch64-static', [...emulator, ...args], { reject: false });
+    };
+    expect((await run('--version')).stdout).toBe(`plasmatop ${version}`);
+    expect((await run('status', '--nodes', '127.0.0.1', '--topology', 'plasmacloud')).stdout).toMatch(
+      /chainfire .*\n.*flaredb/u,
+    );
+  });
 });

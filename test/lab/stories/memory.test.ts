@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, inject, it } from 'vitest';
+import { beforeEach, describe, expect, inject, it } from 'vitest';
 import { configDesk, lab } from '../hosts.ts';
 import { labDirectory, labScript } from '../script.ts';
 
@@ -18,7 +18,10 @@ const whyNot = (): string => {
   return why;
 };
 
-describe.skipIf(whyNot() !== '')('a service that outgrows its memory', () => {
+describe('a service that outgrows its memory', () => {
+  // Only when a test runs: the gate loads this file, too, and does not install that program.
+  beforeEach(({ skip }) => skip(whyNot() !== ''));
+
   it('is shown with its limit as the cause, without a key', async () => {
     await lab('kernel', 'on', node);
     // The kernel is slow, and so are the logins there.
