@@ -2,6 +2,7 @@
 
 import type { PropsWithChildren } from 'react';
 import { reasonText } from '../../diagnose/reasons/text.ts';
+import type { Size } from '../../hooks/screen/layout.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import type { InstanceState, LevelState, NodeState, ServiceState } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
@@ -224,8 +225,8 @@ export const SubjectPage = ({ id }: { readonly id: ResourceId | undefined }) => 
 };
 
 /** The page of the selected row, beside a list. */
-export const PagePane = ({ id, width }: { readonly id: ResourceId | undefined; readonly width?: number }) => (
-  <Pane title="details" width={width}>
+export const PagePane = ({ id, ...size }: Partial<Size> & { readonly id: ResourceId | undefined }) => (
+  <Pane title="details" {...size}>
     <Preview>
       <SubjectPage id={id} />
     </Preview>

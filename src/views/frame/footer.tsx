@@ -21,7 +21,7 @@ const NOTICE_TONES: Readonly<Record<NoticeTone, Tone>> = {
 /** One text, so that its gaps cover a border behind it. */
 export const Keys = ({ columns }: { readonly columns: number }) => {
   const { ascii } = useTheme();
-  const keys = useDerived((state) => footerKeys(state, columns, ascii), 'cursor');
+  const keys = useDerived((state) => footerKeys(state, columns, ascii));
   return (
     <Label>
       {keys.map(({ label, words, isOn }, index) => (

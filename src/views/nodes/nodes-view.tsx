@@ -10,10 +10,11 @@ import { plural } from '../../model/text/durations.ts';
 import { listedCluster } from '../../state/derived.ts';
 import type { NodeGroup } from '../../state/node-groups.ts';
 import { nodeRowsOf, selectedGroup, selectedRow, selectedSubject, type TagRow } from '../../state/rows.ts';
+import type { ResourceId } from '../../state/state.ts';
 import { nodeRowId } from '../../state/subjects.ts';
 import { Curves, hostCharts, spanText } from '../curves.tsx';
 import { PagePane } from '../detail/subject-page.tsx';
-import { Region, Row } from '../parts/boxes.tsx';
+import { Area, Region, Row } from '../parts/boxes.tsx';
 import { Cells, Headings } from '../parts/data-table.tsx';
 import { EmptyList, List } from '../parts/list.tsx';
 import { Pane } from '../parts/panes.tsx';
@@ -108,25 +109,33 @@ const NodeCurves = () => {
   });
 };
 
-/** The page of the selected row. A group has the map of all nodes, and the page of its first node if that has trouble. */
-const BelowList = () => {
-  const state = useAppState();
+/** The page of a row, and beside it the curves of the nodes. */
+const NodePanes = ({ id }: { readonly id: ResourceId | undefined }) => {
   const { columns, rows } = useViewport();
-  const group = selectedGroup(state);
-  const first = group?.isRest === false ? group.nodes[0] : undefined;
-  const id = first ? nodeRowId(first.name) : selectedSubject(state);
-  const side = state.trends && state.facts.hosts.size > 0 && rows >= CURVES_ROWS ? paneColumns(columns) : 0;
+  const hasCurves = useSelector(({ trends, facts }) => trends !== undefined && facts.hosts.size > 0);
+  const side = hasCurves && rows >= CURVES_ROWS ? paneColumns(columns) : 0;
+  const hasPage = id !== undefined && rows >= PAGE_FROM_ROWS;
+  return (
+    <Box>
+      <Area columns={side && (hasPage ? columns - side : columns)}>
+        <NodeCurves />
+      </Area>
+      {hasPage && <PagePane id={id} columns={side || columns} />}
+    </Box>
+  );
+};
+
+/** A group has the map of all nodes, and the page of its first node if that has trouble. */
+const BelowList = () => {
+  const [group, subject] = [useSelector(selectedGroup), useSelector(selectedSubject)];
+  if (group === undefined) return <NodePanes id={subject} />;
+  const [first] = group.isRest ? [] : group.nodes;
   return (
     <>
-      {group && <NodeMap />}
-      <Box flexGrow={1}>
-        {side > 0 && (
-          <Region>
-            <NodeCurves />
-          </Region>
-        )}
-        {id && rows >= PAGE_FROM_ROWS && <PagePane id={id} width={side || columns} />}
-      </Box>
+      <NodeMap />
+      <Region>
+        <NodePanes id={first ? nodeRowId(first.name) : subject} />
+      </Region>
     </>
   );
 };
@@ -134,21 +143,23 @@ const BelowList = () => {
 export const NodesView = () => {
   const state = useAppState();
   const rows = nodeRowsOf(state);
-  const columns = nodeColumns(state, useViewport(), useTheme());
+  const viewport = useViewport();
+  const columns = nodeColumns(state, viewport, useTheme());
+  const listRows = Math.min(rows.length, viewport.rows - 1);
   return (
     <>
       <Headings columns={columns} />
       {rows.length === 0 && <EmptyList>No nodes.</EmptyList>}
-      <List items={rows} idOf={({ id }) => id} isHeading={({ kind }) => kind === 'tag'} isSnug>
+      <List items={rows} idOf={({ id }) => id} isHeading={({ kind }) => kind === 'tag'} rows={listRows}>
         {(row, isSelected) => {
           if (row.kind === 'tag') return <TagCells {...row} />;
           if (row.kind === 'group') return <GroupCells group={row} />;
           return <Cells columns={columns} item={{ node: row.node, isSelected }} />;
         }}
       </List>
-      <Region>
+      <Area rows={listRows && viewport.rows - 1 - listRows}>
         <BelowList />
-      </Region>
+      </Area>
     </>
   );
 };

@@ -1,6 +1,7 @@
 /** The boxes that views are laid out with. */
 import { Box, type BoxProps, Text } from 'ink';
-import { type ComponentProps, type ReactNode, useMemo } from 'react';
+import { type ComponentProps, type PropsWithChildren, type ReactNode, useMemo } from 'react';
+import type { Size } from '../../hooks/screen/layout.ts';
 import type { BarTone, Theme } from '../../hooks/screen/theme.ts';
 import { ThemeContext, useTheme } from '../../hooks/use-theme.ts';
 import { useSize, useViewport, ViewportContext } from '../../hooks/use-viewport.ts';
@@ -13,7 +14,22 @@ export const Row = (props: Props) => <Box height={1} flexShrink={0} {...props} /
 /** Rows below each other, which keep their heights. */
 export const Stack = (props: Props) => <Box flexDirection="column" flexShrink={0} {...props} />;
 
-/** Takes the space that its neighbours leave, cuts what does not fit, and passes on its size through `useViewport`. */
+/** A box of a known size, by default that of the viewport. It cuts what does not fit, and is the viewport of its children. */
+export const Area = ({ children, ...size }: PropsWithChildren<Partial<Size>>) => {
+  const { compact, ...outer } = useViewport();
+  const { columns = outer.columns, rows = outer.rows } = size;
+  const viewport = useMemo(() => ({ columns, rows, compact }), [columns, rows, compact]);
+  return (
+    columns > 0 &&
+    rows > 0 && (
+      <Stack width={columns} height={rows === Infinity ? undefined : rows} overflow="hidden">
+        <ViewportContext value={viewport}>{children}</ViewportContext>
+      </Stack>
+    )
+  );
+};
+
+/** As an `Area`, but it takes the space that its neighbours leave. To measure that, Ink lays out and draws once more. */
 export const Region = ({ children, ...box }: Props) => {
   const { compact, rows: outerRows } = useViewport();
   const [ref, size] = useSize();

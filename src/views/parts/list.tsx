@@ -7,7 +7,7 @@ import { useViewport } from '../../hooks/use-viewport.ts';
 import { selectedRow } from '../../state/rows.ts';
 import { follow } from '../../state/selection.ts';
 import { type ResourceId, topFrame } from '../../state/state.ts';
-import { Bar, Region, Stack } from './boxes.tsx';
+import { Area, Bar, Region, Stack } from './boxes.tsx';
 import { KeyHint } from './key-hint.tsx';
 import { Cell, Label } from './text.tsx';
 
@@ -31,6 +31,8 @@ export type ListProps<Item> = {
   readonly idOf: (item: Item) => ResourceId;
   /** A heading right above the first visible row stays visible. */
   readonly isHeading?: (item: Item) => boolean;
+  /** Its height. Where that is known, it saves measuring. */
+  readonly rows?: number;
   /** The list takes no more rows than it has items, and leaves the rest to what follows. */
   readonly isSnug?: boolean;
   /** The list keeps so many rows when space is short. */
@@ -69,7 +71,9 @@ const VisibleRows = <Item,>({ items, idOf, isHeading, isKept, children }: ListPr
 };
 
 /** The rows of the current view, scrolled so that the cursor is visible. Only visible rows are rendered. */
-export const List = <Item,>(props: ListProps<Item>) => (
+export const List = <Item,>(props: ListProps<Item>) => props.rows !== undefined ? (
+  <Area rows={props.rows}><VisibleRows {...props} /></Area>
+) : (
   <Region minHeight={props.minRows} {...(props.isSnug && { flexGrow: 0, flexBasis: props.items.length })}>
     <VisibleRows {...props} />
   </Region>

@@ -1,5 +1,5 @@
 /** Text in the tones of the theme: on one line, in a column, wrapped, with marked parts, or as it is typed. */
-import chalk, { type ForegroundColorName } from 'chalk';
+import chalk, { type ChalkInstance, type ForegroundColorName } from 'chalk';
 import { Box, type BoxProps, Text, type TextProps, Transform } from 'ink';
 import { Fragment, memo, type PropsWithChildren, type ReactNode } from 'react';
 import type { TextStyle, Tone } from '../../hooks/screen/theme.ts';
@@ -29,16 +29,21 @@ export const Cell = memo(({ tone, wrap, align, children, ...box }: CellProps) =>
 // Ink paints with chalk, which would guess the terminal's colours. The theme knows them, and asks for no others.
 chalk.level = 3;
 
-const paint = (text: string, { color, backgroundColor: ground, dimColor, ...rest }: TextStyle): string => {
+const penOf = ({ color, backgroundColor: ground, dimColor, ...rest }: TextStyle): ChalkInstance => {
   const indexOf = (ansi256: string): number => Number(ansi256.slice('ansi256('.length, -1));
   let pen = dimColor ? chalk.dim : chalk;
   if (color?.startsWith('ansi256')) pen = pen.ansi256(indexOf(color));
   else if (color) pen = color.startsWith('#') ? pen.hex(color) : pen[color as ForegroundColorName];
   if (ground) pen = ground.startsWith('#') ? pen.bgHex(ground) : pen.bgAnsi256(indexOf(ground));
-  return (['bold', 'underline', 'inverse'] as const).reduce(
-    (now, name) => (rest[name] ? now[name] : now),
-    pen,
-  )(text);
+  return (['bold', 'underline', 'inverse'] as const).reduce((now, name) => (rest[name] ? now[name] : now), pen);
+};
+
+const pens = new WeakMap<TextStyle, ChalkInstance>();
+
+const paint = (text: string, style: TextStyle): string => {
+  const pen = pens.get(style) ?? penOf(style);
+  pens.set(style, pen);
+  return pen(text);
 };
 
 export type SpanProps = Pick<CellProps, 'tone' | 'align'> & {
@@ -54,9 +59,14 @@ export const Span = ({ tone = 'plain', width: columns, align, gap = 0, text: who
   const { styles } = useTheme();
   const text = columns === undefined ? whole : clip(whole, columns);
   const free = columns === undefined ? 0 : Math.max(0, columns - width(text));
-  const blanks = (count: number): string => paint(' '.repeat(count), styles.plain);
-  const before = align === 'right' ? free : 0;
-  return blanks(before) + paint(text, styles[tone]) + blanks(free - before + gap);
+  const [own, { plain }] = [styles[tone], styles];
+  const before = ' '.repeat(align === 'right' ? free : 0);
+  const after = ' '.repeat(free - before.length + gap);
+  // Ink parses every code anew in each frame. Blanks get none of their own, unless the tone would show on them.
+  const showsOnBlanks = (['backgroundColor', 'inverse', 'underline'] as const).some((key) => own[key] !== plain[key]);
+  return showsOnBlanks
+    ? paint(before, plain) + paint(text, own) + paint(after, plain)
+    : paint(before + text + after, text === '' ? plain : own);
 };
 
 /** One line of spans and nothing else, cut where its box ends. Unlike a label, it adds no tone to theirs. */

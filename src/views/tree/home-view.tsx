@@ -21,7 +21,7 @@ import { PagePane } from '../detail/subject-page.tsx';
 import { Fleet } from '../fleet/fleet-view.tsx';
 import { LogTail } from '../log-tail.tsx';
 import { instanceLog, journalOf } from '../log-words.ts';
-import { Region, Stack } from '../parts/boxes.tsx';
+import { Area } from '../parts/boxes.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
 import { FRAME, Pane } from '../parts/panes.tsx';
 import { listRows, lowerRows, TOP_ROWS } from './home-layout.ts';
@@ -149,36 +149,34 @@ const Panes = () => {
   const isLong = bodyRows < treeRows + FRAME + OUTAGE_LOG_ROWS;
   const hasPage = side > 0 && (isTroubled || columns >= PAGE_FROM_COLUMNS || isLong);
   const page = Math.max(TOP_ROWS, Math.ceil(rows * (isTroubled ? 0.6 : 0.45)));
-  const TreeBox = isFramed ? Pane : Region;
+  const beside = !hasPage && lines.some(Boolean) ? side : 0;
+  const pageLists = listRows(rows - page, lines, false).reduce((sum, one) => sum + one);
+  const TreeBox = isFramed ? Pane : Area;
   return (
     <Box height={rows}>
-      <Region>
-        <TreeBox title="services">
+      <Area columns={hasPage ? columns - side : columns}>
+        <TreeBox title="services" rows={rows - below - lists}>
           <Tree />
         </TreeBox>
-        <Box height={below} flexShrink={0}>
-          <Region>
+        <Box flexShrink={0}>
+          <Area columns={columns - (hasPage ? side : beside)} rows={below}>
             <Pane title={title} rows={lower.curves}>
               <Curves charts={charts} tone={isTroubled ? 'faint' : 'ok'} />
             </Pane>
             <Pane title={log.title} rows={lower.log} hint={log.hint}>
               <LogTail instances={log.instances} />
             </Pane>
-          </Region>
-          {side > 0 && !hasPage && lines.some(Boolean) && (
-            <Stack width={side}>
-              <Lists rows={below} isFilled />
-            </Stack>
-          )}
+          </Area>
+          <Area columns={beside} rows={below}>
+            <Lists rows={below} isFilled />
+          </Area>
         </Box>
         <Lists rows={lists} isFilled />
-      </Region>
-      {hasPage && (
-        <Stack width={side}>
-          <PagePane id={selected} />
-          <Lists rows={rows - page} isFilled={false} />
-        </Stack>
-      )}
+      </Area>
+      <Area columns={hasPage ? side : 0}>
+        <PagePane id={selected} rows={rows - pageLists} />
+        <Lists rows={rows - page} isFilled={false} />
+      </Area>
     </Box>
   );
 };

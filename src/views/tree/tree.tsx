@@ -89,14 +89,16 @@ export const Tree = () => {
   const rows = useSelector(treeRowsOf);
   const columns = useDerived((state) => columnsOf(state, viewport.columns));
   if (isEmpty && remedy !== undefined) return <Remedy>{remedy}</Remedy>;
+  // With a dialog open, there may be space for little more than the row that it is about.
+  const hasHeading = (!viewport.compact || columns.sort !== undefined) && viewport.rows >= 3;
+  const listRows = Math.min(rows.length, viewport.rows - Number(hasHeading));
   return (
     <>
-      {/* With a dialog open, there may be space for little more than the row that it is about. */}
-      {(!viewport.compact || columns.sort !== undefined) && viewport.rows >= 3 && <Heading {...columns} />}
+      {hasHeading && <Heading {...columns} />}
       {rows.length === 0 ? (
         <EmptyList>No services are known yet.</EmptyList>
       ) : (
-        <List items={rows} idOf={({ id }) => id} isHeading={({ kind }) => kind === 'level'} isSnug>
+        <List items={rows} idOf={({ id }) => id} isHeading={({ kind }) => kind === 'level'} rows={listRows}>
           {(row) => <TreeCells row={row} columns={columns} />}
         </List>
       )}
