@@ -82,9 +82,12 @@ export const measureKeys = async (setting: Setting): Promise<readonly Figure[]> 
   const { configFile, stop } = await startDemoCluster('--nodes', '3');
   const keys = { ready: healthyOn(3), down: 'down', up: 'up', views: ['2', '1'] } as const;
   const felt = await ending(stop, () =>
-    inTurn(setting.builds, (build) =>
-      feel({ ...keys, command: [...build, '--config', configFile] }, setting),
-    ),
+    inTurn(setting.builds, async (build) => {
+      const command: Command = [...build, '--config', configFile];
+      // The first start of a build fills the compile cache, which takes 22 MB.
+      await withConsole(command, SIZE, (session) => session.until(keys.ready));
+      return feel({ ...keys, command }, setting);
+    }),
   );
   return felt[0].map((_, at) => ({
     values: both(felt, (all) => all[at] ?? Number.NaN),

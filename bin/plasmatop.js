@@ -5,6 +5,7 @@ const { spawn } = require('child_process');
 const { existsSync } = require('fs');
 const { homedir } = require('os');
 const { dirname, join } = require('path');
+const { isatty } = require('tty');
 const { pathToFileURL } = require('url');
 
 const root = dirname(__dirname);
@@ -13,6 +14,16 @@ const newEnough = major > 22 || (major === 22 && minor >= 19);
 const bundle = join(root, 'dist', 'cli.js');
 const ownNode = join(root, 'node_modules', 'node', 'bin', 'node');
 
+// As nodeFlags in scripts/setup.mjs. Only Node's command line can set it.
+const youngLimit = '--max-semi-space-size=4';
+// Worth a second start of Node only for a program that draws. That start would close the files of `<(…)`.
+const startsAnew =
+  isatty(0) &&
+  isatty(1) &&
+  process.execve !== undefined &&
+  !process.execArgv.includes(youngLimit) &&
+  !process.argv.some((word) => /\/fd\/\d/.test(word));
+
 const refuse = (text) => {
   process.stderr.write(text);
   process.exit(70);
@@ -20,6 +31,13 @@ const refuse = (text) => {
 
 if (!existsSync(bundle)) {
   refuse('plasmatop: not built yet. Run: npm run setup\n');
+} else if (newEnough && startsAnew) {
+  process.execve(process.execPath, [
+    process.execPath,
+    youngLimit,
+    ...process.execArgv,
+    ...process.argv.slice(1),
+  ]);
 } else if (newEnough) {
   // Not in /tmp, where Node puts it by default: there, another user could leave compiled code for us to run.
   require('module').enableCompileCache(
@@ -27,7 +45,7 @@ if (!existsSync(bundle)) {
   );
   import(pathToFileURL(bundle).href);
 } else if (existsSync(ownNode) && !process.env.PLASMATOP_REEXEC) {
-  const child = spawn(ownNode, ['--max-semi-space-size=2', __filename].concat(process.argv.slice(2)), {
+  const child = spawn(ownNode, [youngLimit, __filename].concat(process.argv.slice(2)), {
     stdio: 'inherit',
     env: Object.assign({}, process.env, { PLASMATOP_REEXEC: '1' }),
   });

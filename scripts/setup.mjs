@@ -10,8 +10,8 @@ export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const at = (...parts) => join(root, ...parts);
 /** The Node that everything of this project runs on, pinned in package.json. */
 export const pinnedNode = at('node_modules', '.bin', 'node');
-/** With a smaller space for new objects, the console needs a fifth less memory, and a few percent more CPU time. */
-export const nodeFlags = ['--max-semi-space-size=2'];
+/** Without a limit on its young generation, V8 takes up to 128 MB more. With 1 MB, keys are a fifth slower. */
+export const nodeFlags = ['--max-semi-space-size=4'];
 
 const installStamp = at('node_modules', '.plasmatop-installed');
 const buildStamp = at('dist', '.built-from');

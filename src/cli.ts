@@ -37,10 +37,11 @@ const interrupted = (): void => {
   else onInterrupt();
 };
 
-/** Set here, and not on Node's command line, they hold however the program was started. */
-const SMALL_HEAP = '--semi-space-growth-factor=1 --optimize-for-size --no-parallel-scavenge';
-/** Once a flag has changed, V8 refuses the code that it has cached. By then all modules are loaded. */
-const LOADED_MS = 2000;
+/** V8 would let its old generation grow to four times what lives in it, and share small collections among threads. */
+const SMALL_HEAP = '--heap-growing-percent=15 --no-parallel-scavenge';
+/** With other flags, V8 refuses all code that it has cached, Node's own too. By then the modules are loaded. */
+const LOADED_MS = 2500;
+setTimeout(() => process.getBuiltinModule('node:v8').setFlagsFromString(SMALL_HEAP), LOADED_MS).unref();
 
 const { env, stdout, stderr } = process;
 const environment = { env, cwd: process.cwd(), home: homedir(), stdout, stderr };
@@ -61,8 +62,6 @@ const begin: ProcessAccess['begin'] = (command) => {
     clock: systemClock,
     random: Math.random,
     stopped: stop.signal,
-    keepHeapSmall: () =>
-      setTimeout(() => process.getBuiltinModule('node:v8').setFlagsFromString(SMALL_HEAP), LOADED_MS).unref(),
     takeCrashes: (handler) => {
       onCrash = handler ?? crash;
     },

@@ -28,8 +28,6 @@ export type CommandContext<Own extends Flags = Record<never, never>, Word = stri
   readonly takeCrashes: (handler: ((error: unknown) => void) | undefined) => void;
   /** Passes the signals of Ctrl-C and Ctrl-\\ to `handler`. Undefined restores the default, which ends the command. */
   readonly takeInterrupts: (handler: (() => void) | undefined) => void;
-  /** Has garbage collected often: a program that draws would else take 100 MB more. */
-  readonly keepHeapSmall?: () => void;
 };
 
 /** Exit codes of sysexits.h where one fits. */

@@ -103,11 +103,11 @@ export const createFrameStream = (
   let frame = '';
   let shown: readonly string[] | undefined;
   let isOnScreen = false;
-  let due: NodeJS.Immediate | undefined;
+  let isDue = false;
 
   const draw = (): void => {
-    clearImmediate(due);
-    due = undefined;
+    if (!isDue) return;
+    isDue = false;
     const rows = finish(frame).split('\n');
     const changes = changedCells(shown, rows);
     shown = rows;
@@ -115,12 +115,12 @@ export const createFrameStream = (
   };
   // A box that is measured takes Ink two frames. The operator sees only the second.
   const drawSoon = (): void => {
-    if (isOnScreen) due ??= setImmediate(draw);
+    isDue = isOnScreen;
+    process.nextTick(draw);
   };
   const switchModes = (text: string): string => {
     if (text !== ENTER && text !== LEAVE) return text;
-    clearImmediate(due);
-    [due, shown, isOnScreen] = [undefined, undefined, text === ENTER];
+    [isDue, shown, isOnScreen] = [false, undefined, text === ENTER];
     return isOnScreen ? `${text}${SCREEN_ON}` : `${SCREEN_OFF}${text}`;
   };
   const write = (text: string, done?: () => void): boolean => {
@@ -130,7 +130,7 @@ export const createFrameStream = (
       return true;
     }
     // Ink writes nothing, and waits, to learn that the terminal has got the frame.
-    if (done !== undefined && due !== undefined) draw();
+    if (done !== undefined) draw();
     return terminal.write(switchModes(text), done);
   };
   return {

@@ -42,8 +42,6 @@ type Asking = { ask?: AskPassword };
 
 /** How long the first frame waits for unreachable nodes. They go on connecting behind it. */
 const PREFLIGHT_MS = 2500;
-/** With more nodes, to collect the heap often would take much of a core. */
-const SMALL_HEAP_NODES = 50;
 
 /** A time and the parts that there are, with a line break. */
 const timedLine = (atMs: number, ...parts: readonly (string | undefined)[]): string =>
@@ -272,7 +270,6 @@ const onTerminal = async (
   const first = context.flags.view;
   if (first !== undefined) app.store.dispatch({ kind: 'command', command: `view-${first}` });
   app.start();
-  if (app.store.getState().inventory.nodes.length <= SMALL_HEAP_NODES) context.keepHeapSmall?.();
   app.watchUnresolved();
   app.onConfigured((next) => screen.retheme(themeOf(next, context)));
   const following = follow?.(app);

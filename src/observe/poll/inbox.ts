@@ -11,8 +11,8 @@ import { unitIn } from '../../model/unit.ts';
 
 /** Delay for poll results, which come in rounds: one frame for each round. */
 const BATCH_MS = 100;
-/** Delay for pushed events, which come in bursts and should show at once. */
-const PUSH_MS = 20;
+/** Delay for pushed events, which should show at once. Their feed has already waited for the end of a burst. */
+const PUSH_MS = 5;
 /** Minimum time between two deliveries of pushed events. */
 const PUSH_PACE_MS = 50;
 

@@ -19,7 +19,7 @@ export const HostFigures = () => {
   return [
     upMs !== undefined && <Cell key="up">{`up ${formatAge(upMs)}`}</Cell>,
     ...Object.entries({ cpu, mem, disk }).map(([name, percent]) => (
-      <Row key={name} columnGap={bar > 0 ? 1 : 0}>
+      <Row key={name} columnGap={Number(bar > 0 || percent === 100)}>
         <Cell tone="faint">{name}</Cell>
         <UsageBar percent={percent} bar={bar} width={bar + 5} />
       </Row>

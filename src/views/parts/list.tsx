@@ -71,13 +71,16 @@ const VisibleRows = <Item,>({ items, idOf, isHeading, isKept, children }: ListPr
 };
 
 /** The rows of the current view, scrolled so that the cursor is visible. Only visible rows are rendered. */
-export const List = <Item,>(props: ListProps<Item>) => props.rows !== undefined ? (
-  <Area rows={props.rows}><VisibleRows {...props} /></Area>
-) : (
-  <Region minHeight={props.minRows} {...(props.isSnug && { flexGrow: 0, flexBasis: props.items.length })}>
-    <VisibleRows {...props} />
-  </Region>
-);
+export const List = <Item,>(props: ListProps<Item>) =>
+  props.rows !== undefined ? (
+    <Area rows={props.rows}>
+      <VisibleRows {...props} />
+    </Area>
+  ) : (
+    <Region minHeight={props.minRows} {...(props.isSnug && { flexGrow: 0, flexBasis: props.items.length })}>
+      <VisibleRows {...props} />
+    </Region>
+  );
 
 /** Stands for a list without rows. If a filter hides them, it says that instead, and which key brings them back. */
 export const EmptyList = ({ children }: { readonly children: string }) => {

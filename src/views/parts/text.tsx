@@ -35,7 +35,10 @@ const penOf = ({ color, backgroundColor: ground, dimColor, ...rest }: TextStyle)
   if (color?.startsWith('ansi256')) pen = pen.ansi256(indexOf(color));
   else if (color) pen = color.startsWith('#') ? pen.hex(color) : pen[color as ForegroundColorName];
   if (ground) pen = ground.startsWith('#') ? pen.bgHex(ground) : pen.bgAnsi256(indexOf(ground));
-  return (['bold', 'underline', 'inverse'] as const).reduce((now, name) => (rest[name] ? now[name] : now), pen);
+  return (['bold', 'underline', 'inverse'] as const).reduce(
+    (now, name) => (rest[name] ? now[name] : now),
+    pen,
+  );
 };
 
 const pens = new WeakMap<TextStyle, ChalkInstance>();
@@ -63,7 +66,9 @@ export const Span = ({ tone = 'plain', width: columns, align, gap = 0, text: who
   const before = ' '.repeat(align === 'right' ? free : 0);
   const after = ' '.repeat(free - before.length + gap);
   // Ink parses every code anew in each frame. Blanks get none of their own, unless the tone would show on them.
-  const showsOnBlanks = (['backgroundColor', 'inverse', 'underline'] as const).some((key) => own[key] !== plain[key]);
+  const showsOnBlanks = (['backgroundColor', 'inverse', 'underline'] as const).some(
+    (key) => own[key] !== plain[key],
+  );
   return showsOnBlanks
     ? paint(before, plain) + paint(text, own) + paint(after, plain)
     : paint(before + text + after, text === '' ? plain : own);

@@ -104,7 +104,13 @@ export const UnitsView = () => {
   return (
     <Box flexGrow={1} flexDirection={isBeside ? 'row' : 'column'}>
       <Region flexGrow={isBeside ? 1.3 : rows < PANES_FROM_ROWS ? 3 : 2}>
-        {hasPanes && rows >= PANES_FROM_ROWS ? <Region><Pane title="units">{table}</Pane></Region> : table}
+        {hasPanes && rows >= PANES_FROM_ROWS ? (
+          <Region>
+            <Pane title="units">{table}</Pane>
+          </Region>
+        ) : (
+          table
+        )}
         <Stack paddingX={1}>{gaps !== '' && <Paragraph tone="faint">{gaps}</Paragraph>}</Stack>
       </Region>
       {hasPanes && rows >= 12 && row && (
