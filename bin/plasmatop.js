@@ -16,13 +16,15 @@ const ownNode = join(root, 'node_modules', 'node', 'bin', 'node');
 
 // As nodeFlags in scripts/setup.mjs. Only Node's command line can set it.
 const youngLimit = '--max-semi-space-size=4';
-// Worth a second start of Node only for a program that draws. That start would close the files of `<(…)`.
+// It is worth a second start of Node only on a terminal, and only if nobody has given Node flags of their own.
 const startsAnew =
   isatty(0) &&
   isatty(1) &&
   process.execve !== undefined &&
-  !process.execArgv.includes(youngLimit) &&
-  !process.argv.some((word) => /\/fd\/\d/.test(word));
+  process.execArgv.length === 0 &&
+  !process.env.NODE_OPTIONS &&
+  // That start closes inherited files, such as those of `<(…)`.
+  !process.argv.concat(Object.values(process.env)).some((word) => /\/fd\/\d/.test(word));
 
 const refuse = (text) => {
   process.stderr.write(text);
@@ -32,12 +34,8 @@ const refuse = (text) => {
 if (!existsSync(bundle)) {
   refuse('plasmatop: not built yet. Run: npm run setup\n');
 } else if (newEnough && startsAnew) {
-  process.execve(process.execPath, [
-    process.execPath,
-    youngLimit,
-    ...process.execArgv,
-    ...process.argv.slice(1),
-  ]);
+  // Before 22.21.1, Node passes on no environment by default.
+  process.execve(process.execPath, [process.execPath, youngLimit, ...process.argv.slice(1)], process.env);
 } else if (newEnough) {
   // Not in /tmp, where Node puts it by default: there, another user could leave compiled code for us to run.
   require('module').enableCompileCache(

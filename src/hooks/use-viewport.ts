@@ -6,7 +6,7 @@ import { useAppState } from './use-store.ts';
 
 export const ViewportContext = createContext<Viewport>({ columns: 80, rows: Infinity, compact: false });
 
-/** The size of the nearest `<Region>`. Its rows are infinite where nothing scrolls: in a report, or read aloud. */
+/** The size of the nearest `<Area>` or `<Region>`. Its rows are infinite where nothing scrolls: in a report, or read aloud. */
 export const useViewport = (): Viewport => use(ViewportContext);
 
 /** React ends the program after 50 renders in a row. */

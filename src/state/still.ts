@@ -39,6 +39,8 @@ export const isStill = (shown: AppState, next: AppState): boolean => {
 const isStillAtRest = (shown: AppState, next: AppState): boolean => {
   const isMove =
     next.ui.isMoving &&
+    // Sorted rows may have changed places since they were drawn, and the cursor goes by the new order.
+    topFrame(next.ui).sort === undefined &&
     differOnlyIn(shown.ui, next.ui, ['stack', 'isMoving']) &&
     differOnlyIn(topFrame(shown.ui), topFrame(next.ui), ['anchor', 'scroll']);
   const rested = isMove ? { ...next, ui: shown.ui } : next;
@@ -70,7 +72,7 @@ const skipping = (store: StateStore, isSkipped: typeof isStill): StateStore => {
 export const drawnStores = (store: StateStore) => ({
   /** Every state: for keys, and for the clock, which shows that the console lives. */
   live: store,
-  /** Every step of the cursor: for its rows, and for the keys that the footer offers there. */
+  /** Every step of the cursor: for its rows. */
   cursor: skipping(store, isStill),
   /** For all else. It follows the cursor when that rests, or with the next change of the cluster. */
   rest: skipping(store, isStillAtRest),

@@ -66,6 +66,8 @@ export const linkLabel = (
       return pushed?.feeds.journal?.state === 'failed' ? ['no log', 'unknown'] : ['ssh up', 'plain'];
     case 'failed':
       return [isSystemdSilent(link) ? 'no data' : 'ssh fails', 'degraded'];
+    default:
+      return link satisfies never;
   }
 };
 

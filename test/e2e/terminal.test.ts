@@ -1,11 +1,20 @@
 /** Tests the console on real terminals: their sizes, their pasted text, and tmux, where most consoles run. */
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
 import { usedStateHome } from '../helpers/state-home.ts';
 import { toolOrSkip } from '../helpers/tool.ts';
 import { waitFor } from '../helpers/wait-for.ts';
-import { consoleOn, HEALTHY, ownCluster, ownConsole, ownDirectory, untilNothingLeft } from './owned.ts';
+import {
+  consoleOn,
+  HEALTHY,
+  ownCluster,
+  ownConsole,
+  ownDirectory,
+  ownSession,
+  untilNothingLeft,
+} from './owned.ts';
 import { sshClientsOf } from './processes.ts';
 
 /** The help below the header: it has no number that moves. */
@@ -30,6 +39,21 @@ it('draws the same frame after two hundred sizes, and after the terminal has los
   expect(helpOf(session.text())).toBe('');
   session.kill('SIGWINCH');
   await session.until((text) => helpOf(text) === help);
+});
+
+it('starts Node anew with a limit on its heap, in the same process and environment', async () => {
+  const session = await ownConsole(await ownCluster(), { env: { NODE_OPTIONS: '', KEPT: 'yes' } });
+  const wordsIn = (file: string) => readFileSync(`/proc/${session.pid}/${file}`, 'utf8').split('\0');
+  expect(wordsIn('cmdline')).toContainEqual(expect.stringMatching(/^--max-semi-space-size=/u));
+  expect(wordsIn('environ')).toContain('KEPT=yes');
+});
+
+it('reads a file that it has inherited, which a new start of Node would close', async () => {
+  const words = consoleOn({ configFile: '/dev/fd/3' });
+  const file = join(ownDirectory(), 'plasmatop.yaml');
+  writeFileSync(file, 'misspelt: true\n');
+  const session = ownSession({ command: ['sh', '-c', '"$@" 3<"$0"', file, ...words] });
+  expect(await session.exited.then(session.text)).toContain('misspelt');
 });
 
 it('takes two megabytes of pasted text as text for the filter', async () => {

@@ -83,6 +83,8 @@ const statusText = ({ plan }: ActionDialog, state: AppState): StatusText => {
       const down = plan.starts.length + plan.leftDown.length;
       return { words: [`${plural(down, 'unit')} down`], tone };
     }
+    default:
+      return target satisfies never;
   }
 };
 

@@ -118,6 +118,8 @@ export const dialogTitle = (dialog: Dialog): string => {
       return `${dialog.ends ? 'End maintenance' : 'Maintenance'} on ${maintenanceNames(dialog.scopes)}`;
     case 'steer':
       return `${STEERS[dialog.how].title} ${dialog.name}`;
+    default:
+      return dialog satisfies never;
   }
 };
 
@@ -133,6 +135,8 @@ export const dialogEntries = (state: AppState, dialog: Dialog, detail: Detail): 
       return maintenanceEntries(dialog);
     case 'steer':
       return [{ ...STEERS[dialog.how], tone: 'plain' }];
+    default:
+      return dialog satisfies never;
   }
 };
 

@@ -91,6 +91,8 @@ const faultText = (fault: QuorumFault): string => {
       return `${fault.size} members have a vote, ${fault.watched} of them in this inventory`;
     case 'leader-elsewhere':
       return 'these members follow a leader that is not in this inventory';
+    default:
+      return fault satisfies never;
   }
 };
 

@@ -68,6 +68,8 @@ const wrongText = (step: StepState, unit: UnitFacts): readonly string[] => {
       return [reasonText(step.reason)];
     case 'held':
       return step.by === undefined ? [] : [`behind ${unitLabel(step.by)}`];
+    default:
+      return step.state satisfies never;
   }
 };
 

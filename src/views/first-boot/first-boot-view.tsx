@@ -99,6 +99,8 @@ const bootAnswer = (state: AppState): Answer => {
       return unfinishedAnswer(progress);
     case 'ready':
       return readyAnswer(progress, shown(state).nowMs);
+    default:
+      return progress.phase satisfies never;
   }
 };
 

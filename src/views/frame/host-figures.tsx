@@ -18,6 +18,7 @@ export const HostFigures = () => {
   const bar = Math.min(20, Math.max(0, Math.floor((useViewport().columns - 80) / 5)));
   return [
     upMs !== undefined && <Cell key="up">{`up ${formatAge(upMs)}`}</Cell>,
+    // Without a bar, only "100 %" brings no blank of its own.
     ...Object.entries({ cpu, mem, disk }).map(([name, percent]) => (
       <Row key={name} columnGap={Number(bar > 0 || percent === 100)}>
         <Cell tone="faint">{name}</Cell>

@@ -117,9 +117,11 @@ const NodePanes = ({ id }: { readonly id: ResourceId | undefined }) => {
   const hasPage = id !== undefined && rows >= PAGE_FROM_ROWS;
   return (
     <Box>
-      <Area columns={side && (hasPage ? columns - side : columns)}>
-        <NodeCurves />
-      </Area>
+      {side > 0 && (
+        <Area columns={hasPage ? columns - side : columns}>
+          <NodeCurves />
+        </Area>
+      )}
       {hasPage && <PagePane id={id} columns={side || columns} />}
     </Box>
   );
@@ -157,9 +159,11 @@ export const NodesView = () => {
           return <Cells columns={columns} item={{ node: row.node, isSelected }} />;
         }}
       </List>
-      <Area rows={listRows && viewport.rows - 1 - listRows}>
-        <BelowList />
-      </Area>
+      {rows.length > 0 && (
+        <Area rows={viewport.rows - 1 - listRows}>
+          <BelowList />
+        </Area>
+      )}
     </>
   );
 };

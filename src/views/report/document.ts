@@ -77,6 +77,8 @@ const markdownBlock = (block: Block): string => {
         .join('\n');
     case 'screen':
       return `${markdownText(block.title)}\n\n${indented(block.screen.lines)}`;
+    default:
+      return block satisfies never;
   }
 };
 
@@ -115,6 +117,8 @@ const htmlBlock = (block: Block): string => {
       return tableHtml(block);
     case 'screen':
       return `<figure><figcaption>${escapeMarkup(block.title)}</figcaption>\n${screenHtml(block.screen)}</figure>`;
+    default:
+      return block satisfies never;
   }
 };
 

@@ -76,6 +76,8 @@ const endingText = (ending: Ending, acts: readonly Act[]): string => {
       // What else was done there need not have to do with it.
       if (act !== undefined && isAimedAt(act, subject)) return actText(act);
       return how === 'unknown' ? 'not known' : isNode ? 'without a reboot' : 'without a restart';
+    default:
+      return how satisfies never;
   }
 };
 

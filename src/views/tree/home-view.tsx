@@ -151,13 +151,19 @@ const Panes = () => {
   const page = Math.max(TOP_ROWS, Math.ceil(rows * (isTroubled ? 0.6 : 0.45)));
   const beside = !hasPage && lines.some(Boolean) ? side : 0;
   const pageLists = listRows(rows - page, lines, false).reduce((sum, one) => sum + one);
-  const TreeBox = isFramed ? Pane : Area;
+  const top = rows - below - lists;
   return (
     <Box height={rows}>
       <Area columns={hasPage ? columns - side : columns}>
-        <TreeBox title="services" rows={rows - below - lists}>
-          <Tree />
-        </TreeBox>
+        {isFramed ? (
+          <Pane title="services" rows={top}>
+            <Tree />
+          </Pane>
+        ) : (
+          <Area rows={top}>
+            <Tree />
+          </Area>
+        )}
         <Box flexShrink={0}>
           <Area columns={columns - (hasPage ? side : beside)} rows={below}>
             <Pane title={title} rows={lower.curves}>

@@ -233,6 +233,8 @@ const Content = ({ row, columns }: RowProps<TreeRow>): ReactElement => {
       return <NodeAtFault node={row.node} />;
     case 'summary':
       return <Mark verdict="ok" words={row.text} />;
+    default:
+      return row satisfies never;
   }
 };
 

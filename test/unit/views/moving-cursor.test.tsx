@@ -4,11 +4,13 @@ import { render } from 'ink-testing-library';
 import { expect, it, onTestFinished } from 'vitest';
 import { createTheme } from '../../../src/hooks/screen/theme.ts';
 import { useAppState, useSelector } from '../../../src/hooks/use-store.ts';
+import { ViewportContext } from '../../../src/hooks/use-viewport.ts';
 import type { Effect } from '../../../src/state/events.ts';
 import { press } from '../../../src/state/keys/resolve.ts';
 import { treeRowsOf } from '../../../src/state/rows.ts';
 import { List } from '../../../src/views/parts/list.tsx';
 import { Providers } from '../../../src/views/providers.tsx';
+import { HomeView } from '../../../src/views/tree/home-view.tsx';
 import { mount } from '../../helpers/mount.tsx';
 import { NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 
@@ -55,6 +57,25 @@ it('renders two rows for a move, and all else when the cursor rests', async () =
   expect((await after(() => store.dispatch({ kind: 'quiet' }))).rendered).toContain('header');
 });
 
+it('renders all at once for a move among sorted rows, whose order may have changed', async () => {
+  const { store, after } = await counted();
+  await after(() => press(store, ['O']));
+  expect((await after(() => press(store, ['j']))).rendered).toContain('header');
+});
+
+it('lays out the tree and its panes in one frame', async () => {
+  const { frames, unmount } = render(
+    <Providers store={sampleStore('healthy')} theme={PLAIN}>
+      <ViewportContext value={{ columns: 100, rows: 30, compact: false }}>
+        <HomeView />
+      </ViewportContext>
+    </Providers>,
+  );
+  onTestFinished(unmount);
+  await new Promise(setImmediate);
+  expect(frames).toEqual([expect.stringMatching(/chainfire[\s\S]*k8shost/u)]);
+});
+
 it('makes one frame of keys that have piled up', async () => {
   const { store, after } = await counted();
   expect(await after(() => press(store, ['j', 'j', 'j']))).toEqual({
@@ -63,7 +84,7 @@ it('makes one frame of keys that have piled up', async () => {
   });
 });
 
-it('names the row that a pane still shows, while the footer and the keys are those of the new row', () => {
+it('names the row that a pane still shows, while the keys are those of the new row', () => {
   const store = sampleStore('quorum-lost');
   const effects: Effect[] = [];
   store.onEffect((effect) => effects.push(effect));
@@ -73,11 +94,9 @@ it('names the row that a pane still shows, while the footer and the keys are tho
   press(store, ['k', 'k']);
   expect(screen.text()).toMatch(/❯. Level 1/u);
   expect(screen.text()).toContain('│ chainfire on node01');
-  const footer = screen.text().split('\n').at(-1);
   store.dispatch({ kind: 'quiet' });
   expect(screen.text()).not.toContain('│ chainfire on node01');
-  expect(screen.text().split('\n').at(-1)).toBe(footer);
-  expect(footer).not.toContain('r restart');
+  expect(screen.text().split('\n').at(-1)).not.toContain('r restart');
 
   press(store, ['j', 'j', 'j']);
   press(store, ['r']);

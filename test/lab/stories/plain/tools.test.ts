@@ -40,7 +40,9 @@ describe('other tools', () => {
     await install('exact rules');
     await useSudoRs();
     await sh(NODE, 'ln -s /usr/lib/cargo/bin/coreutils/* /usr/lib/cargo/bin/findutils/* /usr/local/bin/');
-    expect(await lab('ssh', NODE, 'timeout --version; sudo --version 2>&1')).toMatch(/^timeout (?!.GNU)[\s\S]*sudo-rs/);
+    expect(await lab('ssh', NODE, 'timeout --version; sudo --version 2>&1')).toMatch(
+      /^timeout (?!.GNU)[\s\S]*sudo-rs/,
+    );
     await watchSearchRestart(desk());
     expect((await problems(desk())).filter(({ check }) => check !== 'sudo')).toEqual([]);
 

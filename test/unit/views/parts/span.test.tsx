@@ -36,6 +36,32 @@ it.each(['truecolor', '256', '16', 'mono', 'none'] as const)(
   },
 );
 
+it.each(['truecolor', '16', 'mono'] as const)(
+  'shows no tone on the blanks around its text, in %s',
+  (color) => {
+    const plain = createTheme({ ascii: false, color });
+    for (const theme of [plain, plain.onBar('cursor')]) {
+      const onBlanks = (tone: Tone) => {
+        const line = (
+          <Spans>
+            <Span tone={tone} width={2} align="right" gap={1} text="x" />.
+          </Spans>
+        );
+        return styledCharsFromTokens(tokenize(textOf(line, state, { theme })))
+          .filter(({ value }) => value === ' ')
+          .map(({ styles }) =>
+            styles
+              .filter(({ endCode }) => /\[(?:24|27|49)m/u.test(endCode))
+              .map(({ code }) => code)
+              .sort(),
+          );
+      };
+      for (const tone of Object.keys(theme.styles) as Tone[])
+        expect(onBlanks(tone), tone).toEqual(onBlanks('plain'));
+    }
+  },
+);
+
 it('cuts and pads by columns', () => {
   const line = (
     <Spans>
