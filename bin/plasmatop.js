@@ -14,13 +14,16 @@ const newEnough = major > 22 || (major === 22 && minor >= 19);
 const bundle = join(root, 'dist', 'cli.js');
 const ownNode = join(root, 'node_modules', 'node', 'bin', 'node');
 
-// As nodeFlags in scripts/setup.mjs. Only Node's command line can set it.
-const youngLimit = '--max-semi-space-size=4';
-// It is worth a second start of Node only on a terminal, and only if nobody has given Node flags of their own.
+// As in scripts/setup.mjs. Only Node's command line can set them.
+const nodeFlags = ['--max-semi-space-size=6', '--heap-growing-percent=30', '--no-parallel-scavenge'];
+const nodeWords = nodeFlags.concat(__filename, process.argv.slice(2));
+// They are worth a second start of Node only on a terminal, and only if nobody has given Node flags of their own.
 const startsAnew =
   isatty(0) &&
   isatty(1) &&
   process.execve !== undefined &&
+  // A Node that does not know one of V8's flags would not start at all.
+  major <= 24 &&
   process.execArgv.length === 0 &&
   !process.env.NODE_OPTIONS &&
   // That start closes inherited files, such as those of `<(…)`.
@@ -35,7 +38,7 @@ if (!existsSync(bundle)) {
   refuse('plasmatop: not built yet. Run: npm run setup\n');
 } else if (newEnough && startsAnew) {
   // Before 22.21.1, Node passes on no environment by default.
-  process.execve(process.execPath, [process.execPath, youngLimit, ...process.argv.slice(1)], process.env);
+  process.execve(process.execPath, [process.execPath].concat(nodeWords), process.env);
 } else if (newEnough) {
   // Not in /tmp, where Node puts it by default: there, another user could leave compiled code for us to run.
   require('module').enableCompileCache(
@@ -43,7 +46,7 @@ if (!existsSync(bundle)) {
   );
   import(pathToFileURL(bundle).href);
 } else if (existsSync(ownNode) && !process.env.PLASMATOP_REEXEC) {
-  const child = spawn(ownNode, [youngLimit, __filename].concat(process.argv.slice(2)), {
+  const child = spawn(ownNode, nodeWords, {
     stdio: 'inherit',
     env: Object.assign({}, process.env, { PLASMATOP_REEXEC: '1' }),
   });

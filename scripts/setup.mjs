@@ -10,8 +10,8 @@ export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const at = (...parts) => join(root, ...parts);
 /** The Node that everything of this project runs on, pinned in package.json. */
 export const pinnedNode = at('node_modules', '.bin', 'node');
-/** Without a limit on its young generation, V8 takes up to 128 MB more. With 1 MB, keys are a fifth slower. */
-export const nodeFlags = ['--max-semi-space-size=4'];
+/** Without them, garbage nearly doubles the console's memory. With less room, keys and many nodes are slower. */
+export const nodeFlags = ['--max-semi-space-size=6', '--heap-growing-percent=30', '--no-parallel-scavenge'];
 
 const installStamp = at('node_modules', '.plasmatop-installed');
 const buildStamp = at('dist', '.built-from');

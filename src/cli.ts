@@ -37,12 +37,6 @@ const interrupted = (): void => {
   else onInterrupt();
 };
 
-/** V8 would let its old generation grow to four times what lives in it, and share small collections among threads. */
-const SMALL_HEAP = '--heap-growing-percent=15 --no-parallel-scavenge';
-/** With other flags, V8 refuses all code that it has cached, Node's own too. By then the modules are loaded. */
-const LOADED_MS = 2500;
-setTimeout(() => process.getBuiltinModule('node:v8').setFlagsFromString(SMALL_HEAP), LOADED_MS).unref();
-
 const { env, stdout, stderr } = process;
 const environment = { env, cwd: process.cwd(), home: homedir(), stdout, stderr };
 
