@@ -12,10 +12,11 @@ import { isReloaded, UnitSignals } from './unit-signals.ts';
 
 /** systemd sends the properties of a unit in two signals in a row; this delay combines them. */
 const COLLECT_MS = 10;
-/** After the first change, further ones are reported at most this often, ms. */
-const PACE_MS = 100;
+/** After the first change, further ones are reported at most this often, ms. A stop is two changes in a row. */
+const REPORT_MS = 40;
 /** How much is read per PACE_MS; the rest waits on the node. Stopping a whole node sends about half of this. */
 const BYTES_PER_PACE = 128 * 1024;
+const PACE_MS = 100;
 /** Timeout from the start of the bridge until the subscription is confirmed. */
 const HANDSHAKE_MS = 10_000;
 /** A bridge that has died may keep its pipes open. It is pinged this often, and has so long to send anything. */
@@ -128,7 +129,7 @@ const readBus = ({ command, live, fail }: FeedSession, options: BusOptions): (()
       signalledMs = clock.monotonic();
       if (isReloaded(message)) options.onReloaded();
       if (!signals.take(message)) return;
-      drainTimer ??= setTimeout(drain, Math.max(COLLECT_MS, drainedMs + PACE_MS - clock.monotonic()));
+      drainTimer ??= setTimeout(drain, Math.max(COLLECT_MS, drainedMs + REPORT_MS - clock.monotonic()));
       requestSnapshot();
     },
   });

@@ -221,7 +221,7 @@ describe('the bus feed of a hostile node', () => {
     await waitFor(() => expect(units.get('chainfire.service')?.active).toBe('inactive'), 120_000);
     // Compared with the whole duration: on a busy machine timers may be late, but never early.
     const seconds = (performance.now() - startedAt) / 1000;
-    expect(observed.length).toBeLessThan(15 * seconds + 10);
+    expect(observed.length).toBeLessThan(30 * seconds + 10);
     expect(observed.length).toBeLessThan(count / 20);
   }, 200_000);
 });
