@@ -60,6 +60,8 @@ it('renders two rows for a move, and all else when the cursor rests', async () =
 it('renders all at once for a move among sorted rows, whose order may have changed', async () => {
   const { store, after } = await counted();
   await after(() => press(store, ['O']));
+  // The first move also removes the notice about columns without figures.
+  await after(() => press(store, ['j']));
   expect((await after(() => press(store, ['j']))).rendered).toContain('header');
 });
 
