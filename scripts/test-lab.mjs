@@ -2,19 +2,19 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { ftruncateSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { labHome, labScript, storyLabs } from '../test/lab/script.ts';
+import { labHome, labScript, runName, storyLabs } from '../test/lab/script.ts';
 import { pinnedNode, root } from './setup.mjs';
 
 // Where no lab can run, the stories say why, and there is nothing to lock.
 const hasLabs = spawnSync(labScript, ['check'], { stdio: 'ignore' }).status === 0;
 if (hasLabs) {
-  const file = join(labHome, 'stories.lock');
+  const file = join(labHome, `${runName}.lock`);
   const lock = openSync(file, 'a');
   // It is this process that has the lock then, for as long as it lives: nothing that it starts gets the descriptor.
   const { status } = spawnSync('flock', ['-n', '3'], { stdio: ['ignore', 'inherit', 'inherit', lock] });
   if (status !== 0) {
     process.stderr.write(
-      `plasmatop: the stories are being told by process ${readFileSync(file, 'utf8')} (${file}): try again when it has ended\n`,
+      `plasmatop: these labs are in use by process ${readFileSync(file, 'utf8')} (${file}): wait until it has ended, or set another LAB_NAME\n`,
     );
     process.exit(1);
   }

@@ -13,9 +13,11 @@ const folder = ['shop', 'archive', 'plain'].find((name) => name === process.env.
 const common = process.env.LAB_SUITE === 'trixie' ? '{,trixie/}' : '';
 export const stories = `test/lab/stories/${folder === undefined ? common : `${folder}/`}*.test.ts`;
 
+/** The labs of a run are named after this and numbered. Runs with different names can go side by side. */
+export const runName = process.env.LAB_NAME || 'story';
+
 /** Each story file has a lab to itself while it runs, so as many files run at a time as there are labs. */
-export const storyLabs =
-  folder !== undefined || process.env.STORY_LABS === '1' ? ['story1'] : ['story1', 'story2'];
+export const storyLabs = (process.env.STORY_LABS === '1' ? [1] : [1, 2]).map((place) => `${runName}${place}`);
 
 /** The folder of the packages and of all labs. */
 export const labHome = process.env.LAB_DIR || join(process.env.XDG_CACHE_HOME || '/var/tmp', 'plasmatop-lab');
@@ -24,7 +26,7 @@ export const labHome = process.env.LAB_DIR || join(process.env.XDG_CACHE_HOME ||
 export const ownLab = (): { readonly LAB_NAME: string } => {
   const place = process.env.VITEST_POOL_ID;
   if (!place) throw new Error('only a story has a lab of its own: npm run test:lab tells them');
-  return { LAB_NAME: `story${place}` };
+  return { LAB_NAME: `${runName}${place}` };
 };
 
 /** The folder of this worker's lab. */
