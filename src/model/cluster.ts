@@ -168,6 +168,8 @@ export type ServiceState = {
   readonly recovers?: { readonly after: ServiceName; readonly sinceMs?: number };
   readonly instances: readonly InstanceId[];
   readonly quorum?: QuorumState;
+  /** In a group with asynchronous replicas: the node that was seen as the primary most recently, also if it is down now. */
+  readonly lastLeader?: NodeName;
   readonly placed?: Placed;
   readonly sinceMs: number;
 };

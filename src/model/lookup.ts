@@ -167,3 +167,9 @@ export const hasUnseenPeers = (cluster: JudgedCluster, name: ServiceName): boole
   const isMember = cluster.services.get(name)?.quorum !== undefined || raft === 'follower';
   return clusterSize === undefined ? isMember : clusterSize > 1;
 };
+
+/** Nodes of which nobody knows what runs there: none of their services is named, and they have never answered. */
+export const unreadNodes = ({ inventory, facts }: JudgedCluster): readonly NodeName[] =>
+  inventory.nodes.flatMap(({ name, services }) =>
+    services.length === 0 && !facts.units.has(name) ? [name] : [],
+  );

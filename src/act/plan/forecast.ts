@@ -18,7 +18,7 @@ import { type VerbSpec, verbs } from '../../model/actions/verbs.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { CapabilityState, Cluster, InstanceState, QuorumState } from '../../model/cluster.ts';
 import { instanceId, type NodeName } from '../../model/inventory.ts';
-import { hasUnseenPeers, membersOf } from '../../model/lookup.ts';
+import { hasUnseenPeers, membersOf, unreadNodes } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
@@ -134,12 +134,6 @@ const followsInName = (service: Service, { raft, checks }: InstanceState): boole
       reason?.kind === 'answer' &&
       reason.flaws.some(({ kind }) => kind === 'status') &&
       service.checks.some((spec) => spec.id === name && fieldsOf(spec).some(({ role }) => role === 'raft')),
-  );
-
-/** Nodes of which nobody knows what runs there: none of their services is named, and they have never answered. */
-const unreadNodes = ({ inventory, facts }: Cluster): readonly NodeName[] =>
-  inventory.nodes.flatMap(({ name, services }) =>
-    services.length === 0 && !facts.units.has(name) ? [name] : [],
   );
 
 /**

@@ -3,17 +3,20 @@
  * and the fix leaves such an action to the operator. Pure.
  */
 
-import { reportsRoles } from '../../diagnose/health/quorum.ts';
+import { isAsync, reportsRoles } from '../../diagnose/health/quorum.ts';
+import { promotionHazard, withLeadersBack } from '../../diagnose/next-steps/promotion.ts';
 import type { Action, Plan, Risk } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
-import { membersOf, unitOn } from '../../model/lookup.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { instanceAt, membersOf, unitOn } from '../../model/lookup.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
+import { topologyAt } from '../../model/topology/same-unit.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import { PEER_PORT, type Service, type UnitName } from '../../model/topology.ts';
 import { isDownForGood, isUp } from '../../model/unit.ts';
-import type { ActionContext, AffectedUnits } from './affected-units.ts';
+import { type ActionContext, type AffectedUnits, newestFacts, pulledIn } from './affected-units.ts';
 import { managedHazards } from './managed.ts';
 import { sideEffectsOf } from './side-effects.ts';
 
@@ -30,17 +33,6 @@ const interrupted = (input: HazardInput): readonly Service[] =>
 /** The risk of a plan that has hazards and no higher risk. */
 export const HAZARD: Risk = { kind: 'hazard' };
 
-/** The text names no age, because a hazard whose text changes refuses an action that was confirmed. */
-const oldAnswerHazards = ({ cluster }: ActionContext): readonly string[] =>
-  cluster.oldMs === undefined ? [] : ['the answers of the nodes are too old to prove this safe'];
-
-/** A failover may lose acknowledged writes. A majority cannot: it elects no leader that lacks them. */
-const isAsync = (service: Service): boolean => {
-  const { replication, quorum } = service;
-  const needsMajority = quorum !== undefined && quorum.votes === undefined;
-  return replication === undefined ? reportsRoles(service) && !needsMajority : replication === 'async';
-};
-
 const mayRun = ({ unit }: InstanceState): boolean => unit === undefined || !isDownForGood(unit);
 
 /** One sentence for each service whose primary the action may interrupt, unless all its replicas are proved current. */
@@ -50,6 +42,8 @@ const failoverHazards = (input: HazardInput): readonly string[] => {
   return services.flatMap(({ name, quorum }) => {
     const members = membersOf(cluster, name).filter(mayRun);
     const own = members.find(({ node }) => node === target.node);
+    if (own?.raft === 'candidate' && quorum === undefined)
+      return `${name} on ${target.node} has lost its primary, and may hold the only copy of the data`;
     const hasOtherLeader = quorum !== undefined && members.some(({ raft }) => raft === 'leader');
     const mayLead =
       own?.raft === 'leader' || (own !== undefined && own.raft === undefined && !hasOtherLeader);
@@ -64,6 +58,37 @@ const failoverHazards = (input: HazardInput): readonly string[] => {
     return verb === 'kill' ? `the primary of ${name} gets no time to feed its replicas: ${loss}` : [];
   });
 };
+
+/** The instances of the action's node that have one of these units. */
+export const instancesWith = (
+  cluster: Cluster,
+  node: NodeName,
+  units: readonly UnitName[],
+): readonly InstanceState[] =>
+  topologyAt(cluster, node).services.flatMap((service) =>
+    units.some((unit) => hasUnit(service, unit))
+      ? (instanceAt(cluster, { service: service.name, node }) ?? [])
+      : [],
+  );
+
+/** One sentence for each member of a replicated group that the action brings back, unless that is proved to lose no data. */
+export const promotionHazards = (input: ActionContext & AffectedUnits): readonly string[] => {
+  const { cluster, verb, target, units, takesAlong, starts } = input;
+  if (!verbs[verb].needsHealth && verb !== 'thaw') return [];
+  // A restart starts what its unit requires or wants, as a start does.
+  const needed = pulledIn(input, units, (unit) => newestFacts(input, unit));
+  const started = instancesWith(cluster, target.node, [...units, ...takesAlong, ...starts, ...needed]);
+  return started.flatMap((instance) => promotionHazard(cluster, instance) ?? []);
+};
+
+/** The cluster in which the later steps of a fix or a rollout are judged: `plan` may bring a group's primary back. */
+export const afterStarts = (
+  cluster: Cluster,
+  plan: Pick<Plan, 'verb' | 'target' | 'units' | 'starts'>,
+): Cluster =>
+  verbs[plan.verb].needsHealth
+    ? withLeadersBack(cluster, instancesWith(cluster, plan.target.node, [...plan.units, ...plan.starts]))
+    : cluster;
 
 /**
  * The port on which the members of a probable group talk; undefined for other services, and for a known group. A majority
@@ -151,8 +176,8 @@ const untriedFileHazards = (input: ActionContext & AffectedUnits): readonly stri
 
 /** Each returns one sentence for each hazard that it finds. */
 const FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
-  oldAnswerHazards,
   failoverHazards,
+  promotionHazards,
   lostLockHazards,
   managedHazards,
   (input) => sideEffectsOf(input, input).hazards,

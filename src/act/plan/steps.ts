@@ -13,6 +13,7 @@ import { maintenanceFor, maintenanceOnUnit, maintenanceOwner } from '../../model
 import type { UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { hasFailed, isFailing, runsMainCommand } from '../../model/unit.ts';
+import { afterStarts, promotionHazards } from './hazards.ts';
 import { managedHazards } from './managed.ts';
 import { guardedAction } from './plan.ts';
 
@@ -59,17 +60,20 @@ export const askGuard = (cluster: Cluster, action: ActionRequest) =>
 
 /** Why the console does not do the action as a step; undefined if it does. */
 const objectionTo = ({ context, affected, refusals }: ReturnType<typeof askGuard>): string | undefined =>
-  refusals[0] ?? managedHazards({ ...context, ...affected })[0];
+  refusals[0] ??
+  managedHazards({ ...context, ...affected })[0] ??
+  promotionHazards({ ...context, ...affected })[0];
 
 /** Why steps would be refused, by their ids. Each is judged as if those before it had worked. */
 const refusalsOf = (cluster: Cluster, steps: readonly NextStep[]): ReadonlyMap<string, string> => {
   const up = new Map<NodeName, readonly UnitName[]>();
   const refused = new Map<string, string>();
+  let led = cluster;
   for (const { id, action } of steps) {
     if (action === undefined) continue;
     const before = up.get(action.target.node) ?? [];
     // In a crash loop, each try of systemd would else turn the step into a manual one, and put another node first.
-    const now = action.verb === 'rerun' ? betweenTries(cluster, action.target.node) : cluster;
+    const now = action.verb === 'rerun' ? betweenTries(led, action.target.node) : led;
     const guarded = askGuard(whenUp(now, action, before), action);
     const { affected } = guarded;
     const maintenance =
@@ -79,8 +83,12 @@ const refusalsOf = (cluster: Cluster, steps: readonly NextStep[]): ReadonlyMap<s
       )[0];
     const refusal =
       maintenance === undefined ? objectionTo(guarded) : `maintenance ${maintenanceOwner(maintenance)}`;
-    if (refusal !== undefined) refused.set(id, refusal);
-    else up.set(action.target.node, [...before, ...affected.units, ...affected.starts]);
+    if (refusal !== undefined) {
+      refused.set(id, refusal);
+      continue;
+    }
+    up.set(action.target.node, [...before, ...affected.units, ...affected.starts]);
+    led = afterStarts(led, { ...action, ...affected });
   }
   return refused;
 };

@@ -17,6 +17,7 @@ import type {
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import { isUp } from '../../model/unit.ts';
 import { consideredSteps, unconsidered, whyUnproved, whyUnprovedNow } from '../plan/fix-steps.ts';
+import { afterStarts } from '../plan/hazards.ts';
 import { planAction } from '../plan/plan.ts';
 import { actionsFor, askGuard, betweenTries, plannedSteps, whenUp, withUnits } from '../plan/steps.ts';
 import { highestRisk, withRestoredVotes, worstOf } from './forecast.ts';
@@ -52,7 +53,7 @@ const plansOf = (input: Planning): { readonly plans: readonly Plan[] } & Pick<Ro
     const left = before.flatMap((one) => (one.verb === 'rerun' ? one.takesAlong : []));
     if (!isNeeded && !before.some(({ verb }) => verb === 'rerun')) continue;
     const up = before.flatMap(({ units, starts }) => [...units, ...starts]);
-    const now = betweenTries(input.cluster, node);
+    const now = betweenTries([...plans.values()].reduce(afterStarts, input.cluster), node);
     const then =
       action.verb === 'bring-up'
         ? withUnits(now, node, ({ unit }) => left.includes(unit) && LEFT_BEHIND)

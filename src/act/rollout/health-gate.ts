@@ -1,6 +1,7 @@
 /** Decides whether the next batch of a rollout may begin: the cluster must be at least as healthy as before. Pure. */
 
 import { isAnswer, readAnswer } from '../../diagnose/facts/answer.ts';
+import { isAwaitedLeader } from '../../diagnose/next-steps/promotion.ts';
 import { causeText } from '../../diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { ActionTarget } from '../../model/action.ts';
@@ -182,6 +183,14 @@ export const gateStatus = (
       words: `waiting for ${unhealthy.service} on ${unhealthy.node}: ${unhealthy.verdict}${why}`,
     };
   }
+  const unpromoted = [...cluster.instances.values()].find(
+    (one) => touched.has(one.node) && one.raft !== undefined && isAwaitedLeader(cluster, one),
+  );
+  if (unpromoted !== undefined)
+    return {
+      open: false,
+      words: `waiting for ${unpromoted.service} on ${unpromoted.node} to become the primary`,
+    };
   const late = [...cluster.instances.values()].find(
     (one) =>
       baseline.healthy.has(one.id) &&

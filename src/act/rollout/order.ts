@@ -3,7 +3,9 @@
  * members have left, then the others, each group's leader last. Pure.
  */
 
+import { isAsync } from '../../diagnose/health/quorum.ts';
 import { loneLeader } from '../../diagnose/next-steps/alternatives.ts';
+import { isAwaitedLeader } from '../../diagnose/next-steps/promotion.ts';
 import type { ActionTarget, Plan } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -44,12 +46,14 @@ export const roleOf = (cluster: Cluster, target: ActionTarget): StepRole => {
   return instance?.verdict === 'down' || instance?.verdict === 'late' ? 'down' : 'plain';
 };
 
-/** Sorts by the present roles; targets with equal rank keep their order. */
+/** Sorts by the present roles, after the last primary of a group that has none now. Targets with equal rank keep their order. */
 export const inOrder = <T extends { readonly target: ActionTarget }>(
   cluster: Cluster,
   items: readonly T[],
 ): readonly T[] => {
-  const rank = new Map(items.map((item) => [item, RANK[roleOf(cluster, item.target)]]));
+  const rankOf = (target: ActionTarget): number =>
+    target.kind === 'instance' && isAwaitedLeader(cluster, target) ? -1 : RANK[roleOf(cluster, target)];
+  const rank = new Map(items.map((item) => [item, rankOf(item.target)]));
   return items.toSorted((a, b) => (rank.get(a) ?? 0) - (rank.get(b) ?? 0));
 };
 
@@ -72,11 +76,13 @@ export const isHarmless = (cluster: Cluster, { verb, target, units, takesAlong }
   !verbs[verb].interrupts ||
   ![...units, ...takesAlong].some((unit) => isUp(unitOn(cluster, target.node, unit)));
 
-/** The known and the probable groups of which the plan brings back a member. */
+/** The known and the probable groups of which the plan brings back a member, and whose members may start together. */
 const groupsOf = (cluster: Cluster, { target, units, starts }: Plan): readonly ServiceName[] =>
   [...units, ...starts].flatMap((unit) => {
     const service = serviceByUnit(topologyAt(cluster, target.node), unit);
-    return service && (service.quorum ?? peerPortOf(service)) !== undefined ? service.name : [];
+    // A replica that starts beside its primary may win the race, with an older copy.
+    if (service === undefined || isAsync(service)) return [];
+    return (service.quorum ?? peerPortOf(service)) !== undefined ? service.name : [];
   });
 
 /**

@@ -9,6 +9,7 @@ import type { Cluster } from '../../model/cluster.ts';
 import { instanceAt, isStandby } from '../../model/lookup.ts';
 import type { PlannedStep, Rollout, RolloutPlan, RolloutRequest } from '../../model/rollout.ts';
 import { staysDown } from '../../model/unit.ts';
+import { afterStarts } from '../plan/hazards.ts';
 import { type PlanInput, planAction } from '../plan/plan.ts';
 import { rolloutName } from '../plan/rollout-text.ts';
 import { highestRisk, together, withRestoredVotes, worstOf } from './forecast.ts';
@@ -90,13 +91,13 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
     return { ...asked, ...nothing, gateMs: MIN_GATE_MS, gated, refusals: [refusal] };
   }
 
-  const plan = (target: ActionTarget, beside: readonly Plan[]): Plan => {
+  const plan = (target: ActionTarget, beside: readonly Plan[], then = cluster): Plan => {
     const isElsewhere = (other: Plan): boolean => other.target.node !== target.node;
     const others = beside.filter(isElsewhere).map(pseudoAction);
     // Targets on one node run one after the other, so only units that stay down are still missing when the next one
     // runs.
     const gone = leavesDown ? beside.filter((other) => !isElsewhere(other)) : [];
-    return planAction({ ...input, verb, target, running: [...running, ...others], gone });
+    return planAction({ ...input, cluster: then, verb, target, running: [...running, ...others], gone });
   };
   const alone = inOrder(
     cluster,
@@ -121,9 +122,10 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
   let expectedMs = 0;
   for (let from = 0; from < kept.length; from += size) {
     const side: PlannedStep[] = [];
+    const then = steps.map((step) => step.plan).reduce(afterStarts, cluster);
     for (const one of kept.slice(from, from + size)) {
       const beside = side.map((step) => step.plan);
-      const planned = beside.length === 0 ? one : plan(one.target, beside);
+      const planned = beside.length === 0 && then === cluster ? one : plan(one.target, beside, then);
       side.push({
         plan: withRestoredVotes(cluster.topology, planned, steps),
         role: roleOf(cluster, one.target),
@@ -155,11 +157,13 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
 /** Plans the steps in the order in which they would run now, from the arguments alone. */
 export const planRollout = (input: RolloutInput): RolloutPlan => {
   const mayWait = canRoll(input.verb);
-  if (!mayWait || input.own || !input.targets.every((target) => isTargetDown(input.cluster, target))) {
+  const mayStart = mayWait || verbs[input.verb].needsHealth;
+  if (!mayStart || input.own || !input.targets.every((target) => isTargetDown(input.cluster, target))) {
     return planSteps(input, mayWait);
   }
   // What is down already has nothing to lose. Members of a group may even have to start together: etcd is ready only
-  // once it has its quorum. But what runs, and is restarted with it, may lose its own quorum.
+  // once it has its quorum. But what runs, and is restarted with it, may lose its own quorum, and a replica must wait
+  // for its primary.
   const atOnce = planSteps(input, false);
   if (atOnce.typed === undefined || !input.targets.every((target) => oneIsEnough(input.cluster, target))) {
     return atOnce;

@@ -20,6 +20,7 @@ import { deadUnits } from '../health/units-to-start.ts';
 import { withObstacles } from '../next-steps/obstacles.ts';
 import { orderSteps } from '../next-steps/order.ts';
 import { leftToManagers } from '../next-steps/placed.ts';
+import { promotionHazard } from '../next-steps/promotion.ts';
 import {
   atService,
   before,
@@ -72,7 +73,13 @@ const startsOn = (
       ),
     );
   const alone = singles.map((one) => proposedUnit(cluster, one));
-  if (starts.every((unit) => alone.includes(unit))) return withObstacles(cluster, singles);
+  const brings = starts.flatMap((unit) => {
+    const service = serviceByUnit(topology, unit)?.name;
+    return (service && instanceAt(cluster, { service, node: node.name })) || [];
+  });
+  // A replica may have to wait for its primary, which in turn may need the other units of this node.
+  const mustWait = singles.length > 0 && brings.some((member) => promotionHazard(cluster, member));
+  if (mustWait || starts.every((unit) => alone.includes(unit))) return withObstacles(cluster, singles);
   const bringUp: Proposal = {
     id: `bring-up ${node.name}`,
     cause: first.id,
@@ -83,10 +90,7 @@ const startsOn = (
     nodes: [node.name],
     expectedMs: expectedMs(topology, starts),
     position: earliest(starts.map((unit) => startPosition(cluster, unit, node.name))),
-    brings: starts.flatMap((unit) => {
-      const service = serviceByUnit(topology, unit)?.name;
-      return (service && instanceAt(cluster, { service, node: node.name })) || [];
-    }),
+    brings,
   };
   const others = withObstacles(cluster, singles).flatMap((one): Proposal[] => {
     // Without what it requires, a unit stays down whatever starts it.

@@ -249,7 +249,7 @@ const warningOf = (
 };
 
 /** The Raft role in the newest answer, good or bad, of a member that is silent now. */
-const lastRole = (facts: readonly CheckFacts[]): RaftRole | undefined =>
+export const lastRole = (facts: readonly CheckFacts[]): RaftRole | undefined =>
   facts
     .flatMap(({ target, last, lastOk, lastFailure }) =>
       [last, lastOk, lastFailure].flatMap((result) =>

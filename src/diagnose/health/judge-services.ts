@@ -26,7 +26,7 @@ import type { JudgedInstance } from './judge-instance.ts';
 import { ourSideFaultsOf, withOurSideFault } from './our-side.ts';
 import { placedOf, withPlacement, withRetired } from './placed.ts';
 import { hasBootGrace } from './power.ts';
-import { hasFieldOf, judgeQuorum } from './quorum.ts';
+import { hasFieldOf, isAsync, judgeQuorum, newestLeader } from './quorum.ts';
 import { judgeService } from './rollup.ts';
 
 /**
@@ -205,6 +205,7 @@ const judgeOne = (
       : sum;
   const lacks = lackOf(dependencyOrder, verdict, serviceOf);
   const recovers = recoveryOf(service, { lacks, blockedBy }, input, (name) => isServing(serviceOf(name)));
+  const lastLeader = isAsync(service) ? (newestLeader(own)?.node ?? before?.lastLeader) : undefined;
   const state = {
     name: service.name,
     verdict,
@@ -217,6 +218,7 @@ const judgeOne = (
     ...(recovers === undefined ? {} : { recovers }),
     instances: here.ids,
     quorum,
+    ...(lastLeader !== undefined && { lastLeader }),
     ...(placed && { placed }),
     sinceMs: before?.verdict === verdict ? before.sinceMs : nowMs,
   };

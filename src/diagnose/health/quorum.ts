@@ -139,7 +139,8 @@ const isLedFromElsewhere = ({ service, members, previous }: Group): boolean => {
   return members.every(({ raft }) => raft === 'follower') && settledForMs(members) >= ELECTION_MS;
 };
 
-const newestLeader = (members: readonly Member[]): Member | undefined =>
+/** Of the members that say they lead, the one that took that role last. */
+export const newestLeader = (members: readonly Member[]): Member | undefined =>
   members
     .filter(({ raft }) => raft === 'leader')
     .toSorted((a, b) => (b.raftSinceMs ?? 0) - (a.raftSinceMs ?? 0))[0];
@@ -151,8 +152,15 @@ export const hasFieldOf = ({ checks }: Service, wanted: BodyField['role']): bool
 export const reportsRoles = (service: Service): boolean => hasFieldOf(service, 'raft');
 
 /** Something else chooses who leads, as for databases with one writer: without that one, the group does not work. */
-const isSingleWriter = (service: Service): boolean =>
+export const isSingleWriter = (service: Service): boolean =>
   service.quorum?.votes !== undefined && reportsRoles(service);
+
+/** A failover may lose acknowledged writes. A majority cannot: it elects no leader that lacks them. */
+export const isAsync = (service: Service): boolean => {
+  const { replication, quorum } = service;
+  const needsMajority = quorum !== undefined && quorum.votes === undefined;
+  return replication === undefined ? reportsRoles(service) && !needsMajority : replication === 'async';
+};
 
 /** A single-writer group hands its leadership over, and has no leader meanwhile. */
 const HANDOVER_MS = 10_000;

@@ -8,6 +8,7 @@ import type { ServiceName } from '../../model/topology.ts';
 import { elapsedOnNode, hasFailed, hasFailedToStart, isUp } from '../../model/unit.ts';
 import { isVoter, leadsOrFollows } from '../../model/votes.ts';
 import { obstacleOn } from './obstacles.ts';
+import { promotionHazard } from './promotion.ts';
 import { byPosition, type NextStep, type Proposal } from './proposal.ts';
 
 /** A start that did not help. `agoMs` is 0 while systemd goes on trying; a manual start sets `restarts` back. */
@@ -36,7 +37,8 @@ const isLater = (one: Try, other: Try): boolean =>
 
 /**
  * For each step: 0 if it was not tried in vain, else from 1 to below 2, the higher the later it was tried. A step is no
- * better than those that must come before it on its node.
+ * better than those that must come before it on its node. A start that may lose data gets 2, so that the group's last
+ * primary comes first.
  */
 const doubtsOf = (cluster: Cluster, proposals: readonly Proposal[]): ((one: Proposal) => number) => {
   const tries = proposals.flatMap((one) => {
@@ -53,7 +55,8 @@ const doubtsOf = (cluster: Cluster, proposals: readonly Proposal[]): ((one: Prop
     proposals.map((one) => {
       const before =
         onNode.get(one.nodes[0])?.filter((other) => byPosition(other.one.position, one.position) <= 0) ?? [];
-      return [one, Math.max(0, ...before.map(({ doubt }) => doubt))];
+      const mayLoseData = one.action && one.brings.some((member) => promotionHazard(cluster, member));
+      return [one, mayLoseData ? 2 : Math.max(0, ...before.map(({ doubt }) => doubt))];
     }),
   );
   return (one) => doubts.get(one) ?? 0;

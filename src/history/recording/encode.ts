@@ -34,7 +34,18 @@ const ofInstance = (state: InstanceState) => ({
 });
 
 const ofService = (state: ServiceState) =>
-  pick(state, 'name', 'verdict', 'sinceMs', 'quorum', 'placed', 'lacks', 'blockedBy', 'recovers');
+  pick(
+    state,
+    'name',
+    'verdict',
+    'sinceMs',
+    'quorum',
+    'lastLeader',
+    'placed',
+    'lacks',
+    'blockedBy',
+    'recovers',
+  );
 
 const ofNode = (state: NodeState) => ({
   ...pick(state, 'name', 'verdict', 'sinceMs', 'reachable', 'power', 'wokeMs', 'refusingSinceMs'),

@@ -97,6 +97,7 @@ export const memorySchema = z.object({
       ...judged,
       name: z.string(),
       quorum: quorumSchema.optional(),
+      lastLeader: z.string().optional(),
       placed: placedSchema.optional(),
       lacks: z.string().optional(),
       blockedBy: blockerSchema.optional(),

@@ -128,10 +128,12 @@ describe('an action on a primary', () => {
     expect(plan(stopped).hazards).toBeUndefined();
   });
 
-  it('has no hazard where systemd keeps restarting what may be the primary', () => {
+  it('counts only as a start where systemd keeps restarting what may be the primary', () => {
     const world = worldOf(3, undefined, serviceOf({ replication: 'async' }));
     const looping = unit('db', { active: 'activating', sub: 'auto-restart', result: 'exit-code' });
-    expect(plan(looked(world, 'node01', [looping]), 'node01', 'rerun').hazards).toBeUndefined();
+    expect(plan(looked(world, 'node01', [looping]), 'node01', 'rerun').hazards).toEqual([
+      expect.stringContaining('last primary of db is not known'),
+    ]);
   });
 
   it('is judged by what a real Patroni answers', async () => {

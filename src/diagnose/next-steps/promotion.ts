@@ -1,0 +1,109 @@
+/**
+ * Finds the data that a start may cost in a group with asynchronous replicas. A member that starts while nobody leads
+ * may become the primary, and the others then follow its copy, however old that is. Pure.
+ */
+
+import type { Cluster, InstanceState } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { hasUnseenPeers, membersOf, unreadNodes } from '../../model/lookup.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import { serviceByName } from '../../model/topology/graph.ts';
+import { isUp } from '../../model/unit.ts';
+import { ourTimeAt } from '../facts/node-clock.ts';
+import { lastRole } from '../health/judge-instance.ts';
+import { isAsync, isSingleWriter } from '../health/quorum.ts';
+
+/** A member answers until shortly before its unit begins to stop: this many poll intervals, with their jitter. */
+const UNSEEN_INTERVALS = 2;
+
+/** Converts a time of the member's unit to this host's clock, ms; undefined if it is not from the node's present boot. */
+const unitTimeMs = (
+  { facts }: Cluster,
+  { node, unit }: InstanceState,
+  event: 'activeEnterMs' | 'activeExitMs',
+): number | undefined => (unit?.[event] ? ourTimeAt(facts.clocks.get(node) ?? [], unit[event]) : undefined);
+
+const mayRun = ({ unit }: InstanceState): boolean => unit === undefined || isUp(unit);
+
+const lastAnswerMs = ({ facts }: Cluster, { checks }: InstanceState): number =>
+  Math.max(0, ...checks.map(({ id }) => facts.checks.get(id)?.lastAnswer?.atMs ?? 0));
+
+/** The member may have run unobserved after `leader` fell silent, and so may have accepted writes as the primary. */
+const mayHaveLedSince = (cluster: Cluster, leader: InstanceState, member: InstanceState): boolean => {
+  if (member.raft !== undefined) return false;
+  if (mayRun(member) || member.verdict === 'unknown') return true;
+  // A unit without this time has not run since its node booted.
+  const stoppedMs = unitTimeMs(cluster, member, 'activeExitMs') ?? 0;
+  const observedMs = Math.max(lastAnswerMs(cluster, leader), lastAnswerMs(cluster, member));
+  return stoppedMs > observedMs + UNSEEN_INTERVALS * cluster.options.intervalMs;
+};
+
+/** A hint for an operator who must choose the first member; empty unless one of them clearly stopped last. */
+const stoppedLastHint = (cluster: Cluster, members: readonly InstanceState[]): string => {
+  const [last, ...rest] = members
+    .map((member) => ({ node: member.node, atMs: unitTimeMs(cluster, member, 'activeExitMs') ?? Number.NaN }))
+    .toSorted((one, other) => other.atMs - one.atMs);
+  const isClear =
+    members.every(({ unit }) => !isUp(unit)) &&
+    rest.every(({ atMs }) => atMs + cluster.options.intervalMs < (last?.atMs ?? 0));
+  return isClear && rest.length > 0 ? ` (a guess: ${last?.node}, which stopped last)` : '';
+};
+
+/**
+ * Describes the data that may be lost if `own` starts now. Returns undefined if it already takes part in its group, or
+ * if the start is proved to lose nothing. The sentence stays the same while the hazard lasts.
+ */
+export const promotionHazard = (cluster: Cluster, own: InstanceState): string | undefined => {
+  const { service: name, node } = own;
+  const service = serviceByName(cluster.topology, name);
+  const takesPart = mayRun(own) && (own.raft !== undefined || own.verdict === 'ok');
+  if (service === undefined || !isAsync(service) || takesPart) return undefined;
+  const others = membersOf(cluster, name).filter((member) => member.node !== node);
+  const hasUnseen = hasUnseenPeers(cluster, name) || unreadNodes(cluster).length > 0;
+  if (others.length === 0 && !hasUnseen) return undefined;
+
+  // An election compares the members' data. Without one, a replica copies whatever its primary has after a restart.
+  const isElected = isSingleWriter(service);
+  const { lastLeader } = cluster.services.get(name) ?? {};
+  const overwritten = (replicas: readonly InstanceState[]): string =>
+    `${name} on ${node} may start with less data than its replica on ${sentenceList(replicas.map((one) => one.node))}, or with none, and the replica may then discard its own copy`;
+  const orphans = others.filter(({ raft }) => raft === 'candidate');
+  if (!isElected && orphans.length > 0) return overwritten(orphans);
+
+  const leaders = others.filter((member) => member.raft === 'leader' && mayRun(member));
+  if (leaders.length > 0) {
+    const stoppedMs = unitTimeMs(cluster, own, 'activeExitMs') ?? Infinity;
+    const restarted = leaders.find((one) => (unitTimeMs(cluster, one, 'activeEnterMs') ?? 0) > stoppedMs);
+    const wasLeader =
+      lastRole(own.checks.flatMap(({ id }) => cluster.facts.checks.get(id) ?? [])) === 'leader';
+    return isElected || wasLeader || restarted === undefined
+      ? undefined
+      : `the primary of ${name} on ${restarted.node} has restarted since ${node} stopped, and may have less data: ${node} may then discard its own copy`;
+  }
+  if (lastLeader !== undefined && lastLeader !== node)
+    return `${lastLeader} was the last primary of ${name}: if ${node} takes over, the writes that only ${lastLeader} has are lost`;
+  if (lastLeader === node && others.length > 0 && !isElected) return overwritten(others);
+  if (lastLeader === node && !hasUnseen && !others.some((one) => mayHaveLedSince(cluster, own, one)))
+    return undefined;
+  return `the last primary of ${name} is not known${stoppedLastHint(cluster, [own, ...others])}: if ${node} takes over with an older copy, the newer writes are lost`;
+};
+
+/**
+ * The cluster as it will be when these instances have started and each that was its group's last primary leads again.
+ * Later steps of the same plan are judged in it. Returns the same object if none of them is such a member.
+ */
+export const withLeadersBack = (cluster: Cluster, started: readonly InstanceState[]): Cluster => {
+  const back = started.filter((one) => isAwaitedLeader(cluster, one) && !promotionHazard(cluster, one));
+  if (back.length === 0) return cluster;
+  const instances = new Map(cluster.instances);
+  for (const one of back) instances.set(one.id, { ...one, raft: 'leader', unit: undefined });
+  return { ...cluster, instances };
+};
+
+/** The instance was the last primary of its group, and nobody leads that group now. */
+export const isAwaitedLeader = (
+  cluster: Cluster,
+  { service, node }: { readonly service: string; readonly node: NodeName },
+): boolean =>
+  cluster.services.get(service)?.lastLeader === node &&
+  membersOf(cluster, service).every(({ raft }) => raft !== 'leader');

@@ -1,0 +1,251 @@
+/** Tests which starts in a group with asynchronous replicas need the name, and in which order the others run. */
+import { describe, expect, it } from 'vitest';
+import { planAction } from '../../../../src/act/plan/plan.ts';
+import { plannedSteps } from '../../../../src/act/plan/steps.ts';
+import { dueStep, planSeveral } from '../../../../src/act/rollout/fix.ts';
+import { baselineOf, gateStatus } from '../../../../src/act/rollout/health-gate.ts';
+import type { Verb } from '../../../../src/model/action.ts';
+import { actionName } from '../../../../src/model/actions/action-name.ts';
+import type { Observation, UnitFacts } from '../../../../src/model/observation.ts';
+import { topologyOf } from '../../diagnose/shop.ts';
+import { fail, judged, pass, round, START, seen, unit, type World, worldOf } from '../../diagnose/world.ts';
+
+const role = { id: 'role', kind: 'http', port: 80, fields: [{ name: 'role', role: 'raft' }] };
+/** Patroni elects its primary. Redis is told who its primary is. Plain PostgreSQL reports no roles. */
+const PROGRAMS = {
+  elected: { checks: [role], quorum: { votes: 1 } },
+  fixed: { checks: [role] },
+  silent: { checks: [{ id: 'port', kind: 'tcp', port: 80 }], replication: 'async' },
+  majority: { checks: [role], quorum: {} },
+};
+
+/** `hung`: the unit runs and answers nothing. `off`: the node has no power. */
+type State = 'leader' | 'follower' | 'candidate' | 'stopped' | 'hung' | 'off';
+
+const NODES = ['node01', 'node02', 'node03'];
+
+/** Lets the three members go through these phases, each for 20 s. The console opens at the first one. */
+const clusterAfter = (program: keyof typeof PROGRAMS, ...phases: readonly (readonly State[])[]): World => {
+  const services = [{ name: 'db', unit: 'db.service', ...PROGRAMS[program] }];
+  let world = worldOf(3, undefined, topologyOf(JSON.stringify({ name: 'x', services })));
+  const onNodeMs = (): number => 1_000_000 + world.nowMs - START;
+  const units = new Map(
+    NODES.map((node) => [node, unit('db', { activeEnterMs: 1000, unitFile: 'enabled' })]),
+  );
+  const observed = (node: string, state: State): readonly Observation[] => {
+    const sinceMs = world.nowMs;
+    const failure = { kind: 'timeout', detail: 'no answer', remedy: '' } as const;
+    if (state === 'off') return [{ kind: 'link', node, link: { state: 'failed', sinceMs, failure } }];
+    const before = units.get(node) as UnitFacts;
+    const stopped = {
+      active: 'inactive',
+      sub: 'dead',
+      activeExitMs: onNodeMs(),
+      inactiveEnterMs: onNodeMs(),
+    };
+    const started = { active: 'active', sub: 'running', activeEnterMs: onNodeMs() };
+    const hasChanged = (state === 'stopped') === (before.active === 'active');
+    const now = { ...before, ...(hasChanged && (state === 'stopped' ? stopped : started)) };
+    units.set(node, now);
+    return [
+      { kind: 'link', node, link: { state: 'up', sinceMs: START } },
+      { kind: 'units', node, snapshot: { atMs: sinceMs, monotonicMs: onNodeMs(), units: [now] } },
+    ];
+  };
+  for (const states of phases) {
+    const stateOf = (node: string): State => states[NODES.indexOf(node)] ?? 'off';
+    for (let polls = 0; polls < 10; polls += 1) {
+      world = seen(
+        world,
+        NODES.flatMap((node) => observed(node, stateOf(node))),
+      );
+      world = round(world, (target, atMs) => {
+        const state = stateOf(target.node);
+        if (state === 'stopped') return fail(atMs, 'refused');
+        return state === 'off' || state === 'hung'
+          ? fail(atMs, 'timeout')
+          : pass(target, atMs, { role: state });
+      });
+    }
+  }
+  return world;
+};
+
+const db = (node: string) => ({ kind: 'instance', service: 'db', node }) as const;
+const plan = (world: World, node: string, verb: Verb = 'start') =>
+  planAction({ cluster: judged(world), sudo: false, verb, target: db(node) });
+const fixOf = (world: World) => planSeveral({ verb: 'fix', cluster: judged(world), sudo: false });
+
+const WELL: readonly State[] = ['follower', 'follower', 'leader'];
+const ALONE: readonly State[] = ['stopped', 'stopped', 'leader'];
+const STOPPED: readonly State[] = ['stopped', 'stopped', 'stopped'];
+const LAST_PRIMARY = /^node03 was the last primary of db: if node01 takes over/u;
+const NOT_KNOWN = /^the last primary of db is not known/u;
+
+describe('the start of a member', () => {
+  it.each<[string, keyof typeof PROGRAMS, (readonly State[])[], string, RegExp | undefined]>([
+    ['a replica beside its primary', 'elected', [WELL, ALONE], 'node01', undefined],
+    ['the last primary, after the replicas stopped', 'elected', [WELL, ALONE, STOPPED], 'node03', undefined],
+    ['the last primary, when all stopped at once', 'elected', [WELL, STOPPED], 'node03', undefined],
+    [
+      'a replica, while the last primary is stopped',
+      'elected',
+      [WELL, ALONE, STOPPED],
+      'node01',
+      LAST_PRIMARY,
+    ],
+    [
+      'a replica, while the last primary has no power',
+      'elected',
+      [WELL, ALONE, ['stopped', 'stopped', 'off']],
+      'node01',
+      LAST_PRIMARY,
+    ],
+    ['any member, if the console opened too late', 'elected', [STOPPED], 'node03', NOT_KNOWN],
+    [
+      'the last primary, if another member cannot be seen',
+      'elected',
+      [WELL, ['off', 'stopped', 'stopped']],
+      'node03',
+      NOT_KNOWN,
+    ],
+    [
+      'the last primary, if another member ran unobserved',
+      'elected',
+      [WELL, ['hung', 'stopped', 'stopped'], STOPPED],
+      'node03',
+      NOT_KNOWN,
+    ],
+    [
+      'the old primary, after a failover',
+      'elected',
+      [WELL, ['leader', 'follower', 'stopped']],
+      'node03',
+      undefined,
+    ],
+    [
+      'a primary whose replica waits for it',
+      'fixed',
+      [WELL, ['candidate', 'stopped', 'stopped']],
+      'node03',
+      /less data than its replica on node01, or with none/u,
+    ],
+    [
+      'the same, if the console opened too late',
+      'fixed',
+      [['candidate', 'leader', 'stopped']],
+      'node03',
+      /less data than its replica on node01/u,
+    ],
+    [
+      'a primary whose replicas are stopped',
+      'fixed',
+      [WELL, STOPPED],
+      'node03',
+      /less data than its replica on node01 and node02/u,
+    ],
+    ['a replica whose primary ran on', 'fixed', [WELL, ALONE], 'node01', undefined],
+    [
+      'a replica whose primary has restarted meanwhile',
+      'fixed',
+      [WELL, ALONE, STOPPED, ALONE],
+      'node01',
+      /has restarted since node01 stopped/u,
+    ],
+    [
+      'one of three independent primaries',
+      'fixed',
+      [['leader', 'leader', 'leader'], ALONE, STOPPED, ALONE],
+      'node01',
+      undefined,
+    ],
+    ['a member whose role is never reported', 'silent', [WELL, ALONE], 'node01', NOT_KNOWN],
+    ['a member of a group that needs a majority', 'majority', [STOPPED], 'node01', undefined],
+  ])('%s', (_, program, phases, node, hazard) => {
+    const { hazards, typed, refusals } = plan(clusterAfter(program, ...phases), node);
+    expect({ hazards, typed, refusals }).toEqual(
+      hazard === undefined
+        ? { refusals: [] }
+        : { hazards: [expect.stringMatching(hazard)], typed: 'db', refusals: [] },
+    );
+  });
+
+  it('is judged alike by every verb that brings it back', () => {
+    const world = clusterAfter('elected', WELL, ALONE, ['stopped', 'hung', 'off']);
+    const target = { kind: 'node', node: 'node01' } as const;
+    expect([
+      plan(world, 'node01', 'restart').hazards,
+      plan(world, 'node02', 'restart').hazards,
+      planAction({ cluster: judged(world), sudo: false, verb: 'bring-up', target }).hazards,
+    ]).toEqual(
+      Array(3).fill(expect.arrayContaining([expect.stringContaining('node03 was the last primary')])),
+    );
+  });
+
+  it('names the member that stopped last as a guess, which the fix does not act on', () => {
+    const world = clusterAfter('silent', WELL, ALONE, STOPPED);
+    expect(plan(world, 'node01').hazards).toEqual([
+      expect.stringContaining('(a guess: node03, which stopped last)'),
+    ]);
+    expect(fixOf(world).steps).toEqual([]);
+  });
+});
+
+it('needs the name to restart a replica that has lost its primary', () => {
+  const world = clusterAfter('fixed', WELL, ['candidate', 'stopped', 'stopped']);
+  expect(plan(world, 'node01', 'restart').hazards).toEqual([expect.stringContaining('the only copy')]);
+});
+
+describe('the fix of a group whose members are all stopped', () => {
+  it('starts the last primary first, and the replicas only once it leads', () => {
+    const world = clusterAfter('elected', WELL, ALONE, STOPPED);
+    const fix = fixOf(world);
+    expect(fix.typed).toBeUndefined();
+    expect(fix.steps.map(({ stage, plan: { target } }) => [stage, target.node])).toEqual([
+      [1, 'node03'],
+      [2, 'node01'],
+      [3, 'node02'],
+    ]);
+    const rest = fix.steps.slice(1).map((step) => ({ ...step, state: 'waiting' }) as const);
+    const due = (state: State) =>
+      dueStep(judged(clusterAfter('elected', WELL, ALONE, STOPPED, ['stopped', 'stopped', state])), rest);
+    expect(due('follower')).toBeUndefined();
+    expect(due('leader')?.target.node).toBe('node01');
+  });
+
+  it('starts nothing while the last primary has no power, and the first step is about that node', () => {
+    const world = clusterAfter('elected', WELL, ALONE, ['stopped', 'stopped', 'off']);
+    const { steps, leftOut } = fixOf(world);
+    expect(steps.map((step) => actionName(step.plan))).toEqual([]);
+    expect(leftOut).toContainEqual({ target: db('node01'), why: expect.stringMatching(LAST_PRIMARY) });
+    expect(plannedSteps(judged(world))[0]?.nodes).toEqual(['node03']);
+  });
+});
+
+describe('a start of all members', () => {
+  const startAll = (world: World) =>
+    planSeveral({
+      verb: 'start',
+      targets: NODES.map(db),
+      name: 'db',
+      batch: 1,
+      cluster: judged(world),
+      sudo: false,
+    });
+
+  it('takes turns, beginning with the last primary, and waits until that one leads', () => {
+    const world = clusterAfter('elected', WELL, ALONE, STOPPED);
+    const { gated, typed, steps } = startAll(world);
+    expect({ gated, typed }).toEqual({ gated: true });
+    expect(steps.map((step) => step.plan.target.node)).toEqual(['node03', 'node01', 'node02']);
+    const gate = (state: State) => {
+      const now = judged(clusterAfter('elected', WELL, ALONE, STOPPED, ['stopped', 'stopped', state]));
+      return gateStatus(baselineOf(now), now, 0, new Set(['node03']), []).open;
+    };
+    expect([gate('follower'), gate('leader')]).toEqual([false, true]);
+  });
+
+  it('needs the name if the last primary is not known', () => {
+    expect(startAll(clusterAfter('elected', STOPPED)).typed).toBe('db');
+  });
+});
