@@ -184,6 +184,7 @@ export const createSession = ({
   const askObstacles = (plans: readonly Plan[]): Promise<void> => {
     // A unit file may have been edited a moment ago.
     for (const { target } of plans) tasks.takeSnapshot(target.node);
+    for (const { node, stale } of cluster().instances.values()) if (stale) tasks.pollNode(node);
     return collectFor('plan', plans);
   };
   const onTrouble = (text: string) => store.dispatch({ kind: 'notice', text, tone: 'bad' });

@@ -121,6 +121,10 @@ export const createRollouts = (options: RolloutsOptions): Rollouts => {
   const leaderOf = ({ target }: Plan): NodeName | undefined =>
     target.kind === 'instance' ? options.cluster().services.get(target.service)?.quorum?.leader : undefined;
 
+  /** On a busy host, the regular polls may not renew these nodes' answers in time. */
+  const outdatedNodes = (): readonly NodeName[] =>
+    [...options.cluster().instances.values()].flatMap(({ node, stale }) => (stale ? node : []));
+
   /** `onEnd` is called before anybody else learns of the end. */
   const runStep = async (
     progress: Progress,
@@ -171,7 +175,8 @@ export const createRollouts = (options: RolloutsOptions): Rollouts => {
     const fromMs = clock.served();
     const pollNow = (): void => {
       const members = [...options.cluster().services.values()].flatMap(({ quorum }) => quorum?.members ?? []);
-      for (const node of new Set([...members, ...touched, ...next()])) options.pollNow(node);
+      for (const node of new Set([...members, ...touched, ...next(), ...outdatedNodes()]))
+        options.pollNow(node);
     };
     const source = { ...options, signal: progress.interrupted(), pollNow };
     return awaitFacts<'open' | { readonly late: string }>(source, sinceMs, (_, since) => {
@@ -260,7 +265,8 @@ export const createRollouts = (options: RolloutsOptions): Rollouts => {
     const fromMs = clock.served();
     let recoveringMs = fromMs;
     const pollNow = (): void => {
-      if (!isBusy) for (const node of new Set(plan.targets.map((one) => one.node))) options.pollNow(node);
+      const nodes = [...plan.targets.map((one) => one.node), ...outdatedNodes()];
+      if (!isBusy) for (const node of new Set(nodes)) options.pollNow(node);
     };
     const source = { ...options, signal: progress.interrupted(), pollNow };
     return awaitFacts<Plan | 'over' | 'idle' | 'moved'>(source, clock.now(), () => {

@@ -6,41 +6,12 @@
 
 import type { Plan } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
-import type { NodeName } from '../../model/inventory.ts';
-import { isLinkUp } from '../../model/lookup.ts';
-import { serviceByUnit } from '../../model/topology/graph.ts';
-import { topologyAt } from '../../model/topology/same-unit.ts';
 import type { AuditRecord } from '../audit/model.ts';
 import type { AuditResult } from '../audit-file/audit.ts';
-import { awaitFacts } from '../outcome/await-facts.ts';
 import type { ActionEnd } from '../outcome/tracking.ts';
 import { endedUnseen } from '../outcome/unresolved.ts';
 import type { Lease } from './leases.ts';
 import type { RunnerOptions } from './runner-options.ts';
-
-/** Longest wait. Nodes that have not answered by then are judged by their last snapshot. */
-const REFRESH_MS = 2000;
-
-/** Asks the members of the plan's quorum groups for new snapshots, and waits at most 2 s for them. Never rejects. */
-const refreshSnapshots = async (options: RunnerOptions, plan: Plan): Promise<void> => {
-  const { inventory, clock } = options;
-  const topology = topologyAt(options, plan.target.node);
-  const services = [...plan.units, ...plan.takesAlong].flatMap((unit) => {
-    const service = serviceByUnit(topology, unit);
-    return service?.quorum === undefined ? [] : [service.name];
-  });
-  const nodes: readonly NodeName[] = inventory.nodes
-    .filter(({ name }) => isLinkUp(options.cluster(), name))
-    .filter((node) => node.services.some((service) => services.includes(service)))
-    .map(({ name }) => name);
-  const begunMs = clock.monotonic();
-  const { signal } = new AbortController();
-  const source = { ...options, signal, pollNow: () => nodes.forEach(options.pollNow) };
-  await awaitFacts(source, clock.now(), (nowMs, sinceMs) => {
-    const isSeen = nodes.every((node) => (options.cluster().facts.units.get(node)?.atMs ?? 0) >= sinceMs);
-    return isSeen || nowMs - begunMs >= REFRESH_MS ? 'over' : undefined;
-  });
-};
 
 export type Claim =
   /** The intent record is in the audit. `end` takes back the announcement. */
@@ -69,8 +40,6 @@ export const claimTurn = async (
   if (others !== undefined && verbs[plan.verb].interrupts) {
     lease = await others.take(intent.id, plan, isFree);
     if (lease === undefined) return refused();
-    // Without notes on any node, a fresh snapshot is the only way to see what others have begun.
-    if (lease.nodes === 0) await refreshSnapshots(options, plan);
     written = await audit.writeOnce(intent, async () => {
       await others.readAudit();
       return isFree();

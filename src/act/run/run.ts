@@ -8,6 +8,7 @@ import type { Action, AwaitedAction, Plan, RolloutPart } from '../../model/actio
 import { actionName, targetName } from '../../model/actions/action-name.ts';
 import { ownWaitMs } from '../../model/actions/own-command.ts';
 import { isHandedOver, verbs } from '../../model/actions/verbs.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import { pick } from '../../model/pick.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { isUserUnit, systemdName } from '../../model/topology/service-units.ts';
@@ -22,6 +23,7 @@ import { changedSince } from '../plan/changed.ts';
 import { planAction } from '../plan/plan.ts';
 import { isIdleAction } from '../plan/turn.ts';
 import { claimTurn } from './claim.ts';
+import { checkWithNewAnswers } from './new-answers.ts';
 import { policyObjections } from './policy.ts';
 import { commandMs, type RunnerOptions } from './runner-options.ts';
 import { sendCommands } from './send.ts';
@@ -76,6 +78,7 @@ const isAlike = (one: Action, other: Action): boolean =>
   one.phase === other.phase && one.words === other.words && isDeepStrictEqual(one.runs, other.runs);
 
 const WRITING = 'writing the audit record';
+const CHECKING = 'checking the cluster once more';
 const TAKEN_BACK = 'cancelled: nothing was sent';
 
 export const createRunner = (options: RunnerOptions): Runner => {
@@ -117,12 +120,13 @@ export const createRunner = (options: RunnerOptions): Runner => {
     plan: Plan,
     { reason }: ExecuteOptions,
     before: readonly Action[],
+    cluster = options.cluster(),
   ): { readonly against: readonly string[]; readonly behind: readonly AwaitedAction[] } => {
     const gate = policyObjections(options, reason);
     if (gate.length > 0) return { against: gate, behind: [] };
     const fresh = planAction({
       ...pick(plan, 'verb', 'target', 'own'),
-      cluster: options.cluster(),
+      cluster,
       sudo: plan.commands[0]?.[0] === 'sudo',
       running: [...before, ...(options.others?.open() ?? [])],
     });
@@ -302,14 +306,16 @@ export const createRunner = (options: RunnerOptions): Runner => {
       if (against.length > 0) return refuse(against.join('; '));
     }
 
-    const objections = (): readonly string[] => recheck(plan, request, stillRunning(earlier)).against;
+    const objections = (cluster?: Cluster): readonly string[] =>
+      recheck(plan, request, stillRunning(earlier), cluster).against;
     const needsSudo = plan.commands.some(([first]) => first === 'sudo');
     const secret = needsSudo ? await options.password?.inputFor(link, abort.signal) : undefined;
     if (secret?.ok === false) return refuse(secret.words);
     await options.askObstacles?.(plan);
     const compare = await beginComparison(options, plan, link, abort.signal);
-    // The answers took time, above all that of the operator.
-    const against = objections();
+    update(id, { words: CHECKING });
+    const against = await checkWithNewAnswers(options, plan, objections, abort.signal);
+    if (against === 'cancelled') return closeAction(action, { outcome: 'cancelled', words: TAKEN_BACK });
     if (against.length > 0) return refuse(against.join('; '));
 
     const intent: AuditRecord = {

@@ -1,0 +1,119 @@
+/**
+ * Queries the cluster again before a command is sent. A member can die silently between two polls, and one failed poll
+ * does not change its verdict yet, so a plan may rely only on answers that are newer than its confirmation.
+ */
+
+import { isAsync } from '../../diagnose/health/quorum.ts';
+import { judge } from '../../diagnose/judge.ts';
+import type { Plan } from '../../model/action.ts';
+import { verbs } from '../../model/actions/verbs.ts';
+import type { CheckFacts, Cluster, InstanceState } from '../../model/cluster.ts';
+import { instancesOf, isLinkUp, isOutOfReach, unitOn } from '../../model/lookup.ts';
+import { shortList } from '../../model/text/durations.ts';
+import { closure, dependenciesOf, dependentsOf } from '../../model/topology/graph.ts';
+import { isOutOfService } from '../../model/unit.ts';
+import { awaitFacts } from '../outcome/await-facts.ts';
+import { instancesWith } from '../plan/hazards.ts';
+import { touchedUnits } from '../plan/turn.ts';
+import type { RunnerOptions } from './runner-options.ts';
+
+/** How long the members have to answer. Time in which this process was stalled does not count. */
+const PATIENCE_MS = 15_000;
+const NAMED_MAX = 3;
+
+const mayInterrupt = (cluster: Cluster, { verb, target, units, takesAlong }: Plan): boolean =>
+  verbs[verb].interrupts === true &&
+  [...units, ...takesAlong].some((name) => {
+    const unit = unitOn(cluster, target.node, name);
+    return unit === undefined || !isOutOfService(unit);
+  });
+
+/**
+ * The instances whose state decides whether the plan is safe. For an interruption, these belong to all services that
+ * need each other. A start depends only on the other members of a group with asynchronous replicas.
+ */
+const reliedOn = (cluster: Cluster, plan: Plan): readonly InstanceState[] => {
+  const { topology } = cluster;
+  const own = instancesWith(cluster, plan.target.node, touchedUnits(plan));
+  const names = own.map(({ service }) => service);
+  const related = (name: string): readonly string[] =>
+    [...dependenciesOf(topology, name), ...dependentsOf(topology, name)].map(({ service }) => service);
+  const replicated = topology.services.filter((service) => names.includes(service.name) && isAsync(service));
+  const services = mayInterrupt(cluster, plan) ? closure(names, related) : replicated.map(({ name }) => name);
+  return [...new Set([...own, ...services.flatMap((name) => instancesOf(cluster, name))])];
+};
+
+/** The answers about one instance that the guard must not use. `isPending`: some of them have not been renewed yet. */
+type Unconfirmed = {
+  readonly instance: InstanceState;
+  readonly checks: readonly CheckFacts[];
+  readonly hasOldSnapshot: boolean;
+  readonly isPending: boolean;
+};
+
+/** What is already known to fail is not waited for: no plan relies on it. */
+const unconfirmedSince = (cluster: Cluster, instance: InstanceState, sinceMs: number): Unconfirmed | [] => {
+  const { facts, atMs: nowMs } = cluster;
+  // After the clock was set back, an old answer seems to come from the future.
+  const isOld = (answer: { readonly atMs: number } | undefined): boolean =>
+    answer !== undefined && (answer.atMs < sinceMs || answer.atMs > nowMs);
+  const checks = instance.checks.flatMap(({ id, verdict }) => {
+    const known = facts.checks.get(id);
+    const hasJustFailed = verdict === 'ok' && (known?.failuresInRow ?? 0) > 0;
+    return known && verdict !== 'failing' && (isOld(known.last) || hasJustFailed) ? known : [];
+  });
+  const { node } = instance;
+  const hasOldSnapshot =
+    isLinkUp(cluster, node) && !isOutOfReach(cluster, node) && isOld(facts.units.get(node));
+  const isPending = hasOldSnapshot || checks.some(({ last }) => isOld(last));
+  return isPending || checks.length > 0 ? { instance, checks, hasOldSnapshot, isPending } : [];
+};
+
+/** The cluster as it would be judged if these answers had never been given. */
+const judgedWithout = (cluster: Cluster, unconfirmed: readonly Unconfirmed[]): Cluster => {
+  const checks = new Map(cluster.facts.checks);
+  const units = new Map(cluster.facts.units);
+  for (const one of unconfirmed) {
+    for (const { target } of one.checks)
+      checks.set(target.id, { target, failuresInRow: 0, passesInRow: 0, history: [] });
+    if (one.hasOldSnapshot) units.delete(one.instance.node);
+  }
+  const facts = { ...cluster.facts, checks, units };
+  return judge({ ...cluster, facts, nowMs: cluster.atMs, previous: cluster, isHypothetical: true });
+};
+
+/**
+ * Polls the instances that the plan relies on, until the plan holds on their new answers alone or is seen not to hold.
+ * `objections` checks the plan against a cluster. Resolves with the reasons why nothing may be sent, which are none if
+ * the command may be sent now. Never rejects.
+ */
+export const checkWithNewAnswers = (
+  options: RunnerOptions,
+  plan: Plan,
+  objections: (cluster: Cluster) => readonly string[],
+  signal: AbortSignal,
+): Promise<readonly string[] | 'cancelled'> => {
+  const { clock } = options;
+  const begunMs = clock.served();
+  const pollNow = (): void => {
+    for (const node of new Set(reliedOn(options.cluster(), plan).map((one) => one.node)))
+      options.pollNow(node);
+  };
+  return awaitFacts({ ...options, signal, pollNow }, clock.now(), (_, sinceMs) => {
+    const cluster = options.cluster();
+    const unconfirmed = reliedOn(cluster, plan).flatMap((one) => unconfirmedSince(cluster, one, sinceMs));
+    const isLate = clock.served() - begunMs >= PATIENCE_MS;
+    if (!isLate && unconfirmed.some(({ isPending }) => isPending)) return undefined;
+    const against = objections(cluster);
+    // The target's own node keeps its answers: an instance that seems to work has the most to lose.
+    const silent = unconfirmed.filter(({ instance }) => instance.node !== plan.target.node);
+    if (against.length > 0 || silent.length === 0) return against;
+    const [doubt] = objections(judgedWithout(cluster, silent));
+    if (doubt === undefined) return [];
+    const names = silent.map(({ instance }) => `${instance.service} on ${instance.node}`);
+    // One lost answer is no reason to refuse, so the members are polled again until the time is up.
+    return isLate
+      ? [`no good answer from ${shortList(names, NAMED_MAX)} since the confirmation, so ${doubt}`]
+      : undefined;
+  });
+};

@@ -1,0 +1,118 @@
+/** Tests on a real Patroni, Redis and etcd that a plain yes promotes no stale copy, and counts no dead voter. */
+import { expect, it } from 'vitest';
+import { sayYes } from '../../../e2e/answer.ts';
+import { palette } from '../../../helpers/keys.ts';
+import { bareDesk, dropIn, lab, type Node, nodes, onHost, plain, sh, shown } from '../../hosts.ts';
+
+const healthy = /All \d+ services on 3 nodes are healthy/;
+const PATRONI = 'patroni@15-shop';
+
+const primary = async (): Promise<Node> => {
+  const roles = await Promise.all(
+    nodes.map((node) =>
+      onHost(node, 'psql', '-Atq', '-h', '127.0.0.1', '-U', 'postgres', '-c', 'select pg_is_in_recovery()'),
+    ),
+  );
+  return nodes[roles.indexOf('f')] as Node;
+};
+
+/** Opens a console, stops both replicas, and then places orders that only the primary has. */
+const withStaleReplicas = async () => {
+  const at = bareDesk();
+  const session = await at.open(160, 40);
+  await session.until((text) => healthy.test(text) && /patroni .*3\/3/iu.test(text));
+  const leader = await primary();
+  const replicas = nodes.filter((node) => node !== leader);
+  await expect.poll(() => lab('use')).toBe('');
+  await Promise.all(replicas.map((node) => onHost(node, 'systemctl', 'stop', PATRONI)));
+  for (let orders = 0; orders < 5; orders += 1) await lab('use');
+  await session.until(/patroni .*1\/3/iu);
+  return { at, session, leader, replicas };
+};
+
+it('starts the last primary before its stale replicas, and loses no order', async () => {
+  const { at, session, leader } = await withStaleReplicas();
+  await onHost(leader, 'systemctl', 'stop', PATRONI);
+  await session.until(new RegExp(`NEXT.* patroni on ${leader}`, 'u'));
+  await session.press('F');
+  await sayYes(session);
+  await expect.poll(() => at.audit().at(-1)).toMatchObject({ phase: 'rollout-end' });
+  const sent = at.audit().filter(({ phase }) => phase === 'intent' || phase === 'outcome');
+  expect(sent.slice(0, 2).map(({ node }) => node)).toEqual([leader, leader]);
+  expect(at.audit().at(-1)).toMatchObject({ outcome: 'done' });
+  expect(sent).toHaveLength(6);
+  expect({ leader: await primary(), lost: await lab('damage') }).toEqual({ leader, lost: '0' });
+});
+
+it('starts no stale replica while the primary has no power, also from a console that opens afterwards', async () => {
+  const { at, session, leader, replicas } = await withStaleReplicas();
+  await lab('yank', leader);
+  await session.until(new RegExp(`${leader} is unreachable`, 'u'));
+  await session.press(...palette(`start patroni ${replicas[0]}`));
+  expect(plain(await session.until(/Type patroni/u))).toContain(`${leader} was the last primary of patroni`);
+  await session.press('esc', 'F');
+  await session.until(/is left to you|no step|cannot run/u);
+  const { exitCode, stdout } = await bareDesk().run('start', `patroni@${replicas[0]}`, '--yes');
+  expect({ exitCode, stdout }).toEqual({
+    exitCode: 77,
+    stdout: expect.stringContaining('last primary of patroni is not known'),
+  });
+  expect(at.audit()).toEqual([]);
+  for (const node of replicas) expect(await shown(node, PATRONI, 'ActiveState')).toBe('inactive');
+});
+
+it('does not start a Redis primary that would empty its replica', async () => {
+  const redis = (node: Node, ...words: readonly string[]) =>
+    onHost(node, 'redis-cli', '-p', '6390', ...words);
+  const file = '/etc/redis/redis-cart.conf';
+  await dropIn('node03', 'redis-server@cart', '[Service]\nRestart=no');
+  await sh(
+    'node03',
+    `printf 'save ""\\nrepl-diskless-sync-delay 0\\n' >>${file}; systemctl restart redis-server@cart`,
+  );
+  const replica = `${await onHost('node03', 'cat', file)}\nreplicaof 10.77.0.13 6390`;
+  await onHost(
+    'node02',
+    'sh',
+    '-c',
+    'echo "$1" >"$0"; systemctl enable -q --now redis-server@cart',
+    file,
+    replica,
+  );
+  await redis('node03', 'set', 'cart', 'full');
+  await expect.poll(() => redis('node02', 'dbsize')).toBe('1');
+  await lab('kill', 'node03', 'redis-server@cart');
+  await expect.poll(() => redis('node02', 'info', 'replication')).toContain('master_link_status:down');
+
+  const { exitCode, stdout } = await bareDesk().run('restart', 'redis-server@node03', '--yes');
+  expect(plain(stdout)).toContain('may start with less data than its replica on node02, or with none');
+  expect({ exitCode, keys: await redis('node02', 'dbsize') }).toEqual({ exitCode: 77, keys: '1' });
+});
+
+it('does not restart a voter when another one has died silently just before the yes', async () => {
+  const at = bareDesk();
+  const session = await at.open(160, 40);
+  const before = await shown('node02', 'etcd', 'InvocationID');
+  const pid = await shown('node03', 'etcd', 'MainPID');
+  const deaths = [
+    {
+      die: () => onHost('node03', 'kill', '-STOP', pid),
+      revive: () => onHost('node03', 'kill', '-CONT', pid),
+    },
+    { die: () => lab('cut', 'node03'), revive: () => lab('heal', 'node03') },
+  ];
+  for (const { die, revive } of deaths) {
+    await session.until(/etcd .*3\/3/u);
+    await session.press(...palette('restart etcd node02'));
+    await session.until(/Ctrl-Y yes/u);
+    await die();
+    await session.press('ctrl-y');
+    await session.until((text) => /refused.*quorum/u.test(text) && /etcd .*2\/3/u.test(text));
+    expect({ run: await shown('node02', 'etcd', 'InvocationID'), audit: at.audit() }).toEqual({
+      run: before,
+      audit: [],
+    });
+    await revive();
+    await session.press('esc');
+  }
+});
