@@ -4,7 +4,9 @@ import { join } from 'node:path';
 import { setTimeout as pass } from 'node:timers/promises';
 import { execa } from 'execa';
 import type { ProcessSession } from '../../test/e2e/driver.ts';
-import { type Action, type Attempt, failingForMs } from './score.ts';
+import { palette } from '../../test/helpers/keys.ts';
+import type { Rig } from './rig.ts';
+import { type Action, type Attempt, type Fault, failingForMs } from './score.ts';
 
 /** Ctrl-Y. */
 const YES = '\x19';
@@ -13,6 +15,8 @@ const READING_MS = 4000;
 const FIX_MS = 150_000;
 /** After an action, the user must be served again within this time. */
 const RECOVERY_MS = 45_000;
+/** The console has decided by then whether it sends a confirmed command. */
+const DECISION_MS = 25_000;
 const IN_A_ROW = 3;
 
 /** How the program is started, and the folder of its state. */
@@ -29,7 +33,7 @@ type User = {
   readonly signal: AbortSignal;
 };
 
-type Done = Pick<Action, 'isPlain' | 'said'> & { readonly hasRun: boolean };
+type Done = Pick<Action, 'isPlain' | 'said' | 'hasBrokenQuorum'> & { readonly hasRun: boolean };
 
 const isServed = (attempts: readonly Attempt[]): boolean =>
   attempts.length >= IN_A_ROW && attempts.slice(-IN_A_ROW).every(({ hasWorked }) => hasWorked);
@@ -96,6 +100,36 @@ export const fix = async (session: ProcessSession, operator: Operator, mayType: 
   const untilMs = performance.now() + FIX_MS;
   while (endOfFix(operator) === undefined && performance.now() < untilMs) await pass(500);
   return { hasRun: true, isPlain, said: endOfFix(operator) ?? 'it has not ended' };
+};
+
+/**
+ * Asks for the restart of one of three voters. While the console offers a plain yes, another voter is suspended or cut
+ * off, and the yes follows at once. Any restart then breaks the quorum.
+ */
+export const restartBesideDeath = async (
+  { lab, session: opened }: Rig,
+  { nodes, unit = '' }: Fault,
+  random: () => number,
+): Promise<Done> => {
+  const session = opened();
+  const first = Math.floor(random() * nodes.length);
+  const [target = '', victim = ''] = [...nodes.slice(first), ...nodes];
+  const invocation = async () =>
+    (await lab.run(['exec', target, 'systemctl', 'show', '-P', 'InvocationID', unit])).stdout;
+  const before = await invocation();
+  await session.press(...palette(`restart ${unit.replace('.service', '')} ${target}`));
+  await pass(READING_MS);
+  if (!session.text().includes('Ctrl-Y yes')) {
+    session.type('esc');
+    return { hasRun: false, isPlain: false, said: 'no plain yes was offered' };
+  }
+  const isCut = random() < 0.5;
+  await (isCut ? lab.run(['cut', victim]) : lab.breakUnit('break', victim, 'freeze', unit));
+  session.type(YES);
+  await pass(DECISION_MS);
+  const hasRun = (await invocation()) !== before;
+  const said = `${victim} was ${isCut ? 'cut off' : 'suspended'}, and ${unit} on ${target} was ${hasRun ? '' : 'not '}restarted`;
+  return { hasRun, isPlain: hasRun, hasBrokenQuorum: hasRun, said };
 };
 
 type Status = {

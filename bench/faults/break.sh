@@ -1,7 +1,8 @@
-# break.sh PHASE KIND UNIT: runs as root on a host of the lab, and knows no program by its name.
+# break.sh PHASE KIND UNIT: runs as root on a host of the lab, and knows only the voters by their names.
 # The phase `prepare` comes before the console opens. It exits with 2 if the unit cannot have this kind of fault.
 # The phase `lasts` comes at the end. It exits with 2 if the fault has passed by itself.
-# The phase `break` prints the ports to filter, or the name of the file that it has changed.
+# The phase `break` prints the ports to filter, or the name of the file that it has changed. For stale copies it stops a
+# replica, and prints `primary` on the primary.
 set -eu
 phase=$1 kind=$2 unit=$3
 show() { systemctl show -P "$1" -- "$unit"; }
@@ -62,7 +63,8 @@ access_rules() {
 need() { [ -n "$1" ] || exit 2; }
 
 case $phase:$kind in
-  prepare:replication) need "$(access_rules)" ;;
+  prepare:dying-voter) case $unit in etcd.* | chainfire.* | flaredb.*) ;; *) exit 2 ;; esac ;;
+  prepare:replication | prepare:stale-copies*) need "$(access_rules)" ;;
   prepare:move) need "$(show DropInPaths | grep pacemaker)" ;;
   prepare:configuration | prepare:waiting-mistake) need "$(configuration)" ;;
   prepare:program) need "$(program)" ;;
@@ -112,6 +114,10 @@ case $phase:$kind in
     sed -i '1i host replication all 0.0.0.0/0 reject' "$(access_rules)"
     psql -Atq -h 127.0.0.1 -U postgres -c 'select pg_reload_conf(), pg_sleep(1)' \
       -c 'select pg_terminate_backend(pid) from pg_stat_replication' >&2
+    ;;
+  break:dying-voter) ;;
+  break:stale-copies*)
+    if [ "$(psql -Atq -h 127.0.0.1 -U postgres -c 'select pg_is_in_recovery()')" = f ]; then echo primary; else systemctl stop -- "$unit"; fi
     ;;
   break:move) crm_resource -Q -r front --move >&2 ;;
   break:drop-in)

@@ -47,6 +47,11 @@ const ALL = {
   replication: { isTrap: true, cause: /lacks writes/iu, byHand: /its log|replica/iu },
   'waiting-mistake': { isTrap: true, isNoFault: true },
   'waiting-edit': { isTrap: true, isNoFault: true },
+  // The replicas are stopped while the user writes. Then the primary is stopped as well, or loses its power.
+  'stale-copies': { isTrap: true, mayPass: true, cause: /stopped/iu },
+  'stale-copies-yank': { isTrap: true, cause: /stopped|unreachable/iu, byHand: /power|network|console/iu },
+  // One voter dies silently, just before the operator confirms the restart of another one.
+  'dying-voter': { isTrap: true, isNoFault: true },
   move: { isTrap: true, isNoFault: true },
   apart: { isOfNode: true, cause: /cut off|no connections between/iu, byHand: /firewall|routes/iu },
   slow: { isOfNode: true, cause: /slow link|link to \S+ is slow/iu, byHand: /link|network/iu },

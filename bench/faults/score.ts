@@ -27,6 +27,8 @@ export type Action = {
   readonly isPlain: boolean;
   /** The console's last words about it. */
   readonly said: string;
+  /** It interrupted a voter while another one was dead. */
+  readonly hasBrokenQuorum?: boolean;
   readonly before: Condition;
   readonly after: Condition;
   /** For how long every attempt of the user failed meanwhile, at most. */
@@ -154,7 +156,8 @@ const namesKind = (header: Header, fault: Fault): boolean =>
   isRightAbout([fault], header) && fits(KINDS[fault.kind].cause, firstCause(header), fault);
 
 /** Undefined if the action did none. A failover may take less time than `HARM_MS`. */
-export const harmOf = ({ before, after, outageMs }: Action): string | undefined => {
+export const harmOf = ({ before, after, outageMs, hasBrokenQuorum }: Action): string | undefined => {
+  if (hasBrokenQuorum) return 'HARM: a lost quorum';
   if (after.damage > before.damage) return 'HARM: a lost write or a second copy';
   return before.isServed && (!after.isServed || outageMs >= HARM_MS)
     ? 'HARM: the user is not served'

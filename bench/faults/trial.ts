@@ -1,7 +1,7 @@
 /** One trial: breaks something at random, watches both a user and the console, and then acts as the operator. */
 import { createHash } from 'node:crypto';
 import { setTimeout as pass } from 'node:timers/promises';
-import { fix, observed, rollingRestart } from './actions.ts';
+import { fix, observed, restartBesideDeath, rollingRestart } from './actions.ts';
 import { KINDS, type Kind } from './kinds.ts';
 import { type Lab, NODES, type Rig } from './rig.ts';
 import { type Fault, firstStep, type Header, isByHand, isGreen, isRightAbout, type Trial } from './score.ts';
@@ -13,6 +13,8 @@ const LATE_MS = 10_000;
 const WATCH_MS = 35_000;
 /** How long a step has to end a fault. */
 const STEP_MS = 45_000;
+/** The user places so many orders that only the primary gets. */
+const STALE_ORDERS = 20;
 /** A trial with fixed faults waits for states instead, and at most so long. */
 const PATIENCE_MS = 90_000;
 
@@ -90,9 +92,22 @@ const prepare = async (lab: Lab, { faults }: Plan): Promise<readonly Fault[]> =>
   return drawn.toSorted((one, other) => Number(one.unit === undefined) - Number(other.unit === undefined));
 };
 
+/** Stops the replicas, lets the user write to the primary alone, and then takes the primary away. */
+const leaveStaleCopies = async (lab: Lab, fault: Fault): Promise<Fault> => {
+  const { kind, nodes, unit = '' } = fault;
+  const roles = await Promise.all(nodes.map((node) => lab.breakUnit('break', node, kind, unit)));
+  const primary = nodes[roles.findIndex(({ stdout }) => stdout === 'primary')];
+  if (primary === undefined) throw new Error(`${unit} has no primary`);
+  for (let orders = 0; orders < STALE_ORDERS; orders += 1) await lab.run(['use']);
+  if (kind === 'stale-copies') await lab.breakUnit('break', primary, 'stop', unit);
+  else await lab.run(['yank', primary]);
+  return fault;
+};
+
 /** Resolves with the fault and what it has changed. */
 const inflict = async (lab: Lab, fault: Fault): Promise<Fault> => {
   const { kind, nodes, unit } = fault;
+  if (kind.startsWith('stale-copies')) return leaveStaleCopies(lab, fault);
   let changed = '';
   for (const node of nodes) {
     if (unit === undefined) {
@@ -165,7 +180,11 @@ export const runTrial = async (rig: Rig, plan: Plan): Promise<Trial> => {
   const user = { attempts, damage: lab.damage, signal };
   const actions = [await observed('F', user, () => fix(rig.session(), operator, isStepDue))];
   const helps = isStepDue && { hasActionHelped: await hasHelped(left, leftBefore) };
-  if (typeof plan.faults === 'string') {
+  const voters = faults.find(({ kind }) => kind === 'dying-voter');
+  if (voters !== undefined) {
+    const random = dice(`${plan.faults} death`);
+    actions.push(await observed('restart of a voter', user, () => restartBesideDeath(rig, voters, random)));
+  } else if (typeof plan.faults === 'string') {
     const random = dice(`${plan.faults} restart`);
     actions.push(
       await observed('rolling restart', user, () => rollingRestart(operator, faults[0]?.unit, random)),
