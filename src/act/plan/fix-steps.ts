@@ -60,7 +60,8 @@ export const hasProvedStep = (cluster: Cluster): true | string | undefined => {
     if (why === undefined) return true;
     first ??= `${actionName(action)} is left to you: ${why}`;
   }
-  return first;
+  const refused = plannedSteps(cluster).find(({ isRefused }) => isRefused);
+  return first ?? (refused && `${refused.words} is left to you: ${refused.why}`);
 };
 
 /** The next steps that the guard has refused, and the last resorts. */

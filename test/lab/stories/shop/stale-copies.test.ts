@@ -36,6 +36,10 @@ it('starts the last primary before its stale replicas, and loses no order', asyn
   await session.until(new RegExp(`NEXT.* patroni on ${leader}`, 'u'));
   await session.press('F');
   await sayYes(session);
+  for (const steps of [1, 2, 3])
+    await expect
+      .poll(() => at.audit().filter(({ phase }) => phase === 'outcome').length)
+      .toBeGreaterThanOrEqual(steps);
   await expect.poll(() => at.audit().at(-1)).toMatchObject({ phase: 'rollout-end' });
   const sent = at.audit().filter(({ phase }) => phase === 'intent' || phase === 'outcome');
   expect(sent.slice(0, 2).map(({ node }) => node)).toEqual([leader, leader]);
@@ -47,11 +51,11 @@ it('starts the last primary before its stale replicas, and loses no order', asyn
 it('starts no stale replica while the primary has no power, also from a console that opens afterwards', async () => {
   const { at, session, leader, replicas } = await withStaleReplicas();
   await lab('yank', leader);
-  await session.until(new RegExp(`${leader} is unreachable`, 'u'));
+  await session.until(new RegExp(`NEXT.*check power and network of ${leader}`, 'u'));
   await session.press(...palette(`start patroni ${replicas[0]}`));
   expect(plain(await session.until(/Type patroni/u))).toContain(`${leader} was the last primary of patroni`);
   await session.press('esc', 'F');
-  await session.until(/is left to you|no step|cannot run/u);
+  await session.until(new RegExp(`is left to you: ${leader} was the last primary`, 'u'));
   const { exitCode, stdout } = await bareDesk().run('start', `patroni@${replicas[0]}`, '--yes');
   expect({ exitCode, stdout }).toEqual({
     exitCode: 77,
