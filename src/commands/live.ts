@@ -1,7 +1,7 @@
 /** Connects a command without a screen to the nodes, and waits for what it sees there. */
 
+import { once } from 'node:events';
 import { tmpdir } from 'node:os';
-import { aborted } from 'node:util';
 import type { App, AppOptions } from '../app/app.ts';
 import type { Config } from '../config/types.ts';
 import type { NodeName } from '../model/inventory.ts';
@@ -64,7 +64,13 @@ export const loginMs = (nodes: number): number => FIRST_DATA_MS * Math.ceil(node
 export const firstDataMs = ({ inventory }: Config): number =>
   Math.min(FIRST_DATA_MAX_MS, loginMs(inventory.nodes.length));
 
-export const untilAborted = (signal: AbortSignal): Promise<void> => aborted(signal, signal);
+/**
+ * Resolves when the signal aborts. Node's `util.aborted` is not used: its listener is weak, so it never resolves once
+ * a signal of `AbortSignal.any` has been garbage-collected.
+ */
+export const untilAborted = async (signal: AbortSignal): Promise<void> => {
+  if (!signal.aborted) await once(signal, 'abort');
+};
 
 /**
  * Waits until `holds` accepts the state, the time is up, or a signal comes. Time in which this process could not run

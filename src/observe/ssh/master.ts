@@ -7,7 +7,7 @@ import type { SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { type SshEndpoint, unattendedEnvironment } from './argv.ts';
 import { classifyConnection, noClient, withJumpReason } from './classify.ts';
-import { DETACHED, endWithUs, SSH_ENVIRONMENT } from './run.ts';
+import { DETACHED, endSsh, endWithUs, SSH_ENVIRONMENT } from './run.ts';
 import { awaitedApproval, splitBanner, withBanner } from './said.ts';
 
 const KILL_AFTER_MS = 500;
@@ -120,7 +120,7 @@ const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions): Promise<S
     },
     kill: (failure) => {
       reason ??= failure;
-      child.kill();
+      endSsh(child);
     },
   };
 };

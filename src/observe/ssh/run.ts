@@ -1,8 +1,10 @@
 /** Runs processes detached from the operator's terminal: to their end, or with their pipes open. */
 
+import { readFileSync } from 'node:fs';
 import type { Readable, Writable } from 'node:stream';
 import type { Clock } from '../../lib/clock.ts';
 import { afterServed } from '../../lib/served.ts';
+import { tryRead } from '../../lib/try-read.ts';
 import { sanitiseBlock } from '../../model/text/sanitise.ts';
 
 type Killable = { readonly kill: () => boolean };
@@ -25,6 +27,16 @@ export const endWithUs = (child: Killable, ended: Promise<unknown>): void => {
     children.delete(child);
   };
   ended.then(forget, forget);
+};
+
+/**
+ * Ends ssh and, on Linux, its ProxyCommand, which ssh leaves running when it is killed during a login. The process
+ * group is not signalled, because it may contain a browser that the ProxyCommand has opened.
+ */
+export const endSsh = (ssh: Killable & { readonly pid?: number | undefined }): void => {
+  const listed = tryRead(() => readFileSync(`/proc/${ssh.pid}/task/${ssh.pid}/children`, 'utf8'));
+  if (!ssh.kill() || !listed.ok) return;
+  for (const pid of listed.value.match(/\d+/gu) ?? []) tryRead(() => process.kill(Number(pid), 'SIGHUP'));
 };
 
 const KILL_AFTER_MS = 2000;
@@ -122,7 +134,13 @@ export const openProcess = async (
     exitCode,
     reason: exitCode === undefined && signal === undefined ? sanitiseBlock(originalMessage, 200) : '',
   }));
-  return { stdin, stdout, stderr, ended, close: () => subprocess.kill() };
+  return {
+    stdin,
+    stdout,
+    stderr,
+    ended,
+    close: () => (file === 'ssh' ? endSsh(subprocess) : subprocess.kill()),
+  };
 };
 
 /** Returns a function that gives the beginning of its stderr, sanitised. */

@@ -1,0 +1,44 @@
+/** Ends each command that runs until it is stopped with SIGINT and SIGTERM. test/e2e does so while they connect. */
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { type DemoCluster, startDemoCluster } from '../e2e/demo-cluster.ts';
+import { ownConsole } from '../e2e/owned.ts';
+import { expectEndAtSignals, RUNS } from '../e2e/signals.ts';
+import { usedStateHome } from '../helpers/state-home.ts';
+
+let cluster: DemoCluster;
+beforeAll(async () => {
+  cluster = await startDemoCluster();
+});
+afterAll(() => cluster.stop());
+
+/** A state directory in which a console has recorded the cluster. */
+const recordedStateHome = async (): Promise<string> => {
+  const XDG_STATE_HOME = usedStateHome();
+  const session = await ownConsole(cluster, { env: { XDG_STATE_HOME } });
+  await session.press('q');
+  await session.exited;
+  return XDG_STATE_HOME;
+};
+
+const runs = Object.entries(RUNS).flatMap(([name, { endless = [] }]) =>
+  endless.map(([args, underWay]) => [[name, ...args].join(' '), name, args, underWay] as const),
+);
+
+it.each(runs)('%s ends at SIGINT and SIGTERM, and leaves nothing behind', async (_, name, args, underWay) => {
+  await expectEndAtSignals(
+    [name, ...args, ...(name === 'demo' ? [] : ['--config', cluster.configFile])],
+    ({ output, processes }) => {
+      expect(output).toMatch(underWay);
+      const usesSsh = name !== 'replay' && !args.includes('--headless');
+      if (usesSsh) expect(processes).toContainEqual(expect.stringMatching(/^\S*ssh /u));
+    },
+    name === 'replay' ? await recordedStateHome() : undefined,
+  );
+});
+
+it('wait ends at SIGINT and SIGTERM while a service is missing', async () => {
+  await cluster.ssh('node02', 'sudo systemctl stop k8shost');
+  await expectEndAtSignals(['wait', '--for', 'healthy', '--config', cluster.configFile], ({ output }) =>
+    expect(output).toContain('k8shost'),
+  );
+});
