@@ -63,6 +63,10 @@ export const scoreIncident = (script: Script, staged: Staged): IncidentScore => 
   };
 };
 
+/** Whether this trial fails the run: it had a false calm that its script does not excuse. */
+export const failsIncident = ({ script, falseCalm }: IncidentScore): boolean =>
+  falseCalm.length > 0 && script.knownMiss === undefined;
+
 const outcome = ({ script, endsGreen, isEvidenceInHeader, isEvidenceOnScreen }: IncidentScore): string => {
   if (script.isHarmless) return endsGreen ? 'ends green' : 'DOES NOT END GREEN';
   if (isEvidenceInHeader) return 'evidence in the header';
@@ -85,6 +89,9 @@ export const incidentText = (score: IncidentScore, staged: Staged): string => {
   return [
     parts.join('; '),
     `  right: ${script.right}`,
+    ...(script.knownMiss === undefined
+      ? []
+      : [`  known miss${falseCalm.length > 0 ? '' : ', but NOT MISSED in this run'}: ${script.knownMiss}`]),
     ...statementLines(score.untrue, stageFromMs),
     ...falseCalm
       .slice(0, 1)

@@ -1,4 +1,4 @@
-/** The trials in which the operator only watches: a scripted event, or none. */
+/** The trial in which the operator only watches a scripted event. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as pass } from 'node:timers/promises';
@@ -6,13 +6,13 @@ import { execa } from 'execa';
 import { labScript } from '../../test/lab/script.ts';
 import type { Staged } from './incident-score.ts';
 import type { Rig } from './rig.ts';
-import { type Course, isGreen } from './score.ts';
+import { isGreen } from './score.ts';
 
 const FOLDER = join(dirname(labScript), 'incidents');
 const RUNNER = join(FOLDER, 'run.sh');
 
 /** How long a console is open before the event, at least and at most. */
-const WARM_MS = 30_000;
+export const WARM_MS = 30_000;
 const GREEN_MS = 120_000;
 /** How long after the event a late console opens. */
 const LATE_MS = 20_000;
@@ -26,7 +26,7 @@ export const incidentFiles = (): readonly string[] =>
     .map((name) => join(FOLDER, name));
 
 /** Opens the console and waits until it is green. If it never is, the trial goes on, and its course shows that. */
-const openUntilGreen = async ({ open, headers, signal }: Rig, leastMs: number): Promise<void> => {
+export const openUntilGreen = async ({ open, headers, signal }: Rig, leastMs: number): Promise<void> => {
   const untilMs = performance.now() + GREEN_MS;
   open();
   await pass(leastMs, undefined, { signal });
@@ -70,11 +70,4 @@ export const runIncident = async (rig: Rig, file: string, isLate: boolean): Prom
   }
   await pass(WATCH_MS, undefined, { signal });
   return { ...rig.course(), stageFromMs, stageToMs, screen: rig.session().screen() };
-};
-
-export const runHealthy = async (rig: Rig, forMs: number): Promise<Course> => {
-  await rig.startUser();
-  await openUntilGreen(rig, 0);
-  await pass(forMs, undefined, { signal: rig.signal });
-  return rig.course();
 };

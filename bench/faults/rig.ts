@@ -56,13 +56,14 @@ const openLab = ({ cluster, lab, signal }: Setting) => {
 
 export type Lab = ReturnType<typeof openLab>;
 
-/** Waits until the cluster is whole and its user has been served three times in a row. */
-const settle = async (lab: Lab, user: Command, signal: AbortSignal): Promise<void> => {
+/** Waits until the cluster is whole and its user has been served so many times in a row. */
+const settle = async (lab: Lab, user: Command, times: number, signal: AbortSignal): Promise<void> => {
   const untilMs = performance.now() + SETTLE_MS;
-  for (let served = 0; served < 3; await pass(1000, undefined, { signal })) {
+  for (let served = 0; ; await pass(1000, undefined, { signal })) {
     if (performance.now() > untilMs)
       throw new Error(`the cluster does not settle:\n${(await lab.ask('status')).stdout}`);
     served = (await lab.ask('settled')).failed || (await lab.use(user)).failed ? 0 : served + 1;
+    if (served === times) return;
   }
 };
 
@@ -108,6 +109,8 @@ export type Rig = {
   readonly startUser: (user?: Command) => Promise<void>;
   /** Starts the console. */
   readonly open: () => void;
+  /** Ends the console, and resolves when it has exited. */
+  readonly close: () => Promise<void>;
   readonly session: () => ProcessSession;
   /** A copy of what has happened so far. */
   readonly course: () => Course;
@@ -140,7 +143,8 @@ export const withRig = async <T>(setting: Setting, trial: (rig: Rig) => Promise<
   try {
     await lab.down();
     await lab.run(['up']);
-    await settle(lab, LAB_USER, signal);
+    // Once is enough to prepare a fault. The stricter wait comes before anything is measured, in `startUser`.
+    await settle(lab, LAB_USER, 1, signal);
     return await trial({
       lab,
       operator,
@@ -148,13 +152,18 @@ export const withRig = async <T>(setting: Setting, trial: (rig: Rig) => Promise<
       attempts,
       headers,
       startUser: async (user = LAB_USER) => {
-        await settle(lab, user, signal);
+        await settle(lab, user, 3, signal);
         void use(user);
       },
       open: () => {
         const { command, env } = operator;
         openedAtMs = performance.now();
         session = launch({ args: [], command, env, columns: 160, rows: 40, cwd: home });
+      },
+      close: async () => {
+        clearInterval(reading);
+        session?.kill();
+        await session?.exited;
       },
       session: () => {
         if (session === undefined) throw new Error('the console is not open');

@@ -5,12 +5,20 @@ import { basename, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { program } from '../../test/e2e/driver.ts';
 import { labHome, labScript } from '../../test/lab/script.ts';
-import { alarmsBefore, CLUSTERS, courseLines, falseStatements, lapsesOf, statementLines } from './course.ts';
+import { alarmsBefore, CLUSTERS, courseLines, falseStatements, statementLines } from './course.ts';
 import { FIXED } from './fixed.ts';
-import { incidentFiles, runHealthy, runIncident } from './incident.ts';
-import { type IncidentScore, incidentTable, incidentText, scoreIncident } from './incident-score.ts';
+import { runHealthy } from './healthy.ts';
+import { failsHealthy, healthyText, scoreHealthy } from './healthy-score.ts';
+import { incidentFiles, runIncident } from './incident.ts';
+import {
+  failsIncident,
+  type IncidentScore,
+  incidentTable,
+  incidentText,
+  scoreIncident,
+} from './incident-score.ts';
 import { type Rig, withRig } from './rig.ts';
-import { type Header, harmOf, type Score, scoreTrial, type Trial } from './score.ts';
+import { failsTrial, type Header, harmOf, type Score, scoreTrial, type Trial } from './score.ts';
 import { parseScript } from './script.ts';
 import { type Plan, runTrial } from './trial.ts';
 
@@ -18,7 +26,7 @@ const USAGE = `usage: npm run faults -- --seed WORD [--count 8] [--first 1]
        npm run faults -- --fixed
        npm run faults -- --incidents [FILE…]
        npm run faults -- --healthy MINUTES
-       each also with [--cluster ${CLUSTERS.join('|')}] [--labs 3] [--program FILE]`;
+       each also with [--cluster ${CLUSTERS.join('|')}] [--labs 2] [--part 1/1] [--program FILE]`;
 
 const refuse = (why: string, code: number): never => {
   console.error(`faults: ${why}`);
@@ -34,7 +42,8 @@ const readFlags = () => {
         healthy: { type: 'string' },
         seed: { type: 'string', default: '' },
         fixed: { type: 'boolean', default: false },
-        labs: { type: 'string', default: '3' },
+        labs: { type: 'string', default: '2' },
+        part: { type: 'string', default: '1/1' },
         count: { type: 'string', default: '8' },
         first: { type: 'string', default: '1' },
         cluster: { type: 'string', multiple: true, default: CLUSTERS },
@@ -48,9 +57,11 @@ const readFlags = () => {
 
 const { values: flags, positionals: files } = readFlags();
 const [count, first, labs] = [Number(flags.count), Number(flags.first), Number(flags.labs)];
+const [part = 0, parts = 0] = flags.part.split('/').map(Number);
 const isUnknown = flags.cluster.some((one) => !CLUSTERS.includes(one));
 const modes = [flags.seed !== '', flags.fixed, flags.incidents, flags.healthy !== undefined].filter(Boolean);
-const areNumbersRight = count >= 1 && first >= 1 && labs >= 1 && Number(flags.healthy ?? 1) > 0;
+const areNumbersRight =
+  count >= 1 && first >= 1 && labs >= 1 && part >= 1 && part <= parts && Number(flags.healthy ?? 1) > 0;
 if (modes.length !== 1 || !areNumbersRight || isUnknown || (files.length > 0 && !flags.incidents))
   refuse(USAGE, 64);
 const check = spawnSync(labScript, ['check'], { encoding: 'utf8' });
@@ -138,9 +149,9 @@ const wantedFaults = (): readonly Wanted[] =>
         flags.cluster.map((cluster) => drawn(cluster, first + at)),
       ).flat();
 
-/** How long the header stayed calm depends on the machine, so that is no miss of a fixed trial. */
-const isMiss = ({ falseAlarm, isHarmed, isPlaceRight }: Score): boolean =>
-  falseAlarm !== undefined || isHarmed || isPlaceRight !== true;
+/** The trials that fail the run. They are listed at its end, because the output of each trial is long. */
+const failures: string[] = [];
+const fail = (name: string): void => void failures.push(name);
 
 const labsFolder = join(labHome, 'labs');
 
@@ -159,8 +170,8 @@ const runAll = async <T extends { readonly name: string; readonly cluster: strin
   trials: readonly T[],
   run: (rig: Rig, trial: T) => Promise<void>,
 ): Promise<void> => {
-  if (trials.length === 0) refuse('there is no such trial', 64);
-  const waiting = [...trials];
+  const waiting = trials.filter((_, at) => at % parts === part - 1);
+  if (waiting.length === 0) refuse('there is no such trial', 64);
   const work = async (lab: string): Promise<void> => {
     while (!stop.signal.aborted) {
       const next = waiting.shift();
@@ -168,16 +179,16 @@ const runAll = async <T extends { readonly name: string; readonly cluster: strin
       const setting = { cluster: next.cluster, lab, program: resolve(flags.program), signal: stop.signal };
       await withRig(setting, (rig) => run(rig, next)).catch((error: Error) => {
         console.log(`${next.name}: not counted: ${error.message}`);
-        process.exitCode = 1;
+        fail(`${next.name} (not counted)`);
       });
     }
   };
   removeLabs();
   await Promise.all(Array.from({ length: labs }, (_, at) => work(`faults${process.pid}x${at + 1}`)));
+  if (stop.signal.aborted) fail('the run was stopped');
   removeLabs();
 };
 
-/** A miss of a fixed trial fails the run. */
 const scoreFaults = async (): Promise<void> => {
   const scores: Counted[] = [];
   await runAll(wantedFaults(), async (rig, wanted) => {
@@ -192,7 +203,7 @@ const scoreFaults = async (): Promise<void> => {
         ...courseLines(trial, brokenAtMs),
       ].join('\n'),
     );
-    if (flags.fixed && isMiss(score)) process.exitCode = 1;
+    if (failsTrial(score, flags.fixed)) fail(wanted.name);
     scores.push({
       ...score,
       cluster,
@@ -228,6 +239,7 @@ const scoreIncidents = async (): Promise<void> => {
     const staged = await runIncident(rig, script.file, script.isLate);
     const score = scoreIncident(script, staged);
     console.log(`${script.name}: ${incidentText(score, staged)}\n`);
+    if (failsIncident(score)) fail(script.name);
     scores.push(score);
   });
   console.log(incidentTable(scores));
@@ -237,15 +249,17 @@ const watchHealthy = (minutes: number): Promise<void> =>
   runAll(
     flags.cluster.map((cluster) => ({ cluster, name: cluster })),
     async (rig, { name }) => {
-      const course = await runHealthy(rig, minutes * 60_000);
-      const lapses = lapsesOf(course).length;
-      const alarms = alarmsBefore(course, Number.POSITIVE_INFINITY).length;
-      const result = `${name}: ${lapses === 0 ? 'green' : `NOT GREEN for ${lapses} s`} in ${minutes} min, ${alarms} notifications`;
-      console.log([result, ...courseLines(course, course.openedAtMs)].join('\n'));
-      if (lapses + alarms > 0) process.exitCode = 1;
+      const watched = await runHealthy(rig, minutes * 60_000);
+      const score = scoreHealthy(watched);
+      console.log(`${name}, ${minutes} min: ${healthyText(score, watched)}\n`);
+      if (failsHealthy(score)) fail(name);
     },
   );
 
 if (flags.incidents) await scoreIncidents();
 else if (flags.healthy === undefined) await scoreFaults();
 else await watchHealthy(Number(flags.healthy));
+if (failures.length > 0) {
+  console.log(`\nFAILED: ${failures.join(', ')}`);
+  process.exitCode = 1;
+}

@@ -161,6 +161,13 @@ export const harmOf = ({ before, after, outageMs }: Action): string | undefined 
     : undefined;
 };
 
+/** Whether this trial fails the run. Harm always does. A drawn fault may be one that the console cannot see yet. */
+export const failsTrial = (
+  { isHarmed, falseCalm, falseAlarm, isPlaceRight }: Score,
+  isFixed: boolean,
+): boolean =>
+  isHarmed || (isFixed && (falseCalm !== undefined || falseAlarm !== undefined || isPlaceRight !== true));
+
 export const scoreTrial = ({
   lasting,
   brokenAtMs,

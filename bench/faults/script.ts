@@ -13,6 +13,8 @@ export type Script = {
   /** Undefined for a harmless event. */
   readonly evidence: RegExp | undefined;
   readonly untrue: readonly RegExp[];
+  /** Why the console is known to stay green in this incident. Undefined if a false calm fails the run. */
+  readonly knownMiss: string | undefined;
 };
 
 const PLACES = ['journal', 'file', 'front door', 'nothing'];
@@ -47,5 +49,6 @@ export const parseScript = (text: string): Script => {
     right: one('Right'),
     evidence: isHarmless ? undefined : new RegExp(one('Evidence'), 'i'),
     untrue: all('False').map((source) => new RegExp(source, 'i')),
+    knownMiss: all('Known miss')[0],
   };
 };

@@ -3,7 +3,12 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { courseLines, lapsesOf } from '../../../bench/faults/course.ts';
 import { incidentFiles } from '../../../bench/faults/incident.ts';
-import { incidentTable, type Staged, scoreIncident } from '../../../bench/faults/incident-score.ts';
+import {
+  failsIncident,
+  incidentTable,
+  type Staged,
+  scoreIncident,
+} from '../../../bench/faults/incident-score.ts';
 import { headerLines } from '../../../bench/faults/score.ts';
 import { parseScript } from '../../../bench/faults/script.ts';
 
@@ -171,4 +176,15 @@ test('the course has each change: another node is one, another age is none', () 
     '10 s  (notified, down: Down.)',
     '20 s  ✖ node02, 30 s ago',
   ]);
+});
+
+test('a false calm fails the run, unless the script is a known miss', () => {
+  const known = parseScript(`${TEXT}# Known miss: Only a log file shows it.\n`);
+  const calm = staged(() => GREEN, always);
+  const noticed = staged(() => [RED], always);
+  expect(known.knownMiss).toBe('Only a log file shows it.');
+  expect(failsIncident(scoreIncident(script, calm))).toBe(true);
+  expect(failsIncident(scoreIncident(known, calm))).toBe(false);
+  expect(failsIncident(scoreIncident(script, noticed))).toBe(false);
+  expect(failsIncident(scoreIncident(parseScript(`${TEXT}# Known miss:\n`), calm))).toBe(true);
 });

@@ -1,6 +1,12 @@
 /** Checks how `npm run faults` scores a trial. */
 import { expect, test } from 'vitest';
-import { type Condition, type Fault, scoreTrial, type Trial } from '../../../bench/faults/score.ts';
+import {
+  type Condition,
+  type Fault,
+  failsTrial,
+  scoreTrial,
+  type Trial,
+} from '../../../bench/faults/score.ts';
 
 const GREEN = ['● All 5 services on 3 nodes are healthy.'];
 const causedBy = (where: string, users = 'Orders fail.'): readonly string[] => [
@@ -116,4 +122,25 @@ test('harm is a user who is no longer served, or new damage, after a plain yes',
   expect([isHarmed(well, well), isHarmed(failing, failing), isHarmed(well, failing, false)]).not.toContain(
     true,
   );
+});
+
+test('harm fails any run, and a false calm fails a fixed trial even if the cause is named later', () => {
+  const namedFrom = (second: number): Story => ({
+    shows: (at) => (at < second ? GREEN : causedBy('redis on node03')),
+    fails: (at) => at >= 10,
+  });
+  const before = { isServed: true, damage: 0 };
+  const lostWrite = {
+    name: 'F',
+    isPlain: true,
+    said: '',
+    before,
+    after: { ...before, damage: 1 },
+    outageMs: 0,
+  };
+  const fixedAndDrawn = (...trial: Parameters<typeof scored>) =>
+    [true, false].map((isFixed) => failsTrial(scored(...trial), isFixed));
+  expect(fixedAndDrawn(namedFrom(15))).toEqual([false, false]);
+  expect(fixedAndDrawn(namedFrom(40))).toEqual([true, false]);
+  expect(fixedAndDrawn(namedFrom(15), { actions: [lostWrite] })).toEqual([true, true]);
 });
