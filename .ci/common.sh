@@ -18,17 +18,11 @@ install() {
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 
-# run COMMAND…: a tier of tests. A run in which no test ran is a failure, whatever the runner says.
-run() {
-  local began=$SECONDS
-  "$@" 2>&1 | tee "$log"
-  grep -Eq 'Tests +.*[1-9][0-9]* passed' <(sed 's/\x1b\[[0-9;]*m//g' "$log") || {
-    echo "ci: no test ran: $*" >&2
-    exit 1
-  }
-  echo "ci: $((SECONDS - began)) s for $*"
-}
+# has_passed_tests: whether vitest's output in $log has a test that passed. A run in which no test ran is a failure,
+# whatever the runner says.
+has_passed_tests() { grep -Eq 'Tests +.*[1-9][0-9]* passed' <(sed 's/\x1b\[[0-9;]*m//g' "$log"); }
 
-# The tests talk to a real ssh, tmux, shells, HAProxy and Prometheus, and the lab boots real hosts.
-install openssh-client openssh-server tmux bash-completion zsh fish man-db mandoc jq haproxy prometheus chromium \
-  busybox curl systemd-container mmdebstrap iproute2 openssl util-linux procps e2fsprogs nftables
+# The lab boots real hosts.
+lab_packages='openssh-client curl systemd-container mmdebstrap iproute2 openssl util-linux procps e2fsprogs nftables'
+# The tests of .ci/run talk to a real ssh, tmux, shells, HAProxy and Prometheus.
+gate_packages='openssh-server tmux bash-completion zsh fish man-db mandoc jq haproxy prometheus chromium busybox'

@@ -4,11 +4,13 @@
  */
 import { beforeEach, expect, inject } from 'vitest';
 import { lab } from './hosts.ts';
+import { isInPart } from './parts.ts';
 
 // Simulated daemons start in a fifth of the real time, unless LAB_SCALE is set.
 process.env.LAB_SCALE ??= '0.2';
 
-beforeEach(async ({ skip }) => {
+beforeEach(async ({ skip, task }) => {
+  skip(!isInPart(task, process.env.STORY_PART), 'it runs in another part');
   skip(inject('whyNoLab') !== '', inject('whyNoLab'));
   await lab('down');
   await lab('up');

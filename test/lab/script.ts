@@ -8,10 +8,10 @@ export const labScript = fileURLToPath(new URL('lab.sh', import.meta.url));
 export const HANG_MS = 90_000;
 
 /** What runs on the hosts. Each cluster has its own stories. */
-const folder = ['shop', 'archive', 'plain'].find((name) => name === process.env.LAB_CLUSTER);
+const cluster = process.env.LAB_CLUSTER || 'plasmacloud';
 /** The stories in `trixie/` need a newer systemd than Debian 12 has. */
 const common = process.env.LAB_SUITE === 'trixie' ? '{,trixie/}' : '';
-export const stories = `test/lab/stories/${folder === undefined ? common : `${folder}/`}*.test.ts`;
+export const stories = `test/lab/stories/${cluster === 'plasmacloud' ? common : `${cluster}/`}*.test.ts`;
 
 /** The labs of a run are named after this and numbered. Runs with different names can go side by side. */
 export const runName = process.env.LAB_NAME || 'story';
