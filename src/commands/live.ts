@@ -64,10 +64,7 @@ export const loginMs = (nodes: number): number => FIRST_DATA_MS * Math.ceil(node
 export const firstDataMs = ({ inventory }: Config): number =>
   Math.min(FIRST_DATA_MAX_MS, loginMs(inventory.nodes.length));
 
-/**
- * Resolves when the signal aborts. Node's `util.aborted` is not used: its listener is weak, so it never resolves once
- * a signal of `AbortSignal.any` has been garbage-collected.
- */
+/** `util.aborted` would never resolve for a signal of `AbortSignal.any` that has been garbage-collected. */
 export const untilAborted = async (signal: AbortSignal): Promise<void> => {
   if (!signal.aborted) await once(signal, 'abort');
 };

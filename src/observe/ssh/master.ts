@@ -120,7 +120,9 @@ const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions): Promise<S
     },
     kill: (failure) => {
       reason ??= failure;
-      endSsh(child);
+      // After the login, the ProxyCommand still has to carry ssh's goodbye.
+      if (isIn) child.kill();
+      else endSsh(child);
     },
   };
 };

@@ -134,13 +134,8 @@ export const openProcess = async (
     exitCode,
     reason: exitCode === undefined && signal === undefined ? sanitiseBlock(originalMessage, 200) : '',
   }));
-  return {
-    stdin,
-    stdout,
-    stderr,
-    ended,
-    close: () => (file === 'ssh' ? endSsh(subprocess) : subprocess.kill()),
-  };
+  const close = () => (file === 'ssh' ? endSsh(subprocess) : subprocess.kill());
+  return { stdin, stdout, stderr, ended, close };
 };
 
 /** Returns a function that gives the beginning of its stderr, sanitised. */
