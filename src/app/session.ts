@@ -218,7 +218,7 @@ export const createSession = ({
         audit,
         others,
         askObstacles: (plan) => collectFor('send', [plan]),
-        inspect: (to, units, signal) => inspectUnits(to, units, { sudo: ssh.sudo, signal }),
+        inspect: (to, units, how) => inspectUnits(to, units, { ...how, sudo: ssh.sudo }),
         password: ssh.sudo && ssh.sudoAsks ? password : undefined,
         clock,
         cluster,

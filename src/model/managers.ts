@@ -52,3 +52,13 @@ export const runsManager = (snapshot: NodeUnits | undefined, name: ManagerName):
 /** The first manager that is watched on the node. It may place a disabled unit there, which is a guess. */
 export const managerOn = (snapshot: NodeUnits | undefined): ManagerName | undefined =>
   MANAGER_NAMES.find((name) => runsManager(snapshot, name) !== undefined);
+
+/**
+ * The units whose stop ends containers or virtual machines outside their own cgroup, each with the pattern of those
+ * workloads' scopes. No setting reveals this: containerd has `Delegate=` like Docker, but its containers outlive it.
+ */
+export const WORKLOAD_SCOPES: ReadonlyMap<UnitName, string> = new Map([
+  ['docker.service', 'docker-*.scope'],
+  ['podman-restart.service', 'libpod-*.scope'],
+  ['libvirt-guests.service', 'machine-qemu*.scope'],
+]);

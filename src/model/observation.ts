@@ -373,6 +373,8 @@ const unitSettingsSchema = z.object({
   install: z
     .union([z.literal('unread'), z.object({ also: units, upheldBy: units, links: units })])
     .optional(),
+  /** Read only for the units in `WORKLOAD_SCOPES`: the scopes of the containers or machines that run. */
+  workloads: units.optional(),
 });
 /** The settings by which an action on a unit, watched or not, reaches further. */
 export type UnitSettings = Shape<typeof unitSettingsSchema>;

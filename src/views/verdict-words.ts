@@ -3,11 +3,12 @@
 import type { Tone } from '../hooks/screen/theme.ts';
 import type { Action, ActionOutcome } from '../model/action.ts';
 import { isPowerless } from '../model/actions/permissions.ts';
+import { endedWell } from '../model/actions/verbs.ts';
 import type { CapabilityStatus, Cluster, InstanceState, PushedEvents, Verdict } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { isSystemdSilent } from '../model/lookup.ts';
 import type { LinkState, NodeRights } from '../model/observation.ts';
-import type { Rollout } from '../model/rollout.ts';
+import { type Rollout, unverifiedCount } from '../model/rollout.ts';
 
 /** The order in which verdicts are counted. */
 export const WORST_FIRST: readonly Verdict[] = [
@@ -73,6 +74,7 @@ export const linkLabel = (
 
 const OUTCOME_VERDICTS: Readonly<Record<ActionOutcome, Verdict>> = {
   succeeded: 'ok',
+  unverified: 'unknown',
   failed: 'down',
   'not-healthy': 'down',
   timeout: 'down',
@@ -95,11 +97,11 @@ const ROLLOUT_VERDICTS = { running: 'starting', gate: 'starting', paused: 'degra
 
 /** The verdict whose mark a rollout gets. */
 export const rolloutVerdict = ({ state, steps }: Rollout): Verdict => {
+  if (state === 'done' && unverifiedCount(steps) > 0) return 'unknown';
   if (state !== 'stopped') return ROLLOUT_VERDICTS[state];
   const ended = steps.filter((step) => step.state === 'ended');
   // A rollout that was ended by hand, or refused before anything ran, has broken nothing.
-  const hasFailed =
-    ended.length === steps.length || ended.some(({ action }) => actionVerdict(action) !== 'ok');
+  const hasFailed = ended.length === steps.length || ended.some(({ action }) => !endedWell(action.outcome));
   return hasFailed ? 'down' : 'unknown';
 };
 

@@ -8,7 +8,7 @@ export const labScript = fileURLToPath(new URL('lab.sh', import.meta.url));
 export const HANG_MS = 90_000;
 
 /** What runs on the hosts. Each cluster has its own stories. */
-const folder = ['shop', 'archive', 'plain'].find((name) => name === process.env.LAB_CLUSTER);
+const folder = ['shop', 'archive', 'plain', 'wrappers'].find((name) => name === process.env.LAB_CLUSTER);
 /** The stories in `trixie/` need a newer systemd than Debian 12 has. */
 const common = process.env.LAB_SUITE === 'trixie' ? '{,trixie/}' : '';
 export const stories = `test/lab/stories/${folder === undefined ? common : `${folder}/`}*.test.ts`;

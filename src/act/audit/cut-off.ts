@@ -1,6 +1,6 @@
 /** Finds the rollout whose console ended before it did, and what is left of it. Pure. */
 
-import { isVerb, type Verb } from '../../model/actions/verbs.ts';
+import { endedWell, isVerb, type Verb } from '../../model/actions/verbs.ts';
 import type { Inventory } from '../../model/inventory.ts';
 import { partsOf } from '../../model/resource-ref.ts';
 import { shortList } from '../../model/text/durations.ts';
@@ -28,7 +28,7 @@ const isSettled = (rollout: AuditEntry, target: string, entries: readonly AuditE
       entry.verb === rollout.verb &&
       entry.atMs >= rollout.atMs &&
       (entry.targets === undefined
-        ? entry.target === target && entry.end?.outcome === 'succeeded'
+        ? entry.target === target && endedWell(entry.end?.outcome)
         : entry.targets.includes(target) && (entry.end?.left ?? true)),
   );
 

@@ -3,7 +3,7 @@
  * all its work fails.
  */
 
-import { isError, mostRelevantLine } from '../../diagnose/logs/error-line.ts';
+import { isError, isErrorText, mostRelevantLine } from '../../diagnose/logs/error-line.ts';
 import { templateOf } from '../../diagnose/logs/new-lines.ts';
 import { pause } from '../../lib/pause.ts';
 import type { Plan, Verb } from '../../model/action.ts';
@@ -86,6 +86,37 @@ export const regressionOf = (
       };
 };
 
+/** Whether a program's status text or log line reports an error about a reload or its configuration. */
+export const saysReloadFailed = (text = ''): boolean => /reload|config/iu.test(text) && isErrorText(text);
+
+/** The children that run the same program as the main process, without those that say that they are ending. */
+const workersOf = (mainPid: number, { processes }: Inspection): readonly [number, string][] => {
+  const [program] = processes?.get(mainPid)?.split(' ', 1) ?? [];
+  return [...(processes ?? [])].filter(
+    ([pid, args]) => pid !== mainPid && args.split(' ', 1)[0] === program && !args.includes('shutting down'),
+  );
+};
+
+/**
+ * What the workers and the log prove about a reload; undefined if nothing. Pools start workers on demand, so the old
+ * ones must be gone too, unless the main process has executed itself again and forked the new one, as in HAProxy. Pure.
+ */
+export const reloadEvidence = (
+  mainPid: number,
+  before: Inspection,
+  now: Inspection,
+): ActionEnd | undefined => {
+  const [old, workers] = [new Map(workersOf(mainPid, before)), workersOf(mainPid, now)];
+  const added = workers.flatMap(([pid, args]) => (old.has(pid) ? [] : args));
+  const [was, main] = [before.processes?.get(mainPid), now.processes?.get(mainPid) ?? ''];
+  const isReplaced = added.length === workers.length || (main !== was && added.includes(main));
+  if (old.size > 0 && added.length > 0 && isReplaced)
+    return { outcome: 'succeeded', words: 'reloaded: it has new workers, and is healthy', brief: 'reloaded' };
+  const errors = newErrors(before.lines ?? now.lines ?? [], now.lines ?? []);
+  const line = errors.find(({ text }) => saysReloadFailed(text));
+  return line && { outcome: 'failed', words: `logged after the reload: ${sanitiseLine(line.text, 200)}` };
+};
+
 /** How many of the instances that the plan restarts lead their groups. */
 const leaderships = ({ instances }: Cluster, { target, units, takesAlong }: Plan): number =>
   [...instances.values()].filter(
@@ -110,29 +141,38 @@ export const beginComparison = async (
   });
   if (inspect === undefined || units.length === 0 || !COMPARED.includes(plan.verb)) return undefined;
   const led = leaderships(options.cluster(), plan);
-  const first = await inspect(link, units, signal);
+  const isReload = plan.verb === 'reload';
+  const mainPid = (isReload && unitOn(options.cluster(), plan.target.node, plan.unit)?.mainPid) || 0;
+  const first = await inspect(link, units, { signal, mainPid });
   return async (success, say) => {
     // A program may open its last port well after its health check passes.
     const untilMs = clock.served() + Math.max(2 * SETTLE_MS, 2 * plan.expectedMs);
     for (let earlier: Inspection | undefined; ; await pause(SETTLE_MS, signal)) {
-      const now = await inspect(link, units, signal);
+      const now = await inspect(link, units, { signal, mainPid });
       if (signal.aborted) return CANCELLED;
       // Some programs, such as ZooKeeper, have a port that only their leader opens.
       const hasSteppedDown = leaderships(options.cluster(), plan) < led;
       const before = hasSteppedDown ? { ...first, sockets: undefined } : first;
       const found = regressionOf(units, before, earlier, now);
-      if (found === undefined) {
+      const end = (isReload && reloadEvidence(mainPid, first, now)) || success;
+      if (end.outcome === 'failed') return end;
+      const isLate = clock.served() >= untilMs;
+      // A large configuration takes a while to load.
+      const awaitsWorkers = end.outcome === 'unverified' && workersOf(mainPid, first).length > 0;
+      if (found === undefined && (!awaitsWorkers || isLate)) {
+        const words = `${end.words}${awaitsWorkers ? '; no change of its workers was seen' : ''}`;
         const unseen = [
           ...(before.sockets && now.sockets ? [] : ['ports']),
           ...(before.lines && now.lines ? [] : ['log']),
         ];
-        return unseen.length === 0
-          ? success
-          : { ...success, words: `${success.words}; ${sentenceList(unseen)} not compared` };
+        return {
+          ...end,
+          words: unseen.length === 0 ? words : `${words}; ${sentenceList(unseen)} not compared`,
+        };
       }
-      if (found.isSettled || clock.served() >= untilMs)
+      if (found !== undefined && (found.isSettled || isLate))
         return { outcome: 'not-healthy', words: `${verbs[plan.verb].did}, but ${found.words}` };
-      say('healthy, comparing its ports and its log with those before');
+      say(`healthy, comparing its ${found ? 'ports and its log' : 'workers'} with those before`);
       earlier = now;
     }
   };

@@ -3,6 +3,7 @@
  * systemd shows the state that they ask for.
  */
 
+import { reportsFailure } from '../../diagnose/logs/error-line.ts';
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import type { Plan } from '../../model/action.ts';
 import { pendingText, unitLabel } from '../../model/actions/action-name.ts';
@@ -26,6 +27,7 @@ import { commandMs, type RunnerOptions, watchMs } from '../run/runner-options.ts
 import { awaitFacts } from './await-facts.ts';
 import { unitsSummary } from './bring-up.ts';
 import { stoppedInText } from './outcome-text.ts';
+import { saysReloadFailed } from './regression.ts';
 import { trackGroup, trackHealth, trackOwn } from './track-health.ts';
 import { trackRerun } from './track-rerun.ts';
 import {
@@ -217,7 +219,7 @@ const trackKill = (options: RunnerOptions, tracked: Tracking): Promise<ActionEnd
         : 'killed; systemd starts it again',
   );
 
-/** The exit code is not enough: `ExecReload=` often only sends a signal, of which the service may die. */
+/** `ExecReload=` often only sends a signal, which the service may ignore or die of. regression.ts looks for proof. */
 const trackReload = async (options: RunnerOptions, tracked: Tracking): Promise<ActionEnd> => {
   const { plan, before, returned } = tracked;
   const end = await trackHealth(options, tracked, sinceMs(tracked), returned.monotonicMs);
@@ -226,10 +228,12 @@ const trackReload = async (options: RunnerOptions, tracked: Tracking): Promise<A
   for (const unit of plan.units.flatMap((name) => factsIn(snapshot, name) ?? [])) {
     const name = unitLabel(unit.unit);
     if (unit.hasFailedReload) return { outcome: 'failed', words: `the reload of ${name} has failed` };
+    if (saysReloadFailed(unit.statusText))
+      return { outcome: 'failed', words: `the reload has failed; ${name} reports: ${unit.statusText}` };
     if (isNewRun(unit, factsIn(before, unit.unit)?.invocation))
       return { outcome: 'failed', words: `${name} ended after the reload, and was started again` };
   }
-  return { outcome: 'succeeded', words: 'reloaded: it ran on, and is healthy', brief: 'reloaded' };
+  return { outcome: 'unverified', words: 'reload sent, but its effect could not be verified; still healthy' };
 };
 
 /** Several units that were restarted, and those that systemd restarts with them. */
@@ -268,5 +272,16 @@ const TRACKERS: Readonly<Record<VerbSpec['tracking'], typeof trackStart>> = {
 };
 
 /** Never rejects; ends early as cancelled when the signal aborts. */
-export const track = (options: RunnerOptions, tracked: Tracking): Promise<ActionEnd> =>
-  TRACKERS[verbs[tracked.plan.verb].tracking](options, tracked);
+export const track = async (options: RunnerOptions, tracked: Tracking): Promise<ActionEnd> => {
+  const { plan, signal, before } = tracked;
+  const end = await TRACKERS[verbs[plan.verb].tracking](options, tracked);
+  const unit = factsIn(options.cluster().facts.units.get(plan.target.node), plan.unit);
+  const link = options.links.link(plan.target.node);
+  const hasRun = unit?.type === 'oneshot' && isNewRun(unit, factsIn(before, plan.unit)?.invocation);
+  if (end.outcome !== 'succeeded' || !hasRun || hasJob(unit) || link === undefined) return end;
+  // A wrapper may exit with 0 although its work has failed. The journal is queried, because its feed may lag.
+  const log = await options.inspect?.(link, [unit.id ?? unit.unit], { signal });
+  const last = log?.lines?.find(({ from, invocation }) => from === 'unit' && invocation === unit.invocation);
+  if (last === undefined || !reportsFailure(last)) return end;
+  return { outcome: 'unverified', words: `exit 0, but its effect is not verified; last log: ${last.text}` };
+};

@@ -8,6 +8,7 @@ import type { Action, ActionTarget } from '../../model/action.ts';
 import { actionName, pendingText, targetPhrase } from '../../model/actions/action-name.ts';
 import { rightsRefusals } from '../../model/actions/permissions.ts';
 import { verbs } from '../../model/actions/verbs.ts';
+import { CLOUD_INIT_REMEDY, isCloudInit } from '../../model/cloud-init.ts';
 import { type ClusterNode, type NodeName, THIS_HOST } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import { isConnected, isSystemdSilent } from '../../model/lookup.ts';
@@ -117,6 +118,8 @@ const unitRefusal = (input: GuardInput): string[] =>
     if (isMasked(facts)) return [`${unit} is masked on ${node}: systemctl unmask it first`];
     if (lacksManager(facts))
       return [`systemd does not run for this account on ${node}: loginctl enable-linger starts it`];
+    if (isCloudInit(unit) && verbs[input.verb].needsHealth)
+      return [`another start of ${unit} on ${node} would repeat nothing: ${CLOUD_INIT_REMEDY}`];
     // systemctl would take it for all units that fit, which nobody has seen.
     if (!isPattern(unit)) return [];
     return isUnloaded(facts)

@@ -186,6 +186,19 @@ const passedOn = ({ input, job, name, own }: Context): readonly Finding[] => {
     : [['effect', `${name} ${type}s too ${why}`]];
 };
 
+/** The list is a sentence of its own, because a hazard whose text changes refuses an action that was confirmed. */
+const workloadFindings = ({ job, name, own }: Context): readonly Finding[] => {
+  if (own?.workloads === undefined || job.type === 'start' || job.type === 'reload') return [];
+  // Containers outlive a crash of Docker, which ends them when it starts again.
+  if (!own.isActive && own.workloads.length === 0) return [];
+  const shortIds = own.workloads.map((scope) => scope.replace(/(?:[\da-f]{52})?\.scope$/u, ''));
+  const kind = name.startsWith('libvirt') ? 'virtual machines' : 'containers';
+  return [
+    ['hazard', `the ${kind} of ${name} stop unless it is set to keep them, and may stay stopped`],
+    ['effect', `running ${kind}: ${labels(shortIds) || 'systemd lists none, but it may not know all'}`],
+  ];
+};
+
 /** What `enable` and `disable` do beside the links that start the unit at boot. */
 const installFindings = ({ verb, snapshot }: Input, { unit, install }: UnitSettings): readonly Finding[] => {
   if (install === undefined) return [];
@@ -259,7 +272,7 @@ const findingsOf = (input: Input): { jobs: readonly UnitJob[]; findings: readonl
       const values = valuesOf(context.own, setting);
       return values.length > 0 && types.includes(job.type) ? judge(values, context) : [];
     });
-    return [...passedOn(context), ...byRules];
+    return [...passedOn(context), ...byRules, ...workloadFindings(context)];
   });
   // A boot target pulls in many of these, so they share a sentence.
   const oneshots = jobs

@@ -7,9 +7,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { causeText } from '../../diagnose/reasons/cause-text.ts';
 import type { Action, Plan } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
+import { endedWell } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import type { Rollout, RolloutPlan, RolloutStep } from '../../model/rollout.ts';
+import { type Rollout, type RolloutPlan, type RolloutStep, unverifiedCount } from '../../model/rollout.ts';
 import { formatAge, formatTook, plural, shortList } from '../../model/text/durations.ts';
 import type { RolloutRecord } from '../audit/model.ts';
 import type { Audit } from '../audit-file/audit.ts';
@@ -66,7 +67,7 @@ const fixText = (lead: string, rollout: Rollout, cluster: Cluster): string => {
     .join('; ');
 };
 
-const isDone = (step: RolloutStep): boolean => step.state === 'ended' && step.action.outcome === 'succeeded';
+const isDone = (step: RolloutStep): boolean => step.state === 'ended' && endedWell(step.action.outcome);
 
 /** "none done", "done node01, node02". */
 const doneText = ({ plan, steps }: Rollout): string =>
@@ -76,7 +77,7 @@ const doneText = ({ plan, steps }: Rollout): string =>
 const failedPartText = (plan: RolloutPlan, steps: readonly RolloutStep[]): string =>
   steps
     .flatMap((step) =>
-      step.state === 'ended' && step.action.outcome !== 'succeeded'
+      step.state === 'ended' && !endedWell(step.action.outcome)
         ? [`${stepLabel(plan, step.plan.target)}: ${step.action.wordsToKeep ?? step.action.words}`]
         : [],
     )
@@ -150,7 +151,7 @@ export const createRollouts = (options: RolloutsOptions): Rollouts => {
         if (progress.asked() !== undefined) return;
         const action = await runStep(progress, plan, asked);
         actions.push(action);
-        if (action.outcome !== 'succeeded') return;
+        if (!endedWell(action.outcome)) return;
       }
     });
     await Promise.all(chains);
@@ -233,16 +234,18 @@ export const createRollouts = (options: RolloutsOptions): Rollouts => {
       const batch = next();
       if (batch.length === 0) {
         const { length } = progress.now().steps;
+        const unverified = unverifiedCount(progress.now().steps);
+        const doubt = unverified === 0 ? '' : `; the effect of ${unverified} could not be verified`;
         return progress.close(
           'done',
-          `${length} of ${length} done in ${formatTook(clock.monotonic() - begunMs)}`,
+          `${length} of ${length} done in ${formatTook(clock.monotonic() - begunMs)}${doubt}`,
         );
       }
       progress.reorder(waiting(progress));
       progress.say('running', '');
       const actions = await runBatch(progress, batch, asked);
       gateSinceMs = clock.now();
-      if (actions.some(({ outcome }) => outcome !== 'succeeded')) {
+      if (actions.some(({ outcome }) => !endedWell(outcome))) {
         return stopped(progress, `stopped: ${failedPartText(plan, progress.now().steps)}`);
       }
       const fixed = actions.map((action) => action.plan.target);

@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Action, AwaitedAction, Plan, RolloutPart } from '../../model/action.ts';
 import { actionName, targetName } from '../../model/actions/action-name.ts';
 import { ownWaitMs } from '../../model/actions/own-command.ts';
-import { isHandedOver, verbs } from '../../model/actions/verbs.ts';
+import { endedWell, isHandedOver, verbs } from '../../model/actions/verbs.ts';
 import { pick } from '../../model/pick.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { isUserUnit, systemdName } from '../../model/topology/service-units.ts';
@@ -247,7 +247,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
         if (runs.size > 0) update(id, { runs });
       },
     });
-    const end = tracked.outcome === 'succeeded' && compare ? await compare(tracked, say) : tracked;
+    const end = endedWell(tracked.outcome) && compare ? await compare(tracked, say) : tracked;
     const { why, exitCode } = result.lost ?? { exitCode: 0 };
     const despite = exitCode && end.outcome === 'succeeded' ? `; systemctl ended with ${why}` : '';
     return { ...end, words: `${end.words}${despite}`, ...(exitCode !== undefined && { exitCode }) };

@@ -6,7 +6,7 @@ import type { Cluster } from '../../model/cluster.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
 import type { ServiceName, Topology, UnitName } from '../../model/topology.ts';
 import type { Link } from '../../observe/ssh/types.ts';
-import type { Inspection } from '../../observe/systemd/inspect.ts';
+import type { Inspection, InspectOptions } from '../../observe/systemd/inspect.ts';
 import type { Audit } from '../audit-file/audit.ts';
 import type { Others } from './others.ts';
 import type { SudoPassword } from './sudo-password.ts';
@@ -24,7 +24,7 @@ export type RunnerOptions = {
    */
   readonly askObstacles?: (plan: Plan) => Promise<void>;
   /** Reads the ports and logs of units, to compare them before and after a restart; when absent, only checks count. */
-  readonly inspect?: (link: Link, units: readonly UnitName[], signal: AbortSignal) => Promise<Inspection>;
+  readonly inspect?: (link: Link, units: readonly UnitName[], how: InspectOptions) => Promise<Inspection>;
   /** sudo on the nodes asks for a password; absent when it does not. */
   readonly password?: SudoPassword;
   /** `audit.reason` is set: the operator must give a reason. */

@@ -34,6 +34,7 @@ export type PreparedAction = {
 
 const EXITS: Readonly<Record<ActionOutcome, number>> = {
   succeeded: exitCode.ok,
+  unverified: exitCode.unknown,
   failed: exitCode.notDone,
   'not-healthy': exitCode.notDone,
   timeout: exitCode.notDone,
@@ -145,8 +146,9 @@ export const preparedRollout = (app: App, request: RolloutRequest): PreparedActi
       if (app.rollouts === undefined) return NO_SSH;
       const { state, words, steps } = await app.rollouts.execute(plan, { reason });
       const actions = steps.flatMap((step) => (step.state === 'ended' ? [step.action] : []));
+      const outcome = actions.some((one) => one.outcome === 'unverified') ? 'unverified' : 'succeeded';
       return state === 'done'
-        ? { outcome: 'succeeded', words, exitCode: exitCode.ok, actions }
+        ? { outcome, words, exitCode: EXITS[outcome], actions }
         : {
             outcome: isAborted ? 'cancelled' : 'incomplete',
             words,

@@ -1,5 +1,6 @@
 /** Writes what was found as a topology file and a configuration, with the source of each guess as a comment. Pure. */
 
+import { CLOUD_INIT_MAIN, isCloudInit } from '../../model/cloud-init.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { MANAGERS } from '../../model/managers.ts';
 import { plural } from '../../model/text/durations.ts';
@@ -135,10 +136,18 @@ const portsOf = (service: DraftService) =>
     name: service.peerPorts.includes(port) && !service.areAlone ? PEER_PORT : 'open',
   }));
 
-const minorLine = ({ name, unit, isSystem, isJob }: MinorUnit): string =>
+/** A stage of cloud-init fails with the unit that does its work. */
+const minorNeeds = ({ unit, nodes }: MinorUnit, all: readonly MinorUnit[]): object => {
+  const main = all.find((one) => one.unit.unit === CLOUD_INIT_MAIN && one.unit !== unit);
+  const isStage = isCloudInit(unit.unit) && nodes.every((node) => main?.nodes.includes(node));
+  return isStage ? { needs: [{ service: main?.name, sameNode: true }] } : {};
+};
+
+const minorLine = ({ name, unit, isSystem, isJob }: MinorUnit, needs: object): string =>
   `  - ${inlineYaml({
     name,
     unit: systemdName(unit.unit),
+    ...needs,
     ...(isUserUnit(unit.unit) && { scope: 'user' }),
     ...(isSystem && { system: true }),
     ...(isJob && { job: true }),
@@ -218,7 +227,7 @@ export const topologyText = (found: DiscoveryResult, name: string): string => {
   const services = draft.services.flatMap((service) =>
     serviceLines(service, tiesOf(service), needs.get(service.name) ?? [], found),
   );
-  return `${[...head, ...services, ...(draft.minor ?? []).map(minorLine)].join('\n')}\n`;
+  return `${[...head, ...services, ...(draft.minor ?? []).map((one, _, all) => minorLine(one, minorNeeds(one, all)))].join('\n')}\n`;
 };
 
 /**

@@ -5,6 +5,7 @@
 
 import { targetPhrase } from '../../model/actions/action-name.ts';
 import type { RootCause, Subject } from '../../model/cause.ts';
+import { CLOUD_INIT_REMEDY, isCloudInit } from '../../model/cloud-init.ts';
 import type { Cluster, InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import { loadFault, SKIP_SETTING } from '../../model/load-faults.ts';
 import { instanceAt, instancesAmong, subjectUnit } from '../../model/lookup.ts';
@@ -52,13 +53,22 @@ const readChangedFile = (cause: RootCause, cluster: Cluster, subject: Subject): 
   return step && { ...step, why: 'its unit file has changed on disk' };
 };
 
+/** cloud-init runs each module once, so no rerun is proposed. */
+const repeatByHand = (cause: RootCause, cluster: Cluster, subject: Subject): Proposal | undefined =>
+  subject.kind !== 'service' && isCloudInit(subjectUnit(cluster, subject)?.unit ?? '')
+    ? manualStepOn(cause, cluster, subject, `cloud-init on ${subject.node}: ${CLOUD_INIT_REMEDY}`)
+    : undefined;
+
 /** Reruns failed units, after whatever has to be fixed first. */
 export const rerunFailed = (cause: RootCause, cluster: Cluster): readonly Proposal[] =>
   withObstacles(
     cluster,
     cause.subjects.flatMap(
       (subject) =>
-        meetCondition(cause, cluster, subject) ?? actionStep(cause, cluster, 'rerun', subject) ?? [],
+        repeatByHand(cause, cluster, subject) ??
+        meetCondition(cause, cluster, subject) ??
+        actionStep(cause, cluster, 'rerun', subject) ??
+        [],
     ),
   );
 

@@ -50,6 +50,7 @@ const effectOf = (verb: string): Pick<Act, 'stops' | 'starts'> => {
 const BRIEF: Readonly<Record<string, string>> = {
   succeeded: 'done',
   done: 'done',
+  unverified: 'sent, but not verified',
   failed: 'failed',
   'not-healthy': 'done, but not healthy afterwards',
   timeout: 'not done in time',

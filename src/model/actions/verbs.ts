@@ -339,6 +339,7 @@ export const verbCommands = (
 /** How an action of any verb can end. */
 export const ACTION_OUTCOMES = [
   'succeeded',
+  'unverified',
   'failed',
   'not-healthy',
   'timeout',
@@ -346,3 +347,6 @@ export const ACTION_OUTCOMES = [
   'cancelled',
   'unknown',
 ] as const;
+
+/** The action has run and no harm was seen, so a rollout goes on. `unverified`: nothing shows that it had an effect. */
+export const endedWell = (outcome?: string): boolean => outcome === 'succeeded' || outcome === 'unverified';

@@ -1,4 +1,4 @@
-/** Asks a node on which ports it listens, and what some of its units have logged last. */
+/** Asks a node on which ports it listens, what some of its units have logged last, and which workers they have. */
 
 import type { Socket } from '../../model/diagnostics.ts';
 import type { LogLine } from '../../model/observation.ts';
@@ -17,13 +17,17 @@ const WITHIN_MS = 7 * 86_400_000;
 export type Inspection = {
   readonly sockets: readonly Socket[] | undefined;
   readonly lines: readonly LogLine[] | undefined;
+  /** The command lines of `mainPid` and its children, by pid. They may hold secrets: never show or keep them. */
+  readonly processes?: ReadonlyMap<number, string>;
 };
+
+export type InspectOptions = Pick<JournalQuery, 'signal'> & { readonly mainPid?: number | undefined };
 
 /** `units`: by the names that the journal has for them. Never rejects. */
 export const inspectUnits = async (
   link: Link,
   units: readonly UnitName[],
-  how: Pick<JournalQuery, 'sudo' | 'signal'>,
+  { mainPid, ...how }: InspectOptions & Pick<JournalQuery, 'sudo'>,
 ): Promise<Inspection> => {
   const list = async (): Promise<readonly Socket[] | undefined> => {
     const ran = await link.run(LISTENING_COMMAND, { timeoutMs: TIMEOUT_MS, signal: how.signal });
@@ -34,7 +38,11 @@ export const inspectUnits = async (
   const wanted = new Set(units);
   // A resolver has a UDP socket for the moment of each query.
   const lasting = new Set((await list())?.map(({ port }) => port));
+  const ps = ['ps', '-ww', '-o', 'pid,args', '-p', `${mainPid}`, '--ppid', `${mainPid}`];
+  const ran = mainPid ? await link.run(ps, { timeoutMs: TIMEOUT_MS, signal: how.signal }) : undefined;
+  const rows = ran?.ok && !ran.truncated ? [...ran.stdout.matchAll(/^ {0,9}(\d{1,9}) (.+)/gmu)] : [];
   return {
+    processes: new Map(rows.map(([, pid, args = '']) => [Number(pid), args])),
     sockets: first?.filter(({ protocol, port }) => protocol === 'tcp' || lasting.has(port)),
     lines: log?.split('\n', LINES).flatMap((text) => parseJournalLine(text, wanted)?.line ?? []),
   };

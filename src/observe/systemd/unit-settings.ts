@@ -3,6 +3,7 @@
  * may pass to. Needs no rights.
  */
 
+import { WORKLOAD_SCOPES } from '../../model/managers.ts';
 import type { NodeUnits, UnitSettings } from '../../model/observation.ts';
 import { DEPENDENCIES, JOB_TYPES, propagate, UNIT_SETTINGS, valuesOf } from '../../model/propagation.ts';
 import { remoteSequence } from '../../model/text/shell-quote.ts';
@@ -138,5 +139,10 @@ export const askUnitSettings = async (
   const again = before.flatMap(({ unit, install }) => (install === undefined ? [] : [unit]));
   for (const one of [...read.values()].filter(({ unit }) => [...installed, ...again].includes(unit)))
     read.set(one.unit, { ...one, install: await readInstall(link, one, snapshot) });
+  for (const one of [...read.values()].filter(({ unit }) => WORKLOAD_SCOPES.has(unit))) {
+    const ran = await link.run(showProperties(['Id'], [WORKLOAD_SCOPES.get(one.unit) ?? '']), options);
+    const scopes = linesOf(ran.ok ? ran.stdout : '').flatMap((line) => wordsIn(/^Id=(.+)/u.exec(line)?.[1]));
+    read.set(one.unit, { ...one, workloads: scopes.toSorted() });
+  }
   return [...read.values()];
 };

@@ -47,7 +47,7 @@ const afterCancel = ({ pending, unit }: Plan): string => {
 
 const THEN = {
   'reset-failed': 'you can start it again: it does not start by itself',
-  reload: 'it reads its configuration again, and runs on',
+  reload: 'it is told to read its configuration again; a bad one may end it',
   'daemon-reload': 'systemd reads all unit files of the node again; nothing restarts',
   enable: 'it starts at boot, but not now; systemd reads all unit files again',
   disable: 'the boot does not start it, but it is not stopped; systemd reads all unit files again',

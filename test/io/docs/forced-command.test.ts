@@ -26,6 +26,7 @@ import { partsLine } from '../../../src/observe/systemd/parts.ts';
 import { PROCESSES_COMMAND, processStatsParts } from '../../../src/observe/systemd/process-stats.ts';
 import { catCommand, statusCommand } from '../../../src/observe/systemd/read-file.ts';
 import { relationsCommand } from '../../../src/observe/systemd/relations.ts';
+import { showProperties } from '../../../src/observe/systemd/show.ts';
 import { snapshotCommand } from '../../../src/observe/systemd/systemd.ts';
 import { changesQuery } from '../../../src/observe/systemd/unit-changes.ts';
 import { FILES_COMMAND, RSS_COMMAND, UNIT_LIST_PARTS } from '../../../src/observe/systemd/unit-list.ts';
@@ -150,6 +151,12 @@ describe('the forced command', () => {
       partsLine(diagnosticsParts(units, [process.pid], ['localhost'])),
       /TasksMax[\s\S]*ran ss[\s\S]*STREAM/,
     ],
+    [
+      'the workers of a process',
+      remoteCommand('ps -ww -o pid,args -p 12 --ppid 12'.split(' ')),
+      /ran ps -ww/,
+    ],
+    ['its containers', remoteCommand(showProperties(['Id'], ['docker-*.scope'])), /docker-\*\.scope/],
     ['its processes', remoteCommand(PROCESSES_COMMAND), /ran ps -e/],
     [
       'what its kernel knows',
@@ -218,6 +225,7 @@ describe('the forced command', () => {
     'systemctl show x > y',
     'systemctl show x\nid',
     'cat /etc/passwd',
+    'ps -ww -o pid,args -p 12 --ppid 12 -A',
     "timeout -s KILL 5 env 'LC_ALL=C' id",
     "timeout -s KILL 5 env 'LC_ALL=C' find -L /etc -delete -maxdepth 4 -type f -size -1024k",
     "timeout -s KILL 5 env 'LC_ALL=C' rpm -qf /bin/sh --pipe id",

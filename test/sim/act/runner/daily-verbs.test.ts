@@ -9,7 +9,7 @@ const RELOADS = { canReload: true };
 type Facts = Partial<UnitFacts>;
 
 it.each<[Verb, string, Facts, Facts]>([
-  ['reload', 'succeeded', RELOADS, RELOADS],
+  ['reload', 'unverified', RELOADS, RELOADS],
   ['reload', 'failed', RELOADS, { ...RELOADS, hasFailedReload: true }],
   ['reload', 'failed', RELOADS, { ...RELOADS, invocation: 'after' }],
   ['enable', 'succeeded', { unitFile: 'disabled' }, { unitFile: 'enabled' }],

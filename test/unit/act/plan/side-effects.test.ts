@@ -17,6 +17,8 @@ type Setup = {
   /** The answers about db's unit file and the links on the node. */
   readonly file?: string | null;
   readonly links?: string;
+  /** What systemctl prints about the scopes of containers. */
+  readonly scopes?: string;
 };
 
 const DOWN = 'ActiveState=inactive';
@@ -28,7 +30,7 @@ FailureAction=none
 RefuseManualStop=no
 OnFailureJobMode=replace`;
 
-const nodeWith = (shown: Shown, { file = '', links = '' }: Setup): Link => {
+const nodeWith = (shown: Shown, { file = '', links = '', scopes = '' }: Setup): Link => {
   const said = (stdout: string, exitCode = 0) =>
     Promise.resolve({ ok: true as const, exitCode, stdout, stderr: '', truncated: false, durationMs: 1 });
   const block = (unit: string): string =>
@@ -39,7 +41,10 @@ const nodeWith = (shown: Shown, { file = '', links = '' }: Setup): Link => {
       : (command.split(' -- ')[1] ?? '').split(' ').map(block).join('\n');
   const link: Pick<Link, 'run' | 'runLine'> = {
     runLine: (line) => said(line.split('; ').map(answer).join('')),
-    run: ([program]) => (program === 'find' ? said(links) : said(file ?? '', file === null ? 1 : 0)),
+    run: (words) => {
+      if (words.includes('docker-*.scope')) return said(scopes);
+      return words[0] === 'find' ? said(links) : said(file ?? '', file === null ? 1 : 0);
+    },
   };
   return link as Link;
 };
@@ -130,6 +135,18 @@ describe('what a plan says of the settings of its units', () => {
     ['restart', '', { 'web.service': null }],
   ])('nothing at a %s with %j and %j', async (verb, own, others) => {
     expect(said(await planned(verb, { 'db.service': own, ...others }))).toEqual([]);
+  });
+
+  it('needs the name if Docker goes along, and lists its containers apart from the hazard', async () => {
+    const scope = (digit: string): string => `Id=docker-${digit.repeat(64)}.scope\n\n`;
+    const shown = { 'db.service': 'ConsistsOf=docker.service' };
+    const plan = await planned('restart', shown, { scopes: scope('b') + scope('a') });
+    expect(plan.hazards).toEqual([expect.stringContaining('the containers of docker stop')]);
+    expect(plan.effects).toContain('running containers: docker-aaaaaaaaaaaa and docker-bbbbbbbbbbbb');
+    // With the cgroupfs driver, containers have no scopes.
+    expect((await planned('restart', shown)).hazards).toEqual(plan.hazards);
+    const reload = await planned('reload', { 'db.service': 'PropagatesReloadTo=docker.service' });
+    expect(reload.hazards).toBeUndefined();
   });
 
   it('knows that a restart passes no stop on in systemd 252', async () => {

@@ -1,0 +1,152 @@
+/** Acts on programs whose exit code hides a failure, and on Docker, whose containers no unit dependency shows. */
+import { expect, it } from 'vitest';
+import { bareDesk, type Desk, lab, onHost, sh, shown } from '../../hosts.ts';
+
+const NODE = 'node01';
+const desk = (): Desk => bareDesk(['--nodes', NODE]);
+
+const put = (path: string, ...lines: readonly string[]): Promise<string> =>
+  onHost(NODE, 'sh', '-c', 'mkdir -p "$(dirname "$0")"; printf "%s\\n" "$@" >"$0"', path, ...lines);
+
+/** Runs an action, and returns the first and the last object of its JSON: the plan and the end. */
+const act = async (at: Desk, ...words: readonly string[]) => {
+  const lines = (await at.run(...words, '--json')).stdout.split('\n');
+  return { plan: JSON.parse(lines[0] ?? ''), end: JSON.parse(lines.at(-1) ?? '') };
+};
+
+const reload = async (at: Desk, name: string) =>
+  (await act(at, 'systemctl', 'reload', `${name}@${NODE}`, '--confirm', name)).end;
+
+const page = (): Promise<string> => onHost(NODE, 'curl', '-s', 'localhost');
+
+/** Runs Python code in a unit of its own, and waits until `ss` lists a socket that fits the filter. */
+const holdSocket = async (code: string, filter: string): Promise<void> => {
+  await onHost(NODE, 'systemd-run', 'python3', '-c', `import socket, time; ${code}; time.sleep(900)`);
+  await expect.poll(() => sh(NODE, `ss -H -t -p ${filter}`)).toContain('python3');
+};
+
+const holdPort = () => holdSocket("s = socket.create_server(('', 8090))", '-l sport :8090');
+
+/** An unfinished request keeps the present worker alive after a reload. */
+const holdRequest = () =>
+  holdSocket("s = socket.create_connection(('127.0.0.1', 80)); s.send(b'GET / HTTP/1.1\\r\\n')", 'dport :80');
+
+const allowSystemctl = () => put('/etc/sudoers.d/all', 'ops ALL=(root) NOPASSWD: /usr/bin/systemctl');
+
+it('tells a reload of HAProxy that works from one that cannot bind its port', async () => {
+  const config = (...more: readonly string[]) =>
+    put(
+      '/etc/haproxy/haproxy.cfg',
+      ...['defaults', ' mode http', ' timeout client 9m', ' timeout server 5s', ' timeout connect 5s'],
+      ...['frontend web', ' bind :80', ' http-request return status 200', ...more],
+    );
+  await allowSystemctl();
+  await config();
+  await sh(NODE, 'systemctl enable --now haproxy');
+  const at = desk();
+  await holdRequest();
+  expect(await reload(at, 'haproxy')).toMatchObject({ outcome: 'succeeded', exitCode: 0 });
+  // The main process, the new worker, and the old one with its request.
+  expect(await onHost(NODE, 'pgrep', '-c', 'haproxy')).toBe('3');
+
+  await holdPort();
+  await config(' bind :8090');
+  expect(await reload(at, 'haproxy')).toMatchObject({
+    outcome: 'failed',
+    exitCode: 1,
+    words: expect.stringContaining('Reload failed!'),
+  });
+  expect(await shown(NODE, 'haproxy', 'ReloadResult')).toBe('success');
+});
+
+it('reports no success for a reload that nginx drops, or that ends Apache', async () => {
+  const site = (listen: string, text: string) =>
+    put(
+      '/etc/nginx/conf.d/a.conf',
+      `server { listen ${listen}; client_header_timeout 9m; return 200 ${text}; }`,
+    );
+  await allowSystemctl();
+  await site('80', 'one');
+  await sh(NODE, 'rm /etc/nginx/sites-enabled/default; systemctl enable --now nginx');
+  const at = desk();
+  await holdRequest();
+  await site('80', 'two');
+  expect(await reload(at, 'nginx')).toMatchObject({ outcome: 'succeeded', exitCode: 0 });
+  expect(await page()).toBe('two');
+  expect(await onHost(NODE, 'pgrep', '-a', 'nginx')).toContain('is shutting down');
+
+  await site('127.0.0.1:80', 'three');
+  expect(await reload(at, 'nginx')).toMatchObject({ outcome: 'unverified', exitCode: 3 });
+  expect(await page()).toBe('two');
+  expect(at.audit().at(-1)).toMatchObject({ phase: 'outcome', outcome: 'unverified' });
+
+  await sh(NODE, 'systemctl disable --now nginx; systemctl enable --now apache2');
+  const second = desk();
+  expect(await reload(second, 'apache2')).toMatchObject({ outcome: 'succeeded' });
+  await holdPort();
+  await sh(NODE, 'echo Listen 8090 >>/etc/apache2/ports.conf');
+  expect(await reload(second, 'apache2')).toMatchObject({ exitCode: 1 });
+  expect(await shown(NODE, 'apache2', 'ActiveState')).toBe('failed');
+});
+
+it('names the containers that a restart of Docker stops, and needs the name', async () => {
+  await allowSystemctl();
+  await sh(NODE, 'systemctl enable --now docker; tar -C /usr -c bin/busybox | docker import - box');
+  const id = await sh(NODE, 'docker run -d --network host --stop-signal KILL box /bin/busybox sleep 900');
+  const running = () => onHost(NODE, 'docker', 'ps', '-q');
+  const at = desk();
+  const { plan, end } = await act(at, 'restart', `docker@${NODE}`, '--yes');
+  expect(plan).toMatchObject({
+    typed: 'docker',
+    hazards: [expect.stringContaining('containers')],
+    effects: [expect.stringContaining(id.slice(0, 12))],
+  });
+  expect(end).toMatchObject({ outcome: 'unconfirmed' });
+  expect(await running()).toBe(id.slice(0, 12));
+
+  await act(at, 'restart', `docker@${NODE}`, '--confirm', 'docker');
+  expect(await running()).toBe('');
+});
+
+it('quotes the error of cloud-init, and offers no rerun that would run nothing', async () => {
+  await allowSystemctl();
+  await put('/var/lib/cloud/seed/nocloud/meta-data', 'instance-id: one');
+  await put(
+    '/var/lib/cloud/seed/nocloud/user-data',
+    '#cloud-config',
+    `runcmd: ['echo "error: token has expired" >&2; false']`,
+  );
+  await put(
+    '/etc/cloud/cloud.cfg.d/99-lab.cfg',
+    ...['datasource_list: [NoCloud, None]', 'network: {config: disabled}', 'preserve_hostname: true'],
+    ...['cloud_init_modules: []', 'cloud_config_modules: [runcmd]', 'cloud_final_modules: [scripts-user]'],
+  );
+  await sh(
+    NODE,
+    'rm /etc/cloud/cloud-init.disabled; systemctl mask systemd-networkd-wait-online; systemctl enable nginx',
+  );
+  await lab('reboot', NODE);
+  await expect.poll(() => shown(NODE, 'cloud-init-main', 'ActiveState')).toBe('failed');
+  const at = desk();
+  const { stdout } = await at.run('status');
+  process.stderr.write(`${stdout}\n${(await at.run('status', '--json')).stdout}\n`);
+  expect(stdout).toContain('token has expired');
+  expect(stdout).not.toContain('rerun');
+  expect(await at.status()).toMatchObject({ causes: [{ services: ['cloud-init-main'] }] });
+  for (const name of ['cloud-final', 'cloud-init-main']) {
+    const { end } = await act(at, 'restart', `${name}@${NODE}`, '--confirm', name);
+    expect(end).toMatchObject({ outcome: 'refused', words: expect.stringContaining('cloud-init status') });
+  }
+
+  // The same wrapper under a name that the console does not know.
+  await sh(
+    NODE,
+    `cp /usr/lib/systemd/system/cloud-final.service /etc/systemd/system/setup.service
+    printf '[Service]\\nExecStartPre=test -e /run/token\\n' >>/etc/systemd/system/setup.service
+    sed -i /^Wants=/d /etc/systemd/system/setup.service; systemctl enable --now setup; touch /run/token`,
+  );
+  expect((await act(desk(), 'restart', `setup@${NODE}`, '--confirm', 'setup')).end).toMatchObject({
+    outcome: 'unverified',
+    words: expect.stringContaining('Connection refused'),
+  });
+});

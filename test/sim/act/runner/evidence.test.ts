@@ -1,0 +1,109 @@
+/** Tests that a reload or a rerun succeeds only on evidence of its effect. The texts are those of the real programs. */
+import { expect, it } from 'vitest';
+import type { LogLine } from '../../../../src/model/observation.ts';
+import type { Inspection } from '../../../../src/observe/systemd/inspect.ts';
+import { simulate } from '../../harness/simulated.ts';
+import { bench } from './bench.ts';
+
+type Processes = Readonly<Record<number, string>>;
+
+const UNIT = 'fiberlb.service';
+const MASTER = 'nginx: master process /usr/sbin/nginx';
+const WORKER = 'nginx: worker process';
+const HAPROXY = '/usr/sbin/haproxy -Ws -f /etc/haproxy/haproxy.cfg';
+const POSTGRES = { 1: '/usr/lib/postgresql/17/bin/postgres -D /data', 2: 'postgres: checkpointer' };
+
+/** `texts`: oldest first. Process 1 is the main one. */
+const inspection = (processes: Processes, ...texts: readonly string[]): Inspection => ({
+  sockets: [],
+  processes: new Map(Object.entries(processes).map(([pid, args]) => [Number(pid), args])),
+  lines: texts
+    .map(
+      (text, at): LogLine => ({
+        unit: UNIT,
+        atMs: at + 1,
+        priority: 6,
+        from: 'unit',
+        text,
+        invocation: 'after',
+      }),
+    )
+    .toReversed(),
+});
+
+/** Reloads a unit whose node gives these answers in turn, the first before the command and the last from then on. */
+const reloaded = async (answers: Inspection[], statusText = 'Ready.') => {
+  const facts = { invocation: 'before', canReload: true, mainPid: 1, statusText: 'Ready.' };
+  const { server, runner, planOf, poller } = await bench({
+    units: { [UNIT]: facts },
+    inspect: async () => (answers.length > 1 ? answers.shift() : answers[0]) as Inspection,
+  });
+  server.handle((_command, reply) => {
+    poller.units = { [UNIT]: { ...facts, statusText } };
+    reply(0);
+  });
+  const target = { kind: 'instance', service: 'fiberlb', node: 'node02' } as const;
+  return (await runner.execute(planOf({ verb: 'reload', target }))).outcome;
+};
+
+// biome-ignore format: one case in a line
+it.each<[string, string, Processes, Processes]>([
+  ['all workers are new', 'succeeded', { 1: MASTER, 2: WORKER }, { 1: MASTER, 3: WORKER }],
+  ['an old worker drains', 'succeeded', { 1: MASTER, 2: WORKER }, { 1: MASTER, 2: `${WORKER} is shutting down`, 3: WORKER }],
+  ['a new main program has forked', 'succeeded', { 1: HAPROXY, 2: HAPROXY }, { 1: `${HAPROXY} -sf 2`, 2: HAPROXY, 3: `${HAPROXY} -sf 2` }],
+  ['the workers stay', 'unverified', { 1: MASTER, 2: WORKER }, { 1: MASTER, 2: WORKER }],
+  ['a pool grows', 'unverified', { 1: 'apache2', 2: 'apache2' }, { 1: 'apache2', 2: 'apache2', 3: 'apache2' }],
+  ['a pool gets its first worker', 'unverified', { 1: MASTER }, { 1: MASTER, 2: WORKER }],
+  ['a script starts another program', 'unverified', { 1: 'sh loop', 2: 'sleep 1' }, { 1: 'sh loop', 3: 'sleep 1' }],
+  ['the processes are hidden afterwards', 'unverified', { 1: MASTER, 2: WORKER }, {}],
+])('a reload after which %s ends as %s', async (_, outcome, before, after) => {
+  expect(await reloaded([inspection(before), inspection(after)])).toBe(outcome);
+});
+
+it('waits for the workers of a slow reload', async () => {
+  const old = inspection({ 1: MASTER, 2: WORKER });
+  expect(await reloaded([old, old, inspection({ 1: MASTER, 3: WORKER })])).toBe('succeeded');
+});
+
+it('believes a unit that reports a failed reload in its status', async () => {
+  expect(await reloaded([inspection({})], 'Reload failed!')).toBe('failed');
+});
+
+it.each([
+  ['LOG:  configuration file "/data/postgresql.conf" contains errors; no changes were applied', 'failed'],
+  ['LOG:  received SIGHUP, reloading configuration files', 'unverified'],
+  ['ERROR:  relation "orders" does not exist', 'unverified'],
+])('a reload that is followed by the line %j ends as %s', async (line, outcome) => {
+  expect(await reloaded([inspection(POSTGRES, 'ready'), inspection(POSTGRES, 'ready', line)])).toBe(outcome);
+});
+
+it.each([
+  [['nc: /run/cloud-init/share/final.sock: Connection refused'], 'unverified'],
+  [['attempt 1 failed: Connection refused', 'joined the cluster'], 'succeeded'],
+  [['12 files copied, 0 errors'], 'succeeded'],
+  [[], 'succeeded'],
+])('a step that logs %j and exits with 0 ends as %s', async (lines, outcome) => {
+  const step = 'flaredb-cluster-join';
+  const { server, runner, planOf, poller } = await bench({
+    units: { [`${step}.service`]: { type: 'oneshot', active: 'failed', sub: 'failed', result: 'exit-code' } },
+    inspect: async () => inspection({}, ...lines),
+  });
+  server.handle((_command, reply) => {
+    poller.units = { [`${step}.service`]: { type: 'oneshot', sub: 'exited', invocation: 'after' } };
+    reply(0);
+  });
+  const plan = planOf({ verb: 'rerun', target: { kind: 'step', step, node: 'node02' } });
+  expect(await runner.execute(plan)).toMatchObject({ outcome });
+});
+
+it('continues a rollout after an unverified reload, and does not call it a success', async () => {
+  const cluster = simulate();
+  const { exitCode, stdout } = await cluster.run('systemctl', 'reload', 'fiberlb', '--yes', '--json');
+  const unverified = { outcome: 'unverified' };
+  expect(exitCode).toBe(3);
+  expect(JSON.parse(stdout.split('\n').at(-1) ?? '')).toMatchObject({
+    ...unverified,
+    actions: [unverified, unverified, unverified],
+  });
+  expect(cluster.audit().filter(({ phase }) => phase === 'outcome')).toMatchObject(Array(3).fill(unverified));
+});
