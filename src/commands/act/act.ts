@@ -54,7 +54,7 @@ const ACTION_EXITS: readonly Row[] = [
   ['0', 'done and healthy; with --dry-run: it could run'],
   ['1', 'it ran but failed, or is not healthy; or not all targets are done'],
   ['2', 'refused; nothing was sent'],
-  ['3', 'result unknown: the connection was lost, or watching ended early'],
+  ['3', 'result unknown: effect not verified, connection lost, or watching ended'],
   ['77', 'read-only or not confirmed; nothing was sent'],
   ['130, 143', 'a signal ended the watching; the action itself continues'],
 ];
