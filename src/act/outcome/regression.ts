@@ -99,7 +99,7 @@ const workersOf = (mainPid: number, { processes }: Inspection): readonly [number
 
 /**
  * What the workers and the log prove about a reload; undefined if nothing. Pools start workers on demand, so the old
- * ones must be gone too, unless the main process has executed itself again and forked the new one, as in HAProxy. Pure.
+ * ones must be gone too, unless a new one has taken over from them by their pids, as with HAProxy's `-sf`. Pure.
  */
 export const reloadEvidence = (
   mainPid: number,
@@ -108,8 +108,8 @@ export const reloadEvidence = (
 ): ActionEnd | undefined => {
   const [old, workers] = [new Map(workersOf(mainPid, before)), workersOf(mainPid, now)];
   const added = workers.flatMap(([pid, args]) => (old.has(pid) ? [] : args));
-  const [was, main] = [before.processes?.get(mainPid), now.processes?.get(mainPid) ?? ''];
-  const isReplaced = added.length === workers.length || (main !== was && added.includes(main));
+  const named = new Set(added.join(' ').split(' '));
+  const isReplaced = workers.every(([pid]) => !old.has(pid) || named.has(`${pid}`));
   if (old.size > 0 && added.length > 0 && isReplaced)
     return { outcome: 'succeeded', words: 'reloaded: it has new workers, and is healthy', brief: 'reloaded' };
   const errors = newErrors(before.lines ?? now.lines ?? [], now.lines ?? []);

@@ -129,7 +129,6 @@ it('quotes the error of cloud-init, and offers no rerun that would run nothing',
   await expect.poll(() => shown(NODE, 'cloud-init-main', 'ActiveState')).toBe('failed');
   const at = desk();
   const { stdout } = await at.run('status');
-  process.stderr.write(`${stdout}\n${(await at.run('status', '--json')).stdout}\n`);
   expect(stdout).toContain('token has expired');
   expect(stdout).not.toContain('rerun');
   expect(await at.status()).toMatchObject({ causes: [{ services: ['cloud-init-main'] }] });

@@ -50,7 +50,7 @@ const reloaded = async (answers: Inspection[], statusText = 'Ready.') => {
 it.each<[string, string, Processes, Processes]>([
   ['all workers are new', 'succeeded', { 1: MASTER, 2: WORKER }, { 1: MASTER, 3: WORKER }],
   ['an old worker drains', 'succeeded', { 1: MASTER, 2: WORKER }, { 1: MASTER, 2: `${WORKER} is shutting down`, 3: WORKER }],
-  ['a new main program has forked', 'succeeded', { 1: HAPROXY, 2: HAPROXY }, { 1: `${HAPROXY} -sf 2`, 2: HAPROXY, 3: `${HAPROXY} -sf 2` }],
+  ['a new worker names the old one', 'succeeded', { 1: HAPROXY, 2: HAPROXY }, { 1: HAPROXY, 2: HAPROXY, 3: `${HAPROXY} -sf 2` }],
   ['the workers stay', 'unverified', { 1: MASTER, 2: WORKER }, { 1: MASTER, 2: WORKER }],
   ['a pool grows', 'unverified', { 1: 'apache2', 2: 'apache2' }, { 1: 'apache2', 2: 'apache2', 3: 'apache2' }],
   ['a pool gets its first worker', 'unverified', { 1: MASTER }, { 1: MASTER, 2: WORKER }],
