@@ -4,6 +4,6 @@
 export const CLOUD_INIT_MAIN = 'cloud-init-main.service';
 
 export const isCloudInit = (unit: string): boolean =>
-  /^cloud-(?:init(?:-main|-local|-network)?|config|final)\.service$/u.test(unit);
+  /^(?:cloud-init(?:-main|-local|-network)?|cloud-config|cloud-final)\.service$/u.test(unit);
 
 export const CLOUD_INIT_REMEDY = 'run the failed module by hand (cloud-init status --long names it)';

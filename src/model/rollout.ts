@@ -97,7 +97,3 @@ export type Rollout = {
   /** "waiting for quorum 3/3: chainfire has 2", "stopped: node02 not healthy: …; done node01; not touched node03". */
   readonly words: string;
 };
-
-/** The number of steps that have run without evidence of their effect. */
-export const unverifiedCount = (steps: readonly RolloutStep[]): number =>
-  steps.filter((step) => step.state === 'ended' && step.action.outcome === 'unverified').length;

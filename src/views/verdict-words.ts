@@ -1,5 +1,6 @@
 /** Maps verdicts and other states to texts and colours, for all views. */
 
+import { unverifiedCount } from '../act/plan/rollout-text.ts';
 import type { Tone } from '../hooks/screen/theme.ts';
 import type { Action, ActionOutcome } from '../model/action.ts';
 import { isPowerless } from '../model/actions/permissions.ts';
@@ -8,7 +9,7 @@ import type { CapabilityStatus, Cluster, InstanceState, PushedEvents, Verdict } 
 import type { NodeName } from '../model/inventory.ts';
 import { isSystemdSilent } from '../model/lookup.ts';
 import type { LinkState, NodeRights } from '../model/observation.ts';
-import { type Rollout, unverifiedCount } from '../model/rollout.ts';
+import type { Rollout } from '../model/rollout.ts';
 
 /** The order in which verdicts are counted. */
 export const WORST_FIRST: readonly Verdict[] = [

@@ -10,7 +10,8 @@ const { name, services, firstBoot, capabilities, outside = [] } = builtinTopolog
 
 const OWN_WORDS = [
   name,
-  'cloud',
+  // cloud-init is other software.
+  'cloud(?!-init|-config|-final)',
   'VMs',
   ...[...services, ...firstBoot.steps, ...outside].map((one) => one.name),
   // The others are plain words, such as "dns" and "metrics", and well-known ports.

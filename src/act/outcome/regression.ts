@@ -101,11 +101,7 @@ const workersOf = (mainPid: number, { processes }: Inspection): readonly [number
  * What the workers and the log prove about a reload; undefined if nothing. Pools start workers on demand, so the old
  * ones must be gone too, unless a new one has taken over from them by their pids, as with HAProxy's `-sf`. Pure.
  */
-export const reloadEvidence = (
-  mainPid: number,
-  before: Inspection,
-  now: Inspection,
-): ActionEnd | undefined => {
+const reloadEvidence = (mainPid: number, before: Inspection, now: Inspection): ActionEnd | undefined => {
   const [old, workers] = [new Map(workersOf(mainPid, before)), workersOf(mainPid, now)];
   const added = workers.flatMap(([pid, args]) => (old.has(pid) ? [] : args));
   const named = new Set(added.join(' ').split(' '));

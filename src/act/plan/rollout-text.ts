@@ -67,3 +67,7 @@ export const rolloutText = ({ plan, state, asked, steps, words }: Rollout): stri
     }
   }
 };
+
+/** The number of steps that have run without evidence of their effect. */
+export const unverifiedCount = (steps: Rollout['steps']): number =>
+  steps.filter((step) => step.state === 'ended' && step.action.outcome === 'unverified').length;

@@ -86,7 +86,8 @@ it('sends its own systemctl command when there is no fault, and writes two audit
   for (const [verb, target] of ALL) {
     cluster.wires.sent.length = 0;
     const { exitCode, stdout } = await act(cluster, verb, target);
-    expect(exitCode, stdout).toBe(0);
+    // The demo's services have no workers that would prove a reload.
+    expect(exitCode, stdout).toBe(verb === 'reload' ? 3 : 0);
     expect(changing(cluster).join('\n')).toContain(`sudo -n systemctl ${verbs[verb].systemctl.join(' ')}`);
   }
   expect(cluster.audit().map(({ verb, phase }) => `${verb} ${phase}`)).toEqual(
