@@ -5,6 +5,7 @@ units: [haproxy]
 programs: [haproxy]
 start: 2s
 balances: true
+rejectsEmptyRequests: true
 checks:
   # A page, a redirect or a refusal proves that the server works. The other answers, 500 to 504, mean that it does
   # not reach the program that makes its pages.

@@ -1,15 +1,19 @@
 /** Reads the services of nodes that no file describes, for the console and for single commands. */
+import { rmSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import type { App } from '../../app/app.ts';
 import { type Discovered, describe, isAsking, NOTHING_YET } from '../../config/discovery/describe.ts';
 import { type DiscoverOptions, discover, hasUnits } from '../../config/discovery/discover.ts';
 import { remember } from '../../config/discovery/memory-file.ts';
+import { rememberRejections } from '../../config/discovery/rejections.ts';
 import type { DiscoveryResult } from '../../config/discovery/write-files.ts';
 import { keepIdentity } from '../../config/identity.ts';
 import type { LoadedConfig } from '../../config/load.ts';
+import { statePath } from '../../config/paths.ts';
 import { builtinTopology } from '../../config/topology/builtin.ts';
 import type { Config } from '../../config/types.ts';
 import { pause } from '../../lib/pause.ts';
+import { tryRead } from '../../lib/try-read.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { plural } from '../../model/text/durations.ts';
 import { createProber, type Prober } from '../../observe/checks/prober.ts';
@@ -49,8 +53,9 @@ type Cluster = {
 async function* findServices(
   cluster: Cluster,
   options: Pick<DiscoverOptions, 'rounds' | 'watchMs' | 'isQuietFor'>,
-  { clock, random, stopped }: Pick<CommandContext, 'clock' | 'random' | 'stopped'>,
+  context: CommandContext,
 ): AsyncGenerator<DiscoveryResult> {
+  const { clock, random, stopped } = context;
   const { knownRoutes } = cluster;
   const link = (node: NodeName) => cluster.links?.link(node);
   const open = () => {
@@ -70,13 +75,17 @@ async function* findServices(
     }
     return latest.prober.probe(target, signal);
   };
+  const file = `${statePath(context, 'clusters')}/${cluster.config().inventory.id}.rejected`;
+  // An operator who runs `discover` may have changed a service, so that command sends every request again.
+  if (options.rounds === ROUNDS.files) tryRead(() => rmSync(file));
+  const settings = () => settingsOf(cluster.config());
   try {
     yield* discover({
       nodes: () => nodesOf(cluster.config()),
       link,
-      prober: { probe, close },
+      prober: { probe: rememberRejections({ probe, close }, file, clock.now, settings), close },
       ignored: () => cluster.config().ignoredUnits,
-      settings: () => settingsOf(cluster.config()),
+      settings,
       signal: stopped,
       ...options,
     });

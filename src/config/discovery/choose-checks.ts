@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { readAnswer } from '../../diagnose/facts/answer.ts';
+import { HEALTH_PATHS, NO_PAGE, VAGUE_PATHS } from '../../diagnose/logs/own-requests.ts';
 import { isHttp, valuesOf } from '../../model/checks/kinds.ts';
 import type { CheckTarget, ClusterNode, NodeName } from '../../model/inventory.ts';
 import type { ProbeResult } from '../../model/observation.ts';
@@ -28,36 +29,19 @@ export type ChosenCheck = {
   readonly isClosed?: true;
 };
 
-/** Where programs commonly tell their health, the most telling first. One that only says "alive" hides faults. */
-const HEALTH_PATHS = [
-  '/health',
-  '/actuator/health',
-  '/api/health',
-  '/_cluster/health',
-  '/q/health',
-  '/healthcheck',
-  '/_health',
-  '/health/ready',
-  '/-/ready',
-  '/readyz',
-  '/healthz',
-  '/-/healthy',
-  '/ready',
-  '/livez',
-];
-/** These may be any other page of a program. They count only with an answer that is about health. */
-const VAGUE_PATHS = ['/up', '/status', '/ping'];
 /** One word, a status in JSON, or the page of Rails. */
 const OF_HEALTH =
   /^\W{0,3}(?:ok|pong|up)\W{0,3}$|^\{\s*"status": ?"(?:ok|up|pass|healthy)"|<body style="background-color: (?:green|red)"><\/body>/iu;
-/** Some programs answer 200 to any path; their health page proves nothing. */
-const NO_PAGE = '/no-such-page-of-plasmatop';
 /** A service with more ports than this is asked about the first ones only. */
 const PORTS_ASKED = 4;
 /** A load balancer has a port for each service behind it, and its own page may be on any. */
 const BALANCER_PORTS_ASKED = 12;
 /** MariaDB refuses hosts that connect often without a login, also a load balancer that only passes connections on. */
 export const MARIADB_PORT = 3306;
+/** The registered ports of FTP, ssh, mail, DNS, RPC, LDAP, SMB, NFS, databases and brokers. They never get HTTP. */
+export const NO_WEB_PORTS: ReadonlySet<number> = new Set([
+  21, 22, 24, 25, 53, 110, 111, 143, 389, 445, 465, 587, 636, 993, 995, 1883, 2049, 5432, 5672, 6379, 11211,
+]);
 
 const LOOPBACK = '127.0.0.1';
 
@@ -71,7 +55,8 @@ const pageOf = ({ answer }: ProbeResult) => (answer?.kind === 'http' ? answer : 
 /** 0 if no web server has answered. */
 const statusOf = (result: ProbeResult): number => pageOf(result)?.status ?? 0;
 
-const isOfWeb = ({ kind }: WrittenCheck): boolean => ['http', 'https', 'grpc'].includes(kind);
+const protocolOf = ({ kind }: WrittenCheck): string =>
+  ['http', 'https', 'grpc'].includes(kind) ? 'web' : kind;
 
 const isTimeout = (result: ProbeResult): boolean => !result.ok && result.failure.kind === 'timeout';
 
@@ -125,8 +110,9 @@ const knownCheck = async (
   for (const port of ordered) {
     for (const variant of withTwin({ ...check, port })) {
       const result = await ask(variant);
-      if (!identifiesProgram(variant, result)) continue;
-      if (await isBlank(variant, result, ask)) break;
+      // A port for TLS answers a plain request with 400. After any other status, the scheme was the right one.
+      if (!identifiesProgram(variant, result) && [0, 400].includes(statusOf(result))) continue;
+      if (!identifiesProgram(variant, result) || (await isBlank(variant, result, ask))) break;
       if (!isRedirecting(result)) return [variant];
       redirecting ??= variant;
     }
@@ -374,10 +360,15 @@ export const chooseChecks = async (
   });
 
   const found: WrittenCheck[] = [];
+  /** The ports that may get a request of this protocol. A program logs an error for a foreign one, or waits for more. */
+  const portsFor = (protocol: string): readonly number[] =>
+    ports.filter((port) => {
+      const spoken = [...found, ...(known?.checks ?? [])].filter((one) => one.port === port).map(protocolOf);
+      if (protocol === 'tcp' || spoken.includes(protocol)) return true;
+      return spoken.every((other) => other === 'tcp') && !(protocol === 'web' && NO_WEB_PORTS.has(port));
+    });
   for (const one of known?.checks ?? []) {
-    // A web server waits for the rest of a request that is in another protocol, and so would the search.
-    const isWeb = (port: number): boolean => found.some((page) => page.port === port && isOfWeb(page));
-    const fitting = one.kind === 'tcp' || isOfWeb(one) ? ports : ports.filter((port) => !isWeb(port));
+    const fitting = portsFor(protocolOf(one));
     if (!found.some(({ id }) => id === one.id)) found.push(...(await knownCheck(one, fitting, ask)));
   }
   // The kernel accepts connections for a program that hangs, so its port would pass.
@@ -386,7 +377,7 @@ export const chooseChecks = async (
   const password = `${node} asks for a password: services.${name}.headers names a file with it`;
   const off = unansweredChecks(known, found, locked, password);
   const speaksHttp = known?.checks.some(({ kind }) => kind === 'http') ?? true;
-  for (const port of ports)
+  for (const port of portsFor('web'))
     if (found.length === 0 && speaksHttp) found.push(...(await healthPage(port, ask)));
   if (found.length > 0) {
     const answered = chosen(found, `answers on ${node}`).map(async (one): Promise<ChosenCheck> => {

@@ -33,6 +33,7 @@ import {
   unitsLine,
   userUnitsLine,
 } from './node-answers.ts';
+import type { rememberRejections } from './rejections.ts';
 import { type DiscoveryResult, modelNode, portsInstead } from './write-files.ts';
 
 type Place = Pick<ClusterNode, 'name' | 'address' | 'via'>;
@@ -41,7 +42,8 @@ export type DiscoverOptions = {
   /** Read again each time: a changed configuration may name others. */
   readonly nodes: () => readonly Place[];
   readonly link: (node: NodeName) => Link | undefined;
-  readonly prober: Prober;
+  /** Each probe also gets the unit that listens on the port. */
+  readonly prober: Omit<Prober, 'probe'> & { readonly probe: ReturnType<typeof rememberRejections> };
   /** Units, and patterns for them, that are left out. */
   readonly ignored?: () => readonly UnitName[];
   /** What the answers to the prober depend on. When it changes, the health of all services is asked for again. */
@@ -66,7 +68,7 @@ const BETWEEN_ROUNDS_MS = 500;
 const OTHERS_MS = 2000;
 /** So many rounds later, the closed connections are listed again: soon after a boot there are few. */
 const CLOSED_ROUNDS = 5;
-/** So many looks later, servers that refused the console are asked again: each refusal may be a line in their log. */
+/** After so many looks, checks are chosen again for services that answered none. Recent rejections are not repeated. */
 const REFUSED_LOOKS = 30;
 
 /** A program may open a port without a signal of systemd. So even a calm node is asked at one of so many looks. */
@@ -99,7 +101,7 @@ const firstOf = (asking: readonly Promise<NodeFindings | undefined>[]): Promise<
  * answered, and without services. Nodes that do not answer are asked again. Ends at once when none can be asked.
  */
 export async function* discover(options: DiscoverOptions): AsyncGenerator<DiscoveryResult> {
-  const { link, prober, signal, rounds, watchMs } = options;
+  const { link, signal, rounds, watchMs } = options;
   const checks = new Map<string, readonly ChosenCheck[]>();
   /** The ports for which the checks of a service were chosen. */
   const chosenFor = new Map<string, ReadonlySet<number>>();
@@ -177,6 +179,11 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
     const connections = joined(sockets.connections, more.filter(isNew));
     answered.set(node, { ...findings, sockets: { ...sockets, connections } });
   };
+  /** The prober for the ports of a unit. `holder`: its node, for targets that name none. */
+  const proberFor = (name: UnitName, holder?: NodeName): Prober => {
+    const unitOn = (node: NodeName) => answered.get(holder ?? node)?.units.find(({ unit }) => unit === name);
+    return { ...options.prober, probe: (to, stop) => options.prober.probe(to, stop, unitOn(to.node)) };
+  };
   const membersOf = (service: DraftService): readonly AskedNode[] =>
     present()
       .filter(({ node }) => service.ports.has(node))
@@ -197,7 +204,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
       asked.map((member) => {
         const others = portsInstead(service, member.node, checks);
         const portOf = (port: number): number => others?.get(port) ?? port;
-        return askGroup(service, checks.get(name) ?? [], member, portOf, prober, signal);
+        return askGroup(service, checks.get(name) ?? [], member, portOf, proberFor(unit.unit), signal);
       }),
     );
     asked.forEach(({ node }, index) => {
@@ -219,6 +226,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
     const before = chosenFor.get(name);
     if (model === undefined || (before !== undefined && ports.isSubsetOf(before))) return;
     chosenFor.set(name, ports);
+    const prober = proberFor(service.unit.unit);
     const asked = service.known?.hasNoChecks ? { ...service, known: undefined } : service;
     const answering = await chooseAmong(asked, model, members, prober, signal);
     const ofPorts = await markClosed(service, model.node, answering, present(), (target) =>
@@ -234,7 +242,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
   const notePorts = async (found: DiscoveryResult): Promise<readonly SeenPort[]> => {
     const ignored = unitSet(options.ignored?.() ?? []);
     const noting = portsIn(found).map(async (one) => {
-      const seen = seenPorts.get(portKey(one)) ?? (await tryPort(one, prober, signal));
+      const seen = seenPorts.get(portKey(one)) ?? (await tryPort(one, proberFor(one.unit, one.node), signal));
       seenPorts.set(portKey(one), { ...seen, node: one.node, isCalled: seen.isCalled || one.isCalled });
     });
     await Promise.all(noting);
@@ -294,8 +302,8 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
     looks += 1;
     for (const [name, chosen] of checks) {
       const isRefused =
-        chosen.some(({ isOff }) => isOff) &&
-        chosen.every(({ isOff, check }) => isOff || check.kind === 'command');
+        chosen.some(({ isOff, check }) => isOff || check.kind === 'tcp') &&
+        chosen.every(({ isOff, check }) => isOff || ['command', 'tcp'].includes(check.kind));
       if (!(isRefused && looks % REFUSED_LOOKS === 0) && !chosen.some(({ isGuess }) => isGuess)) continue;
       chosenFor.delete(name);
       hasNews = true;

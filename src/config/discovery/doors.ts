@@ -9,7 +9,7 @@ import { DOOR_SCHEDULE, type Door } from '../../model/topology.ts';
 import type { Prober } from '../../observe/checks/prober.ts';
 import { baseName } from '../topology/known.ts';
 import { checkSchema } from '../topology/schema.ts';
-import { FIRST_CHANGING_PORT, lastingPorts, MARIADB_PORT } from './choose-checks.ts';
+import { FIRST_CHANGING_PORT, lastingPorts, MARIADB_PORT, NO_WEB_PORTS } from './choose-checks.ts';
 import { type DraftService, isAnyAddress, isLoopback, placesOf } from './draft.ts';
 import { type Ends, openPort, type SeenPort } from './node-answers.ts';
 import { type DiscoveryResult, portsInstead } from './write-files.ts';
@@ -51,7 +51,8 @@ export const portsIn = (found: DiscoveryResult): readonly Candidate[] => {
       const here = calls.filter(({ local }) => local.port === port);
       const { known } = service ?? {};
       const isProxy = known?.checks.some((check) => isFrontPage(checkSchema.parse(check)));
-      const page = !service || isProxy || (!known && here.some(isOutside)) ? (['http'] as const) : [];
+      const mayBeWeb = !service || isProxy || (!known && here.some(isOutside));
+      const page = mayBeWeb && !NO_WEB_PORTS.has(port) ? (['http'] as const) : [];
       const isFront = isAnyAddress(bound) && (port === 80 || port === 443);
       const moving = movable.filter(
         (host) => isFront || bound === host || here.some(({ local }) => local.host === host),

@@ -29,6 +29,8 @@ export type FoundUnit = {
   readonly manager?: ManagerName;
   /** It has run since the host was booted, and may run now. */
   readonly hasRun: boolean;
+  /** When it last became active, µs since the boot. A restart changes it. */
+  readonly readyUs?: number;
   /** It stays active after its process has ended, unless that fails. */
   readonly remains: boolean;
   /** It ended by itself, soon and without an error: it has done its work, whatever its type is. */
@@ -256,6 +258,7 @@ const unitOf = (
     unitFile: get('UnitFileState'),
     manager: managerByDropIns(properties.get('DropInPaths')),
     hasRun: readyUs > 0,
+    readyUs,
     remains: get('RemainAfterExit') === 'yes',
     isDone: isDone(properties),
     file: get('FragmentPath'),

@@ -42,6 +42,8 @@ const knownSchema = strict({
   observes: z.boolean().exactOptional(),
   /** It passes requests on, and checks its servers with connections that are open for moments only. */
   balances: z.boolean().exactOptional(),
+  /** Its HTTP ports answer an empty connection with status 400. Its other ports may lead to a database, and get no HTTP. */
+  rejectsEmptyRequests: z.boolean().exactOptional(),
   /**
    * `port` is the program's default. On a node, each check that is answered as expected is used, on whatever port the
    * program listens; otherwise its ports are only connected to. Of several with the same id, the first that is answered

@@ -68,7 +68,7 @@ const PLACEHOLDER = /[=[<("](?:unknown|undefined)\b(?! \w{1,20}(?:[ ":]|$))|\bun
 /** A client has left early, as health checks do, ours too. Python announces such a traceback with a line of its own. */
 const HANG_UP = /reset by peer|broken pipe|unexpected eof|during processing of request/iu;
 /** In an access log the status decides, whatever words the client has sent: in the common format, HAProxy's, or a table. */
-const ACCESS_STATUS = / HTTP\/[\d.]{1,3}" (\d)\d\d |\d\/\+?\d{1,9} (\d)\d\d \+?\d|\| (\d)\d\d \|/u;
+export const ACCESS_STATUS = / HTTP\/[\d.]{1,3}" (\d)\d\d |\d\/\+?\d{1,9} (\d)\d\d \+?\d|\| (\d)\d\d \|/u;
 /** The level that a program writes into its line. */
 const SAYS_ERROR = /\b(?:ERROR|FATAL)\b|\blevel"?[=:]"?(?:error|fatal)/u;
 const SAYS_INFO = /\b(?:INFO|DEBUG)\b|\blevel"?[=:]"?(?:info|debug)/u;

@@ -9,6 +9,7 @@ import { LOG_LINES_KEPT } from '../facts/pushed-events.ts';
 import { mayExplain } from './error-line.ts';
 import { knownLine } from './known-errors.ts';
 import { WARNING } from './model.ts';
+import { createEchoFilter } from './own-requests.ts';
 
 /** A number, id, time or address has a digit somewhere, or is hexadecimal by chance. */
 const VARIES =
@@ -73,10 +74,10 @@ export const sampleOf = (
     .map(({ line }) => line);
   const usual = new Set(healthy.filter(({ from }) => from === 'unit').map(hashOf));
   if (onset === undefined) return { usual: [...usual], lines: [] };
-  const lines = read
-    .filter(({ agoMs }) => agoMs <= (onset.agoMs ?? COMPLAINS_MS) + EARLY_MS)
-    .map(({ line }) => line)
-    .filter((line) => line.from === 'systemd' || (mayExplain(line) && isNew(line, usual)));
+  const recent = read.filter(({ agoMs }) => agoMs <= (onset.agoMs ?? COMPLAINS_MS) + EARLY_MS);
+  const lines = createEchoFilter()(recent.map(({ line }) => line)).filter(
+    (line) => line.from === 'systemd' || (mayExplain(line) && isNew(line, usual)),
+  );
   return { ...(healthy.length > 0 && { usual: [...usual] }), lines: lines.slice(-LOG_LINES_KEPT) };
 };
 
@@ -116,7 +117,7 @@ export const newLinesOn = (facts: LogFacts, node: NodeName, unit: UnitName): New
     ({ atMs, text }) =>
       atMs <= (pushed[0]?.atMs ?? Infinity) && !pushed.some((one) => one.atMs === atMs && one.text === text),
   );
-  return withoutUsual([...earlier, ...pushed], usualOf(facts, unit));
+  return withoutUsual([...earlier, ...createEchoFilter()(pushed)], usualOf(facts, unit));
 };
 
 /** The new lines of a unit that still runs, around the beginning of its fault at `sinceMs`. None without a comparison. */

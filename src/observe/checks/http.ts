@@ -102,9 +102,12 @@ const first = (value: string | string[] | undefined): string | undefined =>
   Array.isArray(value) ? value.join(', ') : value;
 
 /** Front ends refuse a request whose Host header is not the name in TLS; the dialler connects to the host as configured. */
-const originOf = ({ spec, serverName, port }: CheckTarget): string =>
+const originOf = ({ spec, serverName, port }: CheckTarget): string => {
+  // An administration port on loopback rejects any other name, as a defence against DNS rebinding.
+  const name = !usesTls(spec) && spec.host === '127.0.0.1' ? spec.host : serverName;
   // A URL cannot contain the zone of a link-local address.
-  `${usesTls(spec) ? 'https' : 'http'}://${hostPort(serverName.replace(/%.*/, ''), port)}`;
+  return `${usesTls(spec) ? 'https' : 'http'}://${hostPort(name.replace(/%.*/, ''), port)}`;
+};
 
 /** Converts an error after the status line to a failure of the body. */
 const brokenBody = (error: unknown, bytes: number): ProbeFailure =>

@@ -9,6 +9,7 @@ import {
   type Span,
   type Tally,
 } from '../../diagnose/logs/error-tally.ts';
+import { createEchoFilter } from '../../diagnose/logs/own-requests.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { LogErrors } from '../../model/log.ts';
 import type { FeedState, LogLine, LogObservation, NodeUnits, WallReading } from '../../model/observation.ts';
@@ -82,6 +83,7 @@ export const createLogErrorsCollector = (
   /** `untilMs`: the newest line that a query has brought. The feed brings such lines once more. */
   const tallies = new Map<UnitName, Tally & { readonly untilMs: number }>();
   const foreign = foreignUnits(topology, link.node);
+  const withoutEchoes = createEchoFilter();
   let isHeard = false;
   let wall: WallReading | undefined;
   let skewMs = 0;
@@ -92,7 +94,7 @@ export const createLogErrorsCollector = (
   const keyOf = (unit: UnitName): UnitName => serviceByUnit(topology, unit)?.unit ?? unit;
   const begin = (unit: UnitName, lines: readonly LogLine[], past?: Tally['past']) => {
     const tally = { series: new Map(), past, untilMs: lines.at(-1)?.atMs ?? 0 };
-    for (const line of lines) countLine(tally, line);
+    for (const line of withoutEchoes(lines)) countLine(tally, line);
     tallies.set(unit, tally);
     return tally;
   };
@@ -145,7 +147,7 @@ export const createLogErrorsCollector = (
     for (const batch of batches) {
       wall = batch.wall ?? wall;
       if (batch.dropped > 0) floodMs = clock.monotonic();
-      for (const line of batch.lines) {
+      for (const line of withoutEchoes(batch.lines)) {
         const [unit = line.unit] = realNames(snapshot, [line.unit]);
         const tally = units.includes(unit) ? (tallies.get(keyOf(unit)) ?? begin(keyOf(unit), [])) : undefined;
         if (tally !== undefined && line.atMs > tally.untilMs) countLine(tally, line);

@@ -1,0 +1,71 @@
+/** Keeps discovery from sending requests that a service will reject, because each one may be an error in its log. */
+
+import { hash } from 'node:crypto';
+import * as z from 'zod';
+import { tryRead } from '../../lib/try-read.ts';
+import type { CheckTarget } from '../../model/inventory.ts';
+import { type ProbeResult, resultSchema } from '../../model/observation.ts';
+import { probeFailure } from '../../observe/checks/failure.ts';
+import type { Prober } from '../../observe/checks/prober.ts';
+import { NO_OTHERS, readSafeText, saveState } from '../safe-file.ts';
+import { knownSoftware } from '../topology/known.ts';
+import type { FoundUnit } from './node-answers.ts';
+
+/** `firstMs`: when the request was first rejected. `untilMs`: when it may be sent again. */
+type Rejection = { readonly result: ProbeResult; readonly firstMs: number; readonly untilMs: number };
+const rejectionSchema = z.object({ result: resultSchema, firstMs: z.number(), untilMs: z.number() });
+const fileSchema = z.array(z.tuple([z.string(), rejectionSchema]));
+/** A service may change without a restart. So a request is repeated after a pause, which grows with each rejection. */
+const PAUSE = { minMs: 15 * 60_000, factor: 4, maxMs: 86_400_000 };
+
+/** Server errors, timeouts and overload are faults that pass. So is a dropped connection on a program's usual port. */
+const isRejection = (result: ProbeResult, isUsualPort: boolean): boolean => {
+  const { answer } = result;
+  if (answer?.kind === 'http') return Math.floor(answer.status / 100) === 4 && answer.status !== 429;
+  const kind = result.ok ? undefined : result.failure.kind;
+  if (answer?.kind === 'text') return kind === 'body' && answer.json === undefined;
+  return kind === 'no-tls' || kind === 'tls-untrusted' || (kind === 'protocol' && !isUsualPort);
+};
+
+/** Sends HTTP only if the port answers an empty connection in HTTP. No port for TLS can, so 443 and 8443 are exempt. */
+const probeIfHttp = async ({ probe }: Prober, target: CheckTarget, signal: AbortSignal) => {
+  if (target.port % 1000 === 443) return probe(target, signal);
+  const spec = { id: 'empty', kind: 'line', port: target.port, send: [], fields: [] } as const;
+  const { answer, ...result } = await probe({ ...target, spec }, signal);
+  if (answer?.kind === 'text' && answer.body.startsWith('HTTP/')) return probe(target, signal);
+  return { failure: probeFailure('protocol', 'not HTTP'), ...result, ok: false } as const;
+};
+
+/**
+ * Returns a `probe` for a port of `unit`, which gives the remembered result instead of repeating a rejected request. A
+ * restart of the unit or a change of `settings` makes it a new request. An invalid `file` counts as empty.
+ */
+export const rememberRejections = (
+  prober: Prober,
+  file: string,
+  now: () => number,
+  settings: () => unknown,
+) => {
+  const read = readSafeText(file, NO_OTHERS, 16 * 1024);
+  const saved = tryRead(() => fileSchema.parse('text' in read ? JSON.parse(read.text) : []));
+  const rejections = new Map<string, Rejection>(saved.ok ? saved.value : []);
+  return async (target: CheckTarget, signal: AbortSignal, unit?: FoundUnit): Promise<ProbeResult> => {
+    const { node, host, via, spec, port } = target;
+    const request = [node, host, via, spec, unit?.unit, unit?.readyUs, settings()];
+    const text = JSON.stringify(request, (_, value) => (value instanceof Map ? [...value] : value));
+    const key = hash('sha256', text);
+    const before = rejections.get(key);
+    if (before !== undefined && before.firstMs <= now() && now() < before.untilMs) return before.result;
+    const known = unit && knownSoftware(unit.unit, unit.program);
+    const isUsualPort = known?.checks.some((check) => check.port === port) === true;
+    const mayBeForeign = known?.rejectsEmptyRequests && spec.kind.startsWith('http') && !isUsualPort;
+    const result = await (mayBeForeign ? probeIfHttp(prober, target, signal) : prober.probe(target, signal));
+    if (signal.aborted || !isRejection(result, isUsualPort)) return result;
+    const firstMs = Math.min(now(), before?.firstMs ?? Infinity);
+    const pauseMs = Math.min(PAUSE.maxMs, Math.max(PAUSE.minMs, PAUSE.factor * (now() - firstMs)));
+    rejections.set(key, { result, firstMs, untilMs: now() + pauseMs });
+    for (const [old, { untilMs }] of rejections) if (now() - untilMs > PAUSE.maxMs) rejections.delete(old);
+    saveState(file, [...rejections]);
+    return result;
+  };
+};
