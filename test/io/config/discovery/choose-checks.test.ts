@@ -1,19 +1,21 @@
 /** Asks a real HAProxy, which has no exporter, about its backends. */
 import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
+import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type ChosenCheck, chooseChecks } from '../../../../src/config/discovery/choose-checks.ts';
 import { draftOf } from '../../../../src/config/discovery/draft.ts';
+import { rememberRejections } from '../../../../src/config/discovery/rejections.ts';
 import { topologyText } from '../../../../src/config/discovery/write-files.ts';
 import { knownSoftware } from '../../../../src/config/topology/known.ts';
 import { loadTopology } from '../../../../src/config/topology/load.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { Credentials } from '../../../../src/observe/checks/http-connect.ts';
-import { createProber } from '../../../../src/observe/checks/prober.ts';
+import { createProber, type Prober } from '../../../../src/observe/checks/prober.ts';
 import { freePort } from '../../../helpers/sshd.ts';
 import { toolOrSkip, toolPath } from '../../../helpers/tool.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
@@ -27,7 +29,14 @@ const proberWith = (credentials?: Credentials) =>
     ...(credentials && { credentials: new Map([['haproxy', credentials]]) }),
   });
 
-const configuration = (site: number, page: number, locked: number, dead: number): string => `
+const configuration = (
+  site: number,
+  page: number,
+  locked: number,
+  dead: number,
+  passing: number,
+  database: number,
+): string => `
 defaults
   mode http
   timeout connect 1s
@@ -45,6 +54,10 @@ listen page
   bind 127.0.0.1:${page}
   stats enable
   stats uri /stats
+listen database
+  mode tcp
+  bind 127.0.0.1:${passing}
+  server db1 127.0.0.1:${database}
 listen locked
   bind 127.0.0.1:${locked}
   stats enable
@@ -54,14 +67,27 @@ listen locked
 
 describe.skipIf(toolOrSkip('haproxy'))('the backends of HAProxy', () => {
   const directory = mkdtempSync(join(tmpdir(), 'pt-haproxy-'));
-  let [site, page, locked]: readonly number[] = [];
+  let [site, page, locked, passing]: readonly number[] = [];
+  let received = '';
+  const database = createServer((socket) =>
+    socket
+      .on('error', () => undefined)
+      .on('data', (data) => {
+        received += data;
+        socket.end();
+      }),
+  );
   let stop = async (): Promise<void> => undefined;
 
   beforeAll(async () => {
-    const [dead = 0, ...ports] = await Promise.all([freePort(), freePort(), freePort(), freePort()]);
-    [site = 0, page = 0, locked = 0] = ports;
+    const [dead = 0, ...ports] = await Promise.all(Array.from({ length: 5 }, freePort));
+    [site = 0, page = 0, locked = 0, passing = 0] = ports;
+    await once(database.listen(0, '127.0.0.1'), 'listening');
     const file = join(directory, 'haproxy.cfg');
-    writeFileSync(file, configuration(site, page, locked, dead));
+    writeFileSync(
+      file,
+      configuration(site, page, locked, dead, passing, (database.address() as AddressInfo).port),
+    );
     const daemon = spawn(toolPath('haproxy') ?? 'haproxy', ['-db', '-f', file], { stdio: 'ignore' });
     const ended = once(daemon, 'exit');
     stop = async () => {
@@ -71,6 +97,7 @@ describe.skipIf(toolOrSkip('haproxy'))('the backends of HAProxy', () => {
   });
   afterAll(async () => {
     await stop();
+    database.close();
     rmSync(directory, { recursive: true, force: true });
   });
 
@@ -80,7 +107,10 @@ describe.skipIf(toolOrSkip('haproxy'))('the backends of HAProxy', () => {
     if (known === undefined || service === undefined) throw new Error('HAProxy is not known');
     const open = new Map([['node01', ports.filter((port) => port !== undefined)]]);
     const own = { ...service, ports: open, localPorts: [], peerPorts: [] };
-    return chooseChecks(own, { node: 'node01', host: '127.0.0.1' }, proberWith(), never);
+    const prober = proberWith();
+    const remembering = rememberRejections(prober, join(directory, randomUUID()), Date.now, () => undefined);
+    const probe: Prober['probe'] = (to, signal) => remembering(to, signal, service.unit);
+    return chooseChecks(own, { node: 'node01', host: '127.0.0.1' }, { ...prober, probe }, never);
   };
 
   /** What the check says once it is in the topology that was written. */
@@ -115,19 +145,9 @@ describe.skipIf(toolOrSkip('haproxy'))('the backends of HAProxy', () => {
     );
   });
 
-  it('are looked for without bothering what is no HTTP server', async () => {
-    let accepted = 0;
-    const database = createServer((socket) => {
-      accepted += 1;
-      socket.on('error', () => undefined).end('who are you?\n');
-    }).listen(0, '127.0.0.1');
-    await once(database, 'listening');
-    const address = database.address();
-    const port = typeof address === 'object' ? address?.port : undefined;
-    expect((await choose(port, site, page)).map(({ check }) => check.port)).toEqual([site, page]);
-    // A connection, HTTP, and HTTPS.
-    expect(accepted).toBe(3);
-    database.close();
+  it('are looked for without sending a byte to the database behind another port', async () => {
+    expect((await choose(passing, site, page)).map(({ check }) => check.port)).toEqual([site, page]);
+    expect(received).toBe('');
   });
 
   it('are read with a password, which the configuration holds', async () => {

@@ -1,0 +1,69 @@
+/** Tests that watching adds no errors to the logs of healthy services, and reports none that it has caused. */
+
+import { expect, it } from 'vitest';
+import { bareDesk, type Desk, type Node, nodes, onHost, sh } from '../../hosts.ts';
+
+/** Like Caddy, it has an administration port on loopback, which logs an error for each foreign Host header. */
+const FRONT = `
+import http.server, threading
+class Page(http.server.BaseHTTPRequestHandler):
+    def log_message(self, *_): pass
+    def do_GET(self):
+        refused = self.server.server_port == 2019 and not self.headers['Host'].startswith(('localhost', '127.'))
+        if refused: print('{"level":"error","msg":"request error","error":"host not allowed"}')
+        self.send_response(403 if refused else 200); self.send_header('Content-Length', 0); self.end_headers()
+for place in ('', 8090), ('127.0.0.1', 2019):
+    threading.Thread(target=http.server.ThreadingHTTPServer(place, Page).serve_forever).start()
+threading.Event().wait()
+`;
+
+const addService = async (name: string, command: string, port: number): Promise<void> => {
+  const unit = `[Service]\nExecStart=${command}\n[Install]\nWantedBy=multi-user.target`;
+  const script = `echo "$0" >/etc/systemd/system/${name}.service; systemctl enable -q --now ${name}`;
+  await onHost('node03', 'sh', '-c', script, unit);
+  await expect.poll(() => sh('node03', `ss -Hltn sport = ${port}`)).not.toBe('');
+};
+
+const countOn = async (node: Node, pattern: string): Promise<number> =>
+  Number(await sh(node, `journalctl --sync; journalctl -o cat | grep -cE '${pattern}'`));
+
+const counts = async () => {
+  const total = async (pattern: string) =>
+    (await Promise.all(nodes.map((node) => countOn(node, pattern)))).reduce((sum, count) => sum + count);
+  return {
+    foreign: await total('startup packet|host not allowed'),
+    logins: await total('role "plasmatop"'),
+    paths: await total('code 404'),
+  };
+};
+
+const expectHealthy = async (desk: Desk): Promise<void> => {
+  const { verdict, headline } = await desk.status();
+  expect(verdict, headline.sentence).toBe('ok');
+};
+
+it('is rejected only at the first start, and ignores the traces of other operators', async () => {
+  await onHost('node03', 'sh', '-c', 'echo "$0" >/opt/front.py', FRONT);
+  await addService('caddy', '/usr/bin/python3 -u /opt/front.py', 2019);
+  await addService('handbook', '/usr/bin/python3 -u -m http.server -d /usr/share/doc 8095', 8095);
+
+  const regular = bareDesk();
+  await expectHealthy(regular);
+  const first = await counts();
+  expect(first).toEqual({ foreign: 0, logins: 1, paths: 18 });
+  for (let run = 0; run < 3; run += 1) await expectHealthy(regular);
+  const screen = await regular.open(120, 40);
+  await screen.until(/All \d+ services on 3 nodes are healthy/);
+  expect(await counts()).toEqual(first);
+
+  // Each of these operators has no memory. Together they log errors often and long enough for a warning.
+  for (let run = 0; run < 8; run += 1) await expectHealthy(bareDesk());
+  expect(await counts()).toEqual({ foreign: 0, logins: 9, paths: 9 * 18 });
+  expect(screen.text()).not.toContain('logs new errors');
+
+  // The same error counts if the requests are those of a real client.
+  const client =
+    'while sleep 1; do python3 -c "import urllib.request as r; r.urlopen(\'http://127.0.0.1:8095/logo.png\')"; done';
+  await onHost('node03', 'systemd-run', '-p', 'StandardError=null', 'sh', '-c', client);
+  await screen.until(/handbook logs new errors on node03/);
+});
