@@ -5,7 +5,7 @@ import type { App } from '../../app/app.ts';
 import { type Discovered, describe, isAsking, NOTHING_YET } from '../../config/discovery/describe.ts';
 import { type DiscoverOptions, discover, hasUnits } from '../../config/discovery/discover.ts';
 import { remember } from '../../config/discovery/memory-file.ts';
-import { rememberRejections } from '../../config/discovery/rejections.ts';
+import { skipRejected } from '../../config/discovery/rejections.ts';
 import type { DiscoveryResult } from '../../config/discovery/write-files.ts';
 import { keepIdentity } from '../../config/identity.ts';
 import type { LoadedConfig } from '../../config/load.ts';
@@ -53,15 +53,14 @@ type Cluster = {
 async function* findServices(
   cluster: Cluster,
   options: Pick<DiscoverOptions, 'rounds' | 'watchMs' | 'isQuietFor'>,
-  context: CommandContext,
+  { clock, random, stopped, ...environment }: CommandContext,
 ): AsyncGenerator<DiscoveryResult> {
-  const { clock, random, stopped } = context;
   const { knownRoutes } = cluster;
   const link = (node: NodeName) => cluster.links?.link(node);
-  const open = () => {
-    const settings = settingsOf(cluster.config());
+  const settings = () => settingsOf(cluster.config());
+  const open = (used = settings()) => {
     const { timeoutMs } = cluster.config().poll;
-    return { settings, prober: createProber({ ...settings, timeoutMs, clock, random, link, knownRoutes }) };
+    return { used, prober: createProber({ ...used, timeoutMs, clock, random, link, knownRoutes }) };
   };
   let latest = open();
   const probers = [latest.prober];
@@ -69,21 +68,20 @@ async function* findServices(
     await Promise.all(probers.map((one) => one.close()));
   };
   const probe: Prober['probe'] = (target, signal) => {
-    if (!isDeepStrictEqual(latest.settings, settingsOf(cluster.config()))) {
+    if (!isDeepStrictEqual(latest.used, settings())) {
       latest = open();
       probers.push(latest.prober);
     }
     return latest.prober.probe(target, signal);
   };
-  const file = `${statePath(context, 'clusters')}/${cluster.config().inventory.id}.rejected`;
+  const file = `${statePath(environment, 'clusters')}/${cluster.config().inventory.id}.rejected`;
   // An operator who runs `discover` may have changed a service, so that command sends every request again.
   if (options.rounds === ROUNDS.files) tryRead(() => rmSync(file));
-  const settings = () => settingsOf(cluster.config());
   try {
     yield* discover({
       nodes: () => nodesOf(cluster.config()),
       link,
-      prober: { probe: rememberRejections({ probe, close }, file, clock.now, settings), close },
+      prober: { probe: skipRejected(probe, file, clock.now, settings), close },
       ignored: () => cluster.config().ignoredUnits,
       settings,
       signal: stopped,

@@ -55,8 +55,7 @@ const pageOf = ({ answer }: ProbeResult) => (answer?.kind === 'http' ? answer : 
 /** 0 if no web server has answered. */
 const statusOf = (result: ProbeResult): number => pageOf(result)?.status ?? 0;
 
-const protocolOf = ({ kind }: WrittenCheck): string =>
-  ['http', 'https', 'grpc'].includes(kind) ? 'web' : kind;
+const protocolOf = ({ kind }: WrittenCheck): string => (/^(?:http|grpc)/u.test(kind) ? 'web' : kind);
 
 const isTimeout = (result: ProbeResult): boolean => !result.ok && result.failure.kind === 'timeout';
 
@@ -321,9 +320,12 @@ export const chooseChecks = async (
   }
   const open = lastingPorts(all, node).filter((port) => port !== MARIADB_PORT);
   const usual = new Set(known?.checks.map(({ port }) => port));
+  // A program without HTTP serves its clients on its usual port. Its other ports may log each bare connection.
+  const isAtHome =
+    open.some((port) => usual.has(port)) && !known?.checks.some((one) => protocolOf(one) === 'web');
   // Members of a group often talk to each other on a port of their own, but some on the one that clients use.
   const own = open
-    .filter((port) => usual.has(port) || !peerPorts.includes(port))
+    .filter((port) => usual.has(port) || !(isAtHome || peerPorts.includes(port)))
     .toSorted((a, b) => Number(usual.has(b)) - Number(usual.has(a)));
 
   const ways = new Map<number, Route>();

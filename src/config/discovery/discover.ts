@@ -33,7 +33,7 @@ import {
   unitsLine,
   userUnitsLine,
 } from './node-answers.ts';
-import type { rememberRejections } from './rejections.ts';
+import type { skipRejected } from './rejections.ts';
 import { type DiscoveryResult, modelNode, portsInstead } from './write-files.ts';
 
 type Place = Pick<ClusterNode, 'name' | 'address' | 'via'>;
@@ -42,8 +42,7 @@ export type DiscoverOptions = {
   /** Read again each time: a changed configuration may name others. */
   readonly nodes: () => readonly Place[];
   readonly link: (node: NodeName) => Link | undefined;
-  /** Each probe also gets the unit that listens on the port. */
-  readonly prober: Omit<Prober, 'probe'> & { readonly probe: ReturnType<typeof rememberRejections> };
+  readonly prober: Omit<Prober, 'probe'> & { readonly probe: ReturnType<typeof skipRejected> };
   /** Units, and patterns for them, that are left out. */
   readonly ignored?: () => readonly UnitName[];
   /** What the answers to the prober depend on. When it changes, the health of all services is asked for again. */

@@ -49,15 +49,14 @@ export const portsIn = (found: DiscoveryResult): readonly Candidate[] => {
       const service = MANAGER_UNITS.includes(unit) ? undefined : serviceAt(found, node, unit);
       if (!service && !MANAGER_UNITS.includes(unit) && !isUserUnit(unit)) return [];
       const here = calls.filter(({ local }) => local.port === port);
-      const { known } = service ?? {};
-      const isProxy = known?.checks.some((check) => isFrontPage(checkSchema.parse(check)));
-      const mayBeWeb = !service || isProxy || (!known && here.some(isOutside));
+      const isProxy = service?.known?.checks.some((check) => isFrontPage(checkSchema.parse(check)));
+      const mayBeWeb = !service || isProxy || (!service.known && here.some(isOutside));
       const page = mayBeWeb && !NO_WEB_PORTS.has(port) ? (['http'] as const) : [];
       const isFront = isAnyAddress(bound) && (port === 80 || port === 443);
       const moving = movable.filter(
         (host) => isFront || bound === host || here.some(({ local }) => local.host === host),
       );
-      const isCalled = isFront || known?.balances || here.length + moving.length > 0;
+      const isCalled = isFront || service?.known?.balances || here.length + moving.length > 0;
       const seen = { node, unit, port, isCalled, tries: [...page, 'tcp'] as const };
       if (moving.length > 0) return moving.map((host) => ({ ...seen, host, sort: 'moving' }));
       const host = isAnyAddress(bound) ? address : bound;

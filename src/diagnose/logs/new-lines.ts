@@ -75,9 +75,8 @@ export const sampleOf = (
   const usual = new Set(healthy.filter(({ from }) => from === 'unit').map(hashOf));
   if (onset === undefined) return { usual: [...usual], lines: [] };
   const recent = read.filter(({ agoMs }) => agoMs <= (onset.agoMs ?? COMPLAINS_MS) + EARLY_MS);
-  const lines = createEchoFilter()(recent.map(({ line }) => line)).filter(
-    (line) => line.from === 'systemd' || (mayExplain(line) && isNew(line, usual)),
-  );
+  const others = createEchoFilter()(recent.map(({ line }) => line));
+  const lines = others.filter((line) => line.from === 'systemd' || (mayExplain(line) && isNew(line, usual)));
   return { ...(healthy.length > 0 && { usual: [...usual] }), lines: lines.slice(-LOG_LINES_KEPT) };
 };
 

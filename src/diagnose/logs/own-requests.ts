@@ -8,20 +8,8 @@ import { ACCESS_STATUS } from './error-line.ts';
 
 /** Where programs commonly tell their health, the most telling first. One that only says "alive" hides faults. */
 export const HEALTH_PATHS = [
-  '/health',
-  '/actuator/health',
-  '/api/health',
-  '/_cluster/health',
-  '/q/health',
-  '/healthcheck',
-  '/_health',
-  '/health/ready',
-  '/-/ready',
-  '/readyz',
-  '/healthz',
-  '/-/healthy',
-  '/ready',
-  '/livez',
+  ...['/health', '/actuator/health', '/api/health', '/_cluster/health', '/q/health', '/healthcheck'],
+  ...['/_health', '/health/ready', '/-/ready', '/readyz', '/healthz', '/-/healthy', '/ready', '/livez'],
 ];
 /** These may be any other page of a program. They count only with an answer that is about health. */
 export const VAGUE_PATHS = ['/up', '/status', '/ping'];

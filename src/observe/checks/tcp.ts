@@ -20,6 +20,7 @@ import { type Laps, startDeadline, startStopwatch } from './timing.ts';
 const ANSWER_MAX_BYTES = 65_536;
 /** All that has come is looked at with each piece. An honest answer comes in a few. */
 const PIECES_MAX = 1000;
+const LINGER_MS = 500;
 
 export type ProbeOptions = {
   readonly timeoutMs: number;
@@ -98,8 +99,14 @@ export const probeTcp = (
       },
       onReached: (reached) => {
         laps.connectMs = watch.lap();
+        if (handshake === undefined) {
+          // A greeting that meets a closed socket causes a reset, which the service logs as an error.
+          const cancel = clock.after(LINGER_MS, () => reached.destroy());
+          reached.on('error', () => {}).on('close', cancel);
+          reached.resume().end();
+          return end({ answer: { kind: 'tcp' } });
+        }
         socket = reached;
-        if (handshake === undefined) return end({ answer: { kind: 'tcp' } });
         stage = 'answer';
         const onFirstByte = (): void => {
           laps.firstByteMs = watch.lap();

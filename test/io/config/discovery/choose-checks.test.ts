@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type ChosenCheck, chooseChecks } from '../../../../src/config/discovery/choose-checks.ts';
 import { draftOf } from '../../../../src/config/discovery/draft.ts';
-import { rememberRejections } from '../../../../src/config/discovery/rejections.ts';
+import { skipRejected } from '../../../../src/config/discovery/rejections.ts';
 import { topologyText } from '../../../../src/config/discovery/write-files.ts';
 import { knownSoftware } from '../../../../src/config/topology/known.ts';
 import { loadTopology } from '../../../../src/config/topology/load.ts';
@@ -108,7 +108,7 @@ describe.skipIf(toolOrSkip('haproxy'))('the backends of HAProxy', () => {
     const open = new Map([['node01', ports.filter((port) => port !== undefined)]]);
     const own = { ...service, ports: open, localPorts: [], peerPorts: [] };
     const prober = proberWith();
-    const remembering = rememberRejections(prober, join(directory, randomUUID()), Date.now, () => undefined);
+    const remembering = skipRejected(prober.probe, join(directory, randomUUID()), Date.now, () => undefined);
     const probe: Prober['probe'] = (to, signal) => remembering(to, signal, service.unit);
     return chooseChecks(own, { node: 'node01', host: '127.0.0.1' }, { ...prober, probe }, never);
   };

@@ -1,12 +1,13 @@
 /** Counts the requests that reach real servers over several starts of discovery. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
 import { chooseChecks } from '../../../../src/config/discovery/choose-checks.ts';
 import { draftOf } from '../../../../src/config/discovery/draft.ts';
-import { rememberRejections } from '../../../../src/config/discovery/rejections.ts';
+import { skipRejected } from '../../../../src/config/discovery/rejections.ts';
 import { knownSoftware } from '../../../../src/config/topology/known.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createProber, type Prober } from '../../../../src/observe/checks/prober.ts';
@@ -25,6 +26,7 @@ const watching = (name: string, ports: readonly number[], known = knownSoftware(
   const directory = mkdtempSync(join(tmpdir(), 'pt-rejections-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const file = join(directory, 'rejected');
+  const contacted = new Set<number>();
   const [some] = draftOf(shop()).services;
   if (some === undefined) throw new Error('the shop has no services');
   const start = async ({ nowMs = 0, readyUs = 1, password = '', timeoutMs = 30_000 } = {}) => {
@@ -35,13 +37,16 @@ const watching = (name: string, ports: readonly number[], known = knownSoftware(
       random: Math.random,
     });
     const unit = { ...some.unit, unit: name, program: '', readyUs };
-    const remembering = rememberRejections(
-      prober,
+    const remembering = skipRejected(
+      prober.probe,
       file,
       () => nowMs,
       () => new Map([[name, password]]),
     );
-    const probe: Prober['probe'] = (target, stop) => remembering(target, stop, unit);
+    const probe: Prober['probe'] = (target, stop) => {
+      contacted.add(target.port);
+      return remembering(target, stop, unit);
+    };
     const service = { ...some, known, ports: new Map([['a', ports]]), localPorts: [], peerPorts: [] };
     const chosen = await chooseChecks(
       service,
@@ -52,7 +57,7 @@ const watching = (name: string, ports: readonly number[], known = knownSoftware(
     await prober.close();
     return chosen.flatMap(({ check, isOff }) => (isOff ? [] : check.kind));
   };
-  return { start, file };
+  return { start, file, contacted };
 };
 
 const site = async (statusOf: (path: string) => number) => {
@@ -154,4 +159,35 @@ it('sends no HTTP or TLS to the PostgreSQL of a Patroni whose API does not answe
   ).start();
   expect(database.requests).toEqual([expect.stringContaining('user\0plasmatop')]);
   expect(api.requests.join()).not.toContain('user\0plasmatop');
+});
+
+it('does not send HTTP or TLS again to a program that ignores them', async () => {
+  const { port, requests } = await recording(() => {});
+  const { start } = watching('policy.service', [port]);
+  await start({ timeoutMs: 1000 });
+  requests.length = 0;
+  expect([await start({ timeoutMs: 1000 }), requests]).toEqual([['tcp'], []]);
+});
+
+it('does not remember a web server whose pages all hang', async () => {
+  let isSick = true;
+  const server = createServer(({ url }, response) => {
+    if (!isSick) response.writeHead(url === '/health' ? 200 : 404).end();
+  });
+  const { port } = await servers.tcp((socket) => server.emit('connection', socket));
+  const { start } = watching('site.service', [port]);
+  expect(await start({ timeoutMs: 1000 })).toEqual(['tcp']);
+  isSick = false;
+  expect(await start()).toEqual(['http']);
+});
+
+it('does not connect to the control port of a program that listens on its usual port', async () => {
+  const [clients, control] = [await recording(() => {}), await recording(() => {})];
+  const known = { units: ['store'], checks: [{ id: 'clients', kind: 'tcp', port: clients.port }] } as const;
+  const { start, contacted } = watching('store.service', [control.port, clients.port], {
+    ...known,
+    units: ['store'],
+  });
+  await start();
+  expect([...contacted]).toEqual([clients.port]);
 });

@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import type { IncomingHttpHeaders, RequestListener } from 'node:http';
+import { createServer } from 'node:http';
 import { syncBuiltinESMExports } from 'node:module';
 import tls from 'node:tls';
 import { gzipSync } from 'node:zlib';
@@ -99,6 +100,15 @@ describe('a healthy endpoint', () => {
     });
     expect(failureOf(await look(target(port, jsonSpec(), { serverName: 'localhost' })))).toBe('none');
     expect(names).toEqual(['localhost', `localhost:${port}`]);
+  });
+
+  it('gets the loopback address as its Host header if the check names that address', async () => {
+    const hosts: unknown[] = [];
+    const server = createServer(({ headers }, response) => response.end(String(hosts.push(headers.host))));
+    const { port } = await servers.tcp((socket) => server.emit('connection', socket));
+    for (const host of [{}, { host: '127.0.0.1' }])
+      await look(target(port, textSpec({ kind: 'http', ...host }), { serverName: 'node01' }));
+    expect(hosts).toEqual([`node01:${port}`, `127.0.0.1:${port}`]);
   });
 
   it('may answer with text, and white space around it is ignored', async () => {

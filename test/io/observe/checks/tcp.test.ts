@@ -27,6 +27,21 @@ describe('the TCP probe', () => {
       await new Promise((resolve) => setImmediate(resolve));
   });
 
+  it('lets a service finish its greeting, instead of resetting the connection', async () => {
+    const ended = Promise.withResolvers<unknown>();
+    // The greeting is larger than the buffers of the kernel, so it is only sent completely if the probe reads it.
+    const server = await servers.tcp((socket) => socket.write(Buffer.alloc(16 << 20), ended.resolve));
+    const lingering = { ...systemClock, after: () => () => {} };
+    const patient = createProber({
+      tls: { insecure: false },
+      timeoutMs: 5000,
+      clock: lingering,
+      random: () => 0.5,
+    });
+    expect(await patient.probe(target(server.port, spec), never)).toMatchObject({ ok: true });
+    expect(await ended.promise).toBeFalsy();
+  });
+
   it('resolves a host name first', async () => {
     const server = await servers.tcp((socket) => socket.resume());
     const result = await prober.probe(target(server.port, spec, { host: 'localhost' }), never);

@@ -1,0 +1,10 @@
+title: NSD
+purpose: answers for its DNS zones
+units: [nsd]
+programs: [nsd]
+start: 2s
+# Its control port logs an error for each connection without a client certificate.
+checks:
+  # It refuses a name that is in none of its zones, which proves that it answers.
+  - { id: dns, kind: dns, port: 53, query: localhost, rcode: REFUSED }
+  - { id: dns, kind: tcp, port: 53 }

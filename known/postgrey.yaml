@@ -1,0 +1,8 @@
+title: Postgrey
+purpose: tells the mail server which senders have to try again
+units: [postgrey]
+programs: [postgrey]
+start: 2s
+# It logs each line of a foreign protocol, and a real request would add an entry to its database.
+checks:
+  - { id: policy, kind: tcp, port: 10023 }
