@@ -6,7 +6,8 @@ import * as z from 'zod';
 import { NO_PAGE } from '../../diagnose/logs/own-requests.ts';
 import { tryRead } from '../../lib/try-read.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
-import { type ProbeResult, resultSchema } from '../../model/observation.ts';
+import { isJsonObject } from '../../model/json.ts';
+import type { ProbeResult } from '../../model/observation.ts';
 import { probeFailure } from '../../observe/checks/failure.ts';
 import type { Prober } from '../../observe/checks/prober.ts';
 import { NO_OTHERS, readSafeText, saveState } from '../safe-file.ts';
@@ -14,8 +15,8 @@ import { knownSoftware } from '../topology/known.ts';
 import type { FoundUnit } from './node-answers.ts';
 
 type Probe = Prober['probe'];
+const resultSchema = z.custom<ProbeResult>((one) => isJsonObject(one) && isJsonObject(one.phases));
 /** `firstMs`: when the request was first rejected. `untilMs`: when it may be sent again. */
-type Rejection = { readonly result: ProbeResult; readonly firstMs: number; readonly untilMs: number };
 const fileSchema = z.map(z.string(), z.object({ result: resultSchema, firstMs: z.int(), untilMs: z.int() }));
 /** A service may change without a restart. So a request is repeated after a pause, which grows with each rejection. */
 const PAUSE = { minMs: 15 * 60_000, factor: 4, maxMs: 86_400_000 };
@@ -56,16 +57,15 @@ const ignoresHttp = async (probe: Probe, target: CheckTarget, first: ProbeResult
 export const skipRejected = (probe: Probe, file: string, now: () => number, settings: () => unknown) => {
   const read = readSafeText(file, NO_OTHERS, 16 * 1024);
   const saved = tryRead(() => fileSchema.parse(new Map('text' in read ? JSON.parse(read.text) : [])));
-  const rejections: Map<string, Rejection> = saved.ok ? saved.value : new Map();
+  const rejections: z.infer<typeof fileSchema> = saved.ok ? saved.value : new Map();
   return async (target: CheckTarget, signal: AbortSignal, unit?: FoundUnit): Promise<ProbeResult> => {
-    const { node, host, via, spec, port } = target;
-    const request = [node, host, via, spec, unit?.unit, unit?.readyUs, settings()];
+    const request = [target, unit?.unit, unit?.readyUs, settings()];
     const key = hash('sha256', inspect(request, { depth: null, maxStringLength: null }));
     const before = rejections.get(key);
     if (before !== undefined && before.firstMs <= now() && now() < before.untilMs) return before.result;
     const known = unit && knownSoftware(unit.unit, unit.program);
-    const isUsualPort = known?.checks.some((check) => check.port === port) === true;
-    const mayBeForeign = known?.rejectsEmptyRequests && spec.kind.startsWith('http') && !isUsualPort;
+    const isUsualPort = known?.checks.some((check) => check.port === target.port) === true;
+    const mayBeForeign = known?.rejectsEmptyRequests && target.spec.kind.startsWith('http') && !isUsualPort;
     const result = await (mayBeForeign ? probeIfHttp(probe, target, signal) : probe(target, signal));
     const isRejected = isRejection(result, isUsualPort) || (await ignoresHttp(probe, target, result, signal));
     if (signal.aborted || !isRejected) return result;
