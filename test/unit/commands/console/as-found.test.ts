@@ -6,6 +6,7 @@ import { showAsFound } from '../../../../src/commands/discover/find-services.ts'
 import type { LoadedConfig } from '../../../../src/config/load.ts';
 import type { Config } from '../../../../src/config/types.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
+import { usedStateHome } from '../../../helpers/state-home.ts';
 
 /** An app on one node that does not answer, with a configuration that has a mistake in its file. */
 const opened = () => {
@@ -26,7 +27,14 @@ const opened = () => {
     store: { getState: () => ({}) },
   } as unknown as App;
   const stopped = new AbortController().signal;
-  const context = { clock: systemClock, random: Math.random, stopped } as unknown as CommandContext;
+  const env = { XDG_STATE_HOME: usedStateHome() };
+  const context = {
+    clock: systemClock,
+    random: Math.random,
+    stopped,
+    env,
+    home: '/',
+  } as unknown as CommandContext;
   onTestFinished(showAsFound(() => bad, context)(app).stop);
   return { bad, reloaded };
 };
