@@ -1,15 +1,19 @@
 /** Reads the services of nodes that no file describes, for the console and for single commands. */
+import { rmSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import type { App } from '../../app/app.ts';
 import { type Discovered, describe, isAsking, NOTHING_YET } from '../../config/discovery/describe.ts';
 import { type DiscoverOptions, discover, hasUnits } from '../../config/discovery/discover.ts';
 import { remember } from '../../config/discovery/memory-file.ts';
+import { skipRejected } from '../../config/discovery/rejections.ts';
 import type { DiscoveryResult } from '../../config/discovery/write-files.ts';
 import { keepIdentity } from '../../config/identity.ts';
 import type { LoadedConfig } from '../../config/load.ts';
+import { statePath } from '../../config/paths.ts';
 import { builtinTopology } from '../../config/topology/builtin.ts';
 import type { Config } from '../../config/types.ts';
 import { pause } from '../../lib/pause.ts';
+import { tryRead } from '../../lib/try-read.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { plural } from '../../model/text/durations.ts';
 import { createProber, type Prober } from '../../observe/checks/prober.ts';
@@ -49,14 +53,14 @@ type Cluster = {
 async function* findServices(
   cluster: Cluster,
   options: Pick<DiscoverOptions, 'rounds' | 'watchMs' | 'isQuietFor'>,
-  { clock, random, stopped }: Pick<CommandContext, 'clock' | 'random' | 'stopped'>,
+  { clock, random, stopped, ...environment }: CommandContext,
 ): AsyncGenerator<DiscoveryResult> {
   const { knownRoutes } = cluster;
   const link = (node: NodeName) => cluster.links?.link(node);
-  const open = () => {
-    const settings = settingsOf(cluster.config());
+  const settings = () => settingsOf(cluster.config());
+  const open = (used = settings()) => {
     const { timeoutMs } = cluster.config().poll;
-    return { settings, prober: createProber({ ...settings, timeoutMs, clock, random, link, knownRoutes }) };
+    return { used, prober: createProber({ ...used, timeoutMs, clock, random, link, knownRoutes }) };
   };
   let latest = open();
   const probers = [latest.prober];
@@ -64,19 +68,22 @@ async function* findServices(
     await Promise.all(probers.map((one) => one.close()));
   };
   const probe: Prober['probe'] = (target, signal) => {
-    if (!isDeepStrictEqual(latest.settings, settingsOf(cluster.config()))) {
+    if (!isDeepStrictEqual(latest.used, settings())) {
       latest = open();
       probers.push(latest.prober);
     }
     return latest.prober.probe(target, signal);
   };
+  const file = `${statePath(environment, 'clusters')}/${cluster.config().inventory.id}.rejected`;
+  // An operator who runs `discover` may have changed a service, so that command sends every request again.
+  if (options.rounds === ROUNDS.files) tryRead(() => rmSync(file));
   try {
     yield* discover({
       nodes: () => nodesOf(cluster.config()),
       link,
-      prober: { probe, close },
+      prober: { probe: skipRejected(probe, file, clock.now, settings), close },
       ignored: () => cluster.config().ignoredUnits,
-      settings: () => settingsOf(cluster.config()),
+      settings,
       signal: stopped,
       ...options,
     });

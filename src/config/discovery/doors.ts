@@ -9,7 +9,7 @@ import { DOOR_SCHEDULE, type Door } from '../../model/topology.ts';
 import type { Prober } from '../../observe/checks/prober.ts';
 import { baseName } from '../topology/known.ts';
 import { checkSchema } from '../topology/schema.ts';
-import { FIRST_CHANGING_PORT, lastingPorts, MARIADB_PORT } from './choose-checks.ts';
+import { FIRST_CHANGING_PORT, lastingPorts, MARIADB_PORT, NO_WEB_PORTS } from './choose-checks.ts';
 import { type DraftService, isAnyAddress, isLoopback, placesOf } from './draft.ts';
 import { type Ends, openPort, type SeenPort } from './node-answers.ts';
 import { type DiscoveryResult, portsInstead } from './write-files.ts';
@@ -49,14 +49,14 @@ export const portsIn = (found: DiscoveryResult): readonly Candidate[] => {
       const service = MANAGER_UNITS.includes(unit) ? undefined : serviceAt(found, node, unit);
       if (!service && !MANAGER_UNITS.includes(unit) && !isUserUnit(unit)) return [];
       const here = calls.filter(({ local }) => local.port === port);
-      const { known } = service ?? {};
-      const isProxy = known?.checks.some((check) => isFrontPage(checkSchema.parse(check)));
-      const page = !service || isProxy || (!known && here.some(isOutside)) ? (['http'] as const) : [];
+      const isProxy = service?.known?.checks.some((check) => isFrontPage(checkSchema.parse(check)));
+      const mayBeWeb = !service || isProxy || (!service.known && here.some(isOutside));
+      const page = mayBeWeb && !NO_WEB_PORTS.has(port) ? (['http'] as const) : [];
       const isFront = isAnyAddress(bound) && (port === 80 || port === 443);
       const moving = movable.filter(
         (host) => isFront || bound === host || here.some(({ local }) => local.host === host),
       );
-      const isCalled = isFront || known?.balances || here.length + moving.length > 0;
+      const isCalled = isFront || service?.known?.balances || here.length + moving.length > 0;
       const seen = { node, unit, port, isCalled, tries: [...page, 'tcp'] as const };
       if (moving.length > 0) return moving.map((host) => ({ ...seen, host, sort: 'moving' }));
       const host = isAnyAddress(bound) ? address : bound;
