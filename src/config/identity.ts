@@ -1,6 +1,6 @@
 /**
- * Tells clusters apart by their machines; the name is for people. The id of a node is a hash of its name and its route.
- * The id of a cluster is a hash of the nodes that it had first, and stays while most of its nodes do.
+ * Tells clusters apart by their machines, and by the names that files give them. The id of a node is a hash of its name
+ * and its route. The id of a cluster is a hash of what it had first, and stays while its name and most of its nodes do.
  */
 import { createHash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
@@ -13,8 +13,9 @@ import { NO_OTHERS, readSafeText, saveState } from './safe-file.ts';
 import { type RouteSettings, sshRoutes } from './ssh-route.ts';
 import type { Config } from './types.ts';
 
-/** The ids of a cluster's nodes are listed beside the folder of its recordings, in `ID.nodes`. */
+/** The ids of a cluster's nodes, and `name:NAME` if a file names it, are listed beside its recordings in `ID.nodes`. */
 const NODES_SUFFIX = '.nodes';
+const namesIn = (ids: Iterable<string>): readonly string[] => [...ids].filter((id) => id.startsWith('name:'));
 
 const hashOf = (value: unknown): string =>
   createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16);
@@ -29,10 +30,12 @@ const nodeIdsIn = (file: string): ReadonlySet<string> => {
  * The known cluster that is most like these nodes. Each of the two must have more than half of its nodes in the other:
  * neither a host that staging and production share, nor one look at both together, makes them one.
  */
-const knownId = (nodeIds: ReadonlySet<string>, directory: string): string | undefined => {
+const knownId = (nodeIds: ReadonlySet<string>, named: readonly string[], directory: string) => {
   const names = tryRead(() => readdirSync(directory).filter((name) => name.endsWith(NODES_SUFFIX)));
   const candidates = (names.ok ? names.value.toSorted() : []).flatMap((name) => {
-    const known = nodeIdsIn(join(directory, name));
+    const stored = nodeIdsIn(join(directory, name));
+    if (new Set([...named, ...namesIn(stored)]).size > 1) return [];
+    const known = stored.difference(new Set(namesIn(stored)));
     const shared = known.intersection(nodeIds).size;
     const isSecondNode = shared === 1 && known.size + nodeIds.size === 3;
     if (2 * shared <= Math.max(known.size, nodeIds.size) && !isSecondNode) return [];
@@ -60,12 +63,16 @@ export const withIdentity = (
   const own = new Set(nodes.map(({ id }) => id));
   const whole = new Set(written.map(idOf));
   const nodeIds = own.isSubsetOf(whole) ? whole : own;
-  const id = knownId(nodeIds, statePath(environment, 'recordings')) ?? hashOf([...nodeIds].toSorted());
-  return { inventory: { ...watched, id, nodes }, nodeIds: [...nodeIds] };
+  const ids = [...nodeIds, ...(watched.isNamed ? [`name:${watched.cluster}`] : [])];
+  const id = knownId(nodeIds, namesIn(ids), statePath(environment, 'recordings')) ?? hashOf(ids.toSorted());
+  return { inventory: { ...watched, id, nodes }, nodeIds: ids };
 };
 
 /** Notes the nodes of the cluster, so that it keeps its id when they change. Call it when storing something under that id. */
 export const keepIdentity = ({ record: { directory, nodeIds } }: Pick<Config, 'record'>): void => {
   const file = `${directory}${NODES_SUFFIX}`;
-  if (nodeIdsIn(file).symmetricDifference(new Set(nodeIds)).size > 0) saveState(file, nodeIds);
+  const stored = nodeIdsIn(file);
+  // A look at the nodes without a file must not free the id for a cluster of another name.
+  const next = new Set([...nodeIds, ...(namesIn(nodeIds).length > 0 ? [] : namesIn(stored))]);
+  if (stored.symmetricDifference(next).size > 0) saveState(file, [...next]);
 };

@@ -248,8 +248,9 @@ const assemble = (
   const { notify, audit, banner, recordHours } = written;
   const { config: sshConfig, ...ssh } = written.ssh;
   const route = { options: ssh.options, ...(sshConfig !== undefined && { configFile: locate(sshConfig) }) };
+  const isNamed = written.cluster !== undefined || (topologyFile !== undefined && cluster !== UNNAMED);
   const { inventory: identified, nodeIds } = withIdentity(
-    inventory,
+    isNamed ? { ...inventory, isNamed } : inventory,
     written.nodes ? all.nodes.slice(0, written.nodes.length) : [],
     route,
     options,

@@ -9,7 +9,7 @@ import { readText, SSH_CONFIG_MAX_KIB } from './read-text.ts';
 const SYSTEM_CONFIG = '/etc/ssh/ssh_config';
 /** Includes and jump hosts may form a loop. */
 const DEPTH_MAX = 4;
-const ROUTE_KEYS = ['hostname', 'port', 'proxyjump', 'proxycommand'];
+const ROUTE_KEYS = ['hostname', 'port', 'proxyjump', 'proxycommand', 'canonicaldomains'];
 
 type Applies = (host: string) => boolean;
 /** `isUnsure`: it stands under a `Match`, which is not evaluated. */
@@ -100,7 +100,9 @@ export const sshRoutes = (
       value === 'none' ? [] : isJump ? value.split(',').map((hop) => routeTo(hop, [], depth + 1)) : [value];
     const hostName = (find('hostname')?.value ?? '%h').replaceAll('%h', () => host).toLowerCase();
     const unsure = all.filter(({ isUnsure }) => isUnsure).map((one) => `${one.key}? ${one.value}`);
-    return [...proxies, `${hostName}:${port ?? find('port')?.value ?? 22}`, ...unsure].join(' > ');
+    const domains = /[.:]/u.test(hostName) ? undefined : find('canonicaldomains')?.value;
+    const machine = domains === undefined ? hostName : `${hostName}.${domains}`;
+    return [...proxies, `${machine}:${port ?? find('port')?.value ?? 22}`, ...unsure].join(' > ');
   };
   return (target, first = []) => routeTo(target, [...first, ...options], 0);
 };

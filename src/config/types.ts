@@ -64,7 +64,7 @@ export type Config = {
     /** How many recorded hours are kept; never 0. */
     readonly hours: number;
     readonly directory: string;
-    /** Of all nodes of the cluster, also if only some are watched; see identity.ts. */
+    /** Of all nodes of the cluster, also if only some are watched, and its written name; see identity.ts. */
     readonly nodeIds: readonly string[];
   };
   readonly readOnly: boolean;

@@ -29,6 +29,8 @@ export type ClusterNode = Shape<typeof nodeSchema>;
 export const inventorySchema = z.object({
   /** The name, for people. Several clusters may have the same. */
   cluster: text,
+  /** A file gives the cluster this name, so a cluster that a file names differently is another one. */
+  isNamed: z.boolean().optional(),
   /** What tells this cluster from others: see config/identity.ts. Absent in older recordings. */
   id: text.optional(),
   nodes: z.array(nodeSchema),

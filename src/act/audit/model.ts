@@ -156,8 +156,8 @@ export type AuditEnd = {
   readonly left: boolean;
 };
 
-/** Which cluster a record is of, and which machine its first node is. Older versions wrote neither. */
-export type RecordIdentity = { readonly clusterId?: string; readonly nodeId?: string };
+/** The cluster of a record, whether a file names it, and the machine of its first node. Older records lack them. */
+export type RecordIdentity = Readonly<{ clusterId?: string; isNamed?: boolean; nodeId?: string }>;
 
 /** The node of "chainfire@node03", or of "node03". */
 export const nodeOfTarget = (target: string): NodeName => partsOf(target).node || target;
@@ -178,6 +178,7 @@ type Targeted = { readonly node?: NodeName; readonly targets?: readonly string[]
 
 export const identityIn = (inventory: Inventory, { node, targets }: Targeted): RecordIdentity => ({
   clusterId: inventory.id,
+  isNamed: inventory.isNamed,
   nodeId: nodeByName(inventory, node || nodeOfTarget(targets?.[0] ?? ''))?.id,
 });
 
@@ -187,6 +188,7 @@ export const identityIn = (inventory: Inventory, { node, targets }: Targeted): R
  */
 export const isOfCluster = (entry: AuditEntry, inventory: Inventory): boolean => {
   if (entry.clusterId === undefined) return entry.cluster === inventory.cluster;
+  if (entry.isNamed && inventory.isNamed && entry.cluster !== inventory.cluster) return false;
   const isSameMachine = entry.nodeId !== undefined && entry.nodeId === identityIn(inventory, entry).nodeId;
   return isSameMachine || entry.clusterId === inventory.id;
 };

@@ -60,6 +60,7 @@ const entryOf = (fields: Fields, id: string, atMs: number): AuditEntry => {
     atMs,
     cluster: text(fields.cluster),
     ...(fields.clusterId === undefined ? {} : { clusterId: text(fields.clusterId) }),
+    ...(fields.isNamed === true && { isNamed: true }),
     ...(fields.nodeId === undefined ? {} : { nodeId: text(fields.nodeId) }),
     verb: text(fields.verb) || '?',
     ...(fields.own === undefined ? {} : { own: text(fields.own) }),

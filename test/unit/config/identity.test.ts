@@ -45,7 +45,7 @@ const nodes = ['web', 'db', 'mail'];
 const behind = (gate: string, user = 'ops') =>
   `Host gate\n HostName ${gate}\nHost * !gate\n ProxyJump ${user}@gate\n User ${user}\n`;
 
-it('survives added, removed and reordered nodes, a new name, and a choice of nodes', () => {
+it('survives added, removed and reordered nodes, a first name, and a choice of nodes', () => {
   const load = operator();
   const first = load({ nodes }, '', { nodes: 'mail' });
   const later = [
@@ -74,6 +74,28 @@ it.each([
   expect(maintenanceOnNode('web', staging).map((entry) => isOfCluster(entry, production.inventory))).toEqual([
     false,
   ]);
+  expect(maintenanceIn(maintenanceOnNode('web', staging), production)).toEqual([]);
+});
+
+it('keeps clusters with different written names apart, even if their routes look the same', () => {
+  const load = operator();
+  const staging = load({ cluster: 'staging', nodes });
+  // A look without a name does not join them.
+  expect(load({ nodes }).inventory.id).toBe(staging.inventory.id);
+  const production = load({ cluster: 'production', nodes });
+  expect(production.record.directory).not.toBe(staging.record.directory);
+  expect(maintenanceOnNode('web', staging).some((one) => isOfCluster(one, production.inventory))).toBe(false);
+  expect(maintenanceIn(maintenanceOnNode('web', staging), production)).toEqual([]);
+  expect(maintenanceIn(maintenanceOnNode('web', staging), staging)).toHaveLength(1);
+  for (const { cluster, inventory } of [staging, production])
+    expect(load({ cluster, nodes: [...nodes, 'cache'] }).inventory.id).toBe(inventory.id);
+});
+
+it('keeps clusters without names apart if CanonicalDomains leads to different machines', () => {
+  const load = operator();
+  const within = (domain: string) =>
+    load({ nodes }, `CanonicalizeHostname yes\nCanonicalDomains ${domain}\n`);
+  const [staging, production] = [within('staging.test'), within('production.test')];
   expect(maintenanceIn(maintenanceOnNode('web', staging), production)).toEqual([]);
 });
 
