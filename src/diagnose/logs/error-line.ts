@@ -28,7 +28,7 @@ const BEFORE_PROGRAM = /^\S+\.service: (?:Failed at step EXEC spawning )?/u;
 /** A log in JSON, or in pairs such as `level=error msg="cannot start" err="port in use"`. */
 const IN_FIELDS = /^(?:\{"|[a-z]+=\S)/u;
 const FIELDS = ['msg|message', 'err|error'].map(
-  (names) => new RegExp(`\\b(?:${names})"?[=:] ?"((?:[^"\\\\]|\\\\.)+)"`, 'u'),
+  (names) => new RegExp(`\\b(?:${names})"?[=:] ?"((?:[^"\\\\]|\\\\.)+)(?:"|$)`, 'u'),
 );
 
 /** "cannot start: port in use" */
@@ -37,8 +37,8 @@ const fieldsIn = (text: string): string =>
     ? FIELDS.flatMap((field) => field.exec(text)?.[1]?.replaceAll(/\\(["\\])/gu, '$1') ?? []).join(': ')
     : '';
 
-/** The message without the time and the level before it. */
-const withoutLead = (text: string): string => {
+/** The message without the time and the level before it. Of a log in fields, only the message and the error. */
+export const withoutLead = (text: string): string => {
   const fields = fieldsIn(text);
   if (fields !== '') return fields;
   let rest = text.replace(BEFORE_PROGRAM, '');
@@ -69,6 +69,12 @@ const PLACEHOLDER = /[=[<("](?:unknown|undefined)\b(?! \w{1,20}(?:[ ":]|$))|\bun
 const HANG_UP = /reset by peer|broken pipe|unexpected eof|during processing of request/iu;
 /** In an access log the status decides, whatever words the client has sent: in the common format, HAProxy's, or a table. */
 const ACCESS_STATUS = / HTTP\/[\d.]{1,3}" (\d)\d\d |\d\/\+?\d{1,9} (\d)\d\d \+?\d|\| (\d)\d\d \|/u;
+/** A request, a login or a query. A client has chosen parts of such a line, often without quotes around them. */
+const REQUEST =
+  /\b(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)[ "|]{1,9}\/|\bHTTP\/\d|\b(?:[Cc]lient|rhost|helo|uri|[Aa]gent)"?[:=]|\[client |\b(?:for|[Ii]nvalid|[Uu]nknown|authenticating) user |\buser=<|\b(?:[Ll]ogin|[Aa]uthentication) (?:failed|failure)|\b[Ff]ailed (?:login|password)|\b(?:STATEMENT|QUERY|NOQUEUE):/u;
+
+export const isAboutRequest = (text: string): boolean => REQUEST.test(text);
+
 /** The level that a program writes into its line. */
 const SAYS_ERROR = /\b(?:ERROR|FATAL)\b|\blevel"?[=:]"?(?:error|fatal)/u;
 const SAYS_INFO = /\b(?:INFO|DEBUG)\b|\blevel"?[=:]"?(?:info|debug)/u;
@@ -125,7 +131,8 @@ export const mostRelevantLine = (
   lines: readonly LogLine[],
   known: LogLine | undefined,
 ): string | undefined => {
-  const found = known ?? lines.find(isError);
+  const found =
+    known ?? lines.find((line) => isError(line) && !isAboutRequest(line.text)) ?? lines.find(isError);
   if (found === undefined) return undefined;
   // The place of an error may have a line of its own.
   const begun = found.text.startsWith('in ') ? lines[lines.indexOf(found) - 1] : undefined;

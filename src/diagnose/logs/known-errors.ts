@@ -1,7 +1,7 @@
 /** Errors that another start does not fix, as programs and systemd report them, and what fixes them. */
 import type { Guess } from '../../model/cause.ts';
 import type { LogLine } from '../../model/observation.ts';
-import { isBelowError, isErrorText } from './error-line.ts';
+import { isAboutRequest, isBelowError, isErrorText, withoutLead } from './error-line.ts';
 
 export type Obstacle = {
   /** "another process holds its port". */
@@ -10,12 +10,19 @@ export type Obstacle = {
   readonly first: string;
 };
 
-type ErrorPattern = Obstacle & {
+/** A client can forge a whole line with a line break, so a step that rests on a log line never stops or deletes anything. */
+type HarmlessStep = `${'check' | 'find' | 'correct' | 'raise' | 'renew' | 'restore'} ${string}`;
+
+type ErrorPattern = Pick<Obstacle, 'why'> & {
+  readonly first: HarmlessStep;
+  /** Must begin in the program's own words, outside of `CLIENT_TEXT`. */
   readonly pattern: RegExp;
+  /** Which lines it is for, unless it is a message of the operating system, which any program may pass on. */
+  readonly isFrom?: (line: LogLine) => boolean;
   /** What the line has to say beside. */
   readonly about?: RegExp;
   /** Takes the place of `first` if the line names a file. */
-  readonly onFile?: (path: string, line?: string) => string;
+  readonly onFile?: (path: string, line?: string) => HarmlessStep;
   /** Which files `onFile` is for, if not all. */
   readonly file?: RegExp;
   /** The node lacks something, whatever the files of the unit say. */
@@ -28,22 +35,24 @@ type ErrorPattern = Obstacle & {
 
 const CONFIGURATION = /\/etc\/|\b(?:conf|cfg|cn?f|ya?ml|toml|ini|directive|configuration file)\b/iu;
 
-const ERROR_PATTERNS: readonly ErrorPattern[] = [
+export const ERROR_PATTERNS: readonly ErrorPattern[] = [
   {
-    pattern: /has been permanently removed from the cluster/u,
-    why: 'it was removed from its cluster',
-    first: 'add it as a new member, with an empty data folder',
+    pattern: /^(?:server error: |etcdserver: )?the member has been permanently removed from the cluster$/u,
+    isFrom: ({ unit }) => /\betcd/u.test(unit),
+    why: 'its log says that it was removed from its cluster',
+    first: 'check its membership (etcdctl member list)',
     isFinal: true,
   },
   {
-    pattern: /failed to load environment files/iu,
+    pattern: /^Failed to load environment files/u,
+    isFrom: ({ from }) => from === 'systemd',
     why: 'its environment file cannot be read',
     first: 'restore its EnvironmentFile=',
   },
   {
     pattern: /address (?:is )?already in use|EADDRINUSE/iu,
     why: 'another process uses its port',
-    first: 'stop the process on its port (ss -ltnp)',
+    first: 'find the process on its port (ss -ltnp)',
     isOfNode: true,
   },
   {
@@ -63,7 +72,7 @@ const ERROR_PATTERNS: readonly ErrorPattern[] = [
   {
     pattern: /no space left on device|ENOSPC|disk quota exceeded/iu,
     why: 'its disk is full',
-    first: 'free space on its disk (df -h, df -i)',
+    first: 'check the space on its disk (df -h, df -i)',
     ask: 'disks',
     isOfNode: true,
   },
@@ -71,7 +80,7 @@ const ERROR_PATTERNS: readonly ErrorPattern[] = [
     // The sandbox of a unit (`ProtectSystem=`) makes folders read-only, too. A faulty disk is known from its node.
     pattern: /read-only file ?system|EROFS/iu,
     why: 'a folder that it writes to is read-only',
-    first: 'make its folder writable (findmnt, unit file)',
+    first: 'check why its folder is read-only (findmnt, unit file)',
   },
   {
     pattern: /certificate (?:has )?expired|certificate is not yet valid/iu,
@@ -82,15 +91,15 @@ const ERROR_PATTERNS: readonly ErrorPattern[] = [
   {
     // Many programs make a self-signed certificate at their start, which is no error.
     pattern:
-      /certificate verify failed|certificate is not valid|(?:error|failed|problem|reason): self.signed certificate|self.signed certificate in certificate chain|unable to (?:verify the first|get (?:local )?issuer) certificate|x509:|unable to load (?:the )?(?:certificate|private key)/iu,
+      /certificate verify failed|certificate is not valid|(?:error|failed|problem|reason): self.signed certificate|^self.signed certificate$|self.signed certificate in certificate chain|unable to (?:verify the first|get (?:local )?issuer) certificate|x509:|unable to load (?:the )?(?:certificate|private key)/iu,
     why: 'a certificate that it needs is refused',
-    first: 'replace that certificate, or trust its issuer',
+    first: 'check that certificate and its issuer',
   },
   {
     pattern:
       /could not resolve|name or service not known|temporary failure in name resolution|no such host|\bENOTFOUND|EAI_AGAIN/iu,
     why: 'a name that it needs does not resolve there',
-    first: 'fix DNS on its node, or the name in its settings',
+    first: 'check DNS on its node, and the name in its settings',
   },
   {
     pattern: /too many open files|EMFILE|ENFILE/iu,
@@ -98,12 +107,8 @@ const ERROR_PATTERNS: readonly ErrorPattern[] = [
     first: 'raise LimitNOFILE=',
   },
   {
-    pattern: /can't start new thread|cannot fork|unable to create (?:new )?native thread/iu,
-    why: 'it may start no more processes',
-    first: 'raise TasksMax= or LimitNPROC=',
-  },
-  {
-    pattern: /resource temporarily unavailable|EAGAIN/iu,
+    pattern:
+      /can't start new thread|cannot fork|unable to create (?:new )?native thread|resource temporarily unavailable|EAGAIN/iu,
     about: /fork|clone|thread|spawn/iu,
     why: 'it may start no more processes',
     first: 'raise TasksMax= or LimitNPROC=',
@@ -111,7 +116,7 @@ const ERROR_PATTERNS: readonly ErrorPattern[] = [
   {
     pattern: /cannot allocate memory|ENOMEM|bad_alloc|MemoryError|OutOfMemoryError|out of memory/iu,
     why: 'it got no more memory',
-    first: 'free memory on its node, or raise its limit',
+    first: 'check the memory of its node, and its limit',
     isOfNode: true,
   },
   {
@@ -119,13 +124,13 @@ const ERROR_PATTERNS: readonly ErrorPattern[] = [
     pattern: /permission denied|EACCES/iu,
     about: /^(?!.*(?:unix|\.sock\b)).*(\bbind|\blisten|make_sock)/iu,
     why: 'it has no right to its port',
-    first: 'allow its port (CAP_NET_BIND_SERVICE)',
+    first: 'check its right to its port (CAP_NET_BIND_SERVICE)',
   },
   {
     pattern: /permission denied|EACCES/iu,
     why: 'it has no permission for a file that it needs',
     first: 'correct owner and mode of its files',
-    onFile: (path) => `give it access to ${path}`,
+    onFile: (path) => `check its access to ${path}`,
   },
   {
     pattern: /no such file or directory|ENOENT/iu,
@@ -168,13 +173,22 @@ const PLACE_MARK = /^[\s~^]+$/u;
 const GOES_ON =
   /\b(?:ignor(?:ed|ing)|skipp(?:ed|ing)|continuing|falling back|reverting|using (?:the )?defaults?)\b/iu;
 
+/** A client may choose quotations and paths. Its text may hold quotes, so a quotation reaches to the last one, or the cut. */
+const CLIENT_TEXT = /(?<!message: |\w)(["'])(?:.*…$|.*\1|.*)|(?<!\w)\/[^\s:]*/gu;
+
 /** `before`: the lines before it. */
-const patternIn = (text: string, before: readonly LogLine[] = []): ErrorPattern | undefined => {
-  if (GOES_ON.test(text) || isBelowError(text)) return undefined;
-  const place = TRACEBACK_END.test(text) ? before.findLast((line) => !PLACE_MARK.test(line.text)) : undefined;
+const patternIn = (line: LogLine, before: readonly LogLine[]): ErrorPattern | undefined => {
+  const { text } = line;
+  if (GOES_ON.test(text) || isBelowError(text) || isAboutRequest(text)) return undefined;
+  const message = withoutLead(text);
+  const own = message.replace(CLIENT_TEXT, (part) => '\0'.repeat(part.length));
+  const place = TRACEBACK_END.test(text) ? before.findLast((one) => !PLACE_MARK.test(one.text)) : undefined;
   const context = place === undefined ? text : `${place.text} ${text}`;
   return ERROR_PATTERNS.find(
-    ({ pattern, about }) => pattern.test(text) && (about === undefined || about.test(context)),
+    ({ pattern, about, isFrom }) =>
+      (isFrom?.(line) ?? true) &&
+      message.matchAll(new RegExp(pattern, `g${pattern.flags}`)).some(({ index }) => own[index] !== '\0') &&
+      (about?.test(context) ?? true),
   );
 };
 
@@ -193,7 +207,7 @@ const isOwnError = (text: string): boolean =>
 const findPattern = (
   lines: readonly LogLine[],
 ): { readonly match: ErrorPattern; readonly line: LogLine } | undefined => {
-  const signs = lines.map(({ text }, at) => patternIn(text, lines.slice(0, at)));
+  const signs = lines.map((line, at) => patternIn(line, lines.slice(0, at)));
   const last = signs.findLastIndex((match) => match !== undefined);
   const match = signs[last];
   if (match === undefined) return undefined;
@@ -213,15 +227,19 @@ export const finalError = (lines: readonly LogLine[]): Obstacle | undefined => {
 
 export const blamesNode = (lines: readonly LogLine[]): boolean => findPattern(lines)?.match.isOfNode === true;
 
-/** A pattern in a log is a guess, unless it is final or names the file. `ask`: what the node could confirm it with. */
+/**
+ * A pattern in a log is a guess, unless it is final, or names the file of a start that failed. `hadClients`: the run got
+ * through its start, so a client may have written the line. `ask`: what the node could confirm it with.
+ */
 export const knownError = (
   lines: readonly LogLine[],
+  hadClients = false,
 ): ((Obstacle | Guess) & Pick<ErrorPattern, 'ask'>) | undefined => {
   const { match, line } = findPattern(lines) ?? {};
   if (match === undefined || line === undefined) return undefined;
   const { why, ask } = match;
   const first = firstFor(match, line.text);
-  return first === match.first && line.from === 'unit' && !match.isFinal
+  return (first === match.first || hadClients) && line.from === 'unit' && !match.isFinal
     ? { maybe: `${why}: ${first}`, ask }
     : { why, first, ask };
 };
@@ -242,14 +260,14 @@ const SETUP: Readonly<Record<number, Obstacle>> = {
 };
 
 const EXIT_EXEC = 203;
-const SPAWNING = / spawning (\/\S+): /u;
+const SPAWNING = /^(?:\S+: )?Failed at step (\w+) spawning (\/\S+): /u;
 
 /** Why systemd could not run the program; undefined for an exit code of the program itself. `lines`: of that run. */
 export const setupError = (exitCode: number, lines: readonly LogLine[]): Obstacle | undefined => {
   // systemd keeps no exit code for the first process of a service that forks.
-  const isExec = exitCode === EXIT_EXEC || lines.at(-1)?.text.includes('Failed at step EXEC ');
+  const isExec = exitCode === EXIT_EXEC || SPAWNING.exec(lines.at(-1)?.text ?? '')?.[1] === 'EXEC';
   if (!isExec && (exitCode < SETUP_EXITS[0] || exitCode > SETUP_EXITS[1])) return undefined;
-  const [program] = lines.flatMap(({ text }) => SPAWNING.exec(text)?.[1] ?? []);
+  const [program] = lines.flatMap(({ text }) => SPAWNING.exec(text)?.[2] ?? []);
   // A sandbox that names the program misses it a step earlier.
   const isMissed = lines.some(
     ({ text }) => !SPAWNING.test(text) && text.includes(`${program}: No such file`),

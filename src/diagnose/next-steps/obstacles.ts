@@ -92,9 +92,10 @@ export const knownFailure = (
   const { exitCode = 0, exitHow = 1 } = unit.failedCommand ?? unit;
   const words = lastWords(unit, lines);
   const hasExited = exitedWithError(unit) || (hitStartLimit(unit) && exitHow === 1);
-  const setup = hasExited ? setupError(exitCode, words) : undefined;
+  const hadClients = workedMs(unit) >= AT_ONCE_MS;
+  const setup = hasExited ? setupError(exitCode, hadClients ? [] : words) : undefined;
   if (setup !== undefined) return setup;
-  const found = knownError(words);
+  const found = knownError(words, hadClients);
   if (found?.ask === undefined || host === undefined) return found;
   if (found.ask === 'clock') return wrongClock(host, hosts) ?? found;
   const [disk, ...others] = usedUpDisks(host.now);

@@ -353,9 +353,9 @@ describe('etcd', () => {
 
   it('says that a member was removed, which a restart does not undo', async () => {
     expect(await ended('removed')).toEqual([
-      'degraded: etcd is down on node03: it was removed from its cluster.',
+      'degraded: etcd is down on node03: its log says that it was removed from its cluster.',
       'Quorum holds, 2 of 3: one more failure loses it.',
-      'add it as a new member, with an empty data folder: etcd@node03',
+      'check its membership (etcdctl member list): etcd@node03',
       'restart etcd on node03',
     ]);
   });

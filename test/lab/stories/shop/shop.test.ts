@@ -283,7 +283,7 @@ describe('a shop that no file describes', () => {
     await watched;
     expect([...others]).toEqual([]);
     await session.press(...palette('next steps'));
-    await session.until(/^ give it access to \S+shop\.sql: shop-backup@node03 *\n +why /m);
+    await session.until(/^ check its access to \S+shop\.sql: shop-backup@node03 *\n +why /m);
     await onHost('node03', 'chown', 'postgres', dump);
     await session.until(healthy);
   });
