@@ -10,7 +10,7 @@ import { isSudoRefusal, ruleFor } from '../../model/actions/sudo.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { formatAge, formatElapsed, plural, sentenceList } from '../../model/text/durations.ts';
-import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { sanitiseMessage } from '../../model/text/sanitise.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
 import { hasFailed, isInRestartDelay } from '../../model/unit.ts';
 
@@ -44,7 +44,7 @@ export const failureSummary = (
 ): string => {
   const lines = stderr
     .split('\n')
-    .map((line) => sanitiseLine(line, 200))
+    .map((line) => sanitiseMessage(line, 200))
     .filter((line) => line !== '' && !ADVICE.test(line));
   const [says, remedyFor] = REMEDIES.find(([pattern]) => lines.some((line) => pattern.test(line))) ?? [];
   // sudo comes last, because it may also warn in its own language and then run the command.

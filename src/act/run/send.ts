@@ -3,7 +3,7 @@
 import type { Plan } from '../../model/action.ts';
 import { withRemedy } from '../../model/actions/action-name.ts';
 import { type OwnCommand, ownExitText } from '../../model/actions/own-command.ts';
-import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { sanitiseMessage } from '../../model/text/sanitise.ts';
 import type { Link, RunResult } from '../../observe/ssh/types.ts';
 import { failureSummary } from '../outcome/outcome-text.ts';
 import { type ActionEnd, CANCELLED, type LostResult, type Tracking } from '../outcome/tracking.ts';
@@ -19,7 +19,7 @@ const verbOf = (command: readonly string[]): string => command[command.indexOf('
 
 /** Empty for a line that says nothing, such as the border of a table. */
 const lastLine = (text: string): string => {
-  const line = sanitiseLine(text.trimEnd().split('\n').at(-1) ?? '', 200);
+  const line = sanitiseMessage(text.trimEnd().split('\n').at(-1) ?? '', 200);
   return /[\p{L}\p{N}]/u.test(line) ? line : '';
 };
 

@@ -2,6 +2,7 @@
  * Makes text from nodes safe to store and to draw. Nothing else does, so call it once wherever text enters: health
  * bodies, headers, certificates, ssh stderr, journal lines, DNS answers.
  */
+import { redact } from './redact.ts';
 
 /**
  * Sequences with a payload (OSC, DCS, SOS, PM, APC), up to BEL or ST. An unclosed one hides the text up to the next
@@ -52,3 +53,9 @@ export const sanitiseBlock = (text: string, maxChars = 4096): string => {
   const lines = strip(text, maxChars).replace(/\r\n?/gu, '\n').replace(/\t/gu, '  ');
   return cut(lines.replace(CONTROL_BUT_LINES, PLACEHOLDER), maxChars);
 };
+
+/** Like `sanitiseLine`, without credentials: for what a program on a node has written, such as a log line. */
+export const sanitiseMessage = (text: string, max: number): string => sanitiseLine(redact(text, max), max);
+
+/** Like `sanitiseBlock`, without credentials: for the answer to a check. */
+export const sanitiseOutput = (text: string, max: number): string => sanitiseBlock(redact(text, max), max);

@@ -2,7 +2,7 @@
 import type { Clock } from '../../lib/clock.ts';
 import { type Check, COMMAND_TIMEOUT_MS, type TextAnswer } from '../../model/checks/kinds.ts';
 import type { ProbeResult } from '../../model/observation.ts';
-import { sanitiseBlock } from '../../model/text/sanitise.ts';
+import { sanitiseOutput } from '../../model/text/sanitise.ts';
 import { killedAfter, remoteSequence } from '../../model/text/shell-quote.ts';
 import type { OwnSchedule } from '../../model/topology.ts';
 import type { Link, RunResult } from '../ssh/types.ts';
@@ -38,7 +38,7 @@ export const readCommand = (
     return lines.find((one) => pattern.test(one));
   };
   const bad = spec.fails === undefined ? undefined : lineWith(spec.fails);
-  const answer: TextAnswer = { kind: 'text', body: sanitiseBlock(lines.join('\n'), BODY_KEPT_CHARS) };
+  const answer: TextAnswer = { kind: 'text', body: sanitiseOutput(lines.join('\n'), BODY_KEPT_CHARS) };
   if (!spec.exit.includes(exit)) {
     // Programs end their errors with the conclusion. An indented line only continues it.
     const last = errors.findLast((line) => /^\S/u.test(line)) ?? errors.at(-1);

@@ -4,7 +4,7 @@ import { codeOf } from '../../lib/error-code.ts';
 import { tryRead } from '../../lib/try-read.ts';
 import type { Answer } from '../../model/checks/kinds.ts';
 import type { ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
-import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { sanitiseMessage } from '../../model/text/sanitise.ts';
 
 export type ProbeFailure = { readonly kind: ProbeFailureKind; readonly detail: string };
 
@@ -30,7 +30,7 @@ const DETAIL_CHARS = 200;
 /** Creates a failure with one line of detail that is safe to show. */
 export const probeFailure = (kind: ProbeFailureKind, detail: string): ProbeFailure => ({
   kind,
-  detail: sanitiseLine(detail, DETAIL_CHARS),
+  detail: sanitiseMessage(detail, DETAIL_CHARS),
 });
 
 /** The outcome of a probe that has no answer to keep. */

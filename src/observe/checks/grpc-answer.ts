@@ -4,7 +4,7 @@
  */
 
 import { type Check, GRPC_STATES, type GrpcAnswer } from '../../model/checks/kinds.ts';
-import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { sanitiseMessage } from '../../model/text/sanitise.ts';
 import { failed, type Outcome, probeFailure } from './failure.ts';
 import type { HttpReply } from './http-answer.ts';
 
@@ -52,7 +52,7 @@ export const readGrpcReply = (
   if (code === NOT_FOUND)
     return failed('status', `its health service does not know "${service}" (NOT_FOUND)`);
   if (code !== '0') {
-    const message = sanitiseLine(fields['grpc-message'] ?? '', 100);
+    const message = sanitiseMessage(fields['grpc-message'] ?? '', 100);
     return failed('status', `gRPC status ${code ?? 'missing'}: ${message}`.replace(/: $/u, ''));
   }
   const state = stateOf(body);

@@ -1,7 +1,7 @@
 /** What the probes of services with a protocol of their own have in common. Each has a module that exports `handshake`. */
 import type { BodyRules } from '../../model/checks/check-kind.ts';
 import type { TextAnswer } from '../../model/checks/kinds.ts';
-import { sanitiseBlock, sanitiseLine } from '../../model/text/sanitise.ts';
+import { sanitiseMessage, sanitiseOutput } from '../../model/text/sanitise.ts';
 import { type ProbeFailure, probeFailure } from './failure.ts';
 import { BODY_KEPT_CHARS, bodyFailure, isBodyIgnored, valuesIn } from './http-answer.ts';
 
@@ -20,13 +20,13 @@ export type Handshake<Read = { readonly answer: TextAnswer; readonly failure?: P
 const EXCERPT_CHARS = 50;
 
 const says = (text: string, kind: 'body' | 'status' = 'body'): ProbeFailure =>
-  probeFailure(kind, `says "${sanitiseLine(text, EXCERPT_CHARS)}"`);
+  probeFailure(kind, `says "${sanitiseMessage(text, EXCERPT_CHARS)}"`);
 
 /** Keeps only the values that the check reads: others, such as counters, would differ in each answer. */
 export const readText = (spec: BodyRules, text: string, values: object): ReturnType<Handshake['read']> => {
   const json = valuesIn(spec, text, values) ?? {};
   const lines = Object.entries(json).map(([name, value]) => `${name} ${value}`);
-  const body = sanitiseBlock(lines.length === 0 ? text : lines.join('\n'), BODY_KEPT_CHARS);
+  const body = sanitiseOutput(lines.length === 0 ? text : lines.join('\n'), BODY_KEPT_CHARS);
   const answer: TextAnswer = { kind: 'text', body, json };
   if (isBodyIgnored(spec) || bodyFailure(spec, text, values, json) === undefined) return { answer };
   // An error instead of the expected values, such as "NOAUTH", says more than their names.
@@ -38,7 +38,7 @@ export type Refusal = { readonly text: string; readonly isForAll: boolean };
 
 /** An error that meets everybody has a kind of its own. */
 export const refusal = ({ text, isForAll }: Refusal) => ({
-  answer: { kind: 'text', body: sanitiseBlock(text, BODY_KEPT_CHARS) } as const,
+  answer: { kind: 'text', body: sanitiseOutput(text, BODY_KEPT_CHARS) } as const,
   failure: says(text, isForAll ? 'status' : 'body'),
 });
 

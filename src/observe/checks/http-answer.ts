@@ -6,7 +6,7 @@ import type { BodyRules, JsonScalar, SamplesRule } from '../../model/checks/chec
 import type { Check, HttpAnswer } from '../../model/checks/kinds.ts';
 import { isJsonObject, parseJson } from '../../model/json.ts';
 import { shortList } from '../../model/text/durations.ts';
-import { sanitiseBlock, sanitiseLine } from '../../model/text/sanitise.ts';
+import { sanitiseLine, sanitiseMessage, sanitiseOutput } from '../../model/text/sanitise.ts';
 import { type ProbeFailure, probeFailure } from './failure.ts';
 import { type Sample, sampleOf, samplesOf, shownSamples } from './metrics-text.ts';
 import { readStatusWords } from './status-words.ts';
@@ -43,7 +43,7 @@ const LINES_NARROWED = 100;
 const utf8 = new TextDecoder('utf-8');
 
 const scalar = (value: unknown): JsonScalar | undefined => {
-  if (typeof value === 'string') return sanitiseLine(value, FIELD_CHARS);
+  if (typeof value === 'string') return sanitiseMessage(value, FIELD_CHARS);
   // 1e999 parses to Infinity, which JSON cannot represent.
   if (typeof value === 'number') return Number.isFinite(value) ? value : String(value);
   return typeof value === 'boolean' || value === null ? value : undefined;
@@ -69,17 +69,17 @@ export const scalarFields = (
 };
 
 const statusSummary = (spec: Check<'http'>, reply: HttpReply): string => {
-  const reason = STATUS_CODES[reply.status] ?? sanitiseLine(reply.statusText, EXCERPT_CHARS);
+  const reason = STATUS_CODES[reply.status] ?? sanitiseMessage(reply.statusText, EXCERPT_CHARS);
   const moved = reply.status >= 300 && reply.status < 400 && reply.location;
   return [
     `${reply.status} ${reason}`.trim(),
-    ...(moved ? [`redirects to ${sanitiseLine(moved, FIELD_CHARS / 2)}`] : []),
+    ...(moved ? [`redirects to ${sanitiseMessage(moved, FIELD_CHARS / 2)}`] : []),
     // A server error is unexpected whatever the check accepts.
     ...(reply.status >= 500 || spec.status.join() === '200' ? [] : [`expected ${spec.status.join(' or ')}`]),
   ].join(', ');
 };
 
-const excerpt = (text: string): string => sanitiseLine(text, EXCERPT_CHARS);
+const excerpt = (text: string): string => sanitiseMessage(text, EXCERPT_CHARS);
 
 /** The body must be JSON or a text, so that it cannot be metrics. */
 const isNoMetrics = ({ json, text, matches }: BodyRules): boolean => json || (text ?? matches) !== undefined;
@@ -243,7 +243,7 @@ export const readReply = (
   const answer: HttpAnswer = {
     kind: 'http',
     status: reply.status,
-    body: sanitiseBlock(isMetrics ? samplesText(spec, bodyText) : bodyText, BODY_KEPT_CHARS),
+    body: sanitiseOutput(isMetrics ? samplesText(spec, bodyText) : bodyText, BODY_KEPT_CHARS),
     ...(values !== undefined && { json: values }),
   };
   const wrongBody = (): ProbeFailure | undefined =>

@@ -1,5 +1,5 @@
 /** Reads a health page that nobody has described, by the words that such pages have in common. Pure. */
-import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { sanitiseMessage } from '../../model/text/sanitise.ts';
 
 const SICK =
   /^(?:down|fail|failed|failing|failure|unhealthy|degraded|unavailable|unreachable|disconnected|out.of.service|not.?(?:ok|ready|serving|healthy))$/iu;
@@ -70,7 +70,7 @@ export type StatusWords = {
 };
 
 const shown = (text: string | undefined): string | undefined =>
-  text ? sanitiseLine(text, QUOTE_CHARS) : undefined;
+  text ? sanitiseMessage(text, QUOTE_CHARS) : undefined;
 
 /** `value`: the body as JSON, if it is that. A good status of the whole outweighs its parts: some are optional. */
 export const readStatusWords = (text: string, value: unknown): StatusWords => {

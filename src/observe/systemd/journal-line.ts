@@ -5,7 +5,7 @@
 import type { LogEntry } from '../../diagnose/logs/model.ts';
 import { isJsonObject, parseJson } from '../../model/json.ts';
 import type { LogLine } from '../../model/observation.ts';
-import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { sanitiseLine, sanitiseMessage } from '../../model/text/sanitise.ts';
 import { type UnitSet, userUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 
@@ -155,7 +155,7 @@ export const parseJournalLine = (
   const atUs = numberOf(fields.__REALTIME_TIMESTAMP, MAX_US);
   const message = textOf(fields.MESSAGE);
   if (owner === undefined || atUs === undefined || message === undefined) return undefined;
-  const words = sanitiseLine(message.replace(COLOUR, ''), textChars);
+  const words = sanitiseMessage(message.replace(COLOUR, ''), textChars);
   if (words === '') return undefined;
   const { unit, from, invocation } = owner;
   const cursor = fields.__CURSOR;

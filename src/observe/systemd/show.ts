@@ -1,7 +1,7 @@
 /** Asks `systemctl show` and parses its output. Invalid or incomplete text gives fewer facts, never wrong ones. */
 import { managerByDropIns } from '../../model/managers.ts';
 import type { SshFailure, TriggerUnit, UnitFacts } from '../../model/observation.ts';
-import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { sanitiseLine, sanitiseMessage } from '../../model/text/sanitise.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Link, RunOptions } from '../ssh/types.ts';
 import { askParts, type Lines, linesOf, numberedParts } from './parts.ts';
@@ -180,7 +180,7 @@ export const factsOf = (properties: Properties): UnitFacts | undefined => {
     exitHow,
     exitCode: exitHow === undefined ? undefined : count(get('ExecMainStatus')),
     mainPid: positive(get('MainPID')),
-    statusText: statusText ? sanitiseLine(statusText, STATUS_TEXT_CHARS) : undefined,
+    statusText: statusText ? sanitiseMessage(statusText, STATUS_TEXT_CHARS) : undefined,
     invocation: word(get('InvocationID')),
     needsReload: flag(get('NeedDaemonReload')),
     // From systemd 256 on, also `frozen-by-parent`.
