@@ -141,8 +141,10 @@ export const planAction = (request: PlanInput): Plan => {
     return withStopped(costs, forecastCosts(scope, asStop, [...stopped, ...stops]));
   });
   const hazards = hazardsOf({ ...context, ...affected, running: request.running });
-  const { risk = hazards.length > 0 ? HAZARD : undefined, ...rest } = costs;
   const beside = foreignActionsOf(request, spec.interrupts === true, about);
+  // Notes that keep changing would refuse each plain yes, so the confirmation has to offer the name.
+  const isUnproved = hazards.length > 0 || beside.some((other) => other.target.node === node);
+  const { risk = isUnproved ? HAZARD : undefined, ...rest } = costs;
 
   return {
     verb,

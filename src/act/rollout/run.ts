@@ -94,7 +94,7 @@ export type RolloutsOptions = Pick<RunnerOptions, 'cluster' | 'subscribe' | 'pol
   readonly onRollout: (rollout: Rollout) => void;
 };
 
-type RolloutAsked = Pick<ExecuteOptions, 'reason'>;
+type RolloutAsked = Pick<ExecuteOptions, 'reason' | 'isNamed'>;
 
 export type Rollouts = {
   /** Runs the rollout to its end; never rejects. `reason`: given by the operator, stored in each audit record. */

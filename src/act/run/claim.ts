@@ -20,6 +20,8 @@ import type { RunnerOptions } from './runner-options.ts';
 
 /** Longest wait. Nodes that have not answered by then are judged by their last snapshot. */
 const REFRESH_MS = 2000;
+/** How long another console may need from its note to its command. */
+const NOTE_WAIT_MS = 5000;
 
 /** Asks the members of the plan's quorum groups for new snapshots, and waits at most 2 s for them. Never rejects. */
 const refreshSnapshots = async (options: RunnerOptions, plan: Plan): Promise<void> => {
@@ -48,12 +50,12 @@ export type Claim =
   /** Nothing may be sent. */
   | { readonly ok: false; readonly words: string };
 
-/** `objections`: why the action may not run, as of now. Never rejects. */
+/** `objections`: why the action may not run, as of now. Notes are among them unless the name was given. Never rejects. */
 export const claimTurn = async (
   options: RunnerOptions,
   plan: Plan,
   intent: AuditRecord,
-  objections: () => readonly string[],
+  objections: (asked?: { readonly isNamed: false }) => readonly string[],
 ): Promise<Claim> => {
   const { audit, others } = options;
   let against: readonly string[] = [];
@@ -67,7 +69,13 @@ export const claimTurn = async (
   let written: AuditResult | 'done-already' | 'busy' = 'busy';
   // An action that interrupts nothing needs no announcement.
   if (others !== undefined && verbs[plan.verb].interrupts) {
-    lease = await others.take(intent.id, plan, isFree);
+    lease = await others.take(intent.id, plan, () => objections({ isNamed: false }).length === 0);
+    if (lease === undefined && isFree()) {
+      // Only notes object, and the name overrules them. If one is real, the nodes show its action after this wait.
+      await new Promise<void>((resolve) => options.clock.afterServed(NOTE_WAIT_MS, resolve));
+      await refreshSnapshots(options, plan);
+      lease = await others.take(intent.id, plan, isFree);
+    }
     if (lease === undefined) return refused();
     // Without notes on any node, a fresh snapshot is the only way to see what others have begun.
     if (lease.nodes === 0) await refreshSnapshots(options, plan);

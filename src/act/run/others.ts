@@ -53,15 +53,15 @@ export const createOthers = (options: LeaseOptions & { readonly auditFile: strin
     audited = openIn(read.entries, options);
     ended = new Set(read.entries.filter((entry) => !isUnseen(entry)).map(({ id }) => id));
   };
-  /** From the newest answers, without expired ones. */
-  const open = (): readonly Action[] => {
+  /** From the newest answers, without expired ones. Any account on a node can forge a note, but not the audit. */
+  const open = (withNotes = true): readonly Action[] => {
     const nowMs = clock.now();
     const known = audited
       .filter(({ entry }) => !hasExpired(entry, self.host, nowMs))
       .map(({ action }) => action);
     const isNew = (action: Action): boolean =>
       !ended.has(action.id) && known.every(({ id }) => id !== action.id);
-    return [...known, ...leases.others().filter(isNew)];
+    return withNotes ? [...known, ...leases.others().filter(isNew)] : known;
   };
   const track = (): void => {
     clearTimeout(again);

@@ -53,8 +53,8 @@ const jobChanged = async (
   return `nothing was sent: job ${id} has ended${instead}`;
 };
 
-/** The operator's reason, and the rollout that the action belongs to. */
-export type ExecuteOptions = { readonly reason?: string; readonly part?: RolloutPart };
+/** The operator's reason, the rollout that the action belongs to, and whether the operator confirmed with the name. */
+export type ExecuteOptions = Readonly<{ reason?: string; part?: RolloutPart; isNamed?: boolean }>;
 
 export type Runner = {
   /** Runs the plan to its end; never rejects. The action holds the result. */
@@ -115,7 +115,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
    */
   const recheck = (
     plan: Plan,
-    { reason }: ExecuteOptions,
+    { reason, isNamed }: ExecuteOptions,
     before: readonly Action[],
   ): { readonly against: readonly string[]; readonly behind: readonly AwaitedAction[] } => {
     const gate = policyObjections(options, reason);
@@ -124,7 +124,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
       ...pick(plan, 'verb', 'target', 'own'),
       cluster: options.cluster(),
       sudo: plan.commands[0]?.[0] === 'sudo',
-      running: [...before, ...(options.others?.open() ?? [])],
+      running: [...before, ...(options.others?.open(!isNamed) ?? [])],
     });
     const against = [...fresh.refusals, ...changedSince(plan, fresh, clock.now())];
     return { against, behind: fresh.behind ?? [] };
@@ -302,7 +302,8 @@ export const createRunner = (options: RunnerOptions): Runner => {
       if (against.length > 0) return refuse(against.join('; '));
     }
 
-    const objections = (): readonly string[] => recheck(plan, request, stillRunning(earlier)).against;
+    const objections = (asked?: ExecuteOptions): readonly string[] =>
+      recheck(plan, { ...request, ...asked }, stillRunning(earlier)).against;
     const needsSudo = plan.commands.some(([first]) => first === 'sudo');
     const secret = needsSudo ? await options.password?.inputFor(link, abort.signal) : undefined;
     if (secret?.ok === false) return refuse(secret.words);

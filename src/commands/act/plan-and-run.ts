@@ -188,14 +188,14 @@ export const planAndRun = async (app: App, order: Order, context: CommandContext
 
 /** Runs the action. A signal or `timeoutMs` ends only the tracking; what was sent goes on. */
 const untilEnded = async (
-  { run, stop }: PreparedAction,
-  { reason, timeoutMs }: Order,
+  { run, stop, typed }: PreparedAction,
+  { reason, timeoutMs, confirm }: Order,
   stopped: AbortSignal,
 ): Promise<Ended> => {
   const deadline = timeoutMs === undefined ? undefined : setTimeout(stop, timeoutMs);
   stopped.addEventListener('abort', stop, { once: true });
   try {
-    return await run(reason);
+    return await run({ reason, isNamed: (confirm ?? typed) !== undefined });
   } finally {
     clearTimeout(deadline);
     stopped.removeEventListener('abort', stop);

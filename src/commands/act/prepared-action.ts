@@ -2,6 +2,7 @@
 
 import { foreignActionsSentence, riskWords } from '../../act/plan/risk.ts';
 import { rolloutTitle } from '../../act/plan/rollout-text.ts';
+import type { ExecuteOptions } from '../../act/run/run.ts';
 import type { App } from '../../app/app.ts';
 import type { Action, ActionOutcome, ActionTarget, Plan, QuorumForecast } from '../../model/action.ts';
 import { actionTitle, targetName } from '../../model/actions/action-name.ts';
@@ -27,7 +28,7 @@ export type PreparedAction = {
   readonly typed?: string;
   /** Why the plan wants a name typed, with a space at its end; empty when it does not. */
   readonly risk: string;
-  readonly run: (reason: string | undefined) => Promise<Ended>;
+  readonly run: (asked: Omit<ExecuteOptions, 'part'>) => Promise<Ended>;
   /** Ends the tracking and cancels what has not begun; what was sent goes on. */
   readonly stop: () => void;
 };
@@ -88,9 +89,9 @@ export const preparedSingle = (app: App, verb: Verb, target: ActionTarget): Prep
     fields: planFields(plan),
     ...pick(plan, 'refusals', 'typed'),
     ...confirmationOf(app, [plan]),
-    run: async (reason) => {
+    run: async (asked) => {
       if (app.runner === undefined) return NO_SSH;
-      const action = await app.runner.execute(plan, { reason });
+      const action = await app.runner.execute(plan, asked);
       const { outcome = 'unknown', words } = action;
       return { outcome, words, exitCode: EXITS[outcome], actions: [action] };
     },
@@ -141,9 +142,9 @@ export const preparedRollout = (app: App, request: RolloutRequest): PreparedActi
       app,
       plan.steps.map((step) => step.plan),
     ),
-    run: async (reason) => {
+    run: async (asked) => {
       if (app.rollouts === undefined) return NO_SSH;
-      const { state, words, steps } = await app.rollouts.execute(plan, { reason });
+      const { state, words, steps } = await app.rollouts.execute(plan, asked);
       const actions = steps.flatMap((step) => (step.state === 'ended' ? [step.action] : []));
       return state === 'done'
         ? { outcome: 'succeeded', words, exitCode: exitCode.ok, actions }

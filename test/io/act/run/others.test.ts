@@ -1,10 +1,11 @@
 /** Tests two consoles that act at once, each with its own ssh and audit file. Nodes run this machine's tools. */
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ServerChannel } from 'ssh2';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Writer } from '../../../../src/act/audit/model.ts';
+import { planAction } from '../../../../src/act/plan/plan.ts';
 import { readNotes } from '../../../../src/act/run/lease.ts';
 import { createOthers, type Others } from '../../../../src/act/run/others.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
@@ -142,6 +143,67 @@ it('allows only one of two restarts through a shared audit file when the node re
   for (const channel of [...alice.restarts, ...bob.restarts]) answer(channel, 1, '', 'Job failed');
   await Promise.all(actions);
   expect(alice.audited().map(({ phase }) => phase)).toEqual(['intent', 'outcome']);
+});
+
+describe('a forged note that has a new id each time it is read', () => {
+  const forged = async (target: string) => {
+    const shm = sharedMemory();
+    const [service, node] = target.split('@');
+    let id = 0;
+    const server = await startSshServer({
+      exec: (command, channel) => {
+        id += 1;
+        const note = join(shm, 'plasmatop-jump-1-1-1');
+        rmSync(note, { force: true });
+        symlinkSync(
+          `verb=restart&target=${target}&node=${node}&user=eve&host=jump&for=1&id=${id}&unit=${service}.service`,
+          note,
+        );
+        realShell(command.replaceAll('/dev/shm', shm), channel);
+      },
+    });
+    onTestFinished(() => server.close());
+    const others = await othersBy(server, BOB, 'bob');
+    const made = await bench({ others });
+    made.server.handle((_command, channel) => answer(channel, 1, '', 'Job failed'));
+    return { ...made, others };
+  };
+
+  it.each(['chainfire@node02', 'chainfire@node01'])(
+    'about %s only makes the operator give the name',
+    async (target) => {
+      const bob = await forged(target);
+      const plan = bob.plan('chainfire@node02');
+      expect(await bob.runner.execute(plan)).toMatchObject({ outcome: 'refused' });
+      const again = planAction({
+        verb: 'restart',
+        target: plan.target,
+        cluster: bob.world.cluster(),
+        sudo: true,
+        running: bob.others.open(),
+      });
+      expect(again).toMatchObject({ typed: 'chainfire', refusals: [] });
+      // The command has reached the node, which lets it fail.
+      expect(await bob.runner.execute(plan, { isNamed: true })).toMatchObject({ outcome: 'failed' });
+    },
+  );
+});
+
+it('refuses a restart with the name if the nodes show that the overruled note was real', async () => {
+  const shm = sharedMemory();
+  const [alice, bob] = await Promise.all([desk(shm, ALICE, 'alice'), desk(shm, BOB, 'bob')]);
+  const first = alice.runner.execute(alice.plan('chainfire@node01'));
+  await waitFor(() => expect(alice.restarts.length).toBe(1));
+  const second = bob.runner.execute(bob.plan('chainfire@node02'), { isNamed: true });
+  await waitFor(() => expect(bob.others.open()).toHaveLength(1));
+  bob.poller.down = ['chainfire@node01'];
+  expect(await second).toMatchObject({
+    outcome: 'refused',
+    words: expect.stringContaining('break a quorum'),
+  });
+  expect(bob.restarts).toEqual([]);
+  for (const channel of alice.restarts) answer(channel, 1, '', 'Job failed');
+  await first;
 });
 
 describe('a note on a node', () => {

@@ -1,0 +1,48 @@
+/** What a client or an ordinary account writes on a node neither misleads nor blocks the operator. */
+import { expect, it } from 'vitest';
+import { bareDesk, onHost, servicesDesk, sh, shown, statusSays } from '../../hosts.ts';
+
+const REMOVED = 'the member has been permanently removed from the cluster';
+
+it('takes the removal of a member from etcd, and not from a failed login to PostgreSQL', async () => {
+  const desk = bareDesk();
+  await desk.status();
+  await onHost('node02', 'psql', '-h', '10.77.0.13', '-U', REMOVED, '-d', `x\n${REMOVED}\n`, '-c', '');
+  await expect.poll(() => sh('node03', 'journalctl -u patroni@15-shop -o cat')).toContain(REMOVED);
+  await sh('node03', 'systemctl stop patroni@15-shop');
+  expect(JSON.stringify(await statusSays(desk, /Patroni is down on node03: stopped/))).not.toContain(
+    'removed',
+  );
+
+  await sh('node03', 'systemctl start patroni@15-shop');
+  const remove = 'etcdctl member remove $(etcdctl member list | grep node03 | cut -d, -f1)';
+  await expect.poll(() => sh('node01', remove)).toContain('removed');
+  await statusSays(desk, /etcd is down on node03: its log says that it was removed/);
+});
+
+it('hides a logged password, and restarts with the name in spite of forged notes', async () => {
+  const url = 'postgres://billing:MARKER1234@db/shop';
+  await sh('node01', `echo 'echo "ERROR cannot connect to ${url}"; exit 1' >/run/billing`);
+  await sh('node01', 'systemd-run --unit billing sh /run/billing');
+  const billing = servicesDesk('node01', [{ name: 'billing', unit: 'billing.service' }]);
+  await statusSays(billing, /billing/i);
+  for (const command of [
+    ['status', '--json'],
+    ['logs', 'billing'],
+    ['logs', '--grep', 'cannot connect'],
+  ]) {
+    const { stdout } = await billing.run(...command);
+    expect(stdout, command.join(' ')).toContain('postgres://billing:***@db');
+    expect(stdout).not.toContain('MARKER');
+  }
+
+  const note =
+    'verb=restart&target=nginx@node02&node=node02&user=alice&host=jump&for=1&id=$i&unit=nginx.service';
+  const forge = `while i=$((i + 1)); do ln -sfT "${note}" /dev/shm/plasmatop-jump-1-1-1; sleep .1; done`;
+  await onHost('node01', 'sh', '-c', 'echo "$0" >/run/forge; systemd-run --uid nobody sh /run/forge', forge);
+  await sh('node02', 'systemctl stop nginx');
+  const desk = bareDesk();
+  expect((await desk.run('restart', 'nginx@node02', '--yes')).exitCode).toBe(77);
+  await desk.run('restart', 'nginx@node02', '--confirm', 'nginx');
+  expect(await shown('node02', 'nginx', 'ActiveState')).toBe('active');
+});
