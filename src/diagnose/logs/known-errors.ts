@@ -187,7 +187,9 @@ const patternIn = (line: LogLine, before: readonly LogLine[]): ErrorPattern | un
   return ERROR_PATTERNS.find(
     ({ pattern, about, isFrom }) =>
       (isFrom?.(line) ?? true) &&
-      message.matchAll(new RegExp(pattern, `g${pattern.flags}`)).some(({ index }) => own[index] !== '\0') &&
+      [...message.matchAll(new RegExp(pattern, `g${pattern.flags}`))].some(
+        ({ index }) => own[index] !== '\0',
+      ) &&
       (about?.test(context) ?? true),
   );
 };
