@@ -174,7 +174,7 @@ const GOES_ON =
   /\b(?:ignor(?:ed|ing)|skipp(?:ed|ing)|continuing|falling back|reverting|using (?:the )?defaults?)\b/iu;
 
 /** A client may choose quotations and paths. Its text may hold quotes, so a quotation reaches to the last one, or the cut. */
-const CLIENT_TEXT = /(?<!message: |\w)(["'])(?:.*…$|.*\1|.*)|(?<!\w)\/[^\s:]*/gu;
+const CLIENT_TEXT = /(?<!message: |\w)(["'])(?:.{0,2000}…$|.{0,2000}\1|.*)|(?<!\w)\/[^\s:]*/gu;
 
 /** `before`: the lines before it. */
 const patternIn = (line: LogLine, before: readonly LogLine[]): ErrorPattern | undefined => {
