@@ -81,6 +81,30 @@ describe('the note of another operator who restarts a member of the quorum', () 
     expect(changing(cluster).filter((line) => line.startsWith('sudo'))).toEqual([]);
     expect(cluster.audit()).toEqual([]);
   });
+
+  it('does not stop a restart once the name is typed, even if it has changed since', async () => {
+    const { screen, onNode } = await openSimulated();
+    const onTarget = LEAVE_NOTE.replaceAll('node01', 'node02');
+    await onNode('node01', onTarget);
+    await selectOnNode02(screen, 'chainfire');
+    await screen.press('r');
+    await sayYes(screen);
+    await screen.until(/bob on jump2/u);
+    await screen.press('r');
+    await screen.until(/Type chainfire/u);
+    await onNode('node01', onTarget.replace('id=x', 'id=y'));
+    await screen.press('chainfire');
+    await sayYes(screen);
+    await screen.until(/recovered in/u);
+  });
+
+  it('does not stop a rollout with --confirm that began before it', async () => {
+    const { onNode, start, clock } = simulate();
+    const restart = start('restart', 'chainfire', '--rolling', '--confirm', 'chainfire');
+    await clock.until(() => expect(restart.stdout()).toMatch(/running +sudo/u));
+    await onNode('node01', LEAVE_NOTE);
+    expect(await restart.ended()).toMatchObject({ exitCode: 0 });
+  });
 });
 
 it('leaves a note on the nodes while it runs, and removes it', async () => {

@@ -7,8 +7,25 @@ const REMOVED = 'the member has been permanently removed from the cluster';
 it('takes the removal of a member from etcd, and not from a failed login to PostgreSQL', async () => {
   const desk = bareDesk();
   await desk.status();
-  await onHost('node02', 'psql', '-h', '10.77.0.13', '-U', REMOVED, '-d', `x\n${REMOVED}\n`, '-c', '');
-  await expect.poll(() => sh('node03', 'journalctl -u patroni@15-shop -o cat')).toContain(REMOVED);
+  // A stopped primary would have a headline of its own.
+  await sh('node01', 'patronictl -c /etc/patroni/15-shop.yml switchover --candidate node01 --force');
+  const logAfterLogin = async (): Promise<string> => {
+    await onHost(
+      'node02',
+      'psql',
+      '-w',
+      '-h',
+      '10.77.0.13',
+      '-U',
+      REMOVED,
+      '-d',
+      `x\n${REMOVED}\n`,
+      '-c',
+      '',
+    );
+    return sh('node03', 'journalctl -u patroni@15-shop -o cat -n 20');
+  };
+  await expect.poll(logAfterLogin).toContain(REMOVED);
   await sh('node03', 'systemctl stop patroni@15-shop');
   expect(JSON.stringify(await statusSays(desk, /Patroni is down on node03: stopped/))).not.toContain(
     'removed',
@@ -43,6 +60,7 @@ it('hides a logged password, and restarts with the name in spite of forged notes
   await sh('node02', 'systemctl stop nginx');
   const desk = bareDesk();
   expect((await desk.run('restart', 'nginx@node02', '--yes')).exitCode).toBe(77);
-  await desk.run('restart', 'nginx@node02', '--confirm', 'nginx');
+  const { exitCode, stdout } = await desk.run('restart', 'nginx@node02', '--confirm', 'nginx');
+  expect(exitCode, stdout).toBe(0);
   expect(await shown('node02', 'nginx', 'ActiveState')).toBe('active');
 });
