@@ -57,10 +57,10 @@ it('hides a logged password, and restarts with the name in spite of forged notes
     'verb=restart&target=nginx@node02&node=node02&user=alice&host=jump&for=1&id=$i&unit=nginx.service';
   const forge = `while i=$((i + 1)); do ln -sfT "${note}" /dev/shm/plasmatop-jump-1-1-1; sleep .1; done`;
   await onHost('node01', 'sh', '-c', 'echo "$0" >/run/forge; systemd-run --uid nobody sh /run/forge', forge);
-  await sh('node02', 'systemctl stop nginx');
   const desk = bareDesk();
+  const before = await shown('node02', 'nginx', 'InvocationID');
   expect((await desk.run('restart', 'nginx@node02', '--yes')).exitCode).toBe(77);
   const { exitCode, stdout } = await desk.run('restart', 'nginx@node02', '--confirm', 'nginx');
   expect(exitCode, stdout).toBe(0);
-  expect(await shown('node02', 'nginx', 'ActiveState')).toBe('active');
+  expect(await shown('node02', 'nginx', 'InvocationID')).not.toBe(before);
 });
