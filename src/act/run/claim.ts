@@ -13,18 +13,25 @@ import { endedUnseen } from '../outcome/unresolved.ts';
 import type { Lease } from './leases.ts';
 import type { RunnerOptions } from './runner-options.ts';
 
+/** How long another console may need from its note to its command. */
+const NOTE_WAIT_MS = 5000;
+
 export type Claim =
   /** The intent record is in the audit. `end` takes back the announcement. */
   | { readonly ok: true; readonly end: (end: ActionEnd) => Promise<void> }
   /** Nothing may be sent. */
   | { readonly ok: false; readonly words: string };
 
-/** `objections`: why the action may not run, as of now. Never rejects. */
+/**
+ * `objections`: why the action may not run, as of now. Notes are among them unless the name was given. `checkAgain`:
+ * the same after the members have answered anew. Never rejects.
+ */
 export const claimTurn = async (
   options: RunnerOptions,
   plan: Plan,
   intent: AuditRecord,
-  objections: () => readonly string[],
+  objections: (asked?: { readonly isNamed: false }) => readonly string[],
+  checkAgain: () => Promise<readonly string[]>,
 ): Promise<Claim> => {
   const { audit, others } = options;
   let against: readonly string[] = [];
@@ -38,7 +45,13 @@ export const claimTurn = async (
   let written: AuditResult | 'done-already' | 'busy' = 'busy';
   // An action that interrupts nothing needs no announcement.
   if (others !== undefined && verbs[plan.verb].interrupts) {
-    lease = await others.take(intent.id, plan, isFree);
+    lease = await others.take(intent.id, plan, () => objections({ isNamed: false }).length === 0);
+    if (lease === undefined && isFree()) {
+      // Only notes object, and the name overrules them. If one is real, the nodes show its action after this wait.
+      await new Promise<void>((resolve) => options.clock.afterServed(NOTE_WAIT_MS, resolve));
+      against = await checkAgain();
+      if (against.length === 0) lease = await others.take(intent.id, plan, isFree);
+    }
     if (lease === undefined) return refused();
     written = await audit.writeOnce(intent, async () => {
       await others.readAudit();

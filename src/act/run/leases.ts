@@ -33,8 +33,6 @@ export type LeaseOptions = {
 };
 
 export type Lease = {
-  /** How many nodes have the note. */
-  readonly nodes: number;
   /** Removes the note. With `isOpen` it stays until it expires, because the state of the action is not known. */
   readonly end: (isOpen: boolean) => Promise<void>;
 };
@@ -147,7 +145,7 @@ export const createLeases = (options: LeaseOptions) => {
     if (isFree()) {
       await waitAtMost(Promise.all(rest.map(note)), held.size > 0 ? MORE_MS : ANSWER_MS, undefined, clock);
     }
-    if (isFree()) return { nodes: held.size, end };
+    if (isFree()) return { end };
     await end(false);
     return undefined;
   };

@@ -87,19 +87,19 @@ const judgedWithout = (cluster: Cluster, unconfirmed: readonly Unconfirmed[]): C
  * `objections` checks the plan against a cluster. Resolves with the reasons why nothing may be sent, which are none if
  * the command may be sent now. Never rejects.
  */
-export const checkWithNewAnswers = (
+export const checkWithNewAnswers = async (
   options: RunnerOptions,
   plan: Plan,
   objections: (cluster: Cluster) => readonly string[],
   signal: AbortSignal,
-): Promise<readonly string[] | 'cancelled'> => {
+): Promise<readonly string[]> => {
   const { clock } = options;
   const begunMs = clock.served();
   const pollNow = (): void => {
     for (const node of new Set(reliedOn(options.cluster(), plan).map((one) => one.node)))
       options.pollNow(node);
   };
-  return awaitFacts({ ...options, signal, pollNow }, clock.now(), (_, sinceMs) => {
+  const end = await awaitFacts({ ...options, signal, pollNow }, clock.now(), (_, sinceMs) => {
     const cluster = options.cluster();
     const unconfirmed = reliedOn(cluster, plan).flatMap((one) => unconfirmedSince(cluster, one, sinceMs));
     const isLate = clock.served() - begunMs >= PATIENCE_MS;
@@ -116,4 +116,5 @@ export const checkWithNewAnswers = (
       ? [`no good answer from ${shortList(names, NAMED_MAX)} since the confirmation, so ${doubt}`]
       : undefined;
   });
+  return end === 'cancelled' ? ['cancelled: nothing was sent'] : end;
 };

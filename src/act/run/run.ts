@@ -55,8 +55,8 @@ const jobChanged = async (
   return `nothing was sent: job ${id} has ended${instead}`;
 };
 
-/** The operator's reason, and the rollout that the action belongs to. */
-export type ExecuteOptions = { readonly reason?: string; readonly part?: RolloutPart };
+/** The operator's reason, the rollout that the action belongs to, and whether the operator confirmed with the name. */
+export type ExecuteOptions = Readonly<{ reason?: string; part?: RolloutPart; isNamed?: boolean }>;
 
 export type Runner = {
   /** Runs the plan to its end; never rejects. The action holds the result. */
@@ -118,7 +118,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
    */
   const recheck = (
     plan: Plan,
-    { reason }: ExecuteOptions,
+    { reason, isNamed }: ExecuteOptions,
     before: readonly Action[],
     cluster = options.cluster(),
   ): { readonly against: readonly string[]; readonly behind: readonly AwaitedAction[] } => {
@@ -128,7 +128,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
       ...pick(plan, 'verb', 'target', 'own'),
       cluster,
       sudo: plan.commands[0]?.[0] === 'sudo',
-      running: [...before, ...(options.others?.open() ?? [])],
+      running: [...before, ...(options.others?.open(!isNamed) ?? [])],
     });
     const against = [...fresh.refusals, ...changedSince(plan, fresh, clock.now())];
     return { against, behind: fresh.behind ?? [] };
@@ -306,16 +306,18 @@ export const createRunner = (options: RunnerOptions): Runner => {
       if (against.length > 0) return refuse(against.join('; '));
     }
 
-    const objections = (cluster?: Cluster): readonly string[] =>
-      recheck(plan, request, stillRunning(earlier), cluster).against;
+    const objections = (asked?: ExecuteOptions, cluster?: Cluster): readonly string[] =>
+      recheck(plan, { ...request, ...asked }, stillRunning(earlier), cluster).against;
+    const checkAgain = (): Promise<readonly string[]> =>
+      checkWithNewAnswers(options, plan, (cluster) => objections({}, cluster), abort.signal);
     const needsSudo = plan.commands.some(([first]) => first === 'sudo');
     const secret = needsSudo ? await options.password?.inputFor(link, abort.signal) : undefined;
     if (secret?.ok === false) return refuse(secret.words);
     await options.askObstacles?.(plan);
     const compare = await beginComparison(options, plan, link, abort.signal);
     update(id, { words: CHECKING });
-    const against = await checkWithNewAnswers(options, plan, objections, abort.signal);
-    if (against === 'cancelled') return closeAction(action, { outcome: 'cancelled', words: TAKEN_BACK });
+    const against = await checkAgain();
+    if (abort.signal.aborted) return closeAction(action, { outcome: 'cancelled', words: TAKEN_BACK });
     if (against.length > 0) return refuse(against.join('; '));
 
     const intent: AuditRecord = {
@@ -324,7 +326,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
       ...pick(plan, 'takesAlong', 'starts', 'expectedMs'),
       before: runsBefore(plan),
     };
-    const claim = await claimTurn(options, plan, intent, objections);
+    const claim = await claimTurn(options, plan, intent, objections, checkAgain);
     if (!claim.ok) return refuse(claim.words);
     const end: ActionEnd = abort.signal.aborted
       ? { outcome: 'cancelled', words: 'nothing was sent' }
