@@ -298,7 +298,7 @@ const assemble = (
     poll,
     tls: { ...pem, insecure: options.insecure || written.tls.insecure },
     credentials,
-    ssh: { ...ssh, ...route, connectTimeoutMs: connectTimeoutMs(ssh.options) },
+    ssh: { ...ssh, ...route, connectTimeoutMs: DEFAULT_CONNECT_MS },
     ui: {
       ascii: options.ascii ?? !isUtf8(options.env),
       color: options.color ?? true,
@@ -331,13 +331,7 @@ const assemble = (
   return { ok: true, config, trust };
 };
 
-const DEFAULT_CONNECT_SECONDS = 5;
-
-/** plasmatop derives its own deadlines from ssh's ConnectTimeout, so it has to know the value. */
-const connectTimeoutMs = (options: readonly string[]): number => {
-  const seconds = options.find((option) => /^ConnectTimeout=/iu.test(option))?.split('=')[1];
-  return 1000 * Number(seconds ?? DEFAULT_CONNECT_SECONDS);
-};
+const DEFAULT_CONNECT_MS = 5000;
 
 /** Has the same effect as `ssh: false` at each node. */
 const withoutSsh = ({ nodes, ...rest }: Inventory): Inventory => ({

@@ -273,7 +273,7 @@ export const configSchema = strict({
       }),
       options: setting(
         z.array(sshOptionSchema),
-        'Options for ssh -o that say where and how to log in. ConnectTimeout is 5 seconds unless it is set here.',
+        'Options for ssh -o that say where and how to log in. ConnectTimeout is 5 seconds unless it is set here or in ssh_config.',
         [],
         {
           examples: [['ServerAliveInterval=5']],

@@ -8,6 +8,10 @@ const sshFailureKindSchema = z.enum([
   'auth',
   /** The login needs a code or a password. */
   'asks',
+  /** The ssh agent has refused to sign with a key that the node accepts. */
+  'agent',
+  /** The console cannot work with this ssh server. */
+  'unsupported',
   /** The login waits for a step in the browser, which its banner names. */
   'approval',
   /** The node answers every command with words for people. */

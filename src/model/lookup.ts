@@ -142,7 +142,8 @@ export const sshFailureOf = (link: LinkState | undefined): SshFailure | undefine
 
 /** A password, a code, a passphrase or the confirmation of a host key may help, or somebody has to repair the login. */
 export const needsPerson = (link: LinkState | undefined): boolean =>
-  link?.state === 'failed' && ['auth', 'asks', 'expired', 'host-key-unknown'].includes(link.failure.kind);
+  link?.state === 'failed' &&
+  ['auth', 'asks', 'agent', 'expired', 'host-key-unknown'].includes(link.failure.kind);
 
 /** ssh works, but systemd does not answer over it: in rescue mode it has stopped everything, also its own bus. */
 export const isSystemdSilent = (link: LinkState | undefined): boolean =>

@@ -397,6 +397,8 @@ const rightsSchema = z.discriminatedUnion('by', [
     systemctl: z.string().optional(),
     /** Absent for the original sudo. */
     program: z.enum(['missing', 'sudo-rs']).optional(),
+    /** Present if sudoers has `requiretty`, with the account's name where known. */
+    needsTty: z.object({ account: z.string().optional() }).optional(),
   }),
   z.object({ by: z.literal('account'), atMs: number, privilege: privilegeSchema }),
   z.object({ by: z.literal('unknown'), atMs: number }),

@@ -4,21 +4,29 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { systemClock } from '../../src/lib/clock.ts';
+import type { LinkState } from '../../src/model/observation.ts';
 import { createLinks, type Links } from '../../src/observe/ssh/control.ts';
 import type { Link } from '../../src/observe/ssh/types.ts';
 
-/** All of these nodes are the host `node01` of the ssh_config. `link` is that of the first. */
+/** All of these nodes are the host `node01` of the ssh_config. `link` is that of the first; `states` are those of all. */
 export const linksTo = (
   configFile: string,
   names = ['node01'],
-): { readonly links: Links; readonly link: Link } => {
+  connectTimeoutMs = 10_000,
+): {
+  readonly links: Links;
+  readonly link: Link;
+  readonly runtimeDir: string;
+  readonly states: readonly LinkState[];
+} => {
   const runtimeDir = mkdtempSync(join(tmpdir(), 'pt-run-'));
+  const states: LinkState[] = [];
   const links = createLinks({
     nodes: names.map((name) => ({ name, target: 'node01' })),
-    ssh: { configFile, options: [], connectTimeoutMs: 10_000, maxChannels: 4 },
+    ssh: { configFile, options: [], connectTimeoutMs, maxChannels: 4 },
     runtimeDir,
     clock: systemClock,
-    onState: () => {},
+    onState: (_node, state) => states.push(state),
   });
   onTestFinished(async () => {
     await links.close();
@@ -26,5 +34,5 @@ export const linksTo = (
   });
   const link = links.link(names[0] ?? '');
   if (link === undefined) throw new Error('no link');
-  return { links, link };
+  return { links, link, runtimeDir, states };
 };

@@ -10,6 +10,8 @@ import { toolPath } from './tool.ts';
 export type Sshd = {
   /** An ssh_config in which the host is called `node01` and, for a way through itself, `jump`. */
   readonly configFile: string;
+  /** What sshd has logged so far. */
+  readonly log: () => string;
   /** Refuses new connections; sshd itself ends an open one when its client does. */
   readonly close: () => Promise<void>;
 };
@@ -71,6 +73,7 @@ export const startSshd = async (...settings: readonly string[]): Promise<Sshd> =
   });
   return {
     configFile: path('ssh_config'),
+    log: () => output,
     close: async () => {
       daemon.kill();
       await ended;

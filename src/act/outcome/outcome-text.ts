@@ -6,7 +6,7 @@ import { whySkipped } from '../../diagnose/next-steps/start-warnings.ts';
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import type { Plan, Verb } from '../../model/action.ts';
 import { unitLabel, withRemedy } from '../../model/actions/action-name.ts';
-import { isSudoRefusal, ruleFor } from '../../model/actions/sudo.ts';
+import { isSudoRefusal, NEEDS_TTY, ruleFor, ttyRule } from '../../model/actions/sudo.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { formatAge, formatElapsed, plural, sentenceList } from '../../model/text/durations.ts';
@@ -17,6 +17,7 @@ import { hasFailed, isInRestartDelay } from '../../model/unit.ts';
 /** What systemctl or sudo says, and the remedy. `unit`: the one that the line mentions. */
 const REMEDIES: readonly (readonly [says: RegExp, remedy: (unit: UnitName) => string])[] = [
   [/sudo.{0,200}not found/u, () => 'install sudo there, or set ssh.sudo: false'],
+  [NEEDS_TTY, () => ttyRule()],
   [/Access denied|Interactive authentication required/u, () => 'set ssh.sudo: true, or allow it with polkit'],
   [/Unit .{1,300} not (?:found|loaded)/u, () => 'check the unit name in the topology'],
   [/Unit .{1,300} is masked/u, (unit) => `systemctl unmask ${unit} first`],

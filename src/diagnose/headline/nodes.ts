@@ -17,6 +17,8 @@ const SSH_WORDS: Readonly<Record<SshFailureKind, string>> = {
   'host-key-unknown': 'its key is not known',
   auth: 'login refused',
   asks: 'wants a code or password',
+  agent: 'your ssh agent refuses to sign',
+  unsupported: 'tinyssh is not supported',
   approval: 'the login waits for your approval',
   'no-commands': 'it runs no commands',
   expired: 'the account or its certificate has expired',

@@ -8,7 +8,7 @@ import type { NodeRights, Privilege } from '../observation.ts';
 import { sentenceList } from '../text/durations.ts';
 import { isUserUnit } from '../topology/service-units.ts';
 import type { UnitName } from '../topology.ts';
-import { rulesOf } from './sudo.ts';
+import { rulesOf, ttyRule } from './sudo.ts';
 import { VERBS, type Verb, verbs } from './verbs.ts';
 
 /** A unit that no node has: an account that may act on this one may act on any unit. */
@@ -69,6 +69,7 @@ export const clearable = (
 /** What would let the account act with sudo. */
 export const sudoRemedy = (node: NodeName, rights: SudoRights): string => {
   if (rights.program === 'missing') return `sudo is not installed on ${node}: install it, or log in as root`;
+  if (rights.needsTty) return ttyRule(rights.needsTty.account);
   const exact = rights.program === 'sudo-rs' ? ' with the exact rules for sudo-rs' : '';
   // An account that may run everything with a password looks like one that may run nothing.
   const asks = isPowerless(rights) ? ', or set ssh.sudoAsks: true if sudo asks for your password' : '';

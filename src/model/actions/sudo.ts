@@ -28,5 +28,12 @@ const OF_ALL = /not in the sudoers|may not run sudo/iu;
 export const isSudoRefusal = (line: string): boolean =>
   OF_ONE.test(line) || OF_ALL.test(line) || (/^sudo(?:-rs)? ?: /u.test(line) && !TROUBLE.test(line));
 
+/** sudo's refusal under `Defaults requiretty`. Its "a terminal is required" is about a password instead. */
+export const NEEDS_TTY = /you must have a (?:tty|terminal) to run sudo/u;
+
+/** The remedy for `NEEDS_TTY`. */
+export const ttyRule = (account = 'ACCOUNT'): string =>
+  `sudoers has requiretty, so add the line "Defaults:${account} !requiretty"`;
+
 /** The refusal concerns every command, and not only the one that was tried. */
 export const refusesAll = (line: string): boolean => isSudoRefusal(line) && !OF_ONE.test(line);

@@ -243,6 +243,7 @@ const targetOf = (node: ClusterNode, service: Service, spec: CheckSpec): CheckTa
     port: node.ports.get(spec.port) ?? spec.port,
     ...(via && { via }),
     serverName: node.serverName ?? node.address,
+    units: unitNames(service),
   };
 };
 

@@ -37,7 +37,7 @@ export type ProberOptions = {
   /** In [0, 1). */
   readonly random: () => number;
   /** The ssh connection of a node; undefined without ssh. */
-  readonly link?: (node: NodeName) => (Route & Pick<Link, 'runLine' | 'spareChannels'>) | undefined;
+  readonly link?: (node: NodeName) => (Route & Pick<Link, 'run' | 'runLine' | 'spareChannels'>) | undefined;
   /** Given when it is to outlive this prober. */
   readonly knownRoutes?: KnownRoutes;
 };
@@ -125,7 +125,7 @@ export const createProber = (options: ProberOptions): Prober => {
       return watch.result({ failure: failureOf(error) });
     }
   };
-  const byRoute = createRoutes(options.knownRoutes ?? new WeakMap(), ({ node }) => options.link?.(node));
+  const byRoute = createRoutes(options.knownRoutes ?? new WeakMap(), (node) => options.link?.(node), clock);
 
   return {
     probe: (target, signal) =>

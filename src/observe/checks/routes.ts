@@ -2,9 +2,13 @@
  * Sends each check by the route that leads to its node: from this host, or from the node itself over its ssh connection.
  * Where the configuration does not say which, it is found out.
  */
+import { isIP } from 'node:net';
 import { isUnreachable } from '../../diagnose/health/reachability.ts';
-import type { CheckId, CheckTarget } from '../../model/inventory.ts';
+import type { Clock } from '../../lib/clock.ts';
+import type { CheckId, CheckTarget, NodeName } from '../../model/inventory.ts';
 import type { ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
+import { fits } from '../../model/topology/service-units.ts';
+import { listSockets } from '../systemd/sockets.ts';
 import type { Route } from './reach.ts';
 
 /**
@@ -13,9 +17,12 @@ import type { Route } from './reach.ts';
  */
 export type KnownRoutes = WeakMap<Route, { readonly address: string; readonly via: 'direct' | 'ssh' }>;
 
+type LinkTo = (node: NodeName) => (Route & Parameters<typeof listSockets>[0]) | undefined;
 type Probe = (target: CheckTarget) => Promise<ProbeResult>;
 
 const LOOPBACK = '127.0.0.1';
+/** A node is asked for its sockets at most this often, and has this long to answer. */
+const SOCKETS_MS = 3000;
 
 const isRefused = (result: ProbeResult): boolean => !result.ok && result.failure.kind === 'refused';
 
@@ -48,10 +55,11 @@ type Attempt = {
 };
 
 /** Returns a function that makes one check, with `probe` for each attempt. */
-export const createRoutes = (known: KnownRoutes, link: (target: CheckTarget) => Route | undefined) => {
+export const createRoutes = (known: KnownRoutes, link: LinkTo, clock: Clock) => {
   /** Where on its node each port was found last. */
   const accepted = new Map<string, string>();
   const attempts = new Map<CheckId, Attempt>();
+  const listed = new Map<NodeName, { atMs: number; sockets: ReturnType<typeof listSockets> }>();
 
   /**
    * Whether a port behind a jump host accepted a connection from this host when it was last tried, however long ago:
@@ -77,18 +85,34 @@ export const createRoutes = (known: KnownRoutes, link: (target: CheckTarget) => 
     return false;
   };
 
+  /**
+   * The address on which the service listens. The node's name is no substitute, because Debian resolves it to 127.0.1.1
+   * there. Another unit, such as a proxy, may have the same port on another address.
+   */
+  const listeningAddress = async ({ node, port, units }: CheckTarget): Promise<string | undefined> => {
+    const [route, atMs] = [link(node), clock.monotonic()];
+    if (route && atMs - (listed.get(node)?.atMs ?? -Infinity) > SOCKETS_MS)
+      listed.set(node, { atMs, sockets: listSockets(route, { timeoutMs: SOCKETS_MS, isShared: true }) });
+    const isOwn = (unit?: string) =>
+      !unit?.endsWith('.service') || !units || units.some((one) => fits(one, unit));
+    return (await listed.get(node)?.sockets)
+      ?.filter((one) => one.protocol === 'tcp' && one.port === port && isOwn(one.unit))
+      .find(({ address }) => address && !/^(?:127\.|::1$)/u.test(address))?.address;
+  };
+
   /** Some services listen only on the address of their node, and not on loopback. */
   const overSsh = async (target: CheckTarget, probe: Probe): Promise<ProbeResult> => {
-    const key = `${target.node} ${target.port}`;
+    const key = `${target.instance} ${target.host} ${target.port}`;
     const attempt = async (host: string): Promise<ProbeResult> => ({
       ...(await probe({ ...target, host, via: 'ssh' })),
       fromNode: host,
     });
     if (target.spec.host !== undefined || target.host === LOOPBACK) return attempt(target.host);
-    const [likely, other] =
-      accepted.get(key) === target.host ? [target.host, LOOPBACK] : [LOOPBACK, target.host];
+    const likely = accepted.get(key) ?? LOOPBACK;
     const first = await attempt(likely);
     if (!isRefused(first)) return first;
+    const address = (isIP(target.host) === 0 && (await listeningAddress(target))) || target.host;
+    const other = address === likely ? LOOPBACK : address;
     const second = await attempt(other);
     if (!isAccepted(second)) return first;
     accepted.set(key, other);
@@ -155,7 +179,7 @@ export const createRoutes = (known: KnownRoutes, link: (target: CheckTarget) => 
 
   return (target: CheckTarget, probe: Probe, signal: AbortSignal): Promise<ProbeResult> => {
     if (target.via === 'ssh') return overSsh(target, probe);
-    const route = target.via === undefined ? link(target) : undefined;
+    const route = target.via === undefined ? link(target.node) : undefined;
     return route === undefined ? probe(target) : byItself(target, route, probe, signal);
   };
 };

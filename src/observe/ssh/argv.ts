@@ -15,6 +15,10 @@ export type SshEndpoint = Destination & {
   /** `Key=value`, each passed with -o. They cannot override the settings that the console depends on. */
   readonly options: readonly string[];
   readonly connectTimeoutMs: number;
+  /** A ProxyCommand of the operator leads there, which may wait for a sign-on in the browser. */
+  readonly hasTunnel?: boolean;
+  /** A tunnel or a long ConnectTimeout, here or at a jump host, gives the login more time than usual. */
+  readonly isSlow?: boolean | undefined;
   readonly controlPath: string;
   /** The variables that ssh_config has ssh send with each command. */
   readonly environment?: Readonly<Record<string, string>>;
@@ -42,6 +46,9 @@ export type SshRole =
  * debug messages would be lost to the console. An older client does not know them, and refuses them.
  */
 export const SETTINGS_OF_8_7 = ['ForkAfterAuthentication=no', 'StdinNull=no', 'LogVerbose=none'] as const;
+
+/** The time for a step in the browser: as long as sshd waits for a login by default. */
+export const APPROVAL_MS = 120_000;
 
 /** Printed on stderr in place of a prompt that nobody could have answered. */
 export const PROMPT_MARKER = 'plasmatop: the ProxyCommand asks a question';
@@ -83,7 +90,9 @@ export const sshArgv = (endpoint: SshEndpoint, role: SshRole): string[] => {
   const isLoginTest = role.kind === 'login-test';
   const asks = master && !role.batch;
   const proxy = endpoint.proxy?.command ?? (asks ? undefined : endpoint.unattended?.proxyCommand);
-  const seconds = Math.max(1, Math.ceil(endpoint.connectTimeoutMs / 1000));
+  // ssh must not give up a tunnel that waits for a sign-on, so the console's own deadline applies to tunnels.
+  const connectMs = endpoint.connectTimeoutMs + (endpoint.hasTunnel ? APPROVAL_MS : 0);
+  const seconds = Math.max(1, Math.ceil(connectMs / 1000));
   const settings = [
     `BatchMode=${asks ? 'no' : 'yes'}`,
     `ControlMaster=${master ? 'yes' : 'no'}`,
@@ -98,6 +107,8 @@ export const sshArgv = (endpoint: SshEndpoint, role: SshRole): string[] => {
     // banner nor why a connection from the node was not opened.
     `LogLevel=${isLoginTest || role.kind === 'forward' ? 'DEBUG1' : master ? 'INFO' : 'ERROR'}`,
     ...(isLoginTest ? ['FingerprintHash=sha256'] : []),
+    // These debug messages name the server's version.
+    ...(endpoint.isOldClient || !master ? [] : ['LogVerbose=*:compat_banner():*']),
     ...(endpoint.isOldClient ? [] : SETTINGS_OF_8_7),
     ...(endpoint.isOldClient || master ? [] : ['SessionType=default']),
     // Without a master, ssh would open a connection of its own. This makes it fail at once with a message,

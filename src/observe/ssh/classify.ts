@@ -17,6 +17,24 @@ export const noClient = (detail: string): SshFailure => ({
   remedy: 'install the OpenSSH client and have `ssh` on PATH',
 });
 
+/** The console's own deadline for a login has passed, after `ms`. */
+export const noLogin = ({ hasTunnel }: SshEndpoint, ms: number): SshFailure => ({
+  kind: 'timeout',
+  detail: `no login within ${Math.round(ms / 1000)} s`,
+  remedy: hasTunnel
+    ? 'check the node and the ProxyCommand; if that needs more time, raise ConnectTimeout in ssh_config'
+    : 'the node accepts connections but does not let anybody in: check its load and its sshd',
+});
+
+/** Reads the server's version from the debug messages of ssh. */
+export const isTinyssh = (stderr: string): boolean => /^debug1: .{0,99}match: tinyssh/mu.test(stderr);
+
+export const TINYSSH: SshFailure = {
+  kind: 'unsupported',
+  detail: 'its ssh server is tinyssh, which allows only one command per connection',
+  remedy: 'plasmatop needs several: run OpenSSH on the node',
+};
+
 /** The first rule that matches any line wins, so the more specific rules come first. */
 const RULES: readonly Rule[] = [
   {
@@ -39,6 +57,11 @@ const RULES: readonly Rule[] = [
     kind: 'host-key-unknown',
     says: /host key is known for|Host key verification failed/u,
     remedy: 'connect once by hand and check the fingerprint, or add its key to known_hosts',
+  },
+  {
+    kind: 'agent',
+    says: /^sign_and_send_pubkey: signing failed.{0,200}agent/u,
+    remedy: 'the node accepts the key, but your ssh agent does not sign: unlock or touch the key',
   },
   {
     // No key is among the ways that are left.
@@ -145,7 +168,7 @@ export const classifyConnection = (stderr: string): SshFailure => {
   const last = lines.findLast((line) => !/^(?:kex_exchange_identification|Connection closed by)/u.test(line));
   const isDenied = last?.includes('Permission denied (') === true;
   for (const { kind, says, remedy, isGoingDown } of RULES) {
-    if (isDenied && kind !== 'asks' && kind !== 'auth') continue;
+    if (isDenied && !['agent', 'asks', 'auth'].includes(kind)) continue;
     const detail = lines.findLast((line) => says.test(line));
     if (detail === undefined) continue;
     return isAtJump(lines, detail)

@@ -100,6 +100,8 @@ export const createConnection = ({
   const failing = new Set<string>();
 
   let hasFewSessions = false;
+  /** Sessions that are requested or open, those that are open, the most that were open at once, and sshd's limit. */
+  const sessions = { taken: 0, open: new Set<unknown>(), peak: 1, limit: Number.POSITIVE_INFINITY };
 
   const death = async (): Promise<SshFailure | undefined> => {
     const died = await waitAtMost(master.ended, MASTER_DEATH_MS);
@@ -113,12 +115,22 @@ export const createConnection = ({
 
   const start: Connection['start'] = (line) => {
     const requests = [...variables.map((variable) => ['env', false, ...variable]), ['exec', true, line]];
-    const { stream, stderr, ...channel } = mux.open({ type: 'session', requests });
+    const isOverLimit = sessions.taken >= sessions.limit;
+    // The first refusals do not show the limit, because nothing waits for `FREE_MS` until then.
+    const showsLimit = hasFewSessions && !isOverLimit;
+    const { stream, stderr, ...channel } = mux.open({ type: 'session', requests, isOverLimit });
+    if (!isOverLimit) sessions.taken += 1;
+    void channel.opened.then(() => {
+      sessions.peak = Math.max(sessions.peak, sessions.open.add(stream).size);
+    });
     const closed = Promise.withResolvers<Awaited<OpenProcess['ended']>>();
     void channel.ended.then(async ({ refusal, exitCode }) => {
       const outputs = [stream, stderr].map((output) => finished(output.resume(), { writable: false }));
       hasFewSessions ||= refusal !== undefined;
+      sessions.open.delete(stream);
+      if (refusal && showsLimit) sessions.limit = sessions.peak;
       await Promise.allSettled([...outputs, hasFewSessions && !refusal && sleep(FREE_MS)]);
+      if (!isOverLimit) sessions.taken -= 1;
       if (!refusal) sessionLimit.ended();
       closed.resolve({ exitCode, reason: refusal ? NO_SESSION.detail : '' });
     });
@@ -190,7 +202,8 @@ export const createConnection = ({
     shell: () => ({ ok: true, words: ['ssh', ...sshArgv(endpoint, { kind: 'shell' })], lost: death }),
     forward: async (to, signal) => {
       const key = `${to.host} ${to.port}`;
-      const forward = to.needsSocket || failing.has(key) ? forwardByClient : forwardByChannel;
+      const needsClient = to.needsSocket || (failing.has(key) && existsSync(endpoint.controlPath));
+      const forward = needsClient ? forwardByClient : forwardByChannel;
       const forwarded = await forward(to, signal);
       if (forwarded.ok) failing.delete(key);
       else failing.add(key);

@@ -2,6 +2,7 @@
  * Manages the ssh connections to all nodes: one ControlMaster each, with a limit on simultaneous connects. Closing
  * removes all of them.
  */
+import { lstatSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import PQueue from 'p-queue';
@@ -42,6 +43,7 @@ export type SshSettings = {
   readonly user?: string;
   /** `Key=value`, passed to ssh with -o. */
   readonly options: readonly string[];
+  /** Applies where neither `options` nor ssh_config set ConnectTimeout. */
   readonly connectTimeoutMs: number;
   /** Commands that may run at a time over one connection; by default `MAX_CHANNELS`. */
   readonly maxChannels?: number;
@@ -68,7 +70,7 @@ export type Preflight = {
   /** True when ssh can use the terminal to ask for a password or to confirm a host key. */
   readonly interactive: boolean;
   readonly write: (line: string) => void;
-  /** Limit for all connects without prompts together, ms. */
+  /** Limit for all connects without prompts together, ms. Without it, slow logins get the time that they need. */
   readonly timeoutMs?: number;
   /** Cancels the running attempts and prompts, and asks no more. */
   readonly signal?: AbortSignal;
@@ -117,13 +119,18 @@ export const createLinks = ({
   onSessionLimit,
 }: LinksOptions): Links => {
   const cold = new PQueue({ concurrency: COLD_CONNECTS });
-  const limit: LoginDeps['limit'] = (start, isThere) => void cold.add(start, { priority: isThere ? 1 : 0 });
+  const limit: LoginDeps['limit'] = (start, isThere, isAlone) => {
+    if (isAlone || cold.pending === 0) cold.concurrency = isAlone ? 1 : COLD_CONNECTS;
+    void cold.add(start, { priority: isThere ? 1 : 0 });
+  };
   let directory: string | undefined;
   let stopGuard = (): void => {};
 
   const socketPath = (index: number): string => {
-    if (directory === undefined) {
+    // A cleaner of /tmp may remove the directory, and any account may then create another of that name.
+    if (!directory || lstatSync(directory, { throwIfNoEntry: false })?.uid !== process.geteuid?.()) {
       directory = makeProcessDirectory(runtimeDir, DIRECTORY_PREFIX);
+      stopGuard();
       stopGuard = guardConnections(directory);
       void sweepConnections(runtimeDir, DIRECTORY_PREFIX);
     }
@@ -185,6 +192,7 @@ export const createLinks = ({
       isIndirect: (signal) => isIndirect(to, clock, signal),
       maxChannels: ssh.maxChannels ?? MAX_CHANNELS,
       limit,
+      isOneAtATime: () => cold.concurrency === 1,
       clock,
       onSessionLimit: () => onSessionLimit?.(name),
       // State changes of a removed node are ignored.
@@ -241,10 +249,11 @@ export const createLinks = ({
     states,
     hasGivenUp: () =>
       links.size > 0 && locals.size === 0 && logins().every((one) => one.hasGivenUp() || isOpenJump(one)),
-    preflight: async ({ interactive, write, timeoutMs = PREFLIGHT_MS, signal }) => {
+    preflight: async ({ interactive, write, timeoutMs, signal }) => {
       await untilAborted(signal, async () => {
-        const all = Promise.all([...links.values()].map(({ login }) => login.ready()));
-        await waitAtMost(all, timeoutMs, signal);
+        const ready = ({ login }: ManagedLink) =>
+          timeoutMs ? waitAtMost(login.ready(), timeoutMs, signal) : login.readyWithin(PREFLIGHT_MS, signal);
+        await Promise.all([...links.values()].map(ready));
         if (interactive) await ask({ onLine: write, signal });
       });
       return states();

@@ -15,6 +15,8 @@ export type EffectiveSsh = {
   readonly hostName: string;
   readonly user: string;
   readonly port: number;
+  /** Absent if ConnectTimeout is not set, or 0. */
+  readonly connectTimeoutMs?: number;
   /** As in ssh_config: `user@host:port,host`. */
   readonly jump?: string;
   /** The connection goes through another host, by a ProxyCommand. */
@@ -77,6 +79,7 @@ export const parseEffective = (stdout: string): EffectiveSsh | undefined => {
     hostName,
     user: value('user') ?? '',
     port,
+    connectTimeoutMs: 1000 * Math.min(Number(value('connecttimeout')), 3600) || undefined,
     proxied: proxy !== undefined && !DIRECT_PROXY.test(proxy),
     proxyCommand: proxy,
     jump,

@@ -94,6 +94,9 @@ export type JumpsOptions = {
   readonly clock: Clock;
 };
 
+/** The tunnels of cloud providers often need more time than a plain connection gets. */
+const TUNNEL_MS = 10_000;
+
 const LOOP: SshFailure = {
   kind: 'config',
   detail: 'the jump hosts lead to each other in a circle',
@@ -183,7 +186,10 @@ export const createJumps = ({ endpointFor, clock }: JumpsOptions): Jumps => {
     if (!effective.ok) return signal.aborted ? CLOSING : effective.failure;
     const hop = hopOf(effective.ssh, given.configFile);
     const { proxyCommand, proxied, environment } = effective.ssh;
-    const to = { ...given, environment };
+    const hasTunnel = proxied && hop === undefined;
+    const { connectTimeoutMs = Math.max(given.connectTimeoutMs, hasTunnel ? TUNNEL_MS : 0) } = effective.ssh;
+    const isSlow = hasTunnel || connectTimeoutMs > given.connectTimeoutMs;
+    const to = { ...given, environment, connectTimeoutMs, hasTunnel, isSlow };
     if (hop === undefined) {
       if (proxyCommand === undefined) return to;
       // The proxy of SSSD logs in nowhere.
@@ -191,7 +197,9 @@ export const createJumps = ({ endpointFor, clock }: JumpsOptions): Jumps => {
     }
 
     const key = JSON.stringify(hop);
-    if (jumps.get(key)?.login.connection() === undefined && (await hasOwnMaster(hop, clock, signal)))
+    const known = jumps.get(key)?.login;
+    if (known?.connection()?.isWorn()) known.renew(true);
+    if (known?.connection() === undefined && (await hasOwnMaster(hop, clock, signal)))
       return { ...to, proxy: { command: proxyThrough(hop) } };
     if (signal.aborted) return CLOSING;
     const jump = jumps.get(key) ?? open(hop);
@@ -209,7 +217,8 @@ export const createJumps = ({ endpointFor, clock }: JumpsOptions): Jumps => {
     const connection = jump.login.connection();
     if (connection !== undefined) {
       const command = proxyThrough(hop, connection.endpoint.controlPath);
-      return { ...to, proxy: { command, openFailure: connection.openFailure } };
+      const proxy = { command, openFailure: connection.openFailure };
+      return { ...to, proxy, isSlow: isSlow || connection.endpoint.isSlow };
     }
     held.set(jump.login, (held.get(jump.login) ?? new Set<Login>()).add(login));
     return atJump(jump.login.problem() ?? NO_MASTER, jump.name);

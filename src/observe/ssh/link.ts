@@ -110,7 +110,8 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     };
     const ran =
       (canShare && (await sharedShell.run(line, { timeoutMs, ...processOptions }))) || (await runAlone());
-    if (isOnlyCommand() && over.isWorn()) over.kill(NO_MASTER);
+    if (isOnlyCommand()) void login.closeReplaced();
+    if (login.connection()?.isWorn()) login.renew();
     switch (ran.end) {
       case 'cancelled':
         return failed(closing.signal.aborted ? CLOSING : CANCELLED, true);
@@ -182,7 +183,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
   const runLine: Link['runLine'] = async (line, options) => {
     const { timeoutMs, signal } = options;
     const startedAt = clock.monotonic();
-    const startedServedAt = clock.served();
+    let startedServedAt = clock.served();
     const remainingMs = (): number => Math.max(0, timeoutMs - (clock.served() - startedServedAt));
     const unsent = (failure: SshFailure): RunResult => ({
       ok: false,
@@ -193,7 +194,9 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     if (closing.signal.aborted) return unsent(CLOSING);
     if (signal?.aborted) return unsent(CANCELLED);
 
-    const up = await waitAtMost(login.ready(), timeoutMs, signal);
+    const wasUp = login.connection() !== undefined;
+    const up = await login.readyWithin(timeoutMs, signal);
+    if (!wasUp && login.isSlow()) startedServedAt = clock.served();
     if (up.kind === 'aborted') return unsent(CANCELLED);
     if (up.kind === 'late') {
       const state = login.state();

@@ -8,7 +8,15 @@ import type { Clock } from '../../lib/clock.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { type Destination, type SshEndpoint, sshArgv, unattendedEnvironment } from './argv.ts';
-import { CLOSED_REMEDY, classifyConnection, noClient, withJumpReason } from './classify.ts';
+import {
+  CLOSED_REMEDY,
+  classifyConnection,
+  isTinyssh,
+  noClient,
+  noLogin,
+  TINYSSH,
+  withJumpReason,
+} from './classify.ts';
 import { CANCELLED } from './connection.ts';
 import { effectiveSsh, isOldClient } from './effective.ts';
 import { runProcess } from './run.ts';
@@ -153,19 +161,16 @@ export const testLogin = async (
     return asRefusal(await withExpiredCertificate(failure, endpoint, clock, signal), stderr);
   };
   const login = parseLogin(ran.stderr);
+  if (isTinyssh(ran.stderr)) return { ...login, failure: TINYSSH, durationMs };
   switch (ran.end) {
     case 'cancelled':
       return { ...login, failure: CANCELLED, durationMs };
     case 'not-started':
       return { ...login, failure: noClient(ran.reason), durationMs };
-    case 'timeout': {
+    case 'timeout':
       // What hangs is the command.
       if (login.method !== undefined) return { ...login, durationMs };
-      const detail = `no login within ${Math.round(timeoutMs / 1000)} s`;
-      const remedy = 'check the load of the node and its sshd';
-      const failure = withBanner({ kind: 'timeout', detail, remedy }, banner);
-      return { ...login, failure, durationMs };
-    }
+      return { ...login, failure: withBanner(noLogin(endpoint, timeoutMs), banner), durationMs };
     case 'exited':
       return login.method === undefined
         ? { ...login, failure: await failureIn(ran.stderr), durationMs }

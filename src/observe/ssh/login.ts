@@ -7,12 +7,16 @@ import { CLOSING, type Connection, createConnection, NO_MASTER } from './connect
 import { explainLogin } from './login-test.ts';
 import { type Master, type MasterStart, startMaster } from './master.ts';
 import { failedAgain, retryDelayMs, retryNow, type Tries } from './retry.ts';
+import { type WaitResult, waitAtMost } from './wait.ts';
 
 /**
  * ConnectTimeout covers only the connection and the key exchange; the login may take longer, for example with a
  * directory server.
  */
 export const LOGIN_GRACE_MS = 10_000;
+const RENEW_AGAIN_MS = 60_000;
+/** The most that a caller waits for a slow first login beyond its own limit. Many nodes may be queued before it. */
+const SLOW_LOGIN_SECONDS = 120;
 
 /** The operator at the terminal, whom ssh may ask. `onLine` shows what ssh and the host say meanwhile. */
 export type Person = { readonly onLine: (line: string) => void; readonly signal?: AbortSignal | undefined };
@@ -32,6 +36,17 @@ export type Login = {
    * under way, but starts only the very first one.
    */
   readonly ready: () => Promise<SshFailure | undefined>;
+  /** Waits for `ready` for at most `ms`, but for longer while a login that `isSlow` is under way. */
+  readonly readyWithin: (ms: number, signal?: AbortSignal) => Promise<WaitResult<SshFailure | undefined>>;
+  /** The first attempt may take long: see `SshEndpoint.isSlow`, or it waits for its turn at the ssh agent. */
+  readonly isSlow: () => boolean;
+  /**
+   * Opens a replacement for the connection, which stays in use until then, and for good if the login fails. With
+   * `isUseless`, the connection keeps what it carries but gets nothing new, and a failure becomes the state.
+   */
+  readonly renew: (isUseless?: boolean) => void;
+  /** Closes the connections that have been replaced. */
+  readonly closeReplaced: () => Promise<unknown>;
   /** Cancels the current attempt to connect; an established connection stays. */
   readonly interrupt: () => void;
   /**
@@ -50,8 +65,9 @@ export type LoginDeps = {
     signal: AbortSignal,
     onWaiting?: (why: SshFailure) => void,
   ) => Promise<SshEndpoint | SshFailure>;
-  /** Limits how many connects run at once; hosts that are known to be up go first. */
-  readonly limit: (start: () => Promise<unknown>, isThere: boolean) => void;
+  /** Limits how many connects run at once, to one for `isAlone`; hosts that are known to be up go first. */
+  readonly limit: (start: () => Promise<unknown>, isThere: boolean, isAlone: boolean) => void;
+  readonly isOneAtATime?: () => boolean;
   readonly clock: Clock;
   readonly onState: (state: LinkState) => void;
   /** Called when the journal or the signals are given up because sshd allows too few sessions. */
@@ -70,15 +86,25 @@ export const createLogin = (deps: LoginDeps): Login => {
   let problem: SshFailure | undefined;
   /** The last attempt has led to a connection. */
   let wasUp = false;
+  let attempts = 0;
+  /** Until the way is known, a slow jump host may be on it. */
+  let isWaySlow = true;
+  const isSlow = (): boolean => attempts <= 1 && (isWaySlow || deps.isOneAtATime?.() === true);
+  const replaced = new Set<Connection>();
+  /** A replacement needs a socket path of its own, because the old master removes its path when it ends. */
+  let suffix = '';
+  let renewAtMs = 0;
 
   const enter = (next: LinkState): LinkState => {
+    // The attempts to replace a working connection are not shown.
+    if (connection !== undefined && state.state === 'up') return state;
     state = next;
     if (!closing.signal.aborted) deps.onState(next);
     return next;
   };
 
   const report = (failure: SshFailure): LinkState => {
-    problem = failure;
+    if (connection === undefined) problem = failure;
     return enter({ state: 'failed', sinceMs: clock.now(), failure });
   };
 
@@ -86,6 +112,8 @@ export const createLogin = (deps: LoginDeps): Login => {
     const nowMs = clock.monotonic();
     tries = failedAgain(tries, failure.kind, nowMs);
     const delayMs = retryDelayMs(tries, nowMs);
+    renewAtMs = delayMs === undefined ? Number.POSITIVE_INFINITY : nowMs + RENEW_AGAIN_MS;
+    clearTimeout(retryTimer);
     if (delayMs !== undefined && !closing.signal.aborted)
       retryTimer = setTimeout(() => void connect(), delayMs);
     return report(failure);
@@ -93,7 +121,9 @@ export const createLogin = (deps: LoginDeps): Login => {
 
   const adopt = (master: Master, endpoint: SshEndpoint): LinkState => {
     const current = createConnection({ master, endpoint, clock, onSessionLimit, closing: closing.signal });
+    if (connection !== undefined) replaced.add(connection);
     connection = current;
+    renewAtMs = 0;
     wasUp = true;
     problem = undefined;
     void master.ended.then((failure) => {
@@ -105,8 +135,8 @@ export const createLogin = (deps: LoginDeps): Login => {
   };
 
   /** A login that waits for its approval makes room for the next one. */
-  const startInTurn = (endpoint: SshEndpoint, signal: AbortSignal, person?: Person): Promise<MasterStart> =>
-    new Promise((resolve) => {
+  const startInTurn = (endpoint: SshEndpoint, signal: AbortSignal, person?: Person, isAlone = false) =>
+    new Promise<MasterStart>((resolve) => {
       const start = async (onWaiting: () => void): Promise<MasterStart> => {
         const started = await startMaster({
           argv: sshArgv(endpoint, {
@@ -134,6 +164,7 @@ export const createLogin = (deps: LoginDeps): Login => {
       deps.limit(
         () => new Promise<void>((makeRoom) => resolve(start(makeRoom).finally(makeRoom))),
         tries !== undefined && (tries.count === 0 || tries.kind === 'refused'),
+        isAlone,
       );
     });
 
@@ -142,15 +173,21 @@ export const createLogin = (deps: LoginDeps): Login => {
     interrupting = new AbortController();
     const signal = AbortSignal.any([closing.signal, interrupting.signal]);
     const before = problem;
+    attempts += 1;
     enter({ state: 'connecting', sinceMs: clock.now() });
-    const endpoint = await deps.endpoint(signal, report);
-    if ('remedy' in endpoint) return fail(endpoint);
+    const found = await deps.endpoint(signal, report);
+    if ('remedy' in found) return fail(found);
+    isWaySlow = found.isSlow === true;
+    const endpoint = { ...found, controlPath: found.controlPath + suffix };
     if (state.state === 'failed') {
       // What the way has waited for is over.
       problem = before;
       enter({ state: 'connecting', sinceMs: clock.now() });
     }
-    const started = await startInTurn(endpoint, signal, person);
+    let started = await startInTurn(endpoint, signal, person);
+    // The agent of a token refuses to sign while it is busy with the login to another node.
+    if (!started.ok && started.failure.kind === 'agent' && person === undefined)
+      started = await startInTurn(endpoint, signal, person, true);
     if (!started.ok) {
       // A prompt that was not answered has changed nothing.
       if (person === undefined || started.failure.kind !== 'cancelled' || before === undefined)
@@ -165,16 +202,28 @@ export const createLogin = (deps: LoginDeps): Login => {
     return state;
   };
 
+  const begin = (person?: Person): Promise<LinkState> =>
+    (connecting ??= attempt(person).finally(() => {
+      connecting = undefined;
+    }));
+
   const connect: Login['connect'] = async (person) => {
     // The current attempt may not be allowed to prompt: wait for its end, then start one that is.
     const under = connecting && (await connecting);
     if (closing.signal.aborted || person?.signal?.aborted) return state;
     if (connection?.alive() || (under !== undefined && person === undefined)) return state;
-    connecting ??= attempt(person).finally(() => {
-      connecting = undefined;
-    });
-    return connecting;
+    return begin(person);
   };
+
+  const ready: Login['ready'] = async () => {
+    if (connection?.alive()) return undefined;
+    const now = connecting !== undefined || state.state === 'none' ? await connect() : state;
+    if (now.state === 'up' && connection?.alive()) return undefined;
+    return now.state === 'failed' ? now.failure : NO_MASTER;
+  };
+
+  const closeReplaced: Login['closeReplaced'] = () =>
+    Promise.all([...replaced].map((old) => old.close(NO_MASTER).then(() => replaced.delete(old))));
 
   return {
     state: () => state,
@@ -186,12 +235,23 @@ export const createLogin = (deps: LoginDeps): Login => {
       tries !== undefined &&
       retryDelayMs(tries, clock.monotonic()) === undefined,
     connect,
-    ready: async () => {
-      if (connection?.alive()) return undefined;
-      const now = connecting !== undefined || state.state === 'none' ? await connect() : state;
-      if (now.state === 'up' && connection?.alive()) return undefined;
-      return now.state === 'failed' ? now.failure : NO_MASTER;
+    ready,
+    readyWithin: async (ms, signal) => {
+      let up = await waitAtMost(ready(), ms, signal);
+      const goesOn = (): boolean => up.kind === 'late' && isSlow() && state.state === 'connecting';
+      for (let left = SLOW_LOGIN_SECONDS; left > 0 && goesOn(); left -= 1)
+        up = await waitAtMost(ready(), 1000, signal);
+      return up;
     },
+    isSlow,
+    renew: (isUseless) => {
+      if (!connection || connecting || closing.signal.aborted || clock.monotonic() < renewAtMs) return;
+      if (isUseless) replaced.add(connection);
+      if (isUseless) connection = undefined;
+      suffix = `.${attempts}`;
+      void begin();
+    },
+    closeReplaced,
     interrupt: () => interrupting.abort(),
     noteResponse: () => {
       const retried = tries && retryNow(tries, clock.monotonic());
@@ -208,7 +268,7 @@ export const createLogin = (deps: LoginDeps): Login => {
       clearTimeout(retryTimer);
       const last = connection;
       connection = undefined;
-      await Promise.all([connecting, last?.close(CLOSING)]);
+      await Promise.all([connecting, last?.close(CLOSING), closeReplaced()]);
     },
   };
 };

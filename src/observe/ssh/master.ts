@@ -5,10 +5,10 @@ import { afterServed } from '../../lib/served.ts';
 import { tryRead } from '../../lib/try-read.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { type SshEndpoint, unattendedEnvironment } from './argv.ts';
-import { classifyConnection, noClient, withJumpReason } from './classify.ts';
+import { APPROVAL_MS, type SshEndpoint, unattendedEnvironment } from './argv.ts';
+import { classifyConnection, isTinyssh, noClient, noLogin, TINYSSH, withJumpReason } from './classify.ts';
 import { DETACHED, endWithUs, SSH_ENVIRONMENT } from './run.ts';
-import { awaitedApproval, splitBanner, withBanner } from './said.ts';
+import { awaitedApproval, missedSignOn, splitBanner, withBanner } from './said.ts';
 
 const KILL_AFTER_MS = 500;
 /** The last output of ssh may arrive a moment after its end. */
@@ -16,10 +16,9 @@ const LAST_WORDS_MS = 50;
 const STDERR_KEPT_CHARS = 8192;
 /** What ssh logs about a connection that could not be opened from the host. */
 const OPEN_FAILURES = /^channel \d+: open failed: (.*)\r?\n/gmu;
+const SERVER_VERSION = /^debug1: .{0,40}compat_banner.*\r?\n/mu;
 /** A login that takes this long after a banner with a link waits for somebody to follow it. */
 const APPROVAL_AFTER_MS = 1500;
-/** As long as sshd waits by default. The next attempt may bring another link. */
-const APPROVAL_MS = 120_000;
 const FIRST_POLL_MS = 10;
 const SLOWEST_POLL_MS = 100;
 
@@ -58,6 +57,8 @@ const INTERRUPTED: SshFailure = { kind: 'cancelled', detail: 'interrupted on the
 type Spawned = Master & {
   /** What the host has said to people so far. */
   readonly banner: () => string;
+  /** The ssh server has sent its version. A client older than 8.7 does not tell. */
+  readonly hasAnswered: () => boolean;
   /** To call after the login, whose output says nothing about the end of the connection. */
   readonly loggedIn: () => void;
 };
@@ -79,11 +80,18 @@ const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions): Promise<S
   let openFailure = '';
   let alive = true;
   let isIn = false;
+  let hasAnswered = false;
   let reason: SshFailure | undefined;
   let endedBy: NodeJS.Signals | null = null;
+  const kill: Master['kill'] = (failure) => {
+    reason ??= failure;
+    child.kill();
+  };
   child.stderr.setEncoding('utf8');
   child.stderr.on('data', (output: string) => {
-    const chunk = output.replace(OPEN_FAILURES, (all, reason: string) => {
+    hasAnswered ||= SERVER_VERSION.test(output);
+    if (isTinyssh(output)) kill(TINYSSH);
+    const chunk = output.replace(SERVER_VERSION, '').replace(OPEN_FAILURES, (all, reason: string) => {
       // Before the login it is that of a jump host.
       if (!isIn) return all;
       openFailure = sanitiseLine(reason, 200);
@@ -114,14 +122,12 @@ const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions): Promise<S
     alive: () => alive,
     openFailure: () => openFailure,
     banner: () => splitBanner(errorText, false).banner,
+    hasAnswered: () => hasAnswered,
     loggedIn: () => {
       isIn = true;
       errorText = '';
     },
-    kill: (failure) => {
-      reason ??= failure;
-      child.kill();
-    },
+    kill,
   };
 };
 
@@ -140,18 +146,13 @@ export const startMaster = async (options: MasterOptions): Promise<MasterStart> 
   const master = await spawnMaster(options);
   const cancel = (): void => master.kill(cancelled);
   signal.addEventListener('abort', cancel, { once: true });
-  const giveUpAfter = (ms: number): (() => void) =>
-    afterServed(ms, () =>
-      master.kill({
-        kind: 'timeout',
-        detail: `no login within ${Math.round(ms / 1000)} s`,
-        remedy: 'the node accepts connections but does not let anybody in: check its load and its sshd',
-      }),
-    );
+  const giveUpAfter = (ms: number) => afterServed(ms, () => master.kill(noLogin(options.endpoint, ms)));
   let endDeadline = timeoutMs === undefined ? undefined : giveUpAfter(timeoutMs);
   let endPatience: (() => void) | undefined;
+  let awaited = '';
   const awaitApproval = (): void => {
-    const why = awaitedApproval(master.banner());
+    awaited = master.banner();
+    const why = awaitedApproval(awaited);
     if (why === undefined) return;
     endDeadline?.();
     endDeadline = giveUpAfter(APPROVAL_MS);
@@ -169,7 +170,9 @@ export const startMaster = async (options: MasterOptions): Promise<MasterStart> 
         endPatience = afterServed(APPROVAL_AFTER_MS, awaitApproval);
       await Promise.race([sleep(pauseMs), master.ended]);
     }
-    return { ok: false, failure: await master.ended };
+    const failure = await master.ended;
+    const isInTunnel = options.endpoint.hasTunnel && !master.hasAnswered();
+    return { ok: false, failure: isInTunnel ? missedSignOn(failure, awaited) : failure };
   } finally {
     endDeadline?.();
     endPatience?.();

@@ -77,6 +77,8 @@ export type ChannelAsk = {
   readonly fields?: readonly Field[];
   /** The requests to send when it is open, each with its name first. */
   readonly requests?: readonly (readonly Field[])[];
+  /** The node is known to refuse the channel, so it ends as refused and nothing is sent. */
+  readonly isOverLimit?: boolean;
 };
 
 type Send = (type: number, ...fields: readonly Field[]) => void;
@@ -186,7 +188,7 @@ const createChannel = (send: Send, { type, requests = [] }: ChannelAsk) => {
   };
   /** A command that has told its output and its exit code has ended, whatever becomes of the connection. */
   const lose = (): void => end(hasEof && exitCode !== undefined ? { exitCode } : {});
-  return { channel: { stream, stderr, opened: opened.promise, ended: ended.promise }, receive, lose };
+  return { channel: { stream, stderr, opened: opened.promise, ended: ended.promise }, receive, lose, end };
 };
 
 export type Mux = {
@@ -245,6 +247,7 @@ export const createMux = (controlPath: string): Mux => {
     open: (ask) => {
       const { channel, ...inner } = createChannel(send, ask);
       if (socket.destroyed) inner.lose();
+      else if (ask.isOverLimit) inner.end({ refusal: { code: 0, words: '' } });
       else {
         lastId = (lastId + 1) >>> 0;
         channels.set(lastId, { channel, ...inner });

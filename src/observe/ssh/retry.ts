@@ -33,7 +33,7 @@ export type Tries = {
 };
 
 const isRefusedLogin = (kind: SshFailureKind): boolean =>
-  kind === 'auth' || kind === 'asks' || kind === 'expired';
+  kind === 'auth' || kind === 'asks' || kind === 'agent' || kind === 'expired';
 
 /** True for failures that somebody must fix: that the host is up does not help. */
 const isLasting = (kind: SshFailureKind): boolean =>
@@ -66,6 +66,8 @@ export const retryDelayMs = (tries: Tries, nowMs: number): number | undefined =>
   const { kind, count, upSinceMs, wasAway, refusals = 0 } = tries;
   const isBooting = upSinceMs !== undefined && nowMs - upSinceMs < BOOT_MS;
   if (isRefusedLogin(kind)) return kind === 'auth' && wasAway ? LATE_ACCOUNT_MS[refusals - 1] : undefined;
+  // An initrd may run tinyssh until the disks are unlocked.
+  if (kind === 'unsupported') return BOOT_MS;
   if (isBooting && kind === 'refused') return FIRST_RETRY_MS;
   const slowestMs = isBooting && !isLasting(kind) ? SLOWEST_BOOT_RETRY_MS : SLOWEST_RETRY_MS;
   return Math.min(slowestMs, FIRST_RETRY_MS * 2 ** Math.min(Math.max(0, count - 1), 10));

@@ -66,6 +66,16 @@ export const awaitedApproval = (banner: string): SshFailure | undefined =>
       }
     : undefined;
 
+/**
+ * Makes the failure of a tunnel final if it has waited for a sign-on, because each start may open another browser tab.
+ * `awaited`: what it printed before it waited. A link alone may be that of a manual.
+ */
+export const missedSignOn = (failure: SshFailure, awaited: string): SshFailure => {
+  if (failure.kind === 'cancelled' || !/browser|(?:sign|log)[ -]?[io]n\b/iu.test(awaited)) return failure;
+  const detail = `the ProxyCommand waited for a sign-on, and said: ${awaited}`;
+  return { kind: 'asks', detail, remedy: 'start it again with the key "log in", and follow its link' };
+};
+
 /** For an answer that has none of the markers that were asked for; undefined if it has no words either. */
 export const saidInstead = (printed: string): SshFailure | undefined => {
   // A flood is not meant for people.

@@ -6,8 +6,7 @@ import type { UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
 import { parseJournalLine } from './journal-line.ts';
 import { type JournalQuery, queryJournal } from './journal-query.ts';
-import { linesOf } from './parts.ts';
-import { LISTENING_COMMAND, socketsIn } from './sockets.ts';
+import { listSockets } from './sockets.ts';
 
 const TIMEOUT_MS = 8000;
 const LINES = 500;
@@ -25,10 +24,7 @@ export const inspectUnits = async (
   units: readonly UnitName[],
   how: Pick<JournalQuery, 'sudo' | 'signal'>,
 ): Promise<Inspection> => {
-  const list = async (): Promise<readonly Socket[] | undefined> => {
-    const ran = await link.run(LISTENING_COMMAND, { timeoutMs: TIMEOUT_MS, signal: how.signal });
-    return ran.ok && ran.exitCode === 0 && !ran.truncated ? socketsIn(linesOf(ran.stdout)) : undefined;
-  };
+  const list = () => listSockets(link, { timeoutMs: TIMEOUT_MS, signal: how.signal });
   const first = await list();
   const log = await queryJournal(link, { ...how, withinMs: WITHIN_MS, lines: LINES, units });
   const wanted = new Set(units);

@@ -1,6 +1,6 @@
 /** Finds out what the account may do on a node: from sudo, or from systemd and polkit where sudo is not used. */
 import { ANY_UNIT, ASKED_VERBS, rightsCommand, rightsKey } from '../../model/actions/permissions.ts';
-import { isSudoRefusal, refusesAll } from '../../model/actions/sudo.ts';
+import { isSudoRefusal, NEEDS_TTY, refusesAll } from '../../model/actions/sudo.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { NodeRights, Privilege } from '../../model/observation.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
@@ -67,9 +67,11 @@ const ask = async (
   const isOdd = !nothing && !SKIPS_RULE.test(ran.stderr) && !lines.every(isSudoRefusal);
   const isMissing = lines.some((line) => MISSING.test(line));
   const program = isMissing ? 'missing' : /^sudo-rs \d/mu.test(ran.stdout) ? 'sudo-rs' : undefined;
+  const id = NEEDS_TTY.test(ran.stderr) && (await link.run(['id', '-un'], { timeoutMs: TIMEOUT_MS, signal }));
+  const tty = id && { needsTty: { account: id.ok ? /^[\w.-]{1,64}$/mu.exec(id.stdout)?.[0] : undefined } };
   return may.size < commands.length || (isOdd && [...may.values()].includes(false))
     ? undefined
-    : { may, nothing, systemctl: PATH.exec(ran.stdout)?.[0], program };
+    : { may, nothing, systemctl: PATH.exec(ran.stdout)?.[0], program, ...tty };
 };
 
 /**

@@ -1,7 +1,8 @@
-/** Parses the tables that `ss -n` prints. Pure. */
+/** Lists the sockets of a node, and parses the tables that `ss -n` prints. */
 import { isIP } from 'node:net';
 import type { Socket } from '../../model/diagnostics.ts';
-import type { Lines } from './parts.ts';
+import type { Link, RunOptions } from '../ssh/types.ts';
+import { type Lines, linesOf } from './parts.ts';
 
 const LINE_CHARS = 2000;
 const NUMBER = /^\d{1,10}$/u;
@@ -51,6 +52,12 @@ export const parseSocketTable = (lines: Lines): readonly SocketRow[] =>
 
 /** Lists all sockets that listen, with their owners. Needs no rights. */
 export const LISTENING_COMMAND = ['ss', '-n', '-l', '-t', '-u', '-e'];
+
+/** The sockets that listen on a node; undefined if it does not tell. Never rejects. */
+export const listSockets = async (link: Pick<Link, 'run'>, options: RunOptions) => {
+  const ran = await link.run(LISTENING_COMMAND, options);
+  return ran.ok && ran.exitCode === 0 && !ran.truncated ? socketsIn(linesOf(ran.stdout)) : undefined;
+};
 
 /** Reads the output of `LISTENING_COMMAND`. */
 export const socketsIn = (lines: Lines): readonly Socket[] =>

@@ -161,10 +161,6 @@ describe('a removed setting', () => {
   });
 });
 
-it('takes the time for an ssh connection from the options of ssh', () => {
-  expect(config('nodes: [a]\nssh: { options: [connecttimeout=30] }').ssh.connectTimeoutMs).toBe(30_000);
-});
-
 it('records nothing for 0 hours, and keeps what was recorded', () => {
   expect(config('nodes: [a]\nrecordHours: 0').record).toMatchObject({ enabled: false, hours: 24 });
 });

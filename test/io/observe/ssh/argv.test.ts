@@ -39,6 +39,8 @@ describe('sshArgv', () => {
       '-o',
       'LogLevel=INFO',
       '-o',
+      'LogVerbose=*:compat_banner():*',
+      '-o',
       'ForkAfterAuthentication=no',
       '-o',
       'StdinNull=no',

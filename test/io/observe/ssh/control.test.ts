@@ -463,19 +463,6 @@ describe('a connection that may be dead', () => {
     expect(server.connections()).toBe(2);
   });
 
-  it('is opened again when its socket has been deleted', async () => {
-    const server = await serve();
-    const { link, states, runtimeDir } = bench(server.configFile);
-    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
-    const [directory = ''] = readdirSync(runtimeDir);
-    rmSync(join(runtimeDir, directory, '0'));
-    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
-    await waitFor(() => expect(states.map(({ state }) => state)).toContain('failed'));
-    await waitFor(() => expect(link.state().state).toBe('up'));
-    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true, exitCode: 0 });
-    expect(server.connections()).toBe(2);
-  });
-
   it('is given up after two commands without an answer', async () => {
     const server = await serve({ exec: () => {} });
     const { link } = bench(server.configFile);

@@ -19,6 +19,10 @@ it('nodes that always refuse do not keep the others from their turn', async () =
         return refused;
       },
       ready: async () => failure,
+      readyWithin: async () => ({ kind: 'value', value: failure }),
+      isSlow: () => false,
+      renew: () => {},
+      closeReplaced: async () => {},
       interrupt: () => {},
       noteResponse: () => {},
       noteUse: () => {},

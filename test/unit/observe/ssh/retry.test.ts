@@ -39,7 +39,8 @@ describe('the next attempt', () => {
   });
 
   test('after a refused login does not come', () => {
-    for (const kind of ['auth', 'asks', 'expired'] as const) expect(waitsOf([kind])).toEqual([undefined]);
+    for (const kind of ['auth', 'asks', 'agent', 'expired'] as const)
+      expect(waitsOf([kind])).toEqual([undefined]);
     expect(waitsOf(['refused', 'asks'])).toEqual([1000, undefined]);
   });
 
