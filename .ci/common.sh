@@ -31,4 +31,4 @@ run() {
 
 # The tests talk to a real ssh, tmux, shells, HAProxy and Prometheus, and the lab boots real hosts.
 install openssh-client openssh-server tmux bash-completion zsh fish man-db mandoc jq haproxy prometheus chromium \
-  busybox curl systemd-container mmdebstrap iproute2 openssl util-linux procps e2fsprogs nftables
+  busybox curl systemd-container mmdebstrap iproute2 openssl util-linux procps e2fsprogs nftables tinysshd

@@ -122,9 +122,10 @@ const splitLog = (stderr: string): { readonly own: string; readonly banner: stri
   const isDebug = (line: string): boolean => /^(?:debug\d: |Transferred: |Bytes per second: )/u.test(line);
   const banner = lines.findIndex((line) => line.startsWith('debug1: SSH2_MSG_SERVICE_ACCEPT received'));
   const end = lines.findLastIndex(isDebug);
-  const isOwn = (at: number): boolean => banner < 0 || at < banner || at > end;
+  const isOwn = (line: string, at: number): boolean =>
+    banner < 0 || at < banner || at > end || line.startsWith('sign_and_send_pubkey: ');
   const part = (own: boolean): string =>
-    lines.filter((line, at) => !isDebug(line) && isOwn(at) === own).join('\n');
+    lines.filter((line, at) => !isDebug(line) && isOwn(line, at) === own).join('\n');
   return { own: part(true), banner: quoted(part(false)) };
 };
 

@@ -21,6 +21,12 @@ const failed = (instance: `${string}@${string}`, exitCode: number, stderr: strin
 };
 
 describe('the text of a failed command', () => {
+  it('names requiretty, against which no rule for the command helps', () => {
+    const text = failed('iam@node02', 1, 'sudo: sorry, you must have a tty to run sudo');
+    expect(text).toContain('!requiretty');
+    expect(text).not.toContain('NOPASSWD');
+  });
+
   it.each([
     'sudo: interactive authentication is required',
     'sudo: A terminal is required to authenticate',

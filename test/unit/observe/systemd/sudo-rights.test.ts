@@ -4,6 +4,7 @@ import {
   ASKED_VERBS,
   rightsCommand,
   rightsKey,
+  sudoRemedy,
 } from '../../../../src/model/actions/permissions.ts';
 import type { Link, RunResult } from '../../../../src/observe/ssh/types.ts';
 import { askRights, parseRights, rightsLine } from '../../../../src/observe/systemd/rights.ts';
@@ -27,7 +28,8 @@ const node = (allows: (command: string) => boolean, stderr = '', path = '/usr/bi
       .join('');
     return { ok: true, exitCode: 0, stdout: `${stdout}${path}\n`, stderr, truncated: false, durationMs: 1 };
   };
-  const link = { node: 'node01', runLine } as unknown as Link;
+  const run = async () => ({ ok: true, stdout: 'ops\n' });
+  const link = { node: 'node01', run, runLine } as unknown as Link;
   const rights = () => askRights(link, topology, UNITS, signal);
   return { lines, rights, may: async () => (await rights())?.may };
 };
@@ -74,6 +76,15 @@ describe('the check of sudo rights', () => {
     const may = await none.may();
     expect(none.lines).toHaveLength(1);
     expect(new Set(may?.values())).toEqual(new Set([false]));
+  });
+
+  it.each([
+    ['sudo: sorry, you must have a tty to run sudo', true],
+    ['sudo: a terminal is required to read the password', false],
+  ])('tells whether requiretty is the cause of: %s', async (stderr, isCause) => {
+    const rights = await node(() => false, stderr).rights();
+    const remedy = rights && sudoRemedy('node01', { by: 'sudo', atMs: 0, ...rights });
+    expect(remedy?.includes('"Defaults:ops !requiretty"')).toBe(isCause);
   });
 
   it('finds where systemctl is, because a sudo rule must contain its path', async () => {

@@ -1,0 +1,59 @@
+/** Tests to which address of its node a check over ssh connects. */
+import { describe, expect, it } from 'vitest';
+import { systemClock } from '../../../../src/lib/clock.ts';
+import type { CheckTarget } from '../../../../src/model/inventory.ts';
+import { createRoutes } from '../../../../src/observe/checks/routes.ts';
+import { startStopwatch } from '../../../../src/observe/checks/timing.ts';
+import type { Link } from '../../../../src/observe/ssh/types.ts';
+import { target } from './target.ts';
+
+const row = (address: string, unit: string): string =>
+  `tcp LISTEN 0 4096 ${address}:2380 0.0.0.0:* uid:102 ino:1 sk:1 cgroup:/system.slice/${unit} <->`;
+
+/** A node on which these sockets listen. It resolves its own name to none of them. */
+const nodeWith = (...sockets: readonly (readonly [address: string, unit: string])[]) => {
+  const tried: string[] = [];
+  let listings = 0;
+  const run = async () => {
+    listings += 1;
+    return { ok: true, exitCode: 0, stdout: sockets.map((one) => row(...one)).join('\n') };
+  };
+  const byRoute = createRoutes(new WeakMap(), () => ({ run }) as unknown as Link, {
+    ...systemClock,
+    monotonic: () => 0,
+  });
+  const probe = async ({ host }: CheckTarget) => {
+    tried.push(host);
+    const isOpen = sockets.some(([address]) => address === host);
+    return startStopwatch(systemClock).result(isOpen ? {} : { failure: { kind: 'refused', detail: '' } });
+  };
+  const spec = { kind: 'tcp', id: 'peers', port: 2380 } as const;
+  const check = (host = 'node01') =>
+    byRoute(
+      target(2380, spec, { host, via: 'ssh', units: ['etcd.service'] }),
+      probe,
+      new AbortController().signal,
+    );
+  return { check, tried, listings: () => listings };
+};
+
+describe('a check over ssh that loopback refuses', () => {
+  it('connects to the address on which its service listens, and from then on only there', async () => {
+    const { check, tried } = nodeWith(['10.0.0.100', 'haproxy.service'], ['10.0.0.1', 'etcd.service']);
+    expect(await check()).toMatchObject({ ok: true, fromNode: '10.0.0.1' });
+    await check();
+    expect(tried).toEqual(['127.0.0.1', '10.0.0.1', '10.0.0.1']);
+  });
+
+  it('is refused if only another unit has the port, and does not list the sockets at each poll', async () => {
+    const { check, listings } = nodeWith(['10.0.0.100', 'haproxy.service']);
+    for (const _ of ['first poll', 'second poll'])
+      expect(await check()).toMatchObject({ failure: { kind: 'refused' } });
+    expect(listings()).toBe(1);
+  });
+
+  it('keeps to an address that the configuration names', async () => {
+    const { check } = nodeWith(['10.0.0.1', 'etcd.service']);
+    expect(await check('10.0.0.2')).toMatchObject({ failure: { kind: 'refused' } });
+  });
+});
