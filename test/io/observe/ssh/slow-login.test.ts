@@ -93,7 +93,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a ProxyCommand', () => {
     configure(
       tunnel(path('tunnel'), `${SIGN_ON}; until [ -e token ]; do sleep 0.1; kill -0 $PPID || exit; done`),
     );
-    const { link } = linksTo(configFile);
+    const { link } = linksTo(configFile, ['node01'], 1000);
     const first = link.run(['true'], LIMIT);
     await expect.poll(link.state).toMatchObject({ failure: { kind: 'approval' } });
     writeFileSync(path('token'), '');
