@@ -25,7 +25,9 @@ const nodeWith = (...sockets: readonly (readonly [address: string, unit: string]
   const probe = async ({ host }: CheckTarget) => {
     tried.push(host);
     const isOpen = sockets.some(([address]) => address === host);
-    return startStopwatch(systemClock).result(isOpen ? {} : { failure: { kind: 'refused', detail: '' } });
+    return startStopwatch(systemClock).result(
+      isOpen ? { answer: { kind: 'tcp' } } : { failure: { kind: 'refused', detail: '' } },
+    );
   };
   const spec = { kind: 'tcp', id: 'peers', port: 2380 } as const;
   const check = (host = 'node01') =>
