@@ -114,7 +114,12 @@ export const openProcess = async (
   const { stdin, stdout, stderr, nodeChildProcess: child } = subprocess;
   // The children of a killed shell keep its pipes open. They lose them, as on a node when ssh ends.
   child.once('exit', (_code, endedBy) => {
-    if (file === 'sh' && endedBy !== null) for (const pipe of child.stdio) pipe?.destroy();
+    const closePipes = (): void => {
+      for (const pipe of child.stdio) pipe?.destroy();
+    };
+    if (file === 'sh' && endedBy !== null) closePipes();
+    // A ProxyCommand may outlive its ssh, and keep stderr open.
+    if (file === 'ssh') void ended.then(afterServed(LINGER_MS, closePipes));
   });
   // The process may end before it has read its input: its result says what happened.
   for (const pipe of [stdin, stdout, stderr]) pipe.on('error', () => {});

@@ -85,6 +85,14 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a ProxyCommand', () => {
     expect(await link.run(['true'], { timeoutMs: 3000 })).toMatchObject({ ok: true });
   });
 
+  it('does not hold up the test of a login with a child that outlives ssh', async () => {
+    const { configFile, configure, path } = await serve();
+    // The child keeps the stderr of ssh open until the test's directory is removed.
+    configure(tunnel(path('tunnel'), 'while [ -e starts ]; do sleep 0.2; done >/dev/null &'));
+    const login = await linksTo(configFile).links.testLogin('node01', NEVER);
+    expect([login.method, login.failure]).toEqual(['publickey', undefined]);
+  });
+
   const SIGN_ON = 'echo A browser was opened. If not, sign in at https://login.example/device >&2';
 
   it('is started once for a sign-on that takes longer than ConnectTimeout', async () => {
