@@ -8,7 +8,15 @@ import type { Clock } from '../../lib/clock.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { type Destination, type SshEndpoint, sshArgv, unattendedEnvironment } from './argv.ts';
-import { CLOSED_REMEDY, classifyConnection, noClient, withJumpReason } from './classify.ts';
+import {
+  CLOSED_REMEDY,
+  classifyConnection,
+  isTinyssh,
+  noClient,
+  noLogin,
+  TINYSSH,
+  withJumpReason,
+} from './classify.ts';
 import { CANCELLED } from './connection.ts';
 import { effectiveSsh, isOldClient } from './effective.ts';
 import { runProcess } from './run.ts';
@@ -114,9 +122,10 @@ const splitLog = (stderr: string): { readonly own: string; readonly banner: stri
   const isDebug = (line: string): boolean => /^(?:debug\d: |Transferred: |Bytes per second: )/u.test(line);
   const banner = lines.findIndex((line) => line.startsWith('debug1: SSH2_MSG_SERVICE_ACCEPT received'));
   const end = lines.findLastIndex(isDebug);
-  const isOwn = (at: number): boolean => banner < 0 || at < banner || at > end;
+  const isOwn = (line: string, at: number): boolean =>
+    banner < 0 || at < banner || at > end || line.startsWith('sign_and_send_pubkey: ');
   const part = (own: boolean): string =>
-    lines.filter((line, at) => !isDebug(line) && isOwn(at) === own).join('\n');
+    lines.filter((line, at) => !isDebug(line) && isOwn(line, at) === own).join('\n');
   return { own: part(true), banner: quoted(part(false)) };
 };
 
@@ -153,19 +162,16 @@ export const testLogin = async (
     return asRefusal(await withExpiredCertificate(failure, endpoint, clock, signal), stderr);
   };
   const login = parseLogin(ran.stderr);
+  if (isTinyssh(ran.stderr)) return { ...login, failure: TINYSSH, durationMs };
   switch (ran.end) {
     case 'cancelled':
       return { ...login, failure: CANCELLED, durationMs };
     case 'not-started':
       return { ...login, failure: noClient(ran.reason), durationMs };
-    case 'timeout': {
+    case 'timeout':
       // What hangs is the command.
       if (login.method !== undefined) return { ...login, durationMs };
-      const detail = `no login within ${Math.round(timeoutMs / 1000)} s`;
-      const remedy = 'check the load of the node and its sshd';
-      const failure = withBanner({ kind: 'timeout', detail, remedy }, banner);
-      return { ...login, failure, durationMs };
-    }
+      return { ...login, failure: withBanner(noLogin(endpoint, timeoutMs), banner), durationMs };
     case 'exited':
       return login.method === undefined
         ? { ...login, failure: await failureIn(ran.stderr), durationMs }
