@@ -3,6 +3,7 @@
 import { asSentence } from '../../diagnose/impact/user-impact.ts';
 import type { ActionTarget } from '../../model/action.ts';
 import { targetName, verbPhrase } from '../../model/actions/action-name.ts';
+import { endedWell } from '../../model/actions/verbs.ts';
 import type { Rollout, RolloutPlan } from '../../model/rollout.ts';
 
 /** "restart chainfire on 3 nodes", "stop 3 marked". */
@@ -61,7 +62,7 @@ export const rolloutText = ({ plan, state, asked, steps, words }: Rollout): stri
       const now = labels.length > 3 ? `${labels.length} at once` : labels.join(', ');
       const then = asked === 'pause' ? ', then waits' : asked === 'abort' ? ', then ends' : '';
       // Only a fix goes on after a failure.
-      const failed = steps.findLast((step) => step.state === 'ended' && step.action.outcome !== 'succeeded');
+      const failed = steps.findLast((step) => step.state === 'ended' && !endedWell(step.action.outcome));
       const after = failed === undefined ? '' : `${stepLabel(plan, failed.plan.target)} did not help; `;
       return `${plan.verb === 'fix' ? after : ''}${now === '' ? 'begins' : `${now} now`}${then}${words === '' ? '' : `; ${words}`}`;
     }

@@ -26,6 +26,8 @@ export type Baseline = {
   readonly healthy: ReadonlySet<InstanceId>;
   /** The replicas that were seen to be current. */
   readonly current: ReadonlySet<InstanceId>;
+  /** The last primaries that the rollout has started. Their replicas may start only once they lead again. */
+  readonly primaries: readonly InstanceState[];
 };
 
 export type Gate = { readonly open: true } | { readonly open: false; readonly words: string };
@@ -85,6 +87,7 @@ export const baselineOf = (
     .map(({ id }) => id);
   return {
     current: new Set([...(before?.current ?? []), ...current]),
+    primaries: [...cluster.instances.values()].filter((one) => isFixed(one) && isAwaitedLeader(cluster, one)),
     quorums: new Map(quorums),
     trouble: before?.trouble ?? new Set(troubleOf(cluster)),
     healthy: new Set([...(before?.healthy ?? []), ...healthy]),
@@ -183,8 +186,8 @@ export const gateStatus = (
       words: `waiting for ${unhealthy.service} on ${unhealthy.node}: ${unhealthy.verdict}${why}`,
     };
   }
-  const unpromoted = [...cluster.instances.values()].find(
-    (one) => touched.has(one.node) && one.raft !== undefined && isAwaitedLeader(cluster, one),
+  const unpromoted = baseline.primaries.find(
+    (one) => isAwaitedLeader(cluster, one) && (cluster.services.get(one.service)?.quorum?.needed ?? 1) === 1,
   );
   if (unpromoted !== undefined)
     return {

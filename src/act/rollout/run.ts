@@ -328,7 +328,9 @@ export const createRollouts = (options: RolloutsOptions): Rollouts => {
       const isSafe = isHarmless(options.cluster(), due);
       if (gateSinceMs !== undefined && !steps.some(({ state }) => state === 'running')) {
         // A step that stops nothing does not wait for votes: it may be the one that brings them back.
-        const wanted: Baseline = isSafe ? { ...baseline, quorums: new Map(), healthy: new Set() } : baseline;
+        const wanted: Baseline = isSafe
+          ? { ...baseline, quorums: new Map(), healthy: new Set(), primaries: [] }
+          : baseline;
         const gate = await waitAtGate(progress, wanted, gateSinceMs, () => [due.target.node]);
         if (typeof gate === 'object') return stop(`stopped after ${gate.late}`);
         // The wait may have changed what is due.
@@ -343,7 +345,7 @@ export const createRollouts = (options: RolloutsOptions): Rollouts => {
       sent.push(
         runStep(progress, due, asked, ({ outcome }) => {
           gateSinceMs = clock.now();
-          if (outcome === 'succeeded') baseline = baselineOf(options.cluster(), baseline, [due.target]);
+          if (endedWell(outcome)) baseline = baselineOf(options.cluster(), baseline, [due.target]);
           else mustStop ||= !isSafe || outcome === 'cancelled';
         }),
       );

@@ -152,7 +152,7 @@ export const hasFieldOf = ({ checks }: Service, wanted: BodyField['role']): bool
 export const reportsRoles = (service: Service): boolean => hasFieldOf(service, 'raft');
 
 /** Something else chooses who leads, as for databases with one writer: without that one, the group does not work. */
-export const isSingleWriter = (service: Service): boolean =>
+const isSingleWriter = (service: Service): boolean =>
   service.quorum?.votes !== undefined && reportsRoles(service);
 
 /** A failover may lose acknowledged writes. A majority cannot: it elects no leader that lacks them. */

@@ -4,14 +4,13 @@
  */
 
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
-import type { NodeName } from '../../model/inventory.ts';
 import { hasUnseenPeers, membersOf, unreadNodes } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import { isUp } from '../../model/unit.ts';
 import { ourTimeAt } from '../facts/node-clock.ts';
 import { lastRole } from '../health/judge-instance.ts';
-import { isAsync, isSingleWriter } from '../health/quorum.ts';
+import { isAsync } from '../health/quorum.ts';
 
 /** A member answers until shortly before its unit begins to stop: this many poll intervals, with their jitter. */
 const UNSEEN_INTERVALS = 2;
@@ -23,7 +22,7 @@ const unitTimeMs = (
   event: 'activeEnterMs' | 'activeExitMs',
 ): number | undefined => (unit?.[event] ? ourTimeAt(facts.clocks.get(node) ?? [], unit[event]) : undefined);
 
-const mayRun = ({ unit }: InstanceState): boolean => unit === undefined || isUp(unit);
+const isRunningOrUnseen = ({ unit }: InstanceState): boolean => unit === undefined || isUp(unit);
 
 const lastAnswerMs = ({ facts }: Cluster, { checks }: InstanceState): number =>
   Math.max(0, ...checks.map(({ id }) => facts.checks.get(id)?.lastAnswer?.atMs ?? 0));
@@ -31,11 +30,29 @@ const lastAnswerMs = ({ facts }: Cluster, { checks }: InstanceState): number =>
 /** The member may have run unobserved after `leader` fell silent, and so may have accepted writes as the primary. */
 const mayHaveLedSince = (cluster: Cluster, leader: InstanceState, member: InstanceState): boolean => {
   if (member.raft !== undefined) return false;
-  if (mayRun(member) || member.verdict === 'unknown') return true;
-  // A unit without this time has not run since its node booted.
-  const stoppedMs = unitTimeMs(cluster, member, 'activeExitMs') ?? 0;
+  if (isRunningOrUnseen(member) || member.verdict === 'unknown') return true;
+  // A unit without this time has not run since its node booted, but may have run until then.
+  const stoppedMs =
+    unitTimeMs(cluster, member, 'activeExitMs') ??
+    ourTimeAt(cluster.facts.clocks.get(member.node) ?? [], 0) ??
+    Infinity;
   const observedMs = Math.max(lastAnswerMs(cluster, leader), lastAnswerMs(cluster, member));
   return stoppedMs > observedMs + UNSEEN_INTERVALS * cluster.options.intervalMs;
+};
+
+/** `leader` may have begun its present run without writes that the stopped member `own` has. */
+const mayLackDataOf = (
+  cluster: Cluster,
+  leader: InstanceState,
+  own: InstanceState,
+  isElected: boolean,
+): boolean => {
+  const stoppedMs = unitTimeMs(cluster, own, 'activeExitMs') ?? lastAnswerMs(cluster, own);
+  if ((unitTimeMs(cluster, leader, 'activeEnterMs') ?? -Infinity) <= stoppedMs) return false;
+  const wasReplica =
+    lastRole(own.checks.flatMap(({ id }) => cluster.facts.checks.get(id) ?? [])) === 'follower';
+  // An elected primary keeps its data over a restart, so it lacks only what was written while it was down.
+  return !isElected || (!wasReplica && (unitTimeMs(cluster, leader, 'activeExitMs') ?? 0) <= stoppedMs);
 };
 
 /** A hint for an operator who must choose the first member; empty unless one of them clearly stopped last. */
@@ -56,30 +73,31 @@ const stoppedLastHint = (cluster: Cluster, members: readonly InstanceState[]): s
 export const promotionHazard = (cluster: Cluster, own: InstanceState): string | undefined => {
   const { service: name, node } = own;
   const service = serviceByName(cluster.topology, name);
-  const takesPart = mayRun(own) && (own.raft !== undefined || own.verdict === 'ok');
+  const takesPart = isRunningOrUnseen(own) && (own.raft !== undefined || own.verdict === 'ok');
   if (service === undefined || !isAsync(service) || takesPart) return undefined;
   const others = membersOf(cluster, name).filter((member) => member.node !== node);
   const hasUnseen = hasUnseenPeers(cluster, name) || unreadNodes(cluster).length > 0;
   if (others.length === 0 && !hasUnseen) return undefined;
 
   // An election compares the members' data. Without one, a replica copies whatever its primary has after a restart.
-  const isElected = isSingleWriter(service);
-  const { lastLeader } = cluster.services.get(name) ?? {};
+  const isElected = service.quorum !== undefined;
+  const { lastLeader, quorum } = cluster.services.get(name) ?? {};
   const overwritten = (replicas: readonly InstanceState[]): string =>
     `${name} on ${node} may start with less data than its replica on ${sentenceList(replicas.map((one) => one.node))}, or with none, and the replica may then discard its own copy`;
   const orphans = others.filter(({ raft }) => raft === 'candidate');
   if (!isElected && orphans.length > 0) return overwritten(orphans);
 
-  const leaders = others.filter((member) => member.raft === 'leader' && mayRun(member));
+  const leaders = others.filter((member) => member.raft === 'leader' && isRunningOrUnseen(member));
   if (leaders.length > 0) {
-    const stoppedMs = unitTimeMs(cluster, own, 'activeExitMs') ?? Infinity;
-    const restarted = leaders.find((one) => (unitTimeMs(cluster, one, 'activeEnterMs') ?? 0) > stoppedMs);
-    const wasLeader =
-      lastRole(own.checks.flatMap(({ id }) => cluster.facts.checks.get(id) ?? [])) === 'leader';
-    return isElected || wasLeader || restarted === undefined
-      ? undefined
-      : `the primary of ${name} on ${restarted.node} has restarted since ${node} stopped, and may have less data: ${node} may then discard its own copy`;
+    const stale = leaders.find((leader) => mayLackDataOf(cluster, leader, own, isElected));
+    return (
+      stale &&
+      `the primary of ${name} on ${stale.node} started after ${node} had stopped, and may have less data: ${node} may then discard its own copy`
+    );
   }
+  // The last primary cannot lead without the votes of others, but it takes part in their election.
+  const isStanding = others.some((member) => member.node === lastLeader && member.raft !== undefined);
+  if (isStanding && (quorum?.needed ?? 1) > 1) return undefined;
   if (lastLeader !== undefined && lastLeader !== node)
     return `${lastLeader} was the last primary of ${name}: if ${node} takes over, the writes that only ${lastLeader} has are lost`;
   if (lastLeader === node && others.length > 0 && !isElected) return overwritten(others);
@@ -103,7 +121,7 @@ export const withLeadersBack = (cluster: Cluster, started: readonly InstanceStat
 /** The instance was the last primary of its group, and nobody leads that group now. */
 export const isAwaitedLeader = (
   cluster: Cluster,
-  { service, node }: { readonly service: string; readonly node: NodeName },
+  { service, node }: Pick<InstanceState, 'service' | 'node'>,
 ): boolean =>
   cluster.services.get(service)?.lastLeader === node &&
   membersOf(cluster, service).every(({ raft }) => raft !== 'leader');

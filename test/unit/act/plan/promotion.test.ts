@@ -16,11 +16,12 @@ const PROGRAMS = {
   elected: { checks: [role], quorum: { votes: 1 } },
   fixed: { checks: [role] },
   silent: { checks: [{ id: 'port', kind: 'tcp', port: 80 }], replication: 'async' },
+  replicaSet: { checks: [role], quorum: {}, replication: 'async' },
   majority: { checks: [role], quorum: {} },
 };
 
-/** `hung`: the unit runs and answers nothing. `off`: the node has no power. */
-type State = 'leader' | 'follower' | 'candidate' | 'stopped' | 'hung' | 'off';
+/** `hung`: the unit runs and answers nothing. `off`: the node has no power. `rebooted`: the unit has not run since. */
+type State = 'leader' | 'follower' | 'candidate' | 'stopped' | 'rebooted' | 'hung' | 'off';
 
 const NODES = ['node01', 'node02', 'node03'];
 
@@ -45,7 +46,10 @@ const clusterAfter = (program: keyof typeof PROGRAMS, ...phases: readonly (reado
     };
     const started = { active: 'active', sub: 'running', activeEnterMs: onNodeMs() };
     const hasChanged = (state === 'stopped') === (before.active === 'active');
-    const now = { ...before, ...(hasChanged && (state === 'stopped' ? stopped : started)) };
+    const now =
+      state === 'rebooted'
+        ? unit('db', { active: 'inactive', sub: 'dead' })
+        : { ...before, ...(hasChanged && (state === 'stopped' ? stopped : started)) };
     units.set(node, now);
     return [
       { kind: 'link', node, link: { state: 'up', sinceMs: START } },
@@ -61,7 +65,7 @@ const clusterAfter = (program: keyof typeof PROGRAMS, ...phases: readonly (reado
       );
       world = round(world, (target, atMs) => {
         const state = stateOf(target.node);
-        if (state === 'stopped') return fail(atMs, 'refused');
+        if (state === 'stopped' || state === 'rebooted') return fail(atMs, 'refused');
         return state === 'off' || state === 'hung'
           ? fail(atMs, 'timeout')
           : pass(target, atMs, { role: state });
@@ -80,6 +84,7 @@ const WELL: readonly State[] = ['follower', 'follower', 'leader'];
 const ALONE: readonly State[] = ['stopped', 'stopped', 'leader'];
 const STOPPED: readonly State[] = ['stopped', 'stopped', 'stopped'];
 const LAST_PRIMARY = /^node03 was the last primary of db: if node01 takes over/u;
+const STARTED_LATER = /^the primary of db on node0\d started after node0\d had stopped/u;
 const NOT_KNOWN = /^the last primary of db is not known/u;
 
 describe('the start of a member', () => {
@@ -150,16 +155,46 @@ describe('the start of a member', () => {
       'fixed',
       [WELL, ALONE, STOPPED, ALONE],
       'node01',
-      /has restarted since node01 stopped/u,
+      STARTED_LATER,
     ],
     [
       'one of three independent primaries',
       'fixed',
-      [['leader', 'leader', 'leader'], ALONE, STOPPED, ALONE],
+      [['leader', 'leader', 'leader'], ALONE],
       'node01',
       undefined,
     ],
     ['a member whose role is never reported', 'silent', [WELL, ALONE], 'node01', NOT_KNOWN],
+    [
+      'the old primary, after a stale replica took over',
+      'elected',
+      [ALONE, STOPPED, ['leader', 'stopped', 'stopped']],
+      'node03',
+      STARTED_LATER,
+    ],
+    [
+      'a replica that stopped before the console opened, when its primary is back',
+      'elected',
+      [ALONE, STOPPED, ALONE],
+      'node01',
+      undefined,
+    ],
+    [
+      'a replica that never ran since its boot, beside a primary that may be empty',
+      'fixed',
+      [WELL, ['rebooted', 'stopped', 'stopped'], ['rebooted', 'stopped', 'leader']],
+      'node01',
+      STARTED_LATER,
+    ],
+    ['the last primary of a replica set', 'replicaSet', [WELL, STOPPED], 'node03', undefined],
+    [
+      'a secondary, while the last primary waits for its vote',
+      'replicaSet',
+      [WELL, ['stopped', 'stopped', 'candidate']],
+      'node01',
+      undefined,
+    ],
+    ['a secondary, while the last primary is stopped', 'replicaSet', [WELL, STOPPED], 'node01', LAST_PRIMARY],
     ['a member of a group that needs a majority', 'majority', [STOPPED], 'node01', undefined],
   ])('%s', (_, program, phases, node, hazard) => {
     const { hazards, typed, refusals } = plan(clusterAfter(program, ...phases), node);
@@ -238,11 +273,18 @@ describe('a start of all members', () => {
     const { gated, typed, steps } = startAll(world);
     expect({ gated, typed }).toEqual({ gated: true });
     expect(steps.map((step) => step.plan.target.node)).toEqual(['node03', 'node01', 'node02']);
-    const gate = (state: State) => {
+    const gate = (state: State, service = 'db') => {
       const now = judged(clusterAfter('elected', WELL, ALONE, STOPPED, ['stopped', 'stopped', state]));
-      return gateStatus(baselineOf(now), now, 0, new Set(['node03']), []).open;
+      return gateStatus(
+        baselineOf(now, undefined, [{ ...db('node03'), service }]),
+        now,
+        0,
+        new Set(['node03']),
+        [],
+      ).open;
     };
     expect([gate('follower'), gate('leader')]).toEqual([false, true]);
+    expect(gate('follower', 'another-service')).toBe(true);
   });
 
   it('needs the name if the last primary is not known', () => {
