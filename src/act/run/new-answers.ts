@@ -18,7 +18,7 @@ import { touchedUnits } from '../plan/turn.ts';
 import type { RunnerOptions } from './runner-options.ts';
 
 /** How long the members have to answer. Time in which this process was stalled does not count. */
-const PATIENCE_MS = 15_000;
+const ANSWER_TIMEOUT_MS = 15_000;
 const NAMED_MAX = 3;
 
 const mayInterrupt = (cluster: Cluster, { verb, target, units, takesAlong }: Plan): boolean =>
@@ -51,7 +51,7 @@ type Unconfirmed = {
   readonly isPending: boolean;
 };
 
-/** What is already known to fail is not waited for: no plan relies on it. */
+/** Checks that count as failing are skipped, because no plan relies on them. */
 const unconfirmedSince = (cluster: Cluster, instance: InstanceState, sinceMs: number): Unconfirmed | [] => {
   const { facts, atMs: nowMs } = cluster;
   // After the clock was set back, an old answer seems to come from the future.
@@ -59,7 +59,8 @@ const unconfirmedSince = (cluster: Cluster, instance: InstanceState, sinceMs: nu
     answer !== undefined && (answer.atMs < sinceMs || answer.atMs > nowMs);
   const checks = instance.checks.flatMap(({ id, verdict }) => {
     const known = facts.checks.get(id);
-    const hasJustFailed = verdict === 'ok' && (known?.failuresInRow ?? 0) > 0;
+    // Until a check has failed often enough, its verdict and the member's role come from its last good answer.
+    const hasJustFailed = verdict === 'ok' ? known?.failuresInRow !== 0 : known?.last !== known?.lastAnswer;
     return known && verdict !== 'failing' && (isOld(known.last) || hasJustFailed) ? known : [];
   });
   const { node } = instance;
@@ -102,7 +103,7 @@ export const checkWithNewAnswers = async (
   const end = await awaitFacts({ ...options, signal, pollNow }, clock.now(), (_, sinceMs) => {
     const cluster = options.cluster();
     const unconfirmed = reliedOn(cluster, plan).flatMap((one) => unconfirmedSince(cluster, one, sinceMs));
-    const isLate = clock.served() - begunMs >= PATIENCE_MS;
+    const isLate = clock.served() - begunMs >= ANSWER_TIMEOUT_MS;
     if (!isLate && unconfirmed.some(({ isPending }) => isPending)) return undefined;
     const against = objections(cluster);
     // The target's own node keeps its answers: an instance that seems to work has the most to lose.

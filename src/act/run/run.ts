@@ -134,6 +134,13 @@ export const createRunner = (options: RunnerOptions): Runner => {
     return { against, behind: fresh.behind ?? [] };
   };
 
+  /** The first check of a plan. Outdated answers refuse nothing yet, because the members are queried before the command. */
+  const precheck = (plan: Plan, request: ExecuteOptions, before: readonly Action[]) => {
+    const checked = recheck(plan, request, before);
+    const isOutdated = [...options.cluster().instances.values()].some(({ stale }) => stale);
+    return isOutdated ? { ...checked, against: policyObjections(options, request.reason) } : checked;
+  };
+
   /** Resolves when `isDone` returns true, checked whenever an action changes, or when the signal aborts. */
   const awaitActions = (isDone: () => boolean, signal: AbortSignal): Promise<void> =>
     new Promise((resolve) => {
@@ -169,7 +176,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
         update(id, { phase: 'waiting', words: 'waits for another command on this node' });
         await awaitActions(() => !isSending(), signal);
       }
-      const { against, behind } = recheck(plan, request, stillRunning(earlier));
+      const { against, behind } = precheck(plan, request, stillRunning(earlier));
       if (against.length > 0 || signal.aborted) return against;
       if (behind.length === 0) {
         update(id, { phase: 'audit', words: WRITING, startedAtMs: clock.now() });
@@ -287,13 +294,13 @@ export const createRunner = (options: RunnerOptions): Runner => {
     };
     const refuse = (words: string): Action => closeAction(action, { outcome: 'refused', words });
     let earlier = running();
-    let now = recheck(plan, request, earlier);
+    let now = precheck(plan, request, earlier);
     const link = options.links.link(plan.target.node);
     if (now.against.length > 0) {
       // The effects of another console's action can be visible before its note is, and it may be over by now.
       if (policyObjections(options, request.reason).length === 0) await options.others?.refresh();
       earlier = running();
-      now = recheck(plan, request, earlier);
+      now = precheck(plan, request, earlier);
     }
     if (now.against.length > 0) return refuse(now.against.join('; '));
     if (link === undefined) return refuse(`no ssh to ${plan.target.node}`);
@@ -350,7 +357,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
   };
 
   return {
-    objections: (plan, request) => recheck(plan, request, running()).against,
+    objections: (plan, request) => precheck(plan, request, running()).against,
     execute: (plan, request = {}) => {
       const done = execute(plan, request).finally(() => executing.delete(done));
       executing.add(done);
