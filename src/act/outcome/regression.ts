@@ -3,7 +3,13 @@
  * all its work fails.
  */
 
-import { isError, isErrorText, mostRelevantLine } from '../../diagnose/logs/error-line.ts';
+import {
+  isAboutRequest,
+  isError,
+  isErrorText,
+  mostRelevantLine,
+  reportsFailure,
+} from '../../diagnose/logs/error-line.ts';
 import { templateOf } from '../../diagnose/logs/new-lines.ts';
 import { pause } from '../../lib/pause.ts';
 import type { Plan, Verb } from '../../model/action.ts';
@@ -109,7 +115,9 @@ const reloadEvidence = (mainPid: number, before: Inspection, now: Inspection): A
   if (old.size > 0 && added.length > 0 && isReplaced)
     return { outcome: 'succeeded', words: 'reloaded: it has new workers, and is healthy', brief: 'reloaded' };
   const errors = newErrors(before.lines ?? now.lines ?? [], now.lines ?? []);
-  const line = errors.find(({ text }) => saysReloadFailed(text));
+  const line = errors.find(
+    (one) => reportsFailure(one) && !isAboutRequest(one.text) && saysReloadFailed(one.text),
+  );
   return line && { outcome: 'failed', words: `logged after the reload: ${sanitiseLine(line.text, 200)}` };
 };
 

@@ -71,7 +71,7 @@ const HANG_UP = /reset by peer|broken pipe|unexpected eof|during processing of r
 export const ACCESS_STATUS = / HTTP\/[\d.]{1,3}" (\d)\d\d |\d\/\+?\d{1,9} (\d)\d\d \+?\d|\| (\d)\d\d \|/u;
 /** A request, a login or a query. A client has chosen parts of such a line, often without quotes around them. */
 const REQUEST =
-  /\b(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)[ "|]{1,9}\/|\bHTTP\/\d|\b(?:[Cc]lient|rhost|helo|uri|[Aa]gent)"?[:=]|\[client |\b(?:for|[Ii]nvalid|[Uu]nknown|authenticating) user |\buser=<|\b(?:[Ll]ogin|[Aa]uthentication) (?:failed|failure)|\b[Ff]ailed (?:login|password)|\b(?:STATEMENT|QUERY|NOQUEUE):/u;
+  /\b(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)[ "|]{1,9}\/|\bHTTP\/\d|, client: |\b(?:[Cc]lient|rhost|helo|uri)(?:=|":)|[Uu]ser.?[Aa]gent"?[:=]|\[client |\b(?:for|[Ii]nvalid|[Uu]nknown|authenticating) user |\buser=<|\b(?:[Ll]ogin|[Aa]uthentication) (?:failed|failure)|\b[Ff]ailed (?:login|password)|\b(?:STATEMENT|QUERY|NOQUEUE):/u;
 
 export const isAboutRequest = (text: string): boolean => REQUEST.test(text);
 

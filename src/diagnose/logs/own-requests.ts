@@ -17,7 +17,9 @@ export const VAGUE_PATHS = ['/up', '/status', '/ping'];
 export const NO_PAGE = '/no-such-page-of-plasmatop';
 
 const CLIENT_ERROR = /(?<=[ ="]|":)40[0-5](?![\w.])/u;
-const REJECTION = /not found|no route matches|no such file|does not exist|denied|forbidden|no pg_hba/iu;
+const SERVER_ERROR = /(?:status|code)"?[=:] ?"?5\d\d\b/iu;
+const REJECTION =
+  /not found|no route matches|no such file|does not exist|denied|forbidden|pg_hba|authentication failed/iu;
 /** Our user name or user agent, or a missing front page, which the checks of web servers request at each poll. */
 const OWN_REQUEST = /["']plasmatop["']|"GET \/ HTTP\/1\.1" 4|Not Found: \/$|matches \[GET\] "\/"/u;
 const SEARCHED = new RegExp(`(?:${[NO_PAGE, ...HEALTH_PATHS, ...VAGUE_PATHS].join('|')})(?![\\w./-])`, 'u');
@@ -32,7 +34,7 @@ export const createEchoFilter = () => {
     const isSearching = Math.abs(atMs - (searchMs.get(unit) ?? -Infinity)) < SEARCH_MS;
     if (!OWN_REQUEST.test(text) && !(isSearching && SEARCHED.test(text))) return false;
     // A server error is evidence, whoever has asked.
-    const status = ACCESS_STATUS.exec(text)?.slice(1).join('');
+    const status = SERVER_ERROR.test(text) ? '5' : ACCESS_STATUS.exec(text)?.slice(1).join('');
     return status === undefined ? CLIENT_ERROR.test(text) || REJECTION.test(text) : status === '4';
   };
   return (lines: readonly LogLine[]): readonly LogLine[] => {

@@ -87,6 +87,8 @@ it('finds no error code in a path', () => {
 
 it.each([
   'Error: Os { code: 98, kind: AddrInUse, message: "Address already in use" }',
+  'failed to create etcd client: x509: certificate has expired',
+  'failed to start agent: bind: address already in use',
   'LOG:  could not bind IPv4 address "127.0.0.1": Address already in use',
   '{"level":"fatal","msg":"cannot start","error":"listen tcp :80: bind: address already in use, and th…',
 ])('finds the error beside a quotation, or in its own field: %s', (text) => {

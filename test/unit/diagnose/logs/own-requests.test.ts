@@ -36,6 +36,7 @@ it.each([
   [['2026-12-29 07:49:38.297 UTC [160] FATAL:  role "plasmatop" does not exist']],
   [['FATAL:  no pg_hba.conf entry for host "10.0.0.1", user "plasmatop", database "postgres"']],
   [["[Warning] Access denied for user 'plasmatop'@'10.0.0.1' (using password: NO)"]],
+  [['FATAL:  Ident authentication failed for user "plasmatop"']],
   [python('/')],
 ])('removes %j without a search', (texts) => {
   expect(errorsIn(linesOf(texts))).toHaveLength(1);
@@ -49,6 +50,7 @@ it.each([
   'ERROR: order /status/17 not found',
   'ERROR: the payment provider answered 403',
   '[crit] connect() to unix:/run/php.sock failed (2: No such file or directory), request: "GET / HTTP/1.1"',
+  '{"level":"error","msg":"open /srv/db: permission denied","status":500,"user_agent":"plasmatop"}',
   access('/health', 500),
   `${access('/cart', 500)} "not found" "plasmatop"`,
 ])('keeps %s while a client imitates the search around it', (error) => {
