@@ -12,22 +12,6 @@ import type { Report } from './topology/source.ts';
 import type { Config } from './types.ts';
 
 const COMMANDS = remappable(BINDINGS);
-/** For each command, the former commands whose work it does. */
-const REPLACED: Readonly<Record<string, readonly string[]>> = {
-  maintenance: ['plan-work'],
-  'view-events': ['view-jobs', 'view-actions'],
-  impact: ['view-impact'],
-  'view-tree, view-nodes and so on': ['next-view', 'previous-view'],
-  'page-up or page-down': ['half-page-up', 'half-page-down'],
-  'enable or disable': ['enable-or-disable'],
-  'cancel-action': ['cancel-job'],
-  pause: ['hold-operation', 'hold-rollout', 'logs-follow'],
-  open: ['toggle', 'take-step', 'help-in-full'],
-  'fold or unfold': ['column-left', 'column-right'],
-  filter: ['logs-search'],
-  'next-problem': ['logs-older'],
-  close: ['quit'],
-};
 const NONE = 'none';
 /** YAML gives a lone `!`, `&` or `*` a meaning of its own. */
 const QUOTED = 'write the key in quotes: "!"';
@@ -43,11 +27,10 @@ export const readKeys = (
   const unread = new Set<string>();
   for (const [command, value] of Object.entries(written)) {
     if (!COMMANDS.includes(command)) {
-      const [heir] = Object.entries(REPLACED).find(([, former]) => former.includes(command)) ?? [];
       report(
         ['keys', command],
         `there is no command ${command} whose key could be chosen`,
-        heir === undefined ? suggestName(command, COMMANDS) : `write ${heir} instead`,
+        suggestName(command, COMMANDS),
       );
       continue;
     }

@@ -14,7 +14,6 @@ import { buildInventory, inventoryOfFlag, namedNodes, sameUnits, withEntries } f
 import { readCommands, readKeys } from './keys.ts';
 import { candidateFiles, type Environment, knownFolders, requestedFile, statePath } from './paths.ts';
 import { SSH_CONFIG_MAX_KIB } from './read-text.ts';
-import { explainRemoved } from './removed-settings.ts';
 import { NO_OTHERS, namedFiles, readSafeText, type SafeText } from './safe-file.ts';
 import { type ConfigFile, configSchema, DEFAULT_RECORD_HOURS, type NodeEntry } from './schema.ts';
 import { builtinTopology } from './topology/builtin.ts';
@@ -65,7 +64,7 @@ export const loadConfig = (options: LoadOptions): Assembled => {
 
   const parsed =
     file === undefined ? undefined : parseYaml({ ...file, file: file.path, schema: configSchema });
-  if (parsed?.ok === false) return { ok: false, problems: parsed.problems.map(explainRemoved) };
+  if (parsed?.ok === false) return parsed;
   const mistakes = learnSoftware(knownFolders(options));
   if (mistakes.length > 0) return { ok: false, problems: mistakes };
 

@@ -1,7 +1,7 @@
 /** Checks the command line strictly, has meow read it, and gives each value its type. Errors name the nearest known word. */
 import { parseArgs } from 'node:util';
 import { nearestName } from '../../config/topology/names.ts';
-import { commandFor, VERBS } from '../../model/actions/verbs.ts';
+import { commandFor, isVerb } from '../../model/actions/verbs.ts';
 import { type Command, type Refusal, refusal } from '../command.ts';
 import { everywhere, type Flag, type Flags, NotA, nodeWords, type ValueType } from './flags.ts';
 import { COMMANDS, type CommandName, isCommand, loadCommand } from './list.ts';
@@ -84,19 +84,9 @@ const unknownFlag = (name: string, candidates: readonly string[], help: string):
 /** Words that ask the program for something, although they are not its commands. */
 const NO_NODES = ['help', 'version'];
 
-/** Names that are no commands, and what to use in their place. */
-const REPLACED: ReadonlyMap<string, string> = new Map([
-  ...VERBS.map((verb) => [verb, commandFor(verb)] as const),
-  ['planned', 'plasmatop maintenance'],
-  ['prometheus-rules', 'plasmatop metrics --rules'],
-  ['schema', 'the files docs/plasmatop.schema.json and docs/topology.schema.json'],
-  ['init', 'plasmatop discover'],
-]);
-
 /** Refuses a first word that is more likely a command than a node. Names with digits or dots are those of nodes. */
 const refuseMistyped = (word: string): void => {
-  const instead = REPLACED.get(word);
-  if (instead !== undefined) throw refusal(`there is no command ${word}`, `Use ${instead}`);
+  if (isVerb(word)) throw refusal(`there is no command ${word}`, `Use ${commandFor(word)}`);
   const near = NO_NODES.includes(word)
     ? `--${word}`
     : /^[a-z-]*$/iu.test(word) && nearestName(word, COMMANDS);
@@ -178,11 +168,6 @@ export const parseCommandLine = async (argv: readonly string[]): Promise<Invocat
       // The flag exists, but not for this command: "unknown" would make the reader look for a typing error.
       throw refusal(`${name} takes no ${token.rawName}`, `Remove it. See: ${help}`);
     }
-    if (token.name === 'anonymise')
-      throw refusal(
-        '--anonymise was removed',
-        'A recording names your nodes: pass it only to people you trust',
-      );
     if (!flag) throw unknownFlag(token.rawName, names, help);
     if (flag.type === undefined) {
       if (token.value !== undefined) throw refusal(`--${token.name} takes no value`, `See: ${help}`);

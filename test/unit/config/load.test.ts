@@ -147,24 +147,6 @@ describe('tags', () => {
   });
 });
 
-describe('a removed setting', () => {
-  it.each([
-    ['ui: { theme: light }', 'ui', /theme: at the top level/u],
-    ['poll: { fall: 3 }', 'poll.fall', /topology file/u],
-    ['record: { hours: 1 }', 'record', /recordHours/u],
-    ['ssh: { connectTimeout: 30s }', 'ssh.connectTimeout', /ConnectTimeout=30/u],
-    ['services: { iam: { checks: { health: { fall: 3 } } } }', 'services.iam.checks', /topology file/u],
-  ])('is refused with what holds now: %s', (text, path, remedy) => {
-    expect(problems(`nodes: [a]\n${text}`)).toMatchObject([
-      { line: 2, path, message: 'this setting was removed', remedy: expect.stringMatching(remedy) },
-    ]);
-  });
-});
-
-it('records nothing for 0 hours, and keeps what was recorded', () => {
-  expect(config('nodes: [a]\nrecordHours: 0').record).toMatchObject({ enabled: false, hours: 24 });
-});
-
 describe('the banner', () => {
   it('is a text', () => {
     expect(config('nodes: [a]').ui).not.toHaveProperty('banner');
@@ -213,8 +195,6 @@ describe('configured keys', () => {
       '3 keys.restrat: there is no command restrat whose key could be chosen / did you mean restart?',
       expect.stringMatching(/^4 keys\.copy: j is the key of move-down, too, in tree, nodes/u),
     ]);
-    expect(told('  plan-work: Z\n')).toEqual([expect.stringMatching(/write maintenance instead$/u)]);
-    expect(told('  hold-rollout: P\n')).toEqual([expect.stringMatching(/write pause instead$/u)]);
     expect(told('  copy: {}\n')).toEqual([expect.stringMatching(/^3 keys\.copy: "copy" is not a key/u)]);
     expect(told('  confirm: x\n')).toEqual([
       expect.stringMatching(/^3 keys\.confirm: there is no command confirm/u),

@@ -84,14 +84,10 @@ describe('the command line parser', () => {
   });
 
   it.each([
-    ['init node01 --yes', 'plasmatop discover'],
     ['rerun join@node01 --yes', 'plasmatop restart'],
     ['--timeout 5m bring-up node01', 'plasmatop start'],
     ['reset-failed node01', 'plasmatop systemctl reset-failed'],
     ['kill --help', 'plasmatop systemctl kill'],
-    ['planned add node01 --for 1h', 'plasmatop maintenance'],
-    ['prometheus-rules', 'plasmatop metrics --rules'],
-    ['schema', 'docs/plasmatop.schema.json'],
   ])('names what to use in place of %s', async (line, instead) => {
     expect(await refused(...line.split(' '))).toContain(instead);
   });
@@ -200,8 +196,4 @@ describe('the command line parser', () => {
   it('accepts or refuses, whatever is typed', async () => {
     await fc.assert(fc.asyncProperty(fc.array(fc.string()), async (argv) => (await refused(...argv)) !== ''));
   });
-});
-
-it('says that --anonymise was removed', async () => {
-  await expect(parsed('replay', '--anonymise', 'copy')).rejects.toThrow('--anonymise was removed');
 });
