@@ -32,7 +32,7 @@ export const isTinyssh = (stderr: string): boolean => /^debug1: .{0,99}match: ti
 export const TINYSSH: SshFailure = {
   kind: 'unsupported',
   detail: 'its ssh server is tinyssh, which allows only one command per connection',
-  remedy: 'plasmatop needs several: run OpenSSH on the node',
+  remedy: 'run OpenSSH on the node',
 };
 
 /** The first rule that matches any line wins, so the more specific rules come first. */

@@ -1,6 +1,6 @@
 /** One established connection, with the long-running commands that keep a session of it open. */
 
-import { existsSync } from 'node:fs';
+import { lstatSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { finished } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -150,6 +150,10 @@ export const createConnection = ({
     return started;
   };
 
+  /** After a cleaner has removed the socket's folder, any account may create another socket at that path. */
+  const hasSocket = (): boolean =>
+    lstatSync(endpoint.controlPath, { throwIfNoEntry: false })?.uid === process.geteuid?.();
+
   const forwardByChannel: Connection['forward'] = async (to, signal) => {
     const fields = [to.host, to.port, '127.0.0.1', 0];
     const { stream, opened, ended } = mux.open({ type: 'direct-tcpip', fields });
@@ -165,6 +169,7 @@ export const createConnection = ({
   };
 
   const forwardByClient: Connection['forward'] = async (to, signal) => {
+    if (!hasSocket()) return { ok: false, failure: NO_MASTER };
     const started = await startForward(endpoint, to, signal);
     if ('socket' in started) return { ok: true, socket: started.socket };
     if (signal.aborted) return { ok: false, failure: CANCELLED };
@@ -181,7 +186,7 @@ export const createConnection = ({
     start,
     carry,
     hasFewSessions: () => hasFewSessions,
-    isWorn: () => mux.refusals() > REFUSALS_MAX || !existsSync(endpoint.controlPath),
+    isWorn: () => mux.refusals() > REFUSALS_MAX || !hasSocket(),
     sharedShell: createSharedShell((line) => startFor(line, 'shared')),
     open: async (command, use = 'view') => {
       if (sessionLimit.isClosedTo(use)) return { ok: false, failure: FEW_SESSIONS };
@@ -199,10 +204,13 @@ export const createConnection = ({
       });
       return { ok: true, command: { ...started, ended } };
     },
-    shell: () => ({ ok: true, words: ['ssh', ...sshArgv(endpoint, { kind: 'shell' })], lost: death }),
+    shell: () =>
+      hasSocket()
+        ? { ok: true, words: ['ssh', ...sshArgv(endpoint, { kind: 'shell' })], lost: death }
+        : { ok: false, reason: 'the socket of its ssh connection was removed' },
     forward: async (to, signal) => {
       const key = `${to.host} ${to.port}`;
-      const needsClient = to.needsSocket || (failing.has(key) && existsSync(endpoint.controlPath));
+      const needsClient = to.needsSocket || (failing.has(key) && hasSocket());
       const forward = needsClient ? forwardByClient : forwardByChannel;
       const forwarded = await forward(to, signal);
       if (forwarded.ok) failing.delete(key);

@@ -41,7 +41,7 @@ export type Login = {
   /** The first attempt may take long: see `SshEndpoint.isSlow`, or it waits for its turn at the ssh agent. */
   readonly isSlow: () => boolean;
   /**
-   * Opens a replacement for the connection, which stays in use until then, and for good if the login fails. With
+   * Opens a replacement for the connection, which stays in use until then and is kept if the login fails. With
    * `isUseless`, the connection keeps what it carries but gets nothing new, and a failure becomes the state.
    */
   readonly renew: (isUseless?: boolean) => void;
@@ -88,8 +88,8 @@ export const createLogin = (deps: LoginDeps): Login => {
   let wasUp = false;
   let attempts = 0;
   /** Until the way is known, a slow jump host may be on it. */
-  let isWaySlow = true;
-  const isSlow = (): boolean => attempts <= 1 && (isWaySlow || deps.isOneAtATime?.() === true);
+  let isRouteSlow = true;
+  const isSlow = (): boolean => attempts <= 1 && (isRouteSlow || deps.isOneAtATime?.() === true);
   const replaced = new Set<Connection>();
   /** A replacement needs a socket path of its own, because the old master removes its path when it ends. */
   let suffix = '';
@@ -177,7 +177,7 @@ export const createLogin = (deps: LoginDeps): Login => {
     enter({ state: 'connecting', sinceMs: clock.now() });
     const found = await deps.endpoint(signal, report);
     if ('remedy' in found) return fail(found);
-    isWaySlow = found.isSlow === true;
+    isRouteSlow = found.isSlow === true;
     const endpoint = { ...found, controlPath: found.controlPath + suffix };
     if (state.state === 'failed') {
       // What the way has waited for is over.

@@ -73,7 +73,7 @@ export const awaitedApproval = (banner: string): SshFailure | undefined =>
 export const missedSignOn = (failure: SshFailure, awaited: string): SshFailure => {
   if (failure.kind === 'cancelled' || !/browser|(?:sign|log)[ -]?[io]n\b/iu.test(awaited)) return failure;
   const detail = `the ProxyCommand waited for a sign-on, and said: ${awaited}`;
-  return { kind: 'asks', detail, remedy: 'start it again with the key "log in", and follow its link' };
+  return { kind: 'asks', detail, remedy: 'type :log in to start it again, and follow its link' };
 };
 
 /** For an answer that has none of the markers that were asked for; undefined if it has no words either. */

@@ -106,6 +106,13 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a connection to a real sshd',
     expect(states.map(({ state }) => state)).toEqual(['connecting', 'up']);
   });
 
+  it('offers no shell over a socket path that is no longer its own', async () => {
+    const { links, link, runtimeDir } = await connect();
+    expect(links.shell(link.node)).toMatchObject({ ok: true });
+    removeDirectory(runtimeDir);
+    expect(links.shell(link.node)).toMatchObject({ ok: false });
+  });
+
   it('reaches a port that has refused before, although its socket is gone', async () => {
     const { link, runtimeDir } = await connect();
     const to = { host: '127.0.0.1', port: await freePort() };
