@@ -38,7 +38,7 @@ checks:
 unanswered:
   backends: >-
     its backends are unknown without "stats enable" and "stats uri /stats" in a frontend: it tells them over its
-    stats socket only to root
+    stats socket only to root. With option http-ignore-probes, use port 8404
 impact:
   - severity: lost
     text: Nobody reaches the services behind HAProxy

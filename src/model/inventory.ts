@@ -25,8 +25,6 @@ export type CheckTarget = {
   /** From where it connects: this host or, over ssh, the node. Absent when that is still to be found out. */
   readonly via?: ClusterNode['via'];
   readonly serverName: string;
-  /** The units of the service, as names or patterns; absent where they are not known. */
-  readonly units?: readonly string[];
 };
 
 export const instanceId = (service: ServiceName, node: NodeName): InstanceId => `${service}@${node}`;

@@ -243,7 +243,6 @@ const targetOf = (node: ClusterNode, service: Service, spec: CheckSpec): CheckTa
     port: node.ports.get(spec.port) ?? spec.port,
     ...(via && { via }),
     serverName: node.serverName ?? node.address,
-    units: unitNames(service),
   };
 };
 

@@ -5,9 +5,9 @@
 import { isIP } from 'node:net';
 import { isUnreachable } from '../../diagnose/health/reachability.ts';
 import type { Clock } from '../../lib/clock.ts';
+import type { Socket } from '../../model/diagnostics.ts';
 import type { CheckId, CheckTarget, NodeName } from '../../model/inventory.ts';
 import type { ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
-import { fits } from '../../model/topology/service-units.ts';
 import { listSockets } from '../systemd/sockets.ts';
 import type { Route } from './reach.ts';
 
@@ -23,6 +23,19 @@ type Probe = (target: CheckTarget) => Promise<ProbeResult>;
 const LOOPBACK = '127.0.0.1';
 /** A node is asked for its sockets at most this often, and has this long to answer. */
 const SOCKETS_MS = 3000;
+
+/**
+ * The TCP sockets on the first address of an interface. A further address may move between nodes, so that another
+ * node would answer the check.
+ */
+const socketsOnOwnAddresses = async (route: NonNullable<ReturnType<LinkTo>>): Promise<readonly Socket[]> => {
+  const options = { timeoutMs: SOCKETS_MS, isShared: true };
+  const ran = await route.run(['ip', '-o', 'addr', 'show', 'scope', 'global'], options);
+  const rows = [...(ran.ok ? ran.stdout : '').matchAll(/^(\d{1,9}: \S+ +inet6?) ([\da-f.:]+)/gmu)];
+  const own = [...Map.groupBy(rows, (row) => row[1]).values()].map(([first]) => first?.[2]);
+  const sockets = (await listSockets(route, options)) ?? [];
+  return sockets.filter(({ protocol, address }) => protocol === 'tcp' && address && own.includes(address));
+};
 
 const isRefused = (result: ProbeResult): boolean => !result.ok && result.failure.kind === 'refused';
 
@@ -59,7 +72,7 @@ export const createRoutes = (known: KnownRoutes, link: LinkTo, clock: Clock) => 
   /** Where on its node each port was found last. */
   const accepted = new Map<string, string>();
   const attempts = new Map<CheckId, Attempt>();
-  const listed = new Map<NodeName, { atMs: number; sockets: ReturnType<typeof listSockets> }>();
+  const listed = new Map<NodeName, { atMs: number; sockets: Promise<readonly Socket[]> }>();
 
   /**
    * Whether a port behind a jump host accepted a connection from this host when it was last tried, however long ago:
@@ -85,19 +98,12 @@ export const createRoutes = (known: KnownRoutes, link: LinkTo, clock: Clock) => 
     return false;
   };
 
-  /**
-   * The address on which the service listens. The node's name is no substitute, because Debian resolves it to 127.0.1.1
-   * there. Another unit, such as a proxy, may have the same port on another address.
-   */
-  const listeningAddress = async ({ node, port, units }: CheckTarget): Promise<string | undefined> => {
+  /** The node's name is no substitute for this address, because Debian resolves it to 127.0.1.1 there. */
+  const listeningAddress = async ({ node, port }: CheckTarget): Promise<string | undefined> => {
     const [route, atMs] = [link(node), clock.monotonic()];
     if (route && atMs - (listed.get(node)?.atMs ?? -Infinity) > SOCKETS_MS)
-      listed.set(node, { atMs, sockets: listSockets(route, { timeoutMs: SOCKETS_MS, isShared: true }) });
-    const isOwn = (unit?: string) =>
-      !unit?.endsWith('.service') || !units || units.some((one) => fits(one, unit));
-    return (await listed.get(node)?.sockets)
-      ?.filter((one) => one.protocol === 'tcp' && one.port === port && isOwn(one.unit))
-      .find(({ address }) => address && !/^(?:127\.|::1$)/u.test(address))?.address;
+      listed.set(node, { atMs, sockets: socketsOnOwnAddresses(route) });
+    return (await listed.get(node)?.sockets)?.find((one) => one.port === port)?.address;
   };
 
   /** Some services listen only on the address of their node, and not on loopback. */

@@ -10,11 +10,18 @@ import { target } from './target.ts';
 const row = (address: string, unit: string): string =>
   `tcp LISTEN 0 4096 ${address}:2380 0.0.0.0:* uid:102 ino:1 sk:1 cgroup:/system.slice/${unit} <->`;
 
+/** The node holds the moving address 10.0.0.100 at the moment. */
+const ADDRESSES = [
+  '2: eth0    inet 10.0.0.1/24 brd 10.0.0.255 scope global eth0',
+  '2: eth0    inet 10.0.0.100/32 scope global eth0',
+].join('\n');
+
 /** A node on which these sockets listen. It resolves its own name to none of them. */
 const nodeWith = (...sockets: readonly (readonly [address: string, unit: string])[]) => {
   const tried: string[] = [];
   let listings = 0;
-  const run = async () => {
+  const run = async ([program]: readonly string[]) => {
+    if (program === 'ip') return { ok: true, exitCode: 0, stdout: ADDRESSES };
     listings += 1;
     return { ok: true, exitCode: 0, stdout: sockets.map((one) => row(...one)).join('\n') };
   };
@@ -31,11 +38,7 @@ const nodeWith = (...sockets: readonly (readonly [address: string, unit: string]
   };
   const spec = { kind: 'tcp', id: 'peers', port: 2380 } as const;
   const check = (host = 'node01') =>
-    byRoute(
-      target(2380, spec, { host, via: 'ssh', units: ['etcd.service'] }),
-      probe,
-      new AbortController().signal,
-    );
+    byRoute(target(2380, spec, { host, via: 'ssh' }), probe, new AbortController().signal);
   return { check, tried, listings: () => listings };
 };
 
@@ -47,7 +50,7 @@ describe('a check over ssh that loopback refuses', () => {
     expect(tried).toEqual(['127.0.0.1', '10.0.0.1', '10.0.0.1']);
   });
 
-  it('is refused if only another unit has the port, and does not list the sockets at each poll', async () => {
+  it('is refused if the port is only open on a moving address, and does not list the sockets at each poll', async () => {
     const { check, listings } = nodeWith(['10.0.0.100', 'haproxy.service']);
     for (const _ of ['first poll', 'second poll'])
       expect(await check()).toMatchObject({ failure: { kind: 'refused' } });
