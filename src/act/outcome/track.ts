@@ -283,5 +283,5 @@ export const track = async (options: RunnerOptions, tracked: Tracking): Promise<
   const log = await options.inspect?.(link, [unit.id ?? unit.unit], { signal });
   const last = log?.lines?.find(({ from, invocation }) => from === 'unit' && invocation === unit.invocation);
   if (last === undefined || !reportsFailure(last)) return end;
-  return { outcome: 'unverified', words: `exit 0, but its effect is not verified; last log: ${last.text}` };
+  return { outcome: 'unverified', words: `exited with 0, but its last log line is an error: ${last.text}` };
 };

@@ -119,7 +119,7 @@ const unitRefusal = (input: GuardInput): string[] =>
     if (lacksManager(facts))
       return [`systemd does not run for this account on ${node}: loginctl enable-linger starts it`];
     if (isCloudInit(unit) && verbs[input.verb].needsHealth)
-      return [`another start of ${unit} on ${node} would repeat nothing: ${CLOUD_INIT_REMEDY}`];
+      return [`a restart of ${unit} on ${node} does not rerun the failed module: ${CLOUD_INIT_REMEDY}`];
     // systemctl would take it for all units that fit, which nobody has seen.
     if (!isPattern(unit)) return [];
     return isUnloaded(facts)

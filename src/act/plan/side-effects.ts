@@ -194,7 +194,7 @@ const workloadFindings = ({ job, name, own }: Context): readonly Finding[] => {
   const shortIds = own.workloads.map((scope) => scope.replace(/(?:[\da-f]{52})?\.scope$/u, ''));
   const kind = name.startsWith('libvirt') ? 'virtual machines' : 'containers';
   return [
-    ['hazard', `the ${kind} of ${name} stop unless it is set to keep them, and may stay stopped`],
+    ['hazard', `stopping ${name} may stop its ${kind}, and they may not start again`],
     ['effect', `running ${kind}: ${labels(shortIds) || 'systemd lists none, but it may not know all'}`],
   ];
 };

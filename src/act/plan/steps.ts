@@ -68,12 +68,12 @@ const objectionTo = ({ context, affected, refusals }: ReturnType<typeof askGuard
 const refusalsOf = (cluster: Cluster, steps: readonly NextStep[]): ReadonlyMap<string, string> => {
   const up = new Map<NodeName, readonly UnitName[]>();
   const refused = new Map<string, string>();
-  let led = cluster;
+  let projected = cluster;
   for (const { id, action } of steps) {
     if (action === undefined) continue;
     const before = up.get(action.target.node) ?? [];
     // In a crash loop, each try of systemd would else turn the step into a manual one, and put another node first.
-    const now = action.verb === 'rerun' ? betweenTries(led, action.target.node) : led;
+    const now = action.verb === 'rerun' ? betweenTries(projected, action.target.node) : projected;
     const guarded = askGuard(whenUp(now, action, before), action);
     const { affected } = guarded;
     const maintenance =
@@ -88,7 +88,7 @@ const refusalsOf = (cluster: Cluster, steps: readonly NextStep[]): ReadonlyMap<s
       continue;
     }
     up.set(action.target.node, [...before, ...affected.units, ...affected.starts]);
-    led = afterStarts(led, { ...action, ...affected });
+    projected = afterStarts(projected, { ...action, ...affected });
   }
   return refused;
 };

@@ -91,13 +91,13 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
     return { ...asked, ...nothing, gateMs: MIN_GATE_MS, gated, refusals: [refusal] };
   }
 
-  const plan = (target: ActionTarget, beside: readonly Plan[], then = cluster): Plan => {
+  const plan = (target: ActionTarget, beside: readonly Plan[], projected = cluster): Plan => {
     const isElsewhere = (other: Plan): boolean => other.target.node !== target.node;
     const others = beside.filter(isElsewhere).map(pseudoAction);
     // Targets on one node run one after the other, so only units that stay down are still missing when the next one
     // runs.
     const gone = leavesDown ? beside.filter((other) => !isElsewhere(other)) : [];
-    return planAction({ ...input, cluster: then, verb, target, running: [...running, ...others], gone });
+    return planAction({ ...input, cluster: projected, verb, target, running: [...running, ...others], gone });
   };
   const alone = inOrder(
     cluster,
@@ -122,10 +122,11 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
   let expectedMs = 0;
   for (let from = 0; from < kept.length; from += size) {
     const side: PlannedStep[] = [];
-    const then = steps.map((step) => step.plan).reduce(afterStarts, cluster);
+    const projected = steps.map((step) => step.plan).reduce(afterStarts, cluster);
     for (const one of kept.slice(from, from + size)) {
       const beside = side.map((step) => step.plan);
-      const planned = beside.length === 0 && then === cluster ? one : plan(one.target, beside, then);
+      const planned =
+        beside.length === 0 && projected === cluster ? one : plan(one.target, beside, projected);
       side.push({
         plan: withRestoredVotes(cluster.topology, planned, steps),
         role: roleOf(cluster, one.target),

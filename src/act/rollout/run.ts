@@ -95,7 +95,7 @@ export type RolloutsOptions = Pick<RunnerOptions, 'cluster' | 'subscribe' | 'pol
   readonly onRollout: (rollout: Rollout) => void;
 };
 
-type RolloutAsked = Pick<ExecuteOptions, 'reason' | 'isNamed'>;
+type RolloutAsked = Pick<ExecuteOptions, 'reason' | 'byName'>;
 
 export type Rollouts = {
   /** Runs the rollout to its end; never rejects. `reason`: given by the operator, stored in each audit record. */

@@ -56,7 +56,7 @@ const jobChanged = async (
 };
 
 /** The operator's reason, the rollout that the action belongs to, and whether the operator confirmed with the name. */
-export type ExecuteOptions = Readonly<{ reason?: string; part?: RolloutPart; isNamed?: boolean }>;
+export type ExecuteOptions = Readonly<{ reason?: string; part?: RolloutPart; byName?: boolean }>;
 
 export type Runner = {
   /** Runs the plan to its end; never rejects. The action holds the result. */
@@ -118,7 +118,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
    */
   const recheck = (
     plan: Plan,
-    { reason, isNamed }: ExecuteOptions,
+    { reason, byName }: ExecuteOptions,
     before: readonly Action[],
     cluster = options.cluster(),
   ): { readonly against: readonly string[]; readonly behind: readonly AwaitedAction[] } => {
@@ -128,7 +128,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
       ...pick(plan, 'verb', 'target', 'own'),
       cluster,
       sudo: plan.commands[0]?.[0] === 'sudo',
-      running: [...before, ...(options.others?.open(!isNamed) ?? [])],
+      running: [...before, ...(options.others?.open(!byName) ?? [])],
     });
     const against = [...fresh.refusals, ...changedSince(plan, fresh, clock.now())];
     return { against, behind: fresh.behind ?? [] };

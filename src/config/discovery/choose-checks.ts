@@ -321,11 +321,11 @@ export const chooseChecks = async (
   const open = lastingPorts(all, node).filter((port) => port !== MARIADB_PORT);
   const usual = new Set(known?.checks.map(({ port }) => port));
   // A program without HTTP serves its clients on its usual port. Its other ports may log each bare connection.
-  const isAtHome =
+  const listensOnUsualPort =
     open.some((port) => usual.has(port)) && !known?.checks.some((one) => protocolOf(one) === 'web');
   // Members of a group often talk to each other on a port of their own, but some on the one that clients use.
   const own = open
-    .filter((port) => usual.has(port) || !(isAtHome || peerPorts.includes(port)))
+    .filter((port) => usual.has(port) || !(listensOnUsualPort || peerPorts.includes(port)))
     .toSorted((a, b) => Number(usual.has(b)) - Number(usual.has(a)));
 
   const ways = new Map<number, Route>();

@@ -33,19 +33,10 @@ const ofInstance = (state: InstanceState) => ({
   ...pick(state, 'raft', 'raftSinceMs', 'clusterSize', 'replica', 'provenMs', 'wasNeverEnabled'),
 });
 
-const ofService = (state: ServiceState) =>
-  pick(
-    state,
-    'name',
-    'verdict',
-    'sinceMs',
-    'quorum',
-    'lastLeader',
-    'placed',
-    'lacks',
-    'blockedBy',
-    'recovers',
-  );
+const ofService = (state: ServiceState) => ({
+  ...pick(state, 'name', 'verdict', 'sinceMs', 'quorum', 'lastLeader'),
+  ...pick(state, 'placed', 'lacks', 'blockedBy', 'recovers'),
+});
 
 const ofNode = (state: NodeState) => ({
   ...pick(state, 'name', 'verdict', 'sinceMs', 'reachable', 'power', 'wokeMs', 'refusingSinceMs'),

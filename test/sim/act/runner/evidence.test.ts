@@ -72,6 +72,8 @@ it('believes a unit that reports a failed reload in its status', async () => {
 it.each([
   ['LOG:  configuration file "/data/postgresql.conf" contains errors; no changes were applied', 'failed'],
   ['LOG:  received SIGHUP, reloading configuration files', 'unverified'],
+  ['10.0.0.9 - - "GET /config.json HTTP/1.1" 404 Not Found', 'unverified'],
+  ['Configuration reloaded, 0 errors', 'unverified'],
   ['ERROR:  relation "orders" does not exist', 'unverified'],
 ])('a reload that is followed by the line %j ends as %s', async (line, outcome) => {
   expect(await reloaded([inspection(POSTGRES, 'ready'), inspection(POSTGRES, 'ready', line)])).toBe(outcome);
