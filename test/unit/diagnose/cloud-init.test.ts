@@ -67,6 +67,6 @@ it.each(['cloud-final', 'cloud-init-main'])('refuses to start %s again', (servic
     (verb) =>
       planAction({ verb, target: { kind: 'instance', service, node }, sudo: false, cluster }).refusals,
   );
-  const refused = [expect.stringContaining('would repeat nothing')];
+  const refused = [expect.stringContaining('does not rerun the failed module')];
   expect(refusals).toEqual([refused, refused, refused, []]);
 });

@@ -96,6 +96,7 @@ it('does not start a Redis primary that would empty its replica', async () => {
 it('does not restart a voter when another one has died silently just before the yes', async () => {
   const at = bareDesk();
   const session = await at.open(160, 40);
+  await session.until(healthy);
   const before = await shown('node02', 'etcd', 'InvocationID');
   const pid = await shown('node03', 'etcd', 'MainPID');
   const deaths = [
@@ -106,7 +107,7 @@ it('does not restart a voter when another one has died silently just before the 
     { die: () => lab('cut', 'node03'), revive: () => lab('heal', 'node03') },
   ];
   for (const { die, revive } of deaths) {
-    await session.until(/etcd .*3\/3/u);
+    await session.until(/etcd .*3\/3 leader/u);
     await session.press(...palette('restart etcd node02'));
     await session.until(/Ctrl-Y yes/u);
     await die();
