@@ -141,7 +141,7 @@ describe('what a plan says of the settings of its units', () => {
     const scope = (digit: string): string => `Id=docker-${digit.repeat(64)}.scope\n\n`;
     const shown = { 'db.service': 'ConsistsOf=docker.service' };
     const plan = await planned('restart', shown, { scopes: scope('b') + scope('a') });
-    expect(plan.hazards).toEqual([expect.stringContaining('the containers of docker stop')]);
+    expect(plan.hazards).toEqual([expect.stringContaining('stopping docker may stop its containers')]);
     expect(plan.effects).toContain('running containers: docker-aaaaaaaaaaaa and docker-bbbbbbbbbbbb');
     // With the cgroupfs driver, containers have no scopes.
     expect((await planned('restart', shown)).hazards).toEqual(plan.hazards);

@@ -70,8 +70,8 @@ test.each([CHECKED, UNCHECKED])(
       causes: [],
     });
     expect(nextAlert(NO_ALERTS, cluster()).alert).toBeUndefined();
-    expect(plan().typed).toBe('web');
-    expect(changedSince(confirmed, plan(), 0)).toEqual([expect.stringContaining('too old')]);
+    // Old answers do not change the plan, because an action queries the members again before its command.
+    expect(changedSince(confirmed, plan(), 0)).toEqual([]);
     ask(STARVED);
     expect(top()).toEqual(['live', 'ok']);
     expect(
