@@ -56,6 +56,8 @@ build_common() {
   rm -f "$root"/etc/ssh/ssh_host_*
   install -D -m 755 -t "$root/opt/lab" "$here/host/delay.py"
   mkdir -p "$root/var/log/journal"
+  # Debian's installer creates this file. Without it, PAM logs an error at every ssh login, whoever logs in.
+  [ -e "$root/etc/default/locale" ] || [ -L "$root/etc/default/locale" ] || : >"$root/etc/default/locale"
   build_cluster "$root"
   chroot "$root" systemctl mask -q apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer e2scrub_all.timer \
     e2scrub_reap.service systemd-modules-load.service getty@tty1.service console-getty.service 2>/dev/null
