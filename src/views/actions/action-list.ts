@@ -37,6 +37,7 @@ export const summarize = (entry: Entry, nowMs: number): ActionSummary => {
       verdict: actionVerdict(action),
       name: actionName(action.plan),
       progress: actionProgress(action, nowMs),
+      words: action.outcome === 'refused' ? `refused: ${action.words}` : action.words,
       tone: actionTone(action),
     };
   }
