@@ -18,7 +18,7 @@ it('say in full what to do, rather than how much it fixes', () => {
     observations: [{ kind: 'log', node: 'node02', lines: [{ ...last, from: 'unit', text }], dropped: 0 }],
     nowMs: NOW_MS,
   });
-  const words = 'give it access to /var/lib/chainfire/lock: chainfire@node02';
+  const words = 'check its access to /var/lib/chainfire/lock: chainfire@node02';
   expect(textOf(<NextSteps rows={3} />, store.getState()).split('\n')).toContainEqual(
     expect.stringContaining(`NEXT   1 ${words}`),
   );
