@@ -52,7 +52,14 @@ seed_cluster() {
   fi
 }
 
-is_whole() { [ "$(back_door node01 sinfo -h -o %T)" = idle ]; }
+# An SSSD that starts before the directory stays offline for a minute, and logs errors at each login. USR2 makes it retry.
+is_whole() {
+  local node
+  [ "$(back_door node01 sinfo -h -o %T)" = idle ] || return 1
+  for node in $(nodes); do
+    (back_door "$node" sh -c 'getent passwd alice >/dev/null || { pkill -USR2 -x sssd; false; }') || return 1
+  done
+}
 
 # A scientist on the head runs a job on both of the other hosts, and looks it up.
 use_cluster() {
