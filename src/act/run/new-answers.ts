@@ -64,10 +64,11 @@ const unconfirmedSince = (cluster: Cluster, instance: InstanceState, sinceMs: nu
     return known && verdict !== 'failing' && (isOld(known.last) || hasJustFailed) ? known : [];
   });
   const { node } = instance;
-  const hasOldSnapshot =
-    isLinkUp(cluster, node) && !isOutOfReach(cluster, node) && isOld(facts.units.get(node));
-  const isPending = hasOldSnapshot || checks.some(({ last }) => isOld(last));
-  return isPending || checks.length > 0 ? { instance, checks, hasOldSnapshot, isPending } : [];
+  const canAsk = isLinkUp(cluster, node) && !isOutOfReach(cluster, node);
+  const restsOnSystemd = instance.checks.length === 0 && instance.verdict === 'ok';
+  const hasOldSnapshot = (canAsk || restsOnSystemd) && isOld(facts.units.get(node));
+  const isPending = (canAsk && hasOldSnapshot) || checks.some(({ last }) => isOld(last));
+  return hasOldSnapshot || checks.length > 0 ? { instance, checks, hasOldSnapshot, isPending } : [];
 };
 
 /** The cluster as it would be judged if these answers had never been given. */
