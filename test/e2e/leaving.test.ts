@@ -127,7 +127,7 @@ it('the next demo removes the files of a killed demo', async () => {
 
 it('a console with a closed standard input prints lines, and ends at Ctrl-C', async () => {
   const session = await ownConsole(await ownCluster(), { script: 'exec "$@" <&-', columns: 120 });
-  expect(session.text()).toMatch(/^[\d-]+ \d\d:\d\d:\d\d {2}ok {2}All 9 services/mu);
+  await session.until(/^[\d-]+ \d\d:\d\d:\d\d {2}ok {2}All 9 services/mu);
   expect(session.output()).not.toContain('\u001b');
   session.type('ctrl-c');
   expect((await session.exited).code).toBe(130);
