@@ -60,7 +60,7 @@ const unconfirmedSince = (cluster: Cluster, instance: InstanceState, sinceMs: nu
   const checks = instance.checks.flatMap(({ id, verdict }) => {
     const known = facts.checks.get(id);
     // Until a check has failed often enough, its verdict and the member's role come from its last good answer.
-    const hasJustFailed = verdict === 'ok' ? known?.failuresInRow !== 0 : known?.last !== known?.lastAnswer;
+    const hasJustFailed = verdict === 'ok' && known?.failuresInRow !== 0;
     return known && verdict !== 'failing' && (isOld(known.last) || hasJustFailed) ? known : [];
   });
   const { node } = instance;

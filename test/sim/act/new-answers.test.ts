@@ -102,15 +102,3 @@ it('fixes a stopped service although the answers were too old when the fix was a
   await untilUnit(opened, 'node02', 'fiberlb', 'active');
   await screen.until(HEALTHY);
 });
-
-it('does not count a slow voter whose newest poll got no answer', async () => {
-  const opened = await openSimulated({ columns: 200 });
-  opened.world.inject({ kind: 'slow', node: 'node03', service: 'chainfire', delayMs: 900 });
-  await opened.screen.until(/Chainfire is slow on node03/u);
-  await askToRestart(opened, 'chainfire node02');
-  opened.world.clearFaults();
-  DEATHS.hangs(opened);
-  await opened.screen.press('ctrl-y');
-  await opened.screen.until(/refused/u);
-  expect(restarts(opened)).toEqual([]);
-});

@@ -7,29 +7,30 @@ import type { RunnerOptions } from '../../../../src/act/run/runner-options.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { LinkState } from '../../../../src/model/observation.ts';
 import { topologyOf } from '../../diagnose/shop.ts';
-import { judged, later, looked, START, seen, unit, type World, worldOf } from '../../diagnose/world.ts';
+import {
+  fail,
+  judged,
+  later,
+  looked,
+  round,
+  rounds,
+  START,
+  seen,
+  unit,
+  type World,
+  worldOf,
+} from '../../diagnose/world.ts';
 
 const linked = (world: World, node: string, link: LinkState): World =>
   seen(world, [{ kind: 'link', node, link }]);
 
-it('does not count an instance without checks whose node has lost its ssh connection', async () => {
-  let world = worldOf(2, undefined, topologyOf('name: site\nservices: [{ name: web, unit: web.service }]'));
-  for (const node of ['node01', 'node02'])
-    world = looked(linked(world, node, { state: 'up', sinceMs: START }), node, [unit('web')]);
-  const planIn = (cluster: Cluster) =>
-    planAction({
-      verb: 'restart',
-      target: { kind: 'instance', service: 'web', node: 'node01' },
-      cluster,
-      sudo: false,
-    });
-  const plan = planIn(judged(world));
+/** Plans a restart on node01 in `before`, confirms it with a plain yes, and returns the objections in `after`. */
+const objectionsTo = (service: string, before: World, after: World): Promise<readonly string[]> => {
+  const target = { kind: 'instance', service, node: 'node01' } as const;
+  const planIn = (cluster: Cluster) => planAction({ verb: 'restart', target, cluster, sudo: false });
+  const plan = planIn(judged(before));
   expect(plan.typed).toBeUndefined();
-
-  const failure = { kind: 'closed', detail: 'the connection was closed', remedy: '' } as const;
-  world = linked(later(world, 500), 'node02', { state: 'failed', sinceMs: START + 500, failure });
-  const cluster = judged(looked(world, 'node01', [unit('web')]));
-  expect(cluster.instances.get('web@node02')?.verdict).toBe('ok');
+  const cluster = judged(after);
   // Each reading of the served time is a minute later, so the members' time to answer is over at once.
   let servedMs = 0;
   const served = (): number => {
@@ -39,12 +40,32 @@ it('does not count an instance without checks whose node has lost its ssh connec
   const clock = { now: () => cluster.atMs, monotonic: () => 0, served, every: () => () => {} };
   const options = { clock, cluster: () => cluster, subscribe: () => () => {}, pollNow: () => {} };
   const objections = (now: Cluster) => changedSince(plan, planIn(now), 0);
-  expect(
-    await checkWithNewAnswers(
-      options as unknown as RunnerOptions,
-      plan,
-      objections,
-      new AbortController().signal,
-    ),
-  ).toEqual([expect.stringMatching(/^no good answer from web on node02 .* the last working instance/u)]);
+  return checkWithNewAnswers(
+    options as unknown as RunnerOptions,
+    plan,
+    objections,
+    new AbortController().signal,
+  );
+};
+
+it('does not count an instance without checks whose node has lost its ssh connection', async () => {
+  let before = worldOf(2, undefined, topologyOf('name: site\nservices: [{ name: web, unit: web.service }]'));
+  for (const node of ['node01', 'node02'])
+    before = looked(linked(before, node, { state: 'up', sinceMs: START }), node, [unit('web')]);
+  const failure = { kind: 'closed', detail: 'the connection was closed', remedy: '' } as const;
+  const cut = linked(later(before, 500), 'node02', { state: 'failed', sinceMs: START + 500, failure });
+  const after = looked(cut, 'node01', [unit('web')]);
+  expect(judged(after).instances.get('web@node02')?.verdict).toBe('ok');
+  expect(await objectionsTo('web', before, after)).toEqual([
+    expect.stringMatching(/^no good answer from web on node02 .* the last working instance/u),
+  ]);
+});
+
+it('does not count a voter whose newest poll got no answer, although its verdict is still ok', async () => {
+  const before = rounds(worldOf(3, ['chainfire']), 3);
+  const after = round(before, ({ node }, atMs) => (node === 'node03' ? fail(atMs, 'timeout') : undefined));
+  expect(judged(after).instances.get('chainfire@node03')).toMatchObject({ verdict: 'ok', raft: 'follower' });
+  expect(await objectionsTo('chainfire', before, after)).toEqual([
+    expect.stringMatching(/^no good answer from chainfire on node03 .* quorum/u),
+  ]);
 });
