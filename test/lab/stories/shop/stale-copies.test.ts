@@ -33,7 +33,7 @@ const withStaleReplicas = async () => {
 it('starts the last primary before its stale replicas, and loses no order', async () => {
   const { at, session, leader } = await withStaleReplicas();
   await onHost(leader, 'systemctl', 'stop', PATRONI);
-  await session.until(new RegExp(`NEXT.* patroni on ${leader}`, 'u'));
+  await session.until(new RegExp(`NEXT.* patroni on ${leader} .*F fix`, 'u'));
   await session.press('F');
   await sayYes(session);
   for (const steps of [1, 2, 3])
