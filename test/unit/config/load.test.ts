@@ -147,6 +147,10 @@ describe('tags', () => {
   });
 });
 
+it('records nothing for 0 hours, and keeps what was recorded', () => {
+  expect(config('nodes: [a]\nrecordHours: 0').record).toMatchObject({ enabled: false, hours: 24 });
+});
+
 describe('the banner', () => {
   it('is a text', () => {
     expect(config('nodes: [a]').ui).not.toHaveProperty('banner');
