@@ -1,5 +1,5 @@
 /** What every trial stands on: a cluster that is booted from nothing, its user, and a console that is read each second. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pass } from 'node:timers/promises';
@@ -25,6 +25,8 @@ export type Setting = {
   /** The entry of the built program. */
   readonly program: string;
   readonly signal: AbortSignal;
+  /** The folder that receives the console's recording and audit log at the end. Without it, they are deleted. */
+  readonly keep?: string;
 };
 
 const openLab = ({ cluster, lab, signal }: Setting) => {
@@ -182,6 +184,7 @@ export const withRig = async <T>(setting: Setting, trial: (rig: Rig) => Promise<
     clearInterval(reading);
     session?.dispose();
     await lab.down();
+    if (setting.keep !== undefined) cpSync(join(home, 'plasmatop'), setting.keep, { recursive: true });
     rmSync(home, { recursive: true, force: true });
   }
 };

@@ -26,7 +26,7 @@ const USAGE = `usage: npm run faults -- --seed WORD [--count 8] [--first 1]
        npm run faults -- --fixed
        npm run faults -- --incidents [FILE…]
        npm run faults -- --healthy MINUTES
-       each also with [--cluster ${CLUSTERS.join('|')}] [--labs 2] [--part 1/1] [--program FILE]`;
+       each also with [--cluster ${CLUSTERS.join('|')}] [--labs 2] [--part 1/1] [--program FILE] [--keep FOLDER]`;
 
 const refuse = (why: string, code: number): never => {
   console.error(`faults: ${why}`);
@@ -47,6 +47,7 @@ const readFlags = () => {
         count: { type: 'string', default: '8' },
         first: { type: 'string', default: '1' },
         cluster: { type: 'string', multiple: true, default: CLUSTERS },
+        keep: { type: 'string' },
         program: { type: 'string', default: program },
       },
     });
@@ -176,7 +177,13 @@ const runAll = async <T extends { readonly name: string; readonly cluster: strin
     while (!stop.signal.aborted) {
       const next = waiting.shift();
       if (next === undefined) return;
-      const setting = { cluster: next.cluster, lab, program: resolve(flags.program), signal: stop.signal };
+      const setting = {
+        cluster: next.cluster,
+        lab,
+        program: resolve(flags.program),
+        signal: stop.signal,
+        ...(flags.keep !== undefined && { keep: resolve(flags.keep, next.name.replaceAll(' ', '-')) }),
+      };
       await withRig(setting, (rig) => run(rig, next)).catch((error: Error) => {
         console.log(`${next.name}: not counted: ${error.message}`);
         fail(`${next.name} (not counted)`);
