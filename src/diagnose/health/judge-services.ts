@@ -114,9 +114,15 @@ const withReplication = (
   const isFed = (ahead?.replicas ?? Infinity) >= members.filter(({ raft }) => raft === 'follower').length;
   return members.map((member): JudgedInstance => {
     const before = previous?.instances.get(member.id)?.replica;
-    if (member === leader) return { ...member, replica: { standing: 'unproved' } };
+    const hasRejoined = members.some(({ node, raft }) => node === before?.missed && raft === 'follower');
+    const kept = before?.missed === undefined || hasRejoined ? {} : { missed: before.missed };
+    if (member === leader) return { ...member, replica: { standing: 'unproved', ...kept } };
     const own = member.raft === 'follower' ? progressOf(member, facts) : undefined;
-    const replica = own && ahead ? judgeReplica(own, ahead, isFed, before) : { standing: unproved(before) };
+    const now = own && ahead ? judgeReplica(own, ahead, isFed, before) : { standing: unproved(before) };
+    const misses = leader && ahead && (now.standing === 'behind' || member.verdict === 'down');
+    const replica = misses
+      ? { ...now, missed: leader.node }
+      : { ...now, ...(now.standing !== 'current' && kept) };
     if (replica.standing !== 'behind' || leader === undefined) return { ...member, replica };
     const { raft: _, ...voteless } = member;
     if (member.verdict !== 'ok') return { ...voteless, replica };

@@ -6,7 +6,8 @@
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { hasUnseenPeers, membersOf, unreadNodes } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
-import { serviceByName } from '../../model/topology/graph.ts';
+import { dependentsOf, serviceByName } from '../../model/topology/graph.ts';
+import type { ServiceName } from '../../model/topology.ts';
 import { isUp } from '../../model/unit.ts';
 import { ourTimeAt } from '../facts/node-clock.ts';
 import { lastRole } from '../health/judge-instance.ts';
@@ -66,11 +67,8 @@ const stoppedLastHint = (cluster: Cluster, members: readonly InstanceState[]): s
   return isClear && rest.length > 0 ? ` (a guess: ${last?.node}, which stopped last)` : '';
 };
 
-/**
- * Describes the data that may be lost if `own` starts now. Returns undefined if it already takes part in its group, or
- * if the start is proved to lose nothing. The sentence stays the same while the hazard lasts.
- */
-export const promotionHazard = (cluster: Cluster, own: InstanceState): string | undefined => {
+/** The data that the member's own group may lose. Undefined if it already takes part, or is proved to lose nothing. */
+const ownGroupHazard = (cluster: Cluster, own: InstanceState): string | undefined => {
   const { service: name, node } = own;
   const service = serviceByName(cluster.topology, name);
   const takesPart = isRunningOrUnseen(own) && (own.raft !== undefined || own.verdict === 'ok');
@@ -90,9 +88,11 @@ export const promotionHazard = (cluster: Cluster, own: InstanceState): string | 
   const leaders = others.filter((member) => member.raft === 'leader' && isRunningOrUnseen(member));
   if (leaders.length > 0) {
     const stale = leaders.find((leader) => mayLackDataOf(cluster, leader, own, isElected));
+    const primary = stale ?? leaders.find(({ replica }) => replica?.missed === node);
+    const why = stale ? `started after ${node} had stopped` : `was behind ${node} when it took over`;
     return (
-      stale &&
-      `the primary of ${name} on ${stale.node} started after ${node} had stopped, and may have less data: ${node} may then discard its own copy`
+      primary &&
+      `the primary of ${name} on ${primary.node} ${why}, and may have less data: ${node} may then discard its own copy`
     );
   }
   // The last primary cannot lead without the votes of others, but it takes part in their election.
@@ -105,6 +105,22 @@ export const promotionHazard = (cluster: Cluster, own: InstanceState): string | 
     return undefined;
   return `the last primary of ${name} is not known${stoppedLastHint(cluster, [own, ...others])}: if ${node} takes over with an older copy, the newer writes are lost`;
 };
+
+/** A group that waits for `store`, such as the keeper of its leader lock, may elect a stale member once that works. */
+const electionHazard = (cluster: Cluster, store: ServiceName): string | undefined => {
+  if (['ok', 'degraded'].includes(cluster.services.get(store)?.verdict ?? '')) return undefined;
+  for (const { service } of dependentsOf(cluster.topology, store)) {
+    const last = cluster.services.get(service)?.lastLeader;
+    const candidates = membersOf(cluster, service).filter(({ raft }) => raft !== undefined);
+    if (last && candidates.length > 0 && candidates.every(({ replica }) => replica?.missed === last))
+      return `once ${store} works, a replica of ${service} may take over: the writes that only ${last} has are then lost`;
+  }
+  return undefined;
+};
+
+/** Describes the data that may be lost if `own` starts now, in a sentence that stays the same while the hazard lasts. */
+export const promotionHazard = (cluster: Cluster, own: InstanceState): string | undefined =>
+  ownGroupHazard(cluster, own) ?? electionHazard(cluster, own.service);
 
 /**
  * The cluster as it will be when these instances have started and each that was its group's last primary leads again.

@@ -11,23 +11,35 @@ import { topologyOf } from '../../diagnose/shop.ts';
 import { fail, judged, pass, round, START, seen, unit, type World, worldOf } from '../../diagnose/world.ts';
 
 const role = { id: 'role', kind: 'http', port: 80, fields: [{ name: 'role', role: 'raft' }] };
+const progress = { ...role, fields: [...role.fields, { name: 'position', role: 'position' }] };
 /** Patroni elects its primary. Redis is told who its primary is. Plain PostgreSQL reports no roles. */
 const PROGRAMS = {
   elected: { checks: [role], quorum: { votes: 1 } },
+  measured: { checks: [progress], quorum: { votes: 1 }, needs: ['store'] },
   fixed: { checks: [role] },
   silent: { checks: [{ id: 'port', kind: 'tcp', port: 80 }], replication: 'async' },
   replicaSet: { checks: [role], quorum: {}, replication: 'async' },
   majority: { checks: [role], quorum: {} },
 };
 
-/** `hung`: the unit runs and answers nothing. `off`: the node has no power. `rebooted`: the unit has not run since. */
-type State = 'leader' | 'follower' | 'candidate' | 'stopped' | 'rebooted' | 'hung' | 'off';
+/**
+ * `hung`: the unit runs and answers nothing. `off`: the node has no power. `rebooted`: the unit has not run since.
+ * `stalled`: it follows, but receives nothing.
+ */
+type State = 'leader' | 'stalled' | 'follower' | 'candidate' | 'stopped' | 'rebooted' | 'hung' | 'off';
 
 const NODES = ['node01', 'node02', 'node03'];
 
-/** Lets the three members go through these phases, each for 20 s. The console opens at the first one. */
+/**
+ * Lets the three members go through these phases, each for 20 s. The console opens at the first one. A fourth state is
+ * that of the store which the group needs.
+ */
 const clusterAfter = (program: keyof typeof PROGRAMS, ...phases: readonly (readonly State[])[]): World => {
-  const services = [{ name: 'db', unit: 'db.service', ...PROGRAMS[program] }];
+  const store = { name: 'store', unit: 'store.service', checks: [{ id: 'port', kind: 'tcp', port: 81 }] };
+  const services = [
+    { name: 'db', unit: 'db.service', ...PROGRAMS[program] },
+    ...(program === 'measured' ? [store] : []),
+  ];
   let world = worldOf(3, undefined, topologyOf(JSON.stringify({ name: 'x', services })));
   const onNodeMs = (): number => 1_000_000 + world.nowMs - START;
   const units = new Map(
@@ -64,11 +76,12 @@ const clusterAfter = (program: keyof typeof PROGRAMS, ...phases: readonly (reado
         NODES.flatMap((node) => observed(node, stateOf(node))),
       );
       world = round(world, (target, atMs) => {
-        const state = stateOf(target.node);
+        const state = target.service === 'store' ? (states[3] ?? 'follower') : stateOf(target.node);
+        if (state === 'stalled') return pass(target, atMs, { role: 'follower', position: 1 });
         if (state === 'stopped' || state === 'rebooted') return fail(atMs, 'refused');
         return state === 'off' || state === 'hung'
           ? fail(atMs, 'timeout')
-          : pass(target, atMs, { role: state });
+          : pass(target, atMs, { role: state, position: world.nowMs });
       });
     }
   }
@@ -85,6 +98,8 @@ const ALONE: readonly State[] = ['stopped', 'stopped', 'leader'];
 const STOPPED: readonly State[] = ['stopped', 'stopped', 'stopped'];
 const LAST_PRIMARY = /^node03 was the last primary of db: if node01 takes over/u;
 const STARTED_LATER = /^the primary of db on node0\d started after node0\d had stopped/u;
+const LAGGING: readonly State[] = ['stalled', 'stalled', 'leader'];
+const TAKEN_OVER: readonly State[] = ['leader', 'follower', 'stopped'];
 const NOT_KNOWN = /^the last primary of db is not known/u;
 
 describe('the start of a member', () => {
@@ -186,6 +201,34 @@ describe('the start of a member', () => {
       'node01',
       STARTED_LATER,
     ],
+    [
+      'the old primary, after a current replica took over',
+      'measured',
+      [WELL, TAKEN_OVER],
+      'node03',
+      undefined,
+    ],
+    [
+      'the old primary, after a lagging replica took over',
+      'measured',
+      [WELL, LAGGING, LAGGING, TAKEN_OVER],
+      'node03',
+      /^the primary of db on node01 was behind node03 when it took over/u,
+    ],
+    [
+      'the same, if the replica had caught up before',
+      'measured',
+      [WELL, LAGGING, LAGGING, WELL, TAKEN_OVER],
+      'node03',
+      undefined,
+    ],
+    [
+      'the same, if the old primary has rejoined since',
+      'measured',
+      [WELL, LAGGING, LAGGING, TAKEN_OVER, ['leader', 'follower', 'follower'], TAKEN_OVER],
+      'node03',
+      undefined,
+    ],
     ['the last primary of a replica set', 'replicaSet', [WELL, STOPPED], 'node03', undefined],
     [
       'a secondary, while the last primary waits for its vote',
@@ -223,6 +266,29 @@ describe('the start of a member', () => {
       expect.stringContaining('(a guess: node03, which stopped last)'),
     ]);
     expect(fixOf(world).steps).toEqual([]);
+  });
+});
+
+describe('the start of the store that a group without a primary waits for', () => {
+  const WAITING: readonly State[] = ['follower', 'follower', 'off', 'stopped'];
+
+  it.each<[string, (readonly State[])[], boolean]>([
+    ['the replicas were behind', [WELL, LAGGING, LAGGING, WAITING], true],
+    ['the replicas were stopped', [WELL, ALONE, ['stopped', 'stopped', 'off', 'stopped'], WAITING], true],
+    ['the replicas were current', [WELL, WAITING], false],
+    ['one replica was current', [WELL, ['stopped', 'follower', 'leader'], WAITING], false],
+    [
+      'the last primary takes part',
+      [WELL, LAGGING, LAGGING, ['stalled', 'stalled', 'follower', 'stopped']],
+      false,
+    ],
+    ['the store works', [WELL, LAGGING, LAGGING, ['stalled', 'stalled', 'off']], false],
+  ])('if %s', (_, phases, isHazard) => {
+    const cluster = judged(clusterAfter('measured', ...phases));
+    const target = { ...db('node01'), service: 'store' };
+    expect(planAction({ cluster, sudo: false, verb: 'start', target }).hazards).toEqual(
+      isHazard ? [expect.stringContaining('the writes that only node03 has')] : undefined,
+    );
   });
 });
 
