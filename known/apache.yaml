@@ -3,6 +3,7 @@ purpose: serves websites
 tested: [2.4.71]
 units: [apache2, httpd]
 start: 2s
+logsMissingPages: true
 checks:
   # A page, a redirect or a refusal proves that the server works. The other answers, 500 to 504, mean that it does
   # not reach the program that makes its pages.

@@ -4,6 +4,7 @@ tested: [1.22.1]
 units: [nginx]
 programs: [nginx]
 start: 2s
+logsMissingPages: true
 checks:
   # A page, a redirect or a refusal proves that the server works. The other answers, 500 to 504, mean that it does
   # not reach the program that makes its pages.

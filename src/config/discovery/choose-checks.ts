@@ -101,6 +101,7 @@ const isRedirecting = (result: ProbeResult): boolean => statusOf(result) >= 300 
 const knownCheck = async (
   check: WrittenCheck,
   ports: readonly number[],
+  known: KnownSoftware | undefined,
   ask: Ask,
 ): Promise<readonly WrittenCheck[]> => {
   const ordered = ports.toSorted((a, b) => Number(b === check.port) - Number(a === check.port));
@@ -112,6 +113,7 @@ const knownCheck = async (
       // A port for TLS answers a plain request with 400. After any other status, the scheme was the right one.
       if (!identifiesProgram(variant, result) && [0, 400].includes(statusOf(result))) continue;
       if (!identifiesProgram(variant, result) || (await isBlank(variant, result, ask))) break;
+      if (known?.logsMissingPages && [403, 404].includes(statusOf(result))) break;
       if (!isRedirecting(result)) return [variant];
       redirecting ??= variant;
     }
@@ -371,7 +373,7 @@ export const chooseChecks = async (
     });
   for (const one of known?.checks ?? []) {
     const fitting = portsFor(protocolOf(one));
-    if (!found.some(({ id }) => id === one.id)) found.push(...(await knownCheck(one, fitting, ask)));
+    if (!found.some(({ id }) => id === one.id)) found.push(...(await knownCheck(one, fitting, known, ask)));
   }
   // The kernel accepts connections for a program that hangs, so its port would pass.
   const guessed = silent.size > 0 && !hasResponded ? usualChecks(service, node) : [];

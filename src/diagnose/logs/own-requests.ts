@@ -20,7 +20,7 @@ const CLIENT_ERROR = /(?<=[ ="]|":)40[0-5](?![\w.])/u;
 const SERVER_ERROR = /(?:status|code)"?[=:] ?"?5\d\d\b/iu;
 const REJECTION =
   /not found|no route matches|no such file|does not exist|denied|forbidden|pg_hba|authentication failed/iu;
-/** Our user name or user agent, or a missing front page, which the checks of web servers request at each poll. */
+/** Our user name or user agent, or a missing front page, which the checks of some web servers request at each poll. */
 const OWN_REQUEST = /["']plasmatop["']|"GET \/ HTTP\/1\.1" 4|Not Found: \/$|matches \[GET\] "\/"/u;
 const SEARCHED = new RegExp(`(?:${[NO_PAGE, ...HEALTH_PATHS, ...VAGUE_PATHS].join('|')})(?![\\w./-])`, 'u');
 /** A search for a health page begins with `NO_PAGE`, and takes at most so long. */

@@ -126,6 +126,22 @@ it.each([500, 503, 429])('does not remember a service that answers %d to everyth
   expect(await start()).toEqual(['http']);
 });
 
+it.each([
+  [403, 404, 'tcp'],
+  [404, 404, 'tcp'],
+  [404, 200, 'http'],
+])('does not poll a front page that answers %d, if /health answers %d', async (front, health, kind) => {
+  const paths: string[] = [];
+  const port = await serve((path) => {
+    paths.push(path);
+    return path === '/health' ? health : front;
+  });
+  const { start } = watching('nginx.service', [port]);
+  expect([await start(), await start()]).toEqual([[kind], [kind]]);
+  expect(paths.filter((path) => path === '/')).toHaveLength(1);
+  expect(paths).toContain('/health');
+});
+
 it('does not send HTTP or TLS again to a program with another protocol', async () => {
   const { port, requests } = await recording((socket) => socket.end('UNKNOWN_COMMAND\r\n'));
   const { start } = watching('queue.service', [port]);
