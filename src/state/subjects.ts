@@ -4,8 +4,8 @@ import type { ActionTarget } from '../model/action.ts';
 import { targetName } from '../model/actions/action-name.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { refOf } from '../model/resource-ref.ts';
-import { serviceByUnit, stepByName } from '../model/topology/graph.ts';
-import { topologyAt } from '../model/topology/same-unit.ts';
+import { stepByName } from '../model/topology/graph.ts';
+import { serviceAt } from '../model/topology/same-unit.ts';
 import type { UnitName } from '../model/topology.ts';
 import type { AppState, ResourceId } from './state.ts';
 
@@ -28,6 +28,6 @@ export const unitSubject = (
 ): ResourceId | undefined => {
   const step = stepByName(state.topology, unit);
   if (step !== undefined) return subjectOf({ kind: 'step', step: step.name, node });
-  const service = serviceByUnit(topologyAt(state, node), unit);
+  const service = serviceAt(state, node, unit);
   return service && subjectOf({ kind: 'instance', service: service.name, node });
 };

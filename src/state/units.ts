@@ -5,8 +5,8 @@ import type { InstanceState, Verdict } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { isLinkUp, nodeByName } from '../model/lookup.ts';
 import { partsOf, refOf } from '../model/resource-ref.ts';
-import { serviceByName, serviceByUnit } from '../model/topology/graph.ts';
-import { topologyAt } from '../model/topology/same-unit.ts';
+import { serviceByName } from '../model/topology/graph.ts';
+import { serviceAt } from '../model/topology/same-unit.ts';
 import { byUnitName, unitNames, unitsThere } from '../model/topology/service-units.ts';
 import { hasFailed, hasProcesses, isInactive, isLoaded, isRunning } from '../model/unit.ts';
 import type { ListedUnit, UnitLists, UnitSort } from '../model/unit-list.ts';
@@ -153,7 +153,7 @@ export const siblingsRefusal = (
   { listed: { unit }, nodes }: UnitRow,
 ): string | undefined => {
   for (const node of nodes) {
-    const service = serviceByUnit(topologyAt(state, node), unit);
+    const service = serviceAt(state, node, unit);
     if (service && unitsThere(unitNames(service), state.facts.units.get(node)).some((one) => one !== unit))
       return `${unit} is one of several units of ${service.name}: act on that service in the tree`;
   }

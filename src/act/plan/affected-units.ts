@@ -166,7 +166,7 @@ const namedBy = (input: ActionContext, factsOf: FactsOf): Named => {
  * The units that systemd starts along with `units` through Requires= and Wants=, because they are down and not starting
  * yet.
  */
-export const pulledIn = (
+const pulledIn = (
   input: ActionContext,
   units: readonly UnitName[],
   factsOf: FactsOf,
@@ -178,6 +178,12 @@ export const pulledIn = (
   });
   return watchedHere(input).filter((unit) => found.includes(unit) && !units.includes(unit));
 };
+
+/** All units that the action starts beside those it names. A restart starts what its unit requires or wants, as a start does. */
+export const startedBy = (input: ActionContext & AffectedUnits): readonly UnitName[] => [
+  ...input.starts,
+  ...(verbs[input.verb].needsHealth ? pulledIn(input, input.units, (unit) => newestFacts(input, unit)) : []),
+];
 
 /** The units that require any of `units`, nearest first. */
 const dependants = (input: ActionContext, units: readonly UnitName[]): readonly UnitName[] => {

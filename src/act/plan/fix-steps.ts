@@ -3,14 +3,13 @@
 import type { NextStep } from '../../diagnose/next-steps/proposal.ts';
 import type { ActionRequest, Plan } from '../../model/action.ts';
 import { actionName, targetName, unitLabel } from '../../model/actions/action-name.ts';
-import { verbs } from '../../model/actions/verbs.ts';
 import { type RootCause, subjectName } from '../../model/cause.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { maintenanceFor, maintenanceOnUnit } from '../../model/maintenance.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
 import { ownerOfUnit, serviceByUnit } from '../../model/topology/graph.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
-import { newestFacts, pulledIn } from './affected-units.ts';
+import { startedBy } from './affected-units.ts';
 import { hazardsOf } from './hazards.ts';
 import { actionsFor, askGuard, plannedSteps } from './steps.ts';
 
@@ -41,15 +40,8 @@ export const whyUnproved = (
 /** `whyUnproved` for an action that has no plan yet. */
 export const whyUnprovedNow = (cluster: Cluster, action: ActionRequest): string | undefined => {
   const { context, affected } = askGuard(cluster, action);
-  // A restart starts what its unit requires or wants, as a start does.
-  const pulled = verbs[action.verb].needsHealth
-    ? pulledIn(context, affected.units, (unit) => newestFacts(context, unit))
-    : [];
-  return whyUnproved(cluster, {
-    ...action,
-    starts: [...affected.starts, ...pulled],
-    hazards: hazardsOf({ ...context, ...affected }),
-  });
+  const input = { ...context, ...affected };
+  return whyUnproved(cluster, { ...action, starts: startedBy(input), hazards: hazardsOf(input) });
 };
 
 /** True if the fix has a step to take. Else why its first step is left out; undefined if there is none at all. */

@@ -22,8 +22,8 @@ import { hasUnseenPeers, membersOf, unreadNodes } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
-import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
-import { isSameService, topologyAt } from '../../model/topology/same-unit.ts';
+import { serviceByName } from '../../model/topology/graph.ts';
+import { isSameService, serviceAt, topologyAt } from '../../model/topology/same-unit.ts';
 import { hasSeveralUnits, hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { CheckSpec, Service, ServiceName, UnitName } from '../../model/topology.ts';
 import { freshPoll, isActivating, isOutOfService, isRunning, isStopping, unitIn } from '../../model/unit.ts';
@@ -60,7 +60,7 @@ const isAmong = (
   node: NodeName,
 ): boolean => {
   if (units.includes(name)) return isSameService(scope.cluster, name, scope.node, node);
-  const service = serviceByUnit(topologyAt(scope.cluster, node), name);
+  const service = serviceAt(scope.cluster, node, name);
   return service !== undefined && hasSeveralUnits(service) && units.some((unit) => hasUnit(service, unit));
 };
 
@@ -276,7 +276,7 @@ const lastInstances = (
 /** A unit of the operating system that is not known to be down. */
 const isLiveSystemUnit = ({ cluster, node }: ForecastScope, unit: UnitName): boolean => {
   const facts = unitIn(cluster.facts.units.get(node), unit);
-  const { system = false } = serviceByUnit(topologyAt(cluster, node), unit) ?? {};
+  const { system = false } = serviceAt(cluster, node, unit) ?? {};
   return system && (facts === undefined || !isOutOfService(facts));
 };
 

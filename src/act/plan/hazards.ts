@@ -9,14 +9,13 @@ import type { Action, Plan, Risk } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
-import type { NodeName } from '../../model/inventory.ts';
-import { instanceAt, membersOf, unitOn } from '../../model/lookup.ts';
+import { membersOf, unitOn } from '../../model/lookup.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
-import { topologyAt } from '../../model/topology/same-unit.ts';
+import { instancesWith } from '../../model/topology/same-unit.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import { PEER_PORT, type Service, type UnitName } from '../../model/topology.ts';
 import { isDownForGood, isUp } from '../../model/unit.ts';
-import { type ActionContext, type AffectedUnits, newestFacts, pulledIn } from './affected-units.ts';
+import { type ActionContext, type AffectedUnits, startedBy } from './affected-units.ts';
 import { managedHazards } from './managed.ts';
 import { sideEffectsOf } from './side-effects.ts';
 
@@ -59,25 +58,11 @@ const failoverHazards = (input: HazardInput): readonly string[] => {
   });
 };
 
-/** The instances of the action's node that have one of these units. */
-export const instancesWith = (
-  cluster: Cluster,
-  node: NodeName,
-  units: readonly UnitName[],
-): readonly InstanceState[] =>
-  topologyAt(cluster, node).services.flatMap((service) =>
-    units.some((unit) => hasUnit(service, unit))
-      ? (instanceAt(cluster, { service: service.name, node }) ?? [])
-      : [],
-  );
-
 /** One sentence for each member of a replicated group that the action brings back, unless that is proved to lose no data. */
 export const promotionHazards = (input: ActionContext & AffectedUnits): readonly string[] => {
-  const { cluster, verb, target, units, takesAlong, starts } = input;
+  const { cluster, verb, target, units, takesAlong } = input;
   if (!verbs[verb].needsHealth && verb !== 'thaw') return [];
-  // A restart starts what its unit requires or wants, as a start does.
-  const needed = pulledIn(input, units, (unit) => newestFacts(input, unit));
-  const started = instancesWith(cluster, target.node, [...units, ...takesAlong, ...starts, ...needed]);
+  const started = instancesWith(cluster, target.node, [...units, ...takesAlong, ...startedBy(input)]);
   return started.flatMap((instance) => promotionHazard(cluster, instance) ?? []);
 };
 

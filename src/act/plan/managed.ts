@@ -8,7 +8,7 @@ import { MANAGER_NAMES, MANAGERS, runsManager } from '../../model/managers.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import { isArmed, isDisabled, isDownForGood, isInactive, isStatic, isUp } from '../../model/unit.ts';
-import { type ActionContext, type AffectedUnits, newestFacts, pulledIn } from './affected-units.ts';
+import { type ActionContext, type AffectedUnits, newestFacts, startedBy } from './affected-units.ts';
 
 type ManagedInput = ActionContext & AffectedUnits;
 
@@ -59,12 +59,11 @@ const managerHazards = ({ cluster, snapshot, target, units, takesAlong }: Manage
 
 /** The hazards of acting on a unit that somebody else places or has disabled, and of stopping a cluster manager. */
 export const managedHazards = (input: ManagedInput): readonly string[] => {
-  const { verb, units, takesAlong, starts } = input;
+  const { verb, units, takesAlong } = input;
   const { interrupts, needsHealth } = verbs[verb];
   if (!interrupts && !needsHealth && verb !== 'enable' && verb !== 'cancel') return [];
-  const factsOf = (unit: string) => newestFacts(input, unit);
-  // A restart starts what its unit requires or wants, as a start does.
-  const needed = interrupts && needsHealth ? pulledIn(input, units, factsOf) : [];
-  const all = [...units, ...takesAlong, ...starts, ...needed].flatMap((unit) => factsOf(unit) ?? []);
+  const all = [...units, ...takesAlong, ...startedBy(input)].flatMap(
+    (unit) => newestFacts(input, unit) ?? [],
+  );
   return [...all.flatMap((unit) => unitHazard(input, unit)), ...(interrupts ? managerHazards(input) : [])];
 };

@@ -11,8 +11,7 @@ import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { instanceAt, unitOn } from '../../model/lookup.ts';
 import type { StepRole } from '../../model/rollout.ts';
-import { serviceByUnit } from '../../model/topology/graph.ts';
-import { topologyAt } from '../../model/topology/same-unit.ts';
+import { serviceAt } from '../../model/topology/same-unit.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { isUp } from '../../model/unit.ts';
 import { peerPortOf } from '../plan/hazards.ts';
@@ -79,7 +78,7 @@ export const isHarmless = (cluster: Cluster, { verb, target, units, takesAlong }
 /** The known and the probable groups of which the plan brings back a member, and whose members may start together. */
 const groupsOf = (cluster: Cluster, { target, units, starts }: Plan): readonly ServiceName[] =>
   [...units, ...starts].flatMap((unit) => {
-    const service = serviceByUnit(topologyAt(cluster, target.node), unit);
+    const service = serviceAt(cluster, target.node, unit);
     // A replica that starts beside its primary may win the race, with an older copy.
     if (service === undefined || isAsync(service)) return [];
     return (service.quorum ?? peerPortOf(service)) !== undefined ? service.name : [];

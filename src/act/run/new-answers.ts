@@ -11,9 +11,9 @@ import type { CheckFacts, Cluster, InstanceState } from '../../model/cluster.ts'
 import { instancesOf, isLinkUp, isOutOfReach, unitOn } from '../../model/lookup.ts';
 import { shortList } from '../../model/text/durations.ts';
 import { closure, dependenciesOf, dependentsOf } from '../../model/topology/graph.ts';
+import { instancesWith } from '../../model/topology/same-unit.ts';
 import { isOutOfService } from '../../model/unit.ts';
 import { awaitFacts } from '../outcome/await-facts.ts';
-import { instancesWith } from '../plan/hazards.ts';
 import { touchedUnits } from '../plan/turn.ts';
 import type { RunnerOptions } from './runner-options.ts';
 

@@ -4,12 +4,12 @@ import { targetName, unitLabel } from '../../model/actions/action-name.ts';
 import { instanceSubject, type RootCause } from '../../model/cause.ts';
 import type { Cluster, InstanceState, QuorumState } from '../../model/cluster.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
-import { instanceAt, instancesAmong, membersOf, nodeByName, sshFailureOf } from '../../model/lookup.ts';
+import { instancesAmong, membersOf, nodeByName, sshFailureOf } from '../../model/lookup.ts';
 import type { NodeUnits, SshFailure } from '../../model/observation.ts';
 import { formatElapsed, plural } from '../../model/text/durations.ts';
 import { listNames, listNodes, onNodes } from '../../model/text/name-lists.ts';
-import { expectedMs, hardClosure, serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
-import { topologyOn } from '../../model/topology/same-unit.ts';
+import { expectedMs, hardClosure, serviceByName } from '../../model/topology/graph.ts';
+import { instancesWith, topologyOn } from '../../model/topology/same-unit.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
 import { elapsedOnNode, isUp } from '../../model/unit.ts';
 import { networkBehind } from '../causes/engine/network.ts';
@@ -73,10 +73,7 @@ const startsOn = (
       ),
     );
   const alone = singles.map((one) => proposedUnit(cluster, one));
-  const brings = starts.flatMap((unit) => {
-    const service = serviceByUnit(topology, unit)?.name;
-    return (service && instanceAt(cluster, { service, node: node.name })) || [];
-  });
+  const brings = instancesWith(cluster, node.name, starts);
   // A replica may have to wait for its primary, which in turn may need the other units of this node.
   const mustWait = singles.length > 0 && brings.some((member) => promotionHazard(cluster, member));
   if (mustWait || starts.every((unit) => alone.includes(unit))) return withObstacles(cluster, singles);

@@ -5,8 +5,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import { subjectUnit } from '../../model/lookup.ts';
 import { MANAGERS, managerOn } from '../../model/managers.ts';
 import type { ManagerName, UnitFacts } from '../../model/observation.ts';
-import { serviceByUnit } from '../../model/topology/graph.ts';
-import { topologyAt } from '../../model/topology/same-unit.ts';
+import { serviceAt } from '../../model/topology/same-unit.ts';
 import { isDisabled } from '../../model/unit.ts';
 import type { Proposal } from './proposal.ts';
 
@@ -15,7 +14,7 @@ type Placer = { readonly manager: ManagerName; readonly isGuess: boolean };
 
 /** The cluster manager that starts and stops a unit; usually undefined. */
 export const placerOf = (cluster: Cluster, node: NodeName, unit: UnitFacts): Placer | undefined => {
-  const service = serviceByUnit(topologyAt(cluster, node), unit.unit);
+  const service = serviceAt(cluster, node, unit.unit);
   const proved = unit.manager ?? cluster.services.get(service?.name ?? '')?.placed?.manager;
   const isFree = isDisabled(unit) && unit.triggers === undefined;
   const manager = proved ?? (isFree ? managerOn(cluster.facts.units.get(node)) : undefined);

@@ -15,8 +15,8 @@ import type { NodeName } from '../../model/inventory.ts';
 import { instancesAmong, subjectUnitName } from '../../model/lookup.ts';
 import { plural } from '../../model/text/durations.ts';
 import { listNames } from '../../model/text/name-lists.ts';
-import { expectedMs, requiredBy, serviceByUnit, stepByName } from '../../model/topology/graph.ts';
-import { topologyAt } from '../../model/topology/same-unit.ts';
+import { expectedMs, requiredBy, stepByName } from '../../model/topology/graph.ts';
+import { serviceAt, topologyAt } from '../../model/topology/same-unit.ts';
 import { unitsThere } from '../../model/topology/service-units.ts';
 import type { ServiceName, Topology, UnitName } from '../../model/topology.ts';
 import { isUp, unitIn } from '../../model/unit.ts';
@@ -101,7 +101,7 @@ export const startPosition = (
   node: NodeName,
   seen: readonly UnitName[] = [],
 ): StartPosition => {
-  const service = serviceByUnit(topologyAt(cluster, node), unit);
+  const service = serviceAt(cluster, node, unit);
   if (service !== undefined) return atService(cluster.topology.services.indexOf(service));
   const step = stepByName(cluster.topology, unit);
   if (step === undefined || seen.includes(unit)) return atService(0);

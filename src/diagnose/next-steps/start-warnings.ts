@@ -5,14 +5,13 @@ import { targetName, unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { RootCause } from '../../model/cause.ts';
 import type { Cluster, ClusterFacts, InstanceState } from '../../model/cluster.ts';
-import { instanceId, type NodeName } from '../../model/inventory.ts';
+import type { NodeName } from '../../model/inventory.ts';
 import { membersOf } from '../../model/lookup.ts';
 import type { NodeUnits, StartLimit, UnitFacts } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
 import { formatAge, plural } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
-import { serviceByUnit } from '../../model/topology/graph.ts';
-import { topologyAt } from '../../model/topology/same-unit.ts';
+import { instancesWith, serviceAt } from '../../model/topology/same-unit.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isInRestartDelay, isUp, skippedBy, unitIn } from '../../model/unit.ts';
 import { failedStarts, predictedStartFailure } from '../health/next-start.ts';
@@ -22,7 +21,7 @@ import { restartWarning } from '../reasons/units.ts';
 
 /** Why a running unit would stay down after a restart; usually undefined. */
 export const staysDownFor = (cluster: Cluster, node: NodeName, unit: UnitName): Reason | undefined => {
-  const service = serviceByUnit(topologyAt(cluster, node), unit);
+  const service = serviceAt(cluster, node, unit);
   const members = service === undefined ? [] : membersOf(cluster, service.name);
   const own = members.find((one) => one.node === node);
   return own && predictedStartFailure(cluster.facts, own, members);
@@ -52,13 +51,12 @@ export const peersWarning = ({ services, nodes }: RootCause, cluster: Cluster): 
 
 /** One line; usually undefined. A shutdown of any node counts: it may take a vote away meanwhile. */
 export const startWarning = (plans: readonly Plan[], cluster: Cluster): string | undefined => {
-  const { facts, nodes, instances } = cluster;
+  const { facts, nodes } = cluster;
   const starting = plans.filter(({ verb, refusals }) => verbs[verb].needsHealth && refusals.length === 0);
   if (starting.length === 0) return undefined;
   const ofUnits = starting.flatMap(({ target: { node }, units, takesAlong }) =>
     [...units, ...takesAlong].flatMap((unit) => {
-      const service = serviceByUnit(topologyAt(cluster, node), unit);
-      const instance = service && instances.get(instanceId(service.name, node));
+      const [instance] = instancesWith(cluster, node, [unit]);
       const own = unitIn(facts.units.get(node), unit);
       const warning =
         reasonText(staysDownFor(cluster, node, unit)) ||

@@ -6,7 +6,7 @@
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { CapabilityState, Cluster, QuorumState } from '../../model/cluster.ts';
 import { type ClusterNode, type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
-import { instanceAt, instancesOf, isOutOfReach, unitOn } from '../../model/lookup.ts';
+import { instancesOf, isOutOfReach, unitOn } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import {
   type Dependency,
@@ -21,7 +21,7 @@ import {
   serviceByUnit,
   watchedUnits,
 } from '../../model/topology/graph.ts';
-import { servicesAlike, topologyAt, topologyOn } from '../../model/topology/same-unit.ts';
+import { instancesWith, serviceAt, servicesAlike, topologyOn } from '../../model/topology/same-unit.ts';
 import {
   fits,
   hasSeveralUnits,
@@ -70,7 +70,7 @@ const stoppedOf = (cluster: Cluster, out: UnitsOut): Stopped => {
   const seen = [...out].filter(([node, units]) => units.length > 0 && !isOutOfReach(cluster, node));
   const instances = seen.flatMap(([node, units]) =>
     units
-      .flatMap((unit) => serviceByUnit(topologyAt(cluster, node), unit) ?? [])
+      .flatMap((unit) => serviceAt(cluster, node, unit) ?? [])
       .flatMap((service) => (isOut(cluster, service, node, units) ? instanceId(service.name, node) : [])),
   );
   return {
@@ -225,8 +225,7 @@ const fromFacts = (unit: UnitFacts): StopFrom | undefined => {
 /** The unit's state before the stop; undefined when it is already down or does not exist. */
 const stopFrom = (cluster: Cluster, node: NodeName, unit: UnitName): StopFrom | undefined => {
   const seen = unitOn(cluster, node, unit);
-  const service = serviceByUnit(topologyAt(cluster, node), unit)?.name;
-  const instance = service === undefined ? undefined : instanceAt(cluster, { service, node });
+  const [instance] = instancesWith(cluster, node, [unit]);
   // An instance has unit facts only while the snapshot is fresh; otherwise its checks are newer than the snapshot.
   if (instance?.unit !== undefined) return fromFacts(seen ?? instance.unit);
   const reported = (instance?.checks ?? []).map(({ verdict }) => verdict);

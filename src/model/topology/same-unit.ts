@@ -2,8 +2,10 @@
  * Tells services with the same unit apart: two clusters of one program may both run as `patroni.service`, but on
  * different nodes. Pure.
  */
+
+import type { InstanceState, JudgedCluster } from '../cluster.ts';
 import type { ClusterNode, Inventory, NodeName } from '../inventory.ts';
-import { nodeByName } from '../lookup.ts';
+import { instanceAt, nodeByName } from '../lookup.ts';
 import type { Service, ServiceName, Topology, UnitName } from '../topology.ts';
 import { serviceByUnit } from './graph.ts';
 import { unitNames } from './service-units.ts';
@@ -63,7 +65,20 @@ type Placed = { readonly topology: Topology; readonly inventory: Inventory };
 export const topologyAt = ({ topology, inventory }: Placed, node: NodeName): Topology =>
   servicesAlike(topology).size === 0 ? topology : topologyOn(topology, nodeByName(inventory, node));
 
+/** The service that has this unit on this node. */
+export const serviceAt = (placed: Placed, node: NodeName, unit: UnitName): Service | undefined =>
+  serviceByUnit(topologyAt(placed, node), unit);
+
+/** The instances of these units on a node, in the order of the units. A unit of no service has none. */
+export const instancesWith = (
+  cluster: JudgedCluster,
+  node: NodeName,
+  units: readonly UnitName[],
+): readonly InstanceState[] =>
+  units.flatMap(
+    (unit) => instanceAt(cluster, { service: serviceAt(cluster, node, unit)?.name ?? '', node }) ?? [],
+  );
+
 /** Whether a unit belongs to the same service on both nodes, or to none on either. */
 export const isSameService = (placed: Placed, unit: UnitName, one: NodeName, other: NodeName): boolean =>
-  one === other ||
-  serviceByUnit(topologyAt(placed, one), unit)?.name === serviceByUnit(topologyAt(placed, other), unit)?.name;
+  one === other || serviceAt(placed, one, unit)?.name === serviceAt(placed, other, unit)?.name;

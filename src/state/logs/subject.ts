@@ -4,8 +4,8 @@ import type { LogPart } from '../../diagnose/logs/model.ts';
 import { targetPhrase, unitLabel } from '../../model/actions/action-name.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import { refOf } from '../../model/resource-ref.ts';
-import { serviceByName, serviceByUnit, stepByName, watchedUnits } from '../../model/topology/graph.ts';
-import { topologyAt } from '../../model/topology/same-unit.ts';
+import { serviceByName, stepByName, watchedUnits } from '../../model/topology/graph.ts';
+import { serviceAt } from '../../model/topology/same-unit.ts';
 import { unitNames, unitsThere } from '../../model/topology/service-units.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
 import { realNames } from '../../model/unit.ts';
@@ -29,7 +29,7 @@ export const runsOf = (
 
 const isHealthy = (state: AppState, node: NodeName, units: readonly UnitName[]): boolean =>
   units.every((unit) => {
-    const service = serviceByUnit(topologyAt(state, node), unit)?.name;
+    const service = serviceAt(state, node, unit)?.name;
     const instance = service && shown(state).cluster.instances.get(`${service}@${node}`);
     return !instance || instance.verdict === 'ok';
   });

@@ -9,8 +9,8 @@ import type { RepeatingError } from '../../../model/log.ts';
 import { instanceAt, instancesAmong, isLinkUp } from '../../../model/lookup.ts';
 import { maintenanceFor } from '../../../model/maintenance.ts';
 import { listNodes } from '../../../model/text/name-lists.ts';
-import { foreignUnits, serviceByName, serviceByUnit } from '../../../model/topology/graph.ts';
-import { topologyAt } from '../../../model/topology/same-unit.ts';
+import { foreignUnits, serviceByName } from '../../../model/topology/graph.ts';
+import { serviceAt } from '../../../model/topology/same-unit.ts';
 import { systemdName } from '../../../model/topology/service-units.ts';
 import type { Service } from '../../../model/topology.ts';
 import { elapsedOnNode, isUp, unitIn } from '../../../model/unit.ts';
@@ -55,7 +55,7 @@ const mayEchoCheck = ({ perMinute, text }: RepeatingError, { checks }: Service):
 export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
   const all = [...cluster.facts.logErrors].flatMap(([node, { errors }]) =>
     (isLinkUp(cluster, node) ? errors : []).flatMap((error) => {
-      const service = serviceByUnit(topologyAt(cluster, node), error.unit);
+      const service = serviceAt(cluster, node, error.unit);
       const name = service?.name ?? withoutSuffix(systemdName(error.unit));
       const instance = service && instanceAt(cluster, { service: name, node });
       const found = { ...error, name, node, instance };
