@@ -47,9 +47,9 @@ export const effectHandlers = (parts: EffectParts): EffectHandlers => {
     plan: ({ request }) => session().showPlan(request),
     'plan-rollout': ({ request }) => session().showRollout(request),
     'run-plan': ({ plan, reason }) =>
-      session().runner?.execute(plan, { reason, byName: !!plan.typed }) ?? refuseWithoutSsh(),
+      session().runner?.execute(plan, { reason, hasTypedName: !!plan.typed }) ?? refuseWithoutSsh(),
     'run-rollout': ({ plan, reason }) =>
-      session().rollouts?.execute(plan, { reason, byName: !!plan.typed }) ?? refuseWithoutSsh(),
+      session().rollouts?.execute(plan, { reason, hasTypedName: !!plan.typed }) ?? refuseWithoutSsh(),
     'steer-rollout': ({ id, how }) => session().rollouts?.[how](id),
     'cancel-action': ({ id }) => session().runner?.cancel(id),
     maintenance: ({ request }) => session().recordMaintenance(request),

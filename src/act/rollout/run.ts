@@ -73,11 +73,11 @@ const isDone = (step: RolloutStep): boolean => step.state === 'ended' && endedWe
 const doneText = ({ plan, steps }: Rollout): string =>
   steps.some(isDone) ? `done ${named(plan, steps.filter(isDone))}` : 'none done';
 
-/** "node02: restarted, but not healthy after 30 s: down", for each step that did not succeed. */
+/** "node02: restarted, but not healthy after 30 s: down", for each step that failed or could not be verified. */
 const failedPartText = (plan: RolloutPlan, steps: readonly RolloutStep[]): string =>
   steps
     .flatMap((step) =>
-      step.state === 'ended' && !endedWell(step.action.outcome)
+      step.state === 'ended' && step.action.outcome !== 'succeeded'
         ? [`${stepLabel(plan, step.plan.target)}: ${step.action.wordsToKeep ?? step.action.words}`]
         : [],
     )
@@ -95,7 +95,7 @@ export type RolloutsOptions = Pick<RunnerOptions, 'cluster' | 'subscribe' | 'pol
   readonly onRollout: (rollout: Rollout) => void;
 };
 
-type RolloutAsked = Pick<ExecuteOptions, 'reason' | 'byName'>;
+type RolloutAsked = Pick<ExecuteOptions, 'reason' | 'hasTypedName'>;
 
 export type Rollouts = {
   /** Runs the rollout to its end; never rejects. `reason`: given by the operator, stored in each audit record. */

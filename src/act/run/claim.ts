@@ -30,7 +30,7 @@ export const claimTurn = async (
   options: RunnerOptions,
   plan: Plan,
   intent: AuditRecord,
-  objections: (asked?: { readonly byName: false }) => readonly string[],
+  objections: (asked?: { readonly hasTypedName: false }) => readonly string[],
   checkAgain: () => Promise<readonly string[]>,
 ): Promise<Claim> => {
   const { audit, others } = options;
@@ -45,7 +45,7 @@ export const claimTurn = async (
   let written: AuditResult | 'done-already' | 'busy' = 'busy';
   // An action that interrupts nothing needs no announcement.
   if (others !== undefined && verbs[plan.verb].interrupts) {
-    lease = await others.take(intent.id, plan, () => objections({ byName: false }).length === 0);
+    lease = await others.take(intent.id, plan, () => objections({ hasTypedName: false }).length === 0);
     if (lease === undefined && isFree()) {
       // Only notes object, and the name overrules them. If one is real, the nodes show its action after this wait.
       await new Promise<void>((resolve) => options.clock.afterServed(NOTE_WAIT_MS, resolve));

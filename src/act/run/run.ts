@@ -56,7 +56,7 @@ const jobChanged = async (
 };
 
 /** The operator's reason, the rollout that the action belongs to, and whether the operator confirmed with the name. */
-export type ExecuteOptions = Readonly<{ reason?: string; part?: RolloutPart; byName?: boolean }>;
+export type ExecuteOptions = Readonly<{ reason?: string; part?: RolloutPart; hasTypedName?: boolean }>;
 
 export type Runner = {
   /** Runs the plan to its end; never rejects. The action holds the result. */
@@ -78,7 +78,7 @@ const isAlike = (one: Action, other: Action): boolean =>
   one.phase === other.phase && one.words === other.words && isDeepStrictEqual(one.runs, other.runs);
 
 const WRITING = 'writing the audit record';
-const CHECKING = 'checking the cluster once more';
+const CHECKING = 'checking the current state of the cluster';
 const TAKEN_BACK = 'cancelled: nothing was sent';
 
 export const createRunner = (options: RunnerOptions): Runner => {
@@ -118,7 +118,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
    */
   const recheck = (
     plan: Plan,
-    { reason, byName }: ExecuteOptions,
+    { reason, hasTypedName }: ExecuteOptions,
     before: readonly Action[],
     cluster = options.cluster(),
   ): { readonly against: readonly string[]; readonly behind: readonly AwaitedAction[] } => {
@@ -128,7 +128,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
       ...pick(plan, 'verb', 'target', 'own'),
       cluster,
       sudo: plan.commands[0]?.[0] === 'sudo',
-      running: [...before, ...(options.others?.open(!byName) ?? [])],
+      running: [...before, ...(options.others?.open(!hasTypedName) ?? [])],
     });
     const against = [...fresh.refusals, ...changedSince(plan, fresh, clock.now())];
     return { against, behind: fresh.behind ?? [] };

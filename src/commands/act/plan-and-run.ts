@@ -195,7 +195,7 @@ const untilEnded = async (
   const deadline = timeoutMs === undefined ? undefined : setTimeout(stop, timeoutMs);
   stopped.addEventListener('abort', stop, { once: true });
   try {
-    return await run({ reason, byName: (confirm ?? typed) !== undefined });
+    return await run({ reason, hasTypedName: (confirm ?? typed) !== undefined });
   } finally {
     clearTimeout(deadline);
     stopped.removeEventListener('abort', stop);

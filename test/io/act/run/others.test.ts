@@ -184,7 +184,7 @@ describe('a forged note that has a new id each time it is read', () => {
       });
       expect(again).toMatchObject({ typed: 'chainfire', refusals: [] });
       // The command has reached the node, which lets it fail.
-      expect(await bob.runner.execute(plan, { byName: true })).toMatchObject({ outcome: 'failed' });
+      expect(await bob.runner.execute(plan, { hasTypedName: true })).toMatchObject({ outcome: 'failed' });
     },
   );
 });
@@ -194,7 +194,7 @@ it('refuses a restart with the name if the nodes show that the overruled note wa
   const [alice, bob] = await Promise.all([desk(shm, ALICE, 'alice'), desk(shm, BOB, 'bob')]);
   const first = alice.runner.execute(alice.plan('chainfire@node01'));
   await waitFor(() => expect(alice.restarts.length).toBe(1));
-  const second = bob.runner.execute(bob.plan('chainfire@node02'), { byName: true });
+  const second = bob.runner.execute(bob.plan('chainfire@node02'), { hasTypedName: true });
   await waitFor(() => expect(bob.others.open()).toHaveLength(1));
   bob.poller.down = ['chainfire@node01'];
   expect(await second).toMatchObject({

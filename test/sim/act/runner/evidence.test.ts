@@ -2,7 +2,8 @@
 import { expect, it } from 'vitest';
 import type { LogLine } from '../../../../src/model/observation.ts';
 import type { Inspection } from '../../../../src/observe/systemd/inspect.ts';
-import { simulate } from '../../harness/simulated.ts';
+import { openSimulated, simulate } from '../../harness/simulated.ts';
+import { sayYes, untilUnit } from '../helpers.ts';
 import { bench } from './bench.ts';
 
 type Processes = Readonly<Record<number, string>>;
@@ -108,4 +109,19 @@ it('continues a rollout after an unverified reload, and does not call it a succe
     actions: [unverified, unverified, unverified],
   });
   expect(cluster.audit().filter(({ phase }) => phase === 'outcome')).toMatchObject(Array(3).fill(unverified));
+});
+
+it('names a step of a fix whose effect could not be verified', async () => {
+  const opened = await openSimulated({ scenario: 'join-failure', speed: 10 });
+  const { screen, wires, clock, audit } = opened;
+  await untilUnit(opened, 'node03', 'flaredb-cluster-join', 'failed');
+  await screen.until(/F fix/u);
+  wires.rewrite = (out, { line }) =>
+    /journalctl.*flaredb-cluster-join/u.test(line)
+      ? out.replace(/"MESSAGE":"[^"]*"/gu, '"MESSAGE":"ERROR: the request failed"')
+      : out;
+  await screen.press('F');
+  await sayYes(screen);
+  await clock.until(() => expect(audit().at(-1)).toMatchObject({ phase: 'rollout-end' }), 300_000);
+  expect(audit().at(-1)?.words).toMatch(/node03: exited with 0, but its last log line is an error/u);
 });
