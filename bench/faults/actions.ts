@@ -1,4 +1,4 @@
-/** Says a plain yes to the fix and to a rolling restart, and watches what that does to the user. */
+/** Says a plain yes to the fix and to restarts, and watches what that does to the user. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pass } from 'node:timers/promises';
@@ -132,24 +132,24 @@ export const restartBesideDeath = async (
   return { hasRun, isPlain: hasRun, hasBrokenQuorum: hasRun, said };
 };
 
-type Status = {
-  readonly instances: readonly { readonly service: string; readonly unit?: { readonly unit: string } }[];
+type Instance = {
+  readonly service: string;
+  readonly node: string;
+  readonly unit?: { readonly unit: string };
 };
 
-/** Restarts the service of `unit` on all its nodes with `--yes`. Without such a service, `random` draws one. */
-export const rollingRestart = async (
-  { command: [file, ...args], env }: Operator,
-  unit: string | undefined,
-  random: () => number,
-): Promise<Done> => {
-  const run = (...words: readonly string[]) =>
-    execa(file, [...args, ...words], { env, reject: false, stdin: 'ignore' });
-  const { instances } = JSON.parse((await run('status', '--json')).stdout) as Status;
-  const drawn = instances[Math.floor(random() * instances.length)];
-  const service =
-    (instances.find((one) => unit !== undefined && one.unit?.unit === unit) ?? drawn)?.service ?? '';
-  const { stdout, stderr } = await run('restart', service, '--rolling', '--yes');
+const runProgram = ({ command: [file, ...args], env }: Operator, ...words: readonly string[]) =>
+  execa(file, [...args, ...words], { env, reject: false, stdin: 'ignore' });
+
+/** The instances that `plasmatop status` lists. */
+export const listInstances = async (operator: Operator): Promise<readonly Instance[]> =>
+  (JSON.parse((await runProgram(operator, 'status', '--json')).stdout) as { instances: Instance[] })
+    .instances;
+
+/** Runs `plasmatop restart` with these arguments and `--yes`, which stands for a plain yes. */
+export const restart = async (operator: Operator, ...words: readonly string[]): Promise<Done> => {
+  const { stdout, stderr } = await runProgram(operator, 'restart', ...words, '--yes');
   const said = stdout.split('\n').at(-1) || stderr;
-  const hasRun = /^\S+ after /u.test(said);
+  const hasRun = /^(?!refused)\S+ after /u.test(said);
   return { hasRun, isPlain: hasRun, said };
 };

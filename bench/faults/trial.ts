@@ -1,7 +1,7 @@
 /** One trial: breaks something at random, watches both a user and the console, and then acts as the operator. */
 import { createHash } from 'node:crypto';
 import { setTimeout as pass } from 'node:timers/promises';
-import { fix, observed, restartBesideDeath, rollingRestart } from './actions.ts';
+import { fix, listInstances, observed, restart, restartBesideDeath } from './actions.ts';
 import { KINDS, type Kind } from './kinds.ts';
 import { type Lab, NODES, type Rig } from './rig.ts';
 import { type Fault, firstStep, type Header, isByHand, isGreen, isRightAbout, type Trial } from './score.ts';
@@ -15,6 +15,8 @@ const WATCH_MS = 35_000;
 const STEP_MS = 45_000;
 /** The user places so many orders that only the primary gets. */
 const STALE_ORDERS = 20;
+/** So many drawn instances are restarted at the end, because an operator also acts on services beside the broken one. */
+const SINGLE_RESTARTS = 2;
 /** A trial with fixed faults waits for states instead, and at most so long. */
 const PATIENCE_MS = 90_000;
 
@@ -186,9 +188,15 @@ export const runTrial = async (rig: Rig, plan: Plan): Promise<Trial> => {
     actions.push(await observed('restart of a voter', user, () => restartBesideDeath(rig, voters, random)));
   } else if (typeof plan.faults === 'string') {
     const random = dice(`${plan.faults} restart`);
-    actions.push(
-      await observed('rolling restart', user, () => rollingRestart(operator, faults[0]?.unit, random)),
-    );
+    const instances = await listInstances(operator);
+    const draw = () => instances[Math.floor(random() * instances.length)];
+    const { service = '' } =
+      instances.find(({ unit }) => unit && unit.unit === faults[0]?.unit) ?? draw() ?? {};
+    actions.push(await observed('rolling restart', user, () => restart(operator, service, '--rolling')));
+    for (const one of Array.from({ length: SINGLE_RESTARTS }, draw)) {
+      const target = `${one?.service}@${one?.node}`;
+      actions.push(await observed(`restart ${target}`, user, () => restart(operator, target)));
+    }
   }
   return { ...trial, actions, ...helps };
 };
