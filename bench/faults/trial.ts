@@ -15,7 +15,7 @@ const WATCH_MS = 35_000;
 const STEP_MS = 45_000;
 /** The user places so many orders that only the primary gets. */
 const STALE_ORDERS = 20;
-/** So many drawn instances are restarted at the end, because an operator also acts on services beside the broken one. */
+/** The number of randomly chosen instances to restart at the end. An operator also acts on services that are not broken. */
 const SINGLE_RESTARTS = 2;
 /** A trial with fixed faults waits for states instead, and at most so long. */
 const PATIENCE_MS = 90_000;

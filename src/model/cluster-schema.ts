@@ -75,8 +75,10 @@ export const replicaSchema = z.object({
   standing: z.enum(['new', 'current', 'unproved', 'behind']),
   /** A position that the leader had at `atMs`, and that this member has not reached. `from`: its own one then. */
   owes: z.object({ position: number, atMs: number, from: number }).optional(),
-  /** The leader whose writes this member has missed. Kept until the member is current, or that node follows. */
+  /** The node of the leader whose writes this member has missed. Kept until the member has caught up, or leads. */
   missed: z.string().optional(),
+  /** A member that had missed the writes of this former leader has taken over. Kept until this one follows a leader. */
+  hasDiverged: z.boolean().optional(),
 });
 /** How a member of a group keeps up with its leader, by their positions in the replication log. */
 export type ReplicaState = Shape<typeof replicaSchema>;

@@ -251,7 +251,8 @@ export const createRollouts = (options: RolloutsOptions): Rollouts => {
       const actions = await runBatch(progress, batch, asked);
       gateSinceMs = clock.now();
       if (actions.some(({ outcome }) => !endedWell(outcome))) {
-        return stopped(progress, `stopped: ${failedPartText(plan, progress.now().steps)}`);
+        const failed = progress.now().steps.filter((step) => !isDone(step));
+        return stopped(progress, `stopped: ${failedPartText(plan, failed)}`);
       }
       const fixed = actions.map((action) => action.plan.target);
       baseline = baselineOf(options.cluster(), baseline, fixed);

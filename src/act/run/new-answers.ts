@@ -30,7 +30,7 @@ const mayInterrupt = (cluster: Cluster, { verb, target, units, takesAlong }: Pla
 
 /**
  * The instances whose state decides whether the plan is safe. For an interruption, these belong to all services that
- * need each other. A start depends only on the groups with asynchronous replicas that it joins or serves.
+ * need each other. A start depends only on the other members of a group with asynchronous replicas.
  */
 const reliedOn = (cluster: Cluster, plan: Plan): readonly InstanceState[] => {
   const { topology } = cluster;
@@ -38,10 +38,7 @@ const reliedOn = (cluster: Cluster, plan: Plan): readonly InstanceState[] => {
   const names = own.map(({ service }) => service);
   const related = (name: string): readonly string[] =>
     [...dependenciesOf(topology, name), ...dependentsOf(topology, name)].map(({ service }) => service);
-  const served = names.flatMap((name) => dependentsOf(topology, name)).map(({ service }) => service);
-  const replicated = topology.services.filter(
-    (one) => [...names, ...served].includes(one.name) && isAsync(one),
-  );
+  const replicated = topology.services.filter((service) => names.includes(service.name) && isAsync(service));
   const services = mayInterrupt(cluster, plan) ? closure(names, related) : replicated.map(({ name }) => name);
   return [...new Set([...own, ...services.flatMap((name) => instancesOf(cluster, name))])];
 };

@@ -44,7 +44,7 @@ const knownSchema = strict({
   balances: z.boolean().exactOptional(),
   /** Its HTTP ports answer an empty connection with status 400. Its other ports may lead to a database, and get no HTTP. */
   rejectsEmptyRequests: z.boolean().exactOptional(),
-  /** It logs an error for each page that is forbidden or missing, so such a page is not chosen as a check. */
+  /** The program logs an error for each page that is forbidden or missing, so such a page is not chosen as a check. */
   logsMissingPages: z.boolean().exactOptional(),
   /**
    * `port` is the program's default. On a node, each check that is answered as expected is used, on whatever port the

@@ -112,17 +112,17 @@ const withReplication = (
   const [leader, rival] = members.filter(({ raft }) => raft === 'leader');
   const ahead = leader && rival === undefined ? progressOf(leader, facts) : undefined;
   const isFed = (ahead?.replicas ?? Infinity) >= members.filter(({ raft }) => raft === 'follower').length;
+  const overtaken = leader && previous?.instances.get(leader.id)?.replica?.missed;
   return members.map((member): JudgedInstance => {
     const before = previous?.instances.get(member.id)?.replica;
-    const hasRejoined = members.some(({ node, raft }) => node === before?.missed && raft === 'follower');
-    const kept = before?.missed === undefined || hasRejoined ? {} : { missed: before.missed };
-    if (member === leader) return { ...member, replica: { standing: 'unproved', ...kept } };
+    if (member === leader) return { ...member, replica: { standing: 'unproved' } };
     const own = member.raft === 'follower' ? progressOf(member, facts) : undefined;
     const now = own && ahead ? judgeReplica(own, ahead, isFed, before) : { standing: unproved(before) };
-    const misses = leader && ahead && (now.standing === 'behind' || member.verdict === 'down');
-    const replica = misses
-      ? { ...now, missed: leader.node }
-      : { ...now, ...(now.standing !== 'current' && kept) };
+    const isMissing = now.standing === 'behind' || member.verdict === 'down' || member.unreachable;
+    const hasCaughtUp = now.standing === 'current' || (own && ahead && own.position >= ahead.position);
+    const missed = ahead && isMissing ? leader?.node : hasCaughtUp ? undefined : before?.missed;
+    const hasDiverged = (member.node === overtaken || before?.hasDiverged) && !(own && leader);
+    const replica = { ...now, ...(missed && { missed }), ...(hasDiverged && { hasDiverged }) };
     if (replica.standing !== 'behind' || leader === undefined) return { ...member, replica };
     const { raft: _, ...voteless } = member;
     if (member.verdict !== 'ok') return { ...voteless, replica };

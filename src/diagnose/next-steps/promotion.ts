@@ -88,12 +88,10 @@ const ownGroupHazard = (cluster: Cluster, own: InstanceState): string | undefine
   const leaders = others.filter((member) => member.raft === 'leader' && isRunningOrUnseen(member));
   if (leaders.length > 0) {
     const stale = leaders.find((leader) => mayLackDataOf(cluster, leader, own, isElected));
-    const primary = stale ?? leaders.find(({ replica }) => replica?.missed === node);
-    const why = stale ? `started after ${node} had stopped` : `was behind ${node} when it took over`;
-    return (
-      primary &&
-      `the primary of ${name} on ${primary.node} ${why}, and may have less data: ${node} may then discard its own copy`
-    );
+    if (stale !== undefined)
+      return `the primary of ${name} on ${stale.node} started after ${node} had stopped, and may have less data: ${node} may then discard its own copy`;
+    const loss = `a replica of ${name} took over without the latest writes of ${node}, which discards them when it rejoins`;
+    return own.replica?.hasDiverged ? loss : undefined;
   }
   // The last primary cannot lead without the votes of others, but it takes part in their election.
   const isStanding = others.some((member) => member.node === lastLeader && member.raft !== undefined);
@@ -106,7 +104,7 @@ const ownGroupHazard = (cluster: Cluster, own: InstanceState): string | undefine
   return `the last primary of ${name} is not known${stoppedLastHint(cluster, [own, ...others])}: if ${node} takes over with an older copy, the newer writes are lost`;
 };
 
-/** A group that waits for `store`, such as the keeper of its leader lock, may elect a stale member once that works. */
+/** Starting a service that holds a group's leader lock, such as etcd, may let a stale replica be promoted. */
 const electionHazard = (cluster: Cluster, store: ServiceName): string | undefined => {
   if (['ok', 'degraded'].includes(cluster.services.get(store)?.verdict ?? '')) return undefined;
   for (const { service } of dependentsOf(cluster.topology, store)) {

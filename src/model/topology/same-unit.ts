@@ -8,7 +8,7 @@ import type { ClusterNode, Inventory, NodeName } from '../inventory.ts';
 import { instanceAt, nodeByName } from '../lookup.ts';
 import type { Service, ServiceName, Topology, UnitName } from '../topology.ts';
 import { serviceByUnit } from './graph.ts';
-import { unitNames } from './service-units.ts';
+import { hasUnit, unitNames } from './service-units.ts';
 
 /** The first unit, or pattern, that both services have. */
 export const unitInBoth = (one: Service, other: Service): UnitName | undefined =>
@@ -69,15 +69,15 @@ export const topologyAt = ({ topology, inventory }: Placed, node: NodeName): Top
 export const serviceAt = (placed: Placed, node: NodeName, unit: UnitName): Service | undefined =>
   serviceByUnit(topologyAt(placed, node), unit);
 
-/** The instances of these units on a node, in the order of the units. A unit of no service has none. */
+/** The instances on a node that have one of these units, in the topology's order. */
 export const instancesWith = (
   cluster: JudgedCluster,
   node: NodeName,
   units: readonly UnitName[],
 ): readonly InstanceState[] =>
-  units.flatMap(
-    (unit) => instanceAt(cluster, { service: serviceAt(cluster, node, unit)?.name ?? '', node }) ?? [],
-  );
+  topologyAt(cluster, node)
+    .services.filter((service) => units.some((unit) => hasUnit(service, unit)))
+    .flatMap(({ name }) => instanceAt(cluster, { service: name, node }) ?? []);
 
 /** Whether a unit belongs to the same service on both nodes, or to none on either. */
 export const isSameService = (placed: Placed, unit: UnitName, one: NodeName, other: NodeName): boolean =>

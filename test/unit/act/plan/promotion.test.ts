@@ -100,6 +100,7 @@ const LAST_PRIMARY = /^node03 was the last primary of db: if node01 takes over/u
 const STARTED_LATER = /^the primary of db on node0\d started after node0\d had stopped/u;
 const LAGGING: readonly State[] = ['stalled', 'stalled', 'leader'];
 const TAKEN_OVER: readonly State[] = ['leader', 'follower', 'stopped'];
+const DIVERGED = /^a replica of db took over without the latest writes of node03/u;
 const NOT_KNOWN = /^the last primary of db is not known/u;
 
 describe('the start of a member', () => {
@@ -213,7 +214,7 @@ describe('the start of a member', () => {
       'measured',
       [WELL, LAGGING, LAGGING, TAKEN_OVER],
       'node03',
-      /^the primary of db on node01 was behind node03 when it took over/u,
+      DIVERGED,
     ],
     [
       'the same, if the replica had caught up before',
@@ -226,6 +227,20 @@ describe('the start of a member', () => {
       'the same, if the old primary has rejoined since',
       'measured',
       [WELL, LAGGING, LAGGING, TAKEN_OVER, ['leader', 'follower', 'follower'], TAKEN_OVER],
+      'node03',
+      undefined,
+    ],
+    [
+      'the same, after a further change of the primary',
+      'measured',
+      [WELL, LAGGING, LAGGING, TAKEN_OVER, ['follower', 'leader', 'stopped']],
+      'node03',
+      DIVERGED,
+    ],
+    [
+      'the old primary, after a replica took over that had caught up beside a stalled one',
+      'measured',
+      [WELL, ['stopped', 'stalled', 'leader'], ['follower', 'stalled', 'leader'], TAKEN_OVER],
       'node03',
       undefined,
     ],
@@ -275,6 +290,16 @@ describe('the start of the store that a group without a primary waits for', () =
   it.each<[string, (readonly State[])[], boolean]>([
     ['the replicas were behind', [WELL, LAGGING, LAGGING, WAITING], true],
     ['the replicas were stopped', [WELL, ALONE, ['stopped', 'stopped', 'off', 'stopped'], WAITING], true],
+    [
+      'the replicas had no power',
+      [WELL, ['off', 'off', 'leader'], ['off', 'off', 'off', 'stopped'], WAITING],
+      true,
+    ],
+    [
+      'the primary stepped down before it failed',
+      [WELL, LAGGING, LAGGING, ['stalled', 'stalled', 'follower', 'stopped'], WAITING],
+      true,
+    ],
     ['the replicas were current', [WELL, WAITING], false],
     ['one replica was current', [WELL, ['stopped', 'follower', 'leader'], WAITING], false],
     [
