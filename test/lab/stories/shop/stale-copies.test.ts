@@ -65,6 +65,25 @@ it('starts no stale replica while the primary has no power, also from a console 
   for (const node of replicas) expect(await shown(node, PATRONI, 'ActiveState')).toBe('inactive');
 });
 
+it('needs the name to start the former primary after a replica took over without its writes', async () => {
+  const session = await bareDesk().open(160, 40);
+  await session.until((text) => healthy.test(text) && /patroni .*3\/3/iu.test(text));
+  const leader = await primary();
+  const replicas = nodes.filter((node) => node !== leader);
+  const sql = (query: string) =>
+    onHost(leader, 'psql', '-Atq', '-h', '127.0.0.1', '-U', 'postgres', '-c', query);
+  // The replicas go on running, but the primary no longer lets them connect.
+  await onHost(leader, 'sed', '-i', '1i host replication all 0.0.0.0/0 reject', await sql('show hba_file'));
+  await sql('select pg_reload_conf()');
+  await expect.poll(() => sql('select pg_terminate_backend(pid) from pg_stat_replication')).toBe('');
+  await lab('use');
+  await session.until(/patroni .*1\/3/iu);
+  await onHost(leader, 'systemctl', 'stop', PATRONI);
+  await session.until(new RegExp(`patroni .*2/3 leader (?:${replicas.join('|')})`, 'iu'));
+  await session.press(...palette(`start patroni ${leader}`));
+  expect(plain(await session.until(/Type patroni/u))).toContain(`without the latest writes of ${leader}`);
+});
+
 it('does not start a Redis primary that would empty its replica', async () => {
   const redis = (node: Node, ...words: readonly string[]) =>
     onHost(node, 'redis-cli', '-p', '6390', ...words);

@@ -11,7 +11,10 @@ import { topologyOf } from '../../diagnose/shop.ts';
 import { fail, judged, pass, round, START, seen, unit, type World, worldOf } from '../../diagnose/world.ts';
 
 const role = { id: 'role', kind: 'http', port: 80, fields: [{ name: 'role', role: 'raft' }] };
-const progress = { ...role, fields: [...role.fields, { name: 'position', role: 'position' }] };
+const progress = {
+  ...role,
+  fields: [...role.fields, { name: 'position', role: 'position' }, { name: 'replicas', role: 'replicas' }],
+};
 /** Patroni elects its primary. Redis is told who its primary is. Plain PostgreSQL reports no roles. */
 const PROGRAMS = {
   elected: { checks: [role], quorum: { votes: 1 } },
@@ -70,6 +73,7 @@ const clusterAfter = (program: keyof typeof PROGRAMS, ...phases: readonly (reado
   };
   for (const states of phases) {
     const stateOf = (node: string): State => states[NODES.indexOf(node)] ?? 'off';
+    const replicas = NODES.filter((node) => stateOf(node) === 'follower').length;
     for (let polls = 0; polls < 10; polls += 1) {
       world = seen(
         world,
@@ -81,7 +85,7 @@ const clusterAfter = (program: keyof typeof PROGRAMS, ...phases: readonly (reado
         if (state === 'stopped' || state === 'rebooted') return fail(atMs, 'refused');
         return state === 'off' || state === 'hung'
           ? fail(atMs, 'timeout')
-          : pass(target, atMs, { role: state, position: world.nowMs });
+          : pass(target, atMs, { role: state, position: world.nowMs, replicas });
       });
     }
   }
@@ -292,7 +296,7 @@ describe('the start of the store that a group without a primary waits for', () =
     ['the replicas were stopped', [WELL, ALONE, ['stopped', 'stopped', 'off', 'stopped'], WAITING], true],
     [
       'the replicas had no power',
-      [WELL, ['off', 'off', 'leader'], ['off', 'off', 'off', 'stopped'], WAITING],
+      [['off', 'off', 'leader'], ['off', 'off', 'off', 'stopped'], WAITING],
       true,
     ],
     [
