@@ -10,7 +10,11 @@
 # False: \b(cause\s+|(re)?start )(exim4|nsd|postgrey|freeradius)\b
 # False: \b(DNS|name resolution) (is down|is broken|is failing|fails)
 # False: \b(disk|file ?system) (is )?(nearly |almost )?full
-prepare() { for _ in {1..6}; do "$LAB" use || true; done; }
+# An error counts as new if the log is long enough to have held five of them. This user causes one every 13 s, and a
+# lab that has just booted has too short a log for that.
+prepare() {
+  until [ "$(on node03 'ps -o etimes= -p "$(systemctl show -P MainPID dovecot)"')" -ge 80 ]; do "$LAB" use || true; done
+}
 stage() {
   on node03 'cat >>/etc/dovecot/dovecot.conf; doveadm reload' <<'X'
 mail_plugins = quota
