@@ -50,7 +50,7 @@ const PATHS_REPORTED = 20;
 /** The smallest share of bad requests that begins a run. */
 const LEAST_SHARE = { errors: 0.05, rejections: 0.5 };
 /** A run is reported from this size on. The errors during one restart are over sooner. */
-const CONFIRMED = { bad: 5, intervals: 3 };
+export const CONFIRMED = { bad: 5, intervals: 3 };
 /** A run is over after so many successes that this number of failures would have been among them. */
 const EXPECTED_FAILURES = 5;
 /** A path has worked if its earlier successes would have been less likely than this at the present share of failures. */

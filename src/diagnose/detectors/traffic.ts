@@ -3,7 +3,7 @@
  * of what users notice: it holds even if every health check passes.
  */
 
-import { isServerError } from '../../logs/request-history.ts';
+import { CONFIRMED, INTERVAL_MS, isServerError } from '../../logs/request-history.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { instanceSubject, UNRELATED_MS } from '../../model/finding.ts';
 import { instanceAt, isLinkUp, membersOf, oncePerCluster } from '../../model/lookup.ts';
@@ -13,10 +13,13 @@ import { allDependencies, isSystemOrJob, serviceByName, serviceTitle } from '../
 import { serviceAt } from '../../model/topology/same-unit.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import type { RequestFailure, UnitTraffic } from '../../model/traffic.ts';
+import { readLog } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
 
 /** From this share of failed requests on, a service is down. */
 export const OUTAGE_SHARE = 0.25;
+/** From this share of an instance's requests in 30 s on, failures are mentioned before they are known to last. */
+const BEGINNING_SHARE = 0.05;
 const PATHS_NAMED = 2;
 
 type InstanceTraffic = UnitTraffic & { readonly instance: InstanceState };
@@ -142,6 +145,7 @@ const describeFailing = (failing: FailingRequests, cluster: ClusterHealth): Dete
     priority: 'no-contact',
     summary: `${failingRequestsText(failing, cluster)}.`,
     reason: { kind: 'warning', text: `${formatShare(share)} errors`, label: 'errors' },
+    advice: readLog(instances),
     isUnexplained: true,
     sinceMs,
     isOlder: sinceMs < cluster.facts.startedAtMs,
@@ -167,6 +171,28 @@ const describeSilence = (cluster: ClusterHealth): readonly Detection[] =>
     return { subjects: all.map(({ instance }) => instanceSubject(instance)), summary, sinceMs };
   });
 
+/** Many requests have just failed. A restart does that too, so it is no fault yet, but neither is it healthy. */
+const describeBeginning = (cluster: ClusterHealth): readonly Detection[] =>
+  (failingRequests(cluster).length > 0 ? [] : instanceTraffic(cluster)).flatMap((traffic) => {
+    const { instance, atMs, failedShare } = traffic;
+    const errors = traffic.failures.filter(
+      ({ standing, outcome, count, lastMs }) =>
+        standing === 'suspected' &&
+        isServerError(outcome) &&
+        count >= CONFIRMED.bad &&
+        atMs - lastMs < INTERVAL_MS,
+    );
+    if (errors.length === 0 || failedShare < BEGINNING_SHARE) return [];
+    const where = `${serviceTitle(cluster.topology, instance.service)} on ${instance.node}`;
+    const text = failuresText(errors.map((one) => ({ ...one, instance })));
+    const summary = `Requests have just begun to fail: ${text} (${where}).`;
+    return {
+      subjects: [instanceSubject(instance)],
+      summary,
+      impact: 'It is not known yet whether that lasts.',
+    };
+  });
+
 /** Server errors that are no outage, because the path has never worked or its usual requests still succeed. */
 const describeOtherErrors = (cluster: ClusterHealth): readonly Detection[] =>
   instanceTraffic(cluster).flatMap(({ instance, failures }) => {
@@ -187,6 +213,7 @@ export const TRAFFIC_DETECTORS: readonly Detector[] = [
     role: 'symptom',
     detect: (cluster) => failingRequests(cluster).map((failing) => describeFailing(failing, cluster)),
   },
+  { kind: 'first-errors', role: 'anomaly', detect: describeBeginning },
   { kind: 'no-requests', role: 'anomaly', detect: describeSilence },
   { kind: 'server-errors', role: 'notice', detect: describeOtherErrors },
 ];

@@ -72,6 +72,8 @@ const rowsOf = (warnings: readonly Finding[], cluster: ClusterHealth): Cluster['
   const [instances, services] = [new Map(cluster.instances), new Map(cluster.services)];
   for (const { instance, reason } of warned) {
     const service = services.get(instance.service);
+    // The gravest warning comes first, and gives the instance and its service the same reason.
+    if (instances.get(instance.id) !== cluster.instances.get(instance.id)) continue;
     instances.set(instance.id, { ...instance, verdict: 'degraded', reason, word: reasonCell(reason) });
     if (service?.verdict === 'ok') services.set(service.name, { ...service, verdict: 'degraded', reason });
   }
@@ -109,7 +111,7 @@ export const summarise = (
     headline: share(previous?.headline, headline),
     causes: share(previous?.causes, causes),
     warnings: share(previous?.warnings, warnings),
-    rows: rowsOf([...warnings, ...causes.filter(({ reason }) => reason?.kind === 'warning')], cluster),
+    rows: rowsOf([...causes.filter(({ reason }) => reason?.kind === 'warning'), ...warnings], cluster),
     series: share(previous?.series, nextSeries(previous?.series ?? [], causes, cluster)),
   };
 };

@@ -120,7 +120,7 @@ export const usersImpact = (
     .join(' ');
   if (measured !== '' || top === undefined || failing) return { users: measured || undefined };
   if (top.role === 'anomaly')
-    return { users: `Nothing else shows a fault. ${trafficText(cluster) ?? NOT_KNOWN}` };
+    return { users: top.impact ?? `Nothing else shows a fault. ${trafficText(cluster) ?? NOT_KNOWN}` };
   if (top.role === 'warning' && top.verdict === 'degraded')
     return { users: top.impact ?? trafficText(cluster) ?? NOT_KNOWN };
   if (top.overridesMatrix || !isFault(top)) return { users: top.impact };

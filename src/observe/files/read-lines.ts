@@ -13,7 +13,7 @@ type Ask = Omit<JournalAsk, 'follow'>;
 
 /** A file does not say in which boot or run a line was written, so a question for a certain one excludes files. */
 const isWanted = ({ units, boot, invocations }: Ask, file: follow.LogFile): boolean =>
-  file.isReadable && !boot && !invocations && (units.length === 0 || unitSet(units).has(file.unit));
+  !boot && !invocations && (units.length === 0 || unitSet(units).has(file.unit));
 
 /** `since` is an age such as `-60s`. */
 const selected = (entries: readonly LogEntry[], { priority = 7, since }: Ask, nowMs: number) => {
@@ -27,7 +27,8 @@ export type FileCursor = HintCache & { offsets?: follow.Offsets };
 /** Reads the last lines of the units' files, without access logs. With the same `cursor` again, it reads the new ones. */
 export const readFiles = async (shell: NodeShell, owners: LogOwners, ask: Ask, cursor: FileCursor = {}) => {
   const { files: all, nowMs = 0 } = (await listFiles(shell, owners, cursor)) ?? {};
-  const files = all?.filter((file) => isWanted(ask, file) && !follow.isAccessLog(file.path)) ?? [];
+  const files =
+    all?.filter((file) => file.isReadable && isWanted(ask, file) && !follow.isAccessLog(file.path)) ?? [];
   const isEnd = ({ from, bytes, file }: follow.FileRange): boolean => from + bytes === file.bytes;
   const ranges = follow.rangesToRead(files, cursor.offsets).filter(isEnd);
   const read = (await follow.readContents(shell, ranges)) ?? [];
@@ -43,15 +44,20 @@ const SEARCH_BYTES = 64 * 1024 ** 2;
 /** Takes a pattern of PCRE2, the number of matches for each file, and the files. */
 const SEARCH_SCRIPT = `p=$1 n=$2; shift 2; for f; do echo ${marker('file')}; tail -c ${SEARCH_BYTES} "$f" | LC_ALL=C grep -aiP -e "$p" | tail -n "$n" | cut -c 1-2000; done`;
 
-/** Searches the files, access logs included. `isCut`: older matches may exist. `hasFailed`: any match may be missing. */
+/**
+ * Searches the files, access logs included. `isCut`: older matches may exist. `hasFailed`: any match may be missing.
+ * `unreadable`: the path of a file that the account may not read.
+ */
 export const searchFiles = async (shell: NodeShell, owners: LogOwners, pattern: string, ask: Ask) => {
   const { files: all = [], nowMs = 0 } = (await listFiles(shell, owners)) ?? {};
-  const files = all.filter((file) => isWanted(ask, file));
+  const wanted = all.filter((file) => isWanted(ask, file));
+  const files = wanted.filter(({ isReadable }) => isReadable);
+  const unreadable = wanted.find(({ isReadable }) => !isReadable)?.path;
   const words = [SEARCH_SCRIPT, 'sh', pattern, `${ask.lines + 1}`, ...files.map(({ path }) => path)];
   const ran = files[0] && (await shell.run(['timeout', '-s', 'TERM', '20', 'sh', '-c', ...words]));
   const [, ...matches] = splitAtMarkers(ran?.ok ? ran.stdout : '', ['file']);
   const entries = files.flatMap((file, at) => fileEntries(file, matches[at]?.lines ?? [], false));
   const hasFailed = ran && (!ran.ok || ran.truncated || ran.exitCode !== 0 || ran.stderr.includes('grep:'));
   const isCut = files.some(({ bytes }) => bytes > SEARCH_BYTES);
-  return { entries: selected(entries, ask, nowMs), isCut, hasFailed };
+  return { entries: selected(entries, ask, nowMs), isCut, hasFailed, unreadable };
 };

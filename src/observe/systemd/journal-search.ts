@@ -139,7 +139,10 @@ const searchNode = async (
   const trouble =
     answer.trouble ??
     (/(?!\p{ASCII})\p{Cased}/u.test(search.pattern) ? tolerant.trouble : undefined) ??
-    (files?.hasFailed ? FILES_FAILED : undefined);
+    (files?.hasFailed ? FILES_FAILED : undefined) ??
+    (files?.unreadable
+      ? { detail: `no right to read ${files.unreadable}`, remedy: 'let adm read it' }
+      : undefined);
   if (signal.aborted) return;
   // Here the node chooses the names of the units, too.
   const journal = entriesOf(answer.records, { has: () => true }, VIEW_CHARS).map((entry) => ({

@@ -1,6 +1,7 @@
 /** Tests what is concluded from real requests, accept queues and waiting connections. */
 
 import { describe, expect, it } from 'vitest';
+import { awaitsRequests, failedSharesOf, worseRequests } from '../../../src/act/outcome/requests.ts';
 import { subjectName } from '../../../src/model/finding.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import type { PeerWait, RequestFailure, UnitTraffic } from '../../../src/model/traffic.ts';
@@ -58,6 +59,18 @@ describe('failing requests', () => {
       sentence: '48 % of requests fail since 20:53: /checkout returns 502 (web on node02).',
     });
     expect(cluster.rows.instances.get('web@node02')?.verdict).toBe('degraded');
+    expect(cluster.headline.remedy).toContain('web@node02');
+  });
+
+  it.each([
+    ['many have just failed', {}, 0.2, ['first-errors']],
+    ['only a few have failed', { count: 2 }, 0.2, []],
+    ['the failures have paused', { lastMs: START - 5000 }, 0.2, []],
+    ['they are a small part of the traffic', {}, 0.01, []],
+  ])('are mentioned without an alarm before they are known to last, if %s', (_, more, failedShare, kinds) => {
+    const failures = [failure({ standing: 'suspected', ...more })];
+    const { verdict, findings } = judgedWith([traffic('node02', { failedShare, failures })]);
+    expect([verdict, findings.map(({ kind }) => kind)]).toEqual(['ok', kinds]);
   });
 
   it('are reported for the server, and not again for the proxy before it', () => {
@@ -82,6 +95,35 @@ describe('failing requests', () => {
       );
     },
   );
+});
+
+describe('after an action', () => {
+  const failing = (failedShare: number, more: Partial<RequestFailure> = {}) =>
+    judgedWith([traffic('node02', { failedShare, failures: [failure(more)] })]);
+
+  it('requests are worse if they begin to fail, or if a small share becomes a large one', () => {
+    const before = failedSharesOf(failing(0.05));
+    expect(worseRequests(failing(0.05))).toContain('/checkout');
+    expect(worseRequests(failing(0.1), before)).toBeUndefined();
+    expect(worseRequests(failing(0.5), before)).toContain('50 %');
+  });
+
+  it('failures that ended with the action are not held against it', () => {
+    expect(worseRequests(failing(0.5), new Map(), START)).toBeUndefined();
+  });
+
+  it('the result waits for a later reading, and for failures that are not decided', () => {
+    const { atMs } = judgedWith([]);
+    const awaits = (more: Partial<UnitTraffic>, endedMs = atMs - 10_000) =>
+      awaitsRequests(judgedWith([traffic('node02', { atMs, ...more })]), endedMs);
+    expect(awaits({})).toBe(false);
+    expect(awaits({}, atMs)).toBe(true);
+    expect(awaits({ perSecond: 0 }, atMs)).toBe(false);
+    const beginning = { failures: [failure({ standing: 'suspected', lastMs: atMs })] };
+    expect(awaits(beginning)).toBe(true);
+    expect(awaits(beginning, atMs - 60_000)).toBe(false);
+    expect(awaits({ failures: [failure({ lastMs: atMs - 5000 })] })).toBe(true);
+  });
 });
 
 it('notes silence only if no instance receives requests, and raises no alarm', () => {

@@ -118,6 +118,11 @@ test('reads and searches only the end of a file of 5 GB, and searches access log
   expect((await searchFiles(shell, OWNERS, '(', ASK)).hasFailed).toBe(true);
 });
 
+test('names a file that a search could not read', async () => {
+  const { shell } = fakeNode({ '/var/log/shop.log': 'needle\n' }, (out) => out.replace('readable\n', ''));
+  expect(await searchFiles(shell, OWNERS, 'needle', ASK)).toMatchObject({ unreadable: '/var/log/shop.log' });
+});
+
 const collect = async ({ shell }: ReturnType<typeof fakeNode>) => {
   const fileTallies = new Map<string, Tally>();
   const snapshot = { atMs: Date.now(), monotonicMs: 3_600_000, units: [] };
