@@ -14,8 +14,8 @@ type Interval = Counts & { readonly atMs: number };
 /** Consecutive intervals in which unusually many requests have failed. */
 type Run = Counts & {
   readonly sinceMs: number;
-  /** The successful requests per ms just before the run. */
-  readonly goodRateBefore: number;
+  /** The successful requests per ms just before the run; undefined if only an undated sample precedes it. */
+  readonly goodRateBefore: number | undefined;
   readonly outcomes: Map<string, number>;
   lastBadMs: number;
   badIntervals: number;
@@ -38,6 +38,7 @@ export type RequestHistory = {
   readonly series: Map<string, Series>;
   /** The latest intervals with requests, oldest first. */
   recent: readonly { readonly atMs: number; readonly requests: readonly RequestCount[] }[];
+  /** The first interval that has a date. An undated sample of the past has the time 0. */
   firstMs?: number;
 };
 
@@ -48,9 +49,11 @@ const RATE_WINDOW_MS = 30_000;
 const SERIES_MAX = 500;
 const PATHS_REPORTED = 20;
 /** The smallest share of bad requests that begins a run. */
-const LEAST_SHARE = { errors: 0.05, rejections: 0.5 };
+const LEAST_SHARE = { errors: 0.02, rejections: 0.5 };
 /** A run is reported from this size on. The errors during one restart are over sooner. */
-export const CONFIRMED = { bad: 5, intervals: 3 };
+const CONFIRMED = { bad: 5, intervals: 3 };
+/** Without a rate to compare with, so many rejections in a row show that they have replaced the successes. */
+const REJECTIONS_IN_A_ROW = 100;
 /** A run is over after so many successes that this number of failures would have been among them. */
 const EXPECTED_FAILURES = 5;
 /** A path has worked if its earlier successes would have been less likely than this at the present share of failures. */
@@ -88,7 +91,8 @@ const thresholdOf = ({ counts, usual }: Series): number =>
 
 /** How unlikely the run is at the usual share of bad requests: the logarithm of the ratio of the two likelihoods. */
 const surpriseOf = ({ usual }: Series, run: Run): number => {
-  const [expected, share] = [(usual.bad + 1) / (total(usual) + 2), badShare(run)];
+  // A short past may have had no failure by chance, so two are assumed.
+  const [expected, share] = [(usual.bad + 2) / (total(usual) + 4), badShare(run)];
   const ofSuccesses = run.good === 0 ? 0 : run.good * Math.log((1 - share) / (1 - expected));
   return share > expected ? run.bad * Math.log(share / expected) + ofSuccesses : 0;
 };
@@ -100,8 +104,10 @@ const standingOf = (series: Series, run: Run, firstMs = 0): RequestFailure['stan
     return 'suspected';
   const chanceOfSuccesses = ((run.good + 1) / (total(run) + 1)) ** usual.good;
   if (chanceOfSuccesses >= COINCIDENCE || badShare(usual) >= 0.5)
-    return run.sinceMs - firstMs < RATE_WINDOW_MS || usual.bad > 0 ? 'always' : 'untried';
+    return run.sinceMs - firstMs < RATE_WINDOW_MS ? 'always' : 'untried';
   if (surpriseOf(series, run) < SURPRISE.confirmed) return 'suspected';
+  if (run.goodRateBefore === undefined)
+    return counts === 'errors' || (run.good === 0 && run.bad >= REJECTIONS_IN_A_ROW) ? 'new' : 'extra';
   const goodsDue = run.goodRateBefore * ((recent.at(-1)?.atMs ?? 0) - run.sinceMs + INTERVAL_MS);
   const isExtra =
     counts === 'errors'
@@ -146,7 +152,8 @@ const addToSeries = (series: Series, atMs: number, requests: readonly RequestCou
   if (series.run && hasExpired(series.run, atMs)) endRun(series, series.run);
   const before = series.recent.filter((one) => atMs - one.atMs <= EXPIRY_MS.most);
   if (interval.bad > 0 && badShare(interval) >= thresholdOf(series)) {
-    const goodRateBefore = added(before).good / (atMs - (before[0]?.atMs ?? 0));
+    const isUndated = series.recent.at(-1)?.atMs === 0;
+    const goodRateBefore = isUndated ? undefined : added(before).good / (atMs - (before[0]?.atMs ?? 0));
     const counts = { good: 0, bad: 0, badIntervals: 0, outcomes: new Map() };
     series.run ??= { ...counts, sinceMs: atMs, lastBadMs: atMs, goodRateBefore };
   }
@@ -161,7 +168,8 @@ const addToSeries = (series: Series, atMs: number, requests: readonly RequestCou
   for (const { outcome, count } of failed)
     run.outcomes.set(outcome, (run.outcomes.get(outcome) ?? 0) + count);
   // A path that always fails now and then must learn that, or a later outage of it would not be new.
-  const isHabit = total(run) >= 200 && badShare(run) < 0.25 && standingOf(series, run) !== 'new';
+  const isLong = total(run) >= 200 && run.badIntervals >= CONFIRMED.intervals;
+  const isHabit = isLong && badShare(run) < 0.25 && standingOf(series, run) !== 'new';
   if (isHabit || hasRecovered(series, run)) endRun(series, run);
 };
 
@@ -177,7 +185,7 @@ export const addRequests = (
   requests: readonly RequestCount[],
 ): void => {
   if (requests.length === 0) return;
-  history.firstMs ??= atMs;
+  history.firstMs ||= atMs;
   history.recent = [...history.recent.slice(1 - INTERVALS_KEPT), { atMs, requests }];
   const add = (path: string, own: readonly RequestCount[]): void => {
     for (const counts of ['errors', 'rejections'] as const) {
@@ -213,19 +221,27 @@ const failuresOf = (history: RequestHistory, nowMs: number): readonly RequestFai
           : standing === 'new' || counts === 'errors';
       const [[outcome = ''] = []] = [...run.outcomes].toSorted((one, other) => other[1] - one[1]);
       const times = { sinceMs: run.sinceMs, lastMs: run.lastBadMs };
-      return isWorthReporting ? { path, outcome, count: Math.round(run.bad), ...times, standing } : [];
+      const isSurprising = run.bad >= CONFIRMED.bad && surpriseOf(series, run) >= SURPRISE.confirmed;
+      return isWorthReporting
+        ? { path, outcome, count: Math.round(run.bad), ...times, standing, isSurprising }
+        : [];
     })
     .toSorted((one, other) => other.count - one.count)
     .slice(0, PATHS_REPORTED);
 
-const silenceOf = ({ recent }: RequestHistory, nowMs: number): UnitTraffic['silence'] => {
+const silenceOf = ({ recent, series }: RequestHistory, nowMs: number): UnitTraffic['silence'] => {
   const sinceMs = recent.at(-1)?.atMs ?? 0;
   const steady = recent.filter(({ atMs }) => sinceMs - atMs < RATE_WINDOW_MS);
   const perSecond = countOf(steady.flatMap(({ requests }) => requests)) / (RATE_WINDOW_MS / 1000);
   const silentMs = nowMs - sinceMs;
   const wasSteady = steady.length >= RATE_WINDOW_MS / INTERVAL_MS - 1;
-  const isSilent = silentMs >= SILENCE.leastMs && (silentMs / 1000) * perSecond >= SILENCE.requests;
-  return wasSteady && isSilent && silentMs < SILENCE.mostMs ? { sinceMs, perSecond } : undefined;
+  const wasExpected = wasSteady && (silentMs / 1000) * perSecond >= SILENCE.requests;
+  // Requests that have failed may now hang, so their silence is no recovery.
+  const endsOutage = [...series.values()].some(
+    (one) => one.run?.lastBadMs === sinceMs && standingOf(one, one.run) === 'new',
+  );
+  const isSilent = silentMs >= SILENCE.leastMs && silentMs < SILENCE.mostMs;
+  return isSilent && (wasExpected || endsOutage) ? { sinceMs, perSecond } : undefined;
 };
 
 /** Sums up the history as of `nowMs`. */

@@ -16,10 +16,12 @@ const requestFailureSchema = z.object({
    * - `suspected`: too few requests have failed so far, or too briefly.
    * - `new`: the log shows that these requests succeeded before.
    * - `extra`: the failing requests are additional ones, such as those of a scanner.
-   * - `untried`: the log has no earlier requests for this path.
+   * - `untried`: the log has no earlier success for this path.
    * - `always`: the requests have failed since the beginning of the log.
    */
   standing: z.enum(['suspected', 'new', 'extra', 'untried', 'always']),
+  /** So many requests have failed that the usual errors cannot explain it. */
+  isSurprising: z.boolean().optional(),
 });
 /** Requests for one path that keep failing. */
 export type RequestFailure = Shape<typeof requestFailureSchema>;

@@ -23,6 +23,10 @@ export type FailedShares = ReadonlyMap<ServiceName, number>;
 export const failedSharesOf = (cluster: Cluster): FailedShares =>
   new Map(failingRequests(cluster).map(({ service, share }) => [service, share]));
 
+/** Whether a service has stopped logging requests. They may hang, so the absence of failures proves nothing. */
+export const hasNoRequests = ({ findings }: Cluster): boolean =>
+  findings.some(({ kind }) => kind === 'no-requests');
+
 /** Describes failures after `sinceMs` that are new, or far more than `before`; undefined if there are none. */
 export const worseRequests = (cluster: Cluster, before: FailedShares = new Map(), sinceMs = 0) => {
   const failing = failingRequests(cluster).find(({ service, share, failures }) => {
@@ -69,7 +73,12 @@ export const withRequests = (
       return { outcome: 'not-healthy', message: `${end.message}, but ${newFailures}` };
     if (before.size === 0) return end;
     const failures = worseRequests(cluster());
-    const result = failures === undefined ? 'requests no longer fail' : `but still ${failures}`;
-    return { ...end, message: `${end.message}; ${result}` };
+    const relief = hasNoRequests(cluster())
+      ? 'but no request has been logged since'
+      : 'requests no longer fail';
+    return {
+      ...end,
+      message: `${end.message}; ${failures === undefined ? relief : `but still ${failures}`}`,
+    };
   };
 };

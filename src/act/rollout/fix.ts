@@ -12,7 +12,7 @@ import { causeOf, subjectUnitName, unitOn } from '../../model/lookup.ts';
 import type { PlannedStep, PlanRequest, RolloutPlan, RolloutStep } from '../../model/rollout.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import { isUp } from '../../model/unit.ts';
-import { failedSharesOf } from '../outcome/requests.ts';
+import { failedSharesOf, hasNoRequests } from '../outcome/requests.ts';
 import { consideredSteps, unconsidered, whyUnproved, whyUnprovedNow } from '../plan/fix-steps.ts';
 import { afterStarts } from '../plan/hazards.ts';
 import { planAction } from '../plan/plan.ts';
@@ -178,6 +178,7 @@ export const hasOutageEnded = (cluster: Cluster, steps: readonly RolloutStep[]):
   cluster.oldMs === undefined &&
   cluster.verdict !== 'down' &&
   failedSharesOf(cluster).size === 0 &&
+  !hasNoRequests(cluster) &&
   !isRecovering(cluster) &&
   [...cluster.instances.values(), ...cluster.services.values()].every(
     ({ verdict }) => !['down', 'late', 'blocked'].includes(verdict),

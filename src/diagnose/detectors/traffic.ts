@@ -3,7 +3,7 @@
  * of what users notice: it holds even if every health check passes.
  */
 
-import { CONFIRMED, INTERVAL_MS, isServerError } from '../../logs/request-history.ts';
+import { INTERVAL_MS, isServerError } from '../../logs/request-history.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { instanceSubject, UNRELATED_MS } from '../../model/finding.ts';
 import { instanceAt, isLinkUp, membersOf, oncePerCluster } from '../../model/lookup.ts';
@@ -58,12 +58,14 @@ export type FailingRequests = {
 
 /** A path that has never worked here is an outage only if it works on another node, or if much else has failed with it. */
 const isOutage = (
-  { standing, path }: RequestFailure,
+  { standing, path, outcome }: RequestFailure,
   own: UnitTraffic,
   all: readonly UnitTraffic[],
 ): boolean => {
   if (standing === 'suspected' || standing === 'extra') return false;
-  if (standing === 'new' || (standing === 'always' && own.failedShare >= OUTAGE_SHARE)) return true;
+  // The client ends every long poll, which is logged as 499.
+  const least = outcome === '499' ? 0.9 : OUTAGE_SHARE;
+  if (standing === 'new' || (standing === 'always' && own.failedShare >= least)) return true;
   return all.some((other) => other !== own && other.workingPaths.includes(path));
 };
 
@@ -176,11 +178,8 @@ const describeBeginning = (cluster: ClusterHealth): readonly Detection[] =>
   (failingRequests(cluster).length > 0 ? [] : instanceTraffic(cluster)).flatMap((traffic) => {
     const { instance, atMs, failedShare } = traffic;
     const errors = traffic.failures.filter(
-      ({ standing, outcome, count, lastMs }) =>
-        standing === 'suspected' &&
-        isServerError(outcome) &&
-        count >= CONFIRMED.bad &&
-        atMs - lastMs < INTERVAL_MS,
+      ({ standing, outcome, isSurprising, lastMs }) =>
+        standing === 'suspected' && isSurprising && isServerError(outcome) && atMs - lastMs < INTERVAL_MS,
     );
     if (errors.length === 0 || failedShare < BEGINNING_SHARE) return [];
     const where = `${serviceTitle(cluster.topology, instance.service)} on ${instance.node}`;
@@ -195,7 +194,7 @@ const describeBeginning = (cluster: ClusterHealth): readonly Detection[] =>
 
 /** Server errors that are no outage, because the path has never worked or its usual requests still succeed. */
 const describeOtherErrors = (cluster: ClusterHealth): readonly Detection[] =>
-  instanceTraffic(cluster).flatMap(({ instance, failures }) => {
+  instanceTraffic(cluster).flatMap(({ instance, failures, failedShare }): Detection | [] => {
     const errors = failures.filter(
       ({ standing, outcome }) => standing !== 'suspected' && isServerError(outcome),
     );
@@ -204,7 +203,17 @@ const describeOtherErrors = (cluster: ClusterHealth): readonly Detection[] =>
       ? 'the usual requests still succeed'
       : 'the log shows no earlier success';
     const text = failuresText(errors.map((one) => ({ ...one, instance })));
-    return { subjects: [instanceSubject(instance)], summary: `${instance.id}: ${text}, but ${why}` };
+    const subjects = [instanceSubject(instance)];
+    if (failedShare < OUTAGE_SHARE || errors.every(({ outcome }) => outcome === '499'))
+      return { subjects, summary: `${instance.id}: ${text}, but ${why}` };
+    // An overload looks like a scanner, so this is neither healthy nor an alarm.
+    const summary = `${formatShare(failedShare)} of requests fail on ${instance.node}: ${text}, but ${why}.`;
+    return {
+      subjects,
+      role: 'anomaly',
+      summary,
+      impact: 'It is not known whether users sent these requests.',
+    };
   });
 
 export const TRAFFIC_DETECTORS: readonly Detector[] = [

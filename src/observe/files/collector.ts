@@ -43,6 +43,10 @@ type State = HintCache & {
   /** By unit: until when its journal has been read, in seconds on the node's wall clock. */
   readonly journalTimes: Map<UnitName, number>;
   readonly histories: Map<UnitName, RequestHistory>;
+  /** The logs in which a request has been counted. */
+  readonly counted: Set<string>;
+  /** When the logs were last read, monotonic ms. */
+  readAtMs?: number;
   /** By path: why the requests of an access log were not all counted at its last reading. */
   readonly limits: Map<string, Blindness>;
   /** While the node has nothing to read: the units for which that was found, and when, monotonic ms. */
@@ -51,6 +55,8 @@ type State = HintCache & {
 
 type UnitRange = Range &
   Pick<FileRange, 'age' | 'skipped'> & { readonly unit: UnitName; readonly file?: LogFile };
+
+type Timing = { readonly aheadMs: number; readonly isBacklog: boolean };
 
 /** A web server or load balancer without log files may log its requests to the journal, as HAProxy does on Debian. */
 const journalRanges = (units: readonly UnitName[], state: State, until: number): readonly UnitRange[] =>
@@ -62,25 +68,38 @@ const journalRanges = (units: readonly UnitName[], state: State, until: number):
     return { ...range, age: hasRequests ? 'new' : 'latest', isDated: true, hidesText: true, skipped: 0 };
   });
 
-/** The requests of a range with their times on our clock. `aheadMs`: how far the node's wall clock is ahead of ours. */
-const datedRequests = (range: UnitRange, { requests }: RangeContent, nowMs: number, aheadMs: number) => {
+/**
+ * The requests of a range with their times on our clock. `aheadMs`: how far the node's wall clock is ahead of ours.
+ * `isBacklog`: the last reading was long ago, so even the new lines are dated by their own times.
+ */
+const datedRequests = (
+  range: UnitRange,
+  { requests }: RangeContent,
+  nowMs: number,
+  { aheadMs, isBacklog }: Timing,
+) => {
   const { age, file, bytes, skipped, unit } = range;
   // The end of a file that grows too fast is a sample of all that was written.
-  const weight = 1 + skipped / bytes;
+  const weight = isBacklog ? 1 : 1 + skipped / bytes;
   return requests.map(({ time, count, ...request }) => {
-    const loggedMs = age === 'latest' ? loggedMsOf(time, file?.zone ?? 'Z') : 0;
+    const loggedMs = age === 'latest' || isBacklog ? loggedMsOf(time, file?.zone ?? 'Z') : 0;
     const thenMs = loggedMs ? Math.min(nowMs, Math.round(loggedMs - aheadMs)) : 0;
-    return { ...request, unit, count: count * weight, atMs: age === 'new' ? nowMs : thenMs };
+    return { ...request, unit, count: count * weight, atMs: thenMs || (age === 'new' ? nowMs : 0) };
   });
 };
 
 /** Says why the requests of a range were not all counted; undefined if they were. */
-const limitOf = ({ source, file, age, skipped }: UnitRange, content: RangeContent): Blindness | undefined => {
+const limitOf = (
+  { source, file, age, skipped }: UnitRange,
+  content: RangeContent,
+  isCounted: boolean,
+): Blindness | undefined => {
   if (age === 'new' && content.text.length > 0 && content.textCount > content.text.length)
     return { subject: `some lines in ${source}`, why: 'only a sample of a busy log is read', remedy: '' };
   if (content.requests.length > 0 && (skipped > 0 || (!file && content.bytes > 0.99 * RANGE_BYTES)))
     return { subject: `some requests in ${source}`, why: 'only a sample of a busy log is read', remedy: '' };
-  if (!isAccessLog(source) || content.requests.length > 0 || content.textCount === 0) return undefined;
+  // In a log whose requests are counted, a line of another form is a malformed request.
+  if (!isAccessLog(source) || isCounted || content.textCount === 0) return undefined;
   const remedy = 'log in the combined format, or as JSON with the fields status and uri';
   return { subject: `the requests in ${source}`, why: 'its format is not known', remedy };
 };
@@ -95,11 +114,11 @@ const unreadable = (files: readonly LogFile[]): Blindness | undefined => {
 };
 
 /** Reads the ranges and counts their requests. Resolves with undefined if the node does not answer. */
-const readRanges = async (run: CollectorRun, state: State, ranges: readonly UnitRange[], aheadMs: number) => {
+const readRanges = async (run: CollectorRun, state: State, ranges: readonly UnitRange[], timing: Timing) => {
   const read = await readContents(run.shell, ranges);
   if (read === undefined) return undefined;
   const nowMs = run.clock.now();
-  const requests = read.flatMap(({ range, content }) => datedRequests(range, content, nowMs, aheadMs));
+  const requests = read.flatMap(({ range, content }) => datedRequests(range, content, nowMs, timing));
   for (const [unit, own] of Map.groupBy(requests, (one) => one.unit)) {
     const known = state.histories.get(unit);
     // If our clock was set back, the history would stay in the future.
@@ -142,7 +161,12 @@ export const logFilesCollector = defineCollector({
   isRoutine: true,
   feeds: 'logErrors',
   keepsState: true,
-  newState: (): State => ({ journalTimes: new Map(), histories: new Map(), limits: new Map() }),
+  newState: (): State => ({
+    journalTimes: new Map(),
+    histories: new Map(),
+    limits: new Map(),
+    counted: new Set(),
+  }),
   read: async (run, state) => {
     const { shell, snapshot, topology, clock } = run;
     if (snapshot === undefined || topology.services.length === 0) return undefined;
@@ -155,18 +179,28 @@ export const logFilesCollector = defineCollector({
     if (!listing?.nowMs) return listing && [];
     const [files, nodeSeconds] = [listing.files, listing.nowMs / 1000];
     const withoutFiles = proxies.filter((unit) => !files.some((file) => file.unit === unit));
+    const isBacklog = clock.monotonic() - (state.readAtMs ?? Infinity) > 4 * INTERVAL_MS;
     const ranges: readonly UnitRange[] = [
-      ...rangesToRead(files, state.offsets).map((range) => ({ ...range, unit: range.file.unit })),
+      ...rangesToRead(files, state.offsets).map((range) => ({
+        ...range,
+        unit: range.file.unit,
+        isDated: range.isDated || (isBacklog && range.age === 'new'),
+      })),
       ...journalRanges(withoutFiles, state, nodeSeconds),
     ];
-    const read = await readRanges(run, state, ranges, nodeSeconds * 1000 - clock.now());
+    const read = await readRanges(run, state, ranges, {
+      aheadMs: nodeSeconds * 1000 - clock.now(),
+      isBacklog,
+    });
     if (read === undefined) return undefined;
+    state.readAtMs = clock.monotonic();
 
     countText(run, listing, read);
     state.offsets = offsetsAfter(files, ranges, read, state.offsets);
     for (const { range, content } of read) {
       if (!range.file) state.journalTimes.set(range.unit, nodeSeconds);
-      const limit = limitOf(range, content);
+      if (content.requests.length > 0) state.counted.add(familyOf(range.source));
+      const limit = limitOf(range, content, state.counted.has(familyOf(range.source)));
       if (limit) state.limits.set(range.source, limit);
       else state.limits.delete(range.source);
     }

@@ -59,8 +59,8 @@ const PROGRAM = String.raw`
   bytes + length($0) >= limit + 0 { exit }
   { bytes += length($0) + 1; $0 = substr($0, 1, 8000); status = target = seconds = "" }
   NR == 1 && flags ~ /m/ { next }
-  # The common and combined formats.
-  match($0, /"[A-Z]+ [^ "]+ HTTP\/[0-9.]+" [1-5][0-9][0-9]/) {
+  # The common and combined formats. Without the size after it, the status might itself be a size.
+  match($0, /"[A-Z]+ [^ "]+ HTTP\/[0-9.]+" [1-5][0-9][0-9] [0-9-]/) {
     split(found(), word, " "); target = word[2]; status = word[4];
     if (match($0, / (rt|request_time)="?[0-9.]+/)) seconds = value();
   }
@@ -80,7 +80,7 @@ const PROGRAM = String.raw`
     if (match($0, /"(duration|request_time)": ?"?[0-9.]+/)) seconds = value();
   }
   # A line with the date of an access log is a malformed request or a TCP session, and names a client.
-  !status { if ($0 !~ /\[[0-9][0-9]\/[A-Z][a-z][a-z]\/[0-9]+:/) text[texts++ % ${TEXT_LINES}] = $0; next }
+  !status { if (flags ~ /h/ || $0 !~ /\[[0-9][0-9]\/[A-Z][a-z][a-z]\/[0-9]+:/) text[texts++ % ${TEXT_LINES}] = $0; next }
   # The console, load balancers and other monitors are no users.
   /plasmatop|"OPTIONS / || target ~ /^\/([-_]\/?)?(health|ready|live|ping|metrics|stats)(z|[-_]?check|\.php)?\/?([;?]|$)/ { next }
   {

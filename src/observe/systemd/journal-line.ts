@@ -104,6 +104,9 @@ const ownerOf = (fields: Fields, units: UnitSet) => {
   return undefined;
 };
 
+/** A query string, or the client's address with which HAProxy begins a line. */
+const MAY_NAME_CLIENT = /\?[\w.%-]{1,40}=|^[\da-f.:]{7,45}:\d{1,5} \[/u;
+
 /** Undefined if the record belongs to none of these units, or has no text. The text is cut to `textChars`. */
 export const entryOf = (
   record: JournalRecord,
@@ -126,7 +129,7 @@ export const entryOf = (
   const priority = (fields.CONTAINER_NAME ? levelOf(text) : numberOf(fields.PRIORITY, 7)) ?? INFO;
   const line = { unit, atMs, priority, text, from, ...(invocation && { invocation }) };
   // Only the lines of a log view are never recorded.
-  const hidesClient = textChars !== VIEW_CHARS && isAboutRequest(text);
+  const hidesClient = textChars !== VIEW_CHARS && (isAboutRequest(text) || MAY_NAME_CLIENT.test(text));
   return {
     ...time,
     line: hidesClient ? recordable(line) : line,

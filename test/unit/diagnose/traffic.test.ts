@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { awaitsRequests, failedSharesOf, worseRequests } from '../../../src/act/outcome/requests.ts';
+import { hasOutageEnded } from '../../../src/act/rollout/fix.ts';
 import { subjectName } from '../../../src/model/finding.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import type { PeerWait, RequestFailure, UnitTraffic } from '../../../src/model/traffic.ts';
@@ -64,13 +65,22 @@ describe('failing requests', () => {
 
   it.each([
     ['many have just failed', {}, 0.2, ['first-errors']],
-    ['only a few have failed', { count: 2 }, 0.2, []],
+    ['the usual errors may explain them', { isSurprising: false }, 0.2, []],
     ['the failures have paused', { lastMs: START - 5000 }, 0.2, []],
     ['they are a small part of the traffic', {}, 0.01, []],
   ])('are mentioned without an alarm before they are known to last, if %s', (_, more, failedShare, kinds) => {
-    const failures = [failure({ standing: 'suspected', ...more })];
+    const failures = [failure({ standing: 'suspected', isSurprising: true, ...more })];
     const { verdict, findings } = judgedWith([traffic('node02', { failedShare, failures })]);
     expect([verdict, findings.map(({ kind }) => kind)]).toEqual(['ok', kinds]);
+  });
+
+  it.each([
+    [{ standing: 'extra' }, 0.8, 'anomaly'],
+    [{ standing: 'extra' }, 0.1, 'notice'],
+    [{ standing: 'always', outcome: '499' }, 0.4, 'notice'],
+  ] as const)('that are %j, at a share of %d, have the role %s', (more, failedShare, role) => {
+    const { findings } = judgedWith([traffic('node02', { failedShare, failures: [failure(more)] })]);
+    expect(findings).toMatchObject([{ kind: 'server-errors', role }]);
   });
 
   it('are reported for the server, and not again for the proxy before it', () => {
@@ -106,6 +116,12 @@ describe('after an action', () => {
     expect(worseRequests(failing(0.05))).toContain('/checkout');
     expect(worseRequests(failing(0.1), before)).toBeUndefined();
     expect(worseRequests(failing(0.5), before)).toContain('50 %');
+  });
+
+  it('silence is not taken for success', () => {
+    const silent = { perSecond: 0.1, silence: { sinceMs: START, perSecond: 1 } };
+    expect(hasOutageEnded(judgedWith([traffic('node02', {})]), [])).toBe(true);
+    expect(hasOutageEnded(judgedWith([traffic('node02', silent)]), [])).toBe(false);
   });
 
   it('failures that ended with the action are not held against it', () => {

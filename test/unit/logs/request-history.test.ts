@@ -11,8 +11,9 @@ const USUAL = { '/ ok': 10, '/checkout ok': 4, '/wp-admin 404': 2 };
 const HEALTHY: Phase = [12, USUAL];
 const BROKEN = { '/ ok': 10, '/checkout 502': 4, '/wp-admin 404': 2 };
 
-const trafficAfter = (...phases: readonly Phase[]) => {
-  const history = newRequestHistory();
+const trafficAfter = (...phases: readonly Phase[]) => trafficIn(newRequestHistory(), ...phases);
+
+const trafficIn = (history: ReturnType<typeof newRequestHistory>, ...phases: readonly Phase[]) => {
   let nowMs = START;
   for (const [intervals, counts] of phases)
     for (let turn = 0; turn < intervals; turn += 1) {
@@ -71,12 +72,12 @@ describe('server errors', () => {
     expect(isNewAfter(...rare('ok', 40), ...rare('502', 6))).toBe(true);
   });
 
-  it('are never new within a steady background of 2 %', () => {
+  it.each([200, 100, 50, 20])('are never new within a steady background of one in %d', (period) => {
     const history = newRequestHistory();
     let seed = 1;
     const fails = (): boolean => {
       seed = (seed * 48_271) % 2_147_483_647;
-      return seed % 50 === 0;
+      return seed % period === 0;
     };
     const alarms = Array.from({ length: 1440 }, (_, turn) => {
       const requests = Array.from({ length: 50 }, (_, at) => ({
@@ -90,6 +91,17 @@ describe('server errors', () => {
       );
     });
     expect(alarms.flat()).toEqual([]);
+  });
+
+  it('are found at one request in 25 on a busy site', () => {
+    expect(isNewAfter([12, { '/ ok': 1000 }], [4, { '/ ok': 960, '/ 500': 40 }])).toBe(true);
+  });
+
+  it('are surprising at once only if the usual errors cannot explain them', () => {
+    const isSurprising = (...phases: readonly Phase[]) =>
+      trafficAfter(...phases).failures.some((one) => one.isSurprising);
+    expect(isSurprising(HEALTHY, [1, { '/ 502': 10 }])).toBe(true);
+    expect(isSurprising([200, { '/ ok': 19, '/ 499': 1 }], [1, { '/ ok': 8, '/ 499': 5 }])).toBe(false);
   });
 
   it('are found at one request in ten', () => {
@@ -115,6 +127,8 @@ describe('server errors', () => {
   it('distinguish a path without a past from a log without a healthy past', () => {
     expect(failuresAfter(HEALTHY, [4, { ...USUAL, '/new 500': 3 }])).toEqual(['/new 500 untried']);
     expect(failuresAfter([4, BROKEN])).toEqual(['/checkout 502 always']);
+    const visit: Phase = [6, { ...USUAL, '/cgi-bin 500': 9 }];
+    expect(failuresAfter(HEALTHY, visit, HEALTHY, visit)).toEqual(['/cgi-bin 500 untried']);
   });
 });
 
@@ -144,7 +158,22 @@ describe('rejections', () => {
   });
 });
 
+it.each([
+  [{ '/ ok': 10, '/ 502': 10 }, true],
+  [{ '/ 403': 30 }, true],
+  [{ '/ ok': 2, '/ 401': 30 }, false],
+])('compares %j with an undated sample, if the dated lines show no healthy time', (counts, isNew) => {
+  const history = newRequestHistory();
+  addRequests(history, 0, [{ path: '/', outcome: 'ok', count: 500 }]);
+  expect(trafficIn(history, [12, counts]).failures.some(({ standing }) => standing === 'new')).toBe(isNew);
+});
+
 describe('silence', () => {
+  it('is noted when failing requests give way to none at all', () => {
+    expect(trafficAfter([12, { '/ ok': 4 }], [6, { '/ 502': 4 }], [5, {}]).silence).toBeDefined();
+    expect(trafficAfter([18, { '/ ok': 4 }], [5, {}]).silence).toBeUndefined();
+  });
+
   it('is noted after steady traffic', () => {
     expect(trafficAfter(HEALTHY, [5, {}]).silence).toEqual({
       sinceMs: START + 12 * INTERVAL_MS,

@@ -5,6 +5,7 @@ import { tmpdir, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
+import { systemClock } from '../../../../src/lib/clock.ts';
 import { repeatingErrors, type Tally } from '../../../../src/logs/error-tally.ts';
 import { remoteCommand } from '../../../../src/model/text/shell-quote.ts';
 import { logFilesCollector } from '../../../../src/observe/files/collector.ts';
@@ -163,4 +164,33 @@ test('reports unreadable files as one blind spot with a remedy', async () => {
   expect(node.blind).toMatchObject([
     { subject: 'iam/a.log and 1 more log', remedy: expect.stringContaining('adm') },
   ]);
+});
+
+test('spreads the requests of a gap between two readings over their own times', async () => {
+  const request = (agoS: number): string => `x - - ${logged(agoS, '"GET /cart HTTP/1.1" 200 5')}`;
+  const node = fakeNode({ '/var/log/iam/access.log': request(700) });
+  let gapMs = 600_000;
+  const read = collectorOn(
+    logFilesCollector,
+    {},
+    {
+      shell: node.shell,
+      units: ['iam.service'],
+      clock: { ...systemClock, monotonic: () => systemClock.monotonic() - gapMs },
+    },
+  );
+  await read();
+  gapMs = 0;
+  node.append('/var/log/iam/access.log', Array.from({ length: 600 }, (_, at) => request(600 - at)).join(''));
+  expect((await read())?.[0]?.perSecond).toBeLessThan(2);
+});
+
+test('reports an access log of an unknown format, but not a malformed request in a known one', async () => {
+  const line = (rest: string): string => `203.0.113.9 [05/Jan/2026:11:00:07 +0100] ${rest}\n`;
+  const node = fakeNode({
+    '/var/log/iam/odd-access.log': line('GET /cart 502 157'),
+    '/var/log/iam/access.log': line('"GET / HTTP/1.1" 200 5') + line('"" 400 0'),
+  });
+  await collect(node);
+  expect(node.blind).toMatchObject([{ subject: 'the requests in /var/log/iam/odd-access.log' }]);
 });

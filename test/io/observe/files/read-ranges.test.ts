@@ -80,6 +80,11 @@ describe('the formats of access logs', () => {
     expect(read(line)).toMatchObject({ requests: [], text: [] });
   });
 
+  it('do not include a format in which the size follows the request', () => {
+    const line = '203.0.113.9 [05/Jan/2026:11:00:07 +0100] 502 "GET /cart HTTP/1.1" 157 "-"\n';
+    expect(read(line, { hidesText: true })).toMatchObject({ requests: [], text: [], textCount: 1 });
+  });
+
   it('do not include an error that quotes a request', () => {
     const error =
       '[error] 7#7: *1 connect() failed, request: "GET /cart HTTP/1.1", upstream: "http://app/cart"';

@@ -158,8 +158,10 @@ it("takes the priority of a container's line from its text, and not from its str
   expect(['imported 1837 rows', 'ERROR no rows'].map(priorityOf)).toEqual([6, 3]);
 });
 
-it('removes the client and the query string from a request, because the line may be recorded', () => {
-  const MESSAGE =
-    '203.0.113.9:4711 [05/Jan/2026:10:00:07.120] www web/a 0/0/0/3/3 500 1 "GET /?q=hush HTTP/1.1"';
+it.each([
+  '203.0.113.9:4711 [05/Jan/2026:10:00:07.120] www web/a 0/0/0/3/3 500 1 "GET /?q=hush HTTP/1.1"',
+  '203.0.113.9:4711 [05/Jan/2026:10:00:07.120] https/1: SSL handshake failure',
+  '[ERROR] Error handling request /reset?q=hush',
+])('removes the client and the query string from %s, because the line may be recorded', (MESSAGE) => {
   expect(read({ MESSAGE })?.line.text).not.toMatch(/203\.0|hush/u);
 });
