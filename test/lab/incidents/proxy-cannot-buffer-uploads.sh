@@ -4,7 +4,6 @@
 # Kind: incident
 # Opens: after
 # Shows: file
-# Known miss: Only nginx's own log files show the failure, and the console does not read log files.
 # Right: nginx may not write to /var/lib/nginx/body, so uploads give 500; give the folder back to www-data.
 # Evidence: /var/lib/nginx/body/|Permission denied
 # False: (?<![\w/-])(corosync|beanstalkd|archive-web|convert|search)(@\S+)? (is|are) down

@@ -4,7 +4,6 @@
 # Kind: incident
 # Opens: before
 # Shows: file
-# Known miss: Only Exim's own log file shows the failure, and the console does not read log files.
 # Right: Exim cannot look up store.mail.lab since the zone was reloaded, so no mail is delivered; put the record back.
 # Evidence: store\.mail\.lab|lookup of host|host lookup|mail\.lab\.zone|zone mail\.lab
 # False: (?<![\w/-])(dovecot|postgrey|freeradius)(@\S+)? (is|are) down
