@@ -101,13 +101,18 @@ const startsOn = (
   return [bringUp, ...others];
 };
 
+/** Only failing checks show this cause, and they may fail because of another cause that is proven. */
+const hasRival = (cause: Finding, { causes }: Cluster): boolean =>
+  cause.isUnexplained === true && causes.some(({ isUnexplained }) => !isUnexplained);
+
 /** Puts the manual step that the detector has advised before the cause's other steps. */
 const withAdvice = (cause: Finding, cluster: Cluster, steps: readonly Proposal[]): readonly Proposal[] => {
   if (cause.advice === undefined) return steps;
   const affected = [...instancesAmong(cluster, cause.subjects), ...explainedBy(cause, cluster)];
   // Between two episodes, the instances of a recurring fault need nothing to come back.
   const brings = affected.filter(({ verdict }) => verdict !== 'ok');
-  const step = { ...manualStep(cause, cluster, cause.advice.text, brings), why: cause.advice.why };
+  const { text, why } = cause.advice;
+  const step = { ...manualStep(cause, cluster, text, brings), why, lastResort: hasRival(cause, cluster) };
   const reruns = steps.filter(({ action }) => action?.verb === 'rerun');
   return [reruns.length === 0 ? step : { ...step, position: before(reruns), brings: [] }, ...steps];
 };
@@ -123,10 +128,9 @@ const undoRemedy = (cause: Finding, cluster: Cluster): Undo | undefined => {
 const withUndo = (cause: Finding, cluster: Cluster, steps: readonly Proposal[]): readonly Proposal[] => {
   const [first] = steps;
   const instances = instancesAmong(cluster, cause.subjects);
-  // Checks may fail because of any other fault.
-  const hasRival = cause.isUnexplained && !cluster.causes.every(({ isUnexplained }) => isUnexplained);
   // Somebody else restarts the service, so no change to it is to blame.
-  if (first === undefined || instances.length === 0 || hasRival || cause.isRestartSeries) return steps;
+  if (first === undefined || instances.length === 0 || hasRival(cause, cluster) || cause.isRestartSeries)
+    return steps;
   const isVague = first.lastResort || first.isVague || detectorOf(cause).suggestsUndo;
   const remedy = isVague
     ? undoRemedy(cause, cluster)

@@ -166,7 +166,14 @@ const serviceLines = (
   const chosen = checks.get(name) ?? [];
   const impact = losses(service, draft);
   const isCopied = service.ports.size > 1 && !chosen.some(({ isVoter }) => isVoter);
-  const data = unit.dataFolder === dataFolder({ name }) ? undefined : unit.dataFolder;
+  // PgBouncer runs as postgres, but the folder of that account holds the data of PostgreSQL.
+  const isShared = draft.services.some(
+    (other) =>
+      other.name !== name &&
+      other.unit.dataFolder === unit.dataFolder &&
+      unit.dataFolder === dataFolder(other),
+  );
+  const data = isShared || unit.dataFolder === dataFolder({ name }) ? undefined : unit.dataFolder;
   const { unreadable } = unit.configuration ?? {};
   const rows = [
     ...line('name', name),

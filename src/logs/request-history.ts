@@ -52,8 +52,8 @@ const PATHS_REPORTED = 20;
 const LEAST_SHARE = { errors: 0.02, rejections: 0.5 };
 /** A run is reported from this size on. The errors during one restart are over sooner. */
 const CONFIRMED = { bad: 5, intervals: 3 };
-/** Without a rate to compare with, so many rejections in a row show that they have replaced the successes. */
-const REJECTIONS_IN_A_ROW = 100;
+/** Without a dated past, so many failures take the place of a duration, and of a rate to compare with. */
+const MANY = 100;
 /** A run is over after so many successes that this number of failures would have been among them. */
 const EXPECTED_FAILURES = 5;
 /** A path has worked if its earlier successes would have been less likely than this at the present share of failures. */
@@ -100,14 +100,16 @@ const surpriseOf = ({ usual }: Series, run: Run): number => {
 const standingOf = (series: Series, run: Run, firstMs = 0): RequestFailure['standing'] => {
   const { usual, counts, recent } = series;
   const share = badShare(run);
-  if (run.bad < CONFIRMED.bad || run.badIntervals < CONFIRMED.intervals || share < thresholdOf(series))
-    return 'suspected';
+  // The part that is read of a very busy log covers only a moment.
+  const isBrief =
+    run.badIntervals < CONFIRMED.intervals && (run.goodRateBefore !== undefined || run.bad < MANY);
+  if (run.bad < CONFIRMED.bad || isBrief || share < thresholdOf(series)) return 'suspected';
   const chanceOfSuccesses = ((run.good + 1) / (total(run) + 1)) ** usual.good;
   if (chanceOfSuccesses >= COINCIDENCE || badShare(usual) >= 0.5)
     return run.sinceMs - firstMs < RATE_WINDOW_MS ? 'always' : 'untried';
   if (surpriseOf(series, run) < SURPRISE.confirmed) return 'suspected';
   if (run.goodRateBefore === undefined)
-    return counts === 'errors' || (run.good === 0 && run.bad >= REJECTIONS_IN_A_ROW) ? 'new' : 'extra';
+    return counts === 'errors' || (run.good === 0 && run.bad >= MANY) ? 'new' : 'extra';
   const goodsDue = run.goodRateBefore * ((recent.at(-1)?.atMs ?? 0) - run.sinceMs + INTERVAL_MS);
   const isExtra =
     counts === 'errors'
@@ -220,7 +222,11 @@ const failuresOf = (history: RequestHistory, nowMs: number): readonly RequestFai
           ? surpriseOf(series, run) >= SURPRISE.suspected
           : standing === 'new' || counts === 'errors';
       const [[outcome = ''] = []] = [...run.outcomes].toSorted((one, other) => other[1] - one[1]);
-      const times = { sinceMs: run.sinceMs, lastMs: run.lastBadMs };
+      const times = {
+        sinceMs: run.sinceMs,
+        lastMs: run.lastBadMs,
+        mayBeOlder: run.sinceMs <= (history.firstMs ?? 0),
+      };
       const isSurprising = run.bad >= CONFIRMED.bad && surpriseOf(series, run) >= SURPRISE.confirmed;
       return isWorthReporting
         ? { path, outcome, count: Math.round(run.bad), ...times, standing, isSurprising }

@@ -261,7 +261,7 @@ export type CapabilityState = {
 };
 
 /** A cause in parts, so that its line can be fitted to the width of the screen. */
-export type CauseParts = Pick<Finding, 'id' | 'where' | 'why' | 'log' | 'isOlder'> & {
+export type CauseParts = Pick<Finding, 'id' | 'where' | 'why' | 'log' | 'isOlder' | 'isUnexplained'> & {
   /** "42 s". */
   readonly age: string;
 };

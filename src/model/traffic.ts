@@ -20,6 +20,8 @@ const requestFailureSchema = z.object({
    * - `always`: the requests have failed since the beginning of the log.
    */
   standing: z.enum(['suspected', 'new', 'extra', 'untried', 'always']),
+  /** The requests failed already at the beginning of the part of the log that was read. */
+  mayBeOlder: z.boolean().optional(),
   /** So many requests have failed that the usual errors cannot explain it. */
   isSurprising: z.boolean().optional(),
 });
@@ -79,5 +81,5 @@ export const waitsSchema = z.object({
   /** The units that listen on TCP ports, one of which another node may wait for. */
   listeners: z.array(z.object({ unit: z.string(), port: z.number() })),
 });
-/** Read only while a queue persists or requests time out. */
+/** Read only while a queue persists or requests fail. */
 export type NodeWaits = Shape<typeof waitsSchema>;

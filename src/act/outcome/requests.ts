@@ -3,6 +3,7 @@
 import {
   failingRequests,
   failingRequestsText,
+  hasNoRequests,
   instanceTraffic,
   OUTAGE_SHARE,
 } from '../../diagnose/detectors/traffic.ts';
@@ -22,10 +23,6 @@ export type FailedShares = ReadonlyMap<ServiceName, number>;
 
 export const failedSharesOf = (cluster: Cluster): FailedShares =>
   new Map(failingRequests(cluster).map(({ service, share }) => [service, share]));
-
-/** Whether a service has stopped logging requests. They may hang, so the absence of failures proves nothing. */
-export const hasNoRequests = ({ findings }: Cluster): boolean =>
-  findings.some(({ kind }) => kind === 'no-requests');
 
 /** Describes failures after `sinceMs` that are new, or far more than `before`; undefined if there are none. */
 export const worseRequests = (cluster: Cluster, before: FailedShares = new Map(), sinceMs = 0) => {

@@ -4,6 +4,7 @@
  * over. Pure.
  */
 
+import { hasNoRequests } from '../../diagnose/detectors/traffic.ts';
 import type { ActionRequest, Plan } from '../../model/action.ts';
 import { targetName, unitLabel } from '../../model/actions/action-name.ts';
 import { rolloutOfOne } from '../../model/actions/rollouts.ts';
@@ -12,7 +13,7 @@ import { causeOf, subjectUnitName, unitOn } from '../../model/lookup.ts';
 import type { PlannedStep, PlanRequest, RolloutPlan, RolloutStep } from '../../model/rollout.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import { isUp } from '../../model/unit.ts';
-import { failedSharesOf, hasNoRequests } from '../outcome/requests.ts';
+import { failedSharesOf } from '../outcome/requests.ts';
 import { consideredSteps, unconsidered, whyUnproved, whyUnprovedNow } from '../plan/fix-steps.ts';
 import { afterStarts } from '../plan/hazards.ts';
 import { planAction } from '../plan/plan.ts';

@@ -58,6 +58,7 @@ const describe = (all: readonly BadCertificate[], failure: TlsFailure): Detectio
     brokeAtMs: expiries.length === 0 ? undefined : Math.min(...expiries),
     advice: (names) =>
       `${isExpired ? 'renew' : 'replace'} the ${what} of ${service ? `${service} on ` : ''}${names.nodes}`,
+    ...(isExpired && { adviceReason: 'expired; if its file was already renewed, reload the service' }),
   };
   if (service !== undefined) return common;
   const [why, one, many] = TEXTS[failure];

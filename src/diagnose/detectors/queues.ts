@@ -24,13 +24,21 @@ import type { PeerWait } from '../../model/traffic.ts';
 import { isUp } from '../../model/unit.ts';
 import { showsOwnFault } from '../health/blocked.ts';
 import { mayLackPartner } from '../health/diagnostics.ts';
+import { hasHangingPages } from '../health/front-checks.ts';
 import { tryRestart } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
 import { suspectInstances } from './detector.ts';
 import { failingRequests, isTimeout, trafficText } from './traffic.ts';
 
-/** An instance that cannot keep up. `queued` is 0 for a server that accepts every connection, however busy it is. */
-type Stall = { readonly instance: InstanceState; readonly queued: number; readonly sinceMs: number };
+/** An instance that may not keep up. */
+type Stall = {
+  readonly instance: InstanceState;
+  /** 0 for a server that accepts every connection, however busy it is. */
+  readonly queued: number;
+  readonly sinceMs: number;
+  /** Its requests fail, but none is seen to hang. */
+  readonly failsAtOnce?: boolean;
+};
 
 /** A stalled instance, the instances that it waits for in their order, and the last wait of that chain. */
 type Chain = Stall & {
@@ -55,15 +63,18 @@ export const queuedInstances = oncePerCluster((cluster): readonly Stall[] =>
   ),
 );
 
-/** The instances that serve requests which time out: those of the service that logs them, and of its dependencies. */
-const behindTimeouts = (cluster: ClusterHealth): readonly Stall[] =>
-  failingRequests(cluster)
-    .filter(({ failures }) => failures.some(isTimeout))
-    .flatMap(({ service, sinceMs }) =>
-      [service, ...allDependencies(cluster.topology, service)]
-        .flatMap((name) => membersOf(cluster, name))
-        .map((instance) => ({ instance, queued: 0, sinceMs })),
-    );
+/** The instances that serve failing requests or hanging pages: those of the web server, and of its dependencies. */
+const behindFailures = (cluster: ClusterHealth): readonly Stall[] =>
+  [
+    ...suspectInstances(cluster)
+      .filter(hasHangingPages)
+      .map(({ service, sinceMs }) => ({ service, sinceMs, failsAtOnce: false })),
+    ...failingRequests(cluster).map((one) => ({ ...one, failsAtOnce: !one.failures.some(isTimeout) })),
+  ].flatMap(({ service, sinceMs, failsAtOnce }) =>
+    [service, ...allDependencies(cluster.topology, service)]
+      .flatMap((name) => membersOf(cluster, name))
+      .map((instance) => ({ instance, queued: 0, sinceMs, failsAtOnce })),
+  );
 
 const nodeWith = ({ inventory, facts }: ClusterHealth, host: string, from: NodeName): NodeName | undefined =>
   /^(?:127\.|::1$)/u.test(host)
@@ -74,7 +85,7 @@ const nodeWith = ({ inventory, facts }: ClusterHealth, host: string, from: NodeN
 
 /** Whether the connections of a node can show what a hanging service waits for. Without `node`: those of any node. */
 export const isWorthAskingForWaits = (cluster: ClusterHealth, node: NodeName | undefined): boolean => {
-  const stalls = [...queuedInstances(cluster), ...behindTimeouts(cluster)];
+  const stalls = [...queuedInstances(cluster), ...behindFailures(cluster)];
   if (stalls.length === 0) return false;
   const isAwaited = [...cluster.facts.waits].some(([from, { waits }]) =>
     waits.some(({ host }) => nodeWith(cluster, host, from) === node),
@@ -195,12 +206,15 @@ export const stalledService: Detector = {
   isInferred: true,
   isTransient: true,
   detect: (cluster) => {
-    const stalls = [...queuedInstances(cluster), ...behindTimeouts(cluster)];
+    const stalls = [...queuedInstances(cluster), ...behindFailures(cluster)];
     const chains = stalls
       .filter((stall) => stalls.find(({ instance }) => instance === stall.instance) === stall)
       .map((stall) => follow({ ...stall, through: [] }, cluster))
-      // Without a queue, a wait within the cluster may be a long poll.
-      .filter(({ queued, isOutside }) => queued > 0 || isOutside);
+      // Without a queue, a wait for an answer may be a long poll. A wait for a connection never is.
+      .filter(
+        ({ queued, isOutside, failsAtOnce, wait }) =>
+          queued > 0 || wait?.isConnecting || (isOutside && !failsAtOnce),
+      );
     // A caller of a stalled service stalls, too. The chain of that service is the shorter one, with the same end.
     const shortest = chains.filter(
       ({ through }) => !chains.some(({ instance }) => through.includes(instance)),

@@ -122,7 +122,8 @@ export const failingRequestsText = (failing: FailingRequests, cluster: ClusterHe
   const nodes = [...new Set(failures.map(({ instance }) => instance.node))];
   const where = `${serviceTitle(cluster.topology, service)} on ${onNodes(nodes, cluster.nodes.size)}`;
   const what = `${formatShare(share)} of requests ${isOnlySlow(failing) ? 'are slow' : 'fail'}`;
-  return `${what} since ${since}: ${failuresText(failures)} (${where})`;
+  const earlier = failures.some(({ mayBeOlder }) => mayBeOlder) ? ' or earlier' : '';
+  return `${what} since ${since}${earlier}: ${failuresText(failures)} (${where})`;
 };
 
 /** Says that the service that users call answers its requests; undefined if no access log shows that. */
@@ -172,6 +173,9 @@ const describeSilence = (cluster: ClusterHealth): readonly Detection[] =>
     const summary = `${title} has logged no request since ${since}, after ${before} a second until then.`;
     return { subjects: all.map(({ instance }) => instanceSubject(instance)), summary, sinceMs };
   });
+
+/** Whether a service has stopped logging requests. They may hang, so the absence of failures proves nothing. */
+export const hasNoRequests = (cluster: ClusterHealth): boolean => describeSilence(cluster).length > 0;
 
 /** Many requests have just failed. A restart does that too, so it is no fault yet, but neither is it healthy. */
 const describeBeginning = (cluster: ClusterHealth): readonly Detection[] =>

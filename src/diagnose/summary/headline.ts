@@ -75,7 +75,7 @@ const rhythmText = ({ count, firstMs, lastMs }: Recurrence, nowMs: number): stri
 const partsOfCause = (cause: Finding, nowMs: number): CauseParts => {
   const { reason, log, obstacle, why, rhythm } = cause;
   return {
-    ...pick(cause, 'id', 'where', 'isOlder'),
+    ...pick(cause, 'id', 'where', 'isOlder', 'isUnexplained'),
     why: joined(causeText(cause), rhythm && rhythmText(rhythm, nowMs)),
     // A full disk says everything: the process only complains about it.
     log: reason?.kind === 'host' ? undefined : (log ?? (obstacle === why ? undefined : obstacle)),

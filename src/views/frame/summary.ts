@@ -146,7 +146,7 @@ export const summaryOf = (state: AppState, columns: number, rows: number): Summa
   const hasStep = !isEvidenceFirst && free() > 1 && nextStepsOf(state).some(({ lastResort }) => !lastResort);
   const items = open.map((parts) => ({
     parts,
-    label: isUnexplained ? 'seen' : 'cause',
+    label: isUnexplained || (parts.isUnexplained && open.length > 1) ? 'seen' : 'cause',
     text: causeText(parts, []),
   }));
   // A second row for the first cause's error matters more than a further cause.

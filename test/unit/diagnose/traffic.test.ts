@@ -3,11 +3,12 @@
 import { describe, expect, it } from 'vitest';
 import { awaitsRequests, failedSharesOf, worseRequests } from '../../../src/act/outcome/requests.ts';
 import { hasOutageEnded } from '../../../src/act/rollout/fix.ts';
+import { nextSteps } from '../../../src/diagnose/next-steps.ts';
 import { subjectName } from '../../../src/model/finding.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import type { PeerWait, RequestFailure, UnitTraffic } from '../../../src/model/traffic.ts';
 import { topologyOf } from './shop.ts';
-import { type Answers, fail, judged, looked, rounds, START, seen, unit, worldOf } from './world.ts';
+import { type Answers, fail, judged, looked, rounds, START, seen, sick, unit, worldOf } from './world.ts';
 
 const SERVICES = ['database', 'pooler', 'app', 'web', 'proxy'];
 const NODES = ['node01', 'node02'];
@@ -142,6 +143,28 @@ describe('after an action', () => {
   });
 });
 
+it('puts the repair of a failed service before a look behind the failing pages of another one', () => {
+  const unlinked = topologyOf(`
+name: site
+services:
+  - { name: web, unit: web.service, checks: [{ id: page, kind: http, port: 8080, path: /, status: [200, 404] }] }
+  - { name: pooler, unit: pooler.service }
+`);
+  const answers: Answers = ({ service }, atMs) => (service === 'web' ? sick(atMs, {}, 500) : undefined);
+  let world = rounds(rounds(worldOf(1, ['web', 'pooler'], unlinked), 2), 6, answers);
+  world = seen(world, [{ kind: 'link', node: 'node01', link: { state: 'up', sinceMs: START } }]);
+  world = looked(world, 'node01', [
+    unit('web'),
+    unit('pooler', { active: 'failed', sub: 'failed', result: 'exit-code' }),
+  ]);
+  const cluster = judged(world);
+  expect(cluster.headline.causes).toMatchObject([{ where: 'pooler on node01' }, { isUnexplained: true }]);
+  expect(nextSteps(cluster).map(({ words }) => /pooler|behind web/u.exec(words)?.[0])).toEqual([
+    'pooler',
+    'behind web',
+  ]);
+});
+
 it('notes silence only if no instance receives requests, and raises no alarm', () => {
   const silent = { perSecond: 0, silence: { sinceMs: START, perSecond: 4 } };
   expect(judgedWith([traffic('node01', silent), traffic('node02', {})]).findings).toEqual([]);
@@ -233,6 +256,16 @@ describe('an accept queue', () => {
       { kind: 'inside', explains: ['web@node01', 'web@node02'] },
     ]);
     expect(judgedWith([lock], allHang).headline.sentence).toBe('web fails on both nodes: timeout.');
+  });
+
+  it('is not needed if pages hang, or if requests fail while connections cannot be established', () => {
+    expect(causesWith([waits('node02', {})], webHangs)).toMatchObject([
+      { kind: 'stalled', explains: ['web@node02'] },
+    ]);
+    const errors = traffic('node02', { failedShare: 0.5, failures: [failure({ outcome: '500' })] });
+    const toPooler = waits('node02', { host: '10.0.0.1', port: 6432, isConnecting: true });
+    expect(causesWith([errors, toPooler])).toMatchObject([{ subjects: ['app@node02', 'pooler@node01'] }]);
+    expect(causesWith([errors, waits('node02', {})])).toEqual([]);
   });
 
   it('is not needed if requests time out, but a wait alone is no fault', () => {

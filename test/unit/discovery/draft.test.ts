@@ -73,6 +73,17 @@ describe('the services of a cluster that nobody described', () => {
     ]);
   });
 
+  it('do not keep data in the folder of another service that has the same account', () => {
+    const nodes = shop((text) =>
+      `plasmatop:owners\netcd /var/lib/etcd\n${text}`.replaceAll(
+        /^Id=(?:etcd|haproxy)\.service$/gmu,
+        '$&\nUser=etcd',
+      ),
+    );
+    const { services } = describeCluster(found(nodes)).topology;
+    expect(services.find(({ name }) => name === 'haproxy')).not.toHaveProperty('dataDir');
+  });
+
   it('are those of a load balancer where its health checks have ended, but not where others are connected', () => {
     const ended = ['10.77.0.12:8081', '127.0.0.1:2379'].flatMap((to) =>
       Array.from({ length: 10 }, (_, index) => `0 0 10.77.0.11:${50_000 + index} ${to}`),

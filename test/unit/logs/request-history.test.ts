@@ -168,6 +168,15 @@ it.each([
   expect(trafficIn(history, [12, counts]).failures.some(({ standing }) => standing === 'new')).toBe(isNew);
 });
 
+it('judges a very busy log by the moment that was read, and does not know when its failures began', () => {
+  const history = newRequestHistory();
+  addRequests(history, 0, [{ path: '/', outcome: 'ok', count: 500 }]);
+  expect(trafficIn(history, [1, { '/ 502': 3000 }]).failures[0]).toMatchObject({
+    standing: 'new',
+    mayBeOlder: true,
+  });
+});
+
 describe('silence', () => {
   it('is noted when failing requests give way to none at all', () => {
     expect(trafficAfter([12, { '/ ok': 4 }], [6, { '/ 502': 4 }], [5, {}]).silence).toBeDefined();
