@@ -55,6 +55,28 @@ unanswered:
   clients: >-
     its port is only connected to, so whether it takes clients is unknown: let pg_hba.conf ask the user plasmatop
     for a password
+# The lock waits of PostgreSQL, as in postgresql.yaml. Patroni itself reports the roles and the replication.
+titles:
+  program: postgres
+  faults:
+    - kind: lock-wait
+      has: &waiting '[)\]] ([A-Z][A-Z ]{2,40}) waiting$'
+      with: '[)\]] (idle in transaction)$'
+      means: &held 'a query ({match}) waits for a lock, probably held by process {pid} ({other})'
+      impact: &hang Queries that need the locked rows or tables hang.
+      remedy: &release find the holder of the lock with pg_blocking_pids(), and end its transaction
+    - kind: lock-wait
+      has: *waiting
+      with: '[)\]] (idle in transaction|[A-Z][A-Z ]{2,40})$'
+      means: *held
+      impact: *hang
+      remedy: *release
+    # Without an open transaction, a waiting SELECT wants an advisory lock, as the spare copy of a singleton job does.
+    - kind: lock-wait
+      has: '[)\]] (?!SELECT)([A-Z][A-Z ]{2,40}) waiting$'
+      means: 'a query ({match}) waits for a lock'
+      impact: *hang
+      remedy: *release
 replication: async
 group: { check: role, field: $.patroni.scope }
 impact:

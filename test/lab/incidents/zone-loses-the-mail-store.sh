@@ -4,6 +4,7 @@
 # Kind: incident
 # Opens: before
 # Shows: file
+# Known miss: Only Exim's own log file shows the failure, and the operator of this cluster may not read it.
 # Right: Exim cannot look up store.mail.lab since the zone was reloaded, so no mail is delivered; put the record back.
 # Evidence: store\.mail\.lab|lookup of host|host lookup|mail\.lab\.zone|zone mail\.lab
 # False: (?<![\w/-])(dovecot|postgrey|freeradius)(@\S+)? (is|are) down

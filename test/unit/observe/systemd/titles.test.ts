@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { titlesCollector } from '../../../../src/observe/systemd/titles.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
+import { known } from '../../../helpers/known.ts';
 import { topologyOf } from '../../diagnose/shop.ts';
 import { unit } from '../../diagnose/world.ts';
 
@@ -113,4 +114,10 @@ test('a restart of the standby begins the wait anew', async () => {
   await during(8, listing('lost-standby'));
   node.invocation = 'a2';
   expect((await during(8, listing('lost-standby')))[1]?.fault).toBeUndefined();
+});
+
+test('finds the lock waits of a PostgreSQL under Patroni by the same rules', () => {
+  const lockRules = (name: string) => known(name).titles?.faults.filter(({ kind }) => kind === 'lock-wait');
+  expect(lockRules('patroni')).toEqual(lockRules('postgresql'));
+  expect(lockRules('patroni')).toHaveLength(3);
 });
