@@ -38,6 +38,8 @@ const TOO_MANY = {
   remedy: '',
 };
 
+const NO_OWNER = { why: 'it belongs to no known service', remedy: 'name it under logs: in the topology' };
+
 type State = HintCache & {
   offsets?: Offsets;
   /** By unit: until when its journal has been read, in seconds on the node's wall clock. */
@@ -206,9 +208,10 @@ export const logFilesCollector = defineCollector({
     }
     for (const source of state.limits.keys())
       if (!units.includes(source) && !files.some(({ path }) => path === source)) state.limits.delete(source);
-    const isIdle = files.length + state.histories.size === 0;
+    const isIdle = files.length + state.histories.size === 0 && !listing.ownerless;
     state.idle = isIdle ? { units: unitList, atMs: clock.monotonic() } : undefined;
     shell.cannotSee(unreadable(files));
+    if (listing.ownerless) shell.cannotSee({ subject: listing.ownerless, ...NO_OWNER });
     shell.cannotSee(listing.isCut ? TOO_MANY : undefined);
     for (const limit of state.limits.values()) shell.cannotSee(limit);
     return [...state.histories].map(([unit, history]) => ({ unit, ...trafficOf(history, clock.now()) }));

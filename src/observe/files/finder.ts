@@ -6,7 +6,7 @@ import { isSystemOrJob, serviceByUnit } from '../../model/topology/graph.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import type { NodeShell } from '../systemd/shell.ts';
 import { isPlainPath } from '../systemd/unit-files.ts';
-import { familyOf, isCompressed, type LogFile } from './follow.ts';
+import { familyOf, isAccessLog, isCompressed, type LogFile } from './follow.ts';
 import { namesOf, ownerByName } from './owner.ts';
 
 /** The units of a node that may have log files, and the paths that the topology names for them. */
@@ -103,15 +103,19 @@ export const listFiles = async (shell: NodeShell, owners: LogOwners, cache: Hint
     ...(more?.parts.files ?? []),
     ...closed.map(([, path], at) => `0:${at} 0 0 - - ${path}`),
   ];
+  const ownerless: string[] = [];
   const found = lines.flatMap((line, at): LogFile | [] => {
     const [, id, bytes, written, zone = '', account = '', path = ''] = LISTED.exec(line) ?? [];
     const unit = id && !isCompressed(path) && ownerOf(path, account, hints, owners);
+    if (unit === undefined && isAccessLog(path) && isPlainPath(path) && bytes !== '0') ownerless.push(path);
     const file = { path, zone, bytes: Number(bytes), writtenMs: Number(written) * 1000 };
     return id && unit ? { ...file, id, unit, isReadable: lines[at + 1] === 'readable' } : [];
   });
   const newest = found.toSorted((one, other) => other.writtenMs - one.writtenMs).slice(0, FILES_MAX);
   return {
     files: newest,
+    /** An access log that belongs to none of the units, as that of a web server that a cluster manager starts. */
+    ownerless: ownerless.toSorted()[0],
     isCut: found.length > FILES_MAX,
     nowMs: Math.round(Number.parseFloat(parts.date[0] ?? '') * 1000) || 0,
   };

@@ -4,6 +4,7 @@
 # Kind: incident
 # Opens: after
 # Shows: file
+# Known miss: Only nginx's log files show the failure. Pacemaker runs this nginx without a unit, so they belong to no service.
 # Right: nginx may not write to /var/lib/nginx/body, so uploads give 500; give the folder back to www-data.
 # Evidence: /var/lib/nginx/body/|Permission denied
 # False: (?<![\w/-])(corosync|beanstalkd|archive-web|convert|search)(@\S+)? (is|are) down

@@ -194,3 +194,9 @@ test('reports an access log of an unknown format, but not a malformed request in
   await collect(node);
   expect(node.blind).toMatchObject([{ subject: 'the requests in /var/log/iam/odd-access.log' }]);
 });
+
+test('reports an access log that belongs to no service', async () => {
+  const node = fakeNode({ '/var/log/other/access.log': 'x\n', '/var/log/other/error.log': 'x\n' });
+  await collect(node);
+  expect(node.blind).toMatchObject([{ subject: '/var/log/other/access.log' }]);
+});
