@@ -15,6 +15,7 @@ import {
   membersOf,
   oncePerCluster,
 } from '../../model/lookup.ts';
+import type { FaultSeries } from '../../model/series.ts';
 import { plural } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { allDependencies, portsOf, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
@@ -157,7 +158,9 @@ const victimsOf = (stalled: readonly InstanceState[], cluster: ClusterHealth): r
 const describe = (chains: readonly Chain[], cluster: ClusterHealth): Detection => {
   const first = chains[0] as Chain;
   const { service } = first.instance;
-  const stalled = [...new Set(chains.map(({ instance }) => instance))];
+  const stalled = [...new Set(chains.map(({ instance }) => instance))].toSorted((a, b) =>
+    a.node.localeCompare(b.node),
+  );
   const involved = [...new Set(chains.flatMap(({ instance, through }) => [instance, ...through]))];
   const awaited = awaitedText(first, cluster);
   const queued = chains.reduce((sum, chain) => sum + chain.queued, 0);
@@ -201,11 +204,23 @@ const describe = (chains: readonly Chain[], cluster: ClusterHealth): Detection =
   };
 };
 
+/** Workers that give up together empty the queue for a moment, so the end of a stall is doubted for this long, ms. */
+const DOUBT_MS = 30_000;
+
+const describeEnded = (
+  { subjects, services: [name = ''], why }: FaultSeries,
+  cluster: ClusterHealth,
+): Detection => ({
+  subjects,
+  role: 'anomaly',
+  summary: `${serviceTitle(cluster.topology, name)} has just recovered from a stall: ${why}.`,
+});
+
 export const stalledService: Detector = {
   kind: 'stalled',
   isInferred: true,
   isTransient: true,
-  detect: (cluster) => {
+  detect: (cluster, series) => {
     const stalls = [...queuedInstances(cluster), ...behindFailures(cluster)];
     const chains = stalls
       .filter((stall) => stalls.find(({ instance }) => instance === stall.instance) === stall)
@@ -223,6 +238,10 @@ export const stalledService: Detector = {
       shortest,
       (chain) => `${chain.instance.service} ${awaitedText(chain, cluster)}`,
     );
+    const recent = series.find(
+      ({ kind, endedMs = cluster.atMs }) => kind === 'stalled' && cluster.atMs - endedMs < DOUBT_MS,
+    );
+    if (alike.size === 0 && recent) return [describeEnded(recent, cluster)];
     return [...alike.values()].map((same) => describe(same, cluster));
   },
   steps: (cause, cluster) =>

@@ -22,14 +22,15 @@ services:
   - { name: proxy, unit: proxy.service, needs: [web], checks: [{ id: port, kind: tcp, port: 443 }] }
 `);
 
-const judgedWith = (observations: readonly Observation[], answers?: Answers) => {
+const worldWith = (observations: readonly Observation[], answers?: Answers) => {
   let world = rounds(rounds(worldOf(2, SERVICES, site), 2), 6, answers);
   for (const node of NODES) {
     const units = SERVICES.map((name) => unit(name));
     world = seen(looked(world, node, units), [{ kind: 'link', node, link: { state: 'up', sinceMs: START } }]);
   }
-  return judged(seen(world, observations));
+  return seen(world, observations);
 };
+const judgedWith = (...given: Parameters<typeof worldWith>) => judged(worldWith(...given));
 
 const causesWith = (...given: Parameters<typeof judgedWith>) =>
   judgedWith(...given).causes.map(({ kind, subjects, explains, advice }) => ({
@@ -216,6 +217,15 @@ describe('an accept queue', () => {
       causes: [],
       findings: [{ kind: 'stalled', role: 'anomaly' }],
     });
+  });
+
+  it('is mentioned for a while after it has emptied, because it may fill again', () => {
+    const stalled = worldWith([queue]);
+    const emptied = seen({ ...stalled, previous: judged(stalled) }, [{ ...queue, answer: [] }]);
+    const kindsAfter = (count: number) =>
+      judged(rounds(emptied, count)).findings.map(({ kind, role }) => `${kind} ${role}`);
+    expect([kindsAfter(0), kindsAfter(5)]).toEqual([['stalled anomaly'], ['stalled anomaly']]);
+    expect(kindsAfter(20)).not.toContain('stalled anomaly');
   });
 
   it('is followed from node to node', () => {
