@@ -221,6 +221,9 @@ export const stalledService: Detector = {
   isInferred: true,
   isTransient: true,
   detect: (cluster, series) => {
+    const recent = series.find(
+      ({ kind, endedMs = cluster.atMs }) => kind === 'stalled' && cluster.atMs - endedMs < DOUBT_MS,
+    );
     const stalls = [...queuedInstances(cluster), ...behindFailures(cluster)];
     const chains = stalls
       .filter((stall) => stalls.find(({ instance }) => instance === stall.instance) === stall)
@@ -228,7 +231,7 @@ export const stalledService: Detector = {
       // Without a queue, a wait for an answer may be a long poll. A wait for a connection never is.
       .filter(
         ({ queued, isOutside, failsAtOnce, wait }) =>
-          queued > 0 || wait?.isConnecting || (isOutside && !failsAtOnce),
+          queued > 0 || wait?.isConnecting || (isOutside && (!failsAtOnce || recent)),
       );
     // A caller of a stalled service stalls, too. The chain of that service is the shorter one, with the same end.
     const shortest = chains.filter(
@@ -237,9 +240,6 @@ export const stalledService: Detector = {
     const alike = Map.groupBy(
       shortest,
       (chain) => `${chain.instance.service} ${awaitedText(chain, cluster)}`,
-    );
-    const recent = series.find(
-      ({ kind, endedMs = cluster.atMs }) => kind === 'stalled' && cluster.atMs - endedMs < DOUBT_MS,
     );
     if (alike.size === 0 && recent) return [describeEnded(recent, cluster)];
     return [...alike.values()].map((same) => describe(same, cluster));

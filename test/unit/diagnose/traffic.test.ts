@@ -228,6 +228,13 @@ describe('an accept queue', () => {
     expect(kindsAfter(20)).not.toContain('stalled anomaly');
   });
 
+  it('is not needed to keep the blame on an outside host, while requests fail that have waited for it', () => {
+    const errors = traffic('node02', { failedShare: 0.5, failures: [failure({ outcome: '500' })] });
+    const stalled = worldWith([queue, errors, waits('node02', {})]);
+    const emptied = seen({ ...stalled, previous: judged(stalled) }, [{ ...queue, answer: [] }]);
+    expect(judged(emptied).causes).toMatchObject([{ kind: 'stalled' }]);
+  });
+
   it('is followed from node to node', () => {
     const toPooler = waits('node02', { host: '10.0.0.1', port: 6432 });
     const toDatabase = waits('node01', { unit: 'pooler.service', host: '127.0.0.1', port: 5432 });

@@ -14,7 +14,8 @@ it('measures a page that fails on one node, also afterwards, and sees it recover
   const served = () => sh('node02', 'grep -c "GET /product.* 200 " /var/log/nginx/access.log || true');
   await expect.poll(async () => Number(await served())).toBeGreaterThan(10);
   await sh('node02', `sed -i.good "s#case '/product':#& page('Broken', '', 500);#" ${page}`);
-  const failing = /\d+ % of requests fail since \d\d:\d\d(?: or earlier)?: \/product returns 500 \(nginx on node02\)/u;
+  const failing =
+    /\d+ % of requests fail since \d\d:\d\d(?: or earlier)?: \/product returns 500 \(nginx on node02\)/u;
   await session.until(failing);
   expect((await desk.status()).headline.sentence).toMatch(failing);
   await sh('node02', `cp ${page}.good ${page}`);
