@@ -64,7 +64,7 @@ it('counts the causes that a small terminal has no rows for', () => {
 it('lists a milder cause beside the one that broke the quorum, and counts it for scripts', () => {
   const store = sampleStore('quorum-lost');
   expect(mount(store).text()).toMatch(
-    /cause {2}chainfire on node02, node03[\s\S]*cause {2}flashdns on node02/u,
+    /cause {2}chainfire on node02, node03[\s\S]*seen {3}flashdns on node02/u,
   );
   expect(store.getState().cluster.headline.cause).toMatch(/\+1 more$/u);
 });
