@@ -74,7 +74,9 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
     const isRejected = isRejection(result, isUsualPort) || (await ignoresHttp(probe, target, result, signal));
     if (signal.aborted || !isRejected) return result;
     const firstMs = Math.min(now(), before?.firstMs ?? Infinity);
-    const pauseMs = Math.min(PAUSE.maxMs, Math.max(PAUSE.minMs, PAUSE.factor * (now() - firstMs)));
+    // Repeated failed logins look like an attack, so a login gets the longest pause at once.
+    const leastMs = result.answer?.kind === 'text' ? PAUSE.maxMs : PAUSE.minMs;
+    const pauseMs = Math.min(PAUSE.maxMs, Math.max(leastMs, PAUSE.factor * (now() - firstMs)));
     rejections.set(key, { result, firstMs, untilMs: now() + pauseMs });
     for (const [old, { untilMs }] of rejections) if (now() - untilMs > PAUSE.maxMs) rejections.delete(old);
     saveState(file, [...rejections]);

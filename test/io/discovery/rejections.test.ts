@@ -160,6 +160,17 @@ it.each([
   expect([await start(), requests.length]).toEqual([[kind], logins]);
 });
 
+it('repeats a rejected login only once a day', async () => {
+  const { port, requests } = await recording((socket) => socket.end(recorded('postgresql-no-password')));
+  const { start } = watching('postgresql.service', [port]);
+  const logins: number[] = [];
+  for (const hours of [0, 1, 23, 25]) {
+    await start({ nowMs: hours * 60 * MINUTE_MS });
+    logins.push(requests.splice(0).filter((request) => request.includes('user\0plasmatop')).length);
+  }
+  expect(logins).toEqual([1, 0, 0, 1]);
+});
+
 it('sends no HTTP or TLS to the PostgreSQL of a Patroni whose API does not answer', async () => {
   const api = await recording((socket) => socket.destroy());
   const database = await recording((socket) => socket.end(recorded('postgresql-no-password')));
