@@ -53,7 +53,7 @@ const LEAST_SHARE = { errors: 0.02, rejections: 0.5 };
 /** A run is reported from this size on. The errors during one restart are over sooner. */
 const CONFIRMED = { bad: 5, intervals: 3 };
 /** Without a dated past, so many failures take the place of a duration, and of a rate to compare with. */
-const MANY = 100;
+const FAILURES_WITHOUT_PAST = 100;
 /** A run is over after so many successes that this number of failures would have been among them. */
 const EXPECTED_FAILURES = 5;
 /** A path has worked if its earlier successes would have been less likely than this at the present share of failures. */
@@ -102,14 +102,15 @@ const standingOf = (series: Series, run: Run, firstMs = 0): RequestFailure['stan
   const share = badShare(run);
   // The part that is read of a very busy log covers only a moment.
   const isBrief =
-    run.badIntervals < CONFIRMED.intervals && (run.goodRateBefore !== undefined || run.bad < MANY);
+    run.badIntervals < CONFIRMED.intervals &&
+    (run.goodRateBefore !== undefined || run.bad < FAILURES_WITHOUT_PAST);
   if (run.bad < CONFIRMED.bad || isBrief || share < thresholdOf(series)) return 'suspected';
   const chanceOfSuccesses = ((run.good + 1) / (total(run) + 1)) ** usual.good;
   if (chanceOfSuccesses >= COINCIDENCE || badShare(usual) >= 0.5)
     return run.sinceMs - firstMs < RATE_WINDOW_MS ? 'always' : 'untried';
   if (surpriseOf(series, run) < SURPRISE.confirmed) return 'suspected';
   if (run.goodRateBefore === undefined)
-    return counts === 'errors' || (run.good === 0 && run.bad >= MANY) ? 'new' : 'extra';
+    return counts === 'errors' || (run.good === 0 && run.bad >= FAILURES_WITHOUT_PAST) ? 'new' : 'extra';
   const goodsDue = run.goodRateBefore * ((recent.at(-1)?.atMs ?? 0) - run.sinceMs + INTERVAL_MS);
   const isExtra =
     counts === 'errors'

@@ -3,9 +3,9 @@
 import {
   failingRequests,
   failingRequestsText,
-  hasNoRequests,
   instanceTraffic,
   OUTAGE_SHARE,
+  silentServices,
 } from '../../diagnose/detectors/traffic.ts';
 import { pause } from '../../lib/pause.ts';
 import { INTERVAL_MS } from '../../logs/request-history.ts';
@@ -70,9 +70,8 @@ export const withRequests = (
       return { outcome: 'not-healthy', message: `${end.message}, but ${newFailures}` };
     if (before.size === 0) return end;
     const failures = worseRequests(cluster());
-    const relief = hasNoRequests(cluster())
-      ? 'but no request has been logged since'
-      : 'requests no longer fail';
+    const isSilent = silentServices(cluster()).some((service) => before.has(service));
+    const relief = isSilent ? 'but no request has been logged since' : 'requests no longer fail';
     return {
       ...end,
       message: `${end.message}; ${failures === undefined ? relief : `but still ${failures}`}`,

@@ -4,14 +4,14 @@
  * over. Pure.
  */
 
-import { hasNoRequests } from '../../diagnose/detectors/traffic.ts';
+import { silentServices } from '../../diagnose/detectors/traffic.ts';
 import type { ActionRequest, Plan } from '../../model/action.ts';
 import { targetName, unitLabel } from '../../model/actions/action-name.ts';
 import { rolloutOfOne } from '../../model/actions/rollouts.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { causeOf, subjectUnitName, unitOn } from '../../model/lookup.ts';
 import type { PlannedStep, PlanRequest, RolloutPlan, RolloutStep } from '../../model/rollout.ts';
-import { serviceByUnit } from '../../model/topology/graph.ts';
+import { allDependencies, serviceByUnit } from '../../model/topology/graph.ts';
 import { isUp } from '../../model/unit.ts';
 import { failedSharesOf } from '../outcome/requests.ts';
 import { consideredSteps, unconsidered, whyUnproved, whyUnprovedNow } from '../plan/fix-steps.ts';
@@ -179,7 +179,10 @@ export const hasOutageEnded = (cluster: Cluster, steps: readonly RolloutStep[]):
   cluster.oldMs === undefined &&
   cluster.verdict !== 'down' &&
   failedSharesOf(cluster).size === 0 &&
-  !hasNoRequests(cluster) &&
+  !silentServices(cluster).some((service) => {
+    const used = [service, ...allDependencies(cluster.topology, service)];
+    return steps.some(({ plan: { target } }) => target.kind !== 'instance' || used.includes(target.service));
+  }) &&
   !isRecovering(cluster) &&
   [...cluster.instances.values(), ...cluster.services.values()].every(
     ({ verdict }) => !['down', 'late', 'blocked'].includes(verdict),

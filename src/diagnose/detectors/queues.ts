@@ -204,8 +204,8 @@ const describe = (chains: readonly Chain[], cluster: ClusterHealth): Detection =
   };
 };
 
-/** Workers that give up together empty the queue for a moment, so the end of a stall is doubted for this long, ms. */
-const DOUBT_MS = 30_000;
+/** Workers that give up together empty the queue for a moment, so a stall is still mentioned this long after its end, ms. */
+const RELAPSE_MS = 30_000;
 
 const describeEnded = (
   { subjects, services: [name = ''], why }: FaultSeries,
@@ -213,7 +213,7 @@ const describeEnded = (
 ): Detection => ({
   subjects,
   role: 'anomaly',
-  summary: `${serviceTitle(cluster.topology, name)} has just recovered from a stall: ${why}.`,
+  summary: `${serviceTitle(cluster.topology, name)} was stalled a moment ago, and may stall again: ${why}.`,
 });
 
 export const stalledService: Detector = {
@@ -222,7 +222,7 @@ export const stalledService: Detector = {
   isTransient: true,
   detect: (cluster, series) => {
     const recent = series.find(
-      ({ kind, endedMs = cluster.atMs }) => kind === 'stalled' && cluster.atMs - endedMs < DOUBT_MS,
+      ({ kind, endedMs = cluster.atMs }) => kind === 'stalled' && cluster.atMs - endedMs < RELAPSE_MS,
     );
     const stalls = [...queuedInstances(cluster), ...behindFailures(cluster)];
     const chains = stalls

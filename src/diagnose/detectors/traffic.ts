@@ -174,8 +174,9 @@ const describeSilence = (cluster: ClusterHealth): readonly Detection[] =>
     return { subjects: all.map(({ instance }) => instanceSubject(instance)), summary, sinceMs };
   });
 
-/** Whether a service has stopped logging requests. They may hang, so the absence of failures proves nothing. */
-export const hasNoRequests = (cluster: ClusterHealth): boolean => describeSilence(cluster).length > 0;
+/** The services that have stopped logging requests. These may hang, so the absence of failures proves nothing. */
+export const silentServices = (cluster: ClusterHealth): readonly ServiceName[] =>
+  describeSilence(cluster).flatMap(({ subjects: [one] }) => (one?.kind === 'instance' ? one.service : []));
 
 /** Many requests have just failed. A restart does that too, so it is no fault yet, but neither is it healthy. */
 const describeBeginning = (cluster: ClusterHealth): readonly Detection[] =>

@@ -1,11 +1,18 @@
 /** Tests what is concluded from real requests, accept queues and waiting connections. */
 
 import { describe, expect, it } from 'vitest';
-import { awaitsRequests, failedSharesOf, worseRequests } from '../../../src/act/outcome/requests.ts';
+import {
+  awaitsRequests,
+  failedSharesOf,
+  withRequests,
+  worseRequests,
+} from '../../../src/act/outcome/requests.ts';
 import { hasOutageEnded } from '../../../src/act/rollout/fix.ts';
 import { nextSteps } from '../../../src/diagnose/next-steps.ts';
+import { systemClock } from '../../../src/lib/clock.ts';
 import { subjectName } from '../../../src/model/finding.ts';
 import type { Observation } from '../../../src/model/observation.ts';
+import type { RolloutStep } from '../../../src/model/rollout.ts';
 import type { PeerWait, RequestFailure, UnitTraffic } from '../../../src/model/traffic.ts';
 import { topologyOf } from './shop.ts';
 import { type Answers, fail, judged, looked, rounds, START, seen, sick, unit, worldOf } from './world.ts';
@@ -65,6 +72,11 @@ describe('failing requests', () => {
     expect(cluster.headline.remedy).toContain('web@node02');
   });
 
+  it('may have begun before the part of the log that was read', () => {
+    const failing = { failedShare: 0.5, failures: [failure({ mayBeOlder: true })] };
+    expect(judgedWith([traffic('node02', failing)]).headline.sentence).toContain('since 20:53 or earlier:');
+  });
+
   it.each([
     ['many have just failed', {}, 0.2, ['first-errors']],
     ['the usual errors may explain them', { isSurprising: false }, 0.2, []],
@@ -120,10 +132,31 @@ describe('after an action', () => {
     expect(worseRequests(failing(0.5), before)).toContain('50 %');
   });
 
-  it('silence is not taken for success', () => {
-    const silent = { perSecond: 0.1, silence: { sinceMs: START, perSecond: 1 } };
-    expect(hasOutageEnded(judgedWith([traffic('node02', {})]), [])).toBe(true);
-    expect(hasOutageEnded(judgedWith([traffic('node02', silent)]), [])).toBe(false);
+  const silent = { perSecond: 0.1, silence: { sinceMs: START, perSecond: 1 } };
+
+  it('silence is not taken for success, unless the silent service does not use the changed one', () => {
+    const hasEnded = (service: string, more: Partial<UnitTraffic>) => {
+      const step = { plan: { target: { kind: 'instance', service, node: 'node02' } } } as RolloutStep;
+      return hasOutageEnded(judgedWith([traffic('node02', more)]), [step]);
+    };
+    expect([hasEnded('app', {}), hasEnded('app', silent), hasEnded('proxy', silent)]).toEqual([
+      true,
+      false,
+      true,
+    ]);
+  });
+
+  it.each([
+    ['web.service', 'restarted; but no request has been logged since'],
+    ['proxy.service', 'restarted; requests no longer fail'],
+  ])('the silence of %s gives the result "%s"', async (silentUnit, message) => {
+    let cluster = failing(0.5);
+    const clock = { ...systemClock, now: () => 0 };
+    const withResult = withRequests({ cluster: () => cluster, clock }, new AbortController().signal);
+    cluster = judgedWith([traffic('node02', { ...silent, unit: silentUnit })]);
+    expect(await withResult({ outcome: 'succeeded', message: 'restarted' }, () => {})).toMatchObject({
+      message,
+    });
   });
 
   it('failures that ended with the action are not held against it', () => {
@@ -233,6 +266,13 @@ describe('an accept queue', () => {
     const stalled = worldWith([queue, errors, waits('node02', {})]);
     const emptied = seen({ ...stalled, previous: judged(stalled) }, [{ ...queue, answer: [] }]);
     expect(judged(emptied).causes).toMatchObject([{ kind: 'stalled' }]);
+  });
+
+  it('gives its row and the row of the service the same reason, also if requests fail there', () => {
+    const errors = traffic('node02', { unit: 'app.service', failedShare: 0.1, failures: [failure()] });
+    const { rows } = judgedWith([queue, errors, waits('node02', {})]);
+    expect(rows.instances.get('app@node02')?.reason).toMatchObject({ kind: 'warning' });
+    expect(rows.instances.get('app@node02')?.reason).toEqual(rows.services.get('app')?.reason);
   });
 
   it('is followed from node to node', () => {

@@ -101,6 +101,17 @@ describe('a certificate fault', () => {
     const onlyIam = (fingerprint: (target: CheckTarget) => string): readonly string[] => {
       return words((target) => (target.service === 'iam' ? { fingerprint: fingerprint(target) } : undefined));
     };
+    expect(
+      nextSteps(
+        judged(
+          rounds(
+            healthy(),
+            3,
+            wrong(() => ({})),
+          ),
+        ),
+      )[0]?.why,
+    ).toContain('reload the service');
     expect(onlyIam(() => 'AA')).toEqual(['renew the certificate of iam on node01, node02, node03']);
     expect(onlyIam(({ node }) => node)).toEqual(['renew the certificates of iam on node01, node02, node03']);
   });
