@@ -44,7 +44,7 @@ export const exitCodes: readonly Row[] = [
   ['3', 'unknown (status, actions), a node could not be read (logs)'],
   ['64', 'wrong usage'],
   ['66', 'cannot read a file (audit, replay, report)'],
-  ['69', 'cannot listen on the address (metrics), no node could be asked (discover)'],
+  ['69', 'cannot listen on the address (metrics), no node could be read (discover)'],
   ['70', 'cannot run here: Node is too old, or plasmatop is not built'],
   ['73', 'the file exists, or cannot be written (discover, report)'],
   ['77', 'read-only, or not confirmed (actions)'],

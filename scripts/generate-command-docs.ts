@@ -36,7 +36,7 @@ export const commandsDocument = async (): Promise<string> => {
   return `${[
     '# Commands',
     '<!-- Written by npm run generate. -->',
-    '`plasmatop COMMAND --help` adds the targets, values and examples of a command. `man plasmatop` has them all, with the files and variables; in a checkout, use `man -l man/plasmatop.1`.',
+    '`plasmatop help COMMAND` adds the targets, values and examples of a command. `man plasmatop` has them all, with the files and variables; in a checkout, use `man -l man/plasmatop.1`.',
     list(commands.map(({ spec }) => [spec.usage, spec.help])),
     '## Common flags',
     list(everywhereRows),

@@ -59,8 +59,8 @@ export const askConfirmation = async (
   const { stderr } = context;
   // The operator can read the plan meanwhile. The prompt appears only once an answer counts.
   await untilQuiet(context);
-  const banner = where === undefined ? '' : `[${where}] `;
-  stderr.write(typed === undefined ? `${banner}Go on? [y/N] ` : `${banner}${why}Type ${typed} to go on: `);
+  const prompt = typed === undefined ? 'Continue? [y/N] ' : `${why}Type ${typed} to continue: `;
+  stderr.write(where === undefined ? prompt : `[${where}] ${prompt}`);
   const answer = await readLine(context);
   if (answer === undefined) stderr.write('\n');
   return typed === undefined ? /^y(?:es)?$/iu.test(answer ?? '') : answer === typed;

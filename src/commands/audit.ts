@@ -99,7 +99,7 @@ export const readEntries = async (path: string, { stderr }: CommandContext): Pro
 export const warnSkipped = (bad: number, { stderr }: CommandContext): void => {
   const [is, was] = bad === 1 ? ['is', 'was'] : ['are', 'were'];
   if (bad > 0)
-    stderr.write(`plasmatop: ${plural(bad, 'line')} of the audit ${is} not valid and ${was} skipped\n`);
+    stderr.write(`plasmatop: ${plural(bad, 'line')} of the audit log ${is} not valid and ${was} skipped\n`);
 };
 
 export const command = defineCommand({
@@ -108,7 +108,7 @@ export const command = defineCommand({
     target: { type: target, help: 'only this service, step or node: chainfire@node02, chainfire' },
     node: { type: text('NAME', 'nodes'), help: 'only actions on this node' },
     verb: { type: choice('VERB', 'a verb', ALL_VERBS), help: 'only this kind of action: restart, stop, …' },
-    user: { type: text('NAME'), help: 'only by this user, or by a user who became it with sudo' },
+    user: { type: text('NAME'), help: 'only actions by this user, also through sudo' },
     outcome: {
       type: choice('WORD', 'an outcome', ACTION_OUTCOMES),
       help: 'only with this result: failed, unknown, …',

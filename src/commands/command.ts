@@ -1,20 +1,19 @@
 /** Defines a command, the context that it gets in place of `process`, and the error with which it fails. */
 
+import type { Environment } from '../config/paths.ts';
 import type { Clock } from '../lib/clock.ts';
 import { formatProblems, type Problem } from '../model/problem.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
+import { remoteCommand } from '../model/text/shell-quote.ts';
 import type { Network } from '../observe/network.ts';
 import type { everywhere, Flags, FlagValues, Row, SharedFlags, ValueType } from './command-line/flags.ts';
 
 /** `Own`: the flags of the command. `Word`: the type of its arguments. */
-export type CommandContext<Own extends Flags = Record<never, never>, Word = string> = {
+export type CommandContext<Own extends Flags = Record<never, never>, Word = string> = Environment & {
   readonly flags: FlagValues<Omit<SharedFlags, keyof Own>> & FlagValues<Own>;
   readonly words: readonly Word[];
   /** As its command says. */
   readonly takesFleet?: true;
-  readonly env: Readonly<Record<string, string | undefined>>;
-  readonly cwd: string;
-  readonly home: string;
   readonly stdin: NodeJS.ReadStream;
   readonly stdout: NodeJS.WriteStream;
   readonly stderr: NodeJS.WriteStream;
@@ -28,6 +27,17 @@ export type CommandContext<Own extends Flags = Record<never, never>, Word = stri
   readonly takeCrashes: (handler: ((error: unknown) => void) | undefined) => void;
   /** Passes the signals of Ctrl-C and Ctrl-\\ to `handler`. Undefined restores the default, which ends the command. */
   readonly takeInterrupts: (handler: (() => void) | undefined) => void;
+};
+
+/** The flags with which another command reaches the same cluster, quoted for a shell. Empty if it needs none. */
+export const clusterFlagsOf = ({ flags, env }: Pick<CommandContext, 'flags' | 'env'>): string => {
+  const { config = env.PLASMATOP_CONFIG, topology, inventory, nodes } = flags;
+  const words = Object.entries({ config, topology, inventory, nodes }).flatMap(([name, value]) => {
+    // The --nodes of the demo is a number, and chooses no cluster.
+    if (typeof value !== 'string' || value === '') return [];
+    return value.startsWith('-') ? [`--${name}=${value}`] : [`--${name}`, value];
+  });
+  return remoteCommand(flags.insecure ? [...words, '--insecure'] : words);
 };
 
 /** Exit codes of sysexits.h where one fits. */
@@ -47,7 +57,6 @@ export const exitCode = {
   noInput: 66,
   /** Of `metrics`: the address cannot be listened on. */
   unavailable: 69,
-  software: 70,
   /** A file exists already, or cannot be written. */
   cannotCreate: 73,
   /** Read-only, or the action was not confirmed. */

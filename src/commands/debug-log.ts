@@ -90,11 +90,8 @@ export const withDebugLog = async (
     log = openDebugLog(options);
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw refusal(
-      `cannot write the debug log: ${why}`,
-      'Name a file that you may write to.',
-      exitCode.cannotCreate,
-    );
+    const remedy = 'Name a file that you may write to.';
+    throw refusal(`cannot write the debug log: ${why}`, remedy, exitCode.cannotCreate);
   }
   const onNote = (note: unknown): void => log.write(note as DebugNote);
   const crashed = (error: unknown): void => log.write(errorNote(error));

@@ -19,7 +19,7 @@ const scenarioName = choice(
 const copyConfig = async (from: string, to: string): Promise<void> => {
   const before = await readFile(to, 'utf8').catch(() => '');
   if (before !== '' && !before.startsWith('cluster: demo\n')) {
-    const remedy = 'It was not changed. Choose another file.';
+    const remedy = 'The file was not changed. Choose another file.';
     throw refusal(`--config-out ${to}: this file exists and was not written by a demo`, remedy);
   }
   await copyFile(from, to).catch((error: Error) => {

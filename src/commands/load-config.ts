@@ -8,7 +8,7 @@ import { pause } from '../lib/pause.ts';
 import { sshFailureOf } from '../model/lookup.ts';
 import { formatProblems } from '../model/problem.ts';
 import type { Links } from '../observe/ssh/control.ts';
-import { type CommandContext, exitCode, Refusal, refusal, wrongConfig } from './command.ts';
+import { type CommandContext, clusterFlagsOf, exitCode, Refusal, refusal, wrongConfig } from './command.ts';
 import { openLinks } from './live.ts';
 
 /** The folder that sd_booted(3) looks for. */
@@ -41,6 +41,7 @@ export const tryConfig = (
     // A script that has lost its configuration must neither act on the jump host nor call it healthy.
     orThisHost: stdout.isTTY === true && !('yes' in flags) && existsSync(BOOTED_BY_SYSTEMD),
     topologyFile: flags.topology,
+    clusterFlags: clusterFlagsOf({ flags, env }),
     readOnly: flags['read-only'],
     insecure: flags.insecure,
     ascii: flags.ascii,
@@ -56,8 +57,8 @@ export const readConfig = (context: CommandContext, discovered?: LoadOptions['di
   const notes = discovered === undefined ? (loaded.config.notes ?? []) : [];
   for (const note of notes) context.stderr.write(`plasmatop: ${formatProblems([note])}\n`);
   if (!loaded.config.isFleet || context.takesFleet) return loaded.config;
-  const remedy = 'name those that are meant: --nodes a,b,c';
-  throw refusal('only Prometheus knows the nodes of this configuration', remedy, exitCode.config);
+  const remedy = 'choose the nodes with --nodes a,b,c';
+  throw refusal('this configuration lists no nodes, only a Prometheus', remedy, exitCode.config);
 };
 
 const isEmpty = (config: Config): boolean => config.topology.services.length === 0;
@@ -68,7 +69,7 @@ const noServices = (links: Links | undefined): string => {
     const failure = sshFailureOf(link);
     return failure === undefined ? [] : [`  ${node}  ${failure.detail}\n    ${failure.remedy}\n`];
   });
-  return `plasmatop: no service was found on the nodes\n${failures[0] ?? '  describe them in a topology file\n'}`;
+  return `plasmatop: no service was found on the nodes\n${failures[0] ?? '  describe the services in a topology file\n'}`;
 };
 
 /**

@@ -76,7 +76,7 @@ const flags = {
   },
   grep: {
     type: pattern,
-    help: `only lines that match this regular expression, in any case; of the last ${SEARCH_HOURS} hours, or --since`,
+    help: `only lines that match this regular expression, ignoring case; searches the last ${SEARCH_HOURS} hours, or --since`,
   },
   since: { type: time, help: 'only lines since then; see below' },
   priority: { type: level, short: 'p', help: 'only this level and more severe ones: err, warning, info, …' },
@@ -96,7 +96,7 @@ export const chooseJournals = (
   isSearch = false,
 ): { readonly parts: readonly LogPart[]; readonly leftOut: readonly NodeName[] } => {
   if (words.length === 0 && !isSearch)
-    throw refusal('logs needs a target', 'As in plasmatop logs chainfire -f. See: plasmatop logs --help');
+    throw refusal('logs needs a target', 'Example: plasmatop logs chainfire -f. See: plasmatop logs --help');
   // `start` takes everything that has a journal: services, steps and nodes.
   const targets: readonly ActionTarget[] =
     words.length > 0

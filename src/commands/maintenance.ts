@@ -32,7 +32,7 @@ import { readTargets } from './targets.ts';
 
 const flags = {
   for: { type: duration, help: 'how long the maintenance takes (default 1h)' },
-  reason: { type: text('TEXT'), help: 'what the maintenance is' },
+  reason: { type: text('TEXT'), help: 'reason for the maintenance' },
   ...nodes,
   ...jsonLines,
 } as const;
@@ -54,12 +54,20 @@ const recorded = async (config: Config, context: Context): Promise<readonly Main
   return maintenanceIn(entries, config).filter(({ untilMs }) => context.clock.now() - untilMs < LISTED_MS);
 };
 
+/** The JSON keeps the states on the left, because scripts compare them. */
+const STATE_TEXTS = {
+  holds: 'active',
+  'has run out': 'expired',
+  'its run is over': 'ended by a new start',
+  'its node is gone': 'unknown node',
+};
+
 const list = async (config: Config, context: Context): Promise<void> => {
   const windows = await recorded(config, context);
   const nowMs = context.clock.now();
   const needsPoll = windows.some(({ runs, untilMs }) => runs !== undefined && untilMs > nowMs);
   const holding = needsPoll ? activeMaintenance(await pollCluster(config, context)) : windows;
-  const stateOf = ({ target, untilMs }: Maintenance): string => {
+  const stateOf = ({ target, untilMs }: Maintenance): keyof typeof STATE_TEXTS => {
     if (nodeByName(config.inventory, target.node) === undefined) return 'its node is gone';
     if (untilMs <= nowMs) return 'has run out';
     return holding.some((one) => isSameSubject(one.target, target) && one.untilMs === untilMs)
@@ -73,7 +81,7 @@ const list = async (config: Config, context: Context): Promise<void> => {
     : alignColumns(
         windows.map((maintenance) => [
           targetName(maintenance.target),
-          stateOf(maintenance),
+          STATE_TEXTS[stateOf(maintenance)],
           maintenanceText(maintenance, nowMs, localZone(nowMs)),
         ]),
       );
@@ -86,7 +94,7 @@ const toAdd = async (
   context: Context,
 ): Promise<MaintenanceRequest> => {
   const { for: forMs = DEFAULT_MAINTENANCE_MS } = context.flags;
-  if (forMs === 0) throw refusal('maintenance cannot last no time', 'Leave out --for, or write 30m.');
+  if (forMs === 0) throw refusal('--for must be greater than 0', 'Leave out --for, or write 30m.');
   // A start takes every kind of target.
   const { targets } = readTargets('start', names, [], config);
   if (targets.every(({ kind }) => kind === 'node'))
@@ -129,21 +137,18 @@ export const command = defineCommand({
         ['SERVICE@NODE', 'a service on one node; if its unit has failed, only that failure'],
         ['SERVICE', 'a service on all its nodes'],
       ],
-      after: 'Maintenance pages nobody, and ranks last. It never covers a lost quorum or a lost service.',
+      after: 'Faults in maintenance are listed last and raise no alert, unless a quorum or service is lost.',
     },
   ],
   examples: [
-    [
-      'plasmatop maintenance add node02 --for 30m --reason kernel',
-      'faults of node02 page nobody for half an hour',
-    ],
+    ['plasmatop maintenance add node02 --for 30m --reason kernel', 'silence node02 for half an hour'],
     ['plasmatop maintenance remove node02', 'end that maintenance'],
     ['plasmatop maintenance list', 'what is in maintenance, by whom, and until when'],
   ],
   exits: [
     ['0', 'done'],
-    ['66', 'the audit cannot be read'],
-    ['73', 'the audit cannot be written'],
+    ['66', 'the audit log cannot be read'],
+    ['73', 'the audit log cannot be written'],
     ['77', 'read-only, or a required reason is missing'],
   ],
   run: async (context) => {
@@ -151,7 +156,7 @@ export const command = defineCommand({
     if (what === 'list' ? names.length > 0 : names.length === 0)
       throw refusal(
         'maintenance takes add TARGET, remove TARGET or list',
-        'As in plasmatop maintenance add node02.',
+        'Example: plasmatop maintenance add node02',
       );
     const config = await loadConfigFor(context);
     if (what === 'list') return list(config, context).then(() => exitCode.ok);

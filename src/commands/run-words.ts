@@ -1,6 +1,8 @@
 /** Runs the command that the arguments name and returns its exit code. Signals, streams and the exit are passed in. */
+
 import { resolve } from 'node:path';
-import { type Command, type CommandContext, exitCode, Refusal } from './command.ts';
+import { withClusterFlags } from '../model/text/shell-quote.ts';
+import { type Command, type CommandContext, clusterFlagsOf, exitCode, Refusal } from './command.ts';
 import { type Invocation, parseCommandLine } from './command-line/parse.ts';
 
 /** The parts of the process that the command line may use. */
@@ -10,13 +12,13 @@ export type ProcessAccess = Pick<CommandContext, 'env' | 'cwd' | 'home' | 'stdou
   readonly begin: (command: Command) => Omit<CommandContext, 'flags' | 'words'>;
 };
 
-/** The exit code of `work`; or that of its refusal, which is printed. */
-const orRefused = async ({ stderr }: ProcessAccess, work: () => Promise<number>): Promise<number> => {
+/** The exit code of `run`; or that of its refusal, which is printed. `flags` chose the cluster. */
+const orRefused = async (access: ProcessAccess, run: () => Promise<number>, flags = ''): Promise<number> => {
   try {
-    return await work();
+    return await run();
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
-    if (error.message !== '') stderr.write(`${error.message}\n`);
+    if (error.message !== '') access.stderr.write(`${withClusterFlags(error.message, flags)}\n`);
     return error.exitCode;
   }
 };
@@ -28,13 +30,11 @@ const runCommand = async (
   const { takesFleet } = command;
   const context = { ...access.begin(command), flags, words, takesFleet } as CommandContext;
   const file = context.flags['debug-log'];
-  if (file === undefined) return command.run(context);
+  const run = () => orRefused(access, () => command.run(context), clusterFlagsOf(context));
+  if (file === undefined) return run();
   const { withDebugLog } = await import('./debug-log.ts');
-  return withDebugLog(
-    { file: resolve(context.cwd, file), now: () => context.clock.now() },
-    { command: name, version: access.version },
-    () => orRefused(access, () => command.run(context)),
-  );
+  const log = { file: resolve(context.cwd, file), now: () => context.clock.now() };
+  return withDebugLog(log, { command: name, version: access.version }, run);
 };
 
 const runWords = async (words: readonly string[], access: ProcessAccess): Promise<number> => {

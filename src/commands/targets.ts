@@ -158,7 +158,7 @@ export const readTargets = (
   if (first === undefined) {
     throw refusal(
       `${verb} needs a target`,
-      `As in ${commandFor(verb)} chainfire@node02. See: ${commandFor(verb)} --help`,
+      `Example: ${commandFor(verb)} chainfire@node02. See: ${commandFor(verb)} --help`,
     );
   }
   const targets = [first, ...others] as const;

@@ -19,15 +19,9 @@ export const trustWritten = (file: string, { env, cwd, home }: Environment): voi
 };
 
 const trust = async ({ env, cwd, home, stdout }: CommandContext): Promise<number> => {
-  const environment = { env, cwd, home };
+  const environment = { env: { ...env, PLASMATOP_CONFIG: '' }, cwd, home };
   const [file = ''] = candidateFiles(environment);
-  const loaded = loadConfig({
-    env: { ...env, PLASMATOP_CONFIG: '' },
-    cwd,
-    home,
-    found: file,
-    isTrusting: true,
-  });
+  const loaded = loadConfig({ ...environment, found: file, isTrusting: true });
   if (!loaded.ok) throw wrongConfig(loaded.problems);
   const { powers } = loaded.trust;
   if (powers.length === 0) {
@@ -47,7 +41,7 @@ const trust = async ({ env, cwd, home, stdout }: CommandContext): Promise<number
 export const command = defineCommand({
   flags: {},
   without: OF_A_CLUSTER,
-  examples: [['plasmatop trust', 'after you have read the file; it holds until the file changes']],
+  examples: [['plasmatop trust', 'run this after reading the file; any change to the file ends the trust']],
   exits: [
     ['0', 'trusted, or the file needs no trust'],
     ['73', 'the trust cannot be saved'],

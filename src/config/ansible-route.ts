@@ -79,7 +79,7 @@ export const routeOf = (name: string, vars: Vars, note: (fault: NodesFault) => v
     const [key] = option.split(/[=\s]/u, 1);
     const isAllowed = sshOptionSchema.safeParse(option).success;
     if (LEADS_ELSEWHERE.test(option) || (!isAllowed && /^(?:proxy|bind)/iu.test(option)))
-      throw new NodesFault(`the route to ${name} is not known: its ${key} cannot be followed`, TO_SSH_CONFIG);
+      throw new NodesFault(`the route to ${name} is not known: its ${key} is not supported`, TO_SSH_CONFIG);
     if (!isAllowed)
       note(new NodesFault(`${key} is not passed on to ssh, so a login may fail`, TO_SSH_CONFIG));
     return isAllowed && !/^(?:user|port)=/iu.test(option);

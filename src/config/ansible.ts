@@ -53,7 +53,7 @@ const createLists = () => {
   let mentions = 0;
   const group = (name: string): Group => {
     if (!GROUP_NAME.test(name))
-      throw new NodesFault(`"${name}" is no name of a group`, 'use letters, digits, "-", "_" and "."');
+      throw new NodesFault(`"${name}" is not a valid group name`, 'use letters, digits, "-", "_" and "."');
     const found = groups.get(name) ?? { name, vars: {}, parents: new Set() };
     if (groups.set(name, found).size > MAX_GROUPS)
       throw new NodesFault(`it has more than ${MAX_GROUPS} groups`, 'name a smaller inventory');
@@ -65,7 +65,7 @@ const createLists = () => {
     const vars = usedVars(pairs);
     for (const name of expandRanges(port ? pattern.slice(0, -port.length - 1) : pattern)) {
       if (!isNodeName(name) || name.endsWith(':'))
-        throw new NodesFault(`"${name}" is no name of a host`, 'use letters, digits, "-", "_" and "."');
+        throw new NodesFault(`"${name}" is not a valid host name`, 'use letters, digits, "-", "_" and "."');
       // The port in a name counts only at the first mention.
       const host = hosts.get(name) ?? { vars: { ...(port && { port }) }, groups: new Set() };
       // Ansible gives the variables of a host to the group of the same name, if there is one by now.
@@ -85,7 +85,7 @@ const LITERAL = /^(?:'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|(\d+))\s*(?:#.*)?$/
 
 const pairOf = (text: string): readonly [string, string] => {
   const at = text.indexOf('=');
-  if (at < 0) throw new NodesFault(`"${text}" is no variable`, 'write it as name=value');
+  if (at < 0) throw new NodesFault(`"${text}" is not a variable assignment`, 'write it as name=value');
   const value = text.slice(at + 1).trim();
   const [, single, double = single, literal = double] = LITERAL.exec(value) ?? [];
   return [text.slice(0, at).trim(), literal?.replace(/\\(['"\\])/gu, '$1') ?? value];
@@ -200,7 +200,7 @@ export const readAnsible = (path: string, { env, cwd, home }: Environment, chose
     notes.set(file + fault.message, Object.assign(fault, { file }));
   const read = (file: string, skipped: RegExp, use: (file: string, text: string) => void): void => {
     if (files.push(file) > MAX_FILES)
-      throw new NodesFault('it has too many files', 'look for a circle of links');
+      throw new NodesFault('it has too many files', 'look for a loop of symbolic links');
     const names = tryRead(() => readdirSync(file).filter((name) => !skipped.test(name)));
     const found = readText(file);
     try {
@@ -229,7 +229,7 @@ export const readAnsible = (path: string, { env, cwd, home }: Environment, chose
   read(path, NO_HOSTS, (file, text) => readHosts(file, text, lists));
   const order = byPrecedence(lists);
   if (lists.hosts.size === 0)
-    throw [...notes.values()][0] ?? new NodesFault('it names no host', 'name an inventory of Ansible');
+    throw [...notes.values()][0] ?? new NodesFault('it names no host', 'name an Ansible inventory');
   const beside = new Map(order.map((group) => [group, varsAt(`group_vars/${group.name}`)]));
   // The configuration may give a tag to any host.
   const mayName = (name: string) => (word: string) =>

@@ -50,7 +50,7 @@ export const readUsers = ({ users = [] }: ConfigFile, nodes: readonly string[], 
   users.map(({ name, from, check }, index) => {
     const at = ['users', index];
     if ((check.kind === 'command' ? from : check.host) === undefined)
-      report(at, 'does not say where to ask', 'give a request a host, and a command "from: NODE"');
+      report(at, 'does not say where the check runs', 'give a request "host:", a command "from: NODE"');
     if (from !== undefined) checkAmong('node', from, nodes, [...at, 'from'], report);
     if (users.findIndex((other) => other.check.id === check.id) < index)
       report([...at, 'check', 'id'], `there are two checks ${check.id}`, 'give each its own id');

@@ -43,7 +43,7 @@ export const readPemFiles = (
     const text = source.read(file, at, wanted);
     if (text === undefined) return {};
     if (isPem(kind, text)) return { [kind]: text };
-    report(at, `"${file}" holds no ${NAMES[kind]}`, 'convert it with openssl, or name another file');
+    report(at, `"${file}" contains no ${NAMES[kind]}`, 'convert it with openssl, or name another file');
     return {};
   };
   if ((files.cert === undefined) !== (files.key === undefined)) {
@@ -80,7 +80,7 @@ const readHeaders = (
     // A list in one line means the same as several lines with one name.
     const before = headers.get(name);
     if (value === '' || OF_CONNECTION.has(name))
-      report(path, `line ${index + 1} of "${file}" is no header to send`, HEADER_REMEDY);
+      report(path, `line ${index + 1} of "${file}" is not a valid HTTP header`, HEADER_REMEDY);
     else headers.set(name, before === undefined ? value : `${before}, ${value}`);
   });
   return Object.fromEntries(headers);

@@ -74,10 +74,10 @@ export const buildInventory = (
   for (const [index, entry] of entries.entries()) {
     const report = within(source.report, 'nodes', index);
     if (seen.has(entry.name))
-      report(['name'], `node ${entry.name} is there twice`, 'remove or rename one of them');
+      report(['name'], `node ${entry.name} is listed twice`, 'remove or rename one of them');
     seen.add(entry.name);
     if (entry.address === undefined && !isAddress(entry.name))
-      report(['name'], `"${entry.name}" is no address`, 'add "address:" to this node');
+      report(['name'], `"${entry.name}" is not a valid address`, 'add "address:" to this node');
     for (const [at, service] of entry.services?.entries() ?? [])
       checkAmong('service', service, services, ['services', at], report);
     for (const text of sameUnits(topology, entry.services))
@@ -127,7 +127,7 @@ export const inventoryOfFlag = (
   });
   const problems = words.flatMap((word, index) => {
     if (word === '') return [problem('a name is empty', 'write --nodes a,b,c')];
-    if (words.indexOf(word) !== index) return [problem(`node ${word} is there twice`, 'name it once')];
+    if (words.indexOf(word) !== index) return [problem(`node ${word} is listed twice`, 'name it once')];
     const tag = tagInWord(word);
     if (tag !== undefined) {
       return nodesTagged(inventory, tag).length > 0
@@ -140,7 +140,7 @@ export const inventoryOfFlag = (
     // Without an entry, it is taken to run everything.
     const [both] = sameUnits(source.topology);
     const remedy = `add ${word} to "nodes:" in the configuration, with its "services:"`;
-    return both === undefined ? [] : [problem(`${both}, and nobody says which one ${word} runs`, remedy)];
+    return both === undefined ? [] : [problem(`${both}, and it is unknown which ${word} runs`, remedy)];
   });
   if (problems.length > 0) return { ok: false, problems };
   const users = new Map<NodeName, string | undefined>();

@@ -12,12 +12,13 @@ const FIRST_POLL_MS = 10_000;
 /** How long before its end a certificate is warned of: 14 days. */
 const CERTIFICATE_WARN_MS = 14 * 86_400_000;
 
-export const judgeOptionsOf = ({ poll, ignoredUnits }: Config, timeZone?: TimeZone): JudgeOptions => ({
-  ...poll,
+export const judgeOptionsOf = (config: Config, timeZone?: TimeZone): JudgeOptions => ({
+  ...config.poll,
   ...(timeZone !== undefined && { timeZone }),
   firstPollMs: FIRST_POLL_MS,
   certificateWarnMs: CERTIFICATE_WARN_MS,
-  ...(ignoredUnits.length > 0 && { ignoredUnits }),
+  ...(config.ignoredUnits.length > 0 && { ignoredUnits: config.ignoredUnits }),
+  ...(config.clusterFlags && { clusterFlags: config.clusterFlags }),
 });
 
 /** The options of a prober that the configuration decides. */

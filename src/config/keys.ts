@@ -44,7 +44,7 @@ export const readKeys = (
       };
       const read = readChord(text);
       if (!read.ok) fault(read.message, text === '' ? QUOTED : read.remedy);
-      else if (chords.includes(read.chord)) fault('is there twice', 'remove it');
+      else if (chords.includes(read.chord)) fault('is listed twice', 'remove it');
       else chords.push(read.chord);
     }
     keys.set(command, chords);

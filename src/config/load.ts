@@ -39,6 +39,7 @@ export type LoadOptions = Environment &
     readonly discovered?: { readonly topology: Topology; readonly nodes: readonly NodeEntry[] };
     /** The operator is about to trust the file: only what is wrong with it counts, whatever flags come with it later. */
     readonly isTrusting?: boolean;
+    readonly clusterFlags?: Config['clusterFlags'];
     readonly readOnly?: boolean;
     readonly insecure?: boolean;
     readonly ascii?: boolean;
@@ -221,7 +222,7 @@ const assemble = (
     report(
       ['nodes'],
       '"nodes" is missing',
-      'add "nodes:" with one "- name:" a node, or name them with --nodes a,b,c',
+      'add "nodes:" with one "- name:" per node, or name them with --nodes a,b,c',
     );
   }
   const isFleet =
@@ -272,7 +273,7 @@ const assemble = (
   if (needsDiscovery && only && inventory.nodes.every((node) => node.ssh === undefined)) {
     report(
       ['topology'],
-      'nothing says what runs on the nodes, and without ssh they cannot be asked',
+      'no topology is configured, and the services cannot be discovered without ssh',
       `write "topology: ${BUILTIN}", or the path of a topology file`,
     );
   }
@@ -286,6 +287,7 @@ const assemble = (
     file,
     files: [file, topologyFile, ...(named.files ?? []), ...files.paths].filter((one) => one !== undefined),
     notes: named.notes,
+    clusterFlags: options.clusterFlags,
     cluster: inventory.cluster,
     topology: doors.length > 0 ? { ...topology, doors } : topology,
     ...(needsDiscovery && { needsDiscovery }),

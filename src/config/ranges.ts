@@ -26,7 +26,7 @@ const valuesOf = (range: string, word: string): readonly string[] => {
   const [from, to] =
     a === undefined ? [Number.parseInt(first, 10), Number(last)] : [a.charCodeAt(0), z.charCodeAt(0)];
   if (!(from <= to))
-    throw new NodesFault(`"${range}" in ${word} is no range`, 'write it like node[01-50] or node[01,03]');
+    throw new NodesFault(`"${range}" in ${word} is not a range`, 'write it like node[01-50] or node[01,03]');
   const length = Math.floor((to - from) / Number(step)) + 1;
   if (length > MAX_NODES) throw tooMany(word);
   return Array.from({ length }, (_, index) => from + index * Number(step)).map((value) =>

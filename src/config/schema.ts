@@ -46,7 +46,7 @@ const block = <Shape extends z.ZodRawShape>(shape: Shape, description: string) =
 
 const userRequestSchema = strict({
   name: lineSchema.meta({ description: 'A plural, as in "Orders fail".', examples: ['Orders'] }),
-  from: key(nodeNameSchema, 'The node that asks. Default: this host.', { examples: ['node01'] }),
+  from: key(nodeNameSchema, 'The node that runs the check. Default: this host.', { examples: ['node01'] }),
   check: checkSchema.meta({
     description: 'A check as in topology.md. A request needs host, and a command needs from.',
     examples: [{ id: 'cart', kind: 'https', host: 'shop.example', port: 443 }],
@@ -55,7 +55,7 @@ const userRequestSchema = strict({
 
 const prometheusSchema = strict({
   url: urlSchema.meta({
-    description: 'Its address, up to /api/v1.',
+    description: 'The URL of the server, up to /api/v1.',
     examples: ['https://metrics.example/prometheus'],
   }),
   headers: key(
@@ -87,12 +87,12 @@ const viaSchema = z.enum(['direct', 'ssh']);
 
 const commandSchema = strict({
   name: shortNameSchema.meta({
-    description: 'Its name on the screen and in the audit.',
+    description: 'Name of the command on the screen and in the audit log.',
     examples: ['uptime'],
   }),
   key: chordSchema.meta({
     title: 'key',
-    description: 'Its key. No other command may have it.',
+    description: 'The key that runs the command. It must not be in use.',
     examples: ['V'],
   }),
   run: z
@@ -104,15 +104,15 @@ const commandSchema = strict({
     }),
   changes: z.boolean().meta({
     description:
-      'true: it is an action, guarded like a restart. false: it runs at once, also in read-only mode.',
+      'true: the command is an action, guarded like a restart. false: it runs at once, also in read-only mode.',
     examples: [false],
   }),
-  services: key(z.array(shortNameSchema), 'The services that it is for. Default: it is for whole nodes.'),
-  oneNode: key(z.boolean(), 'true: of several nodes it runs only on the leader, or else on the first.'),
+  services: key(z.array(shortNameSchema), 'The services to which the command applies. Default: whole nodes.'),
+  oneNode: key(z.boolean(), 'true: run only on the leader of the chosen nodes, or else on the first.'),
   reboots: key(z.boolean(), 'true: the connection may end, and the node must come back with a new boot.'),
   timeout: key(
     durationSchema,
-    'How long it may run, and then how long the services may take to be healthy. Default: 10s; 2m if it changes something; 10m if it reboots.',
+    'How long the command may run, and then how long the services may take to be healthy. Default: 10s; 2m if it changes something; 10m if it reboots.',
   ),
 });
 
@@ -176,7 +176,7 @@ export const configSchema = strict({
   nodes: key(
     z
       .array(orWord('name', nodeSchema))
-      .nonempty({ error: withRemedy('holds no node', 'list at least one node: - name: node01') }),
+      .nonempty({ error: withRemedy('contains no node', 'list at least one node: - name: node01') }),
     'The nodes to watch. A plain name is also used as address and for ssh, and every service runs there. Required, unless --nodes or --inventory is given.',
     { examples: [['node01', 'node02', 'node03']] },
   ),
@@ -341,7 +341,7 @@ export const configSchema = strict({
   commands: key(z.array(commandSchema), 'Your own commands on keys: see configuration.md.', {
     examples: [[{ name: 'uptime', key: 'V', run: ['uptime', '-p'], changes: false }]],
   }),
-  users: key(z.array(userRequestSchema), 'What users do. Its result sets the colour.', {
+  users: key(z.array(userRequestSchema), 'Checks that act as a user. They set the colour of the headline.', {
     examples: [[{ name: 'Orders', check: { id: 'cart', kind: 'https', host: 'shop.example', port: 443 } }]],
   }),
   ignoreUnits: key(

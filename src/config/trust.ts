@@ -83,7 +83,7 @@ const powersOf = ({ value, written }: Settings, described: readonly Service[] = 
     ...power(['notify', 'command'], notify.command.join(' '), 'runs % on this host'),
     ...commands.flatMap(({ run }) => power(['commands'], remoteCommand(run), 'runs % on the nodes')),
     ...(value.users ?? []).flatMap(({ check }) =>
-      power(['users'], kindOf(check).request(check, check.host ?? '', check.port), 'runs % again and again'),
+      power(['users'], kindOf(check).request(check, check.host ?? '', check.port), 'runs % repeatedly'),
     ),
     ...power(['audit', 'file'], audit.file, 'writes to %'),
     // Older hours are deleted, also those of another cluster on the same nodes. 0 records nothing, and deletes nothing.

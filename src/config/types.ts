@@ -34,6 +34,8 @@ export type Config = {
   readonly files: readonly string[];
   /** The parts of an Ansible inventory that were skipped. */
   readonly notes?: readonly Problem[];
+  /** The flags that chose this cluster, quoted for a shell. The commands that plasmatop prints repeat them. */
+  readonly clusterFlags?: string;
   readonly cluster: string;
   readonly topology: Topology;
   /** Nothing says what runs on the nodes, so they must be asked. Until then, `topology` is only the built-in one. */

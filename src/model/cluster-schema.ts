@@ -152,6 +152,8 @@ export const optionsSchema = scheduleSchema.extend({
   ignoredUnits: z.array(z.string()).optional(),
   /** For the times of day in sentences: a name, or minutes east of UTC. The default is UTC. */
   timeZone: z.union([z.string(), number]).optional(),
+  /** For the commands in sentences: see `withClusterFlags`. */
+  clusterFlags: z.string().optional(),
   /** Absent while this process keeps up with its polls. */
   lag: lagSchema.optional(),
 });

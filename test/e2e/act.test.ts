@@ -21,7 +21,7 @@ it('ignores what was typed before its prompt, sends nothing at Ctrl-C or Ctrl-D,
   const answer = async (...keys: string[]) => {
     const session = restart(cluster, 'fiberlb@node03');
     session.type('y', 'enter', 'yes', 'enter', 'y');
-    await session.until(/Go on\? \[y\/N\]/u);
+    await session.until(/Continue\? \[y\/N\]/u);
     session.type(...keys);
     return (await session.exited).code;
   };

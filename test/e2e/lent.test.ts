@@ -109,7 +109,7 @@ it('the console goes on after Ctrl-Z when no shell could continue it', async () 
   // The console leads its own session without a shell above it, so the system does not stop it.
   const session = await ownConsole(await ownCluster());
   session.type('ctrl-z');
-  await session.until(/there is no shell that could continue the console/u);
+  await session.until(/cannot suspend: no shell could resume the console/u);
   await untilHeard(session);
   expect(await session.press('?')).toContain('HELP');
   expect(session.alternate()).toBe(true);

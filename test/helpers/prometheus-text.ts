@@ -53,7 +53,7 @@ export const readPrometheus = (text: string): ReadonlyMap<string, Family> => {
     if (line === '') continue;
     const [, word, name = '', rest = ''] = /^# (HELP|TYPE) (\S+) (.*)$/u.exec(line) ?? [];
     if (word === 'HELP') {
-      if (families.has(name)) throw new Error(`${name} is there twice`);
+      if (families.has(name)) throw new Error(`${name} is listed twice`);
       help = { name, text: rest };
     } else if (word === 'TYPE') {
       if (help?.name !== name || !Object.hasOwn(suffixes, rest))

@@ -16,7 +16,7 @@ type Course = {
   readonly hasFailed?: true;
 };
 
-const asks: Course = { shows: /Go on\?/u };
+const asks: Course = { shows: /Continue\?/u };
 const COURSES: Readonly<Record<string, Course>> = {
   '': { shows: HEALTHY },
   'node01 node02 node03': { shows: HEALTHY },
@@ -83,4 +83,16 @@ it('no command takes nodes that cannot be read for PlasmaCloud', async () => {
   expect(await run('restart', 'iam@node01', '--yes')).toMatchObject({ exitCode: 78, stderr });
   const stdout = expect.stringContaining('"outcome":"timeout"');
   expect(await run('wait', '--timeout', '1s', '--json')).toMatchObject({ exitCode: 1, stdout, stderr });
+});
+
+it.each([
+  ['help', '--help'],
+  ['help status', 'status --help'],
+  ['help watch', 'watch --help'],
+  ['version', '--version'],
+])('plasmatop %s is the same as plasmatop %s', async (words, flags) => {
+  const { run } = simulate();
+  const result = await run(...words.split(' '));
+  expect(result).toEqual(await run(...flags.split(' ')));
+  expect(result).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^plasmatop/u) });
 });

@@ -70,7 +70,7 @@ describe('wait', () => {
     const { run } = simulate({ scenario: 'first-boot' });
     const text = await run('wait', '--for', 'k8shost@node02', '--timeout', '5s');
     expect(lastLine(text.stdout)).toMatch(
-      /^timeout after 0:05: missing k8shost on node02 .*held by chainfire on node02 \(starting/u,
+      /^timeout after 0:05: missing k8shost on node02 .*blocked by chainfire on node02 \(starting/u,
     );
     const json = await run('wait', '--timeout', '2s', '--json');
     expect(JSON.parse(lastLine(json.stdout))).toMatchObject({

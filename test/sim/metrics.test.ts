@@ -37,6 +37,6 @@ it('follows the cluster into a lost quorum, and refuses an address that is taken
   expect(exporter.stderr()).toBe('');
   expect(await run('metrics', '--listen', address)).toMatchObject({
     exitCode: 69,
-    stderr: expect.stringContaining(`${address} is taken`),
+    stderr: expect.stringContaining(`${address} is already in use`),
   });
 });

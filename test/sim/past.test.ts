@@ -20,7 +20,7 @@ it('replays a recording step by step without changing anything, and looks back f
   const replay = await open(['replay'], SMALL);
   await replay.until(patternWith('su')`PAST 2026-03-02 03:00:\d\d.*${ARE_HEALTHY}`);
   await replay.until(/iam .*stopped/u);
-  expect(await replay.press('b')).toMatch(/PAUSED.*iam@node02 was the first/su);
+  expect(await replay.press('b')).toMatch(/PAUSED.*iam@node02 changed first/su);
   expect(await replay.press('r')).toContain('this is the past: nothing can be changed');
   expect(await replay.press('<')).toMatch(HEALTHY);
   expect(await replay.press('>')).not.toMatch(HEALTHY);
@@ -31,7 +31,7 @@ it('replays a recording step by step without changing anything, and looks back f
   const live = await open([], SMALL);
   await live.until(/iam .*stopped/u);
   await live.press('b');
-  await live.until(/PAST .*iam@node02 was the first/su);
+  await live.until(/PAST .*iam@node02 changed first/su);
   expect(await live.press('r')).toContain('this is the past: nothing can be changed; :now returns to now');
   await onNode('node02', 'sudo systemctl start iam');
   await clock.advance(3000);
@@ -95,5 +95,5 @@ it('gives each of several incidents in quick succession its own title and cause'
   const screen = await open([], SMALL);
   await screen.until(/past .*FlashDNS is/u);
   await screen.press('b');
-  await screen.until(/flashdns@node02 was the first/u);
+  await screen.until(/flashdns@node02 changed first/u);
 });

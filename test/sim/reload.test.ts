@@ -83,10 +83,10 @@ it('applies or reports a change without a terminal as well', async () => {
   configure(MISTAKES);
   await printed(/configuration {2}old configuration kept: \S+:\d+: adress: unknown key/u);
   configure({});
-  await printed(/configuration {2}its mistake is fixed/u);
-  expect(stdout()).not.toContain('holds now');
+  await printed(/configuration {2}the error in the file is fixed/u);
+  expect(stdout()).not.toContain('now in effect');
   configure({ banner: 'STAGING' });
-  await printed(/configuration {2}the changed configuration holds now/u);
+  await printed(/configuration {2}the new configuration is now in effect/u);
 });
 
 it('watches a unit from the list of all units once a key asks for its restart', async () => {

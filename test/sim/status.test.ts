@@ -1,4 +1,7 @@
 /** Tests what `plasmatop status` says of the demo's scenarios, and of faults on the way to the nodes. */
+import { execFileSync } from 'node:child_process';
+import { copyFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 import type { ScenarioName } from '../../src/demo/sim/scenarios.ts';
 import { schemaJudge } from '../helpers/schema-judge.ts';
@@ -52,6 +55,32 @@ it.each<[ScenarioName, number, number, RegExp]>([
   const simulation = simulate({ scenario });
   await simulation.clock.advance(seconds * 1000);
   expect(await simulation.run('status')).toMatchObject({ stdout: expect.stringMatching(text), exitCode });
+});
+
+it('prints commands that reach the same cluster when they are pasted into a shell', async () => {
+  const { run, onNode, clock, directory, configure } = simulate();
+  copyFileSync(join(directory, 'plasmatop.yaml'), join(directory, "ops' cluster.yaml"));
+  // A command that falls back to the default configuration is refused.
+  configure({ readOnly: true });
+  await onNode('node02', 'sudo systemctl stop fiberlb');
+  await clock.advance(20_000);
+  const flags = ['--config', "ops' cluster.yaml", '--nodes', 'node0[1-3]'];
+  const pasted = (line: string): string[] =>
+    execFileSync('sh', ['-c', `plasmatop() { printf '%s\\n' "$@"; }; ${line}`], { encoding: 'utf8' })
+      .trimEnd()
+      .split('\n');
+
+  const { command } = JSON.parse((await run('status', '--json', ...flags)).stdout).next[0];
+  expect(pasted(command)).toEqual([...flags, 'restart', 'fiberlb@node02']);
+  expect((await run('status', ...flags)).stdout).toContain(` ${command}`);
+  const remedy = /plasmatop .*logs.*/u.exec((await run('doctor', ...flags)).stdout)?.[0] ?? '';
+  expect(pasted(remedy)).toEqual([...flags, 'logs', 'fiberlb@node02']);
+  const { stderr } = await run('stop', 'iam-initial-setup@node01', ...flags);
+  expect(pasted(stderr.split('again: ')[1] ?? '')).toEqual([...flags, 'restart', 'iam-initial-setup@node01']);
+
+  expect(await run(...pasted(remedy))).toMatchObject({ exitCode: 0 });
+  expect(await run(...pasted(command), '--yes')).toMatchObject({ exitCode: 0 });
+  expect(await run('status', ...flags)).toMatchObject({ exitCode: 0 });
 });
 
 it('gives one cause for the units that stay down after a stop and a start of what they need', async () => {

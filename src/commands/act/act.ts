@@ -26,13 +26,13 @@ import { readTargets } from '../targets.ts';
 
 const flags = {
   ...onNode,
-  rolling: { help: 'for restart and reload: one target after the other, each when the last is healthy' },
+  rolling: { help: 'for restart and reload: one target at a time; wait until each is healthy' },
   batch: { type: wholeNumber(1, 9999), help: 'with --rolling: N targets at a time (default 1)' },
   'all-at-once': { help: 'all targets at the same time' },
   'dry-run': { help: 'show what would run and its effects; change nothing' },
-  yes: { short: 'y', help: 'do not ask; a dangerous action still needs --confirm' },
-  confirm: { type: text('NAME', 'targets'), help: 'confirm a dangerous action by its name; does not ask' },
-  reason: { type: text('TEXT'), help: 'reason for the audit' },
+  yes: { short: 'y', help: 'skip the confirmation; a dangerous action still needs --confirm' },
+  confirm: { type: text('NAME', 'targets'), help: 'confirm a dangerous action by name, without a prompt' },
+  reason: { type: text('TEXT'), help: 'reason to write to the audit log' },
   timeout: { type: duration, help: 'stop watching after this time; the action itself continues' },
   ...nodes,
   ...jsonLines,
@@ -51,12 +51,12 @@ const TARGETS: Readonly<Record<ActionTarget['kind'], readonly Row[]>> = {
 };
 
 const ACTION_EXITS: readonly Row[] = [
-  ['0', 'done and healthy; with --dry-run: it could run'],
-  ['1', 'it ran but failed, or is not healthy; or not all targets are done'],
+  ['0', 'done and healthy; with --dry-run: the action is allowed'],
+  ['1', 'the action failed, a target is not healthy, or not all targets are done'],
   ['2', 'refused; nothing was sent'],
   ['3', 'result unknown: effect not verified, connection lost, or watching ended'],
   ['77', 'read-only or not confirmed; nothing was sent'],
-  ['130, 143', 'a signal ended the watching; the action itself continues'],
+  ['130, 143', 'interrupted by a signal; the action itself continues'],
 ];
 
 /**
@@ -90,7 +90,7 @@ export const chooseBatch = (
 const act = async (verb: Verb, words: readonly string[], context: Context): Promise<number> => {
   const { node = [], reason, timeout: timeoutMs, 'dry-run': isDryRun = false, yes, confirm } = context.flags;
   if (timeoutMs === 0)
-    throw refusal('an action cannot be watched for no time', 'Leave out --timeout, or write 90s.');
+    throw refusal('--timeout must be greater than 0', 'Leave out --timeout, or write 90s.');
   const config = await loadConfigFor(context);
   const named = readTargets(verb, words, node, config);
   const steps = named.targets.filter(({ kind }) => kind === 'step');
@@ -98,11 +98,8 @@ const act = async (verb: Verb, words: readonly string[], context: Context): Prom
     throw refusal('steps cannot be restarted together with services or nodes', 'Use one command for each.');
   const batch = chooseBatch(verb, named.targets.length, context.flags);
   if (!config.ssh.enabled) {
-    throw refusal(
-      'ssh is off in the configuration',
-      'Actions need ssh. Set ssh.enabled: true.',
-      exitCode.config,
-    );
+    const remedy = 'Actions need ssh. Set ssh.enabled: true.';
+    throw refusal('ssh is off in the configuration', remedy, exitCode.config);
   }
   if (config.audit.reason && !reason?.trim() && !isDryRun) {
     throw refusal(
@@ -124,8 +121,8 @@ const targetsSection = (kinds: readonly ActionTarget['kind'][]): HelpSection => 
   title: 'Targets',
   rows: kinds.flatMap((kind) => TARGETS[kind]),
   after:
-    'It shows what would run and its effects, and asks. The default is no. A dangerous action also needs a name: ' +
-    'type it, or give it with --confirm. --yes is not enough for it.',
+    'The plan and its effects are shown before you confirm. The default is no. For a dangerous action, ' +
+    'type the name of the target, or give that name with --confirm; --yes is not enough.',
 });
 
 const targetWords = { usage: 'TARGET…', type: text('TARGET', 'targets'), many: true } as const;
@@ -139,7 +136,7 @@ const verbCommand = (verb: Verb, choices: readonly Row[], examples: readonly Row
     words: targetWords,
     sections: [
       targetsSection(commandTargets(verb)),
-      ...(choices.length === 0 ? [] : [{ title: 'What it does for', rows: choices }]),
+      ...(choices.length === 0 ? [] : [{ title: 'Special cases', rows: choices }]),
     ],
     examples,
     run: (context) => act(verb, context.words, context),
@@ -149,7 +146,7 @@ const SYSTEMCTL_HELP: Readonly<Record<(typeof SYSTEMCTL_VERBS)[number], string>>
   reload: 'let a service read its configuration again',
   'daemon-reload': 'let systemd read its unit files again; also for a NODE',
   kill: 'end all processes of a service with SIGKILL',
-  thaw: 'let a frozen or suspended service go on',
+  thaw: 'resume a frozen or suspended service',
   'reset-failed': 'clear the failed state of a service, a STEP or a NODE',
 };
 
@@ -158,7 +155,7 @@ const FAILED_UNIT: Row = ['a failed unit', 'reset-failed first, which clears its
 export const actionCommands = {
   restart: verbCommand(
     'restart',
-    [['a step, or the job of a timer', 'a rerun: runs it again, and watches it to its end'], FAILED_UNIT],
+    [['a step, or the job of a timer', 'runs the unit again, and waits until it has finished'], FAILED_UNIT],
     [
       ['plasmatop restart chainfire@node02 --dry-run', 'show what would run, and its effects'],
       ['plasmatop restart chainfire --rolling --reason "new certificate"', 'one node after the other'],
@@ -172,12 +169,9 @@ export const actionCommands = {
   start: verbCommand(
     'start',
     [
-      ['a service or step', 'also starts what it needs'],
-      [
-        'a node',
-        'a bring-up: starts its boot target. If a service has failed there, it starts the services by name',
-      ],
-      ['the job of a timer', 'a rerun: runs it now; also a unit that systemd waits to try again'],
+      ['a service or step', 'also starts its dependencies'],
+      ['a node', 'starts its boot target or, if a service has failed there, each service by name'],
+      ['the job of a timer', 'runs the job now; likewise a unit that is waiting for an automatic restart'],
       FAILED_UNIT,
     ],
     [
@@ -191,7 +185,7 @@ export const actionCommands = {
     [],
     [
       ['plasmatop stop fiberlb@node02 --dry-run', 'show what would stop with it'],
-      ['plasmatop stop chainfire@node02 --confirm chainfire', 'a stop that costs a vote, without a prompt'],
+      ['plasmatop stop chainfire@node02 --confirm chainfire', 'stop a quorum member without a prompt'],
     ],
   ),
   systemctl: defineCommand({
@@ -205,14 +199,14 @@ export const actionCommands = {
       {
         title: 'Verbs',
         rows: Object.entries(SYSTEMCTL_HELP),
-        after: 'restart, start and stop are commands of their own.',
+        after: 'restart, start and stop are separate commands of plasmatop.',
       },
       targetsSection(['instance', 'step', 'node']),
     ],
     examples: [
       ['plasmatop systemctl reload fiberlb --dry-run', 'show the order: one node at a time, until one fails'],
       ['plasmatop systemctl daemon-reload node02 --yes', 'after a unit file has changed'],
-      ['plasmatop systemctl kill fiberlb@node02 --dry-run', 'show what it would cost'],
+      ['plasmatop systemctl kill fiberlb@node02 --dry-run', 'show the effects of the kill'],
       ['plasmatop systemctl reset-failed node03 --yes', 'everything that has failed on a node'],
     ],
     run: async (context) => {

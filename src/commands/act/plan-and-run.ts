@@ -154,8 +154,8 @@ export const planAndRun = async (app: App, order: Order, context: CommandContext
   if (plan.refusals.length > 0) return nothing('refused', exitCode.refused, plan.refusals.join('; '));
   if (order.isDryRun) {
     return config.readOnly
-      ? nothing('read-only', exitCode.noPermission, 'it could run, but this console is read-only')
-      : nothing('could-run', exitCode.ok, 'it could run');
+      ? nothing('read-only', exitCode.noPermission, 'the action could run, but not in read-only mode')
+      : nothing('could-run', exitCode.ok, 'the action could run');
   }
 
   const consent = consentFor(plan.typed, [...new Set(targets.map(targetWord))], order, canAsk(context));
@@ -174,7 +174,7 @@ export const planAndRun = async (app: App, order: Order, context: CommandContext
     if (isJson) stderr.write(forPeople.plan(plan, entries, clock.now()));
     const risk = plan.risk === undefined ? '' : `${riskWords(plan.risk).sentence} `;
     const isYes = await askConfirmation(context, plan.typed, risk, config.ui.banner);
-    if (stopped.aborted) return nothing('stopped', exitCode.noPermission, 'stopped before it was confirmed');
+    if (stopped.aborted) return nothing('stopped', exitCode.noPermission, 'stopped before the confirmation');
     if (!isYes) return nothing('unconfirmed', exitCode.noPermission, 'not confirmed');
   }
 
@@ -227,7 +227,7 @@ const untilEnded = async (
   stopped: AbortSignal,
 ): Promise<ActEnd> => {
   if (rollouts === undefined || runner === undefined)
-    return { outcome: 'refused', words: 'there is no ssh', exitCode: exitCode.refused, actions: [] };
+    return { outcome: 'refused', words: 'ssh is not available', exitCode: exitCode.refused, actions: [] };
   let isAborted = false;
   const stop = (): void => {
     isAborted = true;

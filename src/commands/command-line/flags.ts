@@ -110,7 +110,7 @@ export const TIMES = {
   rows: [
     ['2h, 30m, 7d, 1h30m', 'that long ago'],
     ['today, yesterday, 2026-11-23', 'from that day on, local time'],
-    ['09:30', 'since it was last that time'],
+    ['09:30', 'from that time today, or yesterday if it is still to come'],
     ['2026-11-23T09:30', 'from that minute on, local time; with a Z at its end, UTC'],
   ],
 } as const;

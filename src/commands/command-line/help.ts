@@ -10,7 +10,7 @@ const WIDTH = 78;
 /** The commands that an operator needs. */
 const GROUPS: readonly (readonly [title: string, commands: readonly CommandName[]])[] = [
   ['Watch', ['watch', 'status', 'logs']],
-  ['Act, and look back', ['restart', 'report']],
+  ['Act and report', ['restart', 'report']],
   ['Set up', ['demo', 'discover', 'doctor']],
 ];
 
@@ -48,7 +48,7 @@ export const programHelp = (): string => {
       ['NODE..., -i FILE', 'these nodes, or an Ansible inventory; else this host'],
       ['--read-only', everywhere['read-only'].help],
     ]).join('\n'),
-    'All flags, examples and exit codes: plasmatop COMMAND --help',
+    'All flags, examples and exit codes: plasmatop help COMMAND',
   ].join('\n\n')}\n`;
 };
 
@@ -74,6 +74,6 @@ export const commandHelp = (name: CommandName, command: Command): string => {
     ]),
     ['Examples', ...examples.map(([line, why]) => `  ${line}\n      ${why}`)].join('\n'),
     ...(exits === undefined ? [] : [table('Exit codes', exitRows(exits))]),
-    table('Flags of every command', flagRows(commonFlags(command))),
+    table('Common flags', flagRows(commonFlags(command))),
   ].join('\n\n')}\n`;
 };

@@ -81,15 +81,10 @@ const unknownFlag = (name: string, candidates: readonly string[], help: string):
   return refusal(`unknown flag "${name}"`, remedy);
 };
 
-/** Words that ask the program for something, although they are not its commands. */
-const NO_NODES = ['help', 'version'];
-
 /** Refuses a first word that is more likely a command than a node. Names with digits or dots are those of nodes. */
 const refuseMistyped = (word: string): void => {
   if (isVerb(word)) throw refusal(`there is no command ${word}`, `Use ${commandFor(word)}`);
-  const near = NO_NODES.includes(word)
-    ? `--${word}`
-    : /^[a-z-]*$/iu.test(word) && nearestName(word, COMMANDS);
+  const near = /^[a-z-]*$/iu.test(word) && nearestName(word, COMMANDS);
   if (near)
     throw refusal(
       `unknown command "${word}"`,
@@ -148,6 +143,8 @@ const read = async (
 export const parseCommandLine = async (argv: readonly string[]): Promise<Invocation> => {
   const { name, command, at } = await locateCommand(argv);
   const first = argv[at ?? -1];
+  if (first === 'help' || first === 'version')
+    return parseCommandLine([`--${first}`, ...argv.filter((_, index) => index !== at)]);
   const isNamed = first === name;
   if (first !== undefined && !isNamed) refuseMistyped(first);
   const flags = allFlags(command);

@@ -72,7 +72,7 @@ const asStream = async (
   const unsubscribe = app.store.subscribe(({ events, cluster, config }) => {
     if (config !== lastStatus) {
       if (config?.kind === 'bad') report(keptText(config));
-      else if (lastStatus?.kind === 'bad') report('its mistake is fixed');
+      else if (lastStatus?.kind === 'bad') report('the error in the file is fixed');
       lastStatus = config;
     }
     for (const event of events.filter(({ seq }) => seq > lastSeq).reverse()) {
@@ -86,7 +86,7 @@ const asStream = async (
     lastHeadline = headline;
     write(headlineLine(cluster));
   });
-  const unlisten = app.onConfigured(() => report('the changed configuration holds now'));
+  const unlisten = app.onConfigured(() => report('the new configuration is now in effect'));
   app.start();
   const following = follow?.(app);
   await untilAborted(stopped);

@@ -45,7 +45,7 @@ export const lendingEffects = (
       const wasStopped = await screen.suspend(onEnd).catch(() => true);
       return wasStopped
         ? undefined
-        : { text: 'there is no shell that could continue the console', tone: 'refused' };
+        : { text: 'cannot suspend: no shell could resume the console', tone: 'refused' };
     }),
   page: (page) =>
     whileLent(screenStore, async (after) => {

@@ -3,6 +3,7 @@
 import type { App } from '../../app/app.ts';
 import type { LoadedConfig, LoadOptions } from '../../config/load.ts';
 import { watchFiles } from '../../lib/file-watch.ts';
+import { withClusterFlags } from '../../model/text/shell-quote.ts';
 import type { EffectHandlers } from '../../state/effects.ts';
 import type { Reloaded } from '../../state/state.ts';
 
@@ -25,8 +26,9 @@ export const followFiles = (app: App, load: (found?: string) => LoadedConfig): F
   const reread = (): Reloaded => app.reload(load(app.config().file));
   // The files may have changed while ssh asked for a password.
   reread();
-  const text = 'a part of the inventory is not followed; plasmatop doctor says which';
-  if (app.config().notes?.length) app.store.dispatch({ kind: 'notice', tone: 'bad', text });
+  const { notes, clusterFlags } = app.config();
+  const text = withClusterFlags('part of the inventory was skipped; see plasmatop doctor', clusterFlags);
+  if (notes?.length) app.store.dispatch({ kind: 'notice', tone: 'bad', text });
   const stop = watchFiles({
     files: () => app.config().files,
     everyMs: WATCH_MS,

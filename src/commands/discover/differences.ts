@@ -47,7 +47,7 @@ export const differences = (
           .filter((port) => own.length > 0 && !own.includes(port));
         return closed.map(
           (port) =>
-            `moved: nobody listens on port ${port} of ${service.name} on ${node.name}; it has ${own.join(', ')}`,
+            `moved: ${service.name} on ${node.name} no longer listens on port ${port}, but on ${own.join(', ')}`,
         );
       }),
       ...seen

@@ -9,6 +9,7 @@ import { inlineYaml } from '../../config/topology/source.ts';
 import type { Config } from '../../config/types.ts';
 import { configurationText, gapsIn, topologyText } from '../../discovery/write-files.ts';
 import { UNNAMED } from '../../model/inventory.ts';
+import { shellQuote, withClusterFlags } from '../../model/text/shell-quote.ts';
 import { type CommandContext, defineCommand, exitCode, refusal } from '../command.ts';
 import { directory, nodes, text } from '../command-line/flags.ts';
 import { hasConfig, readConfig } from '../load-config.ts';
@@ -26,7 +27,7 @@ const flags = {
     type: directory,
     help: 'where to write topology.yaml and plasmatop.yaml (default: here); - prints them',
   },
-  force: { help: 'replace the files, and keep the former ones as .old' },
+  force: { help: 'replace the files, and keep the old ones as .old' },
   diff: { help: 'write nothing; print how the cluster differs from its topology' },
 } as const;
 
@@ -75,14 +76,13 @@ const discover = async (context: Context): Promise<number> => {
   const config = readConfig({ ...context, takesFleet: true });
   const found = await findAll(config, context);
   if (stopped.aborted) return exitCode.ok;
-  if (found === undefined)
-    throw refusal('no node could be asked over ssh', 'plasmatop doctor says why', exitCode.unavailable);
+  const advice = 'for the reason, run: plasmatop doctor';
+  if (found === undefined) throw refusal('no node could be read over ssh', advice, exitCode.unavailable);
   for (const gap of gapsIn(found)) stderr.write(`plasmatop: not found: ${gap}\n`);
   for (const { name } of config.inventory.nodes) {
     if (found.nodes.some(({ node }) => node === name)) continue;
-    stderr.write(
-      `plasmatop: ${name} could not be asked, and has no services in the file; plasmatop doctor says why\n`,
-    );
+    const problem = `${name} could not be read, so the file lists no services for it`;
+    stderr.write(`plasmatop: ${problem}; ${withClusterFlags(advice, config.clusterFlags)}\n`);
   }
   if (diff) {
     const lines = differences(config, found);
@@ -100,10 +100,10 @@ const discover = async (context: Context): Promise<number> => {
   );
   const then =
     former === undefined || former === configPath
-      ? `plasmatop --config ${configPath}`
+      ? `run: plasmatop --config ${shellQuote(configPath)}`
       : // The new file has no other settings, such as those of ssh and TLS.
-        `take its topology and nodes over into ${config.file}`;
-  if (out !== '-') stdout.write(`next: correct what is wrong, then ${then}\n`);
+        `copy the topology and the nodes of the new plasmatop.yaml into ${config.file}`;
+  if (out !== '-') stdout.write(`next: review and correct the files, then ${then}\n`);
   return exitCode.ok;
 };
 
@@ -113,7 +113,7 @@ export const command = defineCommand({
     {
       title: 'Where the nodes come from',
       rows: [
-        ['--nodes', 'these; a name is also the address, and the name for ssh'],
+        ['--nodes', 'the listed nodes; each name is also the address and the ssh destination'],
         ['--inventory', 'its hosts, with their groups as tags'],
         ['a configuration', 'its nodes, with its settings for ssh and TLS'],
       ],
@@ -121,12 +121,12 @@ export const command = defineCommand({
   ],
   examples: [
     ['plasmatop discover --nodes node01,node02,node03', 'takes half a minute; changes nothing on the nodes'],
-    ['plasmatop discover --diff', 'new services, moved ports and connections that nobody described'],
+    ['plasmatop discover --diff', 'new services, moved ports and connections that the topology lacks'],
   ],
   exits: [
     ['0', 'written; with --diff: no differences'],
     ['1', 'with --diff: there are differences'],
-    ['69', 'no node could be asked over ssh'],
+    ['69', 'no node could be read over ssh'],
     ['73', 'a file exists already, or cannot be written'],
   ],
   run: discover,

@@ -112,7 +112,7 @@ export const findAll = async (
       // At first, only one node has answered.
       if (count === 1)
         context.stderr.write(
-          `plasmatop: ${plural(found.draft.services.length, 'service')} on ${plural(found.nodes.length, 'node')}; looking for who needs whom, which takes half a minute …\n`,
+          `plasmatop: ${plural(found.draft.services.length, 'service')} on ${plural(found.nodes.length, 'node')}; detecting their dependencies, which takes half a minute …\n`,
         );
       last = found;
       count += 1;

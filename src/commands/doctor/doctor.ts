@@ -5,6 +5,7 @@ import { judgeOptionsOf, probeOptionsOf } from '../../config/judge-options.ts';
 import type { Config } from '../../config/types.ts';
 import type { CheckTarget, ClusterNode } from '../../model/inventory.ts';
 import { pick } from '../../model/pick.ts';
+import { withClusterFlags } from '../../model/text/shell-quote.ts';
 import { expectedTargets } from '../../model/topology/graph.ts';
 import { createProber, type Prober } from '../../observe/checks/prober.ts';
 import type { Links } from '../../observe/ssh/control.ts';
@@ -100,9 +101,8 @@ const doctor = async (context: CommandContext<typeof flags>): Promise<number> =>
   const chosen = config.inventory.nodes.filter(({ name }) => wanted?.includes(name) ?? true);
   const text = context.flags.json ? undefined : await import('./output.ts');
   const options = { ascii: config.ui.ascii, columns: stdout.columns || undefined };
-  const report = (section: Section): void => {
-    if (text !== undefined) stdout.write(`${text.sectionText(section, options)}\n`);
-  };
+  const withPasteableRemedy = (result: CheckResult): CheckResult =>
+    result.remedy ? { ...result, remedy: withClusterFlags(result.remedy, config.clusterFlags) } : result;
   const links = connect(config, context, wanted);
   const prober = (context.network?.createProber ?? createProber)({
     ...probeOptionsOf(config),
@@ -124,10 +124,11 @@ const doctor = async (context: CommandContext<typeof flags>): Promise<number> =>
       })),
       ...nodeSections,
     ]) {
-      const section = await pending;
+      const { title, findings } = await pending;
       if (stopped.aborted) return exitCode.ok;
+      const section = { title, findings: findings.map(withPasteableRemedy) };
       sections.push(section);
-      report(section);
+      if (text !== undefined) stdout.write(`${text.sectionText(section, options)}\n`);
     }
     stdout.write(text === undefined ? sectionsJson(config.cluster, sections) : text.summaryText(sections));
     return EXIT[worstOf(sections)];

@@ -12,17 +12,17 @@ const remedyOf = (kind: ProbeFailureKind, target: CheckTarget): string => {
   const { node, service, serverName } = target;
   switch (kind) {
     case 'refused':
-      return `nothing listens there: plasmatop logs ${service}@${node}, or correct the address or "ports:"`;
+      return `nothing listens there; correct the address or "ports:", or read the log: plasmatop logs ${service}@${node}`;
     case 'timeout':
     case 'unreachable':
-      return 'check address, route and firewall between here and the node; if only ssh gets through: "via: ssh"';
+      return 'check address, route and firewall between here and the node; if only ssh gets through, set "via: ssh"';
     case 'only-old':
     case 'only-local':
       return `the service works, but not for new clients: check the firewall of ${node} for port ${target.port}`;
     case 'dns':
       return `correct "address:" of ${node}, or add the name to DNS or /etc/hosts`;
     case 'ssh':
-      return `the check goes over ssh: the login to ${node} must work, and its sshd allow port forwarding`;
+      return `the check goes over ssh: the login to ${node} must work, and its sshd must allow port forwarding`;
     case 'tls-expired':
       return 'renew the certificate and restart the service; or set the clock of this host';
     case 'tls-untrusted':
@@ -39,9 +39,9 @@ const remedyOf = (kind: ProbeFailureKind, target: CheckTarget): string => {
       return `something else may listen on port ${target.port}: correct "ports:" of ${node}`;
     case 'not-run':
     case 'unasked':
-      return `the login to ${node} must work, and its account be able to run this command there`;
+      return `the login to ${node} must work, and the account must be able to run this command there`;
     case 'unread':
-      return 'simplify the pattern or JSONPath of this check; if it has none, this is a fault of plasmatop';
+      return 'simplify the pattern or JSONPath of this check; if it has none, this is a bug in plasmatop';
   }
 };
 
@@ -49,7 +49,7 @@ const remedyOf = (kind: ProbeFailureKind, target: CheckTarget): string => {
 const lastsText = (result: ProbeResult, nowMs: number): string =>
   result.certificate === undefined
     ? ''
-    : `, certificate for ${Math.floor((result.certificate.notAfterMs - nowMs) / DAY_MS)} more days`;
+    : `, certificate valid for ${Math.floor((result.certificate.notAfterMs - nowMs) / DAY_MS)} more days`;
 
 export const endpointResult = (
   target: CheckTarget,

@@ -74,12 +74,12 @@ const isAboutHostKey = ({ kind, atJump }: SshFailure): boolean =>
   atJump !== true && (kind === 'host-key-changed' || kind === 'host-key-unknown');
 
 const hostKeyResult = ({ hostKey, knownFrom, failure }: LoginResult, remedy: string): CheckResult => {
-  const print = hostKey ?? 'no key was shown';
+  const print = hostKey ?? 'the node presented no host key';
   if (failure !== undefined && isAboutHostKey(failure))
     return failed('host key', `${print}: ${failure.detail}`, remedy);
   if (hostKey === undefined) return skipped('host key', print);
   return knownFrom === undefined
-    ? warning('host key', `${print}: it is not checked`, 'set StrictHostKeyChecking yes in ssh_config')
+    ? warning('host key', `${print}: not verified by ssh`, 'set StrictHostKeyChecking yes in ssh_config')
     : ok('host key', `${print}, known from ${sanitiseLine(knownFrom, 120)}`);
 };
 

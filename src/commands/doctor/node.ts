@@ -39,7 +39,7 @@ export type NodeAccess = {
 };
 
 const systemdResult = ({ systemdVersion, systemState }: NodeUnits, ms: number): CheckResult => {
-  const words = `systemd ${systemdVersion ?? 'of no version'}, ${systemState ?? 'state unknown'}`;
+  const words = `systemd ${systemdVersion ?? '(version unknown)'}, ${systemState ?? 'state unknown'}`;
   return systemdVersion === undefined
     ? warning('systemd', words, 'systemctl did not answer: does this node run systemd?', ms)
     : ok('systemd', words, ms);
@@ -57,7 +57,7 @@ const clockResult = async ({ link, clock, signal }: NodeAccess): Promise<CheckRe
   const aheadMs = earliestMs - afterMs;
   const behindMs = beforeMs - (earliestMs + 1000);
   const offMs = Math.max(aheadMs, behindMs);
-  if (offMs <= 1000) return ok('clock', 'the same as here, to the second', ms);
+  if (offMs <= 1000) return ok('clock', 'within one second of this host', ms);
   const words = `${Math.floor(offMs / 1000)} s ${aheadMs > behindMs ? 'ahead of' : 'behind'} this host`;
   return warning('clock', words, 'synchronise both with NTP: timedatectl set-ntp true', ms);
 };
@@ -186,7 +186,7 @@ export const nodeResults = async (look: NodeAccess): Promise<readonly CheckResul
       ? await signalsResult(look)
       : ok(
           'signals',
-          `not followed: ssh.follow is false, ${plural(nodeCollector.units.length, 'unit')} by polling`,
+          `not followed because ssh.follow is false; polling ${plural(nodeCollector.units.length, 'unit')}`,
         ),
   ];
 };

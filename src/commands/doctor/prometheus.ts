@@ -18,7 +18,7 @@ const firstFew = (names: readonly string[]): string => names.slice(0, STRANGERS_
 const scrapeResult = (configuredMs: number, seconds: number): CheckResult => {
   const words = `each node every ${Math.round(seconds)} s`;
   if (seconds * 1000 <= configuredMs * SAME_SCRAPE) return ok('its scrapes', words);
-  const why = `${words}, which is rarer than prometheus.scrape says: healthy nodes may count as stale`;
+  const why = `${words}, which is less often than prometheus.scrape specifies: healthy nodes may count as stale`;
   return warning('its scrapes', why, `set prometheus.scrape to ${Math.round(seconds)}s`);
 };
 
@@ -49,8 +49,8 @@ export const prometheusResults = async (
     const seconds = (scrape.ok ? scrape.samples[0]?.value : undefined) ?? Number.NaN;
     const findings: CheckResult[] = [];
     if (fleet.nodes >= RULES_FROM && !looked.isRecorded) {
-      const words = 'without recording rules, each look costs it seconds of CPU time';
-      const remedy = 'plasmatop metrics --rules > plasmatop.rules.yaml, and load that file there';
+      const words = 'without recording rules, each refresh costs Prometheus seconds of CPU time';
+      const remedy = 'load these rules into Prometheus: plasmatop metrics --rules > plasmatop.rules.yaml';
       findings.push(warning('Prometheus', words, remedy, tookMs));
     } else {
       const rules = looked.isRecorded ? ', with recording rules' : '';
@@ -73,7 +73,7 @@ export const prometheusResults = async (
     } else findings.push(ok('its services', `all ${found.size} of the topology`));
     if (names.length > 0) {
       const remedy = 'set prometheus.node to a label that exporters and probes share';
-      findings.push(warning('its probes', `of no known node: ${firstFew(names)}`, remedy));
+      findings.push(warning('its probes', `probes that match no known node: ${firstFew(names)}`, remedy));
     }
     return Number.isFinite(seconds) ? [...findings, scrapeResult(prometheus.scrapeMs, seconds)] : findings;
   } finally {

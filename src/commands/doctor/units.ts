@@ -50,7 +50,7 @@ const TROUBLES: readonly Trouble[] = [
   },
   {
     as: warning,
-    words: 'without an answer of systemctl --user',
+    words: 'state unknown, because systemctl --user did not answer',
     is: isUnanswered,
     verb: 'status',
   },

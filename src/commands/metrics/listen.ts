@@ -52,12 +52,12 @@ export const listenTrouble = (
   switch (code) {
     case 'EADDRINUSE':
       return [
-        `${where} is taken`,
+        `${where} is already in use`,
         `Another "plasmatop metrics" may be running: ss -ltnp 'sport = :${port}' shows it. Or name another port with --listen.`,
       ];
     case 'EADDRNOTAVAIL':
-      return [`${host} is no address of this machine`, 'Name one with --listen; ip address shows them.'];
+      return [`${host} is not an address of this host`, 'Name one with --listen; ip address shows them.'];
     default:
-      return [`${where} cannot be listened on: ${code}`, 'Name another one with --listen.'];
+      return [`cannot listen on ${where}: ${code}`, 'Name another one with --listen.'];
   }
 };

@@ -82,8 +82,8 @@ const firstChange = (moment: Moment): string => {
     cluster.causes.some(({ subjects }) => subjects.map(subjectName).includes(eventSubject(change)));
   const first = broken.find(isToBlame) ?? broken[0];
   return first === undefined
-    ? 'it was so already when the recording began'
-    : `${eventSubject(first)} was the first: ${first.to}, ${first.reason}`;
+    ? 'the fault is older than the recording'
+    : `${eventSubject(first)} changed first: ${first.to}, ${first.reason}`;
 };
 
 /**
@@ -173,7 +173,7 @@ export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions
     show(from, isStep);
     if (isStep) void showLater(recording, from, signal);
     playAfter(recording, from.nowMs, signal).catch((error: unknown) => {
-      if (!signal.aborted) say(`the recording cannot be read on: ${reasonIn(error)}`);
+      if (!signal.aborted) say(`the rest of the recording cannot be read: ${reasonIn(error)}`);
     });
   };
 
@@ -198,7 +198,7 @@ export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions
     if (to === 'beginning') return 'nothing was wrong, as far as it was recorded';
     const { timeZone } = store.getState();
     const [from, until] = [recording.fromMs, recording.toMs].map((atMs) => formatDateTime(atMs, timeZone));
-    return `not recorded: the recording has ${from} to ${until}`;
+    return `not recorded: the recording covers ${from} to ${until}`;
   };
 
   const travelIn = async (recording: Recording, to: Destination): Promise<Arrival> => {

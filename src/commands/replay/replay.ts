@@ -36,12 +36,12 @@ const loadOwn = (context: CommandContext): Config => {
 export const command = defineCommand({
   words: { usage: '[FILE|DIRECTORY]', type: file },
   flags: {
-    speed: { type: speed, help: 'speed of time (default 1)' },
+    speed: { type: speed, help: 'playback speed (default 1)' },
     ...opening,
   },
   without: ['topology', 'read-only'],
   examples: [
-    ['plasmatop replay', 'what open consoles have seen; < and > step, :@03:10 goes to a time'],
+    ['plasmatop replay', 'the recordings of this host; < and > step, :@03:10 goes to a time'],
     ['plasmatop replay copied/ --speed 10', 'files from another host, ten times as fast'],
   ],
   run: async (context) => {
@@ -51,12 +51,12 @@ export const command = defineCommand({
     const path = resolve(cwd, context.words[0] ?? own.record.directory);
     const { openRecording } = await import('../../history/recording/reader.ts');
     const recording = await openRecording([path], { nowMs: clock.now() }).catch((error: unknown) => {
-      const remedy = 'An open console records by itself; name a file or a directory for another recording';
+      const remedy = 'An open console records automatically; for another recording, name a file or directory';
       throw refusal(`${path}: ${reasonIn(error)}`, remedy, exitCode.noInput);
     });
     const { value: first } = await recording.moments().next();
     if (first === undefined) {
-      const reason = recording.problems[0] ?? 'it holds no moment';
+      const reason = recording.problems[0] ?? 'the recording is empty';
       throw refusal(`${path}: ${reason}`, 'Name another recording', exitCode.noInput);
     }
     const [{ runConsole }, { createPlayer }] = await Promise.all([

@@ -89,7 +89,7 @@ const save = (path: string, text: string): Promise<void> =>
     throw codeOf(error) === 'EEXIST'
       ? refusal(
           `${path} exists already`,
-          'Choose another name: it may have been edited',
+          'Choose another name: the existing file may have been edited',
           exitCode.cannotCreate,
         )
       : refusal(`${path} cannot be written: ${reasonIn(error)}`, '', exitCode.cannotCreate);

@@ -55,9 +55,9 @@ export const maintenanceJson = (maintenance: Maintenance) => ({
   ...pick(maintenance, 'by', 'reason', 'untilMs'),
 });
 
-const stepJson = (step: NextStep) => ({
+const stepJson = (step: NextStep, { options }: Cluster) => ({
   ...pick(step, 'id', 'cause', 'action', 'words', 'why', 'lastResort', 'nodes', 'expectedMs', 'regains'),
-  command: step.action && actionCommand(step.action),
+  command: step.action && actionCommand(step.action, options.clusterFlags),
 });
 
 const quorumJson = (quorum: QuorumState) => ({
@@ -167,7 +167,7 @@ export const statusJson = (cluster: Cluster): string => {
     services: [...cluster.services.values()].map(serviceJson),
     instances: [...cluster.instances.values()].map((instance) => instanceJson(instance, cluster)),
     nodes: [...cluster.nodes.values()].map((node) => nodeJson(node, cluster)),
-    next: plannedSteps(cluster).map(stepJson),
+    next: plannedSteps(cluster).map((step) => stepJson(step, cluster)),
   };
   return `${JSON.stringify(fields, undefined, 2)}\n`;
 };

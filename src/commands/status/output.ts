@@ -9,9 +9,9 @@ import { unitDiagnosticsOf } from '../../diagnose/health/diagnostics.ts';
 import { capabilityWord } from '../../diagnose/impact/capabilities.ts';
 import { requestPath } from '../../diagnose/impact/request-path.ts';
 import {
+  byService,
   causeText,
   evidenceText,
-  explainsText,
   isAgeUnknown,
   uncertaintySeconds,
 } from '../../diagnose/reasons/cause-text.ts';
@@ -23,7 +23,7 @@ import type { Finding } from '../../model/finding.ts';
 import { checkRouteOf, instancesAmong, isStandby } from '../../model/lookup.ts';
 import { maintenanceLines } from '../../model/maintenance.ts';
 import { alignColumns } from '../../model/text/columns.ts';
-import { formatAge, formatElapsed, plural } from '../../model/text/durations.ts';
+import { formatAge, plural } from '../../model/text/durations.ts';
 import { listNodes, onNodes } from '../../model/text/name-lists.ts';
 import type { TimeZone } from '../../model/text/time-zone.ts';
 import { isFolded } from '../../model/topology/graph.ts';
@@ -77,7 +77,7 @@ const askedLines = (cluster: Cluster, { subjects, explains }: Finding): readonly
       ? []
       : diagnosticsRows(instance, cluster);
   const rows = asked.map(([label, answer]) => [`      ${label}`, answer]);
-  return rows.length === 0 ? [] : [`    asked about ${instance?.id}`, ...alignColumns(rows)];
+  return rows.length === 0 ? [] : [`    diagnostics of ${instance?.id}`, ...alignColumns(rows)];
 };
 
 const causeLines = (cluster: Cluster): readonly string[] => {
@@ -86,9 +86,9 @@ const causeLines = (cluster: Cluster): readonly string[] => {
     const { changed, where } = cause;
     const age = formatAge(atMs - (changed.fromMs + changed.toMs) / 2);
     const began = isAgeUnknown(cause, facts)
-      ? 'since before plasmatop looked'
+      ? 'start time unknown'
       : `began ${age} ago, ± ${uncertaintySeconds(changed)} s`;
-    const explains = explainsText(cause);
+    const affected = byService(cause.explains).join(', ');
     const chain = longestEvidence(cluster, cause.explains.slice(0, CHAINS_COMPARED))
       .map(evidenceText)
       .join(' <- ');
@@ -96,8 +96,8 @@ const causeLines = (cluster: Cluster): readonly string[] => {
       `  ${where}: ${causeText(cause)}, ${began}`,
       ...(cause.log === undefined ? [] : [`    log: ${cause.log}`]),
       ...cluesOf(cause, cluster).map(({ label, text }) => `    ${label}: ${text}`),
-      ...(explains === '' ? [] : [`    explains ${explains}`]),
-      ...(chain === '' ? [] : [`    ${chain}`]),
+      ...(affected === '' ? [] : [`    affects ${plural(cause.explains.length, 'instance')}: ${affected}`]),
+      ...(chain === '' ? [] : [`    symptom to cause: ${chain}`]),
       ...askedLines(cluster, cause),
     ];
   });
@@ -110,7 +110,7 @@ const causeLines = (cluster: Cluster): readonly string[] => {
 };
 
 /**
- * Lines like `  1  rerun chainfire on node02  0:10  failed, exit 3`, in the order in which the steps
+ * Lines like `  1  rerun chainfire on node02  about 10 s  failed, exit 3`, in the order in which the steps
  * help. Below an action stands its command.
  */
 const nextLines = (cluster: Cluster): readonly string[] => {
@@ -118,12 +118,12 @@ const nextLines = (cluster: Cluster): readonly string[] => {
   const rows = steps.map(({ action, words, why, expectedMs, lastResort }, index) => [
     `  ${index + 1}`,
     words,
-    action === undefined ? 'manual' : expectedMs ? formatElapsed(expectedMs) : '-',
+    action === undefined ? 'manual' : expectedMs ? `about ${Math.ceil(expectedMs / 1000)} s` : '-',
     lastResort ? `${why}; last resort` : why,
   ]);
   const lines = alignColumns(rows).flatMap((line, index) => {
     const action = steps[index]?.action;
-    return action === undefined ? [line] : [line, `       ${actionCommand(action)}`];
+    return action ? [line, `       ${actionCommand(action, cluster.options.clusterFlags)}`] : [line];
   });
   return section('Next', lines);
 };
@@ -133,7 +133,7 @@ const failedUnitLines = ({ nodes }: Cluster): readonly string[] => {
     failedUnits.map((unit) => [`  ${name}`, unit]),
   );
   const advice =
-    '  systemctl status UNIT on the node tells why; ignoreUnits in the configuration leaves one out';
+    '  For the reason, run systemctl status UNIT on the node. To hide a unit, add it to ignoreUnits.';
   return rows.length === 0 ? [] : ['', 'Other failed units', ...alignColumns(rows), advice];
 };
 
@@ -203,7 +203,7 @@ export const statusText = (cluster: Cluster, zone: TimeZone = 0): string => {
     ...blindSpotLines(cluster),
     ...section('No ssh, so no data from systemd', links),
     ...(carried.length > 0
-      ? ['', `Checked over ssh, the only way there: ${onNodes(carried, inventory.nodes.length)}`]
+      ? ['', `Checked over ssh, as there is no direct route: ${onNodes(carried, inventory.nodes.length)}`]
       : []),
     '',
   ].join('\n');

@@ -68,7 +68,7 @@ export const readGoal = (
     ? `${sentenceList(skipped.slice(0, 3))} has no ssh`
     : 'ssh is off in the configuration';
   throw refusal(
-    `${goal.title} needs ssh, because only systemd knows it; ${problem}`,
+    `${goal.title} needs ssh, because it is read from systemd; ${problem}`,
     'Enable ssh in the configuration, or use --for healthy, which needs no ssh.',
     exitCode.config,
   );

@@ -68,7 +68,7 @@ const endText = ({ title, source, nodes, only }: WaitGoal, end: WaitEnd): string
     return `${title} ${after}: ${state}${plural(nodes.length, 'node')}`;
   }
   const isListedFirst = missing[0]?.name === heldBy?.name && missing[0]?.node === heldBy?.node;
-  const blocker = heldBy && !isListedFirst ? `, held by ${describe(heldBy)}` : '';
+  const blocker = heldBy && !isListedFirst ? `, blocked by ${describe(heldBy)}` : '';
   return `${outcome} ${after}: missing ${shortList(missing.map(describe), MISSING_NAMES_MAX)}${blocker}`;
 };
 

@@ -96,9 +96,9 @@ export const command = defineCommand({
     {
       title: 'What to wait for',
       rows: [
-        ['ready', 'all first-boot steps are done, all services are up, all quorums are held'],
-        ['healthy', 'all services are ok on all nodes, all quorums are held'],
-        ['SERVICE', 'the service is ok on all its nodes, and its quorum is held'],
+        ['ready', 'all first-boot steps are done, all services are up and have their quorum'],
+        ['healthy', 'all services are ok on all nodes and have their quorum'],
+        ['SERVICE', 'the service is ok on all its nodes, and has its quorum'],
         ['STEP', 'the first-boot step is done on all its nodes'],
         ['SERVICE@NODE', 'the same on one node; also STEP@NODE'],
       ],

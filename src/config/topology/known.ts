@@ -104,7 +104,7 @@ const knownSchema = strict({
         strict({ check: shortNameSchema, field: lineSchema }),
         strict({ port: portSchema, path: SETTINGS.urlPath, member: SETTINGS.regularExpression }),
       ],
-      withRemedy('does not say how to ask for the group', 'write check and field, or port, path and member'),
+      withRemedy('does not say how to query the group', 'write check and field, or port, path and member'),
     )
     .exactOptional(),
   /** The user impact when the software works nowhere, or with `perNode` when it fails on one node. */

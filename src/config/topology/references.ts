@@ -49,7 +49,7 @@ const checkUnique = (
 ): void => {
   names.forEach((name, index) => {
     if (names.indexOf(name) < index)
-      report(pathOf(index), `${what} ${name} is there twice`, 'remove or rename one of them');
+      report(pathOf(index), `${what} ${name} is listed twice`, 'remove or rename one of them');
   });
 };
 
@@ -112,7 +112,7 @@ const checkOwners = (topology: Topology, report: Report): void => {
       const other = owned.find(
         (one) => !isShared(one.name, name, one.by) && (fits(one.name, name) || fits(name, one.name)),
       )?.name;
-      const words = other === name ? 'is there twice' : `fits ${other}, too`;
+      const words = other === name ? 'is listed twice' : `fits ${other}, too`;
       if (other !== undefined)
         report([...at, 'unit'], `unit ${name} ${words}`, 'remove or rename one of them');
       owned.push({ name, by: unit });
@@ -164,7 +164,7 @@ const checkChecks = ({ name, checks, quorum }: Service, known: CheckService, rep
   if (spec === undefined)
     report(['quorum', 'check'], `there is no check ${check} in ${name}`, suggestName(check, ids));
   else if (!fieldsOf(spec).some((field) => field.role === 'raft'))
-    report(['quorum', 'check'], `check ${check} tells nothing of Raft`, 'give it a field with "role: raft"');
+    report(['quorum', 'check'], `check ${check} reports no Raft role`, 'give it a field with "role: raft"');
 };
 
 /** The same for a file of known software. There, checks of ports with the same id stand in for each other. */
@@ -195,7 +195,7 @@ const checkFields = (checks: readonly CheckSpec[], known: CheckService, ofChecks
 const checkRoles = ({ oneOf = [], roles }: BodyField, report: Report): void => {
   const role = (word: string, ...path: Path): void => {
     if (!ROLE_WORDS.includes(word.toLowerCase()))
-      report(path, `${word} is no Raft role`, `who has a vote goes by these: ${ROLE_WORDS.join(', ')}`);
+      report(path, `${word} is not a Raft role`, `use one of ${ROLE_WORDS.join(', ')}`);
   };
   // With "roles", the program's own words are on the left.
   for (const [place, word] of oneOf.entries()) role(roles?.[word] ?? word, 'oneOf', place);

@@ -262,5 +262,5 @@ const stepSchema = strict({
 export const topologySchema: z.ZodType<WrittenTopology> = strict({
   ...blocks.topologyKeys(VALUES, stepSchema),
   title: lineSchema.exactOptional(),
-  services: z.array(serviceSchema).nonempty(withRemedy('holds no service', 'describe at least one service')),
+  services: z.array(serviceSchema).nonempty(withRemedy('lists no service', 'describe at least one service')),
 });

@@ -85,7 +85,7 @@ export const parseYaml = <T>(source: {
   const tooDeep = complaints.find(({ message }) => /stack (?:size|overflow)/iu.test(message));
   if (tooDeep !== undefined) {
     // Further errors are only consequences of this one.
-    const remedy = 'write it flatter: nothing in this file is nested more than a few levels';
+    const remedy = 'reduce the nesting: nothing in this file is nested more than a few levels';
     return refused([{ ...at(tooDeep.pos[0]), path: '', message: 'is nested too deeply to be read', remedy }]);
   }
   if (complaints.length > 0) {

@@ -9,6 +9,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt, instancesOf, membersOf } from '../../model/lookup.ts';
 import { formatAge, plural } from '../../model/text/durations.ts';
 import { listNodes, onNodes } from '../../model/text/name-lists.ts';
+import { withClusterFlags } from '../../model/text/shell-quote.ts';
 import { mainServices, serviceTitle, startedAfter } from '../../model/topology/graph.ts';
 import type { Service } from '../../model/topology.ts';
 import { isInactive, isMissing } from '../../model/unit.ts';
@@ -163,7 +164,7 @@ const unreadableNodes = ({ nodes }: ClusterHealth): Partial<Detection> | undefin
 };
 
 /** No unit of the topology exists on any node, so the topology probably describes another cluster. */
-const notInstalled = ({ topology, nodes, instances }: ClusterHealth): Partial<Detection> | false =>
+const notInstalled = ({ topology, nodes, instances, options }: ClusterHealth): Partial<Detection> | false =>
   topology.services.length > 1 &&
   instances.size > 0 &&
   [...instances.values()].every(({ unit }) => isMissing(unit)) && {
@@ -171,7 +172,7 @@ const notInstalled = ({ topology, nodes, instances }: ClusterHealth): Partial<De
     priority: 'no-contact',
     summary: `${topology.title} is not installed on ${plural(nodes.size, 'node')}.`,
     overridesMatrix: true,
-    detail: 'topology of another cluster? plasmatop discover writes the right one',
+    detail: withClusterFlags('wrong topology? To write one, run: plasmatop discover', options.clusterFlags),
   };
 
 /** How long "healthy" waits for the first reading of a journal that has just been opened, ms. */

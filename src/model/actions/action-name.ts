@@ -2,7 +2,7 @@
 
 import type { ActionRequest, ActionTarget, PendingJob, Verb } from '../action.ts';
 import { plural, sentenceList } from '../text/durations.ts';
-import { shellQuote } from '../text/shell-quote.ts';
+import { shellQuote, withClusterFlags } from '../text/shell-quote.ts';
 import { serviceByUnit } from '../topology/graph.ts';
 import type { Topology, UnitName } from '../topology.ts';
 import { commandFor, verbs } from './verbs.ts';
@@ -32,8 +32,8 @@ export const actionName = ({ verb, target, own }: ActionRequest): string =>
   `${own?.name ?? verb} ${targetName(target)}`;
 
 /** The action as the operator can paste it: "plasmatop start node02". */
-export const actionCommand = ({ verb, target }: ActionRequest): string =>
-  `${commandFor(verb)} ${shellQuote(targetName(target))}`;
+export const actionCommand = ({ verb, target }: ActionRequest, clusterFlags?: string): string =>
+  `${withClusterFlags(commandFor(verb), clusterFlags)} ${shellQuote(targetName(target))}`;
 
 /** What a whole node stands for: a node itself is not started or stopped, but the services on it are. */
 const ON_NODE = { services: 'all services on ', units: 'all on ', 'boot-target': '' } as const;

@@ -19,6 +19,14 @@ export const shellQuote = (word: string): string =>
 /** Builds a command line for the remote shell from unquoted words. */
 export const remoteCommand = (words: readonly string[]): string => words.map(shellQuote).join(' ');
 
+/** The start of a command of plasmatop that works on a cluster. A request for help needs no cluster. */
+const CLUSTER_COMMAND =
+  /\bplasmatop (?=(?:status|logs|restart|start|stop|systemctl|maintenance|discover|doctor|record|metrics)\b(?![\w -]*--help))/gu;
+
+/** Adds the flags that chose the cluster to each command of plasmatop in our own text, so that it can be pasted. */
+export const withClusterFlags = (text: string, clusterFlags?: string): string =>
+  clusterFlags ? text.replace(CLUSTER_COMMAND, (program) => `${program}${clusterFlags} `) : text;
+
 /** Joins several commands into one line; each runs even if the one before it fails. */
 export const remoteSequence = (commands: readonly (readonly string[])[]): string =>
   commands.map(remoteCommand).join('; ');

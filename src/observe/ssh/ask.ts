@@ -40,7 +40,7 @@ export const askAll = async (
   let refusals = 0;
   for (let [next] = open(); next !== undefined && !signal?.aborted; [next] = open()) {
     if (refusals === REFUSALS_IN_ROW) {
-      onLine(`${refusals} refusals in a row: ${open().length} more nodes are not asked about`);
+      onLine(`${refusals} logins in a row were refused: skipping ${open().length} more nodes`);
       return;
     }
     const { name, login } = next;
@@ -48,7 +48,7 @@ export const askAll = async (
     lastTurn += 1;
     turns.set(login, lastTurn);
     onLine(`${name}: ${login.problem()?.detail}`);
-    onLine(`${name}: ssh asks now; a security key may want to be touched`);
+    onLine(`${name}: ssh may prompt you now; you may need to touch your security key`);
     const now = await login.connect(person);
     // Ctrl-C cancels all remaining prompts, not only this one.
     if (now.state === 'failed' && now.failure.kind === 'cancelled') return;

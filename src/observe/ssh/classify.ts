@@ -23,7 +23,7 @@ export const noLogin = ({ hasTunnel }: SshEndpoint, ms: number): SshFailure => (
   detail: `no login within ${Math.round(ms / 1000)} s`,
   remedy: hasTunnel
     ? 'check the node and the ProxyCommand; if that needs more time, raise ConnectTimeout in ssh_config'
-    : 'the node accepts connections but does not let anybody in: check its load and its sshd',
+    : 'the node accepts connections but completes no login: check its load and its sshd',
 });
 
 /** Reads the server's version from the debug messages of ssh. */
@@ -46,7 +46,7 @@ const RULES: readonly Rule[] = [
     kind: 'config',
     says: /Bad configuration option|bad configuration options|Bad owner or permissions|Can't open user config file|no argument after keyword|extra arguments at end|^command-line.*line \d|(?:unknown|illegal|invalid) option|ControlPath too long|too long for Unix domain socket|unix_listener:|muxserver_listen|jumphost loop/u,
     remedy:
-      'correct ssh_config or the ssh section of the configuration; `ssh -G NODE` shows what ssh makes of it',
+      'correct ssh_config or the ssh section of the configuration; `ssh -G NODE` shows the effective settings',
   },
   {
     kind: 'config',
@@ -67,7 +67,7 @@ const RULES: readonly Rule[] = [
     // No key is among the ways that are left.
     kind: 'asks',
     says: new RegExp(`Permission denied \\((?:keyboard-interactive|password|,)+\\)|^${PROMPT_MARKER}$`, 'u'),
-    remedy: 'it wants a code or a password: the console asks for it at its start, and with its key "log in"',
+    remedy: 'the node requires a code or a password: the console prompts for it at startup and on :log in',
   },
   {
     kind: 'auth',
@@ -78,7 +78,7 @@ const RULES: readonly Rule[] = [
   {
     kind: 'expired',
     says: /account has expired/u,
-    remedy: 'an administrator must renew it: `chage -l USER` on the node shows which date has passed',
+    remedy: 'an administrator must renew the account: `chage -l USER` on the node shows what has expired',
   },
   {
     kind: 'expired',
@@ -88,13 +88,13 @@ const RULES: readonly Rule[] = [
   {
     kind: 'closed',
     says: /^"?System is going down/u,
-    remedy: 'it reboots or powers off within five minutes; `shutdown -c` as root there cancels that',
+    remedy: 'the node reboots or powers off within five minutes; `shutdown -c` as root there cancels that',
     isGoingDown: true,
   },
   {
     kind: 'closed',
     says: /not permitted to log in|^"?System is booting up/u,
-    remedy: 'wait until it has booted; if it stays like this, remove /run/nologin there as root',
+    remedy: 'wait until the node has booted; if logins stay blocked, remove /run/nologin there as root',
   },
   {
     kind: 'dns',
@@ -119,7 +119,7 @@ const RULES: readonly Rule[] = [
   {
     kind: 'busy',
     says: /kex_exchange_identification|ssh_exchange_identification|MaxStartups/u,
-    remedy: 'its sshd turns new connections away (MaxStartups): it is tried again',
+    remedy: 'sshd on the node rejects new connections (MaxStartups): plasmatop will retry',
   },
 ];
 
@@ -152,7 +152,7 @@ export const withJumpReason = (stderr: string, { proxy }: SshEndpoint): string =
     .replace(/^Connection to UNKNOWN port \d+ timed out/mu, 'the connection from the jump host timed out');
 
 /** The remedy of a connection that has ended for no known reason. */
-export const CLOSED_REMEDY = 'the connection ended and is opened again by itself';
+export const CLOSED_REMEDY = 'the connection ended; plasmatop reconnects automatically';
 
 const linesOf = (stderr: string): string[] =>
   stderr

@@ -36,7 +36,7 @@ export const CANCELLED: SshFailure = { kind: 'cancelled', detail: 'cancelled', r
 export const NO_MASTER: SshFailure = {
   kind: 'closed',
   detail: 'the connection has ended',
-  remedy: 'it is opened again by itself',
+  remedy: 'plasmatop reconnects automatically',
 };
 
 export const NO_SESSION: SshFailure = {
@@ -48,7 +48,7 @@ export const NO_SESSION: SshFailure = {
 /** A command may have been sent before. */
 export const CUT_OFF: SshFailure = {
   kind: 'closed',
-  detail: 'the connection ended under the command',
+  detail: 'the connection ended while the command was running',
   remedy: CLOSED_REMEDY,
 };
 

@@ -118,7 +118,7 @@ export const effectiveSsh = async (
   const ssh = ran.exitCode === 0 ? parseEffective(ran.stdout) : undefined;
   if (ssh !== undefined) return { ok: true, ssh };
   const output = ran.stderr.trim().split('\n').at(-1) ?? '';
-  const reason = sanitiseLine(output || ran.reason || 'ssh -G said nothing', 200);
+  const reason = sanitiseLine(output || ran.reason || 'ssh -G printed nothing', 200);
   const failure = ran.end === 'not-started' ? noClient(reason) : classifyConnection(ran.stderr || reason);
   return { ok: false, reason, failure };
 };

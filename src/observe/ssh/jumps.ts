@@ -99,7 +99,7 @@ const TUNNEL_MS = 10_000;
 
 const LOOP: SshFailure = {
   kind: 'config',
-  detail: 'the jump hosts lead to each other in a circle',
+  detail: 'the jump hosts form a loop',
   remedy: 'correct ProxyJump in ssh_config',
 };
 

@@ -205,7 +205,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
       return unsent({
         kind: 'timeout',
         detail: `not connected within ${seconds(timeoutMs)}`,
-        remedy: 'it is still being tried; check the network between here and the node',
+        remedy: 'plasmatop is still trying; check the network between here and the node',
       });
     }
     if (up.value !== undefined) return unsent(up.value);
@@ -234,7 +234,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
       return unsent({
         kind: 'busy',
         detail: `${deps.maxChannels} commands are running already, none ended within ${seconds(timeoutMs)}`,
-        remedy: 'wait for them',
+        remedy: 'wait until one of these commands has ended',
       });
     } finally {
       stopWaiting();

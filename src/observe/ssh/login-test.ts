@@ -118,7 +118,7 @@ const asRefusal = (failure: SshFailure, stderr: string): SshFailure =>
     ? {
         ...failure,
         kind: 'auth',
-        remedy: 'the node does not let this account in: its journal of sshd says why',
+        remedy: 'the node rejects this account: see the journal of sshd on the node',
       }
     : failure;
 

@@ -53,7 +53,7 @@ export const splitBanner = (
 export const withBanner = (failure: SshFailure, banner: string): SshFailure => {
   if (banner === '' || !['auth', 'asks', 'timeout'].includes(failure.kind)) return failure;
   const awaited = failure.kind === 'timeout' ? awaitedApproval(banner) : undefined;
-  return awaited ?? { ...failure, detail: `${failure.detail.replace(/\.$/u, '')}; it says: ${banner}` };
+  return awaited ?? { ...failure, detail: `${failure.detail.replace(/\.$/u, '')}; login banner: ${banner}` };
 };
 
 /** For a login that goes on waiting after this banner; undefined if that has no link to follow. */
@@ -61,8 +61,8 @@ export const awaitedApproval = (banner: string): SshFailure | undefined =>
   LINK.test(banner)
     ? {
         kind: 'approval',
-        detail: `the login waits, and it says: ${banner}`,
-        remedy: 'if you expect this step, open the link: the login then goes on by itself',
+        detail: `the login is waiting; login banner: ${banner}`,
+        remedy: 'if you expect this step, open the link: the login then continues automatically',
       }
     : undefined;
 
@@ -83,9 +83,9 @@ export const saidInstead = (printed: string): SshFailure | undefined => {
   if (words === '') return undefined;
   return {
     kind: 'no-commands',
-    detail: `the node runs no command, and says: ${words}`,
+    detail: `the node runs no command, and prints: ${words}`,
     remedy:
-      'if it names another user, set ssh.user; else see the forced command of the key and the login scripts',
+      'if the message names another user, set ssh.user; else see the forced command of the key and the login scripts',
   };
 };
 

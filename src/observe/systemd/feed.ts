@@ -86,7 +86,7 @@ export const troubleOf = (end: OpenEnd, program: string, missing: string): FeedT
   return {
     kind: 'ended',
     detail: errorText === '' ? ended : `${ended}: ${errorText}`,
-    remedy: 'it is opened again by itself',
+    remedy: 'plasmatop reconnects automatically',
   };
 };
 

@@ -9,6 +9,7 @@ import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import type { InstanceState, QuorumFault, ServiceState } from '../../model/cluster.ts';
 import { formatLatency, plural, sentenceList } from '../../model/text/durations.ts';
+import { withClusterFlags } from '../../model/text/shell-quote.ts';
 import { type Dependency, dependenciesOf, dependentsOf, serviceByName } from '../../model/topology/graph.ts';
 import { hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
@@ -97,16 +98,17 @@ export const QuorumSection = ({ service }: { readonly service: ServiceState }) =
   );
 };
 
+const FOUND_ON_NODES = 'found on the nodes, partly guessed; for a file to edit, run: plasmatop discover';
+
 /** The purpose of the service, and its fixed properties from the topology. */
 export const AboutSection = ({ service }: Props) => {
   const isFound = useSelector(({ topology }) => topology.isFound);
+  const clusterFlags = useSelector(({ cluster }) => cluster.options.clusterFlags);
   const { critical, type, ports, startMs, startAfter, backend } = service;
   return (
     <Section title={`About ${service.title}`}>
       <Note>{service.purpose}</Note>
-      <Field label="source">
-        {isFound && 'found on the nodes, partly guessed; plasmatop discover writes a file to correct'}
-      </Field>
+      <Field label="source">{isFound && withClusterFlags(FOUND_ON_NODES, clusterFlags)}</Field>
       <Field label="health">
         {service.checks.every(({ kind }) => kind === 'tcp') &&
           `no health check: only ${service.checks.length > 0 ? 'an open port' : 'systemd'} tells how it is`}

@@ -66,14 +66,14 @@ const summarySection = (incident: Incident, clock: Clock): readonly Block[] => {
 };
 
 const lossText = ({ state, isEffect, isGuess }: Loss): string => {
-  if (isEffect) return isGuess ? 'may have been the case' : 'was the case';
-  return state === 'lost' ? 'did not work' : 'worked in part';
+  if (isEffect) return isGuess ? 'may have occurred' : 'occurred';
+  return state === 'lost' ? 'did not work' : 'was degraded';
 };
 
 const impactSection = ({ losses, isHarmless }: Incident, clock: Clock): readonly Block[] => {
   if (losses.length === 0) {
     return isHarmless
-      ? [paragraph('Nothing that users need was lost, according to the topology.')]
+      ? [paragraph('According to the topology, users were not affected.')]
       : [paragraph('No loss was detected, but it is not known whether users noticed.')];
   }
   const rows = [...Map.groupBy(losses, ({ title, state }) => `${state} ${title}`).values()].flatMap(
@@ -150,7 +150,7 @@ const changesSection = ({ changes, changeSources, fromMs }: Incident, clock: Clo
   const listed = changes.slice(Math.max(0, countBefore - CHANGES_MAX), countBefore + CHANGES_MAX);
   const sentences = [
     `${names(changeSources)} reported ${changes.length === 0 ? 'no' : 'these'} changes,`,
-    `from ${CHANGES_BEFORE_MS / 60_000} minutes before the fault on.`,
+    `starting ${CHANGES_BEFORE_MS / 60_000} minutes before the fault.`,
     withoutJournal &&
       `The journal of ${withoutJournal} was unreadable, so boots, reloads and sudo are missing.`,
     listed.length < changes.length &&
@@ -241,7 +241,7 @@ export const incidentSections = (report: IncidentReport, clock: Clock): readonly
     'What changed': changesSection(incident, clock),
     Timeline: timelineSection(incident, clock),
     Actions: actionsSection(incident, clock),
-    'The console': pictures,
+    Screenshots: pictures,
   };
   return [
     ...summarySection(incident, clock),

@@ -72,7 +72,7 @@ it('the search for services ends when every login is refused', async () => {
   expect(waited).toMatchObject({ exitCode: 1, stderr });
   expect(await runInside(['discover', '--out', '-', '--config', config])).toMatchObject({
     exitCode: 69,
-    stderr: expect.stringContaining('no node could be asked over ssh'),
+    stderr: expect.stringContaining('no node could be read over ssh'),
   });
 });
 

@@ -49,9 +49,9 @@ it('names the host key and the validity of the certificates', async () => {
   for (const line of [
     /^node01 ssh: ok: ops@127\.0\.0\.1:\d+;/mu,
     /^node01 host key: ok: ssh-ed25519 SHA256:\S+, known from \S+known_hosts:1;/mu,
-    /^node01 chainfire: ok: health, port \d+, certificate for \d{2,} more days;/mu,
+    /^node01 chainfire: ok: health, port \d+, certificate valid for \d{2,} more days;/mu,
     /^node02 chainfire: failed: .*certificate expired.*renew the certificate/mu,
-    /^node03 chainfire: warning: .*certificate for \d more days/mu,
+    /^node03 chainfire: warning: .*certificate valid for \d more days/mu,
   ])
     expect(text).toMatch(line);
 });

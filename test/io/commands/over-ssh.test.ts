@@ -69,7 +69,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a node that only ssh reaches'
       nodes: [{ via: 'ssh' }],
     });
     const text = await runInside(['status', '--config', file]);
-    expect(text.stdout.includes('Checked over ssh, the only way there: node01')).toBe(
+    expect(text.stdout.includes('Checked over ssh, as there is no direct route: node01')).toBe(
       choices.written === undefined,
     );
     const { stdout } = await runInside(['doctor', '--config', file]);

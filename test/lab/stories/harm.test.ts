@@ -17,7 +17,7 @@ describe('watching', () => {
       ssh_config: `Host node01 node03\n  ProxyJump node02\n${sshConfig().replace(/.*BatchMode.*/, '')}`,
       'one.yaml': '{ name: shop, services: [{ name: iam, unit: iam.service }] }',
     });
-    expect((await at.run('status')).stdout).toContain('it wants a code or a password');
+    expect((await at.run('status')).stdout).toContain('the node requires a code or a password');
 
     const session = await at.open(80, 24);
     const giveCode = async (question: number): Promise<void> => {

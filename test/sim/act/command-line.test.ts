@@ -108,7 +108,7 @@ describe('an action', () => {
   ])('ends on a terminal after the answer "%s" with %i', async (answer, code) => {
     const cluster = simulate();
     const screen = await cluster.open(['restart', 'fiberlb@node03']);
-    await screen.until('Go on? [y/N]');
+    await screen.until('Continue? [y/N]');
     await screen.press(`${answer}\n`);
     expect(await cluster.clock.resolve(screen.exited)).toBe(code);
     expect(changing(cluster).length > 0).toBe(code === 0);
@@ -128,7 +128,7 @@ describe('an action', () => {
     expect(parsed(other.stdout)[0]).toMatchObject({ kind: 'plan', danger: { kind: 'quorum' } });
     const answer = async (text: string): Promise<number> => {
       const screen = await cluster.open([...restart, '--yes']);
-      await screen.until('This breaks the quorum. Type chainfire to go on:');
+      await screen.until('This breaks the quorum. Type chainfire to continue:');
       await screen.press(`${text}\n`);
       return cluster.clock.resolve(screen.exited);
     };

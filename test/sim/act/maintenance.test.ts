@@ -21,7 +21,7 @@ const clusters = () => {
 it('holds only for the cluster that it was added to', async () => {
   const { staging, production } = clusters();
   await staging('add', 'web');
-  expect((await staging('list')).stdout).toMatch(/^web +holds/u);
+  expect((await staging('list')).stdout).toMatch(/^web +active/u);
   expect((await production('list')).stdout).toBe('');
 });
 
@@ -29,7 +29,7 @@ it('is removed by the tag that it was added by', async () => {
   const { staging } = clusters();
   await staging('add', '@rack0', 'db');
   expect(await staging('remove', '@rack0')).toMatchObject({ exitCode: 0, stdout: 'web: maintenance ended' });
-  expect((await staging('list')).stdout).toMatch(/^db +holds[^\n]*$/u);
+  expect((await staging('list')).stdout).toMatch(/^db +active[^\n]*$/u);
   expect((await staging('remove', '@rack0')).stderr).toContain('there is no maintenance on @rack0');
 });
 

@@ -135,7 +135,7 @@ export const simulate = ({
     };
     const environment = { env: { ...own, ...env }, cwd: directory, home: directory, ...streams };
     const runtime = { clock, random, network, stopped: stopping.signal };
-    const exited = runArgs([...words, '--config', configFile], {
+    const exited = runArgs(words.includes('--config') ? words : [...words, '--config', configFile], {
       ...environment,
       version: 'simulated',
       begin: () => ({ ...environment, ...runtime, takeCrashes: () => {}, takeInterrupts: () => {} }),

@@ -135,8 +135,8 @@ describe('the target parser', () => {
     ['stop', ['iam-initial-setup@node01'], [], /plasmatop restart iam-initial-setup@node01/],
     ['start', ['node02'], ['node02'], /node02 is already a node/],
     ['start', ['nod02'], [], /or node is called "nod02"\. did you mean node02\?/],
-    ['thaw', [], [], /thaw needs a target\. As in plasmatop systemctl thaw chainfire@node02/],
-    ['restart', [], ['node01'], /restart needs a target\. As in plasmatop restart chainfire@node02/],
+    ['thaw', [], [], /thaw needs a target\. Example: plasmatop systemctl thaw chainfire@node02/],
+    ['restart', [], ['node01'], /restart needs a target\. Example: plasmatop restart chainfire@node02/],
     ['restart', ['\u001b[2Jx'], [], /^no service, step or node is called "·x"/],
   ])('refuses %s %j with --node %j', (verb, words, nodes, said) => {
     expect(named(verb, words, nodes)).toMatch(said);

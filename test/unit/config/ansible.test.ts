@@ -84,7 +84,7 @@ it.each([
   'ssh -W %h:%p -p 1 -o HostName=other gate',
 ])('takes the ProxyCommand %j for no jump host', (command) => {
   expect(() => load(withArgs(`-o 'ProxyCommand=${command}'`))).toThrow(
-    'the route to a is not known: its ProxyCommand cannot be followed',
+    'the route to a is not known: its ProxyCommand is not supported',
   );
 });
 

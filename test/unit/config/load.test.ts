@@ -193,7 +193,7 @@ describe('configured keys', () => {
       '4 keys.restart[0]: "ctrl-s" is taken by terminals, shells or tmux / choose another key',
       expect.stringMatching(/^4 keys\.restart\[1\]: "F5" is not a key/u),
       '5 keys.filter: "" is not a key / write the key in quotes: "!"',
-      '6 keys.help[1]: "h" is there twice / remove it',
+      '6 keys.help[1]: "h" is listed twice / remove it',
     ]);
     expect(told('  restrat: Z\n  copy: j\n')).toEqual([
       '3 keys.restrat: there is no command restrat whose key could be chosen / did you mean restart?',
@@ -486,9 +486,7 @@ describe('command-line flags', () => {
     write('plasmatop.yaml', nodes('{ name: b, services: [users] }'));
     expect(good().inventory.nodes.map(({ services }) => services)).toEqual([['orders'], ['users']]);
     const message = 'orders and users are both patroni.service';
-    expect(bad({ nodes: 'a,c' })).toMatchObject([
-      { message: `${message}, and nobody says which one c runs` },
-    ]);
+    expect(bad({ nodes: 'a,c' })).toMatchObject([{ message: `${message}, and it is unknown which c runs` }]);
     for (const [b, path] of [
       ['b', 'nodes[1]'],
       ['{ name: b, services: [orders, users] }', 'nodes[1].services'],
@@ -521,7 +519,7 @@ describe('command-line flags', () => {
     ['a@b@c', /neither/u],
     ['a,,b', /a name is empty/u],
     ['', /a name is empty/u],
-    ['a,b,a', /node a is there twice/u],
+    ['a,b,a', /node a is listed twice/u],
   ])('are refused with --nodes %j', (nodes, message) => {
     const found = bad({ nodes });
     expect(found[0]?.message).toMatch(message);
@@ -621,7 +619,7 @@ describe('the credentials of a service', () => {
   ])('are refused with the number of a line %s, and without its text', (_, line) => {
     writeSecret(`X-Org: a\n${line}\n`);
     const found = problems('nodes: [a]\nservices: { iam: { headers: iam.txt } }');
-    expect(found).toMatchObject([{ message: 'line 2 of "iam.txt" is no header to send' }]);
+    expect(found).toMatchObject([{ message: 'line 2 of "iam.txt" is not a valid HTTP header' }]);
     expect(formatProblems(found)).not.toContain(SECRET);
   });
 });
@@ -687,14 +685,19 @@ const MISTAKES: readonly (readonly [string, string, RegExp, RegExp])[] = [
   ['via: tunnel', 'via', /"tunnel"/u, /direct/u],
   ['services: { iam: { headers: nope } }', 'services.iam.headers', /no such file/u, /Name: value/u],
   ['services: { iam: { cert: client.pem } }', 'services.iam.cert', /"cert" without "key"/u, /add "key:"/u],
-  ['services: { iam: { ca: plasmatop.yaml } }', 'services.iam.ca', /holds no PEM certificate/u, /openssl/u],
+  [
+    'services: { iam: { ca: plasmatop.yaml } }',
+    'services.iam.ca',
+    /contains no PEM certificate/u,
+    /openssl/u,
+  ],
   ['poll: 2s', 'poll', /must be a block of keys/u, /block/u],
   ['tls: { ca: nope.pem }', 'tls.ca', /"nope.pem" cannot be read: no such file/u, /PEM certificate/u],
-  ['tls: { ca: plasmatop.yaml }', 'tls.ca', /holds no PEM certificate/u, /openssl/u],
+  ['tls: { ca: plasmatop.yaml }', 'tls.ca', /contains no PEM certificate/u, /openssl/u],
   ['tls: { ca: . }', 'tls.ca', /it is a directory/u, /PEM certificate/u],
   ['tls: { cert: client.pem }', 'tls.cert', /"cert" without "key"/u, /add "key:"/u],
   ['tls: { key: client-key.pem }', 'tls.key', /"key" without "cert"/u, /add "cert:"/u],
-  ['tls: { cert: client.pem, key: client.pem }', 'tls.key', /holds no PEM private key/u, /openssl/u],
+  ['tls: { cert: client.pem, key: client.pem }', 'tls.key', /contains no PEM private key/u, /openssl/u],
   ['tls: { insecure: "yes" }', 'tls.insecure', /must be true or false/u, /true or false/u],
   ['tls: { serverName: "{nod}.x" }', 'tls.serverName', /not a server name/u, /\{node\}/u],
   ['ssh: { config: nope }', 'ssh.config', /cannot be read: no such file/u, /ssh_config/u],
@@ -758,7 +761,7 @@ const NODE_MISTAKES: readonly (readonly [string, string, RegExp, RegExp])[] = [
   ['{ address: a }', 'name', /"name" is missing/u, /add "name:"/u],
   ['"a b"', 'name', /"a b" is not a node name/u, /letters/u],
   ['7', '', /must be a block of keys and values/u, /block/u],
-  ['{ name: "n:1" }', 'name', /"n:1" is no address/u, /add "address:"/u],
+  ['{ name: "n:1" }', 'name', /"n:1" is not a valid address/u, /add "address:"/u],
   ['{ name: n, adress: x }', 'adress', /unknown key "adress"/u, /did you mean address\?/u],
   ['{ name: n, address: -x }', 'address', /not an address/u, /host name or an IP address/u],
   ['{ name: n, address: "h:22" }', 'address', /not an address/u, /without port/u],
@@ -808,9 +811,9 @@ describe('a mistake in the configuration file', () => {
 
   it('is reported if nodes are missing, empty or listed twice', () => {
     expect(problems('cluster: x')).toMatchObject([{ path: 'nodes', message: '"nodes" is missing' }]);
-    expect(problems('nodes: []')).toMatchObject([{ path: 'nodes', message: '"nodes" holds no node' }]);
+    expect(problems('nodes: []')).toMatchObject([{ path: 'nodes', message: '"nodes" contains no node' }]);
     expect(problems('nodes:\n  - a\n  - b\n  - name: a\n')).toMatchObject([
-      { path: 'nodes[2].name', line: 4, column: 11, message: 'node a is there twice' },
+      { path: 'nodes[2].name', line: 4, column: 11, message: 'node a is listed twice' },
     ]);
   });
 

@@ -92,7 +92,7 @@ it('expands ranges, and takes a user', () => {
     'n11 n11 n11',
     'db db ops@db',
   ]);
-  expect(load({ nodes: 'n[3-1]' })).toContain('"3-1" in n[3-1] is no range');
+  expect(load({ nodes: 'n[3-1]' })).toContain('"3-1" in n[3-1] is not a range');
   expect(load({ nodes: 'n[1,2' })).toContain('it lacks a "]"');
 });
 

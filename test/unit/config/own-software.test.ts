@@ -141,7 +141,7 @@ describe('what users do', () => {
 
   it('is asked from a node of the cluster', () => {
     expect(named('from: a,').topology.doors).toMatchObject([{ title: 'Orders', from: 'a' }]);
-    expect(() => named('')).toThrow('does not say where to ask');
+    expect(() => named('')).toThrow('does not say where the check runs');
     expect(() => named('from: b,')).toThrow('there is no node b');
   });
 

@@ -141,7 +141,7 @@ describe('a live console', () => {
     one.press('b');
     await expect.poll(() => shownAt(one)).toBeTypeOf('number');
     const { ui, cluster } = one.screen.getState();
-    expect(ui.notice?.text).toMatch(/^iam@node02 was the first: down/u);
+    expect(ui.notice?.text).toMatch(/^iam@node02 changed first: down/u);
     expect(cluster.instances.get('flashdns@node03')?.verdict).toBe('ok');
     await expect
       .poll(() => one.screen.getState().later.map(({ subject }) => subject))
@@ -162,7 +162,7 @@ describe('a live console', () => {
       .toBe(nowMs);
     one.press('b');
     await expect.poll(() => shownAt(one)).not.toBe('now');
-    expect(one.screen.getState().ui.notice?.text).toMatch(/^node02 was the first: down, unreachable/u);
+    expect(one.screen.getState().ui.notice?.text).toMatch(/^node02 changed first: down, unreachable/u);
     await one.close();
   });
 
@@ -175,7 +175,7 @@ describe('a live console', () => {
       .toBe(nowMs);
     one.press('b');
     await expect.poll(() => shownAt(one)).not.toBe('now');
-    expect(one.screen.getState().ui.notice?.text).toBe('it was so already when the recording began');
+    expect(one.screen.getState().ui.notice?.text).toBe('the fault is older than the recording');
     await one.close();
   });
 

@@ -237,7 +237,7 @@ describe('a connection by the real ssh client', () => {
       /shutdown -c/,
     ],
     ['Your account has expired; please contact your system administrator.', 'expired', /chage -l/],
-    ['Closed until 5 pm.', 'auth', /does not let this account in/],
+    ['Closed until 5 pm.', 'auth', /rejects this account/],
   ])('fails with what the node says: %s', async (refusal, kind, remedy) => {
     const server = await serve({ refusal: `${refusal}\n\n`, banner: 'Sessions that timed out are closed.' });
     const { link } = bench(server.configFile);
@@ -553,12 +553,12 @@ describe('preflight and close', () => {
     cleanups.push(() => links.close());
     const written: string[] = [];
     await links.preflight({ interactive: true, write: (line) => written.push(line) });
-    expect(written.filter((line) => line.includes('ssh asks now')).map((line) => line[0])).toEqual([
+    expect(written.filter((line) => line.includes('ssh may prompt you now')).map((line) => line[0])).toEqual([
       'a',
       'b',
       'c',
     ]);
-    expect(written.at(-1)).toBe('3 refusals in a row: 2 more nodes are not asked about');
+    expect(written.at(-1)).toBe('3 logins in a row were refused: skipping 2 more nodes');
     expect(server.connections()).toBe(5 + 3);
   });
 

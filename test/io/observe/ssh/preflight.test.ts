@@ -64,15 +64,15 @@ it('the preflight asks once for the code of a jump host, for all nodes behind it
   terminal.write('123456\r');
   await ended;
   expect(screen()).toContain('"stdout":"hello\\n"');
-  expect(screen().match(/\w+(?=: ssh asks now)/gu)).toEqual(['jump']);
+  expect(screen().match(/\w+(?=: ssh may prompt you now)/gu)).toEqual(['jump']);
   expect([jump.answers(), node.connections()]).toEqual([['123456'], 3]);
 });
 
 it('the preflight asks nothing more after Ctrl-C at a question', async () => {
   const { terminal, screen, ended } = await ask('node01', 'node02');
   terminal.write('\u0003');
-  await waitFor(() => expect(screen()).toMatch(/closed|node02: ssh asks now/));
-  expect(screen()).not.toContain('node02: ssh asks now');
+  await waitFor(() => expect(screen()).toMatch(/closed|node02: ssh may prompt you now/));
+  expect(screen()).not.toContain('node02: ssh may prompt you now');
   await ended;
 });
 
@@ -80,6 +80,6 @@ it('the preflight ends its question on SIGTERM', async () => {
   const { terminal, screen, ended } = await ask('node01', 'node02');
   process.kill(terminal.pid, 'SIGTERM');
   await waitFor(() => expect(screen()).toContain('closed'));
-  expect(screen()).not.toContain('node02: ssh asks now');
+  expect(screen()).not.toContain('node02: ssh may prompt you now');
   await ended;
 });

@@ -41,7 +41,7 @@ describe('a banner', () => {
       wrongKey: true,
       banner: 'Host key verification failed? Ask the help desk.\n',
     });
-    const detail = expect.stringMatching(/\(publickey\); it says: .* Ask the help desk\.$/u) as unknown;
+    const detail = expect.stringMatching(/\(publickey\); login banner: .* Ask the help desk\.$/u) as unknown;
     expect(await link.run(['true'], ANSWER)).toMatchObject({ failure: { kind: 'auth', detail } });
   });
 });

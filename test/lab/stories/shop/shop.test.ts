@@ -65,7 +65,7 @@ const described = async (): Promise<string> => {
   const place = ownDirectory();
   const words = ['discover', '--nodes', nodes.join(','), '--out', join(place, 'plasmatop')];
   const session = await bareDesk(words, place).open();
-  await session.until(/next: correct what is wrong/);
+  await session.until(/next: review and correct the files/);
   return place;
 };
 

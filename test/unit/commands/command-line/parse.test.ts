@@ -72,7 +72,7 @@ describe('the command line parser', () => {
     expect((await parsed('status', '--nodes', 'a', 'b')).flags).toEqual({ nodes: 'a,b' });
     expect(await refused('mail')).toContain('If it is a node: plasmatop watch mail');
     expect((await parsed('watch', 'mail')).flags).toEqual({ nodes: 'mail' });
-    expect(await refused('help')).toContain('Did you mean --help?');
+    expect((await parsed('watch', 'help')).flags).toEqual({ nodes: 'help' });
     expect(await refused('node01', 'status')).toContain('the command status must come first');
   });
 

@@ -46,7 +46,7 @@ describe('the units of a node', () => {
       ['failed', 'masked: c.service, e.service', 'ssh ops@node02 sudo systemctl unmask c.service e.service'],
       [
         'warning',
-        'without an answer of systemctl --user: user/h.service',
+        'state unknown, because systemctl --user did not answer: user/h.service',
         'ssh ops@node02 systemctl --user status h.service',
       ],
       [
@@ -132,7 +132,7 @@ describe('an endpoint', () => {
   it('is ok, and shows how long its certificate is valid', () => {
     expect(find(answer(now + 30.5 * day))).toMatchObject({
       state: 'ok',
-      words: expect.stringContaining('certificate for 30 more days') as unknown,
+      words: expect.stringContaining('certificate valid for 30 more days') as unknown,
       ms: 12,
     });
   });

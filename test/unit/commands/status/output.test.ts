@@ -130,8 +130,8 @@ describe('causes', () => {
       [
         'Causes',
         '  chainfire on node02, node03: refused, began 11 s ago, ± 1 s',
-        '    explains 4: chainfire@node01, flaredb on 3 nodes',
-        '    chainfire@node01: 503 no leader <- chainfire: 1 of 3 votes, 2 needed <- chainfire on node02, node03: refused',
+        '    affects 4 instances: chainfire@node01, flaredb on 3 nodes',
+        '    symptom to cause: chainfire@node01: 503 no leader <- chainfire: 1 of 3 votes, 2 needed <- chainfire on node02, node03: refused',
       ].join('\n'),
     );
   });

@@ -43,7 +43,7 @@ describe('text lines', () => {
   it('end with the outcome', () => {
     expect(endOf({ outcome: 'holds', afterMs: 47_900, missing: [] })).toBe('ready after 0:47: 3 nodes\n');
     expect(endOf({ heldBy: { name: 'chainfire', node: 'node03', words: 'exit 1' } })).toBe(
-      'timeout after 10:00: missing flaredb on node03 (starting 0:07 of 0:15), held by chainfire on node03 (exit 1)\n',
+      'timeout after 10:00: missing flaredb on node03 (starting 0:07 of 0:15), blocked by chainfire on node03 (exit 1)\n',
     );
     const failed = {
       node: 'node03',

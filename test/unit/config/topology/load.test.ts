@@ -191,12 +191,18 @@ const MISTAKES: readonly (readonly [string, string, string, RegExp, RegExp])[] =
     /no check helth in store/u,
     /did you mean health\?/u,
   ],
-  ['role: raft }', 'role: raft, oneOf: [leader, primary] }', 'primary', /no Raft role/u, /leader.*learner/u],
+  [
+    'role: raft }',
+    'role: raft, oneOf: [leader, primary] }',
+    'primary',
+    /not a Raft role/u,
+    /leader.*learner/u,
+  ],
   [
     'name: raft, role: raft',
     'name: raft, role: info',
     'health, documented',
-    /tells nothing of Raft/u,
+    /reports no Raft role/u,
     /role: raft/u,
   ],
   [
@@ -239,35 +245,35 @@ const MISTAKES: readonly (readonly [string, string, string, RegExp, RegExp])[] =
     'name: front',
     'name: store',
     'store\n    title: Front',
-    /name store is there twice/u,
+    /name store is listed twice/u,
     /remove or rename/u,
   ],
   [
     'unit: front.service',
     'unit: [front.service, front.service]',
     '[front.service, front.service]',
-    /unit front\.service is there twice/u,
+    /unit front\.service is listed twice/u,
     /rename/u,
   ],
   [
     '- { port: 2379, name: API }',
     '- { port: 2379, name: API }\n      - { port: 2379, name: Raft }',
     '2379, name: Raft',
-    /port 2379\/tcp is there twice/u,
+    /port 2379\/tcp is listed twice/u,
     /rename/u,
   ],
   [
     '- { id: port, kind',
     '- { id: port, kind: tcp, port: 81 }\n      - { id: port, kind',
     'port, kind: tcp, port: 80',
-    /check port is there twice/u,
+    /check port is listed twice/u,
     /rename/u,
   ],
   [
     '- { number: 1,',
     '- { number: 1, title: x, description: y }\n  - { number: 1,',
     '1, title: Base',
-    /level 1 is there twice/u,
+    /level 1 is listed twice/u,
     /rename/u,
   ],
   // Cycles
@@ -339,7 +345,7 @@ firstBoot:
   steps: [{ name: join, title: Join, unit: ${unit}, does: [joins] }]
 `;
   expect(load(text('join.service'))).toEqual([]);
-  expect(load(text('patroni.service'))).toMatchObject([{ message: 'unit patroni.service is there twice' }]);
+  expect(load(text('patroni.service'))).toMatchObject([{ message: 'unit patroni.service is listed twice' }]);
 });
 
 describe('a mistake in a topology file', () => {

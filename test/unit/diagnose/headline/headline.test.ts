@@ -330,7 +330,7 @@ test('nodes without any unit of the topology belong to another cluster, and have
   expect(headline(without(refused, 'node01', 'node02'))).toEqual({
     verdict: 'down',
     sentence: 'PlasmaCloud is not installed on 2 nodes.',
-    cause: 'topology of another cluster? plasmatop discover writes the right one',
+    cause: 'wrong topology? To write one, run: plasmatop discover',
   });
   expect(headline(without(refused, 'node01')).sentence).not.toContain('not installed');
 });

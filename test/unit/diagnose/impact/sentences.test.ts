@@ -97,15 +97,15 @@ describe('a service that needs a lost quorum', () => {
   });
 
   test.each([
-    [false, 'PostgreSQL is read-only.', 'PostgreSQL is read-only.', 'was'],
-    [true, 'This may mean: PostgreSQL is read-only.', '', 'may have been'],
+    [false, 'PostgreSQL is read-only.', 'PostgreSQL is read-only.', 'occurred'],
+    [true, 'This may mean: PostgreSQL is read-only.', '', 'may have occurred'],
   ])(
     'with guess: %s, the header, the notification and the report say as much as is known',
     (guess, shown, notified, was) => {
       const world = worldIn({ ...PLAIN, etcd: PLAIN.etcd.replace(' }', `, guess: ${guess} }`) }, BOTH);
       expect(judged(world).headline.users).toBe(shown);
       expect(nextAlert(NO_ALERTS, judged(world)).alert?.users).toBe(notified);
-      expect(reportOf(world)).toContain(`| PostgreSQL is read-only | ${was} the case |`);
+      expect(reportOf(world)).toContain(`| PostgreSQL is read-only | ${was} |`);
     },
   );
 

@@ -75,7 +75,7 @@ describe('an incident report', () => {
 
       ### What changed
 
-      node02 reported these changes, from 60 minutes before the fault on. The journal of node02 was unreadable, so boots, reloads and sudo are missing.
+      node02 reported these changes, starting 60 minutes before the fault. The journal of node02 was unreadable, so boots, reloads and sudo are missing.
 
       | time | node | change |
       | --- | --- | --- |

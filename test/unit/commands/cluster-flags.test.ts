@@ -1,0 +1,23 @@
+/** Tests how the flags that chose the cluster get into the commands that plasmatop prints. */
+import { expect, it } from 'vitest';
+import { clusterFlagsOf } from '../../../src/commands/command.ts';
+import { withClusterFlags } from '../../../src/model/text/shell-quote.ts';
+
+it.each([
+  [{ json: true, ascii: true }, {}, ''],
+  [{ inventory: 'my hosts', topology: 't.yaml' }, {}, "--topology t.yaml --inventory 'my hosts'"],
+  [{ config: '-x.yaml', insecure: true }, {}, '--config=-x.yaml --insecure'],
+  [{}, { PLASMATOP_CONFIG: 'b.yaml' }, '--config b.yaml'],
+  [{ config: 'a.yaml' }, { PLASMATOP_CONFIG: 'b.yaml' }, '--config a.yaml'],
+])('the flags %j with the environment %j are repeated as "%s"', (flags, env, expected) => {
+  expect(clusterFlagsOf({ flags, env })).toBe(expected);
+});
+
+it('adds the flags only to commands that work on a cluster', () => {
+  const others = 'plasmatop: see plasmatop systemctl kill --help, or plasmatop trust';
+  expect(withClusterFlags(others, '--nodes a')).toBe(others);
+  expect(withClusterFlags('run: plasmatop doctor', "--config '$&'")).toBe(
+    "run: plasmatop --config '$&' doctor",
+  );
+  expect(withClusterFlags('run: plasmatop doctor', '')).toBe('run: plasmatop doctor');
+});
