@@ -17,7 +17,7 @@ checks:
         equals: '1'
         otherwise: runs with its old configuration, as a reload failed
         # A restart would fail.
-        remedy: mend its configuration (amtool check-config), then reload it
+        remedy: fix its configuration (amtool check-config), then reload it
 impact:
   - severity: lost
     text: Nobody is told of alerts

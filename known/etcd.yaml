@@ -23,21 +23,21 @@ checks:
       - name: health
         role: status
         equals: 'true'
-        otherwise: takes no changes
+        otherwise: rejects writes
         refuses: true
         # An alarm outlives a restart. Version 3.4 does not say here that it has one.
         remedy: if etcdctl alarm list says NOSPACE, compact, defrag, alarm disarm
       - name: reason
         role: fault
         equals: ALARM NOSPACE
-        means: takes no changes (ALARM NOSPACE)
+        means: rejects writes (ALARM NOSPACE)
         refuses: true
         remedy: etcdctl compact, defrag, alarm disarm
       # Every member says so, whichever has the wrong data.
       - name: $.reason
         role: fault
         equals: ALARM CORRUPT
-        means: takes no changes (ALARM CORRUPT)
+        means: rejects writes (ALARM CORRUPT)
         refuses: true
         remedy: replace the member whose data differ (etcdctl alarm list, endpoint hashkv)
   # Only this list has the members that are down, or on nodes that nobody watches.

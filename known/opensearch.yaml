@@ -16,7 +16,7 @@ checks:
         oneOf: [green, yellow]
         otherwise: some of its data are missing
         byPeer: true
-        remedy: ask why (GET /_cluster/allocation/explain)
+        remedy: find out why (GET /_cluster/allocation/explain)
       - { name: discovered_cluster_manager, role: fault, equals: 'false', means: has no cluster manager }
 # A node whose peers have fallen silent stays green for a while. Its answer does not say whether it may vote.
 quorum: {}

@@ -17,7 +17,7 @@ checks:
         equals: '1'
         otherwise: runs with its old configuration, as a reload failed
         # A restart would fail.
-        remedy: mend its configuration (promtool check config), then reload it
+        remedy: fix its configuration (promtool check config), then reload it
   # Its counters of failed writes stay up when the disk has room again.
   - id: samples
     kind: http

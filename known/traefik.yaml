@@ -28,7 +28,7 @@ checks:
         unless: { *own : enabled }
         means: has no routes
         refuses: true
-        remedy: mend its dynamic configuration (its log says why)
+        remedy: fix its dynamic configuration (its log says why)
 unanswered:
   routes: whether it has any routes is unknown without its API
   # Its API calls each server "UP" that it does not check.

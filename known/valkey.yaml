@@ -15,7 +15,7 @@ checks:
       - &disk
         name: -MISCONF
         role: fault
-        means: takes no changes, as it cannot save its data
+        means: rejects writes, as it cannot save its data
         refuses: true
         remedy: let it write its files again (its log says why)
       # For so many ms it has been above maxmemory, whatever its policy. Version 6 does not tell. The number goes on
@@ -25,7 +25,7 @@ checks:
         role: fault
         atLeast: 1000
         unless: { maxmemory: '0', role: slave }
-        means: takes no changes, as it has reached maxmemory
+        means: rejects writes, as it has reached maxmemory
         refuses: true
         remedy: raise maxmemory, or delete keys
       - &limit { name: maxmemory, role: info }
@@ -35,7 +35,7 @@ checks:
         role: fault
         equals: '0'
         unless: { role: slave }
-        means: takes no changes, as it has too few replicas
+        means: rejects writes, as it has too few replicas
         refuses: true
         remedy: bring back a replica, or lower min-replicas-to-write
       - &paused
@@ -43,7 +43,7 @@ checks:
         role: fault
         equals: write
         unless: { role: slave }
-        means: takes no changes, as its clients are paused
+        means: rejects writes, as its clients are paused
         refuses: true
         remedy: wait, or end the pause (CLIENT UNPAUSE)
       # Only a replica has it.

@@ -82,7 +82,7 @@ const endOfFix = (operator: Operator): string | undefined => {
 export const fix = async (session: ProcessSession, operator: Operator, mayType: boolean): Promise<Done> => {
   session.type('F');
   await pass(READING_MS);
-  const [, name] = /Type (\S+) to go on/u.exec(session.text()) ?? [];
+  const [, name] = /Type (\S+) to continue/u.exec(session.text()) ?? [];
   const isPlain = name === undefined && session.text().includes('Ctrl-Y');
   if (!isPlain && !(name !== undefined && mayType)) {
     session.type('esc');

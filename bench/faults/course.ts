@@ -32,8 +32,8 @@ export type Statement = { readonly atMs: number; readonly line: string; readonly
 const withoutNumbers = (text: string): string =>
   text.replace(/(?<![a-z\d])\d[\d.:]*(?: (?:ms|s|min|h)\b)?/giu, '#').replace(/#(?: #)+/gu, '#');
 
-/** Matches a line of the header that begins with a label, or with the number of a step. */
-const LABELLED_LINE = pattern`^(?:${CAUSE_LABEL}|seen|before|change|${NEXT_LABEL}|note|past|\d) `;
+/** Matches a line of the header that begins with a label. */
+const LABELLED_LINE = pattern`^(?:${CAUSE_LABEL}|symptom|before|change|${NEXT_LABEL}|then|note|earlier) `;
 
 /** Whether a sentence of the line says so outright. Causes and steps are about parts, and have the programs' words. */
 const claims = (line: string, pattern: RegExp | undefined): boolean =>

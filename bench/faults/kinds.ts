@@ -5,7 +5,7 @@ type Traits = {
   readonly isOfNode?: true;
   /** The unit may work again by itself, or after a restart. */
   readonly mayPass?: true;
-  /** The users notice nothing until somebody acts. Such a fault hits its unit on every node. */
+  /** The users No impact is expected until somebody acts. Such a fault hits its unit on every node. */
   readonly isTrap?: true;
   /** The console need not name it. */
   readonly isNoFault?: true;

@@ -121,7 +121,7 @@ const isCalm = (header: Header): boolean =>
 
 /** Where the first cause is; without a cause, the sentence may name it. */
 const blamed = (header: Header): string => {
-  const cause = header.lines.find((line) => /^(?:cause|seen) /u.test(line));
+  const cause = header.lines.find((line) => /^(?:cause|symptom) /u.test(line));
   return (cause?.split(' · ')[0] ?? sentenceIn(header)).toLowerCase();
 };
 
@@ -147,15 +147,17 @@ export const isRightAbout = (faults: readonly Fault[], header: Header): boolean 
 const firstCause = (header: Header): string => {
   const [, first = ''] = header.lines
     .join('\n')
-    .split(patternWith('mu')`^(?:${CAUSE_LABEL}|seen|${NEXT_LABEL}) `);
+    .split(patternWith('mu')`^(?:${CAUSE_LABEL}|symptom|${NEXT_LABEL}) `);
   return `${sentenceIn(header)} ${first}`.replaceAll('\n', ' ');
 };
 
-/** "free space on /var/lib: mariadb@node01 manual"; undefined if the header has none. */
+/** "free space on /var/lib: mariadb on node01"; undefined if the header has none. */
 export const firstStep = ({ lines }: Header): string | undefined =>
-  lines.find((line) => line.startsWith(`${NEXT_LABEL} `))?.replace(pattern`^${NEXT_LABEL} (?:1 )?`, '');
+  lines.find((line) => line.startsWith(`${NEXT_LABEL} `))?.replace(pattern`^${NEXT_LABEL} `, '');
 
-export const isByHand = (step: string): boolean => / manual\b/u.test(step);
+/** The console can run only the steps that begin with one of its verbs. */
+export const isByHand = (step: string): boolean =>
+  !/^(?:restart|rerun|start|thaw|daemon-reload|bring up|wait for) /u.test(step);
 
 const fits = (pattern: RegExp | undefined, text: string, { changed }: Fault): boolean =>
   (pattern?.test(text) ?? false) || (changed !== undefined && text.includes(changed));

@@ -34,7 +34,7 @@ import { createLoadMeter } from './own-load.ts';
 import { type ClusterSession, createSession } from './session.ts';
 
 const TICK_MS = 1000;
-const CHANGED = 'the changed configuration holds now';
+const CHANGED = 'the new configuration is now in effect';
 
 export type AppOptions = {
   readonly config: Config;
@@ -348,7 +348,7 @@ const modeOf = (config: Config, source: Mode['source'], { readOnly, needsReason 
 
 /** Why the console has no past to show. */
 const unrecordedBecause = ({ isFleet, record }: Config): Pick<Mode, 'unrecorded'> => {
-  if (isFleet) return { unrecorded: 'only Prometheus has the past of these nodes' };
+  if (isFleet) return { unrecorded: 'only Prometheus has the history of these nodes' };
   return record.enabled ? {} : { unrecorded: 'recording is off: recordHours is 0 in the configuration' };
 };
 

@@ -80,7 +80,7 @@ export const createJournals = ({
 
   const reportUnread = (): void => {
     if (unread.length === 0 || !isWanted) return;
-    const text = `the journal of ${sentenceList(unread.splice(0))} does not tell what happened before`;
+    const text = `the journal of ${sentenceList(unread.splice(0))} has no entries about earlier events`;
     store.dispatch({ kind: 'notice', text, tone: 'info' });
   };
 

@@ -107,7 +107,9 @@ export const serveUnitLists = (app: App, clock: Clock) => {
     const row = selectedUnit(state);
     const binding = liveBindings(state).find((one) => one.command === command);
     const isMeant =
-      row?.listed.unit === unit && new Set(row.nodes).symmetricDifference(new Set(nodes)).size === 0;
+      row !== undefined &&
+      [row.listed.unit, row.listed.job].includes(unit) &&
+      new Set(row.nodes).symmetricDifference(new Set(nodes)).size === 0;
     const isKnown = nodes.every((node) => unitOn(state, node, unit) !== undefined);
     if (isMeant && binding !== undefined && !isKnown && clock.monotonic() < untilMs) return;
     waiting = undefined;

@@ -269,7 +269,8 @@ const printOnce = async (
     const shell = link && shellOn(link, { signal: stopped });
     const read = shell && (await readJournal(shell, ask(part, clock.now()), how.sudo));
     const { entries = [], trouble } = read ?? {};
-    const files = shell && (await readFiles(shell, ownersOn(config, part.node), ask(part, clock.now())));
+    const ofFiles = { ...ask(part, clock.now()), showsFailures: true };
+    const files = shell && (await readFiles(shell, ownersOn(config, part.node), ofFiles));
     const batch = { node: part.node, entries: [...entries, ...(files?.entries ?? [])], shed: 0 };
     found(batch, trouble ? { state: 'failed', ...trouble } : { state: 'read' });
   };

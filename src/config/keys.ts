@@ -1,5 +1,7 @@
 /** Reads the blocks `keys`, which assigns keys to commands, and `commands`, the operator's own. Checks their keys. */
+
 import type { OwnCommand } from '../model/actions/own-command.ts';
+import { REBOOT } from '../model/actions/own-command.ts';
 import { BINDINGS } from '../state/keys/bindings.ts';
 import { readChord } from '../state/keys/chords.ts';
 import { keyFaults, remappable } from '../state/keys/remap.ts';
@@ -67,7 +69,6 @@ export const readKeys = (
 
 const LOOK_MS = 10_000;
 const CHANGE_MS = 120_000;
-const REBOOT_MS = 600_000;
 
 /** `known`: the names of all services; undefined where more may be found. */
 export const readCommands = (
@@ -83,6 +84,6 @@ export const readCommands = (
       if (known !== undefined) checkAmong('service', service, known, [...at, 'services', place], report);
     if (reboots && (!changes || services.length > 0))
       report([...at, 'reboots'], 'a reboot changes the whole node', 'write changes: true, and no services');
-    const timeoutMs = timeout ?? (reboots ? REBOOT_MS : changes ? CHANGE_MS : LOOK_MS);
+    const timeoutMs = timeout ?? (reboots ? REBOOT.timeoutMs : changes ? CHANGE_MS : LOOK_MS);
     return { name, services, run, changes, oneNode, reboots, timeoutMs };
   });

@@ -301,7 +301,8 @@ const assemble = (
     credentials,
     ssh: { ...ssh, ...route, connectTimeoutMs: DEFAULT_CONNECT_MS },
     ui: {
-      ascii: options.ascii ?? !isUtf8(options.env),
+      // The fonts of the Linux console lack most of the symbols.
+      ascii: options.ascii ?? (!isUtf8(options.env) || options.env.TERM === 'linux'),
       color: options.color ?? true,
       theme: written.theme,
       screenReader: options.screenReader ?? false,

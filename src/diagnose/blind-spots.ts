@@ -24,7 +24,7 @@ export const blindSpotsOn = (facts: Facts, node: NodeName) =>
   }));
 
 /**
- * "Not seen on node02: errors in the logs (no right to read the journal)." Only the blind spots that hide the given
+ * "Cannot read on node02: errors in the logs (no permission to read the journal)." Only the blind spots that hide the given
  * kind of information count. Undefined if there is none.
  */
 export const blindSpotSentence = (facts: Facts, hides: BlindSpot['hides']): string | undefined => {
@@ -33,5 +33,5 @@ export const blindSpotSentence = (facts: Facts, hides: BlindSpot['hides']): stri
   const spots = nodes.flatMap(hiding);
   const [why, secondReason] = new Set(spots.map((spot) => spot.why));
   const subjects = `${subjectsOf(spots)}${secondReason === undefined ? ` (${why})` : ''}`;
-  return why && `Not seen on ${onNodes(nodes, facts.links.size)}: ${subjects}.`;
+  return why && `Cannot read on ${onNodes(nodes, facts.links.size)}: ${subjects}.`;
 };

@@ -4,13 +4,13 @@
  * repairing ssh, and waiting for a service that is starting. A "last resort" is a restart that may not help. Pure.
  */
 
-import { targetName, unitLabel } from '../model/actions/action-name.ts';
+import { targetPhrase, unitLabel } from '../model/actions/action-name.ts';
 import type { Cluster, InstanceState, QuorumState } from '../model/cluster.ts';
 import { type Finding, instanceSubject } from '../model/finding.ts';
 import type { ClusterNode, NodeName } from '../model/inventory.ts';
 import { explainedBy, instancesAmong, membersOf, nodeByName, sshFailureOf } from '../model/lookup.ts';
 import type { NodeUnits, SshFailure } from '../model/observation.ts';
-import { formatElapsed, plural } from '../model/text/durations.ts';
+import { formatAge, plural } from '../model/text/durations.ts';
 import { listNames, listNodes, onNodes } from '../model/text/name-lists.ts';
 import { expectedMs, hardClosure, serviceByName } from '../model/topology/graph.ts';
 import { instancesWith, topologyOn } from '../model/topology/same-unit.ts';
@@ -31,7 +31,7 @@ import {
   atService,
   before,
   earliest,
-  firstAndOthers,
+  instancesText,
   manualStep,
   type NextStep,
   type Proposal,
@@ -136,7 +136,7 @@ const withUndo = (cause: Finding, cluster: Cluster, steps: readonly Proposal[]):
     ? undoRemedy(cause, cluster)
     : cause.reason?.kind === 'unusable' && undoOf(cause, cluster);
   if (!remedy) return steps;
-  const step = manualStep(cause, cluster, `${remedy.words}: ${firstAndOthers(instances)}`, instances);
+  const step = manualStep(cause, cluster, `${remedy.words}: ${instancesText(instances)}`, instances);
   const why = remedy.how ?? step.why;
   return [{ ...step, id: `undo ${step.id}`, why, position: before(steps, 'undo'), brings: [] }, ...steps];
 };
@@ -146,7 +146,7 @@ const withLogFirst = (steps: readonly NextStep[]): readonly NextStep[] => {
   const [first] = steps;
   if (!first?.lastResort || first.action === undefined) return steps;
   const { id, cause, why, nodes, action } = first;
-  const words = `${READ_LOG}: ${targetName(action.target)}`;
+  const words = `${READ_LOG} ${targetPhrase(action.target)}`;
   const nothing = { lastResort: false, regains: [] };
   return [{ ...nothing, id: `log ${id}`, cause, about: action.target, words, why, nodes }, ...steps];
 };
@@ -239,7 +239,7 @@ const ofGroup = (cluster: Cluster, quorum: QuorumState): readonly Proposal[] => 
       id: `await ${service}`,
       words: readLog(coming),
       about: coming[0] && instanceSubject(coming[0]),
-      why: `if not up after ${formatElapsed(lateMs)}: do the members reach each other?`,
+      why: `if it is not up after ${formatAge(lateMs)}, check that the members can reach each other`,
       lastResort: true,
       brings: [],
     },
@@ -274,9 +274,9 @@ const whatFor = (cluster: Cluster, service: ServiceName): Pick<Proposal, 'words'
   return after === undefined
     ? {
         words: `wait for ${service} on ${listNodes(newOn(cluster, service))}`,
-        why: 'it has just started; what needs it follows',
+        why: 'it has just started, and the services that need it should recover soon',
       }
-    : { words: `wait for ${service}`, why: `${after} is back; ${service} follows` };
+    : { words: `wait for ${service}`, why: `${after} is back, so ${service} should recover soon` };
 };
 
 const waitFor = (cluster: Cluster, service: ServiceName, instead: readonly Proposal[]): Proposal => ({

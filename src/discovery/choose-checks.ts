@@ -17,7 +17,7 @@ export type ChosenCheck = {
   readonly check: WrittenCheck;
   /** Why this one: "answers on node01". */
   readonly source: string;
-  /** This host does not know the CA of its certificate, so its health could not be asked. */
+  /** This host does not know the CA of its certificate, so its health could not be checked. */
   readonly isUntrusted?: boolean;
   /** The check cannot be used yet; `source` says what it needs. */
   readonly isOff?: true;
@@ -379,7 +379,7 @@ export const chooseChecks = async (
   const dropped = [...silent.difference(ways)].map((port): ChosenCheck => {
     const way = localPorts.includes(port) && { host: LOOPBACK };
     const check = { id: `port-${port}`, kind: 'tcp', port, ...way } as const;
-    return { check, source: `${node} listens there, but takes no connection`, isGuess: true };
+    return { check, source: `${node} listens there, but accepts no connection`, isGuess: true };
   });
 
   const found: WrittenCheck[] = [];
@@ -415,7 +415,7 @@ export const chooseChecks = async (
   const connected = chosen(
     ports.map((port) => ({ id: ports.length === 1 ? 'port' : `port-${port}`, kind: 'tcp', port })),
     isUntrusted
-      ? `${node} listens there; tls.ca lacks the CA of its certificate, so its health could not be asked`
+      ? `${node} listens there; tls.ca lacks the CA of its certificate, so its health could not be checked`
       : `${node} listens there`,
   );
   return [...connected.map((one) => (isUntrusted ? { ...one, isUntrusted } : one)), ...dropped, ...off];

@@ -311,7 +311,7 @@ const gapsOf = (found: readonly NodeFindings[]): readonly string[] => {
     ...gap(
       'ports and needs',
       ({ sockets }) => sockets !== undefined && sockets.listeners === undefined,
-      'ss cannot tell there which unit listens (iproute2 before 5.9, or no control groups)',
+      'ss there cannot show which unit listens (iproute2 before 5.9, or no control groups)',
     ),
     ...gap(
       'ports and needs',

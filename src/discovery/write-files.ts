@@ -117,7 +117,7 @@ const quorumLines = (
   const votes = chosen.some(({ check }) => tellsRole(check)) ? {} : undefined;
   return votes === undefined && peerPorts.length > 0
     ? [`# Its members are connected to each other on port ${peerPorts.join(', ')}. If they vote: quorum: {}`]
-    : line('quorum', votes, 'its answer tells a role; remove this if its members do not vote');
+    : line('quorum', votes, 'its answer reports a role; remove this if its members do not vote');
 };
 
 /** `Redis cart` for `redis-server@cart.service` where several services are a Redis; else its name if it has one. */
@@ -203,7 +203,7 @@ const serviceLines = (
     ...quorumLines(service, chosen),
     ...line('replication', isCopied ? known?.replication : undefined),
     ...(chosen.length === 0
-      ? ['# No port could be asked: systemd alone tells how it is.']
+      ? ['# No port could be checked, so its health comes from systemd alone.']
       : [
           // As a comment, too, if nothing but comments follows: a key without a value is an error.
           chosen.every(({ isOff }) => isOff) ? '# checks:' : 'checks:',

@@ -99,11 +99,15 @@ const clusterEvent = (previous: Cluster | undefined, next: Cluster, reason: stri
   reason,
 });
 
+/** At the start, the headline may still say "Checking …" when all instances are known to run. */
+const sentenceOf = ({ verdict, headline }: Cluster): string =>
+  verdict === 'ok' && headline.verdict === 'unknown' ? 'All units are running.' : headline.sentence;
+
 const clusterChange = (previous: Cluster | undefined, next: Cluster): Change[] =>
   previous?.verdict === next.verdict ||
   (next.verdict === 'unknown' && (previous === undefined || awaitsFirstAnswers(next, next.instances.keys())))
     ? []
-    : [clusterEvent(previous, next, next.headline.sentence)];
+    : [clusterEvent(previous, next, sentenceOf(next))];
 
 const isAbout = (cause: Finding, { subject }: Change): boolean => {
   if (subject.kind === 'node') return hasSubject(cause, { kind: 'node', node: subject.name });
@@ -130,11 +134,12 @@ const withoutRepeats = (
   const isAll = [...previous.causes, ...next.causes].every((cause) => isIn(going, cause));
   const begun = now
     .filter((one) => !isIn(before, one))
-    .map((one) => `${one.where} fails again and again: ${causeText(one)}`);
+    .map((one) => `${one.where} fails repeatedly: ${causeText(one)}`);
   const ended = before
     .filter((one) => !isIn(now, one) && previous.verdict === next.verdict)
     .map(
-      (one) => `${one.where} ${isIn(next.causes, one) ? 'now fails for good' : 'no longer comes and goes'}`,
+      (one) =>
+        `${one.where} ${isIn(next.causes, one) ? 'now fails permanently' : 'no longer fails repeatedly'}`,
     );
   return [
     ...[...begun, ...ended].map((reason) => clusterEvent(previous, next, reason)),

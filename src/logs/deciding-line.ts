@@ -26,7 +26,7 @@ const controlProcessExit = (unit: UnitFacts, lines: readonly LogLine[]): string 
     .flatMap(
       ({ text }) => /: Control process exited, code=exited, status=(\d{1,3})\//u.exec(text)?.[1] ?? [],
     );
-  return status && `a command beside its main process ended with exit ${status}`;
+  return status && `a helper command of the unit ended with exit ${status}`;
 };
 
 /**

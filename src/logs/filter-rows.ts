@@ -1,51 +1,101 @@
 /** Filters and searches the rows of a log. */
+import { RE2JS } from 're2js';
 import type { LogRow } from './model.ts';
+import { readableText } from './text.ts';
 
 /** syslog: 0 emergency … 7 debug; 7 is everything. */
 export const EVERY_PRIORITY = 7;
 
 type LogFilter = {
   readonly priority: number;
-  /** Only lines that contain this text; empty for all. */
-  readonly only: string;
+  /** The text of the search: see `parseSearch`. */
+  readonly search: string;
+  /** Hides the lines that do not match. Excluded lines are always hidden. */
+  readonly isOnly: boolean;
 };
 
-const SYNTAX = /[\\^$.*+?()[\]{}|/]/gu;
+const SYNTAX = /[\\^$.*+?()[\]{}|]/u;
 
-/** A pattern for the literal text that ignores case; undefined for an empty text. */
-const finderOf = (text: string): RegExp | undefined =>
-  text === '' ? undefined : new RegExp(text.replace(SYNTAX, '\\$&'), 'giu');
-
-/** The positions of `text` in `line`, as [start, end). */
-export const placesOf = (line: string, text: string): readonly (readonly [number, number])[] => {
-  const finder = finderOf(text);
-  if (finder === undefined) return [];
-  return [...line.matchAll(finder)].map((match) => [match.index, match.index + match[0].length]);
+/** A search that `parseSearch` has read. `pattern` is the text before the exclusions. */
+type Search = {
+  readonly pattern: string;
+  readonly isRegex: boolean;
+  readonly finder?: RE2JS;
+  readonly excluders: readonly RE2JS[];
 };
 
-/** True when the row is a line that contains the text. */
-const isFound = (row: LogRow, text: string): boolean => {
-  const finder = finderOf(text);
-  return row.kind === 'line' && finder !== undefined && row.line.text.search(finder) >= 0;
+const isValidPattern = (pattern: string): boolean => {
+  try {
+    return Boolean(RE2JS.compile(pattern));
+  } catch {
+    return false;
+  }
 };
 
-const isVisible = (row: LogRow, { priority, only }: LogFilter): boolean =>
-  row.kind === 'mark' ? only === '' : row.line.priority <= priority && (only === '' || isFound(row, only));
+/**
+ * Matches the text itself, too, so that `sshd[123]` finds what it says. RE2 takes linear time, so no line from a node can
+ * make a pattern freeze the console.
+ */
+const compile = (pattern: string): RE2JS => {
+  const literal = RE2JS.quote(pattern);
+  const isBoth = literal !== pattern && isValidPattern(pattern);
+  return RE2JS.compile(isBoth ? `${literal}|${pattern}` : literal, RE2JS.CASE_INSENSITIVE);
+};
+
+let lastSearch: readonly [text: string, search: Search] | undefined;
+
+/**
+ * Reads `PATTERN !EXCLUDED !EXCLUDED`, where each part is optional. A part is a regular expression that ignores case, or a
+ * literal text if it is not valid as one, as while it is being typed.
+ */
+export const parseSearch = (text: string): Search => {
+  if (lastSearch?.[0] === text) return lastSearch[1];
+  const [pattern = '', ...excluded] = text.split(/(?:^| )!(?!=)/u);
+  const finder = pattern === '' ? undefined : compile(pattern);
+  const isRegex = SYNTAX.test(pattern) && isValidPattern(pattern);
+  lastSearch = [text, { pattern, isRegex, finder, excluders: excluded.filter(Boolean).map(compile) }];
+  return lastSearch[1];
+};
+
+/** The positions of the search's matches in `line`, as [start, end). */
+export const placesOf = (line: string, search: string): readonly (readonly [number, number])[] =>
+  [...(parseSearch(search).finder?.matchAll(line) ?? [])].flatMap(({ index = 0, 0: match }) =>
+    match === '' ? [] : [[index, index + match.length] as const],
+  );
+
+/** RE2JS is slow, and the rows are filtered again with each new batch. */
+const knownMatches = new WeakMap<RE2JS, WeakMap<LogRow, boolean>>();
+
+/** A line in JSON matches both as it was written and as it is shown. */
+const matches = (regex: RE2JS | undefined, row: LogRow): boolean => {
+  if (regex === undefined || row.kind !== 'line') return false;
+  const known = knownMatches.get(regex) ?? new WeakMap<LogRow, boolean>();
+  const isMatch =
+    known.get(row) ?? [...new Set([row.line.text, readableText(row.line)])].some((text) => regex.test(text));
+  knownMatches.set(regex, known.set(row, isMatch));
+  return isMatch;
+};
+
+const isVisible = (row: LogRow, { priority, search, isOnly }: LogFilter): boolean => {
+  const { finder, excluders } = parseSearch(search);
+  if (row.kind === 'line' && row.line.priority > priority) return false;
+  return (!isOnly || !finder || matches(finder, row)) && !excluders.some((regex) => matches(regex, row));
+};
 
 const filterCache = new WeakMap<readonly LogRow[], Map<string, readonly LogRow[]>>();
 
 /** The rows that pass the filter, cached per list of rows and filter. */
 export const filterRows = (rows: readonly LogRow[], logFilter: LogFilter): readonly LogRow[] => {
-  if (logFilter.only === '' && logFilter.priority >= EVERY_PRIORITY) return rows;
+  if (logFilter.search === '' && logFilter.priority >= EVERY_PRIORITY) return rows;
   const known = filterCache.get(rows) ?? new Map<string, readonly LogRow[]>();
   filterCache.set(rows, known);
-  const key = `${logFilter.priority} ${logFilter.only}`;
+  const key = `${logFilter.priority} ${logFilter.isOnly} ${logFilter.search}`;
   const visible = known.get(key) ?? rows.filter((row) => isVisible(row, logFilter));
   known.set(key, visible);
   return visible;
 };
 
-/** The index of the nearest row that contains the text, from `from` in steps of `by`; undefined without a match. */
+/** The index of the nearest row that matches the search, from `from` in steps of `by`; undefined without a match. */
 export const findRow = (
   rows: readonly LogRow[],
   text: string,
@@ -54,15 +104,10 @@ export const findRow = (
 ): number | undefined => {
   for (let index = from; index >= 0 && index < rows.length; index += by) {
     const row = rows[index];
-    if (row !== undefined && isFound(row, text)) return index;
+    if (row !== undefined && matches(parseSearch(text).finder, row)) return index;
   }
   return undefined;
 };
-
-const PRIORITIES = ['emergency', 'alert', 'critical', 'error', 'warning', 'notice', 'info', 'debug'] as const;
-
-/** syslog's name for a priority. */
-export const priorityLabel = (priority: number): string => PRIORITIES[priority] ?? `priority ${priority}`;
 
 /** The filter levels that one key cycles through: everything, then less and less. */
 const LEVELS: readonly number[] = [EVERY_PRIORITY, 6, 5, 4, 3];

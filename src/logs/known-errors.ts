@@ -68,7 +68,7 @@ export const ERROR_PATTERNS: readonly ErrorPattern[] = [
     // watcher may also find the disk full when it writes, and a path may have its name.
     pattern: /no space left on device|ENOSPC|too many open files|EMFILE/iu,
     about: /^(?!.*\bwrit(?:e|ing)\b).*(inotify|(?<![/.-])\bwatch(?:e[rs]s?|ing)?\b)/iu,
-    why: 'it may watch no more files',
+    why: 'it has reached the inotify limit',
     first: 'raise the limits fs.inotify.* (sysctl)',
   },
   {
@@ -105,19 +105,19 @@ export const ERROR_PATTERNS: readonly ErrorPattern[] = [
   },
   {
     pattern: /too many open files|EMFILE|ENFILE/iu,
-    why: 'it may open no more files',
+    why: 'it has reached its limit of open files',
     first: 'raise LimitNOFILE=',
   },
   {
     pattern:
       /can't start new thread|cannot fork|unable to create (?:new )?native thread|resource temporarily unavailable|EAGAIN/iu,
     about: /fork|clone|thread|spawn/iu,
-    why: 'it may start no more processes',
+    why: 'it has reached its limit of processes',
     first: 'raise TasksMax= or LimitNPROC=',
   },
   {
     pattern: /cannot allocate memory|ENOMEM|bad_alloc|MemoryError|OutOfMemoryError|out of memory/iu,
-    why: 'it got no more memory',
+    why: 'it ran out of memory',
     first: 'check the memory of its node, and its limit',
     isOfNode: true,
   },
@@ -125,8 +125,8 @@ export const ERROR_PATTERNS: readonly ErrorPattern[] = [
     // Not for a socket in a folder, which is a matter of its mode.
     pattern: /permission denied|EACCES/iu,
     about: /^(?!.*(?:unix|\.sock\b)).*(\bbind|\blisten|make_sock)/iu,
-    why: 'it has no right to its port',
-    first: 'check its right to its port (CAP_NET_BIND_SERVICE)',
+    why: 'it has no permission to bind its port',
+    first: 'check that it may bind its port (CAP_NET_BIND_SERVICE)',
   },
   {
     pattern: /permission denied|EACCES/iu,

@@ -85,9 +85,9 @@ export type LogBuffer = {
 
 /**
  * `boot`: the current boot, followed live. `previous`: the boot before, read once. `run`: the current runs, followed
- * live. `search`: the lines of all units and of the kernel that contain a text, read once.
+ * live. `earlier`: the lines up to a time, read once. `search`: the lines of all units and of the kernel that contain a text, read once.
  */
-export type LogMode = 'boot' | 'previous' | 'run' | 'search';
+export type LogMode = 'boot' | 'previous' | 'earlier' | 'run' | 'search';
 
 /** How far back a search goes, unless the command line says otherwise. */
 export const SEARCH_HOURS = 24;
@@ -106,6 +106,8 @@ export type LogRequest = {
   readonly session: number;
   readonly mode: LogMode;
   readonly parts: readonly LogPart[];
+  /** For the mode `earlier`, ms since the epoch. */
+  readonly untilMs?: number;
   /** For the mode `search`. */
   readonly text?: string;
 };

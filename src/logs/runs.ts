@@ -38,7 +38,7 @@ export const hasWorked = (unit: UnitFacts): boolean => workedMs(unit) >= WORKED_
 /**
  * The invocation of the run that failed last. While systemd starts the unit again, that is the run before. The same
  * holds until the log of a new failure has arrived, if the run before has failed, too: otherwise the reason of a unit
- * that fails again and again would come and go.
+ * that fails repeatedly would come and go.
  */
 export const failedRun = (unit: UnitFacts, lines: readonly LogLine[]): string | undefined => {
   const newest = unit.invocation ?? lines.findLast(({ invocation }) => invocation !== undefined)?.invocation;

@@ -1,7 +1,50 @@
-/** Formats log rows as plain lines for a file, a pager or a pipe. */
+/** Formats log rows as plain lines for the screen, a file, a pager or a pipe. */
 
-import { priorityLabel } from './filter-rows.ts';
-import { type LogMark, type LogRow, WARNING } from './model.ts';
+import type { LogLine } from '../model/observation.ts';
+import { sanitiseLine } from '../model/text/sanitise.ts';
+import { levelOf } from './error-line.ts';
+import { INFO, type LogMark, type LogRow, WARNING } from './model.ts';
+
+const PRIORITIES = ['emergency', 'alert', 'critical', 'error', 'warning', 'notice', 'info', 'debug'] as const;
+
+/** syslog's name for a priority. */
+export const priorityLabel = (priority: number): string => PRIORITIES[priority] ?? `priority ${priority}`;
+
+const MESSAGE_FIELD = /^(?:msg|message|event)$/iu;
+/** The time has a column of its own. */
+const HIDDEN_FIELD = /^(?:@?timestamp|time|ts|t|level(?:_?name)?|lvl|severity)$/iu;
+const readableTexts = new WeakMap<LogLine, string>();
+
+/** Empty unless the text is one whole object in JSON. */
+const fieldsOf = (text: string): readonly [string, unknown][] => {
+  try {
+    return Object.entries(JSON.parse(text));
+  } catch {
+    return [];
+  }
+};
+
+const fromJson = (text: string): string => {
+  const fields = fieldsOf(text);
+  const message = fields.find(([name, value]) => MESSAGE_FIELD.test(name) && typeof value === 'string');
+  if (message === undefined) return text;
+  const [, level] = fields.find(([name]) => /^(?:level|lvl|severity)/iu.test(name)) ?? [];
+  const levelName = typeof level === 'string' ? level : '';
+  const label = typeof level === 'number' ? priorityLabel(levelOf(text) ?? INFO) : levelName;
+  const others = fields
+    .filter((field) => field !== message && !HIDDEN_FIELD.test(field[0]))
+    .map(([name, value]) => `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`);
+  // JSON's escapes may stand for control characters.
+  return sanitiseLine(`${label.toUpperCase()} ${message[1]}  ${others.join(' ')}`.trim(), 2 * text.length);
+};
+
+/** The text for the screen. A line in JSON becomes its level and message, followed by its other fields as `name=value`. */
+export const readableText = (line: LogLine): string => {
+  if (!line.text.startsWith('{')) return line.text;
+  const text = readableTexts.get(line) ?? fromJson(line.text);
+  readableTexts.set(line, text);
+  return text;
+};
 
 /** The text of a mark between two lines. */
 export const markText = (node: string, mark: LogMark): string => {

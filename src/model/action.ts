@@ -49,7 +49,7 @@ export const forecastSchema = z.object({
    * none.
    */
   away: z.array(z.string()).optional(),
-  /** Why the votes may be too few whatever these numbers say: "no check tells who votes". Absent if they are sure. */
+  /** Why the votes may be too few whatever these numbers say: "no check reports the voting members". Absent if they are sure. */
   doubt: z.string().optional(),
 });
 export type QuorumForecast = Shape<typeof forecastSchema>;
@@ -108,6 +108,8 @@ export type ForeignAction = Shape<typeof foreignActionSchema>;
 /** The plan for one verb on one target, which is one step of a rollout. */
 export const planSchema = z.object({
   ...requestSchema.shape,
+  /** The action runs the job of a timer. */
+  isJob: z.boolean().optional(),
   /** The first of `units`; if there are none, the target that the node boots to. */
   unit: z.string(),
   /** The units that the commands name: the instance's, the step's, those of a node, or the target that it boots to. */

@@ -90,7 +90,7 @@ export const isUnanswered = (facts: UnitFacts): boolean =>
 
 const unreadableAdvice = (facts: UnitFacts): string =>
   isUnanswered(facts)
-    ? "systemctl --user gives no answer: the account's systemd hangs, or the key may only look (docs/security.md)"
+    ? "systemctl --user gives no answer: the account's systemd hangs, or the key is read-only (docs/security.md)"
     : `systemctl cannot show it, because a byte of its command line is not UTF-8: ${systemctlText('cat', facts.unit)}`;
 
 /** What does no harm now but will later, the nearest first. */
@@ -100,7 +100,7 @@ export const unitNotes = (facts: UnitFacts): readonly UnitNote[] => {
   if (facts.account?.lingers === false)
     note(
       'until-logout',
-      'this console is logged in, which keeps it running; loginctl enable-linger does so for good',
+      'this console is logged in, which keeps it running; loginctl enable-linger makes that permanent',
     );
   if (isUnreadable(facts)) note('unreadable', unreadableAdvice(facts));
   if (facts.hasFailedReload)

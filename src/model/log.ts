@@ -12,6 +12,8 @@ export const logLineSchema = z.object({
   /** `unit`: written by the unit's own processes. `systemd`: written by systemd about the unit. */
   from: z.enum(['unit', 'systemd']),
   invocation: z.string().optional(),
+  /** Only for systemd's lines: the node's monotonic clock, ms. The wall clock is often set during a first boot. */
+  monotonicMs: z.number().optional(),
   /** The path of the log file, unless the line is from the journal. */
   file: z.string().optional(),
 });

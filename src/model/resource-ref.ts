@@ -6,8 +6,7 @@ import type { ServiceName } from './topology.ts';
 export type ResourceRef =
   | ActionTarget
   | { readonly kind: 'service'; readonly service: ServiceName }
-  | { readonly kind: 'level'; readonly level: number }
-  | { readonly kind: 'summary' };
+  | { readonly kind: 'level'; readonly level: number };
 
 /** Splits an id such as `chainfire@node02` (a service or a step); without an @ the whole id is the name. */
 export const partsOf = (id: string): { readonly name: string; readonly node: NodeName } => {
@@ -32,8 +31,6 @@ export const refOf = (id: string | undefined): ResourceRef | undefined => {
       return { kind: 'service', service: rest };
     case 'level':
       return { kind: 'level', level: Number(rest) };
-    case 'summary':
-      return { kind: 'summary' };
     default:
       return undefined;
   }

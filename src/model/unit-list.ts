@@ -13,6 +13,8 @@ export type ListedUnit = {
   readonly isWatchable: boolean;
   /** When its state last changed; for a timer that has not failed, when it last ran. */
   readonly sinceMs?: number | undefined;
+  /** The service that an active timer starts. */
+  readonly job?: string | undefined;
   /** When a timer runs next. */
   readonly nextMs?: number | undefined;
   readonly bytes?: number | undefined;

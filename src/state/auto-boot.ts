@@ -17,9 +17,9 @@ const isClusterBooting = ({ cluster, facts }: AppState): boolean => {
 
 /** The operator has chosen no view and no row, and is in the middle of nothing. */
 const isIdle = (state: AppState): boolean => {
-  const { stack, remembered, dialog, palette, filter, marks, onlyBroken, away } = state.ui;
+  const { stack, remembered, dialog, palette, filter, marks, away } = state.ui;
   const hasMoved = stack.length > 1 || remembered.size > 0 || stack[0].anchor !== undefined;
-  const hasNarrowed = filter.editing || filter.text !== '' || marks.size > 0 || onlyBroken;
+  const hasNarrowed = filter.editing || filter.text !== '' || marks.size > 0;
   const isBusy =
     away || (dialog ?? palette ?? state.held) !== undefined || ownRunningRollouts(state).length > 0;
   return !hasMoved && !hasNarrowed && !isBusy;

@@ -35,6 +35,7 @@ type LoadedField =
   | 'manualActs'
   | 'unitLists'
   | 'unitLog'
+  | 'activities'
   | 'config'
   | 'now';
 

@@ -2,6 +2,7 @@
 
 import type { ActionTarget } from '../model/action.ts';
 import type { OwnCommand } from '../model/actions/own-command.ts';
+import { REBOOT } from '../model/actions/own-command.ts';
 import { type Outcome, withPlanRequest } from './outcome.ts';
 import { showRemotePage } from './remote-page.ts';
 import { markedTargets } from './resolve-target.ts';
@@ -43,11 +44,11 @@ export const ownTargets = (state: AppState, { services, oneNode }: OwnCommand): 
   return [...leaders, ...all].slice(0, 1);
 };
 
-/** "reboot on node02", "reboot on 3 nodes". */
-export const ownText = ({ name }: OwnCommand, targets: readonly ActionTarget[]): string =>
-  targets.length === 0
-    ? name
-    : `${name} on ${targets.length === 1 ? targets[0]?.node : `${targets.length} nodes`}`;
+/** "switchover on node02", "reboot 3 nodes". */
+export const ownText = (own: OwnCommand, targets: readonly ActionTarget[]): string => {
+  const nodes = targets.length === 1 ? targets[0]?.node : `${targets.length} nodes`;
+  return targets.length === 0 ? own.name : `${own.name} ${own === REBOOT ? '' : 'on '}${nodes}`;
+};
 
 export const ownOf = ({ mode }: AppState, command: string): OwnCommand | undefined =>
   mode.commands?.find(({ name }) => ownKey(name) === command);

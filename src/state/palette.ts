@@ -21,10 +21,7 @@ const onRow = (state: AppState, id: ResourceId): AppState | undefined =>
 /** Opens the view at the row, and clears the filters and the order if they hide it. */
 const at = (state: AppState, view: ViewId, id: ResourceId): AppState | undefined => {
   const there = show(state, view);
-  return (
-    onRow(there, id) ??
-    onRow(withUi(unsorted(there), { filter: { text: '', editing: false }, onlyBroken: false }), id)
-  );
+  return onRow(there, id) ?? onRow(withUi(unsorted(there), { filter: { text: '', editing: false } }), id);
 };
 
 /** Unfolds what hides the row of an instance or a service. */

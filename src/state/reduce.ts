@@ -83,7 +83,6 @@ const undoEsc = (state: AppState, before: AppState): Change => {
       'filter',
       'otherFilter',
       'helpInFull',
-      'onlyBroken',
       'marks',
       'noted',
       'palette',

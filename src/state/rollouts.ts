@@ -41,7 +41,7 @@ export const cancelDialog = (state: AppState): SteerDialog | string => {
   const rollout = selectedRollout(state) ?? ownRunningRollouts(state)[0];
   if (rollout === undefined) return 'no action is running';
   if (hasEnded(rollout)) return 'this action has ended';
-  if (rollout.asked === 'abort') return 'it ends after the present step';
+  if (rollout.asked === 'abort') return 'it will stop after the current step';
   const action = singleActionOf(rollout);
   if (action?.from !== undefined) return 'another console sent this action';
   const how = action === undefined ? 'abort' : action.phase === 'waiting' ? 'take-back' : 'unwatch';

@@ -69,7 +69,6 @@ export const treeRowsOf = oncePerState((state): readonly TreeRow[] => {
     kept: anchor?.id,
     foldedLevels: foldedLevelsOf(state),
     filter: state.ui.filter.text,
-    onlyBroken: state.ui.onlyBroken,
   });
   if (sort === undefined) return rows;
   const figures = instanceFiguresOf(state);
@@ -90,7 +89,6 @@ const nodesShown = (state: AppState, nodes: readonly ClusterNode[]): readonly No
   return nodes.flatMap((node) => {
     const found = cluster.nodes.get(node.name);
     if (found === undefined) return [];
-    if (state.ui.onlyBroken && found.verdict === 'ok') return [];
     const services = node.services.map((name) => `${name} ${titles.get(name)}`);
     const text = [node.name, ...node.tags, found.verdict, reasonText(found.reason), ...services].join(' ');
     return (matches?.(text, node.tags) ?? true) ? [found] : [];
@@ -173,8 +171,7 @@ export const eventRowsOf = oncePerState((state): readonly ClusterEvent[] => {
   // No filter hides an action that runs, or whose end is unread.
   const open = new Set(openRollouts(state).map(rolloutRowId));
   return [...queueRowsOf(state), ...allEventsOf(state)].filter(
-    (event) =>
-      open.has(eventRowId(event)) || (!(state.ui.onlyBroken && event.to === 'ok') && matchesFilter(event)),
+    (event) => open.has(eventRowId(event)) || matchesFilter(event),
   );
 });
 

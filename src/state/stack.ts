@@ -1,6 +1,5 @@
 /** Manages the views: how they open and close, and where the cursor was in each. */
 
-import { refOf } from '../model/resource-ref.ts';
 import { isBootOver } from '../model/unit.ts';
 import { noteEnd, noteEnds, openRollouts, rolloutRowId } from './actions.ts';
 import { toggledBoot } from './boot.ts';
@@ -14,7 +13,6 @@ export const open = (state: AppState): AppState => {
   const group = selectedGroup(state);
   if (group !== undefined) return moveColumn(state, group.isFolded ? 1 : -1);
   const subject = selectedSubject(state);
-  if (refOf(subject)?.kind === 'summary') return withUi(state, { onlyBroken: false });
   return subject === undefined ? state : push(state, frameOf('detail', subject));
 };
 
@@ -38,19 +36,18 @@ export const unsorted = (state: AppState): AppState =>
 
 /**
  * Goes one step back: closes the top view. On the home view, it acknowledges ended actions, or else clears the marks, the
- * filter, the switch that hides healthy rows, or the order. At last, it lets the cursor follow the cause again.
+ * filter, or the order. At last, it lets the cursor follow the cause again.
  */
 export const back = (before: AppState): AppState => {
   const [first, ...rest] = before.ui.stack;
   const top = rest.at(-1);
   const state = top === undefined ? noteEnds(before) : noteEnd(before);
   // On one host, the tree is not the home view.
-  const isNarrowed = top?.view === 'tree' && (state.ui.filter.text !== '' || state.ui.onlyBroken);
+  const isNarrowed = top?.view === 'tree' && state.ui.filter.text !== '';
   if (top !== undefined && !isNarrowed) return withStack(state, withoutTop(state.ui));
   if (state !== before) return state;
   if (state.ui.marks.size > 0) return withUi(state, { marks: new Set() });
   if (state.ui.filter.text !== '') return withUi(state, { filter: { text: '', editing: false } });
-  if (state.ui.onlyBroken) return withUi(state, { onlyBroken: false });
   if (first.sort !== undefined) return unsorted(state);
   // In the past, the key returns to now instead.
   if (first.anchor === undefined || state.mode.source === 'past') return state;

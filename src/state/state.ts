@@ -5,6 +5,7 @@ import type { Act } from '../history/incident/acts.ts';
 import type { OverTrouble } from '../history/incident/troubled-times.ts';
 import type { JournalEvent } from '../logs/model.ts';
 import type { OwnCommand } from '../model/actions/own-command.ts';
+import type { Activities } from '../model/activity.ts';
 import type { Cluster, ClusterEvent, ClusterFacts, JudgeOptions, Verdict } from '../model/cluster.ts';
 import { type InstanceId, type Inventory, type NodeName, THIS_HOST } from '../model/inventory.ts';
 import type { MaintenanceRequest } from '../model/maintenance-schema.ts';
@@ -140,7 +141,6 @@ export type Ui = {
   /** The help explains each key; otherwise it shows the card of keys. */
   readonly helpInFull: boolean;
   readonly unitSort: UnitSort;
-  readonly onlyBroken: boolean;
   /** Targets of the next action, instead of the selected row. */
   readonly marks: ReadonlySet<InstanceId>;
   readonly treeMode: TreeMode;
@@ -234,6 +234,8 @@ export type AppState = Shown & {
   readonly logSessions: number;
   readonly unitLists: UnitLists;
   readonly unitLog?: UnitLog;
+  /** The processes of the nodes that the open page is about. */
+  readonly activities?: Activities;
   /** The page that was last read from the nodes. */
   readonly remotePage?: RemotePage;
   readonly ui: Ui;

@@ -47,7 +47,6 @@ export const initialState = (init: AppInit): AppState => {
       otherFilter: '',
       helpInFull: false,
       unitSort: 'state',
-      onlyBroken: false,
       marks: new Set(),
       treeMode: isOneHost(init) ? 'dependencies' : 'levels',
       autoBoot: 'due',

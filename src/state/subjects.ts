@@ -9,6 +9,7 @@ import { serviceAt } from '../model/topology/same-unit.ts';
 import { placedTargets } from '../model/topology/targets.ts';
 import type { UnitName } from '../model/topology.ts';
 import type { AppState, ResourceId } from './state.ts';
+import { topFrame } from './state.ts';
 
 /** The row id of an action's target. */
 export const subjectOf = (target: ActionTarget): ResourceId => `${target.kind}:${targetName(target)}`;
@@ -41,4 +42,15 @@ export const unitSubject = (
   if (step !== undefined) return subjectOf({ kind: 'step', step: step.name, node });
   const service = serviceAt(state, node, unit);
   return service && subjectOf({ kind: 'instance', service: service.name, node });
+};
+
+/** The processes of a service are read on at most so many nodes. */
+export const PAGE_NODES_MAX = 10;
+
+/** The nodes whose processes the open page lists; empty if no page of a node, a service or an instance is open. */
+export const nodesOfOpenPage = (state: AppState): readonly NodeName[] => {
+  const { view, subject } = topFrame(state.ui);
+  const targets =
+    view === 'detail' && state.mode.source !== 'past' ? targetsBelow(state, refOf(subject)) : [];
+  return targets.flatMap(({ kind, node }) => (kind === 'step' ? [] : node)).slice(0, PAGE_NODES_MAX);
 };

@@ -1,10 +1,11 @@
-/** Samples the figures of services and nodes for the curves of the last hour. Pure. */
+/** Samples the figures of services and nodes for the curves of the last 15 minutes. Pure. */
 import { hostFigures, instanceFiguresOf, together } from './figures.ts';
 import { type AppState, type Figures, type ResourceId, type Samples, shown } from './state.ts';
 
 /** As often as a node's figures are renewed. */
 export const SAMPLE_MS = 10_000;
-const SAMPLES_KEPT = 360;
+/** The length of every curve's time axis. */
+export const SAMPLES_KEPT = 90;
 /** Curves that move cost many bytes, and draw the eye. At rest they move only after so many samples. */
 const STILL_SAMPLES = 6;
 
@@ -13,7 +14,7 @@ export const withTrends = (state: AppState): AppState => {
   const slot = Math.floor((nowMs - facts.startedAtMs) / SAMPLE_MS);
   // The first sample is taken again and again, while the first answers come in.
   if (slot === trends.slot && slot !== 0) return state;
-  // A clock that steps back a little must not erase the hour.
+  // A clock that steps back a little must not erase the curves.
   if (slot < trends.slot && slot > trends.slot - STILL_SAMPLES) return state;
   const live = { ...state, held: undefined };
   const figures = instanceFiguresOf(live);

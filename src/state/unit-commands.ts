@@ -1,9 +1,13 @@
 /** Decides which keys of the units view need their unit to be watched first. */
 
+import { unitLabel } from '../model/actions/action-name.ts';
+import type { RolloutRequest } from '../model/rollout.ts';
+import { plural } from '../model/text/durations.ts';
 import type { KeyRow } from './keys/binding.ts';
 import { selectedUnit } from './rows.ts';
 import type { AppState } from './state.ts';
-import { type UnitRow, watchedAs } from './units.ts';
+import { targetOf } from './subjects.ts';
+import { siblingsRefusal, type UnitRow, watchedAs } from './units.ts';
 
 /** These commands need no service: looking at a unit must change no verdict. */
 export const READING_COMMANDS: readonly string[] = ['open', 'logs', 'unit-file', 'differences'];
@@ -12,8 +16,32 @@ export const READING_COMMANDS: readonly string[] = ['open', 'logs', 'unit-file',
 const needsService = ({ command, scopes }: KeyRow): boolean =>
   command === 'open' || (scopes.includes('units') && scopes.includes('detail') && !scopes.includes('impact'));
 
+/** If the cursor is on an active timer: its row, with the timer's job as the unit. */
+const jobRow = (state: AppState): UnitRow | undefined => {
+  const row = selectedUnit(state);
+  return row?.listed.job === undefined
+    ? undefined
+    : { ...row, listed: { ...row.listed, unit: row.listed.job } };
+};
+
+/** The request that runs the job of the selected timer now, on the nodes of its row; undefined for other rows. */
+export const jobRequest = (state: AppState): RolloutRequest | undefined => {
+  const row = jobRow(state);
+  if (row === undefined) return undefined;
+  const targets = watchedAs(state, row).flatMap((id) => targetOf(id) ?? []);
+  const name = `${unitLabel(row.listed.unit)} on ${plural(targets.length, 'node')}`;
+  return { verb: 'rerun', targets, name, batch: 1 };
+};
+
+/** True if the job of the selected timer can be run alone, or else why not; undefined for other rows. */
+export const mayRunJob = (state: AppState): true | string | undefined => {
+  const row = jobRow(state);
+  return row && (siblingsRefusal(state, row) ?? true);
+};
+
 /** The selected row, if its unit must be watched before this key can act. */
 export const unitToWatch = (state: AppState, binding: KeyRow): UnitRow | undefined => {
-  const row = needsService(binding) ? selectedUnit(state) : undefined;
+  if (!needsService(binding)) return undefined;
+  const row = (binding.command === 'act' && jobRow(state)) || selectedUnit(state);
   return row !== undefined && watchedAs(state, row).includes(undefined) ? row : undefined;
 };

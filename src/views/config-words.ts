@@ -5,7 +5,7 @@ import type { ConfigStatus } from '../state/state.ts';
 
 /** Why the changed configuration is not used: its first problem. */
 export const keptText = ({ problems: [first] }: Extract<ConfigStatus, { readonly kind: 'bad' }>): string =>
-  `old configuration kept: ${first === undefined ? 'it is wrong' : problemLine(first)}`;
+  `old configuration kept: ${first === undefined ? 'the new one is invalid' : problemLine(first)}`;
 
 /** Status text for a changed configuration that is not active. */
 export const configStatusText = (status: ConfigStatus): string =>

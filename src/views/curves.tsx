@@ -1,17 +1,16 @@
-/** Shows what services and hosts have used in the last hour, as curves side by side. */
+/** Shows what services and hosts have used in the last 15 minutes, as curves side by side. */
 
 import { Box } from 'ink';
 import type { Tone } from '../hooks/screen/theme.ts';
 import { useTheme } from '../hooks/use-theme.ts';
 import { useViewport } from '../hooks/use-viewport.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { formatAge } from '../model/text/durations.ts';
-import { HOST_FIGURES, hostFigures } from '../state/figures.ts';
+import { HOST_FIGURES } from '../state/figures.ts';
 import type { AppState, Figures } from '../state/state.ts';
-import { drawnSamples, SAMPLE_MS, trendOf } from '../state/trends.ts';
+import { drawnSamples, trendOf } from '../state/trends.ts';
 import { Stack } from './parts/boxes.tsx';
-import { Label, Span } from './parts/text.tsx';
-import { curve, peakOf, type Series, serviceSeries } from './sparkline.ts';
+import { Label } from './parts/text.tsx';
+import { curve, onTimeAxis, peakOf, type Series, serviceSeries } from './sparkline.ts';
 import { CURVED, UNIT_COLUMNS } from './tree/columns.ts';
 
 type Chart = Series & { readonly name: string; readonly text: (value: number) => string };
@@ -25,39 +24,53 @@ export const serviceCharts = (trend: readonly Figures[]): readonly Chart[] =>
 
 export const hostCharts = (state: AppState, node: NodeName): readonly Chart[] => {
   const trend = trendOf(drawnSamples(state), [`node:${node}`]);
-  const now = hostFigures(state, node);
   const text = (percent: number): string => `${percent} %`;
-  return HOST_FIGURES.map((figure) => {
-    const name = now[figure] === undefined ? figure : `${figure} ${text(now[figure])}`;
-    return { name, text, top: 100, values: trend.map((one) => one[figure]) };
-  }).filter(isKnown);
+  const valuesOf = (name: keyof Figures) => onTimeAxis(trend.map((one) => one[name]));
+  return HOST_FIGURES.map((name) => ({ name, text, top: 100, values: valuesOf(name) })).filter(isKnown);
 };
 
-/** "last 12 m": the time from the left edge of the curves to the right. */
-export const spanText = ([chart]: readonly Chart[]): string =>
-  chart ? `last ${formatAge(chart.values.length * SAMPLE_MS)}` : 'not measured';
+/** The time from the left edge of every curve to its right edge. */
+export const CURVE_SPAN = 'last 15 min';
 
 const GAP = 2;
-/** Fits "MEMORY max 1.2 GiB". Narrower curves stand below each other. */
-const MIN_COLUMNS = 18;
+/** Fits "1.0 GiB" and a blank. */
+const SCALE_COLUMNS = 8;
+const MIN_COLUMNS = 20;
+const NAMES: Readonly<Record<string, string>> = { cpu: 'CPU', requests: 'requests/s', errors: 'failed' };
+
+/** The newest value of the last minute, which is a fifteenth of the curve. */
+const currentText = (values: Chart['values'], text: Chart['text']): string => {
+  const value = values.slice(-Math.ceil(values.length / 15)).findLast((one) => one !== undefined);
+  return value === undefined ? 'no data' : text(value);
+};
 
 type Props = { readonly charts: readonly Chart[]; readonly tone?: Tone; readonly rows?: number };
 
-/** Without `rows`, they fill the viewport; with them, they stand within the margins of a page. */
+/** As many curves as fit side by side. Without `rows`, they fill the viewport; with them, they stand within a page. */
 export const Curves = ({ charts, tone = 'ok', rows }: Props) => {
   const theme = useTheme();
   const viewport = useViewport();
-  const space = viewport.columns - (rows === undefined ? 2 : 4);
-  const each = Math.floor((space + GAP) / charts.length) - GAP;
-  const size = { columns: each < MIN_COLUMNS ? space : each, rows: rows ?? viewport.rows - 1 };
+  const space = viewport.columns - (rows === undefined ? 2 : 4) + GAP;
+  const fitting = charts.slice(0, Math.max(1, Math.floor(space / (MIN_COLUMNS + GAP))));
+  const columns = Math.floor(space / fitting.length) - GAP;
+  const size = { columns: columns - SCALE_COLUMNS, rows: rows ?? viewport.rows - 1 };
   return (
-    <Box paddingX={1} columnGap={GAP} flexWrap="wrap" flexShrink={0}>
-      {charts.map(({ name, text, ...series }) => (
-        <Stack key={name} width={size.columns}>
-          <Label>
-            {name.toUpperCase()} <Span tone="faint" text={`max ${text(peakOf(series.values) ?? 0)}`} />
-          </Label>
-          <Label tone={tone}>{curve(series, size, theme)}</Label>
+    <Box paddingX={1} columnGap={GAP} flexShrink={0}>
+      {fitting.map(({ name, text, ...series }) => (
+        <Stack key={name} width={columns}>
+          <Label>{`${NAMES[name] ?? name}: ${currentText(series.values, text)}`}</Label>
+          <Box>
+            <Stack
+              width={SCALE_COLUMNS}
+              paddingRight={1}
+              alignItems="flex-end"
+              justifyContent="space-between"
+            >
+              <Label tone="faint">{text(series.top)}</Label>
+              <Label tone="faint">0</Label>
+            </Stack>
+            <Label tone={tone}>{curve(series, size, theme, theme.symbols.dot)}</Label>
+          </Box>
         </Stack>
       ))}
     </Box>

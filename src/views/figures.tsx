@@ -10,7 +10,7 @@ import { type TreeColumns, UNIT_COLUMNS } from './tree/columns.ts';
 
 /** A share of failed requests from which the figure is red. */
 const NOTABLE_ERRORS = 0.05;
-const TITLES: Partial<Record<keyof Figures, string>> = { uptime: 'UP', requests: 'REQ/S' };
+const TITLES: Partial<Record<keyof Figures, string>> = { uptime: 'UPTIME', requests: 'REQ/S' };
 
 type TitleProps = SpanProps & { readonly name: keyof Figures; readonly sort?: Figure };
 

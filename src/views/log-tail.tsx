@@ -2,6 +2,7 @@
 
 import { useAppState, useSelector } from '../hooks/use-store.ts';
 import { useViewport } from '../hooks/use-viewport.ts';
+import { readableText } from '../logs/text.ts';
 import type { InstanceState } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { LogLine } from '../model/observation.ts';
@@ -46,7 +47,7 @@ export const LogLines = ({ lines }: { readonly lines: readonly SourcedLine[] }) 
       tone: 'faint',
       cell: ({ source }) => source,
     },
-    { tone: logTone, cell: ({ text }) => text },
+    { tone: logTone, cell: readableText },
   ];
   return <StaticTable columns={columns} items={lines} />;
 };

@@ -61,7 +61,7 @@ export const skewText = (skewMs: number): string =>
 /** A note if the node's clock differs from ours; empty if it is right. */
 export const clockNotes = (about: NodeName, skewMs: number): readonly LogNote[] => {
   if (skewMs === 0) return [];
-  const words = `its clock is ${skewText(skewMs)}; its lines are in the right order`;
+  const words = `its clock is ${skewText(skewMs)}${skewMs > 0 ? ' of' : ''} this host's; the sort order allows for that`;
   return [{ about, words, tone: 'faint' }];
 };
 

@@ -1,29 +1,36 @@
 /** The votes of each group in one row. */
+
 import { Box } from 'ink';
 import { useCluster } from '../hooks/use-cluster.ts';
 import { useTheme } from '../hooks/use-theme.ts';
 import type { QuorumState } from '../model/cluster.ts';
 import { instanceId } from '../model/inventory.ts';
+import { membersOf } from '../model/lookup.ts';
+import { votesAmong } from '../model/votes.ts';
 import { Row } from './parts/boxes.tsx';
 import { Cell, Label, Span } from './parts/text.tsx';
 
 /** A larger group is only counted. */
 const MARKED_MEMBERS = 7;
 
-const Quorum = ({ service, members, votes, expected, standing, leader }: QuorumState) => {
-  const { instances } = useCluster();
+const Quorum = ({ service, members, votes, expected, needed, standing }: QuorumState) => {
+  const cluster = useCluster();
+  const voters = new Set(votesAmong(membersOf(cluster, service), needed).map(({ node }) => node));
   const { glyph } = useTheme();
-  const note = standing === 'held' ? leader && `leader ${leader}` : standing.replace('lost', 'no quorum');
+  const forming = votes >= needed ? 'no leader yet' : 'no quorum yet';
+  const note = { held: '', lost: 'no quorum', forming, unknown: 'quorum unknown' }[standing];
   const marks = (members.length > MARKED_MEMBERS ? [] : members).map((node) => {
-    const verdict = instances.get(instanceId(service, node))?.verdict ?? 'unknown';
-    return <Span key={node} tone={verdict} text={glyph(verdict)} />;
+    const verdict = cluster.instances.get(instanceId(service, node))?.verdict ?? 'unknown';
+    // The marks must agree with the count: a member that is starting may already vote.
+    const mark = voters.has(node) ? 'ok' : verdict === 'ok' ? 'degraded' : verdict;
+    return <Span key={node} tone={mark} text={glyph(mark)} />;
   });
   return (
     <Box columnGap={1}>
       <Cell>{service}</Cell>
       {marks.length > 0 && <Cell>{marks}</Cell>}
-      <Cell>{`${votes} of ${expected}`}</Cell>
-      <Label tone={standing === 'lost' ? 'down' : 'faint'}>{note}</Label>
+      <Cell>{`${votes} of ${expected} votes`}</Cell>
+      {note && <Label tone={standing === 'lost' ? 'down' : 'faint'}>{note}</Label>}
     </Box>
   );
 };

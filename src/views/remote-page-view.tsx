@@ -7,7 +7,7 @@ import { Page } from './parts/page.tsx';
 import { Label, Paragraph } from './parts/text.tsx';
 
 const TITLES: Readonly<Record<RemotePageKind, string>> = {
-  differences: 'What differs between the nodes of',
+  differences: 'Differences between the nodes of',
   'unit-file': 'The unit file of',
   unit: 'The unit',
   output: 'Output of',
@@ -23,7 +23,7 @@ const TONES: Readonly<Record<NonNullable<ReadLine['as']>, Tone>> = {
 export const RemotePageView = () => {
   const remotePage = useSelector((state) => state.remotePage);
   if (remotePage === undefined) return <Label tone="faint"> The files of the nodes are not recorded.</Label>;
-  const { request, lines = [{ text: 'Asking the nodes.', as: 'note' }] } = remotePage;
+  const { request, lines = [{ text: 'Reading from the nodes …', as: 'note' }] } = remotePage;
   return (
     <Page title={<Label tone="strong">{`${TITLES[request.kind]} ${request.service}`}</Label>}>
       {[...lines.entries()].map(([place, { text, as }]) => (

@@ -1,8 +1,10 @@
 /** Draws past values as a strip of marks: higher is more, and a failed poll has a mark of its own. */
+
 import type { Size } from '../hooks/screen/layout.ts';
 import type { Theme } from '../hooks/screen/theme.ts';
 import type { Sample } from '../model/cluster.ts';
 import type { Figures } from '../state/state.ts';
+import { SAMPLES_KEPT } from '../state/trends.ts';
 import type { CURVED } from './tree/columns.ts';
 
 /** The scale never ends below this: differences between such short latencies are irrelevant. */
@@ -33,22 +35,34 @@ export const peakOf = (values: Series['values']): number | undefined => {
   return known.length === 0 ? undefined : Math.max(...known);
 };
 
+/** Pads samples on the left, so that a curve always spans the same time and fills from the right. */
+export const onTimeAxis = (values: Series['values']): Series['values'] => [
+  ...new Array<undefined>(Math.max(0, SAMPLES_KEPT - values.length)),
+  ...values,
+];
+
+/** The next of 1, 2, 5, 10, 20 and so on. A scale that ends there is easy to read, and seldom changes. */
+const roundedUp = (value: number): number => {
+  const power = 10 ** Math.floor(Math.log10(value));
+  return power * ([1, 2, 5].find((factor) => factor * power >= value) ?? 10);
+};
+
 /** An idle service must not look busy, and a steady one not as if it were at a limit. */
 export const serviceSeries = (trend: readonly Figures[], name: (typeof CURVED)[number]): Series => {
   const values = trend.map((figures) => figures[name]);
   const peak = peakOf(values) ?? 0;
   const tops = {
-    memory: 2 * peak,
-    cpu: Math.max(2, 1.4 * peak),
-    latency: Math.max(FLOOR_MS, 1.4 * peak),
-    requests: Math.max(1, 1.4 * peak),
-    errors: Math.max(0.1, peak),
+    memory: 2 ** Math.ceil(Math.log2(1.4 * peak)),
+    cpu: roundedUp(Math.max(2, 1.2 * peak)),
+    latency: roundedUp(Math.max(FLOOR_MS, 1.2 * peak)),
+    requests: roundedUp(Math.max(1, 1.2 * peak)),
+    errors: roundedUp(Math.max(0.1, peak)),
   };
-  return { values, top: tops[name] };
+  return { values: onTimeAxis(values), top: tops[name] };
 };
 
-/** The lines of a curve, stretched to its width. Each column has the highest of its values, or is blank without one. */
-export const curve = ({ values, top }: Series, { columns, rows }: Size, theme: Theme): string => {
+/** The lines of a curve, scaled to its width. Each column has the highest of its values, or only the mark `axis` without one. */
+export const curve = ({ values, top }: Series, { columns, rows }: Size, theme: Theme, axis = ' '): string => {
   const { area } = theme.symbols;
   const startOf = (column: number): number => Math.floor((column * values.length) / columns);
   const heights = Array.from({ length: columns }, (_, at) => {
@@ -56,6 +70,11 @@ export const curve = ({ values, top }: Series, { columns, rows }: Size, theme: T
     return value === undefined ? 0 : Math.max(1, Math.round((value / top) * rows * area.length));
   });
   const line = (below: number): string =>
-    heights.map((height) => area[Math.min(area.length, height - below * area.length) - 1] ?? ' ').join('');
+    heights
+      .map(
+        (height) =>
+          area[Math.min(area.length, height - below * area.length) - 1] ?? (below === 0 ? axis : ' '),
+      )
+      .join('');
   return Array.from({ length: rows }, (_, row) => line(rows - 1 - row)).join('\n');
 };

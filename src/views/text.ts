@@ -41,7 +41,7 @@ const hardSplit = (word: string, columns: number): string[] => {
 };
 
 /** Blanks at which a line may break: not the one between a number and its unit. */
-const BREAKS = / (?<!\d (?=(?:ms|s|m|h|d)(?![\p{L}\d])))/u;
+const BREAKS = / (?<!\d (?=(?:ms|s|min|h|d)(?![\p{L}\d])))/u;
 
 /** Wraps the text to lines of at most `columns` columns, at spaces where possible. Returns at least one line. */
 export const wrap = (text: string, columns: number): readonly string[] => {

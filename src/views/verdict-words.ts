@@ -80,10 +80,10 @@ export const linkLabel = (
     case 'none':
       return ['no ssh', 'unknown'];
     case 'connecting':
-      return ['connects', 'starting'];
+      return ['opening', 'starting'];
     case 'up':
       if (rights !== undefined && isPowerless(rights))
-        return [rights.by === 'sudo' ? 'no sudo' : 'no right', 'degraded'];
+        return [rights.by === 'sudo' ? 'no sudo' : 'no rights', 'degraded'];
       if (pushed?.feeds.bus?.state === 'failed') return ['polled', 'unknown'];
       return pushed?.feeds.journal?.state === 'failed' ? ['no log', 'unknown'] : ['ssh up', 'plain'];
     case 'failed':

@@ -15,28 +15,28 @@ type Failure = 'one node' | 'all nodes' | 'endpoint only';
 const EXPECTED: readonly (readonly [service: string, Failure, headline: string, users: string])[] = [
   // ✗ Total cluster failure, all services lose config, new VMs cannot start. Existing VMs run. FlareDB and IAM need it.
   ['chainfire', 'one node', 'Chainfire is down on node02: failed, exit 3.', 'No user impact yet. One more failure loses the Chainfire or FlareDB quorum.'],
-  ['chainfire', 'all nodes', 'Chainfire has lost its quorum: 0 of 3 votes, 2 needed.', 'New VMs, API logins and metrics fail. Running VMs are not affected.'],
-  ['chainfire', 'endpoint only', 'Chainfire fails on all 3 nodes: 503 says unhealthy.', 'New VMs fail. Running VMs are not affected.'],
+  ['chainfire', 'all nodes', 'Chainfire has lost its quorum: 0 of 3 votes, 2 needed.', 'New VMs, API logins, metrics, new networks and new volumes fail. Running VMs are not affected.'],
+  ['chainfire', 'endpoint only', 'Chainfire fails on all 3 nodes: 503 status unhealthy.', 'New VMs fail. Running VMs are not affected.'],
 
   // ✗ Metrics not collected, IAM auth fails, new VMs blocked. Existing VMs continue.
   ['flaredb', 'one node', 'FlareDB is down on node02: failed, exit 3.', 'No user impact yet. One more FlareDB failure loses the quorum.'],
-  ['flaredb', 'all nodes', 'FlareDB has lost its quorum: 0 of 3 votes, 2 needed.', 'New VMs, API logins and metrics fail. Running VMs are not affected.'],
-  ['flaredb', 'endpoint only', 'FlareDB fails on all 3 nodes: 503 says unhealthy.', 'New VMs, API logins and metrics fail. Running VMs are not affected.'],
+  ['flaredb', 'all nodes', 'FlareDB has lost its quorum: 0 of 3 votes, 2 needed.', 'New VMs, API logins, metrics, new networks and new volumes fail. Running VMs are not affected.'],
+  ['flaredb', 'endpoint only', 'FlareDB fails on all 3 nodes: 503 status unhealthy.', 'New VMs, API logins, metrics, new networks and new volumes fail. Running VMs are not affected.'],
 
   // ✗ New API requests fail. Existing sessions stay valid, internal services are unaffected.
   ['iam', 'one node', 'IAM is down on node02: failed, exit 3.', 'No user impact: IAM works on 2 of 3 nodes.'],
   ['iam', 'all nodes', 'IAM is down on all 3 nodes: failed, exit 3.', 'New VMs and API logins fail. Running VMs are not affected.'],
-  ['iam', 'endpoint only', 'IAM fails on all 3 nodes: 503 says unhealthy.', 'New VMs and API logins fail. Running VMs are not affected.'],
+  ['iam', 'endpoint only', 'IAM fails on all 3 nodes: 503 status unhealthy.', 'New VMs and API logins fail. Running VMs are not affected.'],
 
   // ✗ Cannot create or delete VMs. ⚠ VM monitoring stops. ✓ Existing VMs unaffected.
   ['plasmavmc', 'one node', 'PlasmaVMC is down on node02: failed, exit 3.', 'No user impact: PlasmaVMC works on 2 of 3 nodes.'],
   ['plasmavmc', 'all nodes', 'PlasmaVMC is down on all 3 nodes: failed, exit 3.', 'New VMs fail. Metrics are degraded. Running VMs are not affected.'],
-  ['plasmavmc', 'endpoint only', 'PlasmaVMC fails on all 3 nodes: 503 says unhealthy.', 'New VMs fail. Metrics are degraded. Running VMs are not affected.'],
+  ['plasmavmc', 'endpoint only', 'PlasmaVMC fails on all 3 nodes: 503 status unhealthy.', 'New VMs fail. Metrics are degraded. Running VMs are not affected.'],
 
   // ✗ Cannot create new networks. ✓ Existing networks work.
   ['novanet', 'one node', 'NovaNET is down on node02: failed, exit 3.', 'No user impact: NovaNET works on 2 of 3 nodes.'],
   ['novanet', 'all nodes', 'NovaNET is down on all 3 nodes: failed, exit 3.', 'New VMs and new networks fail. Existing connections are not affected.'],
-  ['novanet', 'endpoint only', 'NovaNET fails on all 3 nodes: 503 says unhealthy.', 'New VMs and new networks fail. Existing connections are not affected.'],
+  ['novanet', 'endpoint only', 'NovaNET fails on all 3 nodes: 503 status unhealthy.', 'New VMs and new networks fail. Existing connections are not affected.'],
 
   // ⚠ DNS resolution fails, new connections affected: caches and fallback DNS still work. ✓ Existing connections work.
   ['flashdns', 'one node', 'FlashDNS is down on node02: failed, exit 3.', 'No user impact: FlashDNS works on 2 of 3 nodes.'],
@@ -46,12 +46,12 @@ const EXPECTED: readonly (readonly [service: string, Failure, headline: string, 
   // ⚠ Load balancing stops, client requests may time out. ✓ Direct API access works.
   ['fiberlb', 'one node', 'FiberLB is down on node02: failed, exit 3.', 'No user impact: FiberLB works on 2 of 3 nodes.'],
   ['fiberlb', 'all nodes', 'FiberLB is down on all 3 nodes: failed, exit 3.', 'New VMs fail. Load-balanced requests are degraded. Cluster operations are not affected.'],
-  ['fiberlb', 'endpoint only', 'FiberLB fails on all 3 nodes: 503 says unhealthy.', 'New VMs fail. Load-balanced requests are degraded. Cluster operations are not affected.'],
+  ['fiberlb', 'endpoint only', 'FiberLB fails on all 3 nodes: 503 status unhealthy.', 'New VMs fail. Load-balanced requests are degraded. Cluster operations are not affected.'],
 
   // ✗ New volumes cannot be created. ⚠ Storage I/O may degrade. ✓ Replicas on other nodes.
   ['lightningstor', 'one node', 'LightningStor is down on node02: failed, exit 3.', 'No user impact: LightningStor works on 2 of 3 nodes.'],
   ['lightningstor', 'all nodes', 'LightningStor is down on all 3 nodes: failed, exit 3.', 'New VMs and new volumes fail. Storage reads and writes are degraded. Running VMs are not affected.'],
-  ['lightningstor', 'endpoint only', 'LightningStor fails on all 3 nodes: 503 says unhealthy.', 'New VMs and new volumes fail. Storage reads and writes are degraded. Running VMs are not affected.'],
+  ['lightningstor', 'endpoint only', 'LightningStor fails on all 3 nodes: 503 status unhealthy.', 'New VMs and new volumes fail. Storage reads and writes are degraded. Running VMs are not affected.'],
 
   // ⚠ Pods on the failed node are evicted, capacity is reduced. ✓ The cluster continues.
   ['k8shost', 'one node', 'K8sHost is down on node02: failed, exit 3.', 'Pods are degraded. Cluster operations are not affected.'],

@@ -37,7 +37,7 @@ it('README: the first screen and the keys of an outage', async () => {
     pattern`^ demo {2}3 nodes .* ✖ 2 .* live\n[\s\S]*❯├─▸ chainfire +✖ ${noQuorum(1, 3)} [\s\S]* iam +⊘ blocked`,
   );
   // systemd has given up on both nodes. From here on, the state stands still.
-  await session.until(pattern`${readLogStep('chainfire@node02 and 1 other')}`);
+  await session.until(pattern`${readLogStep('chainfire on node02, node03')}`);
   await press('n', /❯├─▸ chainfire/u);
   await press('enter', /^ Chainfire {2}✖ down/mu);
   await press('esc', TREE);

@@ -1,7 +1,7 @@
 /** Scenes of the confirmations. */
 import { palette } from '../helpers/keys.ts';
 import { withPlanner } from '../helpers/planner.ts';
-import { READ_LOG, READY_FOR_YES, rerunStep, restartStep, restartTitle } from '../helpers/screen-text.ts';
+import { READY_FOR_YES, restartStep, restartTitle } from '../helpers/screen-text.ts';
 import { DOWN_TO_NODE02, ENTER, testShots, withPending } from './sample-scenes.ts';
 
 const REASON = { needsReason: true } as const;
@@ -14,28 +14,36 @@ testShots([
     keys: ['r'],
     prepare: withPlanner,
     hasSnapshot: true,
-    shows: ['1 node02 follower 2 node03 follower 3 node01 leader, last', 'stops at the first failure'],
+    shows: ['1. node02 (follower) 2. node03 (follower) 3. node01 (leader)', 'stops at the first failure'],
   },
   {
     name: 'confirm-rollout-stop',
     situation: 'healthy',
     keys: [' ', ...palette('stop')],
     prepare: withPlanner,
-    shows: ['Stop 3 marked?', 'quorum LOST: chainfire 3 → 0', 'Ctrl-Y not yet'],
+    shows: [
+      'Stop 3 marked?',
+      'LOST for chainfire and flaredb: 3 votes now and 0 afterwards',
+      'Ctrl-Y after the name',
+    ],
   },
   {
     name: 'confirm-rollout-recent',
     situation: 'quorum-lost',
-    keys: [...palette('only broken'), 'g', 'j', 'r'],
-    prepare: (store) => withPlanner(store, ['alice restarted flaredb@node02 3 m ago: recovered in 6 s']),
-    shows: ['recent alice restarted flaredb@node02 3 m ago'],
+    keys: ['g', 'j', 'r'],
+    prepare: (store) => withPlanner(store, ['alice restarted flaredb@node02 3 min ago: recovered in 6 s']),
+    shows: ['recent alice restarted flaredb@node02 3 min ago'],
   },
   {
     name: 'confirm-rollout-partly',
     situation: 'quorum-lost',
     keys: ['2', 'l', ' ', 'j', ' ', 'j', ' ', ...palette('stop')],
     prepare: withPlanner,
-    shows: ['Stop chainfire on 2 of 3 nodes?', 'skips chainfire@node02', 'quorum LOST: flaredb 3 → 1'],
+    shows: [
+      'Stop chainfire on 2 of 3 nodes?',
+      'skips chainfire@node02',
+      'LOST for flaredb: 3 votes now and 1 afterwards',
+    ],
   },
   {
     name: 'confirm-rollout-refused',
@@ -64,14 +72,18 @@ testShots([
     keys: ['F'],
     prepare: withPlanner,
     hasSnapshot: true,
-    shows: ['Fix the cluster?', `1 ${rerunStep('chainfire', 'node02')}`, 'still broken: flashdns on node02'],
+    shows: [
+      'Fix the cluster?',
+      `1. ${restartStep('chainfire', 'node02')}`,
+      'does not fix flashdns on node02',
+    ],
   },
   {
     name: 'next-steps-confirm',
     situation: 'quorum-lost',
     keys: [...palette('next steps'), 'j', ENTER],
     prepare: withPlanner,
-    shows: ['Rerun chainfire on node02?', `safer ${READ_LOG} first`, 'if it fails'],
+    shows: ['Restart chainfire on node02?', 'safer read its log first', 'if it fails'],
   },
   {
     name: 'confirm',
@@ -79,7 +91,11 @@ testShots([
     keys: [...DOWN_TO_NODE02, 'r'],
     prepare: withPlanner,
     hasSnapshot: true,
-    shows: [`${restartTitle('chainfire', 'node02')}?`, 'chainfire 3 → 2 → 3', `${READY_FOR_YES}, run it`],
+    shows: [
+      `${restartTitle('chainfire', 'node02')}?`,
+      '3 votes now, 2 meanwhile and 3',
+      `${READY_FOR_YES}, run it`,
+    ],
   },
   {
     name: 'confirm-refused',
@@ -102,14 +118,17 @@ testShots([
     keys: ['2', ...palette('stop'), 'disk', ENTER, 'node'],
     prepare: withPlanner,
     mode: REASON,
-    shows: ['why disk', 'Type node01 to go on: node▏'],
+    shows: ['why disk', 'Type node01 to continue: node▏'],
   },
   {
     name: 'confirm-start',
     situation: 'quorum-lost',
     keys: ['2', 'j', 'l', ...palette('start')],
     prepare: withPlanner,
-    shows: ['quorum regained: chainfire 1 → 2', 'the start limit of chainfire is cleared first'],
+    shows: [
+      'regained for chainfire: 1 vote now and 2 afterwards',
+      'the start limit of chainfire is cleared first',
+    ],
   },
   {
     name: 'confirm-reset-failed',
@@ -123,7 +142,7 @@ testShots([
     situation: 'quorum-lost',
     keys: ['2', 'l', ...palette('stop'), 'chain'],
     prepare: withPlanner,
-    shows: ['to undo bring up node01, or start only chainfire', 'to go on: chain▏'],
+    shows: ['to undo bring up node01, or start only chainfire', 'to continue: chain▏'],
   },
   {
     name: 'confirm-stop-node',
@@ -131,7 +150,7 @@ testShots([
     keys: ['2', ...palette('stop'), 'node'],
     prepare: withPlanner,
     hasSnapshot: true,
-    shows: ['Stop all services on node01?', 'chainfire.service +8 units', 'Type node01 to go on: node▏'],
+    shows: ['Stop all services on node01?', 'chainfire.service +8 units', 'Type node01 to continue: node▏'],
   },
   {
     name: 'confirm-typed',
@@ -140,9 +159,9 @@ testShots([
     prepare: withPlanner,
     hasSnapshot: true,
     shows: [
-      'quorum LOST: chainfire 2 → 1 → 2',
-      'This breaks the quorum. Type chainfire to go on: chainf▏',
-      'Ctrl-Y not yet',
+      'LOST for chainfire and flaredb: 2 votes now, 1 meanwhile',
+      'This breaks the quorum. Type chainfire to continue: chainf▏',
+      'Ctrl-Y after the name',
     ],
   },
   {
@@ -152,7 +171,7 @@ testShots([
     prepare: withPlanner,
     size: [60, 16],
     hasSnapshot: true,
-    shows: ['with it flaredb', '1 more line: ↓', 'to go on: chainf▏'],
+    shows: ['LOST for chainfire', '↓ shows 2 more lines', 'to continue: chainf▏'],
   },
   {
     name: 'confirm-reason',
@@ -177,7 +196,7 @@ testShots([
     keys: ['g', 'l', 'j', 'r', 'new certificate', ENTER, 'chainf'],
     prepare: withPlanner,
     mode: REASON,
-    shows: ['why new certificate', 'Type chainfire to go on: chainf▏'],
+    shows: ['why new certificate', 'Type chainfire to continue: chainf▏'],
   },
   {
     name: 'confirm-banner',

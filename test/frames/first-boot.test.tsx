@@ -96,13 +96,13 @@ const SHOTS: readonly Shot[] = [
   {
     name: 'first-boot-begins',
     store: () => bootAt(7000),
-    shows: ['Booting 3 nodes: 3 of 45 steps done', 'waiting for chainfire on node03'],
+    shows: ['Booting 3 nodes: 3 of 45 steps done', 'Waiting for chainfire on node03'],
   },
   {
     name: 'first-boot-middle',
     store: () => bootAt(26_000),
     hasSnapshot: true,
-    shows: ['12 of 45 steps done, about 0:32 left.', 'holds things up', '0:04 longer than expected'],
+    shows: ['12 of 45 steps done, about 0:32 left.', 'delays the boot', 'took 0:14, expected 0:10'],
   },
   {
     name: 'first-boot-middle-last',
@@ -114,19 +114,22 @@ const SHOTS: readonly Shot[] = [
     name: 'first-boot-middle-ascii',
     store: () => bootAt(26_000),
     theme: ASCII,
-    shows: ['######===== starting 0:07 of 0:15'],
+    shows: ['#####==== starting 0:07 of about 0:15'],
   },
   {
     name: 'first-boot-end',
     store: () => bootAt(64_000),
     hasSnapshot: true,
-    shows: ['Ready after 0:57; node03 was the last.', 'slowest chainfire on node03: 0:14, expected 0:10'],
+    shows: [
+      'Ready after 0:57; node03 was the last node.',
+      'Delayed by chainfire on node03, which took 0:14 instead of 0:10.',
+    ],
   },
   {
     name: 'first-boot-join-fails',
     store: () => bootAt(64_000, { scenario: 'join-failure' }),
     hasSnapshot: true,
-    shows: ['The failed step blocks the rest.', 'ERROR join refused by leader'],
+    shows: ['No other unit waits for it', 'ERROR join refused by leader'],
   },
   {
     name: 'step-rerun',

@@ -24,14 +24,14 @@ const SHOTS: readonly Shot[] = [
     name: 'impact-quorum-lost-ascii',
     situation: 'quorum-lost',
     theme: ASCII,
-    shows: ['X New VMs lost', '`- + NovaNET'],
+    shows: ['X New VMs lost', '|= # IAM'],
   },
   {
     name: 'impact-quorum-lost-large',
     situation: 'quorum-lost',
-    size: [120, 40],
+    size: [120, 48],
     hasSnapshot: true,
-    shows: ['HTTPS 8080', 'meanwhile IAM: Token cache', 'behind it PlasmaVMC'],
+    shows: ['HTTPS 8080', 'mitigation IAM: Cached tokens', 'does not reach PlasmaVMC'],
   },
   {
     name: 'impact-node-lost',

@@ -53,7 +53,7 @@ const withoutRights = (store: AppStore): void =>
     node01: { state: 'live' },
     node02: {
       state: 'failed',
-      detail: 'no right to read the journal',
+      detail: 'no permission to read the journal',
       remedy: 'add the user to group adm or systemd-journal',
     },
     node03: { state: 'failed', detail: 'Connection timed out', remedy: 'check that the node is up' },
@@ -87,12 +87,17 @@ const SHOTS: readonly Shot[] = [
     hasSnapshot: true,
     shows: ['refusing to start with a torn log', 'w cut'],
   },
-  { name: 'logs-search', prepare: cluster, keys: ['/', 'raft'], shows: ['/raft 3', '/ raft▏ enter find'] },
+  {
+    name: 'logs-search',
+    prepare: cluster,
+    keys: ['/', 'raft'],
+    shows: ['/raft: 3 lines', '/ raft▏ enter find'],
+  },
   {
     name: 'logs-found',
     prepare: cluster,
     keys: ['/', 'raft', ENTER, 'n'],
-    shows: ['/raft 3', '❯14:01:49 node02 error'],
+    shows: ['/raft: 3 lines', '❯14:01:49 node02 error'],
   },
   {
     name: 'logs-errors',
@@ -106,7 +111,7 @@ const SHOTS: readonly Shot[] = [
     name: 'logs-without-rights',
     prepare: withoutRights,
     hasSnapshot: true,
-    shows: ['following 1 of 3', 'node02 no right to read the journal', 'node03 Connection timed out'],
+    shows: ['following 1 of 3', 'node02 no permission to read the journal', 'node03 Connection timed out'],
   },
   {
     name: 'logs-paused',

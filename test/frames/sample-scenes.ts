@@ -131,7 +131,7 @@ export const withoutFeeds = (store: AppStore): void => {
   });
   const spot = {
     subject: 'errors in the logs',
-    why: 'no right to read the journal',
+    why: 'no permission to read the journal',
     remedy: 'add the user to group adm or systemd-journal',
     hides: 'faults',
   } as const;

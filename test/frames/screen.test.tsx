@@ -69,7 +69,7 @@ describe("the operator's own keys", () => {
     ['act', ['Z']],
     ['next-problem', ['tab']],
     ['view-nodes', ['alt-n']],
-    ['only-broken', ['ctrl-x']],
+    ['tree-mode', ['ctrl-x']],
   ]);
 
   it.each([
@@ -86,7 +86,7 @@ describe("the operator's own keys", () => {
     expect(footer()).not.toMatch(/ [rn!] /u);
     if (columns >= 60) expect(screen.text()).toContain('1 tree  Alt-n nodes  3 units  4 events  5 boot');
     await screen.press('\u0018');
-    if (columns >= 60) expect(screen.text()).toContain('only broken');
+    if (columns >= 60) expect(screen.text()).toContain('requires');
     await screen.press('?');
     await screen.press('G');
     await screen.press('g');
@@ -99,8 +99,8 @@ describe("the operator's own keys", () => {
 
 describe('the impact on users', () => {
   it.each([
-    [15, 'New VMs, API logins and metrics fai'],
-    [24, 'New VMs, API logins and metrics'],
+    [15, 'New VMs, API logins, metrics'],
+    [24, 'New VMs, API logins, metrics'],
   ])('is named in 40 columns at %i rows', async (rows, words) => {
     const screen = await openScreen(sampleStore('quorum-lost'), 40, rows);
     expect(screen.text().replaceAll(/\s+/gu, ' ')).toContain(words);
@@ -212,7 +212,7 @@ describe('the warning that this host is too busy', () => {
 
   it.each([
     [80, 24, CONTROL_PLANE_FAILS],
-    [40, 24, 'New VMs, API logins and metrics'],
+    [40, 24, 'New VMs, API logins, metrics'],
     [30, 10, 'Chainfire'],
   ] as const)('leaves on the screen what users lose at %i×%i', async (columns, rows, loss) => {
     const store = sampleStore('quorum-lost');
@@ -251,7 +251,7 @@ describe('drawing', () => {
     store.dispatch({ kind: 'tick', nowMs: NOW_MS + 90_000 });
     await screen.settle();
     expect(screen.lines().slice(1, -1)).toEqual(body);
-    expect(screen.lines()[0]).toContain('PAUSED 1 m');
+    expect(screen.lines()[0]).toContain('PAUSED 1 min');
     await screen.press('p');
     expect(screen.lines().slice(1, -1)).not.toEqual(body);
     screen.close();

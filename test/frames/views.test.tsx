@@ -43,7 +43,7 @@ testShots([
       lostQuorum('Chainfire'),
       CONTROL_PLANE_FAILS,
       'cause chainfire on node02, node03',
-      `${NEXT_LABEL} 1 ${READ_LOG}`,
+      `${NEXT_LABEL} ${READ_LOG}`,
     ],
   },
   {
@@ -61,24 +61,17 @@ testShots([
     hasSnapshot: true,
     shows: [
       lostQuorum('Chainfire'),
-      CONTROL_PLANE_FAILS,
+      'New VMs, API logins, metrics',
       'cause chainfire on node02, node03',
-      `${NEXT_LABEL} 1 ${READ_LOG}`,
+      `${NEXT_LABEL} ${READ_LOG}`,
     ],
-  },
-  {
-    name: 'tree-only-broken',
-    situation: 'quorum-lost',
-    keys: [...palette('only broken')],
-    hasSnapshot: true,
-    shows: ['● 5 more ok esc shows them', 'log of chainfire'],
   },
   {
     name: 'tree-dependencies',
     situation: 'quorum-lost',
     keys: [...palette('group'), 'l'],
     hasSnapshot: true,
-    shows: ['━ requires ┄ wants', '└┄▸ plasmavmc ● ok needs chainfire'],
+    shows: ['━ requires ┄ wants', '└┄▸ plasmavmc ● ok wants chainfire'],
   },
   {
     name: 'tree-dependencies-ascii',
@@ -110,7 +103,7 @@ testShots([
     name: 'tree-starting',
     situation: 'starting',
     hasSnapshot: true,
-    shows: ['Cluster is starting: 3 of 27 instances ready.', '◌ starting forming 0/3'],
+    shows: ['Cluster is starting: 3 of 27 instances ready.', '◌ starting 0 of 3 votes'],
   },
   { name: 'tree-unseen', situation: 'unseen', shows: ['Checking 3 nodes …', '? unknown no data yet'] },
   {
@@ -118,7 +111,7 @@ testShots([
     situation: 'wide-glyphs',
     keys: ['n', 'l'],
     hasSnapshot: true,
-    shows: ['node01 ◐ degraded says 障害が発生しています：経路なし'],
+    shows: ['node01 ◐ degraded status 障害が発生しています：経路なし'],
   },
   {
     name: 'tree-forty-nodes',
@@ -203,7 +196,7 @@ testShots([
       'step 2 of 3',
       'node02 ● recovered in 12 s',
       'node03 ◌ active, not healthy yet',
-      'node01 · leader now, goes last',
+      'node01 · leader, so it is last',
     ],
   },
   {
@@ -271,7 +264,7 @@ testShots([
     keys: ['r'],
     mode: PAST,
     prepare: inThePast,
-    shows: ['this is the past: nothing can be changed'],
+    shows: ['a recording is shown, so nothing can be changed'],
   },
   {
     name: 'past-events',

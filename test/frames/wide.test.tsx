@@ -44,13 +44,13 @@ const SHOTS: readonly Shot[] = [
     situation: 'healthy',
     size: [120, 40],
     hasSnapshot: true,
-    shows: ['LATENCY max 8 ms', 'node02 / will be full in 1 h'],
+    shows: ['latency: ', 'node02 / will be full in 1 h'],
   },
   {
     name: 'hosts-tree-healthy-tall',
     situation: 'healthy',
     size: [100, 45],
-    shows: ['LATENCY max 8 ms', 'node02 / will be full in 1 h'],
+    shows: ['latency: ', 'node02 / will be full in 1 h'],
   },
   {
     name: 'hosts-tree-healthy-large',
@@ -65,7 +65,7 @@ const SHOTS: readonly Shot[] = [
     keys: ['2', 'j', ENTER],
     size: [200, 60],
     hasSnapshot: true,
-    shows: ['Usage, last 1 m', 'DISK 68 % max 68 %'],
+    shows: ['Usage, last 15 min', 'disk: 68 %'],
   },
   {
     name: 'hosts-tree-two-hundred',
@@ -108,7 +108,7 @@ const SHOTS: readonly Shot[] = [
     keys: ['2', 'j'],
     size: [200, 60],
     hasSnapshot: true,
-    shows: ['Chainfire FlareDB IAM', '◐ no leader', 'Usage, last 1 m'],
+    shows: ['Chainfire FlareDB IAM', '◐ no leader', 'Usage, last 15 min'],
   },
   {
     name: 'hosts-node',

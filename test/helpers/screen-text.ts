@@ -80,7 +80,7 @@ export const NO_USER_IMPACT = 'No user impact';
 export const quorumAtRiskSentence = (title: string): string =>
   `${NO_USER_IMPACT} yet. One more ${title} failure loses the quorum.`;
 /** The effect of losing Chainfire or FlareDB in the built-in topology. */
-export const CONTROL_PLANE_FAILS = 'New VMs, API logins and metrics fail.';
+export const CONTROL_PLANE_FAILS = 'New VMs, API logins, metrics, new networks and new volumes fail.';
 export const notAffected = (capability: string): string => `${capability} are not affected`;
 
 // Causes, and the reasons for verdicts.
@@ -91,19 +91,18 @@ export const firstSeen = (age: string): string => `first seen ${age} ago`;
 export const failedWithExit = (exitCode: number): string => `failed, exit ${exitCode}`;
 export const KILLED = 'killed by SIGKILL';
 export const NO_QUORUM = 'no quorum';
-export const noQuorum = (votes: number, expected: number): string => `${NO_QUORUM} ${votes}/${expected}`;
+export const noQuorum = (votes: number, expected: number): string => `${NO_QUORUM}: ${votes} of ${expected}`;
 export const twoLeaders = (...nodes: readonly string[]): string => `${TWO_LEADERS}: ${nodes.join(', ')}`;
 
 // The next steps.
 
-export const NEXT_LABEL = 'NEXT';
+export const NEXT_LABEL = 'next';
 /** Matches the header up to the text of the first step. */
-export const FIRST_STEP = pattern`${NEXT_LABEL} +1 `;
-export const READ_LOG = 'read its log';
-/** `instances` is "etcd@node02" or "etcd@node02 and 1 other". */
-export const readLogStep = (instances: string): string => `${READ_LOG}: ${instances}`;
+export const FIRST_STEP = pattern`${NEXT_LABEL} {2,}`;
+export const READ_LOG = 'read the log of';
+/** `instances` is "etcd on node02" or "etcd on node02, node03". */
+export const readLogStep = (instances: string): string => `${READ_LOG} ${instances}`;
 export const restartStep = (service: string, node: string): string => `restart ${service} on ${node}`;
-export const rerunStep = (service: string, node: string): string => `rerun ${service} on ${node}`;
 
 // Confirmations and outcomes.
 

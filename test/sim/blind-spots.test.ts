@@ -56,7 +56,7 @@ it('shows a refused question in the header and on the page of the node, until it
     /Blind spots\n {2}node02 {2}disks and memory: the node refuses the command\n +if its key has a forced/u,
   );
   const screen = await cluster.open();
-  expect(await screen.until('Not seen on node02: disks and memory')).toMatch(HEALTHY);
+  expect(await screen.until('Cannot read on node02: disks and memory')).toMatch(HEALTHY);
   await screen.press('2', 'down', 'enter');
   await screen.until(/blind spot +disks and memory: the node refuses the command\s+if its key/u);
   cluster.wires.intercept = undefined;
@@ -69,7 +69,7 @@ it('names the lingering accounts, but not its own', async () => {
   cluster.wires.rewrite = (out, { node }) =>
     out.replace('plasmatop:lingering\n', `$&ops\n${node === 'node03' ? 'shop\n' : ''}`);
   const { stdout, exitCode } = await cluster.run('status');
-  expect(stdout).toContain('Not seen on node03: the user units of shop');
+  expect(stdout).toContain('Cannot read on node03: the user units of shop');
   expect(exitCode).toBe(0);
 });
 
@@ -101,11 +101,11 @@ it('does not take the silence of journalctl for an empty journal', async () => {
       code: line.includes('--follow') ? undefined : 0,
     };
   };
-  expect((await cluster.run('logs', 'iam')).stderr).toContain('no right to read the journal');
+  expect((await cluster.run('logs', 'iam')).stderr).toContain('no permission to read the journal');
   const screen = await cluster.open();
-  await screen.until('Not seen on all 3 nodes: errors in the logs');
+  await screen.until('Cannot read on all 3 nodes: errors in the logs');
   await screen.press('L');
-  await screen.until('no right to read the journal');
+  await screen.until('no permission to read the journal');
 });
 
 it('does not take the lines of the account for the whole journal, and blames no missing sudo on systemd', async () => {
@@ -118,8 +118,8 @@ it('does not take the lines of the account for the whole journal, and blames no 
       ? { out: '', err, code: 0 }
       : undefined;
   };
-  expect((await cluster.run('logs', 'iam')).stderr).toContain('no right to read the journal');
-  await (await cluster.open()).until('Not seen on all 3 nodes: errors in the logs (no right');
+  expect((await cluster.run('logs', 'iam')).stderr).toContain('no permission to read the journal');
+  await (await cluster.open()).until('Cannot read on all 3 nodes: errors in the logs (no permission');
 });
 
 it('acts as root without sudo', async () => {

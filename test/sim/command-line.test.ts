@@ -20,7 +20,7 @@ const asks: Course = { shows: /Continue\?/u };
 const COURSES: Readonly<Record<string, Course>> = {
   '': { shows: HEALTHY },
   'node01 node02 node03': { shows: HEALTHY },
-  '--view first-boot': { shows: /chainfire +join/u },
+  '--view first-boot': { shows: /chainfire│join/u },
   '--read-only': { shows: /read-only/iu },
   '| tee changes.log': { shows: HEALTHY },
   record: { shows: /Recording into/u },

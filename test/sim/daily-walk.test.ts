@@ -25,7 +25,7 @@ it('finds what uses the memory, a timer and a log, and changes nothing', async (
   await press('enter', /❯.*backup\.timer .*next/u);
   await screen.press('/', '\u0015', 'flashdns');
   await press('enter', /❯.*flashdns/u);
-  await press('U', /same on all.*Description=FlashDNS/su);
+  await press('U', /identical on all.*Description=FlashDNS/su);
 
   await screen.press('1', 'g');
   await press('L', /^(?=.*node01 )(?=.*node02 )(?!.*Level 1)/su);

@@ -20,8 +20,8 @@ describe('the console', () => {
   it('opens the view without a key, shows no failure on the way, and ends in a summary', async () => {
     const { screen } = await openSimulated({ ...SMALL, scenario: 'first-boot' });
     await screen.until(/Booting 3 nodes: \d+ of 45 steps done, about \d:\d\d left\. +█/u);
-    await screen.until(/waiting for flaredb on node0\d: starting 0:\d\d of 0:15/u);
-    await screen.until(/Ready after \d:\d\d.*slowest \w+ on node0\d/su);
+    await screen.until(/Waiting for flaredb on node0\d: starting 0:\d\d of about 0:15/u);
+    await screen.until(/Ready after \d:\d\d.*Delayed by \w+ on node0\d/su);
     expect(await screen.press('g', 'j', 'enter')).toMatch(/▾ node02.*● chainfire +█+/su);
     await screen.press('1');
     await screen.until(HEALTHY);

@@ -8,8 +8,10 @@ const rowOf = (text: string, title: string): number =>
 it('fills every pane without a key, holds still under the cursor, and turns to the cause', async () => {
   const { screen, onNode } = await openSimulated({ hasRoutine: true });
   await screen.until(/next timers[\s\S]*recent changes[\s\S]*chrony\.conf/u);
-  const calm = await screen.until(/chainfire .* [MG]iB ⣤+ .* % [⣀-⣿]+[\s\S]*fiberlb .* \d\d [⣀-⣿]+ +0 %/u);
-  expect(calm).toMatch(/chainfire, last \d+ s.*\n.*MEMORY max .*CPU max .*LATENCY max 2 ms/u);
+  const calm = await screen.until(
+    /chainfire .* [MG]iB +[⣀-⣿]+ .* % +[⣀-⣿]+[\s\S]*fiberlb .* \d\d +[⣀-⣿]+ +0 %/u,
+  );
+  expect(calm).toMatch(/chainfire, last 15 min.*\n.*memory: \d+ MiB .*CPU: .*latency: 2 ms/u);
   expect(calm).toMatch(/log of chainfire[\s\S]*saved snapshot/u);
   expect(calm).toMatch(/node02 ■+·+ \d\d %/u);
   expect(calm).toMatch(/\d+–\d+ VMs\/node/u);

@@ -28,7 +28,7 @@ it('shows the texts of systemd, of the journal and of health checks without thei
   const screen = await open();
   await screen.until(/fiberlb +\S degraded.*k8shost +\S degraded/su);
   await screen.press('/', 'k8shost', 'enter', 'g', 'right', 'down', 'enter');
-  await screen.until(/k8shost on node01.*says {2,}·LIVE/su);
+  await screen.until(/k8shost on node01.*status {2,}·LIVE/su);
   await screen.press('G', ...palette('copy'), 'L');
   await screen.until(/LOG .*·LIVE/su);
   await screen.press(...palette('copy'), '2', '4');
@@ -60,5 +60,5 @@ it('says beside the log of a node that its clock is wrong', async () => {
   const screen = await open();
   await screen.until(HEALTHY);
   await screen.press('/', 'iam', 'enter', 'g', 'L');
-  await screen.until(/node02 +its clock is 2 h ahead; its lines are in the right order/u);
+  await screen.until(/node02 +its clock is 2 h ahead of this host's/u);
 });

@@ -115,7 +115,7 @@ it('says that a flood is not read in full, and asks the node no more for it', as
   const simulation = await openSimulated(SMALL);
   const { screen, clock, wires } = simulation;
   logAgainAndAgain(simulation, 'iam', 'served a request', 300);
-  await screen.until('Not seen on node02: errors in the logs (lines come too fast');
+  await screen.until('Cannot read on node02: errors in the logs (lines come too fast');
   const before = wires.sent.length;
   await clock.advance(10_000);
   expect(wires.sent.slice(before).filter(({ line }) => line.includes('journalctl'))).toEqual([]);
@@ -160,7 +160,7 @@ it.each([
   wires.intercept = ({ node, line }) =>
     node === 'node03' && line.includes('journalctl') ? { ...answer(line), out: '' } : undefined;
   expect((await run('status')).stdout).toContain(
-    'Not seen on node03: errors in the logs (no right to read the journal)',
+    'Cannot read on node03: errors in the logs (no permission to read the journal)',
   );
   expect(wires.sent.filter(({ line }) => line.includes('sudo'))).toEqual([]);
 });

@@ -21,7 +21,7 @@ describe('the console', () => {
     await screen.press('/', 'fiberlb', 'enter', 'g', 'right', 'down', 'down', 'enter');
     await screen.until(/fiberlb on node02.*Log\n.*listening on :9092/su);
     configure(NEW_SSH_SETTINGS);
-    await screen.until('the changed configuration holds now');
+    await screen.until('the new configuration is now in effect');
     await onNode('node02', 'sudo systemctl kill -s SEGV fiberlb');
     const page = await screen.until(/ \d\d:\d\d:\d\d {2}fiberlb.service: Main process exited/u);
     expect(page.match(/listening on :9092/gu)).toHaveLength(1);
@@ -37,13 +37,15 @@ describe('the console', () => {
     expect(await screen.press('G')).toMatch(/following.*warning chainfire\.service: Failed with result/su);
     await screen.press('v', 'v', 'v', 'v');
     expect(await screen.until('error+ · following')).not.toContain('listening on');
-    await screen.press('v', ...palette('prior boot'));
+    await screen.press('v', ...palette('previous boot'));
     await screen.until(/node02 +no journal of the boot before is kept/u);
     await screen.press(...palette('this boot'), ...palette('this run'));
-    await screen.until('this run · following');
+    await screen.until('current run · following');
     await screen.press(...palette('whole boot'));
     await screen.until('listening on :2379');
-    expect(await screen.press('/', 'listening', 'enter')).toMatch(/\/listening \d+.*❯[\d:.]+ listening on/su);
+    expect(await screen.press('/', 'listening', 'enter')).toMatch(
+      /\/listening: \d+.*❯[\d:.]+ listening on/su,
+    );
     expect(await screen.press('&')).not.toContain('Failed with result');
     expect(await screen.press('q')).toMatch(/❯\W+node02/u);
   });
@@ -103,7 +105,7 @@ describe('the console', () => {
     await screen.press(':', 'grep', 'enter', 'STOPPING fiberlb', 'enter');
     await screen.until(/last 24 h · 3 lines.*node03 fiberlb +Stopping fiberlb/su);
     await screen.press('q', 'L', '/', '(.*', 'tab');
-    await screen.until('No line has this text.');
+    await screen.until('No line matches.');
   });
 });
 

@@ -20,7 +20,7 @@ it.each([
     /node02.*no right/u,
     'only root may run systemctl restart on node02, there is no polkit',
     ['r'],
-    'polkit on node03 may refuse it: only a try shows',
+    'polkit on node03 may refuse it: that is known only after trying',
   ],
 ])(
   'with sudo: %s, the console says what the account may not do',
@@ -41,7 +41,7 @@ it.each([
 );
 
 it.each([
-  ['node02', 2, /^refused: .*no right to `systemctl restart -- fiberlb\.service` on node02/mu],
+  ['node02', 2, /^refused: .*no permission for `systemctl restart -- fiberlb\.service` on node02/mu],
   ['node03', 1, /^failed .*Interactive authentication required/mu],
 ])('a restart without sudo on %s exits with %d', async (node, exitCode, text) => {
   const { run } = simulate({ scenario: 'no-sudo', config: { ssh: { sudo: false } } });

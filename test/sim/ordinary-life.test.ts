@@ -48,7 +48,7 @@ it('lets no stop excuse a node that loses its power', async () => {
   expect(alerts()).toEqual([expect.stringContaining(unreachableNode('node02'))]);
 });
 
-it('gives a node that has shut down in order five minutes, and then lets it excuse nothing', async () => {
+it('gives a node that has shut down cleanly five minutes, and then lets it excuse nothing', async () => {
   const { world, clock, alerts } = await watch();
   world.reboot('node02');
   await clock.advance(2000);
@@ -72,7 +72,7 @@ it('takes one reboot for none, and four for one lasting fault, which status sees
   await screen.until(HEALTHY);
   expect(alerts()).toEqual([]);
   for (let more = 0; more < 3; more += 1) await reboot();
-  const sentence = 'node02 fails again and again: it reboots.';
+  const sentence = 'node02 fails repeatedly: it reboots.';
   await screen.until(sentence);
   expect(alerts()).toEqual([sentence]);
   expect(await run('status')).toMatchObject({ exitCode: 1, stdout: expect.stringContaining(sentence) });
@@ -89,7 +89,7 @@ it('counts restarts by hand from the third on, until they end, and not what they
   const screen = await open([], { columns: 100, rows: 15 });
   await screen.until(HEALTHY);
   await restart();
-  await screen.until('iam on node02 fails again and again: it is restarted.');
+  await screen.until('iam on node02 fails repeatedly: it is restarted.');
   const { causes } = JSON.parse((await run('status', '--json')).stdout);
   expect(causes).toMatchObject([{ services: ['iam'], rhythm: { count: 3 } }]);
   await screen.until(HEALTHY, 120_000);

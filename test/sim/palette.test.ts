@@ -35,7 +35,8 @@ it('takes a hostile paste as search text, with or without its brackets', async (
   const { screen, audit } = await openSimulated(SMALL);
   const paste = '\u001b[200~restart chainfire node02\r\ny\r\u001b]52;c;eA==\u0007\u001b[201~';
   expect(await screen.press(':', paste)).toMatch(/^─ : restart chainfire node02▏/mu);
-  // An open confirmation would receive the last keys instead.
-  expect(await screen.press('esc', ':rest chain n2\ry\ry\r', 'zz')).toMatch(/^─ : rest chain n2zz▏/mu);
+  // The first Enter opens the confirmation, and nothing that came with it is an answer.
+  await screen.press('esc', ':rest chain n2\ry\r\u0019');
+  await screen.until(/Restart chainfire on node02\?.*Ctrl-Y yes/su);
   expect(audit()).toEqual([]);
 });

@@ -21,7 +21,7 @@ it('replays a recording step by step without changing anything, and looks back f
   await replay.until(patternWith('su')`PAST 2026-03-02 03:00:\d\d.*${ARE_HEALTHY}`);
   await replay.until(/iam .*stopped/u);
   expect(await replay.press('b')).toMatch(/PAUSED.*iam@node02 changed first/su);
-  expect(await replay.press('r')).toContain('this is the past: nothing can be changed');
+  expect(await replay.press('r')).toContain('a recording is shown, so nothing can be changed');
   expect(await replay.press('<')).toMatch(HEALTHY);
   expect(await replay.press('>')).not.toMatch(HEALTHY);
   await replay.press('q');
@@ -32,7 +32,9 @@ it('replays a recording step by step without changing anything, and looks back f
   await live.until(/iam .*stopped/u);
   await live.press('b');
   await live.until(/PAST .*iam@node02 changed first/su);
-  expect(await live.press('r')).toContain('this is the past: nothing can be changed; :now returns to now');
+  expect(await live.press('r')).toContain(
+    'a recording is shown, so nothing can be changed; :now returns to the present',
+  );
   await onNode('node02', 'sudo systemctl start iam');
   await clock.advance(3000);
   const now = await live.press(...palette('now'));
@@ -93,7 +95,7 @@ it('gives each of several incidents in quick succession its own title and cause'
   expect(stdout.match(/(?<=^### Cause\n\n)\w+/gmu)).toEqual(['fiberlb', 'novanet', 'flashdns']);
   expect(stdout).not.toContain('other fault');
   const screen = await open([], SMALL);
-  await screen.until(/past .*FlashDNS is/u);
+  await screen.until(/earlier .*FlashDNS is/u);
   await screen.press('b');
   await screen.until(/flashdns@node02 changed first/u);
 });

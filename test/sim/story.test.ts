@@ -8,7 +8,7 @@ import {
   lostQuorum,
   pattern,
   patternWith,
-  rerunStep,
+  restartStep,
 } from '../helpers/screen-text.ts';
 import { sayYes, selectOnNode02 } from './act/helpers.ts';
 import { watchHeader, withoutNumbers } from './harness/headers.ts';
@@ -39,7 +39,9 @@ it('keeps its next step in a crash loop, and tells the fix in one sentence', asy
   const { screen } = simulation;
   await screen.until(patternWith('su')`${LOST_QUORUM}.*node02, node03.*bad magic`);
   const loop = await watchHeader(simulation, { seconds: 32 });
-  expect(loop.firstSteps).toEqual([rerunStep('chainfire', 'node02')]);
+  expect([...new Set(loop.firstSteps.map((step) => step.replace(/ \(about.*/u, '')))]).toEqual([
+    restartStep('chainfire', 'node02'),
+  ]);
   expect(loop.texts.filter((text) => !/node02, node03.*bad magic/su.test(text))).toEqual([]);
   await screen.press('F');
   await sayYes(screen);

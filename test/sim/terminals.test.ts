@@ -13,12 +13,14 @@ const TERM = 'xterm-256color';
 it.each<[Record<string, string>, string[], RegExp | undefined]>([
   [{ TERM, COLORTERM: 'truecolor' }, [], /^[34]8;2;/u],
   [{ TERM: 'screen-256color' }, [], /^[34]8;5;/u],
-  [{ TERM: 'linux' }, ['--ascii'], /^[39]\d$/u],
+  [{ TERM: 'screen.xterm-256color', COLORTERM: 'truecolor', STY: '1.jump' }, [], /^[34]8;5;/u],
+  [{ TERM: 'vt100' }, ['--ascii', '--no-color'], undefined],
+  [{ TERM: 'linux' }, [], /^[39]\d$/u],
   [{ TERM, NO_COLOR: '1' }, [], undefined],
   [{ TERM, FORCE_COLOR: '4' }, ['--no-color'], undefined],
 ])('%j with %j shows the same facts, in the colours that it has', async (env, args, colour) => {
   const { screen } = await openSimulated({ ...SMALL, scenario: 'quorum-loss', env, args });
-  const isAscii = args.includes('--ascii');
+  const isAscii = args.includes('--ascii') || env.TERM === 'linux';
   const [down, blocked] = isAscii ? 'X#' : '✖⊘';
   await screen.until(
     new RegExp(`chainfire +${down} ${NO_QUORUM}.*flaredb +${blocked} blocked +by chainfire`, 'su'),

@@ -46,7 +46,7 @@ it('follows the log where the cursor rests, and watches a unit only for an actio
   await screen.until(/Finished/u);
   expect(wires.sent.filter(({ line }) => line.includes('--follow'))).toHaveLength(1);
   await onNode('node01', `sudo systemctl stop ${UNWATCHED}`);
-  await screen.until(/ off [\s\S]*Stopped/u);
+  await screen.until(/ inactive [\s\S]*Stopped/u);
 
   await screen.press('enter');
   await screen.until(/Active: inactive[\s\S]*\[Unit\]/u);
@@ -80,7 +80,7 @@ it('speaks of no cluster, level or ssh on this host, and forecasts no quorum tha
   await screen.press('r');
   const seen = [await screen.until(/type/iu)];
   expect(plain(screen.text())).toContain('no other member of chainfire or flaredb is watched');
-  expect(screen.text()).not.toMatch(/needed|→|notice nothing|breaks/u);
+  expect(screen.text()).not.toMatch(/needed|→|No impact is expected|breaks/u);
   seen.push(await screen.press('tab'));
   await screen.press('esc');
   await onNode('node01', 'sudo systemctl stop novanet');

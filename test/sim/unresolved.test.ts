@@ -45,7 +45,7 @@ it('an action without a result is shown, even if logrotate has put its record as
   await screen.press('4');
   await screen.until(/outcome not known/u);
   await screen.press('1', '/', 'iam', 'enter', 'g', 'right', 'down', 'down', 'r');
-  await screen.until(/recent .*restarted iam@node02 2 m ago: no outcome yet/u);
+  await screen.until(/recent .*restarted iam@node02 2 min ago: no outcome yet/u);
 });
 
 it('an action of a console that still runs is left to that console', async () => {

@@ -101,7 +101,7 @@ const runGoal = (action: SentAction): Goal => {
     if (!hasStarted) {
       // systemd forgets a one-shot unit that no other unit refers to as soon as it has succeeded.
       if (!serviceOf(action, name)?.job || !isInactive(unit) || unit.stateChangeMs) return run;
-      const detail = 'it has not failed again, and systemd has forgotten its run';
+      const detail = 'it has not failed again, and systemd no longer lists its run';
       return isHandedOver(plan.verb) ? { outcome: 'unknown', isFinal: true, detail } : REACHED;
     }
     const lastLog = lastMessages(cluster.facts, node, new Map([[name, unit.invocation ?? '']]));
@@ -112,7 +112,7 @@ const runGoal = (action: SentAction): Goal => {
   };
   const conclude: Goal['conclude'] = (tookMs, { snapshot }) => {
     const unit = factsIn(snapshot, plan.unit);
-    if (isActivating(unit)) return succeeded(`started; still at work after ${formatElapsed(tookMs)}`);
+    if (isActivating(unit)) return succeeded(`started; still running after ${formatElapsed(tookMs)}`);
     if (unit !== undefined && plan.target.kind !== 'step' && isUp(unit) && !isRecurring(unit))
       return healthGoal(action, plan.units, plan.verb === 'start' ? 'up' : 'recovered');
     const exit = unit?.exitHow === 1 && unit.exitCode !== undefined ? `, exit ${unit.exitCode}` : '';

@@ -13,7 +13,7 @@ import { askGuard } from './steps.ts';
 /** `why` explains the choice to the operator, and is absent if the verb is the requested one. */
 export type ChosenVerb = { readonly verb: Verb; readonly why?: string };
 
-const ONE_SHOT: ChosenVerb = { verb: 'rerun', why: 'it does its work and ends, so it is run again' };
+const ONE_SHOT: ChosenVerb = { verb: 'rerun', why: 'it is a one-shot unit, so it is run again' };
 const RETRIED: ChosenVerb = { verb: 'rerun', why: 'systemd waits to try it again, so it is run at once' };
 const BRING_UP: ChosenVerb = {
   verb: 'bring-up',

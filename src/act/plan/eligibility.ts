@@ -31,7 +31,7 @@ import {
 } from '../../model/unit.ts';
 
 const oneShotRefusal = (subject: string): string =>
-  `${subject} does its work and ends: a restart does it now`;
+  `${subject} is a job that runs and ends: restart runs it now`;
 
 const mayStart = (unit: UnitFacts, subject: string, isStep: boolean): true | string => {
   if (isRecurring(unit)) return oneShotRefusal(subject);
@@ -61,7 +61,7 @@ const mayStop = (unit: UnitFacts, subject: string): true | string => {
 const mayReset = (unit: UnitFacts, subject: string): true | string => {
   if (hasFailed(unit)) return true;
   return isFailing(unit)
-    ? `${subject} keeps failing, and systemd still tries it: restart it`
+    ? `${subject} keeps failing, and systemd is still retrying: restart it`
     : `${subject} has not failed`;
 };
 
@@ -71,7 +71,8 @@ const mayRerun = (unit: UnitFacts, subject: string, isStep: boolean): true | str
     if (isStopping(unit)) return `${subject} is stopping`;
     if (hasJob(unit)) return `${subject} is queued: systemd will run it`;
   }
-  return isStep || isFailing(unit) || isRecurring(unit)
+  const awaitsTimer = isOnCall(unit) && unit.triggers?.some((trigger) => trigger.unit.endsWith('.timer'));
+  return isStep || isFailing(unit) || isRecurring(unit) || awaitsTimer
     ? true
     : `${subject} has not failed: use restart instead`;
 };
@@ -120,7 +121,7 @@ export const FITS: Readonly<Record<NonNullable<VerbSpec['fits']>, FittingState>>
     onNode: nothingToStart,
     not: 'it is not down',
     none: 'nothing here is down',
-    retried: 'systemd keeps restarting it: rerun it',
+    retried: 'systemd keeps trying to start it: use restart',
   },
   up: {
     has: (unit) =>

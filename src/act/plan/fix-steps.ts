@@ -50,10 +50,10 @@ export const hasProvedStep = (cluster: Cluster): true | string | undefined => {
   for (const action of consideredSteps(cluster).flatMap((step) => actionsFor(cluster, step))) {
     const why = whyUnprovedNow(cluster, action);
     if (why === undefined) return true;
-    first ??= `${actionName(action)} is left to you: ${why}`;
+    first ??= `${actionName(action)} needs your decision: ${why}`;
   }
   const refused = plannedSteps(cluster).find(({ isRefused }) => isRefused);
-  return first ?? (refused && `${refused.words} is left to you: ${refused.why}`);
+  return first ?? (refused && `${refused.words} needs your decision: ${refused.why}`);
 };
 
 /** The next steps that the guard has refused, and the last resorts. */
@@ -62,7 +62,7 @@ export const unconsidered = (cluster: Cluster): RolloutPlan['leftOut'] => {
   return plannedSteps(cluster).flatMap((step) => {
     const target = step.isRefused ? step.about : step.action?.target;
     if (target === undefined || considered.has(step)) return [];
-    return { target, why: step.isRefused ? step.why : 'a last resort, for later' };
+    return { target, why: step.isRefused ? step.why : 'a restart is not certain to help' };
   });
 };
 

@@ -157,7 +157,7 @@ export const doubtAbout = (
   remaining: readonly InstanceState[],
 ): string | undefined => {
   const needsMajority = service.quorum?.votes === undefined;
-  if (needsMajority && !service.checks.some(reportsHealth)) return 'no check tells who votes';
+  if (needsMajority && !service.checks.some(reportsHealth)) return 'no check reports the voting members';
   const unhealthy = remaining
     .filter((member) => isUnhealthyFollower(service, member))
     .map(({ node }) => node);
@@ -294,7 +294,8 @@ const lastInstances = (
 const isLiveSystemUnit = ({ cluster, node }: ForecastScope, unit: UnitName): boolean => {
   const facts = unitIn(cluster.facts.units.get(node), unit);
   const { system = false } = serviceAt(cluster, node, unit) ?? {};
-  return system && (facts === undefined || !isOutOfService(facts));
+  // Nothing runs in a timer, so its restart interrupts nothing.
+  return system && !unit.endsWith('.timer') && (facts === undefined || !isOutOfService(facts));
 };
 
 /** Returns the highest risk of the action; undefined if a plain yes is enough to confirm it. */

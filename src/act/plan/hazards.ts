@@ -55,9 +55,9 @@ const failoverHazards = (input: HazardInput): readonly string[] => {
     const loss = `writes that only ${target.node} has may be lost`;
     if (targetMember.raft !== 'leader') return `${name} on ${target.node} may be the primary: ${loss}`;
     if (replicas.some(({ replica }) => replica?.standing !== 'current'))
-      return `a replica of ${name} is not seen to be current: ${loss}`;
+      return `a replica of ${name} is not known to be up to date: ${loss}`;
     // Only an orderly stop sends the last writes to the replicas.
-    return verb === 'kill' ? `the primary of ${name} gets no time to feed its replicas: ${loss}` : [];
+    return verb === 'kill' ? `the primary of ${name} has no time to update its replicas: ${loss}` : [];
   });
 };
 
@@ -177,7 +177,7 @@ const untriedFileHazards = (input: ActionContext & AffectedUnits): readonly stri
       );
     return workingNodes.length > 1 && !isNeededHere
       ? []
-      : `${unitLabel(unit)} on ${target.node} would start with changed files, and nothing stands in if that fails`;
+      : `${unitLabel(unit)} on ${target.node} would start with changed files, and no other instance takes over if that fails`;
   });
 };
 

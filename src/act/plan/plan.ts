@@ -7,9 +7,9 @@
 import { staysDownFor } from '../../diagnose/steps/start-warnings.ts';
 import type { Action, ActionRequest, ForeignAction, Plan, Skipped } from '../../model/action.ts';
 import { targetWord } from '../../model/actions/action-name.ts';
-import { ownCommandWords } from '../../model/actions/own-command.ts';
+import { isBuiltInReboot, ownCommandWords } from '../../model/actions/own-command.ts';
 import { clearable, isRoot } from '../../model/actions/permissions.ts';
-import { RESUME, verbCommands, verbs } from '../../model/actions/verbs.ts';
+import { RESUME, SUDO_WORDS, verbCommands, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { nodeByName } from '../../model/lookup.ts';
 import { type SshLineSettings, sshCommandLine } from '../../model/text/shell-quote.ts';
@@ -17,7 +17,7 @@ import { expectedMs, serviceByUnit } from '../../model/topology/graph.ts';
 import { isSameService, topologyOn } from '../../model/topology/same-unit.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isDisabled } from '../../model/unit.ts';
+import { isDisabled, isRecurring } from '../../model/unit.ts';
 import { type ActionContext, affectedUnitsOf, newestFacts } from './affected-units.ts';
 import { type ForecastScope, forecastCosts, withStopped } from './forecast.ts';
 import { refusalsFor } from './guard.ts';
@@ -96,19 +96,21 @@ export const guardedAction = (request: PlanInput) => {
   const allUnits = [...units, ...takesAlong, ...starts];
   const startingUnits = spec.needsHealth ? allUnits : [];
   // `systemctl --user` needs no sudo.
-  const isUserScope = units.some(isUserUnit);
-  const rights = isUserScope || own ? undefined : cluster.facts.rights.get(node);
+  const isUserScope = own === undefined && units.some(isUserUnit);
+  const isSystemctl = own === undefined || isBuiltInReboot(own);
+  const rights = isUserScope || !isSystemctl ? undefined : cluster.facts.rights.get(node);
   // Targets have no start limit.
   const startLimited = startingUnits.filter((unit) => !unit.endsWith('.target'));
   const account = isUserScope
     ? (newestFacts(context, units[0] ?? '')?.account ?? { lingers: false })
     : undefined;
-  const mode = !sudo || isUserScope || own || isRoot(rights) ? 'none' : request.sudoAsks ? 'asks' : 'silent';
+  const mode =
+    !sudo || isUserScope || !isSystemctl || isRoot(rights) ? 'none' : request.sudoAsks ? 'asks' : 'silent';
   const isResumed =
     verb === 'thaw' &&
     units.every((unit) => newestFacts(context, unit)?.isSuspended && !newestFacts(context, unit)?.isFrozen);
   const commands = own
-    ? [ownCommandWords(own)]
+    ? [isSystemctl ? [...SUDO_WORDS[mode], ...own.run] : ownCommandWords(own)]
     : verbCommands(isResumed ? RESUME : spec, {
         names: units,
         cleared: clearable(rights, startLimited),
@@ -153,6 +155,7 @@ export const planAction = (request: PlanInput): Plan => {
     const asStop = { ...spec, interrupts: true, leavesDown: true } as const;
     return withStopped(costs, forecastCosts(scope, asStop, [...stopped, ...stops]));
   });
+  const first = newestFacts(context, units[0] ?? '');
   const hazards = hazardsOf({ ...context, ...affected, running: request.running });
   const beside = foreignActionsOf(request, spec.interrupts === true, allUnits);
   // Another console's action on this node asks for the typed name, which is the only way to overrule its note.
@@ -163,6 +166,7 @@ export const planAction = (request: PlanInput): Plan => {
     verb,
     target,
     ...(request.own && { own: request.own }),
+    ...(verb === 'rerun' && first && isRecurring(first) && { isJob: true }),
     unit: units[0] ?? topology.firstBoot.ready.unit,
     ...affected,
     commands,

@@ -18,7 +18,7 @@ const titlesText = (titles: readonly string[]): string => shortList(titles, 2);
 const RISKS: Readonly<Record<Risk['kind'], (titles: readonly string[]) => RiskWords>> = {
   split: () => ({
     would: 'lose changes that only one side of a split group has',
-    sentence: 'Two sides lead this group: changes may be lost.',
+    sentence: 'This group has two leaders, so changes may be lost.',
   }),
   quorum: () => ({ would: 'break a quorum', sentence: 'This breaks the quorum.' }),
   'unknown-votes': () => ({
@@ -39,7 +39,7 @@ const RISKS: Readonly<Record<Risk['kind'], (titles: readonly string[]) => RiskWo
   }),
   'stays-down': () => ({ would: 'reduce redundancy', sentence: 'It does not start again by itself.' }),
   'may-stay-down': () => ({ would: 'reduce redundancy', sentence: 'It may not start again by itself.' }),
-  hazard: () => ({ would: 'have a hazard', sentence: 'This is not proved safe.' }),
+  hazard: () => ({ would: 'have a hazard', sentence: 'This is not known to be safe.' }),
 };
 
 /** Returns the two wordings of a risk. */

@@ -5,15 +5,26 @@
 
 import { asSentence } from '../../diagnose/impact/user-impact.ts';
 import type { ActionTarget } from '../../model/action.ts';
-import { actionName, actionTitle, targetName, verbPhrase } from '../../model/actions/action-name.ts';
+import {
+  actionName,
+  actionTitle,
+  displayedVerb,
+  targetName,
+  verbPhrase,
+} from '../../model/actions/action-name.ts';
+import { isBuiltInReboot } from '../../model/actions/own-command.ts';
 import { singleActionOf, singlePlanOf } from '../../model/actions/rollouts.ts';
 import { endedWell } from '../../model/actions/verbs.ts';
 import type { Rollout, RolloutPlan } from '../../model/rollout.ts';
 
+/** The verb and a blank. The name of a reboot already begins with its verb. */
+const verbPrefix = ({ verb, own, steps }: RolloutPlan): string =>
+  isBuiltInReboot(own) ? '' : `${steps[0]?.plan.isJob && verb !== 'fix' ? 'run' : verbPhrase(verb)} `;
+
 /** Returns a name such as "restart chainfire@node02", "restart chainfire on 3 nodes" or "stop 3 marked". */
 export const rolloutName = (plan: RolloutPlan): string => {
   const single = singlePlanOf(plan);
-  return single ? actionName(single) : `${verbPhrase(plan.verb)} ${plan.name}`;
+  return single ? actionName(single) : `${verbPrefix(plan)}${plan.name}`;
 };
 
 /** Returns the rollout's name, or counts the remaining targets if some of the requested ones are left out. */
@@ -28,13 +39,13 @@ const scopeText = ({ name, targets, steps }: RolloutPlan): string => {
 /** Returns the title of a confirmation, such as "Restart chainfire on node02" or "Stop chainfire on 1 of 3 nodes". */
 export const rolloutTitle = (plan: RolloutPlan): string => {
   const single = singlePlanOf(plan);
-  return single ? actionTitle(single) : asSentence(`${verbPhrase(plan.verb)} ${scopeText(plan)}`);
+  return single ? actionTitle(single) : asSentence(`${verbPrefix(plan)}${scopeText(plan)}`);
 };
 
 /** Names a target: "node02" when all targets belong to one service, else "chainfire@node02". A fix adds the verb. */
 export const stepLabel = ({ verb, targets, steps }: RolloutPlan, target: ActionTarget): string => {
   const fixStep = verb === 'fix' && steps.find(({ plan }) => targetName(plan.target) === targetName(target));
-  if (fixStep) return `${verbPhrase(fixStep.plan.verb)} ${targetName(target)}`;
+  if (fixStep) return `${verbPhrase(displayedVerb(fixStep.plan))} ${targetName(target)}`;
   const services = new Set(targets.map((one) => (one.kind === 'instance' ? one.service : '')));
   return services.size === 1 && target.kind === 'instance' ? target.node : targetName(target);
 };
@@ -49,25 +60,25 @@ export const endedStepCount = ({ steps }: Rollout): number =>
 export const currentStepNumber = (rollout: Rollout): number =>
   Math.max(1, endedStepCount(rollout) + Number(rollout.steps.some(({ state }) => state === 'running')));
 
-/** Describes the running steps, as in "node02 now, then ends". */
+/** Describes the running steps, as in "working on node02, then stopping". */
 const runningText = ({ plan, asked, steps, words }: Rollout): string => {
   const labels = steps.flatMap((step) => (step.state === 'running' ? stepLabel(plan, step.plan.target) : []));
-  const running = labels.length > 3 ? `${labels.length} at once` : labels.join(', ');
-  const then = asked === undefined ? '' : { pause: ', then waits', abort: ', then ends' }[asked];
+  const running = labels.length > 3 ? `${labels.length} steps` : labels.join(', ');
+  const then = asked === undefined ? '' : { pause: ', then pausing', abort: ', then stopping' }[asked];
   // Only a fix continues after a failure.
   const failed = steps.findLast(({ state, action }) => state === 'ended' && !endedWell(action?.outcome));
   const failure = failed && plan.verb === 'fix' && `${stepLabel(plan, failed.plan.target)} did not help`;
-  return [failure, `${running === '' ? 'begins' : `${running} now`}${then}`, words]
+  return [failure, `${running === '' ? 'starting' : `working on ${running}`}${then}`, words]
     .filter(Boolean)
     .join('; ');
 };
 
-/** Describes what the rollout does now, such as "node03 next, waiting for ssh to node03", or how it ended. */
+/** Describes what the rollout does now, such as "node03 is next, waiting for ssh to node03", or how it ended. */
 export const rolloutText = (rollout: Rollout): string => {
   const { plan, state, steps, words } = rollout;
   const single = singleActionOf(rollout);
   if (single !== undefined) return single.outcome === 'refused' ? `refused: ${words}` : words;
   if (state === 'running') return runningText(rollout);
   const next = state === 'gate' && words !== RECOVERING && steps.find((step) => step.state === 'waiting');
-  return next ? `${stepLabel(plan, next.plan.target)} next, ${words}` : words;
+  return next ? `${stepLabel(plan, next.plan.target)} is next, ${words}` : words;
 };

@@ -55,7 +55,7 @@ const isPassive = (unit: UnitName): boolean => /\.(?:target|socket|timer|path)$/
 
 const unpredictable = (name: string, setting: string): Finding => [
   'hazard',
-  `${name} has ${setting}, whose effect is not foreseen`,
+  `${name} has ${setting}, whose effect is not predicted`,
 ];
 
 const unreadable = (units: readonly UnitName[]): readonly Finding[] =>

@@ -135,7 +135,7 @@ const quorumObjection = (
   sinceMs: number,
 ): string | undefined => {
   const { service, votes, expected, standing, faults } = quorum;
-  const goal = `waiting for quorum ${wanted.voters.size}/${expected}`;
+  const goal = `waiting for ${wanted.voters.size} of ${expected} votes`;
   if (!wanted.voters.isSubsetOf(votersOf(cluster, quorum))) {
     return `${goal}: ${service} has ${votes}`;
   }
@@ -213,7 +213,7 @@ export const whyGateIsClosed = (
     cluster.causes.find(isNew) ??
     cluster.warnings.find(({ id, verdict }) => verdict === 'down' && !baseline.knownProblems.has(id));
   if (newProblem !== undefined) {
-    return `waiting for ${newProblem.where}: ${causeText(newProblem)}, new since this began`;
+    return `waiting for ${newProblem.where}: ${causeText(newProblem)}, which is a new problem`;
   }
   const unreachable = next.filter((node) => !isLinkUp(cluster, node));
   if (unreachable.length > 0) return `waiting for ssh to ${sentenceList(unreachable)}`;

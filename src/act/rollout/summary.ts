@@ -81,5 +81,5 @@ export const passedOverText = (
 ): string => {
   const blocked = earlier.filter((step) => whyNotNow(cluster, step.plan) !== undefined);
   const names = blocked.map((step) => stepName(rollout, step, cluster));
-  return labelled('passed over', names).join();
+  return labelled('skipped', names).join();
 };

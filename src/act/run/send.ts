@@ -2,7 +2,7 @@
 
 import type { Plan } from '../../model/action.ts';
 import { withRemedy } from '../../model/actions/action-name.ts';
-import { type OwnCommand, ownExitText, ownWaitMs } from '../../model/actions/own-command.ts';
+import { isBuiltInReboot, type OwnCommand, ownExitText, ownWaitMs } from '../../model/actions/own-command.ts';
 import { sanitiseMessage } from '../../model/text/sanitise.ts';
 import type { Link, RunResult } from '../../observe/ssh/types.ts';
 import { ABANDONED, type ActionEnd, type LostResult } from '../outcome/goal.ts';
@@ -61,7 +61,9 @@ export const sendCommands = async (
     if (result.ok) {
       const { exitCode, stderr } = result;
       // The signal of a reboot may end the command before its connection.
-      if (plan.own && !(plan.own.reboots && exitCode === 255)) return ownCommandResult(plan.own, result);
+      const isSystemctlError = isBuiltInReboot(plan.own) && exitCode !== 0;
+      if (plan.own && !isSystemctlError && !(plan.own.reboots && exitCode === 255))
+        return ownCommandResult(plan.own, result);
       sentSoFar = `only ${verbOf(command)} ran`;
       if (!isLast || exitCode === 0) continue;
       // A signal ends systemctl, but not the job that it has given to systemd.

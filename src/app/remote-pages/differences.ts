@@ -101,9 +101,9 @@ const comparison = async (specimens: readonly Reached[], whole: string): Promise
   const same = traits.filter(({ groups, values }) => groups.length === 1 && !values.includes(undefined));
   const lines: ReadLine[] = [
     differing.length > 0
-      ? { text: `Not the same on ${whole}: ${differing.map(({ name }) => name).join(', ')}.` }
+      ? { text: `Differences between ${whole}: ${differing.map(({ name }) => name).join(', ')}.` }
       : {
-          text: `${unread.length > 0 || isPartial ? 'What could be compared' : 'It'} is the same on ${whole}.`,
+          text: `${unread.length > 0 || isPartial ? 'Everything that could be compared' : 'The service'} is identical on ${whole}.`,
         },
     ...unread,
     ...(isPartial ? [note('Not all files of its configuration were compared.')] : []),
@@ -119,7 +119,11 @@ const comparison = async (specimens: readonly Reached[], whole: string): Promise
       lines.push(...(await Promise.all(others.map((other) => diffLines(usual, from, other)))).flat());
     } else lines.push(...trait.groups.map(({ nodes, value }) => ({ text: `${nodes}: ${value}` })));
   }
-  return [...lines, { text: 'The same', as: 'heading' }, note(same.map(({ name }) => name).join(', '))];
+  return [
+    ...lines,
+    { text: 'Identical on all these nodes', as: 'heading' },
+    note([...new Set(same.map(({ name }) => name))].join(', ')),
+  ];
 };
 
 export const readDifferences = async (
@@ -153,7 +157,7 @@ export const readDifferences = async (
   const specimens = answers.flat();
   const silent = chosen.filter((_, index) => answers[index]?.length === 0).map(({ node }) => node);
   const unasked = silent.length === 0 ? [] : [note(`No answer from ${listNodes(silent)}.`)];
-  if (specimens.length < 2) return [{ text: 'It takes two nodes to compare.' }, ...unasked];
+  if (specimens.length < 2) return [{ text: 'At least two nodes are needed for a comparison.' }, ...unasked];
   const whole =
     specimens.length === members.length
       ? allNodes(members.length)

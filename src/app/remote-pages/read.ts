@@ -68,22 +68,22 @@ const readUnitFile: Reader = async (request, cluster, linkTo) => {
     .toSorted(([, one], [, other]) => other.length - one.length)
     .map(([text, some]) => ({ text, label: where(some) }));
   const [usual, ...others] = groups;
-  if (usual === undefined) return [{ text: 'It could not be read.' }, ...problems];
+  if (usual === undefined) return [{ text: 'The unit file could not be read.' }, ...problems];
   const whole =
     read.length === members.length
       ? allNodes(read.length)
       : `the ${read.length} of ${members.length} nodes that were read`;
   const verdict =
     others.length === 0
-      ? `It is the same on ${whole}.`
-      : `Not the same on ${whole}: ${groups.map(({ label }) => label).join(' | ')}.`;
+      ? `The unit file is identical on ${whole}.`
+      : `The unit file differs between ${whole}: ${groups.map(({ label }) => label).join(' | ')}.`;
   const stale = read.filter(({ unit }) => unit?.needsReload);
   return [
     ...(members.length > 1 ? [{ text: verdict }] : []),
     ...problems,
     ...(stale.length === 0
       ? []
-      : [{ text: `On ${where(stale)}, systemd has not read it yet: daemon-reload.` }]),
+      : [{ text: `On ${where(stale)}, systemd has not read this version yet. Run daemon-reload.` }]),
     ...others.slice(0, DIFFS_MAX).flatMap((other) => patchLines(usual, other)),
     { text: usual.label, as: 'heading' },
     ...usual.text

@@ -90,10 +90,12 @@ const ENTER = '\u001b[?1049h';
 const LEAVE = '\u001b[?1049l';
 /**
  * No cursor, and no wrapping. Terminals disagree on the width of some characters; without wrapping, a line that is too
- * long for one of them stays in its row, and all others stay in theirs.
+ * long for one of them stays in its row, and all others stay in theirs. Mode 1007 makes the mouse wheel send arrow
+ * keys on the alternate screen. Unlike mouse reports, it leaves the selection of text to the terminal. Its previous value is
+ * saved and restored; a terminal that cannot do that keeps it on.
  */
-const SCREEN_ON = '\u001b[?25l\u001b[?7l';
-const SCREEN_OFF = '\u001b[?7h\u001b[?25h';
+const SCREEN_ON = '\u001b[?25l\u001b[?7l\u001b[?1007s\u001b[?1007h';
+const SCREEN_OFF = '\u001b[?1007r\u001b[?7h\u001b[?25h';
 
 /** `finish` has the last word on each frame. Nothing is drawn outside the alternate screen. */
 export const createFrameStream = (

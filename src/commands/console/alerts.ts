@@ -24,7 +24,7 @@ export type AlertState = {
   readonly atMs: ReadonlyMap<string, number>;
   /** How long each subject has been at fault, and when last. A cause changes its id as a unit stops and starts. */
   readonly faults?: ReadonlyMap<string, { readonly forMs: number; readonly lastMs: number }>;
-  /** When each node was last seen to shut down in order, or to be away after that. */
+  /** When each node was last seen to shut down cleanly, or to be away after that. */
   readonly reboots?: ReadonlyMap<string, number>;
   readonly judgedMs?: number;
   /** When the cluster was last seen to be down. */

@@ -3,6 +3,7 @@
 import { tmpdir } from 'node:os';
 import { setImmediate } from 'node:timers/promises';
 import type { AskPassword } from '../../act/run/sudo-password.ts';
+import { serveActivities } from '../../app/activities.ts';
 import { type App, createApp } from '../../app/app.ts';
 import type { ConsoleEffectKind, TerminalEffectKind } from '../../app/effects.ts';
 import { createJournals } from '../../app/journals.ts';
@@ -163,13 +164,13 @@ const noScreenText = (term = ''): string =>
 
 /**
  * Colour depth in bits. Node recognises only `xterm-256color`; screen and tmux set a TERM with the same ending, which
- * ssh passes on.
+ * ssh passes on. GNU screen, which sets STY, passes on COLORTERM although it garbles 24-bit colours.
  */
 const colorDepth = (
   stdout: NodeJS.WriteStream,
-  { TERM = '', FORCE_COLOR }: CommandContext['env'],
+  { TERM = '', FORCE_COLOR, STY }: CommandContext['env'],
 ): number => {
-  const depth = stdout.getColorDepth();
+  const depth = Math.min(stdout.getColorDepth(), STY ? 8 : 24);
   return depth === 4 && FORCE_COLOR === undefined && TERM.endsWith('-256color') ? 8 : depth;
 };
 
@@ -226,6 +227,7 @@ const onTerminal = async (
 
   const journals = createJournals(app);
   const unitLists = serveUnitLists(app, clock);
+  const stopActivities = serveActivities(app);
   const lent = lendingEffects(app, view, screen, lender, context);
   const terminal: EffectHandlers<TerminalEffectKind> = {
     quit: close,
@@ -260,6 +262,7 @@ const onTerminal = async (
   lookBack?.stop();
   journals.close();
   unitLists.close();
+  stopActivities();
   stopped.removeEventListener('abort', close);
   takeCrashes(undefined);
   if (crash !== undefined) throw crash;

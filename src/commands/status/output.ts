@@ -60,7 +60,7 @@ const impactLines = (cluster: Cluster): readonly string[] => {
   const rows = touched.map(({ title, state, causes, mitigation }) => [
     `  ${title}`,
     capabilityWord(state),
-    `${causes.map(({ service, words }) => `${service}: ${words}`).join('; ')}${mitigation === undefined ? '' : `  (${mitigation})`}`,
+    `${causes.map(({ service, words }) => `${service}: ${words}`).join('; ')}${mitigation === undefined ? '' : `  ${mitigation}.`}`,
   ]);
   const { sentence } = requestPath(cluster);
   return ['', 'Impact', ...alignColumns(rows), ...(sentence === '' ? [] : [`  ${sentence}`])];
@@ -159,7 +159,7 @@ export const statusText = (cluster: Cluster, zone: TimeZone = 0): string => {
     `${inventory.cluster}: ${wholeSentence(headline)}`,
   ];
   if (headline.users) head.push(`  users  ${headline.users}`);
-  if (headline.depth) head.push(`  proof  ${headline.depth}`);
+  if (headline.depth) head.push(`  limits ${headline.depth}`);
   if (headline.cause) head.push(`  ${cluster.verdict === 'ok' ? 'note ' : 'cause'}  ${headline.cause}`);
   if (cluster.warnings.length > 0)
     head.push(...headlineClues(cluster).map(({ label, text }) => `  ${label.padEnd(6)} ${text}`));

@@ -2,6 +2,8 @@
 # Source: "Service Dependencies Diagram", version 1.0, 2025-12-10. Where that document's prose, its pictures and its
 # unit excerpts differ, the unit facts (After, Requires, Wants) win and a comment here says so.
 #
+# Each mitigation is written as a sentence, followed by the document's own words.
+#
 # The build checks this file and puts it into the program. docs/topology.md describes the format.
 
 name: plasmacloud
@@ -66,15 +68,15 @@ services:
           - { name: raft, role: raft, oneOf: [leader, follower, learner], example: leader }
           - { name: cluster_size, role: cluster-size, example: 3 }
     impact:
-      - { severity: lost, text: Total cluster failure, capabilities: [control-plane] }
+      - { severity: lost, text: Total cluster failure, capabilities: [control-plane, networks, volumes] }
       - { severity: lost, text: All services lose config, capabilities: [configuration] }
       - { severity: lost, text: New VMs cannot start, capabilities: [create-vms] }
     # `when` is ours: the document does not say which of them holds in which situation, the words themselves do.
     mitigations:
-      - { text: Raft quorum (3/5), when: quorum }
-      - { text: Data replicated, when: loss, capabilities: [configuration] }
-      - { text: Existing VMs run, when: loss }
-      - { text: Auto-leader election, when: quorum }
+      - { text: The Raft quorum holds, when: quorum } # Raft quorum (3/5)
+      - { text: Stored data is replicated, when: loss, capabilities: [configuration] } # Data replicated
+      - { text: Existing VMs keep running, when: loss } # Existing VMs run
+      - { text: A new leader is elected automatically, when: quorum } # Auto-leader election
     excerpt: |
       [Unit]
       Description=Chainfire Distributed Configuration Service
@@ -141,14 +143,14 @@ services:
           - { name: chainfire, role: link, service: chainfire, equals: connected }
     impact:
       - { severity: lost, text: Metrics not collected, capabilities: [metrics] }
-      - { severity: lost, text: IAM auth fails, capabilities: [authentication] }
+      - { severity: lost, text: IAM auth fails, capabilities: [authentication, networks, volumes] }
       - { severity: degraded, text: Existing VMs continue, capabilities: [create-vms] }
       # The document has this one under Mitigation. It softens nothing: it is what users lose.
       - { severity: lost, text: New VMs blocked, capabilities: [create-vms] }
     mitigations:
-      - { text: Raft quorum (3/5), when: quorum }
-      - { text: Cache last tokens, when: loss, capabilities: [authentication] }
-      - { text: Data replicated, when: loss, capabilities: [metrics] }
+      - { text: The Raft quorum holds, when: quorum } # Raft quorum (3/5)
+      - { text: Cached tokens remain valid, when: loss, capabilities: [authentication] } # Cache last tokens
+      - { text: Stored data is replicated, when: loss, capabilities: [metrics] } # Data replicated
     excerpt: |
       [Unit]
       Description=FlareDB Time-Series Database
@@ -196,13 +198,14 @@ services:
           - { name: database, role: link, service: flaredb, equals: connected }
           - { name: version, role: info, example: 1.0.0 }
     impact:
-      - { severity: lost, text: New API requests fail, capabilities: [authentication] }
+      # "API access requires IAM tokens", so nothing can be created either.
+      - { severity: lost, text: New API requests fail, capabilities: [authentication, create-vms, networks, volumes] }
       - { severity: degraded, text: Existing sessions valid, capabilities: [authentication] }
       - { severity: degraded, text: Internal services unaffected, capabilities: [authentication] }
     mitigations:
-      - { text: Token cache (TTL), when: loss }
-      - { text: Multiple instances, when: instances }
-      - { text: Load balanced, when: instances }
+      - { text: Cached tokens remain valid until they expire, when: loss, capabilities: [authentication] } # Token cache (TTL)
+      - { text: The other instances take over, when: instances } # Multiple instances
+      - { text: The load balancer avoids a failed instance, when: instances } # Load balanced
 
   # The dependency picture hangs PlasmaVMC under FlareDB; its unit wants Chainfire and IAM instead.
   - name: plasmavmc
@@ -231,9 +234,9 @@ services:
       - { severity: works, text: Existing VMs unaffected, capabilities: [running-vms] }
       - { severity: degraded, text: VM monitoring stops, capabilities: [metrics] }
     mitigations:
-      - { text: Multiple instances, when: instances }
-      - { text: Stateless (uses DB), when: instances }
-      - { text: Auto-restart VMs, when: instances }
+      - { text: The other instances take over, when: instances } # Multiple instances
+      - { text: The state is kept in the database, when: instances } # Stateless (uses DB)
+      - { text: VMs are restarted automatically, when: instances } # Auto-restart VMs
 
   - name: novanet
     title: NovaNET
@@ -262,9 +265,9 @@ services:
       - { severity: works, text: Existing networks work, capabilities: [network-traffic] }
       - { severity: degraded, text: VXLAN tunnels persist, capabilities: [networks] }
     mitigations:
-      - { text: Multiple instances, when: instances }
-      - { text: Distributed agents, when: loss }
-      - { text: Control plane HA, when: instances }
+      - { text: The other instances take over, when: instances } # Multiple instances
+      - { text: The agent on each node keeps working, when: loss } # Distributed agents
+      - { text: The control plane is highly available, when: instances } # Control plane HA
 
   - name: flashdns
     title: FlashDNS
@@ -298,9 +301,9 @@ services:
       - { severity: works, text: Existing connections work, capabilities: [network-traffic] }
       - { severity: degraded, text: New connections affected, capabilities: [dns] }
     mitigations:
-      - { text: Multiple instances, when: instances }
-      - { text: DNS caching, when: loss }
-      - { text: Fallback DNS, when: loss }
+      - { text: The other instances take over, when: instances } # Multiple instances
+      - { text: Cached DNS answers remain valid, when: loss } # DNS caching
+      - { text: Clients can use a fallback DNS server, when: loss } # Fallback DNS
 
   # The dependency picture hangs FiberLB under FlareDB; its unit wants Chainfire instead.
   - name: fiberlb
@@ -331,9 +334,9 @@ services:
       - { severity: works, text: Direct API access works, capabilities: [control-plane] }
       - { severity: degraded, text: Client requests may timeout, capabilities: [load-balancing] }
     mitigations:
-      - { text: Multiple instances, when: instances }
-      - { text: VIP failover, when: instances }
-      - { text: Health checks, when: instances }
+      - { text: The other instances take over, when: instances } # Multiple instances
+      - { text: The virtual IP moves to another node, when: instances } # VIP failover
+      - { text: Health checks remove a failed instance, when: instances } # Health checks
 
   # The dependency picture hangs LightningStor under FlareDB with Wants; its unit wants Chainfire and only starts
   # after FlareDB.
@@ -366,9 +369,9 @@ services:
       - { severity: works, text: Replicas on other nodes, capabilities: [storage-io] }
       - { severity: lost, text: New volumes cannot be created, capabilities: [volumes] }
     mitigations:
-      - { text: Replication (3x), when: instances, capabilities: [storage-io] }
-      - { text: Auto-rebalance, when: instances, capabilities: [storage-io] }
-      - { text: Multi-node cluster, when: instances }
+      - { text: Each volume has three replicas, when: instances, capabilities: [storage-io] } # Replication (3x)
+      - { text: Replicas are rebalanced automatically, when: instances, capabilities: [storage-io] } # Auto-rebalance
+      - { text: The other storage nodes take over, when: instances } # Multi-node cluster
 
   # The dependency picture hangs K8sHost under PlasmaVMC with Wants; its unit wants Chainfire and NovaNET and only
   # starts after PlasmaVMC.
@@ -399,9 +402,9 @@ services:
       - { severity: works, text: Cluster continues, capabilities: [control-plane] }
       - { severity: degraded, text: Capacity reduced, capabilities: [pods], perNode: true }
     mitigations:
-      - { text: Pod replicas, when: instances }
-      - { text: Kubernetes HA, when: instances }
-      - { text: Auto-rescheduling, when: instances }
+      - { text: Pods have replicas on other nodes, when: instances } # Pod replicas
+      - { text: Kubernetes is highly available, when: instances } # Kubernetes HA
+      - { text: Pods are rescheduled automatically, when: instances } # Auto-rescheduling
 
 # What systemd (PID 1) passes on its way up, before the first service.
 bootTargets:

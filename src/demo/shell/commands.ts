@@ -1,7 +1,9 @@
 /** The commands of a simulated node: those that the console sends, and those that an operator would type. */
+
 import { hash } from 'node:crypto';
 import { READ_SCRIPT } from '../../observe/files/read-ranges.ts';
-import { diskAt, loadAt, memoryAt, nodeCpuMs } from '../sim/usage.ts';
+import { LIST_PROCESSES } from '../../observe/systemd/activity.ts';
+import { diskAt, loadAt, memoryAt, nodeCpuMs, unitCpuMs, unitMemoryAt } from '../sim/usage.ts';
 import { isLogListing, listLogs, readLogs } from './access-log.ts';
 import { journalctl } from './journalctl.ts';
 import {
@@ -16,7 +18,7 @@ import {
   UsageError,
 } from './reply.ts';
 import { find, ln, rm } from './shared-memory.ts';
-import { systemctl, unitFile } from './systemctl.ts';
+import { reboot, systemctl, unitFile } from './systemctl.ts';
 
 type Command = (shell: Shell, args: readonly string[]) => Reply;
 
@@ -52,11 +54,33 @@ const freeDiskKib = ({ node, world }: Shell): number =>
 const PROC: Readonly<Record<string, string>> = {
   '/proc/pressure/memory': 'some avg10=0.00 avg60=0.00 avg300=0.00 total=0\n',
   '/proc/pressure/io': 'some avg10=0.05 avg60=0.02 avg300=0.01 total=7312044\n',
+  '/proc/sys/kernel/osrelease': '6.1.0-28-amd64\n',
   '/proc/vmstat': 'oom_kill 0\n',
   '/proc/self/mountinfo': '22 1 254:1 / / rw,relatime shared:1 - ext4 /dev/vda1 rw\n',
 };
 
 /** The files that can be read on a node. */
+/** Each running service has one process. */
+const processesOf = ({ world, manager }: Shell) =>
+  world.topology.services.flatMap(({ name, unit }) => {
+    const { active, pid } = manager.unit(unit) ?? {};
+    return active === 'active' && pid ? { pid, name, unit } : [];
+  });
+
+const ps: Command = (shell, args) => {
+  const lines = processesOf(shell).map(({ pid, name, unit }) => {
+    const kib = Math.round(unitMemoryAt(shell.node, unit, shell.world.nowMs) / 1024);
+    return `${pid} Ssl ${kib} ${unit} - /usr/bin/${name} --config /etc/${name}/config.toml\n`;
+  });
+  return done(args.join() === LIST_PROCESSES.slice(1).join() ? lines.join('') : '');
+};
+
+const processStat = (shell: Shell, path: string): string | undefined => {
+  const found = processesOf(shell).find(({ pid }) => path === `/proc/${pid}/stat`);
+  const ticks = found && Math.round(unitCpuMs(shell.node, found.unit, uptimeMs(shell)) / 10);
+  return found && `${found.pid} (${found.name}) S ${'0 '.repeat(10)}${ticks} 0\n`;
+};
+
 const file = (shell: Shell, path: string): string | undefined => {
   switch (path) {
     case '/proc/uptime': {
@@ -80,19 +104,23 @@ const file = (shell: Shell, path: string): string | undefined => {
     }
     case '/proc/sys/kernel/random/boot_id':
       return `${shell.manager.bootId}\n`;
+    case '/proc/net/dev':
+      return `eth0: ${uptimeMs(shell) * 310} 0 0 0 0 0 0 0 ${uptimeMs(shell) * 520}\n`;
+    case '/proc/diskstats':
+      return `254 0 vda 0 0 ${Math.round(uptimeMs(shell) / 9)} 0 0 0 ${Math.round(uptimeMs(shell) / 2)}\n`;
     default:
-      return PROC[path] ?? unitFile(shell, path);
+      return PROC[path] ?? processStat(shell, path) ?? unitFile(shell, path);
   }
 };
 
-/** `grep -s -e PATTERN… FILE…`; patterns are plain text. */
+/** `grep -s -e PATTERN… FILE…`; a pattern is a plain text, or a dot for every line. */
 const grep: Command = (shell, args) => {
   const patterns = args.flatMap((word, index) => (args[index - 1] === '-e' ? [word] : []));
   const files = args.filter((word, index) => !word.startsWith('-') && args[index - 1] !== '-e');
   const lines = files.flatMap((path) =>
     (file(shell, path) ?? '')
       .split('\n')
-      .filter((line) => line !== '' && patterns.some((pattern) => line.includes(pattern)))
+      .filter((line) => line !== '' && patterns.some((pattern) => pattern === '.' || line.includes(pattern)))
       .map((line) => `${files.length > 1 ? `${path}:` : ''}${line}\n`),
   );
   return done(lines.join(''), lines.length > 0 ? 0 : 1);
@@ -129,11 +157,6 @@ const date: Command = (shell, args) => {
   if (args[0] === '+%s.%N') return done(`${(wallMs / 1000).toFixed(9)}\n`);
   if (args[0] === '+%s') return done(`${Math.floor(wallMs / 1000)}\n`);
   return done(`${systemdDate(wallMs)}\n`);
-};
-
-const reboot: Command = (shell) => {
-  shell.world.reboot(shell.node);
-  return done('');
 };
 
 const PATH = /^(?:\/usr)?\/s?bin\//u;
@@ -226,11 +249,9 @@ const COMMANDS: ReadonlyMap<string, Command> = new Map<string, Command>([
   // `timeout -s KILL 2 COMMAND`; nothing hangs here.
   ['timeout', (shell, args) => runCommand(shell, args.slice(3))],
   ['pgrep', () => done('', 1)],
-  // The simulated kernel has no processes, addresses, mounts or resolver to tell of.
-  ...['ip', 'ps', 'stat', 'getent', 'bash', 'findmnt'].map((name): [string, Command] => [
-    name,
-    () => done(''),
-  ]),
+  // The simulated kernel has no addresses, mounts or resolver to tell of.
+  ...['ip', 'stat', 'getent', 'bash', 'findmnt'].map((name): [string, Command] => [name, () => done('')]),
+  ['ps', ps],
   ['date', date],
   ['ln', ln],
   ['rm', rm],

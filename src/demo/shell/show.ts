@@ -76,10 +76,13 @@ export const unitProperties = (shell: Shell, name: UnitName): readonly Property[
   const { definition } = unit;
   const wantedBy = manager.units().filter((each) => each.definition.wants.includes(name));
   const before = manager.units().filter((each) => each.definition.after.includes(name));
+  const timer = name.replace('.service', '.timer');
   const offsetMs = (TIMERS.indexOf(name) * DAY_MS) / 8;
   const nextMs = Math.ceil((shell.wallMs(shell.world.nowMs) - offsetMs) / DAY_MS) * DAY_MS + offsetMs;
   return [
     ...(offsetMs < 0 ? [] : [['NextElapseUSecRealtime', systemdDate(nextMs)] as const]),
+    ...(offsetMs < 0 ? [] : [['Unit', name.replace('.timer', '.service')] as const]),
+    ...(TIMERS.includes(timer) && isService ? [['TriggeredBy', timer] as const] : []),
     ...(isService ? [...serviceProperties(unit), ...accounting(shell, unit)] : []),
     ...identity,
     ['Requires', [...definition.requires, ...(isService ? DEFAULT_REQUIRES : [])].join(' ')],

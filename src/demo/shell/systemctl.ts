@@ -168,6 +168,11 @@ const adjustingVerb = (verb: Parameters<typeof adjust>[1]): Verb => ({
   refusal: verb === 'reload' ? ['reload %', 4] : [`${verb} unit %`, 1],
 });
 
+export const reboot = (shell: Shell): Reply => {
+  shell.world.reboot(shell.node);
+  return done('');
+};
+
 const VERBS = new Map<string, Verb>(
   Object.entries<Verb>({
     start: jobVerb('start'),
@@ -181,6 +186,7 @@ const VERBS = new Map<string, Verb>(
     kill: { run: kill, needsUnit: true, refusal: ['kill unit %', 1] },
     'reset-failed': { run: resetFailed, refusal: ['reset failed state of unit %', 1] },
     'daemon-reload': { run: daemonReload, refusal: ['reload daemon', 1] },
+    reboot: { run: reboot, refusal: ['reboot system', 1] },
     cat: { run: catUnits },
     show: { run: show },
     status: { run: statusText, needsUnit: true },

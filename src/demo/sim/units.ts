@@ -35,7 +35,7 @@ export type UnitDefinition = UnitDependencies & {
 export type UnitEdit = Partial<UnitDependencies>;
 
 export const MULTI_USER = 'multi-user.target';
-/** These timers only wait, and start nothing. */
+/** These timers never elapse, but their jobs can be run by hand. */
 export const TIMERS = ['logrotate.timer', 'backup.timer', 'certbot.timer'];
 const NETWORK_ONLINE = 'network-online.target';
 const WAIT_ONLINE = 'systemd-networkd-wait-online.service';
@@ -146,6 +146,13 @@ export const unitDefinitions = (
     ...bootTargets,
     waitOnline,
     ...TIMERS.map((name) => define(name, `Daily run of ${bare(name)}`)),
+    ...TIMERS.map((name) =>
+      define(`${bare(name)}.service`, `Daily ${bare(name)}`, {
+        kind: 'service',
+        type: 'oneshot',
+        startMs: 3000,
+      }),
+    ),
     ...daemons,
     ...oneshots,
     define(MULTI_USER, 'Multi-User System', {

@@ -57,7 +57,7 @@ export const changeText = (change: Change): string => {
     case 'boot':
       return 'booted';
     case 'shutdown':
-      return 'shut down in order';
+      return 'shut down cleanly';
     case 'scheduled-shutdown':
       return 'a shutdown was scheduled';
     case 'daemon-reload':

@@ -23,7 +23,7 @@ import { peersWarning } from '../steps/start-warnings.ts';
 import { justBeforeText, lastChangeText } from './changes.ts';
 import { differenceText } from './differences.ts';
 
-/** `grade` says how certain the link to the cause is. The text itself was observed, except under the label `maybe`. */
+/** `grade` says how certain the link to the cause is. The text itself was observed, except under the label `guess`. */
 export type Clue = { readonly label: keyof typeof GRADES; readonly grade: Grade; readonly text: string };
 
 const GRADES = {
@@ -31,8 +31,8 @@ const GRADES = {
   status: 'seen',
   change: 'inferred',
   before: 'guessed',
-  odd: 'inferred',
-  maybe: 'guessed',
+  differs: 'inferred',
+  guess: 'guessed',
   warning: 'inferred',
 } as const;
 
@@ -78,9 +78,9 @@ export const cluesOf = (cause: Finding, cluster: Cluster): readonly Clue[] => {
     ['change', lastChangeText(cause, cluster)],
     ['status', statusTextOf(cause, cluster)],
     ['before', mayBeEffect(cause) ? stoppedProgramLines(cluster)[0] : undefined],
-    ['maybe', cause.guess?.maybe],
+    ['guess', cause.guess?.maybe],
     ['log', second],
-    ['odd', differenceText(cause, cluster)],
+    ['differs', differenceText(cause, cluster)],
     ['before', mayBeEffect(cause) ? justBeforeText(cause, cluster) : undefined],
     ['warning', peersWarning(cause, cluster)],
     ['log', third],

@@ -25,7 +25,7 @@ const socketText = ({ address = '*', port, waiting }: Socket): string =>
 const holdersText = (sockets: readonly Socket[]): string =>
   [...Map.groupBy(sockets, ({ unit, uid }) => unit ?? `uid ${uid}`)]
     .map(([holder, own]) => `${holder} holds ${[...new Set(own.map(socketText))].join(', ')}`)
-    .join('; ') || 'nobody listens';
+    .join('; ') || 'nothing listens';
 
 const amountText = (use: LimitUse | undefined): string =>
   use === undefined ? NO_ANSWER : `${use.used} of ${use.limit}`;

@@ -79,7 +79,7 @@ const fileTraits = (units: readonly UnitOnNode[]): readonly Trait[] => {
 export const traitsOf = (units: readonly UnitOnNode[]): readonly Trait[] => {
   const trait = (kind: Trait['kind'], read: (one: UnitOnNode) => string | undefined): Trait => ({
     kind,
-    name: kind,
+    name: kind === 'running' ? 'running version' : kind === 'enablement' ? 'start at boot' : kind,
     values: units.map(read),
   });
   return [

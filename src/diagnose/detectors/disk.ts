@@ -88,7 +88,7 @@ export const disk: Detector = {
         ...common,
         subjects: same.map(({ node }) => nodeSubject(node)),
         summary: ({ place }) => `${reasonText(reason)} on ${place}.`,
-        impact: 'What writes there fails. Whether users notice is not known.',
+        impact: 'Writes to that disk fail. The impact on users is not known.',
       };
     });
   },

@@ -41,7 +41,7 @@ type Scope = {
 const useSsh = ({ where, canUseSsh }: Scope) =>
   canUseSsh && {
     advice: `set "via: ssh" for ${where}`,
-    adviceReason: 'ssh reaches them, and can carry the checks',
+    adviceReason: 'ssh reaches them, and can forward the checks',
   };
 
 const correctPort = ({ service, where }: Scope) => ({
@@ -71,8 +71,8 @@ const TEXTS: Readonly<Record<Exclude<OurSideFault, 'slow'>, (scope: Scope) => Pa
   }),
   ssh: ({ where, unchecked, failure, detail, isSshdSilent }) => ({
     why: failure,
-    summary: `ssh does not carry the checks to ${where}: ${unchecked}`,
-    advice: `let ssh carry the checks to ${where}`,
+    summary: `ssh does not forward the checks to ${where}: ${unchecked}`,
+    advice: `allow ssh to forward the checks to ${where}`,
     adviceReason: detail,
     ...(isSshdSilent && {
       what: 'sshd',

@@ -123,7 +123,7 @@ export const logErrors: Detector = {
       const role = hasOtherFault(cluster) ? 'warning' : isConfirmed ? 'symptom' : undefined;
       const signal = hasStopped ? ', and its usual lines have stopped' : ', and has crashed';
       return {
-        ...(role && { role, priority: 'log-errors', impact: 'Whether users notice is not known.' }),
+        ...(role && { role, priority: 'log-errors', impact: 'The impact on users is not known.' }),
         subjects: places.map(subjectOf),
         services: [service],
         what: service,

@@ -117,7 +117,7 @@ const slowLinks = (cluster: ClusterHealth): readonly Detection[] =>
       coversUnexplained: victimsOn([name], cluster),
       why: hostFaultText(fault),
       summary: `The link to ${name} is slow.`,
-      impact: 'What waits for that node may run out of time.',
+      impact: 'Requests to that node may time out.',
       advice: `measure the link to ${name}: ping, mtr`,
     };
   });

@@ -60,7 +60,7 @@ const unreachable = (cluster: ClusterHealth): readonly Detection[] => {
       summary: ({ subject }) =>
         `${subject} ${nodes.length === 1 ? 'is' : 'are'} unreachable${unknown}.${holds}`,
       ...(isUndiscovered && {
-        impact: 'It is not known what ran there, nor what users lose.',
+        impact: 'The services there and the impact on users are not known.',
         overridesMatrix: true,
       }),
     },
@@ -102,11 +102,11 @@ const commonShortage = (
 const SHORTAGE_ADVICE: Readonly<Record<ScarceResource, Pick<Detection, 'advice' | 'adviceReason'>>> = {
   memory: {
     advice: ({ nodes }) => `free memory on ${nodes} (ps aux --sort -rss)`,
-    adviceReason: 'a node without memory answers nothing in time',
+    adviceReason: 'a lack of memory delays all answers',
   },
   cpu: {
     advice: ({ nodes }) => `find what keeps ${nodes} busy (ps aux --sort -pcpu)`,
-    adviceReason: 'a node without a free processor answers late',
+    adviceReason: 'an overloaded CPU delays all answers',
   },
 };
 

@@ -184,8 +184,8 @@ const pendingText = (cluster: ClusterHealth): string | undefined => {
   const where = plural(cluster.nodes.size, 'node');
   const count = watchedServices(cluster).length;
   if (topology.isAsking)
-    return `${plural(count, 'service')} on ${where}: all units run. Asking their ports …`;
-  if (count === 0) return `No service runs on ${where}, beside the operating system.`;
+    return `${plural(count, 'service')} on ${where}: all units run. Checking their ports …`;
+  if (count === 0) return `No service runs on ${where}, apart from the operating system.`;
   const awaitsJournal = [...facts.links].some(([node, link]) => {
     // Checks answer before ssh has logged in. "Healthy" must not be said then, only to be taken back for the journal.
     const isFirstLogin = link.state === 'connecting' && link.after === undefined && link.goneMs === undefined;

@@ -119,10 +119,10 @@ const describe = (series: FaultSeries, cluster: ClusterHealth): Detection => {
     rhythm: { count, firstMs, lastMs },
     sinceMs: firstMs ?? lastMs,
     priority: 'minor',
-    summary: `${where} fails again and again: ${why}.`,
+    summary: `${where} fails repeatedly: ${why}.`,
     impact: `${worksNow}Users may notice each time that it fails.`,
     advice: ({ instances }) =>
-      instances ? `${READ_LOG}: ${instances}` : `look for what comes and goes: ${where}`,
+      instances ? `${READ_LOG} ${instances}` : `look for an intermittent fault: ${where}`,
   };
 };
 

@@ -124,7 +124,7 @@ const describeDeadPort = (door: DoorState, cluster: ClusterHealth): Detection | 
     changed,
     priority: 'instance-down',
     summary: `${asSentence(where)} no longer serves: ${reasonText(reason)}.`,
-    impact: 'Whether users notice is not known.',
+    impact: 'The impact on users is not known.',
     advice: `find out what happened to ${where}`,
   };
 };

@@ -19,7 +19,7 @@ import { isLostPage, isRefusal } from '../health/check-verdict.ts';
 import { failingFronts } from '../health/front-checks.ts';
 import { withObstacles } from '../steps/obstacles.ts';
 import type { Proposal } from '../steps/proposal.ts';
-import { actionStep, firstAndOthers, manualStep, manualStepOn, tryRestart } from '../steps/proposal.ts';
+import { actionStep, instancesText, manualStep, manualStepOn, tryRestart } from '../steps/proposal.ts';
 import type { Detector } from './detector.ts';
 import { instanceDetector, suspectInstances } from './detector.ts';
 
@@ -52,7 +52,7 @@ const restartSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] => 
   return [...Map.groupBy(all, remedyFor)].flatMap(([remedy, instances]) => {
     if (remedy === undefined) return withObstacles(cluster, tryRestart(cause, cluster, instances));
     const nodes = instances.map(({ node }) => node);
-    return manualStep({ ...cause, nodes }, cluster, `${remedy}: ${firstAndOthers(instances)}`, instances);
+    return manualStep({ ...cause, nodes }, cluster, `${remedy}: ${instancesText(instances)}`, instances);
   });
 };
 

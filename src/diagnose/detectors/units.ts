@@ -121,7 +121,7 @@ export const UNIT_DETECTORS: readonly Detector[] = [
         priority: 'starting',
         reason: undefined,
         why: 'more than twice its usual start time',
-        advice: ({ instances }) => `${READ_LOG}: ${instances}`,
+        advice: ({ instances }) => `${READ_LOG} ${instances}`,
       },
   }),
   {

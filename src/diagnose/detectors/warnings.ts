@@ -48,7 +48,7 @@ const failedUnits = ({ nodes }: ClusterHealth): Partial<Detection> | undefined =
       names.length === 1
         ? `${names[0]} has failed on ${place}.`
         : `${names.length} units have failed on ${place}: ${listNames(names)}.`,
-    impact: 'The watched services work. Whether users notice is not known.',
+    impact: 'The watched services work. The impact on users is not known.',
   };
 };
 

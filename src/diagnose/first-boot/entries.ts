@@ -5,10 +5,13 @@
  * Pure.
  */
 
+import { LOG_LINES_KEPT } from '../../facts/pushed-events.ts';
+import { WARNING } from '../../logs/model.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { type ClusterNode, instanceId } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
-import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
+import { logLinesOn } from '../../model/lookup.ts';
+import type { LogLine, NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { formatElapsed, formatTook, plural } from '../../model/text/durations.ts';
 import { isStep, stepByName } from '../../model/topology/graph.ts';
 import { topologyOn } from '../../model/topology/same-unit.ts';
@@ -127,6 +130,8 @@ type UnitReading = {
   readonly hasAnswered: boolean;
   readonly snapshot: NodeUnits;
   readonly nowMs: number;
+  /** The last lines of the unit's journal. */
+  readonly log: readonly LogLine[];
 };
 
 /** `startingMs` is the time since the unit's present start began. */
@@ -156,20 +161,21 @@ const stateOf = (reading: UnitReading, startingMs: number | undefined): BootStat
 
 /** "0:07 of 0:15"; without an expected time only the first part. */
 const progressText = (elapsedMs: number, expectedMs: number | undefined): string =>
-  `${formatElapsed(elapsedMs)}${expectedMs === undefined ? '' : ` of ${formatElapsed(expectedMs)}`}`;
+  `${formatElapsed(elapsedMs)}${expectedMs === undefined ? '' : ` of about ${formatElapsed(expectedMs)}`}`;
 
 const doneText = (unit: UnitFacts, isOfBoot: boolean, elapsedMs: number | undefined): string => {
   const restarts = unit.restarts ?? 0;
-  const took = elapsedMs === undefined ? '' : formatTook(elapsedMs);
+  const took = elapsedMs === undefined ? '' : `took ${formatTook(elapsedMs)}`;
   if (skippedBy(unit) !== undefined) return 'not needed: its condition is not met';
-  const again = restarts > 0 ? `after ${plural(restarts, 'restart')}` : isOfBoot ? '' : 'started again since';
+  const again =
+    restarts > 0 ? `after ${plural(restarts, 'restart')}` : isOfBoot ? '' : 'restarted after the boot';
   return [took, again].filter((part) => part !== '').join(' ');
 };
 
 /** A job of another type, such as `restart`, is named: somebody requested it, and not the boot. */
 const queueText = (type: string | undefined): string => {
-  if (type === undefined) return 'has no job';
-  if (type === 'stop') return 'is to stop';
+  if (type === undefined) return 'not queued by systemd';
+  if (type === 'stop') return 'queued to stop';
   return type === 'start' ? 'queued by systemd' : `queued to ${type}`;
 };
 
@@ -220,16 +226,47 @@ const entryTextOf = (
 const sinceBootMs = (timeMs: number | undefined, begunMs: number | undefined): number | undefined =>
   timeMs === undefined || timeMs <= 0 || begunMs === undefined ? undefined : Math.max(0, timeMs - begunMs);
 
+const JOURNAL_DELAY_MS = 1000;
+
+/**
+ * The failed runs before the unit's last one, in ms since `begunMs`. systemd keeps only the times of the last run, so these
+ * come from its lines in the journal. Empty if one of the earlier runs has succeeded.
+ */
+const failedAttemptsOf = ({ unit, log }: UnitReading, begunMs: number) => {
+  const lines = log.flatMap(({ monotonicMs, invocation, priority }) =>
+    monotonicMs && invocation
+      ? { atMs: monotonicMs - begunMs, invocation, isFailure: priority <= WARNING }
+      : [],
+  );
+  // The clock begins anew at each boot.
+  const firstOfBoot = lines.findLastIndex(({ atMs }, index) => atMs < (lines[index - 1]?.atMs ?? Infinity));
+  const earlier = lines.slice(firstOfBoot).filter(({ invocation }) => invocation !== unit.invocation);
+  const attempts = [...Map.groupBy(earlier, ({ invocation }) => invocation).values()].map((run) => ({
+    beginMs: Math.max(0, run[0]?.atMs ?? 0),
+    endMs: run.find(({ isFailure }) => isFailure)?.atMs ?? Infinity,
+  }));
+  // The kept lines may begin after the failure of their first run.
+  const whole =
+    log.length >= LOG_LINES_KEPT && attempts[0]?.endMs === Infinity ? attempts.slice(1) : attempts;
+  // The journal stamps a line when it receives it, which may be after the next run has begun.
+  const lastRunMs = (unit.inactiveExitMs ?? 0) - begunMs + JOURNAL_DELAY_MS;
+  return whole.every(({ endMs }) => endMs <= lastRunMs) ? whole : [];
+};
+
 /** `begunMs` is the start of the boot on the node's clock. */
 const readUnit = (bootUnit: BootUnit, reading: UnitReading, begunMs: number | undefined): RawBootEntry => {
   const { unit, definition, snapshot, nowMs } = reading;
   const startingMs = elapsedOnNode(snapshot, unit.inactiveExitMs, nowMs);
   const state = stateOf(reading, startingMs);
-  // The unit's times are those of the boot, unless it was restarted afterwards.
-  const isOfBoot = !(isBootOver(snapshot) && wasDown(unit));
+  const failedAttempts =
+    isStep(definition) && begunMs !== undefined ? failedAttemptsOf(reading, begunMs) : [];
+  // The unit's times are those of the boot, unless it was restarted after it had succeeded.
+  const isOfBoot = failedAttempts.length > 0 || !(isBootOver(snapshot) && wasDown(unit));
   // For a unit that is down, the start time belongs to an earlier run, if there was one.
   const isBegun = state !== 'waiting' && state !== 'left-behind' && isOfBoot;
-  const beginMs = isBegun ? sinceBootMs(unit.inactiveExitMs, begunMs) : undefined;
+  const beginMs = isBegun
+    ? (failedAttempts[0]?.beginMs ?? sinceBootMs(unit.inactiveExitMs, begunMs))
+    : undefined;
   const upMs = isInactive(unit) ? unit.inactiveEnterMs : unit.activeEnterMs;
   const endMs = state === 'done' && isOfBoot ? sinceBootMs(upMs, begunMs) : undefined;
   const tookMs = beginMs === undefined || endMs === undefined ? undefined : Math.max(0, endMs - beginMs);
@@ -246,6 +283,10 @@ const readUnit = (bootUnit: BootUnit, reading: UnitReading, begunMs: number | un
     endMs,
     elapsedMs,
     ...entryTextOf(reading, state, elapsedMs, isOfBoot),
+    ...(failedAttempts.length > 0 && { failedAttempts }),
+    ...(failedAttempts.length > 0 &&
+      endMs !== undefined &&
+      entryText(`failed ${plural(failedAttempts.length, 'time')}, done at ${formatTook(endMs)}`)),
     isQueued: hasStartJob(unit, snapshot),
   };
 };
@@ -319,7 +360,10 @@ export const readNode = (cluster: Cluster, node: ClusterNode): RawNodeBoot => {
     if (isStep(definition) ? isRemoved(unit) : isRecurring(unit)) return [];
     const wasHealthy = instance?.provenMs !== undefined && instance.provenMs === unit.activeEnterMs;
     const hasAnswered = wasHealthy || instance?.verdict === 'ok' || instance?.verdict === 'degraded';
-    return [readUnit(bootUnit, { unit, definition, hasAnswered, snapshot, nowMs: cluster.atMs }, begunMs)];
+    const log = logLinesOn(cluster, node.name, unit.unit);
+    return [
+      readUnit(bootUnit, { unit, definition, hasAnswered, snapshot, nowMs: cluster.atMs, log }, begunMs),
+    ];
   });
   const readyUnit = bootUnitList.find((bootUnit) => bootUnit.unit === ready.unit);
   const readyEntry = readyUnit === undefined ? [] : [readReady(readyUnit, rawEntries, over)];

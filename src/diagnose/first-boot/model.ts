@@ -25,6 +25,8 @@ export type BootEntry = {
   /** The times of the start during the boot, not of a later restart; absent if systemd no longer has them. */
   readonly beginMs?: number;
   readonly endMs?: number;
+  /** The failed attempts before the present or last one, oldest first. `beginMs` is that of the first of them. */
+  readonly failedAttempts?: readonly { readonly beginMs: number; readonly endMs: number }[];
   /** How long it has been starting, or how long the start took; absent when systemd cannot tell. */
   readonly elapsedMs?: number;
   readonly expectedMs?: number;
@@ -56,6 +58,8 @@ export type NodeBoot = {
   /** When the boot began, and when it was or will be complete; on our clock. */
   readonly begunAtMs?: number;
   readonly readyAtMs?: number;
+  /** The time from the start of the first node's boot until this node was ready. */
+  readonly readyAfterMs?: number;
   /** The node booted long before the newest boot and is no part of that. */
   readonly earlier: boolean;
   /** The cluster's readiness waits for this node: it is clearly the last. */
@@ -87,11 +91,12 @@ export type BootProgress = {
   readonly past: boolean;
   /** From the start of the first node's boot until the last node is ready; only when ready. */
   readonly tookMs?: number;
-  /** The entry that exceeds its expected time by most; when none does, the one that took longest. */
+  /** The entry of the last node that has delayed the boot most; absent if all of them were on time. */
   readonly slowest?: {
     readonly name: string;
     readonly node: NodeName;
     readonly tookMs: number;
     readonly expectedMs: number;
+    readonly attempts: number;
   };
 };

@@ -19,7 +19,7 @@ const SAME_MS = 1000;
 const ONE_BOOT_MS = 10 * 60_000;
 const LONG_AGO_MS = 60 * 60_000;
 
-type SingleNodeBoot = Omit<NodeBoot, 'earlier' | 'last'>;
+type SingleNodeBoot = Omit<NodeBoot, 'earlier' | 'last' | 'readyAfterMs'>;
 
 const bootOn = (node: ClusterNode, cluster: Cluster): SingleNodeBoot => {
   const { facts, atMs: nowMs } = cluster;
@@ -69,7 +69,13 @@ const compareNodes = (boots: readonly SingleNodeBoot[]): NodeBoot[] => {
   // While an entry fails, it is not known which node will be the last.
   const isAllKnown = boots.every((boot) => !boot.seen || isEarlier(boot) || boot.readyAtMs !== undefined);
   const last = isAllKnown && marginMs >= SAME_MS ? ordered[0] : undefined;
-  return boots.map((boot) => ({ ...boot, earlier: isEarlier(boot), last: boot === last }));
+  const firstMs = Math.min(...boots.flatMap((boot) => (isEarlier(boot) ? [] : (boot.begunAtMs ?? []))));
+  return boots.map((boot) => ({
+    ...boot,
+    earlier: isEarlier(boot),
+    last: boot === last,
+    readyAfterMs: boot.readyAtMs === undefined || isEarlier(boot) ? undefined : boot.readyAtMs - firstMs,
+  }));
 };
 
 /** A node without a snapshot will still get one, unless ssh does not reach it. */
@@ -128,27 +134,26 @@ const isPast = (nodes: readonly NodeBoot[], { facts, atMs }: Cluster): boolean =
   });
 
 const totalDurationMs = (nodes: readonly NodeBoot[]): number | undefined => {
-  const ofNewestBoot = nodes.filter((node) => !node.earlier);
-  const begun = ofNewestBoot.flatMap((node) => node.begunAtMs ?? []);
-  const ready = ofNewestBoot.flatMap((node) => node.readyAtMs ?? []);
-  if (begun.length === 0 || ready.length < begun.length) return undefined;
-  return Math.max(0, Math.max(...ready) - Math.min(...begun));
+  const begun = nodes.filter((node) => !node.earlier && node.begunAtMs !== undefined);
+  const totalMs = Math.max(...begun.map((node) => node.readyAfterMs ?? Infinity));
+  return Number.isFinite(totalMs) ? Math.max(0, totalMs) : undefined;
 };
 
-/** The entry that exceeds its expected time by most; when none does, the one that took longest. */
-const slowestOf = (nodes: readonly NodeBoot[]): BootProgress['slowest'] => {
-  const measured = nodes.flatMap(({ node, entries }) =>
-    entries.flatMap(({ name, state, elapsedMs: tookMs, expectedMs }) =>
-      state !== 'done' || tookMs === undefined || expectedMs === undefined
-        ? []
-        : [{ name, node, tookMs, expectedMs }],
-    ),
-  );
-  const late = measured.filter((entry) => entry.tookMs > entry.expectedMs);
-  const weight = (entry: (typeof measured)[number]): number =>
-    late.length > 0 ? entry.tookMs - entry.expectedMs : entry.tookMs;
-  return measured.toSorted((a, b) => weight(b) - weight(a))[0];
-};
+/** A start that exceeds its expected time by less than this is on time. */
+export const ON_TIME_MS = 2000;
+
+/** The entry that has exceeded its expected time by most. If one node was clearly the last, only that one has delayed the cluster. */
+const slowestOf = (nodes: readonly NodeBoot[]): BootProgress['slowest'] =>
+  nodes
+    .filter(({ last, earlier }) => !earlier && (last || nodes.every((other) => !other.last)))
+    .flatMap(({ node, entries }) =>
+      entries.flatMap(({ name, state, elapsedMs: tookMs = 0, failedAttempts = [], ...entry }) => {
+        const { expectedMs = failedAttempts.length > 0 ? 0 : Infinity } = entry;
+        const isLate = state === 'done' && tookMs - expectedMs >= ON_TIME_MS;
+        return isLate ? { name, node, tookMs, expectedMs, attempts: failedAttempts.length + 1 } : [];
+      }),
+    )
+    .toSorted((a, b) => b.tookMs - b.expectedMs - (a.tookMs - a.expectedMs))[0];
 
 /**
  * The progress of the boot on all nodes, or `only` on some. Never throws. The estimate is never negative, and the entry

@@ -38,7 +38,7 @@ const headlineOf = (report: FleetReport, nowMs: number): Headline => {
   const localProblem = trouble === undefined ? {} : { here: `${trouble.problem}. ${trouble.remedy}` };
   if (fleet === undefined) return { ...localProblem, verdict: 'unknown', sentence: 'Asking Prometheus …' };
   if (isOld(report, nowMs)) {
-    const sentence = `Prometheus has told nothing new for ${formatAge(nowMs - dataMs)}.`;
+    const sentence = `Prometheus has had no new data for ${formatAge(nowMs - dataMs)}.`;
     return { ...localProblem, verdict: 'unknown', sentence, cause: `before that: ${fleet.sentence}` };
   }
   const { verdict, sentence, users, causes } = fleet;

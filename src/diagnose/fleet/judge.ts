@@ -146,7 +146,7 @@ const userImpactText = (services: readonly FleetService[]): string | undefined =
       : `${service.title} works on ${works} of ${plural(service.total, 'node')}`;
   return others.length === 0
     ? `${text}.`
-    : `${text}; ${plural(others.length, 'more service')} on fewer than all.`;
+    : `${text}; ${plural(others.length, 'other service')} also lost instances.`;
 };
 
 /** Judges the fleet from one complete set of answers. Services that Prometheus sees on no node are left out. */

@@ -109,7 +109,7 @@ const isPartlyBlocked = (members: readonly Member[]): boolean => {
 /** The verdict of a service of which `count` of `total` members work, while a dependency blocks the others. */
 const partlyBlocked = (members: readonly Member[], count: number, total: number): ServiceVerdict => {
   const blockedBy = blockerOf(members);
-  const short = `${count}/${total}, ${withVerdict(members, 'blocked').length} blocked`;
+  const short = `${count} of ${total} up, ${withVerdict(members, 'blocked').length} blocked`;
   const reason = note(blockedBy ? `${short} by ${blockedBy.service}` : short, { short });
   return { verdict: 'degraded', reason, partlyBlockedBy: blockedBy };
 };
@@ -171,8 +171,8 @@ const combineInstances = (members: readonly Member[], hasGrace: boolean): Servic
   // An instance without data may be in any state; an unreachable node is a known problem.
   if (unknown.length > onUnreachableNodes.length) return unknownService(members, unknown);
   const nodes = onUnreachableNodes.map(({ node }) => node);
-  const short = `${ready}/${total}, ${nodes.length} unknown`;
-  return { verdict: 'degraded', reason: note(`${short}: ${listNodes(nodes)}`, { short }) };
+  const short = `${ready} of ${total} up`;
+  return { verdict: 'degraded', reason: note(`${short}, ${listNodes(nodes)} unreachable`, { short }) };
 };
 
 const withQuorumFaults = (combined: ServiceVerdict, { faults: [fault] }: QuorumState): ServiceVerdict => {
@@ -193,7 +193,7 @@ const withQuorum = (
   combined: ServiceVerdict,
 ): ServiceVerdict => {
   const { votes, expected, needed, leader } = quorum;
-  const tally = `${votes}/${expected}`;
+  const tally = `${votes} of ${expected} votes`;
   const concurrentLeaders = concurrentLeadersOf({ quorum });
   // Two leaders are a fault, whatever the other members answer. Without a quorum neither of them can do any work.
   if (concurrentLeaders.length > 0 && quorum.standing !== 'lost') {
@@ -209,7 +209,7 @@ const withQuorum = (
         return blockedService(members);
       }
       if (votes < needed) return { verdict: 'down', reason: { kind: 'no-quorum', votes, expected } };
-      const text = votes < expected ? `no leader ${tally}` : 'no leader';
+      const text = votes < expected ? `no leader, ${tally}` : 'no leader';
       return { verdict: 'down', reason: { kind: 'no-leader', text } };
     }
     case 'forming':
@@ -218,11 +218,11 @@ const withQuorum = (
       if (isPartlyBlocked(members)) return blockedService(members);
       return combined.verdict === 'blocked' || combined.verdict === 'late'
         ? combined
-        : { verdict: 'starting', reason: note(`forming ${tally}`) };
+        : { verdict: 'starting', reason: note(`${tally}, no quorum yet`) };
     case 'unknown':
       // A member without data may already vote. Until it is polled, the quorum counts as forming.
       return combined.verdict === 'starting' && quorum.everHeld !== true
-        ? { ...combined, reason: note(`forming ${tally}`) }
+        ? { ...combined, reason: note(`${tally}, no quorum yet`) }
         : combined;
     case 'held': {
       // A failed first-boot step is a better explanation than the missing vote that results from it.
@@ -230,7 +230,7 @@ const withQuorum = (
       const counted = isPartlyBlocked(members)
         ? partlyBlocked(members, votes, expected)
         : combined.verdict === 'ok' || (lacksVotes && combined.verdict !== 'blocked')
-          ? { ...combined, reason: note(leader ? `${tally} leader ${leader}` : tally, { short: tally }) }
+          ? { ...combined, reason: note(leader ? `${tally}, leader ${leader}` : tally, { short: tally }) }
           : combined;
       // A member on an unreachable node is a known missing vote.
       const isVoteUnreachable = counted.verdict === 'unknown' && members.some((member) => member.unreachable);

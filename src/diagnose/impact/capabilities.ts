@@ -13,17 +13,14 @@ import {
   unavailableNodesText,
 } from './service-impact.ts';
 
-/** "Raft quorum (3/5)" → "Raft quorum". The documented numbers are replaced by those of this cluster. */
-export const withoutNumbers = (text: string): string => text.replace(/ \([^()]*\)$/u, '');
-
 const mitigationText = (service: Service, when: Mitigation['when'], id: CapabilityId): string | undefined =>
   service.mitigations.find(
     (one) => one.when === when && (one.capabilities === undefined || one.capabilities.includes(id)),
   )?.text;
 
 /**
- * The mitigation as text with the present numbers: "Raft quorum: 2 of 3 hold", "Multiple instances: 1 of 3 works",
- * "Token cache (TTL)". Undefined while nothing fails, and if nothing helps.
+ * The mitigation as text with the present numbers: "The Raft quorum holds (2 of 3 votes)", "Cached tokens remain
+ * valid". Undefined while nothing fails, and if nothing helps.
  */
 const mitigationInForce = (
   { service, impact }: Contribution,
@@ -38,10 +35,10 @@ const mitigationInForce = (
   if (quorum !== undefined) {
     const text = mitigationText(service, 'quorum', id);
     if (text === undefined || quorum.votes >= quorum.expected) return undefined;
-    return `${withoutNumbers(text)}: ${quorum.votes} of ${quorum.expected} hold`;
+    return `${text} (${quorum.votes} of ${quorum.expected} votes)`;
   }
   const text = mitigationText(service, 'instances', id);
-  return text && `${text}: ${working} of ${total} ${working === 1 ? 'works' : 'work'}`;
+  return text && `${text} (${working} of ${total} up)`;
 };
 
 /** "at risk", "lost"; at most 8 characters. */

@@ -17,7 +17,7 @@ import { hasHangingPages } from '../health/front-checks.ts';
 import { asSentence } from '../impact/user-impact.ts';
 import { taggedNodes } from '../reasons/cause-text.ts';
 import { commonReason, reasonText, shortText, soleCheckReason } from '../reasons/text.ts';
-import { firstAndOthers } from '../steps/proposal.ts';
+import { instancesText } from '../steps/proposal.ts';
 import { earliestOnset, onsetOf, sharedTag } from './onset.ts';
 import type { Detected } from './trace.ts';
 
@@ -108,7 +108,7 @@ export const buildFinding = (
     nodes: listNodes(nodes),
     place,
     subject: isCounted ? asSentence(place) : place,
-    instances: instances.length > 0 ? firstAndOthers(instances) : '',
+    instances: instances.length > 0 ? instancesText(instances) : '',
     obstacle: onlyCause?.services.includes(services[0] ?? '') ? onlyCause.obstacle : undefined,
   };
   const fill = (template: Template): string => (typeof template === 'string' ? template : template(names));

@@ -34,9 +34,9 @@ export const byService = (instances: readonly InstanceId[]): readonly string[] =
     ids.length === 1 ? (ids[0] ?? '') : `${service} on ${plural(ids.length, 'node')}`,
   );
 
-/** The instances that a cause explains: "7: flaredb on 3 nodes, iam on 3 nodes, chainfire@node01"; empty if none. */
+/** The instances that a cause explains: "7 instances: flaredb on 3 nodes, iam on 3 nodes, chainfire@node01"; empty if none. */
 export const explainsText = ({ explains }: Finding): string =>
-  explains.length === 0 ? '' : `${explains.length}: ${byService(explains).join(', ')}`;
+  explains.length === 0 ? '' : `${plural(explains.length, 'instance')}: ${byService(explains).join(', ')}`;
 
 /** The subject of a piece of evidence: "iam@node02", "chainfire on node02, node03". */
 export const evidenceName = ({ subject }: Evidence): string =>

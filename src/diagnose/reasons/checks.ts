@@ -11,7 +11,7 @@ const flawText = (flaw: AnswerFlaw): string => {
   switch (flaw.kind) {
     case 'status':
       if (flaw.means !== undefined) return flaw.means;
-      return flaw.field === undefined ? `says ${flaw.value}` : `${flaw.field} ${flaw.value}`;
+      return flaw.field === undefined ? `status ${flaw.value}` : `${flaw.field} ${flaw.value}`;
     case 'link':
     case 'role':
       return flaw.value === 'removed' ? 'is not a member of its group' : `${flaw.field} ${flaw.value}`;
@@ -88,21 +88,16 @@ export const CHECK_ROWS: ReasonRows<CheckReason> = {
       if (failure === 'too-large') return 'answer too large';
       // The text after the dash is a remedy, which is displayed among the next steps instead.
       if (failure === 'ssh') return detail.replace(/ – .*/su, '');
-      return detail === '' ? 'not a proper answer' : detail;
+      return detail === '' ? 'invalid answer' : detail;
     },
     cell: ({ failure }) => BAD_ANSWER_CELL[failure],
   },
   answer: { text: answerText, cell: answerCell },
   'no-field': { text: ({ field }) => `no ${field} field`, cell: '' },
   failing: {
-    text: ({ failures, needed, after, because }, format) =>
-      after === 'nothing'
-        ? `${failures} of ${needed} failures: ${format.text(because)}`
-        : `${format.text(because)}, ${failures} of ${needed}`,
-    short: (reason, format) =>
-      reason.after === 'nothing' ? `${reason.failures} of ${reason.needed} failures` : format.text(reason),
+    text: ({ because }, format) => `${format.text(because)}, checking again`,
     cell: ({ because }, format) => format.cell(because),
   },
   unseen: { text: 'no data yet', cell: 'no data' },
-  stale: { text: ({ ageMs }) => `stale ${formatAge(ageMs)}`, cell: 'stale' },
+  stale: { text: ({ ageMs }) => `no data for ${formatAge(ageMs)}`, cell: 'stale' },
 };

@@ -6,14 +6,17 @@
 
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { InstanceReason, OurSideFault, PowerTransition } from '../../model/reason.ts';
-import { formatAge } from '../../model/text/durations.ts';
+import { formatAge, plural } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { concurrentLeadersText, leadersLabel, sizeText } from './group-text.ts';
 import { hostFaultText } from './host-text.ts';
 import { joined, type ReasonRows } from './row.ts';
 
 /** The presumed activity of a node that refuses all connections. */
-export const POWER: Readonly<Record<PowerTransition, string>> = { stopping: 'shuts down', booting: 'boots?' };
+export const POWER: Readonly<Record<PowerTransition, string>> = {
+  stopping: 'is shutting down',
+  booting: 'seems to be booting',
+};
 
 const DISK_CELL = {
   full: 'disk full',
@@ -26,8 +29,8 @@ const DISK_CELL = {
 const HINTS: Readonly<Partial<Record<OurSideFault, string>>> = {
   port: 'wrong port?',
   'no-tls': 'wrong port?',
-  authority: 'see tls',
-  'server-name': 'see tls',
+  authority: 'check the tls settings',
+  'server-name': 'check the tls settings',
 };
 
 export const INSTANCE_ROWS: ReasonRows<InstanceReason> = {
@@ -40,14 +43,17 @@ export const INSTANCE_ROWS: ReasonRows<InstanceReason> = {
     cell: ({ because }, format) => format.cell(because),
   },
   checks: {
-    text: ({ checks, total, first }, format) =>
-      `${checks} of ${total} checks${first === undefined ? '' : `: ${first.name} ${format.text(first.because)}`}`,
+    text: ({ checks, first }, format) =>
+      first === undefined
+        ? plural(checks, 'check fails', 'checks fail')
+        : `${first.name} check: ${format.text(first.because)}${checks > 1 ? ` (${checks} checks fail)` : ''}`,
     cell: ({ checks, total, first }) => first?.name ?? `${checks}/${total}`,
-    short: ({ checks, total }) => `${checks} of ${total} checks`,
+    short: ({ checks, first }) =>
+      checks === 1 && first ? `${first.name} check fails` : `${checks} checks fail`,
   },
   units: {
     text: ({ down, total, first }, format) =>
-      `${down} of ${total} units: ${unitLabel(first.unit)} ${format.text(first.because)}`,
+      `${down} of ${total} units down: ${unitLabel(first.unit)} ${format.text(first.because)}`,
     cell: ({ down, total }) => `${total - down}/${total} up`,
   },
   unchecked: { text: 'no health check', cell: 'no data' },
@@ -67,7 +73,7 @@ export const INSTANCE_ROWS: ReasonRows<InstanceReason> = {
   host: { text: ({ fault }) => hostFaultText(fault), cell: ({ fault }) => DISK_CELL[fault.kind] },
   'node-unreachable': {
     text: ({ power }) => `node ${power === undefined ? 'unreachable' : POWER[power]}`,
-    cell: ({ power }) => (power === undefined ? 'no answer' : power === 'booting' ? 'boots?' : 'stops'),
+    cell: ({ power }) => (power === undefined ? 'no answer' : power === 'booting' ? 'booting?' : 'stopping'),
   },
   'asked-again': { text: 'no answer, trying again', cell: 'no answer' },
   'systemd-not-asked': {
@@ -82,14 +88,14 @@ export const INSTANCE_ROWS: ReasonRows<InstanceReason> = {
   },
   'certificate-ends': {
     text: ({ hasExpired, ms }) =>
-      hasExpired ? `certificate ended ${formatAge(ms)} ago` : `certificate ends in ${formatAge(ms)}`,
+      hasExpired ? `certificate expired ${formatAge(ms)} ago` : `certificate expires in ${formatAge(ms)}`,
     cell: '',
   },
   blocked: {
     text: ({ by, isGuess }) => (by === undefined ? 'blocked' : `${isGuess ? 'maybe ' : ''}by ${by}`),
     cell: 'blocked',
   },
-  'no-quorum': { text: ({ votes, expected }) => `no quorum ${votes}/${expected}`, cell: '' },
+  'no-quorum': { text: ({ votes, expected }) => `no quorum: ${votes} of ${expected}`, cell: '' },
   'two-leaders': {
     text: ({ nodes }) => concurrentLeadersText(nodes),
     short: ({ nodes }) => leadersLabel(nodes),
@@ -97,6 +103,6 @@ export const INSTANCE_ROWS: ReasonRows<InstanceReason> = {
   },
   'odd-size': {
     text: ({ nodes, sizes }) => sizeText(nodes, sizes),
-    cell: ({ nodes, sizes }) => `says ${nodes.map((node) => sizes.get(node) ?? 0).join(', ')}`,
+    cell: ({ nodes, sizes }) => `size ${nodes.map((node) => sizes.get(node) ?? 0).join(', ')}`,
   },
 };

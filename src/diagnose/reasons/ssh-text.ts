@@ -7,8 +7,8 @@ import { sshFailureOf } from '../../model/lookup.ts';
 import type { SshFailure, SshFailureKind } from '../../model/observation.ts';
 
 const TEXTS: Readonly<Record<SshFailureKind, string>> = {
-  'host-key-changed': 'its key changed',
-  'host-key-unknown': 'its key is not known',
+  'host-key-changed': 'its host key changed',
+  'host-key-unknown': 'its host key is not known',
   auth: 'login refused',
   asks: 'wants a code or password',
   agent: 'your ssh agent refuses to sign',

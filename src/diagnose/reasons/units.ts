@@ -18,7 +18,7 @@ const waitingText = ({ unit }: Waiting): string =>
 
 const UNIT_NOTES: Readonly<Record<UnitNoteKind, string>> = {
   'reload-failed': 'reload failed: a restart may fail, too',
-  'changed-on-disk': 'unit file changed on disk: daemon-reload',
+  'changed-on-disk': 'unit file changed on disk: needs daemon-reload',
   disabled: 'disabled: will not start at boot',
   unreadable: 'systemctl cannot show its unit',
   'until-logout': 'runs only while its account is logged in',
@@ -33,9 +33,9 @@ export const restartWarning = (unit: UnitFacts | undefined): string | undefined 
   return unit.needsReload ? UNIT_NOTES['changed-on-disk'] : undefined;
 };
 
-/** "0:07 of 0:10". */
+/** "0:07 of about 0:10". */
 const startText = ({ elapsedMs, expectedMs }: StartProgress): string =>
-  `${formatElapsed(elapsedMs)} of ${formatElapsed(expectedMs)}`;
+  `${formatElapsed(elapsedMs)} of about ${formatElapsed(expectedMs)}`;
 
 /** Describes a failing unit: "failed, exit 3, 5 restarts". Without `withState`, the word "failed" is left out. */
 export const failedText = (
@@ -44,7 +44,7 @@ export const failedText = (
 ): string => {
   const lastRun = resultText(end);
   const restartCount = restarts === 0 ? '' : plural(restarts, 'restart');
-  const nextTry = nextTryMs === undefined ? '' : `next in ${nextTryMs / 1000} s`;
+  const nextTry = nextTryMs === undefined ? '' : `next try in ${nextTryMs / 1000} s`;
   switch (state) {
     case 'failed':
       return joined(withState ? 'failed' : '', lastRun, restartCount);

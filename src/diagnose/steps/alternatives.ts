@@ -15,6 +15,7 @@ import { isVoter } from '../../model/votes.ts';
 import { concurrentLeadersOf } from '../health/split.ts';
 import { ourSideFaultOf, reasonText } from '../reasons/text.ts';
 import { diskObstacle, missingUnit, obstacleOn } from './obstacles.ts';
+import { READ_LOG } from './proposal.ts';
 
 const downMembers = (cluster: Cluster, service: ServiceName): readonly InstanceState[] =>
   membersOf(cluster, service).filter(({ verdict }) => verdict === 'down' || verdict === 'late');
@@ -67,7 +68,9 @@ const restartFirst = (service: ServiceName, node: NodeName | undefined, why: str
   instead: node === undefined ? undefined : instanceId(service, node),
 });
 
-const fixFirst = ({ first, why }: Obstacle): Safer => ({ words: `${first} first: ${why}` });
+const fixFirst = ({ first, why }: Obstacle): Safer => ({
+  words: `${first === READ_LOG ? 'read its log' : first} first: ${why}`,
+});
 
 /** Of the units that the action starts, the first that was stopped and misses something that no start brings, such as a mount. */
 const missingFor = ({ target, units, starts }: Plan, cluster: Cluster) =>

@@ -8,7 +8,7 @@ import { blamesPeer } from '../../logs/error-line.ts';
 import { finalError, knownError, type Obstacle, setupError } from '../../logs/known-errors.ts';
 import { type LogFacts, newLinesOn } from '../../logs/new-lines.ts';
 import { gaveUp, hasWorked, lastWords, workedMs } from '../../logs/runs.ts';
-import { targetName } from '../../model/actions/action-name.ts';
+import { targetWord } from '../../model/actions/action-name.ts';
 import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import type { Guess } from '../../model/finding.ts';
 import type { DiskFault, HostHistory } from '../../model/host.ts';
@@ -17,7 +17,6 @@ import { unitOn } from '../../model/lookup.ts';
 import { reachedLimit } from '../../model/memory-limit.ts';
 import type { LogLine, UnitFacts, UnitMemory } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
-import { plural } from '../../model/text/durations.ts';
 import type { UnitName } from '../../model/topology.ts';
 import {
   exitedWithError,
@@ -36,7 +35,7 @@ import {
 import { clockFaultsOf, commonClockMs, usedUpDisks } from '../health/host-faults.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { resultText } from '../reasons/unit-end.ts';
-import { before, type Proposal, proposedUnit, READ_LOG } from './proposal.ts';
+import { before, instancesText, type Proposal, proposedUnit, READ_LOG } from './proposal.ts';
 
 /** After this many failed starts in a row systemd gives up by default (`StartLimitBurst=`). */
 const STARTS_IN_VAIN = 5;
@@ -136,7 +135,7 @@ export const obstacleOf = (
   }
   const how = hitStartLimit(unit) ? '' : resultText(unit);
   return {
-    why: `${restarts + 1} starts by systemd failed${how === '' ? '' : `, ${how}`}`,
+    why: `${restarts + 1} start attempts have failed${how === '' ? '' : `, ${how}`}`,
     first: READ_LOG,
   };
 };
@@ -212,12 +211,15 @@ export const withObstacles = (cluster: Cluster, reruns: readonly Proposal[]): re
   const first = [...Map.groupBy(held, ({ obstacle }) => obstacle.first)].flatMap(([words, found]) => {
     const [{ one, obstacle } = {}] = found;
     if (one === undefined || obstacle === undefined) return [];
-    const more = found.length === 1 ? '' : ` and ${plural(found.length - 1, 'other')}`;
+    const targets = found.flatMap((each) => each.one.action?.target ?? []);
+    const where = instancesText(
+      targets.map((target) => ({ service: targetWord(target), node: target.node })),
+    );
     return {
       id: `first ${one.id}`,
       cause: one.cause,
       about: one.action?.target,
-      words: `${words}: ${one.action ? targetName(one.action.target) : ''}${more}`,
+      words: `${words}${words === READ_LOG ? '' : ':'} ${where}`,
       why: obstacle.why,
       lastResort: false,
       isVague: words === READ_LOG,

@@ -4,7 +4,7 @@
  */
 
 import type { ActionRequest, ActionTarget } from '../../model/action.ts';
-import { targetName, targetPhrase, unitLabel } from '../../model/actions/action-name.ts';
+import { displayedVerb, targetName, targetPhrase, unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import {
@@ -17,7 +17,7 @@ import {
 import type { NodeName } from '../../model/inventory.ts';
 import { instancesAmong, subjectUnitName } from '../../model/lookup.ts';
 import { plural } from '../../model/text/durations.ts';
-import { listNames } from '../../model/text/name-lists.ts';
+import { listNames, listNodes } from '../../model/text/name-lists.ts';
 import { expectedMs, requiredBy, stepByName } from '../../model/topology/graph.ts';
 import { serviceAt, topologyAt } from '../../model/topology/same-unit.ts';
 import { unitsThere } from '../../model/topology/service-units.ts';
@@ -36,7 +36,7 @@ export type NextStep = {
   readonly about?: ActionTarget;
   /** The step is manual only because the guard refuses its action. */
   readonly isRefused?: true;
-  /** "rerun chainfire on node02", "renew the certificate of node02". */
+  /** "restart chainfire on node02", "renew the certificate of node02". */
   readonly words: string;
   /** "failed, exit 3". */
   readonly why: string;
@@ -134,7 +134,7 @@ export const actionStep = (
     id: `${verb} ${targetName(target)}`,
     cause: cause.id,
     action: { verb, target },
-    words: `${verb} ${verbs[verb].namesNothing ? 'for ' : ''}${targetPhrase(target)}`,
+    words: `${displayedVerb({ verb, target })} ${verbs[verb].namesNothing ? 'for ' : ''}${targetPhrase(target)}`,
     why: own === undefined || own.kind === cause.reason?.kind ? causeText(cause) : reasonText(own),
     lastResort: false,
     nodes: [node],
@@ -193,14 +193,18 @@ export const manualStepOn = (
     instancesAmong(cluster, [subject]),
   );
 
-/** "etcd@node02 and 1 other". */
-export const firstAndOthers = ([first, ...others]: readonly InstanceState[]): string =>
-  `${first?.id}${others.length === 0 ? '' : ` and ${plural(others.length, 'other')}`}`;
+/** "etcd on node02 and node03", or "etcd on node02 and 4 more instances" if they are of several services. */
+export const instancesText = (instances: readonly Pick<InstanceState, 'service' | 'node'>[]): string => {
+  const [first, ...others] = instances;
+  if (others.every(({ service }) => service === first?.service))
+    return `${first?.service} on ${listNodes(instances.map(({ node }) => node))}`;
+  return `${first?.service} on ${first?.node} and ${plural(others.length, 'more instance')}`;
+};
 
-export const READ_LOG = 'read its log';
+export const READ_LOG = 'read the log of';
 
 export const readLog = (instances: readonly InstanceState[]): string =>
-  `${READ_LOG}: ${firstAndOthers(instances)}`;
+  `${READ_LOG} ${instancesText(instances)}`;
 
 /** "start flaredb, iam on node02": what a bring-up starts. First-boot steps are named only if no service is. */
 export const startText = (topology: Topology, units: readonly UnitName[], node: NodeName): string => {

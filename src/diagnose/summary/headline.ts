@@ -33,11 +33,11 @@ const depthOf = (services: readonly Service[]): string | undefined => {
   const note = bare.length === 0 ? '' : ` Only tested for an open port: ${sentenceList(bare)}.`;
   if (asked === services.length) return note.trim() || undefined;
   const parts = [
-    ...(ports > 0 ? [`${ports} only a port`] : []),
-    ...(unasked > 0 ? [`${unasked} only systemd`] : []),
+    ...(ports > 0 ? [`${ports} only by an open port`] : []),
+    ...(unasked > 0 ? [`${unasked} only by systemd`] : []),
   ];
-  if (asked === 0) return `There is no health check: ${parts.join(', ')}.`;
-  return `${asked} ${asked > 1 ? 'answer' : 'answers'} a health check, ${parts.join(', ')}.${note}`;
+  if (asked === 0) return `No service has a health check. Services checked: ${parts.join(', ')}.`;
+  return `Services checked: ${asked} by a health check, ${parts.join(', ')}.${note}`;
 };
 
 const healthyTexts = (cluster: ClusterHealth): HeadlineTexts => {
@@ -127,7 +127,7 @@ const causeTexts = (
 const localText = ({ options, nodes, instances }: ClusterHealth): string | undefined => {
   const slow = [...instances.values()].filter(({ reason }) => ourSideFaultOf(reason) === 'slow');
   const mostMs = Math.max(0, ...slow.map(({ latencyMs = 0 }) => latencyMs));
-  const slowText = `Everything is slow from here, up to ${formatLatency(mostMs)}: measure the link.`;
+  const slowText = `Everything is slow from here, up to ${formatLatency(mostMs)}: check this host's network.`;
   return lagText(options.lag, nodes.size) ?? (slow.length > 0 ? slowText : undefined);
 };
 
@@ -157,6 +157,8 @@ export const headlineTexts = (
   };
 };
 
-/** The sentence, with a remark if only symptoms are known. */
-export const wholeSentence = ({ sentence, isUnexplained }: Headline): string =>
-  isUnexplained ? `${sentence} No cause found.` : sentence;
+/** The sentence, with a remark if only symptoms are known. `hasRecentChange`: the caller shows a change as a clue. */
+export const wholeSentence = ({ sentence, isUnexplained }: Headline, hasRecentChange = false): string =>
+  isUnexplained
+    ? `${sentence} ${hasRecentChange ? 'Likely cause: the change below.' : 'No cause found.'}`
+    : sentence;

@@ -27,7 +27,7 @@ import { asSentence, noImpactYetText, usersGuess, usersText } from '../impact/us
 import { isFault, isPeripheral } from '../rank.ts';
 import { shortText, soleCheckReason } from '../reasons/text.ts';
 
-const NOT_KNOWN = 'Whether users notice is not known.';
+const NOT_KNOWN = 'The impact on users is not known.';
 
 const healthyCount = (members: readonly InstanceState[]): number =>
   members.filter(({ verdict }) => verdict === 'ok').length;
@@ -55,7 +55,7 @@ const remainingService = ({ name, quorum }: ServiceState, cluster: ClusterHealth
   if (quorum?.faults.some(({ kind }) => kind === 'no-leader'))
     return 'It has no leader, so it accepts no changes.';
   if (members.every(({ reason, checks }) => reason?.kind === 'units' && checks.length === 0))
-    return 'Its other units run.';
+    return 'Its other units are running.';
   if (members.every((one) => ownVerdict(one) !== 'ok'))
     return members.some((one) => isDegradedButAnswering(one) && one.checks.length > 0)
       ? 'It still answers, but is degraded.'
@@ -93,7 +93,7 @@ const remainingCluster = (cluster: ClusterHealth): string => {
     .filter(({ share }) => share < 1)
     .toSorted((a, b) => a.share - b.share);
   if (weakest === undefined) return NOT_KNOWN;
-  const more = others.length === 0 ? '' : `; ${plural(others.length, 'more service')} on fewer than all`;
+  const more = others.length === 0 ? '' : `; ${plural(others.length, 'other service')} also lost instances`;
   return `${worksOn(weakest.name, cluster)}${more}.`;
 };
 

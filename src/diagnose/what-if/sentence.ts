@@ -28,16 +28,16 @@ export const newEffects = ({ effects }: Pick<StopEffects, 'effects'>): readonly 
 
 type Evidence = Pick<StopEffects, 'touched' | 'isHarmless'>;
 
-/** The text that replaces "no user impact" if there is no evidence for that claim, such as "impact not described". */
+/** The text that replaces "no user impact" if there is no evidence for that claim. */
 export const unknownImpactText = (
   topology: Topology,
   { touched, isHarmless }: Evidence,
 ): string | undefined => {
   const undescribed = touched.filter((name) => serviceByName(topology, name)?.impact.length === 0);
-  if (undescribed.length === 0) return isHarmless ? undefined : 'impact not known';
+  if (undescribed.length === 0) return isHarmless ? undefined : 'the impact on users is not known';
   const serviceList =
     undescribed.length > MAX_NAMES ? plural(undescribed.length, 'service') : sentenceList(undescribed);
-  return `impact not described${undescribed.length === touched.length ? '' : `: ${serviceList}`}`;
+  return `the impact on users is not known${undescribed.length === touched.length ? '' : ` for ${serviceList}`}`;
 };
 
 /** Shown where no loss is forecast: "No user impact." */
@@ -98,7 +98,7 @@ const remainingText = (topology: Topology, { quorums, stop, during }: StopEffect
   }
   if (stop.kind === 'node') return 'every service works elsewhere';
   const all = membersOf(during, stop.service);
-  return `${all.filter(works).length} of ${all.length} ${serviceTitle(topology, stop.service)} stay`;
+  return `${all.filter(works).length} of ${all.length} ${serviceTitle(topology, stop.service)} instances remain`;
 };
 
 /** "No IAM would be left." */
@@ -159,11 +159,8 @@ export const sentenceOf = ({ topology }: Cluster, forecast: StopEffects, severit
 
 /** Says which units stay down if only the stopped service is started again; empty if there are none. */
 export const leftDownText = (stop: Stop, { leftDown }: Cascade): string => {
-  if (stop.kind === 'node') return 'its next boot starts everything again';
+  if (stop.kind === 'node') return 'The next boot starts everything again.';
   if (leftDown.length === 0) return '';
-  const rest =
-    leftDown.length === 1
-      ? `${unitLabel(leftDown[0] ?? '')} stays down`
-      : `the other ${leftDown.length} stay down`;
-  return `${rest} if only ${stop.service} is started: bring up the node`;
+  const rest = leftDown.length === 1 ? unitLabel(leftDown[0] ?? '') : `the other ${leftDown.length} units`;
+  return `Starting ${stop.service} does not restart ${rest}. Use :bring up for that.`;
 };

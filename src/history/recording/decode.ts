@@ -66,7 +66,7 @@ const momentSchema = z.object({
 const firstOf = (line: string): unknown => {
   const value = parsed(line);
   const { format, version } = (value ?? {}) as { readonly format?: unknown; readonly version?: unknown };
-  if (format !== FORMAT) throw new Unreadable('it is no recording of plasmatop');
+  if (format !== FORMAT) throw new Unreadable('it is not a plasmatop recording');
   if (version !== VERSION) {
     throw new Unreadable('another version of plasmatop wrote it: read it with that version, or a newer one');
   }

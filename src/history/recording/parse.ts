@@ -31,7 +31,7 @@ export const cleaned = (value: unknown, name = ''): unknown => {
 
 export const parsed = (line: string): unknown => {
   const value = parseJson(line);
-  if (value === undefined) throw new Unreadable('a line is no JSON');
+  if (value === undefined) throw new Unreadable('a line is not JSON');
   return value;
 };
 

@@ -35,7 +35,7 @@ export const linesOf = async (path: string): Promise<Lines> => {
       if (size > FILE_CHARS) throw new Unreadable('it is too large');
     }
   } catch (error) {
-    problem = codeOf(error).startsWith('Z_') ? 'it is damaged, or no recording' : reasonIn(error);
+    problem = codeOf(error).startsWith('Z_') ? 'it is damaged, or not a recording' : reasonIn(error);
     file.destroy();
   }
   const lines = Buffer.concat(chunks).toString('utf8').split('\n');

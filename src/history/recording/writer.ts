@@ -30,7 +30,7 @@ export type RecorderOptions = {
   readonly pid: number;
   /** Called once if nothing more can be written, with the reason. */
   readonly onStopped: (reason: string) => void;
-  /** Called when the disk is full, and when recording goes on, with a sentence. */
+  /** Called when the disk is full, and when recording continues, with a sentence. */
   readonly onNews: (text: string) => void;
 };
 
@@ -112,7 +112,7 @@ export const createRecorder = (options: RecorderOptions) => {
     if (full === undefined) return false;
     if (file !== undefined) {
       if (clock.now() - file.startMs < LOOK_MS) return false;
-      if (full.isWaiting) onNews('there is space again: recording goes on');
+      if (full.isWaiting) onNews('there is space again: recording continues');
       full = undefined;
       return false;
     }

@@ -1,10 +1,11 @@
 /** Names actions and their targets. Every view, notice and outcome uses these texts. */
 
-import type { ActionRequest, ActionTarget, PendingJob, Verb } from '../action.ts';
+import type { ActionRequest, ActionTarget, PendingJob, Plan, Verb } from '../action.ts';
 import { plural, sentenceList } from '../text/durations.ts';
 import { shellQuote, withClusterFlags } from '../text/shell-quote.ts';
 import { serviceByUnit } from '../topology/graph.ts';
 import type { Topology, UnitName } from '../topology.ts';
+import { isBuiltInReboot } from './own-command.ts';
 import { commandFor, verbs } from './verbs.ts';
 
 /** "chainfire@node02", "flaredb-cluster-join@node03", "node02". */
@@ -27,9 +28,13 @@ export const targetPhrase = (target: ActionTarget): string =>
 export const verbPhrase = (verb: Verb | 'fix'): string =>
   verb === 'daemon-reload' ? verb : verb.replace('-', ' ');
 
+/** The verb that the operator reads. Only a one-shot unit is rerun: for a failed service, the same command is a restart. */
+export const displayedVerb = ({ verb, target, isJob }: ActionRequest & Pick<Plan, 'isJob'>): Verb =>
+  verb === 'rerun' && target.kind === 'instance' && !isJob ? 'restart' : verb;
+
 /** "restart chainfire@node02". */
-export const actionName = ({ verb, target, own }: ActionRequest): string =>
-  `${own?.name ?? verb} ${targetName(target)}`;
+export const actionName = (action: ActionRequest): string =>
+  `${action.own?.name ?? displayedVerb(action)} ${targetName(action.target)}`;
 
 /** The action as the operator can paste it: "plasmatop start node02". */
 export const actionCommand = ({ verb, target }: ActionRequest, clusterFlags?: string): string =>
@@ -39,9 +44,11 @@ export const actionCommand = ({ verb, target }: ActionRequest, clusterFlags?: st
 const ON_NODE = { services: 'all services on ', units: 'all on ', 'boot-target': '' } as const;
 
 /** "Restart chainfire on node02", "Stop all services on node02", "Bring up node02". */
-export const actionTitle = ({ verb, target, own }: ActionRequest): string => {
-  if (own !== undefined) return `Run ${own.name} on ${target.node}`;
-  const { title, onNode, namesNothing } = verbs[verb];
+export const actionTitle = (action: ActionRequest & Pick<Plan, 'isJob'>): string => {
+  const { target, own, isJob } = action;
+  if (own !== undefined) return `${isBuiltInReboot(own) ? 'Reboot' : `Run ${own.name} on`} ${target.node}`;
+  if (isJob) return `Run ${targetPhrase(target)} now`;
+  const { title, onNode, namesNothing } = verbs[displayedVerb(action)];
   return `${title} ${target.kind === 'node' && !namesNothing ? ON_NODE[onNode] : ''}${targetPhrase(target)}`;
 };
 

@@ -28,3 +28,18 @@ export const ownExitText = ({ timeoutMs }: OwnCommand, exitCode: number, tookMs:
 
 /** How long to wait for the answer: the node's own limit comes first. */
 export const ownWaitMs = ({ timeoutMs }: OwnCommand): number => timeoutMs + 2 * KILL_AFTER_S * 1000;
+
+/** The built-in reboot. It is planned like a user-defined command, but is sent through sudo like any systemctl command. */
+export const REBOOT: OwnCommand = {
+  name: 'reboot',
+  services: [],
+  run: ['systemctl', 'reboot'],
+  changes: true,
+  oneNode: false,
+  reboots: true,
+  timeoutMs: 600_000,
+};
+
+/** Whether the command is the built-in reboot. A plan holds only a copy of its command. */
+export const isBuiltInReboot = (own: OwnCommand | undefined): boolean =>
+  own?.reboots === true && own.name === REBOOT.name && own.run.join(' ') === REBOOT.run.join(' ');

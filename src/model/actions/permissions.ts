@@ -92,13 +92,13 @@ export const rightsRefusals = (
     rights.by === 'sudo'
       ? sudoRemedy(node, rights)
       : 'without polkit only root can do it: set ssh.sudo: true, or let ssh log in as root, see docs/rights.md';
-  return [`no right to \`${command.join(' ')}\` on ${node}: ${remedy}`];
+  return [`no permission for \`${command.join(' ')}\` on ${node}: ${remedy}`];
 };
 
 /** A warning in the confirmation, for accounts whose rights only a try can show. */
 export const rightsDoubt = (node: NodeName, rights: NodeRights | undefined): string | undefined =>
   rights?.by === 'account' && rights.privilege === 'untold'
-    ? `polkit on ${node} may refuse it: only a try shows`
+    ? `polkit on ${node} may refuse it: that is known only after trying`
     : undefined;
 
 /**
@@ -137,7 +137,7 @@ const ACCOUNT_WORDS: Readonly<Record<Privilege, string>> = {
   none: 'no polkit: only root can control units, and this account is not root',
 };
 
-/** "sudo: restart ok; start, stop, reset-failed no"; empty when everything is allowed, or nothing is known. */
+/** "sudo: restart allowed; start and stop denied"; empty when everything is allowed, or nothing is known. */
 export const rightsText = (rights: NodeRights): string => {
   if (rights.by === 'unknown') return '';
   return rights.by === 'sudo' ? sudoText(rights) : ACCOUNT_WORDS[rights.privilege];
@@ -157,9 +157,9 @@ const sudoText = (rights: SudoRights): string => {
   const byWord = Map.groupBy(ASKED_VERBS, (verb) => {
     const answers = answersTo(rights, verb);
     if (answers.length === 0) return undefined;
-    return answers.every(Boolean) ? 'ok' : answers.some(Boolean) ? 'for some units' : 'no';
+    return answers.every(Boolean) ? 'allowed' : answers.some(Boolean) ? 'for some units' : 'denied';
   });
-  const words = (['ok', 'for some units', 'no'] as const).filter((word) => byWord.has(word));
-  if (words.every((word) => word === 'ok')) return '';
+  const words = (['allowed', 'for some units', 'denied'] as const).filter((word) => byWord.has(word));
+  if (words.every((word) => word === 'allowed')) return '';
   return `sudo: ${words.map((word) => `${sentenceList(byWord.get(word) ?? [])} ${word}`).join('; ')}`;
 };

@@ -217,7 +217,7 @@ export const isHandedOver = (verb: Verb): boolean => verbs[verb].systemctl.inclu
  */
 export type SudoMode = 'none' | 'silent' | 'asks';
 
-const LEAD: Readonly<Record<SudoMode, readonly string[]>> = {
+export const SUDO_WORDS: Readonly<Record<SudoMode, readonly string[]>> = {
   none: [],
   silent: ['sudo', '-n'],
   asks: ['sudo', '-S', '--prompt='],
@@ -234,7 +234,7 @@ type Named = {
 
 /** The words that reach the systemd of these units. */
 const leadOf = ({ sudo, account }: Pick<Named, 'sudo' | 'account'>): readonly string[] => {
-  if (account === undefined) return [...LEAD[sudo], 'systemctl'];
+  if (account === undefined) return [...SUDO_WORDS[sudo], 'systemctl'];
   const { runtimeDir } = account;
   return [
     ...(runtimeDir === undefined ? [] : ['env', `XDG_RUNTIME_DIR=${runtimeDir}`]),

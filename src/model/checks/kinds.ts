@@ -131,7 +131,7 @@ const tcp = checkKind({
   protocol: 'tcp',
   request: ({ tls }, host, port) => `${tls ? 'openssl s_client -connect' : 'tcp'} ${hostPort(host, port)}`,
   healthyAnswer: (): TcpAnswer => ({ kind: 'tcp' }),
-  answerText: ({ isListed }) => (isListed ? 'it listens, says the node' : 'connected'),
+  answerText: ({ isListed }) => (isListed ? 'the node reports that it listens' : 'connected'),
 });
 
 /** Asks the standard health service of a gRPC server (grpc.health.v1). */

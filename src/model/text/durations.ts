@@ -10,7 +10,7 @@ const DAY = 24 * HOUR;
 export const formatAge = (ms: number): string => {
   const value = Math.max(0, ms);
   if (value < MINUTE) return `${Math.floor(value / SECOND)} s`;
-  if (value < HOUR) return `${Math.floor(value / MINUTE)} m`;
+  if (value < HOUR) return `${Math.floor(value / MINUTE)} min`;
   if (value < 2 * DAY) return `${Math.floor(value / HOUR)} h`;
   return `${Math.floor(value / DAY)} d`;
 };
@@ -89,9 +89,13 @@ export const formatCpu = (percent: number): string => `${percent.toFixed(percent
 
 const MIB = 1024 ** 2;
 
-/** "64 MiB", "3.5 GiB" */
-export const formatSize = (bytes: number): string =>
-  bytes < 1024 * MIB ? `${Math.round(bytes / MIB)} MiB` : `${Number((bytes / MIB / 1024).toFixed(1))} GiB`;
+/** "300 KiB", "64 MiB", "3.5 GiB" */
+export const formatSize = (bytes: number): string => {
+  if (bytes < MIB) return `${Math.round(bytes / 1024)} KiB`;
+  return bytes < 1024 * MIB
+    ? `${Math.round(bytes / MIB)} MiB`
+    : `${Number((bytes / MIB / 1024).toFixed(1))} GiB`;
+};
 
 /** A share from 0 to 1 in whole percent: "48 %". Only none is "0 %". */
 export const formatShare = (share: number): string =>

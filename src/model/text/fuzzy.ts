@@ -15,7 +15,7 @@ type Match = { readonly score: number; readonly at: readonly number[] };
 
 const EXACT = 1;
 const PREFIX = 0.9;
-/** At the start of a part of the word, after `-`, `_` or `.`. */
+/** At the start of a part of the word, after `-`, `_`, `.` or `(`. */
 const PART = 0.8;
 const INITIALS = 0.7;
 const INSIDE = 0.6;
@@ -32,7 +32,7 @@ const range = (start: number, count: number): readonly number[] =>
   Array.from({ length: count }, (_, index) => start + index);
 
 const isPartStart = (word: string, index: number): boolean =>
-  index === 0 || /[-_.]/u.test(word[index - 1] ?? '');
+  index === 0 || /[-_.(]/u.test(word[index - 1] ?? '');
 
 /** Finds the letters in order; the first one must begin a part of the word. */
 const scattered = (term: string, word: string): readonly number[] | undefined => {

@@ -12,6 +12,8 @@ const BY_POSITION = [
   /(\b[Bb]earer )(?=[\w.~+/-]{0,40}\d)[\w.~+/=-]{8,}/gu,
   /(\bcookie\\?["']?: ?\[?\\?["']?)(?=[\w.-]{1,64}=)[^\n"]+/giu,
   /(\b(?:password|identified by) E?')(?:[^'\n]|'')+/giu,
+  /(\b(?:mysql|mariadb|sshpass)[\w-]{0,9} (?:[^\s]{1,64} ){0,8}?-p ?)[^\s"'-][^\s"']*/gu,
+  /(\bredis-cli (?:[^\s]{1,64} ){0,8}?-a |--requirepass |\bcurl (?:[^\s]{1,64} ){0,8}?-u ?[\w.@-]{1,64}:)[^\s"']+/gu,
   /()\beyJ[\w-]{10,}[\w.-]*/gu,
 ];
 

@@ -47,7 +47,7 @@ export const readCommand = (
   }
   if (bad !== undefined) return { answer, failure: probeFailure('body', `says "${bad.trim()}"`) };
   if (spec.matches === undefined || lineWith(spec.matches) !== undefined) return { answer };
-  return { answer, failure: probeFailure('body', lines[0] ? `says "${lines[0].trim()}"` : 'says nothing') };
+  return { answer, failure: probeFailure('body', lines[0] ? `says "${lines[0].trim()}"` : 'prints nothing') };
 };
 
 const outcomeOf = (spec: Spec, ran: RunResult, timeoutMs: number): Outcome => {

@@ -52,7 +52,7 @@ export const readDnsAnswer = (message: Buffer, id: number, spec: Check<'dns'>): 
   // `decode` reads missing bytes at the end as nothing, which would give an address of three numbers.
   if ((decode.bytes ?? 0) > message.length)
     return failed('protocol', `an answer cut short after ${message.length} bytes`);
-  if (packet.type !== 'response') return failed('protocol', 'the question itself came back, not an answer');
+  if (packet.type !== 'response') return failed('protocol', 'the query was echoed instead of answered');
   if (!isOurQuestion(packet, spec)) return undefined;
 
   const addresses = recordsOf(packet, 'A').slice(0, MAX_ADDRESSES);
@@ -83,7 +83,7 @@ const overTcp = (spec: Check<'dns'>, id: number): Handshake<DnsOutcome> => ({
   isWhole: (received) => received.length >= 2 && received.length >= 2 + received.readUInt16BE(0),
   read: (received) =>
     readDnsAnswer(received.subarray(2, 2 + received.readUInt16BE(0)), id, spec) ??
-    failed('protocol', 'an answer to another question'),
+    failed('protocol', 'an answer to another query'),
 });
 
 /** Asks the target for the A record of `spec.query`; never rejects. `random` in [0, 1) gives the id of the question. */

@@ -56,7 +56,7 @@ export const readGrpcReply = (
     return failed('status', `gRPC status ${code ?? 'missing'}: ${message}`.replace(/: $/u, ''));
   }
   const state = stateOf(body);
-  if (state === undefined) return failed('protocol', 'an answer that is no health status');
+  if (state === undefined) return failed('protocol', 'the answer is not a health status');
   const answer: GrpcAnswer = { kind: 'grpc', state };
-  return state === 'SERVING' ? { answer } : { answer, failure: probeFailure('status', `says ${state}`) };
+  return state === 'SERVING' ? { answer } : { answer, failure: probeFailure('status', `status ${state}`) };
 };

@@ -55,7 +55,7 @@ const BUSY: ReadonlyMap<number, string> = new Map([
 const ldapError = (received: Buffer): Refusal | undefined => {
   const result = resultIn(received);
   const code = result && first(result);
-  if (code === undefined) return { text: 'no answer of a directory', isForAll: false };
+  if (code === undefined) return { text: 'not an LDAP answer', isForAll: false };
   const number = code.body[0] ?? 0;
   if (number === 0) return undefined;
   // Behind the code stand the name of an entry, and what the server says.

@@ -12,7 +12,7 @@ const UNAVAILABLE = 3;
 
 /** A refusal of the console shows that the broker can check logins. */
 const mqttError = (received: Buffer): Refusal | undefined => {
-  if (received[0] !== CONNACK) return { text: 'no answer of MQTT', isForAll: false };
+  if (received[0] !== CONNACK) return { text: 'not an MQTT answer', isForAll: false };
   return received[3] === UNAVAILABLE ? { text: 'server unavailable', isForAll: true } : undefined;
 };
 

@@ -99,7 +99,7 @@ const mysqlError = (received: Buffer): Refusal | undefined => {
   const [before, after] = parts(received);
   const error = [...before, ...(after ?? [])].find(isError);
   if (error === undefined)
-    return after === undefined ? { text: 'no answer of MariaDB or MySQL', isForAll: false } : undefined;
+    return after === undefined ? { text: 'not a MariaDB or MySQL answer', isForAll: false } : undefined;
   if (error.body.length < 3) return { text: 'an error without a message', isForAll: false };
   // Once it knows the client, it adds a code of five characters.
   const text = error.body.toString('utf8', 3).replace(/^#.{5}/u, '');

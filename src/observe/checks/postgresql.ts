@@ -42,7 +42,7 @@ const FOR_ALL = /^5[37]/u;
 const loginError = (received: Buffer): Refusal | undefined => {
   const error = messagesIn(received).find(({ type }) => type === 'E');
   if (error === undefined)
-    return isWholeLogin(received) ? undefined : { text: 'no answer of PostgreSQL', isForAll: false };
+    return isWholeLogin(received) ? undefined : { text: 'not a PostgreSQL answer', isForAll: false };
   // The fields of an ErrorResponse end with a zero byte, and begin with a letter: M is the message, C the SQLSTATE code.
   const fields = error.body.toString('utf8').split('\0');
   const field = (letter: string): string | undefined =>

@@ -77,7 +77,7 @@ export const readStatusWords = (text: string, value: unknown): StatusWords => {
   if (typeof value !== 'object') {
     const whole = String(value ?? text).trim();
     return isBadStatus(whole)
-      ? { verdict: sanitised(`says ${whole}`) }
+      ? { verdict: sanitised(`status ${whole}`) }
       : { quote: sanitised(sickLine(text)) };
   }
   const entries = entriesOf(value);
@@ -89,7 +89,7 @@ export const readStatusWords = (text: string, value: unknown): StatusWords => {
     return { verdict: sanitised(hasNoStatus ? parts : undefined), quote: sanitised(parts) };
   const message = messageIn(entries);
   return {
-    verdict: sanitised(`says ${status}`),
-    quote: sanitised(parts || (message && `says ${status}${message}`)),
+    verdict: sanitised(`status ${status}`),
+    quote: sanitised(parts || (message && `status ${status}${message}`)),
   };
 };

@@ -8,8 +8,9 @@ import { marker, splitAtMarkers } from '../systemd/parts.ts';
 import type { NodeShell } from '../systemd/shell.ts';
 import { type HintCache, type LogOwners, listFiles } from './finder.ts';
 import * as follow from './follow.ts';
+import type { Range } from './read-ranges.ts';
 
-type Ask = Omit<JournalAsk, 'follow'>;
+type Ask = Omit<JournalAsk, 'follow'> & Pick<Range, 'showsFailures'>;
 
 /** A file does not say in which boot or run a line was written, so a question for a certain one excludes files. */
 const isWanted = ({ units, boot, invocations }: Ask, file: follow.LogFile): boolean =>
@@ -24,13 +25,21 @@ const selected = (entries: readonly LogEntry[], { priority = 7, since }: Ask, no
 /** What the caller keeps of one node to follow its files. */
 export type FileCursor = HintCache & { offsets?: follow.Offsets };
 
-/** Reads the last lines of the units' files, without access logs. With the same `cursor` again, it reads the new ones. */
+/**
+ * Reads the last lines of the units' files. With the same `cursor` again, it reads the new ones. Access logs are read
+ * only with `showsFailures`.
+ */
 export const readFiles = async (shell: NodeShell, owners: LogOwners, ask: Ask, cursor: FileCursor = {}) => {
   const { files: all, nowMs = 0 } = (await listFiles(shell, owners, cursor)) ?? {};
-  const files =
-    all?.filter((file) => file.isReadable && isWanted(ask, file) && !follow.isAccessLog(file.path)) ?? [];
+  const { showsFailures = false } = ask;
+  const files = (all ?? []).filter(
+    (file) => file.isReadable && isWanted(ask, file) && (showsFailures || !follow.isAccessLog(file.path)),
+  );
   const isEnd = ({ from, bytes, file }: follow.FileRange): boolean => from + bytes === file.bytes;
-  const ranges = follow.rangesToRead(files, cursor.offsets).filter(isEnd);
+  const ranges = follow
+    .rangesToRead(files, cursor.offsets)
+    .filter(isEnd)
+    .map((range) => ({ ...range, showsFailures }));
   const read = (await follow.readContents(shell, ranges)) ?? [];
   if (all) cursor.offsets = follow.offsetsAfter(files, ranges, read, cursor.offsets);
   const entries = read.flatMap(({ range, content }) => fileEntries(range.file, content.text));

@@ -23,6 +23,8 @@ export type Range = {
   readonly isDated?: boolean;
   /** Lines that record no request stay on the node. */
   readonly hidesText?: boolean;
+  /** Requests with a server error are passed on as text, with the client's address. This is only for a viewer. */
+  readonly showsFailures?: boolean;
 };
 
 export type RangeContent = {
@@ -79,10 +81,12 @@ const PROGRAM = String.raw`
     if (match($0, /"(status|statusCode|status_code|DownstreamStatus)": ?"?[1-5][0-9][0-9]/)) status = value();
     if (match($0, /"(duration|request_time)": ?"?[0-9.]+/)) seconds = value();
   }
+  !status && flags ~ /h/ && flags ~ /e/ { next }
   # A line with the date of an access log is a malformed request or a TCP session, and names a client.
   !status { if (flags ~ /h/ || $0 !~ /\[[0-9][0-9]\/[A-Z][a-z][a-z]\/[0-9]+:/) text[texts++ % ${TEXT_LINES}] = $0; next }
   # The console, load balancers and other monitors are no users.
   /plasmatop|"OPTIONS / || target ~ /^\/([-_]\/?)?(health|ready|live|ping|metrics|stats)(z|[-_]?check|\.php)?\/?([;?]|$)/ { next }
+  flags ~ /e/ { if (status + 0 >= 500) text[texts++ % ${TEXT_LINES}] = $0; next }
   {
     path = section(); time = "-";
     if (!(path in paths)) { if (pathCount++ < ${PATHS_MAX}) paths[path]; else path = "/*" }
@@ -96,7 +100,7 @@ const PROGRAM = String.raw`
   }
   END {
     for (key in requests) print "requests", key, requests[key];
-    if (flags !~ /h/) for (at = texts > ${TEXT_LINES} ? texts - ${TEXT_LINES} : 0; at < texts; at++)
+    if (flags !~ /h/ || flags ~ /e/) for (at = texts > ${TEXT_LINES} ? texts - ${TEXT_LINES} : 0; at < texts; at++)
       print "text", substr(text[at % ${TEXT_LINES}], 1, ${LINE_CHARS});
     print "read", bytes + 0, texts + 0;
   }`;
@@ -124,8 +128,8 @@ const KILL_AFTER_S = 5;
 /** The command that reads the ranges. The caller has checked that each source is a plain path or name. */
 export const readCommand = (ranges: readonly Range[]): Command => [
   ...killedAfter(KILL_AFTER_S, 'sh', '-c', READ_SCRIPT, 'sh'),
-  ...ranges.flatMap(({ source, from, until = 0, bytes, isMidLine, isDated, hidesText }) => {
-    const flags = `_${isMidLine ? 'm' : ''}${isDated ? 'd' : ''}${hidesText ? 'h' : ''}`;
+  ...ranges.flatMap(({ source, from, until = 0, bytes, isMidLine, isDated, hidesText, showsFailures }) => {
+    const flags = `_${isMidLine ? 'm' : ''}${isDated ? 'd' : ''}${hidesText ? 'h' : ''}${showsFailures ? 'e' : ''}`;
     return [source, `${from}`, `${until}`, `${bytes}`, flags];
   }),
 ];

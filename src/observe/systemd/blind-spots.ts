@@ -16,7 +16,7 @@ const ERROR_CHARS = 320;
 
 const FILTERED: Blindness = {
   why: 'the node refuses the command',
-  remedy: 'if its key has a forced command, take the filter anew from docs/security.md',
+  remedy: 'if its key has a forced command, update the filter from docs/security.md',
 };
 
 /** For each program: what is unknown without it, and the package that usually has its full version. */

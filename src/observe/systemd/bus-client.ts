@@ -43,7 +43,7 @@ export class Auth {
       if (/DATA$|^DATA\b/u.test(line)) send += 'DATA\r\n';
       else if (/^(?:REJECTED|ERROR)\b/u.test(line)) send += this.#tryAnonymous();
     }
-    if (this.#bytesRead > NOISE_BYTES_MAX) throw new DbusError('what came is no D-Bus login');
+    if (this.#bytesRead > NOISE_BYTES_MAX) throw new DbusError('the answer is not a D-Bus login');
     return { send };
   }
 

@@ -127,7 +127,9 @@ export const entryOf = (
   const isJobEnd = from === 'systemd' && isFromSystemd(fields) && id !== undefined && result !== undefined;
   // podman and Docker give every line on stderr the priority of an error.
   const priority = (fields.CONTAINER_NAME ? levelOf(text) : numberOf(fields.PRIORITY, 7)) ?? INFO;
-  const line = { unit, atMs, priority, text, from, ...(invocation && { invocation }) };
+  const clock = from === 'systemd' &&
+    time.monotonicUs && { monotonicMs: Math.floor(time.monotonicUs / 1000) };
+  const line = { unit, atMs, priority, text, from, ...(invocation && { invocation }), ...clock };
   // Only the lines of a log view are never recorded.
   const hidesClient = textChars !== VIEW_CHARS && (isAboutRequest(text) || MAY_NAME_CLIENT.test(text));
   return {

@@ -141,7 +141,7 @@ const searchNode = async (
     (/(?!\p{ASCII})\p{Cased}/u.test(search.pattern) ? tolerant.trouble : undefined) ??
     (files?.hasFailed ? FILES_FAILED : undefined) ??
     (files?.unreadable
-      ? { detail: `no right to read ${files.unreadable}`, remedy: 'let adm read it' }
+      ? { detail: `no permission to read ${files.unreadable}`, remedy: 'let adm read it' }
       : undefined);
   if (signal.aborted) return;
   // Here the node chooses the names of the units, too.
@@ -154,7 +154,7 @@ const searchNode = async (
   const batch = { node, entries: all.slice(0, search.lines).toReversed(), shed: 0 };
   const isCut = all.length > search.lines || files?.isCut || (answer.ran.ok && answer.ran.truncated);
   if (trouble === undefined) return found(batch, { state: 'read', isCut });
-  const detail = trouble.detail === NO_RIGHT ? 'no right to read the whole journal' : trouble.detail;
+  const detail = trouble.detail === NO_RIGHT ? 'no permission to read the whole journal' : trouble.detail;
   found(batch, { state: 'failed', detail: sanitiseLine(detail, NAME_CHARS), remedy: trouble.remedy });
 };
 

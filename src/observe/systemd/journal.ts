@@ -43,6 +43,8 @@ export type JournalAsk = {
   readonly invocations?: readonly string[];
   /** In journalctl's format for times. */
   readonly since?: string;
+  /** Only entries up to this time of the node's wall clock, ms. */
+  readonly untilMs?: number;
   /** Only this priority and more severe ones, 0 to 7. */
   readonly priority?: number;
 };
@@ -59,8 +61,6 @@ export type JournalSelection = Partial<JournalAsk> & {
   readonly fields?: readonly string[];
   /** `FIELD=VALUE`, with `+` between alternatives. */
   readonly matches?: readonly string[];
-  /** Only entries up to this time of the node's wall clock, ms. */
-  readonly untilMs?: number;
   /** An answer that is cut off then loses the oldest entries. */
   readonly isNewestFirst?: boolean;
 };
@@ -94,7 +94,7 @@ export const journalctl = (selection: JournalSelection): string[] => {
   ];
 };
 
-export const NO_RIGHT = 'no right to read the journal';
+export const NO_RIGHT = 'no permission to read the journal';
 const TOO_OLD = 'its journalctl is too old';
 const GROUPS = 'add the user to group adm or systemd-journal';
 

@@ -28,7 +28,7 @@ const QUIET_MS = 600_000;
 const RETRY_MS = 60_000;
 const MAX_ERRORS_PER_UNIT = 8;
 const ANY_SYSTEM_LINE = { withinMs: 30 * PAST_MS, lines: 1, matches: ['_PID=1'] };
-const NO_ANSWER = { why: 'journalctl did not answer', remedy: 'it is asked again by itself' };
+const NO_ANSWER = { why: 'journalctl did not answer', remedy: 'plasmatop retries automatically' };
 const FLOOD = { why: 'lines come too fast to read all', remedy: 'find the unit that floods the journal' };
 
 type Query = (query: JournalQuery) => ReturnType<typeof queryJournal>;

@@ -5,6 +5,7 @@
 
 import type { Clock } from '../../lib/clock.ts';
 import { pause } from '../../lib/pause.ts';
+import { parseSearch } from '../../logs/filter-rows.ts';
 import type { LogBatch, LogBatches, LogPart, LogRequest, LogSource } from '../../logs/model.ts';
 import { SEARCH_HOURS } from '../../logs/model.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -49,13 +50,14 @@ export type LogSessions = ReturnType<typeof createLogSessions>;
 const NO_ROUTE: LogSource = {
   state: 'failed',
   detail: 'the configuration has no ssh to it',
-  remedy: 'it goes on by itself when it has again',
+  remedy: 'the log continues when ssh is back',
 };
 
-const askOf = ({ mode }: LogRequest, { units, runs = [] }: LogPart): JournalAsk =>
-  mode === 'run'
-    ? { units, lines: LINES, follow: true, invocations: runs }
-    : { units, lines: LINES, follow: mode !== 'previous', boot: mode === 'previous' ? -1 : 0 };
+const askOf = ({ mode, untilMs }: LogRequest, { units, runs = [] }: LogPart): JournalAsk => {
+  if (mode === 'run') return { units, lines: LINES, follow: true, invocations: runs };
+  if (mode === 'earlier') return { units, lines: LINES, follow: false, untilMs };
+  return { units, lines: LINES, follow: mode !== 'previous', boot: mode === 'previous' ? -1 : 0 };
+};
 
 /** Creates the reader of one node. `onChange` is called when it has new lines, or with the new state of its source. */
 const createReader = (
@@ -83,7 +85,9 @@ const createReader = (
   const followFiles = async (owners: (node: NodeName) => LogOwners, { signal } = closing) => {
     for (const cursor = {}; !signal.aborted; await pause(FILES_EVERY_MS, signal)) {
       const link = options.link(node);
-      const read = link && (await readFiles(shellOn(link, { signal }), owners(node), ask, cursor));
+      const read =
+        link &&
+        (await readFiles(shellOn(link, { signal }), owners(node), { ...ask, showsFailures: true }, cursor));
       if (!read?.entries.length || signal.aborted) continue;
       ofFiles.push({ node, entries: read.entries, shed: read.shed });
       onChange();
@@ -175,7 +179,13 @@ export const createLogSessions = (options: LogSessionsOptions) => {
   const search = ({ parts, text = '' }: LogRequest): void => {
     searching = new AbortController();
     const lines = Math.min(LINES, Math.max(MATCHES_MIN, Math.floor(MATCHES / parts.length)));
-    const query = { pattern: literalPattern(text), withinMs: SEARCH_HOURS * 3_600_000, lines };
+    // The view applies the exclusions.
+    const { pattern, isRegex } = parseSearch(text);
+    const query = {
+      pattern: isRegex ? pattern : literalPattern(pattern) || '.',
+      withinMs: SEARCH_HOURS * 3_600_000,
+      lines,
+    };
     const found = (batch: LogBatch, source: LogSource): void =>
       deliver({ session, batches: [batch], sources: new Map([[batch.node, source]]) });
     void searchJournals(parts, query, { ...options, sudo: sudo(), signal: searching.signal, found });

@@ -122,7 +122,7 @@ export const showCommand = (table: PropertyTable, units: readonly string[]): Com
 const CUT_SHORT: SshFailure = {
   kind: 'closed',
   detail: 'the answer about single units was cut short',
-  remedy: 'it is asked again by itself',
+  remedy: 'plasmatop retries automatically',
 };
 
 /**

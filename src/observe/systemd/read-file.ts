@@ -20,7 +20,7 @@ export const readText = async (shell: NodeShell, command: Command, okCode = 0): 
     return { problem: sanitiseLine(ran.stderr) || 'it could not be read' };
   if (ran.truncated) return { problem: 'it is too large to show' };
   return ran.stdout.includes('\0')
-    ? { problem: 'it is no text' }
+    ? { problem: 'it is not a text file' }
     : { text: sanitiseBlock(ran.stdout, 2 * BYTES_MAX) };
 };
 

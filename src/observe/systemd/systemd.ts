@@ -30,12 +30,12 @@ const BOOT_ID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/u;
 
 const CUT_SHORT = 'the answer was cut short';
 const CUT_REMEDY =
-  'it is asked again by itself; if that does not help, see what its login scripts print and what ends commands there';
+  'plasmatop retries automatically; if that does not help, see what its login scripts print and what ends commands there';
 const NO_SYSTEMD = 'systemctl did not answer';
 const NO_SYSTEMD_REMEDY =
   'the node must run systemd and let this user call systemctl: try `ssh NODE systemctl show`';
 const REFUSED_REMEDY =
-  'the forced command of this key is older than this console: take the filter anew from docs/security.md';
+  'the forced command of this key is older than this console: update the filter from docs/security.md';
 
 const MANAGER_PROPERTIES = {
   systemdVersion: ['Version', word],
@@ -158,7 +158,7 @@ const systemctlFailure = async (shell: NodeShell, detail: string): Promise<SshFa
 /** Explains an answer that `parseSnapshot` has rejected with `problem`. */
 const rejectionFailure = async (shell: NodeShell, ran: RunResult & { ok: true }, problem: string) => {
   if (ran.truncated || problem === CUT_SHORT) {
-    const detail = ran.truncated ? 'more came than is kept of an answer' : problem;
+    const detail = ran.truncated ? 'the answer is too large' : problem;
     return { kind: 'closed', detail, remedy: CUT_REMEDY } as const;
   }
   const detail = withLastError(problem, ran.stderr);

@@ -2,7 +2,7 @@
 
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { isUnitName } from '../../model/topology/unit-name.ts';
-import { hasFailed, isInactive, isMissing } from '../../model/unit.ts';
+import { hasFailed, isInactive, isMissing, isRunning } from '../../model/unit.ts';
 import type { ListedUnit, UnitList } from '../../model/unit-list.ts';
 import { type CollectorRun, defineCollector } from './collector.ts';
 import { instancesCommand } from './instances.ts';
@@ -37,6 +37,7 @@ const PROPERTIES = {
   triggeredAtMs: ['LastTriggerUSec', dateMs],
   nextAtMs: ['NextElapseUSecRealtime', dateMs],
   nextAfterBootMs: ['NextElapseUSecMonotonic', spanMs],
+  job: ['Unit', raw],
   description: ['Description', raw],
 } as const;
 
@@ -85,6 +86,7 @@ const parseUnits = (list: Lines, details: Lines): readonly ListedUnit[] => {
       isWatchable: isUnitName(name),
       sinceMs: kind === 'timer' && !isFailed ? fields.triggeredAtMs : fields.changedAtMs,
       nextMs: nextElapseMs(fields),
+      job: kind === 'timer' && isRunning({ active }) && isUnitName(fields.job ?? '') ? fields.job : undefined,
       bytes: fields.bytes,
       // systemd keeps the CPU time of a run that has ended.
       cpuMs: isFailed || isInactive({ active }) ? undefined : fields.cpuMs,

@@ -102,9 +102,9 @@ const ACTS_HERE: readonly Command[] = ['cancel-action', 'mark'];
  */
 export const availability = (state: AppState, binding: Binding): true | string => {
   if (state.mode.source === 'past') {
-    const way = state.now === undefined ? '' : '; {now} returns to now';
+    const way = state.now === undefined ? '' : '; {now} returns to the present';
     if (binding.risk || ACTS_HERE.includes(binding.command)) {
-      return withKeyLabels(state, `this is the past: nothing can be changed${way}`);
+      return withKeyLabels(state, `a recording is shown, so nothing can be changed${way}`);
     }
     if (binding.command === 'logs' || binding.command === 'search-journals')
       return withKeyLabels(state, `a recording holds no logs${way}`);
@@ -115,7 +115,8 @@ export const availability = (state: AppState, binding: Binding): true | string =
   // Once it is watched, its failure would count.
   if (unwatched && unitSet(state.options.ignoredUnits ?? []).has(unwatched.listed.unit))
     return 'a unit in ignoreUnits can only be looked at';
-  if (unwatched) return unwatched.listed.isWatchable || 'a unit of this kind or name can only be listed';
+  if (unwatched)
+    return unwatched.listed.isWatchable || 'the type or the name of this unit is not supported for actions';
   const answer = binding.enabled?.(state) ?? true;
   return answer === true ? true : withKeyLabels(state, answer);
 };

@@ -71,7 +71,9 @@ export const stopToForecast = (state: AppState): Stop | string => {
   const stop = stopOf(state, selectedSubject(state));
   if (stop === undefined) return 'choose a service or a node first';
   const names = 'service' in stop ? [stop.service] : [...state.cluster.services.keys()];
-  return names.some((name) => hasUnseenPeers(state.cluster, name)) ? 'no other member is watched' : stop;
+  return names.some((name) => hasUnseenPeers(state.cluster, name))
+    ? 'the other members of its quorum are not watched'
+    : stop;
 };
 
 /** A step that a person does by hand has nothing to confirm here. */
@@ -87,7 +89,7 @@ export const needsFix = ({ cluster }: AppState): true | string => {
   if (cluster.headline.isUnexplained) return 'no cause was found, so no step is known to help';
   return cluster.verdict === 'ok'
     ? 'nothing is broken'
-    : 'the console can do no step: {next-steps} tells why';
+    : 'No automatic fix is available. {next-steps} shows why.';
 };
 
 /** A shell uses the existing ssh connection. */
@@ -105,7 +107,7 @@ export const shellDialog = (state: AppState): Dialog | string => {
 /** A log that is read goes on in the present. */
 export const needsRecording = ({ mode, logs }: AppState): true | string => {
   if (mode.source === 'past') return true;
-  return mode.unrecorded ?? (logs === undefined || 'a log has no past here: {back} closes it first');
+  return mode.unrecorded ?? (logs === undefined || 'close the log first, with {back}');
 };
 
 /** After quitting, the outcome of a running action would not be seen. */
@@ -122,5 +124,5 @@ export const needsNoRunningAction = (state: AppState): true | string => {
 /** A key that may be part of typed text never confirms. The message names the key that does. */
 export const textIsNoYes = ({ ui: { dialog, unreadable } }: AppState): string => {
   const answer = isAnswerable({ dialog: dialog && { ...dialog, seen: askedOf(dialog) }, unreadable });
-  return answer === true ? '{confirm} is yes: this key may be part of a text' : answer;
+  return answer === true ? 'Press {confirm} to confirm. This key could be part of a typed text.' : answer;
 };

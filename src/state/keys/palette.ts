@@ -2,6 +2,7 @@
 
 import type { ActionTarget } from '../../model/action.ts';
 import { targetPhrase } from '../../model/actions/action-name.ts';
+import { REBOOT } from '../../model/actions/own-command.ts';
 import { isVerb } from '../../model/actions/verbs.ts';
 import { membersOf } from '../../model/lookup.ts';
 import { refOf } from '../../model/resource-ref.ts';
@@ -18,6 +19,7 @@ import { requestFor } from '../rollouts.ts';
 import { selectedSubject } from '../rows.ts';
 import type { AppState, ResourceId } from '../state.ts';
 import { subjectOf } from '../subjects.ts';
+import { jobRequest } from '../unit-commands.ts';
 import { availability, type Binding, bindingsOf, type Command, liveBindings, titleOf } from './bindings.ts';
 import type { Chord } from './chords.ts';
 import { needsNoRunningAction, needsRecording } from './conditions.ts';
@@ -28,6 +30,8 @@ type PaletteEntry = {
   readonly words: string;
   /** Kind of the entry, such as "view" or "service"; empty for an action. */
   readonly kind: string;
+  /** The title of a command that changes the cluster. `words` begins with it. */
+  readonly verb?: string;
   /** The key that does the same here. */
   readonly chord: Chord | undefined;
   readonly choice: Choice;
@@ -48,7 +52,7 @@ const subjectLabel = (id: ResourceId | undefined): string | undefined => {
 /** The words that join the title of a command with the name of its row, as in "logs of iam on node02". */
 const ROW_PHRASES: Partial<Record<Command, (title: string, row: string) => string>> = {
   logs: (title, row) => `${title} of ${row}`,
-  shell: (title, row) => `${title} on ${row}`,
+  shell: (title, row) => `${title} on ${row} (ssh)`,
   'what-if': (title, row) => `${title} ${row} stops`,
 };
 
@@ -69,20 +73,21 @@ const objectOf = (state: AppState, command: Command): string | undefined => {
 };
 
 const wordsOf = (state: AppState, binding: Binding): string => {
-  const own = ownOf(state, binding.command);
+  const own = binding.command === 'reboot' ? REBOOT : ownOf(state, binding.command);
   if (own !== undefined) return ownText(own, ownTargets(state, own));
+  if (binding.command === 'view-units') return `${binding.title} (top)`;
   return withRow(binding.command, titleOf(state, binding), objectOf(state, binding.command));
 };
 
 /** Entries for the keys that work here. */
 const keyEntries = (state: AppState): readonly PaletteEntry[] => {
   const live = liveBindings(state);
-  const verb = rowVerb(state);
+  const verb = jobRequest(state) ? 'act' : rowVerb(state);
   const entries = live
-    .filter(({ kind, command }) => kind !== 'move' && command !== verb)
+    .filter(({ kind, command }) => kind !== 'move' && (command === 'act' || command !== verb))
     // The key that acts is listed as the verb that it would run.
     .map((binding) =>
-      binding.command === 'act'
+      binding.command === 'act' && verb !== 'act'
         ? {
             ...binding,
             command: verb,
@@ -96,6 +101,7 @@ const keyEntries = (state: AppState): readonly PaletteEntry[] => {
         id: `${binding.command} ${words}`,
         words,
         kind: binding.kind === 'tab' || ['next-steps', 'impact'].includes(binding.command) ? 'view' : '',
+        verb: binding.risk && titleOf(state, binding),
         chord: binding.chords[0],
         choice: { kind: 'command', command: binding.command },
         // Unlike Ctrl-C, a chosen entry does not leave a running action behind.
@@ -137,9 +143,9 @@ const placeEntries = (state: AppState): readonly PaletteEntry[] => {
 
 /** Commands offered for targets other than the selected row. */
 const ELSEWHERE: Readonly<Record<ActionTarget['kind'], readonly Command[]>> = {
-  instance: ['restart', 'reload', 'logs', 'start', 'stop', 'reset-failed', 'rerun', 'what-if'],
+  instance: ['restart', 'reload', 'logs', 'start', 'stop', 'reset-failed', 'what-if'],
   step: ['rerun', 'logs'],
-  node: ['logs', 'shell', 'bring-up', 'restart', 'start', 'stop', 'reset-failed', 'what-if'],
+  node: ['logs', 'shell', 'reboot', 'bring-up', 'restart', 'start', 'stop', 'reset-failed', 'what-if'],
 };
 
 const elsewhereEntries = (state: AppState): readonly PaletteEntry[] => {
@@ -153,6 +159,7 @@ const elsewhereEntries = (state: AppState): readonly PaletteEntry[] => {
       id: `${command} ${words}`,
       words,
       kind: '',
+      verb: binding.risk && binding.title,
       chord: binding.chords[0],
       choice: { kind: 'command', command, on } as const,
       available: () => availability(withDetailOf(state, on), binding),
@@ -172,6 +179,10 @@ const elsewhereEntries = (state: AppState): readonly PaletteEntry[] => {
 /** Ranks equal matches: commands for the selected row first, then places, then commands for other targets. */
 const weightOf = ({ choice }: PaletteEntry): number =>
   choice.kind === 'command' ? (choice.on === undefined ? 1 : 0.7) : 0.85;
+
+/** Whether typed letters were found in the middle of a command's verb, as "top" is in "stop". Nobody means that. */
+const isAccident = ({ item: { verb = '' }, at: [first = 0] }: PaletteHit): boolean =>
+  first > 0 && first < verb.length && !' -'.includes(verb[first - 1] ?? '');
 
 /** The state as it would be without the palette. */
 const beneath = (state: AppState): AppState => withUi(state, { palette: undefined });
@@ -207,7 +218,7 @@ export const paletteHits = oncePerState((state): readonly PaletteHit[] => {
   const entries = [...near, ...far.filter(({ id }) => !shown.has(id))];
   return [
     ...timeHits(state, palette.text.trim()),
-    ...search(palette.text, entries, ({ words }) => words, weightOf),
+    ...search(palette.text, entries, ({ words }) => words, weightOf).filter((hit) => !isAccident(hit)),
   ];
 });
 
@@ -228,7 +239,8 @@ export const paletteEvent = (state: AppState, command: Command): AppEvent | unde
   }
   if (command !== 'palette-choose') return undefined;
   const entry = hits[index]?.item;
-  if (entry === undefined) return { kind: 'refused', reason: 'nothing found: type fewer or other letters' };
+  if (entry === undefined)
+    return { kind: 'refused', reason: 'Nothing matches. Type fewer or other letters.' };
   const available = entry.available();
   return available === true
     ? { kind: 'chosen', choice: entry.choice }

@@ -40,7 +40,7 @@ const whileIgnored = (state: AppState, chord: Chord): Resolution | undefined => 
         ? {
             kind: 'refused',
             command: 'cancel',
-            reason: `the confirmation is closed; ${chordLabel(chord)} counts again in a moment`,
+            reason: `The confirmation is closed. ${chordLabel(chord)} works again in a moment.`,
           }
         : undefined;
     default:
@@ -83,7 +83,7 @@ const eventOf = (state: AppState, chord: Chord, resolution: Resolution): AppEven
       return {
         kind: 'declined',
         ignored: isOfText(chord) ? 'text' : undefined,
-        notice: withKeyLabels(state, `Nothing runs: ${chordLabel(chord)} is no answer, {confirm} is yes`),
+        notice: withKeyLabels(state, 'Cancelled. Nothing was run. Only {confirm} confirms an action.'),
       };
     case 'refused':
       return { kind: 'refused', reason: resolution.reason };
@@ -110,28 +110,36 @@ const apart = (state: AppState, chord: Chord): readonly Chord[] =>
     : [chord];
 
 /** Presses one key. Returns false if the remaining keys of the chunk must be dropped. */
-const pressOne = (target: Target, chord: Chord, isFirst: boolean, isAlone: boolean): boolean => {
+const pressOne = (target: Target, chord: Chord, isAlone: boolean): boolean => {
   const state = target.getState();
   const resolution = resolve(state, chord);
   const command = resolution.kind === 'command' ? resolution.command : undefined;
-  if (command === 'palette-choose' && !isFirst) return false;
   const event: AppEvent | undefined =
     command === 'confirm' && !isAlone
-      ? { kind: 'refused', reason: withKeyLabels(state, 'other keys came with it: {confirm} alone is yes') }
+      ? {
+          kind: 'refused',
+          reason: withKeyLabels(
+            state,
+            'Nothing was run, because other keys arrived with {confirm}. Press it again.',
+          ),
+        }
       : eventOf(state, chord, resolution);
   if (event !== undefined) target.dispatch(event);
-  return command !== 'palette-choose' && !isNewConfirmation(target.getState().ui.dialog, state.ui.dialog);
+  // The confirmation of an action appears only when its plan is ready, so the keys after the choice were not meant for it.
+  const chosen =
+    event?.kind === 'chosen' && event.choice.kind === 'command' ? event.choice.command : undefined;
+  const isAction = bindingsOf(state).some((binding) => binding.command === chosen && binding.risk);
+  return !isAction && !isNewConfirmation(target.getState().ui.dialog, state.ui.dialog);
 };
 
 /**
  * Presses the chords of one chunk of input in turn, and drops the rest once a new confirmation opens. A yes counts only if
- * it is the chunk's only key: keys that arrive together were typed or pasted at an earlier screen. For the same reason,
- * only the first key of a chunk chooses a palette entry: the list must have been on screen.
+ * it is the chunk's only key: keys that arrive together were typed or pasted at an earlier screen.
  */
 export const press = (target: Target, chords: readonly Chord[]): void => {
-  for (const [index, chord] of chords.entries()) {
+  for (const chord of chords) {
     for (const one of apart(target.getState(), chord)) {
-      if (!pressOne(target, one, index === 0, chords.length === 1)) return;
+      if (!pressOne(target, one, chords.length === 1)) return;
     }
   }
 };

@@ -1,8 +1,9 @@
 /** Applies new log lines and keys to the logs view. */
 
 import { appendBatches, EMPTY_LOG } from '../../logs/buffer.ts';
-import { EVERY_PRIORITY, findRow } from '../../logs/filter-rows.ts';
+import { EVERY_PRIORITY, findRow, parseSearch } from '../../logs/filter-rows.ts';
 import type { LogBatches, LogMode, LogPart } from '../../logs/model.ts';
+import { lastTimeOfDay, parseClock } from '../../model/text/clock-time.ts';
 import { type Change, type Outcome, push, withoutTop, withUi } from '../outcome.ts';
 import { type AppState, frameOf, topFrame } from '../state.ts';
 import { footIndex, type LogSubject, type LogsState, logRows } from './state.ts';
@@ -11,6 +12,8 @@ import { runsOf, searchSubject } from './subject.ts';
 /** Rows kept over all nodes. Each node gets an equal share, but at least ROWS_PER_NODE. */
 const ROWS_KEPT = 8000;
 const ROWS_PER_NODE = 500;
+/** After a jump to a time, the log ends so much later, so that the whole minute is shown. */
+const AFTER_TIME_MS = 60_000;
 
 /** True while the logs view is on the stack. */
 const hasLogs = ({ ui }: AppState): boolean => ui.stack.some(({ view }) => view === 'logs');
@@ -31,6 +34,7 @@ export const startReading = (state: AppState, subject: LogSubject, mode: LogMode
   const session = state.logSessions + 1;
   const parts = mode === 'run' ? runParts(state, subject) : subject.parts;
   const before = state.logs;
+  const untilMs = mode === 'earlier' ? (subject.aroundMs ?? 0) + AFTER_TIME_MS : undefined;
   const logs: LogsState = {
     session,
     subject,
@@ -47,7 +51,7 @@ export const startReading = (state: AppState, subject: LogSubject, mode: LogMode
   };
   return {
     state: { ...state, logSessions: session, logs },
-    effects: [{ kind: 'open-logs', request: { session, mode, parts, text: subject.text } }],
+    effects: [{ kind: 'open-logs', request: { session, mode, parts, text: subject.text, untilMs } }],
   };
 };
 
@@ -101,12 +105,13 @@ export const takeBatches = (state: AppState, { session, batches, sources }: LogB
     (node) => state.facts.units.get(node),
     Math.max(ROWS_PER_NODE, share),
   );
-  return withLogs(state, {
+  const received = withLogs(state, {
     buffer,
     // A search cannot be paused: the matches of a slow node must not stay hidden.
-    ...(logs.mode === 'search' && logs.held !== undefined ? { held: buffer } : {}),
+    ...(['search', 'earlier'].includes(logs.mode) && logs.held !== undefined ? { held: buffer } : {}),
     ...(sources.size === 0 ? {} : { sources: new Map([...logs.sources, ...sources]) }),
   });
+  return logs.mode === 'earlier' ? atTime(received, logs.subject.aroundMs ?? 0) : received;
 };
 
 /** Rows of a page, as measured last. */
@@ -151,13 +156,36 @@ export const findMatch = (state: AppState, by: 1 | -1): Change => {
   const row = index === undefined ? undefined : rows[index];
   if (index === undefined || row === undefined) {
     const where = at < 0 ? '' : by < 0 ? ' above' : ' below';
-    return { state, effects: [], notice: `no line${where} with ${logs.search.text}` };
+    return { state, effects: [], notice: `No line${where} matches ${logs.search.text}` };
   }
   const page = pageRows(state);
   // A wrapped line takes several rows, so a page has no fixed number of log rows. The last row is always visible.
   const isInView = !logs.wrap && index < foot && index >= foot - page;
   const next = isInView ? foot : logs.wrap || index >= foot ? index + 1 : index + Math.ceil(page / 2);
   return standAt(state, logs, next, row.seq);
+};
+
+/** Marks the first row from this time on, in the middle of the view. */
+const atTime = (state: AppState, atMs: number): AppState => {
+  const rows = state.logs === undefined ? [] : logRows(state.logs);
+  const index = rows.findIndex(({ keyUs }) => keyUs >= atMs * 1000);
+  if (state.logs === undefined || index < 0) return state;
+  return standAt(state, state.logs, index + Math.ceil(pageRows(state) / 2), rows[index]?.seq);
+};
+
+/** Goes to the last moment with this time of day. The journals are read again if the lines of a node begin later. */
+const goToTime = (state: AppState, { mode, subject, buffer }: LogsState, ofDayMs: number): Change => {
+  const { nowMs, timeZone } = state;
+  const aroundMs = lastTimeOfDay(ofDayMs, { fromMs: 0, toMs: nowMs }, timeZone) ?? nowMs;
+  const journalRows = buffer.rows.filter((row) => row.kind === 'line' && row.line.file === undefined);
+  const byNode = [...Map.groupBy(journalRows, ({ node }) => node).values()];
+  const reachesBack = (rows: typeof journalRows): boolean => (rows[0]?.keyUs ?? Infinity) <= aroundMs * 1000;
+  // A node with few lines has sent all of its boot.
+  const isWhole = byNode.every((rows) => reachesBack(rows) || rows.length < ROWS_PER_NODE);
+  const isKept = mode !== 'earlier' && isWhole && byNode.some(reachesBack);
+  if (!isKept && mode !== 'search') return startReading(state, { ...subject, aroundMs }, 'earlier');
+  const moved = atTime(state, aroundMs);
+  return moved === state ? { state, effects: [], notice: 'No line was logged since that time.' } : moved;
 };
 
 /** Edits the text of the search. */
@@ -171,11 +199,14 @@ export const editSearch = (state: AppState, edit: (text: string) => string): App
 export const toggleFollow = (state: AppState, logs: LogsState): AppState =>
   logs.held === undefined ? standAt(state, logs, footIndex(logs)) : follow(state);
 
-/** Ends the input of the search, and goes to the last match. */
-export const keepSearch = (state: AppState, { mode, search }: LogsState): Change => {
-  if (mode === 'search') return searchNodes(state, search.text);
-  const kept = withLogs(state, { search: { ...search, typing: false } });
-  return search.text === '' ? withLogs(kept, { onlyFound: false }) : findMatch(kept, -1);
+/** Ends the input of the search, and goes to the last match. The text "@03:10" goes to that time instead. */
+export const keepSearch = (state: AppState, logs: LogsState): Change => {
+  const { text } = logs.search;
+  const ofDayMs = text.startsWith('@') ? parseClock(text.slice(1)) : undefined;
+  const kept = withLogs(state, { search: { text: ofDayMs === undefined ? text : '', typing: false } });
+  if (ofDayMs !== undefined && logs.subject.text !== '') return goToTime(kept, logs, ofDayMs);
+  if (logs.mode === 'search') return searchNodes(state, text);
+  return parseSearch(text).finder ? findMatch(kept, -1) : withLogs(kept, { onlyFound: false });
 };
 
 /** Clears the search. A search of all journals that has no text yet is closed. */

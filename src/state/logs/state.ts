@@ -13,6 +13,8 @@ export type LogSubject = {
   readonly why: string;
   /** The log consists of an action's runs, which do not change with later facts. */
   readonly isOfRun: boolean;
+  /** The time to go to, ms since the epoch. The journals are then read once, up to shortly after it. */
+  readonly aroundMs?: number;
   /** The text that the nodes search their journals for. */
   readonly text?: string;
 };
@@ -44,7 +46,8 @@ const rowsAsTheyCame = ({ held, buffer }: LogsState): readonly LogRow[] => (held
 export const logRows = (logs: LogsState): readonly LogRow[] =>
   filterRows(rowsAsTheyCame(logs), {
     priority: logs.priority,
-    only: logs.onlyFound ? logs.search.text : '',
+    search: logs.search.text,
+    isOnly: logs.onlyFound,
   });
 
 /** Number of `logRows` up to the lower edge of the view, including the last visible one. */

@@ -26,10 +26,7 @@ import { type Filter, filterOf } from './filter.ts';
 export type Guide = 'tee' | 'corner' | 'line' | 'blank';
 
 type RowCommon = {
-  /**
-   * Does not change with the cluster's state: `level:1`, `service:chainfire`, `instance:chainfire@node01`,
-   * `summary:ok`.
-   */
+  /** Does not change with the cluster's state: `level:1`, `service:chainfire`, `instance:chainfire@node01`. */
   readonly id: string;
   readonly depth: number;
   readonly foldable: boolean;
@@ -65,11 +62,7 @@ export type TreeRow =
       readonly state?: StepState;
     })
   /** A node that is itself a cause. */
-  | (RowCommon & { readonly kind: 'node'; readonly node: NodeState })
-  | (RowCommon & {
-      readonly kind: 'summary';
-      readonly text: string;
-    });
+  | (RowCommon & { readonly kind: 'node'; readonly node: NodeState });
 
 export type ServiceRow = Extract<TreeRow, { readonly kind: 'service' }>;
 
@@ -159,7 +152,6 @@ export type TreeInput = {
   readonly kept?: string;
   /** Filter text, parsed by filter.ts; empty shows all. */
   readonly filter: string;
-  readonly onlyBroken: boolean;
 };
 
 const serviceText = (service: Service, state: ServiceState): string =>
@@ -196,20 +188,16 @@ const consider = (
   const { healthy = [], other = [] } = Object.groupBy(hits, ({ verdict }) =>
     verdict === 'ok' ? 'healthy' : 'other',
   );
-  const shown = input.onlyBroken ? other : hits.length > IN_ORDER_MAX ? [...other, ...healthy] : hits;
+  const shown = hits.length > IN_ORDER_MAX ? [...other, ...healthy] : hits;
   return { service, state, instances, shown, opened: !isHit };
 };
 
-/** The services that pass the filter. `hidden`: how many healthy ones of them `onlyBroken` hides. */
-const select = (input: TreeInput) => {
+/** The services that pass the filter. */
+const select = (input: TreeInput): readonly Candidate[] => {
   const { topology, inventory } = input.cluster;
   const matches = filterOf(input.filter);
   const tagsOf = new Map(inventory.nodes.map(({ name, tags }) => [name, tags]));
-  const all = topology.services.flatMap((service) => consider(service, input, tagsOf, matches) ?? []);
-  const isHealthy = ({ opened, shown, state }: Candidate) =>
-    opened ? shown.length === 0 : state.verdict === 'ok';
-  const candidates = input.onlyBroken ? all.filter((one) => !isHealthy(one)) : all;
-  return { candidates, hidden: all.length - candidates.length };
+  return topology.services.flatMap((service) => consider(service, input, tagsOf, matches) ?? []);
 };
 
 const levelBranches = (layout: Layout, candidates: readonly Candidate[]): readonly Branch[] =>
@@ -278,7 +266,7 @@ const stepRows = ({ cluster, filter, kept }: TreeInput): StepRow[] => {
 
 /** All rows of the home view, top to bottom. Row ids are unique and do not depend on verdicts. */
 export const treeRows = (input: TreeInput): readonly TreeRow[] => {
-  const { candidates, hidden } = select(input);
+  const candidates = select(input);
   const steps = stepRows(input);
   const nodes = input.cluster.services.size === 0 ? [] : nodeRows(input);
   if (input.mode === 'instances') return [...candidates.flatMap(instanceRows), ...steps, ...nodes];
@@ -291,10 +279,7 @@ export const treeRows = (input: TreeInput): readonly TreeRow[] => {
     input.mode === 'levels' ? levelBranches(layout, candidates) : dependencyBranches(layout, drawn);
   const nested = flatten(branches, input.mode);
   // A step whose service has no row stands at the end.
-  const rows = [...nested, ...steps.filter((step) => !nested.some(({ id }) => id === step.id)), ...nodes];
-  if (hidden === 0) return rows;
-  const text = rows.length === 0 ? `all ${hidden} ok` : `${hidden} more ok`;
-  return [...rows, { kind: 'summary', id: 'summary:ok', ...PLAIN_ROOT, text }];
+  return [...nested, ...steps.filter((step) => !nested.some(({ id }) => id === step.id)), ...nodes];
 };
 
 const rowVerdict = (row: TreeRow): Verdict | undefined => {
@@ -309,8 +294,6 @@ const rowVerdict = (row: TreeRow): Verdict | undefined => {
       return row.state && 'blocked';
     case 'level':
       return row.folded ? row.level.verdict : undefined;
-    case 'summary':
-      return undefined;
   }
 };
 

@@ -59,8 +59,8 @@ const ActionDetails = ({ action }: { readonly action: Action }) => {
         </Field>
       ))}
       <Field label="affected">{action.plan.takesAlong.map(unitLabel).join(', ')}</Field>
-      <Field label="started">{action.plan.starts.map(unitLabel).join(', ')}</Field>
-      <Field label={isUnsent ? 'asked' : 'sent'}>{timesText(state, action)}</Field>
+      <Field label="also started">{action.plan.starts.map(unitLabel).join(', ')}</Field>
+      <Field label={isUnsent ? 'requested' : 'sent'}>{timesText(state, action)}</Field>
       <Field label="by">{action.from}</Field>
       <RunLog action={action} />
     </>
@@ -73,14 +73,14 @@ const WAITING: Readonly<Record<StepRole, string>> = {
   down: 'down',
   alone: 'isolated leader',
   follower: 'follower',
-  leader: 'leader now, goes last',
+  leader: 'leader, so it is last',
   plain: '',
 };
 
 type RolloutProps = { readonly rollout: Rollout };
 
 const stepSummary = (action: Action | undefined): string => {
-  if (action === undefined) return 'begins';
+  if (action === undefined) return 'starting';
   return action.phase === 'running' ? 'command running' : action.words;
 };
 
@@ -131,7 +131,7 @@ const RolloutDetails = ({ rollout }: RolloutProps) => (
   <>
     <RolloutSteps rollout={rollout} />
     <Field label="order">{rollout.plan.why}</Field>
-    <Field label="begun">{timesText(useAppState(), rollout)}</Field>
+    <Field label="started">{timesText(useAppState(), rollout)}</Field>
     <Field label="ran">{rollout.steps[0]?.plan.commandLines.join('; ')}</Field>
   </>
 );

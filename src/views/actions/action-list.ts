@@ -9,12 +9,12 @@ import { selectedRollout } from '../../state/rows.ts';
 import type { AppState } from '../../state/state.ts';
 import { rolloutTone, rolloutVerdict } from '../verdict-words.ts';
 
-/** Returns "0:24 of about 0:30" for a single action, or "1 of 3" for several steps; empty if there is no progress to show. */
+/** Returns "0:24 of about 0:30" for a single action, or "1 of 3 finished" for several steps; empty if there is no progress to show. */
 const progressText = (rollout: Rollout, nowMs: number): string => {
   const { plan, state, steps, startedAtMs } = rollout;
   const single = singleActionOf(rollout);
   if (state === 'done' || single?.phase === 'waiting') return '';
-  if (single === undefined) return `${endedStepCount(rollout)} of ${steps.length}`;
+  if (single === undefined) return `${endedStepCount(rollout)} of ${steps.length} finished`;
   const expected = plan.expectedMs === 0 ? '' : ` of about ${formatElapsed(plan.expectedMs)}`;
   return `${formatElapsed(nowMs - startedAtMs)}${expected}`;
 };

@@ -16,9 +16,13 @@ const alongText = (units: readonly string[], verb: string, names: Names): string
 
 const withIt = (plan: Plan, units: readonly string[], verb: string, names: Names): readonly Entry[] => {
   // The sentences about side effects may name other units.
-  const nothing = plan.effects === undefined ? 'no other unit is affected' : 'only what is named below';
+  const nothing =
+    plan.effects === undefined ? 'No other units are affected' : 'Only the units named below are affected';
   const took = verbs[plan.verb].leavesDown ? '' : tookText(plan);
-  return plainWhen('with it', `${units.length === 0 ? nothing : alongText(units, verb, names)}${took}`);
+  return plainWhen(
+    'effect',
+    `${units.length === 0 ? nothing : `${alongText(units, verb, names)}, too`}.${took}`,
+  );
 };
 
 /** Units that require these and are down: the action does not start them. */
@@ -39,9 +43,9 @@ const undoText = ({ takesAlong, target, unit, hazards, effects }: Plan): string 
 
 const THEN = {
   'reset-failed': 'you can start it again: it does not start by itself',
-  reload: 'it is told to read its configuration again; a bad one may end it',
+  reload: 'it reads its configuration again, and may exit if that is invalid',
   'daemon-reload': 'systemd reads all unit files of the node again; nothing restarts',
-  thaw: 'its processes go on where they were stopped; nothing restarts',
+  thaw: 'its processes continue where they were stopped; nothing restarts',
   kill: 'its processes end without cleaning up; it comes back only if its unit has Restart=',
 } as const;
 
@@ -49,10 +53,11 @@ const THEN = {
 export const alongEntries = (rollout: RolloutPlan, topology: Topology, detail: Detail): readonly Entry[] => {
   const names: Names = (units) => unitsText(units, topology, detail);
   const plan = singlePlanOf(rollout);
+  if (rollout.own?.reboots) return plainWhen('effect', 'Everything on a node stops while it reboots.');
   if (plan === undefined) {
     const units = [...new Set(rollout.steps.flatMap((step) => step.plan.takesAlong))];
     const effect = rollout.verb === 'kill' ? 'may stop' : rollout.verb === 'stop' ? 'stop' : 'restart';
-    return units.length === 0 ? [] : plainWhen('with it', alongText(units, effect, names));
+    return units.length === 0 ? [] : plainWhen('effect', `${alongText(units, effect, names)}, too.`);
   }
   const { verb, takesAlong, starts } = plan;
   switch (verb) {
@@ -64,7 +69,7 @@ export const alongEntries = (rollout: RolloutPlan, topology: Topology, detail: D
         ...withIt(plan, takesAlong, 'restart', names),
         ...plainWhen(
           'if it fails',
-          isRisky ? `${alongText(takesAlong, 'stay', names)} stopped: bring up the node then` : undefined,
+          isRisky ? `${alongText(takesAlong, 'stay', names)} stopped until you bring up the node` : undefined,
         ),
         ...leavesEntries(plan, names),
       ];
@@ -81,7 +86,7 @@ export const alongEntries = (rollout: RolloutPlan, topology: Topology, detail: D
     case 'kill':
       return [...plainWhen('then', THEN.kill), ...withIt(plan, takesAlong, 'may stop', names)];
     case 'bring-up':
-      return starts.length === 0 ? [] : plainWhen('starts', `${names(starts)}${tookText(plan)}`);
+      return starts.length === 0 ? [] : plainWhen('starts', `${names(starts)}.${tookText(plan)}`);
     default:
       return plainWhen('then', THEN[verb]);
   }

@@ -11,7 +11,7 @@ import { reasonText } from '../../diagnose/reasons/text.ts';
 import { saferThan, saferThanAll } from '../../diagnose/steps/alternatives.ts';
 import { skippedText, startLimitWarning, startWarning } from '../../diagnose/steps/start-warnings.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
-import type { Plan, QuorumForecast, Verb } from '../../model/action.ts';
+import type { Plan, QuorumForecast } from '../../model/action.ts';
 import { actionName, pendingText, unitLabel } from '../../model/actions/action-name.ts';
 import { rightsDoubt } from '../../model/actions/permissions.ts';
 import { singlePlanOf } from '../../model/actions/rollouts.ts';
@@ -35,34 +35,34 @@ type PlanDialog = Pick<ActionDialog, 'plan' | 'chosen' | 'recent' | 'wasRefused'
 /** More units than this fill a small screen. */
 const MANY = 3;
 
-/** "chainfire 3 → 2 → 3": now, meanwhile and afterwards. A number that stays is said once. */
-const votesText = ({ service, now, during, after }: QuorumForecast): string =>
-  `${service} ${[now, during, after].filter((votes, at, all) => votes !== all[at - 1]).join(' → ')}`;
+/** "3 votes now, 2 meanwhile and 3 afterwards". A number that stays the same is left out. */
+const votesText = ({ now, during, after }: QuorumForecast): string =>
+  sentenceList([
+    `${plural(now, 'vote')} now`,
+    ...(during === now || during === after ? [] : [`${during} meanwhile`]),
+    ...(after === now && during === now ? [] : [`${after} afterwards`]),
+  ]);
 
-export const forecastEntry = (
-  forecast: QuorumForecast,
-  verb: Verb,
-  isBrief: boolean,
-): Omit<Entry, 'label'> => {
-  const { service, expected, needed, now, during, after, breaks, doubt, away = [] } = forecast;
-  const of = (votes: number): string => `${votes}/${expected}`;
-  const isLost = now < needed;
-  const elsewhere =
-    away.length === 0 ? '' : `; ${sentenceList(away)} ${away.length === 1 ? 'is' : 'are'} down, too`;
+const outlookOf = ({ needed, now, after, breaks, doubt }: QuorumForecast): string => {
+  if (doubt !== undefined && !breaks) return 'NOT SURE';
+  if (now < needed) return after >= needed ? 'regained' : 'already lost';
+  return breaks ? 'LOST' : 'holds';
+};
+
+/** "holds for chainfire: 3 votes now, 2 meanwhile and 3 afterwards; 2 needed". */
+export const forecastEntry = (forecast: QuorumForecast, names = forecast.service): Omit<Entry, 'label'> => {
+  const { needed, now, during, breaks, doubt, away = [] } = forecast;
   const isUnsure = doubt !== undefined && !breaks;
-  const tone = (breaks && during < now) || isUnsure ? 'flag' : 'plain';
-  if (verb === 'start' && !isBrief) {
-    const holds = after < needed ? `still BELOW ${needed}` : isLost ? 'regained' : 'holds';
-    const phrase = `${service}${isLost ? ' lost:' : ''} now ${of(now)} · after ${of(after)} ${holds}, ${needed} needed`;
-    return { text: `${phrase}${elsewhere}`, tone };
-  }
-  const how = isUnsure ? 'NOT SURE' : isLost ? 'already lost' : breaks ? `BELOW ${needed}` : 'holds';
-  const isBack = isLost && after >= needed;
-  const outlook = isUnsure ? how : `quorum ${isBack ? 'regained' : breaks && !isLost ? 'LOST' : how}`;
-  const phrase = isBrief
-    ? `${outlook}: ${votesText(forecast)} (${needed} needed)`
-    : `${service}${isLost ? ' lost:' : ''} now ${of(now)} · during ${of(during)}${isLost ? '' : ` ${how}`} · after ${of(after)}, ${needed} needed`;
-  return { text: `${phrase}${elsewhere}${isUnsure ? `; ${doubt}` : ''}`, tone };
+  const parts = [
+    `${outlookOf(forecast)} for ${names}: ${votesText(forecast)}`,
+    `${needed} needed`,
+    away.length > 0 && `${sentenceList(away)} ${away.length === 1 ? 'is' : 'are'} down, too`,
+    isUnsure && doubt,
+  ];
+  return {
+    text: parts.filter(Boolean).join('; '),
+    tone: (breaks && during < now) || isUnsure ? 'flag' : 'plain',
+  };
 };
 
 type StatusText = { readonly words: readonly string[]; readonly tone: Tone };
@@ -98,7 +98,7 @@ const statusText = (plan: Plan, state: AppState): StatusText => {
 const nowEntry = (plan: Plan, chosen: string | undefined, state: AppState): Entry => {
   const { words, tone } = statusText(plan, state);
   const now = words.filter((word) => word !== '').join(', ');
-  return { label: 'now', text: chosen === undefined ? now : `${now} · ${chosen}`, tone };
+  return { label: 'state', text: chosen === undefined ? now : `${now} · ${chosen}`, tone };
 };
 
 const leftDownEntries = (plan: Plan): readonly Entry[] =>
@@ -131,27 +131,14 @@ const concurrentEntries = (quorum: readonly QuorumForecast[], { services }: Clus
   return listed('', phrase === undefined ? [] : [phrase], 'degraded');
 };
 
-const quorumEntries = (
-  plan: Pick<Plan, 'quorum' | 'verb'>,
-  cluster: Cluster,
-  isBrief: boolean,
-): readonly Entry[] => {
-  const needed = plan.quorum[0]?.needed;
-  const isPlain = (one: QuorumForecast): boolean =>
-    one.needed === needed && one.now >= needed && !one.breaks && (one.doubt ?? one.away) === undefined;
-  const concurrent = concurrentEntries(plan.quorum, cluster);
-  if (isBrief && needed !== undefined && plan.quorum.every(isPlain))
-    return [
-      ...plainWhen('votes', `${plan.quorum.map(votesText).join('   ')}   (${needed} needed)`),
-      ...concurrent,
-    ];
-  const forecasts = plan.quorum.map(
-    (forecast, index): Entry => ({
-      label: index === 0 ? 'votes' : '',
-      ...forecastEntry(forecast, plan.verb, isBrief),
-    }),
-  );
-  return [...forecasts, ...concurrent];
+/** Groups with the same forecast share an entry. */
+const quorumEntries = (quorum: readonly QuorumForecast[], cluster: Cluster): readonly Entry[] => {
+  const alike = [...Map.groupBy(quorum, (one) => forecastEntry(one, '').text).values()];
+  const forecasts = alike.flatMap((same, index): Entry | [] => {
+    const names = sentenceList(same.map(({ service }) => service));
+    return same[0] ? { label: index === 0 ? 'quorum' : '', ...forecastEntry(same[0], names) } : [];
+  });
+  return [...forecasts, ...concurrentEntries(quorum, cluster)];
 };
 
 /** Members that nobody watches may keep the quorum, so no loss is forecast. That is no promise to users. */
@@ -159,18 +146,19 @@ const isQuorumAtStake = ({ risk, quorum }: Pick<Plan, 'risk' | 'quorum'>): boole
   (risk?.kind === 'quorum' || risk?.kind === 'unknown-votes') &&
   quorum.every(({ now, needed }) => now >= needed);
 
-/** "notice nothing" is a claim: it needs a healthy cluster, a known purpose of its services, and a plan without a risk. */
+/** "No impact" is a claim: it needs a healthy cluster, a known purpose of its services, and a plan without a risk. */
 const usersEntries = (plan: Pick<Plan, 'users' | 'risk' | 'quorum'>, cluster: Cluster): readonly Entry[] => {
   if (plan.users.length > 0) return listed('users', plan.users, 'flag');
-  if (isQuorumAtStake(plan)) return plainWhen('users', 'not known: the quorum may be lost', 'flag');
+  if (isQuorumAtStake(plan))
+    return plainWhen('users', 'The impact is not known, because the quorum may be lost.', 'flag');
   const isSure = plan.risk === undefined && cluster.verdict === 'ok' && cluster.capabilities.length > 0;
-  return plainWhen('users', isSure ? 'notice nothing' : 'no new loss is expected');
+  return plainWhen('users', isSure ? 'No impact is expected.' : 'No further impact is expected.');
 };
 
 /** Why the plan may not run, or that a refused plan may run by now. */
 const mayRunEntries = ({ plan, wasRefused }: PlanDialog): readonly Entry[] =>
   wasRefused === true && plan.refusals.length === 0
-    ? [{ label: 'possible', text: 'now: the reason for the refusal is gone', tone: 'ok' }]
+    ? [{ label: 'allowed', text: 'The reason for the refusal is gone.', tone: 'ok' }]
     : listed('refused', plan.refusals, 'down');
 
 /** Names a start limit that a command of the plans clears. It is no warning, so it stands after votes and users. */
@@ -204,7 +192,7 @@ const delayEntries = (plan: Plan, facts: ClusterFacts): readonly Entry[] => {
   ];
 };
 
-/** "/etc/haproxy/haproxy.cfg is newer than the process on node01, node02"; usually undefined. */
+/** "/etc/haproxy/haproxy.cfg is newer than the running process on node01, node02"; usually undefined. */
 const untriedText = (plans: readonly Plan[], cluster: Cluster): string | undefined => {
   const affected = plans.filter((plan) => untriedFiles(cluster, plan).length > 0);
   const nodes = listNodes([...new Set(affected.map(({ target }) => target.node))]);
@@ -213,7 +201,7 @@ const untriedText = (plans: readonly Plan[], cluster: Cluster): string | undefin
   );
   const files =
     others.length === 0 ? `${first} is` : `${first} and ${plural(others.length, 'other file')} are`;
-  return first && `${files} newer than the process on ${nodes}`;
+  return first && `${files} newer than the running process on ${nodes}`;
 };
 
 export const warningEntries = (plans: readonly Plan[], cluster: Cluster): readonly Entry[] => [
@@ -228,14 +216,12 @@ export const entriesOf = (dialog: PlanDialog, state: AppState, detail: Detail): 
   const isBrief = detail === 'brief';
   const plans = plan.steps.map((step) => step.plan);
   const single = singlePlanOf(plan);
-  // The votes of a fix fall and rise like those of a restart.
-  const verb = plan.verb === 'fix' ? 'restart' : plan.verb;
   const safer = single ? saferThan(single, cluster) : saferThanAll(plans, cluster);
   return [
     ...mayRunEntries(dialog),
-    ...(verbs[verb].interrupts || !single ? usersEntries(plan, cluster) : []),
+    ...(!single || verbs[single.verb].interrupts ? usersEntries(plan, cluster) : []),
     ...listed('hazard', [...new Set(plans.flatMap(({ hazards = [] }) => hazards))], 'flag'),
-    ...quorumEntries({ ...plan, verb }, cluster, isBrief),
+    ...quorumEntries(plan.quorum, cluster),
     ...(single ? unitsEntry(single, state) : []),
     ...skipEntries(plans),
     ...warningEntries(plans, cluster),

@@ -35,7 +35,7 @@ export const cutTo = (
   const pages = Math.ceil(body.length / size);
   const from = (((page % pages) + pages) % pages) * size;
   const left = body.length - from - size;
-  const more = left > 0 ? `${plural(left, 'more line')}: ${key}` : `end: ${key} shows the start`;
+  const more = left > 0 ? `${key} shows ${plural(left, 'more line')}` : `${key} returns to the start`;
   return [...body.slice(from, from + size), ...plainWhen('', more, 'key'), ...foot].slice(0, space);
 };
 
@@ -59,7 +59,7 @@ export const promptFor = (dialog: Dialog, columns: number): Prompt => {
   const { refusals, typed: name, risk } = dialog.plan;
   if (refusals.length > 0) return { kind: 'refused' };
   if (name === undefined) return { kind: 'yes-or-no' };
-  const words = `Type ${name} to go on:`;
+  const words = `Type ${name} to continue:`;
   const sentence = risk === undefined ? '' : riskWords(risk).sentence;
   // The caret needs a column, too.
   const isBeside = sentence === '' || width(`${sentence} ${words} ${name}`) < columns;
@@ -101,11 +101,19 @@ const STEERS: Readonly<
 
 const maintenanceEntries = (dialog: MaintenanceDialog): readonly Entry[] => {
   const { scopes, forMs } = maintenanceRequest(dialog);
-  if (forMs === undefined) return [{ label: 'then', text: 'its faults page again', tone: 'plain' }];
-  const what = scopes.every(({ runs }) => runs) ? 'this failure, not the next one' : 'its faults';
+  if (forMs === undefined)
+    return [{ label: 'effect', text: 'Its faults cause notifications again.', tone: 'plain' }];
+  const what = scopes.every(({ runs }) => runs) ? 'this one failure' : 'its faults';
   return [
-    { label: 'silences', text: `${what}; never a lost quorum or service`, tone: 'plain' },
-    ...plainWhen('lasts', `${formatAge(forMs)}; for another time, type it first: 3h kernel`),
+    {
+      label: 'silences',
+      text: `notifications about ${what}, unless a quorum or a whole service is lost`,
+      tone: 'plain',
+    },
+    ...plainWhen(
+      'lasts',
+      `${formatAge(forMs)}; for another duration, begin the reason with it, as in "3h kernel update"`,
+    ),
   ];
 };
 
@@ -145,7 +153,7 @@ const wrapEntry = ({ label, text, tone }: Entry, columns: number): readonly Entr
 
 /** The index after the refusals, the impact on users, the hazards and the votes, with which every confirmation begins. */
 const warningsEnd = (entries: readonly Entry[]): number =>
-  entries.findIndex(({ label }) => !['', 'refused', 'possible', 'users', 'hazard', 'votes'].includes(label));
+  entries.findIndex(({ label }) => !['', 'refused', 'allowed', 'users', 'hazard', 'quorum'].includes(label));
 
 /** Whoever asks for all commands finds them right below the refusals, users, hazards and votes. */
 const commandsEarly = (entries: readonly Entry[]): readonly Entry[] => {
@@ -191,7 +199,7 @@ export const confirmationFor = (
   // A command that cannot stand on every page is on the last one.
   const mustRead = foot.length < pinned ? all.length : Math.min(body.length, warningsEnd(all));
   const isRead = all.length <= space || (Math.max(0, page) + 1) * pageRows >= mustRead;
-  const readOn = isRead ? undefined : `read the rest first: ${moreKey}`;
+  const readOn = isRead ? undefined : `Read the rest first: press ${moreKey}.`;
   const unreadable = free < 1 ? 'the terminal is too small to show the confirmation' : readOn;
   return { rows, columns, labelColumns, height: Math.min(all.length, space), prompt, unreadable };
 };

@@ -29,10 +29,10 @@ export const unitsText = (units: readonly string[], topology: Topology, detail: 
 
 /** Most steps have no documented duration, because they are quick. */
 export const tookText = ({ expectedMs }: Pick<Plan, 'expectedMs'>): string =>
-  expectedMs === 0 ? '' : `, about ${spanText(expectedMs)}`;
+  expectedMs === 0 ? '' : ` It takes about ${spanText(expectedMs)}.`;
 
 /** `10 s`, `3 min`. */
-const spanText = (ms: number): string =>
+export const spanText = (ms: number): string =>
   ms < 120_000 ? `${Math.round(ms / 1000)} s` : `${Math.round(ms / 60_000)} min`;
 
 export const listed = (label: string, texts: readonly string[], tone: Tone): readonly Entry[] =>

@@ -12,15 +12,14 @@ import type { Topology } from '../../model/topology.ts';
 import { stepText } from '../frame/story.tsx';
 import { type Detail, type Entry, listed, NAMED_MAX, plainWhen, tookText, unitsText } from './entry.ts';
 
-/** "1 node02 follower  2 node03 follower  3 node01 leader, last"; targets that run side by side share a number. */
+/** "1. node02 (follower)  2. node01 (leader)"; targets that run side by side share a number. */
 const orderText = (plan: RolloutPlan): string => {
   const { steps, gated, batch } = plan;
   const named = steps.slice(0, NAMED_MAX);
   const one = ({ plan: { target }, role }: PlannedStep, index: number): string => {
-    const number = gated ? `${Math.floor(index / batch) + 1} ` : '';
+    const number = gated ? `${Math.floor(index / batch) + 1}. ` : '';
     const hasRole = role !== 'plain';
-    const last = gated && role === 'leader' && index === steps.length - 1 ? ', last' : '';
-    return `${number}${stepLabel(plan, target)}${hasRole ? ` ${role === 'alone' ? 'isolated leader' : role}` : ''}${last}`;
+    return `${number}${stepLabel(plan, target)}${hasRole ? ` (${role === 'alone' ? 'isolated leader' : role})` : ''}`;
   };
   const more = steps.length - named.length;
   const all = [...named.map(one), ...(more > 0 ? [`${more} more`] : [])];
@@ -33,7 +32,7 @@ const stageTexts = ({ steps }: RolloutPlan, topology: Topology): readonly string
     const named = some
       .slice(0, NAMED_MAX)
       .map(({ plan, role }) => `${stepText(topology, plan)}${role === 'leader' ? ' (leader)' : ''}`);
-    return `${stage} ${named.join(' · ')}${some.length > NAMED_MAX ? ` · ${some.length - NAMED_MAX} more` : ''}`;
+    return `${stage}. ${named.join(' · ')}${some.length > NAMED_MAX ? ` · ${some.length - NAMED_MAX} more` : ''}`;
   });
 
 /** Says in which state a fix leaves the cluster, what it leaves to a person, and which further units it starts. */
@@ -41,8 +40,8 @@ const fixEntries = (plan: RolloutPlan, cluster: Cluster, detail: Detail): readon
   const broken = causesLeft(cluster, plan).map(({ where }) => where);
   const result =
     broken.length === 0
-      ? plainWhen('then', 'nothing is down, if every step works')
-      : plainWhen('then', `still broken: ${listNames(broken)}`, 'degraded');
+      ? plainWhen('result', 'If every step works, nothing is down afterwards.')
+      : plainWhen('result', `This does not fix ${listNames(broken)}.`, 'degraded');
   // The order names the services of a bring-up.
   const unnamed = plan.steps.filter((step) => detail === 'full' || step.plan.verb !== 'bring-up');
   const starts = [...new Set(unnamed.flatMap((step) => step.plan.starts))];
@@ -52,7 +51,7 @@ const fixEntries = (plan: RolloutPlan, cluster: Cluster, detail: Detail): readon
   const more = others.length === 0 ? '' : `, and ${others.length} more`;
   return [
     ...(plan.steps.length === 0 ? [] : result),
-    ...plainWhen('manual', manual && `${manual.words} (${manual.why})${more}`, 'degraded'),
+    ...plainWhen('for you', manual && `${manual.words} (${manual.why})${more}`, 'degraded'),
     ...plainWhen('starts', starts.length === 0 ? undefined : unitsText(starts, cluster.topology, detail)),
   ];
 };
@@ -75,28 +74,30 @@ const hasSharedStage = ({ steps }: RolloutPlan): boolean => (steps.at(-1)?.stage
 const waitText = (plan: RolloutPlan, detail: Detail): string => {
   const { verb, gateMs } = plan;
   if (verb === 'fix') {
-    const failure = 'goes on if a start fails';
+    const failure = 'The fix continues if a start fails.';
     return detail === 'brief'
       ? failure
-      : `each step waits for lower numbers; a step that is not needed at its turn is passed over; ${failure}`;
+      : `Each step waits for those with lower numbers, and is skipped if it is no longer needed. ${failure}`;
   }
-  if (detail === 'brief') return 'stops at the first failure';
-  return `each one waits until the one before is healthy, all quorums have their votes and nothing new is broken; stops at the first failure, or after waiting ${formatAge(gateMs)}`;
+  if (detail === 'brief') return 'It stops at the first failure.';
+  return `Each one waits until the previous one is healthy, all quorums have their votes and nothing new is broken. It stops at the first failure, or after waiting ${formatAge(gateMs)}.`;
 };
 
 const batchText = (plan: RolloutPlan): string => {
   const { gated, batch, steps } = plan;
   const about = tookText(plan);
-  if (!gated) return `all at once${about}`;
-  if (hasSharedStage(plan)) return `steps on one line run in parallel${about}`;
-  return `${batch === 1 ? 'one' : Math.min(batch, steps.length)} at a time${about}`;
+  if (!gated) return `All at once.${about}`;
+  if (hasSharedStage(plan)) return `Steps on the same line run in parallel.${about}`;
+  return `${batch === 1 ? 'One' : Math.min(batch, steps.length)} at a time.${about}`;
 };
 
 /** Says how many steps run at a time, and what the rollout waits for between them. */
 export const paceEntries = (plan: RolloutPlan, detail: Detail): readonly Entry[] => {
   const waits = plan.gated && plan.steps.length > 1 && waitText(plan, detail);
   return plainWhen(
-    'pace',
-    [batchText(plan), detail === 'full' && plan.why, waits].filter(Boolean).join('; '),
+    'timing',
+    [batchText(plan), detail === 'full' && plan.why && `Order: ${plan.why}.`, waits]
+      .filter(Boolean)
+      .join(' '),
   );
 };

@@ -58,13 +58,13 @@ const certificateTone = (notAfterMs: number, nowMs: number, warnMs: number): Ton
   return notAfterMs - nowMs <= warnMs ? 'degraded' : 'plain';
 };
 
-/** "ends in 89 d (2027-02-20)", "ENDED 3 d ago (…)". */
+/** "expires in 89 d (2027-02-20)", "EXPIRED 3 d ago (…)". */
 const certificateEnd = (notAfterMs: number, nowMs: number): string => {
   const date = formatDate(notAfterMs);
   const left = notAfterMs - nowMs;
   return left <= 0
-    ? `ENDED ${formatAge(-left)} ago (${date})`
-    : `ends in ${left < 2 * DAY_MS ? formatAge(left) : `${Math.floor(left / DAY_MS)} d`} (${date})`;
+    ? `EXPIRED ${formatAge(-left)} ago (${date})`
+    : `expires in ${left < 2 * DAY_MS ? formatAge(left) : `${Math.floor(left / DAY_MS)} d`} (${date})`;
 };
 
 /** The error of a failed poll, with as much of the body as fits on two lines. */
@@ -75,10 +75,14 @@ const failureText = (result: ProbeResult, columns: number): string => {
   return clip(`${failure.detail} ${body}`.trim(), 2 * columns - 10);
 };
 
-/** The check's schedule and thresholds, own or default: "every 2 s, within 1.5 s, fails after 2". */
+/** The check's schedule and thresholds, own or default: "every 2 s, timeout 1.5 s, down after 2 failures". */
 const paceItems = ({ options }: AppState, { target }: CheckFacts): readonly string[] => {
   const { intervalMs, timeoutMs, fall } = scheduleOf(target.spec, options);
-  return [`every ${formatSpan(intervalMs)}`, `within ${formatSpan(timeoutMs)}`, `fails after ${fall}`];
+  return [
+    `every ${formatSpan(intervalMs)}`,
+    `timeout ${formatSpan(timeoutMs)}`,
+    `down after ${plural(fall, 'failure')}`,
+  ];
 };
 
 const SPARK_COLUMNS = 24;
@@ -114,14 +118,14 @@ const Failures = ({ facts: { firstFailure, lastFailure, lastOk, failuresInRow } 
   return failuresInRow > 0 ? (
     <>
       <Field label="fails since">{`${clock(firstFailure)}, ${ago(firstFailure)}`}</Field>
-      <Field label="first">{first !== last && first}</Field>
+      <Field label="first error">{first !== last && first}</Field>
       <Field label="last good">{lastOk && `${clock(lastOk)}, ${ago(lastOk)}`}</Field>
     </>
   ) : (
     <>
       <Field label="failed">{`${clock(firstFailure)} to ${clock(lastFailure)}, for ${duration}, ${ago(lastFailure)}`}</Field>
-      <Field label="first">{first}</Field>
-      <Field label="last">{last !== first && last}</Field>
+      <Field label="first error">{first}</Field>
+      <Field label="last error">{last !== first && last}</Field>
     </>
   );
 };
@@ -139,7 +143,7 @@ const Latency = ({ facts: { history, target } }: Props) => {
         label=""
         items={[
           ...(worstMs > 0 ? [`at most ${formatLatency(worstMs)} in ${plural(polls.length, 'poll')}`] : []),
-          `slow from ${formatLatency(target.spec.slowMs ?? DEFAULT_SLOW_MS)}`,
+          `counts as slow from ${formatLatency(target.spec.slowMs ?? DEFAULT_SLOW_MS)}`,
         ]}
       />
     </>
@@ -201,7 +205,7 @@ const Check = ({ check, isOnly }: { readonly check: CheckState; readonly isOnly:
         </Field>
       ) : (
         <>
-          <Field label="says" tone={verdict}>
+          <Field label="result" tone={verdict}>
             {!isOnly && reasonText(check.reason)}
           </Field>
           <Results facts={facts} last={last} />

@@ -3,6 +3,7 @@
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { WARNING } from '../../logs/model.ts';
+import { readableText } from '../../logs/text.ts';
 import type { InstanceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { isLinkUp } from '../../model/lookup.ts';
@@ -21,8 +22,8 @@ const AROUND_TEXT = 5;
 /** Most rows for one warning or error; other lines have one row. */
 const BAD_ROWS = 3;
 
-const fittedText = ({ text, priority }: LogLine, columns: number): string =>
-  wrapTo(text, columns, priority <= WARNING ? BAD_ROWS : 1).join('\n');
+const fittedText = (line: LogLine, columns: number): string =>
+  wrapTo(readableText(line), columns, line.priority <= WARNING ? BAD_ROWS : 1).join('\n');
 
 type Props = { readonly title: string; readonly node: NodeName; readonly log: readonly LogLine[] };
 
@@ -48,7 +49,9 @@ export const LogSection = ({ title, node, log }: Props) => {
         );
       })}
       {lines.length > 0 && log.every(({ from }) => from === 'systemd') && (
-        <Note tone="faint">No line is the program's own. The log view also shows its log files.</Note>
+        <Note tone="faint">
+          These lines are all from systemd. The log view also shows the program's log files.
+        </Note>
       )}
       {lines.length > 0 && journal?.state === 'failed' && (
         <Note tone="degraded">{`The log stopped: ${journal.detail}`}</Note>

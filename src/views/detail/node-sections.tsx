@@ -10,24 +10,25 @@ import type { NodeState } from '../../model/cluster.ts';
 import type { HostFacts } from '../../model/host.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { QueuedJob } from '../../model/observation.ts';
-import { formatAge, plural } from '../../model/text/durations.ts';
+import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
 import { HOST_FRESH_MS } from '../../state/figures.ts';
 import { shown } from '../../state/state.ts';
-import { Field, Section } from '../parts/page.tsx';
+import { Field, Section, useIsPreview } from '../parts/page.tsx';
 import { ItemsField, Note } from './fields.tsx';
+import { ActivityFields } from './process-section.tsx';
 
 const JOBS_NAMED = 4;
 
 const jobName = ({ unit, type }: QueuedJob): string => `${type} ${unitLabel(unit)}`;
 
-/** "2 running: start flaredb, start fiberlb; 9 wait" */
+/** "2 running: start flaredb, start fiberlb; 9 waiting" */
 const jobSummary = (jobs: readonly QueuedJob[]): string => {
   const running = jobs.filter((job) => job.state === 'running');
   const waiting = jobs.length - running.length;
   const more = running.length > JOBS_NAMED ? ` and ${running.length - JOBS_NAMED} more` : '';
   const names = running.slice(0, JOBS_NAMED).map(jobName).join(', ');
   const runs = running.length === 0 ? '' : `${running.length} running: ${names}${more}`;
-  const waits = waiting === 0 ? '' : plural(waiting, 'waits', 'wait');
+  const waits = waiting === 0 ? '' : `${waiting} waiting`;
   return [runs, waits].filter((part) => part !== '').join('; ');
 };
 
@@ -79,20 +80,25 @@ const KIB_PER_GIB = 1024 ** 2;
 /** Below this share of time, waiting is normal. */
 const PRESSURE_PERCENT = 10;
 const DISKS_MAX = 6;
-const SET_CLOCK = 'see why its time is not synchronised: timedatectl status';
+const SET_CLOCK = 'Run timedatectl status there, to see why its clock is not synchronised.';
 
 /** "5.7 of 7.7 GiB free" */
 const freeText = (free: number, total: number): string =>
   `${(free / KIB_PER_GIB).toFixed(1)} of ${(total / KIB_PER_GIB).toFixed(1)} GiB free`;
 
-const pressureText = ({ pressure = {} }: HostFacts): string =>
-  Object.entries(pressure)
-    .filter(([, percent]) => percent >= PRESSURE_PERCENT)
-    .map(([what, percent]) => `${what} ${Math.round(percent)} % of the time`)
-    .join(', ');
+const PRESSURES: Readonly<Record<string, string>> = { cpu: 'CPU', io: 'I/O' };
+
+/** "Time that tasks wait: 12 % for CPU and 3 % for I/O". The source is the kernel's pressure stall information. */
+const pressureText = ({ pressure = {} }: HostFacts): string => {
+  const waits = Object.entries(pressure).map(
+    ([name, percent]) => `${Math.round(percent)} % for ${PRESSURES[name] ?? name}`,
+  );
+  return waits.length === 0 ? '' : `Time that tasks wait: ${sentenceList(waits)}`;
+};
 
 export const HostSection = ({ node }: { readonly node: NodeName }) => {
   const { facts, cluster, nowMs } = shown(useAppState());
+  const isPreview = useIsPreview();
   const host = facts.hosts.get(node)?.now;
   if (host === undefined) return null;
   const { memoryKib, swapKib, load, clockMs = 0, failedUnits = [] } = host;
@@ -100,6 +106,7 @@ export const HostSection = ({ node }: { readonly node: NodeName }) => {
   const watched = new Set(facts.units.get(node)?.units.map(({ unit }) => unit));
   const ageMs = nowMs - host.atMs;
   const faults = cluster.nodes.get(node)?.hostFaults ?? [];
+  const isUnderPressure = Object.values(host.pressure ?? {}).some((percent) => percent >= PRESSURE_PERCENT);
   const disks = disksOf(host).slice(0, DISKS_MAX);
   return (
     <Section title={ageMs > HOST_FRESH_MS ? `Host, ${formatAge(ageMs)} ago` : 'Host'}>
@@ -119,11 +126,14 @@ export const HostSection = ({ node }: { readonly node: NodeName }) => {
       <Field label="memory">{memoryKib && freeText(memoryKib.available, memoryKib.total)}</Field>
       <Field label="swap">{swapKib && swapKib.total > 0 && freeText(swapKib.free, swapKib.total)}</Field>
       <Field label="load">{load?.toString()}</Field>
-      <Field label="waits for" tone="degraded">
-        {pressureText(host)}
+      <Field label="pressure" tone={isUnderPressure ? 'degraded' : 'plain'}>
+        {(isUnderPressure || !isPreview) && pressureText(host)}
       </Field>
+      <ActivityFields node={node} />
       <Field label="clock">{clockHereText(clockMs)}</Field>
-      <Field label="boot">{softReboots > 0 && `${plural(softReboots, 'soft reboot')} since then`}</Field>
+      <Field label="boot">
+        {softReboots > 0 && `${plural(softReboots, 'soft reboot')} since the last boot`}
+      </Field>
       <ItemsField
         label="also failed"
         items={failedUnits.filter((unit) => !watched.has(unit))}

@@ -1,7 +1,7 @@
 /** The sections of a service's page: dependencies, quorum, instances, and what its loss or its stop would mean. */
 
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
-import { capabilityWord, withoutNumbers } from '../../diagnose/impact/capabilities.ts';
+import { capabilityWord } from '../../diagnose/impact/capabilities.ts';
 import { concurrentLeadersText } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { Cascade } from '../../diagnose/what-if/model.ts';
@@ -16,6 +16,7 @@ import type { Service } from '../../model/topology.ts';
 import { listedCluster } from '../../state/derived.ts';
 import { whatIfOf } from '../../state/what-if.ts';
 import { Field, Section, useIsPreview } from '../parts/page.tsx';
+import { stateText } from '../tree/tree-words.ts';
 import { Dependencies, ItemsField, Note, type VerdictRow, VerdictTable } from './fields.tsx';
 
 type Props = { readonly service: Service };
@@ -26,15 +27,20 @@ export const DependsSection = ({ service }: Props) => {
   const { services } = useSelector(listedCluster);
   const rowOf = ({ service: name, by }: Dependency): VerdictRow => {
     const { verdict = 'unknown', reason } = services.get(name) ?? {};
-    return { verdict, name, detail: by, reason: verdict === 'ok' ? '' : reasonText(reason) || verdict };
+    return {
+      verdict,
+      name,
+      detail: `(${by})`,
+      reason: verdict === 'ok' ? '' : stateText({ verdict, reason }),
+    };
   };
   const needs = dependenciesOf(topology, service.name).map(rowOf);
   const neededBy = dependentsOf(topology, service.name).map(rowOf);
   if (needs.length + neededBy.length === 0) return null;
   return (
-    <Section title="Depends">
-      <Dependencies label="needs" rows={needs} />
-      <Dependencies label="needed by" rows={neededBy} />
+    <Section title="Dependencies">
+      <Dependencies label="depends on" rows={needs} />
+      <Dependencies label="dependants" rows={neededBy} />
     </Section>
   );
 };
@@ -48,10 +54,9 @@ export const ImpactSection = ({ service: { title, impact, mitigations } }: Props
           {text}
         </Field>
       ))}
-      <ItemsField
-        label="mitigation"
-        items={mitigations.map(({ text, when }) => (when === 'quorum' ? withoutNumbers(text) : text))}
-      />
+      <Field label="mitigation">
+        {mitigations.flatMap(({ text, when }) => (when === 'quorum' ? [] : `${text}.`)).join(' ')}
+      </Field>
     </Section>
   );
 
@@ -111,7 +116,7 @@ export const AboutSection = ({ service }: Props) => {
       <Field label="source">{isFound && withClusterFlags(FOUND_ON_NODES, clusterFlags)}</Field>
       <Field label="health">
         {service.checks.every(({ kind }) => kind === 'tcp') &&
-          `no health check: only ${service.checks.length > 0 ? 'an open port' : 'systemd'} tells how it is`}
+          `no health check: only ${service.checks.length > 0 ? 'its open port' : 'its state in systemd'} is checked`}
       </Field>
       {service.unanswered?.map((text) => (
         <Field key={text} label="not known">

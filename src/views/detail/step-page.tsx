@@ -55,12 +55,12 @@ export const StepPage = ({ step, node, entry, entries }: Props) => {
       </Field>
       <Field label="took">{timeText(entry)}</Field>
       <Background>
-        <Field label="is">{`${step.title}, a first-boot step`}</Field>
-        <Field label="does">{step.does.join('\n')}</Field>
+        <Field label="name">{`${step.title}, a first-boot step`}</Field>
+        <Field label="purpose">{step.does.join('\n')}</Field>
       </Background>
       <Field label="unit">{`${step.unit}, type ${step.type}`}</Field>
       <LogSection title="Log" node={node} log={logOf(state, node, step.unit)} />
-      <Section title="Depends">
+      <Section title="Dependencies">
         <Dependencies label="requires" rows={rowsFor(step.requires)} />
         <Dependencies label="required by" rows={rowsFor(requiredBy(state.topology, step.unit))} />
         <Field label="comes after">

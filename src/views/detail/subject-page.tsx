@@ -15,7 +15,7 @@ import { listedCluster } from '../../state/derived.ts';
 import { fleetRowsOf, instanceOfSubject, selectedSubject } from '../../state/rows.ts';
 import type { ResourceId } from '../../state/state.ts';
 import { type AppState, isOneHost, isThisHost, shown } from '../../state/state.ts';
-import { Curves, hostCharts, spanText } from '../curves.tsx';
+import { CURVE_SPAN, Curves, hostCharts } from '../curves.tsx';
 import { Background, Field, Page, Preview, Section } from '../parts/page.tsx';
 import { Pane } from '../parts/panes.tsx';
 import { Status } from '../parts/status.tsx';
@@ -25,6 +25,7 @@ import { CheckSection } from './check-section.tsx';
 import { ExcerptSection, Note, Title, VerdictTable } from './fields.tsx';
 import { InstanceLogs } from './log-section.tsx';
 import { FeedFields, HostSection } from './node-sections.tsx';
+import { ProcessSection } from './process-section.tsx';
 import {
   AboutSection,
   DependsSection,
@@ -78,6 +79,7 @@ const InstancePage = ({ instance }: { readonly instance: InstanceState }) => {
       <WhySection instance={instance} />
       <CheckSection checks={instance.checks} />
       <UnitSection instance={instance} />
+      {service && <ProcessSection service={service} />}
       <InstanceLogs instance={instance} />
       <AskedSection instance={instance} />
       {service && (
@@ -101,7 +103,7 @@ const ServicePage = ({ service }: { readonly service: ServiceState }) => {
   return (
     <JudgedPage name={known?.title ?? service.name} subject={service}>
       <Background>
-        <Field label="is">{known?.longName}</Field>
+        <Field label="name">{known?.longName}</Field>
         <Field label="level">{level && `${level.number || ''} ${level.title}`.trim()}</Field>
       </Background>
       <QuorumSection service={service} />
@@ -110,6 +112,7 @@ const ServicePage = ({ service }: { readonly service: ServiceState }) => {
       </Section>
       {known && (
         <>
+          <ProcessSection service={known} />
           <DependsSection service={known} />
           <Background>
             <ImpactSection service={known} />
@@ -170,9 +173,10 @@ const NodePage = ({ node }: { readonly node: NodeState }) => {
         <FeedFields node={node} />
       </Section>
       <HostSection node={name} />
+      <ProcessSection />
       {charts.length > 0 && (
-        <Section title={`Usage, ${spanText(charts)}`}>
-          <Curves charts={charts} rows={state.ui.bodyRows >= TALL_CURVES_FROM_ROWS ? 8 : 2} />
+        <Section title={`Usage, ${CURVE_SPAN}`}>
+          <Curves charts={charts} rows={state.ui.bodyRows >= TALL_CURVES_FROM_ROWS ? 6 : 2} />
         </Section>
       )}
       <Section title="Services">
@@ -186,7 +190,7 @@ const NodePage = ({ node }: { readonly node: NodeState }) => {
 const UnwatchedPage = ({ node }: { readonly node: string }) => (
   <Page title={<Title name={`Node ${node}`} />}>
     <Field label="Prometheus">{fleetRowsOf(useAppState()).find((row) => row.node === node)?.words}</Field>
-    <Note>Opened, and watched directly from now on: one moment.</Note>
+    <Note>This node is watched directly from now on. Waiting for its first data …</Note>
   </Page>
 );
 

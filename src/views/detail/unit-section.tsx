@@ -66,7 +66,7 @@ const wrongText = (step: StepState, unit: UnitFacts): readonly string[] => {
     case 'left-behind':
       return [reasonText(step.reason)];
     case 'held':
-      return step.by === undefined ? [] : [`behind ${unitLabel(step.by)}`];
+      return step.by === undefined ? [] : [`waits for ${unitLabel(step.by)}`];
     default:
       return step.state satisfies never;
   }
@@ -255,7 +255,9 @@ const UnitFields = ({ instance, unit, snapshot }: Props) => {
           tone={isThrottled(memory) || reachedLimit(memory) !== undefined ? 'degraded' : 'plain'}
         />
       )}
-      <Field label={isRunning(unit) || isActivating(unit) ? 'says' : 'last status'}>{unit.statusText}</Field>
+      <Field label={isRunning(unit) || isActivating(unit) ? 'status' : 'last status'}>
+        {unit.statusText}
+      </Field>
       <Programs instance={instance} unit={unit} />
       <BootSteps instance={instance} snapshot={snapshot} />
       <Field label="updated" tone="faint">{`${formatAge(nowMs - snapshot.atMs)} ago`}</Field>
@@ -289,7 +291,7 @@ const EachUnit = ({
         </Note>
       ))}
       {listed.length < units.length && (
-        <Note tone="faint">{`and ${units.length - listed.length} more that run`}</Note>
+        <Note tone="faint">{`and ${units.length - listed.length} more that are running`}</Note>
       )}
       {forgotten.length > 0 && <Note tone="faint">{forgottenText(forgotten)}</Note>}
     </Section>

@@ -54,9 +54,11 @@ export const WhySection = ({ instance }: { readonly instance: InstanceState }) =
           <Paragraph tone={link.cause === undefined ? 'plain' : 'down'}>{evidenceText(link)}</Paragraph>
         </Box>
       ))}
-      <Field label="explains">{own && explainsText(own)}</Field>
+      <Field label="affects">{own && explainsText(own)}</Field>
       <Field label="began">{own && changedText(own, state)}</Field>
-      <Field label="grade">{own && gradeOf(own) === 'inferred' && 'inferred, not seen directly'}</Field>
+      <Field label="evidence">
+        {own && gradeOf(own) === 'inferred' && 'inferred, not observed directly'}
+      </Field>
       {own &&
         cluesOf(own, cluster).map(({ label, text }) => (
           <Field key={text} label={label}>
@@ -71,7 +73,7 @@ export const WhySection = ({ instance }: { readonly instance: InstanceState }) =
 export const AskedSection = ({ instance }: { readonly instance: InstanceState }) => {
   const asked = diagnosticsRows(instance, shown(useAppState()).cluster);
   return asked.length === 0 ? null : (
-    <Section title={`Asked on ${instance.node}`}>
+    <Section title={`Diagnostics from ${instance.node}`}>
       {asked.map(([label, answer]) => (
         <Field key={label} label={label}>
           {answer}

@@ -23,10 +23,12 @@ const TICKS_MS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 1800, 3600, 21_600, 86
 const TICK_COLUMNS = 6;
 
 /** Fits the entries into `columns` columns. The axis changes only by half ticks, so that bars stay in place. */
-const axisFor = (entries: readonly BootEntry[], columns: number): Axis => {
+const axisFor = (entries: readonly BootEntry[], columns: number, nowMs?: number): Axis => {
   const lengthMs = Math.max(
     1000,
-    ...entries.map((one) => one.expected?.endMs ?? one.endMs ?? one.beginMs ?? 0),
+    ...entries.map(
+      (one) => one.expected?.endMs ?? one.endMs ?? (one.failedAttempts ? nowMs : one.beginMs) ?? 0,
+    ),
   );
   const tickMs = TICKS_MS.find((tick) => lengthMs / tick <= columns / TICK_COLUMNS) ?? lengthMs;
   const ticks = Math.ceil((2 * lengthMs) / tickMs) / 2;
@@ -59,8 +61,8 @@ const barOf = (
 
 /** For the cursor and the mark before a name. */
 const INDENT = 3;
-/** For the text after the longest bar: "starting 0:07 of 0:15" fits. */
-const WORDS_COLUMNS = 24;
+/** For the text after the longest bar: "failed 3 times, done at 1:20" fits. */
+const WORDS_COLUMNS = 30;
 
 const Ticks = ({ axis }: { readonly axis: Axis }) => (
   <Row flexGrow={1}>
@@ -75,14 +77,20 @@ const Ticks = ({ axis }: { readonly axis: Axis }) => (
 type StepBarProps = { readonly entry: BootEntry; readonly nowMs: number | undefined; readonly axis: Axis };
 
 const StepBar = ({ entry, nowMs, axis }: StepBarProps) => {
-  const { symbols } = useTheme();
+  const { symbols, glyph } = useTheme();
   const { from, passed, rest } = barOf(entry, nowMs, axis);
   const tone = bootTone(entry.state);
+  const failures = new Set(
+    entry.failedAttempts?.map(({ endMs }) => Math.min(passed - 1, columnAt(axis, endMs) - from)),
+  );
+  // Between failed attempts, the unit only waits.
+  const fill = (at: number): string => (failures.size > 0 && at < passed - 1 ? symbols.rule : symbols.passed);
+  const bar = Array.from({ length: passed }, (_, at) => (failures.has(at) ? glyph('down') : fill(at)));
   return (
     <>
       {passed + rest > 0 && (
         <Cell tone={tone} marginLeft={from} marginRight={2}>
-          {symbols.passed.repeat(passed)}
+          {bar.join('')}
           {(passed > 0 ? symbols.rest : symbols.dot).repeat(rest)}
         </Cell>
       )}
@@ -98,7 +106,11 @@ export const BootChart = ({ boot }: { readonly boot: NodeBoot }) => {
   const entries = lines.map(({ entry }) => entry);
   const longest = Math.max(width(boot.node), ...entries.map(({ name }) => width(name)));
   const nameWidth = Math.min(longest + 1, Math.floor(columns / 3));
-  const axis = axisFor(entries, Math.max(TICK_COLUMNS, columns - INDENT - nameWidth - WORDS_COLUMNS));
+  const axis = axisFor(
+    entries,
+    Math.max(TICK_COLUMNS, columns - INDENT - nameWidth - WORDS_COLUMNS),
+    boot.elapsedMs,
+  );
   const kept = problemOf(boot) ?? boot.at;
   return (
     <Stack height={1 + Math.min(lines.length, Math.floor(rows / 2))} flexShrink={1} overflow="hidden">

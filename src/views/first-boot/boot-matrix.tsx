@@ -85,7 +85,7 @@ const problemText = (boot: NodeBoot): string | undefined => {
   return entry && `${entry.name} ${PROBLEM_WORDS[entry.state] ?? 'unknown'}`;
 };
 
-/** The one thing to know about a row: "holds things up", "flashdns failed", "ready after 0:50", "120 ready". */
+/** The one thing to know about a row: "delays the boot", "flashdns failed", "ready at 0:50", "120 ready". */
 const rowNote = (state: AppState, { kind, nodes }: MatrixRow): string => {
   const [boot] = nodes;
   const { node, seen, earlier, entries, elapsedMs, snapshotAgeMs = 0 } = boot;
@@ -94,13 +94,12 @@ const rowNote = (state: AppState, { kind, nodes }: MatrixRow): string => {
   if (kind !== 'node') return problem ?? `${nodes.filter(isReady).length} ready`;
   const { intervalMs, lag } = state.options;
   if (snapshotAgeMs > STALE_INTERVALS * intervalMs + (lag?.slackMs ?? 0))
-    return `seen ${formatAge(snapshotAgeMs)} ago`;
-  if (holderRow(state) === nodeRowId(node)) return 'holds things up';
+    return `data ${formatAge(snapshotAgeMs)} old`;
+  if (holderRow(state) === nodeRowId(node)) return 'delays the boot';
   if (problem !== undefined) return problem;
   if (earlier && elapsedMs !== undefined) return `booted ${formatAge(elapsedMs)} ago`;
-  if (!isReady(boot)) return `${boot.done} of ${entries.length}`;
-  const endMs = entries.find(({ name }) => name === 'ready')?.endMs;
-  return endMs === undefined ? 'ready' : `ready after ${formatTook(endMs)}`;
+  if (!isReady(boot)) return `${boot.done} of ${entries.length} done`;
+  return boot.readyAfterMs === undefined ? 'ready' : `ready at ${formatTook(boot.readyAfterMs)}`;
 };
 
 /** Left beside the marks for the cursor, the fold mark and the beginning of the note. */
@@ -147,9 +146,10 @@ export const BootMatrix = () => {
   const minRows = Math.min(rows.length, KEPT_ROWS, Math.max(1, viewport.rows - OTHER_ROWS));
   const headed = columns.map(
     (column): Column<MatrixRow> => ({
-      title: column.heading,
-      width: headedWidth(column),
-      gap,
+      // With a single blank between them, the headings would read like one phrase.
+      title: gap > 1 ? column.heading : `${symbols.branch.down}${column.heading}`,
+      width: headedWidth(column) + Number(gap === 1),
+      gap: gap > 1 ? gap : 0,
       cell: (row) => <Marks row={row} names={column.names} />,
     }),
   );

@@ -3,9 +3,10 @@
 import type { BootProgress, NodeBoot } from '../../diagnose/first-boot/model.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import type { LogLine } from '../../model/observation.ts';
-import { formatAge, formatElapsed, formatTook, plural } from '../../model/text/durations.ts';
+import { formatAge, formatElapsed, formatTook, plural, sentenceList } from '../../model/text/durations.ts';
 import { bootLines, bootOf, unfoldedBoot } from '../../state/boot.ts';
 import { selectedRow } from '../../state/rows.ts';
 import { type AppState, shown } from '../../state/state.ts';
@@ -29,14 +30,29 @@ const isStuck = ({ nodes, heldBy }: BootProgress): boolean => {
   return state === 'failed' || state === 'left-behind';
 };
 
+const failedName = ({ heldBy }: BootProgress): string =>
+  `${unitLabel(heldBy?.unit ?? '')} on ${heldBy?.node}`;
+
+/** Says which units wait for the entry that has failed. */
+const waitingText = ({ nodes, heldBy }: BootProgress): string => {
+  const { at, entries = [] } = nodes.find(({ node }) => node === heldBy?.node) ?? {};
+  const waiting = entries.filter(({ name, waitsFor }) => waitsFor === at?.name && name !== 'ready');
+  if (waiting.length === 0) return `No other unit waits for it, but ${heldBy?.node} is not ready without it.`;
+  return `Waiting for it: ${sentenceList(waiting.map(({ name }) => name))}.`;
+};
+
 /** Shown only while the header tells of a fault, and not of the boot. */
 const bootingAnswer = (progress: BootProgress): Answer => {
   const { done, total, etaMs, heldBy } = progress;
   const count = `${done} of ${total} steps done.`;
-  const second = heldBy === undefined ? '' : `waiting for ${heldBy.words}`;
+  const second = heldBy === undefined ? '' : `Waiting for ${heldBy.words}`;
   const left = etaMs === undefined ? '' : ` About ${formatElapsed(etaMs)} left.`;
   return isStuck(progress)
-    ? { verdict: 'down', sentence: `${count} The failed step blocks the rest.`, second }
+    ? {
+        verdict: 'down',
+        sentence: `${count} ${failedName(progress)} has failed.`,
+        second: waitingText(progress),
+      }
     : { verdict: 'starting', sentence: `${count}${left}`, second };
 };
 
@@ -47,7 +63,7 @@ const unfinishedAnswer = (progress: BootProgress): Answer => {
     const names = unseen.map((node) => node.node);
     const sentence = `${nodes.length - unseen.length} of ${nodes.length} nodes are ready.`;
     const few = names.length > 3 ? plural(names.length, 'node') : names.join(', ');
-    return { verdict: 'unknown', sentence, second: `no data over ssh: ${few}` };
+    return { verdict: 'unknown', sentence, second: `No data over ssh from ${few}.` };
   }
   const verdict = isStuck(progress) ? 'down' : 'starting';
   // Steps that start were done before: a restart stopped them, or they stopped along with a restarted unit.
@@ -62,18 +78,19 @@ const whenText = ({ past, nodes }: BootProgress, nowMs: number): string => {
   return past && ready.length > 0 ? `, ${formatAge(nowMs - Math.max(...ready))} ago` : '';
 };
 
+const delayText = ({ slowest }: BootProgress): string => {
+  if (slowest === undefined) return '';
+  const { name, node, tookMs, expectedMs, attempts } = slowest;
+  const how = attempts > 1 ? `for ${attempts} attempts` : `instead of ${formatTook(expectedMs)}`;
+  return `Delayed by ${name} on ${node}, which took ${formatTook(tookMs)} ${how}.`;
+};
+
 const readyAnswer = (progress: BootProgress, nowMs: number): Answer => {
-  const { nodes, tookMs, slowest } = progress;
+  const { nodes, tookMs } = progress;
   const last = nodes.find((node) => node.last)?.node;
   const took = `Ready${tookMs === undefined ? '' : ` after ${formatTook(tookMs)}`}${whenText(progress, nowMs)}`;
-  return {
-    verdict: 'ok',
-    sentence: last === undefined ? `${took}.` : `${took}; ${last} was the last.`,
-    second:
-      slowest === undefined
-        ? ''
-        : `slowest ${slowest.name} on ${slowest.node}: ${formatTook(slowest.tookMs)}, expected ${formatTook(slowest.expectedMs)}`,
-  };
+  const sentence = last === undefined ? `${took}.` : `${took}; ${last} was the last node.`;
+  return { verdict: 'ok', sentence, second: delayText(progress) };
 };
 
 const bootAnswer = (state: AppState): Answer => {
@@ -83,7 +100,7 @@ const bootAnswer = (state: AppState): Answer => {
       return {
         verdict: 'unknown',
         sentence: 'No data from systemd on any node yet.',
-        second: 'this view shows what systemd reports over ssh',
+        second: 'This view shows what systemd reports over ssh.',
       };
     case 'booting':
       return bootingAnswer(progress);

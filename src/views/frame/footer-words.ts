@@ -51,6 +51,13 @@ const offered = (state: AppState): readonly Binding[] =>
     })
     .toSorted((one, other) => rank(state, one) - rank(state, other));
 
+/** Why the key for yes does not work yet. */
+const waitText = ({ ui: { dialog, unreadable } }: AppState): string => {
+  if (dialog?.awaitsNodes) return 'waits: checking the nodes …';
+  if (dialog?.kind === 'confirm' && dialog.typed !== (dialog.plan.typed ?? '')) return 'after the name';
+  return unreadable === undefined ? 'in a moment' : 'after the last page';
+};
+
 /** As many keys as fit into `columns`. */
 export const footerKeys = (state: AppState, columns: number, ascii: boolean): readonly FooterKey[] => {
   const keyOf = (binding: Binding): FooterKey => {
@@ -60,7 +67,7 @@ export const footerKeys = (state: AppState, columns: number, ascii: boolean): re
     if (binding.chords.length === 0) return { label, words: '', isOn };
     // The key for yes works only after a moment, or once a name is typed: without colours, only the words tell.
     const isTooEarly = binding.command === 'confirm' && !isOn;
-    return { label, words: isTooEarly ? 'not yet' : title, isOn };
+    return { label, words: isTooEarly ? waitText(state) : title, isOn };
   };
   const needs = ({ label, words }: FooterKey): number => width(`${label} ${words}`.trim()) + KEY_GAP;
   const isLast = ({ command }: Binding): boolean => ALWAYS_NAMED.includes(command);

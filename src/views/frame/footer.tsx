@@ -47,6 +47,9 @@ const Input = ({ text }: { readonly text: string }) => (
     <Cell>
       <Keys columns={useViewport().columns - 4} />
     </Cell>
+    {useSelector(({ logs }) => logs?.search.typing && text === '') && (
+      <Label tone="faint">regex !exclude @03:10</Label>
+    )}
   </>
 );
 
@@ -61,7 +64,7 @@ const Content = () => {
   if (notice === undefined && !isIgnoring) return !hasDialog && <Keys columns={columns - 1} />;
   return (
     <>
-      {isIgnoring && <Cell tone="faint">typing is ignored until you pause</Cell>}
+      {isIgnoring && <Cell tone="faint">Keys are ignored until you stop typing.</Cell>}
       {notice !== undefined && <Label tone={NOTICE_TONES[notice.tone]}>{notice.text}</Label>}
     </>
   );

@@ -1,9 +1,10 @@
 /** Computes the texts of the header's first row, and the evidence that stands below a healthy verdict. Pure. */
 
+import { instanceTraffic, trafficText } from '../../diagnose/detectors/traffic.ts';
 import type { FleetReport } from '../../diagnose/fleet/headline.ts';
 import { oldAfterMs } from '../../diagnose/health/old-answers.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
-import { formatAge, formatClock, formatDateTime, plural } from '../../model/text/durations.ts';
+import { formatAge, formatClock, formatDate, formatDateTime, plural } from '../../model/text/durations.ts';
 import { anySignalEveryMs } from '../../model/topology/check-schedule.ts';
 import { type AppState, isOneHost, shown } from '../../state/state.ts';
 import { clip, width } from '../text.ts';
@@ -16,7 +17,7 @@ const LIVE_INTERVALS = 3;
 /** Blanks between the parts of the first row. */
 export const TITLE_GAP = 2;
 
-/** "Seen healthy since 03:00:00. 27 checks pass." */
+/** "Healthy since at least 03:00:00. 27 checks pass." */
 export const proofText = (state: AppState): string => {
   const { cluster, nowMs, healthySinceMs } = shown(state);
   const sinceMs = healthySinceMs ?? nowMs;
@@ -24,7 +25,23 @@ export const proofText = (state: AppState): string => {
   const checks = [...cluster.instances.values()].flatMap((one) => one.checks);
   const passed = checks.filter(({ verdict }) => verdict === 'ok').length;
   const proof = passed === 0 ? '' : `${plural(passed, 'check')} ${passed === 1 ? 'passes' : 'pass'}.`;
-  return healthySinceMs === undefined ? proof : `Seen healthy since ${since}. ${proof}`;
+  return healthySinceMs === undefined ? proof : `Healthy since at least ${since}. ${proof}`;
+};
+
+/** Says what the access logs show, or that there are none. */
+export const requestsProofText = (state: AppState): string => {
+  const { cluster } = shown(state);
+  const isCounted = instanceTraffic(cluster).length > 0;
+  return trafficText(cluster) ?? (isCounted ? '' : 'Real requests are not counted: no access log is read.');
+};
+
+/** Names the certificate that expires first, among those that the health checks have seen; '' if there is none. */
+export const certificateText = (state: AppState): string => {
+  const [first] = [...shown(state).facts.checks.values()]
+    .flatMap(({ target, lastOk }) => (lastOk?.certificate ? { ...target, ...lastOk.certificate } : []))
+    .toSorted((one, other) => one.notAfterMs - other.notAfterMs);
+  if (first === undefined) return '';
+  return `The next certificate expires on ${formatDate(first.notAfterMs)}: ${first.service} on ${first.node}.`;
 };
 
 /** Flags that change what a key or a number means. */

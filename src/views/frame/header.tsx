@@ -10,6 +10,7 @@ import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import { hasOnlyAnomaly } from '../../model/finding.ts';
 import { listedCluster } from '../../state/derived.ts';
+import type { AppState } from '../../state/state.ts';
 import { isOneHost, shown } from '../../state/state.ts';
 import { storyOf, toldState } from '../../state/story.ts';
 import { Area, Bar, Row, Stack } from '../parts/boxes.tsx';
@@ -17,7 +18,7 @@ import { Banner, Counts, Glyph, Statement } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
 import { Quorums } from '../quorums.tsx';
 import { NextSteps } from '../steps/steps-view.tsx';
-import { proofText, TITLE_GAP, timeOf, titleOf } from './header-words.ts';
+import { certificateText, proofText, requestsProofText, TITLE_GAP, timeOf, titleOf } from './header-words.ts';
 import { HostFigures } from './host-figures.tsx';
 import { StoryLines } from './story.tsx';
 import { LABEL_COLUMNS, summaryOf } from './summary.ts';
@@ -63,13 +64,24 @@ const BARS: Partial<Record<Verdict, BarTone>> = {
 /** The texts below the sentence begin in its column. */
 const INDENT = 3;
 
-/** The evidence for a healthy verdict. */
+const ProofLine = ({ textOf }: { readonly textOf: (state: AppState) => string }) => {
+  const text = useSelector(textOf);
+  return (
+    text !== '' && (
+      <Row>
+        <Label tone="faint">{text}</Label>
+      </Row>
+    )
+  );
+};
+
+/** The evidence for a healthy verdict, and its limits. The last rows are left out where space is short. */
 const Proof = () => (
   <>
-    <Row>
-      <Label tone="faint">{useSelector(proofText)}</Label>
-    </Row>
+    <ProofLine textOf={proofText} />
     <Quorums />
+    <ProofLine textOf={requestsProofText} />
+    <ProofLine textOf={certificateText} />
   </>
 );
 

@@ -10,7 +10,7 @@ import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Plan } from '../../model/action.ts';
-import { targetPhrase, unitLabel, verbPhrase } from '../../model/actions/action-name.ts';
+import { displayedVerb, targetPhrase, unitLabel, verbPhrase } from '../../model/actions/action-name.ts';
 import { singlePlanOf } from '../../model/actions/rollouts.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Verdict } from '../../model/cluster.ts';
@@ -85,17 +85,17 @@ const Boot = () => {
       <Progress verdict={isOnTime ? 'starting' : 'late'} share={done / total}>
         {`Booting ${who}: ${done} of ${total} steps done, ${left}.`}
       </Progress>
-      <Line>{heldBy && <Label>waiting for {heldBy.words}</Label>}</Line>
+      <Line>{heldBy && <Label>Waiting for {heldBy.words}</Label>}</Line>
       <Quorums paddingLeft={3} />
       <Line>{!isOnTime && <Label tone="late">{headline.cause}</Label>}</Line>
     </>
   );
 };
 
-export const stepText = (topology: Topology, { verb, target, starts }: Plan): string =>
-  verb === 'bring-up'
-    ? startText(topology, starts, target.node)
-    : `${verbPhrase(verb)} ${targetPhrase(target)}`;
+export const stepText = (topology: Topology, plan: Plan): string =>
+  plan.verb === 'bring-up'
+    ? startText(topology, plan.starts, plan.target.node)
+    : `${verbPhrase(displayedVerb(plan))} ${targetPhrase(plan.target)}`;
 
 const stepVerdict = (step: RolloutStep): Verdict | undefined => {
   if (step.action !== undefined) return actionVerdict(step.action);
@@ -140,7 +140,7 @@ const Acting = ({ rollout }: { readonly rollout: Rollout }) => {
   const elapsedMs = useSelector((state) => Math.max(0, shown(state).nowMs - startedAtMs));
   const single = singlePlanOf(plan);
   const doing = single
-    ? `${verbs[single.verb].doing} ${targetPhrase(single.target)}`
+    ? `${verbs[displayedVerb(single)].doing} ${targetPhrase(single.target)}`
     : rolloutDoing(topology, plan);
   const step = steps.length > 1 ? `step ${currentStepNumber(rollout)} of ${steps.length}, ` : '';
   const expected = plan.expectedMs > 0 ? ` of about ${formatElapsed(plan.expectedMs)}` : '';

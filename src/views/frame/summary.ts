@@ -15,7 +15,7 @@ import { clip, width, wrap, wrapTo } from '../text.ts';
 
 /** The glyph before the verdict, and the blanks around both. */
 const MARGINS = 4;
-export const LABEL_COLUMNS = 7;
+export const LABEL_COLUMNS = 8;
 const CAUSES_MAX = 3;
 
 /** One text of the summary. */
@@ -93,7 +93,7 @@ const earlierTrouble = (state: AppState): readonly Item[] => {
   const { fromMs, toMs, sentence } = state.earlier;
   const key = keyLabel(state, 'beginning');
   const text = `${formatClock(fromMs, state.timeZone)} for ${formatAge(toMs - fromMs)}: ${sentence}`;
-  return [{ label: 'past', text, end: key && ` ${key} shows it.` }];
+  return [{ label: 'earlier', text, end: key && ` ${key} shows it.` }];
 };
 
 /** The notes of a headline that lists no causes. */
@@ -135,18 +135,19 @@ export const summaryOf = (state: AppState, columns: number, rows: number): Summa
   const { cluster } = shown(state);
   const { depth, users: impact = depth, isUnexplained } = cluster.headline;
   const { place, extend, fits, free, linesOf, rowsFor, rowsOf } = createBudget(columns, rows);
-  const sentence: Item = { text: wholeSentence(cluster.headline) };
+  const clues = firstCluesOf(state);
+  const hasChange = clues.slice(0, 2).some(({ label }) => label === 'change');
+  const sentence: Item = { text: wholeSentence(cluster.headline, hasChange && rows > 4) };
   const users: Item = { text: impact ?? '' };
   place(sentence, ...(impact ? [users] : []));
 
-  const clues = firstCluesOf(state);
   const open = openCauses(cluster);
   // Without a known cause, the evidence matters more than further symptoms and than a step.
   const isEvidenceFirst = isUnexplained === true && clues.length > 0;
   const hasStep = !isEvidenceFirst && free() > 1 && nextStepsOf(state).some(({ lastResort }) => !lastResort);
   const items = open.map((parts) => ({
     parts,
-    label: isUnexplained || (parts.isUnexplained && open.length > 1) ? 'seen' : 'cause',
+    label: isUnexplained || (parts.isUnexplained && open.length > 1) ? 'symptom' : 'cause',
     text: causeText(parts, []),
   }));
   // A second row for the first cause's error matters more than a further cause.

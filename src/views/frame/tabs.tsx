@@ -28,7 +28,6 @@ const listNote = ({ ui }: AppState, { symbols: { branch } }: Theme): string => {
     view === 'tree' && ui.treeMode === 'dependencies' && `${branch.hard} requires  ${branch.soft} wants`,
     view === 'nodes' && column,
     ui.filter.text !== '' && `filter ${ui.filter.text}`,
-    view !== 'units' && ui.onlyBroken && 'only broken',
   ]
     .filter(Boolean)
     .join(' · ');

@@ -19,7 +19,11 @@ const STATE_COLUMNS = 9;
 const AROUND = 3;
 const TITLE_MAX = 30;
 /** The share of the remaining columns that the causes get. The mitigation has the rest. */
-const CAUSE_SHARE = 0.6;
+const CAUSE_SHARE = 0.5;
+/** In a narrower terminal, the mitigations stand below the table, because both columns would be clipped. */
+const MITIGATION_FROM_COLUMNS = 110;
+
+const useHasMitigationColumn = (): boolean => useViewport().columns >= MITIGATION_FROM_COLUMNS;
 
 const WORST_FIRST: readonly CapabilityStatus[] = [
   'lost',
@@ -39,7 +43,8 @@ const useColumns = (): Columns<CapabilityState> => {
   const longest = Math.max(10, ...useCluster().capabilities.map(({ title }) => width(title)));
   const titleWidth = Math.min(longest, TITLE_MAX);
   const rest = useViewport().columns - AROUND - titleWidth - 1 - STATE_COLUMNS;
-  const causeColumns = Math.max(0, Math.floor(rest * CAUSE_SHARE) - 1);
+  const hasMitigations = useHasMitigationColumn();
+  const causeColumns = Math.max(0, Math.floor(hasMitigations ? rest * CAUSE_SHARE : rest) - 1);
   return [
     { width: 1, cell: ({ state }) => <Glyph verdict={capabilityVerdict(state)} /> },
     {
@@ -55,7 +60,7 @@ const useColumns = (): Columns<CapabilityState> => {
       cell: ({ state }) => capabilityWord(state),
     },
     {
-      title: 'BECAUSE',
+      title: 'CAUSE',
       width: causeColumns,
       cell: ({ causes }) =>
         clipAtClause(
@@ -63,10 +68,8 @@ const useColumns = (): Columns<CapabilityState> => {
           causeColumns,
         ),
     },
-    {
-      title: 'STILL HOLDS',
-      // At 80 columns, the usual text needs the right margin of the page, too.
-      gap: -1,
+    hasMitigations && {
+      title: 'MITIGATION',
       tone: ({ state }) => (state === 'works' ? 'faint' : 'plain'),
       cell: ({ mitigation }) => clipAtClause(mitigation ?? '', rest - causeColumns - 1),
     },
@@ -103,6 +106,9 @@ export const CapabilityTable = ({ isFolded }: { readonly isFolded: boolean }) =>
   const { capabilities } = useCluster();
   const { glyph } = useTheme();
   const columns = useColumns();
+  const mitigations = new Set(
+    useHasMitigationColumn() ? [] : capabilities.flatMap((one) => one.mitigation ?? []),
+  );
   const folded = isFolded ? FOLDABLE : [];
   if (capabilities.length === 0) {
     return (
@@ -127,6 +133,9 @@ export const CapabilityTable = ({ isFolded }: { readonly isFolded: boolean }) =>
             {capabilities.flatMap(({ state, title }) => (state === status ? title : [])).join(', ')}
           </Field>
         ))}
+        <Field label="mitigation" labelWidth={STATE_COLUMNS + 2}>
+          {[...mitigations].map((text) => `${text}.`).join(' ')}
+        </Field>
       </Stack>
     </>
   );

@@ -6,6 +6,7 @@ import { useCluster } from '../../hooks/use-cluster.ts';
 import { useServiceTitle } from '../../hooks/use-service-title.ts';
 import { useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
+import { sentenceList } from '../../model/text/durations.ts';
 import { requestPathOf } from '../../state/derived.ts';
 import { Region, Stack } from '../parts/boxes.tsx';
 import { Field, Page } from '../parts/page.tsx';
@@ -22,13 +23,13 @@ const NOTES_FROM_ROWS = 19;
 /** Says what still works on both sides of the point where a request fails. */
 const PathNotes = ({ path: { meanwhile, behind, diesAt } }: { readonly path: RequestPath }) => {
   const titleOf = useServiceTitle();
-  const working = behind.length === 0 ? 'nothing' : `${behind.map(titleOf).join(', ')} would work`;
+  const working = `The request does not reach ${sentenceList(behind.map(titleOf))}.`;
   return (
     <Stack marginTop={1}>
-      <Field label="meanwhile">
-        {meanwhile.map(({ service, text }) => `${titleOf(service)}: ${text}`).join(' · ')}
+      <Field label="mitigation">
+        {meanwhile.map(({ service, text }) => `${titleOf(service)}: ${text}.`).join(' ')}
       </Field>
-      <Field label="behind it">{diesAt !== undefined && working}</Field>
+      <Field label="later steps">{diesAt !== undefined && behind.length > 0 && working}</Field>
     </Stack>
   );
 };

@@ -1,9 +1,9 @@
 /** Chooses the rows of a log that fill the view. A page is built from the bottom up, from the newest line. */
 
 import { evictedOf } from '../../logs/buffer.ts';
-import { priorityLabel } from '../../logs/filter-rows.ts';
 import type { LogRow } from '../../logs/model.ts';
 import { WARNING } from '../../logs/model.ts';
+import { priorityLabel, readableText } from '../../logs/text.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { LogLine } from '../../model/observation.ts';
 import { type TimeZone, wallMs } from '../../model/text/time-zone.ts';
@@ -61,7 +61,7 @@ export const priorityPrefix = ({ priority }: LogLine): string =>
 
 /** A line's text, cut or wrapped. Ink could do that, but paging must know the heights of rows that are not drawn. */
 export const fittedText = (line: LogLine, { textWidth, isWrapped }: LogFormat): readonly string[] => {
-  const text = `${priorityPrefix(line)}${line.text}`;
+  const text = `${priorityPrefix(line)}${readableText(line)}`;
   return isWrapped ? wrap(text, textWidth) : [clip(text, textWidth)];
 };
 

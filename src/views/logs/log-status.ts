@@ -2,8 +2,9 @@
 
 import type { Tone } from '../../hooks/screen/theme.ts';
 import { shedOf } from '../../logs/buffer.ts';
-import { EVERY_PRIORITY, filterRows, priorityLabel } from '../../logs/filter-rows.ts';
+import { EVERY_PRIORITY, filterRows } from '../../logs/filter-rows.ts';
 import { SEARCH_HOURS } from '../../logs/model.ts';
+import { priorityLabel } from '../../logs/text.ts';
 import { plural } from '../../model/text/durations.ts';
 import { footIndex, type LogsState, logRows, newSince } from '../../state/logs/state.ts';
 import type { AppState } from '../../state/state.ts';
@@ -15,8 +16,9 @@ const CUT = 'too many matches: the older ones are left out';
 
 const MODES: Readonly<Record<LogsState['mode'], string>> = {
   boot: '',
-  previous: 'boot before',
-  run: 'this run',
+  previous: 'previous boot',
+  earlier: 'journal at an earlier time',
+  run: 'current run',
   search: `last ${SEARCH_HOURS} h`,
 };
 
@@ -38,9 +40,11 @@ const followFlag = (logs: LogsState): LogFlag => {
   if (logs.held !== undefined && !isRead) {
     return { text: fresh > 0 ? `paused, ${fresh} new` : 'paused', tone: 'degraded' };
   }
-  if (logs.mode === 'previous') {
+  if (logs.mode === 'previous' || logs.mode === 'earlier') {
     if (states.includes('opening')) return { text: 'reading', tone: 'faint' };
-    return isRead ? { text: 'read', tone: 'faint' } : { text: 'not read', tone: 'degraded' };
+    return isRead
+      ? { text: 'not following', tone: 'faint' }
+      : { text: 'could not be read', tone: 'degraded' };
   }
   if (live === 0) return { text: states.includes('opening') ? 'opening' : 'not followed', tone: 'degraded' };
   return live === states.length
@@ -51,7 +55,8 @@ const followFlag = (logs: LogsState): LogFlag => {
 const searchText = ({ subject, search, held, buffer, priority, onlyFound }: LogsState): string => {
   if (search.text === '' || search.text === subject.text) return '';
   const { rows } = held ?? buffer;
-  return `${onlyFound ? 'only ' : ''}/${search.text} ${filterRows(rows, { priority, only: search.text }).length}`;
+  const { length } = filterRows(rows, { priority, search: search.text, isOnly: true });
+  return `${onlyFound ? 'only ' : ''}/${search.text}: ${plural(length, 'line')}`;
 };
 
 /** What the head of a log says about it. The day of the last visible row is named unless it is today. */
@@ -98,18 +103,19 @@ export const logNotes = ({ subject, sources, buffer }: LogsState): readonly LogN
 export const emptyText = (logs: LogsState): string => {
   const { rows } = logs.held ?? logs.buffer;
   if (rows.length > 0 && logRows(logs).length === 0) {
-    return `Level and search hide all ${plural(rows.length, 'line')}.`;
+    return `The level and the search hide all ${plural(rows.length, 'line')}.`;
   }
   const states = [...logs.sources.values()].map(({ state }) => state);
   if (logs.subject.text === '')
-    return 'Type a text. Each node searches the lines of all its units and of its kernel.';
+    return 'Type a text or a regular expression. Each node searches the logs of all its units and of its kernel.';
   if (logs.mode === 'search') {
     if (states.includes('opening')) return 'The nodes are searching …';
     if (!states.includes('read')) return 'No journal was searched in full.';
     const isWhole = !states.includes('failed') && logs.subject.without.length === 0;
-    return isWhole ? 'No line has this text.' : 'No line has this text on the other nodes.';
+    return isWhole ? 'No line matches.' : 'No line matches on the other nodes.';
   }
   if (states.includes('opening')) return 'Opening the journal …';
   if (states.includes('live')) return 'No lines yet.';
-  return states.includes('read') ? 'No log lines from the previous boot.' : 'No log lines.';
+  const when = logs.mode === 'earlier' ? 'up to that time' : 'from the previous boot';
+  return states.includes('read') ? `No log lines ${when}.` : 'No log lines.';
 };

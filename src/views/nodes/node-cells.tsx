@@ -74,7 +74,11 @@ export const UsageBar = ({ percent, bar, width }: { percent?: number; bar: numbe
     <Cell width={width}>
       <Span tone={(percent ?? 0) < FULL_PERCENT ? 'ok' : 'degraded'} text={used.repeat(filled)} />
       {percent !== undefined && <Span tone="faint" text={free.repeat(bar - filled)} />}
-      {percent !== undefined && `${percent} %`.padStart(PERCENT_COLUMNS)}
+      {percent === undefined ? (
+        <Span tone="faint" text="no data" />
+      ) : (
+        `${percent} %`.padStart(PERCENT_COLUMNS)
+      )}
     </Cell>
   );
 };
@@ -103,7 +107,7 @@ export const hostColumn = (width: number, sort?: Figure): Column<Pick<HostProps,
   cell: ({ node }) => <HostUse node={node} width={width} />,
 });
 
-const SILENCE = { booting: 'boots?', stopping: 'stops', none: 'no reply' } as const;
+const SILENCE = { booting: 'booting?', stopping: 'stopping', none: 'no reply' } as const;
 
 type NodeItem = { readonly node: NodeState; readonly isSelected: boolean };
 

@@ -8,6 +8,7 @@ import type { NodeGroup } from '../../state/node-groups.ts';
 import { nodeRowsOf, selectedGroup, selectedSubject } from '../../state/rows.ts';
 import { nodeRowId } from '../../state/subjects.ts';
 import { PagePane } from '../detail/subject-page.tsx';
+import { certificateText } from '../frame/header-words.ts';
 import { Area, Row } from '../parts/boxes.tsx';
 import { Cells, Headings } from '../parts/data-table.tsx';
 import { EmptyList, List } from '../parts/list.tsx';
@@ -57,6 +58,9 @@ export const NodesView = () => {
   const viewport = useViewport();
   const columns = nodeColumns(state, viewport.columns, useTheme());
   const listRows = Math.min(rows.length, viewport.rows - 1);
+  const spareRows = viewport.rows - 1 - listRows;
+  // A header that is full of other facts has no room for this line.
+  const certificate = spareRows > PAGE_FROM_ROWS ? certificateText(state) : '';
   return (
     <>
       <Headings columns={columns} />
@@ -67,8 +71,9 @@ export const NodesView = () => {
           return <Cells columns={columns} item={{ node: row.node, isSelected }} />;
         }}
       </List>
+      {certificate !== '' && <Label tone="faint"> {certificate}</Label>}
       {rows.length > 0 && (
-        <Area rows={viewport.rows - 1 - listRows}>
+        <Area rows={spareRows - (certificate === '' ? 0 : 1)}>
           <BelowList />
         </Area>
       )}

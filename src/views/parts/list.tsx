@@ -85,15 +85,10 @@ export const List = <Item,>(props: ListProps<Item>) =>
 /** Stands for a list without rows. If a filter hides them, it says that instead, and which key brings them back. */
 export const EmptyList = ({ children }: { readonly children: string }) => {
   const filter = useSelector(({ ui }) => ui.filter.text);
-  const onlyBroken = useSelector(({ ui }) => ui.onlyBroken);
   const filterKey = useKeyLabel('filter');
   return (
     <Stack paddingTop={1} paddingLeft={3}>
-      {filter !== '' ? (
-        <Label>No row matches "{filter}".</Label>
-      ) : (
-        <Label tone={onlyBroken ? 'ok' : 'plain'}>{onlyBroken ? 'Nothing is broken.' : children}</Label>
-      )}
+      {filter !== '' ? <Label>No row matches "{filter}".</Label> : <Label>{children}</Label>}
       {filter !== '' && filterKey !== undefined && (
         <Label>
           <KeyHint command="filter" tone="plain">
@@ -103,11 +98,6 @@ export const EmptyList = ({ children }: { readonly children: string }) => {
             clears the filter.
           </KeyHint>
         </Label>
-      )}
-      {onlyBroken && (
-        <KeyHint command="only-broken" tone="plain">
-          turns this off.
-        </KeyHint>
       )}
     </Stack>
   );

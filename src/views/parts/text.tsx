@@ -79,7 +79,7 @@ export const Spans = ({ children }: PropsWithChildren) => <Text wrap="truncate">
 
 const NO_BREAK = '\u00a0';
 /** The blank between a number and its unit. */
-const BEFORE_UNIT = /(?<=\d) (?=(?:ms|s|m|h|d)(?![\p{L}\d]))/gu;
+const BEFORE_UNIT = /(?<=\d) (?=(?:ms|s|min|h|d)(?![\p{L}\d]))/gu;
 /** Ink carries the blank at which it has wrapped a full line over to the next one. */
 const CARRIED = /^((?:\u001b\[[\d;]*m)*) /u;
 

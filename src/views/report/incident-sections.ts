@@ -93,8 +93,8 @@ const CLUE_LABELS: Readonly<Record<Clue['label'], string>> = {
   log: 'New errors',
   status: 'Status text',
   before: 'Shortly before, possibly unrelated',
-  maybe: 'Possible explanation',
-  odd: 'Difference',
+  guess: 'Possible explanation',
+  differs: 'Difference',
   warning: 'Warning',
 };
 

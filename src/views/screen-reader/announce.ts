@@ -137,7 +137,7 @@ const isSameView = (before: AppState, after: AppState): boolean => {
 
 /** What the last key changed on the screen: the dialog, the palette, the view or the selected row. */
 const screenChanges = (before: AppState, after: AppState): readonly string[] => {
-  const { dialog, palette, filter, helpInFull, onlyBroken, treeMode } = after.ui;
+  const { dialog, palette, filter, helpInFull, treeMode } = after.ui;
   const was = before.ui;
   if (dialog !== undefined) {
     const isNew =
@@ -154,8 +154,7 @@ const screenChanges = (before: AppState, after: AppState): readonly string[] => 
   }
   const closed = was.dialog === undefined && was.palette === undefined ? [] : ['Closed.'];
   if (!isSameView(before, after)) return sayView(after);
-  const isSifted =
-    filter.editing !== was.filter.editing || onlyBroken !== was.onlyBroken || treeMode !== was.treeMode;
+  const isSifted = filter.editing !== was.filter.editing || treeMode !== was.treeMode;
   if (isSifted && !filter.editing) return sayView(after);
   if (helpInFull !== was.helpInFull) return sayView(after);
   const rows = rowIds(after, topFrame(after.ui)).length - rowIds(before, topFrame(before.ui)).length;

@@ -50,7 +50,6 @@ const actionRowText = (state: AppState): string | undefined => {
 const selectedText = (state: AppState): string => {
   const { view, column } = topFrame(state.ui);
   const id = selectedRow(state);
-  if (refOf(id)?.kind === 'summary') return 'the rest is ok';
   const own = view === 'events' ? actionRowText(state) : undefined;
   // In the nodes view, the cursor may be on one of the row's services.
   const cell =

@@ -5,13 +5,14 @@ import type { NextStep } from '../../diagnose/steps/proposal.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { targetName } from '../../model/actions/action-name.ts';
-import { formatElapsed } from '../../model/text/durations.ts';
 import { ownRunningRollouts } from '../../state/actions.ts';
 import { nextStepId, nextStepsOf } from '../../state/derived.ts';
 import { availability, keyLabel, liveBindings } from '../../state/keys/bindings.ts';
 import { selectedRow } from '../../state/rows.ts';
 import { type AppState, shown } from '../../state/state.ts';
 import { toldState } from '../../state/story.ts';
+import { spanText } from '../confirm/entry.ts';
+import { LABEL_COLUMNS } from '../frame/summary.ts';
 import { Region, Row } from '../parts/boxes.tsx';
 import { type Columns, DataTable } from '../parts/data-table.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
@@ -24,17 +25,15 @@ import { width } from '../text.ts';
 const sureSteps = (state: AppState): readonly NextStep[] =>
   nextStepsOf(state).filter(({ lastResort }) => !lastResort);
 
-/** "0:30" or "manual"; empty if the time is not known. */
+/** "30 s" or "manual"; empty if the time is not known. */
 const timeText = ({ action, expectedMs, isWait }: NextStep): string => {
   if (action === undefined) return isWait ? '' : 'manual';
-  return expectedMs === undefined || expectedMs === 0 ? '' : formatElapsed(expectedMs);
+  return expectedMs === undefined || expectedMs === 0 ? '' : spanText(expectedMs);
 };
-
-/** "7 instances"; empty if the step itself repairs none. */
 
 const whyText = ({ why, regains, lastResort }: NextStep): string =>
   [
-    ...(regains.length === 0 ? [] : [`quorum of ${regains.join(', ')}`]),
+    ...(regains.length === 0 ? [] : [`restores the quorum of ${regains.join(', ')}`]),
     ...(lastResort ? ['last resort'] : []),
     why,
   ].join(' · ');
@@ -64,15 +63,13 @@ const canFix = (state: AppState): boolean =>
   ownRunningRollouts(state).length === 0 &&
   liveBindings(state).some((one) => one.command === 'fix' && availability(state, one) === true);
 
-/** What the view of all steps adds to the first `listed` ones. */
-const moreText = (listed: number, all: number): string => (listed === all ? 'for more' : `for all ${all}`);
-
 /** Why there is no step. */
 const noStepsText = (state: AppState): string => {
   const { causes, verdict, headline } = shown(state).cluster;
   if (headline.isUnexplained) return 'No cause was found, so no step is known. Read the logs.';
-  if (causes.length > 0) return 'Nothing to do: wait.';
-  if (verdict === 'starting') return 'Still starting: wait. What takes too long will be listed here.';
+  if (causes.length > 0) return 'No step is needed now. Wait for the recovery.';
+  if (verdict === 'starting')
+    return 'The cluster is still starting. Anything that takes too long will be listed here.';
   return 'Nothing is broken: there is nothing to do.';
 };
 
@@ -80,9 +77,8 @@ const STEP_MAX_COLUMNS = 44;
 const TIME_COLUMNS = 7;
 /** Above a confirmation, fewer rows than these are left, and they are for the steps that it is about. */
 const SUMMARY_FROM_ROWS = 6;
-/** The columns that must be left beside a step in the header for each further part: the step itself comes first. */
-const SPARE_FOR = { fix: 16, time: 18, hint: 42 } as const;
-const FIX_COLUMNS = 7;
+/** The columns that must be left beside a step in the header for each key: the step itself comes first. */
+const SPARE_FOR = { fix: 16, logs: 24, hint: 50 } as const;
 
 const timeTone = ({ action }: NextStep) => (action === undefined ? 'faint' : 'plain');
 
@@ -91,32 +87,26 @@ export const NextSteps = () => {
   const { columns, rows } = useViewport();
   const state = useSelector(toldState);
   const steps = sureSteps(state).slice(0, rows);
-  const wordsWidth = Math.max(...steps.map(({ words }) => width(words)));
-  const spare = columns - wordsWidth;
-  const hasFix = spare >= SPARE_FOR.fix && canFix(state);
-  // The key of the fix comes first.
-  const rest = spare - (hasFix ? FIX_COLUMNS : 0);
+  const all = nextStepsOf(state).length;
+  const textOf = ({ words, action, expectedMs, about, isWait }: NextStep): string => {
+    if (action !== undefined) return expectedMs ? `${words} (about ${spanText(expectedMs)})` : words;
+    return about || isWait ? words : `${words} (manual)`;
+  };
+  const spare = columns - width(steps[0] ? textOf(steps[0]) : '');
   return steps.map((step, index) => (
-    <Row key={step.id} paddingRight={1} gap={1}>
-      <Cell tone="column" width={6}>
-        {index === 0 && 'NEXT'}
+    <Row key={step.id} paddingRight={1}>
+      <Cell tone="column" width={LABEL_COLUMNS}>
+        {index === 0 ? 'next' : 'then'}
       </Cell>
-      <Cell tone="faint">{index + 1}</Cell>
-      <Cell width={wordsWidth} flexShrink={1}>
-        {step.words}
-      </Cell>
-      {rest >= SPARE_FOR.time && (
-        <Cell tone={timeTone(step)} width={TIME_COLUMNS} align="right">
-          {timeText(step)}
-        </Cell>
-      )}
-      {index === 0 && <Spacer />}
-      {index === 0 && hasFix && <KeyHint command="fix">fix</KeyHint>}
-      {index === 0 && rest >= SPARE_FOR.hint && (
-        <Box marginLeft={hasFix ? 1 : 0}>
-          <KeyHint command="next-steps">{moreText(steps.length, nextStepsOf(state).length)}</KeyHint>
-        </Box>
-      )}
+      <Label>{textOf(step)}</Label>
+      <Spacer />
+      <Box columnGap={2} flexShrink={0}>
+        {index === 0 && spare >= SPARE_FOR.logs && step.about && <KeyHint command="logs">logs</KeyHint>}
+        {index === 0 && spare >= SPARE_FOR.fix && canFix(state) && <KeyHint command="fix">fix</KeyHint>}
+        {index === 0 && spare >= SPARE_FOR.hint && all > steps.length && (
+          <KeyHint command="next-steps">{`lists ${all} steps`}</KeyHint>
+        )}
+      </Box>
     </Row>
   ));
 };
@@ -134,9 +124,11 @@ const StepTable = ({ steps }: { readonly steps: readonly NextStep[] }) => {
 const StepDetails = ({ step }: { readonly step: NextStep }) => (
   <Section title={step.words}>
     <Field label="why">{step.why}</Field>
-    <Field label="helps">{step.lastResort && 'maybe: it is the last resort'}</Field>
-    <Field label="regains">{step.regains.map((name) => `the quorum of ${name}`).join(', ')}</Field>
-    <Field label="do it">{useSelector((state) => howText(state, step))}</Field>
+    <Field label="note">
+      {step.lastResort && 'This step may not help. Try it only if nothing else helps.'}
+    </Field>
+    <Field label="restores">{step.regains.map((name) => `the quorum of ${name}`).join(', ')}</Field>
+    <Field label="how">{useSelector((state) => howText(state, step))}</Field>
   </Section>
 );
 

@@ -37,7 +37,7 @@ export const UNIT_COLUMNS = {
   cpu: { width: 7, text: formatCpu },
   latency: { width: 8, text: formatLatency },
   // Seconds would change with every frame.
-  uptime: { width: 6, text: (ms: number) => (ms < 60_000 ? '<1 m' : formatAge(ms)) },
+  uptime: { width: 8, text: (ms: number) => (ms < 60_000 ? '<1 min' : formatAge(ms)) },
   restarts: { width: 10, text: String },
 } as const;
 

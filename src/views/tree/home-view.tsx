@@ -16,7 +16,7 @@ import { selectedRow, treeRowsOf } from '../../state/rows.ts';
 import { type AppState, shown } from '../../state/state.ts';
 import { drawnSamples, trendOf } from '../../state/trends.ts';
 import { nextTimersOf } from '../../state/units.ts';
-import { Curves, serviceCharts, spanText } from '../curves.tsx';
+import { CURVE_SPAN, Curves, serviceCharts } from '../curves.tsx';
 import { PagePane } from '../detail/subject-page.tsx';
 import { Fleet } from '../fleet/fleet-view.tsx';
 import { LogTail } from '../log-tail.tsx';
@@ -30,8 +30,8 @@ import { Tree } from './tree.tsx';
 
 /** From this width on, the page is always there. Below it, a healthy tree needs the width for its curves. */
 const PAGE_FROM_COLUMNS = 180;
-/** A long tree leaves so many rows to the log of an outage. */
-const OUTAGE_LOG_ROWS = 7;
+/** Where the tree leaves fewer rows than these, the page stands beside it. */
+const PANE_ROWS = 7;
 /** The log is that of at most so many nodes. */
 const NODES_MAX = 5;
 
@@ -84,7 +84,7 @@ const curvesOf = oncePerState((state) => {
   const of = (ref: ResourceRef | undefined) => {
     const services = [...new Set(instancesOf(state, ref).map(({ service }) => `service:${service}`))];
     const charts = serviceCharts(trendOf(drawnSamples(state), services));
-    return { title: `${nameOf(ref)}, ${spanText(charts)}`, charts };
+    return { title: `${nameOf(ref)}, ${CURVE_SPAN}`, charts };
   };
   const ref = refOf(selectedRow(state));
   const own = of(ref?.kind === 'node' ? undefined : ref);
@@ -138,15 +138,15 @@ const Panes = () => {
     Math.max(treeRowsOf(state).length, state.ui.filter.text ? TOP_ROWS - FRAME : 3),
   );
   const side = paneColumns(columns);
-  const isFramed = bodyRows >= PANES_FROM_ROWS && rows > 2 * FRAME;
-  const least = isTroubled && rows >= PANES_FROM_ROWS ? OUTAGE_LOG_ROWS : 0;
-  const free = Math.max(least, rows - treeRows - 1 - (isFramed ? FRAME : 0));
+  // The tree comes first: neither its frame nor a pane takes a row that it needs.
+  const isFramed = bodyRows >= PANES_FROM_ROWS && rows > treeRows + FRAME;
+  const free = Math.max(0, rows - treeRows - 1 - (isFramed ? FRAME : 0));
   // Without a column of their own, the lists stand below the log.
   const listSpace = side === 0 && free > TOP_ROWS ? Math.floor(free * 0.45) : 0;
   const lists = listRows(listSpace, lines, false).reduce((sum, one) => sum + one);
   const lower = lowerRows(rows - lists, free - lists, charts.length > 0, log.instances.length > 0);
   const below = lower.curves + lower.log;
-  const isLong = bodyRows < treeRows + FRAME + OUTAGE_LOG_ROWS;
+  const isLong = bodyRows < treeRows + FRAME + PANE_ROWS;
   const hasPage = side > 0 && (isTroubled || columns >= PAGE_FROM_COLUMNS || isLong);
   const page = Math.max(TOP_ROWS, Math.ceil(rows * (isTroubled ? 0.6 : 0.45)));
   const beside = !hasPage && lines.some(Boolean) ? side : 0;

@@ -15,8 +15,7 @@ import { shown } from '../../state/state.ts';
 import type { ServiceRow, TreeRow } from '../../state/tree/rows.ts';
 import { drawnSamples, trendOf } from '../../state/trends.ts';
 import { FigureCells } from '../figures.tsx';
-import { KeyHint } from '../parts/key-hint.tsx';
-import { Cell, Span, type SpanProps, Spans } from '../parts/text.tsx';
+import { Span, type SpanProps, Spans } from '../parts/text.tsx';
 import { clipAtClause, width } from '../text.ts';
 import { instanceCell, shownVerdict } from '../verdict-words.ts';
 import { type NodeCells, type TreeColumns, VERDICT_COLUMNS } from './columns.ts';
@@ -169,8 +168,6 @@ const Content = ({ row, columns }: RowProps<TreeRow>): ReactElement => {
       return <StepRow row={row} />;
     case 'node':
       return <NodeAtFault node={row.node} />;
-    case 'summary':
-      return <Mark verdict="ok" words={row.text} />;
     default:
       return row satisfies never;
   }
@@ -184,11 +181,6 @@ export const TreeCells = ({ row, columns }: RowProps<TreeRow>) => (
     </Spans>
     {columns.figures.length > 0 && (row.kind === 'service' || row.kind === 'instance') && (
       <Use row={row} columns={columns} />
-    )}
-    {row.kind === 'summary' && (
-      <Cell marginLeft={2}>
-        <KeyHint command="back">shows them</KeyHint>
-      </Cell>
     )}
   </>
 );

@@ -34,9 +34,15 @@ export const levelName = ({ number, title }: LevelState, separator = ' · '): st
 /** Verdicts are padded to this width, so that the reasons are aligned. */
 const WORD_COLUMNS = 8;
 
-/** The text of the STATE column. "no quorum 1/3" is enough on its own; "blocked  by chainfire" needs both parts. */
-export const stateText = ({ verdict, reason }: ServiceState): string => {
+/** The text of the STATE column. "no quorum: 1 of 3" is enough on its own; "blocked  by chainfire" needs both parts. */
+export const stateText = ({
+  verdict,
+  reason,
+  quorum,
+}: Pick<ServiceState, 'verdict' | 'reason' | 'quorum'>): string => {
   if (reason === undefined) return verdict;
+  // The header counts the votes of a healthy group.
+  if (verdict === 'ok' && quorum?.leader !== undefined) return `ok, leader ${quorum.leader}`;
   if (verdict === 'ok' || reason.kind === 'no-quorum') return reasonText(reason);
   return `${verdict.padEnd(WORD_COLUMNS)} ${reasonText(reason)}`;
 };
@@ -63,8 +69,8 @@ const reportedText = ({ service, instances }: ServiceRow, facts: ClusterFacts): 
 
 /** What follows the state if it fits: what else the service needs beside the one above it, or what it reports. */
 export const asideText = (row: ServiceRow, facts: ClusterFacts, columns: number): string => {
-  const names = row.also.map(({ service }) => service).join(', ');
-  if (names !== '') return `needs ${names}`;
+  const names = row.also.map((one) => `${isHard(one) ? 'needs' : 'wants'} ${one.service}`).join(', ');
+  if (names !== '') return names;
   const reported = row.state.verdict === 'ok' ? reportedText(row, facts) : '';
   return width(reported) <= columns ? reported : '';
 };

@@ -32,11 +32,10 @@ const nameCell = ({ listed, parent }: UnitRow) => (
 
 const stateText = ({ listed }: UnitRow, nowMs: number): string => {
   if (listed.nextMs !== undefined) return `next in ${formatAge(listed.nextMs - nowMs)}`;
-  return listed.word ?? (isInactive(listed) ? 'off' : listed.sub);
+  return listed.word ?? (isInactive(listed) ? 'inactive' : listed.sub);
 };
 
-const memoryText = ({ listed: { bytes } }: UnitRow) =>
-  bytes !== undefined && (bytes < 1024 ** 2 ? '<1 MiB' : formatSize(bytes));
+const memoryText = ({ listed: { bytes } }: UnitRow) => bytes !== undefined && formatSize(bytes);
 
 const cpuText = ({ listed: { cpu } }: UnitRow) => cpu && `${cpu.at(-1)?.toFixed(0)} %`;
 const nodesText = ({ node, nodes }: UnitRow) => (nodes.length > 1 ? `${node} +${nodes.length - 1}` : node);
@@ -75,12 +74,15 @@ const gapsOf = (state: AppState): string => {
   if (state.mode.source === 'past') return 'only the watched units are recorded';
   const names = state.inventory.nodes.map(({ name }) => name);
   const gaps = Map.groupBy(names, (node) => {
-    const { lack, isCut, isRss } = state.unitLists.get(node) ?? { lack: 'not asked yet' };
+    const { lack, isCut, isRss } = state.unitLists.get(node) ?? { lack: 'not read yet' };
     if (!isLinkUp(shown(state), node)) return 'not connected';
-    return lack ?? (isCut ? 'too many units to show all' : isRss && 'memory is the sum of RSS');
+    return (
+      lack ??
+      (isCut ? 'too many units to show all' : isRss && 'memory is summed from the processes on these nodes')
+    );
   });
   const named = [...gaps].flatMap(([words, nodes]) => (words ? `${words}: ${listNodes(nodes)}` : []));
-  return [...(state.fleet ? ['only the opened nodes are asked'] : []), ...named].join(' · ');
+  return [...(state.fleet ? ['only the nodes that you have opened are listed'] : []), ...named].join(' · ');
 };
 
 /** Until the journal answers, and in the past, it shows the lines that are known of a watched unit. */

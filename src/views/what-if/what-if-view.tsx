@@ -60,9 +60,9 @@ const CascadeSections = ({
   return alikeCascades(cascades).map(({ cascade, nodes }) => (
     <Section key={cascade.node} title={titleText(cascade.stops.length, nodes, total)}>
       <StaticTable columns={STOP_COLUMNS} items={cascade.stops} />
-      <ItemsField label="stay up" items={cascade.stays.map(unitLabel)} />
-      <ItemsField label="down now" items={cascade.idle.map(unitLabel)} />
-      <Field label="later">{leftDownText(stop, cascade)}</Field>
+      <ItemsField label="unaffected" items={cascade.stays.map(unitLabel)} />
+      <ItemsField label="already down" items={cascade.idle.map(unitLabel)} />
+      <Field label="afterwards">{leftDownText(stop, cascade)}</Field>
     </Section>
   ));
 };
@@ -73,7 +73,7 @@ const SEVERITY_LABELS: Readonly<Record<StopSeverity, string>> = {
   unseen: 'not known',
   safe: 'safe',
   risk: 'at risk',
-  harm: 'harm',
+  harm: 'harmful',
 };
 
 const pageTitle = (stop: Stop): string =>
@@ -96,7 +96,7 @@ const QuorumFields = ({ change }: { readonly change: QuorumChange }) => {
       <Field
         label={service}
         tone={tone}
-      >{`now ${before} of ${expected}, then ${during}; ${needed} needed: ${standing}`}</Field>
+      >{`${before} of ${expected} votes now, ${during} after the stop, ${needed} needed: ${standing}`}</Field>
       <Field label="">
         {leader && becomes !== 'lost' && `${leader} leads now: the others elect a new leader`}
       </Field>
@@ -109,7 +109,7 @@ const LossSection = ({ losses }: { readonly losses: readonly Loss[] }) => {
   const { services } = useCluster();
   const groups = Map.groupBy(losses, ({ service, without }) => `${service} ${without}`);
   return (
-    <Section title="Still running, but without effect">
+    <Section title="Still running, but unable to work">
       {[...groups].map(([key, group]) => {
         const { service = '', without } = group[0] ?? {};
         const where = onNodes(

@@ -40,7 +40,7 @@ const pageOf = async (...texts: readonly string[]): Promise<string> => {
   };
   const store = sampleStore('healthy');
   const screen = mount(store, 120, 40);
-  expect(screen.press(...palette('diff'))).toContain('Asking the nodes.');
+  expect(screen.press(...palette('diff'))).toContain('Reading from the nodes');
   const { remotePage, cluster } = store.getState();
   if (remotePage === undefined) throw new Error('nothing is read');
   const lines = await readPage(remotePage.request, cluster, link);
@@ -54,7 +54,7 @@ it('shows the lines that differ, without what a terminal would obey', async () =
 });
 
 it('says so if nothing differs', async () => {
-  expect(await pageOf('a', 'a', 'a')).toContain('It is the same on all 3 nodes.');
+  expect(await pageOf('a', 'a', 'a')).toContain('The service is identical on all 3 nodes.');
 });
 
 it.each([

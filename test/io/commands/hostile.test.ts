@@ -76,9 +76,9 @@ const ANSWERS: Record<string, [Reply, RegExp]> = {
   hints: [flood('', 'HTTP/1.1 103 Early Hints\r\nlink: </x>\r\n\r\n'), TOO_LARGE],
   words: [flood('HTTP/1.1 200 ', 'O'), TOO_LARGE],
   // The second answer was not requested, and must never count.
-  eager: [send(http('{"status":"broken"}') + http('{"status":"healthy"}')), /^degraded says broken/u],
+  eager: [send(http('{"status":"broken"}') + http('{"status":"healthy"}')), /^degraded status broken/u],
   upgrade: [send('HTTP/1.1 101 On\r\nupgrade: x\r\nconnection: upgrade\r\n\r\n'), /^down answers with 100/u],
-  prototype: [send(http('{"__proto__":{"status":"healthy"},"status":"broken"}')), /^degraded says broken/u],
+  prototype: [send(http('{"__proto__":{"status":"healthy"},"status":"broken"}')), /^degraded status broken/u],
   deep: [send(http(`{"status":"healthy","a":${'['.repeat(30_000)}${']'.repeat(30_000)}}`)), /^ok/u],
 };
 

@@ -89,7 +89,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a node that only ssh reaches'
   it('has services whose state is unknown, not down, if its sshd forbids port forwarding', async () => {
     const file = await configure({ written: WRITTEN, sshd: ['AllowTcpForwarding no'] });
     const { stdout } = await runInside(['status', '--config', file]);
-    expect(stdout).toMatch(/ssh does not carry the checks to node01/u);
+    expect(stdout).toMatch(/ssh does not forward the checks to node01/u);
     expect(stdout).toMatch(/set AllowTcpForwarding local/u);
     const doctor = await runInside(['doctor', '--config', file]);
     expect(doctor.stdout.replace(/\s+/gu, ' ')).toMatch(

@@ -3,9 +3,9 @@
  * else.
  */
 
-import { execFile } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { release, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -17,6 +17,7 @@ import { readCommand } from '../../../src/observe/files/read-ranges.ts';
 import { LISTENERS_PARTS } from '../../../src/observe/poll/quiet-ports.ts';
 import type { Link } from '../../../src/observe/ssh/types.ts';
 import { unitLinksCommand } from '../../../src/observe/systemd/activations.ts';
+import { LIST_PROCESSES, readActivity } from '../../../src/observe/systemd/activity.ts';
 import { LOOK_PARTS } from '../../../src/observe/systemd/ask-host.ts';
 import { CHANGES_COMMAND, RPM_COMMAND } from '../../../src/observe/systemd/changes.ts';
 import { diagnosticsParts } from '../../../src/observe/systemd/diagnostics.ts';
@@ -196,6 +197,22 @@ describe('the forced command', () => {
     await collectorOn(relationsCollector, { runLine }, { units })();
     const allowed = { code: 0, said: expect.stringMatching(/ran systemctl show .*chainfire\.service/) };
     expect(ends).toMatchObject([allowed, allowed]);
+  });
+
+  it('allows reading the processes and counters of a node', async () => {
+    const runLine = async (line: string) => {
+      const { code, said } = await sent(line);
+      const isListing = said === `ran ${LIST_PROCESSES.join(' ')}\n`;
+      const stdout = isListing ? execFileSync('ps', LIST_PROCESSES.slice(1), { encoding: 'utf8' }) : said;
+      return { ok: true, exitCode: code, stdout, stderr: '' };
+    };
+    const shell = shellOn({ run: (words: string[]) => runLine(remoteCommand(words)) } as unknown as Link);
+    const own = { pid: process.pid, command: expect.stringContaining('vitest') };
+    const result = await readActivity(shell, undefined);
+    expect(result).toMatchObject({
+      activity: { kernel: release(), processes: expect.arrayContaining([expect.objectContaining(own)]) },
+    });
+    expect(typeof result !== 'string' && result.counters.get(`cpu ${process.pid}`)).toBeGreaterThan(0);
   });
 
   it('lets a node tell what a unit is made of', async () => {

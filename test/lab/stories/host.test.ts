@@ -61,7 +61,7 @@ describe('a service is down', () => {
       await sh(node, `mkdir -p ${folder}; ${make}; systemctl restart --no-block plasmavmc`);
       const session = await desk().open(80, 24);
       await session.until(pattern`${downSentence('PlasmaVMC', 'node02', `${mount} ${fault}`)}`);
-      expect(await firstStep(session)).toBe(`${remedy}: plasmavmc@node02`);
+      expect(await firstStep(session)).toBe(`${remedy}: plasmavmc on node02`);
       await sh(node, `${fix}; systemctl reset-failed plasmavmc; systemctl restart --no-block plasmavmc`);
       await session.until(healthy);
     },
@@ -84,7 +84,7 @@ describe('a service is down', () => {
     const session = await desk().open(80, 24);
     await session.until(/maybe +another process uses its port|held by squatter/);
     expect(await firstStep(session)).toMatch(
-      pattern`^(?:${readLogStep('fiberlb@node02')}|free port 9092 on node02)`,
+      pattern`^(?:${readLogStep('fiberlb on node02')}|free port 9092 on node02)`,
     );
     await sh(
       node,

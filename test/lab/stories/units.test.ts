@@ -22,7 +22,7 @@ X
     await session.until(/healthy/);
 
     await sh(NODE, 'systemctl kill --signal=KILL worker@2');
-    await session.until(/1 of 3 units: worker@2 failed/);
+    await session.until(/1 of 3 units down: worker@2 failed/);
     await session.press('1', 'r');
     await session.until(/worker@2, not the other 2/);
     await sayYes(session);

@@ -13,9 +13,9 @@ describe('an action', () => {
     const { exitCode, stdout } = await cluster.run('restart', 'chainfire@node02', '--dry-run', '--yes');
     expect(exitCode).toBe(0);
     expect(stdout).toMatch(pattern`^${restartTitle('chainfire', 'node02')}\n`);
-    expect(stdout).toMatch(/^ {2}votes +chainfire now 3\/3 · during 2\/3 holds/m);
+    expect(stdout).toMatch(/^ {2}quorum +holds for chainfire and flaredb: 3 votes now, 2 meanwhile/m);
     expect(stdout).toMatch(/^ {2}runs +ssh node02 -- sudo -n systemctl restart -- chainfire\.service$/m);
-    expect(stdout).toMatch(/^ {2}with it +flaredb, .*iam/m);
+    expect(stdout).toMatch(/^ {2}effect +flaredb, .*iam/m);
     expect(stdout).toMatch(/^could-run: restart chainfire@node02: .*nothing was sent$/m);
     expectUntouched(cluster);
   });
@@ -120,7 +120,7 @@ describe('an action', () => {
     const restart = ['restart', 'chainfire@node02'];
     expect(await cluster.run(...restart, '--yes')).toEqual({
       exitCode: 77,
-      stdout: expect.stringContaining('during 1/3 BELOW 2'),
+      stdout: expect.stringContaining('LOST for chainfire and flaredb: 2 votes now, 1 meanwhile'),
       stderr: expect.stringMatching(/--yes is not enough.*\n.*add --confirm chainfire/),
     });
     const other = await cluster.run(...restart, '--confirm', 'iam', '--json');
@@ -172,7 +172,7 @@ describe('a rolling restart', () => {
   it('has the leader last, and restarts all', async () => {
     const { run, audit } = simulate({ speed: 10 });
     const dry = await run('restart', 'chainfire', '--rolling', '--dry-run');
-    expect(dry.stdout).toMatch(/1 node02 follower {2}2 node03 follower {2}3 node01 leader, last/);
+    expect(dry.stdout).toMatch(/1\. node02 \(follower\) {2}2\. node03 \(follower\) {2}3\. node01 \(leader\)/);
     const lines = parsed((await run('restart', 'chainfire', '--rolling', '--yes', '--json')).stdout);
     expect(lines[0]).toMatchObject({ kind: 'plan', gated: true, batch: 1, refusals: [] });
     expect(lines.at(-1)).toMatchObject({

@@ -94,7 +94,7 @@ it('is refused where sudo does not allow it, or by sudo itself when the rights w
   // About some verbs, sudo is not asked in advance.
   for (const [verb] of ALL.filter(([one]) => !verbs[one].isUnasked)) {
     const { exitCode, stdout } = await act(cluster, verb, verb === 'bring-up' ? 'node02' : 'fiberlb@node02');
-    expect(stdout).toContain(`no right to \`sudo -n systemctl ${verbs[verb].systemctl.join(' ')} -- `);
+    expect(stdout).toContain(`no permission for \`sudo -n systemctl ${verbs[verb].systemctl.join(' ')} -- `);
     expect(exitCode).toBe(2);
   }
   expectUntouched(cluster);
@@ -113,5 +113,7 @@ it('warns of a start limit that only another account may clear, from the last st
   for (let times = 0; times < 3; times += 1) await onNode('node03', 'sudo -n systemctl restart fiberlb');
   expect(await plan()).not.toMatch(/^ *limit /mu);
   await onNode('node03', 'sudo -n systemctl restart fiberlb');
-  expect(await plan()).toMatch(/^ *limit +fiberlb@node03 was started 4 times in 5 m: if this start fails/mu);
+  expect(await plan()).toMatch(
+    /^ *limit +fiberlb@node03 was started 4 times in 5 min: if this start fails/mu,
+  );
 });

@@ -22,8 +22,6 @@ it('leads from the outage to the report', async () => {
   await screen.until(
     pattern`${FIRST_STEP}[\s\S]*│ Chainfire {2}✖ down[\s\S]*❯├─▸ chainfire[\s\S]*log of chainfire`,
   );
-  await press(':only broken', /6 more ok/u);
-  await press(':only broken', /k8shost +● ok/u);
 
   await press('l', /▾ chainfire/u);
   await press('n', /❯\W+node02/u);
@@ -39,11 +37,11 @@ it('leads from the outage to the report', async () => {
     'F',
     pattern`Fix the cluster[\s\S]*users[\s\S]*start flaredb, iam on node02[\s\S]*systemctl[\s\S]*${READY_FOR_YES}`,
   );
-  expect(await screen.press('y')).toMatch(/Ctrl-Y is yes: this key may be part of a text/u);
+  expect(await screen.press('y')).toMatch(/Press Ctrl-Y to confirm/u);
   expect(audit()).toEqual([]);
   await sayYes(screen);
   await screen.until(/\d of 4 .*4 details/u);
-  await press('4', pattern`rerun chainfire@node02 .*${RECOVERED_IN}`);
+  await press('4', pattern`restart chainfire@node02 .*${RECOVERED_IN}`);
   await screen.until(
     pattern`${healthyPattern({ services: 9, nodes: 3 })}[\s\S]*fix the cluster\s+outcome +4 steps done`,
   );

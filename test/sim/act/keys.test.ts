@@ -20,9 +20,9 @@ it('stops a service only after its name is typed, starts it alone, and brings up
   const { screen, audit } = cluster;
   const stop = plain(await screen.press('l', 'j', 'j', ...palette('stop')));
   expect(stop).toContain('runs node02$ sudo -n systemctl stop -- chainfire.service');
-  expect(stop).toContain('with it flaredb, iam and 3 boot steps stop');
+  expect(stop).toContain('effect flaredb, iam and 3 boot steps stop');
   expect(stop).toContain('to undo bring up node02, or start only chainfire');
-  expect(stop).toContain('votes chainfire 3 → 2 flaredb 3 → 2 (2 needed)');
+  expect(stop).toContain('holds for chainfire and flaredb: 3 votes now and 2 afterwards');
   await cluster.clock.advance(1000);
   expect(await screen.press('y', 'enter', 'ctrl-y')).toMatch(/type chainfire to go on/iu);
   await screen.press('esc');
@@ -92,7 +92,7 @@ it('reruns a failed first-boot step after a yes, and not after a no', async () =
   const cluster = await openSimulated({ ...QUICK, scenario: 'join-failure' });
   const { screen } = cluster;
   await screen.press('5');
-  await screen.until(`waiting for flaredb-cluster-join on node03: ${failedWithExit(1)}`);
+  await screen.until(new RegExp(`flaredb-cluster-join +\\S+ +${failedWithExit(1)}`, 'u'));
   const confirmation = plain(await screen.press('n', 'r', 'tab'));
   expect(confirmation).toContain(
     'first ssh node03 -- sudo -n systemctl reset-failed -- flaredb-cluster-join',
@@ -111,7 +111,7 @@ it('restarts a service on one node at a time, the leader last, and never loses t
   const cluster = await openSimulated({ ...QUICK, columns: 100, rows: 30 });
   const { screen, audit } = cluster;
   expect(await screen.press('g', 'r')).toMatch(
-    /1 node02 follower {2}2 node03 follower {2}3 node01 leader, last/u,
+    /1\. node02 \(follower\) {2}2\. node03 \(follower\) {2}3\. node01 \(leader\)/u,
   );
   await screen.until(READY_FOR_YES);
   expect(await screen.press('enter')).not.toContain(restartTitle('chainfire', '3 nodes'));

@@ -40,7 +40,7 @@ it('is ignored after a shell that could not be opened, until there is a pause', 
   mkdirSync(join(directory, 'audit.jsonl'));
   await screen.press(...palette('shell'));
   await sayYes(screen);
-  await screen.until(/^ typing is ignored until you pause +no shell: /mu);
+  await screen.until(/^ Keys are ignored until you stop typing. +no shell: /mu);
   expect(await screen.press('?')).not.toContain('HELP');
   await clock.advance(3000);
   expect(await screen.press('?')).toContain('HELP');

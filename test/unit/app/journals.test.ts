@@ -107,7 +107,7 @@ it('names a node that refuses once, and shows the others', async () => {
   const { store, connect, journals } = openConsole();
   connect('node01', 'node02');
   await journals.read();
-  const text = 'the journal of node02 does not tell what happened before';
+  const text = 'the journal of node02 has no entries about earlier events';
   await expect.poll(() => store.getState().ui.notice?.text).toBe(text);
   expect(store.getState().journals.length).toBeGreaterThan(0);
   store.dispatch({ kind: 'command', command: 'view-events' });

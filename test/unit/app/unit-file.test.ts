@@ -7,9 +7,9 @@ const FILE = '# /lib/systemd/system/iam.service\n[Service]\nExecStart=/bin/iam\n
 const DROP_IN = '\n# /etc/systemd/system/iam.service.d/nice.conf\n[Service]\nNice=1\n';
 
 test.each([
-  [FILE, 'It is the same on all 3 nodes.', false],
-  [FILE + DROP_IN, 'Not the same on all 3 nodes: ', true],
-  [undefined, 'It is the same on the 2 of 3 nodes that were read.', false],
+  [FILE, 'The unit file is identical on all 3 nodes.', false],
+  [FILE + DROP_IN, 'The unit file differs between all 3 nodes: ', true],
+  [undefined, 'The unit file is identical on the 2 of 3 nodes that were read.', false],
 ])('the first line of the unit file compares the nodes, where node02 has %j', async (odd, first, hasDiff) => {
   const linkTo = (node: string) => {
     const stdout = node === 'node02' ? odd : FILE;

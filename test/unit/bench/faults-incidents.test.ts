@@ -76,7 +76,7 @@ test.each([
 });
 
 test("a script's false line counts once, from the staging on, also if it passes", () => {
-  expect(untrueAt((at) => (at < 13 ? [RED, `NEXT Undo the change, ${at} s ago`] : [RED]))).toEqual([10]);
+  expect(untrueAt((at) => (at < 13 ? [RED, `next Undo the change, ${at} s ago`] : [RED]))).toEqual([10]);
   expect(untrueAt(() => GREEN)).toEqual([35]);
 });
 
@@ -192,7 +192,7 @@ test('a false calm fails the run, unless the script is a known miss', () => {
 test('a notice is neither green nor a false calm, and is counted by itself', () => {
   const notice = [
     '? IAM logs new errors on node02.',
-    'Nothing else shows a fault. Whether users notice is not known.',
+    'Nothing else shows a fault. The impact on users is not known.',
   ];
   const score = scoreIncident(
     script,

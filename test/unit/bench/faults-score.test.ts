@@ -96,16 +96,16 @@ test('the kind is right only if the first cause or its clues tell it, at the rig
   expect(told(edit, 'cause redis on node03 · failed', 'cause x on node01', clue).isKindRight).toBe(false);
   expect(told(edit, 'cause redis on node01 · failed', clue).isKindRight).toBe(false);
   expect(
-    told({ kind: 'port' }, 'cause redis on node03 · timeout', 'NEXT 1 check the firewall').isKindRight,
+    told({ kind: 'port' }, 'cause redis on node03 · timeout', 'next check the firewall').isKindRight,
   ).toBe(false);
 });
 
 test('a step by hand helps if it leads to the repair; an action, if it was seen to', () => {
-  const step = 'NEXT 1 check the firewall of node03 manual';
+  const step = 'next check the firewall of node03 (manual)';
   expect(told({ kind: 'port' }, step).doesStepHelp).toBe(true);
   expect(told({ kind: 'stop' }, step).doesStepHelp).toBe(false);
   expect(told({ kind: 'stop' }).doesStepHelp).toBeUndefined();
-  const shows = () => [...causedBy('redis on node03'), 'NEXT 1 restart redis on node03 0:10'];
+  const shows = () => [...causedBy('redis on node03'), 'next restart redis on node03 (about 10 s)'];
   expect(scored({ shows }, { hasActionHelped: true }).doesStepHelp).toBe(true);
   expect(scored({ shows }, { hasActionHelped: false }).doesStepHelp).toBe(false);
 });

@@ -113,7 +113,7 @@ describe('the disks of a node', () => {
       told.push(fault?.kind === 'filling' ? formatAge(fault.ms ?? 0) : (fault?.kind ?? 'well'));
     }
     expect(told.filter((text, at) => text !== told[at - 1])).toEqual([
-      ...['well', '1 h', '50 m', '40 m', '30 m', '20 m', '10 m', 'full'],
+      ...['well', '1 h', '50 min', '40 min', '30 min', '20 min', '10 min', 'full'],
     ]);
   });
 });

@@ -54,7 +54,7 @@ const helped = (state: Cluster): Readonly<Record<string, string>> =>
 describe('a service that is down everywhere', () => {
   /** One entry for each service of the matrix: ✗ is lost, ⚠ is degraded. ✓ is left out, because it works. New VMs need the whole flow. */
   const MATRIX: Readonly<Record<string, Readonly<Record<string, 'lost' | 'degraded'>>>> = {
-    iam: { 'create-vms': 'lost', authentication: 'lost' },
+    iam: { 'create-vms': 'lost', authentication: 'lost', networks: 'lost', volumes: 'lost' },
     plasmavmc: { 'create-vms': 'lost', metrics: 'degraded' },
     novanet: { 'create-vms': 'lost', networks: 'lost' },
     flashdns: { 'create-vms': 'lost', dns: 'degraded' },
@@ -81,12 +81,13 @@ describe('a service that is down everywhere', () => {
     expect(touched(state)).toEqual({
       metrics: ['lost', 'flaredb: quorum lost, 0 of 3 votes'],
       authentication: ['lost', 'flaredb: quorum lost, 0 of 3 votes; iam: blocked by FlareDB'],
+      networks: ['lost', 'flaredb: quorum lost, 0 of 3 votes; iam: blocked by FlareDB'],
+      volumes: ['lost', 'flaredb: quorum lost, 0 of 3 votes; iam: blocked by FlareDB'],
       'create-vms': ['lost', 'flaredb: quorum lost, 0 of 3 votes; iam: blocked by FlareDB'],
     });
     expect(helped(state)).toEqual({
-      'create-vms': 'Token cache (TTL)',
-      metrics: 'Data replicated',
-      authentication: 'Cache last tokens',
+      metrics: 'Stored data is replicated',
+      authentication: 'Cached tokens remain valid',
     });
   });
 
@@ -101,13 +102,23 @@ describe('a service that is down everywhere', () => {
       ],
       metrics: ['lost', 'flaredb: blocked by Chainfire'],
       authentication: ['lost', 'flaredb: blocked by Chainfire; iam: blocked by FlareDB'],
+      networks: [
+        'lost',
+        'chainfire: quorum lost, 0 of 3 votes; flaredb: blocked by Chainfire; iam: blocked by FlareDB',
+      ],
+      volumes: [
+        'lost',
+        'chainfire: quorum lost, 0 of 3 votes; flaredb: blocked by Chainfire; iam: blocked by FlareDB',
+      ],
     });
     expect(helped(state)).toEqual({
-      'control-plane': 'Existing VMs run',
-      configuration: 'Data replicated',
-      'create-vms': 'Existing VMs run',
-      metrics: 'Data replicated',
-      authentication: 'Cache last tokens',
+      'control-plane': 'Existing VMs keep running',
+      configuration: 'Stored data is replicated',
+      'create-vms': 'Existing VMs keep running',
+      networks: 'Existing VMs keep running',
+      volumes: 'Existing VMs keep running',
+      metrics: 'Stored data is replicated',
+      authentication: 'Cached tokens remain valid',
     });
   });
 
@@ -121,7 +132,11 @@ describe('a service that is down everywhere', () => {
     };
     const targets = base.targets.filter((one) => one.service === 'plasmavmc' || one.node === 'node02');
     const state = judged(rounds(rounds({ ...base, inventory, targets }, 3), 3, unreachable('node02')));
-    expect(touched(state)).toMatchObject({ authentication: ['lost', 'iam: unreachable on node02'] });
+    expect(touched(state)).toMatchObject({
+      authentication: ['lost', 'iam: unreachable on node02'],
+      networks: ['lost', 'iam: unreachable on node02'],
+      volumes: ['lost', 'iam: unreachable on node02'],
+    });
   });
 });
 
@@ -138,14 +153,16 @@ describe('a quorum', () => {
       'control-plane': ['at-risk', 'chainfire: 2 of 3 votes, 2 needed'],
       configuration: ['at-risk', 'chainfire: 2 of 3 votes, 2 needed'],
       'create-vms': ['at-risk', 'chainfire: 2 of 3 votes, 2 needed'],
+      networks: ['at-risk', 'chainfire: 2 of 3 votes, 2 needed'],
+      volumes: ['at-risk', 'chainfire: 2 of 3 votes, 2 needed'],
     });
-    expect(new Set(Object.values(helped(state)))).toEqual(new Set(['Raft quorum: 2 of 3 hold']));
+    expect(new Set(Object.values(helped(state)))).toEqual(new Set(['The Raft quorum holds (2 of 3 votes)']));
   });
 
   test('keeps its capabilities working while it has a spare vote, and is named as the mitigation', () => {
     const state = having(refused('chainfire@node02'), 5);
     expect(touched(state)).toEqual({});
-    expect(helped(state)).toMatchObject({ 'create-vms': 'Raft quorum: 4 of 5 hold' });
+    expect(helped(state)).toMatchObject({ 'create-vms': 'The Raft quorum holds (4 of 5 votes)' });
     expect(touched(having(refused('chainfire@node02', 'chainfire@node03'), 5))).toMatchObject({
       'create-vms': ['at-risk', 'chainfire: 3 of 5 votes, 3 needed'],
     });
@@ -192,8 +209,8 @@ describe('a service without a quorum', () => {
   test('is at risk with one of three instances left, but not with two', () => {
     expect(touched(having(refused('novanet@node01')))).toEqual({});
     expect(helped(having(refused('novanet@node01')))).toEqual({
-      'create-vms': 'Multiple instances: 2 of 3 work',
-      networks: 'Multiple instances: 2 of 3 work',
+      'create-vms': 'The other instances take over (2 of 3 up)',
+      networks: 'The other instances take over (2 of 3 up)',
     });
     const state = having(refused('novanet@node01', 'novanet@node03'));
     expect(touched(state)).toEqual({
@@ -201,8 +218,8 @@ describe('a service without a quorum', () => {
       networks: ['at-risk', 'novanet: 1 of 3 works, on node02'],
     });
     expect(helped(state)).toEqual({
-      'create-vms': 'Multiple instances: 1 of 3 works',
-      networks: 'Multiple instances: 1 of 3 works',
+      'create-vms': 'The other instances take over (1 of 3 up)',
+      networks: 'The other instances take over (1 of 3 up)',
     });
     expect(state.headline.users).toBe(
       `${NO_USER_IMPACT} yet. One more failure stops NovaNET: only node02 runs it.`,
@@ -225,7 +242,10 @@ describe('a service without a quorum', () => {
       'create-vms': ['degraded', 'flashdns: dns SERVFAIL on all 3 nodes'],
       dns: ['degraded', 'flashdns: dns SERVFAIL on all 3 nodes'],
     });
-    expect(helped(state)).toEqual({ 'create-vms': 'DNS caching', dns: 'DNS caching' });
+    expect(helped(state)).toEqual({
+      'create-vms': 'Cached DNS answers remain valid',
+      dns: 'Cached DNS answers remain valid',
+    });
     expect(
       touched(having((target, atMs) => (target.node === 'node01' ? servfail(target, atMs) : undefined))),
     ).toEqual({});
@@ -284,7 +304,7 @@ describe('K8sHost on one node', () => {
   test('degrades pods when it is down', () => {
     const state = having(refused('k8shost@node02'));
     expect(touched(state)).toEqual({ pods: ['degraded', 'k8shost: down on node02'] });
-    expect(helped(state)).toEqual({ pods: 'Pod replicas: 2 of 3 work' });
+    expect(helped(state)).toEqual({ pods: 'Pods have replicas on other nodes (2 of 3 up)' });
     expect(state.headline.users).toBe(`Pods are degraded. ${notAffected('Cluster operations')}.`);
   });
 
@@ -294,6 +314,8 @@ describe('K8sHost on one node', () => {
       configuration: ['at-risk', 'chainfire: 2 of 3 votes, 2 needed'],
       'create-vms': ['at-risk', 'chainfire: 2 of 3 votes, 2 needed; flaredb: 2 of 3 votes, 2 needed'],
       authentication: ['at-risk', 'flaredb: 2 of 3 votes, 2 needed'],
+      networks: ['at-risk', 'chainfire: 2 of 3 votes, 2 needed; flaredb: 2 of 3 votes, 2 needed'],
+      volumes: ['at-risk', 'chainfire: 2 of 3 votes, 2 needed; flaredb: 2 of 3 votes, 2 needed'],
       metrics: ['at-risk', 'flaredb: 2 of 3 votes, 2 needed'],
       pods: ['degraded', 'k8shost: unreachable on node02'],
     });
@@ -313,7 +335,7 @@ describe('a capability', () => {
 
   test('is left out if no service in the inventory affects it', () => {
     const ids = judged(rounds(worldOf(2, ['iam']), 3)).capabilities.map((one) => `${one.id} ${one.state}`);
-    expect(ids).toEqual(['create-vms unknown', 'authentication works']);
+    expect(ids).toEqual(['create-vms unknown', 'authentication works', 'networks works', 'volumes works']);
   });
 
   test('is starting, not lost, while its service starts', () => {
@@ -323,6 +345,8 @@ describe('a capability', () => {
     expect(touched(judged(world))).toEqual({
       'create-vms': ['starting', 'iam: starting'],
       authentication: ['starting', 'iam: starting'],
+      networks: ['starting', 'iam: starting'],
+      volumes: ['starting', 'iam: starting'],
     });
     expect(judged(world).headline.users).toBeUndefined();
   });

@@ -546,7 +546,6 @@ describe('tree rows', () => {
     mode: fc.constantFrom('levels' as const, 'dependencies' as const),
     open: fc.boolean(),
     filter: fc.constantFrom('', 'node01', 'down', 'chain', 'blocked by'),
-    onlyBroken: fc.boolean(),
   });
   const rowsOf = (
     world: World,
@@ -572,7 +571,7 @@ describe('tree rows', () => {
       fc.property(histories, asked, (history, { open, mode }) => {
         const worlds = reported(history, judged);
         const orders = worlds.map((world) =>
-          rowsOf(world, { mode, filter: '', onlyBroken: false, unfolded: opened(world, open) })
+          rowsOf(world, { mode, filter: '', unfolded: opened(world, open) })
             .filter((row) => row.kind !== 'node' && row.kind !== 'step')
             .map((row) => row.id),
         );
@@ -589,9 +588,7 @@ describe('tree rows', () => {
         const none = new Set<string>();
         const services = (rows: ReturnType<typeof rowsOf>): string[] =>
           rows.filter((row) => row.kind === 'service').map((row) => row.id);
-        const all = services(
-          rowsOf(world, { mode: ask.mode, filter: '', onlyBroken: false, unfolded: none }),
-        );
+        const all = services(rowsOf(world, { mode: ask.mode, filter: '', unfolded: none }));
         const some = services(rowsOf(world, { ...ask, unfolded: none }));
         expect(some).toEqual(all.filter((id) => some.includes(id)));
       }),
@@ -613,7 +610,6 @@ describe('tree rows', () => {
         const rows = rowsOf(world, {
           mode: 'levels',
           filter: '',
-          onlyBroken: false,
           unfolded: opened(world, true),
         });
         const visited: string[] = [];

@@ -57,14 +57,14 @@ const ALARM = 'if etcdctl alarm list says NOSPACE, compact, defrag, alarm disarm
 const UNSEAL = 'unseal it (vault operator unseal)';
 const NO_ETCD = 'Programs that keep their state in etcd stop or become read-only.';
 const TIGHT = 'Quorum holds, 2 of 3: one more failure loses it.';
-const NO_MEMORY = 'takes no changes, as it has reached maxmemory.';
+const NO_MEMORY = 'rejects writes, as it has reached maxmemory.';
 
 it.each<[string, string, readonly Member[], readonly unknown[]]>([
   [
     'etcd',
     'its database is full',
     [full, full, full],
-    ['down: etcd fails on all 3 nodes: takes no changes.', NO_ETCD, `${ALARM}: etcd@node01 and 2 others`],
+    ['down: etcd fails on all 3 nodes: rejects writes.', NO_ETCD, `${ALARM}: etcd on node01, node02, node03`],
   ],
   [
     'etcd',
@@ -73,7 +73,7 @@ it.each<[string, string, readonly Member[], readonly unknown[]]>([
     [
       expect.stringMatching(pattern`^degraded: ${degradedOn('etcd', 'node03')}`),
       TIGHT,
-      readLogStep('etcd@node03'),
+      readLogStep('etcd on node03'),
       restartStep('etcd', 'node03'),
     ],
   ],
@@ -81,7 +81,7 @@ it.each<[string, string, readonly Member[], readonly unknown[]]>([
     'vault',
     'one member is sealed',
     [active, { health: 'vault-standby' }, sealed],
-    [`degraded: ${degradedSentence('Vault', 'node03', 'is sealed')}`, TIGHT, `${UNSEAL}: vault@node03`],
+    [`degraded: ${degradedSentence('Vault', 'node03', 'is sealed')}`, TIGHT, `${UNSEAL}: vault on node03`],
   ],
   [
     'vault',
@@ -90,7 +90,7 @@ it.each<[string, string, readonly Member[], readonly unknown[]]>([
     [
       `down: ${lostQuorumSentence('Vault', 0, 3, 2)}`,
       'Programs cannot get their passwords and keys.',
-      `${UNSEAL}: vault@node01 and 2 others`,
+      `${UNSEAL}: vault on node01, node02, node03`,
     ],
   ],
   [
@@ -100,7 +100,7 @@ it.each<[string, string, readonly Member[], readonly unknown[]]>([
     [
       `down: Redis fails on node01: ${NO_MEMORY}`,
       'Programs lose their sessions, queues and caches.',
-      'raise maxmemory, or delete keys: redis@node01',
+      'raise maxmemory, or delete keys: redis on node01',
     ],
   ],
   [
@@ -110,7 +110,7 @@ it.each<[string, string, readonly Member[], readonly unknown[]]>([
     [
       `degraded: ${degradedOn('Redis', 'node01', NO_MEMORY)}`,
       expect.stringContaining('1 of 2'),
-      'raise maxmemory, or delete keys: redis@node01',
+      'raise maxmemory, or delete keys: redis on node01',
     ],
   ],
   [
@@ -120,7 +120,7 @@ it.each<[string, string, readonly Member[], readonly unknown[]]>([
     [
       `down: ${lostQuorumSentence('NATS', 1, 3, 2)}`,
       'Programs cannot send each other messages.',
-      readLogStep('nats@node02'),
+      readLogStep('nats on node02'),
       restartStep('nats', 'node02'),
       restartStep('nats', 'node03'),
     ],
@@ -142,7 +142,7 @@ it.each<[string, string, readonly Member[], readonly unknown[]]>([
     [
       `down: ${lostQuorumSentence('SeaweedFS master', 0, 3, 2)}`,
       'No file can be written or found.',
-      readLogStep('seaweedfs@node02'),
+      readLogStep('seaweedfs on node02'),
       restartStep('seaweedfs', 'node02'),
       restartStep('seaweedfs', 'node03'),
     ],
@@ -154,7 +154,7 @@ it.each<[string, string, readonly Member[], readonly unknown[]]>([
     [
       'down: Traefik fails on node01: has no routes.',
       'Nobody reaches the services behind Traefik.',
-      'mend its dynamic configuration (its log says why): traefik@node01',
+      'fix its dynamic configuration (its log says why): traefik on node01',
     ],
   ],
 ])('%s: %s', async (unit, _, members, expected) => {

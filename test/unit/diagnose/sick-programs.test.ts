@@ -86,7 +86,7 @@ describe('Patroni', () => {
     expect(told(await polled(clusterOf(3, patroni()), three(state)))).toEqual([
       `degraded: ${degradedSentence('Patroni', 'node02 and node03', 'replica lacks writes of node01')}`,
       'Quorum holds, 1 of 3: one more failure loses it.',
-      readLogStep('patroni@node02'),
+      readLogStep('patroni on node02'),
       restartStep('patroni', 'node02'),
       restartStep('patroni', 'node03'),
     ]);
@@ -102,7 +102,7 @@ describe('Patroni', () => {
     expect(told(await polled(clusterOf(3, patroni(strict)), three('unfed')))).toEqual([
       `down: ${lostQuorumSentence('Patroni', 1, 3, 2)}`,
       'Programs cannot write to their database.',
-      readLogStep('patroni@node02'),
+      readLogStep('patroni on node02'),
       restartStep('patroni', 'node02'),
       restartStep('patroni', 'node03'),
     ]);
@@ -115,7 +115,7 @@ describe('Patroni', () => {
     expect(told(await polled(world, said, 6))).toEqual([
       'down: Patroni has no leader: is paused, so no replica takes over.',
       'Programs cannot write to their database.',
-      'end the pause (patronictl resume): patroni@node01',
+      'end the pause (patronictl resume): patroni on node01',
     ]);
   });
 
@@ -133,7 +133,7 @@ describe('Patroni', () => {
       expect(told(failsafe)).toEqual([
         `down: ${lostQuorumSentence('etcd', 1, 3, 2)}`,
         'It accepts no changes until enough members are back.',
-        readLogStep('etcd@node02'),
+        readLogStep('etcd on node02'),
         restartStep('etcd', 'node02'),
         restartStep('etcd', 'node03'),
       ]);
@@ -149,7 +149,7 @@ describe('Patroni', () => {
       expect(told(await polled(world, { ...noEtcd, patroni }))).toEqual([
         `down: ${lostQuorumSentence('etcd', 1, 3, 2)}`,
         'This may mean: PostgreSQL is read-only.',
-        readLogStep('etcd@node02'),
+        readLogStep('etcd on node02'),
         restartStep('etcd', 'node02'),
         restartStep('etcd', 'node03'),
       ]);
@@ -168,7 +168,7 @@ describe('Galera', () => {
     expect(told(stuck)).toEqual([
       'down: MariaDB fails on node03: all writes wait for it to apply them.',
       'Programs cannot write to their database, and reads may fail.',
-      'look for a lock or a slow disk (show processlist): mariadb@node03',
+      'look for a lock or a slow disk (show processlist): mariadb on node03',
     ]);
     expect(judged(stuck).causes.map(({ where }) => where)).toEqual(['mariadb on node03']);
   });
@@ -177,7 +177,7 @@ describe('Galera', () => {
     expect(told(await polled(world, members('waits', 'waits', 'waits')))).toEqual([
       'down: MariaDB fails on all 3 nodes: writes wait for another member.',
       'Programs cannot write to their database, and reads may fail.',
-      'find the member with wsrep_flow_control_requested: mariadb@node01 and 2 others',
+      'find the member with wsrep_flow_control_requested: mariadb on node01, node02, node03',
     ]);
   });
 
@@ -190,7 +190,7 @@ describe('Galera', () => {
     expect(told(await polled(world, members('11', '11', 'drained')))).toEqual([
       `degraded: ${degradedSentence('MariaDB', 'node03', 'is drained, and rejects all queries')}`,
       'MariaDB works on 2 of 3 nodes.',
-      'set global wsrep_reject_queries=NONE: mariadb@node03',
+      'set global wsrep_reject_queries=NONE: mariadb on node03',
     ]);
   });
 
@@ -198,7 +198,7 @@ describe('Galera', () => {
     expect(told(await polled(world, members('11', '11', 'inconsistent')))).toEqual([
       `degraded: ${degradedSentence('MariaDB', 'node03', 'was voted out, as its data differ')}`,
       'Quorum holds, 2 of 3, 1 needed.',
-      'save the rows that only it has, then restart it for a full copy: mariadb@node03',
+      'save the rows that only it has, then restart it for a full copy: mariadb on node03',
     ]);
   });
 
@@ -206,7 +206,7 @@ describe('Galera', () => {
     expect(told(await polled(world, members('11', '11', 'off')))).toEqual([
       `degraded: ${degradedSentence('MariaDB', 'node03', 'keeps its writes to itself, as wsrep_on is off')}`,
       'Quorum holds, 2 of 3, 1 needed.',
-      'compare its data with the others, then set global wsrep_on=ON: mariadb@node03',
+      'compare its data with the others, then set global wsrep_on=ON: mariadb on node03',
     ]);
   });
 });
@@ -247,13 +247,13 @@ describe('stores of files and indexes', () => {
     expect(told(await polled(world, { minio: [one, one, one, 'refused'] }))).toEqual([
       `degraded: ${downSentence('MinIO', 'node04', 'refused')}`,
       'Quorum holds, 3 of 4: one more failure loses it.',
-      readLogStep('minio@node04'),
+      readLogStep('minio on node04'),
       restartStep('minio', 'node04'),
     ]);
     expect(told(await polled(world, { minio: [two, two, 'refused', 'refused'] }))).toEqual([
       `down: ${lostQuorumSentence('MinIO', 0, 4, 3)}`,
       'Programs cannot write their files, and reads may fail.',
-      readLogStep('minio@node03'),
+      readLogStep('minio on node03'),
       restartStep('minio', 'node03'),
       restartStep('minio', 'node04'),
     ]);
@@ -271,7 +271,7 @@ describe('stores of files and indexes', () => {
     expect(told(await beside('opensearch-alone', 'refused'))).toEqual([
       `down: ${lostQuorumSentence('OpenSearch', 0, 3, 2)}`,
       'Nothing can be indexed, and searches may fail.',
-      readLogStep('opensearch@node02'),
+      readLogStep('opensearch on node02'),
       restartStep('opensearch', 'node02'),
       restartStep('opensearch', 'node03'),
     ]);
@@ -283,13 +283,13 @@ describe('stores of files and indexes', () => {
     expect(told(await polled(world, { opensearch: [red, red, 'refused'] }))).toEqual([
       `degraded: ${downSentence('OpenSearch', 'node03', 'refused')}`,
       'Some of its data are missing.',
-      readLogStep('opensearch@node03'),
+      readLogStep('opensearch on node03'),
       restartStep('opensearch', 'node03'),
     ]);
     expect(told(await polled(world, { opensearch: [red, red, red] }))).toEqual([
       `degraded: ${degradedSentence('OpenSearch', 'all 3 nodes', 'some of its data are missing')}`,
       'No instance is healthy: requests may fail.',
-      'ask why (GET /_cluster/allocation/explain): opensearch@node01 and 2 others',
+      'find out why (GET /_cluster/allocation/explain): opensearch on node01, node02, node03',
     ]);
   });
 
@@ -324,14 +324,14 @@ describe('etcd', () => {
 
   it('quotes its alarm, and has a remedy for each', async () => {
     expect(await alarm('etcd-corrupt-health')).toEqual([
-      'down: etcd fails on all 3 nodes: takes no changes (ALARM CORRUPT).',
+      'down: etcd fails on all 3 nodes: rejects writes (ALARM CORRUPT).',
       'Programs that keep their state in etcd stop or become read-only.',
-      'replace the member whose data differ (etcdctl alarm list, endpoint hashkv): etcd@node01 and 2 others',
+      'replace the member whose data differ (etcdctl alarm list, endpoint hashkv): etcd on node01, node02, node03',
     ]);
     expect(await alarm('etcd-3.5-full-health')).toEqual([
-      'down: etcd fails on all 3 nodes: takes no changes (ALARM NOSPACE).',
+      'down: etcd fails on all 3 nodes: rejects writes (ALARM NOSPACE).',
       'Programs that keep their state in etcd stop or become read-only.',
-      'etcdctl compact, defrag, alarm disarm: etcd@node01 and 2 others',
+      'etcdctl compact, defrag, alarm disarm: etcd on node01, node02, node03',
     ]);
   });
 
@@ -362,7 +362,7 @@ describe('etcd', () => {
     expect(await ended('removed')).toEqual([
       `degraded: ${downSentence('etcd', 'node03', 'its log says that it was removed from its cluster')}`,
       'Quorum holds, 2 of 3: one more failure loses it.',
-      'check its membership (etcdctl member list): etcd@node03',
+      'check its membership (etcdctl member list): etcd on node03',
       restartStep('etcd', 'node03'),
     ]);
   });
@@ -385,12 +385,12 @@ describe('ZooKeeper in read-only mode', () => {
     expect(told(await polled(world, { zookeeper }))).toEqual([
       `degraded: ${degradedSentence('ZooKeeper', 'node03', 'is cut off from a majority, and serves only reads')}`,
       'Quorum holds, 2 of 3: one more failure loses it.',
-      'check the network between the members: zookeeper@node03',
+      'check the network between the members: zookeeper on node03',
     ]);
     expect(told(await polled(world, { zookeeper: [cut, cut, cut] }))).toEqual([
       `down: ${lostQuorumSentence('ZooKeeper', 0, 3, 2)}`,
       'Programs that keep their state in ZooKeeper stop.',
-      'check the network between the members: zookeeper@node01 and 2 others',
+      'check the network between the members: zookeeper on node01, node02, node03',
     ]);
   });
 
@@ -398,7 +398,7 @@ describe('ZooKeeper in read-only mode', () => {
     expect(told(await polled(world, { zookeeper: [cut, 'refused', 'refused'] }))).toEqual([
       `down: ${lostQuorumSentence('ZooKeeper', 0, 3, 2)}`,
       'Programs that keep their state in ZooKeeper stop.',
-      readLogStep('zookeeper@node02'),
+      readLogStep('zookeeper on node02'),
       restartStep('zookeeper', 'node02'),
       restartStep('zookeeper', 'node03'),
     ]);
@@ -413,7 +413,7 @@ describe('ha_cluster_exporter without Corosync', () => {
     expect(told(await polled(clusterOf(2, serviceOf(name, ['quorum'])), said))).toEqual([
       `degraded: ${degradedSentence('Exporter of Pacemaker', 'node01', 'Corosync does not answer it')}`,
       'Exporter of Pacemaker works on 1 of 2 nodes.',
-      'look at Corosync (corosync-quorumtool): ha_cluster_exporter@node01',
+      'look at Corosync (corosync-quorumtool): ha_cluster_exporter on node01',
     ]);
   });
 

@@ -117,8 +117,8 @@ describe('a fault at this end', () => {
     [
       'checks over ssh that sshd does not forward',
       failing('ssh'),
-      'ssh does not carry the checks to all 3 nodes: 27 instances are not checked.',
-      'let ssh carry the checks to all 3 nodes',
+      'ssh does not forward the checks to all 3 nodes: 27 instances are not checked.',
+      'allow ssh to forward the checks to all 3 nodes',
     ],
     [
       'every port refused, and systemd calls all units active',
@@ -222,7 +222,7 @@ describe('slow checks', () => {
     expect(verdict).toBe('ok');
     expect(headline).toMatchObject({
       sentence: healthySentence(9, 3),
-      here: 'Everything is slow from here, up to 1.2 s: measure the link.',
+      here: "Everything is slow from here, up to 1.2 s: check this host's network.",
     });
     expect(steps(fresh(slow(() => true)))).toEqual([]);
   });

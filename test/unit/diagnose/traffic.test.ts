@@ -69,7 +69,7 @@ describe('failing requests', () => {
       sentence: '48 % of requests fail since 20:53: /checkout returns 502 (web on node02).',
     });
     expect(cluster.rows.instances.get('web@node02')?.verdict).toBe('degraded');
-    expect(cluster.headline.remedy).toContain('web@node02');
+    expect(cluster.headline.remedy).toContain('web on node02');
   });
 
   it('may have begun before the part of the log that was read', () => {

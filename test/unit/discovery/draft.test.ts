@@ -119,7 +119,7 @@ describe('the services of a cluster that nobody described', () => {
     const old = shop((text) => text.replaceAll(/ ?cgroup:\S+/gu, ''));
     const { services, gaps } = draftOf(old);
     expect(services.map(({ name }) => name)).toContain('etcd');
-    expect(gaps.join()).toMatch(/^ports and needs of node01, node02, node03: ss cannot tell/u);
+    expect(gaps.join()).toMatch(/^ports and needs of node01, node02, node03: ss there cannot show/u);
   });
 
   it('are left out where they may have another port than elsewhere, but not where they are down', () => {

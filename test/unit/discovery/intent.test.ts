@@ -74,12 +74,12 @@ describe('the operating system and jobs', () => {
     expect(judged(worldWith({})).headline).toEqual({
       verdict: 'ok',
       sentence: healthySentence(8, 1),
-      depth: '1 answers a health check, 1 only a port, 6 only systemd.',
+      depth: 'Services checked: 1 by a health check, 1 only by an open port, 6 only by systemd.',
     });
     expect(topology.services.find(({ name }) => name === 'slurmctld')?.unanswered).toEqual([off.source]);
     expect(judged(worldWith({}, topologyOf())).headline).toMatchObject({
       verdict: 'unknown',
-      sentence: expect.stringContaining('Asking their ports') as unknown,
+      sentence: expect.stringContaining('Checking their ports') as unknown,
     });
   });
 

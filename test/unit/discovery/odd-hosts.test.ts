@@ -181,7 +181,7 @@ describe('a node that does not tell who listens', () => {
     const { sockets: _, ...silent } = host(2, { web: {} });
     const { gaps } = draftOf([host(1, { web: {} }, mixed), { ...silent, hidesSockets: true }]);
     expect(gaps).toEqual([
-      expect.stringMatching(/^ports and needs of node01: ss cannot tell/u),
+      expect.stringMatching(/^ports and needs of node01: ss there cannot show/u),
       expect.stringMatching(/^ports and needs of node02: ss may not run there/u),
     ]);
   });

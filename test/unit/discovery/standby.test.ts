@@ -25,6 +25,6 @@ it.each([
   const { sentence } = whatIf(judged(well), { kind: 'instance', service: 'postgresql', node: 'node01' });
   const { headline } = judged(rounds(well, 3, silentOn('postgresql@node01')));
   expect(headline.cause).toMatch(/postgresql.*node01/iu);
-  expect(sentence).toMatch(/impact not known/iu);
+  expect(sentence).toMatch(/the impact on users is not known/iu);
   expect(JSON.stringify([headline, sentence])).not.toMatch(/no user impact/iu);
 });

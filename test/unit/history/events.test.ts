@@ -39,8 +39,8 @@ describe('cluster events', () => {
   test('start with one line for each quorum and one for the healthy cluster', () => {
     expect(said(between(undefined, worldOf(3)))).toEqual([]);
     expect(said(between(worldOf(3), healthy()))).toEqual([
-      'chainfire unknown → ok: has quorum, 3/3 leader node01',
-      'flaredb unknown → ok: has quorum, 3/3 leader node01',
+      'chainfire unknown → ok: has quorum, 3 of 3 votes, leader node01',
+      'flaredb unknown → ok: has quorum, 3 of 3 votes, leader node01',
       `cluster unknown → ok: ${healthySentence(9, 3)}`,
     ]);
   });
@@ -85,7 +85,7 @@ describe('cluster events', () => {
     );
     expect(said(between(gone, back))).toEqual([
       'node02 down → degraded: reachable again',
-      'iam@node02 unknown → degraded: says unhealthy',
+      'iam@node02 unknown → degraded: status unhealthy',
     ]);
   });
 

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { filterRows, findRow, nextPriority, placesOf } from '../../../src/logs/filter-rows.ts';
 import type { LogRow } from '../../../src/logs/model.ts';
-import { rowLine } from '../../../src/logs/text.ts';
+import { readableText, rowLine } from '../../../src/logs/text.ts';
 
 const line = (seq: number, text: string, priority = 6): LogRow => ({
   kind: 'line',
@@ -17,15 +17,37 @@ const seqs = (found: readonly LogRow[]): readonly number[] => found.map(({ seq }
 
 describe('the log filter', () => {
   it('keeps lines of the chosen priority or worse, and all marks', () => {
-    expect(filterRows(rows, { priority: 7, only: '' })).toBe(rows);
-    expect(seqs(filterRows(rows, { priority: 4, only: '' }))).toEqual([2, 3, 9]);
-    expect(seqs(filterRows(rows, { priority: 3, only: '' }))).toEqual([2, 9]);
+    expect(filterRows(rows, { priority: 7, search: '', isOnly: true })).toBe(rows);
+    expect(seqs(filterRows(rows, { priority: 4, search: '', isOnly: true }))).toEqual([2, 3, 9]);
+    expect(seqs(filterRows(rows, { priority: 3, search: '', isOnly: true }))).toEqual([2, 9]);
   });
 
   it('keeps only lines that contain the text, in any case, and no marks', () => {
-    expect(seqs(filterRows(rows, { priority: 7, only: 'wal' }))).toEqual([1, 2]);
-    expect(seqs(filterRows(rows, { priority: 3, only: 'wal' }))).toEqual([2]);
-    expect(seqs(filterRows(rows, { priority: 7, only: 'wal.' }))).toEqual([]);
+    expect(seqs(filterRows(rows, { priority: 7, search: 'wal', isOnly: true }))).toEqual([1, 2]);
+    expect(seqs(filterRows(rows, { priority: 3, search: 'wal', isOnly: true }))).toEqual([2]);
+    expect(seqs(filterRows(rows, { priority: 7, search: 'wal.', isOnly: true }))).toEqual([]);
+  });
+
+  it.each([
+    ['open|slow', true, [1, 2, 3]],
+    ['^open', true, [1]],
+    ['wal !cannot', true, [1]],
+    ['!wal !slow', false, [9]],
+    ['slow !cannot', false, [1, 3, 9]],
+    ['wal !', true, [1, 2]],
+  ])('reads "%s" as a regular expression with exclusions', (search, isOnly, expected) => {
+    expect(seqs(filterRows(rows, { priority: 7, search, isOnly }))).toEqual(expected);
+  });
+
+  it('finds a line in JSON both as it is written and as it is shown', () => {
+    const json = [line(1, '{"level":"info","msg":"done","status":500}')];
+    for (const search of ['"status":5', 'status=5\\d\\d'])
+      expect(filterRows(json, { priority: 7, search, isOnly: true })).toHaveLength(1);
+  });
+
+  it('ignores a level in JSON that is no text', () => {
+    const json = [line(1, '{"msg":"done","level":{"name":"info"}}')];
+    expect(filterRows(json, { priority: 7, search: '^done$', isOnly: true })).toHaveLength(1);
   });
 
   it('steps through the priorities and returns to all lines', () => {
@@ -44,19 +66,29 @@ describe('a log search', () => {
     expect(findRow(rows, 'nothing', 0, 1)).toBeUndefined();
   });
 
-  it('takes any text literally and finds it in every line that contains it', () => {
+  it('takes a text literally if it is no regular expression, and never throws', () => {
+    expect(placesOf('in open(2) failed', 'open(2')).toEqual([[3, 9]]);
+    expect(placesOf('by sshd[123]:', 'sshd[123]')).toEqual([[3, 12]]);
+    expect(placesOf('a != b', 'a != b')).toEqual([[0, 6]]);
     fc.assert(
-      fc.property(
-        fc.string({ minLength: 1, maxLength: 8, unit: 'grapheme-ascii' }),
-        fc.string(),
-        (text, more) => {
-          const places = placesOf(`${more}${text}${more}`, text);
-          expect(places.length).toBeGreaterThan(0);
-          for (const [start, end] of places) expect(end - start).toBe(text.length);
-        },
-      ),
+      fc.property(fc.string({ maxLength: 8 }), fc.string(), (search, text) => {
+        for (const [start, end] of placesOf(text, search)) expect(end).toBeGreaterThan(start);
+      }),
     );
   });
+});
+
+it.each([
+  [
+    '{"time":"09:41","level":"error","msg":"cannot open","path":"/a","try":2}',
+    'ERROR cannot open  path=/a try=2',
+  ],
+  ['{"level":50,"msg":"red\\u001b[31m"}', 'ERROR red·'],
+  ['{"status":500}', '{"status":500}'],
+  ['{"level":"info","msg":"cut o', '{"level":"info","msg":"cut o'],
+])('the line %s is shown as %s', (text, expected) => {
+  const row = line(1, text);
+  expect(row.kind === 'line' && readableText(row.line).trim()).toBe(expected);
 });
 
 it('each log row is one plain line in the pager', () => {

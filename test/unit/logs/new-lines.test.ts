@@ -13,7 +13,7 @@ import {
 } from '../../../src/logs/new-lines.ts';
 import type { Observation, UnitFacts } from '../../../src/model/observation.ts';
 import { agedLinesOf } from '../../../src/observe/systemd/log-samples.ts';
-import { READ_LOG, rerunStep } from '../../helpers/screen-text.ts';
+import { READ_LOG, restartStep } from '../../helpers/screen-text.ts';
 import { judged, looked, rounds, seen, silentOn, unit, type World, worldOf } from '../diagnose/world.ts';
 
 /** As if iam had logged it just now. */
@@ -83,8 +83,8 @@ describe('a unit that fails at its start', () => {
     const world = seen(failed, [told(failed, 'node02', read, { agoMs: undefined, run })]);
     expect(logOf(world)).toContain(log);
     expect(nextSteps(judged(world)).map(({ words }) => words)).toEqual([
-      `${first}: iam@node02`,
-      rerunStep('iam', 'node02'),
+      `${first}${first === READ_LOG ? '' : ':'} iam on node02`,
+      restartStep('iam', 'node02'),
     ]);
   });
 

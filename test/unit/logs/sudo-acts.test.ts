@@ -160,12 +160,12 @@ describe('recent sudo actions of others', () => {
 
   it('include actions on the same unit and on the whole node', () => {
     expect(recent([act('/bin/systemctl restart iam fiberlb')])).toEqual([
-      'alice restarted fiberlb@node02 1 m ago, with sudo on the node',
+      'alice restarted fiberlb@node02 1 min ago, with sudo on the node',
     ]);
     expect(recent([act('/bin/systemctl stop fiber*')])).toEqual([
-      'alice stopped fiber*@node02 1 m ago, with sudo on the node',
+      'alice stopped fiber*@node02 1 min ago, with sudo on the node',
     ]);
-    expect(recent([act('/sbin/reboot')])).toEqual(['alice rebooted node02 1 m ago, with sudo on the node']);
+    expect(recent([act('/sbin/reboot')])).toEqual(['alice rebooted node02 1 min ago, with sudo on the node']);
   });
 
   it('exclude other units, other nodes, old entries and entries from the future', () => {
@@ -193,10 +193,10 @@ describe('recent sudo actions of others', () => {
     const acts = [3, 1, 2].map((minutes) =>
       act('/bin/systemctl stop fiberlb', { atMs: WALL_MS - minutes * 60_000 }),
     );
-    expect(recent(acts).map((words) => words.match(/\d m ago/u)?.[0])).toEqual([
-      '1 m ago',
-      '2 m ago',
-      '3 m ago',
+    expect(recent(acts).map((words) => words.match(/\d min ago/u)?.[0])).toEqual([
+      '1 min ago',
+      '2 min ago',
+      '3 min ago',
     ]);
   });
 

@@ -9,7 +9,6 @@ describe('a row id', () => {
     ['node:node01', { kind: 'node', node: 'node01' }],
     ['service:iam', { kind: 'service', service: 'iam' }],
     ['level:2', { kind: 'level', level: 2 }],
-    ['summary:ok', { kind: 'summary' }],
     ['event:12', undefined],
     ['instance:chainfire', undefined],
     ['', undefined],

@@ -23,7 +23,7 @@ const rows = (store: AppStore) => rowIds(store.getState(), topFrame(store.getSta
 const openNode = (store: AppStore) => unfoldedBoot(store.getState())?.node;
 
 describe('the rows of the first-boot view', () => {
-  it('are the nodes, then the steps of the one that holds things up', () => {
+  it('are the nodes, then the steps of the one that delays the boot', () => {
     const { store } = booting(26_000);
     expect(rows(store)).toEqual([
       'node:node01',
@@ -84,7 +84,9 @@ describe('the rows of the first-boot view', () => {
     expect(copied).toEqual([
       {
         kind: 'copy',
-        text: expect.stringMatching(/^node03 boot: 4 of 15 steps done, flaredb starting 0:0\d of 0:15$/u),
+        text: expect.stringMatching(
+          /^node03 boot: 4 of 15 steps done, flaredb starting 0:0\d of about 0:15$/u,
+        ),
       },
     ]);
   });
@@ -93,7 +95,7 @@ describe('the rows of the first-boot view', () => {
 describe('the cursor of the first-boot view', () => {
   const holder = (store: AppStore) => `node:${bootOf(store.getState()).heldBy?.node}`;
 
-  it('follows the node that holds things up', () => {
+  it('follows the node that delays the boot', () => {
     const { store, watch } = booting(6000, { nodes: 12 });
     const seen = new Set<string>();
     for (let toMs = 8000; toMs <= 40_000 && seen.size < 2; toMs += 2000) {

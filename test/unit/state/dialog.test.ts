@@ -65,7 +65,7 @@ describe('a dialog that requires a reason', () => {
     expect(noticeOf(store)).toBe('type chainfire to go on');
     type(store, 'chainfire');
     press(store, ['enter']);
-    expect(noticeOf(store)).toContain('Ctrl-Y is yes');
+    expect(noticeOf(store)).toContain('Press Ctrl-Y to confirm');
     expect(sent()).toEqual([]);
     sayYes(store);
     expect(sent()).toMatchObject([{ kind: 'run-plan', reason: 'chainfire' }]);

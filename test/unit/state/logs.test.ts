@@ -181,7 +181,7 @@ describe('a search in a log', () => {
     expect(foundText(store)).toBe('line 38');
     send(store, 'logs-newer', 'logs-newer');
     expect(foundText(store)).toBe('line 39');
-    expect(store.getState().ui.notice?.text).toBe('no line below with LINE 3');
+    expect(store.getState().ui.notice?.text).toBe('No line below matches LINE 3');
     const logs = logsOf(store);
     const at = logRows(logs).findIndex(({ seq }) => seq === logs.found);
     expect(footIndex(logs) - at).toBeGreaterThan(0);
@@ -191,7 +191,7 @@ describe('a search in a log', () => {
   it('says when no line matches, and does not scroll', () => {
     const { store } = withLines();
     typed(store, 'zebra');
-    expect(store.getState().ui.notice?.text).toBe('no line with zebra');
+    expect(store.getState().ui.notice?.text).toBe('No line matches zebra');
     expect(logsOf(store).held).toBeUndefined();
   });
 

@@ -111,7 +111,6 @@ describe('the cursor', () => {
     'view-nodes',
     'view-events',
     'help',
-    'only-broken',
     'next-problem',
     'tree-mode',
     'pause',
@@ -306,9 +305,9 @@ describe('actions', () => {
     store.dispatch({ kind: 'tick', nowMs: NOW_MS + 3_600_000 });
     commands(store, 'open', 'back', 'move-down');
     expect(told()).toEqual(['recovered in 6 s']);
-    commands(store, 'only-broken', 'back');
+    commands(store, 'mark', 'back');
     expect(told()).toEqual([]);
-    expect(store.getState().ui.onlyBroken).toBe(true);
+    expect(store.getState().ui.marks.size).toBeGreaterThan(0);
     store.dispatch({ kind: 'action', action: { ...ended, id: '8' } });
     expect(told()).toEqual(['recovered in 6 s']);
     commands(store, 'view-events', 'back');

@@ -108,7 +108,7 @@ describe('the target of a start', () => {
     expect(resolveTarget(store.getState(), 'start')).toEqual({ targets: [], note: 'nothing here is down' });
     run(world, 'node03', 'systemctl restart --no-block chainfire');
     watch(world.nowMs + 15_000);
-    const note = 'systemd keeps restarting it: rerun it';
+    const note = 'systemd keeps trying to start it: use restart';
     expect(resolveTarget(store.getState(), 'start')).toEqual({ targets: [], note });
     for (const chord of ['l', 'j', 'j', 'j']) press(store, [chord]);
     expect(resolveTarget(store.getState(), 'start')).toEqual({ targets: [], note });

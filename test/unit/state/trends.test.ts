@@ -15,9 +15,9 @@ const known = (state: AppState): string =>
     .map(({ latency }) => (latency === undefined ? ' ' : 'x'))
     .join('');
 
-it('has a gap where the console did not run, and keeps an hour', () => {
+it('has a gap where the console did not run, and keeps 15 minutes', () => {
   expect(known(after([0, 0, 1, 1, 6]))).toBe('xx    x');
-  expect(known(after([0, 100_000]))).toBe('x'.padStart(360));
+  expect(known(after([0, 100_000]))).toBe('x'.padStart(90));
 });
 
 it('moves once a minute at rest, and with each sample in an outage', () => {

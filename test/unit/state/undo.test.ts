@@ -29,7 +29,6 @@ describe('an undone Esc', () => {
     ['a filter that is typed', ['/', 'f', 'i']],
     ['the palette', [':', 'f', 'i', 'down']],
     ['marks', ['l', 'l', ' ']],
-    ['only what is broken', [...':broken', 'enter']],
   ])('leaves %s as it was', (_, keys) => {
     const { store, before, undo, since } = at(...keys);
     undo();

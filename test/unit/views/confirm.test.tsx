@@ -37,8 +37,8 @@ describe('a confirmation', () => {
     (situation) => {
       const { state, dialog } = asked(situation, RESTART);
       const recent = [
-        'alice restarted chainfire@node02 3 m ago: recovered in 6 s',
-        'bob stopped node02 9 m ago',
+        'alice restarted chainfire@node02 3 min ago: recovered in 6 s',
+        'bob stopped node02 9 min ago',
       ];
       const size = fc.record({
         columns: fc.integer({ min: 80, max: 200 }),
@@ -58,7 +58,7 @@ describe('a confirmation', () => {
           // The text as it is read: joined across rows, without the border.
           const text = shown.replace(/[│|\s]+/gu, ' ');
           expect(text).toContain('node01$ sudo -n systemctl restart -- chainfire.service');
-          expect(text).toMatch(dialog.plan.typed === undefined ? /on node01\?/u : /to go on:/u);
+          expect(text).toMatch(dialog.plan.typed === undefined ? /on node01\?/u : /to continue:/u);
           expect(text).toContain('alice restarted chainfire@node02');
           if (dialog.plan.quorum.some(({ breaks }) => breaks)) expect(text).toMatch(/LOST|lost/u);
         }),
@@ -70,13 +70,14 @@ describe('a confirmation', () => {
     },
   );
 
-  it('is four lines for a safe restart, and tab shows all commands', () => {
+  it('is four entries for a safe restart, and tab shows all commands', () => {
     const { text, press } = mount(createStoreFrom(asked('healthy', RESTART).state));
     expect([...text().matchAll(/^ │ (.*?) *│$/gmu)].map(([, line]) => line)).toEqual([
-      'users    notice nothing',
-      'votes    chainfire 3 → 2 → 3   flaredb 3 → 2 → 3   (2 needed)',
-      'with it  flaredb, iam and 3 boot steps restart, about 30 s',
-      'runs     node01$ sudo -n systemctl restart -- chainfire.service',
+      'users   No impact is expected.',
+      'quorum  holds for chainfire and flaredb: 3 votes now, 2 meanwhile and 3',
+      '        afterwards; 2 needed',
+      'effect  flaredb, iam and 3 boot steps restart, too. It takes about 30 s.',
+      'runs    node01$ sudo -n systemctl restart -- chainfire.service',
     ]);
     expect(press('\t')).toMatch(/first +ssh node01 .*reset-failed.* runs +ssh node01/su);
   });
@@ -92,7 +93,7 @@ describe('a confirmation', () => {
       })),
     };
     expect(mount(createStoreFrom(withUi(state, { dialog: { ...dialog, plan } }))).text()).toMatch(
-      /users +New VMs.*hazard +one.*two.*quorum LOST: chainfire 2 → 1 → 2.*more lines.*runs +node01\$.*Type chainfire/su,
+      /users +New VMs.*hazard +one.*two.*LOST for chainfire.*more lines.*runs +node01\$.*Type chainfire/su,
     );
   });
 
@@ -148,7 +149,7 @@ describe('a confirmation', () => {
       80,
       24,
     );
-    expect(screen.press(YES)).toContain('read the rest first: ↓');
+    expect(screen.press(YES)).toContain('Read the rest first: press ↓.');
   });
 
   it.each([
@@ -165,12 +166,12 @@ describe('a confirmation', () => {
     expect(sayDialog(state, dialog).slice(1, -1)).toEqual([
       'Restart chainfire on node01?',
       `users, ${CONTROL_PLANE_FAILS}`,
-      expect.stringMatching(/^votes, chainfire now 2\/3, during 1\/3 BELOW 2, .* flaredb now 2\/3/u),
-      expect.stringMatching(/^with it, flaredb, /u),
-      'now, ok, leader',
+      expect.stringMatching(/^quorum, LOST for chainfire and flaredb: 2 votes now, 1 meanwhile/u),
+      expect.stringMatching(/^effect, flaredb, /u),
+      'state, ok, leader',
       expect.stringMatching(/^first, ssh node01 .* iam-initial-setup\.service$/u),
       'runs, ssh node01 -- sudo -n systemctl restart -- chainfire.service',
-      'This breaks the quorum. Type chainfire to go on:',
+      'This breaks the quorum. Type chainfire to continue:',
     ]);
   });
 
@@ -180,7 +181,7 @@ describe('a confirmation', () => {
     const red = { color: 'red' };
     const styles = { ...plain.styles, degraded: red, late: red, down: red, blocked: red, alarm: red };
     const text = textOf(<Confirm dialog={dialog} />, state, { columns: 100, theme: { ...plain, styles } });
-    expect(text).toContain('Type node01 to go on');
+    expect(text).toContain('Type node01 to continue');
     expect(text).not.toContain('\u001b');
   });
 });

@@ -20,6 +20,6 @@ it('fills its rows from below', () => {
 
 it('does not make an idle service look busy', () => {
   expect(curve(serviceSeries([{ cpu: 0.1 }, { cpu: 0.3 }], 'cpu'), { columns: 2, rows: 1 }, theme)).toBe(
-    '⣀⣀',
+    ' ⣀',
   );
 });

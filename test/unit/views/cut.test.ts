@@ -21,8 +21,8 @@ describe('the pages of a confirmation', () => {
 
   it('keep the command, say how many lines remain, and wrap around in both directions', () => {
     const at = (page: number) => cutTo(rowsOf(6), 1, 4, page, '↓').map(({ text }) => text);
-    expect(at(0)).toEqual(['line 0', 'line 1', '3 more lines: ↓', 'line 5']);
-    expect(at(2)).toEqual(['line 4', 'end: ↓ shows the start', 'line 5']);
+    expect(at(0)).toEqual(['line 0', 'line 1', '↓ shows 3 more lines', 'line 5']);
+    expect(at(2)).toEqual(['line 4', '↓ returns to the start', 'line 5']);
     expect(at(3)).toEqual(at(0));
     expect(at(-1)).toEqual(at(2));
   });

@@ -44,8 +44,8 @@ describe('the page of an instance', () => {
     }
     const text = page(store, 'iam@node02');
     expect(text).toContain('failed      14:02:32 to 14:02:34, for 2 s, 4 s ago');
-    expect(text).toContain('first       503 Service Unavailable {"error":"no database"}');
-    expect(text).toContain('last        connect ECONNREFUSED 10.0.0.2:8080');
+    expect(text).toContain('first error 503 Service Unavailable {"error":"no database"}');
+    expect(text).toContain('last error  connect ECONNREFUSED 10.0.0.2:8080');
   });
 
   it('says so where the service was found on the nodes, and some of this is a guess', () => {
@@ -138,7 +138,7 @@ describe('the page of an instance', () => {
 
   it('shows what stops with the unit, and the remaining votes', () => {
     expect(stops('healthy', 'fiberlb@node02')).toBe(
-      'if it stops Nothing stops with it. Safe: 2 of 3 FiberLB stay, no user impact.',
+      'if it stops Nothing stops with it. Safe: 2 of 3 FiberLB instances remain, no user impact.',
     );
     expect(stops('healthy', 'flaredb@node02')).toContain(
       'if it stops iam and 2 first-boot steps stop with it. Safe',
@@ -161,7 +161,7 @@ describe('a preview', () => {
       state,
     );
     expect(textOf(<SubjectPage id={id} />, state)).toMatch(background);
-    expect(preview).toContain('needed by');
+    expect(preview).toContain('dependants');
     expect(preview).not.toMatch(/if it stops|When Chainfire fails|About Chainfire/u);
   });
 });

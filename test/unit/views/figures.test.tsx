@@ -43,7 +43,7 @@ describe('the figures of services', () => {
     expect(text).toMatch(/STATE +node01 node02 node03 +MEMORY +CPU/u);
     expect(text).toMatch(/iam .* 980 MiB +0\.9 %/u);
     expect(text).toMatch(
-      columns === 80 ? /k8shost +● ok(?: +●){3}\n/u : /k8shost +● ok(?: +●){3} +\d+ ms \S+ +<1 m/u,
+      columns === 80 ? /k8shost +● ok(?: +●){3}\n/u : /k8shost +● ok(?: +●){3} +\d+ ms +\S+ +<1 min/u,
     );
   });
 

@@ -61,7 +61,7 @@ const withClockOff = (offMs: number): string => {
 describe('the log of a boot', () => {
   it.each([
     [7_200_000, /^ log {2}\d\d:\d\d:\d\d {2}its clock is 2 h ahead {2}\S/mu],
-    [-95_000, /^ log {2}\d\d:\d\d:\d\d {2}its clock is 2 m behind {2}\S/mu],
+    [-95_000, /^ log {2}\d\d:\d\d:\d\d {2}its clock is 2 min behind {2}\S/mu],
     [1_900, /^ log {2}\d\d:\d\d:\d\d {2}Starting/mu],
   ])('says when the node clock is clearly off: %i ms off', (offMs, words) => {
     expect(withClockOff(offMs)).toMatch(words);

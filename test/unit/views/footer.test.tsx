@@ -18,7 +18,7 @@ const storeOf = (source: 'live' | 'past', topology = worldOf().topology): AppSto
 
 it('offers the keys that travel first in the past, and none that would act', () => {
   const past = footerOf(storeOf('past').getState());
-  expect(past).toMatch(/^ < change before {2}> change after/u);
+  expect(past).toMatch(/^ < earlier change {2}> later change/u);
   expect(past).not.toContain('restart');
   const live = footerOf(sampleStore('healthy').getState());
   expect(live).toContain('r restart');
@@ -35,7 +35,7 @@ it('shows the key for yes from the start, although it does not work at once', ()
   const store = sampleStore('healthy');
   withPlanner(store);
   for (const key of ['l', 'j', 'r']) press(store, [key]);
-  for (const columns of [40, 80]) expect(mount(store, columns).text()).toMatch(/Ctrl-Y not yet/u);
+  for (const columns of [40, 80]) expect(mount(store, columns).text()).toMatch(/Ctrl-Y in a moment/u);
   store.dispatch({ kind: 'quiet' });
   for (const columns of [40, 80]) expect(mount(store, columns).text()).toMatch(/Ctrl-Y yes/u);
 });

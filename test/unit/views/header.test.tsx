@@ -31,9 +31,9 @@ const causeRows = (causes: readonly CauseParts[], rows: number): readonly string
 
 it('wraps the error of a program, and cuts nothing while there are rows', () => {
   expect(causeRows([cause(2, ERROR), cause(3)], 7)).toEqual([
-    '   cause  iam on node02 · failed, exit 3: cannot open raft log',
-    '          /var/lib/chainfire/wal-000042: bad magic at offset 4096 · 42 s ago',
-    '   cause  iam on node03 · failed, exit 3 · 42 s ago',
+    '   cause   iam on node02 · failed, exit 3: cannot open raft log',
+    '           /var/lib/chainfire/wal-000042: bad magic at offset 4096 · 42 s ago',
+    '   cause   iam on node03 · failed, exit 3 · 42 s ago',
   ]);
 });
 
@@ -43,12 +43,12 @@ it('names three causes, and counts the others', () => {
     7,
   );
   expect(rows).toHaveLength(3);
-  expect(rows[2]).toBe('   cause  iam on node03 · failed, exit 3 · 42 s ago · +2 more');
+  expect(rows[2]).toBe('   cause   iam on node03 · failed, exit 3 · 42 s ago · +2 more');
 });
 
 it("drops the words of systemd and the age before the program's own, and never the count of others", () => {
   expect(causeRows([cause(2, '/srv/volumes/plasmacloud/plasmavmc/images is full')], 4)).toEqual([
-    '   cause  iam on node02 · /srv/volumes/plasmacloud/plasmavmc/images is full',
+    '   cause   iam on node02 · /srv/volumes/plasmacloud/plasmavmc/images is full',
   ]);
   expect(causeRows([cause(2, ERROR), cause(3)], 4)).toEqual([
     expect.stringMatching(/cannot open .*… · \+1 more$/u),
@@ -64,7 +64,7 @@ it('counts the causes that a small terminal has no rows for', () => {
 it('lists a milder cause beside the one that broke the quorum, and counts it for scripts', () => {
   const store = sampleStore('quorum-lost');
   expect(mount(store).text()).toMatch(
-    /cause {2}chainfire on node02, node03[\s\S]*seen {3}flashdns on node02/u,
+    /cause {3}chainfire on node02, node03[\s\S]*symptom flashdns on node02/u,
   );
   expect(store.getState().cluster.headline.cause).toMatch(/\+1 more$/u);
 });
@@ -75,8 +75,8 @@ it('tells an operator who comes late what was wrong, and how to see it', () => {
   const fromMs = Date.UTC(2026, 10, 23, 3);
   const sentence = 'Chainfire has lost its quorum: 1 of 3 votes, 2 needed.';
   const earlier = { fromMs, toMs: fromMs + 180_000, sentence };
-  expect(text(earlier, 120)).toContain(`past   03:00:00 for 3 m: ${sentence} b shows it.`);
-  expect(text(earlier, 80)).toMatch(/^ {3}past {3}03:00:00 for 3 m: Chainfire .*… b shows it\.$/mu);
+  expect(text(earlier, 120)).toContain(`earlier 03:00:00 for 3 min: ${sentence} b shows it.`);
+  expect(text(earlier, 80)).toMatch(/^ {3}earlier 03:00:00 for 3 min: Chainfire .*… b shows it\.$/mu);
   expect(text(undefined, 80)).not.toContain('past');
 });
 
@@ -99,6 +99,6 @@ it('shows the verdict, the impact, a cause and the next step at 80x24, however l
     causes,
   } as const;
   expect(textOf(<Header rows={6} />, { ...state, cluster: { ...state.cluster, headline } })).toMatch(
-    pattern`IAM is down\..*…\n.*Logins fail\..*…\n.*cause {2}iam on node01.*\n.*\+3 more\n +${FIRST_STEP}`,
+    pattern`IAM is down\..*…\n.*Logins fail\..*…\n.*cause {3}iam on node01.*\n.*\+3 more\n +${FIRST_STEP}`,
   );
 });

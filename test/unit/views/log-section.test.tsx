@@ -79,8 +79,8 @@ describe('the log of an instance', () => {
     [{ state: 'opening', sinceMs: 0 }, ['Opening the journal …']],
     [{ state: 'live', sinceMs: 0 }, ['No lines yet.']],
     [
-      { state: 'failed', sinceMs: 0, detail: 'no right to read the journal', remedy: 'add the user' },
-      ['No log: no right to read the journal', 'add the user'],
+      { state: 'failed', sinceMs: 0, detail: 'no permission to read the journal', remedy: 'add the user' },
+      ['No log: no permission to read the journal', 'add the user'],
     ],
   ] as const)('says why it has no lines: %o', (state, words) => {
     const store = sampleStore('healthy');
@@ -95,9 +95,17 @@ describe('the log of an instance', () => {
   });
 
   it.each([
-    [7_200_000, 80, ['  node01  its clock is 2 h ahead; its lines are in the right order']],
-    [-95_000, 80, ['  node01  its clock is 2 m behind; its lines are in the right order']],
-    [7_200_000, 40, ['  node01  its clock is 2 h ahead; its', '          lines are in the right order']],
+    [7_200_000, 80, ["  node01  its clock is 2 h ahead of this host's; the sort order allows for that"]],
+    [-95_000, 80, ["  node01  its clock is 2 min behind this host's; the sort order allows for that"]],
+    [
+      7_200_000,
+      40,
+      [
+        '  node01  its clock is 2 h ahead of',
+        "          this host's; the sort order",
+        '          allows for that',
+      ],
+    ],
     [1_900, 80, []],
   ])(
     'says when the node clock is clearly off, as the logs view does: %i ms, %i columns',
@@ -176,7 +184,7 @@ describe('the section about the ssh data of a node', () => {
     tell(store, { kind: 'units', node: 'node01', snapshot: { ...snapshot, jobs } });
     expect(said(store)).toEqual([
       'jobs        6 running: start u0, start u1, start u2, start u3 and 2 more; 1',
-      'waits',
+      'waiting',
     ]);
   });
 });

@@ -6,7 +6,7 @@ import { NextSteps } from '../../../src/views/steps/steps-view.tsx';
 import { palette } from '../../helpers/keys.ts';
 import { mount, textOf } from '../../helpers/mount.tsx';
 import { NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
-import { NEXT_LABEL, pattern, readLogStep, rerunStep } from '../../helpers/screen-text.ts';
+import { NEXT_LABEL, pattern, readLogStep, restartStep } from '../../helpers/screen-text.ts';
 import { fail, pass } from '../diagnose/world.ts';
 
 it('say in full what to do, rather than how much it fixes', () => {
@@ -19,9 +19,9 @@ it('say in full what to do, rather than how much it fixes', () => {
     observations: [{ kind: 'log', node: 'node02', lines: [{ ...last, from: 'unit', text }], dropped: 0 }],
     nowMs: NOW_MS,
   });
-  const words = 'check its access to /var/lib/chainfire/lock: chainfire@node02';
+  const words = 'check its access to /var/lib/chainfire/lock: chainfire on node02';
   expect(textOf(<NextSteps />, store.getState(), { rows: 3 }).split('\n')).toContainEqual(
-    expect.stringContaining(`${NEXT_LABEL}   1 ${words}`),
+    expect.stringContaining(`${NEXT_LABEL}    ${words}`),
   );
 });
 
@@ -45,7 +45,7 @@ it('do not ask for the last resort after the step before it has worked', () => {
 it('lead from a step by hand to the log that it is about', () => {
   const screen = mount(sampleStore('quorum-lost'));
   screen.press(...palette('next steps'));
-  expect(screen.text()).toMatch(/do it +manual; L shows the log of chainfire@node02/u);
+  expect(screen.text()).toMatch(/how +manual; L shows the log of chainfire@node02/u);
   expect(screen.text()).toMatch(/^ F fix {2}L logs /mu);
 });
 
@@ -53,9 +53,9 @@ it('say in words what a step fixes, and name the key for all steps', () => {
   const text = textOf(<NextSteps />, sampleStore('quorum-lost').getState(), { columns: 100, rows: 2 });
   expect(text.split('\n')).toEqual([
     expect.stringMatching(
-      pattern`^${NEXT_LABEL} {3}1 ${readLogStep('chainfire@node02')} {2}manual +F fix {2}:next steps for all 4$`,
+      pattern`^${NEXT_LABEL} {4}${readLogStep('chainfire on node02')} +L logs {2}F fix {2}:next steps lists 4 steps$`,
     ),
-    `       2 ${rerunStep('chainfire', 'node02')}         0:30`,
+    `then    ${restartStep('chainfire', 'node02')} (about 30 s)`,
   ]);
   expect(textOf(<NextSteps />, sampleStore('healthy').getState())).toBe('');
 });

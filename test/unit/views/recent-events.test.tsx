@@ -21,13 +21,13 @@ it('the whole view has the changes between the faults, and says whose journal is
   ]);
   const spot = {
     subject: 'changes',
-    why: 'no right to read the journal',
+    why: 'no permission to read the journal',
     remedy: '',
     hides: 'changes',
   } as const;
   const blindSpots = new Map([['node02', [spot]]]);
   const text = textOf(<EventsView />, { ...state, facts: { ...state.facts, changes, blindSpots } });
-  expect(text).toContain('Not seen on node02: changes (no right to read the journal).');
+  expect(text).toContain('Cannot read on node02: changes (no permission to read the journal).');
   expect(text).toMatch(/blocked[\s\S]*node01, node02 +› file +iam\.toml in \/etc\/iam[\s\S]*down/u);
 });
 

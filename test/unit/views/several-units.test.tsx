@@ -36,7 +36,7 @@ const page = (id: string): string => textOf(<SubjectPage id={id} />, store().get
 describe('the page of an instance with several units', () => {
   it('lists them all, those that are down first, and the lines of their logs in order', () => {
     const text = page('instance:worker@node01');
-    expect(text).toContain(`1 of 3 units: worker@2 ${failedWithExit(3)}`);
+    expect(text).toContain(`1 of 3 units down: worker@2 ${failedWithExit(3)}`);
     expect(text).toMatch(/worker@2 · failed \(failed\).*\n.*worker@1 · active \(running\)/u);
     expect(text).toContain('stopped and not enabled: worker@10');
     expect(text).toMatch(/worker@1: first\n.*worker@2: second/u);

@@ -52,7 +52,7 @@ it('shows the failed first, folds equal units, sorts, and names the nodes that i
   });
   expect(first).toMatch(/SINCE\n.✖ backup +failed +node01 \+1 +7 s/u);
   expect(first.replace(/\s+/gu, ' ')).toContain(
-    'sum of RSS: node01, node02 · no answer: node03 · not connected: node04',
+    'summed from the processes on these nodes: node01, node02 · no answer: node03 · not connected: node04',
   );
   expect(press('O')).toMatch(/SINCE\n.● patroni@15-shop +running +node01 \+1 +136 MiB/u);
   expect(press('l')).toMatch(/\n ● {3}patroni@15-shop +running +node02 +136 MiB/u);
@@ -83,7 +83,7 @@ it('sends no hostile name anywhere', async () => {
   const { effects, press } = open({
     node01: await listOf(ANSWER.replace('backup.service', '$(id).service')),
   });
-  expect(press('r')).toContain('can only be listed');
+  expect(press('r')).toContain('is not supported for actions');
   expect(effects).toEqual([]);
 });
 

@@ -16,7 +16,7 @@ export class DbusError extends Error {}
 const lengthOf = (header: Buffer): number => {
   const [order, type = 0, , version] = header;
   if ((order !== LITTLE && order !== BIG) || version !== VERSION || type === 0) {
-    throw new DbusError('what came is no D-Bus message');
+    throw new DbusError('the answer is not a D-Bus message');
   }
   const read = (at: number): number => (order === LITTLE ? header.readUInt32LE(at) : header.readUInt32BE(at));
   const length = HEADER_BYTES + Math.ceil(read(12) / 8) * 8 + read(4);

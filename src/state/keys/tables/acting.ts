@@ -1,27 +1,28 @@
 /** Keys that change the cluster, after a confirmation. */
 
 import { verbPhrase } from '../../../model/actions/action-name.ts';
+import { REBOOT } from '../../../model/actions/own-command.ts';
 import type { Verb } from '../../../model/actions/verbs.ts';
+import { refOf } from '../../../model/resource-ref.ts';
+import type { PlanRequest } from '../../../model/rollout.ts';
 import { withDialog } from '../../dialog.ts';
 import { MAIN_VIEWS } from '../../main-views.ts';
 import { maintenanceDialog } from '../../maintenance.ts';
+import type { Change } from '../../outcome.ts';
 import { withPlanRequest } from '../../outcome.ts';
+import { ownTargets, runOwn } from '../../own-commands.ts';
 import { rowVerb } from '../../resolve-target.ts';
 import { requestFor, runningRollout } from '../../rollouts.ts';
+import { selectedSubject } from '../../rows.ts';
 import type { AppState } from '../../state.ts';
+import { jobRequest, mayRunJob } from '../../unit-commands.ts';
 import { acting, type KeyRow, LISTS } from '../binding.ts';
 import { needsFix, needsTarget, shellDialog, stepRequest } from '../conditions.ts';
 
 const ROWS = [...LISTS, 'first-boot', 'detail'] as const;
 
-/** Builds `enabled` and `run` for a key that asks for the plan of a verb. */
-const planning = (verbOf: (state: AppState) => Verb): Pick<KeyRow, 'enabled' | 'run'> => ({
-  enabled: (state) => needsTarget(state, verbOf(state)),
-  run: (state) => {
-    const request = requestFor(state, verbOf(state));
-    return request === undefined ? state : withPlanRequest(state, request);
-  },
-});
+const plan = (state: AppState, request: PlanRequest | undefined): Change =>
+  request === undefined ? state : withPlanRequest(state, request);
 
 /** A verb has no key of its own. It is off in read-only mode, and where it has no target. */
 const verb = <const Name extends Verb>(command: Name, help: string): KeyRow<Name> => ({
@@ -31,8 +32,16 @@ const verb = <const Name extends Verb>(command: Name, help: string): KeyRow<Name
   title: verbPhrase(command),
   help: `${help} Asks first.`,
   risk: true,
-  ...planning(() => command),
+  enabled: (state) => needsTarget(state, command),
+  run: (state) => plan(state, requestFor(state, command)),
 });
+
+/** On a node, a plain "restart" could be taken for a reboot. */
+const actTitle = (state: AppState): string => {
+  if (jobRequest(state)) return 'run now';
+  const phrase = verbPhrase(rowVerb(state));
+  return phrase === 'restart' && refOf(selectedSubject(state))?.kind === 'node' ? 'restart services' : phrase;
+};
 
 export const ACTING_KEYS = [
   {
@@ -51,11 +60,12 @@ export const ACTING_KEYS = [
     command: 'act',
     scopes: ROWS,
     title: 'restart',
-    help: 'Restart the selected row, or do what it needs instead: start, rerun, bring up or thaw it. The footer names the verb. Asks first.',
+    help: 'Restart the selected row, or do what it needs instead: start, rerun, bring up or thaw it. On a timer: run its job now. The footer names the verb. Asks first.',
     risk: true,
     footer: true,
-    titleNow: (state) => verbPhrase(rowVerb(state)),
-    ...planning(rowVerb),
+    titleNow: actTitle,
+    enabled: (state) => mayRunJob(state) ?? needsTarget(state, rowVerb(state)),
+    run: (state) => plan(state, jobRequest(state) ?? requestFor(state, rowVerb(state))),
   },
   {
     chords: ['enter'],
@@ -75,7 +85,7 @@ export const SELDOM_KEYS = [
     'restart',
     'Restart the selected service. On the row of a service: its failing nodes, or all of them, one at a time. On the row of a node: its failing service, or all its services.',
   ),
-  verb('rerun', 'Run a failed first-boot step or service again.'),
+  verb('rerun', 'Run a first-boot step, or the job of a timer, again.'),
   verb('bring-up', 'Start every service that should run on this node and is down.'),
   verb(
     'start',
@@ -99,6 +109,33 @@ export const SELDOM_KEYS = [
     'daemon-reload',
     'Let systemd read its unit files again, on the selected node or on the nodes of the selected service.',
   ),
+  {
+    chords: [],
+    command: 'reboot',
+    scopes: [...LISTS, 'detail'],
+    title: 'reboot',
+    help: 'Reboot the selected or marked nodes, one at a time. Each node must be healthy again before the next one reboots. Asks first.',
+    risk: true,
+    ...acting(
+      (state) => (ownTargets(state, REBOOT).length > 0 ? {} : 'select a node or a service first'),
+      (state) => runOwn(state, REBOOT, ownTargets(state, REBOOT)),
+    ),
+  },
+  {
+    chords: [],
+    command: 'reboot-all',
+    scopes: ['view'],
+    title: 'reboot all nodes in turn',
+    help: 'Reboot every node, one at a time, and the leaders last. Asks first.',
+    risk: true,
+    when: ({ inventory }) => inventory.nodes.length > 1,
+    run: (state) =>
+      runOwn(
+        state,
+        REBOOT,
+        state.inventory.nodes.map(({ name }) => ({ kind: 'node', node: name })),
+      ),
+  },
   {
     chords: [],
     command: 'shell',

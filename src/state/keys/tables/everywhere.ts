@@ -4,7 +4,7 @@ import { verbPhrase } from '../../../model/actions/action-name.ts';
 import { needsPerson } from '../../../model/lookup.ts';
 import { pick } from '../../../model/pick.ts';
 import type { Destination } from '../../effects.ts';
-import { toggleFollow } from '../../logs/reduce.ts';
+import { startReading, toggleFollow } from '../../logs/reduce.ts';
 import { MAIN_VIEW_SPECS, MAIN_VIEWS, type MainView } from '../../main-views.ts';
 import { move, pageStep, toFirst } from '../../move.ts';
 import { type Change, withEffect, withTerminalLent, withUi } from '../../outcome.ts';
@@ -13,6 +13,7 @@ import { rowText } from '../../row-text.ts';
 import { selectedEvent } from '../../rows.ts';
 import { back, show, showEvents, toggleHelp } from '../../stack.ts';
 import type { AppState } from '../../state.ts';
+import { topFrame } from '../../state.ts';
 import { INPUT_SCOPES, type KeyRow } from '../binding.ts';
 import { needsNoRunningAction, needsRecording } from '../conditions.ts';
 
@@ -45,7 +46,7 @@ const moveKey = <const Name extends string>(
 const travel = (to: Destination) => (state: AppState) => withEffect(state, { kind: 'travel', to });
 
 const needsPast = ({ mode }: AppState): true | string =>
-  mode.source === 'past' || 'this is now: {change-before} shows the past';
+  mode.source === 'past' || 'the present is shown; {change-before} goes back in time';
 
 /** Goes one step back. When nothing else is left to close, that step leads from the past to now. */
 const goBack = (state: AppState): Change => {
@@ -96,7 +97,7 @@ export const EVERYWHERE_KEYS = [
     command: 'pause',
     scopes: ['view'],
     title: 'pause',
-    help: 'Pause what runs, or continue it: a rollout of this console, after its present step, or else the screen. In a log: the log. Data are still collected.',
+    help: 'Pause what runs, or continue it: a rollout of this console, after its current step, or else the screen. In a log: the log. Data are still collected.',
     footer: true,
     titleNow: pauseTitle,
     run: pause,
@@ -106,7 +107,7 @@ export const EVERYWHERE_KEYS = [
     command: 'change-before',
     kind: 'move',
     scopes: CLUSTER_VIEWS,
-    title: 'change before',
+    title: 'earlier change',
     help: 'Show the past: the moment before the last change, or before the selected event. Again: before the change before. In the palette, @03:10 goes to that time.',
     footer: 'past',
     enabled: needsRecording,
@@ -120,7 +121,7 @@ export const EVERYWHERE_KEYS = [
     command: 'change-after',
     kind: 'move',
     scopes: CLUSTER_VIEWS,
-    title: 'change after',
+    title: 'later change',
     help: 'In the past: go to the next change. {pause} plays on from there.',
     footer: 'past',
     past: true,
@@ -199,7 +200,9 @@ export const EVERYWHERE_KEYS = [
     toFirst,
   ),
   moveKey(['G', 'end'], 'move-last', 'last', 'Go to the last row. In a log: follow new lines.', (state) =>
-    move(state, Infinity),
+    state.logs?.mode === 'earlier' && topFrame(state.ui).view === 'logs'
+      ? startReading(state, state.logs.subject, 'boot')
+      : move(state, Infinity),
   ),
   moveKey(['pagedown'], 'page-down', 'page down', 'Move down one page.', (state) =>
     move(state, pageStep(state)),

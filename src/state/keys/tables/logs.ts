@@ -23,14 +23,15 @@ const needsSearch = (state: AppState): true | string =>
 
 const isNoSearch = ({ logs }: AppState): boolean => logs?.mode !== 'search';
 
-const needsUnits = (state: AppState): true | string => isNoSearch(state) || 'a search has no such choice';
+const needsUnits = (state: AppState): true | string =>
+  isNoSearch(state) || 'this does not apply to a search of all journals';
 
 const needsRuns = (state: AppState): true | string => {
   const { logs } = state;
   if (logs === undefined || logs.mode === 'run' || logs.mode === 'search') return needsUnits(state);
   return (
     runParts(state, logs.subject).length > 0 ||
-    'its present run is not known: systemd has not been seen there'
+    'the current run is not known, because there is no data from systemd'
   );
 };
 
@@ -78,7 +79,7 @@ export const LOGS_KEYS = [
     chords: ['/'],
     command: 'filter',
     title: 'search',
-    help: 'Search: highlight a text and go to the last line that contains it.',
+    help: 'Search with a regular expression, and go to the last match. A part that begins with ! hides the lines that match it, as in `5\\d\\d !health`. `@03:10` goes to that time.',
     footer: true,
     run: (state, logs) => withLogs(state, { search: { ...logs.search, typing: true } }),
   }),
@@ -112,7 +113,7 @@ export const LOGS_KEYS = [
   logsKey({
     chords: [],
     command: 'logs-previous',
-    title: 'prior boot',
+    title: 'previous boot',
     help: 'Show the end of the previous boot, or follow this boot again.',
     footer: true,
     when: isNoSearch,
@@ -125,7 +126,7 @@ export const LOGS_KEYS = [
     chords: [],
     command: 'logs-run',
     title: 'this run',
-    help: "Show only the present run of each unit, with systemd's messages about it, or the whole boot again.",
+    help: "Show only the current run of each unit, with systemd's messages about it, or the whole boot again.",
     footer: true,
     when: isNoSearch,
     enabled: needsRuns,

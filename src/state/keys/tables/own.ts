@@ -15,7 +15,7 @@ export const ownBinding = (own: OwnCommand): KeyRow<OwnKey> => ({
   footer: true,
   ...acting(
     (state) => {
-      if (state.mode.source === 'past') return 'this is the past: no command runs';
+      if (state.mode.source === 'past') return 'a recording is shown, so no command can run';
       const targets = ownTargets(state, own);
       return targets.length > 0
         ? targets

@@ -246,7 +246,7 @@ describe('a file that is not good', () => {
     put(path, ['{"format":"other"}', ...rest]);
     await expect(openRecording([path])).rejects.toThrow('no recording of plasmatop');
     writeFileSync(path, 'plain text');
-    await expect(openRecording([path])).rejects.toThrow('it is damaged, or no recording');
+    await expect(openRecording([path])).rejects.toThrow('it is damaged, or not a recording');
     // A console that was killed as it began leaves such a file.
     writeFileSync(path, '');
     await expect(openRecording([path])).rejects.toThrow('it is empty');

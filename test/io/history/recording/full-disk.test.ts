@@ -88,7 +88,7 @@ test('recording waits where nothing can be deleted, and goes on by itself', asyn
   await pollUntil([waits]);
   expect(readdirSync(directory)).toContain(kept);
   rmSync(filler);
-  await pollUntil([waits, 'there is space again: recording goes on']);
+  await pollUntil([waits, 'there is space again: recording continues']);
   await close();
   expect(stopped).toEqual([]);
   rmSync(join(directory, kept));

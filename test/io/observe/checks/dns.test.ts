@@ -143,7 +143,7 @@ describe('the DNS probe', () => {
     expect(failureOf(await look(target(garbage, dnsSpec())))).toBe('protocol: 42 bytes that are not DNS');
     const echo = await serve((query) => [query]);
     expect(failureOf(await look(target(echo, dnsSpec())))).toBe(
-      'protocol: the question itself came back, not an answer',
+      'protocol: the query was echoed instead of answered',
     );
   });
 

@@ -130,10 +130,10 @@ describe('a gRPC health check', () => {
     expect(result).toMatchObject({
       ok: false,
       answer: { kind: 'grpc', state },
-      failure: { kind: 'status', detail: `says ${state}` },
+      failure: { kind: 'status', detail: `status ${state}` },
     });
     const { reason } = readAnswer(spec(), result);
-    expect(reasonText(reason)).toBe(`says ${state}`);
+    expect(reasonText(reason)).toBe(`status ${state}`);
     expect(isRefusal(reason)).toBe(turnsCallersAway);
   });
 
@@ -155,7 +155,7 @@ describe('a gRPC health check', () => {
     const web = await serve((response) => response.end('hello'));
     expect(await detailOf(web.port, false)).toBe('protocol: answers with HTTP 200, but not with gRPC');
     const nonsense = await serve(saying('0000000002ffff'));
-    expect(await detailOf(nonsense.port, false)).toBe('protocol: an answer that is no health status');
+    expect(await detailOf(nonsense.port, false)).toBe('protocol: the answer is not a health status');
     const https = await servers.https(good, (_, response) => response.end('hello'));
     expect(await detailOf(https.port, true)).toMatch(/^protocol: answers, but not with HTTP\/2/u);
     const text = await servers.tcp((socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'));

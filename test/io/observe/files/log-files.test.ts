@@ -100,6 +100,16 @@ test('follows a file once across a rename, a truncation and its deletion', async
   expect(await next()).toEqual([]);
 });
 
+test('shows the failed requests of an access log, but only to a viewer', async () => {
+  const request = (status: number) => `203.0.113.9 - - "GET /cart?id=7 HTTP/1.1" ${status} 12`;
+  const { shell } = fakeNode({
+    '/var/log/nginx/access.log': `${[200, 502, 404].map(request).join('\n')}\nunknown format\n`,
+  });
+  const { entries } = await readFiles(shell, OWNERS, { ...ASK, showsFailures: true });
+  expect(entries.map(({ line }) => line.text)).toEqual([request(502)]);
+  expect((await readFiles(shell, OWNERS, ASK)).entries).toEqual([]);
+});
+
 test('reads and searches only the end of a file of 5 GB, and searches access logs', async () => {
   const path = '/var/log/shop.log';
   const { shell, root, append } = fakeNode({

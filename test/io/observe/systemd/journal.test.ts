@@ -81,10 +81,10 @@ const texts = ({ lines }: Heard): readonly string[] => lines.map(({ text }) => t
 
 describe('a refusal to show the journal', () => {
   it.each([
-    [HINT, 'no right to read the journal'],
-    ['No journal files were opened due to insufficient permissions.', 'no right to read the journal'],
-    ['sudo: a password is required', 'no right to read the journal'],
-    ['ops is not in the sudoers file.', 'no right to read the journal'],
+    [HINT, 'no permission to read the journal'],
+    ['No journal files were opened due to insufficient permissions.', 'no permission to read the journal'],
+    ['sudo: a password is required', 'no permission to read the journal'],
+    ['ops is not in the sudoers file.', 'no permission to read the journal'],
     ['No journal files were found.', 'no journal is kept there'],
     ["journalctl: unrecognized option '--output-fields=MESSAGE'", 'its journalctl is too old'],
   ])('is recognised from: %s', (stderr, detail) => {
@@ -134,7 +134,7 @@ describe('a journal over ssh', () => {
     await waitFor(() =>
       expect(heard.states.at(-1)).toMatchObject({
         state: 'failed',
-        detail: 'no right to read the journal',
+        detail: 'no permission to read the journal',
         remedy: 'add the user to group adm or systemd-journal',
       }),
     );
@@ -162,7 +162,7 @@ describe('a journal over ssh', () => {
     await waitFor(() =>
       expect(heard.states.at(-1)).toMatchObject({
         state: 'failed',
-        detail: 'no right to read the journal',
+        detail: 'no permission to read the journal',
         remedy: 'add the user to group adm or systemd-journal, or let it sudo journalctl',
       }),
     );

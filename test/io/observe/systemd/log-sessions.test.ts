@@ -252,7 +252,7 @@ it('a log session reports a journal that was not kept, and one that may not be r
   );
   const refused = await open(closed, 'previous');
   await waitFor(() =>
-    expect(refused.heard.source()).toMatchObject({ detail: 'no right to read the journal' }),
+    expect(refused.heard.source()).toMatchObject({ detail: 'no permission to read the journal' }),
   );
   const allowed = await open(closed, 'previous', {}, true);
   await waitFor(() => expect(allowed.heard.source()).toEqual({ state: 'read' }));

@@ -128,7 +128,7 @@ describe('the bus feed of a hostile node', () => {
       'ends at once',
       (channel) => answer(channel, 1, '', 'Failed to connect\n'),
       /ended with 1: Failed to/,
-      /by itself/,
+      /automatically/,
     ],
     [
       'talks of something else',

@@ -70,7 +70,7 @@ describe('a unit that Pacemaker places', () => {
     await screen.until(/archive-web is down .*: Pacemaker runs it on no node/);
     await screen.until(/ask Pacemaker about archive-web/);
     await screen.press('F');
-    await screen.until(/the console can do no step/);
+    await screen.until(/No automatic fix is available/);
   });
 
   it('is a fault when somebody starts a second copy', async () => {

@@ -169,6 +169,6 @@ describe('what is out of sight', () => {
     expect(await problems(at)).toContainEqual(expect.objectContaining({ check: 'journal' }));
     expect((await at.run('logs', 'api')).exitCode).not.toBe(0);
     const screen = await at.open(120);
-    await screen.until(/Not seen on node01: errors in the logs/);
+    await screen.until(/Cannot read on node01: errors in the logs/);
   });
 });

@@ -43,7 +43,7 @@ describe('a plain yes', () => {
     expect(headline.cause).toContain(`replica lacks writes of ${leader}`);
     const { exitCode, stdout } = await at.run('restart', `patroni@${leader}`, '--yes');
     expect(stdout).toContain(`writes that only ${leader} has may be lost`);
-    expect(stdout).toContain('patroni now 1/3');
+    expect(stdout).toContain('patroni: 1 vote now');
     expect(exitCode).toBe(77);
     expect(at.audit()).toEqual([]);
   });

@@ -44,7 +44,7 @@ it('answers the questions of a quiet day in one console', async () => {
   await fromTree('3', 'O');
   await screen.until(/SINCE.*\n.*hog +running +node02 .* 4\d\d MiB/);
 
-  await compare(/It is the same on both nodes/);
+  await compare(/The unit file is identical on both nodes/);
   await dropIn('node02', 'nginx', '[Service]\nNice=5');
   await compare(/Not the same on both nodes: node01 \| node02[\s\S]*\+ ?Nice=5/);
 

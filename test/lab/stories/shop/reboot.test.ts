@@ -1,7 +1,7 @@
-/** Tests the rolling reboot of docs/own-commands.yaml on a real etcd. */
-import { readFileSync } from 'node:fs';
+/** Tests the rolling reboot on a real etcd. */
 import { expect, it } from 'vitest';
-import { configDesk, confirm, type Node, nodes, onHost, sh, untilConnected } from '../../hosts.ts';
+import { palette } from '../../../helpers/keys.ts';
+import { bareDesk, confirm, type Node, nodes, onHost, sh, untilConnected } from '../../hosts.ts';
 
 /** When etcd began to stop before the reboot, and when it was ready after it, by the host's journal, in seconds. */
 const downtimeOn = async (node: Node): Promise<readonly number[]> => {
@@ -16,15 +16,14 @@ const boots = () => Promise.all(nodes.map((node) => onHost(node, 'cat', '/proc/s
 it('reboots the three members of etcd in turn, each after the one before it is back', async () => {
   const rule = 'echo "ops ALL=(root) NOPASSWD: /usr/bin/systemctl reboot" >/etc/sudoers.d/reboot';
   await Promise.all(nodes.map((node) => sh(node, rule)));
-  const at = configDesk(readFileSync(new URL('../../../../docs/own-commands.yaml', import.meta.url), 'utf8'));
+  const at = bareDesk();
   const before = await boots();
   const screen = await at.open();
-  await screen.until(/▸ etcd +● 3\/3 leader/);
+  await screen.until(/▸ etcd +● ok, leader/);
 
   await untilConnected(screen);
-  await screen.press('/', 'etcd', 'enter', 'g');
-  const confirmation = await confirm(screen, 'B', 'Run reboot on 3 nodes');
-  expect(confirmation).toMatch(/etcd 3 → 2 → 3/);
+  const confirmation = await confirm(screen, palette('reboot all'), 'Reboot 3 nodes');
+  expect(confirmation).toMatch(/etcd.*: 3 votes now, 2 meanwhile/);
   const end = () => at.audit().find(({ phase }) => phase === 'rollout-end');
   const outcomes = () => at.audit().filter(({ phase }) => phase === 'outcome').length;
   for (const done of [1, 2, 3]) await expect.poll(outcomes).toBeGreaterThanOrEqual(done);

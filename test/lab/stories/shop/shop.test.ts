@@ -258,7 +258,7 @@ describe('a shop that no file describes', () => {
     );
     await onHost('node03', 'rmdir', dump);
     await session.press('/', 'shop-b', 'enter');
-    await confirm(session, 'r', 'Rerun shop-backup on node03');
+    await confirm(session, 'r', 'Run shop-backup on node03 now');
     await session.until(/rerun shop-backup@node03 +done in/);
     await session.until(healthy);
     await onHost('node03', 'systemctl', 'stop', 'shop-backup.timer');
@@ -292,7 +292,7 @@ describe('a shop that no file describes', () => {
     await watched;
     expect([...others]).toEqual([]);
     await session.press(...palette('next steps'));
-    await session.until(/^ check its access to \S+shop\.sql: shop-backup@node03 *\n +why /m);
+    await session.until(/^ check its access to \S+shop\.sql: shop-backup on node03 *\n +why /m);
     await onHost('node03', 'chown', 'postgres', dump);
     await session.until(healthy);
   });

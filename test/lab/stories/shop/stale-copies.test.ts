@@ -34,7 +34,7 @@ const withStaleReplicas = async () => {
 it('starts the last primary before its stale replicas, and loses no order', async () => {
   const { at, session, leader } = await withStaleReplicas();
   await onHost(leader, 'systemctl', 'stop', PATRONI);
-  await session.until(new RegExp(`${NEXT_LABEL}.* patroni on ${leader} .*F fix`, 'u'));
+  await session.until(new RegExp(`${NEXT_LABEL}  .* patroni on ${leader} .*F fix`, 'u'));
   await session.press('F');
   await sayYes(session);
   for (const steps of [1, 2, 3])
@@ -52,11 +52,11 @@ it('starts the last primary before its stale replicas, and loses no order', asyn
 it('starts no stale replica while the primary has no power, also from a console that opens afterwards', async () => {
   const { at, session, leader, replicas } = await withStaleReplicas();
   await lab('yank', leader);
-  await session.until(new RegExp(`${NEXT_LABEL}.*check power and network of ${leader}`, 'u'));
+  await session.until(new RegExp(`${NEXT_LABEL}  .*check power and network of ${leader}`, 'u'));
   await session.press(...palette(`start patroni ${replicas[0]}`));
   expect(plain(await session.until(/Type patroni/u))).toContain(`${leader} was the last primary of patroni`);
   await session.press('esc', 'F');
-  await session.until(new RegExp(`is left to you: ${leader} was the last primary`, 'u'));
+  await session.until(new RegExp(`needs your decision: ${leader} was the last primary`, 'u'));
   const { exitCode, stdout } = await bareDesk().run('start', `patroni@${replicas[0]}`, '--yes');
   expect({ exitCode, stdout }).toEqual({
     exitCode: 77,
@@ -80,7 +80,7 @@ it('needs the name to start the former primary after a replica took over without
   await lab('use');
   await session.until(/patroni .*1\/3/iu);
   await onHost(leader, 'systemctl', 'stop', PATRONI);
-  await session.until(new RegExp(`patroni .*2/3 leader (?:${replicas.join('|')})`, 'iu'));
+  await session.until(new RegExp(`patroni .*2 of 3 votes, leader (?:${replicas.join('|')})`, 'iu'));
   await session.press(...palette(`start patroni ${leader}`));
   expect(plain(await session.until(/Type patroni/u))).toContain(`without the latest writes of ${leader}`);
 });

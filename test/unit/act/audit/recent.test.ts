@@ -49,10 +49,10 @@ describe('recent actions of others', () => {
 
   it('include those on the same unit and on its node', () => {
     expect(recent(entryOf({ end: end('succeeded', 'recovered in 6 s') }))).toEqual([
-      'alice restarted fiberlb@node02 3 m ago: recovered in 6 s',
+      'alice restarted fiberlb@node02 3 min ago: recovered in 6 s',
     ]);
     expect(recent(entryOf({ user: { name: 'bob' } }))).toEqual([
-      'you (in another console) restarted fiberlb@node02 3 m ago: no outcome yet',
+      'you (in another console) restarted fiberlb@node02 3 min ago: no outcome yet',
     ]);
     expect(recent(entryOf({ verb: 'stop', target: 'node02', units: ['iam.service'] }))).toHaveLength(1);
   });
@@ -71,7 +71,10 @@ describe('recent actions of others', () => {
 
   it('are at most two, the newest first', () => {
     const many = [1, 2, 3].map((minute) => entryOf({ atMs: SENT + minute * 30_000, verb: 'stop' }));
-    expect(recent(...many).map((words) => words.match(/\d+ [ms] ago/u)?.[0])).toEqual(['1 m ago', '2 m ago']);
+    expect(recent(...many).map((words) => words.match(/\d+ (?:min|s) ago/u)?.[0])).toEqual([
+      '1 min ago',
+      '2 min ago',
+    ]);
   });
 
   it('are listed once each for a rollout, if they concern any of its steps', () => {
@@ -82,12 +85,12 @@ describe('recent actions of others', () => {
       entryOf({ atMs: SENT + 60_000 }),
     ];
     expect(recentActs(acts, HERE, [...steps, plan], actor, SENT + 180_000)).toEqual([
-      'alice restarted fiberlb@node02 2 m ago: no outcome yet',
-      'alice restarted fiberlb@node01 3 m ago: no outcome yet',
+      'alice restarted fiberlb@node02 2 min ago: no outcome yet',
+      'alice restarted fiberlb@node01 3 min ago: no outcome yet',
     ]);
     const onNode = { atMs: SENT + 30_000, text: 'carol stopped fiberlb@node01' };
     expect(recentActs(acts, HERE, steps, actor, SENT + 180_000, [onNode])).toEqual([
-      'alice restarted fiberlb@node02 2 m ago: no outcome yet',
+      'alice restarted fiberlb@node02 2 min ago: no outcome yet',
       'carol stopped fiberlb@node01',
     ]);
   });

@@ -67,7 +67,7 @@ describe('the guard', () => {
     expect(refusals(world, { rights: rights(true) })).toEqual([]);
     expect(refusals(world, { rights: rights(false) })).toEqual([
       expect.stringMatching(
-        /no right to `sudo -n systemctl restart -- fiberlb.service` on node02: allow it in/,
+        /no permission for `sudo -n systemctl restart -- fiberlb.service` on node02: allow it in/,
       ),
     ]);
   });

@@ -83,10 +83,10 @@ test('the guess changes no verdict, but the fix starts the peers together', () =
   expect(cluster.services.get('db')?.verdict).toBe(cluster.services.get('web')?.verdict);
   const { steps } = fixOf(cluster);
   expect(steps.map(({ plan, stage }) => `${stage} ${actionName(plan)}`)).toEqual([
-    '1 rerun db@node02',
-    '1 rerun db@node03',
-    '2 rerun web@node02',
-    '3 rerun web@node03',
+    '1 restart db@node02',
+    '1 restart db@node03',
+    '2 restart web@node02',
+    '3 restart web@node03',
   ]);
   const during = (first: number) =>
     dueFixStep(
@@ -100,7 +100,7 @@ test('the guess changes no verdict, but the fix starts the peers together', () =
 
 test('the fix leaves out a last resort and says so; without another step it is not offered', () => {
   const cluster = clusterOf(3, { hung: ['db@node02', 'db@node03'] });
-  const why = expect.stringContaining('last resort');
+  const why = expect.stringContaining('a restart is not certain to help');
   expect(fixOf(cluster)).toMatchObject({
     steps: [],
     leftOut: [{ why }, { why }],
@@ -115,6 +115,6 @@ test('the fix resumes a suspended process, and lists the last resort that it doe
     [['systemctl', 'kill', '-s', 'CONT', '--', 'db.service']],
   ]);
   expect(leftOut).toMatchObject([
-    { target: { service: 'web' }, why: expect.stringContaining('last resort') },
+    { target: { service: 'web' }, why: expect.stringContaining('a restart is not certain to help') },
   ]);
 });

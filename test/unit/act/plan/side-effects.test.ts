@@ -77,7 +77,7 @@ const said = ({ hazards = [], effects = [], refusals }: Plan): readonly string[]
   ...refusals.map((text) => `refusal: ${text}`),
 ];
 
-const NOT_FORESEEN = 'whose effect is not foreseen';
+const NOT_FORESEEN = 'whose effect is not predicted';
 
 describe('what a plan says of the settings of its units', () => {
   // biome-ignore format: one case in a line

@@ -30,11 +30,11 @@ const clusterOf = ({ nodes = 2, needs = '[]', askedOf = 'now' }: Setting = {}): 
 
 const restart = (cluster: Cluster) => planRestart({ cluster, sudo: false, instance: 'lb@node01' });
 const warnings = (cluster: Cluster) => warningEntries([restart(cluster)], cluster).map(({ text }) => text);
-const HAZARD = 'lb on node01 would start with changed files, and nothing stands in if that fails';
+const HAZARD = 'lb on node01 would start with changed files, and no other instance takes over if that fails';
 
 describe('a file that is newer than the process', () => {
   it('is named in the confirmation, and a yes is enough beside another instance', () => {
-    expect(warnings(clusterOf())).toEqual(['/etc/lb.cfg is newer than the process on node01']);
+    expect(warnings(clusterOf())).toEqual(['/etc/lb.cfg is newer than the running process on node01']);
     expect(restart(clusterOf()).typed).toBeUndefined();
   });
 

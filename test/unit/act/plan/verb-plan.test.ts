@@ -307,7 +307,7 @@ describe('a plan with nothing to do', () => {
       'reset-failed',
       on('iam'),
       { 'iam.service': BETWEEN },
-      'iam on node02 keeps failing, and systemd still tries it: restart it',
+      'iam on node02 keeps failing, and systemd is still retrying: restart it',
     ],
     ['reset-failed of a node', 'reset-failed', whole, {}, 'nothing has failed on node02'],
     [

@@ -148,17 +148,19 @@ describe('a member has no vote', () => {
 describe('the guard assumes the worst', () => {
   const doubtOf = ({ typed, risk, quorum: [forecast] }: Pick<Plan, 'typed' | 'risk' | 'quorum'>): string => {
     expect({ typed, risk }).toEqual({ typed: 'db', risk: { kind: 'unknown-votes' } });
-    return forecast === undefined ? '' : forecastEntry(forecast, 'restart', true).text;
+    return forecast === undefined ? '' : forecastEntry(forecast).text;
   };
 
   it('where only a port is checked', () => {
     expect(doubtOf(plan(groupOf(PORT, [{}, {}, {}])))).toBe(
-      'NOT SURE: db 3 → 2 → 3 (2 needed); no check tells who votes',
+      'NOT SURE for db: 3 votes now, 2 meanwhile and 3 afterwards; 2 needed; no check reports the voting members',
     );
   });
 
   it('in a rollout, too, that first brings back what is down', () => {
-    expect(doubtOf(rollout(groupOf(PORT, [{}, {}, undefined])))).toContain('no check tells who votes');
+    expect(doubtOf(rollout(groupOf(PORT, [{}, {}, undefined])))).toContain(
+      'no check reports the voting members',
+    );
   });
 
   it('where a node that never answered may have a member', () => {

@@ -134,11 +134,11 @@ describe('the order of the steps', () => {
     incident.crash(CHAINFIRE, ['node02', 'node03']);
     incident.wait();
     const first = (): string | undefined => fixActions(incident.state()).map(actionName)[0];
-    expect(first()).toBe('rerun chainfire@node02');
+    expect(first()).toBe('restart chainfire@node02');
     incident.run('node02', ['systemctl', 'reset-failed', CHAINFIRE]);
     incident.systemctl('node02', 'restart', CHAINFIRE);
     incident.wait(seconds);
-    expect(first()).toBe('rerun chainfire@node03');
+    expect(first()).toBe('restart chainfire@node03');
   });
 });
 
@@ -174,10 +174,10 @@ describe('the fix', () => {
     incident.systemctl('node03', 'stop', 'fiberlb.service');
     incident.wait();
     const ended = await fix(incident);
-    expect(ended.sent).toEqual(['rerun chainfire@node02', 'restart fiberlb@node03']);
+    expect(ended.sent).toEqual(['restart chainfire@node02', 'restart fiberlb@node03']);
     expect(ended.state).toBe('stopped');
     expect(ended.words).toMatch(
-      /^not fixed: .*; done restart fiberlb@node03; rerun chainfire@node02: failed; not started bring up node02 \(.+\)$/u,
+      /^not fixed: .*; done restart fiberlb@node03; restart chainfire@node02: failed; not started bring up node02 \(.+\)$/u,
     );
   });
 
@@ -190,7 +190,7 @@ describe('the fix', () => {
       incident.wait(30);
     });
     expect(said).toContain(
-      'restart fiberlb@node03 now; passed over restart fiberlb@node02 (not needed at present)',
+      'working on restart fiberlb@node03; skipped restart fiberlb@node02 (not needed at present)',
     );
     expect(words).toMatch(/; nothing is down; not started restart fiberlb@node02 \(no longer needed\)$/u);
   });

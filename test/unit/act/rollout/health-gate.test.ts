@@ -27,7 +27,7 @@ describe('the gate between two batches', () => {
     const baseline = baselineOf(world.cluster());
     world.poll(NOW + 2000, ['chainfire@node02']);
     world.poll(NOW + 4000, ['chainfire@node02']);
-    expect(sight(world, baseline)).toEqual('waiting for quorum 3/3: chainfire has 2');
+    expect(sight(world, baseline)).toEqual('waiting for 3 of 3 votes: chainfire has 2');
     world.poll(NOW + 6000);
     expect(sight(world, baseline)).toBeUndefined();
 
@@ -42,7 +42,7 @@ describe('the gate between two batches', () => {
       { kind: 'instance', service: 'chainfire', node: 'node03' },
     ]);
     expect(sight(world, before)).toBeUndefined();
-    expect(sight(world, fixed)).toEqual('waiting for quorum 3/3: chainfire has 2');
+    expect(sight(world, fixed)).toEqual('waiting for 3 of 3 votes: chainfire has 2');
   });
 
   it('does not wait for a vote that only the next batch can bring back', () => {
@@ -50,7 +50,7 @@ describe('the gate between two batches', () => {
     const baseline = baselineOf(world.cluster());
     for (const afterMs of [2000, 4000]) world.poll(NOW + afterMs, ['chainfire@node03', 'flaredb@node03']);
     expect(world.cluster().instances.get('flaredb@node03')?.verdict).toBe('blocked');
-    expect(sight(world, baseline, NOW, ['node01'])).toEqual('waiting for quorum 3/3: flaredb has 2');
+    expect(sight(world, baseline, NOW, ['node01'])).toEqual('waiting for 3 of 3 votes: flaredb has 2');
     expect(sight(world, baseline, NOW, ['node03'])).toBeUndefined();
   });
 
@@ -69,11 +69,11 @@ describe('the gate between two batches', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const baseline = baselineOf(world.cluster());
     expect(sight(world, baseline, NOW + 1)).toEqual(
-      'waiting for quorum 3/3: chainfire on node01 has not answered yet',
+      'waiting for 3 of 3 votes: chainfire on node01 has not answered yet',
     );
     world.poll(NOW + 1, [], ['chainfire@node01', 'chainfire@node02', 'chainfire@node03']);
     expect(sight(world, baseline, NOW + 1)).toEqual(
-      'waiting for quorum 3/3: flaredb on node01 has not answered yet',
+      'waiting for 3 of 3 votes: flaredb on node01 has not answered yet',
     );
     world.poll(NOW + 2);
     expect(sight(world, baseline, NOW + 1)).toBeUndefined();
@@ -120,7 +120,7 @@ describe('the gate between two batches', () => {
     const held = healthyWorld(inventoryOf(3), NOW);
     const before = baselineOf(held.cluster());
     leaderless(held, NOW + 4000, []);
-    expect(sight(held, before, NOW + 3000)).toEqual('waiting for quorum 3/3: chainfire has no leader');
+    expect(sight(held, before, NOW + 3000)).toEqual('waiting for 3 of 3 votes: chainfire has no leader');
   });
 
   it('does not treat a step that was blocked all along as newly broken', () => {
@@ -150,7 +150,7 @@ describe('the gate between two batches', () => {
     expect(sight(world, baseline)).toBeUndefined();
     for (const atMs of [NOW + 2000, NOW + 4000]) world.poll(atMs, ['fiberlb@node03', 'novanet@node01']);
     const gate = sight(world, baseline);
-    expect(gate).toMatch(/^waiting for novanet on node01: .+, new since this began$/u);
+    expect(gate).toMatch(/^waiting for novanet on node01: .+, which is a new problem$/u);
   });
 
   it('does not treat the rest of a partly fixed cause as a new one', () => {

@@ -88,7 +88,7 @@ describe('the order of a rollout', () => {
       { ...sampleStore('healthy').getState(), topology, cluster, facts: world.facts() },
       'full',
     ).map(({ text }) => text);
-    expect(said).toContain('1 node03 isolated leader  2 node02 follower  3 node01 leader, last');
+    expect(said).toContain('1. node03 (isolated leader)  2. node02 (follower)  3. node01 (leader)');
     expect(said).toContain('two leaders: these votes are not from one cluster');
   });
 

@@ -144,7 +144,7 @@ describe('an endpoint', () => {
     });
     expect(find(answer(now + 30 * day, { status: 'sick', raft: 'leader' }))).toMatchObject({
       state: 'warning',
-      words: expect.stringContaining('says sick') as unknown,
+      words: expect.stringContaining('status sick') as unknown,
     });
   });
 

@@ -19,7 +19,7 @@ it('is a picture without keys and next steps, in which a long text ends at the e
   const text = textOf(screen.lines);
   expect(text).toContain('recent changes');
   expect(Math.max(...screen.lines.map(lineWidth))).toBe(100);
-  expect(text).not.toMatch(pattern`${NEXT_LABEL}|❯|▸|how it began|all events|details|palette|1 tree`);
+  expect(text).not.toMatch(pattern`${NEXT_LABEL} {2}|❯|▸|how it began|all events|details|palette|1 tree`);
 });
 
 it('has all services and the whole sentences for a phone, too', () => {

@@ -25,10 +25,12 @@ describe('the impact on users', () => {
     expect(text).toContain(
       [
         'Impact',
-        '  Cluster operations     at risk  chainfire: 2 of 3 votes, 2 needed  (Raft quorum: 2 of 3 hold)',
-        '  Configuration updates  at risk  chainfire: 2 of 3 votes, 2 needed  (Raft quorum: 2 of 3 hold)',
-        '  New VMs                lost     iam: down on all 3 nodes  (Token cache (TTL))',
-        '  API logins             lost     iam: down on all 3 nodes  (Token cache (TTL))',
+        '  Cluster operations     at risk  chainfire: 2 of 3 votes, 2 needed  The Raft quorum holds (2 of 3 votes).',
+        '  Configuration updates  at risk  chainfire: 2 of 3 votes, 2 needed  The Raft quorum holds (2 of 3 votes).',
+        '  New VMs                lost     iam: down on all 3 nodes',
+        '  API logins             lost     iam: down on all 3 nodes  Cached tokens remain valid until they expire.',
+        '  New networks           lost     iam: down on all 3 nodes',
+        '  New volumes            lost     iam: down on all 3 nodes',
         '  A create-VM request fails at IAM: down on all 3 nodes.',
       ].join('\n'),
     );
@@ -58,13 +60,13 @@ describe('the impact on users', () => {
       state: 'lost',
       because: ['iam'],
       causes: [{ service: 'iam', words: 'down on all 3 nodes' }],
-      mitigation: 'Token cache (TTL)',
+      mitigation: 'Cached tokens remain valid until they expire',
     });
     expect(lost.path).toMatchObject({
       state: 'dead',
       diesAt: 'iam',
       sentence: 'A create-VM request fails at IAM: down on all 3 nodes.',
-      meanwhile: [{ service: 'iam', text: 'Token cache (TTL)' }],
+      meanwhile: [{ service: 'iam', text: 'Cached tokens remain valid until they expire' }],
     });
     expect(lost.path.hops[1]).toEqual({
       from: 'fiberlb',

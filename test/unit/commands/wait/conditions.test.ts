@@ -66,14 +66,14 @@ describe('a missing item', () => {
           node: NODE3,
           name: 'flaredb',
           state: 'starting',
-          words: '0:07 of 0:15',
+          words: '0:07 of about 0:15',
           isMet: false,
         },
         { name: 'ready', state: 'waiting' },
       ],
     });
     const holder = blockerOf(judged(world), ready(world), []);
-    expect(holder).toMatchObject({ node: NODE3, name: 'flaredb', words: 'starting 0:07 of 0:15' });
+    expect(holder).toMatchObject({ node: NODE3, name: 'flaredb', words: 'starting 0:07 of about 0:15' });
   });
 
   test('is a whole node if ssh to it fails, whatever its last snapshot showed', () => {

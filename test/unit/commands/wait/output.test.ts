@@ -15,7 +15,7 @@ const starting: Condition = {
   unit: 'flaredb.service',
   state: 'starting',
   isMet: false,
-  words: '0:07 of 0:15',
+  words: '0:07 of about 0:15',
   elapsedMs: 7000,
   expectedMs: 15_000,
 };
@@ -26,7 +26,7 @@ const endOf = (end: Partial<WaitEnd>): string =>
 describe('text lines', () => {
   it('have fixed columns: time, node, name, state, details', () => {
     expect(text.change(starting, AT_MS)).toBe(
-      '09:41:07  node03  flaredb                 starting     0:07 of 0:15\n',
+      '09:41:07  node03  flaredb                 starting     0:07 of about 0:15\n',
     );
     const quorum: Condition = {
       what: 'quorum',
@@ -43,7 +43,7 @@ describe('text lines', () => {
   it('end with the outcome', () => {
     expect(endOf({ outcome: 'holds', afterMs: 47_900, missing: [] })).toBe('ready after 0:47: 3 nodes\n');
     expect(endOf({ heldBy: { name: 'chainfire', node: 'node03', words: 'exit 1' } })).toBe(
-      'timeout after 10:00: missing flaredb on node03 (starting 0:07 of 0:15), blocked by chainfire on node03 (exit 1)\n',
+      'timeout after 10:00: missing flaredb on node03 (starting 0:07 of about 0:15), blocked by chainfire on node03 (exit 1)\n',
     );
     const failed = {
       node: 'node03',
@@ -86,7 +86,7 @@ describe('JSON lines', () => {
       unit: 'flaredb.service',
       state: 'starting',
       from: 'waiting',
-      words: '0:07 of 0:15',
+      words: '0:07 of about 0:15',
       elapsedMs: 7000,
       expectedMs: 15_000,
     });

@@ -226,6 +226,32 @@ const readFlow = (lines: readonly string[], add: Add): void => {
 
 const SEVERITY: Readonly<Record<string, string>> = { '✗': 'lost', '⚠': 'degraded', '✓': 'works' };
 
+/** The topology has a sentence for each of the document's keywords. */
+const MITIGATIONS: Readonly<Record<string, string>> = {
+  'Raft quorum (3/5)': 'The Raft quorum holds',
+  'Data replicated': 'Stored data is replicated',
+  'Existing VMs run': 'Existing VMs keep running',
+  'Auto-leader election': 'A new leader is elected automatically',
+  'Cache last tokens': 'Cached tokens remain valid',
+  'Token cache (TTL)': 'Cached tokens remain valid until they expire',
+  'Multiple instances': 'The other instances take over',
+  'Load balanced': 'The load balancer avoids a failed instance',
+  'Stateless (uses DB)': 'The state is kept in the database',
+  'Auto-restart VMs': 'VMs are restarted automatically',
+  'Distributed agents': 'The agent on each node keeps working',
+  'Control plane HA': 'The control plane is highly available',
+  'DNS caching': 'Cached DNS answers remain valid',
+  'Fallback DNS': 'Clients can use a fallback DNS server',
+  'VIP failover': 'The virtual IP moves to another node',
+  'Health checks': 'Health checks remove a failed instance',
+  'Replication (3x)': 'Each volume has three replicas',
+  'Auto-rebalance': 'Replicas are rebalanced automatically',
+  'Multi-node cluster': 'The other storage nodes take over',
+  'Pod replicas': 'Pods have replicas on other nodes',
+  'Kubernetes HA': 'Kubernetes is highly available',
+  'Auto-rescheduling': 'Pods are rescheduled automatically',
+};
+
 /** Rows of the column Mitigation that describe a loss for users. */
 const LOSSES = ['New VMs blocked'];
 
@@ -240,7 +266,7 @@ const readImpact = (lines: readonly string[], add: Add): void => {
     if (text !== undefined) add(name, 'impact', SEVERITY[mark] ?? fail(mark), text);
     else if (impact !== '') fail(impact);
     if (LOSSES.includes(mitigation)) add(name, 'impact', 'lost', mitigation);
-    else if (mitigation !== '') add(name, 'mitigation', mitigation);
+    else if (mitigation !== '') add(name, 'mitigation', MITIGATIONS[mitigation] ?? mitigation);
     const quorum = /^Raft quorum \((.+)\)$/u.exec(mitigation)?.[1];
     if (quorum !== undefined) add(name, 'quorum', quorum);
   }

@@ -145,6 +145,7 @@ describe('stop and start jobs', () => {
     expect(
       managerOf(world)
         .units()
+        .filter(({ definition }) => !definition.description.startsWith('Daily'))
         .filter((unit) => unit.active !== 'active'),
     ).toEqual([]);
     expect(managerOf(world).unit('plasmavmc.service')?.invocation).toBe(untouched);

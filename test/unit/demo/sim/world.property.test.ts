@@ -97,7 +97,9 @@ test('any actions and faults leave at most one leader and no unsatisfied depende
         const broken = world
           .nodes()
           .flatMap((each) => (each.manager?.units() ?? []).map((state) => ({ node: each.name, state })))
-          .filter(({ state }) => state.active !== 'active')
+          .filter(
+            ({ state }) => state.active !== 'active' && !state.definition.description.startsWith('Daily'),
+          )
           .map(({ node: at, state }) => `${at} ${state.definition.name} ${state.active}/${state.sub}`);
         expect(broken).toEqual([]);
         for (const service of topology.services) {

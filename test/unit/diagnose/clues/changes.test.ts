@@ -92,7 +92,7 @@ it('names nothing that is unrelated, old, or came later', () => {
 
 it('soon forgets a file that came with many others', () => {
   const others = Array.from({ length: 9 }, (_, index) => file(`/etc/${index}`, 300));
-  expect(clue([file(DROP_IN, 300)])).toContain('hardening.conf changed 5 m before');
+  expect(clue([file(DROP_IN, 300)])).toContain('hardening.conf changed 5 min before');
   expect(clue([...others, file(DROP_IN, 300)])).toBeUndefined();
 });
 
@@ -119,7 +119,7 @@ it('puts the undoing of a change before a step that is only a guess', () => {
     inactiveExitMs: 8_940_000,
     activeEnterMs: 8_940_000,
   };
-  expect(first(pack('auth', 9), BRIEF)).toBe('go back to auth 1: iam@node02 and 1 other');
+  expect(first(pack('auth', 9), BRIEF)).toBe('go back to auth 1: iam on node02, node03');
   expect(first(file(DROP_IN, 70), running)).toMatch(/^undo the change to hardening.conf/u);
   expect(first(file(DROP_IN, 10), running)).toMatch(pattern`^${READ_LOG}`);
 });

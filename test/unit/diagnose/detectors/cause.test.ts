@@ -84,7 +84,7 @@ describe('the evidence', () => {
 
   test('counts and names the instances that a cause explains', () => {
     const [cause] = judged(world).causes;
-    expect(cause && explainsText(cause)).toBe('2: flaredb@node02, iam@node02');
+    expect(cause && explainsText(cause)).toBe('2 instances: flaredb@node02, iam@node02');
   });
 });
 
@@ -105,7 +105,7 @@ describe('what was broken before anybody watched', () => {
   test('is as old as systemd says', () => {
     const stopped = { ...failed, activeExitMs: 400_000, inactiveEnterMs: 401_000 };
     const { headline, causes } = judged(lookedAt(refused('iam@node02'), stopped));
-    expect(headline.cause).toBe(`iam on node02 · ${failedWithExit(3)} · 10 m ago`);
+    expect(headline.cause).toBe(`iam on node02 · ${failedWithExit(3)} · 10 min ago`);
     expect(causes[0]).toMatchObject({ isOlder: true });
   });
 
@@ -250,7 +250,7 @@ describe('the error that a failed unit logged', () => {
     expect(cluster.headline.sentence).toBe(downSentence('IAM', 'node02', failedWithExit(3)));
     expect(cluster.headline.cause).toContain(inUse);
     expect(headlineClues(cluster)).toEqual([
-      { label: 'maybe', grade: 'guessed', text: expect.stringContaining('another process uses its port') },
+      { label: 'guess', grade: 'guessed', text: expect.stringContaining('another process uses its port') },
     ]);
   });
 

@@ -5,7 +5,7 @@ import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
 import { causeText } from '../../../../src/diagnose/reasons/cause-text.ts';
 import type { Connection, Diagnostics, Socket, UnitDiagnostics } from '../../../../src/model/diagnostics.ts';
 import type { ProbeFailureKind, UnitFacts } from '../../../../src/model/observation.ts';
-import { pattern, readLogStep, rerunStep, restartStep, TWO_LEADERS } from '../../../helpers/screen-text.ts';
+import { pattern, readLogStep, restartStep, TWO_LEADERS } from '../../../helpers/screen-text.ts';
 import { noServer, shop } from '../shop.ts';
 import { type Answers, fail, judged, looked, rounds, seen, unit, type World, worldOf } from '../world.ts';
 
@@ -54,7 +54,7 @@ const story = (world: World): readonly string[] => {
   return [...cluster.causes.map(causeText), ...nextSteps(cluster).map(({ words }) => words)];
 };
 
-const RESTART = ['timeout', readLogStep('nginx@node02'), restartStep('nginx', 'node02')];
+const RESTART = ['timeout', readLogStep('nginx on node02'), restartStep('nginx', 'node02')];
 const silent = after(well, failing('nginx@node02', 'timeout'));
 
 test.each([
@@ -64,7 +64,7 @@ test.each([
   [{ ...at(), atMs: well.nowMs }, RESTART],
   [
     { tasks: { used: 5, limit: 5 } },
-    ['out of tasks, TasksMax=5', 'raise TasksMax=, or find what uses them: nginx@node02'],
+    ['out of tasks, TasksMax=5', 'raise TasksMax=, or find what uses them: nginx on node02'],
   ],
 ])('a timeout, and the answer %j', (answer, expected) => {
   expect(story(told(silent, answer))).toEqual(expected);
@@ -73,7 +73,7 @@ test.each([
 test('a refusal, where it listens on loopback', () => {
   expect(story(told(after(well, failing('nginx@node02', 'refused')), at({ address: '127.0.0.1' })))).toEqual([
     'listens on port 8080 of loopback only',
-    'correct the address on which it listens: nginx@node02',
+    'correct the address on which it listens: nginx on node02',
   ]);
 });
 
@@ -82,7 +82,7 @@ test('a unit that has failed is down, although the holder of its port answers', 
   expect(story(told(failed, { ...at({ unit: 'old.service', uid: 33 }), invocation: undefined }))).toEqual([
     'port 8080 is held by old.service (uid 33)',
     'free port 8080 on node02, held by old.service',
-    rerunStep('nginx', 'node02'),
+    restartStep('nginx', 'node02'),
   ]);
 });
 

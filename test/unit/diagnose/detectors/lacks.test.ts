@@ -82,6 +82,6 @@ describe('a quorum that others need', () => {
       return nextSteps(cluster).map(({ words }) => words);
     };
     expect(steps(3000)).toEqual(['wait for etcd on node02']);
-    expect(steps(600_000)).toEqual([readLogStep('patroni@node01'), restartStep('patroni', 'node01')]);
+    expect(steps(600_000)).toEqual([readLogStep('patroni on node01'), restartStep('patroni', 'node01')]);
   });
 });

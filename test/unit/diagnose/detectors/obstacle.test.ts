@@ -15,7 +15,6 @@ import {
   failedWithExit,
   READ_LOG,
   readLogStep,
-  rerunStep,
   restartStep,
 } from '../../../helpers/screen-text.ts';
 import { instanceDown, mainProblemOf, UNIT_STOPPED } from '../problems.ts';
@@ -69,19 +68,25 @@ describe('the obstacle to a start', () => {
     ['Error: listen EADDRINUSE: address already in use :::8080', 'another process uses its port'],
     ['write /var/lib/iam/wal: no space left on device', 'its disk is full'],
     ['open /var/lib/iam/lock: Read-only file system', 'a folder that it writes to is read-only'],
-    ['accept4: too many open files', 'it may open no more files'],
-    ["ENOSPC: System limit for number of file watchers reached, watch '/etc'", 'it may watch no more files'],
-    ['inotify_init1: too many open files', 'it may watch no more files'],
+    ['accept4: too many open files', 'it has reached its limit of open files'],
+    [
+      "ENOSPC: System limit for number of file watchers reached, watch '/etc'",
+      'it has reached the inotify limit',
+    ],
+    ['inotify_init1: too many open files', 'it has reached the inotify limit'],
     [
       'nginx: [emerg] bind() to 10.9.9.9:80 failed (99: Cannot assign requested address)',
       'its node lacks the address that it listens on',
     ],
-    ["RuntimeError: can't start new thread", 'it may start no more processes'],
-    ['sh: 1: fork: retry: Resource temporarily unavailable', 'it may start no more processes'],
-    ['fork: Cannot allocate memory', 'it got no more memory'],
-    ['MemoryError', 'it got no more memory'],
-    ['nginx: [emerg] bind() to 0.0.0.0:80 failed (13: Permission denied)', 'it has no right to its port'],
-    ['Error: listen EACCES: permission denied 0.0.0.0:80', 'it has no right to its port'],
+    ["RuntimeError: can't start new thread", 'it has reached its limit of processes'],
+    ['sh: 1: fork: retry: Resource temporarily unavailable', 'it has reached its limit of processes'],
+    ['fork: Cannot allocate memory', 'it ran out of memory'],
+    ['MemoryError', 'it ran out of memory'],
+    [
+      'nginx: [emerg] bind() to 0.0.0.0:80 failed (13: Permission denied)',
+      'it has no permission to bind its port',
+    ],
+    ['Error: listen EACCES: permission denied 0.0.0.0:80', 'it has no permission to bind its port'],
     ['listen unix /run/iam.sock: bind: permission denied', 'it has no permission for a file that it needs'],
     [
       'tls: failed: x509: certificate has expired or is not yet valid',
@@ -181,11 +186,11 @@ describe('the obstacle to a start', () => {
   test.each([
     [
       thrown("ENOSPC: System limit for number of file watchers reached, watch '/srv'", 'ENOSPC', 'watch'),
-      'it may watch no more files',
+      'it has reached the inotify limit',
     ],
     [
       thrown('listen EACCES: permission denied 0.0.0.0:80', 'EACCES', 'listen'),
-      'it has no right to its port',
+      'it has no permission to bind its port',
     ],
     [
       thrown('self-signed certificate', 'DEPTH_ZERO_SELF_SIGNED_CERT', ''),
@@ -214,7 +219,7 @@ describe('the obstacle to a start', () => {
   ])('is the port if a traceback says so before its last line, as %s writes it', (_, marks) => {
     const trace = ['    self.socket.bind(self.server_address)', ...marks];
     expect(said(...trace, 'PermissionError: [Errno 13] Permission denied')).toBe(
-      'it has no right to its port',
+      'it has no permission to bind its port',
     );
   });
 
@@ -306,7 +311,7 @@ describe('the obstacle to a start', () => {
     const triedAgain = (restarts: number, over: Partial<UnitFacts> = {}) =>
       obstacleOrGuess(unit('iam', { ...FAILED, restarts, ...over }), [])?.why;
     expect(triedAgain(1)).toBeUndefined();
-    expect(triedAgain(5)).toBe('6 starts by systemd failed, exit 1');
+    expect(triedAgain(5)).toBe('6 start attempts have failed, exit 1');
     expect(triedAgain(0, { exitCode: 203 })).toBe('its program is missing, or cannot be executed');
   });
 
@@ -316,12 +321,12 @@ describe('the obstacle to a start', () => {
       const times = { activeEnterMs: 1000, activeExitMs, inactiveEnterMs: activeExitMs + 5 };
       return obstacleOrGuess(unit('iam', { ...FAILED, restarts: 5, ...times, ...over }), [])?.why;
     };
-    const inVain = '6 starts by systemd failed, exit 1';
+    const inVain = '6 start attempts have failed, exit 1';
     expect(upFor(3_600_000)).toBeUndefined();
     expect(upFor(2000)).toBe(inVain);
     // It was up for an hour, but the later starts failed.
     expect(upFor(3_600_000, { inactiveEnterMs: 4_000_000 })).toBe(inVain);
-    expect(upFor(3_600_000, { result: 'start-limit-hit' })).toBe('6 starts by systemd failed');
+    expect(upFor(3_600_000, { result: 'start-limit-hit' })).toBe('6 start attempts have failed');
   });
 });
 
@@ -338,17 +343,17 @@ describe('the next steps', () => {
 
   test('send to the log before they rerun the unit, and do not follow a pattern in it', () => {
     expect(steps(broken(FAILED, 'bind: address already in use'))).toEqual([
-      [readLogStep('iam@node02'), 'it has logged an error', undefined],
-      [rerunStep('iam', 'node02'), failedWithExit(1), 'rerun'],
+      [readLogStep('iam on node02'), 'it has logged an error', undefined],
+      [restartStep('iam', 'node02'), failedWithExit(1), 'rerun'],
     ]);
   });
 
   test('leave the start to systemd while it retries a unit whose port is in use', () => {
     const trying = { ...FAILED, active: 'activating', sub: 'auto-restart', restarts: 2 };
     expect(steps(broken(trying, 'bind: address already in use'))).toEqual([
-      [readLogStep('iam@node02'), 'it has logged an error', undefined],
+      [readLogStep('iam on node02'), 'it has logged an error', undefined],
     ]);
-    expect(steps(broken(trying))).toEqual([[rerunStep('iam', 'node02'), failedWithExit(1), 'rerun']]);
+    expect(steps(broken(trying))).toEqual([[restartStep('iam', 'node02'), failedWithExit(1), 'rerun']]);
   });
 
   test('begin with the mount that a stopped unit requires, which every start of it would miss again', () => {
@@ -357,11 +362,11 @@ describe('the next steps', () => {
     expect(steps(world)).toEqual([[restartStep('iam', 'node02'), 'stopped', 'restart']]);
     const end = { atMs: world.nowMs, id: 7, unit: 'iam.service', result: 'dependency' };
     const dropped = seen(world, [{ kind: 'job-end', node: 'node02', end }]);
-    expect(steps(dropped)[0]?.[0]).toMatch(/^start what it requires .*: iam@node02$/u);
+    expect(steps(dropped)[0]?.[0]).toMatch(/^start what it requires .*: iam on node02$/u);
     const host = { atMs: world.nowMs, fileSystems: [], failedUnits: ['srv-db.mount', 'other.service'] };
     const unmounted = seen(dropped, [{ kind: 'host', node: 'node02', host }]);
     expect(steps(unmounted)).toEqual([
-      ['repair srv-db.mount (systemctl status): iam@node02', expect.any(String), undefined],
+      ['repair srv-db.mount (systemctl status): iam on node02', expect.any(String), undefined],
       [restartStep('iam', 'node02'), 'stopped', 'restart'],
     ]);
     expect(judged(unmounted).headline.sentence).toBe(
@@ -416,7 +421,7 @@ describe('the next steps', () => {
     ]);
     const why = 'a requirement failed, and srv-db.mount is down';
     expect(steps(unmounted)).toEqual([
-      ['repair srv-db.mount (systemctl status): novanet@node02', why, undefined],
+      ['repair srv-db.mount (systemctl status): novanet on node02', why, undefined],
       ['start flaredb, novanet on node02', 'starts flaredb, novanet', 'bring-up'],
     ]);
     const cluster = judged(unmounted);
@@ -427,8 +432,8 @@ describe('the next steps', () => {
 
   test('begin with the log when six starts by systemd have failed', () => {
     expect(steps(broken({ ...FAILED, restarts: 5 }))[0]).toEqual([
-      readLogStep('iam@node02'),
-      '6 starts by systemd failed, exit 1',
+      readLogStep('iam on node02'),
+      '6 start attempts have failed, exit 1',
       undefined,
     ]);
   });

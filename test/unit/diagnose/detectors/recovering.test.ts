@@ -48,7 +48,7 @@ describe('a service that needs a quorum which is back', () => {
     ]);
   });
 
-  it('says neither that nobody reaches what still works, nor that users notice nothing', () => {
+  it('says neither that nobody reaches what still works, nor that users No impact is expected', () => {
     const lostPlain = rounds(
       rounds(worldOf(3, undefined, shopWithoutCapabilities), 3),
       12,
@@ -64,7 +64,7 @@ describe('a service that needs a quorum which is back', () => {
   it('names what was lost first also for what recovers last', () => {
     const world = rounds(lost(), 7, firstOf(noPrimary, noServer));
     expect(told(rounds(world, 1, noServer))[0]).toBe(
-      'etcd is back, and HAProxy is recovering: 503 says down.',
+      'etcd is back, and HAProxy is recovering: 503 status down.',
     );
     expect(told(rounds(world, 1))[0]).toBe(healthySentence(5, 3));
   });
@@ -97,7 +97,7 @@ describe('a service that needs a quorum which is back', () => {
     expect(told(late)).toEqual([
       'Patroni has no leader: 3 of 3 members answer.',
       'patroni · no leader',
-      readLogStep('patroni@node01'),
+      readLogStep('patroni on node01'),
       restartStep('patroni', 'node01'),
     ]);
   });

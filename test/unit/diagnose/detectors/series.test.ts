@@ -43,8 +43,8 @@ const times = (count: number, fault: Answers): readonly Answers[] =>
 
 describe('a fault that only polls see', () => {
   test.each([
-    ['a check', refused, 'fiberlb on node02 · refused, 5 times in 2 m, last 26 s ago'],
-    ['a link', dark, '5 times in 2 m, last 2'],
+    ['a check', refused, 'fiberlb on node02 · refused, 5 times in 2 min, last 26 s ago'],
+    ['a link', dark, '5 times in 2 min, last 2'],
   ])('is one cause from its third time on, until it stays away: %s', (_, fault, line) => {
     const all = watch(times(5, fault));
     const story = all.slice(35, 90);
@@ -102,7 +102,7 @@ describe('a service that systemd starts again after each crash', () => {
     expect([...causes]).toEqual([`degraded failed:${ID}`]);
     expect(state().instances.get(ID)?.verdict).toBe('ok');
     expect(state().headline.cause).toMatch(
-      pattern`keeps crashing, ${KILLED}, 3 times in 1 m.*, last 2\d s ago`,
+      pattern`keeps crashing, ${KILLED}, 3 times in 1 min.*, last 2\d s ago`,
     );
     wait(46);
     expect(state().verdict).toBe('ok');
@@ -138,7 +138,7 @@ describe('a service that systemd starts again after each crash', () => {
 
   test('is known in a quiet gap, from the count of restarts and the journal', () => {
     expect(openedAfter(50_000, []).headline.cause).toContain('keeps crashing, 3 times, last 50 s ago');
-    expect(openedAfter(200_000, [240_000, 120_000, 0]).headline.cause).toMatch(/memory.*3 times in 7 m/u);
+    expect(openedAfter(200_000, [240_000, 120_000, 0]).headline.cause).toMatch(/memory.*3 times in 7 min/u);
     expect(openedAfter(50_000, [20_000, 10_000, 0]).verdict).toBe('ok');
     expect(openedAfter(50_000, [7_200_000, 3_600_000, 0]).verdict).toBe('ok');
   });

@@ -23,13 +23,13 @@ describe('a first boot', () => {
       'chainfire-cluster-join waiting',
       'flaredb waiting',
     ]);
-    expect(entryOf(progress, 'chainfire').words).toBe('starting 0:01 of 0:10');
+    expect(entryOf(progress, 'chainfire').words).toBe('starting 0:01 of about 0:10');
     expect(entryOf(progress, 'iam')).toMatchObject({
       state: 'waiting',
       waitsFor: 'chainfire',
-      words: 'waits for chainfire: starting 0:01 of 0:10',
+      words: 'waits for chainfire: starting 0:01 of about 0:10',
     });
-    expect(progress.heldBy?.words).toBe('chainfire on node01: starting 0:01 of 0:10');
+    expect(progress.heldBy?.words).toBe('chainfire on node01: starting 0:01 of about 0:10');
     // Remaining seconds: chainfire 8.8, flaredb 15, plasmavmc 10, k8shost 15. iam delays no other unit.
     expect((progress.etaMs ?? 0) / 1000).toBeCloseTo(48.8, 1);
   });
@@ -37,11 +37,11 @@ describe('a first boot', () => {
   test('counts its times from the start of the chain, by the clock of the node', () => {
     const progress = progressOf(firstBoot(6));
     const chainfire = entryOf(progress, 'chainfire');
-    expect(chainfire).toMatchObject({ state: 'done', beginMs: 0, expectedMs: 10_000, words: '0:10' });
+    expect(chainfire).toMatchObject({ state: 'done', beginMs: 0, expectedMs: 10_000, words: 'took 0:10' });
     expect(chainfire.endMs).toBeCloseTo(10_112.84, 1);
     expect(entryOf(progress, 'flaredb')).toMatchObject({
       state: 'starting',
-      words: 'starting 0:04 of 0:15',
+      words: 'starting 0:04 of about 0:15',
       expected: { endMs: expect.closeTo(25_126, -2) as number },
     });
     expect(progress.nodes[0]?.elapsedMs).toBeCloseTo(14_702, 0);
@@ -64,14 +64,14 @@ describe('a first boot', () => {
     };
     const waits = queued('start');
     expect(waits).toMatch(/^waiting: waits for flaredb/u);
-    expect(queued('stop')).toBe('waiting: is to stop');
+    expect(queued('stop')).toBe('waiting: queued to stop');
     // A job with this id that belongs to another unit is ignored.
     expect(queued('stop', 'other.service')).toBe(waits);
   });
 
   test('names a unit that has no job because its start was cancelled', () => {
     const booting = progressOf(firstBoot(6));
-    expect(entryOf(booting, 'novanet')).toMatchObject({ state: 'waiting', words: 'has no job' });
+    expect(entryOf(booting, 'novanet')).toMatchObject({ state: 'waiting', words: 'not queued by systemd' });
     const over = progressOf({ ...firstBoot(12), systemState: 'running' });
     expect(over.phase).toBe('unfinished');
     expect(entryOf(over, 'novanet')).toMatchObject({ state: 'left-behind' });
@@ -90,8 +90,8 @@ describe('a first boot', () => {
     const snapshot = firstBoot(1);
     const at = (seconds: number) =>
       entryOf(progressOf({ ...snapshot, monotonicMs: 1_340_798 + seconds * 1000 }), 'chainfire');
-    expect(at(19.9)).toMatchObject({ state: 'starting', words: 'starting 0:19 of 0:10' });
-    expect(at(20.1)).toMatchObject({ state: 'late', words: 'late 0:20 of 0:10' });
+    expect(at(19.9)).toMatchObject({ state: 'starting', words: 'starting 0:19 of about 0:10' });
+    expect(at(20.1)).toMatchObject({ state: 'late', words: 'late 0:20 of about 0:10' });
     // A unit over its documented time counts as 1 s. Then follow flaredb 15, plasmavmc 10, k8shost 15.
     expect(progressOf({ ...snapshot, monotonicMs: 1_360_000 }).etaMs).toBe(41_000);
   });
@@ -132,17 +132,17 @@ describe('a failed boot entry', () => {
     expect(progress.phase).toBe('unfinished');
     expect(entryOf(progress, 'chainfire-cluster-join')).toMatchObject({
       state: 'failed',
-      words: 'exit 1, next in 7 s',
+      words: 'exit 1, next try in 7 s',
     });
     expect(entryOf(progress, 'flaredb-cluster-join')).toMatchObject({ state: 'left-behind' });
     expect(entryOf(progress, 'ready')).toMatchObject({
       state: 'waiting',
-      words: 'waits for chainfire-cluster-join: exit 1, next in 7 s',
+      words: 'waits for chainfire-cluster-join: exit 1, next try in 7 s',
     });
     expect(progress.heldBy).toEqual({
       node: 'node01',
       unit: 'chainfire-cluster-join.service',
-      words: 'chainfire-cluster-join on node01: exit 1, next in 7 s',
+      words: 'chainfire-cluster-join on node01: exit 1, next try in 7 s',
     });
     expect(progress.etaMs).toBeUndefined();
     expect(progress.nodes[0]?.remainingMs).toBeUndefined();
@@ -151,7 +151,7 @@ describe('a failed boot entry', () => {
   test('counts its restarts, also during the next start', () => {
     const unit = 'chainfire-cluster-join.service';
     expect(entryOf(progressOf(changed(over, unit, { restarts: 3 })), 'chainfire-cluster-join').words).toBe(
-      'exit 1, 3 restarts, next in 7 s',
+      'exit 1, 3 restarts, next try in 7 s',
     );
     const trying = changed(over, unit, { sub: 'start', result: 'success', restarts: 2, job: 90 });
     expect(entryOf(progressOf(trying), 'chainfire-cluster-join')).toMatchObject({
@@ -207,11 +207,11 @@ describe('a finished boot', () => {
   };
   const HOUR = 3_600_000;
 
-  test('reports its duration, the slowest entry and the deviation from the documented times', () => {
+  test('reports its duration, and blames no entry that was on time', () => {
     const progress = progressOf(ready);
     expect(progress).toMatchObject({ phase: 'ready', done: 15, total: 15, past: false });
     expect(progress.tookMs).toBeCloseTo(25_502, 0);
-    expect(progress.slowest).toMatchObject({ name: 'chainfire', node: 'node01', expectedMs: 10_000 });
+    expect(progress.slowest).toBeUndefined();
     expect(entryOf(progress, 'flaredb')).toMatchObject({ expectedMs: 15_000 });
     expect(entryOf(progress, 'flaredb').elapsedMs).toBeCloseTo(5148, -2);
     // A unit of Type=simple is active as soon as it is executed: systemd does not know how long its start took.
@@ -277,7 +277,7 @@ describe('a finished boot', () => {
     );
     const progress = progressOf(restarted);
     expect(progress).toMatchObject({ phase: 'ready', past: true });
-    expect(entryOf(progress, 'flaredb')).toMatchObject({ state: 'done', words: 'started again since' });
+    expect(entryOf(progress, 'flaredb')).toMatchObject({ state: 'done', words: 'restarted after the boot' });
     expect(entryOf(progress, 'flaredb').elapsedMs).toBeUndefined();
     // The first starts of the other units still date the boot, apart from the time that chainfire took.
     expect(progress.nodes[0]?.elapsedMs).toBeGreaterThan(48 * HOUR);

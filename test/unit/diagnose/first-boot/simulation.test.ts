@@ -83,7 +83,9 @@ test('a failed join step holds its node back, and the boot has no estimated end'
   const last = moments.at(-1)?.progress;
   expect(last?.phase).not.toBe('ready');
   expect(last?.etaMs).toBeUndefined();
-  expect(last?.heldBy?.words).toMatch(/^flaredb-cluster-join on node03: exit 1, \d restarts, next in \d s$/u);
+  expect(last?.heldBy?.words).toMatch(
+    /^flaredb-cluster-join on node03: exit 1, \d restarts, next try in \d s$/u,
+  );
   expect(last?.nodes.map((node) => node.at?.name)).toEqual([undefined, undefined, 'flaredb-cluster-join']);
 });
 

@@ -68,7 +68,7 @@ describe('a cluster that Prometheus watches', () => {
     expect(fleet).toMatchObject({
       verdict: 'degraded',
       sentence: 'FlashDNS failed on all 10 nodes of r2.',
-      users: 'FlashDNS works on 20 of 30 nodes; 1 more service on fewer than all.',
+      users: 'FlashDNS works on 20 of 30 nodes; 1 other service also lost instances.',
     });
     expect(fleet.causes[1]?.sentence).toBe('FiberLB failed on node1-4.');
   });

@@ -64,7 +64,7 @@ describe('a lost quorum', () => {
     expect(headline(world)).toEqual({
       verdict: 'down',
       sentence: 'Chainfire has lost its quorum: 1 of 3 votes, 2 needed.',
-      users: 'New VMs, API logins and metrics fail. Running VMs are not affected.',
+      users: 'New VMs, API logins, metrics, new networks and new volumes fail. Running VMs are not affected.',
       cause: 'chainfire on node02, node03 · failed, exit 3 · first seen 42 s ago',
     });
   });
@@ -77,12 +77,12 @@ describe('a lost quorum', () => {
       reasonText(service.reason),
     ]);
     expect(rows).toEqual([
-      ['chainfire', 'down', 'no quorum 1/3'],
+      ['chainfire', 'down', 'no quorum: 1 of 3'],
       ['flaredb', 'blocked', 'by chainfire'],
       ['iam', 'blocked', 'by flaredb'],
       ['plasmavmc', 'ok', ''],
       ['novanet', 'ok', ''],
-      ['flashdns', 'degraded', '1 of 2 checks'],
+      ['flashdns', 'degraded', '1 check fails'],
       ['fiberlb', 'ok', ''],
       ['lightningstor', 'ok', ''],
       ['k8shost', 'ok', ''],
@@ -104,6 +104,8 @@ describe('a lost quorum', () => {
       ['create-vms', ['chainfire', 'flaredb', 'iam']],
       ['authentication', ['flaredb', 'iam']],
       ['metrics', ['flaredb']],
+      ['networks', ['chainfire', 'flaredb', 'iam']],
+      ['volumes', ['chainfire', 'flaredb', 'iam']],
     ]);
   });
 });
@@ -140,7 +142,7 @@ describe('the headline', () => {
     });
     expect(judged(world).services.get('novanet')).toMatchObject({
       verdict: 'degraded',
-      reason: saying('2/3, 1 unknown: node02'),
+      reason: saying('2 of 3 up, node02 unreachable'),
     });
   });
 
@@ -221,7 +223,7 @@ describe('the headline', () => {
       sentence: 'FlashDNS is degraded on node02: timeout.',
       users: 'No user impact: FlashDNS works on 2 of 3 nodes.',
       isUnexplained: true,
-      cause: 'flashdns on node02 · 1 of 2 checks: dns timeout · first seen 0 s ago',
+      cause: 'flashdns on node02 · dns check: timeout · first seen 0 s ago',
     });
   });
 
@@ -264,7 +266,7 @@ describe('the headline', () => {
     expect(headline(boot)).toMatchObject({
       verdict: 'starting',
       sentence: 'Cluster is starting: 9 of 27 instances ready.',
-      cause: 'chainfire on node02 · 0:01 of 0:10',
+      cause: 'chainfire on node02 · 0:01 of about 0:10',
     });
     const one = looked(rounds(healthy(), 2, refusedOn('iam', 'node02')), 'node02', [
       unit('iam', { activeEnterMs: 998_000 }),
@@ -274,7 +276,7 @@ describe('the headline', () => {
 
   test('warns that the screen may be out of date when no data arrives', () => {
     expect(headline(later(healthy(), 60_000)).sentence).toBe(
-      'No data for 1 m. This screen may be out of date.',
+      'No data for 1 min. This screen may be out of date.',
     );
   });
 

@@ -54,7 +54,7 @@ describe('a node of which no service was found', () => {
     expect(judged(dead).headline).toMatchObject({
       verdict: 'degraded',
       sentence: `${unreachableNode('head')}. Quorum holds, 2 of 3.`,
-      users: 'It is not known what ran there, nor what users lose.',
+      users: 'The services there and the impact on users are not known.',
     });
     expect(pages(dead)).toBe(true);
   });

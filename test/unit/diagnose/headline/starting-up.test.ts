@@ -48,7 +48,7 @@ describe('a quorum during start-up', () => {
     const boot = rounds(linked(worldOf(3), connecting), 2, forming);
     expect(judged(lookedAt(boot, up(1000), begun, begun)).services.get('chainfire')).toMatchObject({
       verdict: 'starting',
-      reason: saying('forming 1/3'),
+      reason: saying('1 of 3 votes, no quorum yet'),
     });
     const old = lookedAt(boot, up(90_000), up(90_000), up(90_000));
     expect(judged(old).services.get('chainfire')).toMatchObject({
@@ -77,19 +77,19 @@ describe('a quorum during start-up', () => {
     ]);
     const state = judged(world);
     expect(ids.map((id) => reasonText(state.instances.get(id as InstanceId)?.reason))).toEqual([
-      '0:04 of 0:10',
+      '0:04 of about 0:10',
       'waits for chainfire',
       'waits for flaredb',
     ]);
     expect(state.services.get('chainfire')).toMatchObject({
       verdict: 'starting',
-      reason: saying('2/3 leader node01'),
+      reason: saying('2 of 3 votes, leader node01'),
     });
     expect(state.counts).toMatchObject({ ok: 24, starting: 3 });
     expect(state.headline).toEqual({
       verdict: 'starting',
       sentence: 'Chainfire and 2 more are starting on node02: 24 of 27 instances ready.',
-      cause: 'chainfire on node02 · 0:04 of 0:10',
+      cause: 'chainfire on node02 · 0:04 of about 0:10',
     });
     const back = looked(rounds(healthy(), 2, silentOn('flaredb@node02')), 'node02', [
       up(1000),
@@ -131,7 +131,7 @@ describe('dependent services during start-up', () => {
     expect(state.headline).toEqual({
       verdict: 'late',
       sentence: 'Chainfire is late on node01: 18 of 27 instances ready.',
-      cause: 'chainfire on node01 · 0:21 of 0:10',
+      cause: 'chainfire on node01 · 0:21 of about 0:10',
     });
   });
 
@@ -192,9 +192,9 @@ describe('the headline during start-up', () => {
       verdict: 'starting',
       sentence: 'Cluster is starting: 0 of 27 instances ready.',
       users: 'Chainfire has no quorum yet: 0 of 3 votes, 2 needed.',
-      cause: 'chainfire on node01 · 0:03 of 0:10',
+      cause: 'chainfire on node01 · 0:03 of about 0:10',
     });
-    expect(reasonText(judged(world).services.get('flaredb')?.reason)).toBe('forming 0/3');
+    expect(reasonText(judged(world).services.get('flaredb')?.reason)).toBe('0 of 3 votes, no quorum yet');
   });
 
   test('reports a forming quorum although some members have no data yet', () => {
@@ -205,7 +205,7 @@ describe('the headline during start-up', () => {
     );
     expect(judged(world).services.get('chainfire')).toMatchObject({
       verdict: 'starting',
-      reason: saying('forming 0/3'),
+      reason: saying('0 of 3 votes, no quorum yet'),
     });
     expect(judged(world).headline.users).toBe('Chainfire has no quorum yet: 0 of 3 votes, 2 needed.');
   });
@@ -220,7 +220,7 @@ describe('the headline during start-up', () => {
     expect(judged(world).headline).toMatchObject({
       sentence: 'Cluster is starting: 2 of 27 instances ready.',
       users: 'FlareDB has no quorum yet: 0 of 3 votes, 2 needed.',
-      cause: 'chainfire on node03 · 0:05 of 0:10',
+      cause: 'chainfire on node03 · 0:05 of about 0:10',
     });
   });
 
@@ -245,7 +245,7 @@ describe('the headline during start-up', () => {
     expect(judged(world).headline).toEqual({
       verdict: 'starting',
       sentence: 'Cluster is starting: 24 of 27 instances ready.',
-      cause: 'k8shost on node01 · 0:04 of 0:15',
+      cause: 'k8shost on node01 · 0:04 of about 0:15',
     });
   });
 
@@ -258,7 +258,7 @@ describe('the headline during start-up', () => {
       verdict: 'late',
       sentence: 'Chainfire is late on node02 and node03: 0 of 27 instances ready.',
       users: 'Chainfire has no quorum yet: 0 of 3 votes, 2 needed.',
-      cause: 'chainfire on node02 · 0:25 of 0:10',
+      cause: 'chainfire on node02 · 0:25 of about 0:10',
     });
   });
 });

@@ -31,7 +31,7 @@ describe('Requires= on the same node', () => {
     expect(of(world, 'iam@node02').blockedBy).toEqual({ service: 'flaredb', node: 'node02' });
     expect(judged(world).services.get('flaredb')).toMatchObject({
       verdict: 'degraded',
-      reason: saying('2/3, 1 blocked by chainfire'),
+      reason: saying('2 of 3 up, 1 blocked by chainfire'),
       partlyBlockedBy: { service: 'chainfire', node: 'node02' },
     });
     // The quorum holds on the other two nodes, so no capability is lost.

@@ -63,12 +63,12 @@ describe('a silent service before the first snapshot', () => {
     const half: Answers = (target, atMs) => (target.spec.kind === 'dns' ? undefined : fail(atMs, 'refused'));
     expect(of(rounds(start, 2, half), 'flashdns@node01')).toMatchObject({
       verdict: 'unknown',
-      reason: saying('1 of 2 checks: https refused, no systemd data yet'),
+      reason: saying('https check: refused, no systemd data yet'),
     });
     const wrong = rounds(start, 2, (_target, atMs) => sick(atMs, { status: 'degraded' }));
     expect(of(wrong, 'fiberlb@node01')).toMatchObject({
       verdict: 'degraded',
-      reason: saying('503 says degraded'),
+      reason: saying('503 status degraded'),
     });
     const expired = rounds(start, 2, (_target, atMs) => fail(atMs, 'tls-expired'));
     expect(of(expired, 'iam@node01')).toMatchObject({

@@ -92,11 +92,11 @@ describe('a healthy instance', () => {
     expect(reasonText(instance(withDays(90), VMC).reason)).toBe('');
     expect(instance(withDays(5), VMC)).toMatchObject({
       verdict: 'ok',
-      reason: saying('certificate ends in 5 d'),
+      reason: saying('certificate expires in 5 d'),
     });
     expect(judged(withDays(5)).headline).toMatchObject({
       verdict: 'ok',
-      cause: 'plasmavmc on node02 · certificate ends in 5 d',
+      cause: 'plasmavmc on node02 · certificate expires in 5 d',
     });
   });
 
@@ -134,13 +134,17 @@ describe('a degraded instance', () => {
 
   test('reports a status that is not healthy', () => {
     const state = say((target, atMs) => pass(target, atMs, { status: 'unhealthy' }));
-    expect(state).toMatchObject({ verdict: 'degraded', reason: saying('says unhealthy'), word: 'unhealthy' });
+    expect(state).toMatchObject({
+      verdict: 'degraded',
+      reason: saying('status unhealthy'),
+      word: 'unhealthy',
+    });
   });
 
   test('answers 503 with a reason in the body', () => {
     expect(say((_target, atMs) => sick(atMs, { status: 'degraded' }))).toMatchObject({
       verdict: 'degraded',
-      reason: saying('503 says degraded'),
+      reason: saying('503 status degraded'),
       word: '503',
     });
   });
@@ -189,9 +193,9 @@ describe('a degraded instance', () => {
 
   test('has given two wrong answers in a row; a single one only changes the reason', () => {
     const odd: readonly (readonly [Say, string])[] = [
-      [(_target, atMs) => sick(atMs, { status: 'degraded' }), '1 of 2 failures: 503 says degraded'],
-      [(target, atMs) => pass(target, atMs, { status: 'unhealthy' }), '1 of 2 failures: says unhealthy'],
-      [(_target, atMs) => fail(atMs, 'body', 'not JSON'), '1 of 2 failures: not JSON'],
+      [(_target, atMs) => sick(atMs, { status: 'degraded' }), '503 status degraded, checking again'],
+      [(target, atMs) => pass(target, atMs, { status: 'unhealthy' }), 'status unhealthy, checking again'],
+      [(_target, atMs) => fail(atMs, 'body', 'not JSON'), 'not JSON, checking again'],
     ];
     for (const [answer, reason] of odd) {
       const once = round(healthy(), only(VMC, answer));
@@ -230,11 +234,11 @@ describe('a degraded instance', () => {
     expect(instance(world, 'flashdns@node02')).toMatchObject({
       verdict: 'degraded',
       word: 'dns',
-      reason: saying('1 of 2 checks: dns timeout'),
+      reason: saying('dns check: timeout'),
     });
     expect(judged(world).services.get('flashdns')).toMatchObject({
       verdict: 'degraded',
-      reason: saying('1 of 2 checks'),
+      reason: saying('1 check fails'),
     });
   });
 
@@ -315,7 +319,10 @@ describe('an instance that is down', () => {
       ),
       only(VMC, refused),
     );
-    expect(instance(world, VMC)).toMatchObject({ verdict: 'degraded', reason: saying('refused, 1 of 2') });
+    expect(instance(world, VMC)).toMatchObject({
+      verdict: 'degraded',
+      reason: saying('refused, checking again'),
+    });
     expect(instance(round(world, only(VMC, refused)), VMC).verdict).toBe('down');
   });
 });
@@ -333,7 +340,7 @@ describe('an unknown instance', () => {
   test('has failed in its very first poll', () => {
     expect(instance(round(worldOf(3), only(VMC, refused)), VMC)).toMatchObject({
       verdict: 'unknown',
-      reason: saying('1 of 2 failures: refused'),
+      reason: saying('refused, checking again'),
     });
   });
 
@@ -341,7 +348,7 @@ describe('an unknown instance', () => {
     expect(instance(later(healthy(), 6000), VMC).verdict).toBe('ok');
     expect(instance(later(healthy(), 42_000), VMC)).toMatchObject({
       verdict: 'unknown',
-      reason: saying('stale 42 s'),
+      reason: saying('no data for 42 s'),
       word: 'stale',
       stale: true,
     });
@@ -352,7 +359,7 @@ describe('an unknown instance', () => {
     expect(instance(later(down, 45_000), VMC).verdict).toBe('down');
     expect(instance(later(down, 45_001), VMC)).toMatchObject({
       verdict: 'unknown',
-      reason: saying('stale 45 s'),
+      reason: saying('no data for 45 s'),
     });
   });
 
@@ -400,7 +407,7 @@ describe('a silent instance', () => {
 
   test('is starting, with the elapsed time, while its unit is activating', () => {
     const state = withUnit({ active: 'activating', sub: 'start', inactiveExitMs: 993_000 });
-    expect(state).toMatchObject({ verdict: 'starting', reason: saying('0:07 of 0:10'), word: '0:07' });
+    expect(state).toMatchObject({ verdict: 'starting', reason: saying('0:07 of about 0:10'), word: '0:07' });
   });
 
   test('counts on between snapshots, and is late after twice the documented time', () => {
@@ -409,11 +416,11 @@ describe('a silent instance', () => {
     ]);
     expect(instance(later(world, 13_000), VMC)).toMatchObject({
       verdict: 'starting',
-      reason: saying('0:20 of 0:10'),
+      reason: saying('0:20 of about 0:10'),
     });
     expect(instance(later(world, 14_000), VMC)).toMatchObject({
       verdict: 'late',
-      reason: saying('0:21 of 0:10'),
+      reason: saying('0:21 of about 0:10'),
     });
   });
 
@@ -450,8 +457,8 @@ describe('a silent instance', () => {
     const next = (facts: Partial<UnitFacts>) =>
       reasonText(withUnit({ ...waiting, restarts: 2, stateChangeMs: 997_000, ...facts }).reason);
     expect(next({})).toBe('exit 3, 2 restarts');
-    expect(next({ restartMs: 90_000 })).toBe('exit 3, 2 restarts, next in 87 s');
-    expect(next({ restartMs: 1000, nextRestartMs: 15_000 })).toBe('exit 3, 2 restarts, next in 12 s');
+    expect(next({ restartMs: 90_000 })).toBe('exit 3, 2 restarts, next try in 87 s');
+    expect(next({ restartMs: 1000, nextRestartMs: 15_000 })).toBe('exit 3, 2 restarts, next try in 12 s');
   });
 
   test('is down, not starting, after several restarts', () => {
@@ -459,7 +466,7 @@ describe('a silent instance', () => {
     expect(withUnit({ ...trying, restarts: 1 }).verdict).toBe('starting');
     expect(withUnit({ ...trying, restarts: 4 })).toMatchObject({
       verdict: 'down',
-      reason: saying('keeps restarting, 4 restarts, 0:02 of 0:10'),
+      reason: saying('keeps restarting, 4 restarts, 0:02 of about 0:10'),
     });
   });
 
@@ -583,10 +590,10 @@ describe('a silent instance', () => {
         instance(looked(iam, 'node02', [unit('iam', { activeEnterMs })]), 'iam@node02');
       expect(up(998_000)).toMatchObject({
         verdict: 'starting',
-        reason: saying('0:02 of 0:05'),
+        reason: saying('0:02 of about 0:05'),
         word: '0:02',
       });
-      expect(up(990_000)).toMatchObject({ verdict: 'starting', reason: saying('0:10 of 0:05') });
+      expect(up(990_000)).toMatchObject({ verdict: 'starting', reason: saying('0:10 of about 0:05') });
       expect(up(989_000)).toMatchObject({ verdict: 'down', reason: saying('refused') });
     },
   );

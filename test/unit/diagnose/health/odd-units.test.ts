@@ -115,7 +115,7 @@ test('the journal tells how a command ended that systemd has forgotten at a daem
     text,
     invocation: pre?.invocation,
   };
-  expect(pre && errorLine(pre, [line])).toBe('a command beside its main process ended with exit 3');
+  expect(pre && errorLine(pre, [line])).toBe('a helper command of the unit ended with exit 3');
   expect(pre && errorLine(pre, [{ ...line, invocation: 'older' }])).toBeUndefined();
 });
 

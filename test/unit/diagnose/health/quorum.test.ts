@@ -57,7 +57,7 @@ test('votes needed are a majority of the expected size', () => {
 describe('a quorum that holds', () => {
   test('has all members and one leader', () => {
     const state = chainfire(healthy());
-    expect(state).toMatchObject({ verdict: 'ok', reason: saying('3/3 leader node01') });
+    expect(state).toMatchObject({ verdict: 'ok', reason: saying('3 of 3 votes, leader node01') });
     expect(state.quorum).toEqual({
       service: 'chainfire',
       members: ['node01', 'node02', 'node03'],
@@ -73,13 +73,13 @@ describe('a quorum that holds', () => {
 
   test('is degraded when a member is missing, and shows the count', () => {
     const state = chainfire(rounds(healthy(), 2, roles({ node03: 'silent' })));
-    expect(state).toMatchObject({ verdict: 'degraded', reason: saying('2/3 leader node01') });
+    expect(state).toMatchObject({ verdict: 'degraded', reason: saying('2 of 3 votes, leader node01') });
     expect(state.quorum).toMatchObject({ standing: 'held', votes: 2 });
   });
 
   test('loses the vote of a member on an unreachable node', () => {
     const state = chainfire(rounds(healthy(), 2, roles({ node03: 'dark' })));
-    expect(state).toMatchObject({ verdict: 'degraded', reason: saying('2/3 leader node01') });
+    expect(state).toMatchObject({ verdict: 'degraded', reason: saying('2 of 3 votes, leader node01') });
   });
 
   test('does not have two leaders when the leader changes between two polls', () => {
@@ -89,9 +89,12 @@ describe('a quorum that holds', () => {
     );
     // node01 was polled before node02 took over.
     expect(chainfire(world).quorum.faults).toEqual([]);
-    expect(chainfire(world)).toMatchObject({ verdict: 'ok', reason: saying('3/3 leader node02') });
+    expect(chainfire(world)).toMatchObject({ verdict: 'ok', reason: saying('3 of 3 votes, leader node02') });
     const settled = round(world, roles({ node01: 'follower', node02: 'leader' }));
-    expect(chainfire(settled)).toMatchObject({ verdict: 'ok', reason: saying('3/3 leader node02') });
+    expect(chainfire(settled)).toMatchObject({
+      verdict: 'ok',
+      reason: saying('3 of 3 votes, leader node02'),
+    });
   });
 
   test('survives a short election, and is lost when there is still no leader at the next poll', () => {
@@ -103,7 +106,7 @@ describe('a quorum that holds', () => {
     const stuck = rounds(electing, 2, roles({ node01: 'silent', node02: 'candidate', node03: 'candidate' }));
     expect(chainfire(stuck)).toMatchObject({
       verdict: 'down',
-      reason: saying('no leader 2/3'),
+      reason: saying('no leader, 2 of 3 votes'),
       quorum: { standing: 'lost', votes: 2 },
     });
     expect(judged(stuck).headline.sentence).toBe('Chainfire has no leader: 2 of 3 members answer.');
@@ -163,7 +166,7 @@ describe('a faulty group', () => {
     expect(counts).toMatchObject({ ok: instances.size - 1, degraded: 1 });
     expect(instances.get('chainfire@node02')).toMatchObject({
       verdict: 'degraded',
-      word: 'says 5',
+      word: 'size 5',
       reason: saying('says 5 members, most say 3'),
       split: 'sizes',
     });
@@ -185,7 +188,7 @@ describe('a group that is larger than the inventory', () => {
 
   test('needs a majority of its real size, and is not a fault', () => {
     const state = chainfire(rounds(worldOf(3), 3, five()));
-    expect(state).toMatchObject({ verdict: 'ok', reason: saying('3/5 leader node01') });
+    expect(state).toMatchObject({ verdict: 'ok', reason: saying('3 of 5 votes, leader node01') });
     expect(state.quorum).toMatchObject({
       expected: 5,
       needed: 3,
@@ -232,7 +235,7 @@ describe('the voters of a group', () => {
 
   test('do not include learners, which are healthy all the same', () => {
     const state = chainfire(rounds(worldOf(5), 3, five()));
-    expect(state).toMatchObject({ verdict: 'ok', reason: saying('3/3 leader node01') });
+    expect(state).toMatchObject({ verdict: 'ok', reason: saying('3 of 3 votes, leader node01') });
     expect(state.quorum).toMatchObject({
       members: ['node01', 'node02', 'node03'],
       voteless: ['node04', 'node05'],
@@ -417,7 +420,10 @@ describe('a quorum that is not held', () => {
       (world, node) => looked(world, node, [starting]),
       rounds(worldOf(3), 2, silent),
     );
-    expect(chainfire(boot)).toMatchObject({ verdict: 'starting', reason: saying('forming 0/3') });
+    expect(chainfire(boot)).toMatchObject({
+      verdict: 'starting',
+      reason: saying('0 of 3 votes, no quorum yet'),
+    });
     expect(judged(boot).verdict).not.toBe('down');
   });
 

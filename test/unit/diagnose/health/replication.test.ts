@@ -47,7 +47,7 @@ const plan = (world: World, node = 'node01', verb: Verb = 'restart') =>
     target: { kind: 'instance', service: 'db', node },
   });
 
-const NOT_CURRENT = 'a replica of db is not seen to be current: writes that only node01 has may be lost';
+const NOT_CURRENT = 'a replica of db is not known to be up to date: writes that only node01 has may be lost';
 
 describe('a replica that receives nothing', () => {
   it('is a fault and has no vote, although it calls itself a running replica', () => {
@@ -106,7 +106,7 @@ describe('a replica of a busy primary', () => {
 describe('an action on a primary', () => {
   it('needs no name if all replicas are current, unless it kills', () => {
     expect(plan(well()).typed).toBeUndefined();
-    expect(plan(well(), 'node01', 'kill').hazards).toEqual([expect.stringContaining('no time to feed')]);
+    expect(plan(well(), 'node01', 'kill').hazards).toEqual([expect.stringContaining('no time to update')]);
   });
 
   it('needs the name if it feeds no replica, although none lacks anything yet', () => {

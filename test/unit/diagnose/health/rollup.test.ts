@@ -20,10 +20,10 @@ const SERVICES = ['plasmavmc', 'novanet'];
 describe('a service on unreachable nodes', () => {
   test('is degraded while other members are healthy, and names the unreachable nodes', () => {
     expect(reported(rounds(rounds(worldOf(3, SERVICES), 3), 2, darkOn('node02')), 'novanet')).toBe(
-      'degraded 2/3, 1 unknown: node02',
+      'degraded 2 of 3 up, node02 unreachable',
     );
     expect(reported(rounds(rounds(worldOf(5, SERVICES), 3), 2, darkOn('node02', 'node05')), 'novanet')).toBe(
-      'degraded 3/5, 2 unknown: node02, node05',
+      'degraded 3 of 5 up, node02, node05 unreachable',
     );
   });
 
@@ -42,7 +42,7 @@ describe('a service on unreachable nodes', () => {
     expect(state.services.get('chainfire')?.quorum).toMatchObject({ votes: 2, needed: 2, standing: 'held' });
     expect(state.services.get('iam')?.verdict).toBe('degraded');
     const standing = Object.fromEntries(state.capabilities.map(({ id, state: is }) => [id, is]));
-    expect(standing).toMatchObject({ authentication: 'at-risk', networks: 'works', pods: 'degraded' });
+    expect(standing).toMatchObject({ authentication: 'at-risk', dns: 'works', pods: 'degraded' });
     expect(state.counts).toMatchObject({ unknown: 9, ok: 18 });
   });
 
@@ -66,8 +66,8 @@ describe('a service that is blocked on some nodes', () => {
 
   test('is degraded while other members work, and names what blocks the rest', () => {
     const world = silent('chainfire@node03', 'flaredb@node03', 'iam@node03');
-    expect(reported(world, 'flaredb')).toBe('degraded 2/3, 1 blocked by chainfire');
-    expect(reported(world, 'iam')).toBe('degraded 2/3, 1 blocked by flaredb');
+    expect(reported(world, 'flaredb')).toBe('degraded 2 of 3 up, 1 blocked by chainfire');
+    expect(reported(world, 'iam')).toBe('degraded 2 of 3 up, 1 blocked by flaredb');
     const state = judged(world);
     expect(state.services.get('flaredb')?.quorum).toMatchObject({ votes: 2, needed: 2, standing: 'held' });
     expect(state.instances.get('iam@node03')?.verdict).toBe('blocked');

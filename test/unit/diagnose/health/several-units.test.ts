@@ -17,7 +17,7 @@ describe('an instance that consists of several units', () => {
 
   it('is degraded while some are down, and names the worst of them', () => {
     expect(workers({ 'worker@2.service': stopped, 'worker@10.service': failed })).toEqual([
-      ...['degraded', '2/4 up', `2 of 4 units: worker@10 ${failedWithExit(3)}`],
+      ...['degraded', '2/4 up', `2 of 4 units down: worker@10 ${failedWithExit(3)}`],
     ]);
   });
 
@@ -33,7 +33,7 @@ describe('an instance that consists of several units', () => {
   it('is healthy without those that systemd has forgotten, unless none is left', () => {
     expect(workers({ 'worker@2.service': forgotten })).toEqual(['ok', 'active', '']);
     expect(workers({ 'worker@2.service': forgotten, 'worker@3.service': failed })).toEqual([
-      ...['degraded', '2/3 up', `1 of 3 units: worker@3 ${failedWithExit(3)}`],
+      ...['degraded', '2/3 up', `1 of 3 units down: worker@3 ${failedWithExit(3)}`],
     ]);
     const names = [1, 2, 3, 10].map((id) => [`worker@${id}.service`, forgotten]);
     expect(workers(Object.fromEntries(names))).toEqual(['down', 'stopped', 'stopped']);

@@ -76,7 +76,7 @@ describe('a note on a unit file', () => {
   test('says that the file has changed on disk', () => {
     expect(withUnit(healthy(), { needsReload: true })).toMatchObject({
       verdict: 'ok',
-      reason: saying('unit file changed on disk: daemon-reload'),
+      reason: saying('unit file changed on disk: needs daemon-reload'),
     });
   });
 

@@ -139,7 +139,7 @@ test('a failed instance keeps its cached verdict, except for the seconds until i
   step(now());
   const [counted, still] = [at('flaredb@node02'), at('iam@node03')];
   expect([counted?.verdict, still?.verdict]).toEqual(['down', 'down']);
-  expect(reasonText(counted?.reason)).toMatch(/next in/u);
+  expect(reasonText(counted?.reason)).toMatch(/next try in/u);
   step(later(now(), 1000));
   expect(reasonText(at('flaredb@node02')?.reason)).not.toBe(counted?.reason);
   expect(at('iam@node03')).toBe(still);
@@ -180,6 +180,6 @@ test('the cache does not hide a certificate that is about to expire or data that
   const first = judged(well);
   expect(first.headline.cause).toBeUndefined();
   const soon = later({ ...well, previous: first }, 1500);
-  expect(judged(soon).headline.cause).toMatch(/certificate ends in/u);
+  expect(judged(soon).headline.cause).toMatch(/certificate expires in/u);
   expect(judged(later({ ...well, previous: first }, 6500)).counts.unknown).toBe(9);
 });

@@ -68,7 +68,7 @@ describe('a request', () => {
       sentence: 'A create-VM request fails at IAM: FlareDB has no quorum.',
       diesAt: 'iam',
       behind: ['plasmavmc', 'chainfire', 'lightningstor', 'novanet', 'flashdns'],
-      meanwhile: [{ service: 'flaredb', text: 'Cache last tokens' }],
+      meanwhile: [{ service: 'flaredb', text: 'Cached tokens remain valid' }],
     });
   });
 
@@ -84,9 +84,9 @@ describe('a request', () => {
     expect(path.behind).toEqual(['plasmavmc', 'lightningstor', 'novanet', 'flashdns']);
     expect(path.hops.map((hop) => hop.verdict).slice(1, 5)).toEqual(['blocked', 'blocked', 'ok', 'down']);
     expect(path.meanwhile.map(({ text }) => text)).toEqual([
-      'Token cache (TTL)',
-      'Cache last tokens',
-      'Existing VMs run',
+      'Cached tokens remain valid until they expire',
+      'Cached tokens remain valid',
+      'Existing VMs keep running',
     ]);
   });
 

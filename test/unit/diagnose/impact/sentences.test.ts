@@ -140,10 +140,12 @@ describe('the forecast of a stop', () => {
   });
 
   test('does not call a service harmless whose impact nobody has described', () => {
-    expect(stops(PLAIN, 'carts')).toBe('No carts would be left. Impact not described.');
+    expect(stops(PLAIN, 'carts')).toBe('No carts would be left. The impact on users is not known.');
     const world = worldIn(PLAIN);
     const one = whatIf(judged(world), { kind: 'instance', service: 'carts', node: 'node01' });
-    expect(one.sentence).toBe('Safe as far as is known: 1 of 2 carts stay, impact not described.');
+    expect(one.sentence).toBe(
+      'Safe as far as is known: 1 of 2 carts instances remain, the impact on users is not known.',
+    );
   });
 });
 
@@ -184,9 +186,9 @@ describe('the question before an action', () => {
     expect(asked(NAMED, 'stop', 'haproxy')).toEqual(warning);
   });
 
-  test('does not claim that users notice nothing where the impact is not described', () => {
-    expect(asked(PLAIN, 'stop', 'carts').users).toEqual(['impact not described']);
-    expect(asked(PLAIN, 'restart', 'carts').users).toEqual(['impact not described']);
-    expect(asked(PLAIN, 'restart', 'haproxy').users).toEqual(['impact not known']);
+  test('does not claim that users No impact is expected where the impact is not described', () => {
+    expect(asked(PLAIN, 'stop', 'carts').users).toEqual(['the impact on users is not known']);
+    expect(asked(PLAIN, 'restart', 'carts').users).toEqual(['the impact on users is not known']);
+    expect(asked(PLAIN, 'restart', 'haproxy').users).toEqual(['the impact on users is not known']);
   });
 });

@@ -41,7 +41,7 @@ const judgedWhen = (count: number, members: Readonly<Record<string, Said>>, worl
 const replicas = { node01: { role: 'replica' }, node02: { role: 'replica' }, node03: { role: 'replica' } };
 
 describe('a database with one writer', () => {
-  it('takes no changes when the leader keeps its role, but not its PostgreSQL', () => {
+  it('rejects writes when the leader keeps its role, but not its PostgreSQL', () => {
     const paused = { node01: { state: 'stopped', refuses: 'clients' } };
     expect(judgedWhen(20, paused).headline).toMatchObject({
       verdict: 'down',
@@ -100,7 +100,7 @@ describe('a database with one writer', () => {
       twoLeadersSentence('db', 'node01', 'node02'),
     );
     expect(judgedWhen(12, old('stopping')).headline.sentence).toBe(
-      degradedSentence('db', 'node01', 'says stopping'),
+      degradedSentence('db', 'node01', 'status stopping'),
     );
   });
 

@@ -101,7 +101,7 @@ describe('a cluster whose services need each other on any node', () => {
       {
         "cause": "nginx, haproxy on node01 · refused · first seen 12 s ago",
         "sentence": "2 services are down on node01: refused.",
-        "users": "nginx works on 2 of 3 nodes; 1 more service on fewer than all.",
+        "users": "nginx works on 2 of 3 nodes; 1 other service also lost instances.",
         "verdicts": {
           "etcd": "ok",
           "haproxy": "degraded",

@@ -45,13 +45,16 @@ const on = (service: string, nodes: readonly string[]): string[] => nodes.map((n
 const failed = (service: string, nodes: readonly string[]): string =>
   ['failed', ...on(service, nodes)].join(' ');
 
+/** Every request to the API needs a token from IAM. */
+const API_LOST = { authentication: 'lost', networks: 'lost', volumes: 'lost' } as const;
+const API_AT_RISK = { authentication: 'at-risk', networks: 'at-risk', volumes: 'at-risk' } as const;
 const CHAINFIRE_LOST = {
   'control-plane': 'lost',
   configuration: 'lost',
   'create-vms': 'lost',
   // FlareDB requires Chainfire, and IAM requires FlareDB.
   metrics: 'lost',
-  authentication: 'lost',
+  ...API_LOST,
 } as const;
 
 const CHAINFIRE_AT_RISK = {
@@ -59,11 +62,11 @@ const CHAINFIRE_AT_RISK = {
   configuration: 'at-risk',
   'create-vms': 'at-risk',
   metrics: 'at-risk',
-  authentication: 'at-risk',
+  ...API_AT_RISK,
 } as const;
 
-const FLAREDB_LOST = { metrics: 'lost', authentication: 'lost', 'create-vms': 'lost' } as const;
-const FLAREDB_AT_RISK = { metrics: 'at-risk', authentication: 'at-risk', 'create-vms': 'at-risk' } as const;
+const FLAREDB_LOST = { metrics: 'lost', ...API_LOST, 'create-vms': 'lost' } as const;
+const FLAREDB_AT_RISK = { metrics: 'at-risk', ...API_AT_RISK, 'create-vms': 'at-risk' } as const;
 
 /** The service is down on node02 only: two more instances run, and no service depends on this one. */
 const oneLess = (service: string, title: string): Situation => ({
@@ -180,7 +183,7 @@ const EVERYWHERE: readonly Situation[] = [
     sentence: lostQuorumSentence('FlareDB', 0, 3, 2),
     capabilities: FLAREDB_LOST,
   },
-  everywhere('iam', 'IAM', { 'create-vms': 'lost', authentication: 'lost' }),
+  everywhere('iam', 'IAM', { 'create-vms': 'lost', ...API_LOST }),
   everywhere('plasmavmc', 'PlasmaVMC', { 'create-vms': 'lost', metrics: 'degraded' }),
   everywhere('novanet', 'NovaNET', { 'create-vms': 'lost', networks: 'lost' }),
   everywhere('flashdns', 'FlashDNS', { 'create-vms': 'lost', dns: 'degraded' }),
@@ -266,7 +269,7 @@ const QUORUM: readonly Situation[] = [
     sentence: lostQuorumSentence('FlareDB', 1, 3, 2),
     capabilities: {
       metrics: 'lost',
-      authentication: 'lost',
+      ...API_LOST,
       'create-vms': 'lost',
       'control-plane': 'at-risk',
       configuration: 'at-risk',
@@ -303,7 +306,13 @@ const QUORUM: readonly Situation[] = [
     echoes: [],
     sentence: /^Chainfire has two leaders: node01 and node0[23]\.$/u,
     // Everything works, but the changes that one of the two sides accepts will be undone.
-    capabilities: { 'control-plane': 'at-risk', configuration: 'at-risk', 'create-vms': 'at-risk' },
+    capabilities: {
+      'control-plane': 'at-risk',
+      configuration: 'at-risk',
+      'create-vms': 'at-risk',
+      networks: 'at-risk',
+      volumes: 'at-risk',
+    },
   },
   {
     name: 'a member counts fewer members than the others',
@@ -380,8 +389,8 @@ const PAIRS: readonly Situation[] = [
     causes: [failed('iam', ALL), failed('plasmavmc', ALL)],
     echoes: [],
     sentence: downSentence('IAM', 'all 3 nodes', failedWithExit(3)),
-    users: /^New VMs and API logins fail/u,
-    capabilities: { authentication: 'lost', 'create-vms': 'lost', metrics: 'degraded' },
+    users: /^New VMs, API logins, new networks and new volumes fail/u,
+    capabilities: { ...API_LOST, 'create-vms': 'lost', metrics: 'degraded' },
   },
   {
     name: 'iam everywhere and plasmavmc on one node: Wants= explains nothing',
@@ -393,7 +402,7 @@ const PAIRS: readonly Situation[] = [
     causes: [failed('iam', ALL), failed('plasmavmc', ['node01'])],
     echoes: [],
     sentence: downSentence('IAM', 'all 3 nodes', failedWithExit(3)),
-    capabilities: { 'create-vms': 'lost', authentication: 'lost' },
+    capabilities: { 'create-vms': 'lost', ...API_LOST },
   },
   {
     name: 'k8shost wants novanet and starts after plasmavmc: neither takes it along',
@@ -417,7 +426,7 @@ const PAIRS: readonly Situation[] = [
     echoes: [],
     sentence: downSentence('IAM', 'node01 and node02', failedWithExit(3)),
     users: /One more/u,
-    capabilities: { 'create-vms': 'at-risk', authentication: 'at-risk' },
+    capabilities: { 'create-vms': 'at-risk', ...API_AT_RISK },
   },
   {
     name: 'two of three PlasmaVMCs',
@@ -467,11 +476,9 @@ const NODES: readonly Situation[] = [
     capabilities: {
       ...CHAINFIRE_LOST,
       pods: 'degraded',
-      networks: 'at-risk',
       dns: 'at-risk',
       'load-balancing': 'at-risk',
       'storage-io': 'at-risk',
-      volumes: 'at-risk',
     },
   },
   {
@@ -545,15 +552,13 @@ const PATHS: readonly Situation[] = [
     // The members on node01 are no symptoms: they answer and report a leader.
     echoes: allOn('node02', 'node03'),
     sentence: 'node02 and node03 answer ssh, but none of their 20 checks within 1.5 s.',
-    users: /^New VMs, API logins and metrics fail/u,
+    users: /^New VMs, API logins, metrics, new networks and new volumes fail/u,
     capabilities: {
       ...CHAINFIRE_LOST,
       pods: 'degraded',
-      networks: 'at-risk',
       dns: 'at-risk',
       'load-balancing': 'at-risk',
       'storage-io': 'at-risk',
-      volumes: 'at-risk',
     },
   },
   {

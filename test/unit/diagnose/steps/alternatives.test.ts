@@ -3,7 +3,7 @@ import { saferThan, saferThanAll } from '../../../../src/diagnose/steps/alternat
 import type { InstanceId } from '../../../../src/model/inventory.ts';
 import { planRestart } from '../../../helpers/plan-restart.ts';
 import { type Situation, sampleStore } from '../../../helpers/sample-cluster.ts';
-import { pattern, READ_LOG, restartStep } from '../../../helpers/screen-text.ts';
+import { pattern, restartStep } from '../../../helpers/screen-text.ts';
 import { splitBrain } from '../../../helpers/split-brain.ts';
 
 const safer = (situation: Situation, instance: InstanceId): string | undefined => {
@@ -18,7 +18,7 @@ describe('the safer alternative to a restart', () => {
   });
 
   it('is to read the log when many starts by systemd have failed', () => {
-    expect(safer('quorum-lost', 'chainfire@node02')).toBe(`${READ_LOG} first: 6 starts by systemd failed`);
+    expect(safer('quorum-lost', 'chainfire@node02')).toBe('read its log first: 6 start attempts have failed');
   });
 
   it('is to restart the failed service at the start of the dependency chain', () => {

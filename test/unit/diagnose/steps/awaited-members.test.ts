@@ -28,7 +28,7 @@ describe('without a quorum, while members start', () => {
   it('the operator waits for them, and reads their log if they do not come', () => {
     expect(stepsOf([startingFor(3000), startingFor(3000), startingFor(3000)])).toEqual([
       'wait for etcd on node01, node02, node03 · 0 of 3 votes, 2 needed',
-      `${readLogStep('etcd@node01 and 2 others')} · if not up after 0:20: do the members reach each other? · last resort`,
+      `${readLogStep('etcd on node01, node02, node03')} · if it is not up after 20 s, check that the members can reach each other · last resort`,
     ]);
   });
 
@@ -50,7 +50,7 @@ describe('without a quorum, while members start', () => {
 
   it('the operator reads the log of those that take too long', () => {
     expect(stepsOf([startingFor(30_000), startingFor(30_000), startingFor(30_000)])).toEqual([
-      `${readLogStep('etcd@node01 and 2 others')} · more than twice its usual start time`,
+      `${readLogStep('etcd on node01, node02, node03')} · more than twice its usual start time`,
     ]);
   });
 });

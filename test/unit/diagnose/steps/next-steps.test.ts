@@ -24,10 +24,10 @@ describe('the next steps', () => {
         wait();
       }),
     ).toEqual([
-      'read its log: chainfire@node02 and 1 other',
-      'rerun chainfire on node02 · 10 s · regains chainfire',
+      'read the log of chainfire on node02, node03',
+      'restart chainfire on node02 · 10 s · regains chainfire',
       'start flaredb, iam on node02 · 20 s · regains flaredb',
-      'rerun chainfire on node03 · 10 s',
+      'restart chainfire on node03 · 10 s',
       'start flaredb, iam on node03 · 20 s',
     ]);
   });
@@ -82,7 +82,7 @@ describe('the next steps', () => {
       wait();
     });
     expect(first).toMatch(/^check power and network of node01 · regains chainfire/u);
-    expect(rest.some((line) => line.startsWith('rerun chainfire on node03'))).toBe(true);
+    expect(rest.some((line) => line.startsWith('restart chainfire on node03'))).toBe(true);
   });
 
   test('restart a slow instance last, and only as a last resort', () => {
@@ -93,8 +93,8 @@ describe('the next steps', () => {
         wait();
       }),
     ).toEqual([
-      'read its log: k8shost@node02',
-      'rerun k8shost on node02 · 15 s',
+      'read the log of k8shost on node02',
+      'restart k8shost on node02 · 15 s',
       'restart chainfire on node01 · 30 s · last resort',
     ]);
   });

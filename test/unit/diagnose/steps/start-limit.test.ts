@@ -55,16 +55,16 @@ const doubt = ({ agoS, startLimit = FIVE, mayReset = false }: Case): string | un
 
 it('warns of a reached start limit where the account may not clear it, however much the service logs', () => {
   expect(doubt({ agoS: [10, 20, 30, 40, 50] })).toBe(
-    'fiberlb@node02 was started 5 times in 5 m: systemd may refuse to start it again, and this account may not run systemctl reset-failed',
+    'fiberlb@node02 was started 5 times in 5 min: systemd may refuse to start it again, and this account may not run systemctl reset-failed',
   );
   expect(doubt({ agoS: [10], startLimit: { starts: 1, withinMs: 60_000 } })).toMatch(
-    /^fiberlb@node02 was started 1 time in 1 m: /u,
+    /^fiberlb@node02 was started 1 time in 1 min: /u,
   );
 });
 
 it('warns of the last start that the limit allows, where the account may not clear it', () => {
   expect(doubt({ agoS: [10, 20, 30, 40] })).toBe(
-    'fiberlb@node02 was started 4 times in 5 m: if this start fails, systemd may refuse the next one for up to 5 m, and this account may not run systemctl reset-failed',
+    'fiberlb@node02 was started 4 times in 5 min: if this start fails, systemd may refuse the next one for up to 5 min, and this account may not run systemctl reset-failed',
   );
 });
 

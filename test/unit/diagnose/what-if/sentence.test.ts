@@ -31,14 +31,14 @@ describe('the sentence about a stop', () => {
       'a member of two',
       rounds(worldOf(2), 3, (target, atMs) => pass(target, atMs, { cluster_size: 2 })),
       on('chainfire', 'node02'),
-      "Breaks Chainfire's quorum: 1 of 2. New VMs, API logins and metrics would fail.",
+      "Breaks Chainfire's quorum: 1 of 2. New VMs, API logins, metrics, new networks and new volumes would fail.",
       'harm',
     ],
     [
       'a member where another is down',
       troubled(3, refuses('flaredb@node03')),
       on('flaredb', 'node02'),
-      "Breaks FlareDB's quorum: 1 of 3. New VMs, API logins and metrics would fail.",
+      "Breaks FlareDB's quorum: 1 of 3. New VMs, API logins, metrics, new networks and new volumes would fail.",
       'harm',
     ],
     [
@@ -52,7 +52,7 @@ describe('the sentence about a stop', () => {
       'a leaf that runs elsewhere',
       well(3),
       on('fiberlb', 'node01'),
-      'Safe: 2 of 3 FiberLB stay, no user impact.',
+      'Safe: 2 of 3 FiberLB instances remain, no user impact.',
       'safe',
     ],
     [
@@ -98,7 +98,7 @@ describe('the sentence about a stop', () => {
       'beside a node out of sight',
       troubled(3, ({ node }, atMs) => (node === 'node02' ? fail(atMs, 'timeout') : undefined)),
       on('fiberlb', 'node01'),
-      'Safe as far as is known: 1 of 3 FiberLB stay, no user impact.',
+      'Safe as far as is known: 1 of 3 FiberLB instances remain, no user impact.',
       'safe',
     ],
   ])('%s', (_, world, stop, sentence, severity) => {

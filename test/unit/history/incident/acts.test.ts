@@ -37,7 +37,7 @@ it('names the unit of a step after the step', () => {
 });
 
 it('keeps the operator, the reason and the error of an audited action, but not the advice', () => {
-  const words = 'exit 1 – read its log: journalctl -u iam.service; 2 units may stay stopped';
+  const words = 'exit 1 – read the log of journalctl -u iam.service; 2 units may stay stopped';
   const entry: Partial<AuditEntry> = {
     verb: 'restart',
     target: 'iam@node01',

@@ -67,7 +67,7 @@ describe('sudo rights', () => {
     const refusals = (...words: string[]) => rightsRefusals('node02', rights, [sudo(...words)]);
     expect(refusals('restart', '--', 'iam.service')).toEqual([]);
     expect(refusals('restart', '--', 'chainfire.service')).toEqual([
-      'no right to `sudo -n systemctl restart -- chainfire.service` on node02: allow it in /etc/sudoers.d on node02, see docs/rights.md',
+      'no permission for `sudo -n systemctl restart -- chainfire.service` on node02: allow it in /etc/sudoers.d on node02, see docs/rights.md',
     ]);
     expect(refusals('stop', '--', 'iam.service')).toHaveLength(1);
     // Rights for several units at once are not queried: the sudoers may allow exactly this command.
@@ -139,10 +139,10 @@ describe('sudo rights', () => {
     expect(rightsText(rightsThat(() => true))).toBe('');
     expect(rightsText(rightsThat(() => false))).toMatch(/runs nothing/);
     expect(rightsText(rightsThat((verb) => verb === 'restart' || verb === 'start'))).toBe(
-      'sudo: restart and start ok; stop, reset-failed, rerun and bring-up no',
+      'sudo: restart and start allowed; stop, reset-failed, rerun and bring-up denied',
     );
     expect(rightsText(rightsThat((verb, unit) => verb !== 'stop' && unit !== 'iam.service'))).toMatch(
-      /stop no/,
+      /stop denied/,
     );
   });
 });
@@ -153,7 +153,7 @@ describe('an account without sudo', () => {
 
   it('is refused only when it is not root and the node has no polkit', () => {
     expect(rightsRefusals('node02', privilege('none'), [restart])).toEqual([
-      'no right to `systemctl restart -- iam.service` on node02: without polkit only root can do it: set ssh.sudo: true, or let ssh log in as root, see docs/rights.md',
+      'no permission for `systemctl restart -- iam.service` on node02: without polkit only root can do it: set ssh.sudo: true, or let ssh log in as root, see docs/rights.md',
     ]);
     expect(verbBarred('node02', privilege('none'), 'restart', 'iam.service')).toBe(
       'only root may run systemctl restart on node02, there is no polkit: see docs/rights.md',

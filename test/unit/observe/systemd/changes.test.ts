@@ -31,7 +31,7 @@ it('lists the changes by time, without passwords and without commands that only 
     .map(changeText);
   expect(texts).toMatchInlineSnapshot(`
     [
-      "shut down in order",
+      "shut down cleanly",
       "booted",
       "shop-agent 1.0 installed",
       "shop-agent 1.0 → 1.1",

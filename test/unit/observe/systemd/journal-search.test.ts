@@ -31,8 +31,8 @@ it.each([
   ['ÉCHEC DE', [1]],
   ['ΛΆΘΟΣ', [4]],
   ['fatal', [2, 6]],
+  ['fatal: quota', []],
   ['fatal: disk quota gone', [2]],
-  ['fatal. disk', []],
 ])('finds the text %j on the node and in the view', (text, lines) => {
   expect(onNode(literalPattern(text))).toEqual(lines);
   expect(inView(text)).toEqual(lines);

@@ -27,12 +27,23 @@ const isOpen = (store: AppStore): boolean => store.getState().ui.palette !== und
 const ON_NODE02 = ['l', 'j', 'j'];
 
 describe('the command palette', () => {
+  it.each([
+    ['top', 'units (top)'],
+    ['ssh', 'shell on node02 (ssh)'],
+    ['reboot', 'reboot node02'],
+  ])('finds for the habit "%s" the entry "%s", and no stop', (typed, first) => {
+    const { store } = opened('healthy', ON_NODE02);
+    type(store, typed);
+    expect(words(store)[0]).toBe(first);
+    expect(words(store).filter((text) => text.startsWith('stop'))).toEqual([]);
+  });
+
   it('lists each command with its target and its key', () => {
     const { store } = opened('healthy', ON_NODE02);
     expect(entry(store, 'restart chainfire on node02')?.chord).toBe('r');
     expect(entry(store, 'logs of chainfire on node02')?.chord).toBe('L');
     expect(entry(store, 'what if chainfire on node02 stops')).toMatchObject({ chord: undefined });
-    expect(entry(store, 'shell on node02')).toMatchObject({ chord: undefined });
+    expect(entry(store, 'shell on node02 (ssh)')).toMatchObject({ chord: undefined });
     expect(entry(store, 'nodes')).toMatchObject({ kind: 'view', chord: '2' });
     expect(words(store)).toContain('flashdns');
     expect(words(store)).toContain('flaredb-cluster-join on node03');
@@ -154,7 +165,7 @@ describe('the command palette', () => {
     ['impact', 'impact', undefined],
   ])('jumps to the entry found for %s', (query, view, row) => {
     // A filter that hides the row must not prevent the jump.
-    const { store } = opened('starting', ['/', 'zebra', 'enter', ...':broken', 'enter']);
+    const { store } = opened('starting', ['/', 'zebra', 'enter']);
     type(store, query);
     press(store, ['enter']);
     expect(topFrame(store.getState().ui).view).toBe(view);
@@ -211,20 +222,24 @@ describe('the command palette', () => {
     const { store } = opened('healthy');
     type(store, 'zebra');
     press(store, ['enter']);
-    expect(store.getState().ui.notice?.text).toMatch(/^nothing found/);
+    expect(store.getState().ui.notice?.text).toMatch(/^Nothing matches/);
     expect(isOpen(store)).toBe(true);
   });
 });
 
 describe('fast or pasted input', () => {
-  it('runs no entry that was not on screen yet', () => {
+  it('runs the entry whose letters arrive together with Enter, and the keys after it', () => {
+    const store = sampleStore('healthy');
+    press(store, [...':impact', 'enter', '?']);
+    expect(store.getState().ui.stack.map(({ view }) => view)).toEqual(['tree', 'impact', 'help']);
+  });
+
+  it('only asks for an action, and drops the keys that came with it', () => {
     const store = sampleStore('healthy');
     const effects = withPlanner(store);
-    press(store, [...':quit', 'enter', 'y']);
-    expect(effects).toEqual([]);
-    expect(store.getState().ui.palette?.text).toBe('quit');
-    press(store, ['enter', 'y']);
-    expect(effects).toEqual([{ kind: 'quit' }]);
+    press(store, [...':restart iam n2', 'enter', 'ctrl-y', 'q']);
+    expect(effects.map(({ kind }) => kind)).toEqual(['plan']);
+    expect(store.getState().ui.dialog).toMatchObject({ kind: 'confirm' });
   });
 
   it('is reduced to one line of at most 80 visible characters', () => {

@@ -254,7 +254,6 @@ describe('any keys, in any order', () => {
           dialog: undefined,
           palette: undefined,
           filter: { text: '', editing: false },
-          onlyBroken: false,
         });
         expect(ui.marks.size).toBe(0);
         expect(logs).toBeUndefined();

@@ -108,14 +108,14 @@ describe('the confirmation', () => {
     store.dispatch({ kind: 'quiet' });
     press(store, ['down', 'ctrl-y']);
     expect(ran(effects)).toBe(false);
-    expect(store.getState().ui.notice?.text).toContain('Ctrl-Y alone is yes');
+    expect(store.getState().ui.notice?.text).toContain('other keys arrived with Ctrl-Y');
   });
 
-  it('stays open after y, and says that Ctrl-Y is yes', () => {
+  it('stays open after y, and says that Press Ctrl-Y to confirm', () => {
     const { store, effects } = asked('healthy');
     store.dispatch({ kind: 'quiet' });
     press(store, ['y']);
-    expect(store.getState().ui.notice?.text).toContain('Ctrl-Y is yes');
+    expect(store.getState().ui.notice?.text).toContain('Press Ctrl-Y to confirm');
     expect(store.getState().ui.dialog).toBeDefined();
     expect(ran(effects)).toBe(false);
   });
@@ -125,7 +125,7 @@ describe('the confirmation', () => {
     press(store, [chord]);
     expect(store.getState().ui).toMatchObject({
       dialog: undefined,
-      notice: { text: expect.stringMatching(/^Nothing runs: .+ is no answer, Ctrl-Y is yes$/) },
+      notice: { text: expect.stringContaining('Nothing was run') },
     });
     expect(ran(effects)).toBe(false);
   });
@@ -220,7 +220,7 @@ describe('a second no', () => {
     for (const again of [chord, 'n', 'n']) press(store, [again]);
     expect(selectedRow(store.getState())).toBe(row);
     expect(store.getState().ui.stack).toHaveLength(1);
-    expect(store.getState().ui.notice?.text).toContain('the confirmation is closed');
+    expect(store.getState().ui.notice?.text).toContain('The confirmation is closed');
     press(store, ['r']);
     expect(askedPlan(store).target).toMatchObject({ service: 'chainfire' });
     press(store, ['n']);

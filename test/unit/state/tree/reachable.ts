@@ -7,7 +7,7 @@ import { nextProblem, treeRows } from '../../../../src/state/tree/rows.ts';
 export const expectReachable = (cluster: Cluster): void => {
   const named = cluster.headline.causes?.map(({ id }) => id) ?? [];
   for (const mode of ['levels', 'dependencies'] as const) {
-    const rows = treeRows({ cluster, mode, unfolded: new Set(), filter: '', onlyBroken: false });
+    const rows = treeRows({ cluster, mode, unfolded: new Set(), filter: '' });
     const reached: (string | undefined)[] = [];
     for (const _ of rows) reached.push(nextProblem(rows, reached.at(-1), cluster));
     for (const { id, subjects } of cluster.causes.filter((cause) => named.includes(cause.id))) {

@@ -17,7 +17,6 @@ const rowsOf = (world: World, asked: Partial<TreeInput> = {}): readonly TreeRow[
     mode: 'levels',
     unfolded: new Set(),
     filter: '',
-    onlyBroken: false,
     ...asked,
   });
 const ids = (rows: readonly TreeRow[]): string[] => rows.map((row) => row.id);
@@ -95,31 +94,6 @@ describe('the tree filter', () => {
   });
 });
 
-describe('the tree of broken services', () => {
-  test('leaves out healthy services and shows their number', () => {
-    const rows = rowsOf(broken, { onlyBroken: true });
-    expect(ids(rows)).toEqual([
-      'level:1',
-      'service:chainfire',
-      'service:flaredb',
-      'level:3',
-      'service:flashdns',
-      'summary:ok',
-    ]);
-    expect(rows.at(-1)).toMatchObject({ kind: 'summary', text: '6 more ok' });
-  });
-
-  test('shows only the broken instances of an unfolded service', () => {
-    const rows = rowsOf(broken, { onlyBroken: true, unfolded: new Set(['service:flashdns']) });
-    expect(ids(rows)).toContain('instance:flashdns@node02');
-    expect(ids(rows)).not.toContain('instance:flashdns@node01');
-  });
-
-  test('still has a row when nothing is broken', () => {
-    expect(rowsOf(healthy, { onlyBroken: true })).toMatchObject([{ kind: 'summary', text: 'all 9 ok' }]);
-  });
-});
-
 describe('the tree by dependencies', () => {
   test('shows each service once, under its strongest dependency', () => {
     expect(drawn(rowsOf(healthy, { mode: 'dependencies' }))).toEqual([
@@ -155,15 +129,7 @@ describe('the tree by dependencies', () => {
 
   test('moves a service up if its parent is hidden, and then names no dependency type', () => {
     expect(drawn(rowsOf(healthy, { mode: 'dependencies', filter: 'chainfire' }))).toEqual(['chainfire']);
-    const rows = rowsOf(broken, { mode: 'dependencies', onlyBroken: true });
-    expect(drawn(rows)).toEqual(['chainfire', '├─flaredb (requires)', '└─flashdns (wants)', 'ok']);
-    const apart = rounds(healthy, 2, (target, atMs) =>
-      target.instance === 'chainfire@node02' || target.instance === 'plasmavmc@node03'
-        ? fail(atMs, 'refused')
-        : undefined,
-    );
-    const lone = rowsOf(apart, { mode: 'dependencies', onlyBroken: true });
-    expect(drawn(lone)).toEqual(['chainfire', '└─plasmavmc also chainfire', 'ok']);
+    expect(drawn(rowsOf(healthy, { mode: 'dependencies', filter: 'flaredb' }))).toEqual(['flaredb']);
   });
 });
 

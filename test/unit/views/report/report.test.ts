@@ -33,7 +33,7 @@ describe('an incident report', () => {
 
       ## Chainfire has lost its quorum: 1 of 3 votes, 2 needed.
 
-      Impact at the worst moment: New VMs fail. Running VMs are not affected.
+      Impact at the worst moment: New VMs, new networks and new volumes fail. Running VMs are not affected.
 
       The incident lasted 58 s, from 20:54:04 to 20:55:02.
 
@@ -60,6 +60,8 @@ describe('an incident report', () => {
       | Cluster operations | did not work | 20:54:04 | 20:55:02 | 58 s |
       | Configuration updates | did not work | 20:54:04 | 20:55:02 | 58 s |
       | New VMs | did not work | 20:54:04 | 20:55:02 | 58 s |
+      | New networks | did not work | 20:54:04 | 20:55:02 | 58 s |
+      | New volumes | did not work | 20:54:04 | 20:55:02 | 58 s |
 
       ### Cause
 

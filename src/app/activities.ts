@@ -1,0 +1,54 @@
+/** Reads the processes of the nodes that an open page is about. While no such page is open, no node is asked. */
+
+import { pause } from '../lib/pause.ts';
+import type { NodeActivity } from '../model/activity.ts';
+import type { NodeName } from '../model/inventory.ts';
+import { isLinkUp } from '../model/lookup.ts';
+import { lowPriority } from '../observe/ssh/low-priority.ts';
+import { type Counters, readActivity } from '../observe/systemd/activity.ts';
+import { shellOn } from '../observe/systemd/shell.ts';
+import { nodesOfOpenPage } from '../state/subjects.ts';
+import type { App } from './app.ts';
+
+/** Rates need two readings, so the second one comes sooner. */
+const [FIRST_PAUSE_MS, PAUSE_MS] = [1000, 3000];
+
+/** Returns the function that stops the reading. */
+export const serveActivities = (app: App): (() => void) => {
+  const { store } = app;
+  const readers = new Map<NodeName, AbortController>();
+  const answers = new Map<NodeName, NodeActivity | string>();
+  const read = async (node: NodeName, signal: AbortSignal): Promise<void> => {
+    let counters: Counters | undefined;
+    for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; pauseMs = PAUSE_MS) {
+      const link = isLinkUp(store.getState(), node) ? app.links?.link(node) : undefined;
+      const answer = await (link
+        ? readActivity(shellOn(lowPriority(link), { signal }), counters)
+        : 'no ssh connection');
+      if (signal.aborted) return;
+      counters = typeof answer === 'string' ? undefined : answer.counters;
+      answers.set(node, typeof answer === 'string' ? answer : answer.activity);
+      if (!store.getState().held) store.dispatch({ kind: 'loaded', data: { activities: new Map(answers) } });
+      await pause(pauseMs, signal);
+    }
+  };
+  const readOnly = (nodes: readonly NodeName[]): void => {
+    for (const [node, reader] of readers) {
+      if (nodes.includes(node)) continue;
+      reader.abort();
+      readers.delete(node);
+      answers.delete(node);
+      queueMicrotask(() => store.dispatch({ kind: 'loaded', data: { activities: new Map(answers) } }));
+    }
+    for (const node of nodes.filter((one) => !readers.has(one))) {
+      const reader = new AbortController();
+      readers.set(node, reader);
+      void read(node, reader.signal);
+    }
+  };
+  const unsubscribe = store.subscribe((state) => readOnly(nodesOfOpenPage(state)));
+  return () => {
+    unsubscribe();
+    readOnly([]);
+  };
+};

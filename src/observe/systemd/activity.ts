@@ -1,0 +1,108 @@
+/**
+ * Reads the processes of a node, and its network and disk traffic. `ps` knows only the average CPU use over a process's
+ * life, so all rates come from two readings of the kernel's counters; see proc(5). No command needs rights.
+ */
+
+import type { NodeActivity, ProcessInfo, Throughput } from '../../model/activity.ts';
+import { sanitiseLine, sanitiseMessage } from '../../model/text/sanitise.ts';
+import { linesOf } from './parts.ts';
+import type { NodeShell } from './shell.ts';
+
+export const LIST_PROCESSES = ['ps', '-e', '--width', '800', '-o', 'pid,stat,rss,unit:200,uunit:200,args'];
+const NODE_FILES = ['/proc/uptime', '/proc/sys/kernel/osrelease', '/proc/net/dev', '/proc/diskstats'];
+/** The CPU time is read for at most so many processes, the running and the large ones first. */
+const PROCESSES_MAX = 2000;
+const LIMITS = { maxBytes: 8 * 1024 ** 2, isShared: false };
+/** Linux reports CPU time in hundredths of a second, and disk traffic in sectors of 512 bytes. */
+const [TICKS_PER_SECOND, SECTOR_BYTES] = [100, 512];
+/** Partitions and stacked devices would count the same traffic again. */
+const WHOLE_DISK = /^(?:[hsv]d[a-z]+|xvd[a-z]+|ubd[a-z]|nvme\d+n\d+|mmcblk\d+)$/u;
+
+/** The kernel's counters by a key such as `cpu PID`, `net eth0 in` or `disk sda out`, and the node's `uptime` in seconds. */
+export type Counters = ReadonlyMap<string, number>;
+
+const parseProcess = (line: string): ProcessInfo | [] => {
+  const [, pid, state = '', kib, unit = '', userUnit = '', command = ''] =
+    /^ *(\d+) +([A-Za-z])\S* +(\d+) +(\S+) +(\S+) +(.*)/u.exec(line.slice(0, 2000)) ?? [];
+  if (pid === undefined) return [];
+  const owner = sanitiseLine(userUnit === '-' ? unit : userUnit);
+  return {
+    pid: Number(pid),
+    state,
+    bytes: Number(kib) * 1024,
+    unit: owner,
+    command: sanitiseMessage(command, 400),
+  };
+};
+
+const countersIn = (line: string): readonly (readonly [string, string | number | undefined])[] => {
+  const [, file = '', text = ''] = /^\/proc\/([\w/]+): *(.*)/u.exec(line) ?? [];
+  // The name of a process stands in brackets, and may hold anything.
+  const fields = text
+    .slice(text.lastIndexOf(')') + 1)
+    .trim()
+    .split(/[ :]+/u);
+  const [name, , disk = ''] = fields;
+  if (file === 'uptime') return [['uptime', fields[0]]];
+  if (file === 'net/dev')
+    return name === 'lo'
+      ? []
+      : [
+          [`net ${name} in`, fields[1]],
+          [`net ${name} out`, fields[9]],
+        ];
+  if (file.endsWith('/stat'))
+    return [[`cpu ${Number.parseInt(file, 10)}`, Number(fields[11]) + Number(fields[12])]];
+  if (file !== 'diskstats' || !WHOLE_DISK.test(disk)) return [];
+  return [
+    [`disk ${disk} in`, Number(fields[5]) * SECTOR_BYTES],
+    [`disk ${disk} out`, Number(fields[9]) * SECTOR_BYTES],
+  ];
+};
+
+/** Resolves with the activity and the counters for the next call, or with the reason for a failure. Never rejects. */
+export const readActivity = async (shell: NodeShell, before: Counters | undefined) => {
+  const listing = await shell.run(LIST_PROCESSES, LIMITS);
+  if (!listing.ok) return listing.failure.detail;
+  const processes = linesOf(listing.stdout).flatMap(parseProcess);
+  if (processes.length === 0) return sanitiseLine(listing.stderr, 200) || 'ps has listed no process';
+  const stats = processes
+    .toSorted((a, b) => Number(b.state === 'R') - Number(a.state === 'R') || b.bytes - a.bytes)
+    .slice(0, PROCESSES_MAX)
+    .map(({ pid }) => `/proc/${pid}/stat`);
+  const files = await shell.run(['grep', '-s', '-e', '.', '--', ...NODE_FILES, ...stats], LIMITS);
+  const lines = linesOf(files.ok ? files.stdout : '');
+  const counters: Counters = new Map(
+    lines.flatMap(countersIn).flatMap(([key, value]) => (Number(value) >= 0 ? [[key, Number(value)]] : [])),
+  );
+  const growth = (key: string): number =>
+    (counters.get(key) ?? Number.NaN) - (before?.get(key) ?? Number.NaN);
+  // A counter falls after a reboot, or when a pid is used again.
+  const rate = (key: string) =>
+    growth(key) >= 0 && growth('uptime') > 0 ? growth(key) / growth('uptime') : undefined;
+  const throughputs = (kind: 'net' | 'disk'): readonly Throughput[] =>
+    [...counters.keys()]
+      .flatMap((key) => {
+        const [keyKind, device = '', direction] = key.split(' ');
+        const [input, output = 0] = [rate(key), rate(`${kind} ${device} out`)];
+        const isKnown = keyKind === kind && direction === 'in' && input !== undefined;
+        return isKnown ? { device: sanitiseLine(device, 20), input, output } : [];
+      })
+      .toSorted((a, b) => b.input + b.output - a.input - a.output);
+  const cpuOf = ({ pid }: ProcessInfo) => {
+    const ticks = rate(`cpu ${pid}`);
+    return ticks && (100 * ticks) / TICKS_PER_SECOND;
+  };
+  const [uptime, kernel] = [
+    counters.get('uptime'),
+    lines.find((line) => line.startsWith(`${NODE_FILES[1]}:`)),
+  ];
+  const activity: NodeActivity = {
+    processes: processes.map((process) => ({ ...process, cpu: cpuOf(process) })),
+    uptimeMs: uptime && uptime * 1000,
+    kernel: kernel && sanitiseLine(kernel.slice(kernel.indexOf(':') + 1), 80),
+    network: throughputs('net'),
+    disks: throughputs('disk'),
+  };
+  return { activity, counters };
+};
