@@ -226,6 +226,10 @@ export const hasLostMainProcess = (unit: UnitFacts): boolean => {
 export const isRecurring = ({ type, triggers }: UnitFacts): boolean =>
   type === 'oneshot' && triggers !== undefined;
 
+/** Running the unit is the job of a timer. Many jobs have no `Type=oneshot`, which shows only while they wait. */
+export const isRunnableJob = (unit: UnitFacts): boolean =>
+  isRecurring(unit) || (isOnCall(unit) && (unit.triggers ?? []).some((one) => one.unit.endsWith('.timer')));
+
 /**
  * Inactive without a fault, and nothing will start it. From systemd 254 on, a restart passes `dead-before-auto-restart`.
  */

@@ -22,6 +22,7 @@ import {
   isInRestartDelay,
   isOnCall,
   isRecurring,
+  isRunnableJob,
   isRunning,
   isStopping,
   isUnreadable,
@@ -71,8 +72,7 @@ const mayRerun = (unit: UnitFacts, subject: string, isStep: boolean): true | str
     if (isStopping(unit)) return `${subject} is stopping`;
     if (hasJob(unit)) return `${subject} is queued: systemd will run it`;
   }
-  const awaitsTimer = isOnCall(unit) && unit.triggers?.some((trigger) => trigger.unit.endsWith('.timer'));
-  return isStep || isFailing(unit) || isRecurring(unit) || awaitsTimer
+  return isStep || isFailing(unit) || isRunnableJob(unit)
     ? true
     : `${subject} has not failed: use restart instead`;
 };

@@ -17,7 +17,7 @@ import { expectedMs, serviceByUnit } from '../../model/topology/graph.ts';
 import { isSameService, topologyOn } from '../../model/topology/same-unit.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isDisabled, isRecurring } from '../../model/unit.ts';
+import { isDisabled, isRunnableJob } from '../../model/unit.ts';
 import { type ActionContext, affectedUnitsOf, newestFacts } from './affected-units.ts';
 import { type ForecastScope, forecastCosts, withStopped } from './forecast.ts';
 import { refusalsFor } from './guard.ts';
@@ -166,7 +166,7 @@ export const planAction = (request: PlanInput): Plan => {
     verb,
     target,
     ...(request.own && { own: request.own }),
-    ...(verb === 'rerun' && first && isRecurring(first) && { isJob: true }),
+    ...(verb === 'rerun' && first && isRunnableJob(first) && { isJob: true }),
     unit: units[0] ?? topology.firstBoot.ready.unit,
     ...affected,
     commands,
