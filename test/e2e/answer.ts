@@ -14,4 +14,4 @@ export const sayYes = async (session: Session): Promise<void> => {
  * there is a pause.
  */
 export const untilHeard = (session: Session): Promise<string> =>
-  session.until((text) => !text.includes('typing is ignored'));
+  session.until((text) => !text.includes('Keys are ignored'));

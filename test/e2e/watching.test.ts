@@ -67,8 +67,8 @@ describe('the console', () => {
       { phase: 'outcome', outcome: 'succeeded', exitCode: 0 },
     ]);
     expect([session.alternate(), session.cursorShown()]).toEqual([false, true]);
-    // The codes that switch on mouse reports.
-    expect(session.output()).not.toMatch(/\u001b\[\?(?:9|100[0-7]|101[56])h/u);
+    // The codes that switch on mouse reports. Mode 1007 only turns the wheel into arrow keys.
+    expect(session.output()).not.toMatch(/\u001b\[\?(?:9|100[0-6]|101[56])h/u);
   });
 
   it('keeps a log open over new ssh settings, shows it in the pager, and ends the clients that it no longer needs', async () => {
@@ -89,7 +89,7 @@ describe('the console', () => {
     await session.press(...palette('pager'));
     await session.until(/Z node02 chainfire\.service /u);
     session.type('enter');
-    await session.until((text) => text.includes('LOG chainfire') && !text.includes('typing is ignored'));
+    await session.until((text) => text.includes('LOG chainfire') && !text.includes('Keys are ignored'));
     await session.press('q');
     cluster.edit('plasmatop.yaml', 'sudo: true', 'enabled: false');
     await expect.poll(() => sshClientsOf(session.pid)).toEqual([]);

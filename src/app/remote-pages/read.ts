@@ -76,7 +76,7 @@ const readUnitFile: Reader = async (request, cluster, linkTo) => {
   const verdict =
     others.length === 0
       ? `The unit file is identical on ${whole}.`
-      : `The unit file differs between ${whole}: ${groups.map(({ label }) => label).join(' | ')}.`;
+      : `The unit file has ${groups.length} versions across ${whole}: ${groups.map(({ label }) => label).join(' | ')}.`;
   const stale = read.filter(({ unit }) => unit?.needsReload);
   return [
     ...(members.length > 1 ? [{ text: verdict }] : []),
@@ -135,11 +135,11 @@ const readOutput: Reader = async ({ run }, cluster, linkTo) => {
     return [
       { text: `${nodeRanges(group.map(({ node }) => node))} (${group.length}): ${end}`, as: 'heading' },
       ...lines.slice(0, share).map((line) => ({ text: sanitiseBlock(line, OUTPUT_CHARS) })),
-      ...(more > 0 ? [{ text: `${plural(more, 'more line')} left out.`, as: 'note' } as const] : []),
+      ...(more > 0 ? [note(`${plural(more, 'more line')} left out.`)] : []),
     ];
   };
   return [
-    { text: remoteCommand(run.own.run), as: 'note' },
+    note(remoteCommand(run.own.run)),
     ...groups.toSorted((one, other) => other.length - one.length).flatMap(linesOf),
   ];
 };
@@ -160,7 +160,5 @@ export const readPage: Reader = async (request, cluster, link) => {
     { text: 'The answers of the nodes could not be read.' },
   ]);
   const more = lines.length - LINES_MAX;
-  return more > 0
-    ? [...lines.slice(0, LINES_MAX), { text: `${more} more lines are left out.`, as: 'note' }]
-    : lines;
+  return more > 0 ? [...lines.slice(0, LINES_MAX), note(`${more} more lines are left out.`)] : lines;
 };

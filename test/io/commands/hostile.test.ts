@@ -160,7 +160,7 @@ const MEGABYTES = `${ATTACK}\r\n`.repeat(25_000);
 const COMMANDS: Record<string, [(channel: ServerChannel) => void, RegExp]> = {
   motd: [(to) => answer(to, 0, `Welcome ${ATTACK}\r\n${SNAPSHOT}bye ${ATTACK}`, ATTACK), /^up$/u],
   errors: [(to) => to.stderr.write(MEGABYTES, () => answer(to, 0, SNAPSHOT)), /^up$/u],
-  chatty: [(to) => to.write(MEGABYTES, () => answer(to, 0, SNAPSHOT)), /more came than is kept/u],
+  chatty: [(to) => to.write(MEGABYTES, () => answer(to, 0, SNAPSHOT)), /the answer is too large/u],
   drop: [(to) => to.write(SNAPSHOT.slice(0, 150), () => to.close()), /the answer was cut short/u],
   refusal: [(to) => answer(to, 1, '', `Failed to connect to bus: ${ATTACK}\n`), /connect to bus: ·LIVE/u],
 };

@@ -15,7 +15,7 @@ describe('the quorum', { tags: 'gate' }, () => {
     const at = desk();
     const session = await at.openHealthy();
     await session.press('g');
-    await session.until(/❯.*chainfire +● 3\/3 leader node01/);
+    await session.until(/❯.*chainfire +● ok, leader node01/);
     await confirm(session, 'r', restartTitle('chainfire', '3 nodes'));
     for (const done of [1, 2, 3])
       await expect

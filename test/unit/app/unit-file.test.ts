@@ -8,7 +8,7 @@ const DROP_IN = '\n# /etc/systemd/system/iam.service.d/nice.conf\n[Service]\nNic
 
 test.each([
   [FILE, 'The unit file is identical on all 3 nodes.', false],
-  [FILE + DROP_IN, 'The unit file differs between all 3 nodes: ', true],
+  [FILE + DROP_IN, 'The unit file has 2 versions across all 3 nodes: ', true],
   [undefined, 'The unit file is identical on the 2 of 3 nodes that were read.', false],
 ])('the first line of the unit file compares the nodes, where node02 has %j', async (odd, first, hasDiff) => {
   const linkTo = (node: string) => {

@@ -244,7 +244,7 @@ describe('a file that is not good', () => {
     put(path, [header.replace(/"version":\d+/u, '"version":9'), ...rest]);
     await expect(openRecording([path])).rejects.toThrow('another version of plasmatop wrote it');
     put(path, ['{"format":"other"}', ...rest]);
-    await expect(openRecording([path])).rejects.toThrow('no recording of plasmatop');
+    await expect(openRecording([path])).rejects.toThrow('not a plasmatop recording');
     writeFileSync(path, 'plain text');
     await expect(openRecording([path])).rejects.toThrow('it is damaged, or not a recording');
     // A console that was killed as it began leaves such a file.

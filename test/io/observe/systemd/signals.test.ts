@@ -133,7 +133,7 @@ describe('the bus feed of a hostile node', () => {
     [
       'talks of something else',
       (channel) => channel.write('y\n'.repeat(100_000)),
-      /no D-Bus login/,
+      /not a D-Bus login/,
       /polling/,
     ],
     [
@@ -145,7 +145,7 @@ describe('the bus feed of a hostile node', () => {
     [
       'sends what is no message',
       (channel) => channel.write(`${LOGIN}${'?'.repeat(64)}`),
-      /no D-Bus message/,
+      /not a D-Bus message/,
       /polling/,
     ],
     [

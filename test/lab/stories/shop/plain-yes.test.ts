@@ -39,7 +39,7 @@ describe('a plain yes', () => {
     );
 
     const at = bareDesk();
-    const { headline } = await statusSays(at, /Patroni/iu);
+    const { headline } = await statusSays(at, /^Patroni(?!.* logs new errors)/iu);
     expect(headline.cause).toContain(`replica lacks writes of ${leader}`);
     const { exitCode, stdout } = await at.run('restart', `patroni@${leader}`, '--yes');
     expect(stdout).toContain(`writes that only ${leader} has may be lost`);
@@ -60,7 +60,7 @@ describe('a plain yes', () => {
       await sh(node, "sed -i 's/bind \\*:5000/bind *:5001/' /etc/haproxy/haproxy.cfg");
     const before = await shown('node02', 'haproxy', 'InvocationID');
     const { exitCode, stdout } = await bareDesk().run('restart', 'haproxy', '--rolling', '--yes');
-    expect(stdout).toContain('/etc/haproxy/haproxy.cfg is newer than the process on node01, node02');
+    expect(stdout).toContain('/etc/haproxy/haproxy.cfg is newer than the running process on node01, node02');
     expect(stdout).toMatch(
       /none done; node01: restarted, but it no longer listens on port 5000; not started node02/u,
     );

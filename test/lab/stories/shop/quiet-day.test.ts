@@ -46,7 +46,7 @@ it('answers the questions of a quiet day in one console', async () => {
 
   await compare(/The unit file is identical on both nodes/);
   await dropIn('node02', 'nginx', '[Service]\nNice=5');
-  await compare(/Not the same on both nodes: node01 \| node02[\s\S]*\+ ?Nice=5/);
+  await compare(/has 2 versions across both nodes: node01 \| node02[\s\S]*\+ ?Nice=5/);
 
   const reload = async (end: RegExp): Promise<void> => {
     await choose('reload nginx');

@@ -83,7 +83,7 @@ describe('a shop that no file describes', () => {
     const at = bareDesk();
     const session = await at.open();
     await session.until(isTree);
-    await session.until(/▸ etcd +● 3\/3 leader node0[123]/);
+    await session.until(/▸ etcd +● ok, leader node0[123]/);
     await session.until(healthy);
     expect(at.audit()).toEqual([]);
   });
@@ -309,7 +309,7 @@ describe('a shop that no file describes', () => {
     await session.until(
       pattern`HAProxy fails on (?:all 2|both) nodes: no server for postgresql[\s\S]*${CAUSE_LABEL} +haproxy`,
     );
-    expect(session.text()).toMatch(/▸ patroni +● 3\/3/);
+    expect(session.text()).toMatch(/▸ patroni +● ok/);
     await reload('s/port 8009/port 8008/');
     await session.until(healthy);
   });
