@@ -28,6 +28,7 @@ import { createSeenLines, type SeenLines } from '../observe/systemd/journal-inta
 import { createLogSessions } from '../observe/systemd/log-sessions.ts';
 import { runEffect } from '../state/effects.ts';
 import type { AppState, ConfigStatus, Mode, Reloaded } from '../state/state.ts';
+import { canSkipTick } from '../state/still.ts';
 import { type AppStore, createAppStore, dispatchObserved } from '../state/store.ts';
 import { effectHandlers } from './effects.ts';
 import { createLoadMeter } from './own-load.ts';
@@ -298,6 +299,7 @@ export const createApp = (options: AppOptions): App => {
       inbox.start();
       session.start();
       const tick = (): void => {
+        if (canSkipTick(store.getState(), clock.now())) return;
         // A delivery of waiting observations also updates the time, so no tick is needed then.
         if (!inbox.flush()) judgeNow([]);
       };

@@ -18,13 +18,14 @@ import type { Finding } from '../model/finding.ts';
 import type { CheckTarget, NodeName } from '../model/inventory.ts';
 import type { NodeUnits, Observation, ProbeResult } from '../model/observation.ts';
 import { share } from '../model/share.ts';
-import { scheduleOf } from '../model/topology/check-schedule.ts';
+import { CALM_INTERVAL_MS, scheduleOf } from '../model/topology/check-schedule.ts';
 import { expectedTargets, serviceByUnit } from '../model/topology/graph.ts';
 import { topologyAt } from '../model/topology/same-unit.ts';
 import { isPattern } from '../model/topology/service-units.ts';
 import { DOOR, type UnitName } from '../model/topology.ts';
 import { isNewBoot, unitIn } from '../model/unit.ts';
 import type { Prober } from '../observe/checks/prober.ts';
+import type { Calm } from '../observe/poll/calm.ts';
 import type { NodeCollector } from '../observe/poll/node-collector.ts';
 import type { Poller, PollTask } from '../observe/poll/poller.ts';
 import { waitAtMost } from '../observe/ssh/wait.ts';
@@ -79,6 +80,8 @@ export type PollTaskOptions = {
   readonly push?: (observation: Observation) => void;
   /** Whether an action waits for the next poll, whatever its result. */
   readonly isAwaited?: () => boolean;
+  /** Absent: every node is asked at full speed. */
+  readonly calm?: Calm;
   /** The newest judgement. */
   readonly cluster: () => Cluster;
   readonly pollNow: Poller['pollNow'];
@@ -110,16 +113,24 @@ const isAsBefore = (now: NodeUnits, before: NodeUnits | undefined): boolean => {
     systemState,
     units.map(({ memory: _, ...rest }) => rest),
   ];
-  return before !== undefined && isDeepStrictEqual(gist(now), gist(before));
+  const isSameUnits = now.units === before?.units && now.systemState === before.systemState;
+  return isSameUnits || (before !== undefined && isDeepStrictEqual(gist(now), gist(before)));
 };
 
 /** A text that changes when unit files are edited on the node's disk, and when its systemd reloads them. */
 const outdatedUnits = ({ units }: NodeUnits): string =>
   units.flatMap(({ unit, needsReload }) => (needsReload ? [unit] : [])).join(' ');
 
+/** The parts of an answer whose change wakes a calm node. */
+const gistOf = (verdict: AnswerVerdict | undefined) => [
+  verdict?.reason?.kind,
+  verdict?.raft,
+  verdict?.clusterSize,
+];
+
 /** The tasks of the checks, and the functions that run some of them early. */
 const checkTasks = (options: PollTaskOptions, onAnswer: (node: NodeName) => void) => {
-  const { config, probe, clock, observe, isAwaited, cluster, pollNow } = options;
+  const { config, probe, clock, observe, isAwaited, cluster, pollNow, calm } = options;
   const { topology, inventory, poll } = config;
   const targets = expectedTargets(topology, inventory);
   const commands = targets.filter(({ spec }) => spec.kind === 'command');
@@ -176,7 +187,8 @@ const checkTasks = (options: PollTaskOptions, onAnswer: (node: NodeName) => void
       intervalMs,
       patience: fall,
       paceMs: () => {
-        if (!isConfirmed) return Math.min(intervalMs, poll.intervalMs);
+        if (!isConfirmed || (spec.isSecondary && !calm?.isCalm(target.node)))
+          return Math.min(intervalMs, poll.intervalMs);
         return isCommand ? commandPaceMs(intervalMs, last, hangs) : intervalMs;
       },
       run: async (signal) => {
@@ -184,7 +196,12 @@ const checkTasks = (options: PollTaskOptions, onAnswer: (node: NodeName) => void
         const result = await probe(target, signal);
         if (isCommand) restsUntilMs.set(target.id, clock.monotonic() + COMMAND_REST_MS);
         if (signal.aborted) return false;
-        observe({ kind: 'probe', check: target.id, result }, count(result) && !isAwaited?.());
+        const gistBefore = gistOf(lastVerdict);
+        const isRoutine = count(result);
+        observe({ kind: 'probe', check: target.id, result }, isRoutine && !isAwaited?.());
+        // The other members are woken, too, so that an old leader is not seen beside the new one.
+        if (!isRoutine && (!result.ok || !isDeepStrictEqual(gistBefore, gistOf(lastVerdict))))
+          for (const { node, service } of targets) if (service === target.service) calm?.wake(node);
         if (result.ok || !isUnreachable(result.failure.kind)) onAnswer(target.node);
         if (result.ok || result.failure.kind !== 'unasked') {
           if (wasOk === !result.ok) runCommandsFor(target);
@@ -197,6 +214,10 @@ const checkTasks = (options: PollTaskOptions, onAnswer: (node: NodeName) => void
 
   return {
     all: targets.map(taskOf),
+    checkCount: targets.length,
+    mainChecksOn: (node: NodeName) =>
+      idsOn(node, ({ spec }) => spec.intervalMs === undefined && spec.kind !== 'tcp'),
+    secondaryChecksOn: (node: NodeName) => idsOn(node, ({ spec }) => spec.isSecondary === true),
     /** Returns the ids of a node's checks, except for commands that have just run. */
     restedOn: (node: NodeName) => idsOn(node, ({ id }) => (restsUntilMs.get(id) ?? 0) <= clock.monotonic()),
     /** Polls the checks of units that have just started or stopped, because their last results are outdated. */
@@ -219,7 +240,7 @@ const checkTasks = (options: PollTaskOptions, onAnswer: (node: NodeName) => void
 };
 
 /** The tasks of the collectors, and the functions that trigger them. */
-const collectorTasks = ({ nodes, clock, observe, isAwaited, cluster, pollNow }: PollTaskOptions) => {
+const collectorTasks = ({ nodes, clock, observe, isAwaited, cluster, pollNow, calm }: PollTaskOptions) => {
   const jobs = new Map(
     nodes.map(({ node: { name: node }, collectors }) => [
       node,
@@ -301,12 +322,15 @@ const collectorTasks = ({ nodes, clock, observe, isAwaited, cluster, pollNow }: 
         (job): PollTask => ({
           id: job.id,
           intervalMs: job.everyMs ?? Infinity,
+          paceMs: () =>
+            calm?.isCalm(node.node.name) && job.maySlowDown() ? CALM_INTERVAL_MS * (job.changesRarely ? 2 : 1) : (job.everyMs ?? Infinity),
           run: (signal) => runJob(node, job, signal),
         }),
       ),
     ),
     fire,
     collect,
+    slowedCollectorsOn: (node: NodeName) => jobsOn(node).flatMap((job) => (job.maySlowDown() ? job.id : [])),
     /** Runs the collectors that a new snapshot has made due. */
     afterSnapshot: (context: NodeCollector, now: NodeUnits, before: NodeUnits | undefined): void => {
       for (const job of jobsOn(context.node.name)) {
@@ -340,6 +364,7 @@ export const pollTasks = (options: PollTaskOptions) => {
   /** Takes a snapshot of one node now, after the tasks `before`. */
   const pollUnits = (node: NodeName, before: readonly string[]): void => {
     needsSnapshot.add(node);
+    options.calm?.wake(node);
     void pollNow([...before, taskId(node, 'units')]);
   };
   /** Polls all checks and the systemd of one node now, except for commands that have just run. */
@@ -368,6 +393,7 @@ export const pollTasks = (options: PollTaskOptions) => {
   const followUp = (nodeCollector: NodeCollector, now: NodeUnits, before: NodeUnits | undefined): void => {
     const node = nodeCollector.node.name;
     afterSnapshot(nodeCollector, now, before);
+    if (now.units === before?.units) return;
     const hasNewInstance =
       nodeCollector.units.some(isPattern) && now.units.some(({ unit }) => !unitIn(before, unit));
     const hasNewAlias = now.units.some(({ unit, id }) => id !== undefined && id !== unitIn(before, unit)?.id);
@@ -389,6 +415,7 @@ export const pollTasks = (options: PollTaskOptions) => {
   const snapshotTask = (nodeCollector: NodeCollector): PollTask => {
     const { link } = nodeCollector;
     const node = nodeCollector.node.name;
+    const hasCheck = checks.mainChecksOn(node).length > 0;
     let before: NodeUnits | undefined;
     // Set while the connection is up but systemd does not answer over it; this is also reported as a failure of the link.
     let withoutData = false;
@@ -397,6 +424,11 @@ export const pollTasks = (options: PollTaskOptions) => {
     return {
       id: taskId(node, 'units'),
       intervalMs,
+      // Signals report the changes of units, so this only has to notice a silent node if no check would.
+      paceMs: () =>
+        hasCheck && options.calm?.isCalm(node) && nodeCollector.signalFeed?.() && !cluster().options.lag
+          ? Math.max(intervalMs, CALM_INTERVAL_MS)
+          : intervalMs,
       run: async (signal) => {
         const confirmed =
           needsSnapshot.delete(node) || isAwaited?.() ? undefined : await nodeCollector.confirm(signal);
@@ -435,6 +467,13 @@ export const pollTasks = (options: PollTaskOptions) => {
     ...collectors,
     all: [...ofChecks, ...nodes.map(snapshotTask), ...ofCollectors],
     pollNode,
+    /** Asks the questions that a calm node is asked less often. */
+    pollSecondary: (node: NodeName): void =>
+      void pollNow([
+        taskId(node, 'units'),
+        ...checks.secondaryChecksOn(node),
+        ...collectors.slowedCollectorsOn(node),
+      ]),
     takeSnapshot: (node: NodeName): void => pollUnits(node, []),
   };
 };

@@ -26,9 +26,10 @@ import type { PlanRequest, RolloutPlan } from '../model/rollout.ts';
 import { stableMs } from '../model/topology/check-schedule.ts';
 import type { KnownRoutes } from '../observe/checks/routes.ts';
 import type { Network } from '../observe/network.ts';
+import { createCalm } from '../observe/poll/calm.ts';
 import type { Inbox } from '../observe/poll/inbox.ts';
 import { type CollectorMemories, nodeCollectors } from '../observe/poll/node-collector.ts';
-import { createPoller } from '../observe/poll/poller.ts';
+import { createPoller, tickMsFor } from '../observe/poll/poller.ts';
 import { withQuietPorts } from '../observe/poll/quiet-ports.ts';
 import type { Links } from '../observe/ssh/control.ts';
 import { waitAtMost } from '../observe/ssh/wait.ts';
@@ -36,6 +37,7 @@ import { inspectUnits } from '../observe/systemd/inspect.ts';
 import type { SeenLines } from '../observe/systemd/journal-intake.ts';
 import { createNodeFeeds, type NodeFeeds } from '../observe/systemd/node-feeds.ts';
 import type { EffectOf } from '../state/effects.ts';
+import { nodesToWake } from '../state/still.ts';
 import type { AppStore } from '../state/store.ts';
 import { readMaintenance, writeMaintenance } from './maintenance.ts';
 import { ownActionsIn } from './own-actions.ts';
@@ -126,7 +128,16 @@ export const createSession = ({
   const cluster = () => store.getState().cluster;
   const facts = () => store.getState().facts;
   const subscribe = (listener: () => void) => store.subscribe(() => listener());
-  const prober = network.createProber({ ...probeOptionsOf(config), clock, random, link, knownRoutes });
+  const calm = createCalm(clock, (node) => tasks.pollSecondary(node));
+  const { isCalm } = calm;
+  const prober = network.createProber({
+    ...probeOptionsOf(config),
+    clock,
+    random,
+    link,
+    knownRoutes,
+    isCalm,
+  });
 
   const nodes = nodeCollectors(config, link, {
     clock,
@@ -148,7 +159,8 @@ export const createSession = ({
   const tasks = pollTasks({
     config,
     nodes,
-    probe: withQuietPorts({ probe: prober.probe, link, intervalMs: poll.intervalMs, clock }),
+    probe: withQuietPorts({ probe: prober.probe, link, intervalMs: poll.intervalMs, clock, isCalm }),
+    calm,
     clock,
     observe,
     push: inbox.push,
@@ -177,6 +189,7 @@ export const createSession = ({
     clock,
     random,
     stretch: () => store.getState().options.lag?.stretch ?? 1,
+    tickMs: tickMsFor(tasks.checkCount, poll.intervalMs),
   });
 
   const collectFor = async (trigger: 'plan' | 'send', plans: readonly Plan[]): Promise<void> => {
@@ -318,7 +331,10 @@ export const createSession = ({
       for (const { name } of inventory.nodes) tasks.fire(name, 'events');
     },
     start: () => {
-      stopFiring = subscribe(tasks.fireOnFaults);
+      stopFiring = store.subscribe((state) => {
+        for (const node of nodesToWake(state)) calm.wake(node);
+        tasks.fireOnFaults();
+      });
       poller.start();
       feeds.start();
       const onChange = () => void observeMaintenance();

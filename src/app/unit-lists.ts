@@ -120,7 +120,7 @@ export const serveUnitLists = (app: App, clock: Clock) => {
     );
   };
 
-  // The store's clock ticks every second, so this needs no timer. Many answers are shown together.
+  // The store's clock ticks at least every five seconds, so this needs no timer. Many answers are shown together.
   const unsubscribe = store.subscribe((state, before) => {
     if (waiting !== undefined) queueMicrotask(() => resume(store.getState()));
     const isNewSecond = Math.floor(state.nowMs / 1000) !== Math.floor(before.nowMs / 1000);

@@ -1,5 +1,6 @@
 /** Reads the schedule of the checks from `poll`, and applies the `services` block, which changes it for single services. */
-import { COMMAND_LIMITS } from '../model/checks/kinds.ts';
+import { COMMAND_LIMITS, isHttp } from '../model/checks/kinds.ts';
+import { CALM_INTERVAL_MS } from '../model/topology/check-schedule.ts';
 import { type CheckSpec, DOOR_SCHEDULE, type Door, type Service, type Topology } from '../model/topology.ts';
 import type { ConfigFile } from './schema.ts';
 import { checkAmong } from './topology/references.ts';
@@ -57,6 +58,24 @@ export const readUsers = ({ users = [] }: ConfigFile, nodes: readonly string[], 
     return { title: name, check: { ...DOOR_SCHEDULE, ...check }, ...(from !== undefined && { from }) };
   });
 
+/** Metrics pages and member lists cost a node much, and rarely change alone. */
+const isCostly = (check: CheckSpec): boolean =>
+  isHttp(check) &&
+  (/^\/metrics\b/u.test(check.path) ||
+    (check.fields.length > 0 && check.fields.every(({ role }) => role === 'cluster-size')));
+
+/** Makes the costly checks of a service secondary, if it has another check and no interval of its own. */
+const withSecondaryChecks = (service: Service, { intervalMs }: Config['poll']): Service => {
+  const { checks } = service;
+  const hasMainCheck = checks.some((check) => !isCostly(check) && check.intervalMs === undefined);
+  if (!hasMainCheck || !checks.some(isCostly) || intervalMs >= CALM_INTERVAL_MS) return service;
+  const secondary = { intervalMs: CALM_INTERVAL_MS, isSecondary: true };
+  return {
+    ...service,
+    checks: checks.map((check) => (isCostly(check) ? { ...check, ...secondary } : check)),
+  };
+};
+
 /** Returns the topology with these settings. `reportUnknown` gets the services that it does not have. */
 export const withThresholds = (
   topology: Topology,
@@ -67,11 +86,10 @@ export const withThresholds = (
 ): Topology => {
   const names = topology.services.map(({ name }) => name);
   const entries = Object.entries(written);
-  if (entries.length === 0) return topology;
   for (const [name] of entries) checkAmong('service', name, names, ['services', name], reportUnknown);
   const services = topology.services.map((service): Service => {
     const own = written[service.name];
-    if (own === undefined) return service;
+    if (own === undefined) return withSecondaryChecks(service, read);
     const hasOwnTimes = (own.interval ?? own.timeout) !== undefined;
     const times = hasOwnTimes ? timesOf(['services', service.name], own, poll, report) : read;
     const checks = service.checks.map((check): CheckSpec => {
@@ -86,7 +104,7 @@ export const withThresholds = (
         ...(times.timeoutMs !== read.timeoutMs && { timeoutMs: Math.min(maxTimeoutMs, times.timeoutMs) }),
       };
     });
-    return { ...service, checks };
+    return withSecondaryChecks({ ...service, checks }, read);
   });
   return { ...topology, services };
 };

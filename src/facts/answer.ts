@@ -172,11 +172,7 @@ const readFields = (
   return { flaws, brokenLinks, missing, raft, clusterSize };
 };
 
-/**
- * Reads a poll that brought an answer, expected or not. A 503 with a JSON body is read like a 200, because the body
- * says why.
- */
-export const readAnswer = (spec: CheckSpec, result: ProbeResult): AnswerVerdict => {
+const verdictOf = (spec: CheckSpec, result: ProbeResult): AnswerVerdict => {
   const { answer } = result;
   const values = valuesOf(answer);
   const { flaws, missing, ...rest } = readFields(values === undefined ? [] : fieldsOf(spec), values ?? {});
@@ -193,6 +189,22 @@ export const readAnswer = (spec: CheckSpec, result: ProbeResult): AnswerVerdict 
   const ofStatus = spec.kind === 'postgresql' ? [refusal] : flaws;
   const why = { flaws: kind === 'status' ? ofStatus : [], code, detail, ...quoted };
   return { ...rest, reason: { kind: 'answer', ...why } };
+};
+
+/** Each stage from the prober to the recording reads a result, and repeated answers are the same object. */
+const readAnswers = new WeakMap<object, { readonly spec: CheckSpec; readonly verdict: AnswerVerdict }>();
+
+/**
+ * Reads a poll that brought an answer, expected or not. A 503 with a JSON body is read like a 200, because the body
+ * says why.
+ */
+export const readAnswer = (spec: CheckSpec, result: ProbeResult): AnswerVerdict => {
+  if (!result.ok || result.answer === undefined) return verdictOf(spec, result);
+  const known = readAnswers.get(result.answer);
+  if (known?.spec === spec) return known.verdict;
+  const verdict = verdictOf(spec, result);
+  readAnswers.set(result.answer, { spec, verdict });
+  return verdict;
 };
 
 /** The fault that an answer names, also if it is that of the first of several checks. */

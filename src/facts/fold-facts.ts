@@ -61,7 +61,14 @@ export const stayingNodes = ({ before, now }: NodeChange): ReadonlySet<NodeName>
 
 /** The target without its schedule and thresholds. Two targets that are equal in this send the same request. */
 const requestOf = ({ spec, ...target }: CheckTarget) => {
-  const { slowMs: _slow, intervalMs: _interval, timeoutMs: _timeout, fall: _fall, ...asked } = spec;
+  const {
+    slowMs: _slow,
+    intervalMs: _interval,
+    isSecondary: _secondary,
+    timeoutMs: _timeout,
+    fall: _fall,
+    ...asked
+  } = spec;
   return { ...target, spec: asked };
 };
 

@@ -51,7 +51,8 @@ export const watchFiles = ({
       onChange();
     }
     last = now;
-    timer = setTimeout(() => void pollOnce(), everyMs);
+    // At a multiple of the interval, other timers wake the process anyway.
+    timer = setTimeout(() => void pollOnce(), everyMs * 1.5 - ((performance.now() + everyMs / 2) % everyMs));
   };
   void pollOnce();
   return () => {

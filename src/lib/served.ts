@@ -6,7 +6,7 @@
 /** Interval of the timer that measures delays; shorter delays are not noticed. */
 const BEAT_MS = 50;
 /** The same while nothing is waited for, and no beat was late: to wake often costs a fourth of a calm console. */
-const IDLE_BEAT_MS = 500;
+const IDLE_BEAT_MS = 1000;
 /** A beat that is later than this shows a busy host, and the next ones are quick for a while. */
 const LATE_MS = 25;
 const WARY_MS = 3000;

@@ -23,7 +23,10 @@ const VALUES: blocks.ValueSchemas = {
 };
 
 /** The schedule of a single check, if the configuration sets one; absent fields are the same as for all checks. */
-export type OwnSchedule = Pick<Shape<z.ZodObject<typeof check>>, 'intervalMs' | 'timeoutMs' | 'fall'>;
+export type OwnSchedule = Pick<
+  Shape<z.ZodObject<typeof check>>,
+  'intervalMs' | 'isSecondary' | 'timeoutMs' | 'fall'
+>;
 
 export type CheckSpec = AnyCheck & OwnSchedule;
 
@@ -36,6 +39,8 @@ const check = {
   anyAuthority: z.boolean().optional(),
   slowMs: number.optional(),
   intervalMs: number.optional(),
+  /** `intervalMs` applies only while the node is calm, and otherwise the common interval does. */
+  isSecondary: z.boolean().optional(),
   timeoutMs: number.optional(),
   fall: number.optional(),
 };

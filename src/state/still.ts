@@ -1,10 +1,16 @@
 /** Decides when a new state is not worth a frame. */
+import type { NodeName } from '../model/inventory.ts';
 import { openRollouts } from './actions.ts';
 import { type AppState, topFrame } from './state.ts';
 import type { StateStore } from './store.ts';
+import { nodesOfOpenPage } from './subjects.ts';
 
-/** No number on a healthy screen is older than this. */
-const STILL_MS = 5000;
+/** A healthy cluster is drawn at each multiple of the first time, and judged at each multiple of the second. */
+const FRAME_MS = 10_000;
+const JUDGE_MS = 5000;
+
+const isSamePeriod = (oneMs: number, otherMs: number, periodMs: number): boolean =>
+  Math.floor(oneMs / periodMs) === Math.floor(otherMs / periodMs);
 
 /** The fields that every poll changes. */
 const POLLED = ['facts', 'cluster', 'trends', 'nowMs'] as const;
@@ -12,26 +18,43 @@ const POLLED = ['facts', 'cluster', 'trends', 'nowMs'] as const;
 const differOnlyIn = <Value extends object>(one: Value, other: Value, keys: readonly (keyof Value)[]) =>
   (Object.keys(other) as (keyof Value)[]).every((key) => other[key] === one[key] || keys.includes(key));
 
+/** True if the home view of a healthy cluster is open, and no action runs. */
+const isAtRest = (state: AppState): boolean =>
+  state.cluster.headline.verdict === 'ok' &&
+  state.ui.stack.length === 1 &&
+  state.held === undefined &&
+  openRollouts(state).length === 0;
+
+/** Whether a judgement without news can be left out at `nowMs`. */
+export const canSkipTick = (state: AppState, nowMs: number): boolean =>
+  isAtRest(state) &&
+  (state.ui.dialog ?? state.ui.notice) === undefined &&
+  isSamePeriod(nowMs, state.nowMs, JUDGE_MS);
+
+/** The nodes that must be asked at full speed: all during a fault or an action, and else those of the open page. */
+export const nodesToWake = (state: AppState): readonly NodeName[] => {
+  const { findings, counts, instances } = state.cluster;
+  const isTroubled =
+    counts.ok < instances.size || findings.some(({ role }) => role !== 'warning' && role !== 'notice');
+  const isActing = state.ui.dialog !== undefined || openRollouts(state).length > 0;
+  return isTroubled || isActing ? state.inventory.nodes.map(({ name }) => name) : nodesOfOpenPage(state);
+};
+
 /**
  * True if the home view of a healthy cluster is open, and only latencies and ages have changed since a moment ago. Any
  * change of a verdict is an event, and so never waits.
  */
 export const isStill = (shown: AppState, next: AppState): boolean => {
   const [was, is] = [shown.cluster.headline, next.cluster.headline];
-  const passedMs = next.nowMs - shown.nowMs;
   return (
-    is.verdict === 'ok' &&
-    next.ui.stack.length === 1 &&
-    next.held === undefined &&
-    passedMs >= 0 &&
-    passedMs < STILL_MS &&
+    isAtRest(next) &&
+    isSamePeriod(next.nowMs, shown.nowMs, FRAME_MS) &&
     differOnlyIn(shown, next, POLLED) &&
     (['verdict', 'sentence', 'cause', 'here'] as const).every((key) => is[key] === was[key]) &&
     (['links', 'pushed', 'relations', 'rights', 'changes'] as const).every(
       (key) => next.facts[key] === shown.facts[key],
     ) &&
-    next.facts.hosts.size === shown.facts.hosts.size &&
-    openRollouts(next).length === 0
+    next.facts.hosts.size === shown.facts.hosts.size
   );
 };
 
@@ -70,7 +93,7 @@ const skipping = (store: StateStore, isSkipped: typeof isStill): StateStore => {
 
 /** The store at the three paces at which the screen follows it. */
 export const drawnStores = (store: StateStore) => ({
-  /** Every state: for keys, and for the clock, which shows that the console lives. */
+  /** Every state: for keys. */
   live: store,
   /** Every step of the cursor: for its rows. */
   cursor: skipping(store, isStill),

@@ -237,8 +237,8 @@ describe('drawing', () => {
     store.dispatch({ kind: 'resized', bodyRows: store.getState().ui.bodyRows });
     await screen.settle();
     expect(screen.frames()).toBe(before);
-    store.dispatch({ kind: 'tick', nowMs: NOW_MS + 1000 });
-    await screen.until('14:02:32');
+    store.dispatch({ kind: 'tick', nowMs: NOW_MS + 10_000 });
+    await screen.until('14:02:41');
     expect(screen.frames()).toBeGreaterThan(before);
     screen.close();
   });

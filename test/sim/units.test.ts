@@ -30,7 +30,7 @@ it('lists the units of a quiet node again only at a signal, or when it is opened
   await clock.advance(130_000);
   expect(listed()).toEqual([]);
   simulation.world.request('node02', 'stop', `${UNWATCHED}.service`);
-  await clock.advance(2000);
+  await clock.advance(6000);
   expect(listed()).toEqual(['node02']);
   await screen.press('3');
   await clock.advance(1000);

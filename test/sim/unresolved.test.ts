@@ -61,11 +61,11 @@ it('an action of a console that still runs is left to that console', async () =>
 });
 
 it('the console stays open at q while its action runs, and Ctrl-C shows and records that the action goes on', async () => {
-  const { screen, clock, audit, wires } = await openSimulated({ columns: 100, rows: 30 });
+  const { screen, clock, audit } = await openSimulated({ columns: 100, rows: 30 });
   await screen.press('/', 'k8shost', 'enter', 'g', 'right', 'down', 'down', 'r');
   await screen.until(READY_FOR_YES);
   await screen.press('ctrl-y');
-  await clock.until(() => expect(wires.sent.map(({ line }) => line).join()).toContain('systemctl restart'));
+  await screen.until('command running');
   await screen.press('4', 'q', 'q');
   await screen.until(/restart k8shost@node02 is still running; Ctrl-C quits/u, 0);
   await screen.press('ctrl-c');

@@ -10,7 +10,7 @@ import { readRunningLog } from './running.ts';
 /** A program that was stopped longer ago has probably been removed, which its manager does not log. */
 const STOPPED_SHOWN_MS = 3_600_000;
 /** A fault began at most this long before its time, ms. One in the first reading may be of any age. */
-const READ_EVERY_MS = 12_000;
+const READ_EVERY_MS = 16_000;
 
 /** The programs of each node that can be read now. */
 const programsByNode = ({ facts }: ClusterHealth) =>

@@ -3,6 +3,9 @@ import type { CheckFacts, CheckSchedule, ClusterFacts } from '../cluster.ts';
 import type { CheckId } from '../inventory.ts';
 import type { CheckSpec, Service, ServiceName, Topology } from '../topology.ts';
 
+/** The interval of secondary questions on a calm node, ms. With the polls that confirm it, a fault shows within 30 s. */
+export const CALM_INTERVAL_MS = 14_000;
+
 export const scheduleOf = (spec: CheckSpec, common: CheckSchedule): CheckSchedule => ({
   fall: spec.fall ?? common.fall,
   intervalMs: spec.intervalMs ?? common.intervalMs,

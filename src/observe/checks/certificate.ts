@@ -53,8 +53,12 @@ export const readCertificate = (peer: PeerCertificate): Certificate | undefined 
 };
 
 /** Why the peer's certificate is refused; undefined if it is valid. With `anyAuthority`, only dates and name count. */
-export const certificateError = (socket: TLSSocket, { spec, serverName }: CheckTarget, nowMs: number) => {
-  const peer = socket.getPeerCertificate();
+export const certificateError = (
+  socket: TLSSocket,
+  peer: PeerCertificate,
+  { spec, serverName }: CheckTarget,
+  nowMs: number,
+) => {
   const isCurrent = Date.parse(peer.valid_from) <= nowMs && nowMs < Date.parse(peer.valid_to);
   if (socket.authorized || (spec.anyAuthority && isCurrent)) return checkServerIdentity(serverName, peer);
   const code = spec.anyAuthority ? 'CERT_HAS_EXPIRED' : String(socket.authorizationError);

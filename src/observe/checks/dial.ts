@@ -3,9 +3,17 @@
  * and reads it even when it is refused.
  */
 import { isIP, type Socket } from 'node:net';
-import { connect, createSecureContext, getCACertificates, type SecureContext } from 'node:tls';
+import {
+  connect,
+  createSecureContext,
+  getCACertificates,
+  type PeerCertificate,
+  type SecureContext,
+  type TLSSocket,
+} from 'node:tls';
 import type { Clock } from '../../lib/clock.ts';
-import type { CheckTarget } from '../../model/inventory.ts';
+import { codeOf } from '../../lib/error-code.ts';
+import type { CheckId, CheckTarget } from '../../model/inventory.ts';
 import type { Certificate, Phases, ProbeResult } from '../../model/observation.ts';
 import type { CheckSpec, ServiceName } from '../../model/topology.ts';
 import { certificateError, readCertificate, withCertificate } from './certificate.ts';
@@ -55,6 +63,12 @@ const readKnownCas = (): string[] => [
 export const usesTls = (spec: CheckSpec): boolean =>
   spec.kind === 'https' || ((spec.kind === 'grpc' || spec.kind === 'tcp') && spec.tls === true);
 
+/** Before TLS 1.3, the list of curves must also contain that of the server's certificate. */
+const takesX25519 = (socket: TLSSocket): boolean => {
+  const key = socket.getEphemeralKeyInfo() ?? {};
+  return socket.getProtocol() === 'TLSv1.3' && 'name' in key && String(key.name).startsWith('X25519');
+};
+
 export type DiallerOptions = {
   readonly tls: ProbeTls;
   readonly credentials?: ReadonlyMap<ServiceName, Credentials>;
@@ -67,8 +81,18 @@ export type Dialler = ReturnType<typeof createDialler>;
 /** All connections that present the same certificates share one SecureContext. */
 export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptions) => {
   const { insecure } = tls;
-  const contexts = new Map<Credentials, SecureContext>();
-  const secureContext = (service: ServiceName): SecureContext => {
+  const byCurves = {
+    auto: new Map<Credentials, SecureContext>(),
+    X25519: new Map<Credentials, SecureContext>(),
+  };
+  /**
+   * By default each handshake makes a post-quantum key, which doubles its cost. A check that sends no secret does
+   * without, once its server has shown that it takes X25519. If that ever fails, the check stays with the default.
+   */
+  const curves = new Map<CheckId, keyof typeof byCurves>();
+  const secureContext = ({ id, service }: CheckTarget): SecureContext => {
+    const ecdhCurve = curves.get(id) ?? 'auto';
+    const contexts = byCurves[ecdhCurve];
     const presented = credentials?.get(service);
     const own = (presented?.ca ?? presented?.cert) === undefined ? tls : (presented ?? tls);
     const known = contexts.get(own);
@@ -83,6 +107,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
         key,
         // As in curl, an authority that is trusted need not be a root.
         allowPartialTrustChain: true,
+        ecdhCurve,
       });
       contexts.set(own, context);
       return context;
@@ -99,7 +124,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
    */
   const dial = (target: CheckTarget, onEnd: (end: Socket | Error) => void): Connection => {
     const { spec, host, port, serverName } = target;
-    const context = usesTls(spec) ? secureContext(target.service) : undefined;
+    const context = usesTls(spec) ? secureContext(target) : undefined;
     const { lap } = startStopwatch(clock);
     const stage = isIP(host) === 0 ? 'name' : 'connect';
     const connection: Connection = { stage, laps: {}, begunMs: clock.monotonic() };
@@ -113,6 +138,8 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
     };
 
     const secure = (tcp: Socket): void => {
+      // Decoding a certificate is costly, and Node has already done it if it trusts the chain.
+      let peer: PeerCertificate | undefined;
       const socket = connect({
         socket: tcp,
         // SNI does not allow IP addresses.
@@ -122,19 +149,26 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
         ...(spec.kind !== 'tcp' && { ALPNProtocols: [spec.kind === 'grpc' ? 'h2' : 'http/1.1'] }),
         // The certificate is judged below: Node would break off the handshake, and cannot check an IP address as its name.
         rejectUnauthorized: false,
-        checkServerIdentity: () => undefined,
+        checkServerIdentity: (_name, certificate) => {
+          peer = certificate;
+          return undefined;
+        },
       });
       adopt(socket);
 
       const settle = (error?: Error): void => {
         socket.off('error', settle);
+        if (codeOf(error).includes('HANDSHAKE_FAILURE')) curves.set(target.id, 'auto');
         onEnd(error ?? socket);
       };
       socket.once('secureConnect', () => {
         connection.laps.tlsMs = lap();
-        connection.certificate = readCertificate(socket.getPeerCertificate());
+        peer ??= socket.getPeerCertificate();
+        connection.certificate = readCertificate(peer);
+        if (!curves.has(target.id) && !credentials?.get(target.service)?.headers && takesX25519(socket))
+          curves.set(target.id, 'X25519');
         connection.stage = 'answer';
-        const error = insecure ? undefined : certificateError(socket, target, clock.now());
+        const error = insecure ? undefined : certificateError(socket, peer, target, clock.now());
         // The server gets time to finish the handshake, because it would log a broken one as an error.
         if (error) {
           connection.socket = undefined;

@@ -4,6 +4,7 @@
  */
 
 import { unescape as unescapeUrl } from 'node:querystring';
+import { isDeepStrictEqual } from 'node:util';
 import { gunzipSync } from 'node:zlib';
 import { Client, type Dispatcher } from 'undici';
 import { codeOf } from '../../lib/error-code.ts';
@@ -25,7 +26,7 @@ import {
 import { grpcRequest, readGrpcReply } from './grpc-answer.ts';
 import { type HttpReply, hasOwnPattern, narrowed, readReply, readsMetrics } from './http-answer.ts';
 import { createMask, type Mask } from './mask.ts';
-import { createPeriods } from './renewal.ts';
+import { createPeriods, type IsCalm } from './renewal.ts';
 import { startDeadline, startStopwatch } from './timing.ts';
 
 /** Longest body that is read. */
@@ -135,6 +136,17 @@ const readWhole = (spec: ExchangeSpec, came: HttpReply, mask: Mask): Outcome => 
   return readOrFail(() => read({ ...reply, body: mask.bytes(Buffer.from(reply.body)) }), mayBeSlow);
 };
 
+const lastReplies = new WeakMap<CheckTarget, { readonly reply: HttpReply; readonly outcome: Outcome }>();
+
+/** Most replies equal the one before. They get the same outcome object, which nobody has to read again. */
+const readOnce = (target: CheckTarget, spec: ExchangeSpec, reply: HttpReply, mask: Mask): Outcome => {
+  const last = lastReplies.get(target);
+  if (last && isDeepStrictEqual(last.reply, reply)) return last.outcome;
+  const outcome = readWhole(spec, reply, mask);
+  if (reply.body.length <= SHORT_BYTES) lastReplies.set(target, { reply, outcome });
+  return outcome;
+};
+
 const REDIRECTS = new Set([301, 302, 303, 307, 308]);
 const REDIRECTS_MAX = 3;
 
@@ -169,7 +181,7 @@ const STALE_CODES = new Set(['UND_ERR_SOCKET', 'ECONNRESET', 'EPIPE']);
 /** Opens nothing before the first probe. */
 export const createHttpProbe = (
   dialler: Dialler,
-  options: Omit<DiallerOptions, 'routeTo'> & { readonly timeoutMs: number },
+  options: Omit<DiallerOptions, 'routeTo'> & { readonly timeoutMs: number; readonly isCalm?: IsCalm },
 ): HttpProbe => {
   const { tls, credentials, clock } = options;
   /** Holds connections between probes only, so that two probes of one target never share one. */
@@ -177,7 +189,7 @@ export const createHttpProbe = (
   const open = new Set<Line>();
   /** Servers that serve one connection at a time: a kept one would shut their clients out. */
   const serial = new Set<string>();
-  const periodOf = createPeriods();
+  const periodOf = createPeriods(options.isCalm);
 
   const openLine = (target: CheckTarget): Line => {
     const client = new Client(originOf(target), {
@@ -282,7 +294,7 @@ export const createHttpProbe = (
         line.onData = undefined;
         const took = phases();
         const outcome: Outcome | undefined = head
-          ? readWhole(spec, { ...head, fields, body: Buffer.concat(chunks), broken }, mask)
+          ? readOnce(target, spec, { ...head, fields, body: Buffer.concat(chunks), broken }, mask)
           : broken && { failure: broken };
         line.tripMs = took.firstByteMs;
         if ((broken ?? outcome?.failure) === undefined && target.service !== DOOR) giveBack(line);

@@ -23,6 +23,7 @@ import { handshake as mqtt } from './mqtt.ts';
 import { handshake as mysql } from './mysql.ts';
 import { handshake as postgresql } from './postgresql.ts';
 import type { Route } from './reach.ts';
+import type { IsCalm } from './renewal.ts';
 import { createRoutes, type KnownRoutes } from './routes.ts';
 import { probeTcp } from './tcp.ts';
 import { startStopwatch } from './timing.ts';
@@ -37,6 +38,7 @@ export type ProberOptions = {
   readonly random: () => number;
   /** The ssh connection of a node; undefined without ssh. */
   readonly link?: (node: NodeName) => (Route & Pick<Link, 'run' | 'runLine' | 'spareChannels'>) | undefined;
+  readonly isCalm?: IsCalm;
   /** Given when it is to outlive this prober. */
   readonly knownRoutes?: KnownRoutes;
 };

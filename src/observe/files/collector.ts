@@ -47,6 +47,8 @@ type State = HintCache & {
   readonly histories: Map<UnitName, RequestHistory>;
   /** The logs in which a request has been counted. */
   readonly counted: Set<string>;
+  /** Whether any log has had a request within the last `IDLE_MS`. */
+  hasRequests?: boolean;
   /** When the logs were last read, monotonic ms. */
   readAtMs?: number;
   /** By path: why the requests of an access log were not all counted at its last reading. */
@@ -159,6 +161,8 @@ export const logFilesCollector = defineCollector({
   name: 'traffic',
   sees: { subject: 'log files', hides: 'faults' },
   everyMs: INTERVAL_MS,
+  // Real requests are the best evidence of health, so they are always counted at full speed.
+  maySlowDown: ({ hasRequests }) => !hasRequests,
   isDue: (_, before) => before === undefined,
   isRoutine: true,
   feeds: 'logErrors',
@@ -208,6 +212,8 @@ export const logFilesCollector = defineCollector({
     }
     for (const source of state.limits.keys())
       if (!units.includes(source) && !files.some(({ path }) => path === source)) state.limits.delete(source);
+    const isBusy = ({ recent }: RequestHistory) => clock.now() - (recent.at(-1)?.atMs ?? 0) < IDLE_MS;
+    state.hasRequests = [...state.histories.values()].some(isBusy);
     const isIdle = files.length + state.histories.size === 0 && !listing.ownerless;
     state.idle = isIdle ? { units: unitList, atMs: clock.monotonic() } : undefined;
     shell.cannotSee(unreadable(files));

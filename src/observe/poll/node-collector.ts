@@ -30,7 +30,7 @@ import { createUsageMeter } from '../systemd/usage.ts';
 import { COLLECTORS } from './collectors.ts';
 
 /** No signal reports CPU and memory usage, so a snapshot is taken this often, however idle the node is. */
-const SNAPSHOT_MAX_AGE_MS = 30_000;
+const SNAPSHOT_MAX_AGE_MS = 27_000;
 /** A ping on the bus that takes longer may never be answered. */
 const PONG_WAIT_MS = 500;
 const DETAILS_MS = 5000;
@@ -132,11 +132,12 @@ export const createNodeCollector = (
       // `defineCollector` has checked that the answer has the type that belongs to the name.
       return (answer && isNodeAnswer ? { kind: name, node: node.name, answer } : answer) as Collected;
     };
-    return { ...collector, ask };
+    return { ...collector, ask, maySlowDown: () => collector.maySlowDown?.(state) === true };
   };
 
   return {
     ...context,
+    signalFeed,
     /** The watched units, and patterns for those that only the node knows. */
     units,
     collectors: COLLECTORS.filter(({ name, isOptIn }) => !isOptIn || also.includes(name)).map(bind),

@@ -26,6 +26,11 @@ export type PollerOptions = {
   readonly random: () => number;
   /** A factor ≥ 1 for the interval of successful tasks, to reduce the load when this process cannot keep up. */
   readonly stretch?: () => number;
+  /**
+   * Successful tasks run at multiples of this time, ms. One wake-up for many requests costs far less CPU than one for
+   * each. Default: no alignment.
+   */
+  readonly tickMs?: number;
 };
 
 export type Poller = {
@@ -70,6 +75,13 @@ export const delayAfter = (
   return Math.max(intervalMs, backedOff) * (1 - JITTER + 2 * JITTER * random);
 };
 
+/** More checks than this in one tick would delay each other's answers, and distort their latency. */
+const CHECKS_PER_TICK = 50;
+
+/** The `tickMs` for this many checks, ms. It divides their interval, so that the interval is kept. */
+export const tickMsFor = (checks: number, intervalMs: number): number =>
+  intervalMs / Math.max(2, Math.ceil(checks / CHECKS_PER_TICK));
+
 /** The state of one task. All times are monotonic ms. */
 type Entry = {
   readonly task: PollTask;
@@ -79,24 +91,40 @@ type Entry = {
   failuresInRow: number;
   /** When the last finished run began; undefined before it, and after a failed run. */
   polledMs?: number | undefined;
-  cancelTimer?: CancelTimer;
   /** The callers of `pollNow` that wait for the end of its next run. */
   readonly waiters: (() => void)[];
 };
 
 /** Creates a poller that does nothing until `start()`. */
 export const createPoller = (options: PollerOptions): Poller => {
-  const { clock, random, stretch = () => 1 } = options;
+  const { clock, random, stretch = () => 1, tickMs } = options;
   const entries = new Map<string, Entry>();
   const running = new Map<Entry, { readonly controller: AbortController; readonly done: Promise<void> }>();
   let state: 'new' | 'started' | 'stopped' = 'new';
   let stopping: Promise<void> | undefined;
 
+  /** One timer serves all tasks. */
+  let timer: { readonly dueMs: number; readonly cancel: CancelTimer } | undefined;
+
   const arm = (entry: Entry): void => {
     const { dueMs } = entry;
-    if (state !== 'started' || running.has(entry) || dueMs === Infinity) return;
-    entry.cancelTimer?.();
-    entry.cancelTimer = clock.after(Math.max(0, Math.round(dueMs - clock.monotonic())), () => launch(entry));
+    if (state !== 'started' || running.has(entry) || dueMs >= (timer?.dueMs ?? Infinity)) return;
+    timer?.cancel();
+    const waitMs = Math.max(0, Math.round(dueMs - clock.monotonic()));
+    timer = { dueMs, cancel: clock.after(waitMs, () => launchDue(dueMs)) };
+  };
+
+  /** A timer may fire a fraction of a millisecond before `armedMs`. */
+  const launchDue = (armedMs: number): void => {
+    timer = undefined;
+    const nowMs = Math.max(armedMs, clock.monotonic());
+    let next: Entry | undefined;
+    for (const entry of entries.values()) {
+      if (running.has(entry)) continue;
+      if (entry.dueMs <= nowMs) launch(entry);
+      else if (entry.dueMs < (next?.dueMs ?? Infinity)) next = entry;
+    }
+    if (next) arm(next);
   };
 
   const launch = (entry: Entry): void => {
@@ -122,18 +150,19 @@ export const createPoller = (options: PollerOptions): Poller => {
     // The interval is not stretched after a failure, so that faults are confirmed as fast as usual.
     entry.intervalMs = ok ? plainMs * stretch() : plainMs;
     entry.failuresInRow = ok ? 0 : entry.failuresInRow + 1;
-    const delayMs = delayAfter(entry.intervalMs, entry.failuresInRow, random(), entry.task.patience);
-    entry.dueMs = Math.min(entry.dueMs, begunMs + delayMs);
+    const dueMs =
+      ok && tickMs !== undefined && entry.intervalMs >= tickMs
+        ? Math.round((begunMs + entry.intervalMs) / tickMs) * tickMs
+        : begunMs + delayAfter(entry.intervalMs, entry.failuresInRow, random(), entry.task.patience);
+    entry.dueMs = Math.min(entry.dueMs, dueMs);
     arm(entry);
     for (const resolve of entry.waiters.splice(0, served)) resolve();
   };
 
   const stop = async (): Promise<void> => {
     state = 'stopped';
-    for (const { cancelTimer, waiters } of entries.values()) {
-      cancelTimer?.();
-      for (const resolve of waiters.splice(0)) resolve();
-    }
+    timer?.cancel();
+    for (const { waiters } of entries.values()) for (const resolve of waiters.splice(0)) resolve();
     const inFlight = [...running.values()];
     for (const { controller } of inFlight) controller.abort();
     const grace = Promise.withResolvers<void>();

@@ -7,6 +7,7 @@ import { DEFAULT_SLOW_MS } from '../../diagnose/health/check-verdict.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { CheckId, CheckTarget, NodeName } from '../../model/inventory.ts';
 import type { ProbeResult } from '../../model/observation.ts';
+import { CALM_INTERVAL_MS } from '../../model/topology/check-schedule.ts';
 import type { Prober } from '../checks/prober.ts';
 import { createPeriods } from '../checks/renewal.ts';
 import type { Link } from '../ssh/types.ts';
@@ -45,6 +46,7 @@ export type QuietOptions = {
   /** The polling interval of the checks, ms. */
   readonly intervalMs: number;
   readonly clock: Clock;
+  readonly isCalm?: (node: NodeName) => boolean;
 };
 
 /** The last connection, and where the node listened on that port at the time. */
@@ -55,9 +57,9 @@ type Accepted = {
 };
 
 /** Returns a `probe` that connects only where the node's list is not enough. A failure is always that of a connection. */
-export const withQuietPorts = ({ probe, link, intervalMs, clock }: QuietOptions): Prober['probe'] => {
+export const withQuietPorts = ({ probe, link, intervalMs, clock, isCalm }: QuietOptions): Prober['probe'] => {
   const accepted = new Map<CheckId, Accepted>();
-  const periodOf = createPeriods();
+  const periodOf = createPeriods(isCalm);
   /** The newest request to each node, which serves all its checks until `untilMs`. */
   const asked = new Map<NodeName, { untilMs: number; readonly answer: Promise<Sockets> }>();
 
@@ -67,7 +69,8 @@ export const withQuietPorts = ({ probe, link, intervalMs, clock }: QuietOptions)
     if (nodeLink?.state().state !== 'up') return [];
     const nowMs = clock.monotonic();
     const known = asked.get(node);
-    if (known !== undefined && nowMs < known.untilMs) return known.answer;
+    const calmMs = isCalm?.(node) ? CALM_INTERVAL_MS - intervalMs : 0;
+    if (known !== undefined && nowMs < known.untilMs + calmMs) return known.answer;
     const options = { timeoutMs: TIMEOUT_MS, signal, isShared: true };
     const answer = shellOn(nodeLink, options)
       .parts(LISTENERS_PARTS)

@@ -87,6 +87,8 @@ export const hostCollector = defineCollector({
   sees: { subject: 'disks and memory', hides: 'faults' },
   // Disks and memory change slowly, and this collector costs the node more than a snapshot of its units.
   everyMs: 12_000,
+  maySlowDown: () => true,
+  changesRarely: true,
   dueAt: ['reload'],
   // The system state changes when the first unit fails and when the last one is fixed. This answer names those units.
   isDue: (now, before) => now.systemState !== before?.systemState,

@@ -110,6 +110,10 @@ export type Collector<Name extends string = string, State = unknown, Answer = un
   readonly sees?: Pick<BlindSpot, 'subject' | 'hides'>;
   /** The polling interval of the console, ms. */
   readonly everyMs?: number;
+  /** While this holds and the node is calm, the collector runs only every `CALM_INTERVAL_MS`. */
+  maySlowDown?(state: State): boolean;
+  /** Doubles that interval. One answer must then be enough to report a fault. */
+  readonly changesRarely?: boolean;
   readonly dueAt?: readonly Trigger[];
   /** Whether a new snapshot makes the collector run at once. */
   readonly isDue?: (now: NodeUnits, before: NodeUnits | undefined, context: CollectorContext) => boolean;

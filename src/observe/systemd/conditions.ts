@@ -73,6 +73,7 @@ export const conditionsCollector = defineCollector({
   sees: { subject: 'start conditions' },
   // No signal reports that a condition is met again, such as by a file that now exists.
   everyMs: 10_000,
+  maySlowDown: () => true,
   dueAt: ['plan', 'send'],
   isNeededBy: ({ verb }) => verbs[verb].needsHealth === true,
   isDue: (now, before, { topology }) =>

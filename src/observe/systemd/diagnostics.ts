@@ -179,6 +179,7 @@ export const diagnosticsCollector = defineCollector({
   sees: { subject: 'ports and limits' },
   // Each run decides whether to ask. While all is well, no command is sent.
   everyMs: 4000,
+  maySlowDown: () => true,
   dueAt: ['fault'],
   isDue: (now, before) => now.units.some(isFailing) && before?.units.some(isFailing) !== true,
   // The answer can change the cause, so these commands go first.

@@ -143,6 +143,8 @@ const roundTripIn = (lines: readonly string[]): Pick<ProcessStats, 'roundTripMs'
 const pathOf = ({ host, port }: Endpoint): string => `${host}/${port}`;
 
 type State = {
+  /** The kernel has repeated a SYN packet since the run before. */
+  hasRetried?: boolean;
   /** The `HOST/PORT` of the connections that were waiting in the last run. */
   waiting: Lines;
   /** The endpoints that the node tries itself, by `HOST/PORT`, and when a program last waited for each. */
@@ -219,6 +221,7 @@ export const processStatsCollector = defineCollector({
   sees: { subject: 'processes and connections', hides: 'faults' },
   // systemd does not report that a signal has stopped a process, and a program waits for a connection only for seconds.
   everyMs: 4000,
+  maySlowDown: ({ waiting, suspects, hasRetried }) => !hasRetried && waiting.length + suspects.size === 0,
   isSignOfLife: true,
   isDue: (_, before) => before === undefined,
   limits: { timeoutMs: TIMEOUT_MS },
@@ -238,7 +241,8 @@ export const processStatsCollector = defineCollector({
     if (listed !== undefined && !isAddressSought && nowMs - listed.atMs < SOCKETS_MS) {
       const { status, parts, ran } = await shell.parts({ processes: asked.processes }, { isShared: true });
       if (status !== 'complete') return undefined;
-      if (ran.durationMs < ROUND_TRIP_STEP_MS && retriesIn(parts.processes) === listed.retries)
+      state.hasRetried = retriesIn(parts.processes) !== listed.retries;
+      if (ran.durationMs < ROUND_TRIP_STEP_MS && !state.hasRetried)
         return {
           processes: processFaults(shell, parts.processes, mains),
           addresses: listed.addresses,

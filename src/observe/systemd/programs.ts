@@ -110,6 +110,7 @@ export const programsCollector = defineCollector({
   name: 'programs',
   sees: { subject: 'containers and managed programs', hides: 'faults' },
   everyMs: 10_000,
+  maySlowDown: () => true,
   isDue: (_, before) => before === undefined,
   keepsState: true,
   /** The logs by the run of their manager's unit, and podman's by the boot. */

@@ -58,6 +58,7 @@ export const queuesCollector = defineCollector({
   name: 'queues',
   sees: { subject: 'accept queues', hides: 'faults' },
   everyMs: 5000,
+  maySlowDown: (since) => since.size === 0,
   limits: { isShared: true },
   keepsState: true,
   /** By socket: since when its queue has never been seen empty. */
@@ -140,6 +141,7 @@ export const waitsCollector = defineCollector({
   sees: { subject: 'the connections of units' },
   // While all is well, no command is sent.
   everyMs: 3000,
+  maySlowDown: () => true,
   dueAt: ['fault'],
   limits: { maxBytes: 2 * 1024 ** 2 },
   newState: () => new Map<string, string | undefined>(),

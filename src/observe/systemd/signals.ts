@@ -21,7 +21,7 @@ const PACE_MS = 100;
 /** Timeout from the start of the bridge until the subscription is confirmed. */
 const HANDSHAKE_MS = 10_000;
 /** A bridge that has died may keep its pipes open, so it is pinged this often, and must answer within PONG_MS. */
-const PING_MS = 4000;
+const PING_MS = 15_000;
 const PONG_MS = 8000;
 /** Changes come in bursts; one snapshot covers all of them. */
 const SNAPSHOT_AFTER_MS = 400;
@@ -69,7 +69,7 @@ const readBus = ({ command, live, fail }: FeedSession, options: BusOptions): (()
   let snapshotTimer: NodeJS.Timeout | undefined;
   let paceTimer: NodeJS.Timeout | undefined;
   let drainedMs = Number.NEGATIVE_INFINITY;
-  let bytesRead = 0;
+  let pace = { untilMs: 0, bytes: 0 };
   let isLive = false;
   let signalledMs = Number.POSITIVE_INFINITY;
   let pingTimer: NodeJS.Timeout | undefined;
@@ -112,11 +112,6 @@ const readBus = ({ command, live, fail }: FeedSession, options: BusOptions): (()
       options.takeSnapshot(node);
     }, SNAPSHOT_AFTER_MS);
   };
-  const resumeReading = (): void => {
-    paceTimer = undefined;
-    bytesRead = 0;
-    command.stdout.resume();
-  };
 
   const client = new BusClient({
     write: (bytes) => command.stdin.write(bytes),
@@ -149,9 +144,13 @@ const readBus = ({ command, live, fail }: FeedSession, options: BusOptions): (()
       return;
     }
     awaitData();
-    bytesRead += chunk.length;
-    paceTimer ??= setTimeout(resumeReading, PACE_MS);
-    if (bytesRead >= BYTES_PER_PACE) command.stdout.pause();
+    const nowMs = clock.monotonic();
+    if (nowMs >= pace.untilMs) pace = { untilMs: nowMs + PACE_MS, bytes: 0 };
+    pace.bytes += chunk.length;
+    if (pace.bytes < BYTES_PER_PACE) return;
+    command.stdout.pause();
+    clearTimeout(paceTimer);
+    paceTimer = setTimeout(() => command.stdout.resume(), Math.ceil(pace.untilMs - nowMs));
   };
   // Data that arrived while this process slept is read before the timeout counts.
   handshake = setTimeout(() => setImmediate(() => isLive || giveUp()), HANDSHAKE_MS);

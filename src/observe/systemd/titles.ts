@@ -104,6 +104,7 @@ export const titlesCollector = defineCollector({
   sees: { subject: 'roles and lock waits', hides: 'faults' },
   // Most runs send no command.
   everyMs: ALERT_MS,
+  maySlowDown: ({ matchedSince }) => matchedSince.size === 0,
   isDue: (_, before) => before === undefined,
   keepsState: true,
   newState: (): State => ({ matchedSince: new Map(), readings: [], invocations: '', dueMs: 0 }),

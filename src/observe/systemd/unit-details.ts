@@ -133,14 +133,17 @@ export const createUnitDetails = (clock: Pick<Clock, 'monotonic'>) => {
     /** Returns the snapshot with the details that are known. */
     addTo: (snapshot: NodeUnits, unhealthy: readonly UnitName[]): NodeUnits => ({
       ...snapshot,
-      units: snapshot.units.map((facts) => {
-        const { memory, failedCommand } = cache.get(stateOf(facts)) ?? {};
-        return {
-          ...facts,
-          ...(memory && needsMemory(facts, unhealthy) && { memory }),
-          ...(failedCommand && hasOtherCommandFailed(facts) && { failedCommand }),
-        };
-      }),
+      units:
+        cache.size === 0
+          ? snapshot.units
+          : snapshot.units.map((facts) => {
+              const { memory, failedCommand } = cache.get(stateOf(facts)) ?? {};
+              return {
+                ...facts,
+                ...(memory && needsMemory(facts, unhealthy) && { memory }),
+                ...(failedCommand && hasOtherCommandFailed(facts) && { failedCommand }),
+              };
+            }),
     }),
   };
 };

@@ -24,7 +24,7 @@ import { StoryLines } from './story.tsx';
 import { LABEL_COLUMNS, summaryOf } from './summary.ts';
 
 const Time = () =>
-  useDerived(timeOf, 'live').map(([text, tone]) => (
+  useDerived(timeOf).map(([text, tone]) => (
     <Cell key={text.replace(/\d/gu, '')} tone={tone}>
       {text}
     </Cell>

@@ -9,7 +9,7 @@ const LINE = { unit: 'iam.service', priority: 6, from: 'unit', text: 'ready', at
 
 it.each<[string, Situation, AppEvent, boolean]>([
   ['a second of a healthy cluster', 'healthy', tick(1000), true],
-  ['five seconds of it', 'healthy', tick(5000), false],
+  ['ten seconds of it', 'healthy', tick(10_000), false],
   ['a second of an outage', 'quorum-lost', tick(1000), false],
   ['a key', 'healthy', { kind: 'command', command: 'move-down' }, false],
   [

@@ -52,7 +52,7 @@ it('draws a broken header again as soon as it works', () => {
   expect(text()).toContain('chainfire');
   expect(takeDrawErrors()).toMatchObject([{ where: 'header' }]);
   isBroken = false;
-  store.dispatch({ kind: 'tick', nowMs: NOW_MS + 5000 });
+  store.dispatch({ kind: 'tick', nowMs: NOW_MS + 10_000 });
   expect(text()).not.toContain('could not be drawn');
 });
 

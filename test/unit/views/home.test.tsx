@@ -103,6 +103,8 @@ describe('a healthy cluster', () => {
   ])('is still at %i×%i while latencies change', (columns, rows) => {
     const store = sampleStore('healthy');
     const screen = mount(store, columns, rows);
+    // The last of these polls is at a full ten seconds, when the screen is drawn.
+    store.dispatch({ kind: 'tick', nowMs: NOW_MS + 3000 });
     poll(store, undefined, 3);
     const before = belowTitle(screen.text());
     poll(store, undefined, 17);

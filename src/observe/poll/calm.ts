@@ -1,0 +1,26 @@
+/**
+ * Tracks which nodes are calm. A calm node is asked its secondary questions only every `CALM_INTERVAL_MS`, while the main
+ * check of each instance keeps its interval. Any sign of a change wakes the node, and it is asked at full speed again.
+ */
+import type { Clock } from '../../lib/clock.ts';
+import type { NodeName } from '../../model/inventory.ts';
+
+/** How long a node stays awake after the start, and after the last sign of a change. */
+const AWAKE_MS = 30_000;
+
+export type Calm = ReturnType<typeof createCalm>;
+
+/** `onWoken` is called when a calm node wakes. Its secondary questions are then overdue. */
+export const createCalm = (clock: Clock, onWoken: (node: NodeName) => void) => {
+  const startMs = clock.monotonic();
+  const wokenMs = new Map<NodeName, number>();
+  const isCalm = (node: NodeName): boolean => clock.monotonic() - (wokenMs.get(node) ?? startMs) >= AWAKE_MS;
+  return {
+    isCalm,
+    wake: (node: NodeName): void => {
+      const wasCalm = isCalm(node);
+      wokenMs.set(node, clock.monotonic());
+      if (wasCalm) onWoken(node);
+    },
+  };
+};
