@@ -18,6 +18,8 @@ export const serveActivities = (app: App): (() => void) => {
   const { store } = app;
   const readers = new Map<NodeName, AbortController>();
   const answers = new Map<NodeName, NodeActivity | string>();
+  const publish = (): void => store.dispatch({ kind: 'loaded', data: { activities: new Map(answers) } });
+
   const read = async (node: NodeName, signal: AbortSignal): Promise<void> => {
     let counters: Counters | undefined;
     for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; pauseMs = PAUSE_MS) {
@@ -28,7 +30,7 @@ export const serveActivities = (app: App): (() => void) => {
       if (signal.aborted) return;
       counters = typeof answer === 'string' ? undefined : answer.counters;
       answers.set(node, typeof answer === 'string' ? answer : answer.activity);
-      if (!store.getState().held) store.dispatch({ kind: 'loaded', data: { activities: new Map(answers) } });
+      if (!store.getState().held) publish();
       await pause(pauseMs, signal);
     }
   };
@@ -38,7 +40,7 @@ export const serveActivities = (app: App): (() => void) => {
       reader.abort();
       readers.delete(node);
       answers.delete(node);
-      queueMicrotask(() => store.dispatch({ kind: 'loaded', data: { activities: new Map(answers) } }));
+      queueMicrotask(publish);
     }
     for (const node of nodes.filter((one) => !readers.has(one))) {
       const reader = new AbortController();

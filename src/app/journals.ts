@@ -27,21 +27,13 @@ const isReady = ({ links, units }: ClusterFacts, node: NodeName): boolean =>
 const nodeOf = ({ subject }: ClusterEvent): NodeName | undefined =>
   subject.kind === 'instance' ? subject.node : subject.kind === 'node' ? subject.name : undefined;
 
-export type Journals = {
-  /** Asks the nodes that are connected now; resolves when the past of each is read, or was given up. */
-  readonly read: () => Promise<void>;
-  readonly close: () => void;
-};
+export type Journals = ReturnType<typeof createJournals>;
 
 /**
  * Reads no journal until the operator wants to know. From then on the past of each node is read once, when it is connected. Its
  * sudo log is read at each `read`, and again whenever the node has a new event while the events view is open.
  */
-export const createJournals = ({
-  store,
-  config,
-  collect,
-}: Pick<App, 'store' | 'config' | 'collect'>): Journals => {
+export const createJournals = ({ store, config, collect }: Pick<App, 'store' | 'config' | 'collect'>) => {
   const pastReads = new Map<NodeName, Promise<void>>();
   const pastEvents = new Map<NodeName, readonly JournalEvent[]>();
   const unread: NodeName[] = [];
@@ -96,6 +88,7 @@ export const createJournals = ({
     if (pastReads.size > known) void Promise.all(pastReads.values()).then(reportUnread);
   };
 
+  /** Asks the nodes that are connected now; resolves when the past of each is read, or was given up. */
   const read = async (): Promise<void> => {
     isWanted = true;
     readReady(() => true);

@@ -24,15 +24,6 @@ export type RecentOptions = {
   readonly collect: Collect;
 };
 
-export type Recent = {
-  /**
-   * Returns what the audit file contains. `onEvent` gets the complete list again each time a node adds something, until
-   * the next call.
-   */
-  readonly of: (plans: readonly Plan[], onEvent: (recent: readonly string[]) => void) => readonly string[];
-  readonly close: () => void;
-};
-
 /** The audit file is read only now and then, so actions that were just sent from here are taken from the state. */
 export const sentCommands = ({ rollouts }: AppState) =>
   actionsOf(rollouts).map(({ plan, startedAtMs }) => ({
@@ -41,7 +32,7 @@ export const sentCommands = ({ rollouts }: AppState) =>
     commands: plan.commands,
   }));
 
-export const createRecent = (options: RecentOptions): Recent => {
+export const createRecent = (options: RecentOptions) => {
   const { clock, self, state } = options;
   /** The plans whose answers are still wanted. */
   let shown: readonly Plan[] | undefined;
@@ -55,7 +46,11 @@ export const createRecent = (options: RecentOptions): Recent => {
   };
 
   return {
-    of: (plans, onEvent) => {
+    /**
+     * Returns what the audit file contains. `onEvent` gets the complete list again each time a node adds something, until
+     * the next call.
+     */
+    of: (plans: readonly Plan[], onEvent: (recent: readonly string[]) => void): readonly string[] => {
       shown = plans;
       const acts: SudoAct[] = [];
       const nodes = [...new Set(plans.map(({ target }) => target.node))].slice(0, MAX_NODES);

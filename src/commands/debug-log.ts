@@ -19,8 +19,6 @@ const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_WRONLY } = constants;
 const MAX_BYTES = 10 * 1024 ** 2;
 const LINE_CHARS = 4000;
 
-type DebugLog = { readonly write: (note: DebugNote) => void; readonly close: () => void };
-
 type Options = {
   readonly file: string;
   /** Wall time, ms. */
@@ -43,7 +41,7 @@ const openOwn = (file: string): { readonly handle: number; readonly size: number
 };
 
 /** Writes at once, so that the last lines before a crash are kept. Throws if the file cannot be written. */
-const openDebugLog = ({ file, now, maxBytes = MAX_BYTES }: Options): DebugLog => {
+const openDebugLog = ({ file, now, maxBytes = MAX_BYTES }: Options) => {
   let open: ReturnType<typeof openOwn> | undefined = openOwn(file);
   const close = (): void => {
     if (open !== undefined) closeSync(open.handle);
@@ -85,7 +83,7 @@ export const withDebugLog = async (
   start: { readonly command: string; readonly version: string },
   run: () => Promise<number>,
 ): Promise<number> => {
-  let log: DebugLog;
+  let log: ReturnType<typeof openDebugLog>;
   try {
     log = openDebugLog(options);
   } catch (error) {

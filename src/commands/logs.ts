@@ -225,18 +225,18 @@ const takeSnapshots = async (
   { clock, stopped }: CommandContext,
 ): Promise<Snapshots> => {
   const timeoutMs = loginMs(parts.length);
-  const snapshots = parts.map(
-    async ({ node, units }): Promise<readonly (readonly [NodeName, NodeUnits])[]> => {
-      const link = links.link(node);
-      const take = async () => link && takeSnapshot(link, units, { clock, timeoutMs, signal: stopped });
-      const first = await take();
-      // The time of a slow login would pass for a wrong clock, and put the node's lines out of order.
-      const isLate = first?.ok && clock.now() - first.snapshot.atMs > LATE_MS;
-      const seen = isLate ? await take() : first;
-      return seen?.ok ? [[node, seen.snapshot]] : [];
-    },
-  );
-  return new Map((await Promise.all(snapshots)).flat());
+  const snapshots = new Map<NodeName, NodeUnits>();
+  const takeOn = async ({ node, units }: LogPart): Promise<void> => {
+    const link = links.link(node);
+    const take = async () => link && takeSnapshot(link, units, { clock, timeoutMs, signal: stopped });
+    const first = await take();
+    // The time of a slow login would pass for a wrong clock, and put the node's lines out of order.
+    const isLate = first?.ok && clock.now() - first.snapshot.atMs > LATE_MS;
+    const seen = isLate ? await take() : first;
+    if (seen?.ok) snapshots.set(node, seen.snapshot);
+  };
+  await Promise.all(parts.map(takeOn));
+  return snapshots;
 };
 
 const complain = (

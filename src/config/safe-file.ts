@@ -133,15 +133,7 @@ type Wanted = {
 };
 
 /** `file` is a path as it is written, and `at` its place in the configuration. */
-export type NamedFiles = {
-  readonly report: Report;
-  /** The text of the file; undefined after a problem was reported. */
-  readonly read: (file: string, at: readonly string[], wanted: Wanted) => string | undefined;
-  /** The absolute path of a program, which need not exist yet. */
-  readonly program: (file: string, at: readonly string[]) => string;
-  /** The absolute paths of all files that were to be read so far. */
-  readonly paths: readonly string[];
-};
+export type NamedFiles = ReturnType<typeof namedFiles>;
 
 /** Accounts of people begin here (UID_MIN of login.defs). */
 const FIRST_PERSON = 1000;
@@ -157,14 +149,16 @@ const COPY_IT = 'if you trust it, copy it to a folder of your own';
  * Reads the files that a configuration names. All must be as safe from other accounts as the configuration itself, which
  * has these `owners`. `locate` resolves a path.
  */
-export const namedFiles = (locate: (path: string) => string, owners: Owners, report: Report): NamedFiles => {
+export const namedFiles = (locate: (path: string) => string, owners: Owners, report: Report) => {
   const paths: string[] = [];
   const refuse = (file: string, at: readonly string[], { fault, remedy = COPY_IT }: Unsafe): void =>
     report(at, `"${file}" is not used: ${fault}`, remedy);
   return {
     report,
+    /** The absolute paths of all files that were to be read so far. */
     paths,
-    read: (file, at, { remedy, maxKib, isSecret, isOfService }) => {
+    /** The text of the file; undefined after a problem was reported. */
+    read: (file: string, at: readonly string[], { remedy, maxKib, isSecret, isOfService }: Wanted) => {
       const path = locate(file);
       paths.push(path);
       const read = readSafeText(path, isOfService ? withServices(owners) : owners, maxKib);
@@ -175,7 +169,8 @@ export const namedFiles = (locate: (path: string) => string, owners: Owners, rep
       else return read.text;
       return undefined;
     },
-    program: (file, at) => {
+    /** The absolute path of a program, which need not exist yet. */
+    program: (file: string, at: readonly string[]): string => {
       const path = locate(file);
       const way = checkPath(path, owners);
       if ('fault' in way) refuse(file, at, way);

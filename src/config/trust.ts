@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { tryRead } from '../lib/try-read.ts';
 import { kindOf } from '../model/checks/kinds.ts';
 import { remoteCommand } from '../model/text/shell-quote.ts';
 import type { CheckSpec, Service, Topology } from '../model/topology.ts';
@@ -27,11 +28,8 @@ const sha256 = (text: string | Buffer): string => createHash('sha256').update(te
 
 /** The digest of a script or a binary; undefined if it is no file that can be read. */
 export const programDigest = (path: string): string | undefined => {
-  try {
-    return statSync(path).isFile() ? sha256(readFileSync(path)) : undefined;
-  } catch {
-    return undefined;
-  }
+  const read = tryRead(() => (statSync(path).isFile() ? sha256(readFileSync(path)) : undefined));
+  return read.ok ? read.value : undefined;
 };
 
 /** A line may be any command of the service. Those of the files that come with plasmatop only ask. */

@@ -6,7 +6,7 @@
 import type { ClusterHealth, InstanceState, LevelState, NodeState, ServiceState } from '../model/cluster.ts';
 import { share, shareMap } from '../model/share.ts';
 import { type Placement, placesOf } from '../model/topology/placements.ts';
-import type { Service, ServiceName, Topology } from '../model/topology.ts';
+import type { ServiceName, Topology } from '../model/topology.ts';
 import type { JudgeInput, NodeContext } from './health/judge-input.ts';
 import type { JudgedInstance } from './health/judge-instance.ts';
 import { judgeInstanceUnits } from './health/judge-instance.ts';
@@ -53,13 +53,6 @@ const toState = (instance: JudgedInstance, { previous, nowMs }: JudgeInput): Ins
   });
 };
 
-/** The states of the services that run on at least one node; the others do not affect the cluster's verdict. */
-const deployedServices = (
-  services: readonly Service[],
-  states: ReadonlyMap<ServiceName, ServiceState>,
-): readonly ServiceState[] =>
-  services.flatMap(({ name }) => states.get(name) ?? []).filter(({ instances }) => instances.length > 0);
-
 /** A level is a layer of the topology, such as storage. Its verdict is the worst among its services. */
 const judgeLevels = (
   topology: Topology,
@@ -67,10 +60,14 @@ const judgeLevels = (
 ): readonly LevelState[] =>
   topology.levels.map((level) => {
     const services = topology.services.filter((service) => service.level === level.number);
+    // A service that runs on no node does not affect the verdict.
+    const deployed = services
+      .flatMap(({ name }) => states.get(name) ?? [])
+      .filter(({ instances }) => instances.length > 0);
     return {
       number: level.number,
       title: level.title,
-      verdict: worst(deployedServices(services, states).map(({ verdict }) => verdict)),
+      verdict: worst(deployed.map(({ verdict }) => verdict)),
       services: services.map((service) => service.name),
     };
   });

@@ -6,7 +6,7 @@
 
 import { targetPhrase, unitLabel } from '../model/actions/action-name.ts';
 import type { Cluster, InstanceState, QuorumState } from '../model/cluster.ts';
-import { type Finding, instanceSubject } from '../model/finding.ts';
+import { type Finding, instanceSubject, subjectNode } from '../model/finding.ts';
 import type { ClusterNode, NodeName } from '../model/inventory.ts';
 import { explainedBy, instancesAmong, membersOf, nodeByName, sshFailureOf } from '../model/lookup.ts';
 import type { NodeUnits, SshFailure } from '../model/observation.ts';
@@ -67,15 +67,11 @@ const startsOn = (
   const topology = topologyOn(cluster.topology, node);
   const up = reruns.flatMap((one) => proposedUnit(cluster, one) ?? []);
   const { starts } = deadUnits(topology, node, withUp(snapshot, up), facts.conditions.get(node.name));
-  const singles = causes
-    .filter((cause) => detectorOf(cause).start !== undefined)
-    .flatMap((cause) =>
-      cause.subjects.flatMap((subject) =>
-        'node' in subject && subject.node === node.name
-          ? (detectorOf(cause).start?.(cause, cluster, subject) ?? [])
-          : [],
-      ),
-    );
+  const singles = causes.flatMap((cause) =>
+    cause.subjects
+      .filter((subject) => subjectNode(subject) === node.name)
+      .flatMap((subject) => detectorOf(cause).start?.(cause, cluster, subject) ?? []),
+  );
   const alone = singles.map((one) => proposedUnit(cluster, one));
   const brings = instancesWith(cluster, node.name, starts);
   // A replica may have to wait for its primary, which in turn may need the other units of this node.

@@ -6,6 +6,7 @@
 import type { CapabilityStatus, ClusterHealth } from '../model/cluster.ts';
 import type { Finding, Priority } from '../model/finding.ts';
 import { causesOf, PRIORITIES } from '../model/finding.ts';
+import { sortByScores } from '../model/sort-by-scores.ts';
 import { closure, isSystemOrJob, needsOf, serviceByName } from '../model/topology/graph.ts';
 import type { ServiceName, Topology } from '../model/topology.ts';
 import { detectorOf } from './detectors/list.ts';
@@ -90,7 +91,4 @@ const sortKey = (finding: Finding, cluster: ClusterHealth): readonly number[] =>
 
 /** The findings, the most important first. Equal ones keep their order. */
 export const rank = (findings: readonly Finding[], cluster: ClusterHealth): readonly Finding[] =>
-  findings
-    .map((finding) => ({ finding, key: sortKey(finding, cluster) }))
-    .toSorted((a, b) => a.key.map((part, at) => part - (b.key[at] ?? 0)).find((by) => by !== 0) ?? 0)
-    .map(({ finding }) => finding);
+  sortByScores(findings, (finding) => sortKey(finding, cluster).map((part) => -part));

@@ -6,12 +6,12 @@
 import { isIP } from 'node:net';
 import * as z from 'zod';
 import { lineSchema, listenSchema, portSchema } from '../config/topology/fields.ts';
-import { isUnitName } from '../config/topology/names.ts';
 import { managerByDropIns } from '../model/managers.ts';
 import type { ManagerName } from '../model/observation.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 import { killedAfter, remoteCommand } from '../model/text/shell-quote.ts';
 import { userUnit } from '../model/topology/service-units.ts';
+import { isUnitName } from '../model/topology/unit-name.ts';
 import { marker, parseParts, partsLine } from '../observe/systemd/parts.ts';
 import { blocksIn, type Properties, pairsIn } from '../observe/systemd/properties.ts';
 import { type HostPort, parseSocketTable, type SocketRow } from '../observe/systemd/sockets.ts';

@@ -76,14 +76,8 @@ const createQuietDetector = (store: StateStore, drawn: () => Promise<void>) => {
   };
 };
 
-export const createKeyboard = ({
-  store,
-  stdin,
-  stdout,
-  drawn,
-  hasCodes,
-  acksKeys,
-}: KeyboardOptions): Keyboard => {
+export const createKeyboard = (options: KeyboardOptions): Keyboard => {
+  const { store, stdin, stdout, drawn, hasCodes, acksKeys } = options;
   let stop: (() => void) | undefined;
   const listen = (): (() => void) => {
     const decoder = createDecoder();

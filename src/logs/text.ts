@@ -1,5 +1,6 @@
 /** Formats log rows as plain lines for the screen, a file, a pager or a pipe. */
 
+import { parseJson } from '../model/json.ts';
 import type { LogLine } from '../model/observation.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 import { levelOf } from './error-line.ts';
@@ -16,13 +17,7 @@ const HIDDEN_FIELD = /^(?:@?timestamp|time|ts|t|level(?:_?name)?|lvl|severity)$/
 const readableTexts = new WeakMap<LogLine, string>();
 
 /** Empty unless the text is one whole object in JSON. */
-const fieldsOf = (text: string): readonly [string, unknown][] => {
-  try {
-    return Object.entries(JSON.parse(text));
-  } catch {
-    return [];
-  }
-};
+const fieldsOf = (text: string): readonly [string, unknown][] => Object.entries(parseJson(text) ?? {});
 
 const fromJson = (text: string): string => {
   const fields = fieldsOf(text);

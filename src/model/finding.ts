@@ -13,13 +13,12 @@ import type { ServiceName } from './topology.ts';
 /** What can be at fault: an instance, a first-boot step, a node, or a service as a whole. */
 export type Subject = ActionTarget | { readonly kind: 'service'; readonly service: ServiceName };
 
-export const instanceSubject = (instance: {
-  readonly service: ServiceName;
-  readonly node: NodeName;
-}): Extract<Subject, { readonly kind: 'instance' }> => ({
+type InstanceSubject = Extract<Subject, { readonly kind: 'instance' }>;
+
+export const instanceSubject = ({ service, node }: Omit<InstanceSubject, 'kind'>): InstanceSubject => ({
   kind: 'instance',
-  service: instance.service,
-  node: instance.node,
+  service,
+  node,
 });
 
 export const stepSubject = (step: { readonly name: string }, node: NodeName): ActionTarget => ({

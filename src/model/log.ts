@@ -49,4 +49,3 @@ const repeatingErrorSchema = logLineSchema
 export type RepeatingError = Shape<typeof repeatingErrorSchema>;
 
 export const logErrorsSchema = z.object({ errors: z.array(repeatingErrorSchema) });
-export type LogErrors = Shape<typeof logErrorsSchema>;

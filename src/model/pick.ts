@@ -1,4 +1,4 @@
-/** Copies some fields of an object. */
+/** Copies some fields of an object, and compares and groups the items of a list. */
 
 /** Public JSON is made with it, so that a new field of an internal type does not get there. */
 export const pick = <Of extends object, Name extends keyof Of>(from: Of, ...names: Name[]): Pick<Of, Name> =>
@@ -7,3 +7,10 @@ export const pick = <Of extends object, Name extends keyof Of>(from: Of, ...name
 /** The value that all items have; undefined if they differ. */
 export const unanimous = <T>([first, ...others]: readonly T[]): T | undefined =>
   others.every((one) => one === first) ? first : undefined;
+
+/** A group has at least one item. */
+export type Group<T> = readonly [T, ...T[]];
+
+/** The items that have the same key, in the order in which the keys first appear. */
+export const groupsOf = <T>(items: Iterable<T>, keyOf: (item: T, index: number) => unknown): Group<T>[] =>
+  [...Map.groupBy(items, keyOf).values()] as [T, ...T[]][];

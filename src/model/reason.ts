@@ -70,13 +70,11 @@ export type CheckReason =
   /** The check passes, but its answer lacks this field. */
   | { readonly kind: 'no-field'; readonly field: string }
   /**
-   * The check has failed `failures` times, and counts as down after `needed`. `after` is its result before these
-   * failures; `refusal` means that the service answered with a server error.
+   * The check has failed, but not often enough to count as down. `after` is its result before these failures; `refusal`
+   * means that the service answered with a server error.
    */
   | {
       readonly kind: 'failing';
-      readonly failures: number;
-      readonly needed: number;
       readonly after: 'nothing' | 'wrong-answer' | 'refusal';
       readonly because: Reason | undefined;
     }

@@ -1,12 +1,8 @@
 /** What a row, a page or a cause refers to, and how to read the ids that name it. */
-import type { ActionTarget } from './action.ts';
+import type { Subject } from './finding.ts';
 import type { NodeName } from './inventory.ts';
-import type { ServiceName } from './topology.ts';
 
-export type ResourceRef =
-  | ActionTarget
-  | { readonly kind: 'service'; readonly service: ServiceName }
-  | { readonly kind: 'level'; readonly level: number };
+export type ResourceRef = Subject | { readonly kind: 'level'; readonly level: number };
 
 /** Splits an id such as `chainfire@node02` (a service or a step); without an @ the whole id is the name. */
 export const partsOf = (id: string): { readonly name: string; readonly node: NodeName } => {

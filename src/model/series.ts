@@ -1,7 +1,5 @@
 /** A fault that comes again and again. */
-import type { Recurrence, Subject } from './finding.ts';
-import type { NodeName } from './inventory.ts';
-import type { ServiceName } from './topology.ts';
+import type { Finding, Recurrence } from './finding.ts';
 
 /** Twice may be chance, or an operator who tries something. */
 export const EPISODES_TO_RECUR = 3;
@@ -29,17 +27,11 @@ export const quietMsOf = (everyMs: number | undefined): number =>
   everyMs === undefined ? USUAL_QUIET_MS : Math.max(LEAST_QUIET_MS, 2 * everyMs);
 
 /** What is remembered of a cause, to know it when it comes again. Times by our clock, ms. */
-export type FaultSeries = Recurrence & {
-  /** The kind of its cause. */
-  readonly kind: string;
-  readonly subjects: readonly Subject[];
-  readonly nodes: readonly NodeName[];
-  readonly services: readonly ServiceName[];
-  /** The text of its cause's reason. */
-  readonly why: string;
-  /** When it was seen to work again; absent during an episode. */
-  readonly endedMs?: number;
-};
+export type FaultSeries = Recurrence &
+  Pick<Finding, 'kind' | 'subjects' | 'nodes' | 'services' | 'why'> & {
+    /** When it was seen to work again; absent during an episode. */
+    readonly endedMs?: number;
+  };
 
 /** The series has ended: the fault has stayed away for long enough, or has become permanent. */
 export const hasEnded = (series: FaultSeries, nowMs: number): boolean => {

@@ -2,9 +2,6 @@
 import { createProber } from './checks/prober.ts';
 import { createLinks } from './ssh/control.ts';
 
-export type Network = {
-  readonly createLinks: typeof createLinks;
-  readonly createProber: typeof createProber;
-};
+export const systemNetwork = { createLinks, createProber } as const;
 
-export const systemNetwork: Network = { createLinks, createProber };
+export type Network = typeof systemNetwork;

@@ -2,10 +2,9 @@
 
 import type { RolloutPlan } from '../model/rollout.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
-import type { Effect } from './effects.ts';
 import { maintenanceRequest } from './maintenance.ts';
 import { type Change, withEffect, withTerminalLent, withUi } from './outcome.ts';
-import type { AppState, Dialog, PlainDialog, Ui, Why } from './state.ts';
+import type { AppState, Dialog, Ui, Why } from './state.ts';
 
 const TYPED_MAX = 80;
 const REASON_MAX = 200;
@@ -21,13 +20,9 @@ export const awaitedInput = (dialog: Dialog): 'reason' | 'typed' | 'yes' => {
   return plan?.typed === undefined || plan.refusals.length > 0 ? 'yes' : 'typed';
 };
 
-/** True for a dialog without a plan: it asks only for a yes. */
-export const isPlain = (dialog: Dialog): dialog is PlainDialog =>
-  dialog.kind === 'shell' || dialog.kind === 'steer' || dialog.kind === 'maintenance';
-
 /** The plan that a yes would run; undefined for a dialog without one. */
 export const planOf = (dialog: Dialog): RolloutPlan | undefined =>
-  isPlain(dialog) ? undefined : dialog.plan;
+  dialog.kind === 'confirm' ? dialog.plan : undefined;
 
 /** True if the plan in the dialog is refused, so that there is nothing to confirm. */
 export const isRefused = ({ ui: { dialog } }: AppState): boolean =>
@@ -52,7 +47,7 @@ export const replanned = (
   { of, plan }: { readonly of: RolloutPlan; readonly plan: RolloutPlan },
 ): Dialog | undefined => {
   const { dialog } = state.ui;
-  if (dialog === undefined || isPlain(dialog) || dialog.plan !== of) return dialog;
+  if (dialog?.kind !== 'confirm' || dialog.plan !== of) return dialog;
   const { why: _why, ...rest } = dialog;
   const isPossible = plan.refusals.length === 0;
   return {
@@ -82,7 +77,7 @@ export const editDialog = (dialog: Dialog, edit: (text: string) => string): Dial
     const text = edit(dialog.why.text).replace(UNSEEN, '');
     return { ...dialog, why: { text: [...text].slice(0, REASON_MAX).join(''), given: false } };
   }
-  if (isPlain(dialog) || awaitedInput(dialog) !== 'typed') return dialog;
+  if (dialog.kind !== 'confirm' || awaitedInput(dialog) !== 'typed') return dialog;
   return { ...dialog, typed: [...edit(dialog.typed)].slice(0, TYPED_MAX).join('') };
 };
 
@@ -92,13 +87,11 @@ export const withDialog = (state: AppState, dialog?: Dialog): AppState => withUi
 /** Turns the pages of a long dialog. */
 export const turnDialog = (state: AppState, by: 1 | -1): AppState => {
   const { dialog } = state.ui;
-  return dialog === undefined || isPlain(dialog)
-    ? state
-    : withUi(state, { dialog: { ...dialog, page: (dialog.page ?? 0) + by } });
+  return dialog?.kind === 'confirm' ? withDialog(state, { ...dialog, page: (dialog.page ?? 0) + by }) : state;
 };
 
 export const toggleInFull = (dialog: Dialog | undefined): Dialog | undefined =>
-  dialog === undefined || isPlain(dialog) ? dialog : { ...dialog, isInFull: !dialog.isInFull, page: 0 };
+  dialog?.kind === 'confirm' ? { ...dialog, isInFull: !dialog.isInFull, page: 0 } : dialog;
 
 const reasonOf = ({ why }: Dialog): { readonly reason?: string } =>
   why === undefined ? {} : { reason: why.text };
@@ -108,10 +101,8 @@ export const giveReason = (state: AppState): Change => {
   const { dialog } = state.ui;
   // The key table already refuses this. The check is repeated here so that nothing can go on without a reason.
   if (dialog?.why === undefined || reasonGiven(state) !== true) return state;
-  if (dialog.kind === 'maintenance') {
-    const effect: Effect = { kind: 'maintenance', request: maintenanceRequest(dialog) };
-    return { state: withUi(state, { dialog: undefined }), effects: [effect] };
-  }
+  if (dialog.kind === 'maintenance')
+    return withEffect(withDialog(state), { kind: 'maintenance', request: maintenanceRequest(dialog) });
   const why: Why = { text: sanitiseLine(dialog.why.text, REASON_MAX), given: true };
   return withUi(state, { dialog: { ...dialog, why } });
 };
@@ -119,7 +110,7 @@ export const giveReason = (state: AppState): Change => {
 /** True once the confirmation has everything that it asks for, otherwise what is missing. */
 export const isAnswerable = ({ dialog, unreadable }: Pick<Ui, 'dialog' | 'unreadable'>): true | string => {
   if (dialog === undefined || awaitedInput(dialog) === 'reason') return 'nothing to confirm';
-  if (!isPlain(dialog)) {
+  if (dialog.kind === 'confirm') {
     const { plan, typed } = dialog;
     const [refusal] = plan.refusals;
     if (refusal !== undefined) return `refused: ${refusal}`;

@@ -113,3 +113,5 @@ export type AppEvent =
   | { readonly kind: 'refused'; readonly reason: string }
   /** Typed text for the open input or dialog, without control characters. */
   | { readonly kind: 'text'; readonly text: string };
+
+export type EventOf<Kind extends AppEvent['kind']> = Extract<AppEvent, { readonly kind: Kind }>;

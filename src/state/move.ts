@@ -4,7 +4,7 @@ import { sentenceList } from '../model/text/durations.ts';
 import { mainServices } from '../model/topology/graph.ts';
 import { holderRow } from './boot.ts';
 import { HOST_FIGURES, hostFigures, instanceFiguresOf, UNIT_FIGURES } from './figures.ts';
-import { firstOfLogs, scrollLogs } from './logs/reduce.ts';
+import { scrollLogs } from './logs/reduce.ts';
 import { type Outcome, withTop, withUi } from './outcome.ts';
 import { rowIds, selectedGroup, selectedRow, selectedUnit, treeRowsOf } from './rows.ts';
 import { follow, locate, parentOf } from './selection.ts';
@@ -30,7 +30,7 @@ export const move = (state: AppState, by: number): AppState => {
 /** Outside the tree and a boot, the cursor then stays on the first row, even when another row takes that place. */
 export const toFirst = (state: AppState): AppState => {
   const frame = topFrame(state.ui);
-  if (frame.view === 'logs') return firstOfLogs(state);
+  if (frame.view === 'logs') return scrollLogs(state, -Infinity);
   const ids = rowIds(state, frame);
   const top = withTop(state, { anchor: undefined, scroll: 0 });
   // Without an anchor, the cursor of the tree would go to the cause, and that of a boot to the holder.

@@ -53,20 +53,16 @@ const atBootProblem = (state: AppState, from: string | undefined): AppState | un
 const at = (state: AppState, id: string | undefined): AppState | undefined =>
   id === undefined ? undefined : selectId(state, id);
 
-const atBrokenNode = (state: AppState, from: string | undefined): AppState | undefined =>
-  at(
-    state,
-    nextPlace(
-      nodeRowsOf(state).map((row) => {
-        const here = row.kind === 'group' ? row.nodes : [row.node];
-        const isCause = shown(state).cluster.causes.some(({ nodes }) =>
-          here.some(({ name }) => nodes.includes(name)),
-        );
-        return { id: row.id, verdict: here[0]?.verdict, isCause };
-      }),
-      from,
-    ),
-  );
+const atBrokenNode = (state: AppState, from: string | undefined): AppState | undefined => {
+  const places = nodeRowsOf(state).map((row) => {
+    const here = row.kind === 'group' ? row.nodes : [row.node];
+    const isCause = shown(state).cluster.causes.some(({ nodes }) =>
+      here.some(({ name }) => nodes.includes(name)),
+    );
+    return { id: row.id, verdict: here[0]?.verdict, isCause };
+  });
+  return at(state, nextPlace(places, from));
+};
 
 const atTreeProblem: typeof at = (state, from) =>
   at(state, nextProblem(treeRowsOf(state), from, shown(toldState(state)).cluster));

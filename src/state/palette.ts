@@ -48,7 +48,7 @@ const place = (state: AppState, id: ResourceId): AppState | undefined => {
 
 /** Opens the detail page of something without a row of its own, such as a step that the chart of a boot leaves out. */
 export const goTo = (state: AppState, id: ResourceId): AppState =>
-  place(state, id) ?? push(state, frameOf('detail', id));
+  place(state, id) ?? withDetailOf(state, id);
 
 /** The state with the detail page of `id` on top: commands then apply to `id`. */
 export const withDetailOf = (state: AppState, id: ResourceId): AppState => push(state, frameOf('detail', id));

@@ -31,8 +31,7 @@ export const withLater = (state: AppState, later: readonly ClusterEvent[]): AppS
 
 /** How the operator looks at the cluster: this stays the same on the way into the past and back. */
 const viewOf = (ui: Ui): Partial<Ui> => ({
-  ...pick(ui, 'unfolded', 'bootNode', 'helpInFull', 'treeMode'),
-  ...pick(ui, 'filter', 'otherFilter'),
+  ...pick(ui, 'unfolded', 'bootNode', 'helpInFull', 'treeMode', 'filter', 'otherFilter'),
   // Now may come by itself while the operator types: the letters must not become keys.
   palette: ui.palette,
 });

@@ -12,8 +12,8 @@ import { pick } from '../model/pick.ts';
 import { share } from '../model/share.ts';
 import { expectedTargets } from '../model/topology/graph.ts';
 import { followBoot, keepView } from './auto-boot.ts';
-import { afterQuiet, isPlain, replanned, whyOf } from './dialog.ts';
-import type { AppEvent } from './events.ts';
+import { afterQuiet, replanned, whyOf } from './dialog.ts';
+import type { AppEvent, EventOf } from './events.ts';
 import { runCommand } from './keys/run-command.ts';
 import { closeLogs, reopenLogs, takeBatches } from './logs/reduce.ts';
 import { runOutNotice } from './maintenance.ts';
@@ -24,7 +24,7 @@ import { lookAs, withLater } from './past.ts';
 import { resolveTarget } from './resolve-target.ts';
 import { rowIds } from './rows.ts';
 import { follow, locate } from './selection.ts';
-import { type AppState, type Dialog, type Notice, type NoticeTone, topFrame } from './state.ts';
+import { type AppState, type Dialog, type NoticeTone, topFrame } from './state.ts';
 import { withStory } from './story.ts';
 import { typeText } from './text-input.ts';
 import { withTrends } from './trends.ts';
@@ -46,9 +46,10 @@ const evaluate = (state: AppState): AppState => {
   });
 };
 
-type Configured = Extract<AppEvent, { readonly kind: 'configured' }>;
-
-const configured = (state: AppState, { topology, inventory, options, mode }: Configured): AppState => {
+const configured = (
+  state: AppState,
+  { topology, inventory, options, mode }: EventOf<'configured'>,
+): AppState => {
   const { lag } = state.options;
   const next = {
     ...state,
@@ -137,8 +138,7 @@ const apply = (state: AppState, event: AppEvent): Change => {
     case 'recent': {
       const { dialog } = state.ui;
       // The confirmation may have been answered or replaced in the meantime.
-      const isOpen =
-        dialog !== undefined && !isPlain(dialog) && rolloutName(dialog.plan) === rolloutName(event.plan);
+      const isOpen = dialog?.kind === 'confirm' && rolloutName(dialog.plan) === rolloutName(event.plan);
       return isOpen && event.recent.length > 0
         ? withUi(state, { dialog: { ...dialog, recent: event.recent } })
         : state;
@@ -182,17 +182,12 @@ const apply = (state: AppState, event: AppEvent): Change => {
       return typeText(state, event.text);
     case 'palette-at': {
       const { palette } = state.ui;
-      return palette === undefined
-        ? state
-        : withUi(state, { palette: { ...palette, at: event.id }, notice: undefined });
+      return palette ? withUi(state, { palette: { ...palette, at: event.id }, notice: undefined }) : state;
     }
   }
 };
 
-const asOf = (
-  state: AppState,
-  { nowMs, load }: Extract<AppEvent, { readonly kind: 'observed' | 'tick' }>,
-): AppState => {
+const asOf = (state: AppState, { nowMs, load }: EventOf<'observed' | 'tick'>): AppState => {
   const { lag: before, ...options } = state.options;
   const pausedMs = pausedMsOf(state.cluster, nowMs);
   const pause = pausedMs === undefined ? undefined : { pausedMs, nowMs };
@@ -201,10 +196,7 @@ const asOf = (
   return { ...state, nowMs, options: lag === undefined ? options : { ...options, lag } };
 };
 
-const atMoment = (
-  state: AppState,
-  { moment, isHeld }: Extract<AppEvent, { readonly kind: 'moment' }>,
-): AppState => {
+const atMoment = (state: AppState, { moment, isHeld }: EventOf<'moment'>): AppState => {
   const shown = pick(moment, 'facts', 'cluster', 'events', 'nowMs');
   return expireNotice({
     ...state,
@@ -227,10 +219,7 @@ const pressed = (state: AppState, run: (state: AppState) => Change): Outcome => 
   };
 };
 
-const dialogOf = (
-  state: AppState,
-  { plan, recent = [] }: Extract<AppEvent, { readonly kind: 'planned' }>,
-): Dialog => {
+const dialogOf = (state: AppState, { plan, recent = [] }: EventOf<'planned'>): Dialog => {
   const inputs = { typed: '', ...whyOf(state, plan.refusals), ...(recent.length > 0 && { recent }) };
   const single = plan.own ? undefined : singlePlanOf(plan);
   const resolved = single && resolveTarget(state, single.verb);
@@ -250,10 +239,8 @@ const steady = (before: AppState, after: AppState): AppState => {
   return withTop(after, { scroll });
 };
 
-const withNotice = (state: AppState, text: string, tone: NoticeTone): AppState => {
-  const notice: Notice = { text, tone, untilMs: state.nowMs + NOTICE_MS };
-  return withUi(state, { notice });
-};
+const withNotice = (state: AppState, text: string, tone: NoticeTone): AppState =>
+  withUi(state, { notice: { text, tone, untilMs: state.nowMs + NOTICE_MS } });
 
 const expireNotice = (state: AppState): AppState =>
   state.ui.notice !== undefined && state.ui.notice.untilMs <= state.nowMs

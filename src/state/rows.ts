@@ -95,7 +95,7 @@ const nodesShown = (state: AppState, nodes: readonly ClusterNode[]): readonly No
   });
 };
 
-type GroupRow = NodeGroup & { readonly kind: 'group'; readonly isFolded: boolean };
+export type GroupRow = NodeGroup & { readonly kind: 'group'; readonly isFolded: boolean };
 
 type NodeRow = GroupRow | { readonly kind: 'node'; readonly id: ResourceId; readonly node: NodeState };
 

@@ -85,9 +85,6 @@ export const showEvents = (state: AppState): AppState => {
 };
 
 /** A node boots, or one of its first-boot steps is not done. A step that an outage has taken along is no news. */
-export const hasBootNews = ({ facts, cluster }: Shown): boolean => {
-  return (
-    [...facts.units.values()].some((snapshot) => !isBootOver(snapshot)) ||
-    [...cluster.nodes.values()].some(({ steps }) => steps.some(({ state }) => state !== 'held'))
-  );
-};
+export const hasBootNews = ({ facts, cluster }: Shown): boolean =>
+  [...facts.units.values()].some((snapshot) => !isBootOver(snapshot)) ||
+  [...cluster.nodes.values()].some(({ steps }) => steps.some(({ state }) => state !== 'held'));

@@ -107,10 +107,7 @@ export type SteerDialog = Confirmation & {
 export type MaintenanceDialog = Confirmation &
   Pick<MaintenanceRequest, 'scopes'> & { readonly kind: 'maintenance'; readonly ends: boolean };
 
-/** A confirmation without a plan: it has no text to type, and no pages. */
-export type PlainDialog = ShellDialog | SteerDialog | MaintenanceDialog;
-
-export type Dialog = ActionDialog | PlainDialog;
+export type Dialog = ActionDialog | ShellDialog | SteerDialog | MaintenanceDialog;
 
 /**
  * Keys that are ignored until the keyboard is quiet. `all`: every key, because it was typed for another program.

@@ -1,7 +1,7 @@
 /** Edits the text of whichever input is open: a confirmation, the palette, the search of a log, or the filter. */
 
 import { editDialog, UNSEEN } from './dialog.ts';
-import { editSearch } from './logs/reduce.ts';
+import { withLogs } from './logs/reduce.ts';
 import { withUi } from './outcome.ts';
 import type { AppState } from './state.ts';
 
@@ -21,7 +21,9 @@ export const editText = (state: AppState, edit: (text: string) => string): AppSt
     const text = edit(palette.text).replace(UNSEEN, '');
     return withUi(state, { palette: { text, at: undefined }, notice: undefined });
   }
-  if (state.logs?.search.typing === true) return editSearch(state, edit);
+  const search = state.logs?.search;
+  if (search?.typing)
+    return withLogs(state, { search: { ...search, text: edit(search.text) }, found: undefined });
   if (!filter.editing) return state;
   return withUi(state, { filter: { ...filter, text: edit(filter.text) } });
 };

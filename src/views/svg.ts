@@ -14,14 +14,6 @@ export type Run = {
   readonly fill: string;
   readonly back?: string;
   readonly isBold?: boolean;
-  readonly isFaint?: boolean;
-};
-
-type Picture = {
-  readonly columns: number;
-  readonly lines: readonly (readonly Run[])[];
-  /** What a screen reader says. Without it, the picture is for the eyes alone. */
-  readonly title?: string;
 };
 
 const ENTITIES: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' };
@@ -31,7 +23,7 @@ export const escapeMarkup = (text: string): string =>
   text.replace(/[&<>"]/gu, (character) => ENTITIES[character] ?? '');
 
 /** `textLength` keeps the columns aligned, whatever font there is. */
-const runSvg = ({ text, columns, fill, back, isBold, isFaint }: Run, column: number, y: number): string => {
+const runSvg = ({ text, columns, fill, back, isBold }: Run, column: number, y: number): string => {
   const at = (of: number): string => (MARGIN + of * CELL.width).toFixed(1);
   const long = (of: number): string => (of * CELL.width).toFixed(1);
   const ground =
@@ -45,7 +37,6 @@ const runSvg = ({ text, columns, fill, back, isBold, isFaint }: Run, column: num
   const style = [
     ...(fill === FOREGROUND ? [] : [` fill="${fill}"`]),
     ...(isBold === true ? [' font-weight="700"'] : []),
-    ...(isFaint === true ? [' opacity="0.6"'] : []),
     // Browsers do not pass this down from a group.
     ...(shown.includes('  ') ? [' xml:space="preserve"'] : []),
   ].join('');
@@ -63,15 +54,14 @@ const lineSvg = (line: readonly Run[], row: number): string => {
     .join('');
 };
 
-/** One SVG document, which can also stand within HTML. */
-export const toSvg = ({ columns, lines, title }: Picture): string => {
+/** One SVG document, which can also stand within HTML. It is for the eyes alone: screen readers skip it. */
+export const toSvg = (lines: readonly (readonly Run[])[]): string => {
+  const columns = Math.max(...lines.map((line) => line.reduce((sum, run) => sum + run.columns, 0)));
   const width = Math.round(columns * CELL.width + 2 * MARGIN);
   const height = lines.length * CELL.height + 2 * MARGIN;
-  const name = title === undefined ? undefined : escapeMarkup(title);
   const rows = lines.map(lineSvg).filter((row) => row !== '');
   return [
-    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" ${name === undefined ? 'aria-hidden="true"' : `role="img" aria-label="${name}"`}>`,
-    ...(name === undefined ? [] : [`<title>${name}</title>`]),
+    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" aria-hidden="true">`,
     `<rect width="100%" height="100%" rx="8" fill="${BACKGROUND}"/>`,
     `<g font-family="ui-monospace, 'DejaVu Sans Mono', Menlo, Consolas, monospace" font-size="${CELL.font}" fill="${FOREGROUND}">`,
     ...rows,

@@ -58,7 +58,7 @@ export const instanceCell = (
   return { verdict, mark, word: isSilent || width(word) + 2 > columns ? '' : word };
 };
 
-const CAPABILITY_VERDICTS: Readonly<Record<CapabilityStatus, Verdict>> = {
+export const CAPABILITY_VERDICTS: Readonly<Record<CapabilityStatus, Verdict>> = {
   works: 'ok',
   // It still works, so it is no failure, but it needs attention.
   'at-risk': 'late',
@@ -67,8 +67,6 @@ const CAPABILITY_VERDICTS: Readonly<Record<CapabilityStatus, Verdict>> = {
   degraded: 'degraded',
   lost: 'down',
 };
-
-export const capabilityVerdict = (state: CapabilityStatus): Verdict => CAPABILITY_VERDICTS[state];
 
 /** A node's ssh link as a short text and a verdict for its colour. If the link is up, names what it lacks. */
 export const linkLabel = (
@@ -88,8 +86,6 @@ export const linkLabel = (
       return pushed?.feeds.journal?.state === 'failed' ? ['no log', 'unknown'] : ['ssh up', 'plain'];
     case 'failed':
       return [isSystemdSilent(link) ? 'no data' : 'ssh fails', 'degraded'];
-    default:
-      return link satisfies never;
   }
 };
 

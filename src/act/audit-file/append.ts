@@ -71,8 +71,6 @@ const writeWhole = async (handle: FileHandle, size: number, line: string): Promi
   await handle.sync();
 };
 
-type AttemptResult = 'written' | 'again';
-
 /**
  * Appends `line` and resolves when it is on the disk. Resolves with the error if a rotation was due and failed: a
  * record in an oversized file is better than none. Throws file system errors and UnsafeLocation.
@@ -81,7 +79,7 @@ export const appendLine = async (location: AuditLocation, line: string): Promise
   const { file, clock, maxSize } = location;
   let rotationError: unknown;
   let mayRotate = true;
-  const attempt = async (): Promise<AttemptResult> => {
+  const attempt = async (): Promise<'written' | 'again'> => {
     // The file is opened for each attempt, so that a rotated file is not written to.
     const handle = await open(file, O_RDWR | O_APPEND | O_CREAT | O_NOFOLLOW, 0o600);
     try {

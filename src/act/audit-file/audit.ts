@@ -46,21 +46,7 @@ export type AuditResult =
   | { readonly ok: true }
   | { readonly ok: false; readonly problem: string; readonly remedy: string };
 
-export type Audit = {
-  readonly file: string;
-  /** Resolves when the line is on the disk, or with the reason why it is not. Never rejects. */
-  readonly write: (record: AuditRecord) => Promise<AuditResult>;
-  /**
-   * Takes a lock that is shared with other processes, and writes the record if `isStillDue` then resolves with true.
-   * Resolves with `done-already` if it does not, and with `busy` if the lock is not free. Never rejects.
-   */
-  readonly writeOnce: (
-    record: AuditRecord,
-    isStillDue: () => Promise<boolean>,
-  ) => Promise<AuditResult | 'done-already' | 'busy'>;
-  /** Resolves when the copy of every record has reached the system log or failed to. Never rejects. */
-  readonly settled: () => Promise<void>;
-};
+export type Audit = ReturnType<typeof openAudit>;
 
 const REMEDIES: Readonly<Record<string, string>> = {
   ENOSPC: 'free space on that disk, or set audit.file to another',
@@ -179,7 +165,7 @@ export const openAudit = (
   file: string,
   user: Operator = currentOperator(process.env),
   settings: Partial<AuditSettings> = {},
-): Audit => {
+) => {
   const { maxSize = 10 * 1024 * 1024, keep = 10, clock = systemClock } = settings;
   const { syslog = false, onTrouble = () => {}, inventory } = settings;
   const location: AuditLocation = { maxSize, keep, clock, file: resolve(file), owners: ownerIds() };
@@ -218,9 +204,14 @@ export const openAudit = (
   };
   return {
     file: location.file,
-    write: (record) => enqueue(() => append(record)),
-    writeOnce: (record, isStillDue) =>
-      enqueue(async () => {
+    /** Resolves when the line is on the disk, or with the reason why it is not. Never rejects. */
+    write: (record: AuditRecord) => enqueue(() => append(record)),
+    /**
+     * Takes a lock that is shared with other processes, and writes the record if `isStillDue` then resolves with true.
+     * Resolves with `done-already` if it does not, and with `busy` if the lock is not free. Never rejects.
+     */
+    writeOnce: (record: AuditRecord, isStillDue: () => Promise<boolean>) =>
+      enqueue(async (): Promise<AuditResult | 'done-already' | 'busy'> => {
         try {
           // Rotation needs the lock that is already held here, so it is switched off.
           const unrotated = { ...location, maxSize: Number.POSITIVE_INFINITY };
@@ -231,6 +222,7 @@ export const openAudit = (
           return writeFailure(location.file, error);
         }
       }),
+    /** Resolves when the copy of every record has reached the system log or failed to. Never rejects. */
     settled: () => syslogQueue,
   };
 };

@@ -16,10 +16,6 @@ import { isRunning, processStart } from '../../lib/process-alive.ts';
 const OTHER_HOST_MS = 60_000;
 const RETRY_MS = 20;
 
-const ignoreErrors = async (work: Promise<unknown>): Promise<void> => {
-  await work.catch(() => {});
-};
-
 /** Whether the process that holds the lock has died. False if there is no such lock. */
 const hasDeadHolder = async (path: string, clock: Clock): Promise<boolean> => {
   const [found, text] = await Promise.all([
@@ -62,7 +58,7 @@ const removeLeftovers = async (path: string): Promise<void> => {
     const pid = name.startsWith(prefix)
       ? /^(\d{1,10})-\d+$/u.exec(name.slice(prefix.length))?.[1]
       : undefined;
-    if (pid !== undefined && !isRunning(Number(pid))) await ignoreErrors(unlink(join(dirname(path), name)));
+    if (pid !== undefined && !isRunning(Number(pid))) await unlink(join(dirname(path), name)).catch(() => {});
   }
 };
 
@@ -81,9 +77,9 @@ const tryLock = async (path: string, clock: Clock): Promise<number | undefined> 
   } catch (error) {
     if (codeOf(error) !== 'EEXIST') throw error;
   } finally {
-    await ignoreErrors(unlink(temporary));
+    await unlink(temporary).catch(() => {});
   }
-  if (await hasDeadHolder(path, clock)) await ignoreErrors(removeDead(path, clock));
+  if (await hasDeadHolder(path, clock)) await removeDead(path, clock).catch(() => {});
   return undefined;
 };
 
@@ -109,6 +105,6 @@ export const withLock = async <T>(
     return await work();
   } finally {
     const now = await stat(path).catch(() => undefined);
-    if (now?.ino === ownInode) await ignoreErrors(unlink(path));
+    if (now?.ino === ownInode) await unlink(path).catch(() => {});
   }
 };

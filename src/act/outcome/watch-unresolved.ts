@@ -25,11 +25,7 @@ export type UnresolvedOptions = Pick<RunnerOptions, 'topology' | 'inventory' | '
   readonly self: Writer;
 };
 
-export type UnresolvedWatch = {
-  /** Returns the audit entries that were read last, oldest first. */
-  readonly entries: () => readonly AuditEntry[];
-  readonly close: () => void;
-};
+export type UnresolvedWatch = ReturnType<typeof watchUnresolved>;
 
 const READ_EVERY_MS = 2000;
 /** Older actions without an end are not reported. */
@@ -56,7 +52,7 @@ const progressOf = ({ atMs, user, writer, end }: AuditEntry, host: string, nowMs
 };
 
 /** Starts watching at once. A missing file is not an error. */
-export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => {
+export const watchUnresolved = (options: UnresolvedOptions) => {
   const { file, topology, inventory, clock, self } = options;
   let entries: readonly AuditEntry[] = [];
   /** The inode, size and time of the file at the last read. */
@@ -100,6 +96,7 @@ export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => 
   readUnlessBusy();
   const stopReading = clock.every(READ_EVERY_MS, readUnlessBusy);
   return {
+    /** Returns the audit entries that were read last, oldest first. */
     entries: () => entries,
     close: () => {
       isClosed = true;

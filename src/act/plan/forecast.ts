@@ -50,7 +50,7 @@ export type ForecastScope = {
   readonly node: NodeName;
 };
 
-const interruptedUnits = ({ plan }: Pick<Action, 'plan'>): readonly UnitName[] =>
+const interruptedUnits = (plan: Plan): readonly UnitName[] =>
   verbs[plan.verb].interrupts ? [...plan.units, ...plan.takesAlong] : [];
 
 /** Returns the unfinished actions on other nodes. Polls may not show their effect yet, so their units count as down. */
@@ -84,7 +84,7 @@ const downElsewhere = (scope: ForecastScope, units: readonly UnitName[]): Stoppe
   const add = (node: NodeName, names: readonly UnitName[]): void => {
     if (names.length > 0) unitsByNode.set(node, [...(unitsByNode.get(node) ?? []), ...names]);
   };
-  for (const action of actionsElsewhere(scope)) add(action.plan.target.node, interruptedUnits(action));
+  for (const action of actionsElsewhere(scope)) add(action.plan.target.node, interruptedUnits(action.plan));
   for (const [node, snapshot] of scope.cluster.facts.units) {
     const fresh = node === scope.node ? undefined : freshPoll(snapshot, scope.cluster.atMs);
     const changing = (fresh?.units ?? []).filter(isChanging).map(({ unit }) => unit);
@@ -96,7 +96,7 @@ const downElsewhere = (scope: ForecastScope, units: readonly UnitName[]): Stoppe
 
 /** Returns all units that are down while the action interrupts `units`, by node. */
 const downDuring = (scope: ForecastScope, units: readonly UnitName[]): StoppedUnitsByNode => {
-  const stopped = scope.stoppedBefore.flatMap((plan) => interruptedUnits({ plan }));
+  const stopped = scope.stoppedBefore.flatMap(interruptedUnits);
   return new Map([...downElsewhere(scope, units), [scope.node, [...units, ...stopped]]]);
 };
 

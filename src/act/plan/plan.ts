@@ -23,7 +23,7 @@ import { type ForecastScope, forecastCosts, withStopped } from './forecast.ts';
 import { refusalsFor } from './guard.ts';
 import { HAZARD, hazardsOf } from './hazards.ts';
 import { sideEffectsOf } from './side-effects.ts';
-import { turnOf } from './turn.ts';
+import { touchedUnits, turnOf } from './turn.ts';
 
 export type PlanInput = ActionRequest & {
   readonly cluster: Cluster;
@@ -92,8 +92,8 @@ export const guardedAction = (request: PlanInput) => {
     effects,
     refusals: systemdRefusals,
   } = sideEffectsOf(context, affectedUnitsOf(context));
-  const { units, takesAlong, starts } = affected;
-  const allUnits = [...units, ...takesAlong, ...starts];
+  const { units } = affected;
+  const allUnits = touchedUnits(affected);
   const startingUnits = spec.needsHealth ? allUnits : [];
   // `systemctl --user` needs no sudo.
   const isUserScope = own === undefined && units.some(isUserUnit);

@@ -24,8 +24,6 @@ export const touchedUnits = (plan: Pick<Plan, 'units' | 'takesAlong' | 'starts'>
   ...plan.starts,
 ];
 
-type Present = { readonly cluster: Cluster; readonly running?: readonly Action[] };
-
 /** Whether both plans affect the same unit. On two nodes, that unit must belong to the same service. */
 const isShared = (cluster: Cluster, one: UnitsOfPlan, other: UnitsOfPlan): boolean =>
   touchedUnits(one).some(
@@ -33,18 +31,15 @@ const isShared = (cluster: Cluster, one: UnitsOfPlan, other: UnitsOfPlan): boole
       touchedUnits(other).includes(unit) && isSameService(cluster, unit, one.target.node, other.target.node),
   );
 
-type Costs = { readonly risk?: Risk };
-
 /**
  * Returns the cost of the action, and in `behind` the actions that it waits for: earlier ones on its node, and those on
  * other nodes whose end lowers its risk. `costs` forecasts the action while the given actions are running.
  */
-export const turnOf = <C extends Costs>(
-  present: Present,
+export const turnOf = <C extends { readonly risk?: Risk }>(
+  { cluster, running = [] }: { readonly cluster: Cluster; readonly running?: readonly Action[] },
   plan: UnitsOfPlan,
   costs: (running: readonly Action[]) => C,
 ): { readonly costs: C; readonly behind: readonly Action[] } => {
-  const { cluster, running = [] } = present;
   const overlapping = running.filter(
     (action) => isIdleAction(action) && isShared(cluster, action.plan, plan),
   );

@@ -20,21 +20,9 @@ export type RolloutsOptions = Omit<SchedulerOptions, 'runner'> & {
   readonly audit: Pick<Audit, 'write'>;
 };
 
-export type Rollouts = {
-  /** Runs the plan, and resolves with the ended rollout. Never rejects. */
-  readonly execute: (plan: RolloutPlan, request?: Omit<ExecuteOptions, 'part'>) => Promise<Rollout>;
-  /**
-   * After `pause` or `abort`, no further step begins, and running steps finish. A rollout of one has no further step,
-   * so `abort` cancels its action.
-   */
-  readonly steer: (id: string, how: 'pause' | 'resume' | 'abort') => void;
-  /** Returns the unfinished rollouts that have a scheduler. */
-  readonly running: () => readonly Rollout[];
-  /** Aborts those rollouts. Resolves when their running steps have ended. */
-  readonly close: () => Promise<void>;
-};
+export type Rollouts = ReturnType<typeof createRollouts>;
 
-export const createRollouts = (options: RolloutsOptions): Rollouts => {
+export const createRollouts = (options: RolloutsOptions) => {
   const { runner, clock, audit } = options;
   const schedulers = new Map<string, Scheduler>();
   const unsettled = new Set<Promise<Rollout>>();
@@ -75,7 +63,8 @@ export const createRollouts = (options: RolloutsOptions): Rollouts => {
   };
 
   return {
-    execute: (plan, request = {}) => {
+    /** Runs the plan, and resolves with the ended rollout. Never rejects. */
+    execute: (plan: RolloutPlan, request: Omit<ExecuteOptions, 'part'> = {}): Promise<Rollout> => {
       const single = singlePlanOf(plan);
       if (single !== undefined) return runner.execute(single, request).then(rolloutOfAction);
       count += 1;
@@ -91,11 +80,17 @@ export const createRollouts = (options: RolloutsOptions): Rollouts => {
       unsettled.add(done);
       return done;
     },
-    steer: (id, how) => {
+    /**
+     * After `pause` or `abort`, no further step begins, and running steps finish. A rollout of one has no further step,
+     * so `abort` cancels its action.
+     */
+    steer: (id: string, how: 'pause' | 'resume' | 'abort'): void => {
       if (schedulers.has(id)) schedulers.get(id)?.steer(how);
       else if (how === 'abort') runner.cancel(id);
     },
-    running: () => [...schedulers.values()].map((scheduler) => scheduler.current()),
+    /** Returns the unfinished rollouts that have a scheduler. */
+    running: (): readonly Rollout[] => [...schedulers.values()].map((scheduler) => scheduler.current()),
+    /** Aborts those rollouts. Resolves when their running steps have ended. */
     close: async () => {
       for (const scheduler of schedulers.values()) scheduler.steer('abort');
       await Promise.all(unsettled);

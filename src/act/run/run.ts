@@ -36,18 +36,7 @@ export type ExecuteOptions = {
   readonly hasTypedName?: boolean;
 };
 
-export type Runner = {
-  /** Runs the plan, and resolves with the ended action. Never rejects. */
-  readonly execute: (plan: Plan, request?: ExecuteOptions) => Promise<Action>;
-  /** Returns the reasons why the plan would be refused now; empty if it would run. */
-  readonly objections: (plan: Plan, request: ExecuteOptions) => readonly string[];
-  /** Stops sending and watching. systemd continues with a command that was already sent. */
-  readonly cancel: (id: string) => void;
-  /** Returns the unfinished actions, oldest first. */
-  readonly running: () => readonly Action[];
-  /** Cancels all actions. Once that is in the audit log, resolves with those that were sent and not seen to end. */
-  readonly close: () => Promise<readonly Action[]>;
-};
+export type Runner = ReturnType<typeof createRunner>;
 
 /** The mutable state of one call of `execute`. */
 type Execution = {
@@ -77,13 +66,14 @@ const invocationsOf = ({ facts }: Cluster, plan: Plan): Readonly<Record<UnitName
     }),
   );
 
-export const createRunner = (options: RunnerOptions): Runner => {
+export const createRunner = (options: RunnerOptions) => {
   const { inventory, clock, audit } = options;
   /** The unfinished executions that have passed their first check, oldest first, by the id of their action. */
   const admitted = new Map<string, Execution>();
   const unsettled = new Set<Promise<Action>>();
   let count = 0;
 
+  /** Returns the unfinished actions, oldest first. */
   const running = (): readonly Action[] => [...admitted.values()].map(({ action }) => action);
 
   /** Returns the unfinished actions that were admitted before this one. */
@@ -97,6 +87,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
     for (const { wake } of admitted.values()) wake?.();
   };
 
+  /** Stops sending and watching. systemd continues with a command that was already sent. */
   const cancel = (id: string): void => {
     admitted.get(id)?.abort.abort();
     wakeWaiting();
@@ -297,15 +288,19 @@ export const createRunner = (options: RunnerOptions): Runner => {
   };
 
   return {
-    objections: (plan, request) => replanEarly(plan, request).objections,
-    execute: (plan, request = {}) => {
+    /** Returns the reasons why the plan would be refused now; empty if it would run. */
+    objections: (plan: Plan, request: ExecuteOptions): readonly string[] =>
+      replanEarly(plan, request).objections,
+    /** Runs the plan, and resolves with the ended action. Never rejects. */
+    execute: (plan: Plan, request: ExecuteOptions = {}): Promise<Action> => {
       const done = execute(plan, request).finally(() => unsettled.delete(done));
       unsettled.add(done);
       return done;
     },
     cancel,
     running,
-    close: async () => {
+    /** Cancels all actions. Once that is in the audit log, resolves with those that were sent and not seen to end. */
+    close: async (): Promise<readonly Action[]> => {
       for (const id of admitted.keys()) cancel(id);
       const ended = await Promise.all(unsettled);
       return ended.filter(({ outcome, isUnsent }) => outcome === 'cancelled' && !isUnsent);

@@ -77,13 +77,6 @@ export const changedCells = (before: readonly string[] | undefined, after: reado
   return atOnce(`${before === undefined ? ERASE_ALL : ''}${rows.join('')}`);
 };
 
-export type FrameStream = {
-  /** For Ink, which writes each frame whole if its option `debug` is set. */
-  readonly stdout: NodeJS.WriteStream;
-  /** Draws the last frame anew, because something else may have changed the terminal. */
-  readonly redraw: () => void;
-};
-
 /** Besides frames, nothing is written but switches of the terminal's modes. */
 const MODES = /^(?:\u001b\[\?\d+[hl])*$/u;
 const ENTER = '\u001b[?1049h';
@@ -98,10 +91,7 @@ const SCREEN_ON = '\u001b[?25l\u001b[?7l\u001b[?1007s\u001b[?1007h';
 const SCREEN_OFF = '\u001b[?1007r\u001b[?7h\u001b[?25h';
 
 /** `finish` has the last word on each frame. Nothing is drawn outside the alternate screen. */
-export const createFrameStream = (
-  terminal: NodeJS.WriteStream,
-  finish: (frame: string) => string,
-): FrameStream => {
+export const createFrameStream = (terminal: NodeJS.WriteStream, finish: (frame: string) => string) => {
   let frame = '';
   let shown: readonly string[] | undefined;
   let isOnScreen = false;
@@ -136,9 +126,11 @@ export const createFrameStream = (
     return terminal.write(switchModes(text), done);
   };
   return {
+    /** For Ink, which writes each frame whole if its option `debug` is set. */
     stdout: new Proxy(terminal, {
       get: (_, name) => (name === 'write' ? write : Reflect.get(terminal, name)),
     }),
+    /** Draws the last frame anew, because something else may have changed the terminal. */
     redraw: () => {
       shown = undefined;
       drawSoon();

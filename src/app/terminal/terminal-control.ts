@@ -12,18 +12,7 @@ type Handling = {
   readonly takeBack: () => Promise<void>;
 };
 
-export type TerminalControl = {
-  /** Called when the screen can be taken off the terminal; returns the function that ends this. */
-  readonly begin: (suspend: Suspend) => () => void;
-  readonly runInForeground: <Result>(use: () => Promise<Result>) => Promise<Result>;
-  /**
-   * Stops every process that the shell started together with this one, as Ctrl-Z would; false if there is no shell that
-   * could continue them. Calls `after` when they go on, before the screen is back: keys typed from then on count.
-   */
-  readonly suspend: (after: () => void) => Promise<boolean>;
-  /** Calls `finish` as soon as the screen has the terminal. */
-  readonly end: (finish: () => void) => void;
-};
+export type TerminalControl = ReturnType<typeof createTerminalControl>;
 
 /** For `kill`: every process of our group. The shell also waits for a wrapper that started the console. */
 const OUR_GROUP = 0;
@@ -56,7 +45,7 @@ export const drainStdin = async (stdin: NodeJS.ReadStream): Promise<boolean> => 
   return hasDropped;
 };
 
-export const createTerminalControl = ({ stopReading, takeBack }: Handling): TerminalControl => {
+export const createTerminalControl = ({ stopReading, takeBack }: Handling) => {
   let suspend: Suspend | undefined;
   let hasChild = false;
   let isStopping = false;
@@ -137,7 +126,8 @@ export const createTerminalControl = ({ stopReading, takeBack }: Handling): Term
   };
 
   return {
-    begin: (suspendTerminal) => {
+    /** Called when the screen can be taken off the terminal; returns the function that ends this. */
+    begin: (suspendTerminal: Suspend) => {
       suspend = suspendTerminal;
       process.on('SIGTSTP', onStop);
       process.on('SIGCONT', onContinue);
@@ -147,7 +137,7 @@ export const createTerminalControl = ({ stopReading, takeBack }: Handling): Term
         process.off('SIGCONT', onContinue);
       };
     },
-    runInForeground: (use) =>
+    runInForeground: <Result>(use: () => Promise<Result>): Promise<Result> =>
       whileAway(async () => {
         hasChild = true;
         try {
@@ -156,13 +146,18 @@ export const createTerminalControl = ({ stopReading, takeBack }: Handling): Term
           hasChild = false;
         }
       }),
-    suspend: (after) =>
+    /**
+     * Stops every process that the shell started together with this one, as Ctrl-Z would; false if there is no shell that
+     * could continue them. Calls `after` when they go on, before the screen is back: keys typed from then on count.
+     */
+    suspend: (after: () => void): Promise<boolean> =>
       whileAway(async () => {
         const wasStopped = await suspendProcess(OUR_GROUP);
         after();
         return wasStopped;
       }),
-    end: (finish) => {
+    /** Calls `finish` as soon as the screen has the terminal. */
+    end: (finish: () => void): void => {
       if (away === undefined) finish();
       else void away.then(finish);
     },

@@ -11,12 +11,6 @@ const MEGABYTES_A_DAY = 200;
 /** The limits of one cluster's recording. Less than a day gets the space of a whole one. */
 const limitsFor = (hours: number) => ({ hours, megabytes: MEGABYTES_A_DAY * Math.max(1, hours / 24) });
 
-export type ConsoleRecording = {
-  readonly onMoment: NonNullable<AppOptions['onMoment']>;
-  /** Resolves when everything is on the disk. */
-  readonly close: () => Promise<void>;
-};
-
 /**
  * `config` is first called at the first moment. `onStopped` is called once if nothing can be written, and
  * `onNews` when the disk is full and when it is no longer.
@@ -26,26 +20,28 @@ export const recordConsole = (
   config: () => Config,
   onStopped: (reason: string) => void,
   onNews: (text: string) => void,
-): ConsoleRecording => {
+) => {
   let recorder: Recorder | undefined;
   let place: string | undefined;
   let noted: Config['inventory'] | undefined;
   const limits = () => limitsFor(config().record.hours);
+  const onMoment: NonNullable<AppOptions['onMoment']> = (observations, before, after) => {
+    const { record, inventory, isFleet } = config();
+    // Prometheus keeps the past of a fleet itself.
+    if (!record.enabled || isFleet) return;
+    if (inventory !== noted) keepIdentity({ record });
+    noted = inventory;
+    if (record.directory !== place) {
+      // The configuration is now that of another cluster.
+      void recorder?.close();
+      place = record.directory;
+      recorder = createRecorder({ clock, directory: place, limits, pid: process.pid, onStopped, onNews });
+    }
+    recorder?.record(observations, before, after);
+  };
   return {
-    onMoment: (observations, before, after) => {
-      const { record, inventory, isFleet } = config();
-      // Prometheus keeps the past of a fleet itself.
-      if (!record.enabled || isFleet) return;
-      if (inventory !== noted) keepIdentity({ record });
-      noted = inventory;
-      if (record.directory !== place) {
-        // The configuration is now that of another cluster.
-        void recorder?.close();
-        place = record.directory;
-        recorder = createRecorder({ clock, directory: place, limits, pid: process.pid, onStopped, onNews });
-      }
-      recorder?.record(observations, before, after);
-    },
+    onMoment,
+    /** Resolves when everything is on the disk. */
     close: async () => recorder?.close(),
   };
 };

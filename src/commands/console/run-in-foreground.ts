@@ -13,32 +13,22 @@ export type Words = readonly [string, ...string[]];
 export type ForegroundRun = {
   /** A line written before the program starts. */
   readonly says?: string;
-  readonly env?: Env;
+  readonly env?: CommandContext['env'];
   /** Called when the program has ended, before the screen is back. */
   readonly after?: (ended: ChildEnd) => Promise<void> | void;
 };
 
-export type ForegroundRunner = {
-  /** Runs a program until it ends. Never rejects. */
-  readonly run: (words: Words, loan?: ForegroundRun) => Promise<ChildEnd>;
-  /** Leaves the terminal to `work`; undefined if that was not possible. Never rejects. */
-  readonly lend: <Result>(work: () => Promise<Result>) => Promise<Result | undefined>;
-  /** Asks for a line that is not shown; undefined when the operator cancelled. Never rejects. */
-  readonly askHidden: (prompt: string) => Promise<string | undefined>;
-  /** Ends the running program, and lets no other start. */
-  readonly close: () => void;
-};
-
-type Env = Readonly<Record<string, string | undefined>>;
+export type ForegroundRunner = ReturnType<typeof createForegroundRunner>;
 
 export const createForegroundRunner = (
   screen: Screen,
   { stdout, env: own, takeInterrupts }: Pick<CommandContext, 'stdout' | 'env' | 'takeInterrupts'>,
-): ForegroundRunner => {
+) => {
   let child: ChildProcess | undefined;
   let closing = false;
 
-  const end = (): void => {
+  /** Ends the running program, and lets no other start. */
+  const close = (): void => {
     closing = true;
     const ending = child;
     if (ending === undefined) return;
@@ -47,7 +37,7 @@ export const createForegroundRunner = (
     ending.once('exit', () => clearTimeout(timer));
   };
 
-  const toItsEnd = ([file, ...words]: Words, env: Env): Promise<ChildEnd> =>
+  const toItsEnd = ([file, ...words]: Words, env: CommandContext['env']): Promise<ChildEnd> =>
     new Promise((resolve) => {
       if (closing) return resolve(CLOSING);
       child = spawn(file, words, { stdio: 'inherit', env });
@@ -62,7 +52,8 @@ export const createForegroundRunner = (
       );
     });
 
-  const lend: ForegroundRunner['lend'] = async (work) => {
+  /** Leaves the terminal to `work`; undefined if that was not possible. Never rejects. */
+  const lend = async <Result>(work: () => Promise<Result>): Promise<Result | undefined> => {
     if (closing) return undefined;
     // Ctrl-C and Ctrl-\ may signal every process on the terminal, but they are meant for the child.
     takeInterrupts(() => {});
@@ -80,9 +71,10 @@ export const createForegroundRunner = (
   };
 
   return {
-    close: end,
+    close,
     lend,
-    askHidden: (prompt) =>
+    /** Asks for a line that is not shown; undefined when the operator cancelled. Never rejects. */
+    askHidden: (prompt: string) =>
       lend(async () => {
         const onChild = (reader: ChildProcess): void => {
           child = reader;
@@ -91,7 +83,8 @@ export const createForegroundRunner = (
         child = undefined;
         return typed;
       }),
-    run: async (words, { says, env = {}, after } = {}) =>
+    /** Runs a program until it ends. Never rejects. */
+    run: async (words: Words, { says, env = {}, after }: ForegroundRun = {}): Promise<ChildEnd> =>
       (await lend(async () => {
         if (says !== undefined) stdout.write(`${says}\n`);
         const ended = await toItsEnd(words, { ...own, ...env });

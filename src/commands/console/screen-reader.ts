@@ -1,16 +1,12 @@
 /** The console for a screen reader: it only appends lines, on the main screen, and takes the same keys. */
 
-import type { Screen } from '../../app/terminal/render.tsx';
+import type { Screen, ScreenOptions } from '../../app/terminal/render.tsx';
 import { createTerminalControl, drainStdin, releaseStdin } from '../../app/terminal/terminal-control.ts';
 import { createKeyboard } from '../../hooks/keyboard.ts';
-import type { StateStore } from '../../state/store.ts';
 import { announce, sayHeadline } from '../../views/screen-reader/announce.ts';
 import { sayView } from '../../views/screen-reader/say-view.tsx';
 
-type Terminal = { readonly stdin: NodeJS.ReadStream; readonly stdout: NodeJS.WriteStream };
-
-type ScreenReaderOptions = Terminal & {
-  readonly store: StateStore;
+type ScreenReaderOptions = Pick<ScreenOptions, 'store' | 'stdin' | 'stdout'> & {
   /** False for a dumb terminal, which prints escape codes as text. */
   readonly hasCodes: boolean;
 };

@@ -15,6 +15,7 @@ import type { DiscoveryResult } from '../../discovery/write-files.ts';
 import { pause } from '../../lib/pause.ts';
 import { tryRead } from '../../lib/try-read.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import { pick } from '../../model/pick.ts';
 import { plural } from '../../model/text/durations.ts';
 import { createProber, type Prober } from '../../observe/checks/prober.ts';
 import type { KnownRoutes } from '../../observe/checks/routes.ts';
@@ -36,12 +37,6 @@ const WATCH_MS = 10_000;
  */
 const ROUNDS = { console: 20, command: 2, files: 15 } as const;
 
-const nodesOf = ({ inventory }: Config) =>
-  inventory.nodes.map(({ name, address, via }) => ({ name, address, via }));
-
-/** The settings on which the results of the prober depend. */
-const settingsOf = ({ tls, credentials }: Config) => ({ tls, credentials });
-
 /** Both may change while a console is open. */
 type Cluster = {
   readonly config: () => Config;
@@ -57,7 +52,8 @@ async function* findServices(
 ): AsyncGenerator<DiscoveryResult> {
   const { knownRoutes } = cluster;
   const link = (node: NodeName) => cluster.links?.link(node);
-  const settings = () => settingsOf(cluster.config());
+  /** The settings on which the results of the prober depend. */
+  const settings = () => pick(cluster.config(), 'tls', 'credentials');
   const open = (used = settings()) => {
     const { timeoutMs } = cluster.config().poll;
     return { used, prober: createProber({ ...used, timeoutMs, clock, random, link, knownRoutes }) };
@@ -79,7 +75,7 @@ async function* findServices(
   if (options.rounds === ROUNDS.files) tryRead(() => rmSync(file));
   try {
     yield* discover({
-      nodes: () => nodesOf(cluster.config()),
+      nodes: () => cluster.config().inventory.nodes.map((node) => pick(node, 'name', 'address', 'via')),
       link,
       prober: { probe: skipRejected(probe, file, clock.now, settings), close },
       ignored: () => cluster.config().ignoredUnits,
@@ -123,11 +119,9 @@ export const findAll = async (
   return last;
 };
 
-const builtinUnits = (): ReadonlySet<string> => new Set(builtinTopology().services.map(({ unit }) => unit));
-
 /** Whether the built-in topology describes these nodes. `isComplete`: more than the first answer was waited for. */
 const isBuiltin = (found: DiscoveryResult, isComplete = true): boolean =>
-  hasUnits(found, builtinUnits(), isComplete);
+  hasUnits(found, new Set(builtinTopology().services.map(({ unit }) => unit)), isComplete);
 
 /**
  * What a single command needs to know of the nodes: what was found in the end, or at the first whole answer if that

@@ -42,9 +42,8 @@ export const skipped = (check: string, words: string): CheckResult => ({ check, 
 
 /** The worst of all: failed, warning, or ok. */
 export const worstOf = (sections: readonly Section[]): 'ok' | 'warning' | 'failed' => {
-  const states = new Set(sections.flatMap(({ findings }) => findings.map(({ state }) => state)));
-  if (states.has('failed')) return 'failed';
-  return states.has('warning') ? 'warning' : 'ok';
+  if (countOf(sections, 'failed') > 0) return 'failed';
+  return countOf(sections, 'warning') > 0 ? 'warning' : 'ok';
 };
 
 export const countOf = (sections: readonly Section[], state: CheckState): number =>

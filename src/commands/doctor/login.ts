@@ -83,16 +83,13 @@ const hostKeyResult = ({ hostKey, knownFrom, failure }: LoginResult, remedy: str
     : ok('host key', `${print}, known from ${sanitiseLine(knownFrom, 120)}`);
 };
 
-/** The findings, and whether commands can be sent to the node. */
-export type LoginChecks = { readonly findings: readonly CheckResult[]; readonly isLoggedIn: boolean };
-
-/** Logs in once, over a connection of its own. */
+/** Logs in once, over a connection of its own. `isLoggedIn` says whether commands can be sent to the node. */
 export const loginResults = async (
   node: ClusterNode,
   config: Config,
   context: CommandContext,
   links: Links,
-): Promise<LoginChecks> => {
+): Promise<{ readonly findings: readonly CheckResult[]; readonly isLoggedIn: boolean }> => {
   const { clock, stopped } = context;
   const target = node.ssh;
   if (!config.ssh.enabled || target === undefined) {

@@ -75,12 +75,7 @@ const TROUBLES: readonly Trouble[] = [
 ];
 
 /** The command for these units; of the account's own, it is for the first kind that there is. */
-const systemctlOf = (
-  verb: string | undefined,
-  names: readonly UnitName[],
-  sudo: boolean,
-): string | undefined => {
-  if (verb === undefined) return undefined;
+const systemctlOf = (verb: string, names: readonly UnitName[], sudo: boolean): string => {
   const ofNode = names.filter((name) => !isUserUnit(name));
   return ofNode.length === 0
     ? `systemctl --user ${verb} ${names.map(systemdName).join(' ')}`
@@ -96,7 +91,7 @@ export const unitResults = (
     const these = units.filter((facts) => TROUBLES.find(({ is }) => is(facts)) === trouble);
     if (these.length === 0) return [];
     const names = these.map(({ unit }) => unit);
-    const command = trouble.command ?? systemctlOf(trouble.verb, names, sudo);
+    const command = trouble.command ?? (trouble.verb && systemctlOf(trouble.verb, names, sudo));
     const remedy =
       command === undefined
         ? `install them, or leave them out with "services:" of ${node.name}`

@@ -16,23 +16,13 @@ export type ExpositionOptions = {
   readonly inventory: Inventory;
 };
 
-export type Exposition = {
-  readonly contentType: string;
-  /** Adds these observations to the counters. */
-  readonly count: (observations: readonly Observation[]) => void;
-  readonly text: (state: ScrapedState) => Promise<string>;
-};
-
 const settingsOf = (registry: Registry, name: MetricName) => {
   const { help, labels }: Metric = METRICS[name];
   return { name, help, labelNames: labels, registers: [registry] };
 };
 
 /** Counts observations; those of unconfigured checks and nodes are ignored. */
-const createCounters = (
-  registry: Registry,
-  { topology, inventory }: ExpositionOptions,
-): Exposition['count'] => {
+const createCounters = (registry: Registry, { topology, inventory }: ExpositionOptions) => {
   const probes = new Counter(settingsOf(registry, 'plasmatop_probes_total'));
   const failures = new Counter(settingsOf(registry, 'plasmatop_probe_failures_total'));
   const snapshots = new Counter(settingsOf(registry, 'plasmatop_unit_looks_total'));
@@ -48,7 +38,7 @@ const createCounters = (
   const nodes = new Set(inventory.nodes.map(({ name }) => name));
   for (const node of nodes) snapshots.inc({ node }, 0);
 
-  return (observations) => {
+  return (observations: readonly Observation[]): void => {
     for (const observation of observations) {
       if (observation.kind === 'units' && nodes.has(observation.node))
         snapshots.inc({ node: observation.node });
@@ -64,7 +54,7 @@ const createCounters = (
   };
 };
 
-export const createExposition = (watched: ExpositionOptions): Exposition => {
+export const createExposition = (watched: ExpositionOptions) => {
   const { version, topology, inventory } = watched;
   const registry = new Registry();
   const buildLabels = { version, cluster: inventory.cluster, topology: topology.name };
@@ -73,11 +63,11 @@ export const createExposition = (watched: ExpositionOptions): Exposition => {
       ? { collect, labels, gauge: new Gauge({ name, help, labelNames: labels, registers: [registry] }) }
       : [],
   );
-  const count = createCounters(registry, watched);
   return {
     contentType: registry.contentType,
-    count,
-    text: (state) => {
+    /** Adds observations to the counters. */
+    count: createCounters(registry, watched),
+    text: (state: ScrapedState): Promise<string> => {
       for (const { gauge, labels, collect } of gauges) {
         // Series that are no longer known would otherwise keep their last value for ever.
         gauge.reset();

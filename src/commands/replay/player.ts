@@ -34,16 +34,6 @@ export type PlayerOptions = {
 /** `missing`, `failed`: a notice says why. `busy`: another journey was not over. */
 type Arrival = 'there' | 'missing' | 'failed' | 'busy';
 
-export type Player = {
-  /** Goes on from this moment. */
-  readonly play: (recording: Recording, from: Moment) => void;
-  /** Shows another moment, and stays there. */
-  readonly travel: (to: Destination) => Promise<Arrival>;
-  /** Handles the effect `travel`: as `travel`, but it may also lead back to now. */
-  readonly onTravel: EffectHandlers['travel'];
-  readonly stop: () => void;
-};
-
 /** The events after a moment are listed for this time, and up to this number. */
 const LATER_MS = 600_000;
 const LATER_MAX = 200;
@@ -106,7 +96,7 @@ export const endNotices = (store: AppStore): (() => void) => {
   };
 };
 
-export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions): Player => {
+export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions) => {
   let playing = new AbortController();
 
   const say = (text: string): void => store.dispatch({ kind: 'notice', text, tone: 'info' });
@@ -216,6 +206,7 @@ export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions
 
   /** One journey at a time: a key that is held down would otherwise start many. */
   let isTravelling = false;
+  /** Shows another moment, and stays there. */
   const travel = async (to: Destination): Promise<Arrival> => {
     if (isTravelling) return 'busy';
     isTravelling = true;
@@ -229,7 +220,8 @@ export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions
     }
   };
   const stopNotices = endNotices(store);
-  const onTravel: Player['onTravel'] = async ({ to }) => {
+  /** Handles the effect `travel`: as `travel`, but it may also lead back to now. */
+  const onTravel: EffectHandlers['travel'] = async ({ to }) => {
     if (to === 'now' && toNow !== undefined) return toNow();
     // After the last change, there is only now.
     if ((await travel(to)) === 'missing' && to === 'change-after') toNow?.();
@@ -238,7 +230,8 @@ export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions
   return {
     travel,
     onTravel,
-    play: (recording, from) => {
+    /** Goes on from this moment. */
+    play: (recording: Recording, from: Moment): void => {
       playFrom(recording, from, false);
       const [problem] = recording.problems;
       if (problem !== undefined) say(`a part cannot be read: ${problem}`);

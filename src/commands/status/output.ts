@@ -53,10 +53,9 @@ export const section = (heading: string, lines: readonly string[]): readonly str
  */
 const impactLines = (cluster: Cluster): readonly string[] => {
   const touched = cluster.capabilities.filter(({ state }) => state !== 'works');
-  const [first] = touched;
   // If every capability is unknown, the lines would all be the same.
-  const hasNoData = touched.length === cluster.capabilities.length && first?.state === 'unknown';
-  if (first === undefined || (hasNoData && touched.every(({ state }) => state === 'unknown'))) return [];
+  const hasNoData = cluster.capabilities.every(({ state }) => state === 'unknown');
+  if (touched.length === 0 || hasNoData) return [];
   const rows = touched.map(({ title, state, causes, mitigation }) => [
     `  ${title}`,
     capabilityWord(state),

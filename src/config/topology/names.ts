@@ -2,8 +2,6 @@
 import { isIP } from 'node:net';
 import { distance } from 'fastest-levenshtein';
 
-export { isUnitName, UNIT_NAME } from '../../model/topology/unit-name.ts';
-
 /** A unit name, or a pattern for the instances of a template, with one `*`: `ceph-osd@*.service`. */
 export const UNIT_PATTERN =
   /^(?!-)[A-Za-z0-9:_.@\\-]+(?:@[A-Za-z0-9:_.\\-]*\*[A-Za-z0-9:_.\\-]*)?\.(?:service|target|socket|mount|timer)$/u;

@@ -17,19 +17,12 @@ import {
   type WrittenSettings,
 } from '../../model/checks/kinds.ts';
 import { userUnit } from '../../model/topology/service-units.ts';
+import { isUnitName, UNIT_NAME } from '../../model/topology/unit-name.ts';
 import type { CheckSpec, Service, Step, Topology, UnitDependencies } from '../../model/topology.ts';
 import { DOOR_SCHEDULE } from '../../model/topology.ts';
 import * as blocks from '../../model/topology-blocks.ts';
 import { durationSchema, lineSchema, listenSchema, orWord, portSchema, shortNameSchema } from './fields.ts';
-import {
-  HOST_NAME,
-  isUnitName,
-  isUnitPattern,
-  isUrlPath,
-  UNIT_NAME,
-  UNIT_PATTERN,
-  URL_PATH,
-} from './names.ts';
+import { HOST_NAME, isUnitPattern, isUrlPath, UNIT_PATTERN, URL_PATH } from './names.ts';
 import { checkedText, strict, withRemedy } from './source.ts';
 
 /** load.ts adds what follows from the rest. */

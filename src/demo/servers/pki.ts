@@ -1,5 +1,5 @@
 /** A throw-away certificate authority and one certificate per node: EC P-256, kept in memory. */
-import { KeyObject, webcrypto } from 'node:crypto';
+import { KeyObject, randomBytes, webcrypto } from 'node:crypto';
 import type { CertificateState } from '../sim/scenarios.ts';
 
 export type Issued = {
@@ -26,8 +26,7 @@ const VALIDITY: Readonly<Record<CertificateState, readonly [from: number, to: nu
   soon: [-85, 5],
 };
 
-const serialNumber = (): string =>
-  `01${Buffer.from(webcrypto.getRandomValues(new Uint8Array(8))).toString('hex')}`;
+const serialNumber = (): string => `01${randomBytes(8).toString('hex')}`;
 
 /** Loaded only when a demo starts, because it takes longer to load than everything else here. */
 const loadX509 = async () => {

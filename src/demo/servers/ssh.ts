@@ -117,14 +117,12 @@ export class SshNode {
 
   #exec(channel: ServerChannel, command: string, pty: boolean, user: string): void {
     this.#options.runner.sync();
-    if (isBridge(command)) {
-      this.#bridge(channel, user);
-      return;
-    }
-    if (command === SHARED_SHELL) {
-      this.#share(channel, user);
-      return;
-    }
+    if (isBridge(command)) this.#bridge(channel, user);
+    else if (command === SHARED_SHELL) this.#share(channel, user);
+    else this.#runOne(channel, command, pty, user);
+  }
+
+  #runOne(channel: ServerChannel, command: string, pty: boolean, user: string): void {
     const stop = this.#run(channel, command, pty, user, (code) => exit(channel, code));
     channel.on('close', stop);
     channel.on('error', stop);

@@ -52,13 +52,8 @@ const jsonLine = (shell: Shell, kept: Kept, fields?: readonly string[]): string 
   const all = jsonFields(shell, kept);
   if (fields === undefined) return JSON.stringify(all);
   // journalctl always prints the address fields.
-  return JSON.stringify(
-    Object.fromEntries(
-      Object.entries(all).filter(
-        ([name]) => fields.includes(name) || name.startsWith('__') || name === '_BOOT_ID',
-      ),
-    ),
-  );
+  const isPrinted = (name: string) => fields.includes(name) || name.startsWith('__') || name === '_BOOT_ID';
+  return JSON.stringify(Object.fromEntries(Object.entries(all).filter(([name]) => isPrinted(name))));
 };
 
 const FOLLOW_LINES = 10;

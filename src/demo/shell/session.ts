@@ -11,7 +11,8 @@ export class ScriptRun {
   #current: { readonly command: ShellCommand; readonly reply: Reply } | undefined;
   #code = 0;
   #refusal: string | undefined;
-  #exited = false;
+  /** True once the script has run `exit`, which also ends an interactive shell. */
+  exited = false;
 
   /** `shell` is called for each command: since the last one the node may have rebooted or lost its power. */
   constructor(script: string, shell: () => Shell | undefined) {
@@ -19,11 +20,6 @@ export class ScriptRun {
     this.#shell = shell;
     this.#commands = parsed.ok ? [...parsed.commands] : [];
     this.#refusal = parsed.ok ? undefined : `${parsed.message}\n`;
-  }
-
-  /** True once the script has run `exit`, which also ends an interactive shell. */
-  get exited(): boolean {
-    return this.#exited;
   }
 
   /** Everything written since the last call; `code` is given once, when the script has ended. */
@@ -61,7 +57,7 @@ export class ScriptRun {
       if ((command.link === '&&' && this.#code !== 0) || (command.link === '||' && this.#code === 0))
         continue;
       if (EXIT.has(command.words[0] ?? '')) {
-        this.#exited = true;
+        this.exited = true;
         this.#code = command.words[1] === undefined ? this.#code : Number(command.words[1]) & 255;
         return false;
       }

@@ -120,6 +120,5 @@ export const printProperties = (
 ): string =>
   properties
     .filter(([name]) => wanted === undefined || wanted.includes(name))
-    .map(([name, value]) => (valueOnly ? value : `${name}=${value}`))
-    .map((line) => `${line}\n`)
+    .map(([name, value]) => (valueOnly ? `${value}\n` : `${name}=${value}\n`))
     .join('');

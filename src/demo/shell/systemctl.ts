@@ -173,28 +173,26 @@ export const reboot = (shell: Shell): Reply => {
   return done('');
 };
 
-const VERBS = new Map<string, Verb>(
-  Object.entries<Verb>({
-    start: jobVerb('start'),
-    stop: jobVerb('stop'),
-    restart: jobVerb('restart'),
-    reload: adjustingVerb('reload'),
-    enable: adjustingVerb('enable'),
-    disable: adjustingVerb('disable'),
-    freeze: adjustingVerb('freeze'),
-    thaw: adjustingVerb('thaw'),
-    kill: { run: kill, needsUnit: true, refusal: ['kill unit %', 1] },
-    'reset-failed': { run: resetFailed, refusal: ['reset failed state of unit %', 1] },
-    'daemon-reload': { run: daemonReload, refusal: ['reload daemon', 1] },
-    reboot: { run: reboot, refusal: ['reboot system', 1] },
-    cat: { run: catUnits },
-    show: { run: show },
-    status: { run: statusText, needsUnit: true },
-    'is-active': { run: isActive },
-    'list-jobs': { run: listJobs },
-    'list-units': { run: listUnits },
-  }),
-);
+const VERBS: Readonly<Record<string, Verb>> = {
+  start: jobVerb('start'),
+  stop: jobVerb('stop'),
+  restart: jobVerb('restart'),
+  reload: adjustingVerb('reload'),
+  enable: adjustingVerb('enable'),
+  disable: adjustingVerb('disable'),
+  freeze: adjustingVerb('freeze'),
+  thaw: adjustingVerb('thaw'),
+  kill: { run: kill, needsUnit: true, refusal: ['kill unit %', 1] },
+  'reset-failed': { run: resetFailed, refusal: ['reset failed state of unit %', 1] },
+  'daemon-reload': { run: daemonReload, refusal: ['reload daemon', 1] },
+  reboot: { run: reboot, refusal: ['reboot system', 1] },
+  cat: { run: catUnits },
+  show: { run: show },
+  status: { run: statusText, needsUnit: true },
+  'is-active': { run: isActive },
+  'list-jobs': { run: listJobs },
+  'list-units': { run: listUnits },
+};
 
 /** Returns systemctl's refusal of a verb that needs root; undefined if polkit allows it to the account. */
 const refusalOf = (shell: Shell, { refusal }: Verb, units: readonly UnitName[]): Reply | undefined => {
@@ -214,7 +212,7 @@ export const systemctl = (shell: Shell, args: readonly string[]): Reply => {
     return failed('Failed to connect to bus: No such file or directory\n', 1);
   }
   const [name = 'list-units', ...operands] = rest;
-  const verb = VERBS.get(name);
+  const verb = Object.hasOwn(VERBS, name) ? VERBS[name] : undefined;
   if (verb === undefined) return failed(`Unknown command verb ${name}.\n`, 1);
   const units = operands.map(unitName);
   if (verb.needsUnit && units.length === 0) return failed('Too few arguments.\n', 1);

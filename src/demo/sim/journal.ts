@@ -21,17 +21,13 @@ const KEPT_PER_UNIT = 300;
 
 export class Journal {
   readonly #byUnit = new Map<UnitName, JournalEntry[]>();
-  #seq = 0;
-
   /** Sequence number of the newest entry, 0 when empty. */
-  get lastSeq(): number {
-    return this.#seq;
-  }
+  lastSeq = 0;
 
   append(entry: Omit<JournalEntry, 'seq'>): void {
-    this.#seq += 1;
+    this.lastSeq += 1;
     const entries = this.#byUnit.get(entry.unit) ?? [];
-    entries.push({ seq: this.#seq, ...entry });
+    entries.push({ seq: this.lastSeq, ...entry });
     if (entries.length > KEPT_PER_UNIT) entries.shift();
     this.#byUnit.set(entry.unit, entries);
   }

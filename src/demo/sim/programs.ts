@@ -53,8 +53,8 @@ const heldBy = (step: Step, node: NodeName, world: Environment): string | undefi
 
 const finishStep = (step: Step, node: NodeName, world: Environment): string => {
   const service = serviceByName(world.topology, step.service ?? '');
-  const raft = service === undefined ? undefined : world.raft(service.name);
   if (service === undefined) return 'all services healthy, cluster ready';
+  const raft = world.raft(service.name);
   if (raft === undefined) return `${service.title} is set up`;
   const voters = votersOf(service.name, world).length;
   if (raft.isMember(node)) return 'already a member of the cluster';
@@ -73,12 +73,8 @@ export const nextStep = (
 ): ProcessStep => {
   const fault = world.faultsOn(node, 'exits').find((one) => one.unit === unit.name);
   if (fault !== undefined) {
-    return {
-      kind: 'exit',
-      atMs: Math.max(nowMs, startedAtMs + fault.afterMs),
-      code: fault.code,
-      line: fault.line,
-    };
+    const { afterMs, code, line } = fault;
+    return { kind: 'exit', atMs: Math.max(nowMs, startedAtMs + afterMs), code, line };
   }
   const { step } = unit;
   const doneAtMs = startedAtMs + unit.startMs;

@@ -22,7 +22,6 @@ export class Raft {
   readonly #random: () => number;
   readonly #joined = new Set<NodeName>();
   #sides: Side[] = [{ nodes: undefined, leader: undefined, electionAtMs: undefined }];
-  #live: readonly NodeName[] = [];
 
   constructor(service: ServiceName, random: () => number) {
     this.service = service;
@@ -99,12 +98,11 @@ export class Raft {
 
   /** Notes which nodes are alive at `nowMs`. A lost leader is replaced after an election, if there is a quorum. */
   update(nowMs: number, live: readonly NodeName[]): readonly RaftEvent[] {
-    this.#live = live.filter((node) => this.#joined.has(node));
-    return this.#sides.flatMap((side) => this.#updateSide(side, nowMs));
+    return this.#sides.flatMap((side) => this.#updateSide(side, nowMs, live));
   }
 
-  #updateSide(side: Side, nowMs: number): readonly RaftEvent[] {
-    const members = this.#liveOn(side);
+  #updateSide(side: Side, nowMs: number, live: readonly NodeName[]): readonly RaftEvent[] {
+    const members = live.filter((node) => this.#joined.has(node) && (side.nodes?.has(node) ?? true));
     const votes = Math.floor(this.#joined.size / 2) + 1;
     const canElect = members.length > 0 && (this.split || members.length >= votes);
     const events: RaftEvent[] = [];
@@ -128,10 +126,6 @@ export class Raft {
       }
     }
     return events;
-  }
-
-  #liveOn(side: Side): readonly NodeName[] {
-    return this.#live.filter((node) => side.nodes?.has(node) ?? true);
   }
 
   #sideOf(node: NodeName): Side | undefined {

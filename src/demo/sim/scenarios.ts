@@ -5,61 +5,34 @@ import { serviceByName } from '../../model/topology/graph.ts';
 import type { Service, ServiceName, Step, Topology, UnitName } from '../../model/topology.ts';
 import { controlServices, type UnitEdit } from './units.ts';
 
+type AtNode<Kind> = { readonly kind: Kind; readonly node: NodeName };
+type AtUnit<Kind> = AtNode<Kind> & { readonly unit: UnitName };
+
 export type Fault =
   /** The unit's process exits with `code` at every start, until an operator does what `heals` names. */
-  | {
-      readonly kind: 'exits';
-      readonly node: NodeName;
-      readonly unit: UnitName;
+  | (AtUnit<'exits'> & {
       readonly code: number;
       readonly afterMs: number;
       readonly line: string;
       /** True: a running process ends at once. False: only its next start fails. */
       readonly kills: boolean;
       readonly heals: { readonly by: 'restart'; readonly times: number } | { readonly by: 'reset-failed' };
-    }
-  | { readonly kind: 'slow-start'; readonly node: NodeName; readonly unit: UnitName; readonly factor: number }
+    })
+  | (AtUnit<'slow-start'> & { readonly factor: number })
   /** Power loss: the node no longer answers. */
-  | { readonly kind: 'vanish'; readonly node: NodeName }
+  | AtNode<'vanish'>
   /** Health answers are delayed by this time, in real ms at any speed. */
-  | {
-      readonly kind: 'slow';
-      readonly node: NodeName;
-      readonly service: ServiceName;
-      readonly delayMs: number;
-    }
+  | (AtNode<'slow'> & { readonly service: ServiceName; readonly delayMs: number })
   /** These lines are written into a unit file. systemd uses them once it reads its files again. */
-  | {
-      readonly kind: 'unit-file';
-      readonly node: NodeName;
-      readonly unit: UnitName;
-      readonly says: UnitEdit;
-    }
+  | (AtUnit<'unit-file'> & { readonly says: UnitEdit })
   /** Somebody edits this file. That has no effect by itself. */
-  | { readonly kind: 'file'; readonly node: NodeName; readonly path: string }
+  | (AtNode<'file'> & { readonly path: string })
   /** The unit logs this line, if it runs, and if the node has the fault `during`. */
-  | {
-      readonly kind: 'log';
-      readonly node: NodeName;
-      readonly unit: UnitName;
-      readonly line: string;
-      readonly during?: 'bad-gateway';
-    }
+  | (AtUnit<'log'> & { readonly line: string; readonly during?: 'bad-gateway' })
   /** Requests for this path get 502 from `sinceMs` on, until the unit is restarted. Its health check passes. */
-  | {
-      readonly kind: 'bad-gateway';
-      readonly node: NodeName;
-      readonly unit: UnitName;
-      readonly path: string;
-      readonly sinceMs: number;
-    }
+  | (AtUnit<'bad-gateway'> & { readonly path: string; readonly sinceMs: number })
   /** systemd skips every start of the unit from now on. */
-  | {
-      readonly kind: 'unmet-condition';
-      readonly node: NodeName;
-      readonly unit: UnitName;
-      readonly condition: string;
-    }
+  | (AtUnit<'unmet-condition'> & { readonly condition: string })
   /** `apart` form a cluster of their own, until the service is restarted on them. */
   | { readonly kind: 'split'; readonly service: ServiceName; readonly apart: readonly NodeName[] };
 
@@ -269,10 +242,9 @@ const EDITED = ['chrony/chrony.conf', 'logrotate.conf', 'ssh/sshd_config', 'host
 export const withRoutine = (scenario: Scenario, topology: Topology, nodes: readonly NodeName[]): Scenario => {
   if (scenario.begins === 'fresh') return scenario;
   const nodeAt = (turn: number): NodeName => nodes[turn % Math.min(nodes.length, CONTROL_NODES)] ?? '';
-  const edits = EDITED.map((name, turn) => ({
-    atMs: -(turn + 0.4) * 11_000_000,
-    fault: { kind: 'file', node: nodeAt(turn), path: `/etc/${name}` } as const,
-  }));
+  const edits = EDITED.map((name, turn) =>
+    at(-(turn + 0.4) * 11_000_000, { kind: 'file', node: nodeAt(turn), path: `/etc/${name}` }),
+  );
   const lines = topology.services.flatMap(({ unit, quorum }, index) =>
     Array.from({ length: 300 }, (_, turn) => {
       const some = ((turn + index * 31) ** 2 * 7919) % 997;
@@ -283,8 +255,7 @@ export const withRoutine = (scenario: Scenario, topology: Topology, nodes: reado
         quorum ? `compacted the log in ${20 + (some % 70)} ms` : 'renewed its lease',
       ];
       const line = texts[turn % texts.length] ?? '';
-      const fault = { kind: 'log', node: nodeAt(turn), unit, line } as const;
-      return { atMs: (turn - 60) * 60_000 + some * 50, fault };
+      return at((turn - 60) * 60_000 + some * 50, { kind: 'log', node: nodeAt(turn), unit, line });
     }),
   );
   return { front: frontOf(topology), ...scenario, timeline: [...edits, ...lines, ...scenario.timeline] };

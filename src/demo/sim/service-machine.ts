@@ -193,19 +193,12 @@ export class ServiceMachine {
 
   #runProcess(unit: Unit, step: ProcessStep): void {
     unit.next = undefined;
-    switch (step.kind) {
-      case 'again':
-        unit.next = this.#options.program(unit.definition, unit.processStartedMs, this.#options.nowMs());
-        return;
-      case 'exit':
-        if (step.line !== undefined) this.say(unit, step.code === 0 ? 5 : 3, step.line);
-        this.processEnded(unit, { kind: 'exit', code: step.code });
-        return;
-      case 'ready':
-        this.#ready(unit);
-        return;
-      default:
-        step satisfies never;
+    if (step.kind === 'ready') this.#ready(unit);
+    else if (step.kind === 'again')
+      unit.next = this.#options.program(unit.definition, unit.processStartedMs, this.#options.nowMs());
+    else {
+      if (step.line !== undefined) this.say(unit, step.code === 0 ? 5 : 3, step.line);
+      this.processEnded(unit, step);
     }
   }
 

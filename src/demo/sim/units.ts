@@ -141,7 +141,7 @@ export const unitDefinitions = (
     startMs: 600,
     remainAfterExit: true,
   });
-  const wanted = [...daemons, ...oneshots].map((each) => each.name);
+  const wanted = [...bootTargets, ...daemons, ...oneshots].map((each) => each.name);
   return [
     ...bootTargets,
     waitOnline,
@@ -155,9 +155,6 @@ export const unitDefinitions = (
     ),
     ...daemons,
     ...oneshots,
-    define(MULTI_USER, 'Multi-User System', {
-      after: [...bootTargets.map((each) => each.name), ...wanted],
-      wants: [...bootTargets.map((each) => each.name), ...wanted],
-    }),
+    define(MULTI_USER, 'Multi-User System', { after: wanted, wants: wanted }),
   ];
 };

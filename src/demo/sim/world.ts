@@ -186,15 +186,14 @@ export class World {
     return sent;
   }
 
-  /** Goes down at once and boots again; false when the node is not up. */
-  reboot(name: NodeName): boolean {
+  /** Goes down at once and boots again. Does nothing if the node is not up. */
+  reboot(name: NodeName): void {
     const node = this.#nodes.get(name);
-    if (node?.power !== 'up') return false;
+    if (node?.power !== 'up') return;
     node.power = 'off';
     node.manager = undefined;
     node.bootAtMs = this.nowMs + REBOOT_MS;
     this.#elect();
-    return true;
   }
 
   /** Adds a fault now. */

@@ -201,7 +201,7 @@ const isLikelyCause = (change: Change): boolean =>
     ? STOP_COMMAND.test(change.command) || NETWORK_COMMAND.test(change.command)
     : change.kind !== 'boot' && change.kind !== 'failed-reload';
 
-export type NodeChange = { readonly node: NodeName; readonly change: Change };
+type NodeChange = { readonly node: NodeName; readonly change: Change };
 
 /** The changes that touch the cause and came before it. The most relevant come first, and of those the newest. */
 const changesBefore = (cause: Finding, cluster: Cluster): readonly NodeChange[] =>

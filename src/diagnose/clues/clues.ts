@@ -9,7 +9,7 @@ import { templateOf } from '../../logs/new-lines.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Finding, Grade } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { explainedBy, instancesAmong, leadingCause } from '../../model/lookup.ts';
+import { explainedBy, instancesAmong, leadingCause, oncePerCluster } from '../../model/lookup.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
 import { isUp } from '../../model/unit.ts';
@@ -21,7 +21,7 @@ import { isFault } from '../rank.ts';
 import { isAgeUnknown } from '../reasons/cause-text.ts';
 import { peersWarning } from '../steps/start-warnings.ts';
 import { justBeforeText, lastChangeText } from './changes.ts';
-import { differenceText } from './differences.ts';
+import { differencesOf } from './differences.ts';
 
 /** `grade` says how certain the link to the cause is. The text itself was observed, except under the label `guess`. */
 export type Clue = { readonly label: keyof typeof GRADES; readonly grade: Grade; readonly text: string };
@@ -80,7 +80,7 @@ export const cluesOf = (cause: Finding, cluster: Cluster): readonly Clue[] => {
     ['before', mayBeEffect(cause) ? stoppedProgramLines(cluster)[0] : undefined],
     ['guess', cause.guess?.maybe],
     ['log', second],
-    ['differs', differenceText(cause, cluster)],
+    ['differs', differencesOf(cause, cluster)[0]?.text],
     ['before', mayBeEffect(cause) ? justBeforeText(cause, cluster) : undefined],
     ['warning', peersWarning(cause, cluster)],
     ['log', third],
@@ -118,20 +118,15 @@ const choose = (cause: Finding, { instances, nodes: all }: Cluster): readonly No
 };
 
 /** Cached, because each node's collector needs the choice, which looks at all instances. */
-const chosen = new WeakMap<Cluster, Map<Finding, readonly NodeName[]>>();
+const chosen = oncePerCluster(() => new Map<Finding, readonly NodeName[]>());
 
 /** The nodes to ask for details: some with each cause, and some on which its services work. Nobody is asked about a service that is only starting. */
 export const nodesToDiagnose = (causes: readonly Finding[], cluster: Cluster): ReadonlySet<NodeName> => {
-  const known = chosen.get(cluster) ?? new Map<Finding, readonly NodeName[]>();
-  chosen.set(cluster, known);
-  for (const cause of causes)
-    if (!known.has(cause))
-      known.set(
-        cause,
-        detectorOf(cause).isStarting || (cause.role === 'warning' && !cause.isUnexplained)
-          ? []
-          : choose(cause, cluster),
-      );
+  const known = chosen(cluster);
+  for (const cause of causes) {
+    const isSkipped = detectorOf(cause).isStarting || (cause.role === 'warning' && !cause.isUnexplained);
+    if (!isSkipped && !known.has(cause)) known.set(cause, choose(cause, cluster));
+  }
   return new Set(causes.flatMap((cause) => known.get(cause) ?? []));
 };
 

@@ -49,7 +49,7 @@ const traitText = ({ kind, name, values, paths }: Trait, sides: Sides): string |
     : `the unit is ${value} on ${faulty.name}, ${usual} on ${healthy.name}`;
 };
 
-/** The traits in which the failing nodes differ from the healthy ones, the most relevant first. */
+/** The traits in which the failing nodes differ from the healthy ones, the most relevant first: "only node03 has override.conf". */
 export const differencesOf = (
   cause: Finding,
   cluster: Cluster,
@@ -98,7 +98,3 @@ export const differencesOf = (
     });
   });
 };
-
-/** "only node03 has override.conf"; undefined if nothing sets the nodes of the cause apart. */
-export const differenceText = (cause: Finding, cluster: Cluster): string | undefined =>
-  differencesOf(cause, cluster)[0]?.text;

@@ -6,7 +6,7 @@
 import { certificateKey } from '../../facts/answer.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
-import { unanimous } from '../../model/pick.ts';
+import { groupsOf, unanimous } from '../../model/pick.ts';
 import type { TlsFailure } from '../../model/reason.ts';
 import { plural } from '../../model/text/durations.ts';
 import type { Detection, Detector } from './detector.ts';
@@ -88,8 +88,8 @@ export const certificate: Detector = {
         [byNode.get(instance.node), byKey.get(key)].some((same) =>
           same?.some((other) => other.instance.service !== instance.service),
         );
-      const groups = Map.groupBy(bad, (one) => (isOfNode(one) ? '' : one.instance.service));
-      return [...groups.values()].map((group) => describe(group, failure));
+      const groups = groupsOf(bad, (one) => (isOfNode(one) ? '' : one.instance.service));
+      return groups.map((group) => describe(group, failure));
     });
   },
 };

@@ -6,6 +6,7 @@
 import type { ClusterHealth, InstanceState, NodeState } from '../../model/cluster.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
 import { instanceAt, membersOf } from '../../model/lookup.ts';
+import { groupsOf } from '../../model/pick.ts';
 import { hardClosure } from '../../model/topology/graph.ts';
 import { exitedWithError, isUp } from '../../model/unit.ts';
 import { takesNoWrites } from '../health/host-faults.ts';
@@ -63,12 +64,11 @@ export const disk: Detector = {
   kind: 'disk',
   detect: (cluster) => {
     const disks = [...cluster.nodes.values()].flatMap((node) => faultyDisksOn(node, cluster));
-    const alike = Map.groupBy(disks, ({ fault, running, isNamed }) =>
+    const alike = groupsOf(disks, ({ fault, running, isNamed }) =>
       [fault.kind, fault.mount, ...(isNamed ? running.map(({ service }) => service) : [])].join(' '),
     );
-    return [...alike.values()].flatMap((same): Detection | [] => {
+    return alike.map((same): Detection => {
       const [first] = same;
-      if (first === undefined) return [];
       const covers = same.flatMap(({ running }) => running);
       const reason = { kind: 'host', fault: first.fault } as const;
       const common: Detection = {

@@ -9,7 +9,7 @@ import type { ClusterHealth, NodeState, StepState } from '../../model/cluster.ts
 import { instanceSubject, stepSubject, subjectWord } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt, isSymptomStep } from '../../model/lookup.ts';
-import { unanimous } from '../../model/pick.ts';
+import { type Group, groupsOf, unanimous } from '../../model/pick.ts';
 import { plural } from '../../model/text/durations.ts';
 import { listNames } from '../../model/text/name-lists.ts';
 import { closure, serviceByName } from '../../model/topology/graph.ts';
@@ -24,9 +24,8 @@ import { readFailureLog, rerunFailed } from './units.ts';
 type StepOnNode = { readonly step: StepState; readonly node: NodeName };
 
 /** Describes the failure of one step on one or more nodes. */
-const describeFailure = (failures: readonly StepOnNode[], cluster: ClusterHealth): readonly Detection[] => {
-  const { step, node } = failures[0] ?? {};
-  if (step === undefined || node === undefined) return [];
+const describeFailure = (failures: Group<StepOnNode>, cluster: ClusterHealth): Detection => {
+  const [{ step, node }] = failures;
   const waiting = cluster.nodes.get(node)?.steps.filter(({ by }) => by === step.unit) ?? [];
   const service = serviceByName(cluster.topology, step.service ?? '');
   // Without the number of attempts, so that the headline stays the same between them.
@@ -42,7 +41,7 @@ const describeFailure = (failures: readonly StepOnNode[], cluster: ClusterHealth
   if (service !== undefined && isNeeded) {
     const lacks = `${service.title} has not ${service.quorum ? 'joined' : 'been set up'}`;
     const summary: Template = ({ place }) => `${lacks} on ${place}: ${step.name} ${failure}.`;
-    return [{ ...common, priority: 'not-joined', summary }];
+    return { ...common, priority: 'not-joined', summary };
   }
   const isHealthy = service !== undefined && cluster.services.get(service.name)?.verdict === 'ok';
   const effect = waiting[0]
@@ -50,13 +49,8 @@ const describeFailure = (failures: readonly StepOnNode[], cluster: ClusterHealth
     : isHealthy
       ? `but ${service.title} is healthy`
       : '';
-  return [
-    {
-      ...common,
-      priority: 'minor',
-      summary: ({ place }) => `${step.name} on ${place} ${joined(failure, effect)}.`,
-    },
-  ];
+  const summary: Template = ({ place }) => `${step.name} on ${place} ${joined(failure, effect)}.`;
+  return { ...common, priority: 'minor', summary };
 };
 
 /** Reports one cause for each failed step, on however many nodes. A step whose service is down is only a symptom. */
@@ -69,8 +63,7 @@ export const failedStep: Detector = {
         .filter((step) => step.state === 'failed' && !isSymptomStep(cluster, node, step))
         .map((step) => ({ step, node })),
     );
-    const byStep = Map.groupBy(failures, ({ step }) => step.unit);
-    return [...byStep.values()].flatMap((same) => describeFailure(same, cluster));
+    return groupsOf(failures, ({ step }) => step.unit).map((same) => describeFailure(same, cluster));
   },
   inspect: readFailureLog,
   steps: rerunFailed,

@@ -12,6 +12,7 @@ import { sentenceList } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
 import { dependentsOf, isHard, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { Service } from '../../model/topology.ts';
+import { failingChecks } from '../health/diagnostics.ts';
 import { SLOW_LINK } from '../reasons/host-text.ts';
 import { ourSideFaultOf, reasonText } from '../reasons/text.ts';
 import type { Detection, Detector } from './detector.ts';
@@ -123,9 +124,7 @@ const TEXTS: Readonly<Record<Exclude<OurSideFault, 'slow'>, (scope: Scope) => Pa
 const scopeOf = (instances: readonly InstanceState[], cluster: ClusterHealth): Scope => {
   const { topology, facts } = cluster;
   const nodes = [...new Set(instances.map(({ node }) => node))];
-  const checks = instances
-    .flatMap((instance) => instance.checks)
-    .flatMap(({ id, verdict }) => (verdict === 'ok' ? [] : (facts.checks.get(id) ?? [])));
+  const checks = instances.flatMap((instance) => failingChecks(instance, cluster));
   const ports = [...new Set(checks.map(({ target }) => target.port))];
   const [reason, last] = [instances[0]?.reason, checks[0]?.last];
   return {

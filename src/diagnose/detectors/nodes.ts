@@ -15,7 +15,7 @@ import { allNodes, onNodes } from '../../model/text/name-lists.ts';
 import { leastTimeoutMs } from '../../model/topology/check-schedule.ts';
 import { isOverloaded } from '../health/host-faults.ts';
 import { tightestQuorum } from '../health/rollup.ts';
-import { lackText, SLOW_LINK } from '../reasons/host-text.ts';
+import { hostFaultText, SLOW_LINK } from '../reasons/host-text.ts';
 import type { Proposal } from '../steps/proposal.ts';
 import { manualStep } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
@@ -99,12 +99,14 @@ const commonShortage = (
   return withMemory.every(({ name }) => isOverloaded(facts.hosts.get(name), atMs)) ? 'cpu' : undefined;
 };
 
-const SHORTAGE_ADVICE: Readonly<Record<ScarceResource, Pick<Detection, 'advice' | 'adviceReason'>>> = {
+const SHORTAGE_TEXTS: Readonly<Record<ScarceResource, Partial<Detection>>> = {
   memory: {
+    why: hostFaultText({ kind: 'memory' }),
     advice: ({ nodes }) => `free memory on ${nodes} (ps aux --sort -rss)`,
     adviceReason: 'a lack of memory delays all answers',
   },
   cpu: {
+    why: 'the CPU is overloaded',
     advice: ({ nodes }) => `find what keeps ${nodes} busy (ps aux --sort -pcpu)`,
     adviceReason: 'an overloaded CPU delays all answers',
   },
@@ -131,17 +133,10 @@ const unanswered = (cluster: ClusterHealth): readonly Detection[] => {
   const names = nodes.map(({ name }) => name);
   const covers = names.flatMap((name) => instancesOn(cluster, name)).filter((one) => isOverdue(cluster, one));
   const checks = failingChecksOn(names, cluster);
-  const count = plural(
-    nodes.reduce((sum, { overdue }) => sum + (overdue?.checks ?? 0), 0),
-    'check',
-  );
-  const timeout = formatLatency(
-    leastTimeoutMs(
-      covers.flatMap((one) => one.checks),
-      cluster.facts,
-      cluster.options,
-    ),
-  );
+  const overdueChecks = nodes.reduce((sum, { overdue }) => sum + (overdue?.checks ?? 0), 0);
+  const count = plural(overdueChecks, 'check');
+  const coveredChecks = covers.flatMap((one) => one.checks);
+  const timeout = formatLatency(leastTimeoutMs(coveredChecks, cluster.facts, cluster.options));
   // A node's kernel accepts a connection even if the service does not answer.
   const connected = checks.filter(({ last }) => last?.phases.connectMs !== undefined).length;
   const shortage = commonShortage(nodes, cluster);
@@ -167,7 +162,7 @@ const unanswered = (cluster: ClusterHealth): readonly Detection[] => {
       ],
       advice: ({ place }) => `measure the link to ${place}: ping, mtr`,
       adviceReason: 'check its load and disks, too: a node that hangs looks the same',
-      ...(shortage && { why: lackText(shortage), ...SHORTAGE_ADVICE[shortage] }),
+      ...(shortage && SHORTAGE_TEXTS[shortage]),
       ...(isLocal && {
         verdict: 'unknown',
         variant: 'silence',

@@ -45,13 +45,10 @@ const mostAwaited = (
 
 /** The first quorum that is still forming: "Chainfire has no quorum yet: 1 of 3 votes, 2 needed." */
 const formingText = ({ topology, services }: ClusterHealth): string | undefined => {
-  const { quorum } =
-    [...services.values()].find(
-      (one) =>
-        one.quorum &&
-        !one.quorum.everHeld &&
-        (one.quorum.standing === 'forming' || one.verdict === 'starting'),
-    ) ?? {};
+  const quorum = [...services.values()].find(
+    ({ quorum, verdict }) =>
+      quorum && !quorum.everHeld && (quorum.standing === 'forming' || verdict === 'starting'),
+  )?.quorum;
   if (quorum === undefined) return undefined;
   const { service, votes, expected, needed } = quorum;
   const count =

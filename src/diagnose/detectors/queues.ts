@@ -3,6 +3,7 @@
  * the cause, and the health checks that time out along the way are its symptoms.
  */
 
+import { hostPort } from '../../model/checks/kinds.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { instanceSubject } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -15,6 +16,7 @@ import {
   membersOf,
   oncePerCluster,
 } from '../../model/lookup.ts';
+import { type Group, groupsOf } from '../../model/pick.ts';
 import type { FaultSeries } from '../../model/series.ts';
 import { plural } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
@@ -126,10 +128,8 @@ const failingEnd = (chain: Chain, cluster: ClusterHealth): InstanceState | undef
   return isFailing && !chain.isOutside ? end : undefined;
 };
 
-const peerText = ({ host, port, name }: PeerWait): string => {
-  const address = `${host.includes(':') ? `[${host}]` : host}:${port}`;
-  return name === undefined ? address : `${name} (${address})`;
-};
+const peerText = ({ host, port, name }: PeerWait): string =>
+  name === undefined ? hostPort(host, port) : `${name} (${hostPort(host, port)})`;
 
 /** What is at the end of a chain: "192.0.2.7:443", "PostgreSQL on node03". Undefined if no wait was seen. */
 const awaitedText = (chain: Chain, { topology }: ClusterHealth): string | undefined => {
@@ -155,8 +155,8 @@ const victimsOf = (stalled: readonly InstanceState[], cluster: ClusterHealth): r
 };
 
 /** Describes the chains of one service that have the same end. */
-const describe = (chains: readonly Chain[], cluster: ClusterHealth): Detection => {
-  const first = chains[0] as Chain;
+const describe = (chains: Group<Chain>, cluster: ClusterHealth): Detection => {
+  const [first] = chains;
   const { service } = first.instance;
   const stalled = [...new Set(chains.map(({ instance }) => instance))].toSorted((a, b) =>
     a.node.localeCompare(b.node),
@@ -164,10 +164,8 @@ const describe = (chains: readonly Chain[], cluster: ClusterHealth): Detection =
   const involved = [...new Set(chains.flatMap(({ instance, through }) => [instance, ...through]))];
   const awaited = awaitedText(first, cluster);
   const queued = chains.reduce((sum, chain) => sum + chain.queued, 0);
-  const count = [...new Set(chains.map(({ wait }) => wait))].reduce(
-    (sum, wait) => sum + (wait?.count ?? 0),
-    0,
-  );
+  const waits = [...new Set(chains.map(({ wait }) => wait))];
+  const count = waits.reduce((sum, wait) => sum + (wait?.count ?? 0), 0);
   const queue = queued > 0 && `${queued} ${queued === 1 ? 'request is' : 'requests are'} in its accept queue`;
   const verb = first.wait?.isConnecting ? 'cannot be established to' : count === 1 ? 'waits for' : 'wait for';
   const waiting = awaited && `${plural(count, 'connection')} ${verb} ${awaited}`;
@@ -225,9 +223,8 @@ export const stalledService: Detector = {
       ({ kind, endedMs = cluster.atMs }) => kind === 'stalled' && cluster.atMs - endedMs < RELAPSE_MS,
     );
     const stalls = [...queuedInstances(cluster), ...behindFailures(cluster)];
-    const chains = stalls
-      .filter((stall) => stalls.find(({ instance }) => instance === stall.instance) === stall)
-      .map((stall) => follow({ ...stall, through: [] }, cluster))
+    const chains = groupsOf(stalls, ({ instance }) => instance)
+      .map(([stall]) => follow({ ...stall, through: [] }, cluster))
       // Without a queue, a wait for an answer may be a long poll. A wait for a connection never is.
       .filter(
         ({ queued, isOutside, failsAtOnce, wait }) =>
@@ -237,12 +234,9 @@ export const stalledService: Detector = {
     const shortest = chains.filter(
       ({ through }) => !chains.some(({ instance }) => through.includes(instance)),
     );
-    const alike = Map.groupBy(
-      shortest,
-      (chain) => `${chain.instance.service} ${awaitedText(chain, cluster)}`,
-    );
-    if (alike.size === 0 && recent) return [describeEnded(recent, cluster)];
-    return [...alike.values()].map((same) => describe(same, cluster));
+    const alike = groupsOf(shortest, (chain) => `${chain.instance.service} ${awaitedText(chain, cluster)}`);
+    if (alike.length === 0 && recent) return [describeEnded(recent, cluster)];
+    return alike.map((same) => describe(same, cluster));
   },
   steps: (cause, cluster) =>
     cause.advice ? [] : tryRestart(cause, cluster, instancesAmong(cluster, cause.subjects)),

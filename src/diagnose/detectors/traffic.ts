@@ -46,14 +46,12 @@ export const failedShareOf = (all: readonly Pick<UnitTraffic, 'perSecond' | 'fai
   return failed / (weights.reduce((sum, weight) => sum + weight, 0) || 1);
 };
 
-type Failure = RequestFailure & { readonly instance: InstanceState };
-
 /** The failing requests of one service. `share` is that of all its instances together. */
 export type FailingRequests = {
   readonly service: ServiceName;
   readonly share: number;
   readonly sinceMs: number;
-  readonly failures: readonly Failure[];
+  readonly failures: readonly (RequestFailure & { readonly instance: InstanceState })[];
 };
 
 /** A path that has never worked here is an outage only if it works on another node, or if much else has failed with it. */
@@ -97,7 +95,7 @@ export const failingRequests = oncePerCluster((cluster): readonly FailingRequest
 export const isTimeout = ({ outcome }: RequestFailure): boolean => ['499', '504', 'slow'].includes(outcome);
 
 /** "/checkout returns 502", "/cart and /checkout time out (499)". */
-const failuresText = (failures: readonly Failure[]): string => {
+const failuresText = (failures: readonly RequestFailure[]): string => {
   const ranked = failures.toSorted((one, other) => other.count - one.count);
   const { outcome = '' } = ranked[0] ?? {};
   const paths = [...new Set(ranked.flatMap(({ path }) => path || []))];
@@ -188,7 +186,7 @@ const describeBeginning = (cluster: ClusterHealth): readonly Detection[] =>
     );
     if (errors.length === 0 || failedShare < BEGINNING_SHARE) return [];
     const where = `${serviceTitle(cluster.topology, instance.service)} on ${instance.node}`;
-    const text = failuresText(errors.map((one) => ({ ...one, instance })));
+    const text = failuresText(errors);
     const summary = `Requests have just begun to fail: ${text} (${where}).`;
     return {
       subjects: [instanceSubject(instance)],
@@ -207,7 +205,7 @@ const describeOtherErrors = (cluster: ClusterHealth): readonly Detection[] =>
     const why = errors.some(({ standing }) => standing === 'extra')
       ? 'the usual requests still succeed'
       : 'the log shows no earlier success';
-    const text = failuresText(errors.map((one) => ({ ...one, instance })));
+    const text = failuresText(errors);
     const subjects = [instanceSubject(instance)];
     if (failedShare < OUTAGE_SHARE || errors.every(({ outcome }) => outcome === '499'))
       return { subjects, summary: `${instance.id}: ${text}, but ${why}` };

@@ -90,7 +90,6 @@ const hasAnsweredSince = (
 /** Makes a warning from a rule about one healthy instance. `whyOf` returns undefined if the instance is in order. */
 const instanceWarningDetector = (
   kind: string,
-  label: string,
   whyOf: (instance: InstanceState, unit: UnitFacts, cluster: ClusterHealth) => string | undefined | false,
 ): Detector => ({
   kind,
@@ -105,7 +104,7 @@ const instanceWarningDetector = (
       const title = serviceTitle(cluster.topology, instance.service);
       return {
         subjects: [instanceSubject(instance)],
-        reason: { kind: 'warning', text, label },
+        reason: { kind: 'warning', text, label: 'no unit' },
         summary: ({ place }) => `${title} on ${place} ${text}.`,
         impact: 'It works now, but may not come back after a restart or a boot.',
       };
@@ -116,7 +115,6 @@ export const WARNING_DETECTORS: readonly Detector[] = [
   singleDetector('failed-units', 'warning', failedUnits),
   instanceWarningDetector(
     'stray-process',
-    'no unit',
     (instance, unit, cluster) =>
       isDownForGood(unit) &&
       hasAnsweredSince(instance, unit, cluster) &&
@@ -124,11 +122,10 @@ export const WARNING_DETECTORS: readonly Detector[] = [
   ),
   instanceWarningDetector(
     'failing-starts',
-    'no unit',
     (_, unit) =>
       isActivating(unit) && isLooping(unit) && 'answers, but its unit has failed to start several times',
   ),
-  instanceWarningDetector('unit-file', 'no unit', (_, unit) => isUp(unit) && loadFault(unit)?.yet),
+  instanceWarningDetector('unit-file', (_, unit) => isUp(unit) && loadFault(unit)?.yet),
   singleDetector('no-sshd', 'warning', deadSshd),
 ];
 

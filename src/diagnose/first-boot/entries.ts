@@ -86,14 +86,7 @@ const bootUnits = (topology: Topology, node: ClusterNode): BootUnit[] => {
   });
   const outsideChain = here
     .filter((other) => !chain.some((unit) => hasUnit(other, unit)))
-    .map(
-      (definition): BootUnit => ({
-        unit: definition.unit,
-        name: definition.name,
-        inChain: false,
-        definition,
-      }),
-    );
+    .map((definition) => ({ unit: definition.unit, name: definition.name, inChain: false, definition }));
   return [...chained, { unit: ready.unit, name: 'ready', inChain: true }, ...outsideChain];
 };
 
@@ -110,11 +103,8 @@ const firstStart = (units: readonly UnitFacts[]): number | undefined => {
 /**
  * The type of the job that systemd has queued for a unit, "start" when the type is not known; undefined without a job.
  */
-const jobType = (unit: UnitFacts, snapshot: NodeUnits): string | undefined => {
-  const id = unit.job ?? 0;
-  if (id === 0) return undefined;
-  return snapshot.jobs?.find((job) => job.id === id && job.unit === unit.unit)?.type ?? 'start';
-};
+const jobType = ({ unit, job: id }: UnitFacts, { jobs }: NodeUnits): string | undefined =>
+  id ? (jobs?.find((job) => job.id === id && job.unit === unit)?.type ?? 'start') : undefined;
 
 /** The queued job leaves the unit running. */
 const hasStartJob = (unit: UnitFacts, snapshot: NodeUnits): boolean => {
@@ -320,12 +310,8 @@ const readReady = (boot: BootUnit, rawEntries: readonly RawBootEntry[], over: bo
   const areAllDone = rawEntries.every((raw) => raw.state === 'done');
   const ends = rawEntries.flatMap((raw) => raw.endMs ?? raw.beginMs ?? []);
   const endMs = ends.length === 0 ? undefined : Math.max(...ends);
-  return targetEntry(
-    boot,
-    areAllDone && over,
-    endMs,
-    areAllDone ? 'waits for units that are not watched' : '',
-  );
+  const words = areAllDone ? 'waits for units that are not watched' : '';
+  return targetEntry(boot, areAllDone && over, endMs, words);
 };
 
 /**

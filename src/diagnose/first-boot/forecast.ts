@@ -7,7 +7,7 @@
 import { isStep, ownerOfUnit, predecessorsOf, serviceByName } from '../../model/topology/graph.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import type { RawBootEntry } from './entries.ts';
-import type { BootEntry, BootState } from './model.ts';
+import type { BootEntry } from './model.ts';
 
 /** The time of a unit without an expected one, and the time left for a unit that has used up its expected one. */
 const QUICK_MS = 1000;
@@ -109,14 +109,7 @@ export const forecastOf = (
   return forecasts;
 };
 
-const isPending = (state: BootState): boolean =>
-  state === 'waiting' || state === 'starting' || state === 'late';
-
-const expectedSpan = (
-  beginMs: number | undefined,
-  { beginsInMs, endsInMs }: Forecast,
-  elapsedMs: number,
-) => ({
+const expectedSpan = ({ beginMs }: RawBootEntry, { beginsInMs, endsInMs }: Forecast, elapsedMs: number) => ({
   beginMs: beginMs ?? elapsedMs + beginsInMs,
   // The node's clock may lag behind its own time stamps: the end must not come before the start.
   endMs: Math.max(beginMs ?? 0, elapsedMs + endsInMs),
@@ -133,16 +126,17 @@ export const buildEntries = (
 ): BootEntry[] =>
   rawEntries.map((entry): BootEntry => {
     const { isActiveAtOnce: _, isQueued, ...fields } = entry;
-    const { unit, state, beginMs } = fields;
+    const { unit, state } = fields;
     const forecast = forecasts.get(unit);
     const holder = forecast?.holder ?? entry;
     const isHeld = state === 'waiting' && isQueued && holder.unit !== unit;
     const waits = `waits for ${holder.name}: ${holder.words}`;
     // When a failure ends is not known, and so neither is when the entries after it start.
-    const isExpected = isPending(state) && forecast !== undefined && Number.isFinite(forecast.endsInMs);
+    const isPending = state === 'waiting' || state === 'starting' || state === 'late';
+    const isExpected = isPending && forecast !== undefined && Number.isFinite(forecast.endsInMs);
     return {
       ...fields,
-      ...(isExpected && elapsedMs !== undefined && { expected: expectedSpan(beginMs, forecast, elapsedMs) }),
+      ...(isExpected && elapsedMs !== undefined && { expected: expectedSpan(entry, forecast, elapsedMs) }),
       waitsFor: isHeld ? holder.name : undefined,
       ...(isHeld && holder.words !== '' && { words: waits, detail: waits }),
     };

@@ -4,6 +4,7 @@
  * scattered rest forms one more. Faults that a failed dependency or node explains are left out. Pure.
  */
 
+import { groupsOf } from '../../model/pick.ts';
 import { plural, sentenceList } from '../../model/text/durations.ts';
 import { allNodes } from '../../model/text/name-lists.ts';
 import { hardClosure } from '../../model/topology/graph.ts';
@@ -29,10 +30,8 @@ const placeText = (places: readonly Place[], sizeOf: (group: string) => number, 
   if (nodes.length === count && count <= 3) return sentenceList(nodes);
   const groups = [...new Set(places.map(({ group }) => group))];
   const [group = ''] = groups;
-  const size = Math.max(
-    count,
-    groups.reduce((sum, one) => sum + sizeOf(one), 0),
-  );
+  const inGroups = groups.reduce((sum, one) => sum + sizeOf(one), 0);
+  const size = Math.max(count, inGroups);
   const all = isFirst ? asSentence(allNodes(size)) : allNodes(size);
   const which = count === size ? all : `${count} of ${plural(size, 'node')}`;
   if (groups.length > 1) {
@@ -84,15 +83,15 @@ const serviceCauses = (
   sizeOf: (service: ServiceName, group: string) => number,
 ): readonly FleetCause[] => {
   const rootFaults = withoutSymptoms(faults, topology).filter(({ kind }) => !NODE_LEVEL_KINDS.includes(kind));
-  const alike = [...Map.groupBy(rootFaults, ({ service, kind }) => `${service} ${kind}`).values()].flatMap(
-    (same) => partitionByGroup(same, (group) => sizeOf(same[0]?.service ?? '', group)),
+  const alike = groupsOf(rootFaults, ({ service, kind }) => `${service} ${kind}`).flatMap((same) =>
+    partitionByGroup(same, (group) => sizeOf(same[0].service, group)),
   );
   // Services that have the same fault on the same nodes share its cause.
-  const shared = Map.groupBy(alike, (same) =>
+  const shared = groupsOf(alike, (same) =>
     [same[0]?.kind, ...same.map(({ group, node = '' }) => `${group} ${node}`).toSorted()].join(),
   );
-  return [...shared.values()].flatMap((together): FleetCause | [] => {
-    const [first = []] = together;
+  return shared.flatMap((together): FleetCause | [] => {
+    const [first] = together;
     const [fault] = first;
     if (fault === undefined) return [];
     const names = together.flatMap((same) => same[0]?.service ?? []);

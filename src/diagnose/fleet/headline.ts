@@ -3,8 +3,10 @@
  * the counts of the ordinary cluster state, so that the same header displays both. Outdated data counts as unknown.
  * Pure.
  */
+
 import type { Cluster, Headline, Verdict } from '../../model/cluster.ts';
 import { formatAge } from '../../model/text/durations.ts';
+import { countVerdicts } from '../health/rollup.ts';
 import type { Fleet, FleetService } from './model.ts';
 
 /** The latest result of querying Prometheus. */
@@ -20,7 +22,7 @@ export type FleetReport = {
 };
 
 const countsOf = (services: readonly FleetService[]): Readonly<Record<Verdict, number>> => {
-  const counts = { ok: 0, degraded: 0, starting: 0, late: 0, down: 0, blocked: 0, unknown: 0 };
+  const counts = { ...countVerdicts([]) };
   for (const { total, down, starting, unknown } of services) {
     counts.ok += total - down - starting - unknown;
     counts.down += down;

@@ -84,12 +84,7 @@ export const NODE_FAULT_KINDS = {
 export type NodeFault = Place & { readonly kind: keyof typeof NODE_FAULT_KINDS };
 
 /** On how many nodes a service runs, and on how many of them it is down, starts, or is unknown. */
-export type Tally = {
-  readonly total: number;
-  readonly down: number;
-  readonly starting: number;
-  readonly unknown: number;
-};
+export type Tally = Readonly<Record<'total' | 'down' | 'starting' | 'unknown', number>>;
 
 export type FleetService = Tally & {
   readonly name: ServiceName;

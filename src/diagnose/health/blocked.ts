@@ -182,16 +182,6 @@ export const blockerOf = (
   return undefined;
 };
 
-/** A required service on the same node that is down although this instance is healthy; usually undefined. */
-export const ignoredDependency = (
-  instance: JudgedInstance,
-  dependencyOrder: DependencyOrder,
-  judged: VerdictsSoFar,
-): ServiceName | undefined =>
-  instance.verdict === 'ok'
-    ? dependencyOrder.requires.find((name) => judged.onSameNode(name)?.verdict === 'down')
-    : undefined;
-
 /** Members find each other, elect a leader and are noticed by their clients within this time after their start. */
 const REJOIN_MS = 30_000;
 

@@ -4,7 +4,14 @@
  * whether an instance (one service on one node) refuses its callers. Pure.
  */
 
-import { failureReason, isAnswer, isSilence, namedFault, readAnswer } from '../../facts/answer.ts';
+import {
+  type AnswerVerdict,
+  failureReason,
+  isAnswer,
+  isSilence,
+  namedFault,
+  readAnswer,
+} from '../../facts/answer.ts';
 import { HUNG_PAUSE_MS, isFrontPage, isHttp, valuesOf } from '../../model/checks/kinds.ts';
 import type {
   CheckFacts,
@@ -12,13 +19,11 @@ import type {
   CheckState,
   InstanceState,
   JudgeOptions,
-  RaftRole,
 } from '../../model/cluster.ts';
 import type { Phases, ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
 import { shownAgeMs, shownLatencyMs } from '../../model/text/durations.ts';
 import { scheduleOf } from '../../model/topology/check-schedule.ts';
-import type { ServiceName } from '../../model/topology.ts';
 
 /**
  * - `passing`: the answer is as expected.
@@ -29,7 +34,7 @@ import type { ServiceName } from '../../model/topology.ts';
  */
 export type CheckStatus = 'passing' | 'answering' | 'silent' | 'pending' | 'unseen' | 'stale';
 
-export type JudgedCheck = {
+export type JudgedCheck = Omit<AnswerVerdict, 'reason'> & {
   readonly status: CheckStatus;
   readonly state: CheckState;
   /**
@@ -37,10 +42,6 @@ export type JudgedCheck = {
    * certificate.
    */
   readonly mayBeSymptom: boolean;
-  /** The services that the answer reports as disconnected. */
-  readonly brokenLinks: readonly ServiceName[];
-  readonly raft?: RaftRole;
-  readonly clusterSize?: number;
   /** When the poll was made whose answer was read here. */
   readonly readAtMs?: number;
 };
@@ -108,9 +109,6 @@ const slowLatencyMs = (facts: CheckFacts, fall: number): number | undefined => {
   return slow.length >= fall ? slow.at(-1)?.totalMs : undefined;
 };
 
-const silencesInRow = (facts: CheckFacts): number =>
-  facts.history.length - 1 - facts.history.findLastIndex((sample) => sample.ok || isAnswer(sample.failure));
-
 type CheckDefaults = CheckSchedule & Pick<JudgeOptions, 'lag'>;
 
 type CheckJudgement = Omit<JudgedCheck, 'state'> & Pick<CheckState, 'verdict' | 'reason'>;
@@ -140,8 +138,7 @@ const judgeFailed = (facts: CheckFacts, last: ProbeResult, schedule: CheckSchedu
     ? readAnswer(facts.target.spec, last)
     : { reason: failureReason(last.failure), brokenLinks: [] };
   const mayBeSymptom = isAnswered || isSilence(last.failure.kind);
-  const failing = { kind: 'failing', needed: schedule.fall, because: reason } as const;
-  const tooFew = { ...failing, failures: facts.failuresInRow, after: 'nothing' } as const;
+  const tooFew = { kind: 'failing', after: 'nothing', because: reason } as const;
   switch (trendOf(facts, schedule)) {
     case 'passing': {
       // Too few failures to count: the last good answer is still valid.
@@ -152,7 +149,7 @@ const judgeFailed = (facts: CheckFacts, last: ProbeResult, schedule: CheckSchedu
       const degraded = { status: 'answering', verdict: 'degraded', mayBeSymptom } as const;
       if (isAnswered) return { ...answer, ...degraded, readAtMs: last.atMs, reason };
       const after = isLastRefusal(facts) ? 'refusal' : 'wrong-answer';
-      return { ...NO_EVIDENCE, ...degraded, reason: { ...failing, failures: silencesInRow(facts), after } };
+      return { ...NO_EVIDENCE, ...degraded, reason: { ...tooFew, after } };
     }
     case 'silent':
       return { ...NO_EVIDENCE, status: 'silent', verdict: 'failing', reason, mayBeSymptom };
@@ -249,7 +246,7 @@ export const isRefusing = (instance: Omit<Instance, 'unreachable'>): boolean => 
   return verdict === 'degraded' && checks.length > 0 && checks.every(({ reason }) => isRefusal(reason));
 };
 
-type Instance = Pick<InstanceState, 'verdict' | 'checks' | 'raft' | 'fixedRole'> & {
+export type Instance = Pick<InstanceState, 'verdict' | 'checks' | 'raft' | 'fixedRole'> & {
   readonly unreachable: boolean;
 };
 

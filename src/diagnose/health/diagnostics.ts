@@ -29,7 +29,7 @@ export type DiagnosedFault =
  */
 export const SSH_PORT = 22;
 
-const failingChecks = ({ checks }: InstanceState, { facts }: ClusterHealth): readonly CheckFacts[] =>
+export const failingChecks = ({ checks }: InstanceState, { facts }: ClusterHealth): readonly CheckFacts[] =>
   checks.flatMap(({ id, verdict }) => (verdict === 'ok' ? [] : (facts.checks.get(id) ?? [])));
 
 /** The instance's unit is failing, or is up while the instance is not healthy. */

@@ -9,7 +9,6 @@ import type { HostFacts } from '../../model/host.ts';
 import { checkedContainer, type Program } from '../../model/inside.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
-import type { Reason } from '../../model/reason.ts';
 import { unitSet } from '../../model/topology/service-units.ts';
 import type { ServiceName, Step, Topology, UnitName } from '../../model/topology.ts';
 import {
@@ -33,21 +32,19 @@ import { inactiveReasonOf } from './unit-verdict.ts';
 
 type StepProblem = Pick<StepState, 'state' | 'reason' | 'by'>;
 
-const stepFailure = (unit: UnitFacts): Reason => ({
-  kind: 'step-failed',
-  final: hasFailed(unit),
-  end: endOf(unit),
-  tries: (unit.restarts ?? 0) + 1,
-});
-
 const judgeStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits): StepProblem | undefined => {
   // Steps are removed from a node that no longer needs them.
   if (isRemoved(unit)) return undefined;
   const fault = loadFault(unit);
   if (fault !== undefined) return { state: 'failed', reason: { kind: 'unusable', load: fault.kind } };
   // A step that systemd tries again has failed, until a try succeeds.
-  if (isFailing(unit) || (unit.restarts && phaseOf(unit) === 'starting'))
-    return { state: 'failed', reason: stepFailure(unit) };
+  if (isFailing(unit) || (unit.restarts && phaseOf(unit) === 'starting')) {
+    const tries = (unit.restarts ?? 0) + 1;
+    return {
+      state: 'failed',
+      reason: { kind: 'step-failed', final: hasFailed(unit), end: endOf(unit), tries },
+    };
+  }
   if (skippedBy(unit) === 'assertion') {
     return {
       state: 'failed',

@@ -221,12 +221,8 @@ const withStepFault = (
   const step = faultyStep(steps, input.service.name) ?? heldStep(steps, input.service.name);
   if (step === undefined) {
     if (!joining.includes(input.service.name) || isLooping(unit)) return judged;
-    return {
-      ...judged,
-      verdict: 'starting',
-      reason: { kind: 'starting', because: judged.reason },
-      hasTimeToStart: true,
-    };
+    const reason = { kind: 'starting', because: judged.reason } as const;
+    return { ...judged, verdict: 'starting', reason, hasTimeToStart: true };
   }
   const holder = steps.find((other) => other.unit === step.by);
   const because: Reason =
@@ -349,14 +345,6 @@ const answersUnhealthy = ({ checks }: InstanceInput, { status, state }: JudgedCh
   return last.ok ? status === 'answering' : status !== 'passing' && !isUnreachable(last.failure.kind);
 };
 
-/** Only silence speaks against the instance: neither an answer nor systemd's data about its unit shows a problem. */
-const isOnlySilent = (
-  input: InstanceInput,
-  results: readonly JudgedCheck[],
-  unit: UnitFacts | undefined,
-): boolean =>
-  !results.some((check) => answersUnhealthy(input, check)) && unitVerdictOf(input, unit) === undefined;
-
 /** True if the unit is disabled, and has been so since it was first seen running. */
 const wasNeverEnabled = (unit: UnitFacts | undefined, before: boolean | undefined): boolean | undefined =>
   unit === undefined ? before : isDisabled(unit) && (before ?? isUp(unit));
@@ -382,10 +370,12 @@ const judgeInstance = (input: InstanceInput): JudgedInstance => {
   // While the cause of the silence is undecided, neither the silence nor an older answer counts.
   const isUndecided = nodeContext.reachable && nodeContext.isUndecided && fromChecks.verdict !== 'ok';
   const { role, fault } = readingOf(input, unit);
-  const current =
-    isUndecided && isOnlySilent(input, results, unit)
-      ? plainVerdict('unknown', { kind: 'asked-again' })
-      : withProcessStats(input, withDiskFault(input, withInnerFault(fromChecks, fault), unit), unit);
+  // Only silence speaks against the instance if neither an answer nor systemd's data about its unit shows a problem.
+  const isOnlySilent =
+    isUndecided && !results.some((check) => answersUnhealthy(input, check)) && !unitVerdictOf(input, unit);
+  const current = isOnlySilent
+    ? plainVerdict('unknown', { kind: 'asked-again' })
+    : withProcessStats(input, withDiskFault(input, withInnerFault(fromChecks, fault), unit), unit);
   const oldMs = current.verdict === 'ok' ? oldAnswerMs(input) : undefined;
   const judged =
     oldMs === undefined ? current : plainVerdict('unknown', { kind: 'stale', ageMs: shownAgeMs(oldMs) });

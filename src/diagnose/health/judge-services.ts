@@ -17,7 +17,6 @@ import type { ServiceName } from '../../model/topology.ts';
 import { ourSideFaultOf } from '../reasons/text.ts';
 import {
   blockerOf,
-  ignoredDependency,
   isServing,
   needsLostQuorum,
   recoveryOf,
@@ -75,7 +74,8 @@ const withDependencies = (
     const reason = { kind: 'blocked', by: blockedBy.service, ...(isGuess && { isGuess }) } as const;
     return { ...instance, verdict: 'blocked', word: 'blocked', reason, blockedBy };
   }
-  const ignored = ignoredDependency(instance, dependencyOrder, judged);
+  if (instance.verdict !== 'ok') return instance;
+  const ignored = dependencyOrder.requires.find((name) => judged.onSameNode(name)?.verdict === 'down');
   return ignored === undefined ? instance : { ...instance, reason: note(`ok, but ${ignored} is down`) };
 };
 

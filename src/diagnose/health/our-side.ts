@@ -9,6 +9,7 @@ import { isShutOut } from '../../facts/answer.ts';
 import type { ClusterFacts } from '../../model/cluster.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import type { ProbeFailureKind } from '../../model/observation.ts';
+import { type Group, groupsOf } from '../../model/pick.ts';
 import type { OurSideFault } from '../../model/reason.ts';
 import { checksOn, dependentsOf, isHard } from '../../model/topology/graph.ts';
 import type { Placement } from '../../model/topology/placements.ts';
@@ -126,16 +127,10 @@ const isRefusedEverywhere = ({ places }: Input, failing: readonly FailingInstanc
 const isSlowEverywhere = ({ places }: Input, failing: readonly FailingInstance[]): boolean => {
   const slow = failing.filter(({ failure }) => failure === 'slow');
   if (new Set(slow.map(({ place }) => place.service)).size < MIN_SLOW_SERVICES) return false;
-  const byNode = Map.groupBy(
-    places.filter(({ checks }) => checks.length > 0),
-    ({ at }) => at,
-  );
-  return (
-    byNode.size > 1 &&
-    [...byNode].every(
-      ([at, onNode]) => 2 * slow.filter(({ place }) => place.at === at).length >= onNode.length,
-    )
-  );
+  const checked = places.filter(({ checks }) => checks.length > 0);
+  const byNode = groupsOf(checked, ({ at }) => at);
+  const slowAt = (at: number): number => slow.filter(({ place }) => place.at === at).length;
+  return byNode.length > 1 && byNode.every((onNode) => 2 * slowAt(onNode[0].at) >= onNode.length);
 };
 
 /**
@@ -143,10 +138,9 @@ const isSlowEverywhere = ({ places }: Input, failing: readonly FailingInstance[]
  * as disconnected. If the service passed before, the dependents must have passed NOTICED_MS or more after it began to
  * fail. An active unit alone proves nothing.
  */
-const isContradicted = (input: Input, members: readonly FailingInstance[]): boolean => {
+const isContradicted = (input: Input, members: Group<FailingInstance>): boolean => {
   const { topology, facts, places, instances } = input;
   const [first] = members;
-  if (first === undefined) return false;
   const { service } = first.place;
   const reachable = places.filter(
     (place) => place.service === service && instances[place.index]?.unreachable !== true,
@@ -215,10 +209,10 @@ export const ourSideFaultsOf = (input: Input): ReadonlyMap<number, OurSideFault>
   if (isRefusedEverywhere(input, failing)) mark(failing, () => 'port');
   if (isSlowEverywhere(input, failing))
     mark(failing, ({ failure }) => (failure === 'slow' ? 'slow' : undefined));
-  for (const members of Map.groupBy(failing, ({ place }) => place.service).values()) {
+  for (const members of groupsOf(failing, ({ place }) => place.service)) {
     const [first] = members;
-    const failure = first?.failure;
-    if (!first || !failure || members.some((one) => one.failure !== failure)) continue;
+    const { failure } = first;
+    if (!failure || members.some((one) => one.failure !== failure)) continue;
     if (failure === 'slow' || failure === 'hung' || found.has(first.place.index)) continue;
     const fault =
       TLS_FAULTS[failure] ?? (failure === 'tls-expired' || failure === 'too-large' ? undefined : 'port');

@@ -60,9 +60,6 @@ const isComingUp = (member: Member, service: Service, watchedMs: number): boolea
 const isConfirmedPair = (a: Member, b: Member): boolean =>
   (a.raftSeenMs ?? 0) > (b.raftSinceMs ?? Infinity) && (b.raftSeenMs ?? 0) > (a.raftSinceMs ?? Infinity);
 
-const concurrentLeaders = (leaders: readonly Member[]): readonly Member[] =>
-  leaders.filter((one) => leaders.some((other) => other !== one && isConfirmedPair(one, other)));
-
 const isSizeDispute = (a: Member, b: Member): boolean =>
   a.clusterSize !== undefined &&
   b.clusterSize !== undefined &&
@@ -227,8 +224,9 @@ const faultsOf = (
   isLeaderOutside: boolean,
 ): QuorumFault[] => {
   const faults: QuorumFault[] = [];
-  const concurrent = concurrentLeaders(
-    voters.filter(({ raft, mayBeSteppingDown }) => raft === 'leader' && mayBeSteppingDown !== true),
+  const leaders = voters.filter(({ raft, mayBeSteppingDown }) => raft === 'leader' && !mayBeSteppingDown);
+  const concurrent = leaders.filter((one) =>
+    leaders.some((other) => other !== one && isConfirmedPair(one, other)),
   );
   if (concurrent.length > 1)
     faults.push({ kind: 'two-leaders', nodes: concurrent.map((member) => member.node) });

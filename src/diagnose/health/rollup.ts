@@ -10,7 +10,7 @@ import { note, type Reason } from '../../model/reason.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { distinctSizes } from '../reasons/group-text.ts';
 import { reasonText } from '../reasons/text.ts';
-import { isNoneServing, isPrimaryLost, isRefusing } from './check-verdict.ts';
+import { type Instance, isNoneServing, isPrimaryLost, isRefusing } from './check-verdict.ts';
 import type { JudgedInstance } from './judge-instance.ts';
 import { isBooting } from './power.ts';
 import { concurrentLeadersOf } from './split.ts';
@@ -50,16 +50,7 @@ export type ServiceVerdict = Pick<ServiceState, 'verdict' | 'reason' | 'blockedB
 
 type Member = Pick<
   JudgedInstance,
-  | 'node'
-  | 'verdict'
-  | 'reason'
-  | 'checks'
-  | 'raft'
-  | 'fixedRole'
-  | 'unreachable'
-  | 'stale'
-  | 'ageMs'
-  | 'blockedBy'
+  'node' | 'verdict' | 'reason' | 'checks' | 'raft' | 'fixedRole' | 'unreachable' | 'stale' | 'blockedBy'
 >;
 
 const withVerdict = (members: readonly Member[], verdict: Verdict): readonly Member[] =>
@@ -250,10 +241,8 @@ export const judgeService = (
 };
 
 /** No instance does the service's work any more, or the quorum is lost. */
-export const isFunctionLost = (
-  members: readonly Pick<Member, 'verdict' | 'checks' | 'raft' | 'fixedRole' | 'unreachable'>[],
-  quorum: QuorumState | undefined,
-): boolean => quorum?.standing === 'lost' || (members.length > 0 && isNoneServing(members));
+export const isFunctionLost = (members: readonly Instance[], quorum: QuorumState | undefined): boolean =>
+  quorum?.standing === 'lost' || (members.length > 0 && isNoneServing(members));
 
 /** `isFunctionLost` for a service of a judged cluster. */
 export const servesNobody = (cluster: ClusterHealth, { name, quorum }: ServiceState): boolean =>

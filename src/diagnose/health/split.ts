@@ -3,6 +3,7 @@
  * claim to be the leader, or they report different sizes of the group. The members in doubt are displayed as degraded,
  * while the vote count and their dependents use their own verdict. Pure.
  */
+
 import type { InstanceState, ServiceState, SplitKind, Verdict } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Reason } from '../../model/reason.ts';
@@ -55,26 +56,22 @@ export const stillSplit = (service: ServiceState | undefined): string => {
 type MemberState = Pick<InstanceState, 'node' | 'verdict' | 'word' | 'reason' | 'split'>;
 
 /**
- * Marks a healthy member as degraded while its group is split over its answer. Its dependents and the vote count use
- * its own verdict.
+ * Marks each healthy member as degraded while its group is split over its answer. Its dependents and the vote count use
+ * its own verdict. Returns the same array when there is no split.
  */
-const asDisputed = <T extends MemberState>(member: T, { kind, nodes, sizes }: Split): T => {
-  const reason: Reason =
-    kind === 'two-leaders' ? { kind, nodes } : { kind: 'odd-size', nodes: [member.node], sizes };
-  return { ...member, verdict: 'degraded', word: reasonCell(reason), reason, split: kind };
-};
-
-/** The members with the split applied; the same array when there is no split. */
 export const withSplit = <T extends MemberState>(
   members: readonly T[],
   service: ServiceState,
 ): readonly T[] => {
   const split = splitIn(service);
-  return split === undefined
-    ? members
-    : members.map((member) =>
-        member.verdict === 'ok' && split.nodes.includes(member.node) ? asDisputed(member, split) : member,
-      );
+  if (split === undefined) return members;
+  const { kind, nodes, sizes } = split;
+  return members.map((member): T => {
+    if (member.verdict !== 'ok' || !nodes.includes(member.node)) return member;
+    const reason: Reason =
+      kind === 'two-leaders' ? { kind, nodes } : { kind: 'odd-size', nodes: [member.node], sizes };
+    return { ...member, verdict: 'degraded', word: reasonCell(reason), reason, split: kind };
+  });
 };
 
 /** The instance's own verdict, without regard to what the other members of its group answer. */

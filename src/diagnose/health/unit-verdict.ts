@@ -235,14 +235,13 @@ export const judgeUnit = (
       if (isOnCall(unit)) return undefined;
       if (isHeldBetweenTries(unit))
         return down({ ...failureOf(unit, snapshot, nowMs), waits: waitsFor(service, snapshot) });
-      return isIdle(unit)
-        ? judgeIdle(service, unit, snapshot)
-        : {
-            verdict: 'starting',
-            reason: waitsFor(service, snapshot),
-            hasTimeToStart: true,
-            mayBeSymptom: true,
-          };
+      if (isIdle(unit)) return judgeIdle(service, unit, snapshot);
+      return {
+        verdict: 'starting',
+        reason: waitsFor(service, snapshot),
+        hasTimeToStart: true,
+        mayBeSymptom: true,
+      };
     default:
       return undefined;
   }

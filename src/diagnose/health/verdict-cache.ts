@@ -75,15 +75,10 @@ const NO_RESULTS: Results = { contexts: [], standalone: [], members: [], instanc
 const entries = new WeakMap<ClusterHealth, CacheEntry>();
 
 /** True when the context stays the same until its node has new facts, whatever the time. */
-const isIndependentOfTime = ({
-  answers,
-  awaitsFirstPoll,
-  power,
-  isUndecided,
-  steps,
-  joining,
-}: NodeContext): boolean =>
-  answers && !awaitsFirstPoll && power === undefined && !isUndecided && steps.length + joining.length === 0;
+const isIndependentOfTime = (context: NodeContext): boolean => {
+  const { answers, awaitsFirstPoll, power, isUndecided, steps, joining } = context;
+  return answers && !awaitsFirstPoll && !power && !isUndecided && steps.length + joining.length === 0;
+};
 
 /**
  * True when time alone changes the text of a verdict. A healthy or down instance keeps its text until its data is too
@@ -123,14 +118,8 @@ export const validUntilMs = (
   }
   const snapshot = freshPoll(facts.units.get(node), nowMs);
   if (snapshot !== undefined) untilMs = Math.min(untilMs, snapshot.atMs + SNAPSHOT_FRESH_MS + 1);
-  for (const { oldFromMs } of answersUnderLag({
-    checkIds: checks,
-    checks: facts.checks,
-    snapshot,
-    options,
-  })) {
-    untilMs = Math.min(untilMs, oldFromMs);
-  }
+  const answers = answersUnderLag({ checkIds: checks, checks: facts.checks, snapshot, options });
+  for (const { oldFromMs } of answers) untilMs = Math.min(untilMs, oldFromMs);
   const { certificateNotAfterMs: endMs } = instance;
   if (endMs !== undefined) untilMs = Math.min(untilMs, endMs - options.certificateWarnMs);
   return untilMs;

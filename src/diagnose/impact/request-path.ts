@@ -60,12 +60,8 @@ const judgeReceiver = (context: Context, name: ServiceName): Received => {
   const impact = context.impacts.get(name);
   if (impact === undefined) return { state: 'uncertain', verdict: 'unknown', why: 'runs on no watched node' };
   const { kind, text: why, slow, risk } = impact;
-  if (kind === 'lost')
-    return {
-      state: 'dead',
-      verdict: context.services.get(name)?.verdict === 'blocked' ? 'blocked' : 'down',
-      why,
-    };
+  const isBlocked = context.services.get(name)?.verdict === 'blocked';
+  if (kind === 'lost') return { state: 'dead', verdict: isBlocked ? 'blocked' : 'down', why };
   if (kind === 'failing') return { state: slow ? 'slow' : 'uncertain', verdict: 'degraded', why };
   if (risk?.kind === 'split') return { state: 'uncertain', verdict: 'degraded', why };
   if (kind === 'starting') return { state: 'uncertain', verdict: 'starting', why };

@@ -120,10 +120,8 @@ const firstCheckText = (reason: Reason | undefined): string =>
 /** The reason that all failing instances have in common, or a general text if they differ. */
 const failingText = (members: readonly Member[]): string => {
   const unhealthy = members.filter((member) => !isUnavailable(member) && member.verdict !== 'ok');
-  const where = onNodesText(
-    unhealthy.map((member) => member.node),
-    members.length,
-  );
+  const nodes = unhealthy.map((member) => member.node);
+  const where = onNodesText(nodes, members.length);
   if (unhealthy.every(isSlow)) return `slow ${where}`;
   if (unhealthy.every((member) => member.verdict === 'late')) return `late ${where}`;
   const reasons = new Set(unhealthy.map(({ reason }) => firstCheckText(reason)));

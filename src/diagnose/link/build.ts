@@ -93,6 +93,7 @@ export const buildFinding = (
   const timing = timingOf(group, cluster);
   const instances = instancesAmong(cluster, subjects);
   const isDown = role === 'cause' && instances.some(({ verdict }) => verdict === 'down');
+  const isShownDown = isDown && !instances.every(hasHangingPages);
   const reason = commonReason(group.map((detection) => detection.reason));
   const why = first.why ?? reasonText(reason);
   const obstacle = unanimous(group.map((detection) => detection.obstacle));
@@ -127,13 +128,7 @@ export const buildFinding = (
     verdict: first.verdict ?? DEFAULTS[role].verdict,
     priority: first.priority ?? (isDown ? 'instance-down' : DEFAULTS[role].priority),
     summary: fill(
-      first.summary ??
-        instancesSummary(
-          { services, reason, obstacle, why },
-          names.place,
-          isDown && !instances.every(hasHangingPages),
-          cluster,
-        ),
+      first.summary ?? instancesSummary({ services, reason, obstacle, why }, place, isShownDown, cluster),
     ),
     where,
     why,

@@ -6,6 +6,7 @@
 import { templateOf } from '../../logs/new-lines.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { instancesAmong } from '../../model/lookup.ts';
+import { groupsOf } from '../../model/pick.ts';
 import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
 import { hasSucceeded, ranOutOfMemory } from '../../model/unit.ts';
 import type { Detection } from '../detectors/detector.ts';
@@ -36,7 +37,7 @@ const byValues = (items: readonly Item[]): readonly (readonly Item[])[] => {
   const [usualCode] = items.flatMap(({ detection }) => exitCodeOf(detection) ?? []);
   const valuesOf = ({ detection, instance }: Item) =>
     instance.verdict === 'degraded' ? reasonKey(detection) : (exitCodeOf(detection) ?? usualCode);
-  return [...Map.groupBy(items, valuesOf).values()];
+  return groupsOf(items, valuesOf);
 };
 
 /** Splits the items wherever more than `TOGETHER_MS` passed between two failures. Each group keeps the items' order. */
@@ -44,9 +45,7 @@ const byTime = (items: readonly Item[], cluster: ClusterHealth): readonly (reado
   const times = items.map(({ detection }) => onsetOf(detection.subjects[0], detection, cluster).changed.toMs);
   const sorted = times.toSorted((a, b) => a - b);
   const groupStarts = sorted.filter((ms, index) => ms - (sorted[index - 1] ?? -Infinity) > TOGETHER_MS);
-  return [
-    ...Map.groupBy(items, (_, index) => groupStarts.findLast((ms) => ms <= (times[index] ?? 0))).values(),
-  ];
+  return groupsOf(items, (_, index) => groupStarts.findLast((ms) => ms <= (times[index] ?? 0)));
 };
 
 /** The detections in groups, each of which becomes one finding. The groups are in the order of their first detections. */
@@ -58,17 +57,15 @@ export const mergeAlike = (
     const [instance] = detection.detector.isPerInstance ? instancesAmong(cluster, detection.subjects) : [];
     return instance ? { detection, instance, kind: `${detection.detector.kind} ${detection.variant}` } : [];
   });
-  const byService = [
-    ...Map.groupBy(items, ({ kind, instance }) => `${kind} ${instance.service}`).values(),
-  ].flatMap(byValues);
+  const byService = groupsOf(items, ({ kind, instance }) => `${kind} ${instance.service}`).flatMap(byValues);
   const alone = byService.flatMap((group) => (group.length === 1 ? group : []));
-  const byNode = Map.groupBy(alone, ({ kind, detection, instance: { node, verdict, service } }) => {
+  const byNode = groupsOf(alone, ({ kind, detection, instance: { node, verdict, service } }) => {
     const isJob = isSystemOrJob(serviceByName(cluster.topology, service));
     return [kind, node, verdict, isJob, reasonKey(detection), templateOf(detection.log ?? '')].join('\n');
   });
   const groups = [
     ...byService.filter((group) => group.length > 1),
-    ...[...byNode.values()].flatMap((group) => byTime(group, cluster)),
+    ...byNode.flatMap((group) => byTime(group, cluster)),
   ].map((group) => group.map(({ detection }) => detection));
   const groupOf = new Map(groups.flatMap((group) => group.map((detection) => [detection, group])));
   return [...new Set(detections.map((detection) => groupOf.get(detection) ?? [detection]))];

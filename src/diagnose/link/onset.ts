@@ -78,11 +78,8 @@ const nodeOnset = (name: NodeName, affected: readonly InstanceState[], cluster: 
 const observedOnset = (subject: Subject, detection: Detection, cluster: ClusterHealth): Onset => {
   if (subject.kind === 'node') {
     const affected = [...(detection.covers ?? []), ...(detection.coversUnexplained ?? [])];
-    return nodeOnset(
-      subject.node,
-      affected.filter(({ node }) => node === subject.node),
-      cluster,
-    );
+    const here = affected.filter(({ node }) => node === subject.node);
+    return nodeOnset(subject.node, here, cluster);
   }
   const [instance] = instancesAmong(cluster, [subject]);
   if (instance !== undefined) return instanceOnset(instance, cluster);

@@ -82,12 +82,8 @@ const mostCommon = (
 ): Detected | undefined => {
   const topicOf = ({ subjects: [subject], detector }: Detected): string =>
     subject === undefined || subject.kind === 'node' ? detector.kind : subjectWord(subject);
-  const groups = [
-    ...Map.groupBy(
-      causes.flatMap((cause) => cause ?? []),
-      topicOf,
-    ),
-  ];
+  const found = causes.filter((cause) => cause !== undefined);
+  const groups = [...Map.groupBy(found, topicOf)];
   return groups.toSorted(
     ([one, a], [other, b]) => b.length - a.length || Number(other === service) - Number(one === service),
   )[0]?.[1][0];

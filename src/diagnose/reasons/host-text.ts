@@ -2,7 +2,7 @@
  * Formats the faults of a node's operating system, as opposed to those of its services: disks, memory, clock, network
  * latency and a scheduled shutdown. "This host" is the machine that runs the console.
  */
-import type { HostFault, ScarceResource } from '../../model/host.ts';
+import type { HostFault } from '../../model/host.ts';
 import { formatAge, formatLatency } from '../../model/text/durations.ts';
 
 /** The remedy for a `df` that hangs. */
@@ -15,10 +15,6 @@ const clockText = (ms: number): string => `${formatAge(Math.abs(ms))} ${ms > 0 ?
 /** Describes a node's clock offset in ms: "12 s ahead of this host"; empty below one second. */
 export const clockHereText = (ms: number): string =>
   Math.abs(ms) < 1000 ? '' : `${clockText(ms)}${ms > 0 ? ' of' : ''} this host`;
-
-/** Names the exhausted resource of a node whose checks all time out. */
-export const lackText = (lacks: ScarceResource): string =>
-  lacks === 'memory' ? hostFaultText({ kind: 'memory' }) : 'the CPU is overloaded';
 
 const DISK = { full: 'is full', 'no-inodes': 'has no inodes left', 'read-only': 'is read-only' };
 

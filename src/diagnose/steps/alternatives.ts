@@ -132,8 +132,7 @@ export const saferThan = (plan: Plan, cluster: Cluster): string | undefined =>
  */
 export const saferThanAll = (plans: readonly Plan[], cluster: Cluster): string | undefined => {
   const own = new Set(plans.flatMap(({ target }) => (target.kind === 'instance' ? targetName(target) : [])));
-  const [first] = plans
+  return plans
     .flatMap((plan) => findSafer(plan, cluster) ?? [])
-    .filter(({ instead }) => instead === undefined || !own.has(instead));
-  return first?.words;
+    .find(({ instead }) => instead === undefined || !own.has(instead))?.words;
 };

@@ -16,6 +16,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import { unitOn } from '../../model/lookup.ts';
 import { reachedLimit } from '../../model/memory-limit.ts';
 import type { LogLine, UnitFacts, UnitMemory } from '../../model/observation.ts';
+import { groupsOf } from '../../model/pick.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { UnitName } from '../../model/topology.ts';
 import {
@@ -208,9 +209,9 @@ const heldBy = (cluster: Cluster, one: Proposal): Held | undefined => {
 /** Puts each obstacle once before the reruns that it holds up. Where systemd keeps restarting a unit by itself, no rerun is needed. */
 export const withObstacles = (cluster: Cluster, reruns: readonly Proposal[]): readonly Proposal[] => {
   const held = reruns.flatMap((one) => heldBy(cluster, one) ?? []);
-  const first = [...Map.groupBy(held, ({ obstacle }) => obstacle.first)].flatMap(([words, found]) => {
-    const [{ one, obstacle } = {}] = found;
-    if (one === undefined || obstacle === undefined) return [];
+  const first = groupsOf(held, ({ obstacle }) => obstacle.first).map((found) => {
+    const [{ one, obstacle }] = found;
+    const words = obstacle.first;
     const targets = found.flatMap((each) => each.one.action?.target ?? []);
     const where = instancesText(
       targets.map((target) => ({ service: targetWord(target), node: target.node })),

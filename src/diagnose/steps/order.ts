@@ -105,10 +105,8 @@ const quorumSteps = (
       .slice(0, Math.max(0, needed - votes));
     if (votes + wanted.length < needed) continue;
     for (const { node } of wanted) chosen.add(node);
-    found.set(
-      service,
-      wanted.map(({ proposal }) => proposal),
-    );
+    const steps = wanted.map(({ proposal }) => proposal);
+    found.set(service, steps);
   }
   return found;
 };

@@ -79,12 +79,9 @@ const remainingCluster = (cluster: ClusterHealth): string => {
     ({ quorum }) => quorum?.standing === 'unknown' && quorum.unledSinceMs !== undefined,
   );
   if (leaderless !== undefined) return `It is not known here whether ${leaderless.name} has a leader.`;
-  if (
-    [...cluster.instances.values()].some(
-      ({ verdict, node }) => verdict === 'unknown' && !isOutOfReach(cluster, node),
-    )
-  )
-    return 'The state of the other nodes is not known yet.';
+  const isUnseen = ({ verdict, node }: InstanceState) =>
+    verdict === 'unknown' && !isOutOfReach(cluster, node);
+  if ([...cluster.instances.values()].some(isUnseen)) return 'The state of the other nodes is not known yet.';
   const [weakest, ...others] = services
     .map(({ name }) => ({
       name,

@@ -142,10 +142,8 @@ export const withServiceLost = (
 ): ClusterFacts => {
   const { facts, options } = cluster;
   const checks = new Map<CheckId, CheckFacts>();
-  const reportingLink = new Set<InstanceId>();
-  for (const check of facts.checks.values()) {
-    if (connectionFields(check, lost).length > 0) reportingLink.add(check.target.instance);
-  }
+  const withLink = [...facts.checks.values()].filter((check) => connectionFields(check, lost).length > 0);
+  const reportingLink = new Set(withLink.map(({ target }) => target.instance));
   for (const [id, check] of facts.checks) {
     const { instance, service } = check.target;
     const { verdict, raft: role } = cluster.instances.get(instance) ?? {};

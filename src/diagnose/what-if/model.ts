@@ -3,15 +3,14 @@
  * systemd stops, the votes that remain, the instances (one service on one node) that fail elsewhere, and the
  * capabilities (things that users can do) that are lost.
  */
+
 import type { CapabilityState, ClusterHealth, QuorumState } from '../../model/cluster.ts';
+import type { Subject } from '../../model/finding.ts';
 import type { InstanceId, NodeName } from '../../model/inventory.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
 
 /** The target of a stop: one instance, a service on all its nodes, or everything on a node. */
-export type Stop =
-  | { readonly kind: 'instance'; readonly service: ServiceName; readonly node: NodeName }
-  | { readonly kind: 'service'; readonly service: ServiceName }
-  | { readonly kind: 'node'; readonly node: NodeName };
+export type Stop = Exclude<Subject, { readonly kind: 'step' }>;
 
 /**
  * A unit's state before the stop.

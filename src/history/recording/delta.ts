@@ -19,17 +19,13 @@ export type Delta =
 const hasFields = (value: unknown): value is Fields =>
   typeof value === 'object' && value !== null && !(value instanceof Map);
 
-const isSameShape = (before: unknown, after: unknown): boolean =>
-  Array.isArray(before)
-    ? Array.isArray(after) && before.length === after.length
-    : hasFields(before) && hasFields(after) && !Array.isArray(after);
-
 /** Returns the delta that turns `before` into `after`; undefined if they are equal. An undefined field counts as absent. */
 export const deltaOf = (before: unknown, after: unknown): Delta | undefined => {
   if (Object.is(before, after)) return undefined;
   // An empty list and an object without fields would count as equal.
   if (Array.isArray(before) !== Array.isArray(after)) return { v: after };
-  if (!isSameShape(before, after) || !hasFields(before) || !hasFields(after)) {
+  const hasOtherLength = Array.isArray(before) && Array.isArray(after) && before.length !== after.length;
+  if (hasOtherLength || !hasFields(before) || !hasFields(after)) {
     return before !== undefined && share(before, after) === before ? undefined : { v: after };
   }
   const set: [string, unknown][] = [];

@@ -127,9 +127,7 @@ const isAlike = (before: ProbeResult, result: ProbeResult): boolean =>
 /** The result says what the one before said. Other texts in its answer may differ, as long as it is read the same. */
 const isRepeat = (before: ProbeResult, result: ProbeResult, target: CheckTarget): boolean => {
   if (!isAlike(before, result) || !isLikeLatency(before, result, target)) return false;
-  const { answer: oldAnswer } = before;
-  const { answer } = result;
-  if (share(oldAnswer, answer) === oldAnswer) return true;
+  if (share(before.answer, result.answer) === before.answer) return true;
   if (!result.ok || !before.ok) return false;
   const reading = readAnswer(target.spec, before);
   return share(reading, readAnswer(target.spec, result)) === reading;
@@ -215,18 +213,6 @@ export const beginFile = (state: Recorded) => {
         }
       }
       const subject = subjectOf(observation);
-      const before = subject === undefined ? undefined : known.get(subject);
-      if (subject !== undefined && !isInOrder && !touched.has(subject) && before !== undefined) {
-        if (observation.kind === 'units') {
-          const place = nodes.get(observation.node);
-          const { snapshot: old } = before as typeof observation;
-          const aheadUs = repeatedUnits(old, observation.snapshot);
-          if (place !== undefined && aheadUs !== undefined) {
-            snapshots.push(place, atMs - observation.snapshot.atMs, aheadUs);
-            continue;
-          }
-        }
-      }
       if (subject === undefined) {
         // A pushed unit may be older or newer than a snapshot in the same moment.
         if (observation.kind === 'unit') touched.add(`units ${observation.node}`);
@@ -234,6 +220,16 @@ export const beginFile = (state: Recorded) => {
           observation.kind === 'log' ? { ...observation, lines: telling(observation.lines) } : observation;
         if (kept.kind !== 'log' || kept.lines.length > 0) others.push(kept);
         continue;
+      }
+      const before = known.get(subject);
+      if (observation.kind === 'units' && !isInOrder && !touched.has(subject) && before !== undefined) {
+        const place = nodes.get(observation.node);
+        const { snapshot: old } = before as typeof observation;
+        const aheadUs = repeatedUnits(old, observation.snapshot);
+        if (place !== undefined && aheadUs !== undefined) {
+          snapshots.push(place, atMs - observation.snapshot.atMs, aheadUs);
+          continue;
+        }
       }
       touched.add(subject);
       others.push([subject, deltaOf(before, observation) ?? {}]);

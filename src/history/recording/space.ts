@@ -42,8 +42,8 @@ export const createDirectory = async (directory: string): Promise<void> => {
 const stored = async (directory: string): Promise<readonly Stored[]> => {
   const found = await Promise.all(
     (await namesIn(directory)).map(async (file) => {
-      const { size, mtimeMs } = (await stat(file.path).catch(() => undefined)) ?? {};
-      return size === undefined || mtimeMs === undefined ? [] : [{ ...file, size, mtimeMs }];
+      const stats = await stat(file.path).catch(() => undefined);
+      return stats === undefined ? [] : [{ ...file, size: stats.size, mtimeMs: stats.mtimeMs }];
     }),
   );
   return found.flat().toSorted((one, other) => other.number - one.number || other.startMs - one.startMs);

@@ -236,11 +236,8 @@ type Named = {
 const leadOf = ({ sudo, account }: Pick<Named, 'sudo' | 'account'>): readonly string[] => {
   if (account === undefined) return [...SUDO_WORDS[sudo], 'systemctl'];
   const { runtimeDir } = account;
-  return [
-    ...(runtimeDir === undefined ? [] : ['env', `XDG_RUNTIME_DIR=${runtimeDir}`]),
-    'systemctl',
-    '--user',
-  ];
+  const env = runtimeDir === undefined ? [] : ['env', `XDG_RUNTIME_DIR=${runtimeDir}`];
+  return [...env, 'systemctl', '--user'];
 };
 
 /**

@@ -50,13 +50,7 @@ export type Looked =
     }
   | Trouble;
 
-export type PrometheusClient = {
-  /** One query in PromQL. */
-  readonly ask: (query: string) => Promise<Asked>;
-  /** Everything that a fleet is judged by. */
-  readonly look: (watched: Watched) => Promise<Looked>;
-  readonly close: () => Promise<void>;
-};
+export type PrometheusClient = ReturnType<typeof createPrometheusClient>;
 
 const unzip = promisify(gunzip);
 
@@ -92,11 +86,12 @@ const refusal = (status: number, body: unknown, mask: Mask): Trouble => {
 const TOTALS: readonly QueryName[] = ['nodes', 'units', 'probes'];
 const LISTS = QUERY_NAMES.filter((name) => !TOTALS.includes(name));
 
-export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): PrometheusClient => {
+export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig) => {
   const agent = new Agent({ connect: ca === undefined ? {} : { ca }, bodyTimeout: TIMEOUT_MS });
   const mask = createMask(headers);
 
-  const ask: PrometheusClient['ask'] = async (query) => {
+  /** One query in PromQL. */
+  const ask = async (query: string): Promise<Asked> => {
     try {
       const response = await request(`${url}/api/v1/query`, {
         method: 'POST',
@@ -163,7 +158,7 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): 
     return { isCounted: false, found };
   };
 
-  const look: PrometheusClient['look'] = async (watched) => {
+  const look = async (watched: Watched): Promise<Looked> => {
     const { node } = watched.prometheus;
     const kept = await recorded(watched);
     const { isCounted, found: read } = kept ?? (await fromSeries(watched));
@@ -186,7 +181,9 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): 
 
   return {
     ask,
-    look: (watched) => look(watched).catch(({ message, cause }) => cause ?? trouble(message, '')),
+    /** Everything that a fleet is judged by. */
+    look: (watched: Watched): Promise<Looked> =>
+      look(watched).catch(({ message, cause }) => cause ?? trouble(message, '')),
     close: () => agent.close(),
   };
 };

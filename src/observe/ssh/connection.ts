@@ -11,13 +11,13 @@ import { remoteCommand } from '../../model/text/shell-quote.ts';
 import { type SshEndpoint, sshArgv } from './argv.ts';
 import { CLOSED_REMEDY, noClient } from './classify.ts';
 import { type Destination, type Forwarded, forwardFailure, startForward } from './forward.ts';
-import { type Carried, createLoginShell } from './login-shell.ts';
+import { createLoginShell } from './login-shell.ts';
 import type { Master } from './master.ts';
 import { createMux } from './mux.ts';
 import { keepStderr, type OpenProcess, runToEnd, SSH_ENVIRONMENT } from './run.ts';
-import { createSessionLimit, FEW_SESSIONS, type SessionLimit, type Use } from './session-limit.ts';
-import { createSharedShell, type SharedShell } from './shared-shell.ts';
-import type { Link, OpenEnd, ShellRoute } from './types.ts';
+import { createSessionLimit, FEW_SESSIONS, type Use } from './session-limit.ts';
+import { createSharedShell } from './shared-shell.ts';
+import type { Link, OpenEnd, Opened, ShellRoute } from './types.ts';
 import { waitAtMost } from './wait.ts';
 
 /** When a master dies, its end may be noticed a moment after that of its command. */
@@ -25,7 +25,7 @@ const MASTER_DEATH_MS = 250;
 const LOGIN_SHELL_MS = 20_000;
 /** sshd still counts a session if its end and the request for the next one come together. */
 const FREE_MS = 50;
-/** See `Mux`. */
+/** See `createMux`. */
 const REFUSALS_MAX = 2000;
 /** About as long as a kernel tries to connect. */
 const FORWARD_MS = 130_000;
@@ -55,26 +55,7 @@ export const CUT_OFF: SshFailure = {
 /** The code of RFC 4254 for a connection that sshd forbids. */
 const PROHIBITED = 1;
 
-export type Connection = Master & {
-  readonly endpoint: SshEndpoint;
-  readonly sharedShell: SharedShell;
-  readonly sessionLimit: SessionLimit;
-  /** Starts a shell line in a session of its own. It counts as not started only if sshd has no session for it. */
-  readonly start: (line: string) => OpenProcess;
-  /** The line as the login shell of the node can read it. */
-  readonly carry: (line: string) => Promise<Carried>;
-  /** sshd has refused a session. */
-  readonly hasFewSessions: () => boolean;
-  /** True if the connection should be replaced: its master is full of refused channels, or its socket was removed. */
-  readonly isWorn: () => boolean;
-  readonly open: Link['open'];
-  readonly shell: () => ShellRoute;
-  readonly forward: (to: Destination, signal: AbortSignal) => Promise<Forwarded>;
-  /** Why the master has ended; undefined if it is still alive a moment after one of its commands has ended. */
-  readonly death: () => Promise<SshFailure | undefined>;
-  /** Ends the master, and with it all commands; `ended` then resolves with `failure`. */
-  readonly close: (failure: SshFailure) => Promise<void>;
-};
+export type Connection = ReturnType<typeof createConnection>;
 
 export type ConnectionOptions = {
   readonly master: Master;
@@ -84,7 +65,7 @@ export type ConnectionOptions = {
   readonly closing: AbortSignal;
 };
 
-export const createConnection = ({ master, endpoint, clock, closing }: ConnectionOptions): Connection => {
+export const createConnection = ({ master, endpoint, clock, closing }: ConnectionOptions) => {
   const sessionLimit = createSessionLimit(clock);
   const mux = createMux(endpoint.controlPath);
   const variables = Object.entries({ ...endpoint.environment, ...SSH_ENVIRONMENT });
@@ -95,6 +76,7 @@ export const createConnection = ({ master, endpoint, clock, closing }: Connectio
   /** Sessions that are requested or open, those that are open, the most that were open at once, and sshd's limit. */
   const sessions = { taken: 0, open: new Set<unknown>(), peak: 1, limit: Number.POSITIVE_INFINITY };
 
+  /** Why the master has ended; undefined if it is still alive a moment after one of its commands has ended. */
   const death = async (): Promise<SshFailure | undefined> => {
     const died = await waitAtMost(master.ended, MASTER_DEATH_MS);
     return died.kind === 'value' ? died.value : undefined;
@@ -105,7 +87,8 @@ export const createConnection = ({ master, endpoint, clock, closing }: Connectio
     master.kill({ ...NO_MASTER, ...(fault && { detail: `the connection was given up: ${fault}` }) });
   });
 
-  const start: Connection['start'] = (line) => {
+  /** Starts a shell line in a session of its own. It counts as not started only if sshd has no session for it. */
+  const start = (line: string): OpenProcess => {
     const requests = [...variables.map((variable) => ['env', false, ...variable]), ['exec', true, line]];
     const isOverLimit = sessions.taken >= sessions.limit;
     // The first refusals do not show the limit, because nothing waits for `FREE_MS` until then.
@@ -133,6 +116,7 @@ export const createConnection = ({ master, endpoint, clock, closing }: Connectio
     return { stdin: stream, stdout: stream, stderr, ended: closed.promise, close };
   };
   const limits = { timeoutMs: LOGIN_SHELL_MS, maxBytes: 65_536, clock, signal: closing };
+  /** The line as the login shell of the node can read it. */
   const carry = createLoginShell((line) => runToEnd(start(line), limits));
 
   /** Leaves it running until it ends, has to give way, or the connection is closed. */
@@ -146,7 +130,7 @@ export const createConnection = ({ master, endpoint, clock, closing }: Connectio
   const hasSocket = (): boolean =>
     lstatSync(endpoint.controlPath, { throwIfNoEntry: false })?.uid === process.geteuid?.();
 
-  const forwardByChannel: Connection['forward'] = async (to, signal) => {
+  const forwardByChannel: Link['forward'] = async (to, signal) => {
     const fields = [to.host, to.port, '127.0.0.1', 0];
     const { stream, opened, ended } = mux.open({ type: 'direct-tcpip', fields });
     const end = await waitAtMost(Promise.race([opened, ended]), FORWARD_MS, signal);
@@ -160,7 +144,7 @@ export const createConnection = ({ master, endpoint, clock, closing }: Connectio
     return { ok: false, failure: forwardFailure(to, sanitiseLine(words, 200)) };
   };
 
-  const forwardByClient: Connection['forward'] = async (to, signal) => {
+  const forwardByClient: Link['forward'] = async (to, signal) => {
     if (!hasSocket()) return { ok: false, failure: NO_MASTER };
     const started = await startForward(endpoint, to, signal);
     if ('socket' in started) return { ok: true, socket: started.socket };
@@ -177,10 +161,12 @@ export const createConnection = ({ master, endpoint, clock, closing }: Connectio
     sessionLimit,
     start,
     carry,
+    /** sshd has refused a session. */
     hasFewSessions: () => hasFewSessions,
+    /** True if the connection should be replaced: its master is full of refused channels, or its socket was removed. */
     isWorn: () => mux.refusals() > REFUSALS_MAX || !hasSocket(),
-    sharedShell: createSharedShell((line) => startFor(line, 'shared')),
-    open: async (command, use = 'view') => {
+    runShared: createSharedShell((line) => startFor(line, 'shared')),
+    open: async (command: readonly string[], use: Use = 'view'): Promise<Opened> => {
       if (sessionLimit.isClosedTo(use)) return { ok: false, failure: FEW_SESSIONS };
       const { line, input } = await carry(remoteCommand(command));
       const started = startFor(line, use);
@@ -196,11 +182,11 @@ export const createConnection = ({ master, endpoint, clock, closing }: Connectio
       });
       return { ok: true, command: { ...started, ended } };
     },
-    shell: () =>
+    shell: (): ShellRoute =>
       hasSocket()
         ? { ok: true, words: ['ssh', ...sshArgv(endpoint, { kind: 'shell' })], lost: death }
         : { ok: false, reason: 'the socket of its ssh connection was removed' },
-    forward: async (to, signal) => {
+    forward: async (to: Destination, signal: AbortSignal): Promise<Forwarded> => {
       const key = `${to.host} ${to.port}`;
       const needsClient = to.needsSocket || (failing.has(key) && hasSocket());
       const forward = needsClient ? forwardByClient : forwardByChannel;
@@ -210,7 +196,8 @@ export const createConnection = ({ master, endpoint, clock, closing }: Connectio
       return forwarded;
     },
     death,
-    close: async (failure) => {
+    /** Ends the master, and with it all commands; `ended` then resolves with `failure`. */
+    close: async (failure: SshFailure): Promise<void> => {
       master.kill(failure);
       await master.ended;
     },

@@ -8,8 +8,7 @@ import { type Destination, destinationArgv, SETTINGS_OF_8_7 } from './argv.ts';
 import { classifyConnection, noClient } from './classify.ts';
 import { runProcess } from './run.ts';
 
-const TIMEOUT_MS = 5000;
-const MAX_BYTES = 64 * 1024;
+const LIMITS = { timeoutMs: 5000, maxBytes: 64 * 1024 };
 
 export type EffectiveSsh = {
   readonly hostName: string;
@@ -109,12 +108,7 @@ export const effectiveSsh = async (
   clock: Clock,
   signal?: AbortSignal,
 ): Promise<Effective> => {
-  const ran = await runProcess('ssh', effectiveArgv(destination), {
-    timeoutMs: TIMEOUT_MS,
-    maxBytes: MAX_BYTES,
-    clock,
-    signal,
-  });
+  const ran = await runProcess('ssh', effectiveArgv(destination), { ...LIMITS, clock, signal });
   const ssh = ran.exitCode === 0 ? parseEffective(ran.stdout) : undefined;
   if (ssh !== undefined) return { ok: true, ssh };
   const output = ran.stderr.trim().split('\n').at(-1) ?? '';
@@ -126,7 +120,7 @@ export const effectiveSsh = async (
 /** Whether the operator has an open connection there that ssh_config lets others share; never rejects. */
 export const hasOwnMaster = async (to: Destination, clock: Clock, signal: AbortSignal): Promise<boolean> => {
   const argv = [...destinationArgv(to), '-O', 'check', '--', to.target];
-  const ran = await runProcess('ssh', argv, { timeoutMs: TIMEOUT_MS, maxBytes: MAX_BYTES, clock, signal });
+  const ran = await runProcess('ssh', argv, { ...LIMITS, clock, signal });
   return ran.exitCode === 0;
 };
 

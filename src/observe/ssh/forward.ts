@@ -2,8 +2,9 @@
  * Opens a TCP connection from a node by an ssh client of its own. That is for `needsSocket`, and for a port that has failed
  * last time: the master frees the channel of such a client after a refusal, but never one of `mux.ts`.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
+import { tryRead } from '../../lib/try-read.ts';
 import { hostPort } from '../../model/checks/kinds.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import { type SshEndpoint, sshArgv } from './argv.ts';
@@ -39,19 +40,16 @@ export const startForward = async (
   signal: AbortSignal,
 ): Promise<Started> => {
   const argv = sshArgv(endpoint, { kind: 'forward', to: hostPort(host, port) });
-  const start = (): ChildProcess =>
+  const spawned = tryRead(() =>
     spawn('sh', ['-c', SCRIPT, 'sh', ...argv], {
       stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
       env: { ...process.env, ...SSH_ENVIRONMENT },
       ...DETACHED,
-    });
-  let child: ChildProcess;
-  try {
-    child = start();
-  } catch (error) {
-    // Most errors are events, but not the lack of memory.
-    return { unstarted: error instanceof Error ? error.message : String(error) };
-  }
+    }),
+  );
+  // Most errors are events, but not the lack of memory.
+  if (!spawned.ok) return { unstarted: spawned.why };
+  const child = spawned.value;
   const { promise, resolve } = Promise.withResolvers<Started>();
   child.on('error', ({ message }) => resolve({ unstarted: message }));
   // Without file descriptors there are no pipes, whatever the type says.

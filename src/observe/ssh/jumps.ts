@@ -72,22 +72,6 @@ const inBatchMode = (command: string): string | undefined => {
 
 export type Jump = { readonly name: string; readonly login: Login };
 
-export type Jumps = {
-  /**
-   * Adds the way to an endpoint of `login`, and waits for the jump host on it. `onWaiting` is called if the login
-   * there seems to wait for its approval. Never rejects.
-   */
-  readonly route: (
-    login: Login,
-    to: SshEndpoint,
-    signal: AbortSignal,
-    onWaiting?: (why: SshFailure) => void,
-  ) => Promise<SshEndpoint | SshFailure>;
-  /** The jump hosts of its last attempt, the one nearest to this host first. */
-  readonly before: (login: Login) => readonly Jump[];
-  readonly logins: () => readonly Login[];
-};
-
 export type JumpsOptions = {
   /** Returns the function that gives the settings of a new login, with a socket of its own. */
   readonly endpointFor: (to: Destination) => () => Promise<SshEndpoint | SshFailure>;
@@ -128,7 +112,7 @@ const withoutPrompts = async (to: SshEndpoint, command: string): Promise<SshEndp
   return { ...to, unattended: { askpass, proxyCommand: inBatchMode(command) } };
 };
 
-export const createJumps = ({ endpointFor, clock }: JumpsOptions): Jumps => {
+export const createJumps = ({ endpointFor, clock }: JumpsOptions) => {
   const jumps = new Map<string, Jump>();
   const through = new WeakMap<Login, Jump>();
   /** Called at the next change of a jump host's state. */
@@ -136,6 +120,7 @@ export const createJumps = ({ endpointFor, clock }: JumpsOptions): Jumps => {
   /** The logins that have failed because of a jump host, by its login. */
   const held = new Map<Login, Set<Login>>();
 
+  /** The jump hosts of its last attempt, the one nearest to this host first. */
   const before = (login: Login): readonly Jump[] => {
     const jump = through.get(login);
     return jump === undefined ? [] : [...before(jump.login), jump];
@@ -178,7 +163,16 @@ export const createJumps = ({ endpointFor, clock }: JumpsOptions): Jumps => {
       else if (state !== 'connecting') wake();
     });
 
-  const route: Jumps['route'] = async (login, given, signal, onWaiting) => {
+  /**
+   * Adds the way to an endpoint of `login`, and waits for the jump host on it. `onWaiting` is called if the login
+   * there seems to wait for its approval. Never rejects.
+   */
+  const route = async (
+    login: Login,
+    given: SshEndpoint,
+    signal: AbortSignal,
+    onWaiting?: (why: SshFailure) => void,
+  ): Promise<SshEndpoint | SshFailure> => {
     const effective = await effectiveSsh(given, clock, signal);
     through.delete(login);
     // Without its configuration, ssh might go through a jump host all the same.

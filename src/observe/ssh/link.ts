@@ -89,7 +89,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     });
     const over = login.connection();
     if (over === undefined) return failed(NO_MASTER, false);
-    const { sharedShell, sessionLimit, carry } = over;
+    const { runShared, sessionLimit, carry } = over;
     const processOptions = {
       maxBytes: options.maxBytes ?? DEFAULT_MAX_BYTES,
       clock,
@@ -108,8 +108,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
         input: `${carried.input}${options.input ?? ''}`,
       });
     };
-    const ran =
-      (canShare && (await sharedShell.run(line, { timeoutMs, ...processOptions }))) || (await runAlone());
+    const ran = (canShare && (await runShared(line, { timeoutMs, ...processOptions }))) || (await runAlone());
     if (isOnlyCommand()) void login.closeReplaced();
     if (login.connection()?.isWorn()) login.renew();
     switch (ran.end) {

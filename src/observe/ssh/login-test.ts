@@ -138,30 +138,18 @@ export const testLogin = async (
     clock,
     signal,
   });
-  const { durationMs } = ran;
+  const login = { ...parseLogin(ran.stderr), durationMs: ran.durationMs };
+  if (isTinyssh(ran.stderr)) return { ...login, failure: TINYSSH };
+  if (ran.end === 'cancelled') return { ...login, failure: CANCELLED };
+  if (ran.end === 'not-started') return { ...login, failure: noClient(ran.reason) };
+  // The login has succeeded, even if the command hangs.
+  if (login.isAuthenticated) return login;
   const { own: log, banner } = splitLog(ran.stderr);
-  const failureIn = async (stderr: string): Promise<SshFailure> => {
-    const failure = withBanner(classifyConnection(withJumpReason(log, endpoint)), banner);
-    return asRefusal(await withExpiredCertificate(failure, endpoint, clock, signal), stderr);
-  };
-  const login = parseLogin(ran.stderr);
-  if (isTinyssh(ran.stderr)) return { ...login, failure: TINYSSH, durationMs };
-  switch (ran.end) {
-    case 'cancelled':
-      return { ...login, failure: CANCELLED, durationMs };
-    case 'not-started':
-      return { ...login, failure: noClient(ran.reason), durationMs };
-    case 'timeout':
-      // The login has succeeded, and only the command hangs.
-      if (login.isAuthenticated) return { ...login, durationMs };
-      return { ...login, failure: withBanner(noLogin(endpoint, timeoutMs), banner), durationMs };
-    case 'exited':
-      return login.isAuthenticated
-        ? { ...login, durationMs }
-        : { ...login, failure: await failureIn(ran.stderr), durationMs };
-    default:
-      return ran.end satisfies never;
-  }
+  if (ran.end === 'timeout') return { ...login, failure: withBanner(noLogin(endpoint, timeoutMs), banner) };
+  ran.end satisfies 'exited';
+  const failure = withBanner(classifyConnection(withJumpReason(log, endpoint)), banner);
+  const explained = await withExpiredCertificate(failure, endpoint, clock, signal);
+  return { ...login, failure: asRefusal(explained, ran.stderr) };
 };
 
 /** The discard service, which nobody runs: a host that is up refuses it, unless its firewall drops the packet. */
@@ -177,10 +165,8 @@ const withSignOfLife = async (
 ): Promise<SshFailure> => {
   const effective = await effectiveSsh(endpoint, clock, signal);
   if (!effective.ok || effective.ssh.proxied || effective.ssh.jump !== undefined) return failure;
-  const socket = connect({ host: effective.ssh.hostName, port: CLOSED_PORT, autoSelectFamily: false }).on(
-    'error',
-    () => {},
-  );
+  const socket = connect({ host: effective.ssh.hostName, port: CLOSED_PORT, autoSelectFamily: false });
+  socket.on('error', () => {});
   const { code, address = '' }: { code?: string; address?: string } = await once(socket, 'connect', {
     signal: AbortSignal.any([signal, AbortSignal.timeout(REFUSAL_MS)]),
   }).then(

@@ -7,13 +7,12 @@ import type { SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { APPROVAL_MS, type SshEndpoint, unattendedEnvironment } from './argv.ts';
 import { classifyConnection, isTinyssh, noClient, noLogin, TINYSSH, withJumpReason } from './classify.ts';
-import { DETACHED, endSsh, endWithUs, SSH_ENVIRONMENT } from './run.ts';
+import { DETACHED, endSsh, endWithUs, SSH_ENVIRONMENT, STDERR_KEPT_CHARS } from './run.ts';
 import { awaitedApproval, missedSignOn, splitBanner, withBanner } from './said.ts';
 
 const KILL_AFTER_MS = 500;
 /** The last output of ssh may arrive a moment after its end. */
 const LAST_WORDS_MS = 50;
-const STDERR_KEPT_CHARS = 8192;
 /** The lines that ssh logs about a connection that could not be opened from the host. */
 const OPEN_FAILURES = /^channel \d+: open failed: (.*)\r?\n/gmu;
 const SERVER_VERSION = /^debug1: .{0,40}compat_banner.*\r?\n/mu;
@@ -54,16 +53,7 @@ export type MasterOptions = {
 /** ssh shares the terminal here, so Ctrl-C at its prompt ends it directly. */
 const INTERRUPTED: SshFailure = { kind: 'cancelled', detail: 'interrupted on the terminal', remedy: '' };
 
-type Spawned = Master & {
-  /** Returns the host's banner, as far as it has arrived. */
-  readonly banner: () => string;
-  /** The ssh server has sent its version. A client older than 8.7 does not tell. */
-  readonly hasAnswered: () => boolean;
-  /** To call after the login, whose output says nothing about the end of the connection. */
-  readonly loggedIn: () => void;
-};
-
-const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions): Promise<Spawned> => {
+const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions) => {
   const { execa } = await import('execa');
   const child = execa('ssh', argv, {
     stdin: 'ignore',
@@ -123,8 +113,11 @@ const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions): Promise<S
     ended,
     alive: () => alive,
     openFailure: () => openFailure,
+    /** Returns the host's banner, as far as it has arrived. */
     banner: () => splitBanner(errorText, false).banner,
+    /** The ssh server has sent its version. A client older than 8.7 does not tell. */
     hasAnswered: () => hasAnswered,
+    /** To call after the login, whose output says nothing about the end of the connection. */
     loggedIn: () => {
       isIn = true;
       errorText = '';

@@ -191,16 +191,8 @@ const createChannel = (send: Send, { type, requests = [] }: ChannelAsk) => {
   return { channel: { stream, stderr, opened: opened.promise, ended: ended.promise }, receive, lose, end };
 };
 
-export type Mux = {
-  readonly open: (ask: ChannelAsk) => Channel;
-  /** Each channel that the node has refused stays in the master, which gets slower with them, and ends at 16,384. */
-  readonly refusals: () => number;
-  /** Resolves when no channel can be opened any more; with the reason, unless the master has simply ended. */
-  readonly ended: Promise<string | undefined>;
-};
-
 /** Never throws. It ends with the master, or with the first message that breaks the protocol. */
-export const createMux = (controlPath: string): Mux => {
+export const createMux = (controlPath: string) => {
   const socket = connect(controlPath).on('error', () => {});
   const channels = new Map<number, ReturnType<typeof createChannel>>();
   const greetings: number[] = [MUX.hello, MUX.proxy];
@@ -244,7 +236,7 @@ export const createMux = (controlPath: string): Mux => {
   });
 
   return {
-    open: (ask) => {
+    open: (ask: ChannelAsk): Channel => {
       const { channel, ...inner } = createChannel(send, ask);
       if (socket.destroyed) inner.lose();
       else if (ask.isOverLimit) inner.end({ refusal: { code: 0, words: '' } });
@@ -255,8 +247,10 @@ export const createMux = (controlPath: string): Mux => {
       }
       return channel;
     },
+    /** Each channel that the node has refused stays in the master, which gets slower with them, and ends at 16,384. */
     refusals: () => refusals,
-    ended: new Promise((resolve) => {
+    /** Resolves when no channel can be opened any more; with the reason, unless the master has simply ended. */
+    ended: new Promise<string | undefined>((resolve) => {
       socket.on('close', () => {
         for (const { lose } of channels.values()) lose();
         resolve(fault);

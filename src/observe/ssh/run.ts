@@ -23,9 +23,7 @@ export const DETACHED = { detached: true } as const;
 /** Kills a detached child, which survives the terminal, when this process exits by other means than SIGKILL. */
 export const endWithUs = (child: Killable, ended: Promise<unknown>): void => {
   children.add(child);
-  const forget = (): void => {
-    children.delete(child);
-  };
+  const forget = () => children.delete(child);
   ended.then(forget, forget);
 };
 

@@ -21,21 +21,7 @@ export const FEW_SESSIONS: SshFailure = {
 };
 
 /** Tracks the sessions of one connection, and closes those that matter least when sshd refuses another. */
-export type SessionLimit = {
-  /** Closed for good, until the next connection: there is no session for it. */
-  readonly isClosedTo: (use: Use) => boolean;
-  /** Registers an open session; the returned function is called when it has ended. */
-  readonly hold: (use: Use, close: () => void) => () => void;
-  /** sshd has refused a session, for a command or for `use`: closes the first that gives way. */
-  readonly refused: (use?: Use) => void;
-  /** Must be called when sshd has let go of a session. */
-  readonly ended: () => void;
-  /** Resolves when a session may be free: one has ended, or some time has passed. */
-  readonly free: () => Promise<void>;
-};
-
-/** Creates the tracker of one connection. */
-export const createSessionLimit = (clock: Clock): SessionLimit => {
+export const createSessionLimit = (clock: Clock) => {
   const held = new Set<{ readonly use: Use; readonly close: () => void }>();
   const closed = new Set<Use>();
   let madeMs = Number.NEGATIVE_INFINITY;
@@ -45,13 +31,16 @@ export const createSessionLimit = (clock: Clock): SessionLimit => {
     waiting = Promise.withResolvers();
   };
   return {
-    isClosedTo: (use) => closed.has(use),
-    hold: (use, close) => {
+    /** Closed for good, until the next connection: there is no session for it. */
+    isClosedTo: (use: Use): boolean => closed.has(use),
+    /** Registers an open session; the returned function is called when it has ended. */
+    hold: (use: Use, close: () => void): (() => void) => {
       const session = { use, close };
       held.add(session);
       return () => void held.delete(session);
     },
-    refused: (refused) => {
+    /** sshd has refused a session, for a command or for `use`: closes the first that gives way. */
+    refused: (refused?: Use): void => {
       if (clock.monotonic() - madeMs < SETTLE_MS) return;
       const isThere = (use: Use): boolean => use === refused || [...held].some((one) => one.use === use);
       const next = USES.find((use) => !closed.has(use) && isThere(use));
@@ -61,8 +50,10 @@ export const createSessionLimit = (clock: Clock): SessionLimit => {
       if (next !== 'view') closed.add(next);
       for (const { use, close } of held) if (use === next) close();
     },
+    /** Must be called when sshd has let go of a session. */
     ended,
-    free: async () => {
+    /** Resolves when a session may be free: one has ended, or some time has passed. */
+    free: async (): Promise<void> => {
       await waitAtMost(waiting.promise, SETTLE_MS);
     },
   };

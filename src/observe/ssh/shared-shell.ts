@@ -21,15 +21,13 @@ export const SHARED_SHELL = remoteCommand([
   `while read -r line; do eval "$line" </dev/null; code=$?; echo; echo ${OVER} $code; done`,
 ]);
 
-type Session = {
-  /**
-   * Resolves to undefined when the session ended before a complete answer. The session is closed after any result other
-   * than an answer.
-   */
-  readonly ask: (line: string, options: ProcessOptions) => Promise<ProcessResult | undefined>;
-};
+type RunLine = (line: string, options: ProcessOptions) => Promise<ProcessResult | undefined>;
 
-const createSession = ({ stdin, stdout, stderr, ended, close }: OpenProcess): Session => {
+/**
+ * The returned function resolves to undefined when the session ended before a complete answer. The session is closed after
+ * any result other than an answer.
+ */
+const createSession = ({ stdin, stdout, stderr, ended, close }: OpenProcess): RunLine => {
   /**
    * Ends the wait for the current answer. There is one listener on `ended` for all answers, because a session may last
    * for months.
@@ -40,12 +38,9 @@ const createSession = ({ stdin, stdout, stderr, ended, close }: OpenProcess): Se
     hasEnded = true;
     settle?.(undefined);
   });
-  const ask: Session['ask'] = (line, { timeoutMs, maxBytes, clock, signal }) =>
+  return (line, { timeoutMs, maxBytes, clock, signal }) =>
     new Promise((resolve) => {
-      if (hasEnded) {
-        resolve(undefined);
-        return;
-      }
+      if (hasEnded) return resolve(undefined);
       const startedAt = clock.monotonic();
       const out = createCollector(maxBytes);
       const err = createCollector(STDERR_KEPT_CHARS);
@@ -80,51 +75,43 @@ const createSession = ({ stdin, stdout, stderr, ended, close }: OpenProcess): Se
           },
         );
       };
-      if (signal?.aborted) {
-        cancel();
-        return;
-      }
+      if (signal?.aborted) return cancel();
       signal?.addEventListener('abort', cancel, { once: true });
       stderr.on('data', err.take);
       stdout.on('data', take).resume();
       stdin.write(`${line}\n`);
     });
-  return { ask };
 };
 
-export type SharedShell = {
-  /** Resolves to undefined when the line cannot be run in this way. */
-  readonly run: (line: string, options: ProcessOptions) => Promise<ProcessResult | undefined>;
-};
-
-/** `start` runs a shell line on the node and leaves it running. */
-export const createSharedShell = (start: (line: string) => OpenProcess): SharedShell => {
-  let session: Session | undefined;
+/**
+ * `start` runs a shell line on the node and leaves it running. The returned function resolves to undefined when the line
+ * cannot be run in this way.
+ */
+export const createSharedShell = (start: (line: string) => OpenProcess): RunLine => {
+  let session: RunLine | undefined;
   let busy: Promise<void> | undefined;
   /** The node does not allow the shell, for example because of a forced command. */
   let isRefused = false;
   let hasAnswered = false;
-  return {
-    run: async (line, options) => {
-      const untilMs = options.clock.served() + TURN_MS;
-      while (busy !== undefined) {
-        const waited = await waitAtMost(busy, untilMs - options.clock.served(), options.signal);
-        if (waited.kind !== 'value') return undefined;
-      }
-      if (isRefused || line.includes('\n')) return undefined;
-      const turn = Promise.withResolvers<void>();
-      busy = turn.promise;
-      try {
-        session ??= createSession(start(SHARED_SHELL));
-        const ran = await session.ask(line, options);
-        if (ran?.end !== 'exited') session = undefined;
-        hasAnswered ||= ran?.end === 'exited';
-        isRefused = ran === undefined && !hasAnswered;
-        return ran;
-      } finally {
-        busy = undefined;
-        turn.resolve();
-      }
-    },
+  return async (line, options) => {
+    const untilMs = options.clock.served() + TURN_MS;
+    while (busy !== undefined) {
+      const waited = await waitAtMost(busy, untilMs - options.clock.served(), options.signal);
+      if (waited.kind !== 'value') return undefined;
+    }
+    if (isRefused || line.includes('\n')) return undefined;
+    const turn = Promise.withResolvers<void>();
+    busy = turn.promise;
+    try {
+      session ??= createSession(start(SHARED_SHELL));
+      const ran = await session(line, options);
+      if (ran?.end !== 'exited') session = undefined;
+      hasAnswered ||= ran?.end === 'exited';
+      isRefused = ran === undefined && !hasAnswered;
+      return ran;
+    } finally {
+      busy = undefined;
+      turn.resolve();
+    }
   };
 };

@@ -94,12 +94,7 @@ export type BusEvents = {
   readonly onPong?: (isSubscribed: boolean) => void;
 };
 
-type Call = {
-  readonly path: string;
-  readonly interface: string;
-  readonly member: string;
-  readonly destination: string;
-};
+type Call = Readonly<Record<'path' | 'interface' | 'member' | 'destination', string>>;
 
 export class BusClient {
   readonly #events: BusEvents;

@@ -75,9 +75,7 @@ export const feedRetryMs = (kind: FeedTrouble['kind'], tries: number): number =>
 
 /** Describes why a command ended that should have kept running. */
 export const troubleOf = (end: OpenEnd, program: string, missing: string): FeedTrouble => {
-  if (end.kind === 'failed') {
-    return { kind: 'ended', detail: end.failure.detail, remedy: end.failure.remedy };
-  }
+  if (end.kind === 'failed') return { kind: 'ended', detail: end.failure.detail, remedy: end.failure.remedy };
   // The shell exits with 126 when a program may not be run and with 127 when it does not exist.
   if (end.exitCode === 127) return { kind: 'refused', detail: `${program} is not there`, remedy: missing };
   if (end.exitCode === 126) return { kind: 'refused', detail: `${program} may not be run`, remedy: missing };

@@ -130,27 +130,25 @@ const readOnlyOf = (type: string, mount: string, fileSystem: string): Mount['rea
 };
 
 const mountsIn = (lines: readonly string[]): readonly Mount[] =>
-  lines.flatMap((line): Mount[] => {
+  lines.flatMap((line): Mount | [] => {
     const fields = line.split(' ');
     const end = fields.indexOf('-', 6);
     const [, , device, , target, mount = ''] = fields;
     const [type = '', source = '', fileSystem = ''] = end < 0 ? [] : fields.slice(end + 1);
     if (device === undefined || target === undefined || type === '') return [];
     const readOnly = readOnlyOf(type, mount, fileSystem);
-    return [
-      {
-        device,
-        target: sanitiseLine(unescapeMount(target), PATH_CHARS),
-        holdsData:
-          target === '/' ||
-          source.startsWith('/dev/') ||
-          REMOTE.test(type) ||
-          (type === 'tmpfs' ? !OF_PROGRAMS.test(target) : type === 'zfs' || type === 'fuse'),
-        isImage: IMAGE.test(type),
-        isRemote: REMOTE.test(type),
-        ...(readOnly !== undefined && { readOnly }),
-      },
-    ];
+    return {
+      device,
+      target: sanitiseLine(unescapeMount(target), PATH_CHARS),
+      holdsData:
+        target === '/' ||
+        source.startsWith('/dev/') ||
+        REMOTE.test(type) ||
+        (type === 'tmpfs' ? !OF_PROGRAMS.test(target) : type === 'zfs' || type === 'fuse'),
+      isImage: IMAGE.test(type),
+      isRemote: REMOTE.test(type),
+      ...(readOnly !== undefined && { readOnly }),
+    };
   });
 
 /** A mount's path becomes part of a command, and a filter on the node refuses a whole line for one odd character. */

@@ -87,16 +87,16 @@ export const askRights = async (
   const { may, allowsNothing, ...host } = first;
   if (allowsNothing) return { may, ...host };
   const refused = ASKED_VERBS.filter((verb) => may.get(rightsKey(rightsCommand(verb, ANY_UNIT))) !== true);
-  const commands = refused.flatMap((verb) => {
-    return verbs[verb].targets.every((kind) => kind === 'node')
+  const commands = refused.flatMap((verb) =>
+    verbs[verb].targets.every((kind) => kind === 'node')
       ? [rightsCommand(verb, topology.firstBoot.ready.unit)]
       : units
           .filter((unit) => !isPattern(unit) && !isUserUnit(unit))
           .filter(
             (unit) => serviceByUnit(topology, unit) !== undefined || verbs[verb].targets.includes('step'),
           )
-          .map((unit) => rightsCommand(verb, unit));
-  });
+          .map((unit) => rightsCommand(verb, unit)),
+  );
   const each = await askSudo(shell, commands);
   return each && { may: new Map([...may, ...each.may]), ...host };
 };

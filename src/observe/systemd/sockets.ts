@@ -32,22 +32,20 @@ const hostPortOf = (text = ''): HostPort | undefined => {
 
 /** Skips headings and all other lines. Depending on the options, the protocol and the state precede the queues. */
 export const parseSocketTable = (lines: Lines): readonly SocketRow[] =>
-  lines.flatMap((line): SocketRow[] => {
+  lines.flatMap((line): SocketRow | [] => {
     const columns = line.slice(0, LINE_CHARS).trim().split(/\s+/u);
     const queuesAt = columns.slice(0, 3).findIndex((word) => NUMBER.test(word));
     const [received, sent = '', here, there, ...details] = queuesAt === -1 ? [] : columns.slice(queuesAt);
     const local = hostPortOf(here);
     if (local === undefined || !NUMBER.test(sent)) return [];
-    return [
-      {
-        protocol: columns[0] === 'udp' ? 'udp' : 'tcp',
-        local,
-        peer: hostPortOf(there),
-        receiveQueue: Number(received),
-        sendQueue: Number(sent),
-        detail: (name) => details.find((word) => word.startsWith(`${name}:`))?.slice(name.length + 1),
-      },
-    ];
+    return {
+      protocol: columns[0] === 'udp' ? 'udp' : 'tcp',
+      local,
+      peer: hostPortOf(there),
+      receiveQueue: Number(received),
+      sendQueue: Number(sent),
+      detail: (name) => details.find((word) => word.startsWith(`${name}:`))?.slice(name.length + 1),
+    };
   });
 
 /** Lists all sockets that listen, with their owners. Needs no rights. */

@@ -36,26 +36,24 @@ export type Command = (typeof ROWS)[number]['command'] | Verb | OwnKey;
 
 export type Binding = KeyRow<Command>;
 
+type WithMode = Pick<AppState, 'mode'>;
+
 /** The default table, without the configured keys. The footer shows keys in this order. */
 export const BINDINGS: readonly Binding[] = ROWS;
 
 /** The key table with the configured keys. */
-export const bindingsOf = ({ mode }: Pick<AppState, 'mode'>): readonly Binding[] =>
+export const bindingsOf = ({ mode }: WithMode): readonly Binding[] =>
   withKeys(mode.commands ? [...BINDINGS, ...mode.commands.map(ownBinding)] : BINDINGS, mode.keys);
 
 /** How to reach a command: its first key, or `:reload` without one. Undefined if the palette has no key either. */
-export const keyLabel = (
-  state: Pick<AppState, 'mode'>,
-  command: string,
-  ascii = false,
-): string | undefined => {
+export const keyLabel = (state: WithMode, command: string, ascii = false): string | undefined => {
   const binding = bindingsOf(state).find((one) => one.command === command);
   return binding && bindingLabel(state, binding, ascii);
 };
 
 /** As `keyLabel`, for one row of the table. */
 export const bindingLabel = (
-  state: Pick<AppState, 'mode'>,
+  state: WithMode,
   { chords: [chord], kind, title }: Binding,
   ascii = false,
 ): string | undefined => {
@@ -65,7 +63,7 @@ export const bindingLabel = (
 };
 
 /** Replaces each `{command}` in a text by the way to reach it. */
-export const withKeyLabels = (state: Pick<AppState, 'mode'>, text: string, ascii = false): string =>
+export const withKeyLabels = (state: WithMode, text: string, ascii = false): string =>
   text.replace(/\{([a-z-]+)\}/gu, (mark, name: string) =>
     BINDINGS.some(({ command }) => command === name) ? (keyLabel(state, name, ascii) ?? name) : mark,
   );

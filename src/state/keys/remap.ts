@@ -73,18 +73,11 @@ const sharingYes = (table: readonly KeyRow[], keys: KeyMap): readonly KeyFault[]
     table.find(({ command, scopes }) => command === 'confirm' && scopes.includes('confirm'))?.chords ?? [];
   const acting = new Set(table.flatMap(({ command, risk }) => (risk === true ? [command] : [])));
   return [...keys].flatMap(([command, chords]) =>
-    chords.flatMap((chord, index) =>
-      acting.has(command) && yes.includes(chord)
-        ? [
-            {
-              command,
-              index,
-              message: `${chordLabel(chord)} answers the confirmation that ${command} asks: pressed twice, it would run`,
-              remedy: 'choose another key',
-            },
-          ]
-        : [],
-    ),
+    chords.flatMap((chord, index) => {
+      if (!acting.has(command) || !yes.includes(chord)) return [];
+      const message = `${chordLabel(chord)} answers the confirmation that ${command} asks: pressed twice, it would run`;
+      return { command, index, message, remedy: 'choose another key' };
+    }),
   );
 };
 

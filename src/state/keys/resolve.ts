@@ -97,7 +97,7 @@ const eventOf = (state: AppState, chord: Chord, resolution: Resolution): AppEven
 };
 
 /** A new confirmation has opened: keys typed before it appeared must not answer it. */
-const isNewConfirmation = (now: Dialog | undefined, before: Dialog | undefined): boolean =>
+export const isNewConfirmation = (now: Dialog | undefined, before: Dialog | undefined): boolean =>
   now !== undefined &&
   (before === undefined || planOf(now) !== planOf(before) || awaitedInput(now) !== awaitedInput(before));
 

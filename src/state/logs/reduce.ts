@@ -141,10 +141,6 @@ export const scrollLogs = (state: AppState, by: number): AppState => {
   return standAt(state, logs, foot + by);
 };
 
-/** Goes to the oldest line that is kept. */
-export const firstOfLogs = (state: AppState): AppState =>
-  state.logs === undefined ? state : standAt(state, state.logs, 0);
-
 /** Goes to the next match, counted from the last match or from the lower edge of the view. */
 export const findMatch = (state: AppState, by: 1 | -1): Change => {
   const { logs } = state;
@@ -186,13 +182,6 @@ const goToTime = (state: AppState, { mode, subject, buffer }: LogsState, ofDayMs
   if (!isKept && mode !== 'search') return startReading(state, { ...subject, aroundMs }, 'earlier');
   const moved = atTime(state, aroundMs);
   return moved === state ? { state, effects: [], notice: 'No line was logged since that time.' } : moved;
-};
-
-/** Edits the text of the search. */
-export const editSearch = (state: AppState, edit: (text: string) => string): AppState => {
-  const { logs } = state;
-  if (logs === undefined || !logs.search.typing) return state;
-  return withLogs(state, { search: { ...logs.search, text: edit(logs.search.text) }, found: undefined });
 };
 
 /** Pauses the log, or follows it again. */

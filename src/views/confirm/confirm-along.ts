@@ -65,12 +65,10 @@ export const alongEntries = (rollout: RolloutPlan, topology: Topology, detail: D
     case 'rerun': {
       // If the rerun unit fails again, systemd does not start the units that require it.
       const isRisky = verb === 'rerun' && takesAlong.length > 0;
+      const stopped = `${alongText(takesAlong, 'stay', names)} stopped until you bring up the node`;
       return [
         ...withIt(plan, takesAlong, 'restart', names),
-        ...plainWhen(
-          'if it fails',
-          isRisky ? `${alongText(takesAlong, 'stay', names)} stopped until you bring up the node` : undefined,
-        ),
+        ...(isRisky ? plainWhen('if it fails', stopped) : []),
         ...leavesEntries(plan, names),
       ];
     }

@@ -90,8 +90,6 @@ const statusText = (plan: Plan, state: AppState): StatusText => {
       const down = plan.starts.length + plan.leftDown.length;
       return { words: [`${plural(down, 'unit')} down`], tone };
     }
-    default:
-      return target satisfies never;
   }
 };
 

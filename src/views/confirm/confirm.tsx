@@ -72,27 +72,20 @@ export const PromptRows = ({ reason, prompt, labelColumns }: PromptRowsProps) =>
 export const Confirm = ({ dialog }: { readonly dialog: Dialog }) => {
   const moreKey = useKeyLabel('dialog-more') ?? '';
   const viewport = useViewport();
-  const { columns, labelColumns, height, rows, prompt, unreadable } = confirmationFor(
-    useAppState(),
-    dialog,
-    viewport,
-    moreKey,
-  );
+  const confirmation = confirmationFor(useAppState(), dialog, viewport, moreKey);
+  const { columns, labelColumns, height, rows, prompt, unreadable } = confirmation;
   useUnreadable(unreadable);
   const title = <Title dialog={dialog} columns={columns} />;
-  const body = (
-    <Stack width={columns}>
-      <Stack height={height}>
-        {[...rows.entries()].map(([place, row]) => (
-          <EntryRow key={place} {...row} labelColumns={labelColumns} />
-        ))}
-      </Stack>
-      <PromptRows reason={dialog.why} prompt={prompt} labelColumns={labelColumns} />
-    </Stack>
-  );
   return (
     <Panel title={<Label> {title} </Label>} alignSelf="flex-start" marginLeft={1} paddingX={1}>
-      {body}
+      <Stack width={columns}>
+        <Stack height={height}>
+          {[...rows.entries()].map(([place, row]) => (
+            <EntryRow key={place} {...row} labelColumns={labelColumns} />
+          ))}
+        </Stack>
+        <PromptRows reason={dialog.why} prompt={prompt} labelColumns={labelColumns} />
+      </Stack>
       <Row position="absolute" bottom={-1} left={1}>
         <Label>
           {' '}

@@ -5,7 +5,7 @@ import { rolloutTitle } from '../../act/plan/rollout-text.ts';
 import type { Size } from '../../hooks/screen/layout.ts';
 import { maintenanceNames } from '../../model/maintenance.ts';
 import { formatAge, plural } from '../../model/text/durations.ts';
-import { awaitedInput, isPlain } from '../../state/dialog.ts';
+import { awaitedInput } from '../../state/dialog.ts';
 import { maintenanceRequest } from '../../state/maintenance.ts';
 import type { AppState, Dialog, MaintenanceDialog, SteerDialog } from '../../state/state.ts';
 import { width, wrap } from '../text.ts';
@@ -55,7 +55,7 @@ export type Prompt = NamePrompt | { readonly kind: 'reason' | 'maintenance' | 'r
 export const promptFor = (dialog: Dialog, columns: number): Prompt => {
   if (dialog.kind === 'maintenance') return { kind: 'maintenance' };
   if (awaitedInput(dialog) === 'reason') return { kind: 'reason' };
-  if (isPlain(dialog)) return { kind: 'yes-or-no' };
+  if (dialog.kind !== 'confirm') return { kind: 'yes-or-no' };
   const { refusals, typed: name, risk } = dialog.plan;
   if (refusals.length > 0) return { kind: 'refused' };
   if (name === undefined) return { kind: 'yes-or-no' };
@@ -127,8 +127,6 @@ export const dialogTitle = (dialog: Dialog): string => {
       return `${dialog.ends ? 'End maintenance' : 'Maintenance'} on ${maintenanceNames(dialog.scopes)}`;
     case 'steer':
       return `${STEERS[dialog.how].title} ${dialog.name}`;
-    default:
-      return dialog satisfies never;
   }
 };
 
@@ -142,8 +140,6 @@ export const dialogEntries = (state: AppState, dialog: Dialog, detail: Detail): 
       return maintenanceEntries(dialog);
     case 'steer':
       return [{ ...STEERS[dialog.how], tone: 'plain' }];
-    default:
-      return dialog satisfies never;
   }
 };
 
@@ -185,7 +181,7 @@ export const confirmationFor = (
   const prompt = promptFor(dialog, columns);
   const free = size.rows - AROUND.rows - promptHeight(prompt) - (dialog.why ? 1 : 0);
   const space = Math.max(1, free);
-  const { page = 0, isInFull = false } = isPlain(dialog) ? {} : dialog;
+  const { page = 0, isInFull = false } = dialog.kind === 'confirm' ? dialog : {};
   const entries = isInFull
     ? commandsEarly(dialogEntries(state, dialog, 'full'))
     : dialogEntries(state, dialog, 'brief');

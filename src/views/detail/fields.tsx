@@ -37,14 +37,10 @@ export type VerdictRow = {
   readonly reason: string;
 };
 
+type RowsProps = { readonly rows: readonly VerdictRow[] };
+
 /** A mark, a name and a reason in each row. The other columns appear if a row has them. */
-export const VerdictTable = ({
-  rows,
-  indent,
-}: {
-  readonly rows: readonly VerdictRow[];
-  readonly indent?: number;
-}) => {
+export const VerdictTable = ({ rows, indent }: RowsProps & { readonly indent?: number }) => {
   const hasStates = rows.some(({ state }) => state);
   const tone = ({ verdict }: VerdictRow): Tone => verdict ?? 'faint';
   const columns: Columns<VerdictRow> = [
@@ -63,13 +59,9 @@ export const VerdictTable = ({
 };
 
 /** A labelled list of what a unit depends on, or of what depends on it. Renders nothing without rows. */
-export const Dependencies = ({
-  label,
-  rows,
-}: {
-  readonly label: string;
-  readonly rows: readonly VerdictRow[];
-}) => <Field label={label}>{rows.length > 0 && <VerdictTable rows={rows} indent={0} />}</Field>;
+export const Dependencies = ({ label, rows }: RowsProps & { readonly label: string }) => (
+  <Field label={label}>{rows.length > 0 && <VerdictTable rows={rows} indent={0} />}</Field>
+);
 
 /** The unit file as the topology documents it. */
 export const ExcerptSection = ({ excerpt }: { readonly excerpt: string | undefined }) =>

@@ -1,6 +1,6 @@
 /** Shows what systemd reports about an instance's unit, or why that is not known. */
 
-import { Fragment } from 'react';
+import { Fragment, type ReactElement } from 'react';
 import { contradiction } from '../../diagnose/health/unit-verdict.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { memoryItems, resultText } from '../../diagnose/reasons/unit-end.ts';
@@ -67,8 +67,6 @@ const wrongText = (step: StepState, unit: UnitFacts): readonly string[] => {
       return [reasonText(step.reason)];
     case 'held':
       return step.by === undefined ? [] : [`waits for ${unitLabel(step.by)}`];
-    default:
-      return step.state satisfies never;
   }
 };
 
@@ -126,7 +124,7 @@ const forgottenText = (names: readonly string[]): string => {
 const useNow = (): number => useSelector((state) => shown(state).nowMs);
 
 /** Why ssh gives no facts, and what would help. */
-export const LinkTrouble = ({ link }: { readonly link: LinkState | undefined }) => {
+export const LinkTrouble = ({ link }: { readonly link: LinkState | undefined }): ReactElement => {
   switch (link?.state) {
     case undefined:
     case 'none':
@@ -142,8 +140,6 @@ export const LinkTrouble = ({ link }: { readonly link: LinkState | undefined }) 
           <Note>{link.failure.remedy}</Note>
         </>
       );
-    default:
-      return link satisfies never;
   }
 };
 
@@ -265,14 +261,10 @@ const UnitFields = ({ instance, unit, snapshot }: Props) => {
   );
 };
 
+type EachUnitProps = { readonly all: readonly UnitFacts[]; readonly snapshot: NodeUnits };
+
 /** One line for each unit of an instance that has several, those that are down first. */
-const EachUnit = ({
-  all,
-  snapshot,
-}: {
-  readonly all: readonly UnitFacts[];
-  readonly snapshot: NodeUnits;
-}) => {
+const EachUnit = ({ all, snapshot }: EachUnitProps) => {
   const nowMs = useNow();
   const units = inService(all);
   const forgotten = all.filter((unit) => !units.includes(unit)).map(({ unit }) => unitLabel(unit));

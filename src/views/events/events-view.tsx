@@ -11,7 +11,7 @@ import type { ClusterEvent } from '../../model/cluster.ts';
 import { formatAge, formatClock } from '../../model/text/durations.ts';
 import { isQueued } from '../../state/actions.ts';
 import { eventRowId, eventRowsOf, eventSubject, selectedEvent, selectedRollout } from '../../state/rows.ts';
-import { type AppState, isOneHost, shown } from '../../state/state.ts';
+import { isOneHost, shown } from '../../state/state.ts';
 import { ActionPage } from '../actions/action-details.tsx';
 import { Region, Row, Rule, Stack } from '../parts/boxes.tsx';
 import { type Columns, DataTable } from '../parts/data-table.tsx';
@@ -70,13 +70,12 @@ const useEventColumns = (): Columns<ClusterEvent> => {
   ];
 };
 
-const startTime = (state: AppState): string => formatClock(shown(state).facts.startedAtMs, state.timeZone);
-
 export const EventsView = () => {
   const state = useAppState();
   const columns = useEventColumns();
   const event = selectedEvent(state);
   const isWatched = selectedRollout(state) !== undefined;
+  const startTime = formatClock(shown(state).facts.startedAtMs, state.timeZone);
   const unseen = blindSpotSentence(shown(state).facts, 'changes');
   return (
     <>
@@ -86,7 +85,7 @@ export const EventsView = () => {
         </Row>
       )}
       <DataTable columns={columns} items={eventRowsOf(state)} idOf={eventRowId}>
-        <EmptyList>{`No change since the start at ${startTime(state)}.`}</EmptyList>
+        <EmptyList>{`No change since the start at ${startTime}.`}</EmptyList>
       </DataTable>
       {!isWatched && event && isAct(event) && (
         <Paragraph paddingX={1} flexShrink={0}>{`${event.act.what}: ${event.reason}`}</Paragraph>

@@ -108,8 +108,6 @@ const bootAnswer = (state: AppState): Answer => {
       return unfinishedAnswer(progress);
     case 'ready':
       return readyAnswer(progress, shown(state).nowMs);
-    default:
-      return progress.phase satisfies never;
   }
 };
 
@@ -160,23 +158,16 @@ const BootLog = ({ boot }: { readonly boot: NodeBoot }) => {
   );
 };
 
-const Boot = () => {
-  const boot = unfoldedBoot(useAppState());
-  return (
-    <>
-      <BootMatrix />
-      {boot && <BootChart boot={boot} />}
-      <Region minHeight={boot ? 1 : 0}>{boot && <BootLog boot={boot} />}</Region>
-    </>
-  );
-};
-
 export const FirstBootView = () => {
-  const isInHeader = useSelector((state) => storyOf(state)?.kind === 'boot');
+  const state = useAppState();
+  const boot = unfoldedBoot(state);
+  const isInHeader = storyOf(state)?.kind === 'boot';
   return (
     <>
       {!isInHeader && <Overview />}
-      <Boot />
+      <BootMatrix />
+      {boot && <BootChart boot={boot} />}
+      <Region minHeight={boot ? 1 : 0}>{boot && <BootLog boot={boot} />}</Region>
     </>
   );
 };

@@ -12,7 +12,7 @@ import { Field } from '../parts/page.tsx';
 import { Glyph, Statement } from '../parts/status.tsx';
 import { Label, Paragraph } from '../parts/text.tsx';
 import { clipAtClause, width } from '../text.ts';
-import { capabilityVerdict } from '../verdict-words.ts';
+import { CAPABILITY_VERDICTS } from '../verdict-words.ts';
 
 const STATE_COLUMNS = 9;
 /** The mark, its gap, and the left margin of the page. */
@@ -36,7 +36,7 @@ const WORST_FIRST: readonly CapabilityStatus[] = [
 /** These states have no cause, so their capabilities can share a paragraph. */
 const FOLDABLE: readonly CapabilityStatus[] = ['starting', 'unknown', 'works'];
 
-const stateTone = (state: CapabilityStatus) => (state === 'works' ? 'faint' : capabilityVerdict(state));
+const stateTone = (state: CapabilityStatus) => (state === 'works' ? 'faint' : CAPABILITY_VERDICTS[state]);
 
 const useColumns = (): Columns<CapabilityState> => {
   const titleOf = useServiceTitle();
@@ -46,7 +46,7 @@ const useColumns = (): Columns<CapabilityState> => {
   const hasMitigations = useHasMitigationColumn();
   const causeColumns = Math.max(0, Math.floor(hasMitigations ? rest * CAUSE_SHARE : rest) - 1);
   return [
-    { width: 1, cell: ({ state }) => <Glyph verdict={capabilityVerdict(state)} /> },
+    { width: 1, cell: ({ state }) => <Glyph verdict={CAPABILITY_VERDICTS[state]} /> },
     {
       title: 'CAPABILITY',
       width: titleWidth,
@@ -86,7 +86,7 @@ const Summary = () => {
     (state) => `${groups.get(state)?.length} ${state === 'works' ? 'work' : capabilityWord(state)}`,
   );
   const text = worst === 'works' ? `All ${groups.get(worst)?.length} capabilities work.` : counts.join(', ');
-  return <Statement verdict={capabilityVerdict(worst)}>{text}</Statement>;
+  return <Statement verdict={CAPABILITY_VERDICTS[worst]}>{text}</Statement>;
 };
 
 /** The title of the page: the table's headings or, if no capability has a cause, a summary. */
@@ -126,9 +126,9 @@ export const CapabilityTable = ({ isFolded }: { readonly isFolded: boolean }) =>
         {folded.map((status) => (
           <Field
             key={status}
-            label={`${glyph(capabilityVerdict(status))} ${capabilityWord(status)}`}
+            label={`${glyph(CAPABILITY_VERDICTS[status])} ${capabilityWord(status)}`}
             labelWidth={STATE_COLUMNS + 2}
-            labelTone={capabilityVerdict(status)}
+            labelTone={CAPABILITY_VERDICTS[status]}
           >
             {capabilities.flatMap(({ state, title }) => (state === status ? title : [])).join(', ')}
           </Field>

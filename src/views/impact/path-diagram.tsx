@@ -51,14 +51,10 @@ const Receiver = ({
   );
 };
 
+type Props = { readonly path: RequestPath; readonly hasLabels: boolean };
+
 /** With `hasLabels`, a row before each stage has the label and the port of its hop. */
-export const PathDiagram = ({
-  path,
-  hasLabels,
-}: {
-  readonly path: RequestPath;
-  readonly hasLabels: boolean;
-}) => {
+export const PathDiagram = ({ path, hasLabels }: Props) => {
   const { branch, corners, arrow } = useTheme().symbols;
   const titleOf = useServiceTitle();
   const stageColumns = Math.floor(useViewport().columns * STAGE_SHARE);

@@ -16,12 +16,10 @@ const TEXT_MIN_COLUMNS = 8;
 /** From this width on, times have milliseconds. */
 const MILLIS_FROM_COLUMNS = 100;
 
-const WEEKDAYS = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'] as const;
-
 /** `Mon 2026-11-23`, in the operator's time zone. */
 export const dayOf = (atMs: number, timeZone: TimeZone): string => {
   const date = new Date(wallMs(atMs, timeZone));
-  return `${WEEKDAYS[date.getUTCDay()] ?? ''} ${date.toISOString().slice(0, 10)}`;
+  return `${date.toUTCString().slice(0, 3)} ${date.toISOString().slice(0, 10)}`;
 };
 
 /** How the rows of a log are shown. It is the same for all of them, and has no objects, so that rows can be memoised. */

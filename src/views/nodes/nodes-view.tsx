@@ -4,8 +4,7 @@ import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { listedCluster } from '../../state/derived.ts';
-import type { NodeGroup } from '../../state/node-groups.ts';
-import { nodeRowsOf, selectedGroup, selectedSubject } from '../../state/rows.ts';
+import { type GroupRow, nodeRowsOf, selectedGroup, selectedSubject } from '../../state/rows.ts';
 import { nodeRowId } from '../../state/subjects.ts';
 import { PagePane } from '../detail/subject-page.tsx';
 import { certificateText } from '../frame/header-words.ts';
@@ -19,11 +18,7 @@ import { nodeColumns } from './node-cells.tsx';
 const PAGE_FROM_ROWS = 6;
 
 /** Nodes that share a row. It shows if marks are set among them, since the next action applies to those. */
-const GroupCells = ({
-  group: { name, verdict, words, nodes, isFolded },
-}: {
-  readonly group: NodeGroup & { readonly isFolded: boolean };
-}) => {
+const GroupCells = ({ group: { name, verdict, words, nodes, isFolded } }: { readonly group: GroupRow }) => {
   const { glyph, symbols } = useTheme();
   const { columns } = useViewport();
   const marks = useSelector(({ ui }) => ui.marks);

@@ -24,13 +24,9 @@ const rangesOf = (positions: readonly number[]): readonly (readonly [number, num
   return ranges;
 };
 
-const Hit = ({
-  hit: { item, at },
-  isSelected,
-}: {
-  readonly hit: PaletteHit;
-  readonly isSelected: boolean;
-}) => {
+type HitProps = { readonly hit: PaletteHit; readonly isSelected: boolean };
+
+const Hit = ({ hit: { item, at }, isSelected }: HitProps) => {
   const { ascii, styles } = useTheme();
   const available = item.available();
   const isOn = available === true;

@@ -80,12 +80,7 @@ export const Headings = <Item,>({ columns, indent = 1 }: HeadingsProps<Item>) =>
 export const Cells = <Item,>({ columns, item }: { readonly columns: Columns<Item>; readonly item: Item }) =>
   drawCells(sizeColumns(columns, [item]), item);
 
-type TableProps<Item> = {
-  readonly columns: Columns<Item>;
-  readonly items: readonly Item[];
-  /** By default, if a column has a title. */
-  readonly hasHeadings?: boolean;
-};
+type TableProps<Item> = { readonly columns: Columns<Item>; readonly items: readonly Item[] };
 
 const hasTitles = <Item,>(columns: Columns<Item>): boolean =>
   columns.some((column) => column !== false && column.title);
@@ -93,26 +88,25 @@ const hasTitles = <Item,>(columns: Columns<Item>): boolean =>
 /** A table with the view's cursor, which scrolls. `children` stand in place of the rows while there are none. */
 export const DataTable = <Item,>({
   columns,
-  hasHeadings = hasTitles(columns),
   children,
   ...list
 }: TableProps<Item> & Omit<ListProps<Item>, 'children'> & { readonly children?: ReactNode }) => {
   const sized = sizeColumns(columns, list.items);
   return (
     <>
-      {hasHeadings && <Headings columns={sized} />}
+      {hasTitles(columns) && <Headings columns={sized} />}
       {list.items.length === 0 ? children : <List {...list}>{(item) => drawCells(sized, item)}</List>}
     </>
   );
 };
 
-/** A table without a cursor: it shows all its rows. */
+/** A table without a cursor: it shows all its rows. By default it has headings if a column has a title. */
 export const StaticTable = <Item,>({
   columns,
   items,
   hasHeadings = hasTitles(columns),
   indent = 1,
-}: TableProps<Item> & HeadingsProps<Item>) => {
+}: TableProps<Item> & HeadingsProps<Item> & { readonly hasHeadings?: boolean }) => {
   const sized = sizeColumns(columns, items);
   return (
     <>

@@ -12,10 +12,7 @@ import { KeyHint } from './key-hint.tsx';
 import { Cell, Label } from './text.tsx';
 
 /** A row whose first column is for the cursor. The selected row is marked from edge to edge. */
-export const ListRow = ({
-  isSelected = false,
-  children,
-}: PropsWithChildren<{ readonly isSelected?: boolean }>) => {
+export const ListRow = ({ isSelected, children }: PropsWithChildren<{ readonly isSelected: boolean }>) => {
   const { cursor } = useTheme().symbols;
   return (
     <Bar tone={isSelected ? 'cursor' : undefined} paddingLeft={isSelected ? 0 : 1}>

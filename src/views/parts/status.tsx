@@ -27,14 +27,10 @@ export const Status = memo(({ verdict, children = verdict }: StatusProps) => {
 /** The mark alone: `●`, `✖`. */
 export const Glyph = ({ verdict }: Pick<StatusProps, 'verdict'>) => <Status verdict={verdict}>{''}</Status>;
 
+type StatementProps = { readonly verdict: Verdict; readonly children: string };
+
 /** A verdict's mark and a sentence that wraps. The sentence is bold unless the verdict is `ok`. */
-export const Statement = ({
-  verdict,
-  children,
-}: {
-  readonly verdict: Verdict;
-  readonly children: string;
-}) => (
+export const Statement = ({ verdict, children }: StatementProps) => (
   <Box columnGap={1}>
     <Glyph verdict={verdict} />
     <Paragraph tone={verdict === 'ok' ? 'plain' : 'strong'}>{children}</Paragraph>

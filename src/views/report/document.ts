@@ -18,19 +18,13 @@ export const [WIDE, NARROW] = [100, 40];
 
 const { 'colour-blind': dark, light } = PALETTES;
 
-const drawing = (lines: Lines): string =>
-  toSvg({
-    columns: Math.max(...lines.map((line) => line.reduce((sum, run) => sum + run.columns, 0))),
-    lines,
-  });
-
 /** Ends each line with a full stop, so that a screen reader pauses there. */
 const withPauses = (lines: readonly string[]): string =>
   lines.map((line) => (/[.?!]$/u.test(line) ? line : `${line}.`)).join(' ');
 
 /** The style sheet shows one of the two drawings, depending on the width of the page. */
 const screenHtml = ({ lines, narrow, spoken }: Screen): string =>
-  `<div role="img" aria-label="${escapeMarkup(withPauses(spoken))}"><div class="broad">${drawing(lines)}</div><div class="narrow">${drawing(narrow)}</div></div>`;
+  `<div role="img" aria-label="${escapeMarkup(withPauses(spoken))}"><div class="broad">${toSvg(lines)}</div><div class="narrow">${toSvg(narrow)}</div></div>`;
 
 /** Each colour of a picture with its replacement for printing, because a dark background takes a lot of ink. */
 const PAPER: readonly (readonly [string | undefined, string | undefined])[] = [
@@ -86,8 +80,6 @@ const markdownBlock = (block: Block): string => {
         .join('\n');
     case 'screen':
       return `${markdownText(block.title)}\n\n${indented(block.screen.lines)}`;
-    default:
-      return block satisfies never;
   }
 };
 
@@ -126,8 +118,6 @@ const htmlBlock = (block: Block): string => {
       return tableHtml(block);
     case 'screen':
       return `<figure><figcaption>${escapeMarkup(block.title)}</figcaption>\n${screenHtml(block.screen)}</figure>`;
-    default:
-      return block satisfies never;
   }
 };
 

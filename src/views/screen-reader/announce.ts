@@ -6,7 +6,7 @@ import { actionName } from '../../model/actions/action-name.ts';
 import { actionsOf, singlePlanOf } from '../../model/actions/rollouts.ts';
 import type { ClusterEvent, Verdict } from '../../model/cluster.ts';
 import { formatDateTime, sentenceList } from '../../model/text/durations.ts';
-import { awaitedInput, isPlain, planOf } from '../../state/dialog.ts';
+import { isNewConfirmation } from '../../state/keys/resolve.ts';
 import { logRows } from '../../state/logs/state.ts';
 import { eventSubject, rowIds, selectedRow } from '../../state/rows.ts';
 import { type AppState, topFrame } from '../../state/state.ts';
@@ -86,13 +86,9 @@ const configChanges = (before: AppState, { config }: AppState): readonly string[
 const jobChanges = (before: AppState, after: AppState): readonly string[] => [
   ...actionsOf(after.rollouts).flatMap((action) => {
     const known = actionsOf(before.rollouts).find(({ id }) => id === action.id);
-    return known?.phase === action.phase && known.outcome === action.outcome
-      ? []
-      : [
-          screenReaderLine(
-            `${actionName(action.plan)}: ${action.outcome === undefined ? action.phase : `${action.outcome}, ${action.words}`}`,
-          ),
-        ];
+    if (known?.phase === action.phase && known.outcome === action.outcome) return [];
+    const words = action.outcome === undefined ? action.phase : `${action.outcome}, ${action.words}`;
+    return [screenReaderLine(`${actionName(action.plan)}: ${words}`)];
   }),
   ...after.rollouts.flatMap((rollout) => {
     const known = before.rollouts.find(({ id }) => id === rollout.id);
@@ -119,11 +115,9 @@ const logChanges = (before: AppState, after: AppState): readonly string[] => {
 /** The text of the open input; undefined if none is open. */
 const typedIn = (state: AppState): string | undefined => {
   const { dialog } = state.ui;
-  if (dialog !== undefined) {
-    if (dialog.why?.given === false) return dialog.why.text;
-    return isPlain(dialog) || dialog.plan.typed === undefined ? undefined : dialog.typed;
-  }
-  return typedText(state);
+  if (dialog === undefined) return typedText(state);
+  if (dialog.why?.given === false) return dialog.why.text;
+  return dialog.kind !== 'confirm' || dialog.plan.typed === undefined ? undefined : dialog.typed;
 };
 
 const isSameView = (before: AppState, after: AppState): boolean => {
@@ -139,13 +133,8 @@ const isSameView = (before: AppState, after: AppState): boolean => {
 const screenChanges = (before: AppState, after: AppState): readonly string[] => {
   const { dialog, palette, filter, helpInFull, treeMode } = after.ui;
   const was = before.ui;
-  if (dialog !== undefined) {
-    const isNew =
-      was.dialog === undefined ||
-      planOf(was.dialog) !== planOf(dialog) ||
-      awaitedInput(was.dialog) !== awaitedInput(dialog);
-    return isNew ? sayDialog(after, dialog) : sayYesKey(before, after);
-  }
+  if (dialog !== undefined)
+    return isNewConfirmation(dialog, was.dialog) ? sayDialog(after, dialog) : sayYesKey(before, after);
   if (palette !== undefined) {
     if (was.palette === undefined) return [`Palette: type what to look for. ${sayPalette(after)}`];
     return was.palette === palette

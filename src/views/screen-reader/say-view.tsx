@@ -10,7 +10,7 @@ import { plural } from '../../model/text/durations.ts';
 import { availability, type Command, liveBindings, titleOf } from '../../state/keys/bindings.ts';
 import { chordLabel } from '../../state/keys/chords.ts';
 import { paletteHits, paletteIndex } from '../../state/keys/palette.ts';
-import { replaceTop, withUi } from '../../state/outcome.ts';
+import { withTop } from '../../state/outcome.ts';
 import { rowText } from '../../state/row-text.ts';
 import {
   instanceOfSubject,
@@ -76,9 +76,7 @@ export const sayRow = (state: AppState): string => {
 };
 
 const onRow = (state: AppState, id: string, index: number): AppState =>
-  withUi(state, {
-    stack: replaceTop(state.ui, { ...topFrame(state.ui), anchor: { id, index }, column: undefined }),
-  });
+  withTop(state, { anchor: { id, index }, column: undefined });
 
 /** The first rows of a list, each as a line. */
 export const sayRows = (state: AppState): readonly string[] => {

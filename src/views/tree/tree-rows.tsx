@@ -168,8 +168,6 @@ const Content = ({ row, columns }: RowProps<TreeRow>): ReactElement => {
       return <StepRow row={row} />;
     case 'node':
       return <NodeAtFault node={row.node} />;
-    default:
-      return row satisfies never;
   }
 };
 

@@ -49,13 +49,7 @@ const titleText = (units: number, nodes: readonly string[], total: number): stri
 };
 
 /** A section for each group of nodes on which the same happens. */
-const CascadeSections = ({
-  stop,
-  cascades,
-}: {
-  readonly stop: Stop;
-  readonly cascades: readonly Cascade[];
-}) => {
+const CascadeSections = ({ stop, cascades }: Pick<WhatIf, 'stop' | 'cascades'>) => {
   const total = useSelector(({ inventory }) => inventory.nodes.length);
   return alikeCascades(cascades).map(({ cascade, nodes }) => (
     <Section key={cascade.node} title={titleText(cascade.stops.length, nodes, total)}>

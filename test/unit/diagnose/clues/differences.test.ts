@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { differenceText } from '../../../../src/diagnose/clues/differences.ts';
+import { differencesOf } from '../../../../src/diagnose/clues/differences.ts';
 import { unitOn } from '../../../../src/model/lookup.ts';
 import type { ManifestPart, UnitManifest } from '../../../../src/model/manifest.ts';
 import { failed, NOW_MS, sampleStore } from '../../../helpers/sample-cluster.ts';
@@ -30,7 +30,7 @@ const clue = (...made: readonly Made[]): string | undefined => {
   store.dispatch({ kind: 'observed', nowMs: NOW_MS + 4, observations });
   const { cluster } = store.getState();
   expect(cluster.causes.map(({ where }) => where)).toEqual(['fiberlb on node03']);
-  return cluster.causes.map((cause) => differenceText(cause, cluster))[0];
+  return cluster.causes.map((cause) => differencesOf(cause, cluster)[0]?.text)[0];
 };
 
 const file = (path: string, hash?: string, role: ManifestPart['role'] = 'configuration'): Made => ({

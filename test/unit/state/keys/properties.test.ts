@@ -5,7 +5,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { planRequest } from '../../../../src/act/rollout/fix.ts';
-import { awaitedQuiet, isPlain, planOf } from '../../../../src/state/dialog.ts';
+import { awaitedQuiet, planOf } from '../../../../src/state/dialog.ts';
 import type { Effect } from '../../../../src/state/effects.ts';
 import type { AppEvent } from '../../../../src/state/events.ts';
 import { BINDINGS } from '../../../../src/state/keys/bindings.ts';
@@ -223,7 +223,7 @@ describe('any keys, in any order', () => {
             expect(asked).toMatchObject({ kind: 'shell', node: effect.node });
           } else if (effect.kind === 'run-plan') {
             ran += 1;
-            if (asked === undefined || isPlain(asked)) throw new Error('nothing was asked');
+            if (asked?.kind !== 'confirm') throw new Error('nothing was asked');
             expect(effect.plan).toBe(asked.plan);
             expect(effect.plan.refusals).toEqual([]);
             if (asked.plan.typed !== undefined) expect(closed).toMatchObject({ typed: asked.plan.typed });
