@@ -15,7 +15,7 @@ const bundle = join(root, 'dist', 'cli.js');
 const ownNode = join(root, 'node_modules', 'node', 'bin', 'node');
 
 // As in scripts/setup.mjs. Only Node's command line can set them.
-const nodeFlags = ['--max-semi-space-size=4', '--heap-growing-percent=70', '--no-parallel-scavenge'];
+const nodeFlags = ['--max-semi-space-size=4', '--heap-growing-percent=60', '--no-parallel-scavenge'];
 const nodeWords = nodeFlags.concat(__filename, process.argv.slice(2));
 // They are worth a second start of Node only on a terminal, and only if nobody has given Node flags of their own.
 const startsAnew =

@@ -36,7 +36,7 @@ buildNpmPackage {
     cp -r bin $out/lib/plasmatop
     cp dist/*.js dist/licences.txt $out/lib/plasmatop/dist
     makeWrapper ${lib.getExe nodejs_24} $out/bin/plasmatop \
-      --add-flags "--max-semi-space-size=4 --heap-growing-percent=70 --no-parallel-scavenge $out/lib/plasmatop/bin/plasmatop.js" \
+      --add-flags "--max-semi-space-size=4 --heap-growing-percent=60 --no-parallel-scavenge $out/lib/plasmatop/bin/plasmatop.js" \
       --suffix PATH : ${lib.makeBinPath [ openssh ]}
     install -Dm644 -t $out/share/doc/plasmatop/known known/*.yaml
     install -Dm644 -t $out/share/doc/plasmatop/docs docs/*.schema.json

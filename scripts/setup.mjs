@@ -11,7 +11,7 @@ const at = (...parts) => join(root, ...parts);
 /** The Node that everything of this project runs on, pinned in package.json. */
 export const pinnedNode = at('node_modules', '.bin', 'node');
 /** Without them, garbage nearly doubles the console's memory. With less room, keys and many nodes are slower. */
-export const nodeFlags = ['--max-semi-space-size=4', '--heap-growing-percent=70', '--no-parallel-scavenge'];
+export const nodeFlags = ['--max-semi-space-size=4', '--heap-growing-percent=60', '--no-parallel-scavenge'];
 
 const installStamp = at('node_modules', '.plasmatop-installed');
 const buildStamp = at('dist', '.built-from');

@@ -18,7 +18,7 @@ import type { Finding } from '../model/finding.ts';
 import type { CheckTarget, NodeName } from '../model/inventory.ts';
 import type { NodeUnits, Observation, ProbeResult } from '../model/observation.ts';
 import { share } from '../model/share.ts';
-import { CALM_INTERVAL_MS, scheduleOf } from '../model/topology/check-schedule.ts';
+import { CALM_INTERVAL_MS, RARE_INTERVAL_MS, scheduleOf } from '../model/topology/check-schedule.ts';
 import { expectedTargets, serviceByUnit } from '../model/topology/graph.ts';
 import { topologyAt } from '../model/topology/same-unit.ts';
 import { isPattern } from '../model/topology/service-units.ts';
@@ -59,6 +59,8 @@ type Job = NodeCollector['collectors'][number] & {
   /** A run at `dueMs` or later, which stays pending until it has an answer or no retries are left. */
   pending?: { readonly trigger: Trigger; readonly dueMs: number; readonly retries: number };
   lastRunMs: number;
+  /** Whether its last run got an answer. */
+  hasAnswered?: boolean;
 };
 
 /**
@@ -162,6 +164,7 @@ const checkTasks = (options: PollTaskOptions, onAnswer: (node: NodeName) => void
     /** Until enough polls agree, a long interval is not used: after the start, and for a command after each change. */
     let isConfirmed = false;
 
+    const isInTime = ({ phases }: ProbeResult): boolean => phases.totalMs <= (spec.slowMs ?? DEFAULT_SLOW_MS);
     /** Counts a result. Returns whether it is routine: the check passes as before, in time and with the same answer. */
     const count = (result: ProbeResult): boolean => {
       const [needed, verdictBefore] = [result.ok ? 1 : fall, lastVerdict];
@@ -170,8 +173,7 @@ const checkTasks = (options: PollTaskOptions, onAnswer: (node: NodeName) => void
       hangs = !result.ok && result.failure.kind === 'hung' ? hangs + 1 : 0;
       last = result;
       lastVerdict = result.ok ? share(verdictBefore, readAnswer(spec, result)) : undefined;
-      const isInTime = result.phases.totalMs <= (spec.slowMs ?? DEFAULT_SLOW_MS);
-      return verdictBefore !== undefined && lastVerdict === verdictBefore && isInTime;
+      return verdictBefore !== undefined && lastVerdict === verdictBefore && isInTime(result);
     };
     /** Whether a failed check keeps its interval instead of backing off. */
     const keepsInterval = (result: ProbeResult & { ok: false }): boolean =>
@@ -200,7 +202,10 @@ const checkTasks = (options: PollTaskOptions, onAnswer: (node: NodeName) => void
         const isRoutine = count(result);
         observe({ kind: 'probe', check: target.id, result }, isRoutine && !isAwaited?.());
         // The other members are woken, too, so that an old leader is not seen beside the new one.
-        if (!isRoutine && (!result.ok || !isDeepStrictEqual(gistBefore, gistOf(lastVerdict))))
+        if (
+          !isRoutine &&
+          (!result.ok || !isInTime(result) || !isDeepStrictEqual(gistBefore, gistOf(lastVerdict)))
+        )
           for (const { node, service } of targets) if (service === target.service) calm?.wake(node);
         if (result.ok || !isUnreachable(result.failure.kind)) onAnswer(target.node);
         if (result.ok || result.failure.kind !== 'unasked') {
@@ -313,7 +318,8 @@ const collectorTasks = ({ nodes, clock, observe, isAwaited, cluster, pollNow, ca
       observe({ kind: 'blindSpots', node: node.name, answer: spots }, !isAwaited?.());
     if (answer?.kind === 'view') for (const caller of callers) caller.data = answer.data;
     else if (answer && !isKnown(answer)) observe(answer, job.isRoutine === true && !isAwaited?.());
-    return answer !== undefined;
+    job.hasAnswered = answer !== undefined;
+    return job.hasAnswered;
   };
 
   return {
@@ -322,8 +328,10 @@ const collectorTasks = ({ nodes, clock, observe, isAwaited, cluster, pollNow, ca
         (job): PollTask => ({
           id: job.id,
           intervalMs: job.everyMs ?? Infinity,
-          paceMs: () =>
-            calm?.isCalm(node.node.name) && job.maySlowDown() ? CALM_INTERVAL_MS * (job.changesRarely ? 2 : 1) : (job.everyMs ?? Infinity),
+          paceMs: () => {
+            if (!calm?.isCalm(node.node.name) || !job.maySlowDown()) return job.everyMs ?? Infinity;
+            return job.changesRarely && job.hasAnswered ? RARE_INTERVAL_MS : CALM_INTERVAL_MS;
+          },
           run: (signal) => runJob(node, job, signal),
         }),
       ),
@@ -421,6 +429,7 @@ export const pollTasks = (options: PollTaskOptions) => {
     let withoutData = false;
     // A single timeout is not reported: systemd is asked again first.
     let wasLate = false;
+    let wasOk = true;
     return {
       id: taskId(node, 'units'),
       intervalMs,
@@ -441,6 +450,8 @@ export const pollTasks = (options: PollTaskOptions) => {
         const isLate = !result.ok && result.failure.kind === 'timeout';
         const isFirstLate = isLate && !wasLate && loginMs === undefined;
         wasLate = isLate;
+        if (wasOk && !result.ok) options.calm?.wake(node);
+        wasOk = result.ok;
         if (!result.ok) {
           if (link.state().state !== 'up' || isFirstLate) return false;
           withoutData = true;

@@ -20,7 +20,7 @@ const confirmedPartsOf = ({ refusals, steps }: RolloutPlan): unknown => [
 const hazardInputsOf = ({ cluster }: AppState): string =>
   [
     cluster.oldMs === undefined,
-    ...[...cluster.instances.values()].flatMap(({ replica }) => replica?.standing ?? []),
+    ...[...cluster.instances.values()].flatMap(({ replica, raft }) => [replica?.standing, raft]),
   ].join();
 
 /** Watches the store until the returned function is called. */

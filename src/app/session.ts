@@ -331,8 +331,8 @@ export const createSession = ({
       for (const { name } of inventory.nodes) tasks.fire(name, 'events');
     },
     start: () => {
-      stopFiring = store.subscribe((state) => {
-        for (const node of nodesToWake(state)) calm.wake(node);
+      stopFiring = store.subscribe((state, before) => {
+        for (const node of nodesToWake(state, before)) calm.wake(node);
         tasks.fireOnFaults();
       });
       poller.start();

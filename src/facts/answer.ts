@@ -12,6 +12,7 @@ type Failure = Extract<ProbeResult, { readonly ok: false }>['failure'];
 export type AnswerVerdict = {
   /** What is wrong, or a remark about a healthy service; usually undefined. */
   readonly reason?: ReasonOf<'answer' | 'no-field'>;
+  /** The services that the answer reports as disconnected. */
   readonly brokenLinks: readonly ServiceName[];
   readonly raft?: RaftRole;
   readonly clusterSize?: number;
@@ -147,8 +148,7 @@ const readFields = (
         const role = reported === undefined ? undefined : raftRole(reported);
         if (reported === undefined) flaws.push({ kind: 'no-role', field: field.name });
         else if (role === 'candidate') {
-          const term = Object.hasOwn(json, 'term') ? json.term : undefined;
-          flaws.unshift({ kind: 'no-leader', ...(typeof term === 'number' ? { term } : {}) });
+          flaws.unshift({ kind: 'no-leader', ...(typeof json.term === 'number' && { term: json.term }) });
         } else if (role === undefined || !isWantedRole(field, role)) {
           flaws.push({ kind: 'role', field: field.name, value: reported });
         }

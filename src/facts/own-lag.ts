@@ -23,7 +23,7 @@ const POLLS_COUNTED = 4;
 const SAME_PACE = 1.5;
 
 /** The cluster is judged at least every five seconds. After a longer gap than this, the process or its machine was suspended. */
-const PAUSE_MS = 7000;
+const PAUSE_MS = 10_000;
 
 const slackFor = (lateMs: number): number =>
   lateMs < LEAST_SLACK_MS ? 0 : LEAST_SLACK_MS * 2 ** Math.ceil(Math.log2(lateMs / LEAST_SLACK_MS));

@@ -11,25 +11,20 @@ const IDLE_BEAT_MS = 1000;
 const LATE_MS = 25;
 const WARY_MS = 3000;
 
-export type Served = {
-  /** Must be called again after `nextMs`. The time by which that is late counts as time in which the process could not run. */
-  readonly beat: (nextMs?: number) => void;
-  /** Monotonic ms without the time in which the process could not run. */
-  readonly now: () => number;
-};
-
-export const createServed = (monotonic: () => number): Served => {
+export const createServed = (monotonic: () => number) => {
   let dueMs = monotonic() + BEAT_MS;
   let lateMs = 0;
   /** The total delay as of now, including that of the next beat if it is overdue. */
   const lateAt = (nowMs: number): number => lateMs + Math.max(0, nowMs - dueMs);
   return {
-    beat: (nextMs = BEAT_MS) => {
+    /** Must be called again after `nextMs`. The time by which that is late counts as time in which the process could not run. */
+    beat: (nextMs = BEAT_MS): void => {
       const nowMs = monotonic();
       lateMs = lateAt(nowMs);
       dueMs = nowMs + nextMs;
     },
-    now: () => {
+    /** Monotonic ms without the time in which the process could not run. */
+    now: (): number => {
       const nowMs = monotonic();
       return nowMs - lateAt(nowMs);
     },
@@ -40,7 +35,7 @@ export const createServed = (monotonic: () => number): Served => {
 const monotonic = performance.now.bind(performance);
 const [later, cancel] = [setTimeout, clearTimeout];
 
-let own: Served | undefined;
+let own: ReturnType<typeof createServed> | undefined;
 let next = { timer: undefined as NodeJS.Timeout | undefined, inMs: BEAT_MS, dueMs: Number.POSITIVE_INFINITY };
 let waryUntilMs = 0;
 const waits = new Set<unknown>();
@@ -98,13 +93,7 @@ export const afterServed = (ms: number, onOver: () => void): (() => void) => {
 };
 
 /** A timer that detects missing input. Input that already waits to be read when the time is up still counts. */
-export type QuietTimer = {
-  /** Calls `then` after `ms`, unless the timer is restarted or stopped before that. */
-  readonly start: (ms: number, then: () => void) => void;
-  readonly stop: () => void;
-};
-
-export const createQuietTimer = (): QuietTimer => {
+export const createQuietTimer = () => {
   let timer: NodeJS.Timeout | undefined;
   let last: NodeJS.Immediate | undefined;
   const stop = (): void => {
@@ -112,7 +101,8 @@ export const createQuietTimer = (): QuietTimer => {
     clearImmediate(last);
   };
   return {
-    start: (ms, then) => {
+    /** Calls `then` after `ms`, unless the timer is restarted or stopped before that. */
+    start: (ms: number, then: () => void): void => {
       stop();
       // Node runs timers before it reads input, and immediates after. So input that is read late on a busy machine does
       // not count as missing.

@@ -31,13 +31,18 @@ export const canSkipTick = (state: AppState, nowMs: number): boolean =>
   (state.ui.dialog ?? state.ui.notice) === undefined &&
   isSamePeriod(nowMs, state.nowMs, JUDGE_MS);
 
-/** The nodes that must be asked at full speed: all during a fault or an action, and else those of the open page. */
-export const nodesToWake = (state: AppState): readonly NodeName[] => {
+/**
+ * The nodes that must be asked at full speed. During a fault or an action these are all nodes, because a cause may be on
+ * any of them. Otherwise they are the nodes of the open page, and those with a finding that `before` did not have.
+ */
+export const nodesToWake = (state: AppState, before: AppState): readonly NodeName[] => {
   const { findings, counts, instances } = state.cluster;
   const isTroubled =
     counts.ok < instances.size || findings.some(({ role }) => role !== 'warning' && role !== 'notice');
   const isActing = state.ui.dialog !== undefined || openRollouts(state).length > 0;
-  return isTroubled || isActing ? state.inventory.nodes.map(({ name }) => name) : nodesOfOpenPage(state);
+  if (isTroubled || isActing) return state.inventory.nodes.map(({ name }) => name);
+  const added = findings.filter(({ id }) => !before.cluster.findings.some((known) => known.id === id));
+  return [...nodesOfOpenPage(state), ...added.flatMap(({ nodes }) => nodes)];
 };
 
 /**

@@ -102,7 +102,7 @@ const SHOTS: readonly Shot[] = [
     name: 'first-boot-middle',
     store: () => bootAt(26_000),
     hasSnapshot: true,
-    shows: ['12 of 45 steps done, about 0:32 left.', 'delays the boot', 'took 0:14, expected 0:10'],
+    shows: ['12 of 45 steps done, about 0:32 left.', 'the slowest node', 'took 0:14, expected 0:10'],
   },
   {
     name: 'first-boot-middle-last',

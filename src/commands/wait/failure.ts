@@ -11,6 +11,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
+import { CALM_INTERVAL_MS } from '../../model/topology/check-schedule.ts';
 import { closure, ownerOfUnit, requirementsOf, stepByName } from '../../model/topology/graph.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
@@ -28,7 +29,7 @@ import {
 import type { WaitGoal } from './goal.ts';
 
 /** A slow node can take several seconds for a snapshot. With a long poll interval, three intervals apply instead. */
-const SNAPSHOT_MAX_AGE_MS = 15_000;
+const SNAPSHOT_MAX_AGE_MS = CALM_INTERVAL_MS + 10_000;
 
 /** The newest systemd snapshot of a node; undefined if it is too old, or if the connection is lost. */
 export const currentSnapshot = ({ facts, options, atMs }: Cluster, node: NodeName): NodeUnits | undefined => {

@@ -12,10 +12,9 @@ import {
   type TLSSocket,
 } from 'node:tls';
 import type { Clock } from '../../lib/clock.ts';
-import { codeOf } from '../../lib/error-code.ts';
 import type { CheckId, CheckTarget } from '../../model/inventory.ts';
 import type { Certificate, Phases, ProbeResult } from '../../model/observation.ts';
-import type { CheckSpec, ServiceName } from '../../model/topology.ts';
+import { type CheckSpec, DOOR, type ServiceName } from '../../model/topology.ts';
 import { certificateError, readCertificate, withCertificate } from './certificate.ts';
 import { type Outcome, probeResult, type Stage, TLS_MATERIAL_CODE } from './failure.ts';
 import { type Reaching, type Route, reachTcp } from './reach.ts';
@@ -86,10 +85,16 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
     X25519: new Map<Credentials, SecureContext>(),
   };
   /**
-   * By default each handshake makes a post-quantum key, which doubles its cost. A check that sends no secret does
-   * without, once its server has shown that it takes X25519. If that ever fails, the check stays with the default.
+   * By default each handshake makes a post-quantum key, which doubles its cost. A check without credentials does
+   * without, once its server has used X25519. After any handshake that does not finish, it stays with the default.
    */
   const curves = new Map<CheckId, keyof typeof byCurves>();
+  /** The users' entry points are excluded, because they must be asked as a browser would ask. */
+  const isPublic = ({ service, spec }: CheckTarget): boolean =>
+    service !== DOOR &&
+    !credentials?.has(service) &&
+    !tls.cert &&
+    !('path' in spec && spec.path.includes('?'));
   const secureContext = ({ id, service }: CheckTarget): SecureContext => {
     const ecdhCurve = curves.get(id) ?? 'auto';
     const contexts = byCurves[ecdhCurve];
@@ -124,7 +129,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
    */
   const dial = (target: CheckTarget, onEnd: (end: Socket | Error) => void): Connection => {
     const { spec, host, port, serverName } = target;
-    const context = usesTls(spec) ? secureContext(target) : undefined;
+    let context = usesTls(spec) ? secureContext(target) : undefined;
     const { lap } = startStopwatch(clock);
     const stage = isIP(host) === 0 ? 'name' : 'connect';
     const connection: Connection = { stage, laps: {}, begunMs: clock.monotonic() };
@@ -155,18 +160,23 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
         },
       });
       adopt(socket);
+      const curve = curves.get(target.id);
+      if (curve !== undefined) curves.set(target.id, 'auto');
 
       const settle = (error?: Error): void => {
         socket.off('error', settle);
-        if (codeOf(error).includes('HANDSHAKE_FAILURE')) curves.set(target.id, 'auto');
-        onEnd(error ?? socket);
+        if (curve === 'X25519' && connection.stage === 'tls') {
+          // The server may have stopped taking that curve, which is no fault.
+          context = secureContext(target);
+          Object.assign(connection, { stage: 'connect', socket: undefined, error: undefined });
+          reach();
+        } else onEnd(error ?? socket);
       };
       socket.once('secureConnect', () => {
         connection.laps.tlsMs = lap();
         peer ??= socket.getPeerCertificate();
         connection.certificate = readCertificate(peer);
-        if (!curves.has(target.id) && !credentials?.get(target.service)?.headers && takesX25519(socket))
-          curves.set(target.id, 'X25519');
+        if (curve !== 'auto' && isPublic(target) && takesX25519(socket)) curves.set(target.id, 'X25519');
         connection.stage = 'answer';
         const error = insecure ? undefined : certificateError(socket, peer, target, clock.now());
         // The server gets time to finish the handshake, because it would log a broken one as an error.
@@ -179,24 +189,27 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
       socket.on('error', settle);
     };
 
-    connection.reaching = reachTcp({
-      host,
-      port,
-      needsSocket: spec.kind === 'grpc',
-      route: routeTo(target),
-      onResolved: () => {
-        connection.laps.dnsMs = lap();
-        connection.stage = 'connect';
-      },
-      onReached: (tcp) => {
-        connection.laps.connectMs = lap();
-        connection.stage = context ? 'tls' : 'answer';
-        if (context) return secure(tcp);
-        adopt(tcp);
-        onEnd(tcp);
-      },
-      onFailed: (error) => onEnd(error as Error),
-    });
+    const reach = (): void => {
+      connection.reaching = reachTcp({
+        host,
+        port,
+        needsSocket: spec.kind === 'grpc',
+        route: routeTo(target),
+        onResolved: () => {
+          connection.laps.dnsMs = lap();
+          connection.stage = 'connect';
+        },
+        onReached: (tcp) => {
+          connection.laps.connectMs = lap();
+          connection.stage = context ? 'tls' : 'answer';
+          if (context) return secure(tcp);
+          adopt(tcp);
+          onEnd(tcp);
+        },
+        onFailed: (error) => onEnd(error as Error),
+      });
+    };
+    reach();
     return connection;
   };
 

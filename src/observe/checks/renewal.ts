@@ -17,9 +17,11 @@ export type IsCalm = (node: NodeName) => boolean;
 /** Returns the period of a check, ms. Many checks get longer ones, each its own, so that they do not come at once. */
 export const createPeriods = (isCalm?: IsCalm): ((target: CheckTarget) => number) => {
   const shares = new Map<CheckId, number>();
-  return ({ id, node, spec: { fall = 2 }, via = 'direct' }) => {
+  return ({ id, node, spec: { fall = 2, intervalMs }, via = 'direct' }) => {
     if (!shares.has(id)) shares.set(id, 0.5 + ((shares.size * GOLDEN_RATIO) % 1));
-    const calmMs = isCalm?.(node) ? CALM_DETECTION_MS - (fall + 0.5) * POLL_MS : 0;
+    // A check with a long interval of its own would notice too late that a renewal is due.
+    const calmMs =
+      intervalMs === undefined && isCalm?.(node) ? CALM_DETECTION_MS - (fall + 0.5) * POLL_MS : 0;
     return Math.max(RENEW_MS, calmMs, shares.size * SPACING_MS[via] * (shares.get(id) ?? 1));
   };
 };

@@ -50,7 +50,7 @@ const forward: Link['forward'] = (to, signal) =>
     });
     socket.on('error', (error) => {
       signal.removeEventListener('abort', cancel);
-      const code = codeOf(error) ?? error.message;
+      const code = codeOf(error) || error.message;
       resolve({ ok: false, failure: forwardFailure(to, CONNECT_ERRORS[code] ?? code) });
     });
   });

@@ -112,7 +112,7 @@ export type Collector<Name extends string = string, State = unknown, Answer = un
   readonly everyMs?: number;
   /** While this holds and the node is calm, the collector runs only every `CALM_INTERVAL_MS`. */
   maySlowDown?(state: State): boolean;
-  /** Doubles that interval. One answer must then be enough to report a fault. */
+  /** Makes that interval `RARE_INTERVAL_MS`. */
   readonly changesRarely?: boolean;
   readonly dueAt?: readonly Trigger[];
   /** Whether a new snapshot makes the collector run at once. */

@@ -186,11 +186,8 @@ export const diagnosticsCollector = defineCollector({
   priority: 1,
   newState: (): State => ({ askedMs: -Infinity, failuresInRow: 0, asks: new Map() }),
   read: async (run, state) => {
-    const {
-      cluster,
-      clock,
-      node: { name: node },
-    } = run;
+    const { cluster, clock } = run;
+    const node = run.node.name;
     if (cluster === undefined) return undefined;
     const isExplained = (one: InstanceState | undefined): boolean =>
       one !== undefined &&

@@ -79,7 +79,7 @@ const failureText = (result: ProbeResult, columns: number): string => {
 const paceItems = ({ options }: AppState, { target }: CheckFacts): readonly string[] => {
   const { intervalMs, timeoutMs, fall } = scheduleOf(target.spec, options);
   return [
-    `every ${formatSpan(intervalMs)}`,
+    `every ${formatSpan(intervalMs)}${target.spec.isSecondary ? ' while the node is calm' : ''}`,
     `timeout ${formatSpan(timeoutMs)}`,
     `down after ${plural(fall, 'failure')}`,
   ];

@@ -6,7 +6,6 @@ import { concurrentLeadersText } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { Cascade } from '../../diagnose/what-if/model.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
-import { useTheme } from '../../hooks/use-theme.ts';
 import type { InstanceState, QuorumFault, ServiceState } from '../../model/cluster.ts';
 import { formatLatency, plural, sentenceList } from '../../model/text/durations.ts';
 import { withClusterFlags } from '../../model/text/shell-quote.ts';
@@ -72,8 +71,6 @@ const faultText = (fault: QuorumFault): string => {
       return `${fault.size} members have a vote, ${fault.watched} of them in this inventory`;
     case 'leader-elsewhere':
       return 'these members follow a leader that is not in this inventory';
-    default:
-      return fault satisfies never;
   }
 };
 
@@ -149,13 +146,12 @@ type InstanceListProps = {
 
 /** A preview has no latencies: they change with every poll, and a healthy screen is still. */
 export const InstanceList = ({ instances, namedBy }: InstanceListProps) => {
-  const { none } = useTheme().symbols;
   const isPreview = useIsPreview();
   const notable =
     instances.length > ALL_SHOWN ? instances.filter(({ verdict }) => verdict !== 'ok') : instances;
   const rows = notable.slice(0, ALL_SHOWN).map((instance): VerdictRow => {
     const { verdict, latencyMs, raft, reason } = instance;
-    const latency = latencyMs === undefined ? none : formatLatency(latencyMs);
+    const latency = latencyMs === undefined ? '' : `answers in ${formatLatency(latencyMs)}`;
     const text = [raft, reasonText(reason)].filter(Boolean).join(', ');
     return {
       verdict,

@@ -6,6 +6,7 @@ import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { formatAge, formatTook } from '../../model/text/durations.ts';
 import { nodeRanges } from '../../model/text/name-lists.ts';
+import { CALM_INTERVAL_MS } from '../../model/topology/check-schedule.ts';
 import { bootOf, holderRow, isUnfolded, type MatrixRow, matrixRows, problemOf } from '../../state/boot.ts';
 import type { AppState } from '../../state/state.ts';
 import { nodeRowId } from '../../state/subjects.ts';
@@ -93,9 +94,10 @@ const rowNote = (state: AppState, { kind, nodes }: MatrixRow): string => {
   const problem = problemText(boot);
   if (kind !== 'node') return problem ?? `${nodes.filter(isReady).length} ready`;
   const { intervalMs, lag } = state.options;
-  if (snapshotAgeMs > STALE_INTERVALS * intervalMs + (lag?.slackMs ?? 0))
+  const calmMs = isReady(boot) ? CALM_INTERVAL_MS : 0;
+  if (snapshotAgeMs > calmMs + STALE_INTERVALS * intervalMs + (lag?.slackMs ?? 0))
     return `data ${formatAge(snapshotAgeMs)} old`;
-  if (holderRow(state) === nodeRowId(node)) return 'delays the boot';
+  if (holderRow(state) === nodeRowId(node)) return 'the slowest node';
   if (problem !== undefined) return problem;
   if (earlier && elapsedMs !== undefined) return `booted ${formatAge(elapsedMs)} ago`;
   if (!isReady(boot)) return `${boot.done} of ${entries.length} done`;

@@ -17,6 +17,8 @@ import { clip, width, wrap, wrapTo } from '../text.ts';
 const MARGINS = 4;
 export const LABEL_COLUMNS = 8;
 const CAUSES_MAX = 3;
+/** A clipped sentence is left out if less than this would be shown of it. */
+const READABLE_COLUMNS = 20;
 
 /** One text of the summary. */
 type Item = {
@@ -163,7 +165,8 @@ export const summaryOf = (state: AppState, columns: number, rows: number): Summa
   place(...causes, ...(hasStep ? [step] : []));
   for (const cause of causes) extend(cause);
   // A list of what fails says nothing without its verb, which ends the first sentence.
-  extend(users, users.text.split('. ')[0]);
+  const [firstImpact = ''] = users.text.split(/(?<=\.) /u);
+  extend(users, firstImpact);
   const remarks = remarksOf(state);
   // Without any cause, the message of the first quoted line matters more than further clues.
   const quotes = open.length === 0 ? clues.slice(0, 1).filter(({ label }) => label === 'log') : [];
@@ -183,9 +186,11 @@ export const summaryOf = (state: AppState, columns: number, rows: number): Summa
       fittedCause(cause.parts, (text) => fits(cause, text)),
     ),
   );
+  // The first words of a sentence about what still works would read as more of what fails.
+  const isSecondReadable = fits(users, users.text.slice(0, firstImpact.length + READABLE_COLUMNS));
   return {
     sentence: linesOf(sentence),
-    users: linesOf(users),
+    users: linesOf(users, isSecondReadable ? users.text : firstImpact),
     notes: [
       ...causeNotes.slice(0, 1),
       ...quotesFirst(clues).map((clue) => labelled(clue)),

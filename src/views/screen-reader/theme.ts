@@ -12,7 +12,6 @@ export const SCREEN_READER: Theme = {
     mark: '',
     rule: ' ',
     dot: '',
-    none: 'none',
     caret: '',
     spark: ['', '', '', '', '', '', '', ''],
     sparkFailure: '',

@@ -104,7 +104,7 @@ export const NextSteps = () => {
         {index === 0 && spare >= SPARE_FOR.logs && step.about && <KeyHint command="logs">logs</KeyHint>}
         {index === 0 && spare >= SPARE_FOR.fix && canFix(state) && <KeyHint command="fix">fix</KeyHint>}
         {index === 0 && spare >= SPARE_FOR.hint && all > steps.length && (
-          <KeyHint command="next-steps">{`lists ${all} steps`}</KeyHint>
+          <KeyHint command="next-steps">{`(${all} in all)`}</KeyHint>
         )}
       </Box>
     </Row>

@@ -107,6 +107,23 @@ describe('a configuration for found services', () => {
     ]);
   });
 
+  it('asks the metrics page and the member list less often than the health check', () => {
+    const paths = ['/metrics', '/health', '/members'];
+    const fields = (path: string) =>
+      path === '/members' ? ", fields: [{ name: '$[*]', role: cluster-size }]" : '';
+    const checksOf = (wanted: readonly string[]) => {
+      const checks = wanted.map(
+        (path) => `{ id: ${path.slice(1)}, kind: http, port: 2379, path: ${path}${fields(path)} }`,
+      );
+      write('plasmatop.yaml', 'topology: t.yaml\nnodes: [a]');
+      write('t.yaml', `name: t\nservices: [{ name: s, unit: s.service, checks: [${checks.join()}] }]`);
+      return load({}).topology.services[0]?.checks.map(({ isSecondary }) => isSecondary === true);
+    };
+    expect(checksOf(paths)).toEqual([true, false, true]);
+    // The only check of a service is its main check.
+    expect(checksOf(['/metrics'])).toEqual([false]);
+  });
+
   it('keeps the settings of each node when it is written anew', () => {
     write('plasmatop.yaml', 'nodes: [{ name: node01, ssh: ops@gate, tags: [r1], services: [iam] }]');
     const [first] = parse(configurationText(found(), 'topology.yaml', load({}).writtenNodes)).nodes;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { AppEvent } from '../../../src/state/events.ts';
 import { reduce } from '../../../src/state/reduce.ts';
-import { isStill } from '../../../src/state/still.ts';
+import { isStill, nodesToWake } from '../../../src/state/still.ts';
 import { NOW_MS, type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
 
 const tick = (afterMs: number): AppEvent => ({ kind: 'tick', nowMs: NOW_MS + afterMs });
@@ -25,4 +25,13 @@ it.each<[string, Situation, AppEvent, boolean]>([
 ])('%s', (_, situation, event, waits) => {
   const state = sampleStore(situation).getState();
   expect(isStill(state, reduce(state, event).state)).toBe(waits);
+});
+
+it('wakes the nodes of a warning only when it is new', () => {
+  const healthy = sampleStore('healthy').getState();
+  const [cause] = sampleStore('quorum-lost').getState().cluster.findings;
+  const findings = cause ? [{ ...cause, role: 'warning' as const, nodes: ['node02'] }] : [];
+  const warned = { ...healthy, cluster: { ...healthy.cluster, findings } };
+  expect(nodesToWake(warned, healthy)).toEqual(['node02']);
+  expect(nodesToWake(warned, warned)).toEqual([]);
 });

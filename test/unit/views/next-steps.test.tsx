@@ -53,7 +53,7 @@ it('say in words what a step fixes, and name the key for all steps', () => {
   const text = textOf(<NextSteps />, sampleStore('quorum-lost').getState(), { columns: 100, rows: 2 });
   expect(text.split('\n')).toEqual([
     expect.stringMatching(
-      pattern`^${NEXT_LABEL} {4}${readLogStep('chainfire on node02')} +L logs {2}F fix {2}:next steps lists 4 steps$`,
+      pattern`^${NEXT_LABEL} {4}${readLogStep('chainfire on node02')} +L logs {2}F fix {2}:next steps \(4 in all\)$`,
     ),
     `then    ${restartStep('chainfire', 'node02')} (about 30 s)`,
   ]);

@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import type { IncomingHttpHeaders, RequestListener } from 'node:http';
 import { createServer } from 'node:http';
 import { syncBuiltinESMExports } from 'node:module';
+import type { Socket } from 'node:net';
 import tls from 'node:tls';
 import { gzipSync } from 'node:zlib';
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
@@ -204,6 +205,20 @@ describe('connections', () => {
     for (aheadMs of [10_001, 60_001]) expect(failureOf(await look(to, prober))).toBe('none');
     expect(server.accepted()).toBe(3);
     await until(() => server.open() === 1);
+  });
+
+  it('are renewed with the cheaper key exchange, unless the server stops taking it', async () => {
+    const reply = `HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: ${healthy.length}\r\n\r\n${healthy}`;
+    const answer = (socket: Socket) => socket.once('data', () => socket.end(reply));
+    const first = await servers.tls(good, answer);
+    const to = target(first.port, jsonSpec());
+    const renew = async (): Promise<string> => failureOf(await look(to));
+    expect(await renew()).toBe('none');
+    await first.close();
+    const second = await servers.tls({ ...good, ecdhCurve: 'prime256v1' }, answer, first.port);
+    expect([await renew(), await renew(), await renew()]).toEqual(['none', 'none', 'none']);
+    // The one further connection has offered only X25519.
+    expect(second.accepted()).toBe(4);
   });
 
   it('are not used after the certificate has expired', async () => {

@@ -94,9 +94,9 @@ describe('a missing item', () => {
   });
 
   test('is a node whose last snapshot is old', () => {
-    const world = rounds(wellWorld(), 8);
+    const world = rounds(wellWorld(), 13);
     expect(missingOf(world, ready(world))).toContain(`node ${NODE3} node lost`);
-    expect(missingOf(rounds(wellWorld(), 5), ready(world))).toEqual([]);
+    expect(missingOf(rounds(wellWorld(), 10), ready(world))).toEqual([]);
   });
 
   test('is an unreachable node, not its nine services', () => {

@@ -83,7 +83,7 @@ test.each([CHECKED, UNCHECKED])(
 );
 
 test.each([
-  ['the process', 8000, 2000, { ...AT_REST, lateMs: 8000 }],
+  ['the process', 11_000, 2000, { ...AT_REST, lateMs: 11_000 }],
   ['the machine, which no monotonic clock shows', 120_000, 2000, AT_REST],
   ['the machine, within a long interval', 20_000, 60_000, AT_REST],
 ])('after a pause of %s, all is unknown until it is asked again', (_, pauseMs, intervalMs, load) => {

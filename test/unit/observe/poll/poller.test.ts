@@ -47,6 +47,18 @@ afterEach(async () => {
 });
 
 describe('the poller', () => {
+  it('starts successful tasks together at a tick, and keeps their interval', async () => {
+    const starts: number[][] = [[], [], []];
+    const tasks = starts.map(
+      (times, at) => counted(`${at}`, () => times.push(systemClock.monotonic()) > 0).task,
+    );
+    poll(tasks, { tickMs: 500, random: Math.random }).start();
+    await vi.advanceTimersByTimeAsync(10_000);
+    const [first = [], ...others] = starts.map((times) => times.slice(1, 6));
+    expect(others).toEqual([first, first]);
+    expect(first.slice(1).map((ms, at) => ms - (first[at] ?? 0))).toEqual([1000, 1000, 1000, 1000]);
+  });
+
   it('reports how late the tasks are that succeeded before', async () => {
     let isLate = false;
     const looks = {
