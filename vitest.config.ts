@@ -5,14 +5,20 @@ import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config
 import { PATIENCE_MS, TEST_MS } from './test/helpers/patience.ts';
 
 const UNIT = 'test/{unit,frames}/**/*.test.{ts,tsx}';
+const SIM = 'test/sim/**/*.test.ts';
 const root = import.meta.dirname;
 /** These files run a second time, with all their cases and their long tests. */
-const shortened = globSync(UNIT, { cwd: root }).filter((file) =>
+const shortened = globSync([UNIT, SIM], { cwd: root }).filter((file) =>
   /from '(?:fast-check|[./]+helpers\/cases\.ts)'/.test(readFileSync(join(root, file), 'utf8')),
 );
 
 /** What computes gets a core each, and goes first. Of what waits for programs, more go at a time. */
-const computing = { maxWorkers: availableParallelism(), sequence: { groupOrder: 0 } };
+const computing = {
+  maxWorkers: availableParallelism(),
+  sequence: { groupOrder: 0 },
+  // Simulations make much short-lived garbage, and no core is free for helper threads.
+  execArgv: ['--min-semi-space-size=64', '--max-semi-space-size=64', '--single-threaded-gc'],
+};
 const waiting = { maxWorkers: availableParallelism() + 1, sequence: { groupOrder: 1 } };
 
 const SET_UP = [
@@ -42,7 +48,7 @@ export default defineConfig({
   test: {
     projects: [
       tier({ name: 'unit', include: [UNIT], env: { TEST_CASES: 'few', TEST_IO: 'none' }, ...computing }),
-      tier({ name: 'sim', include: ['test/sim/**/*.test.ts'], ...computing }),
+      tier({ name: 'sim', include: [SIM], env: { TEST_CASES: 'few' }, ...computing }),
       tier({
         name: 'pictures',
         include: [process.env.PICTURES_GALLERY ? 'test/pictures/gallery.ts' : 'test/pictures/*.test.ts'],

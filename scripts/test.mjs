@@ -5,10 +5,12 @@ import { text } from 'node:stream/consumers';
 import { pinnedNode, root, run } from './setup.mjs';
 
 const bin = (name) => join(root, 'node_modules', '.bin', name);
-const QUICK = ['unit', 'sim', 'pictures', 'smoke'];
+const QUICK = ['unit', 'smoke'];
+const SIMULATED = ['sim', 'pictures'];
 const TIERS = {
   quick: QUICK,
-  all: [...QUICK, 'deep', 'io', 'e2e'],
+  sim: SIMULATED,
+  all: [...QUICK, ...SIMULATED, 'deep', 'io', 'e2e'],
   deep: ['deep'],
   io: ['io'],
   e2e: ['e2e'],
@@ -67,6 +69,6 @@ if (first !== ends) {
   );
   process.exit(first.code);
 }
-process.stdout.write(`\n${ends.map(({ title }) => title).join(', ')}: nothing to mend\n`);
+process.stdout.write(`\n${ends.map(({ title }) => title).join(', ')}: passed\n`);
 if (testsFailed) process.stderr.write(`\nplasmatop: tests failed (exit ${testsFailed})\n`);
 process.exit(testsFailed);

@@ -1,4 +1,4 @@
-/** Ends each command with SIGINT and SIGTERM while no node answers. test/smoke ends those that have connected. */
+/** Ends each command with SIGINT and SIGTERM while no node answers. endless.test.ts ends those that have connected. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

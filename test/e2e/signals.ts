@@ -45,7 +45,7 @@ export const RUNS: Readonly<Record<CommandName, Runs>> = {
   discover: { connects: ['--out', '-'] },
   doctor: { connects: [] },
   replay: { endless: [[[], /\d:\d\d/u]] },
-  // The smoke test stops a service to make it wait.
+  // endless.test.ts stops a service to make it wait.
   wait: { connects: [] },
   record: { endless: [[[], /Recording/u]], connects: [] },
   audit: {},

@@ -9,12 +9,12 @@ import { remoteCommand } from '../../src/model/text/shell-quote.ts';
 import { expectedTargets, watchedUnits } from '../../src/model/topology/graph.ts';
 import { journalctl } from '../../src/observe/systemd/journal.ts';
 import { createJournalIntake } from '../../src/observe/systemd/journal-intake.ts';
-import { parseSnapshot, snapshotCommand } from '../../src/observe/systemd/systemd.ts';
 import type { AppState } from '../../src/state/state.ts';
 import { type AppStore, createAppStore } from '../../src/state/store.ts';
-import { begin, run } from '../unit/demo/shells.ts';
+import { begin } from '../unit/demo/shells.ts';
 import { worldOf } from '../unit/demo/worlds.ts';
 import { answerOk, failed, NOW_MS, sampleInventory } from './sample-cluster.ts';
+import { snapshotsOf } from './snapshots.ts';
 
 export type WatchedBoot = {
   readonly world: World;
@@ -114,6 +114,7 @@ export const watchBoot = ({
     return [{ kind: 'log', node, lines: entries.map(({ line }) => line), dropped }];
   };
   const links = new Set<string>();
+  const snapshotOf = snapshotsOf(world);
   const look = (): void => {
     const atMs = wallMs(world.nowMs);
     const observations: Observation[] = targets.map((target) => ({
@@ -123,10 +124,8 @@ export const watchBoot = ({
     }));
     for (const node of inventory.nodes) {
       if (world.node(node.name)?.power !== 'up') continue;
-      const units = watchedUnits(topology, node);
-      const parsed = parseSnapshot(run(world, node.name, snapshotCommand(units)).out, units, atMs);
-      if (!parsed.ok) throw new Error(parsed.detail);
-      observations.push({ kind: 'units', node: node.name, snapshot: parsed.snapshot });
+      const snapshot = snapshotOf(node.name, watchedUnits(topology, node), atMs);
+      observations.push({ kind: 'units', node: node.name, snapshot });
       if (!links.has(node.name)) {
         observations.push(
           { kind: 'link', node: node.name, link: { state: 'up', sinceMs: atMs } },

@@ -1,11 +1,11 @@
-/** Decides what `npm test` leaves to `npm run test:deep`: most cases of a property, and tests that compute for seconds. */
+/** Decides what the gate leaves to `npm run test:deep`: most cases of a property, and tests that compute for seconds. */
 import fc from 'fast-check';
 import { test } from 'vitest';
 
 const QUICK_CASES = 20;
 export const isQuick = process.env.TEST_CASES === 'few';
 
-/** The number of cases to try: `all` in `npm run test:deep`, the first few of them in `npm test`. */
+/** The number of cases to try: `all` in `npm run test:deep`, and elsewhere the first few of them. */
 export const cases = (all: number, few = QUICK_CASES): number => (isQuick ? Math.min(all, few) : all);
 
 /** How many cases must have met a condition for a property to prove something. A few cases need only one. */

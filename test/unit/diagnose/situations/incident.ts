@@ -13,11 +13,11 @@ import type {
 } from '../../../../src/model/observation.ts';
 import { expectedTargets, watchedUnits } from '../../../../src/model/topology/graph.ts';
 import type { ServiceName, UnitName } from '../../../../src/model/topology.ts';
-import { parseSnapshot, snapshotCommand } from '../../../../src/observe/systemd/systemd.ts';
 import type { AppState } from '../../../../src/state/state.ts';
 import { createAppStore } from '../../../../src/state/store.ts';
 import { answered } from '../../../helpers/boot-cluster.ts';
 import { answerOk, failed, NOW_MS, sampleInventory } from '../../../helpers/sample-cluster.ts';
+import { snapshotsOf } from '../../../helpers/snapshots.ts';
 import { run } from '../../demo/shells.ts';
 import { worldOf } from '../../demo/worlds.ts';
 
@@ -138,6 +138,7 @@ export const startIncident = (nodes = 3, scenario: ScenarioName = 'steady', heal
         }
       : { state: 'up', sinceMs: wallMs() };
 
+  const snapshotOf = snapshotsOf(world);
   const look = (): void => {
     const atMs = wallMs();
     const observations: Observation[] = targets.map((target) => ({
@@ -152,11 +153,12 @@ export const startIncident = (nodes = 3, scenario: ScenarioName = 'steady', heal
         observations.push({ kind: 'link', node: node.name, link });
       }
       if (link.state !== 'up') continue;
-      const units = watchedUnits(topology, node);
-      const parsed = parseSnapshot(run(world, node.name, snapshotCommand(units)).out, units, atMs);
-      if (!parsed.ok) throw new Error(parsed.detail);
       const change = changes.get(node.name) ?? ((all: NodeUnits): NodeUnits => all);
-      observations.push({ kind: 'units', node: node.name, snapshot: change(parsed.snapshot) });
+      observations.push({
+        kind: 'units',
+        node: node.name,
+        snapshot: change(snapshotOf(node.name, watchedUnits(topology, node), atMs)),
+      });
     }
     store.dispatch({ kind: 'observed', observations, nowMs: atMs });
   };

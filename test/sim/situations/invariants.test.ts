@@ -2,12 +2,12 @@
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { plannedSteps } from '../../../../src/act/plan/steps.ts';
-import { judge } from '../../../../src/diagnose/judge.ts';
-import type { Cluster } from '../../../../src/model/cluster.ts';
-import { cases } from '../../../helpers/cases.ts';
-import { startIncident } from './incident.ts';
-import { SITUATIONS } from './table.ts';
+import { plannedSteps } from '../../../src/act/plan/steps.ts';
+import { judge } from '../../../src/diagnose/judge.ts';
+import type { Cluster } from '../../../src/model/cluster.ts';
+import { cases } from '../../helpers/cases.ts';
+import { startIncident } from '../../unit/diagnose/situations/incident.ts';
+import { SITUATIONS } from '../../unit/diagnose/situations/table.ts';
 
 const stepsOf = (cluster: Cluster): readonly string[] => plannedSteps(cluster).map(({ id }) => id);
 

@@ -1,20 +1,20 @@
 /** Checks the headline, causes, next steps and JSON of each failure situation against the reference document. */
 
 import { describe, expect, test } from 'vitest';
-import { statusSchema } from '../../../../scripts/status-schema.ts';
-import { plannedSteps } from '../../../../src/act/plan/steps.ts';
-import { statusJson } from '../../../../src/commands/status/json.ts';
-import { statusText } from '../../../../src/commands/status/output.ts';
-import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
-import type { Finding } from '../../../../src/model/finding.ts';
-import { subjectName } from '../../../../src/model/finding.ts';
-import { causeOf } from '../../../../src/model/lookup.ts';
-import { reduce } from '../../../../src/state/reduce.ts';
-import { schemaJudge } from '../../../helpers/schema-judge.ts';
-import { expectReachable } from '../../state/tree/reachable.ts';
-import { expectAgreement } from '../impact/agreement.ts';
-import { startIncident } from './incident.ts';
-import { SITUATIONS } from './table.ts';
+import { statusSchema } from '../../../scripts/status-schema.ts';
+import { plannedSteps } from '../../../src/act/plan/steps.ts';
+import { statusJson } from '../../../src/commands/status/json.ts';
+import { statusText } from '../../../src/commands/status/output.ts';
+import { nextSteps } from '../../../src/diagnose/next-steps.ts';
+import type { Finding } from '../../../src/model/finding.ts';
+import { subjectName } from '../../../src/model/finding.ts';
+import { causeOf } from '../../../src/model/lookup.ts';
+import { reduce } from '../../../src/state/reduce.ts';
+import { schemaJudge } from '../../helpers/schema-judge.ts';
+import { expectAgreement } from '../../unit/diagnose/impact/agreement.ts';
+import { startIncident } from '../../unit/diagnose/situations/incident.ts';
+import { SITUATIONS } from '../../unit/diagnose/situations/table.ts';
+import { expectReachable } from '../../unit/state/tree/reachable.ts';
 
 /** Validates against the published schema, with another library than the one that generated it. */
 const judge = schemaJudge('status');

@@ -1,9 +1,9 @@
-/** Ends each command that runs until it is stopped with SIGINT and SIGTERM. test/e2e does so while they connect. */
+/** Ends each command that runs until it is stopped with SIGINT and SIGTERM. signals.test.ts does so while they connect. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { type DemoCluster, startDemoCluster } from '../e2e/demo-cluster.ts';
-import { ownConsole } from '../e2e/owned.ts';
-import { expectEndAtSignals, RUNS } from '../e2e/signals.ts';
 import { newStateHome } from '../helpers/state-home.ts';
+import { type DemoCluster, startDemoCluster } from './demo-cluster.ts';
+import { ownConsole } from './owned.ts';
+import { expectEndAtSignals, RUNS } from './signals.ts';
 
 let cluster: DemoCluster;
 beforeAll(async () => {

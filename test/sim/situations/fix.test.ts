@@ -2,23 +2,23 @@
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { changedSince } from '../../../../src/act/plan/changed.ts';
-import { causesLeft } from '../../../../src/act/plan/fix-steps.ts';
-import { planAction } from '../../../../src/act/plan/plan.ts';
-import { rolloutText } from '../../../../src/act/plan/rollout-text.ts';
-import { plannedSteps } from '../../../../src/act/plan/steps.ts';
-import { fixActions, planRequest } from '../../../../src/act/rollout/fix.ts';
-import { createRollouts } from '../../../../src/act/rollout/run.ts';
-import { systemClock } from '../../../../src/lib/clock.ts';
-import type { Action, Plan } from '../../../../src/model/action.ts';
-import { actionName } from '../../../../src/model/actions/action-name.ts';
-import { unitOn } from '../../../../src/model/lookup.ts';
-import { isUp } from '../../../../src/model/unit.ts';
-import { runCommand } from '../../../../src/state/keys/run-command.ts';
-import { outcomeOf } from '../../../../src/state/outcome.ts';
-import { cases, deepTest, enough } from '../../../helpers/cases.ts';
-import { type Incident, startIncident } from '../../diagnose/situations/incident.ts';
-import { SITUATIONS, type Situation } from '../../diagnose/situations/table.ts';
+import { changedSince } from '../../../src/act/plan/changed.ts';
+import { causesLeft } from '../../../src/act/plan/fix-steps.ts';
+import { planAction } from '../../../src/act/plan/plan.ts';
+import { rolloutText } from '../../../src/act/plan/rollout-text.ts';
+import { plannedSteps } from '../../../src/act/plan/steps.ts';
+import { fixActions, planRequest } from '../../../src/act/rollout/fix.ts';
+import { createRollouts } from '../../../src/act/rollout/run.ts';
+import { systemClock } from '../../../src/lib/clock.ts';
+import type { Action, Plan } from '../../../src/model/action.ts';
+import { actionName } from '../../../src/model/actions/action-name.ts';
+import { unitOn } from '../../../src/model/lookup.ts';
+import { isUp } from '../../../src/model/unit.ts';
+import { runCommand } from '../../../src/state/keys/run-command.ts';
+import { outcomeOf } from '../../../src/state/outcome.ts';
+import { cases, deepTest, enough } from '../../helpers/cases.ts';
+import { type Incident, startIncident } from '../../unit/diagnose/situations/incident.ts';
+import { SITUATIONS, type Situation } from '../../unit/diagnose/situations/table.ts';
 
 const CHAINFIRE = 'chainfire.service';
 

@@ -1,0 +1,24 @@
+/** Takes systemd snapshots of the simulated nodes, with the console's real command and parser. */
+import type { World } from '../../src/demo/sim/world.ts';
+import type { NodeName } from '../../src/model/inventory.ts';
+import type { NodeUnits } from '../../src/model/observation.ts';
+import type { UnitName } from '../../src/model/topology.ts';
+import { parseSnapshot, snapshotCommand } from '../../src/observe/systemd/systemd.ts';
+import { run } from '../unit/demo/shells.ts';
+
+const MAX_AGE_MS = 27_000;
+
+/** Like the console, the returned function asks only if something may have changed, or if its last answer is old. */
+export const snapshotsOf = (world: World) => {
+  const taken = new Map<NodeName, { readonly changes: number; readonly snapshot: NodeUnits }>();
+  return (node: NodeName, units: readonly UnitName[], atMs: number): NodeUnits => {
+    const last = taken.get(node);
+    const ageMs = atMs - (last?.snapshot.atMs ?? 0);
+    if (last?.changes === world.changes && ageMs < MAX_AGE_MS)
+      return { ...last.snapshot, atMs, monotonicMs: (last.snapshot.monotonicMs ?? 0) + ageMs };
+    const parsed = parseSnapshot(run(world, node, snapshotCommand(units)).out, units, atMs);
+    if (!parsed.ok) throw new Error(parsed.detail);
+    taken.set(node, { changes: world.changes, snapshot: parsed.snapshot });
+    return parsed.snapshot;
+  };
+};
