@@ -91,6 +91,6 @@ export const measureKeys = async (setting: Setting): Promise<readonly Figure[]> 
   );
   return felt[0].map((_, at) => ({
     values: both(felt, (all) => all[at] ?? Number.NaN),
-    ...(htop[at] === undefined ? { note: 'htop is not installed' } : { beside: ['htop', htop[at]] }),
+    ...(htop[at] === undefined ? { note: 'htop is not installed' } : { beside: { htop: htop[at] } }),
   }));
 };

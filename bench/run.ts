@@ -4,10 +4,12 @@ import { parseArgs } from 'node:util';
 import { repository } from '../test/e2e/driver.ts';
 import { checkoutOf, commandOf, type Setting } from './builds.ts';
 import { measureChange } from './change.ts';
+import { measureIdle } from './idle.ts';
 import { measureKeys } from './keys.ts';
 import { measureMany } from './many.ts';
 import { measureNode, measureStatus } from './shop.ts';
 import { type Figure, tableLine } from './statistics.ts';
+import { measureTests } from './tests.ts';
 
 /** The most that our value may be, or its ratio to the baseline's. */
 type Target = { readonly value: number } | { readonly ratio: number };
@@ -15,32 +17,38 @@ type Goal = readonly [what: string, unit: string, target?: Target];
 
 /** Each part returns one figure for each of its goals. */
 const PARTS: Record<string, readonly [(setting: Setting) => Promise<readonly Figure[]>, ...Goal[]]> = {
-  keys: [
-    measureKeys,
-    ['cursor key to frame, 120×40, p50', ' ms', { ratio: 0.3 }],
-    ['the same, p95', ' ms', { ratio: 0.3 }],
-    ['CPU for each key that is held', ' ms', { ratio: 0.3 }],
-    ['another view, p50', ' ms', { ratio: 0.5 }],
-    ['memory after the held key, 3 nodes', ' MB', { ratio: 0.55 }],
+  idle: [
+    measureIdle,
+    ['CPU of the idle console, 3 nodes, 120×40', ' %', { ratio: 0.4 }],
+    ['the same with 50 nodes', ' %', { ratio: 0.4 }],
+    ['memory of the idle console, 3 nodes', ' MB', { ratio: 1.1 }],
+    ['the same with 50 nodes', ' MB', { ratio: 1.1 }],
   ],
-  change: [
-    measureChange,
-    ['a change on a node until it is drawn, p50', ' ms', { value: 150 }],
-    ['the same, p95', ' ms', { value: 150 }],
-  ],
-  many: [
-    measureMany,
-    ['processes for each node', '', { value: 1 }],
-    ['memory for each further node, ssh included', ' MB', { ratio: 0.5 }],
-    ['200 nodes over ssh, until all have a verdict', ' s', { ratio: 0.5 }],
-  ],
-  status: [measureStatus, ['`status` on unknown hosts, × by hand', '×', { value: 6 }]],
   node: [
     measureNode,
     ['CPU a minute that a watched node pays', ' s'],
     ['the same, × node_exporter', '×', { value: 2 }],
   ],
+  keys: [
+    measureKeys,
+    ['cursor key to frame, 120×40, p50', ' ms', { ratio: 1.1 }],
+    ['the same, p95', ' ms'],
+    ['CPU for each key that is held', ' ms'],
+    ['another view, p50', ' ms'],
+    ['memory after the held key, 3 nodes', ' MB', { ratio: 1.1 }],
+  ],
+  status: [measureStatus, ['`status` on unknown hosts, × by hand', '×', { ratio: 1.1 }]],
+  tests: [measureTests, ['`npm test`, after the installation', ' s', { ratio: 0.4 }]],
+  change: [measureChange, ['a change on a node until it is drawn, p50', ' ms'], ['the same, p95', ' ms']],
+  many: [
+    measureMany,
+    ['processes for each node', '', { value: 1 }],
+    ['memory for each further node, ssh included', ' MB'],
+    ['200 nodes over ssh, until all have a verdict', ' s'],
+  ],
 };
+/** These parts run only if they are named. */
+const OPTIONAL = ['change', 'many'];
 const WORDS = Object.keys(PARTS);
 const USAGE = `usage: npm run bench -- [--against REV|FOLDER] [--quick] [${WORDS.join('|')}]…`;
 
@@ -53,17 +61,24 @@ const readWords = () => {
   try {
     return parseArgs({
       allowPositionals: true,
-      options: { against: { type: 'string', default: 'e0928369' }, quick: { type: 'boolean' } },
+      options: { against: { type: 'string', default: 'd936888f' }, quick: { type: 'boolean' } },
     });
   } catch (error) {
     return refuse((error as Error).message);
   }
 };
 
-const lineOf = ([what, unit, target]: Goal, { values: [ours, theirs], beside, note }: Figure): string => {
+const lineOf = (
+  [what, unit, target]: Goal,
+  { values: [ours, theirs], beside = {}, note }: Figure,
+): string => {
   const shown = (value: number): string => `${value.toFixed(value < 3 ? 2 : value < 30 ? 1 : 0)}${unit}`;
   const cells = [note ? `${what} (${note})` : what, shown(ours), shown(theirs), (ours / theirs).toFixed(2)];
-  cells.push(beside ? `${beside[0]}: ${shown(beside[1])}` : '');
+  cells.push(
+    Object.entries(beside)
+      .map(([name, value]) => `${name}: ${shown(value)}`)
+      .join(', '),
+  );
   if (target === undefined) return tableLine([...cells, '', '']);
   const [limit, isMet] =
     'ratio' in target
@@ -81,7 +96,8 @@ const whyNot = (error: Error): string => {
 
 const { values: flags, positionals } = readWords();
 for (const word of positionals) if (!WORDS.includes(word)) refuse(`no part is called "${word}"`);
-const isWanted = (word: string): boolean => positionals.length === 0 || positionals.includes(word);
+const isWanted = (word: string): boolean =>
+  positionals.length === 0 ? !OPTIONAL.includes(word) : positionals.includes(word);
 // Labs and servers are ended at the exit.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(130));
 

@@ -13,10 +13,10 @@ export const mean = (samples: readonly number[]): number =>
 
 export type Row = { readonly what: string; readonly value: string };
 
-/** Our value and the baseline's, and what else is needed to read them: `beside` is that of another program. */
+/** Our value and the baseline's, and what else is needed to read them: `beside` has those of other programs. */
 export type Figure = {
   readonly values: readonly [number, number];
-  readonly beside?: readonly [name: string, value: number];
+  readonly beside?: Readonly<Record<string, number>>;
   readonly note?: string;
 };
 

@@ -11,8 +11,8 @@ import { isGreen } from './score.ts';
 const FOLDER = join(dirname(labScript), 'incidents');
 const RUNNER = join(FOLDER, 'run.sh');
 
-/** How long a console is open before the event, at least and at most. */
-export const WARM_MS = 30_000;
+/** How long a console is open before the event, at least and at most. By then it has begun to ask less. */
+export const WARM_MS = 60_000;
 const GREEN_MS = 120_000;
 /** How long after the event a late console opens. */
 const LATE_MS = 20_000;

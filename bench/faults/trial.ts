@@ -8,6 +8,8 @@ import { type Fault, firstStep, type Header, isByHand, isGreen, isRightAbout, ty
 
 /** How long a console that is open first has to find the services. */
 const WARM_MS = 20_000;
+/** After this time the console asks less, which is when a fault is hardest to find. */
+const CALM_MS = 40_000;
 /** How long after the fault a late console opens. */
 const LATE_MS = 10_000;
 const WATCH_MS = 35_000;
@@ -160,6 +162,7 @@ export const runTrial = async (rig: Rig, plan: Plan): Promise<Trial> => {
   if (!isLate) {
     rig.open();
     await watch(WARM_MS, isGreen);
+    await pass(CALM_MS, undefined, { signal });
   }
   const brokenAtMs = performance.now();
   const faults: Fault[] = [];
