@@ -7,12 +7,15 @@ import { isJournalLive, lastMessages } from '../../logs/runs.ts';
 import { unitLabel, unitsSummary } from '../../model/actions/action-name.ts';
 import { isHandedOver } from '../../model/actions/verbs.ts';
 import { isLinkUp } from '../../model/lookup.ts';
+import type { UnitFacts } from '../../model/observation.ts';
 import { formatAge, formatElapsed } from '../../model/text/durations.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
 import type { UnitName } from '../../model/topology.ts';
 import {
   awaitsAutoRestart,
+  hasJob,
+  hasSucceeded,
   isActivating,
   isInactive,
   isNewBoot,
@@ -89,14 +92,18 @@ const runGoal = (action: SentAction): Goal => {
   const { node } = plan.target;
   const previous = factsIn(before, plan.unit);
   let failedAtMs: number | undefined;
+  /** A job without `Type=oneshot` is active while it works. */
+  const isWorking = (unit: UnitFacts): boolean =>
+    isActivating(unit) || (plan.isJob === true && unit.type !== 'oneshot' && isUp(unit));
   const statusOf: Goal['statusOf'] = (name, { cluster, snapshot }) => {
     const unit = factsIn(snapshot, name);
     if (unit === undefined) return NO_DATA;
     const hasStarted = isNewRun(unit, previous);
     const run = runStatus(action, unit, hasStarted);
     // The job of a timer, such as a backup, may take hours. Having started is a success when the time is up.
-    if (hasStarted && !run.isFinal && isRecurring(unit) && isActivating(unit))
-      return pending('succeeded', run.detail);
+    if (hasStarted && (plan.isJob || isRecurring(unit)) && run.outcome !== 'failed' && isWorking(unit))
+      return pending('succeeded', run.isFinal ? 'running' : run.detail);
+    if (hasStarted && plan.isJob && isInactive(unit) && !hasJob(unit) && hasSucceeded(unit)) return REACHED;
     if (run.outcome !== 'failed') return run;
     if (!hasStarted) {
       // systemd forgets a one-shot unit that no other unit refers to as soon as it has succeeded.
@@ -112,7 +119,8 @@ const runGoal = (action: SentAction): Goal => {
   };
   const conclude: Goal['conclude'] = (tookMs, { snapshot }) => {
     const unit = factsIn(snapshot, plan.unit);
-    if (isActivating(unit)) return succeeded(`started; still running after ${formatElapsed(tookMs)}`);
+    if (unit !== undefined && isWorking(unit))
+      return succeeded(`started; still running after ${formatElapsed(tookMs)}`);
     if (unit !== undefined && plan.target.kind !== 'step' && isUp(unit) && !isRecurring(unit))
       return healthGoal(action, plan.units, plan.verb === 'start' ? 'up' : 'recovered');
     const exit = unit?.exitHow === 1 && unit.exitCode !== undefined ? `, exit ${unit.exitCode}` : '';

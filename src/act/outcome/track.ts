@@ -141,7 +141,10 @@ const stillStoppedText = ({ options, plan, sinceMs }: TrackedAction): string => 
 const errorAtExit = async ({ options, plan, before, signal }: TrackedAction): Promise<string | undefined> => {
   const unit = factsIn(options.cluster().facts.units.get(plan.target.node), plan.unit);
   const link = options.links.link(plan.target.node);
-  const hasRun = unit?.type === 'oneshot' && isNewRun(unit, factsIn(before, plan.unit));
+  const hasRun =
+    unit !== undefined &&
+    (unit.type === 'oneshot' || plan.isJob) &&
+    isNewRun(unit, factsIn(before, plan.unit));
   if (!hasRun || hasJob(unit) || link === undefined) return undefined;
   // The journal is queried, because the live feed of log lines may lag.
   const log = await options.inspect?.(link, [unit.id ?? unit.unit], { signal });

@@ -125,3 +125,21 @@ it('names a step of a fix whose effect could not be verified', async () => {
   await clock.until(() => expect(audit().at(-1)).toMatchObject({ phase: 'rollout-end' }), 300_000);
   expect(audit().at(-1)?.words).toMatch(/node03: exited with 0, but its last log line is an error/u);
 });
+
+it.each([
+  [{ active: 'inactive', sub: 'dead', result: 'success' }, 'succeeded', /^done in /u],
+  [{ active: 'active', sub: 'running' }, 'succeeded', /^started; still running/u],
+  [{ active: 'failed', sub: 'failed', result: 'exit-code' }, 'failed', /^failed/u],
+])('the job of a timer without Type=oneshot that is then %j ends as %s', async (after, outcome, words) => {
+  const job = { type: 'simple', triggers: [{ unit: 'fiberlb.timer', active: 'active', sub: 'waiting' }] };
+  const { server, runner, planOf, poller } = await bench({
+    units: { [UNIT]: { ...job, active: 'inactive', sub: 'dead' } },
+    minCommandMs: 5000,
+  });
+  server.handle((_command, reply) => {
+    poller.units = { [UNIT]: { ...job, ...after, invocation: 'after' } };
+    reply(0);
+  });
+  const plan = planOf({ verb: 'rerun', target: { kind: 'instance', service: 'fiberlb', node: 'node02' } });
+  expect(await runner.execute(plan)).toMatchObject({ outcome, words: expect.stringMatching(words) });
+});
