@@ -37,7 +37,9 @@ X
     await sh(NODE, 'systemctl start worker@4');
     await session.press('esc', '1', 'g', 'l', 'j', 'enter');
     await session.until(/4 units/);
+    await session.press('G');
     await session.until(/worker@4: number 4 is at work/);
+    await session.press('g');
 
     // Nobody misses an instance that is not enabled and was stopped: the open console and a new one agree on it.
     await sh(NODE, 'systemctl stop worker@4');
