@@ -16,13 +16,15 @@ const MARKED_MEMBERS = 7;
 const Quorum = ({ service, members, votes, expected, needed, standing }: QuorumState) => {
   const cluster = useCluster();
   const voters = new Set(votesAmong(membersOf(cluster, service), needed).map(({ node }) => node));
+  // A Prometheus gives only the number of votes.
+  const areVotersKnown = voters.size >= votes;
   const { glyph } = useTheme();
   const forming = votes >= needed ? 'no leader yet' : 'no quorum yet';
   const note = { held: '', lost: 'no quorum', forming, unknown: 'quorum unknown' }[standing];
   const marks = (members.length > MARKED_MEMBERS ? [] : members).map((node) => {
     const verdict = cluster.instances.get(instanceId(service, node))?.verdict ?? 'unknown';
     // The marks must agree with the count: a member that is starting may already vote.
-    const mark = voters.has(node) ? 'ok' : verdict === 'ok' ? 'degraded' : verdict;
+    const mark = voters.has(node) ? 'ok' : verdict === 'ok' && areVotersKnown ? 'degraded' : verdict;
     return <Span key={node} tone={mark} text={glyph(mark)} />;
   });
   return (

@@ -127,7 +127,7 @@ describe('a cluster that Prometheus watches', () => {
 
   it('watches an opened node directly, and acts on that alone', async () => {
     const { at } = watchedCluster();
-    const session = await at.open();
+    const session = await at.open(120, 70);
     await session.until(wellKnown);
     await onHost('node02', 'systemctl', 'stop', 'nginx');
     await session.until(/✖ node02 .*NGINX is stopped/);
@@ -135,7 +135,7 @@ describe('a cluster that Prometheus watches', () => {
     await session.until(/Node node02[\s\S]*nginx +down +.*stopped/);
     await confirm(session, 'r', restartTitle('nginx', 'node02'));
     await session.until(pattern`restart nginx@node02 +succeeded|${RECOVERED_IN}`);
-    await session.until(/Node node02[\s\S]*nginx +ok/);
+    await session.until(/etcd ●●● 3 of 3 votes[\s\S]*Node node02[\s\S]*nginx +ok/);
     const outcomes = at.audit().filter(({ phase }) => phase === 'outcome');
     expect(outcomes).toMatchObject([{ verb: 'restart', target: 'nginx@node02', outcome: 'succeeded' }]);
   });
