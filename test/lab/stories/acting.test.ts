@@ -51,7 +51,8 @@ describe('an action', () => {
     const session = await desk().openHealthy();
     await session.press('2', 'j');
     await sh(NODE, 'systemctl isolate --no-block rescue.target');
-    await session.until(/❯node02.*no data/);
+    // Until the checks have failed, too, the palette says that nothing is down.
+    await session.until(/next +bring up node02[\s\S]*❯node02.*no data/);
     await confirm(session, palette('bring up'), `Bring up ${NODE}`);
     await session.until(/brought back chainfire/);
     await session.until(healthy);
