@@ -80,7 +80,8 @@ export const serveUnitLists = (app: App, clock: Clock) => {
 
   const ask = async (node: NodeName, maxUnits: number): Promise<void> => {
     asked.add(node);
-    const { unitList } = await app.collect(node, 'units-view', { maxUnits, lastList: answers.get(node) });
+    const request = { maxUnits, lastList: answers.get(node), withUnloaded: isOpen(store.getState()) };
+    const { unitList } = await app.collect(node, 'units-view', request);
     asked.delete(node);
     if (unitList !== undefined) answers.set(node, unitList);
     if (asked.size === 0) publish();

@@ -37,6 +37,23 @@ it('lists the units of a quiet node again only at a signal, or when it is opened
   expect(listed()).toEqual(['node02', 'node01', 'node03']);
 });
 
+it('reads the unit files, which is expensive for a node, only while it is open', async () => {
+  const { screen, wires, clock, world } = await openSimulated({
+    ...SMALL,
+    config: { poll: { interval: '1h' } },
+  });
+  const count = (text: string) =>
+    wires.sent.filter(({ node, line }) => node === 'node02' && line.includes(text));
+  await clock.advance(10_000);
+  world.request('node02', 'stop', `${UNWATCHED}.service`);
+  await clock.advance(130_000);
+  expect(count('LastTriggerUSec,')).toHaveLength(2);
+  expect(count('list-unit-files')).toHaveLength(0);
+  await screen.press('3');
+  await clock.advance(12_000);
+  expect(count('list-unit-files')).toHaveLength(1);
+});
+
 it('follows the log where the cursor rests, and watches a unit only for an action', async () => {
   const simulation = await openSimulated({ ...SMALL, nodes: 1 });
   const { screen, wires, clock, onNode } = simulation;
