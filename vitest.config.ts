@@ -5,7 +5,7 @@ import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config
 import { PATIENCE_MS, TEST_MS } from './test/helpers/patience.ts';
 
 const UNIT = 'test/{unit,frames}/**/*.test.{ts,tsx}';
-const SIM = 'test/sim/**/*.test.ts';
+const SIM = 'test/sim/**/*.test.{ts,tsx}';
 const root = import.meta.dirname;
 /** These files run a second time, with all their cases and their long tests. */
 const shortened = globSync([UNIT, SIM], { cwd: root }).filter((file) =>
@@ -59,7 +59,8 @@ export default defineConfig({
         testTimeout: 900_000,
         ...computing,
       }),
-      tier({ name: 'smoke', include: ['test/smoke/*.test.ts'], ...waiting }),
+      // It mostly waits, so it runs beside the unit tests instead of after them.
+      tier({ name: 'smoke', include: ['test/smoke/*.test.ts'], ...computing }),
       tier({
         name: 'deep',
         include: ['test/deep/**/*.test.ts', ...shortened],

@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
-import type { Cluster } from '../../../../src/model/cluster.ts';
-import type { Observation } from '../../../../src/model/observation.ts';
-import { cases, enough } from '../../../helpers/cases.ts';
-import { histories } from '../arbitrary.ts';
+import { reasonText } from '../../../src/diagnose/reasons/text.ts';
+import type { Cluster } from '../../../src/model/cluster.ts';
+import type { Observation } from '../../../src/model/observation.ts';
+import { cases, enough } from '../../helpers/cases.ts';
+import { histories } from '../../unit/diagnose/arbitrary.ts';
 import {
   type Answers,
   fail,
@@ -18,7 +18,7 @@ import {
   unit,
   type World,
   worldOf,
-} from '../world.ts';
+} from '../../unit/diagnose/world.ts';
 
 /** A copy of the state, for which nothing is cached. */
 const forgotten = (state: Cluster): Cluster => ({ ...state });

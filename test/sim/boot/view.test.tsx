@@ -6,7 +6,7 @@ import { FirstBootView } from '../../../src/views/first-boot/first-boot-view.tsx
 import { watchBoot } from '../../helpers/boot-cluster.ts';
 import { textOf } from '../../helpers/mount.tsx';
 import { NOW_MS } from '../../helpers/sample-cluster.ts';
-import { run } from '../demo/shells.ts';
+import { run } from '../../unit/demo/shells.ts';
 
 const afterRestart = (scenario: ScenarioName, node: string, afterMs: number): string => {
   const { world, store, watch } = watchBoot({ scenario });

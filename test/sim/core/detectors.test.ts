@@ -2,11 +2,11 @@
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
-import { subjectName } from '../../../../src/model/finding.ts';
-import { dependenciesOf, isHard } from '../../../../src/model/topology/graph.ts';
-import { cases } from '../../../helpers/cases.ts';
-import { startIncident } from '../situations/incident.ts';
+import { builtinTopology } from '../../../src/config/topology/builtin.ts';
+import { subjectName } from '../../../src/model/finding.ts';
+import { dependenciesOf, isHard } from '../../../src/model/topology/graph.ts';
+import { cases } from '../../helpers/cases.ts';
+import { startIncident } from '../../unit/diagnose/situations/incident.ts';
 
 const NODES = ['node01', 'node02', 'node03'];
 const topology = builtinTopology();

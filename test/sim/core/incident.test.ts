@@ -1,13 +1,13 @@
 /** Tests the history of an incident: its period, its faults, the losses of users, and its changes and actions. */
 
 import { describe, expect, it } from 'vitest';
-import { cluesOf } from '../../../../src/diagnose/clues/clues.ts';
-import { withActs } from '../../../../src/history/incident/incident.ts';
-import { totalMs } from '../../../../src/history/incident/tracker.ts';
-import { troubledTimes } from '../../../../src/history/incident/troubled-times.ts';
-import type { Change } from '../../../../src/model/change.ts';
-import { shopWithoutCapabilities } from '../../diagnose/shop.ts';
-import { type Answers, fail, pass, worldOf } from '../../diagnose/world.ts';
+import { cluesOf } from '../../../src/diagnose/clues/clues.ts';
+import { withActs } from '../../../src/history/incident/incident.ts';
+import { totalMs } from '../../../src/history/incident/tracker.ts';
+import { troubledTimes } from '../../../src/history/incident/troubled-times.ts';
+import type { Change } from '../../../src/model/change.ts';
+import { shopWithoutCapabilities } from '../../unit/diagnose/shop.ts';
+import { type Answers, fail, pass, worldOf } from '../../unit/diagnose/world.ts';
 import {
   at,
   HEALTHY,
@@ -21,7 +21,7 @@ import {
   restart,
   running,
   STOPPED,
-} from './story.ts';
+} from '../../unit/history/incident/story.ts';
 
 const IAM = 'iam@node02';
 const on02And03 = (...services: readonly string[]) =>

@@ -1,17 +1,17 @@
 /** Watches boots from before power-on. Answers arrive one by one and in any order, and every state is judged. */
 
 import { describe, expect, it } from 'vitest';
-import type { Cluster } from '../../../../src/model/cluster.ts';
-import type { ClusterNode } from '../../../../src/model/inventory.ts';
-import type { LinkState, Observation, SshFailureKind } from '../../../../src/model/observation.ts';
-import { expectedTargets, watchedUnits } from '../../../../src/model/topology/graph.ts';
-import { parseSnapshot, snapshotCommand } from '../../../../src/observe/systemd/systemd.ts';
-import { probed, watchBoot } from '../../../helpers/boot-cluster.ts';
-import { cases } from '../../../helpers/cases.ts';
-import { failed, NOW_MS } from '../../../helpers/sample-cluster.ts';
-import { DOWN_ON, LOST_QUORUM, pattern } from '../../../helpers/screen-text.ts';
-import { run } from '../../demo/shells.ts';
-import { seededRandom } from '../../demo/worlds.ts';
+import type { Cluster } from '../../../src/model/cluster.ts';
+import type { ClusterNode } from '../../../src/model/inventory.ts';
+import type { LinkState, Observation, SshFailureKind } from '../../../src/model/observation.ts';
+import { expectedTargets, watchedUnits } from '../../../src/model/topology/graph.ts';
+import { parseSnapshot, snapshotCommand } from '../../../src/observe/systemd/systemd.ts';
+import { probed, watchBoot } from '../../helpers/boot-cluster.ts';
+import { cases } from '../../helpers/cases.ts';
+import { failed, NOW_MS } from '../../helpers/sample-cluster.ts';
+import { DOWN_ON, LOST_QUORUM, pattern } from '../../helpers/screen-text.ts';
+import { run } from '../../unit/demo/shells.ts';
+import { seededRandom } from '../../unit/demo/worlds.ts';
 
 type Course = {
   readonly seed: number;

@@ -1,7 +1,17 @@
 /** An outage that looks like a boot is excused for a minute at most, and not at all by a single poll. */
 import { describe, expect, it } from 'vitest';
-import type { ProbeFailureKind, UnitFacts } from '../../../../src/model/observation.ts';
-import { fail, judged, looked, round, START, seen, unit, type World, worldOf } from '../world.ts';
+import type { ProbeFailureKind, UnitFacts } from '../../../src/model/observation.ts';
+import {
+  fail,
+  judged,
+  looked,
+  round,
+  START,
+  seen,
+  unit,
+  type World,
+  worldOf,
+} from '../../unit/diagnose/world.ts';
 
 const NODES = ['node01', 'node02', 'node03'];
 

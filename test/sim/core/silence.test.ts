@@ -3,10 +3,10 @@
  * every moment between two answers is judged.
  */
 import { describe, expect, test } from 'vitest';
-import type { Cluster } from '../../../../src/model/cluster.ts';
-import type { CheckTarget } from '../../../../src/model/inventory.ts';
-import type { LinkState, ProbeResult } from '../../../../src/model/observation.ts';
-import { deepTest } from '../../../helpers/cases.ts';
+import type { Cluster } from '../../../src/model/cluster.ts';
+import type { CheckTarget } from '../../../src/model/inventory.ts';
+import type { LinkState, ProbeResult } from '../../../src/model/observation.ts';
+import { deepTest } from '../../helpers/cases.ts';
 import {
   DOWN_ON,
   downSentence,
@@ -14,7 +14,7 @@ import {
   LOST_QUORUM,
   pattern,
   unreachableNode,
-} from '../../../helpers/screen-text.ts';
+} from '../../helpers/screen-text.ts';
 import {
   activeFor,
   fail,
@@ -28,7 +28,7 @@ import {
   unit,
   type World,
   worldOf,
-} from '../world.ts';
+} from '../../unit/diagnose/world.ts';
 
 type Answer = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
 

@@ -2,13 +2,13 @@
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
-import type { Stop, WhatIf } from '../../../../src/diagnose/what-if/model.ts';
-import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
-import type { CapabilityState, Cluster, ClusterHealth } from '../../../../src/model/cluster.ts';
-import { cases } from '../../../helpers/cases.ts';
-import { histories, reported } from '../arbitrary.ts';
-import { judged, type World } from '../world.ts';
+import { builtinTopology } from '../../../src/config/topology/builtin.ts';
+import type { Stop, WhatIf } from '../../../src/diagnose/what-if/model.ts';
+import { whatIf } from '../../../src/diagnose/what-if/what-if.ts';
+import type { CapabilityState, Cluster, ClusterHealth } from '../../../src/model/cluster.ts';
+import { cases } from '../../helpers/cases.ts';
+import { histories, reported } from '../../unit/diagnose/arbitrary.ts';
+import { judged, type World } from '../../unit/diagnose/world.ts';
 
 const RANK: Readonly<Record<CapabilityState['state'], number>> = {
   works: 0,

@@ -16,9 +16,19 @@ import { watchedUnits } from '../../../src/model/topology/graph.ts';
 import { isCrashing, isUp } from '../../../src/model/unit.ts';
 import { nextProblem, treeRows } from '../../../src/state/tree/rows.ts';
 import { cases, enough } from '../../helpers/cases.ts';
-import { expectReachable } from '../state/tree/reachable.ts';
-import { type History, histories, reported } from './arbitrary.ts';
-import { fail, judged, later, pass, rounds, seen, unit, type World, worldOf } from './world.ts';
+import { type History, histories, reported } from '../../unit/diagnose/arbitrary.ts';
+import {
+  fail,
+  judged,
+  later,
+  pass,
+  rounds,
+  seen,
+  unit,
+  type World,
+  worldOf,
+} from '../../unit/diagnose/world.ts';
+import { expectReachable } from '../../unit/state/tree/reachable.ts';
 
 const statesOf = (history: History) =>
   reported(history, judged).map((world) => ({ state: judged(world), world }));

@@ -6,8 +6,8 @@ import { reduce } from '../../../src/state/reduce.ts';
 import type { AppState } from '../../../src/state/state.ts';
 import { createAppStore } from '../../../src/state/store.ts';
 import { cases } from '../../helpers/cases.ts';
-import { type History, histories, reported } from './arbitrary.ts';
-import { judged, seen } from './world.ts';
+import { type History, histories, reported } from '../../unit/diagnose/arbitrary.ts';
+import { judged, seen } from '../../unit/diagnose/world.ts';
 
 /** The node of an observation. Observations of one node arrive in the order in which they were made. */
 const nodeOf = (one: Observation): string =>

@@ -10,7 +10,7 @@ import { topFrame } from '../../../src/state/state.ts';
 import type { AppStore } from '../../../src/state/store.ts';
 import { watchBoot } from '../../helpers/boot-cluster.ts';
 import { choose } from '../../helpers/keys.ts';
-import { run } from '../demo/shells.ts';
+import { run } from '../../unit/demo/shells.ts';
 
 const booting = (toMs: number, options: Parameters<typeof watchBoot>[0] = {}) => {
   const boot = watchBoot(options);

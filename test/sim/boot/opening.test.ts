@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { press, resolve } from '../../../src/state/keys/resolve.ts';
 import { topFrame } from '../../../src/state/state.ts';
 import { type WatchedBoot, watchBoot } from '../../helpers/boot-cluster.ts';
-import { run } from '../demo/shells.ts';
+import { run } from '../../unit/demo/shells.ts';
 
 const viewOf = ({ store }: WatchedBoot) => topFrame(store.getState().ui).view;
 

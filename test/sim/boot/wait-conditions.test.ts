@@ -1,16 +1,15 @@
 /** Checks when a wait goal holds, what is missing, and when it has failed for good. */
 
 import { describe, expect, test } from 'vitest';
-import { isFirstPollComplete } from '../../../../src/commands/live.ts';
-import { blockerOf } from '../../../../src/commands/wait/conditions.ts';
-import type { Sighting } from '../../../../src/commands/wait/failure.ts';
-import type { WaitGoal } from '../../../../src/commands/wait/goal.ts';
-import { bootProgress } from '../../../../src/diagnose/first-boot/progress.ts';
-import type { Cluster } from '../../../../src/model/cluster.ts';
-import type { LinkState, SshFailureKind } from '../../../../src/model/observation.ts';
-import { watchBoot } from '../../../helpers/boot-cluster.ts';
-import { deepTest } from '../../../helpers/cases.ts';
-import { fail, judged, later, rounds, seen, type World, worldOf } from '../../diagnose/world.ts';
+import { isFirstPollComplete } from '../../../src/commands/live.ts';
+import { blockerOf } from '../../../src/commands/wait/conditions.ts';
+import type { Sighting } from '../../../src/commands/wait/failure.ts';
+import type { WaitGoal } from '../../../src/commands/wait/goal.ts';
+import { bootProgress } from '../../../src/diagnose/first-boot/progress.ts';
+import type { Cluster } from '../../../src/model/cluster.ts';
+import type { LinkState, SshFailureKind } from '../../../src/model/observation.ts';
+import { watchBoot } from '../../helpers/boot-cluster.ts';
+import { deepTest } from '../../helpers/cases.ts';
 import {
   type Changes,
   evaluate,
@@ -25,7 +24,8 @@ import {
   stepOf,
   twice,
   wellWorld,
-} from './goals.ts';
+} from '../../unit/commands/wait/goals.ts';
+import { fail, judged, later, rounds, seen, type World, worldOf } from '../../unit/diagnose/world.ts';
 
 const GOALS: readonly (readonly [string, (world: World) => WaitGoal])[] = [
   ['ready', ready],

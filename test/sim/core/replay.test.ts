@@ -1,11 +1,11 @@
 /** A recording, judged again, says what the console said. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { momentsOf } from '../../../../src/history/recording/play.ts';
-import { cases } from '../../../helpers/cases.ts';
-import { type History, histories } from '../../diagnose/arbitrary.ts';
-import { pass, worldOf } from '../../diagnose/world.ts';
-import { type Batch, judgementOf, linesOf, recorded } from './replayed.ts';
+import { momentsOf } from '../../../src/history/recording/play.ts';
+import { cases } from '../../helpers/cases.ts';
+import { type History, histories } from '../../unit/diagnose/arbitrary.ts';
+import { pass, worldOf } from '../../unit/diagnose/world.ts';
+import { type Batch, judgementOf, linesOf, recorded } from '../../unit/history/recording/replayed.ts';
 
 /** Between the observations, time alone passes: data becomes too old, and the judgement's memory is written. */
 const withTicks = ({ world, batches }: History): readonly Batch[] =>

@@ -2,16 +2,16 @@
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { blockerOf } from '../../../../src/commands/wait/conditions.ts';
-import type { Sighting } from '../../../../src/commands/wait/failure.ts';
-import { isWholeBoot, type WaitGoal } from '../../../../src/commands/wait/goal.ts';
-import { createChangeFilter } from '../../../../src/commands/wait/output.ts';
-import { bootProgress } from '../../../../src/diagnose/first-boot/progress.ts';
-import type { Cluster } from '../../../../src/model/cluster.ts';
-import { cases } from '../../../helpers/cases.ts';
-import { type History, histories, reported as toldWorlds } from '../../diagnose/arbitrary.ts';
-import { judged, type World } from '../../diagnose/world.ts';
-import { evaluate, healthy, ready, serviceGoal, type WaitStep } from './goals.ts';
+import { blockerOf } from '../../../src/commands/wait/conditions.ts';
+import type { Sighting } from '../../../src/commands/wait/failure.ts';
+import { isWholeBoot, type WaitGoal } from '../../../src/commands/wait/goal.ts';
+import { createChangeFilter } from '../../../src/commands/wait/output.ts';
+import { bootProgress } from '../../../src/diagnose/first-boot/progress.ts';
+import type { Cluster } from '../../../src/model/cluster.ts';
+import { cases } from '../../helpers/cases.ts';
+import { evaluate, healthy, ready, serviceGoal, type WaitStep } from '../../unit/commands/wait/goals.ts';
+import { type History, histories, reported as toldWorlds } from '../../unit/diagnose/arbitrary.ts';
+import { judged, type World } from '../../unit/diagnose/world.ts';
 
 const goalsOf = (world: World): WaitGoal[] => [
   ready(world),

@@ -1,8 +1,8 @@
 /** Compares the boot progress, second by second, with the real end of a simulated first boot. */
 import { describe, expect, test } from 'vitest';
-import type { BootProgress } from '../../../../src/diagnose/first-boot/model.ts';
-import { bootProgress } from '../../../../src/diagnose/first-boot/progress.ts';
-import { watchBoot } from '../../../helpers/boot-cluster.ts';
+import type { BootProgress } from '../../../src/diagnose/first-boot/model.ts';
+import { bootProgress } from '../../../src/diagnose/first-boot/progress.ts';
+import { watchBoot } from '../../helpers/boot-cluster.ts';
 
 type Moment = { readonly atMs: number; readonly progress: BootProgress };
 
