@@ -317,7 +317,7 @@ const collectorTasks = ({ nodes, clock, observe, isAwaited, cluster, pollNow, ca
     if (!isDeepStrictEqual(spots, cluster().facts.blindSpots.get(node.name) ?? []))
       observe({ kind: 'blindSpots', node: node.name, answer: spots }, !isAwaited?.());
     if (answer?.kind === 'view') for (const caller of callers) caller.data = answer.data;
-    else if (answer && !isKnown(answer)) observe(answer, job.isRoutine === true && !isAwaited?.());
+    else if (answer && !isKnown(answer)) observe(answer, job.isRoutine?.(answer) === true && !isAwaited?.());
     job.hasAnswered = answer !== undefined;
     return job.hasAnswered;
   };

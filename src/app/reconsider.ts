@@ -20,7 +20,11 @@ const confirmedPartsOf = ({ refusals, steps }: RolloutPlan): unknown => [
 const hazardInputsOf = ({ cluster }: AppState): string =>
   [
     cluster.oldMs === undefined,
-    ...[...cluster.instances.values()].flatMap(({ replica, raft }) => [replica?.standing, raft]),
+    ...[...cluster.instances.values()].flatMap(({ replica, raft, fixedRole }) => [
+      replica?.standing,
+      raft,
+      fixedRole,
+    ]),
   ].join();
 
 /** Watches the store until the returned function is called. */

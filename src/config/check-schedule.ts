@@ -67,7 +67,10 @@ const isCostly = (check: CheckSpec): boolean =>
 /** Makes the costly checks of a service secondary, if it has another check and no interval of its own. */
 const withSecondaryChecks = (service: Service, { intervalMs }: Config['poll']): Service => {
   const { checks } = service;
-  const hasMainCheck = checks.some((check) => !isCostly(check) && check.intervalMs === undefined);
+  // A TCP check does not count, because a calm node's ports are asked less often, too.
+  const hasMainCheck = checks.some(
+    (check) => !isCostly(check) && check.kind !== 'tcp' && check.intervalMs === undefined,
+  );
   if (!hasMainCheck || !checks.some(isCostly) || intervalMs >= CALM_INTERVAL_MS) return service;
   const secondary = { intervalMs: CALM_INTERVAL_MS, isSecondary: true };
   return {

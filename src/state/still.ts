@@ -42,7 +42,7 @@ export const nodesToWake = (state: AppState, before: AppState): readonly NodeNam
   const isActing = state.ui.dialog !== undefined || openRollouts(state).length > 0;
   if (isTroubled || isActing) return state.inventory.nodes.map(({ name }) => name);
   const added = findings.filter(({ id }) => !before.cluster.findings.some((known) => known.id === id));
-  return [...nodesOfOpenPage(state), ...added.flatMap(({ nodes }) => nodes)];
+  return [...nodesOfOpenPage(state, Infinity), ...added.flatMap(({ nodes }) => nodes)];
 };
 
 /**

@@ -48,9 +48,9 @@ export const unitSubject = (
 export const PAGE_NODES_MAX = 10;
 
 /** The nodes whose processes the open page lists; empty if no page of a node, a service or an instance is open. */
-export const nodesOfOpenPage = (state: AppState): readonly NodeName[] => {
+export const nodesOfOpenPage = (state: AppState, most = PAGE_NODES_MAX): readonly NodeName[] => {
   const { view, subject } = topFrame(state.ui);
   const targets =
     view === 'detail' && state.mode.source !== 'past' ? targetsBelow(state, refOf(subject)) : [];
-  return targets.flatMap(({ kind, node }) => (kind === 'step' ? [] : node)).slice(0, PAGE_NODES_MAX);
+  return targets.flatMap(({ kind, node }) => (kind === 'step' ? [] : node)).slice(0, most);
 };

@@ -62,6 +62,21 @@ it('reports a full disk within 30 s, even if it fills just after it was read', a
   await screen.until(/100 %|is full/u, 30_000);
 });
 
+it('wakes a node on which a unit fails that is not watched', async () => {
+  const simulation = await openCalm();
+  const unit = 'systemd-networkd-wait-online.service';
+  const heals = { by: 'reset-failed' } as const;
+  const { world, wires, clock } = simulation;
+  world.inject({ kind: 'exits', node: 'node02', unit, code: 1, afterMs: 0, line: 'x', kills: false, heals });
+  const snapshots = () =>
+    wires.sent.filter(({ node, line }) => node === 'node02' && line.includes('plasmatop:manager')).length;
+  const before = snapshots();
+  await clock.until(() => expect(snapshots()).toBeGreaterThan(before));
+  // The next snapshot of a calm node would be 14 s away.
+  world.request('node02', 'restart', unit);
+  expect((await processQuestions(simulation, 8000)).node02).toBeGreaterThan(1);
+});
+
 it('wakes a node whose check answers slowly', async () => {
   const simulation = await openCalm();
   simulation.world.inject({ kind: 'slow', node: 'node02', service: 'iam', delayMs: 1200 });

@@ -58,8 +58,11 @@ const seenAt = (sinceMs: number, intervalMs: number): Onset => ({
 });
 
 const instanceOnset = (instance: InstanceState, cluster: ClusterHealth): Onset => {
-  const onset = seenAt(unhealthySince(instance), slowestMs(instance.checks, cluster.facts, cluster.options));
-  const changes = checkChanges(instance, cluster);
+  // The last good answer of a secondary check may be old, so it dates only a fault that no main check shows.
+  const main = instance.checks.filter(({ id }) => !cluster.facts.checks.get(id)?.target.spec.isSecondary);
+  const checks = main.some(({ verdict }) => verdict !== 'ok') ? main : instance.checks;
+  const onset = seenAt(unhealthySince(instance), slowestMs(checks, cluster.facts, cluster.options));
+  const changes = checkChanges({ ...instance, checks }, cluster);
   return changes.length === 0 ? onset : { ...onset, changed: earliestChange(changes) };
 };
 

@@ -6,7 +6,7 @@ import type { CheckSpec, Service, ServiceName, Topology } from '../topology.ts';
 /** The interval of secondary questions on a calm node, ms. With the polls that confirm it, a fault shows within 30 s. */
 export const CALM_INTERVAL_MS = 14_000;
 /** The same for a question whose first answer proves a fault, such as a full disk. */
-export const RARE_INTERVAL_MS = 24_000;
+export const RARE_INTERVAL_MS = 22_000;
 
 export const scheduleOf = (spec: CheckSpec, common: CheckSchedule): CheckSchedule => ({
   fall: spec.fall ?? common.fall,

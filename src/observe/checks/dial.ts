@@ -90,7 +90,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
    */
   const curves = new Map<CheckId, keyof typeof byCurves>();
   /** The users' entry points are excluded, because they must be asked as a browser would ask. */
-  const isPublic = ({ service, spec }: CheckTarget): boolean =>
+  const sendsNoSecret = ({ service, spec }: CheckTarget): boolean =>
     service !== DOOR &&
     !credentials?.has(service) &&
     !tls.cert &&
@@ -176,7 +176,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
         connection.laps.tlsMs = lap();
         peer ??= socket.getPeerCertificate();
         connection.certificate = readCertificate(peer);
-        if (curve !== 'auto' && isPublic(target) && takesX25519(socket)) curves.set(target.id, 'X25519');
+        if (curve !== 'auto' && sendsNoSecret(target) && takesX25519(socket)) curves.set(target.id, 'X25519');
         connection.stage = 'answer';
         const error = insecure ? undefined : certificateError(socket, peer, target, clock.now());
         // The server gets time to finish the handshake, because it would log a broken one as an error.

@@ -164,7 +164,7 @@ export const logFilesCollector = defineCollector({
   // Real requests are the best evidence of health, so they are always counted at full speed.
   maySlowDown: ({ hasRequests }) => !hasRequests,
   isDue: (_, before) => before === undefined,
-  isRoutine: true,
+  isRoutine: () => true,
   feeds: 'logErrors',
   keepsState: true,
   newState: (): State => ({

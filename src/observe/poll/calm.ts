@@ -1,5 +1,5 @@
 /**
- * Tracks which nodes are calm. A calm node is asked its secondary questions only every `CALM_INTERVAL_MS`, while the main
+ * Tracks which nodes are calm. A calm node is asked its secondary questions less often, while the main
  * check of each instance keeps its interval. Any sign of a change wakes the node, and it is asked at full speed again.
  */
 import type { Clock } from '../../lib/clock.ts';

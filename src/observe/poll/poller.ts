@@ -114,13 +114,26 @@ export const createPoller = (options: PollerOptions): Poller => {
     timer = { dueMs, cancel: clock.after(waitMs, () => launchDue(dueMs)) };
   };
 
+  /**
+   * How many tasks may start in one tick: twice the average. After a stall all tasks are due at once, and would stay
+   * together for good if the surplus did not wait for the next tick.
+   */
+  const roomInTick = (): number => {
+    let average = 0;
+    for (const { intervalMs } of entries.values()) average += (tickMs ?? 0) / intervalMs;
+    return 2 * Math.max(CHECKS_PER_TICK, average);
+  };
+
   /** A timer may fire a fraction of a millisecond before `armedMs`. */
   const launchDue = (armedMs: number): void => {
     timer = undefined;
     const nowMs = Math.max(armedMs, clock.monotonic());
     let next: Entry | undefined;
+    let room = roomInTick();
     for (const entry of entries.values()) {
       if (running.has(entry)) continue;
+      if (entry.dueMs <= nowMs && entry.waiters.length === 0 && --room < 0)
+        entry.dueMs = nowMs + (tickMs ?? 0);
       if (entry.dueMs <= nowMs) launch(entry);
       else if (entry.dueMs < (next?.dueMs ?? Infinity)) next = entry;
     }

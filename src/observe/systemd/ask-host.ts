@@ -92,7 +92,8 @@ export const hostCollector = defineCollector({
   dueAt: ['reload'],
   // The system state changes when the first unit fails and when the last one is fixed. This answer names those units.
   isDue: (now, before) => now.systemState !== before?.systemState,
-  isRoutine: true,
+  // A hanging mount has already taken several timeouts to find.
+  isRoutine: (answer) => answer.kind === 'host' && !answer.host.hangingPaths,
   limits: { timeoutMs: TIMEOUT_MS, isShared: true },
   newState: (): State => ({ isBusybox: false, hanging: new Map(), survey: NOTHING_HANGS, isAllWell: false }),
   read: async (run, state) => {

@@ -128,7 +128,7 @@ export type Collector<Name extends string = string, State = unknown, Answer = un
   /** The collector that reports a part of what this one reads. It runs before this one's first answer counts. */
   readonly feeds?: string;
   /** The answer differs every time, so it need not be drawn before the next tick of the clock. */
-  readonly isRoutine?: true;
+  isRoutine?(answer: Collected): boolean;
   /** If the collector gets no answer, a ping on the bus no longer proves that the node can run commands. */
   readonly isSignOfLife?: true;
   /** The collector runs only if the program names it: only the console needs it, or it may call sudo, which logs calls. */

@@ -9,7 +9,7 @@ import { BusClient, BusRefusal } from './bus-client.ts';
 import { DbusError } from './dbus/message.ts';
 import { createFeed, type Feed, type FeedOptions, type FeedSession, type FeedTrouble } from './feed.ts';
 import type { SignalFeed } from './signal-feed.ts';
-import { isReloaded, UnitSignals } from './unit-signals.ts';
+import { isFailure, isReloaded, UnitSignals } from './unit-signals.ts';
 
 /** systemd sends the properties of a unit in two signals in a row; this delay combines them. */
 const COLLECT_MS = 10;
@@ -131,6 +131,7 @@ const readBus = ({ command, live, fail }: FeedSession, options: BusOptions): (()
     onSignal: (message) => {
       signalledMs = clock.monotonic();
       if (isReloaded(message)) options.onReloaded(node);
+      if (isFailure(message)) requestSnapshot();
       if (!signals.take(message)) return;
       drainTimer ??= setTimeout(drain, Math.max(COLLECT_MS, drainedMs + REPORT_MS - clock.monotonic()));
       requestSnapshot();

@@ -106,9 +106,12 @@ export const titlesCollector = defineCollector({
   everyMs: ALERT_MS,
   maySlowDown: ({ matchedSince }) => matchedSince.size === 0,
   isDue: (_, before) => before === undefined,
+  // What an action may lose depends on who is the primary now.
+  dueAt: ['plan', 'send'],
+  maxWaitMs: 5000,
   keepsState: true,
   newState: (): State => ({ matchedSince: new Map(), readings: [], invocations: '', dueMs: 0 }),
-  read: async ({ shell, clock, cluster, node, topology, snapshot }, state) => {
+  read: async ({ shell, clock, cluster, node, topology, snapshot, plans }, state) => {
     const watched = (snapshot?.units ?? []).filter(isUp).flatMap((unit) => {
       const rules = serviceByUnit(topology, unit.unit)?.titles;
       return rules ? { unit, rules } : [];
@@ -116,7 +119,7 @@ export const titlesCollector = defineCollector({
     if (watched.length === 0) return snapshot && topology.services.length > 0 ? [] : undefined;
     const invocations = watched.map(({ unit }) => unit.invocation).join();
     const isNewRun = invocations !== state.invocations;
-    if (!isNewRun && clock.monotonic() < state.dueMs) return state.readings;
+    if (!isNewRun && !plans?.length && clock.monotonic() < state.dueMs) return state.readings;
     const isFirst = !cluster?.facts.titles.get(node.name)?.length;
     const endMs = clock.monotonic() + LASTING_MS + ALERT_MS;
     for (;;) {

@@ -29,6 +29,15 @@ export const propertyText = (name: string, value: unknown): string | undefined =
 export const runState = ({ unit, active, sub, invocation }: UnitFacts): string =>
   `${unit} ${active} ${sub} ${invocation}`;
 
+/** True if the signal says that a unit has failed, whether it is watched or not. Throws a DbusError as `take` does. */
+export const isFailure = (message: Message): boolean => {
+  const [, changed] = message.member === 'PropertiesChanged' ? message.body() : [];
+  return (
+    Array.isArray(changed) &&
+    changed.some((entry) => entry?.[0] === 'ActiveState' && entry[1]?.[1]?.[0] === 'failed')
+  );
+};
+
 /** Whether the message is `Reloading(false)`, which means that a daemon-reload has finished. */
 export const isReloaded = (message: Message): boolean =>
   message.interface === MANAGER && message.member === 'Reloading' && message.body()[0] === false;

@@ -111,17 +111,21 @@ describe('a configuration for found services', () => {
     const paths = ['/metrics', '/health', '/members'];
     const fields = (path: string) =>
       path === '/members' ? ", fields: [{ name: '$[*]', role: cluster-size }]" : '';
-    const checksOf = (wanted: readonly string[]) => {
+    const checksOf = (wanted: readonly string[], ...more: readonly string[]) => {
       const checks = wanted.map(
         (path) => `{ id: ${path.slice(1)}, kind: http, port: 2379, path: ${path}${fields(path)} }`,
       );
       write('plasmatop.yaml', 'topology: t.yaml\nnodes: [a]');
-      write('t.yaml', `name: t\nservices: [{ name: s, unit: s.service, checks: [${checks.join()}] }]`);
+      write(
+        't.yaml',
+        `name: t\nservices: [{ name: s, unit: s.service, checks: [${[...checks, ...more].join()}] }]`,
+      );
       return load({}).topology.services[0]?.checks.map(({ isSecondary }) => isSecondary === true);
     };
     expect(checksOf(paths)).toEqual([true, false, true]);
     // The only check of a service is its main check.
     expect(checksOf(['/metrics'])).toEqual([false]);
+    expect(checksOf(['/metrics'], '{ id: port, kind: tcp, port: 2380 }')).toEqual([false, false]);
   });
 
   it('keeps the settings of each node when it is written anew', () => {

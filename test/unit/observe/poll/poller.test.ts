@@ -59,6 +59,23 @@ describe('the poller', () => {
     expect(first.slice(1).map((ms, at) => ms - (first[at] ?? 0))).toEqual([1000, 1000, 1000, 1000]);
   });
 
+  it('spreads many tasks over the ticks again after they have all run at once', async () => {
+    let starts: number[] = [];
+    const tasks = Array.from(
+      { length: 400 },
+      (_, at) => counted(`${at}`, () => starts.push(systemClock.monotonic()) > 0).task,
+    );
+    const poller = poll(tasks, { tickMs: 125 });
+    poller.start();
+    await vi.advanceTimersByTimeAsync(5000);
+    for (const { id } of tasks) void poller.pollNow([id]);
+    await vi.advanceTimersByTimeAsync(3000);
+    starts = [];
+    await vi.advanceTimersByTimeAsync(1000);
+    expect(starts).toHaveLength(400);
+    expect(Math.max(...[...Map.groupBy(starts, (ms) => ms).values()].map(({ length }) => length))).toBe(100);
+  });
+
   it('reports how late the tasks are that succeeded before', async () => {
     let isLate = false;
     const looks = {

@@ -121,3 +121,15 @@ test('finds the lock waits of a PostgreSQL under Patroni by the same rules', () 
   expect(lockRules('patroni')).toEqual(lockRules('postgresql'));
   expect(lockRules('patroni')).toHaveLength(3);
 });
+
+test('the roles are read anew for an action', async () => {
+  const { node, during, read } = watch();
+  await during(4, listing('healthy'));
+  const before = node.commands;
+  const units = topology.services.map((service) => unit(service.unit, { invocation: node.invocation }));
+  const run = { snapshot: { atMs: node.nowMs, units }, cluster: AFTER_FIRST_READING };
+  await read(run);
+  expect(node.commands).toBe(before);
+  await read({ ...run, plans: [{} as never] });
+  expect(node.commands).toBe(before + 1);
+});

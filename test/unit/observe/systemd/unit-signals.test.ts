@@ -7,7 +7,7 @@ import {
   MESSAGE_TYPE,
   type Message,
 } from '../../../../src/observe/systemd/dbus/message.ts';
-import { isReloaded, UnitSignals } from '../../../../src/observe/systemd/unit-signals.ts';
+import { isFailure, isReloaded, UnitSignals } from '../../../../src/observe/systemd/unit-signals.ts';
 import { cases, deepTest } from '../../../helpers/cases.ts';
 import { type RecordingName, recordedMessages } from './bus-recording.ts';
 
@@ -187,6 +187,14 @@ describe('unit signals', () => {
     expect(signals.take(job('JobRemoved', 3, 'ssh.service', 'done'))).toBe(false);
     expect(signals.take(properties(CHAINFIRE, [['ActiveState', ['s', 'failed']]]))).toBe(true);
     expect(signals.drain(5, () => undefined)).toEqual({ observations: [], moved: new Set() });
+  });
+
+  it('tell the failure of a unit that is not watched', () => {
+    const withState = (state: string) =>
+      properties('/org/freedesktop/systemd1/unit/backup_2eservice', [['ActiveState', ['s', state]]]);
+    expect(
+      [withState('failed'), withState('inactive'), job('JobNew', 3, 'a.service')].map(isFailure),
+    ).toEqual([true, false, false]);
   });
 
   it('name the units whose state changed, and not those that only have a job', () => {
