@@ -201,11 +201,9 @@ const checkTasks = (options: PollTaskOptions, onAnswer: (node: NodeName) => void
         const gistBefore = gistOf(lastVerdict);
         const isRoutine = count(result);
         observe({ kind: 'probe', check: target.id, result }, isRoutine && !isAwaited?.());
+        if (!isInTime(result)) calm?.wake(target.node);
         // The other members are woken, too, so that an old leader is not seen beside the new one.
-        if (
-          !isRoutine &&
-          (!result.ok || !isInTime(result) || !isDeepStrictEqual(gistBefore, gistOf(lastVerdict)))
-        )
+        if (!isRoutine && (!result.ok || !isDeepStrictEqual(gistBefore, gistOf(lastVerdict))))
           for (const { node, service } of targets) if (service === target.service) calm?.wake(node);
         if (result.ok || !isUnreachable(result.failure.kind)) onAnswer(target.node);
         if (result.ok || result.failure.kind !== 'unasked') {

@@ -77,10 +77,12 @@ it('wakes a node on which a unit fails that is not watched', async () => {
   expect((await processQuestions(simulation, 8000)).node02).toBeGreaterThan(1);
 });
 
-it('wakes a node whose check answers slowly', async () => {
+it('wakes a node whose check answers slowly once, and leaves the others calm', async () => {
   const simulation = await openCalm();
   simulation.world.inject({ kind: 'slow', node: 'node02', service: 'iam', delayMs: 1200 });
-  await simulation.clock.advance(3500);
+  await simulation.clock.advance(2000);
   simulation.world.clearFaults();
-  expect((await processQuestions(simulation, 20_000)).node02).toBeGreaterThan(3);
+  const { node01, node02 } = await processQuestions(simulation, 28_000);
+  expect(node02).toBeGreaterThan(4);
+  expect(node01).toBe(2);
 });
