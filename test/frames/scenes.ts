@@ -2,6 +2,7 @@
  * Tests scenes of the screen in a terminal emulator. Every scene must fit at every size, must contain its own texts, and
  * must differ from the other scenes. A few are also compared with a file in __snapshots__.
  */
+import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { ThemeOptions } from '../../src/hooks/screen/theme.ts';
 import { isQuick } from '../helpers/cases.ts';
@@ -22,6 +23,7 @@ export type Scene = {
   readonly theme?: ThemeOptions;
 };
 
+const SNAPSHOTS = join(import.meta.dirname, '__snapshots__');
 const STANDARD: Size = [80, 24];
 /** Large frames take most of the time, so only `npm run test:deep` draws every scene in them. */
 const SIZES: readonly Size[] = isQuick
@@ -55,7 +57,8 @@ export const testScenes = <S extends Scene>(
     // Two equal frames mean that the keys of one scene no longer do anything.
     expect(namesByFrame.get(frame), 'another scene has the same frame').toBeUndefined();
     namesByFrame.set(frame, scene.name);
-    if (scene.hasSnapshot) await expect(`${frame}\n`).toMatchFileSnapshot(`__snapshots__/${scene.name}.txt`);
+    if (scene.hasSnapshot)
+      await expect(`${frame}\n`).toMatchFileSnapshot(join(SNAPSHOTS, `${scene.name}.txt`));
   });
 
   const others = scenes.flatMap((scene) =>

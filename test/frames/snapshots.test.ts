@@ -18,7 +18,8 @@ it('no two snapshots are equal', () => {
 });
 
 it('each snapshot belongs to a scene that asks for one', () => {
-  const sources = [...read(import.meta.dirname, '.test.tsx').values()].join('');
+  const folders = [import.meta.dirname, join(import.meta.dirname, '../sim/boot')];
+  const sources = folders.flatMap((folder) => [...read(folder, '.test.tsx').values()]).join('');
   expect([...snapshots.keys()].filter((name) => !sources.includes(`name: '${name}'`))).toEqual([]);
   expect(sources.match(/hasSnapshot: true/gu)).toHaveLength(snapshots.size);
 });

@@ -1,7 +1,7 @@
 /** Each scenario reaches the state that its description promises. */
 import { describe, expect, test } from 'vitest';
-import { scenarios } from '../../../../src/demo/sim/scenarios.ts';
-import { bodyOf, nodeNames, stateOf, topology, worldOf } from '../worlds.ts';
+import { scenarios } from '../../../src/demo/sim/scenarios.ts';
+import { bodyOf, nodeNames, stateOf, topology, worldOf } from '../../unit/demo/worlds.ts';
 
 const documented = (service: string): Record<string, unknown> => {
   const spec = topology.services

@@ -1,11 +1,11 @@
 /** A fault that comes again and again is one cause, and the cluster is not green in between. */
 import { describe, expect, test } from 'vitest';
-import { NO_ALERTS, nextAlert } from '../../../../src/commands/console/alerts.ts';
-import { diffEvents } from '../../../../src/history/events.ts';
-import type { Cluster } from '../../../../src/model/cluster.ts';
-import type { LogLine } from '../../../../src/model/observation.ts';
-import { KILLED, pattern } from '../../../helpers/screen-text.ts';
-import { startIncident } from '../situations/incident.ts';
+import { NO_ALERTS, nextAlert } from '../../../src/commands/console/alerts.ts';
+import { diffEvents } from '../../../src/history/events.ts';
+import type { Cluster } from '../../../src/model/cluster.ts';
+import type { LogLine } from '../../../src/model/observation.ts';
+import { KILLED, pattern } from '../../helpers/screen-text.ts';
+import { startIncident } from '../../unit/diagnose/situations/incident.ts';
 import {
   type Answers,
   fail,
@@ -18,7 +18,7 @@ import {
   silentOn,
   unit,
   worldOf,
-} from '../world.ts';
+} from '../../unit/diagnose/world.ts';
 
 const ID = 'fiberlb@node02';
 const refused = silentOn(ID);

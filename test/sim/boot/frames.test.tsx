@@ -1,15 +1,15 @@
 /** Scenes of the first-boot view of a simulated cluster. */
 
-import { factsIn } from '../../src/act/outcome/unit-status.ts';
-import type { Observation, UnitFacts } from '../../src/model/observation.ts';
-import type { AppState } from '../../src/state/state.ts';
-import { type AppStore, createStoreFrom } from '../../src/state/store.ts';
-import { watchBoot } from '../helpers/boot-cluster.ts';
-import { openScreen } from '../helpers/frame.tsx';
-import { palette } from '../helpers/keys.ts';
-import { withPlanner } from '../helpers/planner.ts';
-import { sampleStore } from '../helpers/sample-cluster.ts';
-import { ASCII, type Scene, testScenes } from './scenes.ts';
+import { factsIn } from '../../../src/act/outcome/unit-status.ts';
+import type { Observation, UnitFacts } from '../../../src/model/observation.ts';
+import type { AppState } from '../../../src/state/state.ts';
+import { type AppStore, createStoreFrom } from '../../../src/state/store.ts';
+import { ASCII, type Scene, testScenes } from '../../frames/scenes.ts';
+import { watchBoot } from '../../helpers/boot-cluster.ts';
+import { openScreen } from '../../helpers/frame.tsx';
+import { palette } from '../../helpers/keys.ts';
+import { withPlanner } from '../../helpers/planner.ts';
+import { sampleStore } from '../../helpers/sample-cluster.ts';
 
 const ENTER = '\r';
 

@@ -1,14 +1,14 @@
 /** Properties of the boot progress that hold for every boot and for random facts. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { BootProgress } from '../../../../src/diagnose/first-boot/model.ts';
-import { bootProgress } from '../../../../src/diagnose/first-boot/progress.ts';
-import type { Observation, UnitFacts } from '../../../../src/model/observation.ts';
-import { watchedUnits } from '../../../../src/model/topology/graph.ts';
-import type { UnitName } from '../../../../src/model/topology.ts';
-import { cases } from '../../../helpers/cases.ts';
-import { histories, reported } from '../arbitrary.ts';
-import { judged, START, seen, unit, type World, worldOf } from '../world.ts';
+import type { BootProgress } from '../../../src/diagnose/first-boot/model.ts';
+import { bootProgress } from '../../../src/diagnose/first-boot/progress.ts';
+import type { Observation, UnitFacts } from '../../../src/model/observation.ts';
+import { watchedUnits } from '../../../src/model/topology/graph.ts';
+import type { UnitName } from '../../../src/model/topology.ts';
+import { cases } from '../../helpers/cases.ts';
+import { histories, reported } from '../../unit/diagnose/arbitrary.ts';
+import { judged, START, seen, unit, type World, worldOf } from '../../unit/diagnose/world.ts';
 
 const expectSound = (progress: BootProgress): void => {
   expect(progress.done).toBeGreaterThanOrEqual(0);
