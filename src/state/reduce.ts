@@ -10,7 +10,7 @@ import { targetName } from '../model/actions/action-name.ts';
 import { singlePlanOf, withAction, withRollout } from '../model/actions/rollouts.ts';
 import { pick } from '../model/pick.ts';
 import { share } from '../model/share.ts';
-import { expectedTargets } from '../model/topology/graph.ts';
+import { expectedTargets, serviceByName } from '../model/topology/graph.ts';
 import { followBoot, keepView } from './auto-boot.ts';
 import { afterQuiet, replanned, whyOf } from './dialog.ts';
 import type { AppEvent, EventOf } from './events.ts';
@@ -60,7 +60,12 @@ const configured = (
   if (topology === state.topology && inventory === state.inventory) return evaluate(next);
   const nodes = { before: state.inventory.nodes, now: inventory.nodes };
   const facts = carriedFacts(state.facts, expectedTargets(topology, inventory), nodes);
-  const judged = evaluate({ ...next, topology, inventory, facts });
+  // "No errors" says nothing about a service that was found later, so "healthy" waits for the next reading of the logs.
+  const hasNewService = topology.services.some(({ name }) => !serviceByName(state.topology, name));
+  const logErrors = new Map(
+    [...facts.logErrors].filter(([, { errors }]) => !hasNewService || errors.length > 0),
+  );
+  const judged = evaluate({ ...next, topology, inventory, facts: { ...facts, logErrors } });
   const marks = [...state.ui.marks].filter((id) => judged.cluster.instances.has(id));
   // The paused view may show nodes and services that the new configuration does not have.
   return { ...judged, held: undefined, ui: { ...judged.ui, marks: new Set(marks) } };

@@ -89,8 +89,8 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
    * without, once its server has used X25519. After any handshake that does not finish, it stays with the default.
    */
   const curves = new Map<CheckId, keyof typeof byCurves>();
-  /** The users' entry points are excluded, because they must be asked as a browser would ask. */
-  const sendsNoSecret = ({ service, spec }: CheckTarget): boolean =>
+  /** A check that sends a secret keeps the stronger key exchange, and an entry point is asked as a browser would ask. */
+  const mayUseX25519 = ({ service, spec }: CheckTarget): boolean =>
     service !== DOOR &&
     !credentials?.has(service) &&
     !tls.cert &&
@@ -176,7 +176,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
         connection.laps.tlsMs = lap();
         peer ??= socket.getPeerCertificate();
         connection.certificate = readCertificate(peer);
-        if (curve !== 'auto' && sendsNoSecret(target) && takesX25519(socket)) curves.set(target.id, 'X25519');
+        if (curve !== 'auto' && mayUseX25519(target) && takesX25519(socket)) curves.set(target.id, 'X25519');
         connection.stage = 'answer';
         const error = insecure ? undefined : certificateError(socket, peer, target, clock.now());
         // The server gets time to finish the handshake, because it would log a broken one as an error.

@@ -132,7 +132,7 @@ export const createNodeCollector = (
       // `defineCollector` has checked that the answer has the type that belongs to the name.
       return (answer && isNodeAnswer ? { kind: name, node: node.name, answer } : answer) as Collected;
     };
-    return { ...collector, ask, maySlowDown: () => collector.maySlowDown?.(state) === true };
+    return { ...collector, ask, maySlowDown: () => collector.maySlowDown?.(state, cluster()) === true };
   };
 
   return {

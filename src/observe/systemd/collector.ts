@@ -113,7 +113,7 @@ export type Collector<Name extends string = string, State = unknown, Answer = un
   /** The polling interval of the console, ms. */
   readonly everyMs?: number;
   /** While this holds and the node is calm, the collector runs only every `CALM_INTERVAL_MS`. */
-  maySlowDown?(state: State): boolean;
+  maySlowDown?(state: State, cluster: Cluster | undefined): boolean;
   /** Makes that interval `RARE_INTERVAL_MS`. */
   readonly changesRarely?: boolean;
   readonly dueAt?: readonly Trigger[];

@@ -58,7 +58,9 @@ export const queuesCollector = defineCollector({
   name: 'queues',
   sees: { subject: 'accept queues', hides: 'faults' },
   everyMs: 5000,
-  maySlowDown: (since) => since.size === 0,
+  // A request that hangs is not logged, so where real requests arrive, a queue is the first sign of a stall.
+  maySlowDown: (since, cluster) =>
+    since.size === 0 && ![...(cluster?.facts.traffic.values() ?? [])].flat().some((one) => one.perSecond > 0),
   limits: { isShared: true },
   keepsState: true,
   /** By socket: since when its queue has never been seen empty. */

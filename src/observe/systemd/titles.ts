@@ -104,7 +104,8 @@ export const titlesCollector = defineCollector({
   sees: { subject: 'roles and lock waits', hides: 'faults' },
   // Most runs send no command.
   everyMs: ALERT_MS,
-  maySlowDown: ({ matchedSince }) => matchedSince.size === 0,
+  // A match counts only after `LASTING_MS`, so a slower first sighting would leave a lock wait green for too long.
+  maySlowDown: ({ readings }) => readings.length === 0,
   isDue: (_, before) => before === undefined,
   // What an action may lose depends on who is the primary now.
   dueAt: ['plan', 'send'],

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import type { Observation } from '../../../src/model/observation.ts';
 import { selectedRow } from '../../../src/state/rows.ts';
 import type { AppState } from '../../../src/state/state.ts';
 import type { AppStore } from '../../../src/state/store.ts';
@@ -6,7 +7,7 @@ import { sampleInventory, sampleStore } from '../../helpers/sample-cluster.ts';
 
 const configure = (
   store: AppStore,
-  change: Partial<Pick<AppState, 'inventory' | 'mode' | 'options'>>,
+  change: Partial<Pick<AppState, 'topology' | 'inventory' | 'mode' | 'options'>>,
 ): void => {
   const { topology, inventory, options, mode } = store.getState();
   store.dispatch({ kind: 'configured', ...{ topology, inventory, options, mode }, ...change });
@@ -55,6 +56,40 @@ describe('a new configuration', () => {
       ids.filter((id) => id.includes('@node02')).map(() => 0),
     );
     expect(Math.min(...ids.filter((id) => id.includes('@node01')).map(history))).toBeGreaterThan(0);
+  });
+
+  it('does not say healthy before the log of a newly found service has been read', () => {
+    const store = sampleStore('healthy');
+    const { topology, inventory, nowMs } = store.getState();
+    const observe = (observations: (node: string) => Observation[]) =>
+      store.dispatch({
+        kind: 'observed',
+        nowMs,
+        observations: inventory.nodes.flatMap(({ name }) => observations(name)),
+      });
+    const readLogs = () => observe((node) => [{ kind: 'logErrors', node, answer: { errors: [] } }]);
+    const verdict = () => store.getState().cluster.headline.verdict;
+    observe((node) => [
+      { kind: 'feed', node, feed: 'journal', state: { state: 'live', sinceMs: nowMs } },
+      { kind: 'traffic', node, answer: [] },
+    ]);
+    readLogs();
+    expect(verdict()).toBe('ok');
+    const [first, ...others] = topology.services.toReversed();
+    configure(store, { topology: { ...topology, services: others.toReversed() } });
+    expect(verdict()).toBe('ok');
+    const { facts } = sampleStore('healthy').getState();
+    configure(store, { topology });
+    observe((node) =>
+      [...facts.checks].flatMap(([check, { target, last }]) =>
+        last && target.node === node && target.service === first?.name
+          ? { kind: 'probe', check, result: last }
+          : [],
+      ),
+    );
+    expect(store.getState().cluster.headline.sentence).toBe('Checking 3 nodes …');
+    readLogs();
+    expect(verdict()).toBe('ok');
   });
 
   it('keeps the cursor on its row, and ends a pause that shows the old nodes', () => {

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { parseQueues, parseWaits } from '../../../../src/observe/systemd/queues.ts';
+import { parseQueues, parseWaits, queuesCollector } from '../../../../src/observe/systemd/queues.ts';
 
 /** Two PHP workers wait for a provider over TLS 1.3, while they hold idle connections to PgBouncer and Redis. */
 const OUTGOING = readFileSync(new URL('../../../fixtures/traffic/ss-outgoing.out', import.meta.url), 'utf8');
@@ -26,4 +26,12 @@ it('finds the queues of watched units on ports and on Unix sockets', () => {
     { unit: 'api.service', socket: '8000', length: 4 },
     { unit: 'php8.2-fpm.service', socket: '/run/php/php8.2-fpm.sock', length: 21 },
   ]);
+});
+
+it('keeps its full speed on a calm node while any node of the cluster serves real requests', () => {
+  const maySlowDownAt = (perSecond: number) =>
+    queuesCollector.maySlowDown?.(new Map(), {
+      facts: { traffic: new Map([['node02', [{ perSecond }]]]) },
+    } as never);
+  expect([0, 0.2].map(maySlowDownAt)).toEqual([true, false]);
 });

@@ -49,6 +49,13 @@ test('a healthy pair has roles, and is read every ten seconds', async () => {
   expect(node.commands).toBe(7);
 });
 
+test('a calm node is asked less often only if it runs no such software', () => {
+  const state = titlesCollector.newState?.();
+  const maySlowDown = (readings: unknown[]) =>
+    titlesCollector.maySlowDown?.({ ...state, readings } as never, undefined);
+  expect([[], [{ unit: 'postgresql@17-main.service' }]].map(maySlowDown)).toEqual([true, false]);
+});
+
 test('a node without such software is not asked', async () => {
   const { node, read } = watch();
   expect(await read({ snapshot: { atMs: 0, units: [unit('nginx')] } })).toEqual([]);
