@@ -1,5 +1,5 @@
 /** Tests that a refused dialog updates when its action becomes possible. Earlier keys do not confirm it. */
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { planRequest } from '../../../src/act/rollout/fix.ts';
 import { reconsider } from '../../../src/app/reconsider.ts';
 import type { LinkState } from '../../../src/model/observation.ts';
@@ -68,4 +68,25 @@ it('asks for the name once the settings of the unit turn out to be a hazard', as
   const observations = [{ kind: 'unitSettings', node: target.node, answer } as const];
   store.dispatch({ kind: 'observed', observations, nowMs: store.getState().nowMs });
   await waitFor(() => expect(askedPlan(store).risk).toEqual({ kind: 'hazard' }));
+});
+
+it('plans again when a standby turns out to be the primary while the confirmation is open', async () => {
+  const store = sampleStore('healthy');
+  withPlanner(store);
+  for (const key of ['l', 'l', 'r']) press(store, [key]);
+  const state = store.getState();
+  const withRole = (fixedRole: 'primary' | 'standby') => {
+    const instances = new Map([...state.cluster.instances].map(([id, one]) => [id, { ...one, fixedRole }]));
+    return { ...state, cluster: { ...state.cluster, instances } };
+  };
+  const plan = vi.fn((request) => planRequest({ ...request, cluster: state.cluster, sudo: true }));
+  const subscribe = vi.spyOn(store, 'subscribe');
+  onTestFinished(reconsider(store, plan));
+  const [listener] = subscribe.mock.lastCall ?? [];
+  const plansAfter = async (role: 'primary' | 'standby') => {
+    listener?.(withRole(role), withRole('standby'));
+    await new Promise(setImmediate);
+    return plan.mock.calls.length;
+  };
+  expect([await plansAfter('standby'), await plansAfter('primary')]).toEqual([0, 1]);
 });
