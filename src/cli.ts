@@ -20,16 +20,16 @@ process.on('uncaughtException', (error) => onCrash(error));
 
 /** Aborted to end the running command. The first reason sets the exit code. */
 const stop = new AbortController();
-let stoppedWith: number | undefined;
+let stopCode: number | undefined;
 const end = (code: number): void => {
-  stoppedWith ??= code;
+  stopCode ??= code;
   stop.abort();
 };
 
 const SIGINT = 2;
 const SIGPIPE = 13;
-/** The exit code when the reader of our output goes away. */
-let readerGone = 0;
+/** The exit code to use when the reader of stdout closes the pipe. */
+let brokenPipeCode = 0;
 
 let onInterrupt: (() => void) | undefined;
 const interrupted = (): void => {
@@ -42,7 +42,7 @@ const environment = { env, cwd: process.cwd(), home: homedir(), stdout, stderr }
 
 const begin: ProcessAccess['begin'] = (command) => {
   // The caller has not read the result: what follows `wait | head` must not take exit code 0 for success.
-  if (command.answersByExitCode) readerGone = 128 + SIGPIPE;
+  if (command.answersByExitCode) brokenPipeCode = 128 + SIGPIPE;
   process.on('SIGINT', interrupted);
   for (const [signal, number] of [
     ['SIGTERM', 15],
@@ -68,19 +68,19 @@ const begin: ProcessAccess['begin'] = (command) => {
   };
 };
 
-/** Time for an orderly end: closing connections and removing directories. */
+/** The time allowed for a clean shutdown, which closes connections and removes directories. */
 const ORDERLY_MS = 2000;
-// A reader or terminal that is gone (`plasmatop | head -1`) is no error. The command still ends in order: exiting at
-// once would leave connections to every node, and their sockets, behind.
+// A closed pipe or terminal (`plasmatop | head -1`) is not an error. The command still shuts down cleanly, because
+// exiting at once would leave the connections to all nodes and their sockets behind.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  end(error.code === 'EPIPE' || error.code === 'EIO' ? readerGone : 70);
-  setTimeout(() => process.exit(stoppedWith), ORDERLY_MS).unref();
+  end(error.code === 'EPIPE' || error.code === 'EIO' ? brokenPipeCode : 70);
+  setTimeout(() => process.exit(stopCode), ORDERLY_MS).unref();
 });
 // Errors of stderr are ignored: there is nowhere to report them.
 process.stderr.on('error', () => {});
 
-runArgs(process.argv.slice(2), { ...environment, version: PLASMATOP_VERSION, begin }).then((ended) => {
-  const code = stoppedWith ?? ended;
+runArgs(process.argv.slice(2), { ...environment, version: PLASMATOP_VERSION, begin }).then((commandCode) => {
+  const code = stopCode ?? commandCode;
   // Pipes are written asynchronously: exit once all output is written, or after a while if a full pipe is not read.
   process.stdout.write('', () => process.exit(code));
   setTimeout(() => process.exit(code), ORDERLY_MS);

@@ -1,4 +1,4 @@
-/** Reads the processes of the nodes that an open page is about. While no such page is open, no node is asked. */
+/** Reads the processes of the nodes on the open page. While no such page is open, no node is asked. */
 
 import { pause } from '../lib/pause.ts';
 import type { NodeActivity } from '../model/activity.ts';
@@ -34,7 +34,7 @@ export const serveActivities = (app: App): (() => void) => {
       await pause(pauseMs, signal);
     }
   };
-  const readOnly = (nodes: readonly NodeName[]): void => {
+  const setNodes = (nodes: readonly NodeName[]): void => {
     for (const [node, reader] of readers) {
       if (nodes.includes(node)) continue;
       reader.abort();
@@ -48,9 +48,9 @@ export const serveActivities = (app: App): (() => void) => {
       void read(node, reader.signal);
     }
   };
-  const unsubscribe = store.subscribe((state) => readOnly(nodesOfOpenPage(state)));
+  const unsubscribe = store.subscribe((state) => setNodes(nodesOfOpenPage(state)));
   return () => {
     unsubscribe();
-    readOnly([]);
+    setNodes([]);
   };
 };

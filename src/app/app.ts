@@ -57,37 +57,32 @@ export type AppOptions = {
   readonly onMoment?: (observations: readonly Observation[], before: AppState, after: AppState) => void;
 };
 
-/** The members that the app forwards to its present session. */
-type Acting = Pick<ClusterSession, 'plan' | 'runner' | 'rollouts' | 'shells' | 'askAbout'>;
-
-export type App = Acting & {
+export type App = Pick<
+  ClusterSession,
+  'plan' | 'runner' | 'rollouts' | 'shells' | 'askAbout' | 'signalFeed' | 'collect'
+> & {
   readonly store: AppStore;
   /** Undefined when ssh is off in the configuration. */
   readonly links: Links | undefined;
-  /** Which way the checks of each node go, where the configuration does not say it. */
+  /** The detected route (direct or through ssh) of each node's checks, where the configuration sets none. */
   readonly knownRoutes: KnownRoutes;
-  /** The feed of a node's signals, while they come. */
-  readonly signalFeed: ClusterSession['signalFeed'];
-  /** Runs the collectors of a trigger on one node, for a view. */
-  readonly collect: ClusterSession['collect'];
   readonly start: () => void;
-  /** The configuration in use. */
   readonly config: () => Config;
   /**
    * Handles a changed configuration file. An invalid one is reported and changes nothing. A valid one is applied at
-   * once or, while an action runs or a confirmation is open, after that has ended. Restrictions on actions apply at once in
-   * any case. `says`: the notice when it is applied.
+   * once or, while an action runs or a confirmation is open, after that has ended. Restrictions on actions apply at
+   * once in any case. `appliedNotice` is shown when the configuration is applied.
    */
-  readonly reload: (loaded: LoadedConfig, says?: string) => Reloaded;
-  /** Watches a unit that the configuration does not name, also after later changes of it. Waits as `reload` does. */
+  readonly reload: (loaded: LoadedConfig, appliedNotice?: string) => Reloaded;
+  /** Watches a unit that the configuration does not name, also after later reloads. Deferred like `reload`. */
   readonly watchUnit: (unit: MoreUnit) => Reloaded;
   /** Calls back each time that a new configuration is applied; returns a function that removes the listener. */
   readonly onConfigured: (listener: (config: Config) => void) => () => void;
   /** Starts to show the actions of other consoles whose end is missing in the audit. */
   readonly watchUnresolved: () => void;
   /**
-   * Ends polling and closes every connection, within about a second. Commands on the nodes go on under systemd.
-   * Resolves with the actions whose end was not seen.
+   * Ends polling and closes every connection, within about a second. Commands on the nodes continue under systemd.
+   * Resolves with the actions whose outcome is unknown.
    */
   readonly stop: () => Promise<readonly Action[]>;
 };
@@ -103,7 +98,7 @@ export const createApp = (options: AppOptions): App => {
   let notice = CHANGED;
   const moreUnits: MoreUnit[] = [];
   /** The problems of the files as they are now, if they are invalid. */
-  let bad: ConfigStatus | undefined;
+  let invalidStatus: ConfigStatus | undefined;
   const listeners = new Set<(config: Config) => void>();
   const gate: Policy = {
     get readOnly() {
@@ -128,7 +123,7 @@ export const createApp = (options: AppOptions): App => {
     const before = store.getState();
     const observations = dispatchObserved(store, all, { nowMs: clock.now(), load: load?.() });
     onMoment?.(observations, before, store.getState());
-    // Only once: a starved process pauses again and again, and more polls would starve it more.
+    // All nodes are polled only at the first pause: a starved process pauses repeatedly, and polls would add load.
     const isPaused = ({ options }: AppState): boolean => options.lag?.pausedMs !== undefined;
     if (isPaused(store.getState()) && !isPaused(before)) session.pollAll();
     return observations;
@@ -166,9 +161,9 @@ export const createApp = (options: AppOptions): App => {
   };
   const knownRoutes: KnownRoutes = new WeakMap();
   const collectorMemories: CollectorMemories = new WeakMap();
-  const lasting = { knownRoutes, collectorMemories, seen };
+  const caches = { knownRoutes, collectorMemories, seen };
   const newSession = (): ClusterSession =>
-    createSession({ config, gate, store, inbox, links, network, ...lasting, clock, random, password });
+    createSession({ config, gate, store, inbox, links, network, ...caches, clock, random, password });
   let session = newSession();
   const unitsOn = (node: string) =>
     (store.getState().facts.units.get(node)?.units ?? []).map(({ unit }) => unit);
@@ -185,11 +180,11 @@ export const createApp = (options: AppOptions): App => {
   let stopTicking: CancelTimer | undefined;
   let watchesUnresolved = false;
   /** Parts of earlier configurations that are still shutting down. */
-  const leaving = new Set<Promise<unknown>>();
-  const leave = (ending: Promise<unknown> | undefined): void => {
+  const shutdowns = new Set<Promise<unknown>>();
+  const trackShutdown = (ending: Promise<unknown> | undefined): void => {
     if (ending === undefined) return;
-    const left: Promise<unknown> = ending.finally(() => leaving.delete(left));
-    leaving.add(left);
+    const tracked: Promise<unknown> = ending.finally(() => shutdowns.delete(tracked));
+    shutdowns.add(tracked);
   };
 
   /** Keeps the connections of unchanged nodes: some were opened with a password that would have to be typed again. */
@@ -198,7 +193,7 @@ export const createApp = (options: AppOptions): App => {
       links.update(linkNodes(config.inventory));
       return;
     }
-    leave(links?.close());
+    trackShutdown(links?.close());
     links = openLinks(config);
   };
 
@@ -216,7 +211,7 @@ export const createApp = (options: AppOptions): App => {
     config = isSamePlaces ? { ...next, topology: before.topology, inventory: before.inventory } : next;
     const isSameSession = isDeepStrictEqual(sessionPartOf(before), sessionPartOf(config));
     if (!isSameSession) {
-      leave(session.stop());
+      trackShutdown(session.stop());
       reconnect(before);
       // Delivers what the previous session observed before the facts change to the new configuration.
       inbox.flush();
@@ -230,7 +225,7 @@ export const createApp = (options: AppOptions): App => {
       if (watchesUnresolved) session.watchUnresolved();
       logs.rebind();
     }
-    setConfigStatus(bad);
+    setConfigStatus(invalidStatus);
     store.dispatch({ kind: 'notice', text: notice, tone: 'info' });
     for (const listener of listeners) listener(config);
   };
@@ -246,7 +241,7 @@ export const createApp = (options: AppOptions): App => {
       apply(pending);
       return 'holds';
     }
-    setConfigStatus(bad ?? { kind: 'waiting', until });
+    setConfigStatus(invalidStatus ?? { kind: 'waiting', until });
     return 'waits';
   };
   // Deferred, so that the event that removed the obstacle is processed completely first.
@@ -254,16 +249,16 @@ export const createApp = (options: AppOptions): App => {
     if (pending !== undefined) setImmediate(applyPending);
   });
 
-  /** A session that ends answers nothing more, so the next one is asked. */
+  /** A session that is replaced during the call returns no data, so the call is repeated on the new session. */
   const collect: App['collect'] = async (...given) => {
     const asked = session;
     const data = await asked.collect(...given);
     return asked === session ? data : collect(...given);
   };
 
-  const reload = (loaded: LoadedConfig, says = CHANGED): Reloaded => {
-    notice = says;
-    bad = loaded.ok ? undefined : { kind: 'bad', problems: loaded.problems };
+  const reload = (loaded: LoadedConfig, appliedNotice = CHANGED): Reloaded => {
+    notice = appliedNotice;
+    invalidStatus = loaded.ok ? undefined : { kind: 'bad', problems: loaded.problems };
     // An invalid file does not discard a valid configuration that is still waiting, above all not its restrictions.
     if (loaded.ok) {
       const next = moreUnits.reduce(withUnit, loaded.config);
@@ -271,9 +266,9 @@ export const createApp = (options: AppOptions): App => {
     }
     // Restrictions on actions apply from now on, even if the rest has to wait.
     dispatchConfig();
-    if (pending === undefined) setConfigStatus(bad);
-    const became = pending === undefined ? 'unchanged' : applyPending();
-    return bad === undefined ? became : 'bad';
+    if (pending === undefined) setConfigStatus(invalidStatus);
+    const outcome = pending === undefined ? 'unchanged' : applyPending();
+    return invalidStatus === undefined ? outcome : 'bad';
   };
 
   return {
@@ -294,7 +289,7 @@ export const createApp = (options: AppOptions): App => {
       return session.rollouts;
     },
     start: () => {
-      // A recording brings its own moments, and its nodes may not be ours.
+      // A recording supplies its own observations, and its nodes may belong to another cluster.
       if (source === 'past') return;
       inbox.start();
       session.start();
@@ -331,7 +326,7 @@ export const createApp = (options: AppOptions): App => {
       logs.close();
       stopTicking?.();
       unsubscribe();
-      const [unfinished] = await Promise.all([session.stop(links?.close), ...leaving]);
+      const [unfinished] = await Promise.all([session.stop(links?.close), ...shutdowns]);
       return unfinished;
     },
   };
@@ -348,7 +343,7 @@ const modeOf = (config: Config, source: Mode['source'], { readOnly, needsReason 
   ...unrecordedBecause(config),
 });
 
-/** Why the console has no past to show. */
+/** The reason why the console has no recording to show, if it has none. */
 const unrecordedBecause = ({ isFleet, record }: Config): Pick<Mode, 'unrecorded'> => {
   if (isFleet) return { unrecorded: 'only Prometheus has the history of these nodes' };
   return record.enabled ? {} : { unrecorded: 'recording is off: recordHours is 0 in the configuration' };
@@ -356,19 +351,15 @@ const unrecordedBecause = ({ isFleet, record }: Config): Pick<Mode, 'unrecorded'
 
 const placesOf = ({ topology, inventory }: Config) => ({ topology, inventory });
 
-/**
- * The parts of the configuration that need a new session when they change. The display and the policy adapt without
- * one.
- */
+/** The parts of the configuration whose change needs a new session. The display and the policy adapt without one. */
 const sessionPartOf = ({ file, files, notes, ui, commands, notify, record, ...rest }: Config) => rest;
 
-/** Whether the settings for ssh connections are the same. */
 const isSameSsh = (one: Config, other: Config): boolean => {
   const settings = ({ ssh: { sudo, sudoAsks, follow, checkRights, ...rest } }: Config) => rest;
   return isDeepStrictEqual(settings(one), settings(other));
 };
 
-/** Writes failed checks to the debug log, without the detail, which may quote what the service said. */
+/** Writes failed checks to the debug log, without the detail, which may quote the service's response. */
 const noteFailedChecks = (observations: readonly Observation[]): void => {
   for (const one of observations) {
     if (one.kind !== 'probe' || one.result.ok) continue;

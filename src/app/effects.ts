@@ -1,4 +1,4 @@
-/** The table of effects: what happens for each kind that the store emits. A kind without a row does not compile. */
+/** Maps each kind of effect that the store emits to its handler. A kind without a handler does not compile. */
 
 import type { NodeName } from '../model/inventory.ts';
 import type { Links } from '../observe/ssh/control.ts';
@@ -9,7 +9,7 @@ import type { AppStore } from '../state/store.ts';
 import { readPage } from './remote-pages/read.ts';
 import type { ClusterSession } from './session.ts';
 
-/** The effects that only use the operator's terminal. They change no node, so a moment of the past has them, too. */
+/** The effects that only use the operator's terminal. They change no node, so they also work during a replay. */
 export type TerminalEffectKind = 'quit' | 'suspend' | 'copy' | 'page';
 
 /** The effects that only a console can run: it has the terminal and the recording. */
@@ -22,10 +22,10 @@ export type ConsoleEffectKind =
   | 'watch-unit'
   | 'read-journals';
 
-/** The app handles all other effects. Both take part in `read-journals`. */
+/** The app handles all other effects. Both the app and the console handle `read-journals`. */
 type AppEffectKind = Exclude<Effect['kind'], ConsoleEffectKind> | 'read-journals';
 
-/** The parts that are functions are replaced when the configuration changes. */
+/** `session` and `links` are functions because they are replaced when the configuration changes. */
 type EffectParts = {
   readonly store: AppStore;
   readonly logs: ReturnType<typeof createLogSessions>;
@@ -33,7 +33,7 @@ type EffectParts = {
   readonly links: () => Links | undefined;
 };
 
-/** The handlers for the store of the present. The store of a past moment must never get them: some change nodes. */
+/** The handlers for the live store. The store of a replay must never get them, because some change nodes. */
 export const effectHandlers = (parts: EffectParts): EffectHandlers<AppEffectKind> => {
   const { store, logs, session, links } = parts;
   const refuseWithoutSsh = (): void =>

@@ -1,4 +1,4 @@
-/** Serves the events view from the nodes' journals: what happened before the console was opened, and what people did with sudo. */
+/** Supplies the events view from the nodes' journals, with events from before the console's start, and sudo calls. */
 
 import { manualActs } from '../act/audit/recent.ts';
 import { readRecentAudit } from '../act/audit-file/read.ts';
@@ -30,8 +30,8 @@ const nodeOf = ({ subject }: ClusterEvent): NodeName | undefined =>
 export type Journals = ReturnType<typeof createJournals>;
 
 /**
- * Reads no journal until the operator wants to know. From then on the past of each node is read once, when it is connected. Its
- * sudo log is read at each `read`, and again whenever the node has a new event while the events view is open.
+ * Reads no journal until `read` is first called. From then on the history of each node is read once, when it is
+ * connected. Its sudo log is read at each `read`, and whenever the node has a new event while the events view is open.
  */
 export const createJournals = ({ store, config, collect }: Pick<App, 'store' | 'config' | 'collect'>) => {
   const pastReads = new Map<NodeName, Promise<void>>();
@@ -96,7 +96,10 @@ export const createJournals = ({ store, config, collect }: Pick<App, 'store' | '
   };
   let isAsking = false;
   const changesAskedMs = new Map<NodeName, number>();
-  /** For the home view, if it has room for them. One node at a time, and only at rest: a fault asks for itself. */
+  /**
+   * Collects changes for the home view, if it has room for them: one node at a time, and only while the cluster is
+   * healthy, because a fault triggers the collector anyway.
+   */
   const askChanges = ({ ui, cluster, facts, inventory, nowMs }: AppState): void => {
     if (topFrame(ui).view !== 'tree' || ui.bodyRows < PANES_FROM_ROWS || cluster.verdict !== 'ok') return;
     const due = inventory.nodes.find(

@@ -13,7 +13,7 @@ import type { MaintenanceRequest } from '../model/maintenance-schema.ts';
 import type { Observation } from '../model/observation.ts';
 import { formatAge } from '../model/text/durations.ts';
 
-/** The maintenance in the audit, as facts. If the audit cannot be read there is none: every fault then pages. */
+/** Reads the maintenance periods from the audit. If it cannot be read, there are none, so no fault is silenced. */
 export const readMaintenance = async (
   config: Config,
   nowMs: number,
@@ -32,7 +32,7 @@ type Writing = {
   readonly nowMs: number;
 };
 
-/** Resolves with the reason if it is refused, or cannot be written. */
+/** Writes one audit record for each scope. Resolves with the reason for a refusal or a write error, else undefined. */
 export const writeMaintenance = async (
   { scopes, forMs, reason }: MaintenanceRequest,
   { gate, audit, cluster, nowMs }: Writing,

@@ -27,10 +27,7 @@ import { pollTasks, taskId } from './polling.ts';
 
 /** Pause before a failed check is polled again, long enough for a short packet loss to pass. */
 const AGAIN_MS = 250;
-/**
- * Time for the systemd snapshots of eight nodes, connecting included. No more than eight log in at once, so more nodes
- * take longer.
- */
+/** The time allowed for login and snapshot of `SSH_AT_ONCE` nodes. More nodes log in in turns, and get more time. */
 const SSH_MS = 5000;
 const SSH_AT_ONCE = 8;
 const SSH_MAX_MS = 60_000;
@@ -89,13 +86,13 @@ export const pollOnce = async (
     await loggedIn();
     return link.state().state === 'up' ? prober.probe(target, signal) : result;
   };
-  // systemd has been asked before this is judged, so the judge need not wait for its first poll.
+  // systemd is polled before the first judgement, so the judge need not allow time for a first poll.
   const options = { ...judgeOptionsOf(config, localZone(clock.now())), firstPollMs: 0 };
   const startedAtMs = clock.now();
   const startedMs = clock.monotonic();
   const startedServedMs = clock.served();
-  // The polling goes on until the slowest check has answered. The first results must not be stale by then; that takes three
-  // intervals, so the interval is at least half of the time taken.
+  // Polling continues until the slowest check has answered, and the first results must not be stale by then. A result
+  // is stale after three intervals, so the interval is at least half of the time taken.
   const optionsNow = (): JudgeOptions => {
     const tookMs = clock.monotonic() - startedMs;
     const lag = lagOfPoll(tookMs, tookMs - (clock.served() - startedServedMs));
@@ -103,22 +100,21 @@ export const pollOnce = async (
     return { ...options, intervalMs, ...(lag === undefined ? {} : { lag }) };
   };
 
-  /** The observations that are not judged yet. */
   const unjudged: Observation[] = [];
   const noFacts = emptyFacts(targets, inventory.nodes, startedAtMs);
   const unknown = judge({ topology, inventory, facts: noFacts, options, nowMs: startedAtMs });
   let latest: Cluster | undefined;
   const judgeNow = (): Cluster => {
     const previous = latest;
-    const attempt = (some: readonly Observation[]): Cluster => {
-      const facts = observe(previous?.facts ?? noFacts, some);
+    const attempt = (batch: readonly Observation[]): Cluster => {
+      const facts = observe(previous?.facts ?? noFacts, batch);
       return judge({ topology, inventory, facts, options: optionsNow(), nowMs: clock.now(), previous });
     };
     const all = unjudged.splice(0);
-    const whole = tryRead(() => attempt(all));
-    const { observations, faults } = whole.ok ? { observations: all, faults: [] } : readable(all, attempt);
+    const tried = tryRead(() => attempt(all));
+    const { observations, faults } = tried.ok ? { observations: all, faults: [] } : readable(all, attempt);
     for (const fault of faults) context.onFault(fault);
-    latest = whole.ok ? whole.value : attempt(observations);
+    latest = tried.ok ? tried.value : attempt(observations);
     return latest;
   };
 
@@ -158,37 +154,37 @@ export const pollOnce = async (
   /** Resolves with one check that has passed for each node that has one. */
   const confirmChecks = async (): Promise<ReadonlyMap<NodeName, CheckTarget>> => {
     const resultsOf = ({ id }: CheckTarget) => results.get(id) ?? [];
-    let open = targets;
-    for (let polls = 1; open.length > 0 && !stopped.aborted; polls += 1) {
-      await pollChecks(open);
-      open = open.filter((one) => {
+    let unconfirmed = targets;
+    for (let polls = 1; unconfirmed.length > 0 && !stopped.aborted; polls += 1) {
+      await pollChecks(unconfirmed);
+      unconfirmed = unconfirmed.filter((one) => {
         const { fall = config.poll.fall } = one.spec;
         return polls < 2 * fall && !isConfirmed(one, resultsOf(one), fall);
       });
-      if (open.length > 0) await pause(AGAIN_MS, stopped);
+      if (unconfirmed.length > 0) await pause(AGAIN_MS, stopped);
     }
     const passed = targets.filter((one) => resultsOf(one).some(({ ok }) => ok));
     return new Map(passed.map((target) => [target.node, target]));
   };
 
-  const pollNode = async (one: NodeCollector, passing: ReturnType<typeof confirmChecks>): Promise<void> => {
-    const node = one.node.name;
+  const pollNode = async (host: NodeCollector, passing: ReturnType<typeof confirmChecks>): Promise<void> => {
+    const node = host.node.name;
     const takeSnapshot = async (): Promise<boolean> => {
       const from = unjudged.length;
       await poller.pollNow([taskId(node, 'units')]);
       const isOwn = (seen: Observation) => 'node' in seen && seen.node === node;
       const kind = unjudged.slice(from).find(isOwn)?.kind;
       // The task reports the link only if it is up while systemd does not answer over it.
-      if (kind !== 'link') unjudged.push({ kind: 'link', node, link: one.link.state() });
+      if (kind !== 'link') unjudged.push({ kind: 'link', node, link: host.link.state() });
       return kind === 'units';
     };
     if (!(await takeSnapshot())) return;
     // Only an ssh answer that comes after the checks got none proves that the node is still there.
     const isSilent = !(await passing).has(node) && targets.some((target) => target.node === node);
     if (isSilent && !(await takeSnapshot())) return;
-    await collect(one, (collector) => isPeriodic(collector) && !reportsLogs(collector));
+    await collect(host, (collector) => isPeriodic(collector) && !reportsLogs(collector));
     // These run afterwards, because sshd may allow only one session.
-    await collect(one, (collector) => replacesFeed(collector) || reportsLogs(collector));
+    await collect(host, (collector) => replacesFeed(collector) || reportsLogs(collector));
   };
 
   const stop = () => void poller.stop();
@@ -198,9 +194,9 @@ export const pollOnce = async (
     const passing = confirmChecks();
     // The members of a quorum are never polled at the same moment: a second poll settles who leads, and whether two do.
     const quorate = new Set(topology.services.flatMap(({ name, quorum }) => (quorum ? [name] : [])));
-    const again = passing.then(async (passed) => {
+    const secondPoll = passing.then(async (passed) => {
       await pause(AGAIN_MS, stopped);
-      // A check that does not answer is itself to blame only if its node, or another one, has answered since.
+      // A timeout is blamed on the service only if its node, or another one, has answered since.
       await pollChecks(targets.filter((one) => quorate.has(one.service) || passed.get(one.node) === one));
     });
     await Promise.all([passing, ...nodes.map((one) => pollNode(one, passing))]);
@@ -210,11 +206,11 @@ export const pollOnce = async (
     if (causes.length > 0) context.onTrouble?.();
     const answering = nodes.filter(({ node }) => facts.units.has(node.name));
     // Which units are unhealthy is known only after a first judgement.
-    const memories = answering.map(async ({ node, askMemory }) => {
+    const memoryReads = answering.map(async ({ node, askMemory }) => {
       const snapshot = await askMemory(stopped).catch(() => undefined);
       if (snapshot !== undefined) unjudged.push({ kind: 'units', node: node.name, snapshot });
     });
-    await Promise.all([again, ...memories]);
+    await Promise.all([secondPoll, ...memoryReads]);
     const second = judgeNow();
     const sampleNodes = nodesToDiagnose([...second.causes, ...second.warnings], second);
     const troubled = answering.filter(
@@ -237,8 +233,8 @@ const withoutInterval = (target: CheckTarget): CheckTarget => {
 };
 
 /**
- * Whether the last result is good, or `fall` in a row have failed or are slow: the judge counts those apart. A result that
- * was slow while this process was busy, as it often is with the first handshakes, counts as neither.
+ * Whether the last result is good, or `fall` in a row have failed or been slow; the judge counts the two separately. A
+ * result that was slow because this process was busy, as is common during the first handshakes, counts as neither.
  */
 const isConfirmed = (target: CheckTarget, results: readonly ProbeResult[], fall: number): boolean => {
   let [failed, slow] = [0, 0];

@@ -41,14 +41,14 @@ import { runState } from '../observe/systemd/unit-signals.ts';
 /** The id of a collector's task. The task of the snapshot has the name `units`. */
 export const taskId = (node: NodeName, collector: string): string => `${node}#${collector}`;
 
-/** A fault collector that gets no answer runs again after this many later snapshots. */
+/** A fault collector that gets no answer is retried this many times, once after each later snapshot. */
 const RETRIES = 3;
 /** The shortest time between two runs of a fault collector that a daemon-reload or `againWhile` repeats. */
 const COLLECTOR_REST_MS = 15_000;
 /** These triggers ask all nodes, so they share a queue. A confirmation asks few nodes, and bypasses it. */
 const VIEW_TRIGGERS: readonly Trigger[] = ['events', 'units-view', 'past'];
 const VIEWS_AT_ONCE = 8;
-/** An action asks for polls every second. A command check rests for this long between them. */
+/** An action requests polls every second. A command check pauses at least this long between its runs. */
 const COMMAND_REST_MS = 2000;
 
 /** A collector on one node, and the requests for its next run. */
@@ -87,9 +87,9 @@ export type PollTaskOptions = {
   /** The newest judgement. */
   readonly cluster: () => Cluster;
   readonly pollNow: Poller['pollNow'];
-  /** Called when a silent node has answered: ssh may reach it again, too. */
+  /** Called when an unreachable node has answered a check, so that ssh can be retried at once. */
   readonly onResponse?: (node: NodeName) => void;
-  /** Called when a pattern fits a unit that the node did not have before. */
+  /** Called when a node has a new alias, or a new unit that matches a pattern. */
   readonly onNewUnits?: (node: NodeName) => void;
 };
 
@@ -141,14 +141,14 @@ const checkTasks = (options: PollTaskOptions, onAnswer: (node: NodeName) => void
     targets.filter((target) => target.node === node && isWanted(target)).map(({ id }) => id);
 
   /**
-   * Command checks run seldom. When a check begins or ceases to fail, those that may show the cause run at once: the
-   * others of its node, and those of the services elsewhere that it needs.
+   * Command checks run seldom. When a check begins or ceases to fail, the command checks that may show the cause run at
+   * once: those on its node, and those of its dependencies on other nodes.
    */
   const runCommandsFor = ({ id, node, service }: CheckTarget): void => {
-    const here = commands.filter((one) => one.node === node);
+    const localCommands = commands.filter((one) => one.node === node);
     const { needs = [] } = topology.services.find(({ name }) => name === service) ?? {};
-    const away = needs.filter((name) => !here.some((one) => one.service === name));
-    const due = [...here, ...commands.filter((one) => away.includes(one.service))];
+    const remoteNeeds = needs.filter((name) => !localCommands.some((one) => one.service === name));
+    const due = [...localCommands, ...commands.filter((one) => remoteNeeds.includes(one.service))];
     if (due.length > 0) void pollNow(due.flatMap((one) => (one.id === id ? [] : one.id)));
   };
 
@@ -177,10 +177,10 @@ const checkTasks = (options: PollTaskOptions, onAnswer: (node: NodeName) => void
     };
     /** Whether a failed check keeps its interval instead of backing off. */
     const keepsInterval = (result: ProbeResult & { ok: false }): boolean =>
-      // One such answer can make a whole service count as down, so it must not grow old.
+      // One such result can make a whole service count as down, so it must stay current.
       target.service === DOOR ||
       namedFault(readAnswer(spec, result).reason)?.refuses === true ||
-      // During a longer pause, the server would close the old connection that shows that it works.
+      // During a longer pause, the server would close the existing connection, the only proof that it still works.
       result.failure.kind === 'only-old' ||
       // The end of a start must be seen soon.
       ['starting', 'late'].includes(cluster().instances.get(target.instance)?.verdict ?? '');
@@ -202,7 +202,7 @@ const checkTasks = (options: PollTaskOptions, onAnswer: (node: NodeName) => void
         const isRoutine = count(result);
         observe({ kind: 'probe', check: target.id, result }, isRoutine && !isAwaited?.());
         if (!isInTime(result)) calm?.wake(target.node);
-        // The other members are woken, too, so that an old leader is not seen beside the new one.
+        // The other members are woken too, so that the old and the new leader do not appear together.
         if (!isRoutine && (!result.ok || !isDeepStrictEqual(gistBefore, gistOf(lastVerdict))))
           for (const { node, service } of targets) if (service === target.service) calm?.wake(node);
         if (result.ok || !isUnreachable(result.failure.kind)) onAnswer(target.node);
@@ -376,8 +376,8 @@ export const pollTasks = (options: PollTaskOptions) => {
   /** Polls all checks and the systemd of one node now, except for commands that have just run. */
   const pollNode = (node: NodeName): void => pollUnits(node, checks.restedOn(node));
   /**
-   * When a silent node answers, even by refusing a connection, its other checks and ssh are tried without their backoff.
-   * If all nodes were silent, the fault was on the way to them, so all are polled.
+   * When an unreachable node answers, even by refusing a connection, its other checks and ssh are retried without
+   * backoff. If all nodes were unreachable, the fault was in the network path to them, so all are polled.
    */
   const onAnswer = (node: NodeName): void => {
     const { nodes: known } = cluster();
@@ -385,15 +385,15 @@ export const pollTasks = (options: PollTaskOptions) => {
     if (reachable && overdue === undefined) return;
     const nowMs = clock.monotonic();
     if (nowMs - (backSinceMs.get(node) ?? Number.NEGATIVE_INFINITY) < intervalMs) return;
-    const wereAllSilent = [...known.values()].every((one) => !one.reachable);
-    for (const back of wereAllSilent ? known.keys() : [node]) {
-      backSinceMs.set(back, nowMs);
-      pollNode(back);
-      options.onResponse?.(back);
+    const wereAllUnreachable = [...known.values()].every((one) => !one.reachable);
+    for (const returned of wereAllUnreachable ? known.keys() : [node]) {
+      backSinceMs.set(returned, nowMs);
+      pollNode(returned);
+      options.onResponse?.(returned);
     }
   };
-  const { all: ofChecks, ...checks } = checkTasks(options, onAnswer);
-  const { all: ofCollectors, afterSnapshot, ...collectors } = collectorTasks(options);
+  const { all: allCheckTasks, ...checks } = checkTasks(options, onAnswer);
+  const { all: allCollectorTasks, afterSnapshot, ...collectors } = collectorTasks(options);
 
   /** Runs the tasks whose last results a new snapshot has made outdated. */
   const followUp = (nodeCollector: NodeCollector, now: NodeUnits, before: NodeUnits | undefined): void => {
@@ -431,7 +431,7 @@ export const pollTasks = (options: PollTaskOptions) => {
     return {
       id: taskId(node, 'units'),
       intervalMs,
-      // Signals report the changes of units, so this only has to notice a silent node if no check would.
+      // Signals report the changes of units, so this task only has to detect an unreachable node that has no check.
       paceMs: () =>
         hasCheck && options.calm?.isCalm(node) && nodeCollector.signalFeed?.() && !cluster().options.lag
           ? Math.max(intervalMs, CALM_INTERVAL_MS)
@@ -474,9 +474,9 @@ export const pollTasks = (options: PollTaskOptions) => {
   return {
     ...checks,
     ...collectors,
-    all: [...ofChecks, ...nodes.map(snapshotTask), ...ofCollectors],
+    all: [...allCheckTasks, ...nodes.map(snapshotTask), ...allCollectorTasks],
     pollNode,
-    /** Asks the questions that a calm node is asked less often. */
+    /** Runs the tasks that are slowed down while the node is calm. */
     pollSecondary: (node: NodeName): void =>
       void pollNow([
         taskId(node, 'units'),

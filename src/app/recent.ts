@@ -13,7 +13,7 @@ import { actionsOf } from '../model/actions/rollouts.ts';
 import type { AppState } from '../state/state.ts';
 import type { Collect } from './polling.ts';
 
-/** How many nodes of a rollout are asked; only two entries are shown anyway. */
+/** The maximum number of a rollout's nodes that are asked. The confirmation shows only two entries anyway. */
 const MAX_NODES = 16;
 
 export type RecentOptions = {
@@ -35,7 +35,7 @@ export const sentCommands = ({ rollouts }: AppState) =>
 export const createRecent = (options: RecentOptions) => {
   const { clock, self, state } = options;
   /** The plans whose answers are still wanted. */
-  let shown: readonly Plan[] | undefined;
+  let currentPlans: readonly Plan[] | undefined;
 
   const linesOf = (plans: readonly Plan[], acts: readonly SudoAct[]): readonly string[] => {
     const entries = options.entries();
@@ -47,16 +47,16 @@ export const createRecent = (options: RecentOptions) => {
 
   return {
     /**
-     * Returns what the audit file contains. `onEvent` gets the complete list again each time a node adds something, until
-     * the next call.
+     * Returns the lines from the audit file. Until the next call, `onEvent` receives the complete list each time a
+     * node's sudo log adds to it.
      */
     of: (plans: readonly Plan[], onEvent: (recent: readonly string[]) => void): readonly string[] => {
-      shown = plans;
+      currentPlans = plans;
       const acts: SudoAct[] = [];
       const nodes = [...new Set(plans.map(({ target }) => target.node))].slice(0, MAX_NODES);
       for (const node of nodes) {
         void options.collect(node, 'manual-actions').then(({ sudoActs = [] }) => {
-          if (shown !== plans || sudoActs.length === 0) return;
+          if (currentPlans !== plans || sudoActs.length === 0) return;
           acts.push(...sudoActs);
           onEvent(linesOf(plans, acts));
         });
@@ -64,7 +64,7 @@ export const createRecent = (options: RecentOptions) => {
       return linesOf(plans, []);
     },
     close: () => {
-      shown = undefined;
+      currentPlans = undefined;
     },
   };
 };

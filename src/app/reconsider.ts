@@ -1,6 +1,6 @@
 /**
- * Plans an action again while its dialog is open: a refused one may become possible, and the conditions and settings
- * of its units come later.
+ * Plans an action again while its confirmation is open: a refused action may become possible, and the conditions and
+ * settings of its units arrive later.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { PlanRequest, RolloutPlan } from '../model/rollout.ts';

@@ -7,12 +7,12 @@ import { personOf } from '../act/audit/model.ts';
 import { currentOperator, openAudit, thisProcess } from '../act/audit-file/audit.ts';
 import { type UnresolvedWatch, watchUnresolved } from '../act/outcome/watch-unresolved.ts';
 import { planRequest } from '../act/rollout/fix.ts';
-import { createRollouts, type Rollouts } from '../act/rollout/run.ts';
+import { createRollouts } from '../act/rollout/run.ts';
 import { createOthers } from '../act/run/others.ts';
 import type { Policy } from '../act/run/policy.ts';
-import { createRunner, type Runner } from '../act/run/run.ts';
+import { createRunner } from '../act/run/run.ts';
 import type { RunnerOptions } from '../act/run/runner-options.ts';
-import { createShells, type Shells } from '../act/run/shell.ts';
+import { createShells } from '../act/run/shell.ts';
 import type { SudoPassword } from '../act/run/sudo-password.ts';
 import { probeOptionsOf } from '../config/judge-options.ts';
 import type { Config } from '../config/types.ts';
@@ -41,18 +41,16 @@ import { nodesToWake } from '../state/still.ts';
 import type { AppStore } from '../state/store.ts';
 import { readMaintenance, writeMaintenance } from './maintenance.ts';
 import { ownActionsIn } from './own-actions.ts';
-import { asksRights, type Collect, pollTasks } from './polling.ts';
+import { asksRights, pollTasks } from './polling.ts';
 import { createRecent } from './recent.ts';
 import { reconsider } from './reconsider.ts';
 
-/** A slow node holds up the yes for no longer than this, ms. It is asked again before anything is sent. */
+/** A slow node delays the confirmation by at most this time, ms. The node is asked again before anything is sent. */
 const PLAN_WAIT_MS = 3000;
 
-/**
- * How long to wait at the end for the audit to record the running actions, and then for the copies in the system log.
- */
+/** How long `stop` waits for the audit to record the running actions, and then for the copies in the system log. */
 const LAST_RECORDS_MS = 1000;
-/** A stop must be known as maintenance before its fault is told, which takes five seconds. */
+/** Maintenance must be detected before the fault of a stopped unit is notified, which takes five seconds. */
 const MAINTENANCE_POLL_MS = 1000;
 
 export type SessionOptions = {
@@ -76,36 +74,7 @@ export type SessionOptions = {
   readonly password: SudoPassword;
 };
 
-export type ClusterSession = {
-  readonly plan: (request: PlanRequest) => RolloutPlan;
-  /** Undefined when ssh is off. */
-  readonly runner: Runner | undefined;
-  readonly rollouts: Rollouts | undefined;
-  readonly shells: Shells;
-  /** Must be called for each new state of a node's connection. */
-  readonly onLink: (node: NodeName, link: LinkState) => void;
-  /** Plans the action, and opens its confirmation. */
-  readonly showPlan: (request: PlanRequest) => void;
-  /** Writes a maintenance, or its end, to the audit, and reads it back as a fact. A failure becomes a notice. */
-  readonly recordMaintenance: (request: EffectOf<'maintenance'>['request']) => Promise<void>;
-  /** Runs the collectors whose data only the events view shows. */
-  readonly collectEvents: () => void;
-  readonly start: () => void;
-  readonly signalFeed: NodeFeeds['signalFeed'];
-  /** The poller's delay. */
-  readonly behindMs: () => number;
-  /** Asks every check and every systemd now, whatever its interval. */
-  readonly pollAll: () => void;
-  readonly watchUnresolved: () => void;
-  /** Asks what other consoles do, what would keep the units of these plans from starting, and how far the plans reach. */
-  readonly askAbout: (plans: readonly Plan[]) => Promise<unknown>;
-  readonly collect: Collect;
-  /**
-   * Ends polling and stops watching the running actions, then calls `also`. Resolves with the actions whose end was not
-   * seen.
-   */
-  readonly stop: (also?: () => Promise<void>) => Promise<readonly Action[]>;
-};
+export type ClusterSession = ReturnType<typeof createSession>;
 
 /** Creates everything, but starts nothing yet. */
 export const createSession = ({
@@ -121,7 +90,7 @@ export const createSession = ({
   clock,
   random,
   password,
-}: SessionOptions): ClusterSession => {
+}: SessionOptions) => {
   const { topology, inventory, poll, ssh } = config;
   const { observe } = inbox;
   const link = (node: NodeName) => links?.link(node);
@@ -283,17 +252,17 @@ export const createSession = ({
     state: store.getState,
     collect: tasks.collect,
   });
-  let asking: Promise<unknown> | undefined;
+  let latestWait: Promise<unknown> | undefined;
   const showPlan = async (request: PlanRequest): Promise<void> => {
     const planned = plan(request);
     const steps = planned.steps.map((step) => step.plan);
     const known = recent.of(steps, (all) => store.dispatch({ kind: 'recent', plan: planned, recent: all }));
     store.dispatch({ kind: 'planned', plan: planned, recent: known });
     store.dispatch({ kind: 'plan-asked', awaitsNodes: true });
-    const own = waitAtMost(askObstacles(steps), PLAN_WAIT_MS, undefined, clock);
-    asking = own;
-    await own;
-    if (asking === own) store.dispatch({ kind: 'plan-asked', awaitsNodes: false });
+    const thisWait = waitAtMost(askObstacles(steps), PLAN_WAIT_MS, undefined, clock);
+    latestWait = thisWait;
+    await thisWait;
+    if (latestWait === thisWait) store.dispatch({ kind: 'plan-asked', awaitsNodes: false });
   };
 
   let stopWatchingMaintenance: (() => void) | undefined;
@@ -304,20 +273,24 @@ export const createSession = ({
 
   return {
     plan,
+    /** Undefined when ssh is off, as is `rollouts`. */
     runner,
     rollouts,
     shells,
-    onLink: (node, link) => {
+    /** Must be called for each new state of a node's connection. */
+    onLink: (node: NodeName, link: LinkState): void => {
       feeds.onLink(node, link);
       // systemd could not be polled until now, and these tasks have backed off.
       if (link.state !== 'up') return;
       tasks.takeSnapshot(node);
       tasks.fire(node, 'login');
-      // So have the checks that go over ssh.
+      // The checks that go through ssh have backed off, too.
       tasks.checkFailing(node);
     },
+    /** Plans the action, and opens its confirmation. */
     showPlan,
-    recordMaintenance: async (request) => {
+    /** Writes a maintenance, or its end, to the audit, and reads it back as a fact. A failure becomes a notice. */
+    recordMaintenance: async (request: EffectOf<'maintenance'>['request']): Promise<void> => {
       const text = await writeMaintenance(request, {
         gate,
         audit,
@@ -327,6 +300,7 @@ export const createSession = ({
       if (text === undefined) await observeMaintenance();
       else onTrouble(text);
     },
+    /** Runs the collectors whose data only the events view shows. */
     collectEvents: () => {
       for (const { name } of inventory.nodes) tasks.fire(name, 'events');
     },
@@ -345,10 +319,13 @@ export const createSession = ({
       });
       onChange();
     },
-    askAbout: (plans) => Promise.all([others?.refresh(), askObstacles(plans)]),
+    /** Refreshes the inputs of these plans: the actions of other consoles, start conditions, and dependencies. */
+    askAbout: (plans: readonly Plan[]): Promise<unknown> =>
+      Promise.all([others?.refresh(), askObstacles(plans)]),
     collect: tasks.collect,
     signalFeed: feeds.signalFeed,
     behindMs: poller.behindMs,
+    /** Polls every check and every systemd now, regardless of their intervals. */
     pollAll: () => {
       for (const { name } of inventory.nodes) tasks.pollNode(name);
     },
@@ -362,7 +339,8 @@ export const createSession = ({
         self,
       });
     },
-    stop: async (also) => {
+    /** Ends polling and the tracking of actions, then calls `also`. Resolves with the actions that had no outcome yet. */
+    stop: async (also?: () => Promise<void>): Promise<readonly Action[]> => {
       stopReconsidering();
       stopWatchingMaintenance?.();
       stopWatchingMaintenance = undefined;
@@ -371,7 +349,7 @@ export const createSession = ({
       others?.close();
       feeds.close();
       const ended = rollouts?.close();
-      const unseen = runner
+      const runnerClosed = runner
         ? waitAtMost(
             runner.close().then(async (actions) => {
               await ended;
@@ -385,7 +363,7 @@ export const createSession = ({
       stopFiring();
       await poller.stop();
       const shellsEnded = waitAtMost(shells.settled(), LAST_RECORDS_MS, undefined, clock);
-      const [unfinished] = await Promise.all([unseen, prober.close(), also?.(), shellsEnded]);
+      const [unfinished] = await Promise.all([runnerClosed, prober.close(), also?.(), shellsEnded]);
       await waitAtMost(audit.settled(), LAST_RECORDS_MS, undefined, clock);
       return unfinished?.kind === 'value' ? unfinished.value : [];
     },

@@ -1,4 +1,4 @@
-/** Serves the units view: the lists, the log under the cursor, and the watching of a unit that a key acts on. */
+/** Supplies the units view with its lists and the log of the selected unit, and watches a unit that a key acts on. */
 
 import type { CancelTimer, Clock } from '../lib/clock.ts';
 import type { NodeName } from '../model/inventory.ts';
@@ -15,16 +15,16 @@ import type { App } from './app.ts';
 
 const OPEN_EVERY_MS = 5000;
 const CLOSED_EVERY_MS = 120_000;
-/** While it is closed, only the timers are shown. systemd signals their changes, so a quiet node is asked seldom. */
+/** While the view is closed, only timers are shown. systemd signals their changes, so a quiet node is asked seldom. */
 const QUIET_EVERY_MS = 900_000;
 /** In a large cluster, the interval grows so that on average one node is asked in this time. */
 const CLOSED_MS_PER_NODE = 3000;
 const CLOSED_NODES_PER_SECOND = 3;
-/** systemd answers for one unit after the other. A node with many spends at most a tenth of its time on that. */
+/** The interval is at least this many times the duration of the last listing, to limit the load on systemd. */
 const REST_TIMES = 10;
 const MAX_UNITS_OF_NODE = 2000;
 const MAX_UNITS = 100_000;
-/** A key that has waited longer would come as a surprise. */
+/** A key press is dropped after waiting this long for its unit, because a later action would surprise the operator. */
 const KEY_WAITS_MS = 15_000;
 const CURSOR_RESTS_MS = 250;
 const PREVIEW_LINES = 60;
@@ -101,20 +101,20 @@ export const serveUnitLists = (app: App, clock: Clock) => {
     }
   };
 
-  /** Presses the key again once systemd has reported its unit, unless the operator has gone on. */
+  /** Repeats the waiting key's command once systemd has reported its unit, unless the selection has changed. */
   const resume = (state: AppState): void => {
     if (waiting === undefined) return;
     const { unit, nodes, command, untilMs } = waiting;
     const row = selectedUnit(state);
     const binding = liveBindings(state).find((one) => one.command === command);
-    const isMeant =
+    const isStillSelected =
       row !== undefined &&
       [row.listed.unit, row.listed.job].includes(unit) &&
       new Set(row.nodes).symmetricDifference(new Set(nodes)).size === 0;
     const isKnown = nodes.every((node) => unitOn(state, node, unit) !== undefined);
-    if (isMeant && binding !== undefined && !isKnown && clock.monotonic() < untilMs) return;
+    if (isStillSelected && binding !== undefined && !isKnown && clock.monotonic() < untilMs) return;
     waiting = undefined;
-    if (!isMeant || binding === undefined) return;
+    if (!isStillSelected || binding === undefined) return;
     const reason = isKnown ? availability(state, binding) : `no data of ${unit} yet: press the key again`;
     store.dispatch(
       reason === true ? { kind: 'command', command: binding.command } : { kind: 'refused', reason },

@@ -9,7 +9,7 @@ import type { CommandContext } from './command.ts';
 const QUIET_MS = 400;
 const CTRL_C = '\u0003';
 
-/** Both ends are a terminal: a prompt can be read and answered. */
+/** Returns true if stdin and stderr are both terminals, so that a prompt can be shown and answered. */
 export const canAsk = ({ stdin, stderr }: CommandContext): boolean =>
   stdin.isTTY === true && stderr.isTTY === true;
 
@@ -46,29 +46,26 @@ const untilQuiet = ({ stdin, stopped }: CommandContext): Promise<void> =>
     timer.start(QUIET_MS, end);
   });
 
-/**
- * Asks, and returns true only for an explicit yes, or for the exact word that the plan wants typed. `where`: the
- * environment's banner.
- */
+/** Prompts on stderr. Resolves with true only for an explicit yes or, if `typed` is set, for exactly that text. */
 export const askConfirmation = async (
   context: CommandContext,
   typed: string | undefined,
-  why: string,
-  where: string | undefined,
+  riskText: string,
+  banner: string | undefined,
 ): Promise<boolean> => {
   const { stderr } = context;
-  // The operator can read the plan meanwhile. The prompt appears only once an answer counts.
+  // The operator can read the plan meanwhile. The prompt appears only when input is no longer discarded.
   await untilQuiet(context);
-  const prompt = typed === undefined ? 'Continue? [y/N] ' : `${why}Type ${typed} to continue: `;
-  stderr.write(where === undefined ? prompt : `[${where}] ${prompt}`);
+  const prompt = typed === undefined ? 'Continue? [y/N] ' : `${riskText}Type ${typed} to continue: `;
+  stderr.write(banner === undefined ? prompt : `[${banner}] ${prompt}`);
   const answer = await readLine(context);
   if (answer === undefined) stderr.write('\n');
   return typed === undefined ? /^y(?:es)?$/iu.test(answer ?? '') : answer === typed;
 };
 
 /**
- * The prompt appears only when nothing typed is shown any more. `printf` is part of the shell, so the answer never
- * becomes the argument of a process.
+ * A shell script that turns echo off before it shows the prompt. `printf` is a shell builtin, so the password never
+ * appears in the arguments of a process.
  */
 const READ_HIDDEN = [
   `trap 'stty echo; echo >&2' EXIT; trap 'exit 130' INT TERM`,
@@ -77,8 +74,8 @@ const READ_HIDDEN = [
 ].join('; ');
 
 /**
- * Reads a line without showing it; undefined when the operator cancelled, or without a terminal. Never rejects.
- * `terminal`: the file descriptor on which the prompt appears. `onChild` gets the process that reads.
+ * Reads a line without echo; undefined if the operator cancelled or there is no terminal. Never rejects. `terminal` is
+ * the file descriptor for the prompt. `onChild` receives the reading process, so that the caller can kill it.
  */
 export const readHidden = async (
   prompt: string,
@@ -91,6 +88,6 @@ export const readHidden = async (
     child.once('error', () => resolve(false));
     child.once('exit', (code) => resolve(code === 0));
   });
-  const said = child.stdout === null ? '' : await text(child.stdout).catch(() => '');
-  return (await ended) ? said : undefined;
+  const input = child.stdout === null ? '' : await text(child.stdout).catch(() => '');
+  return (await ended) ? input : undefined;
 };

@@ -31,8 +31,8 @@ const userWord = ({ user }: AuditEntry): string =>
 const outcomeText = ({ end, reason }: AuditEntry): string => {
   const why = reason === undefined ? '' : ` (reason: ${reason})`;
   if (end === undefined) return `no result recorded${why}`;
-  const words = end.words === '' ? end.outcome : end.words;
-  return `${end.outcome === 'succeeded' || words === end.outcome ? '' : `${end.outcome}: `}${words}${why}`;
+  const result = end.words === '' ? end.outcome : end.words;
+  return `${end.outcome === 'succeeded' || result === end.outcome ? '' : `${end.outcome}: `}${result}${why}`;
 };
 
 /** One line per action: when, who, what, how long it took, and how it ended. Nothing wraps, also on a terminal. */
@@ -84,6 +84,7 @@ export const auditJson = (entry: AuditEntry): string => {
   });
 };
 
+/** Reads the whole audit log. A missing file counts as empty; any other error throws a `Refusal`. */
 export const readEntries = async (path: string, { stderr }: CommandContext): Promise<AuditRead> => {
   try {
     return await readWholeAudit(path);
@@ -136,8 +137,8 @@ export const command = defineCommand({
     const path = flags.file ?? readConfig(context).audit.file;
     const { entries, bad } = await readEntries(resolve(cwd, path), context);
     const filter = { ...flags, sinceMs: flags.since?.(clock.now()) };
-    const shown = entries.filter((entry) => isWanted(entry, filter)).slice(-(flags.lines ?? 0));
-    const lines = flags.json ? shown.map(auditJson) : auditLines(shown, utcOffsetMinutes);
+    const selected = entries.filter((entry) => isWanted(entry, filter)).slice(-(flags.lines ?? 0));
+    const lines = flags.json ? selected.map(auditJson) : auditLines(selected, utcOffsetMinutes);
     for (const line of lines) stdout.write(`${line}\n`);
     warnSkipped(bad, context);
     return exitCode.ok;

@@ -12,14 +12,14 @@ import type { everywhere, Flags, FlagValues, Row, SharedFlags, ValueType } from 
 export type CommandContext<Own extends Flags = Record<never, never>, Word = string> = Environment & {
   readonly flags: FlagValues<Omit<SharedFlags, keyof Own>> & FlagValues<Own>;
   readonly words: readonly Word[];
-  /** As its command says. */
+  /** Copied from the command's definition. */
   readonly takesFleet?: true;
   readonly stdin: NodeJS.ReadStream;
   readonly stdout: NodeJS.WriteStream;
   readonly stderr: NodeJS.WriteStream;
   readonly clock: Clock;
   readonly random: () => number;
-  /** Absent: the real ssh and the real checks. */
+  /** Replaces ssh and the checks. If absent, the real ones are used. */
   readonly network?: Network;
   /** Aborted by the first SIGINT, SIGTERM or SIGHUP. */
   readonly stopped: AbortSignal;
@@ -32,12 +32,12 @@ export type CommandContext<Own extends Flags = Record<never, never>, Word = stri
 /** The flags with which another command reaches the same cluster, quoted for a shell. Empty if it needs none. */
 export const clusterFlagsOf = ({ flags, env }: Pick<CommandContext, 'flags' | 'env'>): string => {
   const { config = env.PLASMATOP_CONFIG, topology, inventory, nodes } = flags;
-  const words = Object.entries({ config, topology, inventory, nodes }).flatMap(([name, value]) => {
+  const args = Object.entries({ config, topology, inventory, nodes }).flatMap(([name, value]) => {
     // The --nodes of the demo is a number, and chooses no cluster.
     if (typeof value !== 'string' || value === '') return [];
     return value.startsWith('-') ? [`--${name}=${value}`] : [`--${name}`, value];
   });
-  return remoteCommand(flags.insecure ? [...words, '--insecure'] : words);
+  return remoteCommand(flags.insecure ? [...args, '--insecure'] : args);
 };
 
 /** Exit codes of sysexits.h where one fits. */
@@ -46,16 +46,16 @@ export const exitCode = {
   degraded: 1,
   down: 2,
   unknown: 3,
-  /** Of `wait`. */
+  /** `timeout` and `failed` are the results of `wait`. */
   timeout: 1,
   failed: 2,
-  /** Of an action: it ran, but failed or left its target unhealthy. */
+  /** The action ran, but failed or left its target unhealthy. */
   notDone: 1,
-  /** Of an action: the guard refused it, and nothing ran. */
+  /** The plan of the action was refused, and nothing ran. */
   refused: 2,
   usage: 64,
   noInput: 66,
-  /** Of `metrics`: the address cannot be listened on. */
+  /** `metrics` cannot listen on its address, or `discover` can read no node. */
   unavailable: 69,
   /** A file exists already, or cannot be written. */
   cannotCreate: 73,
@@ -64,7 +64,6 @@ export const exitCode = {
   config: 78,
 } as const;
 
-/** A section of a command's help besides its flags. */
 export type HelpSection = {
   readonly title: string;
   readonly rows: readonly Row[];
@@ -72,7 +71,7 @@ export type HelpSection = {
   readonly after?: string;
 };
 
-/** The parser, the help, the man page, docs/commands.md and completion are made from it. */
+/** The definition of a command, from which the parser, help, man page, docs/commands.md and completion are derived. */
 type CommandSpec<Own extends Flags, Word> = {
   /** The command's arguments; absent if it takes none. `usage`: `TARGET…`, `[FILE]`. */
   readonly words?: {
@@ -83,14 +82,14 @@ type CommandSpec<Own extends Flags, Word> = {
     readonly many?: true;
   };
   readonly flags: Own;
-  /** Flags of every command that this one does not take. */
+  /** The global flags that this command does not accept. */
   readonly without?: readonly (keyof typeof everywhere)[];
   readonly sections?: readonly HelpSection[];
   /** Shell command lines, and what each is for. A test parses each, and runs it against the demo. */
   readonly examples: readonly Row[];
   /** The meanings of the command's own exit codes. The help adds those of wrong usage and a wrong configuration. */
   readonly exits?: readonly Row[];
-  /** The exit code is the command's answer: if nobody has read its output, that code must not be 0. */
+  /** Scripts rely on the exit code, so a closed pipe must end the command with 141 instead of 0. */
   readonly answersByExitCode?: true;
   /** The command accepts a configuration whose nodes only Prometheus knows. */
   readonly takesFleet?: true;
@@ -107,7 +106,7 @@ export const defineCommand = <const Own extends Flags, Word = string>(
   spec: CommandSpec<Own, Word>,
 ): Command => spec as unknown as Command;
 
-/** Ends a command: its message is printed on stderr as it is. It is empty if all has been said. */
+/** An expected failure of a command. The message is printed on stderr unchanged; it is empty if already reported. */
 export class Refusal extends Error {
   readonly exitCode: number;
 
@@ -123,6 +122,6 @@ export const refusal = (message: string, remedy: string, code: number = exitCode
   return new Refusal(todo === '' ? `plasmatop: ${what}` : `plasmatop: ${what}\n  ${todo}`, code);
 };
 
-/** The mistakes of a configuration or a topology. */
+/** Builds the error for an invalid configuration or topology. */
 export const wrongConfig = (problems: readonly Problem[]): Refusal =>
   new Refusal(formatProblems(problems), exitCode.config);

@@ -1,7 +1,4 @@
-/**
- * `plasmatop completion SHELL`: prints the shell's completion script. The script asks the program for words at every
- * tab.
- */
+/** `plasmatop completion SHELL`: prints a script that calls `plasmatop __complete` whenever tab is pressed. */
 
 import { defineCommand, exitCode, refusal } from './command.ts';
 import { choice, OF_A_CLUSTER } from './command-line/flags.ts';

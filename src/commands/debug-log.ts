@@ -1,14 +1,5 @@
 /** Writes what the program itself does to a file, for a bug report: `--debug-log`. */
-import {
-  closeSync,
-  constants,
-  fchmodSync,
-  fstatSync,
-  openSync,
-  renameSync,
-  type Stats,
-  writeSync,
-} from 'node:fs';
+import { closeSync, constants, fchmodSync, fstatSync, openSync, renameSync, writeSync } from 'node:fs';
 import { arch, platform } from 'node:os';
 import { type DebugNote, debugChannel } from '../lib/debug-channel.ts';
 import { codeOf } from '../lib/error-code.ts';
@@ -26,11 +17,11 @@ type Options = {
   readonly maxBytes?: number;
 };
 
-/** Only the user may read it: it names nodes and commands. Throws if the file cannot be written. */
-const openOwn = (file: string): { readonly handle: number; readonly size: number } => {
+/** Opens the file for its owner only, because the log names nodes and commands. Throws if it cannot be written. */
+const openPrivate = (file: string): { readonly handle: number; readonly size: number } => {
   const handle = openSync(file, O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_NONBLOCK, 0o600);
   try {
-    const stats: Stats = fstatSync(handle);
+    const stats = fstatSync(handle);
     if (!stats.isFile()) throw new Error(`${file} is not a file`);
     fchmodSync(handle, 0o600);
     return { handle, size: stats.size };
@@ -42,29 +33,29 @@ const openOwn = (file: string): { readonly handle: number; readonly size: number
 
 /** Writes at once, so that the last lines before a crash are kept. Throws if the file cannot be written. */
 const openDebugLog = ({ file, now, maxBytes = MAX_BYTES }: Options) => {
-  let open: ReturnType<typeof openOwn> | undefined = openOwn(file);
+  let open: ReturnType<typeof openPrivate> | undefined = openPrivate(file);
   const close = (): void => {
     if (open !== undefined) closeSync(open.handle);
     open = undefined;
   };
   const write = (note: DebugNote): void => {
     if (open === undefined) return;
-    const short = Object.entries(note).map(([key, value]) => [
+    const clipped = Object.entries(note).map(([key, value]) => [
       key,
       typeof value === 'string' ? value.slice(0, LINE_CHARS) : value,
     ]);
-    const line = `${JSON.stringify({ at: new Date(now()).toISOString(), ...Object.fromEntries(short) })}\n`;
+    const line = `${JSON.stringify({ at: new Date(now()).toISOString(), ...Object.fromEntries(clipped) })}\n`;
     const bytes = Buffer.byteLength(line);
     try {
       if (open.size > 0 && open.size + bytes > maxBytes) {
         close();
         renameSync(file, `${file}.1`);
-        open = openOwn(file);
+        open = openPrivate(file);
       }
       writeSync(open.handle, line);
       open = { ...open, size: open.size + bytes };
     } catch {
-      // A full disk must not disturb the program that is watched.
+      // A full disk ends the log, but must not end the command.
       close();
     }
   };
@@ -94,7 +85,7 @@ export const withDebugLog = async (
   const onNote = (note: unknown): void => log.write(note as DebugNote);
   const crashed = (error: unknown): void => log.write(errorNote(error));
   debugChannel.subscribe(onNote);
-  // This event changes nothing about how the error is handled.
+  // Unlike `uncaughtException`, this event does not change how the error is handled.
   process.on('uncaughtExceptionMonitor', crashed);
   log.write({ what: 'start', ...start, node: process.version, system: `${platform()} ${arch()}` });
   try {

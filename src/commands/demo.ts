@@ -49,8 +49,8 @@ export const command = defineCommand({
   run: async (context) => {
     const { stdout, clock, random, stopped, cwd } = context;
     const { nodes = 3, scenario = 'steady', speed = 1, ...flags } = context.flags;
-    const least = scenarioNamed(scenario)?.minNodes ?? 1;
-    if (nodes < least) throw refusal(`${scenario} needs ${least} nodes`, `Add --nodes ${least}`);
+    const minNodes = scenarioNamed(scenario)?.minNodes ?? 1;
+    if (nodes < minNodes) throw refusal(`${scenario} needs ${minNodes} nodes`, `Add --nodes ${minNodes}`);
     const { startDemo } = await import('../demo/start.ts');
     const topology = builtinTopology();
     // Scripts that use a headless demo expect the same logs at any time.
@@ -58,9 +58,9 @@ export const command = defineCommand({
     const cluster = await startDemo({ nodes, scenario, speed, clock, random, topology, hasRoutine });
     try {
       if (flags['config-out'] !== undefined) {
-        const out = resolve(cwd, flags['config-out']);
-        await copyConfig(cluster.configFile, out);
-        trustWritten(out, context);
+        const copyPath = resolve(cwd, flags['config-out']);
+        await copyConfig(cluster.configFile, copyPath);
+        trustWritten(copyPath, context);
       }
       if (flags.headless) {
         const lines = [
@@ -76,7 +76,7 @@ export const command = defineCommand({
       const watching = { ...context, flags: { ...flags, config: cluster.configFile } };
       const config = readConfig(watching);
       const { runConsole } = await import('./console/console.ts');
-      // A demo leaves nothing behind.
+      // The recordings go into the demo's temporary directory, so that they are removed with it.
       const directory = join(dirname(cluster.configFile), 'recordings');
       return await runConsole({ ...config, record: { ...config.record, directory } }, 'demo', watching);
     } finally {

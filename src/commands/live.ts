@@ -1,4 +1,4 @@
-/** Connects a command without a screen to the nodes, and waits for what it sees there. */
+/** Connects a command without a screen to the nodes, and waits for their data. */
 
 import { once } from 'node:events';
 import { tmpdir } from 'node:os';
@@ -31,12 +31,12 @@ export const openLinks = (
   context: Pick<CommandContext, 'clock' | 'network'>,
 ): Links | undefined => (config.ssh.enabled ? connect(config, context) : undefined);
 
-/** Tests share their machine with each other, and that load is not their subject. */
+/** Tests set this variable so that load from other tests on the same machine does not slow down the polling. */
 export const ignoresOwnLoad = (env: CommandContext['env']): boolean => env.PLASMATOP_TEST_NO_STRETCH === '1';
 
 /**
- * Lends an app to `work`, which starts it, and stops it afterwards. Its connections use ssh's batch mode: there may be
- * no operator to answer prompts.
+ * Creates an app, passes it to `work`, which must start it, and stops it afterwards. Its connections use ssh's batch
+ * mode, because there may be no operator to answer prompts.
  */
 export const withApp = async <Result>(
   options: Pick<AppOptions, 'config' | 'askPassword' | 'onObserved' | 'onMoment'>,
@@ -53,18 +53,14 @@ export const withApp = async <Result>(
   }
 };
 
-/**
- * Time for the first data of eight nodes, connecting included. No more than eight log in at once, so more nodes take
- * longer.
- */
+/** The time for one batch of `AT_ONCE` nodes to log in and send their first data. */
 const FIRST_DATA_MS = 15_000;
 const AT_ONCE = 8;
 const FIRST_DATA_MAX_MS = 60_000;
 
-/** How long so many nodes may take to log in and answer, ms. */
+/** Returns how long this number of nodes may take to log in and answer. */
 export const loginMs = (nodes: number): number => FIRST_DATA_MS * Math.ceil(nodes / AT_ONCE);
 
-/** How long to wait for the first data of all nodes, ms. */
 export const firstDataMs = ({ inventory }: Config): number =>
   Math.min(FIRST_DATA_MAX_MS, loginMs(inventory.nodes.length));
 

@@ -1,4 +1,4 @@
-/** Loads the configuration that the flags select, or refuses to go on. */
+/** Loads the configuration that the flags select, and discovers the services if it describes none. */
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { type LoadedConfig, type LoadOptions, loadConfig } from '../config/load.ts';
@@ -14,14 +14,14 @@ import { openLinks } from './live.ts';
 /** The folder that sd_booted(3) looks for. */
 const BOOTED_BY_SYSTEMD = '/run/systemd/system';
 
-/** Whether a configuration is named, or lies where it is looked for. */
+/** Returns true if a flag or the environment names a configuration, or one exists in a default location. */
 export const hasConfig = (context: CommandContext): boolean =>
   requestedFile(context.flags.config, context) !== undefined ||
   candidateFiles(context).some((path) => existsSync(path));
 
 /**
- * Reads the configuration. If no flag names a file, `found` is the one in use: a new search could switch to another
- * cluster while that file is missing for a moment.
+ * Reads the configuration without throwing. For a reload, `found` is the file in use: searching again could switch to
+ * another cluster while that file is missing for a moment.
  */
 export const tryConfig = (
   { env, cwd, home, flags, stdout }: CommandContext,
@@ -50,7 +50,7 @@ export const tryConfig = (
     screenReader: flags['screen-reader'] || env.INK_SCREEN_READER === 'true' || undefined,
   });
 
-/** The configuration as it is written, with what was `discovered`. Throws a `Refusal` that lists its problems. */
+/** Reads the configuration and prints its notes on stderr. Throws a `Refusal` that lists its problems. */
 export const readConfig = (context: CommandContext, discovered?: LoadOptions['discovered']): Config => {
   const loaded = tryConfig(context, undefined, discovered);
   if (!loaded.ok) throw wrongConfig(loaded.problems);
@@ -63,7 +63,7 @@ export const readConfig = (context: CommandContext, discovered?: LoadOptions['di
 
 const isEmpty = (config: Config): boolean => config.topology.services.length === 0;
 
-/** Why no service is known, in lines for the operator. */
+/** Returns the error text for an empty discovery, with the first ssh failure if there is one. */
 const noServices = (links: Links | undefined): string => {
   const failures = [...(links?.states() ?? [])].flatMap(([node, link]) => {
     const failure = sshFailureOf(link);
@@ -73,12 +73,12 @@ const noServices = (links: Links | undefined): string => {
 };
 
 /**
- * The configuration with the services of its nodes. If no service is found, that is printed, and the search goes on
- * until `patience` is aborted or every login is refused for good. The topology is empty then.
+ * Reads the configuration, and discovers the services if needed. If none is found, prints why and retries until
+ * `giveUp` is aborted (by default, at once) or all logins fail permanently. The topology is then empty.
  */
 export const searchConfig = async (
   context: CommandContext,
-  patience = AbortSignal.abort(),
+  giveUp = AbortSignal.abort(),
 ): Promise<Config> => {
   const written = readConfig(context);
   if (!written.needsDiscovery) return written;
@@ -88,13 +88,13 @@ export const searchConfig = async (
     let config = readConfig(context, await search(written, links, context));
     const why = noServices(links);
     if (isEmpty(config)) context.stderr.write(why);
-    while (isEmpty(config) && !patience.aborted) {
+    while (isEmpty(config) && !giveUp.aborted) {
       if (links?.hasGivenUp()) {
         if (noServices(links) !== why) context.stderr.write(noServices(links));
         break;
       }
-      await pause(RETRY_MS, patience);
-      if (!patience.aborted) config = readConfig(context, await search(written, links, context));
+      await pause(RETRY_MS, giveUp);
+      if (!giveUp.aborted) config = readConfig(context, await search(written, links, context));
     }
     return config;
   } finally {
@@ -102,9 +102,9 @@ export const searchConfig = async (
   }
 };
 
-/** The configuration for a command that needs services. Without any, it ends the command. */
-export const loadConfigFor = async (context: CommandContext, patience?: AbortSignal): Promise<Config> => {
-  const config = await searchConfig(context, patience);
+/** Like `searchConfig`, but throws a `Refusal` if no service is known. */
+export const loadConfigFor = async (context: CommandContext, giveUp?: AbortSignal): Promise<Config> => {
+  const config = await searchConfig(context, giveUp);
   if (isEmpty(config)) throw new Refusal('', exitCode.config);
   return config;
 };

@@ -58,7 +58,7 @@ const level: ValueType<number> = {
   offers: LEVELS,
 };
 
-/** Only the nodes check the syntax of a pattern: PCRE2 knows more than JavaScript. */
+/** The syntax of a pattern is checked only on the nodes, because journalctl's PCRE2 accepts more than JavaScript. */
 const pattern: ValueType<string> = {
   placeholder: 'PATTERN',
   read: (typed) =>
@@ -90,24 +90,24 @@ type Context = CommandContext<typeof flags>;
 
 /** The units to read on each node, and the nodes that are left out because they have no ssh. Throws a `Refusal`. */
 export const chooseJournals = (
-  words: readonly string[],
+  targetArgs: readonly string[],
   only: readonly string[],
   config: Config,
   isSearch = false,
 ): { readonly parts: readonly LogPart[]; readonly leftOut: readonly NodeName[] } => {
-  if (words.length === 0 && !isSearch)
+  if (targetArgs.length === 0 && !isSearch)
     throw refusal('logs needs a target', 'Example: plasmatop logs chainfire -f. See: plasmatop logs --help');
   // `start` takes everything that has a journal: services, steps and nodes.
   const targets: readonly ActionTarget[] =
-    words.length > 0
-      ? readTargets('start', words, only, config).targets
+    targetArgs.length > 0
+      ? readTargets('start', targetArgs, only, config).targets
       : (only.length > 0
           ? only.flatMap((word) => readNodeWord(word, config.inventory))
           : config.inventory.nodes.map(({ name }) => name)
         ).map((node) => ({ kind: 'node', node }));
   const all = [...Map.groupBy(targets, ({ node }) => node)].map(([node, own]) => ({
     node,
-    // A search of a node is one of its whole journal.
+    // An empty list of units searches the node's whole journal.
     units:
       isSearch && own.some(({ kind }) => kind === 'node')
         ? []
@@ -133,7 +133,7 @@ export const narrowJournal = (
     units,
     follow,
     lines,
-    // As an age, it depends neither on the node's clock nor on its time zone.
+    // A relative time depends neither on the node's clock nor on its time zone.
     since: fromMs === undefined ? undefined : `-${Math.max(0, Math.ceil((atMs - fromMs) / 1000))}s`,
     priority,
     boot,
@@ -202,10 +202,10 @@ type Snapshots = ReadonlyMap<NodeName, NodeUnits>;
 
 /** Sorts the rows of batches that arrive together by time. It keeps no lines itself. */
 const createLogMerge = (snapshots: Snapshots) => {
-  let account: LogBuffer = EMPTY_LOG;
+  let buffer: LogBuffer = EMPTY_LOG;
   return (batches: readonly LogBatch[]): readonly LogRow[] => {
-    const merged = appendBatches(account, batches, (node) => snapshots.get(node), Number.POSITIVE_INFINITY);
-    account = { ...merged, rows: [] };
+    const merged = appendBatches(buffer, batches, (node) => snapshots.get(node), Number.POSITIVE_INFINITY);
+    buffer = { ...merged, rows: [] };
     return merged.rows;
   };
 };
@@ -230,16 +230,16 @@ const takeSnapshots = async (
     const link = links.link(node);
     const take = async () => link && takeSnapshot(link, units, { clock, timeoutMs, signal: stopped });
     const first = await take();
-    // The time of a slow login would pass for a wrong clock, and put the node's lines out of order.
+    // A slow login would be mistaken for a clock offset and put the node's lines out of order, so it is measured again.
     const isLate = first?.ok && clock.now() - first.snapshot.atMs > LATE_MS;
-    const seen = isLate ? await take() : first;
-    if (seen?.ok) snapshots.set(node, seen.snapshot);
+    const result = isLate ? await take() : first;
+    if (result?.ok) snapshots.set(node, result.snapshot);
   };
   await Promise.all(parts.map(takeOn));
   return snapshots;
 };
 
-const complain = (
+const reportFailure = (
   { stderr }: CommandContext,
   node: NodeName,
   { detail, remedy }: { readonly detail: string; readonly remedy: string },
@@ -262,7 +262,7 @@ const printOnce = async (
   const found = (batch: LogBatch, source: LogSource): void => {
     batches.set(batch.node, batch);
     sources.push(source);
-    if (source.state === 'failed') complain(context, batch.node, source);
+    if (source.state === 'failed') reportFailure(context, batch.node, source);
   };
   const readPart = async (part: LogPart): Promise<void> => {
     const link = links.link(part.node);
@@ -296,10 +296,10 @@ const printOnce = async (
 
 /** The last `count` lines and the marks among them. */
 const newest = (rows: readonly LogRow[], count: number): readonly LogRow[] => {
-  let left = count;
+  let remaining = count;
   const from = rows.findLastIndex((row) => {
-    if (row.kind === 'line') left -= 1;
-    return left < 0;
+    if (row.kind === 'line') remaining -= 1;
+    return remaining < 0;
   });
   return rows.slice(from + 1);
 };
@@ -312,16 +312,16 @@ const followUntilStopped = async (
 ): Promise<number> => {
   const { clock, stdout, stderr, stopped } = context;
   const sourceByNode = new Map<NodeName, LogSource>();
-  let first: LogBatch[] | undefined = [];
+  let firstBatches: LogBatch[] | undefined = [];
   const writeLines = droppingWriter(stdout, stderr);
   const write = (rows: readonly LogRow[]): void => writeLines(print(rows), rows.length);
-  const begin = (): void => {
+  const printFirstBatches = (): void => {
     clearTimeout(timer);
-    const rows = merge(first ?? []);
-    first = undefined;
+    const rows = merge(firstBatches ?? []);
+    firstBatches = undefined;
     write(newest(rows, lines));
   };
-  const timer = setTimeout(begin, FIRST_MS);
+  const timer = setTimeout(printFirstBatches, FIRST_MS);
 
   const sessions = createLogSessions({
     link: (node) => links.link(node),
@@ -331,21 +331,21 @@ const followUntilStopped = async (
     ask: (_, part) => ask(part, clock.now()),
     deliver: ({ batches, sources }) => {
       for (const [node, source] of sources) {
-        if (source.state === 'failed') complain(context, node, source);
+        if (source.state === 'failed') reportFailure(context, node, source);
         sourceByNode.set(node, source);
       }
-      if (first === undefined) write(merge(batches));
+      if (firstBatches === undefined) write(merge(batches));
       else {
-        first.push(...batches);
+        firstBatches.push(...batches);
         const ready = [...sourceByNode.values()].filter(({ state }) => state !== 'opening').length;
-        if (ready === parts.length) begin();
+        if (ready === parts.length) printFirstBatches();
       }
     },
   });
   opened(sessions);
   if (!stopped.aborted) sessions.open({ session: 1, mode: 'boot', parts });
   await untilAborted(stopped);
-  if (first !== undefined) begin();
+  if (firstBatches !== undefined) printFirstBatches();
   return exitCode.ok;
 };
 

@@ -1,4 +1,4 @@
-/** `plasmatop maintenance add|list|remove`: maintenance, for scripts. */
+/** `plasmatop maintenance add|list|remove`: manages maintenance windows from the command line. */
 
 import { maintenanceIn } from '../act/audit/maintenance.ts';
 import { openAudit } from '../act/audit-file/audit.ts';
@@ -39,13 +39,13 @@ const flags = {
 
 type Context = CommandContext<typeof flags>;
 
-/** Only the nodes know whether a unit has failed, or was started again. */
+/** Polls the cluster once. Only the nodes know whether a unit has failed or was started again. */
 const pollCluster = async (config: Config, context: Context): Promise<Cluster> => {
   const links = openLinks(config, context);
   return pollOnce(config, links, { ...context, onFault: () => {} }).finally(() => links?.close());
 };
 
-/** Maintenance that has run out is listed for so long. */
+/** Expired maintenance is still listed for this long. */
 const LISTED_MS = 86_400_000;
 
 const recorded = async (config: Config, context: Context): Promise<readonly Maintenance[]> => {
@@ -66,11 +66,11 @@ const list = async (config: Config, context: Context): Promise<void> => {
   const windows = await recorded(config, context);
   const nowMs = context.clock.now();
   const needsPoll = windows.some(({ runs, untilMs }) => runs !== undefined && untilMs > nowMs);
-  const holding = needsPoll ? activeMaintenance(await pollCluster(config, context)) : windows;
+  const active = needsPoll ? activeMaintenance(await pollCluster(config, context)) : windows;
   const stateOf = ({ target, untilMs }: Maintenance): keyof typeof STATE_TEXTS => {
     if (nodeByName(config.inventory, target.node) === undefined) return 'its node is gone';
     if (untilMs <= nowMs) return 'has run out';
-    return holding.some((one) => isSameSubject(one.target, target) && one.untilMs === untilMs)
+    return active.some((one) => isSameSubject(one.target, target) && one.untilMs === untilMs)
       ? 'holds'
       : 'its run is over';
   };
@@ -95,7 +95,7 @@ const toAdd = async (
 ): Promise<MaintenanceRequest> => {
   const { for: forMs = DEFAULT_MAINTENANCE_MS } = context.flags;
   if (forMs === 0) throw refusal('--for must be greater than 0', 'Leave out --for, or write 30m.');
-  // A start takes every kind of target.
+  // The verb `start` is used here only because it accepts every kind of target.
   const { targets } = readTargets('start', names, [], config);
   if (targets.every(({ kind }) => kind === 'node'))
     return { scopes: targets.map((target) => ({ target })), forMs };
@@ -103,7 +103,7 @@ const toAdd = async (
   return { scopes: targets.map((target) => maintenanceScope(cluster, target)), forMs };
 };
 
-/** By the names in the audit, so that maintenance on a node that is gone can be removed, too; else as `add` reads them. */
+/** Matches the names against the audit log first, so that maintenance on a removed node can be ended, too. */
 const toRemove = async (
   names: readonly string[],
   config: Config,
@@ -152,19 +152,19 @@ export const command = defineCommand({
     ['77', 'read-only, or a required reason is missing'],
   ],
   run: async (context) => {
-    const [what = 'list', ...names] = context.words;
-    if (what === 'list' ? names.length > 0 : names.length === 0)
+    const [subcommand = 'list', ...names] = context.words;
+    if (subcommand === 'list' ? names.length > 0 : names.length === 0)
       throw refusal(
         'maintenance takes add TARGET, remove TARGET or list',
         'Example: plasmatop maintenance add node02',
       );
     const config = await loadConfigFor(context);
-    if (what === 'list') return list(config, context).then(() => exitCode.ok);
+    if (subcommand === 'list') return list(config, context).then(() => exitCode.ok);
     const { reason } = context.flags;
     const gate = { readOnly: config.readOnly, needsReason: config.audit.reason };
     const [objection] = policyObjections(gate, reason);
     if (objection !== undefined) throw refusal(objection, '', exitCode.noPermission);
-    const request = { ...(await (what === 'add' ? toAdd : toRemove)(names, config, context)), reason };
+    const request = { ...(await (subcommand === 'add' ? toAdd : toRemove)(names, config, context)), reason };
     const audit = openAudit(config.audit.file, undefined, {
       ...config.audit,
       inventory: config.inventory,
@@ -175,8 +175,8 @@ export const command = defineCommand({
     await audit.settled();
     if (problem !== undefined) throw refusal(problem, '', exitCode.cannotCreate);
     const { scopes, forMs } = request;
-    const now = forMs === undefined ? 'maintenance ended' : `maintenance for ${formatAge(forMs)}`;
-    if (!context.flags.json) context.stdout.write(`${maintenanceNames(scopes)}: ${now}\n`);
+    const result = forMs === undefined ? 'maintenance ended' : `maintenance for ${formatAge(forMs)}`;
+    if (!context.flags.json) context.stdout.write(`${maintenanceNames(scopes)}: ${result}\n`);
     return exitCode.ok;
   },
 });

@@ -12,7 +12,7 @@ export const printedLine = (text: string, ascii: boolean): string => {
   return `${ascii ? asciiOnly(clean) : clean}\n`;
 };
 
-/** Writes to `stdout` as long as it has a reader: after that, the stream takes no more. */
+/** Returns a function that writes to `stdout`, and does nothing once the pipe is closed. */
 export const lineWriter =
   (stdout: NodeJS.WriteStream) =>
   (line: string): void => {
@@ -20,8 +20,8 @@ export const lineWriter =
   };
 
 /**
- * Writes `count` lines to `stdout`. They are dropped while its reader does not read, so that they do not pile up in
- * memory; `notices` then gets their number.
+ * Returns a function that writes a text of `count` lines to `stdout`. While the reader does not keep up, lines are
+ * dropped so that they do not pile up in memory. Their number is written to `notices` later.
  */
 export const droppingWriter = (stdout: NodeJS.WriteStream, notices: NodeJS.WriteStream) => {
   let dropped = 0;

@@ -17,7 +17,7 @@ export const command = defineCommand({
     const { clock, stdout, stderr, stopped } = context;
     // The command may be started during an outage, and then waits for the nodes.
     const loaded = await loadConfigFor(context, stopped);
-    // Whoever names this command wants a recording, also where consoles write none.
+    // This command records even if the configuration turns recording off for consoles.
     const config = { ...loaded, readOnly: true, record: { ...loaded.record, enabled: true } };
     const failed = new AbortController();
     const recording = recordConsole(

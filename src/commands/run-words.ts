@@ -12,7 +12,7 @@ export type ProcessAccess = Pick<CommandContext, 'env' | 'cwd' | 'home' | 'stdou
   readonly begin: (command: Command) => Omit<CommandContext, 'flags' | 'words'>;
 };
 
-/** The exit code of `run`; or that of its refusal, which is printed. `flags` chose the cluster. */
+/** Returns the exit code of `run`, or prints its `Refusal`. `flags` are added to the commands that it suggests. */
 const orRefused = async (access: ProcessAccess, run: () => Promise<number>, flags = ''): Promise<number> => {
   try {
     return await run();
@@ -37,7 +37,7 @@ const runCommand = async (
   return withDebugLog(log, { command: name, version: access.version }, run);
 };
 
-const runWords = async (words: readonly string[], access: ProcessAccess): Promise<number> => {
+const dispatch = async (args: readonly string[], access: ProcessAccess): Promise<number> => {
   const print = (text: string): number => {
     access.stdout.write(text);
     return exitCode.ok;
@@ -45,16 +45,16 @@ const runWords = async (words: readonly string[], access: ProcessAccess): Promis
   const printVersion = (): number => print(`plasmatop ${access.version}\n`);
   const loadHelp = () => import('./command-line/help.ts');
 
-  const [first, ...rest] = words;
+  const [first, ...rest] = args;
   if (first === '__complete') {
     return print(await (await import('./command-line/complete.ts')).completionLines(rest, access));
   }
-  // These need no command, and do not wait for the console to load.
+  // These flags are handled before the parser, which would have to load the console's module.
   if (rest.length === 0 && (first === '--version' || first === '-V')) return printVersion();
   if (rest.length === 0 && (first === '--help' || first === '-h'))
     return print((await loadHelp()).programHelp());
 
-  const invocation = await parseCommandLine(words);
+  const invocation = await parseCommandLine(args);
   const { name, command, isNamed, flags } = invocation;
   if (flags.version) return printVersion();
   if (!flags.help) return runCommand(invocation, access);
@@ -62,6 +62,6 @@ const runWords = async (words: readonly string[], access: ProcessAccess): Promis
   return print(isNamed ? commandHelp(name, command) : programHelp());
 };
 
-/** Runs the command in `words`, the arguments without the program's name. */
-export const runArgs = (words: readonly string[], access: ProcessAccess): Promise<number> =>
-  orRefused(access, () => runWords(words, access));
+/** Runs the command that `args` name, and resolves with its exit code. `args` excludes the program's name. */
+export const runArgs = (args: readonly string[], access: ProcessAccess): Promise<number> =>
+  orRefused(access, () => dispatch(args, access));

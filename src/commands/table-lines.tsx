@@ -4,7 +4,7 @@ import { sanitiseLine } from '../model/text/sanitise.ts';
 import { GAP, Table } from '../views/parts/table.tsx';
 import { width } from '../views/text.ts';
 
-/** The last column is not wrapped to fewer columns than these. */
+/** The minimum width to which the last column is wrapped. */
 const NARROWEST = 20;
 
 type Options = {

@@ -1,4 +1,4 @@
-/** Finds the services, first-boot steps and nodes that words of the command line name. Errors are a `Refusal`. Pure. */
+/** Resolves command-line arguments to services, first-boot steps and nodes. Errors throw a `Refusal`. Pure. */
 
 import { suggestName } from '../config/topology/names.ts';
 import type { Config } from '../config/types.ts';
@@ -17,7 +17,6 @@ import { refusal } from './command.ts';
 
 type Described = Pick<Config, 'topology' | 'inventory'>;
 
-/** The names of all services, then those of the first-boot steps. */
 export const unitWords = ({ services, firstBoot }: Topology): readonly string[] =>
   [...services, ...firstBoot.steps].map(({ name }) => name);
 
@@ -25,8 +24,8 @@ export const hasSsh = ({ ssh, inventory }: Pick<Config, 'ssh' | 'inventory'>, na
   ssh.enabled && nodeByName(inventory, name)?.ssh !== undefined;
 
 /**
- * Reads `NAME` or `NAME@NODE`. `of` is the service or step with this short name or unit name; of several services with
- * this unit, the one on the node.
+ * Parses `NAME` or `NAME@NODE`. In the result, `of` is the service or step with this short name or unit name, or
+ * undefined if there is none. If several services share the unit, the node decides.
  */
 export const readUnitWord = (word: string, config: Described) => {
   const { topology } = config;
@@ -57,33 +56,33 @@ export const readNodeWord = (word: string, inventory: Inventory): readonly NodeN
 };
 
 /**
- * The nodes that `words` name for a service or step; without words, all that have it. Never empty. A tag selects only
- * those of its nodes that have it.
+ * Returns the nodes of a service or step that `nodeArgs` select, or all its nodes if there are no `nodeArgs`. A tag
+ * selects only the tagged nodes that run it. Throws a `Refusal` instead of returning an empty list.
  */
 export const placeUnit = (
-  of: Service | Step,
-  words: readonly string[],
+  unit: Service | Step,
+  nodeArgs: readonly string[],
   inventory: Inventory,
 ): readonly NodeName[] => {
-  const placed = nodesRunning(inventory, of);
+  const placed = nodesRunning(inventory, unit);
   const notOn = (where: string) =>
     refusal(
-      `${of.name} does not run on ${where}`,
+      `${unit.name} does not run on ${where}`,
       placed.length === 0
         ? 'Add it to the services of a node in the configuration.'
         : `It runs on ${sentenceList(placed)}.`,
     );
-  if (words.length === 0 && placed.length === 0) throw notOn('any node');
-  const named = words.flatMap((word) => {
+  if (nodeArgs.length === 0 && placed.length === 0) throw notOn('any node');
+  const named = nodeArgs.flatMap((word) => {
     const nodes = readNodeWord(word, inventory).filter((node) => placed.includes(node));
     const tag = tagInWord(word);
     if (nodes.length === 0) throw notOn(tag === undefined ? word : `any node with the tag ${tag}`);
     return nodes;
   });
-  return words.length === 0 ? placed : [...new Set(named)];
+  return nodeArgs.length === 0 ? placed : [...new Set(named)];
 };
 
-/** Every verb takes a service. For a step or a node that it does not take, the remedy names what was probably meant. */
+/** Throws a `Refusal` if the verb does not apply to a step or a whole node. Every verb applies to a service. */
 const checkKind = (
   verb: Verb,
   kind: ActionTarget['kind'],
@@ -96,7 +95,7 @@ const checkKind = (
     : refusal(`${verb} does not work on a whole node`, `Name a service on it: SERVICE@${node}`);
 };
 
-/** Of a service with several units, an action is on those that need it, which may be others than the one in `word`. */
+/** Refuses a single unit of a multi-unit service, because the action may affect other units than the one named. */
 const refuseOneOfSeveral = (topology: Topology, word: string): void => {
   const unit = [word, word.slice(0, word.lastIndexOf('@'))].find((name) => serviceByUnit(topology, name));
   const service = unit === undefined ? undefined : serviceByUnit(topology, unit);
@@ -146,14 +145,14 @@ export type NamedTargets = {
   readonly title: string;
 };
 
-/** Reads the targets of `verb`; `only` holds the values of --node. */
+/** Resolves the targets of `verb`. `only` holds the values of --node. Throws a `Refusal` if one is invalid. */
 export const readTargets = (
   verb: Verb,
-  words: readonly string[],
+  targetArgs: readonly string[],
   only: readonly string[],
   config: Described,
 ): NamedTargets => {
-  const named = words.flatMap((word) => readTarget(verb, word, only, config));
+  const named = targetArgs.flatMap((word) => readTarget(verb, word, only, config));
   const [first, ...others] = new Map(named.map((target) => [targetName(target), target])).values();
   if (first === undefined) {
     throw refusal(
@@ -163,7 +162,7 @@ export const readTargets = (
   }
   const targets = [first, ...others] as const;
   if (others.length === 0) return { targets, title: targetName(first) };
-  const isOneUnit = words.length === 1 && !words[0]?.includes('@');
+  const isOneUnit = targetArgs.length === 1 && !targetArgs[0]?.includes('@');
   const title = isOneUnit
     ? `${targetWord(first)} on ${plural(targets.length, 'node')}`
     : plural(targets.length, 'target');

@@ -1,4 +1,4 @@
-/** `plasmatop trust`: lets the configuration in the current folder do all that it says, until its content changes. */
+/** `plasmatop trust`: allows the configuration in the current folder to run programs, until its content changes. */
 
 import { basename } from 'node:path';
 import { loadConfig } from '../config/load.ts';
@@ -8,10 +8,7 @@ import { sanitiseLine } from '../model/text/sanitise.ts';
 import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from './command.ts';
 import { OF_A_CLUSTER } from './command-line/flags.ts';
 
-/**
- * Trusts a configuration that was just written for the operator. If that fails, it is refused where it needs trust, with
- * the remedy.
- */
+/** Trusts a configuration that plasmatop has just written. A failure is ignored: loading the file reports it later. */
 export const trustWritten = (file: string, { env, cwd, home }: Environment): void => {
   if (basename(file) !== CONFIG_FILE) return;
   const loaded = loadConfig({ env, cwd, home, file });

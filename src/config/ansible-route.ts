@@ -6,19 +6,19 @@ import { isSshName, sshOptionSchema } from './scalars.ts';
 import type { NodeEntry } from './schema.ts';
 import { isAddress } from './topology/names.ts';
 
-/** By name, without `ansible_`. A null is undefined, and hides what a group has set. */
+/** Ansible variables by name, without `ansible_`. A YAML null becomes undefined, and overrides a group's value. */
 export type Vars = Record<string, string | undefined>;
 
 const OVER_SSH = /^(?:ansible\.builtin\.)?(?:ssh|smart|paramiko(?:_ssh)?)$/u;
 const FLAGS: Vars = { '-o': '', '-J': 'ProxyJump=', '-p': 'Port=', '-l': 'User=', '-i': 'IdentityFile=' };
 const OPTION_OF = { port: 'Port', user: 'User', private_key_file: 'IdentityFile', password: 'password' };
-/** The options of ssh that choose the host, and what is no option at all. */
+/** Matches ssh options that can change the destination, and arguments that are not of the form `Key=value`. */
 const LEADS_ELSEWHERE = /^(?!proxyjump=)(?:proxy|hostname|canonical|tag|(?!\w+=))/iu;
 const SESSION_ONLY = /^(?:-[46AaCqTtvXx]+$|control(?:master|persist|path)=|forward)/iu;
 const OWN_SSH = 'to see their units, give them "ssh:" under "nodes:" in the configuration';
 const TO_SSH_CONFIG = 'set up the login in ssh_config instead, which Ansible reads, too';
 
-/** The words of a line as Python's shlex gives them, up to a comment. */
+/** Splits a line as Python's shlex does, up to a comment. */
 export const wordsOf = (line: string): readonly string[] => {
   const words = [''];
   for (const [part, single, double, escaped] of line.matchAll(/'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|./gsu)) {
@@ -29,12 +29,13 @@ export const wordsOf = (line: string): readonly string[] => {
   return words.filter((word) => word !== '');
 };
 
+/** Throws a `NodesFault` if the text is a Jinja template or a vault secret. `what` names it in the message. */
 export const refuseTemplate = (text: string, what: string): void => {
   if (/\{[{%#]|^\$ANSIBLE_VAULT/u.test(text))
     throw new NodesFault(`${what} is a Jinja template or a secret of Ansible`, 'write its value');
 };
 
-/** A ProxyCommand as a ProxyJump, if that can say all of it: a host, its user and its port. */
+/** Converts a ProxyCommand to a ProxyJump if it names only a host, a user and a port. */
 const withJump = (option: string): string => {
   const hop = hopOfCommand(/^proxycommand=(.*)$/iu.exec(option)?.[1] ?? '');
   if (hop === undefined || hop.configFile !== undefined || /:|^none$/iu.test(hop.target)) return option;
@@ -43,7 +44,7 @@ const withJump = (option: string): string => {
   return /^(?::\d+)?$/u.test(port) && isSshName(login) ? `ProxyJump=${login}${port}` : option;
 };
 
-/** Arguments of ssh as `Key=value`. An unknown flag stays as it is. */
+/** Converts ssh arguments to `Key=value` options. An unknown flag is kept unchanged. */
 const optionsIn = (args = ''): readonly string[] => {
   const words = wordsOf(args).values();
   return Array.from(words, (word) => {
@@ -53,7 +54,7 @@ const optionsIn = (args = ''): readonly string[] => {
   }).filter((option) => !SESSION_ONLY.test(option));
 };
 
-/** Throws a `NodesFault` if the route is not known. `note` gets what is not followed, but leads to no other host. */
+/** Throws a `NodesFault` if the route is unknown. `note` gets the ignored settings, which cannot change the host. */
 export const routeOf = (name: string, vars: Vars, note: (fault: NodesFault) => void): NodeEntry => {
   for (const [key, value = ''] of Object.entries(vars))
     if (!/key_file|password/u.test(key)) refuseTemplate(value, `ansible_${key} of ${name}`);
@@ -75,7 +76,7 @@ export const routeOf = (name: string, vars: Vars, note: (fault: NodesFault) => v
   if (/=none$/iu.test(jump) && later.some((option) => option !== jump))
     throw new NodesFault(`${name} has both ProxyJump=none and a jump host`, 'remove one of them');
   const sshOptions = options.filter((option) => {
-    // Only the name is told: the value may be a secret.
+    // Only the option's name is reported, because its value may be a secret.
     const [key] = option.split(/[=\s]/u, 1);
     const isAllowed = sshOptionSchema.safeParse(option).success;
     if (LEADS_ELSEWHERE.test(option) || (!isAllowed && /^(?:proxy|bind)/iu.test(option)))
@@ -99,7 +100,7 @@ export const routeOf = (name: string, vars: Vars, note: (fault: NodesFault) => v
     ...(address !== name && { address }),
     ...(ssh !== address && { ssh }),
     ...(sshOptions.length > 0 && { sshOptions }),
-    // From here, an address behind a jump host may be that of another host.
+    // From this host, an address behind a jump host may belong to another machine, so the checks go over ssh.
     ...(/=(?!none$)/iu.test(jump) && { via: 'ssh' }),
   };
 };

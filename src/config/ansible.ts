@@ -15,7 +15,7 @@ import type { NodeEntry } from './schema.ts';
 const MAX_GROUPS = 1000;
 /** How often hosts may be named, in all groups together. */
 const MAX_MENTIONS = 50 * MAX_NODES;
-/** Links may lead in a circle. */
+/** This limit ends a loop of symbolic links. */
 const MAX_FILES = 10 * MAX_NODES;
 const GROUP_NAME = /^\w[\w.-]{0,199}$/u;
 /** The variables that say how to reach a host. All others are ignored, whatever they hold. */
@@ -94,7 +94,7 @@ const pairOf = (text: string): readonly [string, string] => {
 const readIni = (text: string, { group, addHosts }: Lists): void => {
   let section = group('ungrouped');
   let kind = 'hosts';
-  // To be named as a child does not yet create a group.
+  // Children are resolved last, because naming a group as a child does not yet create it in Ansible.
   const children: [string, Group][] = [];
   const readLine = (line: string): void => {
     const [first, ...rest] = wordsOf(line);
@@ -105,7 +105,7 @@ const readIni = (text: string, { group, addHosts }: Lists): void => {
     else if (kind === 'vars') Object.assign(section.vars, usedVars([pairOf(line)]));
     else {
       refuseTemplate(first, 'the name of a host');
-      // The words of a template without quotes are no variables.
+      // An unquoted template is split at its spaces, and those pieces are not variable assignments.
       addHosts(section, first, rest.filter((word) => word.includes('=') || !line.includes('{{')).map(pairOf));
     }
   };
@@ -189,8 +189,8 @@ const readHosts = (path: string, text: string, lists: Lists): void => {
 };
 
 /**
- * The hosts of a file or folder in its order, all paths that were read, and what was passed over. `chosen`: the words
- * of `--nodes`, which leave other hosts out. Throws a `NodesFault`, also if the route to one of them is not known.
+ * Reads an inventory file or folder. Returns its hosts in order, all paths that were read, and notes on the skipped
+ * parts. `chosen` limits the hosts to the values of `--nodes`. Throws a `NodesFault`, also for an unknown route.
  */
 export const readAnsible = (path: string, { env, cwd, home }: Environment, chosen?: readonly string[]) => {
   const folder = existsSync(`${path}/.`) ? path : dirname(path);
@@ -230,18 +230,18 @@ export const readAnsible = (path: string, { env, cwd, home }: Environment, chose
   const order = byPrecedence(lists);
   if (lists.hosts.size === 0)
     throw [...notes.values()][0] ?? new NodesFault('it names no host', 'name an Ansible inventory');
-  const beside = new Map(order.map((group) => [group, varsAt(`group_vars/${group.name}`)]));
+  const onDisk = new Map(order.map((group) => [group, varsAt(`group_vars/${group.name}`)]));
   // The configuration may give a tag to any host.
   const mayName = (name: string) => (word: string) =>
     /(?:^|@)@/u.test(word) || word.split('@').at(-1) === name;
   const hosts = [...lists.hosts].filter(([name]) => chosen?.some(mayName(name)) ?? true);
   const entries = hosts.map(([name, { vars: own, groups }]): NodeEntry => {
-    // A set also visits what is added meanwhile: the host's own groups come first.
+    // Iterating over a Set also visits the entries added meanwhile, so this adds all ancestors after the direct groups.
     for (const { parents } of groups) for (const parent of parents) groups.add(parent);
     const tags = [...groups].filter((one) => one !== all && one !== ungrouped).map((one) => one.name);
     const inherited = order.filter((one) => (one === ungrouped ? !tags[0] : one === all || groups.has(one)));
-    // Even group_vars/all beats what the inventory itself says of any group.
-    const layers = [...inherited.map(({ vars }) => vars), ...inherited.map((group) => beside.get(group))];
+    // Even group_vars/all overrides the group variables in the inventory file.
+    const layers = [...inherited.map(({ vars }) => vars), ...inherited.map((group) => onDisk.get(group))];
     const vars: Vars = Object.assign({}, ...layers, own, varsAt(`host_vars/${name}`));
     return { ...routeOf(name, vars, note), ...(tags.length > 0 && { tags }) };
   });

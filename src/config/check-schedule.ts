@@ -40,25 +40,24 @@ const timesOf = (path: readonly string[], own: Times, poll: Times, report: Repor
   return { intervalMs, timeoutMs };
 };
 
-/** Reads the `poll` block and fills in its defaults. */
 export const readPoll = (poll: NonNullable<ConfigFile['poll']>, report: Report): Config['poll'] => ({
   ...timesOf(['poll'], poll, {}, report),
   fall: 2,
 });
 
-/** Reads the `users` block. `nodes`: the names of all nodes. */
-export const readUsers = ({ users = [] }: ConfigFile, nodes: readonly string[], report: Report): Door[] =>
+/** Reads the `users` block, and reports checks with an unknown node or a duplicate id. */
+export const readUsers = ({ users = [] }: ConfigFile, nodeNames: readonly string[], report: Report): Door[] =>
   users.map(({ name, from, check }, index) => {
     const at = ['users', index];
     if ((check.kind === 'command' ? from : check.host) === undefined)
       report(at, 'does not say where the check runs', 'give a request "host:", a command "from: NODE"');
-    if (from !== undefined) checkAmong('node', from, nodes, [...at, 'from'], report);
+    if (from !== undefined) checkAmong('node', from, nodeNames, [...at, 'from'], report);
     if (users.findIndex((other) => other.check.id === check.id) < index)
       report([...at, 'check', 'id'], `there are two checks ${check.id}`, 'give each its own id');
     return { title: name, check: { ...DOOR_SCHEDULE, ...check }, ...(from !== undefined && { from }) };
   });
 
-/** Metrics pages and member lists cost a node much, and rarely change alone. */
+/** Metrics pages and member lists are expensive for a node, and rarely show a fault that other checks miss. */
 const isCostly = (check: CheckSpec): boolean =>
   isHttp(check) &&
   (/^\/metrics\b/u.test(check.path) ||
@@ -79,11 +78,11 @@ const withSecondaryChecks = (service: Service, { intervalMs }: Config['poll']): 
   };
 };
 
-/** Returns the topology with these settings. `reportUnknown` gets the services that it does not have. */
+/** Applies the `services` block to the topology. `reportUnknown` is called for services that the topology lacks. */
 export const withThresholds = (
   topology: Topology,
   { services: written = {}, poll = {} }: Pick<ConfigFile, 'services' | 'poll'>,
-  read: Config['poll'],
+  defaults: Config['poll'],
   report: Report,
   reportUnknown = report,
 ): Topology => {
@@ -92,22 +91,22 @@ export const withThresholds = (
   for (const [name] of entries) checkAmong('service', name, names, ['services', name], reportUnknown);
   const services = topology.services.map((service): Service => {
     const own = written[service.name];
-    if (own === undefined) return withSecondaryChecks(service, read);
+    if (own === undefined) return withSecondaryChecks(service, defaults);
     const hasOwnTimes = (own.interval ?? own.timeout) !== undefined;
-    const times = hasOwnTimes ? timesOf(['services', service.name], own, poll, report) : read;
+    const times = hasOwnTimes ? timesOf(['services', service.name], own, poll, report) : defaults;
     const checks = service.checks.map((check): CheckSpec => {
       const { minIntervalMs = 0, maxTimeoutMs = Number.POSITIVE_INFINITY } =
         check.kind === 'command' ? COMMAND_LIMITS : {};
       return {
         ...check,
         ...(own.slow !== undefined && { slowMs: own.slow }),
-        ...(times.intervalMs !== read.intervalMs && {
+        ...(times.intervalMs !== defaults.intervalMs && {
           intervalMs: Math.max(minIntervalMs, times.intervalMs),
         }),
-        ...(times.timeoutMs !== read.timeoutMs && { timeoutMs: Math.min(maxTimeoutMs, times.timeoutMs) }),
+        ...(times.timeoutMs !== defaults.timeoutMs && { timeoutMs: Math.min(maxTimeoutMs, times.timeoutMs) }),
       };
     });
-    return withSecondaryChecks({ ...service, checks }, read);
+    return withSecondaryChecks({ ...service, checks }, defaults);
   });
   return { ...topology, services };
 };

@@ -1,6 +1,6 @@
 /**
- * Reads what the checks and the queries to Prometheus present: certificates, keys and HTTP headers. The files are read
- * once, at loading, so that an invalid one is reported before anything starts.
+ * Reads the certificates, keys and HTTP headers for the checks and for Prometheus. The files are read once, with the
+ * configuration, so that an invalid one is reported before anything starts.
  */
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
@@ -27,7 +27,7 @@ const isPem = (kind: Kind, text: string): boolean =>
 
 type Pem = { readonly [K in Kind]?: string };
 
-/** Reads the files of these keys, which are at `path` in the configuration. */
+/** Reads the PEM files of the block at `path` in the configuration. Invalid files are reported and left out. */
 export const readPemFiles = (
   files: { readonly [K in Kind]?: string | undefined },
   path: readonly string[],
@@ -47,8 +47,8 @@ export const readPemFiles = (
     return {};
   };
   if ((files.cert === undefined) !== (files.key === undefined)) {
-    const [there, absent] = files.cert === undefined ? ['key', 'cert'] : ['cert', 'key'];
-    report([...path, there], `"${there}" without "${absent}"`, `add "${absent}:" or remove "${there}"`);
+    const [present, absent] = files.cert === undefined ? ['key', 'cert'] : ['cert', 'key'];
+    report([...path, present], `"${present}" without "${absent}"`, `add "${absent}:" or remove "${present}"`);
   }
   return { ...read('ca'), ...read('cert'), ...read('key') };
 };

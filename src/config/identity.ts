@@ -1,6 +1,6 @@
 /**
- * Tells clusters apart by their machines, and by the names that files give them. The id of a node is a hash of its name
- * and its route. The id of a cluster is a hash of what it had first, and stays while its name and most of its nodes do.
+ * Gives nodes and clusters stable ids. A node's id is a hash of its name and its ssh route. A cluster's id is a hash of
+ * its initial nodes and name, and is kept as long as its name and most of its nodes stay the same.
  */
 import { createHash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
@@ -13,7 +13,7 @@ import { NO_OTHERS, readSafeText, saveState } from './safe-file.ts';
 import { type RouteSettings, sshRoutes } from './ssh-route.ts';
 import type { Config } from './types.ts';
 
-/** The ids of a cluster's nodes, and `name:NAME` if a file names it, are listed beside its recordings in `ID.nodes`. */
+/** The file `ID.nodes` in the recordings folder lists a cluster's node ids, and `name:NAME` if it has a set name. */
 const NODES_SUFFIX = '.nodes';
 const namesIn = (ids: Iterable<string>): readonly string[] => [...ids].filter((id) => id.startsWith('name:'));
 
@@ -27,8 +27,8 @@ const nodeIdsIn = (file: string): ReadonlySet<string> => {
 };
 
 /**
- * The known cluster that is most like these nodes. Each of the two must have more than half of its nodes in the other:
- * neither a host that staging and production share, nor one look at both together, makes them one.
+ * Returns the id of the stored cluster that is most similar to these nodes. More than half of the nodes of each must be
+ * in the other, so that neither a shared host nor watching both at once merges staging and production.
  */
 const knownId = (nodeIds: ReadonlySet<string>, named: readonly string[], directory: string) => {
   const names = tryRead(() => readdirSync(directory).filter((name) => name.endsWith(NODES_SUFFIX)));
@@ -68,11 +68,11 @@ export const withIdentity = (
   return { inventory: { ...watched, id, nodes }, nodeIds: ids };
 };
 
-/** Notes the nodes of the cluster, so that it keeps its id when they change. Call it when storing something under that id. */
+/** Saves the cluster's node ids, so that its id survives a change of nodes. Call it when storing data under that id. */
 export const keepIdentity = ({ record: { directory, nodeIds } }: Pick<Config, 'record'>): void => {
   const file = `${directory}${NODES_SUFFIX}`;
   const stored = nodeIdsIn(file);
-  // A look at the nodes without a file must not free the id for a cluster of another name.
+  // A run without a configuration file keeps the stored name, or a cluster of another name could take over the id.
   const next = new Set([...nodeIds, ...(namesIn(nodeIds).length > 0 ? [] : namesIn(stored))]);
   if (stored.symmetricDifference(next).size > 0) saveState(file, [...next]);
 };

@@ -30,7 +30,7 @@ type Common = {
 const nodeOf = ({ topology, serverName, via: common }: Common, entry: NodeEntry): ClusterNode => {
   const address = entry.address ?? entry.name;
   const via = entry.via ?? common;
-  const certified = (entry.serverName ?? serverName)?.replaceAll('{node}', entry.name);
+  const certificateName = (entry.serverName ?? serverName)?.replaceAll('{node}', entry.name);
   return {
     name: entry.name,
     address,
@@ -40,13 +40,13 @@ const nodeOf = ({ topology, serverName, via: common }: Common, entry: NodeEntry)
       .map((service) => service.name)
       .filter((service) => entry.services === undefined || entry.services.includes(service)),
     ports: entry.ports ?? new Map(),
-    serverName: certified,
+    serverName: certificateName,
     tags: entry.tags ?? [],
     ...(via && { via }),
   };
 };
 
-/** "db-a and db-b are both patroni.service": a node runs a unit once, so it cannot run both. `names`: all by default. */
+/** Describes each pair of services that share a unit, and so cannot share a node. `names` defaults to all services. */
 export const sameUnits = (topology: Topology, names?: readonly ServiceName[]): readonly string[] => {
   const alike = servicesAlike(topology);
   const here = topology.services.filter(({ name }) => names?.includes(name) !== false && alike.has(name));
@@ -94,9 +94,7 @@ export const buildInventory = (
   return { cluster: source.cluster, nodes: entries.map((entry) => nodeOf(source, entry)) };
 };
 
-export type ChosenNodes = { readonly ok: true; readonly inventory: Inventory } | Refused;
-
-/** Takes `ops@node01` apart. */
+/** Splits `ops@node01` into the user and the name. */
 const splitUser = (word: string): { readonly user?: string; readonly name: string } => {
   const at = word.indexOf('@');
   return at > 0 && isUserName(word.slice(0, at))
@@ -115,7 +113,7 @@ const withUser = (node: ClusterNode, user: string | undefined): ClusterNode =>
  */
 export const inventoryOfFlag = (
   source: Common & { readonly inventory: Inventory; readonly words: readonly string[] },
-): ChosenNodes => {
+): { readonly ok: true; readonly inventory: Inventory } | Refused => {
   const { inventory } = source;
   const logins = source.words.map(splitUser);
   const words = logins.map(({ name }) => name);
@@ -137,7 +135,7 @@ export const inventoryOfFlag = (
     if (inventory.nodes.some((node) => node.name === word)) return [];
     if (isIP(word) === 0 && !(isNodeName(word) && isAddress(word)))
       return [problem(`"${word}" is neither a host name nor an IP address`, 'write --nodes a,b,c')];
-    // Without an entry, it is taken to run everything.
+    // A node without an entry is assumed to run all services.
     const [both] = sameUnits(source.topology);
     const remedy = `add ${word} to "nodes:" in the configuration, with its "services:"`;
     return both === undefined ? [] : [problem(`${both}, and it is unknown which ${word} runs`, remedy)];
@@ -169,7 +167,7 @@ export type NamedNodes = {
   readonly words?: readonly string[];
   /** The settings that the flags give to nodes, besides their names. */
   readonly entries: readonly NodeEntry[];
-  /** The files and folders of the inventory, and what was passed over there. */
+  /** The files and folders of the Ansible inventory. `notes` describe the parts that were skipped. */
   readonly files?: readonly string[];
   readonly notes?: readonly Problem[];
 };

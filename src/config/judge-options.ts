@@ -9,7 +9,6 @@ import type { Config } from './types.ts';
  * takes a second or two, and a few more to a node that is still booting.
  */
 const FIRST_POLL_MS = 10_000;
-/** How long before its end a certificate is warned of: 14 days. */
 const CERTIFICATE_WARN_MS = 14 * 86_400_000;
 
 export const judgeOptionsOf = (config: Config, timeZone?: TimeZone): JudgeOptions => ({
@@ -21,7 +20,6 @@ export const judgeOptionsOf = (config: Config, timeZone?: TimeZone): JudgeOption
   ...(config.clusterFlags && { clusterFlags: config.clusterFlags }),
 });
 
-/** The options of a prober that the configuration decides. */
 export const probeOptionsOf = ({ tls, credentials, poll: { timeoutMs } }: Config) => ({
   tls,
   credentials,

@@ -1,7 +1,6 @@
 /** Reads the blocks `keys`, which assigns keys to commands, and `commands`, the operator's own. Checks their keys. */
 
-import type { OwnCommand } from '../model/actions/own-command.ts';
-import { REBOOT } from '../model/actions/own-command.ts';
+import { type OwnCommand, REBOOT } from '../model/actions/own-command.ts';
 import { BINDINGS } from '../state/keys/bindings.ts';
 import { readChord } from '../state/keys/chords.ts';
 import { keyFaults, remappable } from '../state/keys/remap.ts';
@@ -26,7 +25,7 @@ export const readKeys = (
 ): Config['ui']['keys'] => {
   const keys = new Map<string, readonly string[]>();
   /** Commands with invalid keys; they are left out of the search for conflicts. */
-  const unread = new Set<string>();
+  const invalid = new Set<string>();
   for (const [command, value] of Object.entries(written)) {
     if (!COMMANDS.includes(command)) {
       report(
@@ -41,7 +40,7 @@ export const readKeys = (
     const texts = value === NONE ? [] : [value].flat().map(String);
     for (const [index, text] of texts.entries()) {
       const fault = (message: string, remedy: string): void => {
-        unread.add(command);
+        invalid.add(command);
         report(isList ? ['keys', command, index] : ['keys', command], `"${text}" ${message}`, remedy);
       };
       const read = readChord(text);
@@ -58,8 +57,8 @@ export const readKeys = (
     if (read.ok) keys.set(ownKey(name), [read.chord]);
     else report(at, `"${key}" ${read.message}`, key === '' ? QUOTED : read.remedy);
   }
-  const known = [...BINDINGS, ...own.map(ownBinding)].filter(({ command }) => !unread.has(command));
-  const readable = new Map([...keys].filter(([command]) => !unread.has(command)));
+  const known = [...BINDINGS, ...own.map(ownBinding)].filter(({ command }) => !invalid.has(command));
+  const readable = new Map([...keys].filter(([command]) => !invalid.has(command)));
   for (const { command, index, message, remedy } of keyFaults(known, readable)) {
     const place = Array.isArray(written[command]) && index !== undefined ? [index] : [];
     report(places.get(command) ?? ['keys', command, ...place], message, remedy);
@@ -67,10 +66,10 @@ export const readKeys = (
   return keys;
 };
 
-const LOOK_MS = 10_000;
-const CHANGE_MS = 120_000;
+const READ_TIMEOUT_MS = 10_000;
+const CHANGE_TIMEOUT_MS = 120_000;
 
-/** `known`: the names of all services; undefined where more may be found. */
+/** Reads the `commands` block. `known` lists the services; it is undefined if discovery may still find more. */
 export const readCommands = (
   written: NonNullable<ConfigFile['commands']>,
   known: readonly string[] | undefined,
@@ -84,6 +83,6 @@ export const readCommands = (
       if (known !== undefined) checkAmong('service', service, known, [...at, 'services', place], report);
     if (reboots && (!changes || services.length > 0))
       report([...at, 'reboots'], 'a reboot changes the whole node', 'write changes: true, and no services');
-    const timeoutMs = timeout ?? (reboots ? REBOOT.timeoutMs : changes ? CHANGE_MS : LOOK_MS);
+    const timeoutMs = timeout ?? (reboots ? REBOOT.timeoutMs : changes ? CHANGE_TIMEOUT_MS : READ_TIMEOUT_MS);
     return { name, services, run, changes, oneNode, reboots, timeoutMs };
   });

@@ -33,11 +33,11 @@ export type LoadOptions = Environment &
     readonly found?: string;
     /** If neither a file nor a flag names nodes, this host is watched. */
     readonly orThisHost?: boolean;
-    /** `--topology`: a file, or `plasmacloud`. */
+    /** `--topology`: the path of a file, `plasmacloud` or `found`. */
     readonly topologyFile?: string;
     /** The result of discovery, where no file describes the nodes. */
     readonly discovered?: { readonly topology: Topology; readonly nodes: readonly NodeEntry[] };
-    /** The operator is about to trust the file: only what is wrong with it counts, whatever flags come with it later. */
+    /** Set by `plasmatop trust`. The file needs neither trust nor nodes, which later flags may supply. */
     readonly isTrusting?: boolean;
     readonly clusterFlags?: Config['clusterFlags'];
     readonly readOnly?: boolean;
@@ -50,7 +50,7 @@ export type LoadOptions = Environment &
 export type LoadedConfig = { readonly ok: true; readonly config: Config } | Refused;
 
 const BUILTIN = 'plasmacloud';
-/** The topology is what is found on the nodes, although the file has settings for services. */
+/** `topology: found` forces discovery, even if the file has settings for services. */
 const FOUND = 'found';
 
 /** Returns the configuration, or everything that is wrong with it. */
@@ -88,10 +88,10 @@ export const loadConfig = (options: LoadOptions): Assembled => {
   return refused(problems);
 };
 
-/** `trust`: what the file needs if it is only found in the current folder. */
+/** `trust` lists the settings that need the operator's trust if the file was only found in the current folder. */
 type Assembled = { readonly ok: true; readonly config: Config; readonly trust: Trust } | Refused;
 
-/** The file names nodes, but says nothing of what runs there. */
+/** Returns true if the file lists nodes, but leaves their services to discovery. */
 const isBare = ({ topologyFile }: LoadOptions, { topology, nodes, services }: ConfigFile): boolean =>
   ((topologyFile ?? topology) === FOUND || (topologyFile ?? topology ?? services) === undefined) &&
   nodes?.every((node) => (node.services ?? node.ports) === undefined) === true;
@@ -99,12 +99,12 @@ const isBare = ({ topologyFile }: LoadOptions, { topology, nodes, services }: Co
 const withFound = (written: readonly NodeEntry[], found?: readonly NodeEntry[]): readonly NodeEntry[] =>
   written.map((entry) => {
     if (found === undefined) return entry;
-    // Nobody has looked yet at a node that was just added.
+    // A node that was just added has not been discovered yet, so it has no services.
     const { services = [], ports } = found.find(({ name }) => name === entry.name) ?? {};
     return { ...entry, services, ...(ports && { ports }) };
   });
 
-/** `needsTrust`: it is only found in the current folder. */
+/** `needsTrust`: the file was found in the current folder, and was not named explicitly. */
 type SourceFile = SafeText & { readonly path: string; readonly needsTrust: boolean };
 
 const refusal = (message: string, remedy: string, file?: string): Refused =>
@@ -198,7 +198,7 @@ const assemble = (
 
   const poll = readPoll(written.poll ?? {}, report);
   const isFound = (options.topologyFile ?? written.topology) === FOUND;
-  // A service may be found later.
+  // With discovery, an unknown service is not an error, because it may be found later.
   const topology = withThresholds(documented, written, poll, report, isFound ? () => {} : report);
   const cluster = written.cluster ?? topology.name;
   const isTopologyNamed = !isFound && (options.topologyFile ?? written.topology) !== undefined;
@@ -327,8 +327,8 @@ const assemble = (
   if (problems.length > 0) return refused(problems);
   const texts = [source?.text, sshText, program && programDigest(program)];
   // A discovered topology has only checks of known software.
-  const doubted = options.topologyFile === undefined && !topology.isFound ? topology : undefined;
-  const trust = trustNeeded({ value: written, written: parsed?.written }, doubted, texts);
+  const untrustedTopology = options.topologyFile === undefined && !topology.isFound ? topology : undefined;
+  const trust = trustNeeded({ value: written, written: parsed?.written }, untrustedTopology, texts);
   return { ok: true, config, trust };
 };
 

@@ -1,4 +1,4 @@
-/** Adds the units that the operator has opened or acted on to what is watched, until the console ends. Pure. */
+/** Adds the units that the operator has opened or acted on to the watched units, until the console ends. Pure. */
 import type { NodeName } from '../model/inventory.ts';
 import { watchedUnits } from '../model/topology/graph.ts';
 import { unitSet } from '../model/topology/service-units.ts';
@@ -13,32 +13,32 @@ const NAME_CHARS = 56;
 const START_MS = 10_000;
 
 const nameFor = (unit: UnitName, { services, firstBoot }: Topology): string => {
-  const words = unit
+  const parts = unit
     .replace(/\.service$/u, '')
     .toLowerCase()
     .match(/[a-z0-9][a-z0-9_.-]*/gu);
-  const stem = (words?.join('-') ?? 'unit').slice(0, NAME_CHARS);
+  const stem = (parts?.join('-') ?? 'unit').slice(0, NAME_CHARS);
   const taken = new Set([...services, ...firstBoot.steps].map(({ name }) => name));
   let name = stem;
   for (let count = 2; taken.has(name); count += 1) name = `${stem}-${count}`;
   return name;
 };
 
-/** Nobody has said that it must run, so it is a job: only its failure is a fault. */
+/** An added unit is modelled as a job, because nothing says that it must run. Only its failure is a fault. */
 const serviceFor = (unit: UnitName, name: string): Service => ({
   ...{ name, title: name, unit, purpose: '', level: SYSTEM_LEVEL, system: true, job: true },
   ...{ critical: { value: false }, startMs: START_MS },
   ...{ after: [], requires: [], wants: [], needs: [], ports: [], checks: [], impact: [], mitigations: [] },
 });
 
-/** The same configuration if these nodes have the unit watched already. */
+/** Returns the configuration with the unit watched on `nodes`, or the same object if nothing changes. */
 export const withUnit = (config: Config, { unit, nodes }: MoreUnit): Config => {
   const { topology, inventory } = config;
   const lacking = inventory.nodes.filter(
     (node) => nodes.includes(node.name) && !unitSet(watchedUnits(topology, node)).has(unit),
   );
   if (lacking.length === 0 || !isUnitName(unit)) return config;
-  // Any other service would have to run on the node, and would bring its checks and its vote.
+  // Only a job is reused. Any other service would be required to run on the node, and would add its checks and vote.
   const known = topology.services.find((one) => one.unit === unit && one.job);
   const service = known ?? serviceFor(unit, nameFor(unit, topology));
   const hasLevel = topology.levels.some(({ number }) => number === service.level);

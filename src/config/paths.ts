@@ -26,7 +26,7 @@ export const candidateFiles = ({ env, cwd, home }: Environment): string[] => [
   join('/etc/plasmatop', CONFIG_FILE),
 ];
 
-/** Where the operator describes software. The current folder is not among them: it may be a cloned repository. */
+/** The folders for the operator's own software descriptions. The current folder is excluded: it may be untrusted. */
 export const knownFolders = (environment: Environment): string[] =>
   candidateFiles(environment)
     .slice(1)

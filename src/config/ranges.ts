@@ -1,6 +1,6 @@
 /** Expands the ranges in names of nodes: `node[01-03,07]` as Slurm and pdsh write them, `web[01:09:2]` as Ansible does. */
 
-/** More than one console can watch over ssh. */
+/** The limit is higher than the number of nodes that one console can watch over ssh. */
 export const MAX_NODES = 1000;
 const MAX_CHARS = 1000;
 
@@ -38,7 +38,7 @@ const valuesOf = (range: string, word: string): readonly string[] => {
 export const expandRanges = (word: string): readonly string[] => {
   if (word.length > MAX_CHARS)
     throw new NodesFault(`a name is longer than ${MAX_CHARS} characters`, 'shorten it');
-  // Every second part stood in brackets.
+  // The parts at odd indexes are the contents of the brackets.
   return word.split(/\[([^[\]]*)\]/u).reduce<readonly string[]>(
     (names, part, index) => {
       const ends = index % 2 === 0 ? [part] : part.split(',').flatMap((range) => valuesOf(range, word));

@@ -2,9 +2,7 @@
 import { closeSync, constants, fstatSync, openSync, readFileSync, type Stats, statSync } from 'node:fs';
 import { codeOf } from '../lib/error-code.ts';
 
-/**
- * Enough for a thousand nodes with all their settings. Parsing a larger file may take minutes and all of the memory.
- */
+/** Enough for a thousand nodes with all their settings. Parsing a larger file may take minutes and all memory. */
 const MAX_KIB = 256;
 
 /** For an ssh_config: some tools write a host for each machine of a large company into one file. */
@@ -26,7 +24,7 @@ const unread = (error: unknown): Unread => {
   return { reason: error instanceof Error ? error.message : 'it cannot be read' };
 };
 
-/** Why the file cannot be read, as far as this shows without opening it. To open a device may have effects. */
+/** Returns why the file cannot be read, judging by stat alone, because opening a device may have side effects. */
 export const lookAt = (path: string, maxKib = MAX_KIB): Unread | undefined => {
   try {
     return unfit(statSync(path), maxKib);

@@ -1,6 +1,6 @@
 /**
- * Reads a file only if no other account can change or replace it. That holds for the file, and for each folder and link
- * on the way to it, so its path is also safe to hand to ssh.
+ * Reads a file only if no other account can change or replace it. Every folder and symbolic link in its path is checked
+ * too, so the path is also safe to pass to ssh.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -18,10 +18,10 @@ import { dirname, isAbsolute, join } from 'node:path';
 import { lookAt, readText, type Unread } from './read-text.ts';
 import type { Report } from './topology/source.ts';
 
-/** `remedy` is absent if the owner is at fault: what helps then depends on the file. */
+/** `remedy` is absent if the file has the wrong owner, because the fix then depends on the kind of file. */
 type Unsafe = { readonly fault: string; readonly remedy?: string };
 
-/** The ids of the users that own the way to a file, and of the groups that may write to its folders. */
+/** The ids of the users that own the components of a path, and of the groups that may write to its folders. */
 type Accounts = { readonly users: ReadonlySet<number>; readonly groups: ReadonlySet<number> };
 
 /** Who is trusted besides the operator and root. `any`: the operator has named the file. */
@@ -66,8 +66,8 @@ const faultOf = (stats: Stats, path: string, owners: Owners): Unsafe | undefined
 };
 
 /**
- * Follows an absolute path as the kernel does, from `/` on, so that nothing that has passed can be replaced meanwhile.
- * Returns the owners on the way. A file that does not exist is safe if no other account can create it. Never throws.
+ * Resolves an absolute path as the kernel does, starting at `/`, so that a checked component cannot be replaced later.
+ * Returns the owners of the components. A missing file is safe if no other account can create it. Never throws.
  */
 const checkPath = (path: string, owners: Owners): Unsafe | { readonly owners: Accounts } => {
   const seen = { users: new Set<number>(), groups: new Set<number>() };
@@ -105,37 +105,36 @@ const checkPath = (path: string, owners: Owners): Unsafe | { readonly owners: Ac
 
 export type SafeText = {
   readonly text: string;
-  /** Who owns the file, and the folders and links on the way to it. */
   readonly owners: Accounts;
-  /** By the rules of ssh for a key: our own file is readable only for us, another user's at least not for everybody. */
+  /** ssh's rule for keys: our own file must be readable only by us, and another user's must not be world-readable. */
   readonly isPrivate: boolean;
 };
 
 /** Reads the file at an absolute path. Never throws. */
 export const readSafeText = (path: string, owners: Owners, maxKib?: number): SafeText | Unread | Unsafe => {
-  const way = lookAt(path, maxKib) ?? checkPath(path, owners);
-  if (!('owners' in way)) return way;
+  const checked = lookAt(path, maxKib) ?? checkPath(path, owners);
+  if (!('owners' in checked)) return checked;
   const read = readText(path, maxKib);
   if ('reason' in read) return read;
   const { text, stats } = read;
   const isPrivate = (stats.mode & (stats.uid === process.getuid?.() ? 0o077 : 0o007)) === 0;
-  return faultOf(stats, path, owners) ?? { text, owners: way.owners, isPrivate };
+  return faultOf(stats, path, owners) ?? { text, owners: checked.owners, isPrivate };
 };
 
 type Wanted = {
-  /** The remedy if it cannot be read. */
+  /** The remedy to report if the file cannot be read. */
   readonly remedy: string;
   readonly maxKib?: number;
-  /** Others must not be able to read it. */
+  /** Other users must not be able to read the file. */
   readonly isSecret?: boolean;
   /** The file may belong to a service account, as the certificates in /etc/etcd do. Such a file can run nothing. */
   readonly isOfService?: boolean;
 };
 
-/** `file` is a path as it is written, and `at` its place in the configuration. */
+/** In these methods, `file` is a path as written in the configuration, and `at` is the path of its key. */
 export type NamedFiles = ReturnType<typeof namedFiles>;
 
-/** Accounts of people begin here (UID_MIN of login.defs). */
+/** The first uid of human accounts (UID_MIN in login.defs). Lower uids are service accounts. */
 const FIRST_PERSON = 1000;
 
 const withServices = (owners: Owners): Owners =>
@@ -172,14 +171,14 @@ export const namedFiles = (locate: (path: string) => string, owners: Owners, rep
     /** The absolute path of a program, which need not exist yet. */
     program: (file: string, at: readonly string[]): string => {
       const path = locate(file);
-      const way = checkPath(path, owners);
-      if ('fault' in way) refuse(file, at, way);
+      const checked = checkPath(path, owners);
+      if ('fault' in checked) refuse(file, at, checked);
       return path;
     },
   };
 };
 
-/** Replaces a JSON file of the state folder at once: another console may read it at the same moment. Never throws. */
+/** Atomically replaces a JSON file in the state folder, because another console may be reading it. Never throws. */
 export const saveState = (file: string, value: object): void => {
   const fresh = `${file}.${randomUUID()}`;
   try {
@@ -191,6 +190,6 @@ export const saveState = (file: string, value: object): void => {
       rmSync(fresh, { force: true });
     }
   } catch {
-    // A home that is full or read-only must not end the watch.
+    // A full or read-only home directory must not end the console.
   }
 };

@@ -1,4 +1,4 @@
-/** Schemas for the single values of plasmatop.yaml. They let pass only what is safe on ssh's command line, in a URL or in TLS. */
+/** Schemas for single values of plasmatop.yaml. They accept only what is safe for ssh's arguments, URLs and TLS. */
 
 import * as z from 'zod';
 import { BINDINGS } from '../state/keys/bindings.ts';
@@ -105,7 +105,6 @@ const sshNameSchema = z
   .refine(isSshName, { error: notAnSshName })
   .meta({ pattern: '^(?!-)(?:ssh://)?[A-Za-z0-9_.:@%-]+$' });
 
-/** A destination for ssh, or false. */
 export const sshSchema = z
   .union([sshNameSchema, z.literal(false)], { error: notAnSshName })
   .meta({ title: 'name for ssh, or false' });

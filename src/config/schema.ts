@@ -25,7 +25,7 @@ import { durationSchema, lineSchema, orWord, shortNameSchema } from './topology/
 import { checkSchema } from './topology/schema.ts';
 import { strict, withRemedy } from './topology/source.ts';
 
-type About = {
+type Docs = {
   /** A default that the loader fills in, because it depends on other keys; a test compares the two. */
   readonly default?: unknown;
   /** Written as in the file. */
@@ -33,14 +33,14 @@ type About = {
 };
 
 /** An optional key. The description is plain text in whole sentences. */
-const key = <S extends z.ZodType>(schema: S, description: string, about: About = {}) =>
-  z.exactOptional(schema).meta({ description, ...about });
+const key = <S extends z.ZodType>(schema: S, description: string, docs: Docs = {}) =>
+  z.exactOptional(schema).meta({ description, ...docs });
 
-/** A key that has this value, written as in the file, unless the file has another. */
-const setting = <S extends z.ZodType>(schema: S, description: string, value: z.input<S>, about: About = {}) =>
-  z.prefault(schema, value as never).meta({ description, default: value, ...about });
+/** A key with a default. `value` is written as it would be in the file. */
+const setting = <S extends z.ZodType>(schema: S, description: string, value: z.input<S>, docs: Docs = {}) =>
+  z.prefault(schema, value as never).meta({ description, default: value, ...docs });
 
-/** A block that is there with its defaults, also if the file leaves it out. */
+/** A block that always exists after parsing. If the file omits it, its keys have their defaults. */
 const block = <Shape extends z.ZodRawShape>(shape: Shape, description: string) =>
   z.prefault(strict(shape), {} as never).meta({ description });
 

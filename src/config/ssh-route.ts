@@ -1,6 +1,6 @@
 /**
- * Reads from ssh_config where ssh leads. `ssh -G` knows best, but takes a process for each node, and runs the `Match exec`
- * of a file that may not be trusted yet.
+ * Works out from ssh_config which machine a destination leads to. `ssh -G` would be exact, but needs a process for each
+ * node, and runs the `Match exec` commands of a file that may not be trusted yet.
  */
 import { globSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
@@ -12,7 +12,7 @@ const DEPTH_MAX = 4;
 const ROUTE_KEYS = ['hostname', 'port', 'proxyjump', 'proxycommand', 'canonicaldomains'];
 
 type Applies = (host: string) => boolean;
-/** `isUnsure`: it stands under a `Match`, which is not evaluated. */
+/** `isUnsure`: the setting is inside a `Match` block, whose condition is not evaluated. */
 type Scope = { readonly applies: Applies; readonly isUnsure: boolean };
 type Setting = Scope & { readonly key: string; readonly value: string };
 
@@ -74,8 +74,8 @@ export type RouteSettings = { readonly configFile?: string; readonly options: re
 
 /**
  * Returns a function from `[ssh://][user@]host[:port]` to its route: `bastion:22 > 10.0.0.1:22`. Accounts and keys are
- * no part of it, so it is the same for all operators. What a `Match` may change is appended for every host: two routes
- * then rather differ than pass for the same.
+ * omitted, so the route is the same for all operators. Settings inside `Match` blocks are appended for every host,
+ * because it is safer to treat one machine as two than two machines as one.
  */
 export const sshRoutes = (
   { configFile, options }: RouteSettings,

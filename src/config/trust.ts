@@ -1,6 +1,6 @@
 /**
- * A configuration that is only found in the current folder may come with a cloned repository. What it could do harm with
- * waits until the operator has trusted its content.
+ * A configuration that was only found in the current folder may come from a cloned repository. Settings that could do
+ * harm are refused until the operator has trusted the file's content.
  */
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
@@ -32,7 +32,7 @@ export const programDigest = (path: string): string | undefined => {
   return read.ok ? read.value : undefined;
 };
 
-/** A line may be any command of the service. Those of the files that come with plasmatop only ask. */
+/** Returns the lines that checks send, except the shipped read-only ones. A custom line could be any command. */
 const ownLines = (services: readonly Service[]): readonly string[] => {
   const sent = (checks: readonly object[]): readonly string[] =>
     checks.flatMap((check) => ('send' in check ? [check.send].flat().map(String) : []));
@@ -41,7 +41,7 @@ const ownLines = (services: readonly Service[]): readonly string[] => {
   return [...new Set(services.flatMap(({ checks }) => sent(checks)))].filter((line) => !isKnown(line));
 };
 
-/** The same for commands. Their arguments count, too, and so does the load: how often and how long they run. */
+/** Returns the commands that differ from the shipped ones, or that run more often or for longer than those do. */
 const ownCommands = (services: readonly Service[]): readonly string[] => {
   const runs = (checks: readonly CheckSpec[]) =>
     checks.flatMap((check) => {
@@ -99,7 +99,7 @@ const powersOf = ({ value, written }: Settings, described: readonly Service[] = 
   ];
 };
 
-/** `topology`: undefined if the operator has named it. `texts`: of the configuration, and of the files that it runs. */
+/** Lists the settings that need trust. `topology` is undefined if it needs none. `texts` go into the digest. */
 export const trustNeeded = (
   settings: Settings,
   topology: Topology | undefined,
@@ -115,7 +115,7 @@ const recordOf = (file: string, environment: Environment): string =>
 
 const recordText = (file: string, { digest }: Trust): string => `${digest} ${file}\n`;
 
-/** `changed`: it was trusted with another content. */
+/** Compares the file with its trust record. `changed` means that other content was trusted. */
 export const trustState = (
   file: string,
   trust: Trust,
@@ -126,7 +126,7 @@ export const trustState = (
   return record.text === recordText(file, trust) ? 'trusted' : 'changed';
 };
 
-/** Trusts this content of the file, and no longer any other. Returns why that failed; undefined if it has worked. */
+/** Trusts this content of the file instead of any earlier one. Returns the error message, or undefined on success. */
 export const recordTrust = (file: string, trust: Trust, environment: Environment): string | undefined => {
   const path = recordOf(file, environment);
   try {

@@ -30,7 +30,7 @@ type UiConfig = {
 export type Config = {
   /** The file it was read from; absent when only flags were given. */
   readonly file?: string;
-  /** All files that were read for it; a change to any of them changes the configuration. */
+  /** All files that were read. A change to any of them changes the configuration. */
   readonly files: readonly string[];
   /** The parts of an Ansible inventory that were skipped. */
   readonly notes?: readonly Problem[];
@@ -38,12 +38,12 @@ export type Config = {
   readonly clusterFlags?: string;
   readonly cluster: string;
   readonly topology: Topology;
-  /** Nothing says what runs on the nodes, so they must be asked. Until then, `topology` is only the built-in one. */
+  /** No file describes the services, so they must be discovered. Until then, `topology` is the built-in one. */
   readonly needsDiscovery?: true;
   /** Units and patterns whose failure is no warning. */
   readonly ignoredUnits: readonly string[];
   readonly inventory: Inventory;
-  /** As the file has them, without the settings that hold for all. */
+  /** The nodes as written in the file, without the defaults for all nodes. */
   readonly writtenNodes?: readonly NodeEntry[];
   /** Only Prometheus knows the nodes. */
   readonly isFleet?: true;
@@ -51,7 +51,7 @@ export type Config = {
   readonly poll: CheckSchedule;
   /** The files are read when the configuration is loaded. */
   readonly tls: ProbeTls;
-  /** None of it is shown or written anywhere. */
+  /** These secrets must never be displayed or written. */
   readonly credentials: ReadonlyMap<ServiceName, Credentials>;
   readonly ssh: Block<
     'ssh',
@@ -66,7 +66,7 @@ export type Config = {
     /** How many recorded hours are kept; never 0. */
     readonly hours: number;
     readonly directory: string;
-    /** Of all nodes of the cluster, also if only some are watched, and its written name; see identity.ts. */
+    /** The ids of all nodes of the cluster, even if only some are watched, and its configured name; see identity.ts. */
     readonly nodeIds: readonly string[];
   };
   readonly readOnly: boolean;

@@ -1,6 +1,5 @@
 /**
- * Makes the text of the files with which the console and plain ssh reach a demo: plasmatop.yaml, ssh_config,
- * known_hosts. Pure.
+ * Generates the files with which the console and ssh reach a demo: plasmatop.yaml, ssh_config and known_hosts. Pure.
  */
 import { join } from 'node:path';
 import type { NodeName } from '../model/inventory.ts';
@@ -21,12 +20,12 @@ const quoted = (text: string): string => JSON.stringify(text);
 
 const nodeEntry = (topology: Topology, node: NodeFiles): string => {
   const ports = [...node.ports].map(([from, to]) => `${from}: ${to}`).join(', ');
-  const some = node.services.length < topology.services.length;
+  const hasSubset = node.services.length < topology.services.length;
   return [
     `  - name: ${node.name}`,
     '    address: 127.0.0.1',
     `    ssh: ${node.name}`,
-    ...(some ? [`    services: [${node.services.join(', ')}]`] : []),
+    ...(hasSubset ? [`    services: [${node.services.join(', ')}]`] : []),
     `    ports: { ${ports} }`,
   ].join('\n');
 };

@@ -26,7 +26,7 @@ export type DemoOptions = {
   readonly scenario: ScenarioName;
   /** World seconds per real second. */
   readonly speed: number;
-  /** Healthy services log, and files were edited earlier in the day. */
+  /** Adds routine activity: healthy services write logs, and some files were edited earlier in the day. */
   readonly hasRoutine?: boolean;
   readonly clock: Clock;
   readonly random: () => number;
@@ -104,7 +104,7 @@ const prepareDirectory = async (): Promise<string> => {
   return makeProcessDirectory(tmpdir(), DIRECTORY_PREFIX);
 };
 
-/** Starts the servers and writes the files. */
+/** Starts the servers and writes the client files. On an error, it cleans up and rejects. */
 export const startDemo = async (options: DemoOptions): Promise<Demo> => {
   const { topology, random, clock } = options;
   const names = nodeNames(options.nodes);
@@ -152,10 +152,9 @@ export const startDemo = async (options: DemoOptions): Promise<Demo> => {
     await write('known_hosts', knownHosts(nodes));
     const sshConfigFile = await write('ssh_config', sshConfig(directory, nodes, CLIENT_KEY));
     const configFile = await write('plasmatop.yaml', demoConfig(directory, topology, nodes));
-    const reflect = (): void => {
+    runner.subscribe(() => {
       for (const part of parts) part.reflect();
-    };
-    runner.subscribe(reflect);
+    });
     runner.sync();
     await Promise.all(parts.map((part) => part.settled()));
     const started = runner;

@@ -1,4 +1,4 @@
-/** Finds out how the health of a service can be asked, by asking. */
+/** Chooses the health checks of a discovered service by probing its ports. */
 
 import { isDeepStrictEqual } from 'node:util';
 import type { KnownSoftware } from '../config/topology/known.ts';
@@ -15,7 +15,7 @@ import type { DraftService } from './draft.ts';
 
 export type ChosenCheck = {
   readonly check: WrittenCheck;
-  /** Why this one: "answers on node01". */
+  /** The reason for choosing this check, written as a comment in the topology: "answers on node01". */
   readonly source: string;
   /** This host does not know the CA of its certificate, so its health could not be checked. */
   readonly isUntrusted?: boolean;
@@ -29,10 +29,10 @@ export type ChosenCheck = {
   readonly isClosed?: true;
 };
 
-/** One word, a status in JSON, or the page of Rails. */
-const OF_HEALTH =
+/** Matches a body that reports health: a single word, a JSON status, or the health page of Rails. */
+const HEALTH_BODY =
   /^\W{0,3}(?:ok|pong|up)\W{0,3}$|^\{\s*"status": ?"(?:ok|up|pass|healthy)"|<body style="background-color: (?:green|red)"><\/body>/iu;
-/** A service with more ports than this is asked about the first ones only. */
+/** At most this many ports of a service are probed. */
 const PORTS_ASKED = 4;
 /** A load balancer has a port for each service behind it, and its own page may be on any. */
 const BALANCER_PORTS_ASKED = 12;
@@ -45,14 +45,14 @@ export const NO_WEB_PORTS: ReadonlySet<number> = new Set([
 
 const LOOPBACK = '127.0.0.1';
 
-type Ask = (check: WrittenCheck) => Promise<ProbeResult>;
+export type Ask = (check: WrittenCheck) => Promise<ProbeResult>;
 
-export const tellsRole = (check: WrittenCheck): boolean =>
+export const readsRole = (check: WrittenCheck): boolean =>
   'fields' in check && check.fields?.some(({ role }) => role === 'raft') === true;
 
 const pageOf = ({ answer }: ProbeResult) => (answer?.kind === 'http' ? answer : undefined);
 
-/** 0 if no web server has answered. */
+/** Returns the HTTP status, or 0 if there was no HTTP response. */
 export const statusOf = (result: ProbeResult): number => pageOf(result)?.status ?? 0;
 
 const protocolOf = ({ kind }: WrittenCheck): string => (/^(?:http|grpc)/u.test(kind) ? 'web' : kind);
@@ -62,14 +62,14 @@ const isTimeout = (result: ProbeResult): boolean => !result.ok && result.failure
 /** The server has returned the requested page, whatever that says about its health. */
 const isPage = (result: ProbeResult): boolean => statusOf(result) === 200;
 
-/** A server with named sites may give an empty page for each path to whoever asks by address, however the sites are. */
+/** Detects a server that returns an empty page for every path when it is addressed by IP, whatever its sites do. */
 const isBlank = async (check: WrittenCheck, result: ProbeResult, ask: Ask): Promise<boolean> => {
   const isEmpty = (one: ProbeResult): boolean => isPage(one) && pageOf(one)?.body === '';
   if (check.kind !== 'http' && check.kind !== 'https') return false;
   return check.path === undefined && isEmpty(result) && isEmpty(await ask({ ...check, path: NO_PAGE }));
 };
 
-/** A server error comes from the right place, too: during an incident, the check must not be lost. */
+/** A server error still identifies the right endpoint, so that a check is also found during an incident. */
 const isFailing = (result: ProbeResult): boolean =>
   statusOf(result) >= 500 ||
   (result.answer?.kind === 'text' && !result.ok && result.failure.kind === 'status');
@@ -79,8 +79,8 @@ const hasSamples = (check: WrittenCheck, result: ProbeResult): boolean =>
   'samples' in check && !!check.samples && pageOf(result)?.json?.[check.samples.name] !== undefined;
 
 /**
- * True if the answer passes or fails as this check expects, or at least reports a role, as a leaderless member does. Of
- * several checks to a program with a protocol of its own, only the expected answer shows the right one.
+ * Returns true if the response comes from the expected program: it passes, fails in the expected way, or reports a
+ * role, as a leaderless member does. A `line` check must pass, because only that selects the right one of several.
  */
 const identifiesProgram = (check: WrittenCheck, result: ProbeResult): boolean =>
   result.ok ||
@@ -89,7 +89,7 @@ const identifiesProgram = (check: WrittenCheck, result: ProbeResult): boolean =>
       (isFailing(result) && !('samples' in check)) ||
       (result.answer !== undefined && readAnswer(checkSchema.parse(check), result).raft !== undefined)));
 
-const withTwin = (check: WrittenCheck): readonly WrittenCheck[] => {
+const withBothSchemes = (check: WrittenCheck): readonly WrittenCheck[] => {
   if (check.kind === 'http') return [check, { ...check, kind: 'https' }];
   return check.kind === 'https' ? [check, { ...check, kind: 'http' }] : [check];
 };
@@ -97,14 +97,14 @@ const withTwin = (check: WrittenCheck): readonly WrittenCheck[] => {
 /** A redirect, often to the server's own port for https, says nothing about the health of the page behind it. */
 const isRedirecting = (result: ProbeResult): boolean => statusOf(result) >= 300 && statusOf(result) < 400;
 
-/** After a timeout, a web server shows itself by rejecting a malformed request, for which it needs no application. */
+/** After a timeout, tests for HTTP with a malformed request. A web server rejects it even if its application hangs. */
 const isWebServer = async ({ kind, port }: WrittenCheck, ask: Ask): Promise<boolean> => {
   if (kind === 'https') return true;
   const { answer } = await ask({ id: 'protocol', kind: 'line', port, send: 'plasmatop' });
   return answer?.kind === 'text' && answer.body.startsWith('HTTP/');
 };
 
-/** The check of known software on the port where it answers or hangs; its own port first, but a redirect last. */
+/** Finds the port on which a known check answers or hangs. The default port is tried first; redirects come last. */
 const knownCheck = async (
   check: WrittenCheck,
   ports: readonly number[],
@@ -115,7 +115,7 @@ const knownCheck = async (
   if (check.kind === 'tcp') return ordered.slice(0, 1).map((port) => ({ ...check, port }));
   let redirecting: WrittenCheck | undefined;
   for (const port of ordered) {
-    for (const variant of withTwin({ ...check, port })) {
+    for (const variant of withBothSchemes({ ...check, port })) {
       const result = await ask(variant);
       const isSent = result.phases[variant.kind === 'https' ? 'tlsMs' : 'connectMs'] !== undefined;
       // A check that hangs must not move to another port, which would hide the fault.
@@ -153,7 +153,7 @@ const isVoter = async (check: WrittenCheck, known: KnownSoftware | undefined, as
 
 type Field = { name: string; role: 'raft' | 'status'; equals?: string };
 
-/** `status: healthy` may later say something else; `raft: follower` tells who votes and who leads. */
+/** Finds the fields of a JSON response that are worth watching: a status such as `healthy`, and a Raft role. */
 const fieldsIn = (result: ProbeResult): { readonly fields?: Field[] } => {
   const values = Object.entries(pageOf(result)?.json ?? {});
   const status = values.find(
@@ -167,15 +167,15 @@ const fieldsIn = (result: ProbeResult): { readonly fields?: Field[] } => {
 };
 
 const isAboutHealth = (result: ProbeResult): boolean =>
-  statusOf(result) === 503 || OF_HEALTH.test(pageOf(result)?.body ?? '');
+  statusOf(result) === 503 || HEALTH_BODY.test(pageOf(result)?.body ?? '');
 
-/** A page that tells the health of a program that nobody described. */
+/** Searches the usual paths for the health page of an unknown program. */
 const healthPage = async (port: number, ask: Ask): Promise<readonly WrittenCheck[]> => {
   for (const kind of ['http', 'https'] as const) {
     const page = (path: string): WrittenCheck => ({ id: 'health', kind, port, path });
-    const none = await ask(page(NO_PAGE));
-    if (isPage(none)) return [];
-    if (pageOf(none) === undefined) continue;
+    const missingPage = await ask(page(NO_PAGE));
+    if (isPage(missingPage)) return [];
+    if (pageOf(missingPage) === undefined) continue;
     for (const path of [...HEALTH_PATHS, ...VAGUE_PATHS]) {
       const result = await ask(page(path));
       // The server has answered for a missing page, so this page exists and hangs.
@@ -183,7 +183,7 @@ const healthPage = async (port: number, ask: Ask): Promise<readonly WrittenCheck
       // After 429 the server wants fewer requests. After a timeout, a later page would hide that this one hangs.
       if (statusOf(result) === 429 || isTimeout(result)) break;
       if (VAGUE_PATHS.includes(path) && !isAboutHealth(result)) continue;
-      if (isPage(result) || (isFailing(result) && !isFailing(none)))
+      if (isPage(result) || (isFailing(result) && !isFailing(missingPage)))
         return [{ ...page(path), ...fieldsIn(result) }];
     }
     return [];
@@ -191,10 +191,10 @@ const healthPage = async (port: number, ask: Ask): Promise<readonly WrittenCheck
   return [];
 };
 
-/** Programs that ask for any port get one from here on, and a new one at each start. */
+/** The start of Linux's ephemeral port range. A program gets a different one of these ports at each start. */
 export const FIRST_CHANGING_PORT = 32_768;
 
-/** The ports of a service on this node that it will keep: those that it has on every node, else the low ones. */
+/** Returns the stable ports of a service on a node: those that it has on every node, or else the non-ephemeral ones. */
 export const lastingPorts = (ports: DraftService['ports'], node: NodeName): readonly number[] => {
   const own = ports.get(node) ?? [];
   const all = [...ports.values()].filter(({ length }) => length > 0);
@@ -219,7 +219,7 @@ const unansweredChecks = (
       : [{ check: closed ?? usual, source, isOff: true }];
   });
 
-/** How a port can be reached: as all checks of its node are, or over ssh, at an address that the check has to name. */
+/** The route of a check. Without `host` it is the node's usual route; with `host` it goes over ssh to that address. */
 type Route = Pick<WrittenCheck, 'host'>;
 const USUAL: Route = {};
 const FROM_NODE: readonly Route[] = [{ host: LOOPBACK }, { host: '{address}' }];
@@ -227,7 +227,7 @@ export const WAYS: readonly Route[] = [USUAL, ...FROM_NODE];
 
 export type AskedNode = Pick<ClusterNode, 'via'> & { readonly node: NodeName; readonly host: string };
 
-/** A file names no port for a command. */
+/** Returns the check as a topology file has it, in which a command has no port. */
 export const asWritten = (check: WrittenCheck): object => {
   const { port: _, ...portless } = check;
   return check.kind === 'command' ? portless : check;
@@ -247,13 +247,13 @@ export const targetOf = (
 };
 
 /**
- * For a program that gives no answer now: the check that tells the roles, because an open port would count as a vote.
- * Else the last form of its first check, which asks for the least.
+ * Guesses a check for a program that does not respond. The check that reports the role is preferred, because an open
+ * port would count as a vote. Otherwise the last variant of the first check is used, which requires the least.
  */
 const usualChecks = ({ known, ports, localPorts }: DraftService, node: NodeName): readonly ChosenCheck[] => {
   const open = lastingPorts(ports, node);
   const asking = known?.checks.filter(({ kind }) => kind !== 'tcp') ?? [];
-  const voting = known?.quorum && asking.find((one) => open.includes(one.port) && tellsRole(one));
+  const voting = known?.quorum && asking.find((one) => open.includes(one.port) && readsRole(one));
   const check = voting ?? asking.findLast(({ id }) => id === asking[0]?.id);
   const port = open.find((one) => one === check?.port) ?? open.find((one) => one !== MARIADB_PORT);
   if (check === undefined || port === undefined) return [];
@@ -263,13 +263,13 @@ const usualChecks = ({ known, ports, localPorts }: DraftService, node: NodeName)
   return [{ check: { ...check, port, ...way }, source, isGuess: true, ...(isVoter && { isVoter }) }];
 };
 
-/** MariaDB and MySQL refuse everything from a host that connects often without a login: nothing else is tried there. */
+/** MariaDB and MySQL block a host that connects often without logging in, so they get only login checks. */
 const asksLogin = ({ checks }: KnownSoftware): boolean =>
   checks.some(({ kind }) => kind === 'mariadb' || kind === 'mysql');
 
 /**
- * The first of the checks that is answered as expected, or the last one while the server refuses everybody.
- * `isRefused`: it does not let the console log in. Each refusal is a line in its log.
+ * Returns the first check that passes, or the last one if the server currently rejects all clients. `isRefused` means
+ * that it rejects only our login. Probing stops at a rejection, because each one adds a line to the server's log.
  */
 const findLogin = async (
   checks: readonly WrittenCheck[],
@@ -310,8 +310,8 @@ const loginChecks = async (
 };
 
 /**
- * The checks for a service, from the answers of one node: those of known software, else a health page, else a
- * connection to each port. Empty when only systemd can tell how it is.
+ * Chooses the checks of a service by probing one node: those of known software, else a health page, else a TCP check of
+ * each port. The result is empty if only systemd can report the service's health.
  */
 export const chooseChecks = async (
   service: DraftService,
@@ -322,43 +322,43 @@ export const chooseChecks = async (
   const { name, known, ports: all, localPorts, peerPorts } = service;
   if (known?.checks.length === 0) return [];
   const { node } = asked;
-  /** The ports that gave no answer in time even to their own node, or after they had accepted the connection. */
-  const silent = new Set<number>();
+  /** The ports that timed out even when probed from their own node, or after they had accepted the connection. */
+  const timedOutPorts = new Set<number>();
   const hanging = new Set<string>();
   const requestOf = ({ id, kind, port }: WrittenCheck): string => `${id} ${kind} ${port}`;
   let hasResponded = false;
   const probe: Ask = async (check) => {
     const result = await prober.probe(targetOf(name, asked, check), signal);
-    const isThere = result.fromNode !== undefined || result.phases.connectMs !== undefined;
-    if (isThere && isTimeout(result)) silent.add(check.port);
+    const hasReachedNode = result.fromNode !== undefined || result.phases.connectMs !== undefined;
+    if (hasReachedNode && isTimeout(result)) timedOutPorts.add(check.port);
     hanging[isTimeout(result) ? 'add' : 'delete'](requestOf(check));
     hasResponded ||= check.kind !== 'tcp' && !isTimeout(result);
     return result;
   };
   if (known !== undefined && asksLogin(known)) {
     const checks = await loginChecks(known, service, node, probe);
-    return checks.length === 0 && silent.size > 0 ? usualChecks(service, node) : checks;
+    return checks.length === 0 && timedOutPorts.size > 0 ? usualChecks(service, node) : checks;
   }
   const open = lastingPorts(all, node).filter((port) => port !== MARIADB_PORT);
   const usual = new Set(known?.checks.map(({ port }) => port));
   // A program without HTTP serves its clients on its usual port. Its other ports may log each bare connection.
   const listensOnUsualPort =
     open.some((port) => usual.has(port)) && !known?.checks.some((one) => protocolOf(one) === 'web');
-  // Members of a group often talk to each other on a port of their own, but some on the one that clients use.
-  const own = open
+  // Peer ports are skipped, unless they are also the usual port for clients.
+  const clientPorts = open
     .filter((port) => usual.has(port) || !(listensOnUsualPort || peerPorts.includes(port)))
     .toSorted((a, b) => Number(usual.has(b)) - Number(usual.has(a)));
 
-  const ways = new Map<number, Route>();
-  const most = known?.balances ? BALANCER_PORTS_ASKED : PORTS_ASKED;
-  for (const port of (own.length > 0 ? own : open).slice(0, most)) {
+  const routes = new Map<number, Route>();
+  const maxPorts = known?.balances ? BALANCER_PORTS_ASKED : PORTS_ASKED;
+  for (const port of (clientPorts.length > 0 ? clientPorts : open).slice(0, maxPorts)) {
     for (const way of localPorts.includes(port) ? FROM_NODE : WAYS) {
-      if (ways.has(port) || !(await probe({ id: 'port', kind: 'tcp', port, ...way })).ok) continue;
-      ways.set(port, way);
+      if (routes.has(port) || !(await probe({ id: 'port', kind: 'tcp', port, ...way })).ok) continue;
+      routes.set(port, way);
     }
   }
-  const ports = [...ways.keys()];
-  const placed = (check: WrittenCheck): WrittenCheck => ({ ...check, ...ways.get(check.port) });
+  const ports = [...routes.keys()];
+  const placed = (check: WrittenCheck): WrittenCheck => ({ ...check, ...routes.get(check.port) });
   let isUntrusted = false;
   const locked = new Map<string, WrittenCheck>();
   const unanswered = new Map<string, ProbeResult>();
@@ -367,7 +367,7 @@ export const chooseChecks = async (
     const before = unanswered.get(way);
     if (before !== undefined) return before;
     const result = await probe(placed(check));
-    // Behind a load balancer, a port without HTTP may be a database: it is not bothered again.
+    // A load balancer's port without HTTP may lead to a database, so it is not probed again.
     if (known?.balances && result.answer === undefined) unanswered.set(way, result);
     isUntrusted ||= !result.ok && result.failure.kind === 'tls-untrusted';
     if (!result.ok && statusOf(result) === 401) locked.set(check.id, placed(check));
@@ -375,15 +375,15 @@ export const chooseChecks = async (
   };
   const chosen = (checks: readonly WrittenCheck[], source: string): readonly ChosenCheck[] =>
     checks.map((check) => ({ check: placed(check), source }));
-  // A filter or a full queue must not leave the service without a check, and so healthy.
-  const dropped = [...silent.difference(ways)].map((port): ChosenCheck => {
+  // A port behind a packet filter or with a full accept queue keeps a check. Otherwise the service would look healthy.
+  const dropped = [...timedOutPorts.difference(routes)].map((port): ChosenCheck => {
     const way = localPorts.includes(port) && { host: LOOPBACK };
     const check = { id: `port-${port}`, kind: 'tcp', port, ...way } as const;
     return { check, source: `${node} listens there, but accepts no connection`, isGuess: true };
   });
 
   const found: WrittenCheck[] = [];
-  /** The ports that may get a request of this protocol. A program logs an error for a foreign one, or waits for more. */
+  /** Returns the ports that may be sent this protocol. A program may log an error or hang if it gets another one. */
   const portsFor = (protocol: string): readonly number[] =>
     ports.filter((port) => {
       const spoken = [...found, ...(known?.checks ?? [])].filter((one) => one.port === port).map(protocolOf);
@@ -395,7 +395,7 @@ export const chooseChecks = async (
     if (!found.some(({ id }) => id === one.id)) found.push(...(await knownCheck(one, fitting, known, ask)));
   }
   // The kernel accepts connections for a program that hangs, so its port would pass.
-  const guessed = silent.size > 0 && !hasResponded ? usualChecks(service, node) : [];
+  const guessed = timedOutPorts.size > 0 && !hasResponded ? usualChecks(service, node) : [];
   if (guessed.length > 0) return guessed;
   const password = `${node} asks for a password: services.${name}.headers names a file with it`;
   const off = unansweredChecks(known, found, locked, password);
@@ -405,7 +405,7 @@ export const chooseChecks = async (
   if (found.length > 0) {
     const answered = chosen(found, `answers on ${node}`).map(async (one): Promise<ChosenCheck> => {
       if (hanging.has(requestOf(one.check))) return { ...one, source: `hangs on ${node}`, isGuess: true };
-      // While it refuses everybody, nothing tells whether it would accept this login.
+      // While PostgreSQL rejects all clients, it is unknown whether it would accept this login.
       if (one.check.kind === 'postgresql' && !(await ask(one.check)).ok) return { ...one, isGuess: true };
       return (await isVoter(one.check, known, ask)) ? { ...one, isVoter: true } : one;
     });
@@ -424,7 +424,7 @@ export const chooseChecks = async (
 /** How many more members are asked if the first one hangs, or cannot be reached. */
 const OTHERS_ASKED = 2;
 
-/** The checks from the answers of this member; undefined if it takes connections, but its first answer never comes. */
+/** Like `chooseChecks`, but resolves with undefined if the member's first request times out. */
 const unlessHanging = async (
   service: DraftService,
   member: AskedNode,
@@ -432,24 +432,24 @@ const unlessHanging = async (
   signal: AbortSignal,
 ): Promise<readonly ChosenCheck[] | undefined> => {
   let hasAnswered = false;
-  let silence: ProbeResult | undefined;
+  let firstTimeout: ProbeResult | undefined;
   const probe: Prober['probe'] = async (target, stopped) => {
     // Each further check would take as long.
-    if (silence !== undefined) return silence;
+    if (firstTimeout !== undefined) return firstTimeout;
     const result = await prober.probe(target, stopped);
     if (target.spec.kind === 'tcp') return result;
-    if (!hasAnswered && isTimeout(result)) silence = result;
+    if (!hasAnswered && isTimeout(result)) firstTimeout = result;
     hasAnswered ||= result.answer !== undefined;
     return result;
   };
   const chosen = await chooseChecks(service, member, { ...prober, probe }, signal);
-  return silence === undefined ? chosen : undefined;
+  return firstTimeout === undefined ? chosen : undefined;
 };
 
 /**
- * The checks for a service, from the answers of `model` or, if that one hangs or keeps this host out, of other `members`
- * with the same ports. A port that only its own node reaches is a fault where those of its peers are open; where all are
- * alike, it is the firewall of the site. Empty when only systemd can tell how it is.
+ * Chooses the checks by probing `model` or, if that node hangs or blocks this host, other `members` with the same
+ * ports. A port that only its own node can reach is a fault if the peers' ports are open; if all are closed, it is the
+ * site's firewall. The result is empty if only systemd can report the service's health.
  */
 export const chooseAmong = async (
   service: DraftService,
@@ -463,7 +463,7 @@ export const chooseAmong = async (
     .filter(({ node }) => node !== model.node)
     .filter(({ node }) => isDeepStrictEqual(lastingPorts(ports, node), lastingPorts(ports, model.node)))
     .slice(0, OTHERS_ASKED);
-  // Silence is usual behind a load balancer.
+  // Timeouts are normal on a load balancer's ports, so they do not mean that it hangs.
   const choose = (member: AskedNode) =>
     (known?.balances ? chooseChecks : unlessHanging)(service, member, prober, signal);
   /** How many of the checks are guessed, or go over ssh to a port that listens for everybody. */
@@ -476,6 +476,6 @@ export const chooseAmong = async (
   const more = doubts(first) === 0 ? [] : await Promise.all(others.map(choose));
   const best = more.reduce((one, other) => (doubts(other) < doubts(one) ? other : one), first);
   if (best !== undefined) return best;
-  const usual = usualChecks(service, model.node).filter(({ check }) => known?.quorum && tellsRole(check));
+  const usual = usualChecks(service, model.node).filter(({ check }) => known?.quorum && readsRole(check));
   return usual.length > 0 ? usual : chooseChecks(service, model, prober, signal);
 };

@@ -8,9 +8,9 @@ import type { DraftService } from './draft.ts';
 const FORBIDDEN = /permission denied|not authori[sz]ed/iu;
 
 /**
- * The commands to use beside the checks of ports in `others`. One that fails is used, too: the search may run during an
- * incident. That does not hold if its file knows of a setting that makes it fail (`unanswered`). One with the id of
- * another check only stands in for it.
+ * Chooses the command checks that complement the port checks in `others`. A failing command is used too, because
+ * discovery may run during an incident, unless its description names a setting that explains the failure
+ * (`unanswered`). A command with the id of a working port check is only a fallback, and is skipped.
  */
 export const chooseCommands = (
   { name, known }: Pick<DraftService, 'name' | 'known'>,

@@ -6,7 +6,7 @@
 import type { WrittenCheck } from '../config/topology/schema.ts';
 import { certificateNames } from '../facts/answer.ts';
 import type { ProbeResult } from '../model/observation.ts';
-import { type AskedNode, type ChosenCheck, statusOf, WAYS } from './choose-checks.ts';
+import { type Ask, type AskedNode, type ChosenCheck, statusOf, WAYS } from './choose-checks.ts';
 import { configurationOn, isSiteName } from './configuration.ts';
 import type { DraftService, NodeFindings } from './draft.ts';
 import type { Site } from './node-answers.ts';
@@ -15,8 +15,6 @@ import type { Site } from './node-answers.ts';
 const SITES_ASKED = 6;
 /** A certificate need not cover every alias of a site, so this many names are tried. */
 const NAMES_TRIED = 3;
-
-type Ask = (check: WrittenCheck) => Promise<ProbeResult>;
 
 const failureOf = (result: ProbeResult): string => (result.ok ? '' : result.failure.kind);
 

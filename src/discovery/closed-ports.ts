@@ -1,6 +1,6 @@
 /**
- * Tells a port that a firewall has closed by mistake from the firewall of a site. Both answer on their own node, and not
- * to this host. But the firewall of a site closes many services to this host, or leaves the port open to other nodes.
+ * Distinguishes a port that was closed by mistake from a site's firewall. In both cases the port answers its own node
+ * but not this host. A site's firewall, however, blocks many services, or leaves the port open to other nodes.
  */
 import { isIPv4 } from 'node:net';
 import type { NodeName } from '../model/inventory.ts';
@@ -17,7 +17,7 @@ const ADDRESSES_ASKED = 3;
 const ofPublicPorts = ({ localPorts }: DraftService, chosen: readonly ChosenCheck[] = []) =>
   chosen.filter(({ check, isOff }) => !isOff && check.kind !== 'command' && !localPorts.includes(check.port));
 
-/** The checks with `isClosed` on each that goes over ssh, if other nodes get no answer from its port on `node` either. */
+/** Sets `isClosed` on each check that goes over ssh if other nodes cannot reach its port on `node` either. */
 export const markClosed = async (
   service: DraftService,
   node: NodeName,
@@ -31,7 +31,7 @@ export const markClosed = async (
   if (doubtful.length === 0) return chosen;
   const { nodeAt } = placesOf(nodes);
   const addresses = nodes.find((one) => one.node === node)?.sockets?.addresses.filter(isIPv4) ?? [];
-  const ways = nodes
+  const routes = nodes
     .filter((one) => one.node !== node)
     .slice(0, PEERS_ASKED)
     .flatMap((peer) =>
@@ -42,7 +42,7 @@ export const markClosed = async (
     );
   const isClosed = async (port: number): Promise<boolean> => {
     const results = await Promise.all(
-      ways.map(({ from, host }) =>
+      routes.map(({ from, host }) =>
         probe(targetOf(service.name, from, { id: 'port', kind: 'tcp', port, host })),
       ),
     );
@@ -55,19 +55,19 @@ export const markClosed = async (
   );
 };
 
-/** Where only one service is closed to this host, its closed ports are asked from here, so that their checks fail. Pure. */
+/** If only one service is blocked for this host, checks its closed ports directly, so that the fault shows. Pure. */
 export const withOddOneOut = (services: readonly DraftService[], checks: Checks): Checks => {
   const asked = services.flatMap((service) => {
     const own = ofPublicPorts(service, checks.get(service.name));
     return own.length === 0 ? [] : [{ name: service.name, isOverSsh: own.some(({ check }) => check.host) }];
   });
-  const [odd, ...others] = asked.filter(({ isOverSsh }) => isOverSsh);
-  if (odd === undefined || others.length > 0 || asked.length === 1) return new Map(checks);
-  const direct = (checks.get(odd.name) ?? []).map((one): ChosenCheck => {
+  const [blocked, ...others] = asked.filter(({ isOverSsh }) => isOverSsh);
+  if (blocked === undefined || others.length > 0 || asked.length === 1) return new Map(checks);
+  const direct = (checks.get(blocked.name) ?? []).map((one): ChosenCheck => {
     const { host: _, ...check } = one.check;
     return one.isClosed
       ? { ...one, check, source: 'only its own node reaches it; if that is meant, add host: 127.0.0.1' }
       : one;
   });
-  return new Map([...checks, [odd.name, direct]]);
+  return new Map([...checks, [blocked.name, direct]]);
 };

@@ -1,11 +1,10 @@
-/** Makes the configuration that a discovery leads to, through the same text that `plasmatop discover` writes. */
+/** Converts a discovery result to a topology, by loading the same text that `plasmatop discover` writes. */
 
 import type { NodeEntry } from '../config/schema.ts';
 import { type LoadedTopology, loadTopology } from '../config/topology/load.ts';
 import { unreadText } from '../facts/readable.ts';
 import { tryRead } from '../lib/try-read.ts';
-import type { NodeName } from '../model/inventory.ts';
-import { UNNAMED } from '../model/inventory.ts';
+import { type NodeName, UNNAMED } from '../model/inventory.ts';
 import { formatProblems } from '../model/problem.ts';
 import type { Topology } from '../model/topology.ts';
 import { doorsOf } from './doors.ts';
@@ -15,7 +14,7 @@ import { type DiscoveryResult, gapsIn, modelNode, nodeEntries, topologyText } fr
 
 export type Discovered = { readonly topology: Topology; readonly nodes: readonly NodeEntry[] };
 
-/** Before the first answer. */
+/** The empty result that is used until a node has answered. */
 export const NOTHING_YET: Discovered = {
   topology: {
     name: UNNAMED,
@@ -30,10 +29,11 @@ export const NOTHING_YET: Discovered = {
   nodes: [],
 };
 
+/** Returns true while the checks of some service have not been chosen yet. */
 export const isAsking = ({ draft, checks }: DiscoveryResult): boolean =>
   draft.services.some((service) => modelNode(service) !== undefined && !checks.has(service.name));
 
-/** Most rounds of a search lead to the text of the round before. */
+/** The size of the LRU cache of loaded topologies. Most rounds of discovery produce the same text as the one before. */
 const TEXTS_KEPT = 4;
 const loadedTexts = new Map<string, LoadedTopology>();
 
@@ -45,7 +45,7 @@ const loadText = (text: string): LoadedTopology => {
   return loaded;
 };
 
-/** Throws if what was found makes no valid topology: that is a mistake of this program. */
+/** Throws if the result gives no valid topology, which is a bug in plasmatop. */
 export const describe = (found: DiscoveryResult): Discovered => {
   if (found.draft.services.length === 0)
     return { ...NOTHING_YET, nodes: nodeEntries({ ...found, draft: { ...found.draft, minor: [] } }) };
@@ -67,7 +67,7 @@ export const describe = (found: DiscoveryResult): Discovered => {
   };
 };
 
-/** Each service is compared with all others. */
+/** The limit for one node. Each service is compared with all others, so the cost is quadratic. */
 const SERVICES_MAX = 1000;
 
 /**
@@ -78,31 +78,31 @@ export const withoutOddNodes = (
   nodes: readonly NodeFindings[],
   conclude: (nodes: readonly NodeFindings[]) => DiscoveryResult,
 ): DiscoveryResult => {
-  const odd = new Map<NodeName, string>();
+  const excluded = new Map<NodeName, string>();
   for (const { node, units } of nodes)
     if (units.filter((unit) => isCandidate(unit) || isNotable(unit)).length > SERVICES_MAX)
-      odd.set(node, `it has more than ${SERVICES_MAX}`);
+      excluded.set(node, `it has more than ${SERVICES_MAX}`);
   const attempt = (some: readonly NodeFindings[]) =>
     tryRead(() => {
       const found = conclude(some);
       describe(found);
       return found;
     });
-  const rest = (): readonly NodeFindings[] => nodes.filter(({ node }) => !odd.has(node));
+  const rest = (): readonly NodeFindings[] => nodes.filter(({ node }) => !excluded.has(node));
   const withGaps = ({ draft, ...found }: DiscoveryResult): DiscoveryResult => {
-    const gaps = [...odd].map(([node, why]) => `the services of ${node}: ${why}`);
+    const gaps = [...excluded].map(([node, why]) => `the services of ${node}: ${why}`);
     return { ...found, draft: { ...draft, gaps: [...gaps, ...draft.gaps] } };
   };
   const all = attempt(rest());
   if (all.ok) return withGaps(all.value);
   for (const one of rest()) {
     const alone = attempt([one]);
-    if (!alone.ok) odd.set(one.node, unreadText(alone.why));
+    if (!alone.ok) excluded.set(one.node, unreadText(alone.why));
   }
   const together = attempt(rest());
   if (together.ok) return withGaps(together.value);
   const culprit = rest().findLast((one) => attempt(rest().filter((other) => other !== one)).ok);
   if (culprit === undefined) throw new Error(together.why);
-  odd.set(culprit.node, unreadText(together.why));
+  excluded.set(culprit.node, unreadText(together.why));
   return withGaps(conclude(rest()));
 };

@@ -1,4 +1,4 @@
-/** Reads a cluster that nobody has described: first the units, then ports and health pages, then who needs whom. */
+/** Discovers a cluster that has no topology: first the units, then ports and health pages, then dependencies. */
 
 import { isDeepStrictEqual } from 'node:util';
 import { pause } from '../lib/pause.ts';
@@ -41,7 +41,7 @@ import { type DiscoveryResult, modelNode, portsInstead } from './write-files.ts'
 type Place = Pick<ClusterNode, 'name' | 'address' | 'via'>;
 
 export type DiscoverOptions = {
-  /** Read again each time: a changed configuration may name others. */
+  /** Called on each use, because a reloaded configuration may name other nodes. */
   readonly nodes: () => readonly Place[];
   readonly link: (node: NodeName) => Link | undefined;
   readonly prober: Omit<Prober, 'probe'> & { readonly probe: ReturnType<typeof skipRejected> };
@@ -52,27 +52,27 @@ export type DiscoverOptions = {
   readonly signal: AbortSignal;
   /** How often the connections are listed: many are open for moments only. */
   readonly rounds: number;
-  /** How often to look for anything new afterwards, ms; without it, the search ends. */
+  /** The interval at which to look for changes after the last round. Without it, discovery ends there. */
   readonly watchMs?: number;
-  /** Whether the node's systemd has signalled nothing for so many ms. Such a node is asked for news less often. */
+  /** Returns true if the node's systemd has sent no signal for `ms`. Such a node is polled less often. */
   readonly isQuietFor?: (node: NodeName, ms: number) => boolean;
 };
 
-/** Connecting included; some hosts have hundreds of units. */
+/** The timeout of a command, including the login. Some hosts have hundreds of units. */
 const ANSWER_MS = 15_000;
 const ANSWER_BYTES = 8 * 1024 ** 2;
 const READ_MS = 2000;
-/** Connections are listed to so many addresses of a node. Its own come first; a proxy for containers adds thousands. */
+/** Connections are listed for at most this many addresses of a node. A container proxy may add thousands at the end. */
 const ADDRESSES_ASKED = 64;
 const BETWEEN_ROUNDS_MS = 500;
-/** How long the others are waited for once a node has answered. */
+/** How long to wait for the other nodes once the first has answered. */
 const OTHERS_MS = 2000;
-/** So many rounds later, the closed connections are listed again: soon after a boot there are few. */
+/** Closed connections are listed again at this interval of rounds, because there are few soon after a boot. */
 const CLOSED_ROUNDS = 5;
-/** After so many looks, checks are chosen again for services that answered none. Recent rejections are not repeated. */
-const REFUSED_LOOKS = 30;
+/** Services without a working check are probed again at this interval of polls, except for recent rejections. */
+const REFUSED_POLLS = 30;
 
-/** A program may open a port without a signal of systemd. So even a calm node is asked at one of so many looks. */
+/** A program may open a port without a signal from systemd, so even a quiet node is polled once in this many polls. */
 const SEARCHES_PER_QUIET_NODE = 6;
 
 /** Selects the parts of a result that change the topology. The number of connections does not. */
@@ -91,15 +91,15 @@ const shapeOf = ({ draft: { services, minor = [] }, checks, silent }: DiscoveryR
   ]),
 ];
 
-/** The first answer of a node; undefined when none can be asked. */
+/** Resolves with the first node that answers, or with undefined if none does. */
 const firstOf = (asking: readonly Promise<NodeFindings | undefined>[]): Promise<NodeFindings | undefined> =>
   Promise.any(asking.map(async (one) => (await one) ?? Promise.reject(new Error('no answer')))).catch(
     () => undefined,
   );
 
 /**
- * Yields what is known so far, each time that it makes a different topology; the first time, when only one node has
- * answered, and without services. Nodes that do not answer are asked again. Ends at once when none can be asked.
+ * Yields the result so far whenever it changes the topology. The first result comes as soon as one node has answered,
+ * and has no services. Nodes that do not answer are retried. Yields nothing if no node answers at first.
  */
 export async function* discover(options: DiscoverOptions): AsyncGenerator<DiscoveryResult> {
   const { link, signal, rounds, watchMs } = options;
@@ -107,13 +107,13 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
   /** The ports for which the checks of a service were chosen, and for a web server also its nodes. */
   const chosenFor = new Map<string, ReadonlySet<number | NodeName>>();
   const answered = new Map<NodeName, NodeFindings>();
-  /** Once the first search is over, services keep their names, and with them their past. */
+  /** After the first search, services keep their names, because their history is stored under them. */
   let names: Names = new Map();
   let counted: ReadonlySet<string> = new Set();
   const memberships = new Map<UnitName, Map<NodeName, GroupAnswer>>();
-  /** Members that gave no answer. They are asked again when there is news. */
-  const unanswering = new Set<string>();
-  /** Undefined if the node gave no whole answer. `isShared`: false for a command that takes its time. */
+  /** The members that did not report their group, as `NODE UNIT`. They are asked again after a change. */
+  const groupUnknown = new Set<string>();
+  /** Resolves with undefined if the output is incomplete. `isShared`: false gives a slow command its own session. */
   const answerOf = async <T>(node: NodeName, line: string, parse: (text: string) => T, isShared = true) => {
     const limits = { timeoutMs: ANSWER_MS, maxBytes: ANSWER_BYTES };
     const ended = await link(node)?.runLine(line, { ...limits, signal, isShared });
@@ -122,7 +122,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
     return read.ok ? read.value : undefined;
   };
   const unitsOf = async (name: NodeName): Promise<readonly FoundUnit[] | undefined> => {
-    // The long command comes last: behind it, each short one would give up waiting and start its own session.
+    // The slow command comes last. Short commands queued behind it would stop waiting and open their own sessions.
     const [ofAccount = [], units] = await Promise.all([
       answerOf(name, userUnitsLine, parseUserUnits),
       answerOf(name, unitsLine, parseUnits),
@@ -148,23 +148,23 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
       const findings = answered.get(name);
       return findings ? [{ ...findings, address, running: running.get(name)?.now ?? findings.running }] : [];
     });
-  const silentBeside = (nodes: readonly NodeFindings[]): readonly Place[] =>
+  const nodesMissingFrom = (nodes: readonly NodeFindings[]): readonly Place[] =>
     options.nodes().filter(({ name }) => !nodes.some(({ node }) => node === name));
   const conclude = (nodes: readonly NodeFindings[]): DiscoveryResult => ({
     draft: withMemberships(draftOf(nodes, names, groupsIn(memberships)), memberships),
     checks: new Map(checks),
     nodes,
-    silent: silentBeside(nodes),
+    silent: nodesMissingFrom(nodes),
   });
-  const known = (): DiscoveryResult => withoutOddNodes(present(), conclude);
-  const look = async (findings: NodeFindings, round: number): Promise<void> => {
+  const currentResult = (): DiscoveryResult => withoutOddNodes(present(), conclude);
+  const sampleConnections = async (findings: NodeFindings, round: number): Promise<void> => {
     const { node, sockets } = findings;
     if (sockets === undefined) {
       const first = await socketsOf(node);
       answered.set(node, { ...findings, sockets: first, hidesSockets: first === undefined });
       return;
     }
-    // Without owners, connections tell nothing.
+    // Connections are useless if ss cannot show which unit owns a socket.
     if (sockets.listeners === undefined) return;
     const isNew = (one: Parameters<typeof isCounted>[1]): boolean => !isCounted(counted, one);
     if (round % CLOSED_ROUNDS === CLOSED_ROUNDS - 1) {
@@ -182,7 +182,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
     const connections = joined(sockets.connections, more.filter(isNew));
     answered.set(node, { ...findings, sockets: { ...sockets, connections } });
   };
-  /** The prober for the ports of a unit. `holder`: its node, for targets that name none. */
+  /** Returns the prober for the ports of a unit. `holder` is its node, for targets that name none. */
   const proberFor = (name: UnitName, holder?: NodeName): Prober => {
     const unitOn = (node: NodeName) => answered.get(holder ?? node)?.units.find(({ unit }) => unit === name);
     return { ...options.prober, probe: (to, stop) => options.prober.probe(to, stop, unitOn(to.node)) };
@@ -195,13 +195,13 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
         host: address,
         via: options.nodes().find((one) => one.name === node)?.via,
       }));
-  /** Asks members to which group they belong, until each has said so once. */
-  const place = async (service: DraftService): Promise<void> => {
+  /** Asks each member for its group, unless it has answered already. */
+  const askForGroups = async (service: DraftService): Promise<void> => {
     const { name, unit, known: software, ports, isUnplaced } = service;
     if (software?.group === undefined || (ports.size < 2 && !isUnplaced)) return;
     const groupAnswers = memberships.get(unit.unit) ?? new Map<NodeName, GroupAnswer>();
     const asked = membersOf(service).filter(
-      ({ node }) => !groupAnswers.has(node) && !unanswering.has(`${node} ${unit.unit}`),
+      ({ node }) => !groupAnswers.has(node) && !groupUnknown.has(`${node} ${unit.unit}`),
     );
     const answers = await Promise.all(
       asked.map((member) => {
@@ -212,15 +212,15 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
     );
     asked.forEach(({ node }, index) => {
       const answer = answers[index];
-      if (answer === undefined) unanswering.add(`${node} ${unit.unit}`);
+      if (answer === undefined) groupUnknown.add(`${node} ${unit.unit}`);
       else groupAnswers.set(node, answer);
     });
     memberships.set(unit.unit, groupAnswers);
   };
-  /** Members that were silent for a moment may be those of another group. */
+  /** A member that missed one request may belong to another group, so it is asked again. */
   const askUnplacedAgain = (): void => {
     for (const unit of memberships.keys())
-      for (const node of answered.keys()) unanswering.delete(`${node} ${unit}`);
+      for (const node of answered.keys()) groupUnknown.delete(`${node} ${unit}`);
   };
   const choose = async (service: DraftService): Promise<void> => {
     const { name } = service;
@@ -245,11 +245,11 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
       prober.probe(target, signal),
     );
     const chosen = [...ofPorts, ...(await chooseCommands(service, model, ofPorts, prober, signal))];
-    // The service may have stopped or begun to hang just now.
+    // Guesses do not replace earlier checks, because the service may have stopped or begun to hang just now.
     const isSure = chosen.some(({ isGuess }) => !isGuess);
     if (isSure || (checks.get(name) ?? []).length === 0) checks.set(name, chosen);
   };
-  /** Every port that has listened since the start. Each is tried once. */
+  /** Every port that has been seen listening since the start. Each is probed once. */
   const seenPorts = new Map<string, SeenPort>();
   const notePorts = async (found: DiscoveryResult): Promise<readonly SeenPort[]> => {
     const ignored = unitSet(options.ignored?.() ?? []);
@@ -269,16 +269,16 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
     });
     return answers;
   };
-  /** A dead node takes longer to give no answer than a round does. */
+  /** Does not wait for the answers, because a dead node takes longer to time out than a round lasts. */
   const askMissingAgain = (): void => {
     if (asking === undefined && !signal.aborted) askMissing();
   };
 
   /** By node: the units and ports of its last answer (`now`), and those of them that were already examined (`seen`). */
   const running = new Map<NodeName, Readonly<Record<'now' | 'seen', ReadonlySet<string>>>>();
-  let hasNews = false;
-  /** Looks at a node again if anything new has been there for a while. */
-  const lookAgain = async (findings: NodeFindings): Promise<void> => {
+  let hasChanges = false;
+  /** Reads a node's units and sockets again if a new unit or port has appeared in two polls in a row. */
+  const pollNode = async (findings: NodeFindings): Promise<void> => {
     const { node } = findings;
     const now = await answerOf(node, runningLine, parseRunning);
     if (now === undefined) return;
@@ -286,15 +286,15 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
     const lasting = now.intersection(before?.now ?? new Set());
     const seen = now.intersection(before?.seen ?? new Set());
     running.set(node, { now, seen });
-    const isGone = (port: string): boolean => !now.has(port) && before?.now.has(port) !== false;
-    hasNews ||= [...seenPorts.values()].some((one) => one.node === node && isGone(openPort(one.port)));
+    const hasClosed = (port: string): boolean => !now.has(port) && before?.now.has(port) !== false;
+    hasChanges ||= [...seenPorts.values()].some((one) => one.node === node && hasClosed(openPort(one.port)));
     if (lasting.isSubsetOf(seen)) return;
     const [sockets, units] = await Promise.all([socketsOf(node), unitsOf(node)]);
     if (units === undefined) return;
     running.set(node, { now, seen: lasting });
     answered.set(node, withLater(findings, { units, sockets }, lasting));
-    hasNews = true;
-    for (const unit of memberships.keys()) unanswering.delete(`${node} ${unit}`);
+    hasChanges = true;
+    for (const unit of memberships.keys()) groupUnknown.delete(`${node} ${unit}`);
     // Services without a check may have been down.
     for (const [name, chosen] of checks) if (chosen.length === 0) chosenFor.delete(name);
   };
@@ -305,20 +305,20 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
     settings = now;
     // The checks that were chosen with the old settings stay until others are found.
     chosenFor.clear();
-    unanswering.clear();
-    hasNews = true;
+    groupUnknown.clear();
+    hasChanges = true;
   };
-  let looks = 0;
-  /** An operator may have followed the advice that stands beside a check that is off, and what hung may answer by now. */
+  let polls = 0;
+  /** Schedules new probes, because the operator may have enabled a disabled check, or a hung service may work again. */
   const askRefusedAgain = (): void => {
-    looks += 1;
+    polls += 1;
     for (const [name, chosen] of checks) {
       const isRefused =
         chosen.some(({ isOff, check }) => isOff || check.kind === 'tcp') &&
         chosen.every(({ isOff, check }) => isOff || ['command', 'tcp'].includes(check.kind));
-      if (!(isRefused && looks % REFUSED_LOOKS === 0) && !chosen.some(({ isGuess }) => isGuess)) continue;
+      if (!(isRefused && polls % REFUSED_POLLS === 0) && !chosen.some(({ isGuess }) => isGuess)) continue;
       chosenFor.delete(name);
-      hasNews = true;
+      hasChanges = true;
     }
   };
   const isAsBefore = (node: NodeName, ms: number): boolean => {
@@ -326,68 +326,68 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
     return seen !== undefined && now?.isSubsetOf(seen) === true && options.isQuietFor?.(node, ms) === true;
   };
   /** `drafted`: the nodes that the last round has taken into account. */
-  const waitForNews = async (everyMs: number, drafted: ReadonlySet<NodeName>): Promise<void> => {
-    while (!hasNews && !signal.aborted) {
+  const waitForChanges = async (everyMs: number, drafted: ReadonlySet<NodeName>): Promise<void> => {
+    while (!hasChanges && !signal.aborted) {
       await pause(everyMs, signal);
       forgetOldAnswers();
       askRefusedAgain();
       askMissingAgain();
-      const looking = present().map(async (one) => {
-        if (!drafted.has(one.node)) hasNews = true;
-        else if (looks % SEARCHES_PER_QUIET_NODE === 0 || !isAsBefore(one.node, 2 * everyMs))
-          await lookAgain(one);
+      const polling = present().map(async (one) => {
+        if (!drafted.has(one.node)) hasChanges = true;
+        else if (polls % SEARCHES_PER_QUIET_NODE === 0 || !isAsBefore(one.node, 2 * everyMs))
+          await pollNode(one);
       });
-      await Promise.all(looking);
+      await Promise.all(polling);
     }
   };
 
   if ((await firstOf(askMissing())) === undefined) return;
-  yield { ...conclude([]), nodes: present(), silent: silentBeside(present()) };
+  yield { ...conclude([]), nodes: present(), silent: nodesMissingFrom(present()) };
   // The operator may have typed a password meanwhile.
   askMissingAgain();
   // A dead node must not hold up the others.
   await Promise.race([asking, pause(OTHERS_MS, signal)]);
-  let last = known();
+  let last = currentResult();
   // The units give most of the topology; probing the ports takes a few seconds more.
   yield last;
   let end = rounds;
   for (let round = 1; !signal.aborted; round += 1) {
     if (round % CLOSED_ROUNDS === 0) askUnplacedAgain();
     const drafted = new Set(answered.keys());
-    // Nothing has been asked since `last`, unless a node has answered late.
-    const { services } = (round === 1 && last.nodes.length === drafted.size ? last : known()).draft;
-    await Promise.all(services.map((service) => choose(service).then(() => place(service))));
+    // `last` is still current in the first round, unless a node has answered late.
+    const { services } = (round === 1 && last.nodes.length === drafted.size ? last : currentResult()).draft;
+    await Promise.all(services.map((service) => choose(service).then(() => askForGroups(service))));
     // The members of one service may turn out to belong to several groups, which have no checks yet.
-    const found = known();
+    const found = currentResult();
     await Promise.all(found.draft.services.map(choose));
     const ports = await notePorts({ ...found, checks });
     const now = { ...found, ports, checks: withOddOneOut(found.draft.services, checks) };
     if (!isDeepStrictEqual([shapeOf(last), doorsOf(last)], [shapeOf(now), doorsOf(now)])) {
       last = now;
       yield now;
-      // Something new may need others, or they need it.
-      if (hasNews) end = round + rounds;
+      // A new service may have dependencies or dependants, so more rounds are needed.
+      if (hasChanges) end = round + rounds;
     }
-    hasNews = false;
+    hasChanges = false;
     if (round < end) {
       if (round > 1) await pause(BETWEEN_ROUNDS_MS, signal);
       askMissingAgain();
-      await Promise.all(present().map((one) => look(one, round)));
-      if (watchMs !== undefined && round % CLOSED_ROUNDS === 0) await Promise.all(present().map(lookAgain));
+      await Promise.all(present().map((one) => sampleConnections(one, round)));
+      if (watchMs !== undefined && round % CLOSED_ROUNDS === 0) await Promise.all(present().map(pollNode));
       continue;
     }
     if (watchMs === undefined) return;
     names = new Map(now.draft.services.map(({ id, name }) => [id, name]));
     for (const findings of withinCluster([...answered.values()])) answered.set(findings.node, findings);
     counted = countedWays(answered.values());
-    await waitForNews(watchMs, drafted);
+    await waitForChanges(watchMs, drafted);
   }
 }
 
 /**
- * Whether the cluster is the one that has these units: most of its nodes have several of them. One odd node proves
- * nothing, and a single unit may be another program of the same name. `isComplete`: the silent nodes have had their time.
- * Most may be dead then, and it is enough that each of the others has most of the units.
+ * Returns true if most nodes have several of the `wanted` units. One node is not enough, and a single unit may be
+ * another program of the same name. With `isComplete`, the remaining nodes have had time to answer and may be dead, so
+ * it is also enough that every node that answered has most of the units.
  */
 export const hasUnits = (
   { nodes, silent }: DiscoveryResult,

@@ -18,12 +18,12 @@ export const portKey = ({ sort, node, host, port }: SeenPort): string =>
   `${sort === 'moving' ? host : node} ${port}`;
 
 const MANAGER_UNITS = Object.values(MANAGERS).flatMap(({ units }) => units);
-/** A node may list thousands. */
+/** The limit for one node, which may list thousands of ports. */
 const PORTS_MAX = 256;
-/** Whatever a server that works may say to a stranger. A port for TLS says 400, however its pages fare. */
+/** The statuses that a working server may give an anonymous client. 400 is absent: a TLS port always returns it. */
 const SERVED = [200, 204, 301, 302, 303, 307, 308, 401, 403, 404, 405, 429];
 
-/** `tries`: the kinds of check to try. Only what may speak HTTP is asked for a page. */
+/** `tries` lists the kinds of check to try. It includes `http` only if the port may speak HTTP. */
 type Candidate = SeenPort & { readonly tries: readonly ('http' | 'tcp')[] };
 
 const serviceAt = ({ draft }: DiscoveryResult, node: string, unit: string) =>
@@ -34,12 +34,13 @@ const checksAt = ({ checks }: DiscoveryResult, service: DraftService, node: stri
     (portsInstead(service, node, checks)?.get(check.port) ?? check.port) === port ? check.kind : [],
   );
 
+/** Lists the listening ports that may need a door. Pure. */
 export const portsIn = (found: DiscoveryResult): readonly Candidate[] => {
   const { nodeAt } = placesOf(found.nodes);
   return found.nodes.flatMap(({ node, address, units, sockets }) => {
     const { listeners = [], connections = [], closed = [], addedAddresses = [] } = sockets ?? {};
     const isOutside = ({ peer }: Ends): boolean => nodeAt(node, peer.host) === undefined;
-    // The calls of a host that is logged in may be the checks of a console.
+    // Connections from a host that also has an ssh session may be the checks of a console, so they are ignored.
     const logins = connections.filter((one) => one.local.port === SSH_PORT && isOutside(one));
     const consoles = new Set(logins.map(({ peer }) => peer.host));
     const calls = [...connections, ...closed].filter(({ peer }) => !consoles.has(peer.host));
@@ -75,7 +76,7 @@ const doorOf = ({ node, unit, host, port, sort, isCalled, asked }: SeenPort): Do
   const asks = kind === 'tcp' ? { kind } : { kind, path: '/', status: SERVED, fields: [] };
   return {
     title: `${sort === 'moving' ? id : `port ${port}`} ${owner}`,
-    // A move of an address takes some seconds.
+    // `fall` is high because moving an address to another node takes some seconds.
     check: { ...DOOR_SCHEDULE, ...asks, id, host, port, fall: 4 },
     holder: { node, moves: sort === 'moving' },
     ...(sort !== 'own' && isUserUnit(unit) && { userUnit: unit }),
@@ -84,7 +85,7 @@ const doorOf = ({ node, unit, host, port, sort, isCalled, asked }: SeenPort): Do
   };
 };
 
-/** The port with the first way in which it answers well. One that never did so cannot be missed. */
+/** Probes a port and sets `asked` to the first kind and route of check that works. Without one, `asked` is absent. */
 export const tryPort = async ({ tries, ...port }: Candidate, prober: Prober, signal: AbortSignal) => {
   for (const isFromNode of isLoopback(port.host) ? [true] : [false, true])
     for (const kind of tries) {
@@ -98,38 +99,38 @@ export const tryPort = async ({ tries, ...port }: Candidate, prober: Prober, sig
   return port;
 };
 
-const hasOn = ({ nodes }: DiscoveryResult, node: string, what: string): boolean | undefined =>
-  nodes.find((one) => one.node === node)?.running?.has(what);
+const isListed = ({ nodes }: DiscoveryResult, node: string, entry: string): boolean | undefined =>
+  nodes.find((one) => one.node === node)?.running?.has(entry);
 
 /** The doors for the ports that were seen. Pure. */
 export const doorsOf = (found: DiscoveryResult): readonly Door[] => {
   const { ports = [] } = found;
-  const isOpen = ({ node, port }: SeenPort) => hasOn(found, node, openPort(port));
+  const isOpen = ({ node, port }: SeenPort) => isListed(found, node, openPort(port));
   return ports.flatMap((seen): Door | readonly [] => {
     const { node, unit, port, sort, asked } = seen;
     if (sort !== 'own') return asked && (sort === 'moving' || isOpen(seen) !== undefined) ? doorOf(seen) : [];
     const service = serviceAt(found, node, unit);
     if (service === undefined) return [];
     const door = { ...doorOf(seen), holder: { node, service: service.name } };
-    const isClosed = !isOpen(seen) && hasOn(found, node, `${unit} active`);
+    const isClosed = !isOpen(seen) && isListed(found, node, `${unit} active`);
     if (!isClosed || checksAt(found, service, node, port).length > 0) return asked ? door : [];
     const isOpenElsewhere = ports.some((one) => one.unit === unit && one.port === port && isOpen(one));
-    // With a title of its own, a peer that serves does not hide it.
+    // The door gets a distinct title, so that a peer whose port works does not hide it.
     return isOpenElsewhere ? { ...door, title: `the ${door.title}`, isMinor: true } : door;
   });
 };
 
-/** A port that stays away for so long was taken away on purpose. */
+/** A port that has been closed for this long is assumed to be closed on purpose, and is forgotten. */
 const MISSED_MS = 24 * 3_600_000;
 
-/** The ports of this run, and those of earlier ones. A port that has given a page is still asked for one. Pure. */
+/** Merges the ports of this run with those of earlier runs. A port that once served HTTP keeps its HTTP check. Pure. */
 export const withEarlierPorts = (found: DiscoveryResult, earlier: readonly SeenPort[], nowMs: number) => {
   const all = new Map<string, SeenPort>(earlier.map((one) => [portKey(one), { missedMs: nowMs, ...one }]));
   for (const one of found.ports ?? []) {
-    const beside = earlier.filter(({ node, unit }) => node === one.node && unit === one.unit);
-    // A port that comes while another is missed may be a typing error, which goes with the repair.
-    const isStandIn = [one, ...beside].some(({ node, port }) => !hasOn(found, node, openPort(port)));
-    if (beside.length > 0 && isStandIn && !all.has(portKey(one))) continue;
+    const siblings = earlier.filter(({ node, unit }) => node === one.node && unit === one.unit);
+    // A port that appears while another is missing may be a typo in a configuration, and disappear with the fix.
+    const isStandIn = [one, ...siblings].some(({ node, port }) => !isListed(found, node, openPort(port)));
+    if (siblings.length > 0 && isStandIn && !all.has(portKey(one))) continue;
     const { asked, isCalled = false } = all.get(portKey(one)) ?? {};
     const kept = asked?.kind === 'http' && one.asked?.kind !== 'http' && { asked };
     all.set(portKey(one), { ...one, ...kept, isCalled: isCalled || one.isCalled });

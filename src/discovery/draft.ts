@@ -1,4 +1,4 @@
-/** Concludes from the answers of all nodes which services a cluster has, and who needs whom. Pure. */
+/** Derives the services of a cluster and their dependencies from the answers of all nodes. Pure. */
 
 import { type KnownSoftware, knownSoftware } from '../config/topology/known.ts';
 import type { NodeName } from '../model/inventory.ts';
@@ -14,7 +14,7 @@ export type NodeFindings = {
   /** Host name or address by which the configuration knows it. */
   readonly address: string;
   readonly units: readonly FoundUnit[];
-  /** The connections of all rounds so far; undefined until the node has told its sockets. */
+  /** The sockets, with the connections of all rounds so far; undefined until the node has listed them. */
   readonly sockets?: FoundSockets;
   /** The running units and open ports of the last answer, as `parseRunning` returns them. */
   readonly running?: ReadonlySet<string>;
@@ -30,13 +30,13 @@ export type DraftService = {
   readonly known?: KnownSoftware;
   /** The label that distinguishes this group from others with the same unit: "orders". */
   readonly group?: string;
-  /** The members of the unit belong to several groups, and nobody knows to which these do. */
+  /** The unit's members form several groups, and the group of these members is unknown. */
   readonly isUnplaced?: true;
-  /** Each member says that it belongs to no other one. */
+  /** Each member reports that it is in no group with others. */
   readonly areAlone?: true;
-  /** The members that have said to which group they belong. They answer where they are asked, whatever `ports` says. */
+  /** The members that have reported their group. Their checks are known to work, whatever `ports` says. */
   readonly answering?: readonly NodeName[];
-  /** The TCP ports on which it listens, lowest first, by node. */
+  /** By node: the TCP ports on which the service listens, in ascending order. */
   readonly ports: ReadonlyMap<NodeName, readonly number[]>;
   /** Only programs on its own node can reach these ports. */
   readonly localPorts: readonly number[];
@@ -44,7 +44,7 @@ export type DraftService = {
   readonly needs: ReadonlyMap<string, number>;
   /** The entries of `needs` that the service reaches only over the loopback address. */
   readonly sameNodeNeeds?: readonly string[];
-  /** The services to which closed connections led that were probably its own. */
+  /** The services that it probably calls, judging by closed connections. */
   readonly mayCall?: readonly string[];
   /** The ports on which its members are connected to each other. */
   readonly peerPorts: readonly number[];
@@ -52,7 +52,7 @@ export type DraftService = {
   readonly isApart: boolean;
 };
 
-/** A unit that is watched beside the services: a daemon of the operating system, or anything else that has failed. */
+/** A unit that is watched but is not a service: a system daemon, a manually started job, or any failed unit. */
 export type MinorUnit = {
   readonly name: string;
   readonly unit: FoundUnit;
@@ -74,15 +74,15 @@ const listenersOf = (unit: string, sockets: FoundSockets | undefined): readonly 
 /** `worker@1.service` → `worker@`. */
 const templateOf = (unit: string): string | undefined => /^[^@/]+@(?=.*\.service$)/u.exec(unit)?.[0];
 
-/** On one node, each of several listens on a port of its own, as `redis-server@6379` and `redis-server@6380` do. */
+/** Returns true if instances on one node listen on different ports, like `redis-server@6379` and `@6380`. */
 const haveOwnPorts = (instances: readonly { readonly node: NodeName; readonly port?: number }[]): boolean => {
   const byNode = Map.groupBy(instances, ({ node }) => node);
   return [...byNode.values()].some((here) => new Set(here.flatMap(({ port }) => port ?? [])).size > 1);
 };
 
 /**
- * The templates with several instances that do the same work: those that have only a number, or the name of their node.
- * Other names, such as those of databases, stand for different things, and so do ports: each must be asked.
+ * Finds the templates whose instances are interchangeable: those named by a number or after their node. Instances with
+ * other names, such as those of databases, or with their own ports, differ and need separate checks.
  */
 const pools = (found: readonly NodeFindings[]): ReadonlySet<string> => {
   const instances = found.flatMap(({ node, units, sockets }) =>
@@ -103,7 +103,7 @@ const pools = (found: readonly NodeFindings[]): ReadonlySet<string> => {
   return new Set([...byTemplate].flatMap(([template, all]) => (isPool(all) ? [template] : [])));
 };
 
-/** The findings with the instances of each such template as one unit: `worker@*.service`. */
+/** Merges the instances of each such template into one unit: `worker@*.service`. */
 const withPools = (found: readonly NodeFindings[]): readonly NodeFindings[] => {
   const templates = pools(found);
   if (templates.size === 0) return found;
@@ -130,7 +130,7 @@ export const placesOf = (found: readonly NodeFindings[]) => {
         .map((one) => [`${node} ${isAnyAddress(one.host) ? '*' : one.host} ${one.port}`, one] as const),
     ),
   );
-  /** Bridges for containers have the same address on every node: it means the own one, or nobody. */
+  /** Container bridges have the same address on every node, so a shared address means the local node or none. */
   const nodeAt = (from: NodeName, host: string): NodeName | undefined => {
     if (isLoopback(host) || own.get(from)?.has(host)) return from;
     const having = (all: typeof own): readonly NodeName[] =>
@@ -151,19 +151,19 @@ export const placesOf = (found: readonly NodeFindings[]) => {
   };
 };
 
-type Ties = {
+type Traffic = {
   /** How many connections were seen from one unit to another. */
   readonly needs: Map<string, Map<string, number>>;
   readonly peerPorts: Map<string, Set<number>>;
-  /** `node01 etcd.service`: on that node, the service in the value is connected to this unit. */
+  /** By `NODE UNIT`: the units on that node that have a connection to the unit. */
   readonly callers: Map<string, Set<string>>;
-  /** `app.service db.service`: the first reaches the second by another address than the loopback one. */
+  /** The pairs `CALLER CALLEE` of units that are connected over a non-loopback address. */
   readonly remote: Set<string>;
-  /** The same for a guess from closed connections. */
+  /** The pairs `CALLER CALLEE` that are only guessed from closed connections. */
   readonly guessed: Set<string>;
 };
 
-const countTie = ({ needs }: Ties, from: string, to: string, by = 1): void => {
+const countConnection = ({ needs }: Traffic, from: string, to: string, by = 1): void => {
   const counts = needs.get(from) ?? new Map<string, number>();
   needs.set(from, counts.set(to, (counts.get(to) ?? 0) + by));
 };
@@ -173,24 +173,24 @@ const softwareOf = ({ unit, program }: FoundUnit): KnownSoftware | undefined => 
 type Callers = { readonly units: readonly string[]; readonly isGuess: boolean };
 
 /**
- * Who on a node may make connections to this port that are too short to be seen: the load balancers that may have a server
- * there, or else the programs that run applications, the servers of which nothing is known, and those that observe others.
+ * Finds the units of a node that may make short-lived connections to this port. Load balancers that may have a backend
+ * there are certain. Otherwise application servers, unknown servers and monitoring programs are a guess.
  */
 const shortCallersOn = ({ units, sockets }: NodeFindings, port: number): Callers => {
-  const those = (isMeant: (unit: FoundUnit) => boolean | undefined): readonly string[] =>
+  const unitsWhere = (isMeant: (unit: FoundUnit) => boolean | undefined): readonly string[] =>
     units.filter((unit) => isCandidate(unit) && isMeant(unit)).map(({ unit }) => unit);
   const mayUsePort = ({ configuration }: FoundUnit): boolean =>
     !configuration?.upstreams.length || configuration.upstreams.some((one) => (one.port ?? port) === port);
-  const balancers = those((unit) => softwareOf(unit)?.balances && mayUsePort(unit));
+  const balancers = unitsWhere((unit) => softwareOf(unit)?.balances && mayUsePort(unit));
   if (balancers.length > 0) return { units: balancers, isGuess: false };
-  const applications = those((unit) => softwareOf(unit)?.runsApplications);
+  const applications = unitsWhere((unit) => softwareOf(unit)?.runsApplications);
   const mayCall = (unit: FoundUnit): boolean =>
     listenersOf(unit.unit, sockets).length > 0 &&
     (softwareOf(unit) === undefined || (softwareOf(unit)?.observes === true && applications.length === 0));
-  return { units: [...applications, ...those(mayCall)], isGuess: true };
+  return { units: [...applications, ...unitsWhere(mayCall)], isGuess: true };
 };
 
-const tieOpen = (ties: Ties, { node, sockets }: NodeFindings, places: Places): void => {
+const addOpenConnections = (traffic: Traffic, { node, sockets }: NodeFindings, places: Places): void => {
   for (const { unit, local, peer } of sockets?.connections ?? []) {
     // This is the accepting end; the calling one is listed, too.
     if (places.reached(node, local)?.listener.unit === unit) continue;
@@ -198,16 +198,16 @@ const tieOpen = (ties: Ties, { node, sockets }: NodeFindings, places: Places): v
     if (called === undefined) continue;
     const { listener } = called;
     if (listener.unit !== unit) {
-      countTie(ties, unit, listener.unit);
-      if (!isLoopback(peer.host)) ties.remote.add(`${unit} ${listener.unit}`);
+      countConnection(traffic, unit, listener.unit);
+      if (!isLoopback(peer.host)) traffic.remote.add(`${unit} ${listener.unit}`);
       const key = `${node} ${listener.unit}`;
-      ties.callers.set(key, (ties.callers.get(key) ?? new Set()).add(unit));
+      traffic.callers.set(key, (traffic.callers.get(key) ?? new Set()).add(unit));
     } else if (called.node !== node)
-      ties.peerPorts.set(unit, (ties.peerPorts.get(unit) ?? new Set()).add(listener.port));
+      traffic.peerPorts.set(unit, (traffic.peerPorts.get(unit) ?? new Set()).add(listener.port));
   }
 };
 
-/** In the minute that the kernel remembers, a health check ends about 30 times; a member that stops closes one or two. */
+/** TIME-WAIT lasts a minute. In that time a health check closes about 30 connections, a stopping member one or two. */
 const CHECKS_SEEN = 3;
 
 /** The members of a group that elects a leader are connected to each other, and close many such connections together. */
@@ -218,12 +218,12 @@ const isElecting = ({ units }: NodeFindings, id: string): boolean =>
   });
 
 /**
- * Nobody knows who had opened a closed connection. It counts for the only one on that node that makes short ones,
- * unless it may be of another service there, which has such connections open, or of a member of the same group.
- * Connections within a node tell nothing: scripts make them, too, and consoles that check the services over ssh.
+ * Adds dependencies from TIME-WAIT sockets, which have no owner. A connection is attributed to the node's only unit
+ * that makes short-lived ones, unless it may belong to another connected service or to a member of the same group.
+ * Connections within a node are ignored, because scripts and checks over ssh make them too.
  */
-const tieClosed = (
-  ties: Ties,
+const addClosedConnections = (
+  traffic: Traffic,
   { node, sockets }: NodeFindings,
   places: Places,
   found: ReadonlyMap<NodeName, NodeFindings & { readonly callers: Map<number, Callers> }>,
@@ -241,33 +241,33 @@ const tieClosed = (
     caller.callers.set(port, { units, isGuess });
     const [only, ...others] = units;
     if (only === undefined || others.length > 0 || only === unit) continue;
-    const isOfOthers = [...(ties.callers.get(`${from} ${unit}`) ?? [])].some((caller) => caller !== only);
-    if (isOfOthers || ties.peerPorts.get(unit)?.has(port) || isElecting(caller, unit)) continue;
+    const isOfOthers = [...(traffic.callers.get(`${from} ${unit}`) ?? [])].some((caller) => caller !== only);
+    if (isOfOthers || traffic.peerPorts.get(unit)?.has(port) || isElecting(caller, unit)) continue;
     const key = `${from} ${called.node} ${unit}`;
     const times = (counted.get(key) ?? 0) + 1;
     counted.set(key, times);
     if (times < CHECKS_SEEN) continue;
-    (isGuess ? ties.guessed : ties.remote).add(`${only} ${unit}`);
-    if (!isGuess) countTie(ties, only, unit, times === CHECKS_SEEN ? times : 1);
+    (isGuess ? traffic.guessed : traffic.remote).add(`${only} ${unit}`);
+    if (!isGuess) countConnection(traffic, only, unit, times === CHECKS_SEEN ? times : 1);
   }
 };
 
-const tiesOf = (found: readonly NodeFindings[]): Ties => {
+const trafficOf = (found: readonly NodeFindings[]): Traffic => {
   const places = placesOf(found);
-  const ties: Ties = {
+  const traffic: Traffic = {
     needs: new Map(),
     peerPorts: new Map(),
     callers: new Map(),
     remote: new Set(),
     guessed: new Set(),
   };
-  for (const findings of found) tieOpen(ties, findings, places);
+  for (const findings of found) addOpenConnections(traffic, findings, places);
   const byNode = new Map(found.map((one) => [one.node, { ...one, callers: new Map<number, Callers>() }]));
-  for (const findings of found) tieClosed(ties, findings, places, byNode);
-  return ties;
+  for (const findings of found) addClosedConnections(traffic, findings, places, byNode);
+  return traffic;
 };
 
-/** `redis-server@cart.service` → `redis-server`, or `redis-server-cart` where there are several. */
+/** Gives each unit a unique name: `redis-server@cart.service` is `redis-server`, or `redis-server-cart` if needed. */
 const namesOf = (
   units: readonly string[],
   given: Names,
@@ -321,7 +321,7 @@ const gapsOf = (found: readonly NodeFindings[]): readonly string[] => {
   ];
 };
 
-const isApart = (id: string, found: readonly NodeFindings[], { peerPorts }: Ties): boolean =>
+const isApart = (id: string, found: readonly NodeFindings[], { peerPorts }: Traffic): boolean =>
   !peerPorts.has(id) &&
   found.filter(
     ({ units, sockets }) =>
@@ -356,8 +356,8 @@ const minorUnits = (found: readonly NodeFindings[], services: Names): readonly M
 };
 
 /**
- * The services of the nodes: what is enabled, what listens for others, known software, and what the administrators installed themselves.
- * Later answers add to it, above all to who needs whom. `given`: the names that services keep.
+ * Drafts the services: units that are enabled, listen on a port, run known software, or were installed by an
+ * administrator. `given` holds the names that earlier drafts assigned, which are kept.
  */
 export const draftOf = (
   answers: readonly NodeFindings[],
@@ -366,7 +366,7 @@ export const draftOf = (
 ): Draft => {
   const { nameOn, labelOf } = groupUnits(groups, (unit) => given.has(unit));
   const found = withPools(answers).map((one) => renamed(one, (unit) => nameOn(one.node, unit)));
-  const ties = tiesOf(found);
+  const traffic = trafficOf(found);
   const listening = new Set(
     found.flatMap(({ sockets }) => (sockets?.listeners ?? []).map(({ unit }) => unit)),
   );
@@ -383,26 +383,26 @@ export const draftOf = (
     }
   }
   const names = namesOf([...units.keys()], given, labelOf);
-  const sightings = (from: string, to: string): number => ties.needs.get(from)?.get(to) ?? 0;
+  const sightings = (from: string, to: string): number => traffic.needs.get(from)?.get(to) ?? 0;
 
   const services = [...units.values()].map((unit): DraftService => {
     const { unit: id } = unit;
     const known = softwareOf(unit);
     const ports = found.flatMap(({ node, units: here, sockets }): [NodeName, readonly number[]][] => {
-      // A daemon that runs on its peers has not done its work when it ends.
+      // A daemon that still runs on other nodes is a member here too, even if it has exited successfully.
       const isMember = (one: FoundUnit): boolean =>
         isCandidate(isRunning(unit) && isDaemon(one) ? { ...one, isDone: false } : one);
       if (!here.some((other) => other.unit === id && isMember(other))) return [];
       const own = listenersOf(id, sockets);
       return [[node, [...new Set(own.map(({ port }) => port))].toSorted((a, b) => a - b)]];
     });
-    const needs = [...(ties.needs.get(id) ?? [])].flatMap(([other, seen]): [string, number][] => {
+    const needs = [...(traffic.needs.get(id) ?? [])].flatMap(([other, seen]): [string, number][] => {
       const name = names.get(other);
-      // Two that call each other cannot both need the other one first: the rarer calls are answers of a kind.
+      // If two services call each other, only the more frequent direction is a dependency. The other is a callback.
       const isNone = name === undefined || known?.observes || withoutGroup(other) === withoutGroup(id);
       return isNone || sightings(other, id) >= seen ? [] : [[name, seen]];
     });
-    const named = (others: Iterable<string>, isMeant: (tie: string) => boolean): readonly string[] =>
+    const named = (others: Iterable<string>, isMeant: (pair: string) => boolean): readonly string[] =>
       [...others].flatMap((other) => (isMeant(`${id} ${other}`) ? (names.get(other) ?? []) : []));
     const group = labelOf(id);
     const all = groups.get(id);
@@ -419,10 +419,10 @@ export const draftOf = (
       ports: new Map(ports),
       localPorts: localPortsOf(found.flatMap(({ sockets }) => listenersOf(id, sockets))),
       needs: new Map(needs),
-      sameNodeNeeds: named(ties.needs.get(id)?.keys() ?? [], (tie) => !ties.remote.has(tie)),
-      mayCall: named(ties.guessed.size > 0 ? names.keys() : [], (tie) => ties.guessed.has(tie)),
-      peerPorts: [...(ties.peerPorts.get(id) ?? [])].toSorted((a, b) => a - b),
-      isApart: isApart(id, found, ties),
+      sameNodeNeeds: named(traffic.needs.get(id)?.keys() ?? [], (pair) => !traffic.remote.has(pair)),
+      mayCall: named(traffic.guessed.size > 0 ? names.keys() : [], (pair) => traffic.guessed.has(pair)),
+      peerPorts: [...(traffic.peerPorts.get(id) ?? [])].toSorted((a, b) => a - b),
+      isApart: isApart(id, found, traffic),
     };
   });
   return {

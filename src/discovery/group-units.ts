@@ -1,6 +1,4 @@
-/**
- * Gives each group of members a unit name of its own, so that ports, needs and connections are found for each. Pure.
- */
+/** Gives each group of members its own unit name, so that ports and dependencies are found per group. Pure. */
 
 import type { NodeName } from '../model/inventory.ts';
 import type { UnitName } from '../model/topology.ts';
@@ -15,15 +13,15 @@ export type Group = {
   readonly nodes: readonly NodeName[];
 };
 
-/** Whether there is more than members that each work for themselves: those are watched as one service. */
+/** Returns true if any group has several members. Standalone members are watched together as one service. */
 export const hasGroups = (groups: readonly Group[]): boolean => groups.some(({ nodes }) => nodes.length > 1);
 
-/** By unit, for those whose members belong to several groups. */
+/** The groups by unit. Only units with several groups have an entry. */
 export type Groups = ReadonlyMap<UnitName, readonly Group[]>;
 
 type Findings = { readonly units: readonly FoundUnit[]; readonly sockets?: FoundSockets };
 
-/** The findings with other names for some units. Of those that get the same name, the one that runs is kept. */
+/** Renames the units in a node's findings. If several get the same name, a running one is kept. */
 export const renamed = <T extends Findings>(findings: T, nameOf: (unit: UnitName) => UnitName): T => {
   const rename = <U extends { readonly unit: UnitName }>(one: U): U => ({ ...one, unit: nameOf(one.unit) });
   const { units, sockets } = findings;
@@ -44,7 +42,7 @@ export const renamed = <T extends Findings>(findings: T, nameOf: (unit: UnitName
   };
 };
 
-/** `etcd.service` → `etcd@=node01.service`. No unit has a "=" in its name, and known software is still known by it. */
+/** `etcd.service` → `etcd@=node01.service`. No real unit name has a "=", and `knownSoftware` ignores the instance. */
 const unitOfGroup = (unit: UnitName, { key }: Group): UnitName =>
   unit.replace(/(@[^@]*)?\.service$/u, (_, instance = '@') => `${instance}=${key}.service`);
 
@@ -52,8 +50,8 @@ const unitOfGroup = (unit: UnitName, { key }: Group): UnitName =>
 export const withoutGroup = (unit: UnitName): UnitName => unit.replace(/@?=.{0,300}\.service$/u, '.service');
 
 /**
- * `hasName`: whether a unit has its name already. A group that was the only one keeps it, and with it its past. Members
- * of which nobody knows the group keep the name of the unit, too.
+ * Assigns the unit names of groups. `hasName` says whether a unit already has a service name. A group that used to be
+ * the only one keeps that name, and so its history. Members of an unknown group keep the plain unit name too.
  */
 export const groupUnits = (groups: Groups, hasName: (unit: UnitName) => boolean) => {
   const labels = new Map<UnitName, string>();

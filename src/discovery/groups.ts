@@ -1,7 +1,4 @@
-/**
- * Tells apart the groups of one program whose members run as the same unit, such as two Patroni clusters: each has a
- * leader of its own.
- */
+/** Distinguishes several groups of one program that use the same unit, such as two Patroni clusters. */
 
 import type { WrittenCheck } from '../config/topology/schema.ts';
 import { valuesOf } from '../model/checks/kinds.ts';
@@ -14,8 +11,8 @@ import type { Draft, DraftService } from './draft.ts';
 import type { Group, Groups } from './group-units.ts';
 
 /**
- * A member's answer about its group: the name of the group, or the ids of its members. Members with anything in common
- * belong together. It stays the same while the network is cut, when each side may have other connections and roles.
+ * A member's report of its group: the group's name, or the ids of its members. Members that share an id belong
+ * together. Unlike connections and roles, this report does not change during a network partition.
  */
 export type GroupAnswer = { readonly name?: string; readonly ids: readonly string[] };
 
@@ -24,7 +21,7 @@ export type Memberships = ReadonlyMap<UnitName, ReadonlyMap<NodeName, GroupAnswe
 
 const LABEL_CHARS = 40;
 
-/** Undefined if it gives no answer. `port`: the one of this check on this node. */
+/** Asks a member for its group; undefined without an answer. `portOf` maps a check's port to that on this node. */
 export const askGroup = async (
   { name: service, known }: Pick<DraftService, 'name' | 'known'>,
   chosen: readonly ChosenCheck[],
@@ -33,19 +30,19 @@ export const askGroup = async (
   prober: Prober,
   signal: AbortSignal,
 ): Promise<GroupAnswer | undefined> => {
-  const how = known?.group;
-  if (how === undefined) return undefined;
+  const groupQuery = known?.group;
+  if (groupQuery === undefined) return undefined;
   const ask = (check: WrittenCheck) => prober.probe(targetOf(service, member, check), signal);
-  if ('check' in how) {
-    const check = chosen.find((one) => one.check.id === how.check && !one.isOff)?.check;
+  if ('check' in groupQuery) {
+    const check = chosen.find((one) => one.check.id === groupQuery.check && !one.isOff)?.check;
     if (check === undefined || !('fields' in check)) return undefined;
-    const fields = [{ name: how.field, role: 'info' as const }];
+    const fields = [{ name: groupQuery.field, role: 'info' as const }];
     const { answer } = await ask({ ...check, port: portOf(check.port), fields });
-    const name = valuesOf(answer)?.[how.field];
+    const name = valuesOf(answer)?.[groupQuery.field];
     return typeof name === 'string' && name !== '' ? { name, ids: [name] } : undefined;
   }
-  const { port, path } = how;
-  const id = new RegExp(how.member, 'gu');
+  const { port, path } = groupQuery;
+  const id = new RegExp(groupQuery.member, 'gu');
   for (const way of WAYS) {
     for (const kind of ['http', 'https'] as const) {
       const { answer } = await ask({ id: 'members', kind, port, path, ...way });
@@ -58,7 +55,7 @@ export const askGroup = async (
 
 type Gathered = { readonly nodes: NodeName[]; readonly ids: Set<string>; readonly name: string | undefined };
 
-/** Joins those who have a member or a name in common. The group of the first that answered comes first. */
+/** Groups the members that share an id. The groups are in the order of their first answers. */
 const groupsAmong = (answers: ReadonlyMap<NodeName, GroupAnswer>): readonly Gathered[] => {
   let groups: readonly Gathered[] = [];
   for (const [node, { ids, name }] of answers) {
@@ -76,22 +73,22 @@ const groupsAmong = (answers: ReadonlyMap<NodeName, GroupAnswer>): readonly Gath
   return groups;
 };
 
-/** `db1` for `db1a` and `db1b`. */
-const startOf = ([first = '', ...others]: readonly NodeName[]): string => {
+/** Returns the common prefix of the names: `db1` for `db1a` and `db1b`. */
+const commonPrefix = ([first = '', ...others]: readonly NodeName[]): string => {
   let length = first.length;
   while (!others.every((other) => other.startsWith(first.slice(0, length)))) length -= 1;
   return first.slice(0, length).replace(/[^\p{L}\p{N}]{1,253}$/u, '');
 };
 
-/** The names of the groups, else how the names of their nodes begin, else numbers. */
+/** Labels each group with its name, or else with the common prefix of its nodes' names, or else with a number. */
 const labelled = (groups: readonly Gathered[]): readonly Group[] => {
-  const starts = groups.map(({ nodes }) => startOf(nodes));
-  const areTelling = starts.every(
-    (start, index) => start !== '' && starts.every((other, at) => at === index || !other.startsWith(start)),
+  const stems = groups.map(({ nodes }) => commonPrefix(nodes));
+  const areUnique = stems.every(
+    (stem, index) => stem !== '' && stems.every((other, at) => at === index || !other.startsWith(stem)),
   );
   return groups.map(({ name, nodes }, index) => ({
     key: nodes[0] ?? '',
-    label: sanitiseLine(name ?? (areTelling ? starts[index] : undefined) ?? String(index + 1), LABEL_CHARS),
+    label: sanitiseLine(name ?? (areUnique ? stems[index] : undefined) ?? String(index + 1), LABEL_CHARS),
     nodes,
   }));
 };

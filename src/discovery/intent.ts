@@ -1,4 +1,4 @@
-/** Tells from a unit what it is meant to be: a service, a part of the operating system, or a job. Pure. */
+/** Classifies a unit as a service, a part of the operating system, or a job. Pure. */
 
 import { baseName, knownSoftware } from '../config/topology/known.ts';
 import { isUserUnit } from '../model/topology/service-units.ts';
@@ -15,8 +15,8 @@ import {
 import type { FoundUnit } from './node-answers.ts';
 
 /**
- * The daemons and the timers' jobs of the operating system, without instance. Nothing but the name tells them from those of
- * other packages, and only the whole name does: `apt-cacher-ng` and `cloud-sql-proxy` are services.
+ * The daemons and timer jobs of the operating system, without instance. Only the name distinguishes them from other
+ * packages, and it must match in full: `apt-cacher-ng` and `cloud-sql-proxy` are services.
  */
 const OF_SYSTEM = new Set(
   `init user user-runtime-dir getty serial-getty console-getty container-getty emergency rescue rc-local nix-daemon
@@ -33,18 +33,18 @@ const OF_SYSTEM = new Set(
   fstrim e2scrub_all e2scrub_reap`.split(/\s+/u),
 );
 
-/** Each release of systemd has new units, so its own are told by their programs. `systemd-exporter` runs none of those. */
+/** Recognises systemd's own units by their programs, as each release adds some. `systemd-exporter` is not one. */
 const isOfSystemd = ({ unit, type, program }: FoundUnit): boolean =>
   unit.startsWith('systemd-') && (type === 'oneshot' || program === '' || program.startsWith('systemd-'));
 
 const OF_ADMINISTRATOR = /^\/(?:etc|usr\/local\/lib)\/systemd\/system\//u;
 const OF_PODMAN = '/etc/containers/systemd/';
 
-/** A unit file, or a description of a container, that is where administrators put theirs. */
+/** Returns true if the unit file or Podman description is in a folder for administrators, or it is a user unit. */
 export const isOwn = ({ file, source, unit }: FoundUnit): boolean =>
   OF_ADMINISTRATOR.test(file) || source.startsWith(OF_PODMAN) || isUserUnit(unit);
 
-/** The administrator wrote it. Its place does not tell that on NixOS, nor for a copy of one of systemd's. */
+/** Returns true if an administrator wrote the unit. The location does not prove that on NixOS or for `systemd-*`. */
 export const isWritten = (unit: FoundUnit): boolean =>
   isOwn(unit) && unit.areAllInEtc !== true && !unit.unit.startsWith('systemd-');
 
@@ -53,7 +53,7 @@ const isKnown = ({ unit, program }: FoundUnit): boolean => knownSoftware(unit, p
 const isOfSystem = (unit: FoundUnit): boolean =>
   (OF_SYSTEM.has(baseName(unit.unit)) || isOfSystemd(unit)) && !isWritten(unit) && !isKnown(unit);
 
-/** The boot starts it, and it is meant to keep running. */
+/** Returns true if the unit starts at boot and is meant to keep running. */
 export const isDaemon = ({ type, unitFile, isOnDemand }: FoundUnit): boolean =>
   type !== 'oneshot' && !isOnDemand && (isEnabled({ unitFile }) || isGenerated({ unitFile }));
 
@@ -63,7 +63,7 @@ const isServer = (unit: FoundUnit): boolean =>
     ? /^(?:notify|forking)/u.test(unit.type ?? '')
     : unit.source.startsWith('/etc/init.d/') && isKnown(unit);
 
-/** The boot starts it. A server does not boot into the desktop that a package has brought along. */
+/** A unit that only graphical.target wants does not count, because a server does not boot into a desktop. */
 const startsAtBoot = (unit: FoundUnit): boolean =>
   isEnabled(unit) && (unit.isUnwanted !== true || isWritten(unit) || isKnown(unit));
 
@@ -73,7 +73,7 @@ const runsHere = (unit: FoundUnit): boolean =>
   unit.triggers.length > 0 ||
   ((!unit.isDone || isServer(unit)) && (startsAtBoot(unit) || unit.hasRun));
 
-/** systemd starts one for each connection to a socket with `Accept=yes`. */
+/** systemd starts such a unit for each connection to a socket with `Accept=yes`. */
 const isOfConnection = ({ unit }: FoundUnit): boolean => /@\d+-\d/u.test(unit);
 
 /** The unit has a unit file, or had one when it started, and its conditions say that it has work here. */
@@ -84,7 +84,7 @@ const isInstalled = (unit: FoundUnit): boolean =>
   !unit.isSkipped &&
   !isOfConnection(unit);
 
-/** A one-shot unit has no health to watch, unless it runs repeatedly, or stands for something that it has started. */
+/** A one-shot unit has health to watch only if a trigger repeats it, or if it represents a process that it started. */
 const isWatchable = (unit: FoundUnit): boolean =>
   unit.type !== 'oneshot' ||
   unit.triggers.length > 0 ||
@@ -95,8 +95,8 @@ export const isCandidate = (unit: FoundUnit): boolean =>
   isInstalled(unit) && isWatchable(unit) && !isOfSystem(unit) && runsHere(unit);
 
 /**
- * A daemon of the operating system. One that has never run may have given way to another one, as a login prompt does to
- * a desktop. Those that systemd itself needs are not enabled, but wait behind a socket.
+ * Returns true for a daemon of the operating system. One that has never run is excluded, because another may have
+ * replaced it. The daemons that systemd itself needs are not enabled, but socket-activated.
  */
 export const isSystemDaemon = (unit: FoundUnit): boolean =>
   isInstalled(unit) &&
@@ -106,7 +106,7 @@ export const isSystemDaemon = (unit: FoundUnit): boolean =>
     ? !isInactive(unit) || (unit.hasRun && !unit.isDone)
     : isRunning(unit) && isStatic(unit) && unit.triggers.some((trigger) => trigger.endsWith('.socket')));
 
-/** Neither the boot, nor a trigger or another unit starts it. Without a port or a manager, it is a job. */
+/** Returns true if no target, trigger or other unit starts the unit. Without a port or a manager, it is a job. */
 export const isManual = (unit: FoundUnit): boolean =>
   isCandidate(unit) && isWritten(unit) && isStatic(unit) && !!unit.isUnwanted && unit.triggers.length === 0;
 

@@ -1,6 +1,6 @@
 /**
- * Adds later answers of a node to what was found there. What is down now belongs to the cluster all the same, so nothing
- * is removed, except a port that another one has replaced. Pure.
+ * Merges later answers of a node into its findings. A unit that is down still belongs to the cluster, so nothing is
+ * removed, except a port that another one has replaced. Pure.
  */
 
 import { isUserUnit } from '../model/topology/service-units.ts';
@@ -26,7 +26,7 @@ const withListeners = (
 const isSettled = (unit: FoundUnit | undefined): boolean =>
   isRunning(unit) || (unit?.type === 'oneshot' && hasFailed(unit));
 
-/** `lasting`: the units and ports that were there for a while. Many others, such as nightly jobs, run for moments. */
+/** `lasting` holds the units and ports seen in two polls in a row. Others, such as nightly jobs, are ignored. */
 export const withLater = (
   before: NodeFindings,
   { units: unitsNow, sockets: now }: Pick<NodeFindings, 'units' | 'sockets'>,
@@ -52,7 +52,7 @@ export const withLater = (
       ...sockets,
       addresses: now.addresses,
       addedAddresses: now.addedAddresses,
-      // The connections that were seen before led there.
+      // Connections from earlier answers still refer to the old addresses.
       formerAddresses: [...new Set([...(sockets.formerAddresses ?? []), ...sockets.addresses])],
       open: sockets.open.union(now.open),
       listeners: now.listeners ? withListeners(listeners ?? [], now.listeners, lasting) : listeners,
@@ -66,12 +66,12 @@ type SeenConnection = Ends & { readonly unit?: string };
 const keyOf = ({ unit = '', local, peer }: SeenConnection): string =>
   `${unit} ${local.host}:${local.port} ${peer.host}:${peer.port}`;
 
-/** The connections of several lists, each once. */
+/** Concatenates lists of connections without duplicates. */
 export const joined = <T extends SeenConnection>(...lists: readonly (readonly T[])[]): readonly T[] => [
   ...new Map(lists.flat().map((one) => [keyOf(one), one])).values(),
 ];
 
-/** The findings without connections to other hosts, such as all visitors of a website: they tell nothing. */
+/** Drops the connections to hosts outside the cluster, such as a website's visitors, which show no dependency. */
 export const withinCluster = (found: readonly NodeFindings[]): readonly NodeFindings[] => {
   const { nodeAt } = placesOf(found);
   return found.map((findings) => {
@@ -90,8 +90,8 @@ const waysOf = ({ unit = '', local, peer }: SeenConnection): readonly string[] =
 ];
 
 /**
- * The ways on which connections were seen. They are not counted for ever: the first counts have told who needs whom, and
- * a console may stay open for months.
+ * Returns the routes of all connections seen so far. Further connections on them are not stored: the first counts have
+ * already shown the dependencies, and a console may stay open for months.
  */
 export const countedWays = (found: Iterable<NodeFindings>): ReadonlySet<string> =>
   new Set(

@@ -1,4 +1,4 @@
-/** Keeps the memory of a cluster in the state folder. Without it, plasmatop works as it does the first time. */
+/** Stores the discovery results of a cluster in the state folder. A missing or invalid file counts as a first run. */
 
 import { join } from 'node:path';
 import { type Environment, statePath } from '../config/paths.ts';
@@ -10,7 +10,7 @@ import type { DiscoveryResult } from './write-files.ts';
 
 const MAX_KIB = 16 * 1024;
 
-/** Adds what is remembered of this cluster to what was found, and saves both once the ports have been asked. */
+/** Completes a result from earlier runs, and saves the merged result once all checks have been chosen. */
 export const remember = (
   now: DiscoveryResult,
   environment: Environment,

@@ -1,6 +1,6 @@
 /**
- * Fills in from earlier runs what cannot be seen now: an outage closes the connections that tell who needs whom, and the
- * ports that tell how to check a service. What a node says now always counts. Pure.
+ * Fills in from earlier runs what cannot be seen now: an outage closes the connections that show dependencies, and the
+ * ports that show how to check a service. Current data always takes precedence. Pure.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -19,7 +19,7 @@ import { isDaemon } from './intent.ts';
 import { placeholderUnit, seenPortSchema } from './node-answers.ts';
 import type { DiscoveryResult } from './write-files.ts';
 
-/** `seenMs`: when a node told it last. */
+/** `seenMs` is the last time that a node reported the entry, in ms since the epoch. */
 const serviceSchema = z.object({
   id: z.string(),
   name: shortNameSchema,
@@ -29,11 +29,11 @@ const serviceSchema = z.object({
   manager: z.enum(MANAGER_NAMES).optional(),
   /** The service's members do not vote together. */
   isApart: z.boolean(),
-  /** Each member says itself that it belongs to no group. */
+  /** Each member reports that it belongs to no group. */
   areAlone: z.literal(true).optional(),
   peerPorts: z.array(portSchema).readonly().optional(),
   nodes: z.array(z.object({ node: z.string(), ports: z.array(portSchema).readonly(), seenMs: z.number() })),
-  /** `isHere`: it needs that service on its own node. */
+  /** `isHere`: the needed service is on the same node. */
   needs: z.array(z.object({ id: z.string(), isHere: z.boolean(), seenMs: z.number() })),
   checks: z.array(
     z.object({
@@ -72,8 +72,8 @@ const isHarmless = (check: WrittenCheck, { known }: DraftService): boolean => {
 };
 
 /**
- * The node does not answer, or the unit is still enabled there, but looks as if it had no work. Or its manager is still
- * there, and has stopped it: systemd then forgets the unit.
+ * Returns true if a remembered service may exist on the node without being found: the node does not answer, the unit is
+ * enabled but skipped or finished, or its cluster manager has stopped it, so that systemd has unloaded it.
  */
 const isHiddenOn = (
   { nodes, silent }: DiscoveryResult,
@@ -91,7 +91,7 @@ const isHiddenOn = (
       ),
   );
 
-/** The services that are hidden on all their nodes, as yet without those. */
+/** Returns placeholders, still without nodes, for the remembered services that were not found but may be hidden. */
 const hidden = (found: DiscoveryResult, before: Iterable<Remembered>): readonly DraftService[] =>
   [...before].flatMap((old) => {
     const { id, name, unit, program, description, manager, nodes } = old;
@@ -99,9 +99,9 @@ const hidden = (found: DiscoveryResult, before: Iterable<Remembered>): readonly 
     const isFound = found.draft.services.some((one) => one.name === name || one.unit.unit === unit);
     if (placeholder === undefined || isFound || !nodes.some(({ node }) => isHiddenOn(found, old, node)))
       return [];
-    const nothing = { ports: new Map(), localPorts: [], needs: new Map(), peerPorts: [], isApart: false };
+    const empty = { ports: new Map(), localPorts: [], needs: new Map(), peerPorts: [], isApart: false };
     const known = knownSoftware(unit, program);
-    return { id, name, unit: { ...placeholder, program, manager }, known, ...nothing };
+    return { id, name, unit: { ...placeholder, program, manager }, known, ...empty };
   });
 
 const runsOn = ({ nodes }: DiscoveryResult, { unit, ports }: DraftService, node: string): boolean =>
@@ -110,7 +110,7 @@ const runsOn = ({ nodes }: DiscoveryResult, { unit, ports }: DraftService, node:
     (one) => one.node === node && one.units.some((here) => here.unit === unit.unit && isRunning(here)),
   );
 
-/** No member listens, although each node can tell that. A unit may be active all the same. */
+/** Returns true if all members have listed their sockets and none listens. The unit may still be active. */
 const hasNoListener = ({ nodes }: DiscoveryResult, { ports }: DraftService): boolean =>
   [...ports].every(
     ([node, own]) => own.length === 0 && nodes.some((one) => one.node === node && one.sockets?.listeners),
@@ -122,12 +122,12 @@ const withPorts = (found: DiscoveryResult, service: DraftService, old: Remembere
       ? !runsOn(found, service, node) || hasNoListener(found, service)
       : isHiddenOn(found, old, node),
   );
-  // The checks are those of the first node, so what is seen now comes first.
+  // The checks are chosen on the first node, so nodes with current data come first.
   const now = [...service.ports].filter(([name]) => !unseen.some(({ node }) => node === name));
   return new Map([...now, ...unseen.map(({ node, ports }) => [node, ports] as const)]);
 };
 
-/** Only a connection was found where this check used to be answered. The kernel accepts those for a program that hangs. */
+/** Returns true if a port that used to answer this check now only accepts connections, as a hung program's does. */
 const hasFallenBack = ({ kind, port }: WrittenCheck, now: readonly ChosenCheck[]): boolean => {
   const here = now.filter(({ check, isOff }) => check.port === port && !isOff);
   const isPortOnly = here.length > 0 && here.every((one) => one.check.kind === 'tcp' && !one.isUntrusted);
@@ -183,7 +183,7 @@ export const withMemory = (
       checks.set(name, withChecks(chosen, service, kept));
     const seen = all.filter((other) => needs.has(other.name));
     const unseen = (old?.needs ?? []).filter((one) => !seen.some((other) => other.id === one.id));
-    // One that calls this service now is not needed by it any more.
+    // A remembered dependency is dropped if the other service now calls this one.
     const added = unseen.filter((one) => all.some((other) => other.id === one.id && !other.needs.has(name)));
     const nameOf = (one: { readonly id: string }): string => names.get(one.id) ?? '';
     const seenMs = (node: string): number =>
@@ -201,7 +201,7 @@ export const withMemory = (
         unit: unit.unit,
         program: unit.program,
         description: unit.description,
-        // The drop-in goes when the unit stops.
+        // The manager's drop-in is removed when the unit stops.
         manager: unit.manager ?? (running === 0 ? old?.manager : undefined),
         isApart,
         areAlone,

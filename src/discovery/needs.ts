@@ -1,4 +1,4 @@
-/** Concludes who needs whom from all that tells of it: known software, connections, configuration files and `After=`. Pure. */
+/** Derives dependencies from known software, connections, configuration files and `After=`. Pure. */
 
 import { baseName } from '../config/topology/known.ts';
 import type { Need } from '../config/topology/schema.ts';
@@ -20,7 +20,7 @@ const found = (service: string, source: string, sameNode = false, guess = false)
 const shareNode = (one: DraftService, other: DraftService): boolean =>
   [...one.ports.keys()].some((node) => other.ports.has(node));
 
-const ofSoftware: Source = (service, all) =>
+const fromKnownSoftware: Source = (service, all) =>
   (service.known?.needs ?? []).flatMap((written) => {
     const { unit, sameNode, guess } = typeof written === 'string' ? { unit: written } : written;
     const fitting = all.filter(
@@ -28,17 +28,17 @@ const ofSoftware: Source = (service, all) =>
         (other.known?.units.includes(unit) || baseName(systemdName(other.unit.unit)) === unit) &&
         (!sameNode || shareNode(service, other)),
     );
-    // Of several, nobody knows which one it uses.
+    // If several services fit, it is unknown which one is used.
     const isGuess = guess || fitting.length > 1;
     return fitting.map(({ name }) => found(name, 'usual for this software', sameNode, isGuess));
   });
 
-const seen: Source = ({ needs, sameNodeNeeds }) =>
+const fromConnections: Source = ({ needs, sameNodeNeeds }) =>
   [...needs].map(([name, count]) => found(name, `connections seen: ${count}`, sameNodeNeeds?.includes(name)));
 
 /**
- * The service that listens on a Unix socket. The kernel tells that only to root, but sockets and their folders are
- * usually named after their unit or program. Undefined unless just one service fits.
+ * Guesses the service that listens on a Unix socket. Only root can ask the kernel, but sockets and their folders are
+ * usually named after their unit or program. Undefined unless exactly one service fits.
  */
 const socketOwner = (path: string, services: readonly DraftService[]): DraftService | undefined => {
   const folder = /^(?:\/var)?\/run\/([\w-]{3,})/u.exec(path)?.[1];
@@ -52,7 +52,7 @@ const socketOwner = (path: string, services: readonly DraftService[]): DraftServ
 };
 
 /** An upstream is a guess, because a configuration names it whether or not requests are passed to it. */
-const configured: Source = (service, all, nodes) => {
+const fromConfiguration: Source = (service, all, nodes) => {
   if (service.known?.configuration === undefined) return [];
   const { nodeAt } = placesOf(nodes);
   const needs = [...service.ports.keys()].flatMap((node) =>
@@ -69,30 +69,30 @@ const configured: Source = (service, all, nodes) => {
   return needs.toSorted((a, b) => Number(!!a.need.sameNode) - Number(!!b.need.sameNode));
 };
 
-/** A unit that is reached over a Unix socket may show in nothing else. */
-const ordered: Source = (service, all) =>
+/** `After=` may be the only sign of a dependency that is reached over a Unix socket. */
+const fromOrdering: Source = (service, all) =>
   all
     .filter(
       (other) => service.unit.after.some((unit) => fits(other.unit.unit, unit)) && shareNode(service, other),
     )
     .map(({ name }) => found(name, 'After=', true, true));
 
-const called: Source = ({ mayCall = [] }) =>
+const fromClosedConnections: Source = ({ mayCall = [] }) =>
   mayCall.map((name) => found(name, 'closed connections from its node', false, true));
 
-/** The surest first. */
+/** The sources of dependencies, the most reliable first. */
 const SOURCES: readonly Source[] = [
-  (...all) => ofSoftware(...all).filter(({ need }) => !need.guess),
-  seen,
-  configured,
-  ordered,
-  ofSoftware,
-  called,
+  (...all) => fromKnownSoftware(...all).filter(({ need }) => !need.guess),
+  fromConnections,
+  fromConfiguration,
+  fromOrdering,
+  fromKnownSoftware,
+  fromClosedConnections,
 ];
 
 /**
- * Returns each service's needs by its name, beside the units that it `requires`. A need that would close a circle is
- * left out: in a circle, an effect may be taken for the cause.
+ * Returns the dependencies by service name, except for the units that a service already `requires`. A dependency that
+ * would close a cycle is omitted, because in a cycle a symptom may be mistaken for the cause.
  */
 export const needsIn = (
   { services }: Draft,
@@ -102,17 +102,17 @@ export const needsIn = (
   const byUnit = Map.groupBy(services, ({ unit }) => unit.unit);
   const required = (service: DraftService): string[] =>
     requires(service).flatMap((unit) => byUnit.get(unit)?.map(({ name }) => name) ?? []);
-  const below = new Map(services.map((service) => [service.name, required(service)]));
+  const dependencies = new Map(services.map((service) => [service.name, required(service)]));
   const needs = new Map(services.map(({ name }): [string, FoundNeed[]] => [name, []]));
   const leadsTo = (from: string, to: string): boolean =>
-    closure([from], (one) => below.get(one) ?? []).includes(to);
+    closure([from], (one) => dependencies.get(one) ?? []).includes(to);
   for (const source of SOURCES) {
-    for (const service of services.filter(({ known }) => !known?.observes || source === ofSoftware)) {
+    for (const service of services.filter(({ known }) => !known?.observes || source === fromKnownSoftware)) {
       const { name } = service;
       for (const one of source(service, services, nodes)) {
         const other = one.need.service;
-        if (below.get(name)?.includes(other) || leadsTo(other, name)) continue;
-        below.get(name)?.push(other);
+        if (dependencies.get(name)?.includes(other) || leadsTo(other, name)) continue;
+        dependencies.get(name)?.push(other);
         needs.get(name)?.push(one);
       }
     }

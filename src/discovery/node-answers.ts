@@ -1,6 +1,6 @@
 /**
- * The shell lines that find out what runs on a node, and their answers. They need no rights and change nothing: a socket
- * that would start a service is not touched. Pure.
+ * The shell commands that discover what runs on a node, and the parsers of their output. The commands need no
+ * privileges and change nothing; in particular, they connect to no socket that would activate a service. Pure.
  */
 
 import { isIP } from 'node:net';
@@ -41,13 +41,13 @@ export type FoundUnit = {
   /** `loaded`, `not-found`, `masked` … */
   readonly load: string;
   readonly active: string;
-  /** Whether it starts at boot: `enabled`, `disabled`, `static` … */
+  /** The `UnitFileState`: `enabled`, `disabled`, `static` … */
   readonly unitFile: string;
-  /** The cluster manager whose drop-in it has. */
+  /** The cluster manager that has installed a drop-in for the unit. */
   readonly manager?: ManagerName;
   /** The unit has run since the host was booted, and may run now. */
   readonly hasRun: boolean;
-  /** When it last became active, µs since the boot. A restart changes it. */
+  /** When the unit last became active, in µs since the boot. A restart changes the value. */
   readonly readyUs?: number;
   /** The unit stays active after its process has ended, unless that fails. */
   readonly remains: boolean;
@@ -59,15 +59,15 @@ export type FoundUnit = {
   readonly runsWithoutFile?: true;
   /** The files of systemd's own units are in `/etc`, too, as on NixOS. */
   readonly areAllInEtc?: true;
-  /** A call on the bus starts it, and no target does. It may end when it is idle. */
+  /** The unit is activated by D-Bus and not by a target, so it may exit when it is idle. */
   readonly isOnDemand?: true;
-  /** Nothing wants it, or only the desktop does. */
+  /** No unit requires or wants this unit, except possibly graphical.target. */
   readonly isUnwanted?: true;
   /** The source from which a generator made that file: the description of a container, a script of `/etc/init.d`. */
   readonly source: string;
   /** The name of the program that it starts: `etcd`. */
   readonly program: string;
-  /** Where it keeps its data, as far as the owners of the folders in `/var/lib` tell. */
+  /** The unit's data folder, guessed from the owners of the folders in `/var/lib`. */
   readonly dataFolder?: string;
   /** Absent if its configuration files are not known, or were not read. */
   readonly configuration?: Configuration;
@@ -84,7 +84,7 @@ export type FoundUnit = {
 };
 
 export type Listener = HostPort & { readonly unit: string; readonly protocol: 'tcp' | 'udp' };
-/** An open connection of a unit. It may be either end of it. */
+/** An open connection of a unit, which may be the client or the server. */
 export type Connection = Ends & { readonly unit: string };
 export type Ends = { readonly local: HostPort; readonly peer: HostPort };
 
@@ -94,12 +94,12 @@ export const seenPortSchema = z.object({
   unit: lineSchema,
   host: listenSchema,
   port: portSchema,
-  /** `moving`: at an address that moves. `stray`: no watched unit stands for it. `own`: a service has it. */
+  /** `moving`: on a floating address. `stray`: belongs to no watched service. `own`: belongs to a service. */
   sort: z.enum(['moving', 'stray', 'own']),
   isCalled: z.boolean(),
-  /** How it has answered. Without this, it is only asked while its node does not list it. */
+  /** The check that worked. Without it, the port is checked only while its node does not list it as open. */
   asked: z.object({ kind: z.enum(['http', 'tcp']), isFromNode: z.boolean() }).optional(),
-  /** When it was first missed. */
+  /** When the port was first found closed, in ms since the epoch. */
   missedMs: z.number().optional(),
 });
 export type SeenPort = z.infer<typeof seenPortSchema>;
@@ -123,7 +123,7 @@ const UNITS_PARTS = {
       ...killedAfter(2, 'find', '-L', '/var/lib', '-mindepth', '1', '-maxdepth', '1'),
       ...['-type', 'd', '-printf', '%u %p\\n'],
     ],
-    // Some programs change to their account by themselves.
+    // Some programs switch to their account themselves, without `User=`.
     ['ps', '-e', '-o', 'user:32,unit:256'],
   ],
   units: [['systemctl', 'show', '--all', '-p', PROPERTIES.join(','), '--', '*.service']],
@@ -131,8 +131,8 @@ const UNITS_PARTS = {
 export const unitsLine = partsLine(UNITS_PARTS);
 
 /**
- * The same for the systemd of the account that logs in. On one line, because csh allows no line feed in quotes; a login
- * without PAM does not set XDG_RUNTIME_DIR.
+ * Lists the user units of the login account. The script is one line, because csh allows no line feed in quotes. It sets
+ * XDG_RUNTIME_DIR, which a login without PAM lacks.
  */
 export const userUnitsLine = remoteCommand([
   ...['sh', '-c'],
@@ -164,10 +164,7 @@ export const runningLine = partsLine(RUNNING_PARTS);
 
 const SOCKETS = ['ss', '-H', '-n', '--cgroup'];
 
-/**
- * Lists the node's addresses, who listens on which port, who is connected to whom at this moment, and the connections of
- * the last minute. Of those, nobody knows the owner any more.
- */
+/** Lists the node's addresses, listeners, established connections and TIME-WAIT sockets, which have no owner. */
 const SOCKETS_PARTS = {
   addresses: [['ip', '-o', 'addr', 'show']],
   // Works also where ss has no --cgroup.
@@ -187,7 +184,7 @@ const LINE_CHARS = 100_000;
  * balancer, are open for milliseconds only. Where there are hundreds of nodes, it does so less often.
  */
 export const connectionsLine = (addresses: readonly string[]): string => {
-  // Each container gives its host one more link-local address, and a command line has an end.
+  // Link-local addresses are skipped, because each container adds one and the command line's length is limited.
   const known = [...new Set(addresses)].flatMap((address) => {
     const version = /^fe80:/iu.test(address) ? 0 : isIP(address);
     return version === 0 ? [] : [`dst ${version === 6 ? `[${address}]` : address}`];
@@ -208,9 +205,9 @@ const WORD_CHARS = 200;
 
 const namesIn = (value = ''): readonly string[] => value.split(' ').filter((name) => isUnitName(name));
 
-/** A server that somebody stops has mostly run for longer. */
+/** A run shorter than this counts as finished work. A server that was stopped has usually run for longer. */
 const SHORT_RUN_US = 60_000_000;
-/** The code of systemd for a process that ended by itself, not by a signal. */
+/** `ExecMainCode` for a process that exited by itself and not by a signal (CLD_EXITED). */
 const EXITED = '1';
 
 const timeUs = (properties: Properties, of: string): number =>
@@ -251,7 +248,7 @@ const ownersIn = (lines: readonly string[]): Owners => {
   return new Map([...byOwner].map(([owner, all]) => [owner, all.map(({ folder }) => folder).toSorted()]));
 };
 
-/** Of `mysql` and `mysql-files` the first. Accounts such as root and www-data own folders of several programs. */
+/** Picks `mysql` from `mysql` and `mysql-files`. Undefined if the account owns unrelated folders, as root does. */
 const folderOf = (user: string, owners: Owners): string | undefined => {
   const [first, ...others] = owners.get(user) ?? [];
   return first !== undefined && others.every((other) => other.startsWith(first)) ? first : undefined;
@@ -307,7 +304,7 @@ const unitOf = (
   };
 };
 
-/** A unit of which no node tells anything now. */
+/** Creates a unit with default properties, for a remembered service that no node reports now. */
 export const placeholderUnit = (unit: string, description: string): FoundUnit | undefined => {
   const found = unitOf(new Map(Object.entries({ Id: 'untold.service', Description: description })));
   return found && { ...found, unit };
@@ -315,7 +312,7 @@ export const placeholderUnit = (unit: string, description: string): FoundUnit | 
 
 /** The units of one node; undefined when the answer was cut off. */
 export const parseUnits = (text: string): readonly FoundUnit[] | undefined => {
-  // The systemd of an account is asked without the owners.
+  // The output for user units has no `owners` part, so only `units` must be complete.
   const { status, parts } = parseParts(text, { units: UNITS_PARTS.units });
   if (status !== 'complete') return undefined;
   const owned = parseParts(text, UNITS_PARTS).parts.owners;
@@ -344,7 +341,7 @@ export const parseUserUnits = (text: string): readonly FoundUnit[] =>
       after: found.after.map(userUnit),
     }));
 
-/** The service in whose control group a socket was opened: of the node, or of the own systemd of an account. */
+/** Returns the system or user service in whose control group the socket was opened. */
 const ownerOf = ({ detail }: SocketRow): string | undefined => {
   const group = detail('cgroup');
   if (!group?.startsWith('/')) return undefined;
@@ -367,7 +364,7 @@ export const runningUnit = ({ unit, active }: Pick<FoundUnit, 'unit' | 'active'>
   `${unit} ${active}`;
 export const openPort = (port: number): string => `port ${port}`;
 
-/** The answer to `runningLine`, as one word or two for each unit and port; undefined when it was cut off. */
+/** Parses the output of `runningLine` into `UNIT STATE` and `port N` entries; undefined if it was cut off. */
 export const parseRunning = (text: string): ReadonlySet<string> | undefined => {
   const { status, parts } = parseParts(text, RUNNING_PARTS);
   if (status !== 'complete') return undefined;

@@ -22,7 +22,7 @@ const fileSchema = z.map(z.string(), z.object({ result: resultSchema, firstMs: z
 const PAUSE = { minMs: 15 * 60_000, factor: 4, maxMs: 86_400_000 };
 const NOT_SENT = { ok: false, phases: { totalMs: 0 }, failure: probeFailure('protocol', 'TLS') } as const;
 
-/** Server errors, timeouts and overload are faults that pass. So is a dropped connection on a program's usual port. */
+/** Server errors, timeouts and overload are temporary faults. So is a dropped connection on a program's usual port. */
 const isRejection = (result: ProbeResult, isUsualPort: boolean): boolean => {
   const { answer } = result;
   if (answer?.kind === 'http') return Math.floor(answer.status / 100) === 4 && answer.status !== 429;
@@ -35,7 +35,7 @@ const isRejection = (result: ProbeResult, isUsualPort: boolean): boolean => {
 const sendLines = (probe: Probe, target: CheckTarget, send: readonly string[], signal: AbortSignal) =>
   probe({ ...target, spec: { id: 'lines', kind: 'line', port: target.port, send, fields: [] } }, signal);
 
-/** Sends HTTP only if the port answers an empty connection in HTTP. No port for TLS can, so 443 and 8443 are exempt. */
+/** Sends HTTP only if the port answers an empty connection in HTTP. A TLS port cannot, so 443 and 8443 are exempt. */
 const probeIfHttp = async (probe: Probe, target: CheckTarget, signal: AbortSignal) => {
   if (target.port % 1000 === 443) return probe(target, signal);
   const { answer, ...result } = await sendLines(probe, target, [], signal);

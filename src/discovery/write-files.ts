@@ -12,7 +12,7 @@ import { closure, dataFolder, isDispensable } from '../model/topology/graph.ts';
 import { isUserUnit, systemdName } from '../model/topology/service-units.ts';
 import { PEER_PORT } from '../model/topology.ts';
 import { isRunning } from '../model/unit.ts';
-import { asWritten, type ChosenCheck, lastingPorts, tellsRole } from './choose-checks.ts';
+import { asWritten, type ChosenCheck, lastingPorts, readsRole } from './choose-checks.ts';
 import type { Draft, DraftService, MinorUnit, NodeFindings } from './draft.ts';
 import { isCandidate } from './intent.ts';
 import { type FoundNeed, needsIn } from './needs.ts';
@@ -24,13 +24,13 @@ export type DiscoveryResult = {
   readonly checks: ReadonlyMap<string, readonly ChosenCheck[]>;
   readonly nodes: readonly NodeFindings[];
   readonly ports?: readonly SeenPort[];
-  /** Nodes that have not answered yet. What runs there is not known. */
+  /** The nodes that have not answered yet, and whose services are therefore unknown. */
   readonly silent: readonly { readonly name: NodeName; readonly address: string }[];
 };
 
 /**
- * The ports that the topology names: those of the first node with the most of them. A node that has neither a usual port
- * of the software nor one in common with another node comes last: it must not take the checks from the others.
+ * Returns the ports for the topology: those of the first node with the most ports. A node that shares no port with the
+ * software's defaults or with another node comes last, so that an outlier does not decide the checks for all.
  */
 const documentedPorts = ({ ports, known }: DraftService): readonly number[] => {
   const all = [...ports.values()];
@@ -53,30 +53,30 @@ const tookText = ({ startMs }: DraftService['unit']): string | undefined =>
   startMs === undefined ? undefined : `${Math.max(1, Math.ceil(startMs / 1000))}s`;
 
 /**
- * Returns the impact of losing a service: that on a program which needs nothing else, else that known of the software.
- * Programs go on without a cache, and a load balancer goes on without one of its backends.
+ * Returns the impact of losing a service: the `cutOff` text of dependants that need nothing else, or else the
+ * software's known impact. Dependants are ignored for a cache, and so is a load balancer that has other backends.
  */
 const losses = (service: DraftService, { services }: Draft): NonNullable<KnownSoftware['impact']> => {
   const own = service.known?.impact ?? [];
   if (isDispensable(own)) return own;
-  const above = services.filter(
+  const dependants = services.filter(
     (other) => other.needs.has(service.name) && other.known?.cutOff !== undefined,
   );
-  const only = above.filter((other) => other.needs.size === 1);
-  const cutOff = (only.length > 0 || own.length > 0 ? only : above).flatMap(
+  const soleDependants = dependants.filter((other) => other.needs.size === 1);
+  const cutOff = (soleDependants.length > 0 || own.length > 0 ? soleDependants : dependants).flatMap(
     (other) => other.known?.cutOff ?? [],
   );
   return cutOff.length === 0 ? own : [...new Set(cutOff)].map((text) => ({ severity: 'lost', text }));
 };
 
-type Ties = { readonly requires: readonly string[]; readonly wants: readonly string[] };
+type UnitRelations = { readonly requires: readonly string[]; readonly wants: readonly string[] };
 
-const NO_TIES: Ties = { requires: [], wants: [] };
+const NO_RELATIONS: UnitRelations = { requires: [], wants: [] };
 
-/** Requires= and Wants= between the services, but not what closes a circle: systemd accepts that, a topology does not. */
-const systemdTies = ({ services, minor = [] }: Draft): ReadonlyMap<string, Ties> => {
+/** Collects Requires= and Wants= between the services, without cycles: systemd accepts them, a topology does not. */
+const systemdRelations = ({ services, minor = [] }: Draft): ReadonlyMap<string, UnitRelations> => {
   const all = [...services, ...minor.filter(({ isJob }) => !isJob)];
-  const kept = new Map<string, Ties>(all.map(({ unit }) => [unit.unit, NO_TIES]));
+  const kept = new Map<string, UnitRelations>(all.map(({ unit }) => [unit.unit, NO_RELATIONS]));
   const below = (unit: string): readonly string[] => Object.values(kept.get(unit) ?? {}).flat();
   for (const by of ['requires', 'wants'] as const) {
     for (const { unit } of services) {
@@ -107,20 +107,20 @@ const quorumLines = (
   if (ports.size < 2) return [];
   if (areAlone) return ['# Each of its members works for itself.'];
   const quorum = chosen.some(({ isVoter }) => isVoter) ? known?.votesIf?.quorum : known?.quorum;
-  // Where something else chooses who leads, the members need no connections to each other.
+  // If an external system elects the leader, the members need no connections to each other.
   if (quorum !== undefined && quorum.votes === undefined && isApart)
     return [
       '# Its members are not connected to each other, so each works for itself. If they vote: quorum: {}',
     ];
   if (quorum !== undefined || (known !== undefined && !known.isNew)) return line('quorum', quorum);
-  // A program that tells its role is usually a member of a group that votes.
-  const votes = chosen.some(({ check }) => tellsRole(check)) ? {} : undefined;
+  // A program that reports its role is usually a member of a group that votes.
+  const votes = chosen.some(({ check }) => readsRole(check)) ? {} : undefined;
   return votes === undefined && peerPorts.length > 0
     ? [`# Its members are connected to each other on port ${peerPorts.join(', ')}. If they vote: quorum: {}`]
     : line('quorum', votes, 'its answer reports a role; remove this if its members do not vote');
 };
 
-/** `Redis cart` for `redis-server@cart.service` where several services are a Redis; else its name if it has one. */
+/** Returns the title of known software, with the group or instance if there are several: `Redis cart`. */
 const titleOf = ({ known, unit, group }: DraftService, { services }: Draft): string | undefined => {
   if (known?.title === undefined) return undefined;
   if (group !== undefined) return `${known.title} ${group}`;
@@ -130,7 +130,7 @@ const titleOf = ({ known, unit, group }: DraftService, { services }: Draft): str
   return knownSoftware(unit.unit) === known ? known.title : undefined;
 };
 
-/** The TCP ports that it keeps from one start to the next. */
+/** Returns the service's stable TCP ports, as the topology lists them. */
 const portsOf = (service: DraftService) =>
   lastingPorts(service.ports, modelNode(service) ?? '').map((port) => ({
     port,
@@ -158,14 +158,14 @@ const UNTESTED = 'plasmatop was never tested against this program, so it may mis
 
 const serviceLines = (
   service: DraftService,
-  { requires, wants }: Ties,
+  { requires, wants }: UnitRelations,
   needs: readonly FoundNeed[],
   { draft, checks }: DiscoveryResult,
 ): readonly string[] => {
   const { name, unit, known } = service;
   const chosen = checks.get(name) ?? [];
   const impact = losses(service, draft);
-  const isCopied = service.ports.size > 1 && !chosen.some(({ isVoter }) => isVoter);
+  const isReplicated = service.ports.size > 1 && !chosen.some(({ isVoter }) => isVoter);
   // PgBouncer runs as postgres, but the folder of that account holds the data of PostgreSQL.
   const isShared = draft.services.some(
     (other) =>
@@ -201,11 +201,11 @@ const serviceLines = (
       ...(known?.isUntested && known.tested === undefined ? [UNTESTED] : []),
     ]),
     ...quorumLines(service, chosen),
-    ...line('replication', isCopied ? known?.replication : undefined),
+    ...line('replication', isReplicated ? known?.replication : undefined),
     ...(chosen.length === 0
       ? ['# No port could be checked, so its health comes from systemd alone.']
       : [
-          // As a comment, too, if nothing but comments follows: a key without a value is an error.
+          // The key is commented out too if all its checks are, because a key without a value is an error.
           chosen.every(({ isOff }) => isOff) ? '# checks:' : 'checks:',
           ...chosen.map(
             ({ check, source, isOff }) =>
@@ -221,7 +221,7 @@ const serviceLines = (
   return rows.map((row, index) => `${index === 0 ? '  - ' : '    '}${row}`);
 };
 
-/** The text of the topology. A service that others need comes before them. */
+/** Returns the YAML text of the topology, for a cluster with this `name`. */
 export const topologyText = (found: DiscoveryResult, name: string): string => {
   const { draft, nodes } = found;
   const head = [
@@ -231,11 +231,11 @@ export const topologyText = (found: DiscoveryResult, name: string): string => {
     '# To name what users do: capabilities: [{ id: login, title: Logins }], and capabilities: [login] inside an impact.',
     'services:',
   ];
-  const ties = systemdTies(draft);
-  const tiesOf = ({ unit }: DraftService): Ties => ties.get(unit.unit) ?? NO_TIES;
-  const needs = needsIn(draft, nodes, (service) => tiesOf(service).requires);
+  const relations = systemdRelations(draft);
+  const relationsOf = ({ unit }: DraftService): UnitRelations => relations.get(unit.unit) ?? NO_RELATIONS;
+  const needs = needsIn(draft, nodes, (service) => relationsOf(service).requires);
   const services = draft.services.flatMap((service) =>
-    serviceLines(service, tiesOf(service), needs.get(service.name) ?? [], found),
+    serviceLines(service, relationsOf(service), needs.get(service.name) ?? [], found),
   );
   return `${[...head, ...services, ...(draft.minor ?? []).map((one, _, all) => minorLine(one, minorNeeds(one, all)))].join('\n')}\n`;
 };
@@ -244,9 +244,7 @@ export const topologyText = (found: DiscoveryResult, name: string): string => {
 export const checksUsedOn = (checks: DiscoveryResult['checks'], { name }: DraftService, node: NodeName) =>
   (checks.get(name) ?? []).flatMap(({ check, isOff }) => (!isOff && appliesTo(check, node) ? check : []));
 
-/**
- * The ports on this node that take the place of those that are asked elsewhere; undefined when it is not known which.
- */
+/** Maps the topology's checked ports to those that replace them on this node; undefined if that is ambiguous. */
 export const portsInstead = (
   service: DraftService,
   node: NodeName,
@@ -258,7 +256,7 @@ export const portsInstead = (
   const asked = lacking.filter((port) =>
     checksUsedOn(checks, service, node).some((one) => one.port === port),
   );
-  // Without any port, it may be about to start.
+  // A service without any port may be about to start.
   if (own.length === 0 || asked.length === 0) return new Map();
   const alike = [lacking, asked].find((ports) => ports.length === others.length);
   return (
@@ -267,11 +265,8 @@ export const portsInstead = (
   );
 };
 
-/**
- * A service may have other ports than elsewhere, or ss cannot tell which unit listens and nothing does on the usual one:
- * then its checks would report a failure that is none.
- */
-const isLost = (
+/** Returns true if the service runs on the node, but its port there is unknown, so that checks would fail falsely. */
+const lacksPort = (
   service: DraftService,
   { node, sockets, units }: NodeFindings,
   checks: DiscoveryResult['checks'],
@@ -288,11 +283,11 @@ const isLost = (
 const listed = ([first = '', ...others]: readonly string[]): string =>
   others.length === 0 ? first : `${first} and ${others.length} more`;
 
-/** The services that run on a node, but are left out there, because nobody knows on which port. */
-const lostServices = ({ draft, nodes, checks }: DiscoveryResult) =>
+/** Lists the services that are left out on a node because their port there is unknown. */
+const servicesWithUnknownPort = ({ draft, nodes, checks }: DiscoveryResult) =>
   nodes.flatMap((findings) =>
     draft.services
-      .filter((service) => service.ports.has(findings.node) && isLost(service, findings, checks))
+      .filter((service) => service.ports.has(findings.node) && lacksPort(service, findings, checks))
       .map(({ name }) => ({ name, node: findings.node })),
   );
 
@@ -308,7 +303,7 @@ export const gapsIn = (found: DiscoveryResult): readonly string[] => {
     ...(untrusted.length === 0
       ? []
       : [`the health of ${listed(untrusted)}: set tls.ca to the CA of their certificates`]),
-    ...lostServices(found).map(({ name, node }) => `the port of ${name} on ${node}`),
+    ...servicesWithUnknownPort(found).map(({ name, node }) => `the port of ${name} on ${node}`),
   ];
 };
 
@@ -322,17 +317,17 @@ const mayMoveTo = (
   checks: DiscoveryResult['checks'],
 ): boolean => {
   const own = unit.manager === undefined ? [] : MANAGERS[unit.manager].units;
-  const votes = known?.quorum || checks.get(name)?.some(({ isVoter, check }) => isVoter || tellsRole(check));
+  const votes = known?.quorum || checks.get(name)?.some(({ isVoter, check }) => isVoter || readsRole(check));
   return !votes && units.some((here) => own.includes(here.unit) && isCandidate(here));
 };
 
-/** The nodes with their services, and the ports that differ from the documented ones. A silent node has only those that are remembered. */
+/** Returns the nodes with their services and differing ports. A node that did not answer has only remembered ones. */
 export const nodeEntries = ({ draft, nodes, silent, checks }: DiscoveryResult): readonly NodeEntry[] => {
   const unanswered = silent.map(({ name, address }): NodeFindings => ({ node: name, address, units: [] }));
   return [...nodes, ...unanswered].map((findings): NodeEntry => {
     const { node, address } = findings;
     const here = draft.services.filter((service) =>
-      service.ports.has(node) ? !isLost(service, findings, checks) : mayMoveTo(service, findings, checks),
+      service.ports.has(node) ? !lacksPort(service, findings, checks) : mayMoveTo(service, findings, checks),
     );
     const others = here.flatMap((service) => [...(portsInstead(service, node, checks) ?? [])]);
     return {
@@ -346,7 +341,7 @@ export const nodeEntries = ({ draft, nodes, silent, checks }: DiscoveryResult): 
   });
 };
 
-/** The text of the configuration that goes with the topology file `topology`. The nodes keep their `written` settings. */
+/** Returns the YAML text of the configuration for the file `topology`. The nodes keep their `written` settings. */
 export const configurationText = (
   found: DiscoveryResult,
   topology: string,
@@ -359,7 +354,7 @@ export const configurationText = (
   });
   return [
     `# The ${plural(found.nodes.length, 'node')} on which the services of ${topology} were found.`,
-    ...lostServices(found).map(
+    ...servicesWithUnknownPort(found).map(
       ({ name, node }) => `# ${name} runs on ${node}, too, but its port there is not known.`,
     ),
     ...found.silent.map(({ name }) => `# ${name} did not answer: please add its services.`),

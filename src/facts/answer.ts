@@ -1,4 +1,4 @@
-/** Reads what a health answer says about its service: its body's fields, compared with the topology, and its certificate. */
+/** Interprets a health answer: its fields, compared with the topology, and its certificate. */
 import type { BodyField, JsonScalar } from '../model/checks/check-kind.ts';
 import { fieldsOf, kindOf, valuesOf } from '../model/checks/kinds.ts';
 import type { RaftRole } from '../model/cluster.ts';
@@ -10,7 +10,7 @@ import { INACTIVE, raftRole } from '../model/votes.ts';
 type Failure = Extract<ProbeResult, { readonly ok: false }>['failure'];
 
 export type AnswerVerdict = {
-  /** What is wrong, or a remark about a healthy service; usually undefined. */
+  /** The fault, or a remark about a healthy service; usually undefined. */
   readonly reason?: ReasonOf<'answer' | 'no-field'>;
   /** The services that the answer reports as disconnected. */
   readonly brokenLinks: readonly ServiceName[];
@@ -18,14 +18,14 @@ export type AnswerVerdict = {
   readonly clusterSize?: number;
 };
 
-/** The service answered, but not as expected. All other kinds of failure count towards down. */
+/** Whether the service answered, but not as expected. All other kinds of failure count towards down. */
 export const isAnswer = (kind: ProbeFailureKind | undefined): boolean => kind === 'status' || kind === 'body';
 
-/** No service answered. The remaining kinds have a cause of their own: a certificate or a broken server. */
+/** Whether no answer came at all. The remaining kinds have a specific cause, such as a certificate. */
 export const isSilence = (kind: ProbeFailureKind): boolean =>
   kind === 'timeout' || kind === 'refused' || kind === 'unreachable' || kind === 'dns' || kind === 'hung';
 
-/** The service answers, but not on a new connection from this host. */
+/** Whether the service answers, but not on a new connection from this host. */
 export const isShutOut = (kind: string | undefined): boolean => kind === 'only-old' || kind === 'only-local';
 
 /** Why a poll brought no answer. `readAnswer` reads wrong answers. */
@@ -64,18 +64,19 @@ const isExpected = (field: BodyField, value: JsonScalar): boolean =>
     ? String(value) === field.equals
     : field.oneOf === undefined || field.oneOf.includes(String(value));
 
-/** The answer shows the fault that this field stands for. */
+/** Whether the answer shows the fault that this field stands for. */
 export const hasFault = (field: BodyField, json: Readonly<Record<string, JsonScalar>>): boolean => {
   const { name, atLeast, unless = {} } = field;
   const value = Object.hasOwn(json, name) ? json[name] : undefined;
   if (value === undefined || !isExpected(field, value)) return false;
-  if (Object.entries(unless).some(([other, excuse]) => String(json[other] ?? false) === excuse)) return false;
+  if (Object.entries(unless).some(([other, exempting]) => String(json[other] ?? false) === exempting))
+    return false;
   return (
     atLeast === undefined || Number(value) >= Number(typeof atLeast === 'string' ? json[atLeast] : atLeast)
   );
 };
 
-/** What the topology says of a fault. */
+/** The topology's description of a fault. */
 const faultDetailsOf = ({ otherwise, means = otherwise, refuses, byPeer, remedy }: BodyField) => ({
   ...(means !== undefined && { means }),
   ...(refuses && { refuses }),
@@ -89,7 +90,7 @@ const isWantedRole = ({ oneOf }: BodyField, role: RaftRole): boolean =>
 
 const isWord = (value: string): boolean => !/^(?:true|false|[\d.+-]*)$/u.test(value);
 
-/** The word that the topology gives for what a member says; undefined if it gives none. */
+/** Maps a reported value to a role name through the field's `roles`; undefined if they do not list the value. */
 const roleWord = ({ roles }: BodyField, answered: string): string | undefined => {
   if (roles === undefined) return answered;
   return Object.hasOwn(roles, answered) ? roles[answered] : undefined;
@@ -125,7 +126,7 @@ const readFields = (
         }
         break;
       case 'fault':
-        // Not the value itself, which may be another one in each answer.
+        // The value is left out of the flaw, because it may differ in each answer.
         if (hasFault(field, json))
           statusFlaw = { kind: 'status', value: 'reported', field: field.name, ...faultDetailsOf(field) };
         break;
@@ -184,14 +185,14 @@ const verdictOf = (spec: CheckSpec, result: ProbeResult): AnswerVerdict => {
   // A status that the check accepts can still fail by comparison with the one before.
   const status = kind === 'status' && answer?.kind === 'http' ? String(answer.status) : undefined;
   const code = (answer && kindOf(spec).errorCode?.(answer, spec)) ?? status;
-  // Such an error of PostgreSQL meets every client.
+  // A PostgreSQL check fails with `status` only for errors that reject all clients, not only our user.
   const refusal = { kind: 'status', value: 'refuses', means: detail, refuses: true } as const;
   const ofStatus = spec.kind === 'postgresql' ? [refusal] : flaws;
   const why = { flaws: kind === 'status' ? ofStatus : [], code, detail, ...quoted };
   return { ...rest, reason: { kind: 'answer', ...why } };
 };
 
-/** Each stage from the prober to the recording reads a result, and repeated answers are the same object. */
+/** Caches verdicts, because each stage from the prober to the recording reads the same answer object. */
 const readAnswers = new WeakMap<object, { readonly spec: CheckSpec; readonly verdict: AnswerVerdict }>();
 
 /**
@@ -207,7 +208,7 @@ export const readAnswer = (spec: CheckSpec, result: ProbeResult): AnswerVerdict 
   return verdict;
 };
 
-/** The fault that an answer names, also if it is that of the first of several checks. */
+/** The status fault in a reason. For an instance with several failing checks, the first check counts. */
 export const namedFault = (
   reason: Reason | undefined,
 ): Extract<AnswerFlaw, { kind: 'status' }> | undefined => {
@@ -215,7 +216,7 @@ export const namedFault = (
   return reason?.kind === 'answer' ? reason.flaws.find((flaw) => flaw.kind === 'status') : undefined;
 };
 
-/** The instance says that it suffers for another member of its group. */
+/** Whether the instance's fault is caused by another member of its group. */
 export const suffersForPeer = ({ reason }: { readonly reason?: Reason | undefined }): boolean =>
   (reason?.kind === 'inside' ? reason.fault : namedFault(reason))?.byPeer === true;
 

@@ -1,4 +1,6 @@
-/** Adds whether the unit files are read-only, and corrects `NeedDaemonReload`, which is wrong in both directions. Pure. */
+/**
+ * Adds whether the unit files are read-only, and corrects `NeedDaemonReload`, which is wrong in both directions. Pure.
+ */
 
 import type { HostFacts } from '../model/host.ts';
 import type { NodeUnits, UnitFacts } from '../model/observation.ts';
@@ -6,19 +8,20 @@ import { isUserUnit } from '../model/topology/service-units.ts';
 import { isLoaded } from '../model/unit.ts';
 
 /**
- * systemd misses an older file that is put back, and a new one that overrides another. Only systemd notices a file that is
- * gone. But after `disable --no-reload` of any unit, version 257 says yes for all: then only the files count.
+ * Corrects each unit's `needsReload` with the files that the host reports as changed. systemd misses a restored older
+ * file, and a new file that overrides another, but only systemd notices a deleted file. After `disable --no-reload` of
+ * any unit, systemd 257 sets the flag on all units, and then only the files count.
  */
 export const withChangedFiles = (snapshot: NodeUnits, host: HostFacts | undefined): NodeUnits => {
   const changed = host?.changedUnits ?? [];
   const isReadOnly = host?.areUnitsReadOnly;
   if (!isReadOnly && changed.length === 0 && !snapshot.units.some((one) => one.needsReload)) return snapshot;
   const isCompared = (facts: UnitFacts): boolean => isLoaded(facts) && !isUserUnit(facts.unit);
-  const isSaidOfAll = snapshot.units.filter(isCompared).every(({ needsReload }) => needsReload);
+  const isSetOnAll = snapshot.units.filter(isCompared).every(({ needsReload }) => needsReload);
   const units = snapshot.units.map((facts) => {
     const template = facts.unit.replace(/@[^@]*$/u, '@.service');
     const needsReload =
-      changed.includes(facts.unit) || changed.includes(template) || (facts.needsReload && !isSaidOfAll);
+      changed.includes(facts.unit) || changed.includes(template) || (facts.needsReload && !isSetOnAll);
     const isSame = needsReload === facts.needsReload && isReadOnly === facts.isReadOnly;
     return !isCompared(facts) || isSame ? facts : { ...facts, needsReload, isReadOnly };
   });

@@ -32,9 +32,9 @@ const afterUptime = (upMs: number, { isPaused: _, ...series }: CrashSeries): Cra
 };
 
 /**
- * A series that began before the first snapshot. systemd's counter shows how many restarts there were, but not when, and
- * it also counts starts that failed before the unit was active. Those are not crashes, and a console that had watched
- * them would not have counted them.
+ * A series that began before the first snapshot. systemd's counter shows how many restarts there were, but not when,
+ * and it also counts starts that failed before the unit was active. Those are not crashes, and a console that had
+ * watched them would not have counted them.
  */
 const seriesBeforeStart = (unit: UnitFacts, nowMs: number): CrashSeries | undefined => {
   const { restarts = 0, activeExitMs: lastMs, inactiveExitMs = 0, restartMs = Infinity } = unit;
@@ -68,8 +68,8 @@ const continuedSeries = (unit: UnitFacts, known: UnitFacts): CrashSeries | undef
 };
 
 /**
- * The unit with its present series of crashes. `known`: its previous facts of the same boot. `nowMs`: the node's monotonic
- * clock; without it, nothing is counted.
+ * The unit with its present series of crashes. `known`: its previous facts of the same boot. `nowMs`: the node's
+ * monotonic clock; without it, nothing is counted.
  */
 export const withCrashes = (
   unit: UnitFacts,
@@ -77,7 +77,7 @@ export const withCrashes = (
   nowMs: number | undefined,
 ): UnitFacts => {
   if (nowMs === undefined) return unit;
-  // A oneshot is up because it has ended well, after however many tries.
+  // A oneshot is active only once it has succeeded, however many tries that took.
   const hasEnded = unit.type === 'oneshot' || isIdle(unit) || (hasFailed(unit) && !awaitsAutoRestart(unit));
   if (hasEnded) return unit;
   const series = known === undefined ? seriesBeforeStart(unit, nowMs) : continuedSeries(unit, known);
@@ -85,13 +85,13 @@ export const withCrashes = (
   return crashes === undefined ? unit : { ...unit, crashes };
 };
 
-/** systemd logs that somebody stops the unit, or that it starts it again by itself. */
-export const tellsOfRestart = ({ from, text }: LogLine): boolean =>
+/** Whether the line is systemd's message about a requested stop or an automatic restart of the unit. */
+export const isRestartMessage = ({ from, text }: LogLine): boolean =>
   from === 'systemd' && /^Stopping |: Scheduled restart job/u.test(text);
 
 /**
- * The snapshot without the series that only systemd's counter tells, where the last run was stopped by somebody: systemd
- * 252 keeps the count then. Undefined if there is none.
+ * Removes each series that is known only from `NRestarts` if the log shows that the last run was stopped on request,
+ * because systemd 252 keeps the count then. Returns undefined if nothing changes.
  */
 export const withoutStoppedSeries = (
   snapshot: NodeUnits | undefined,
@@ -100,7 +100,7 @@ export const withoutStoppedSeries = (
   const isStopped = ({ unit, crashes }: UnitFacts): boolean =>
     crashes !== undefined &&
     crashes.firstMs === undefined &&
-    logs?.get(unit)?.findLast(tellsOfRestart)?.text.startsWith('Stopping ') === true;
+    logs?.get(unit)?.findLast(isRestartMessage)?.text.startsWith('Stopping ') === true;
   if (!snapshot?.units.some(isStopped)) return undefined;
   const withoutSeries = ({ crashes: _, ...unit }: UnitFacts): UnitFacts => unit;
   return { ...snapshot, units: snapshot.units.map((unit) => (isStopped(unit) ? withoutSeries(unit) : unit)) };

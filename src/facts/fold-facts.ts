@@ -67,9 +67,9 @@ const requestOf = ({ spec, ...target }: CheckTarget) => {
     isSecondary: _secondary,
     timeoutMs: _timeout,
     fall: _fall,
-    ...asked
+    ...request
   } = spec;
-  return { ...target, spec: asked };
+  return { ...target, spec: request };
 };
 
 /** Facts after a configuration change: kept for unchanged checks and nodes, empty for all others. */
@@ -79,8 +79,8 @@ export const carriedFacts = (
   nodes: NodeChange,
 ): ClusterFacts => {
   const staying = stayingNodes(nodes);
-  const kept = <T>(of: ReadonlyMap<NodeName, T>): ReadonlyMap<NodeName, T> =>
-    new Map([...of].filter(([name]) => staying.has(name)));
+  const kept = <T>(byNode: ReadonlyMap<NodeName, T>): ReadonlyMap<NodeName, T> =>
+    new Map([...byNode].filter(([name]) => staying.has(name)));
   const fresh = emptyFacts(targets, nodes.now, facts.startedAtMs);
   return {
     startedAtMs: facts.startedAtMs,
@@ -90,8 +90,8 @@ export const carriedFacts = (
         if (known === undefined) return [id, empty];
         if (share(known.target, empty.target) === known.target) return [id, known];
         // Only the schedule or a threshold has changed: the old results stay valid and are judged anew.
-        const asks = requestOf(known.target);
-        const isSame = share(asks, requestOf(empty.target)) === asks;
+        const request = requestOf(known.target);
+        const isSame = share(request, requestOf(empty.target)) === request;
         return [id, isSame ? { ...known, target: empty.target } : empty];
       }),
     ),
@@ -105,9 +105,7 @@ export const carriedFacts = (
   };
 };
 
-/**
- * Why a result counts as a failure; undefined: it passes. An answer in time that reports a problem is a failure, too.
- */
+/** Why a result counts as a failure; undefined if it passes. An answer that reports a problem is a failure too. */
 export const failureOf = ({ spec }: CheckTarget, result: ProbeResult): ProbeFailureKind | undefined => {
   if (!result.ok) return result.failure.kind;
   return readAnswer(spec, result).reason?.kind === 'answer' ? 'body' : undefined;
@@ -116,7 +114,7 @@ export const failureOf = ({ spec }: CheckTarget, result: ProbeResult): ProbeFail
 const append = <T>(kept: readonly T[], next: T): readonly T[] =>
   (kept.length < HISTORY_LENGTH ? kept : kept.slice(1 - HISTORY_LENGTH)).concat([next]);
 
-/** Any page will do for a front page, but one that was served and is now forbidden or gone has failed. */
+/** A front-page check accepts any status, but fails if a page that was served now gives 403 or 404. */
 const comparedWithLast = ({ target, lastOk }: CheckFacts, result: ProbeResult): ProbeResult => {
   const [before, now] = [lastOk?.answer, result.answer];
   if (before?.kind !== 'http' || now?.kind !== 'http' || !isFrontPage(target.spec)) return result;
@@ -125,9 +123,9 @@ const comparedWithLast = ({ target, lastOk }: CheckFacts, result: ProbeResult): 
   return { ...result, ok: false, failure: { kind: 'status', detail } };
 };
 
-/** The facts after one more result. */
-export const keepVerdicts = (facts: CheckFacts, seen: ProbeResult): CheckFacts => {
-  const result = comparedWithLast(facts, seen);
+/** Adds one probe result to a check's facts: its latest results, its streaks and its history. */
+export const withCheckResult = (facts: CheckFacts, probed: ProbeResult): CheckFacts => {
+  const result = comparedWithLast(facts, probed);
   const { target, failuresInRow, passesInRow, firstFailure } = facts;
   const failure = failureOf(target, result);
   const isPass = failure === undefined;
@@ -168,13 +166,13 @@ const withLinkHistory = (known: LinkState | undefined, link: LinkState): LinkSta
   return after === undefined ? next : { ...next, after };
 };
 
-/** An answer that says nothing new leaves the old object, so that nothing that follows from it is computed again. */
+/** An unchanged answer keeps the old object, so that values derived from it are not recomputed. */
 const isNewAnswer = <Name extends AnswerName>(
   known: unknown,
   { kind, answer }: AnswerObservation<Name>,
 ): boolean => known === undefined || (REPLACES[kind](answer) && share(known, answer) !== known);
 
-/** Marks the units whose main process a signal has stopped, unknown to systemd. Undefined: no change. */
+/** Sets `isSuspended` on the units whose main process a signal has stopped. Returns undefined if nothing changes. */
 const withSuspended = (
   snapshot: NodeUnits | undefined,
   processStats: ProcessStats | undefined,
@@ -194,9 +192,9 @@ const claimsIn = (result: ProbeResult | undefined): readonly string[] =>
     : [];
 
 /**
- * Finds what two nodes hold although only one may, such as a floating address: the result of a command becomes a
- * failure if another member prints the same line `holds …`. The other must have printed it between two such answers of
- * this member: otherwise a handover between two polls would count.
+ * Detects a resource that two nodes hold although only one may, such as a floating address. A command's result becomes
+ * a failure if another member prints the same `holds …` line. The other member must have printed it between two such
+ * answers of this member, so that a handover between two polls does not count.
  */
 const unlessHeldTwice = (
   { target, last }: CheckFacts,
@@ -205,14 +203,14 @@ const unlessHeldTwice = (
 ): ProbeResult => {
   const { spec, service, node } = target;
   if (spec.kind !== 'command' || !result.ok || last === undefined) return result;
-  const kept = claimsIn(result).filter((claim) => claimsIn(last).includes(claim));
-  if (kept.length === 0) return result;
-  // A failure is repeated at once, before the other is asked again.
+  const repeated = claimsIn(result).filter((claim) => claimsIn(last).includes(claim));
+  if (repeated.length === 0) return result;
+  // A failed check is retried at once, before the other member is polled again, so older answers count then.
   const sinceMs = last.ok ? last.atMs : result.atMs - 2 * (spec.intervalMs ?? COMMAND_INTERVAL_MS);
   for (const { target: other, last: theirs } of checks.values()) {
     if (other.service !== service || other.node === node || theirs === undefined || theirs.atMs < sinceMs)
       continue;
-    const claim = claimsIn(theirs).find((one) => kept.includes(one));
+    const claim = claimsIn(theirs).find((one) => repeated.includes(one));
     if (claim === undefined) continue;
     return { ...result, ok: false, failure: { kind: 'body', detail: `${claim}, and so does ${other.node}` } };
   }
@@ -243,7 +241,7 @@ export const observe = (facts: ClusterFacts, observations: readonly Observation[
       const known = next.checks.get(check);
       if (known === undefined) continue;
       if (result.atMs < (known.last?.atMs ?? -Infinity)) return afterSetBack(result.atMs, index);
-      set('checks', check, keepVerdicts(known, unlessHeldTwice(known, result, next.checks)));
+      set('checks', check, withCheckResult(known, unlessHeldTwice(known, result, next.checks)));
       continue;
     }
     const { node } = observation;
@@ -265,7 +263,7 @@ export const observe = (facts: ClusterFacts, observations: readonly Observation[
       }
       case 'link': {
         set('links', node, withLinkHistory(next.links.get(node), observation.link));
-        // Without ssh, nobody would report when these connections work again.
+        // Without ssh, these connection faults could never be reported as cleared, so they are dropped.
         const processStats = observation.link.state === 'up' ? undefined : next.processStats.get(node);
         if (processStats?.unanswered.length || processStats?.roundTripMs)
           set('processStats', node, {

@@ -1,15 +1,15 @@
-/** Remembers what a host lacks, and how its disks fill. Pure. */
+/** Keeps the history of a host's readings, from which shortages and the fill rate of disks are derived. Pure. */
 import type { FileSystem, HostFacts, HostHistory, ScarceResource } from '../model/host.ts';
 
 const SMALLEST_DISK_KIB = 1024 ** 2 / 4;
 
-/** File systems in memory and small ones hold no data that anybody would miss, and nothing fills one that is read-only. */
+/** Leaves out in-memory and small file systems, which hold no important data, and read-only ones, which cannot fill. */
 const isDisk = ({ mounts: [mount = ''], sizeKib, isChosen }: FileSystem): boolean =>
   isChosen !== true &&
   sizeKib >= SMALLEST_DISK_KIB &&
   !/^\/(?:dev|run|sys|proc|boot|snap)(?:\/|$)/u.test(mount);
 
-/** The node has reported nothing about itself; even a container would report its load. */
+/** Whether the node has reported nothing about itself. Even a container would report its load. */
 export const isSilent = ({ fileSystems, load, memoryKib }: HostFacts): boolean =>
   fileSystems.length === 0 && load === undefined && memoryKib === undefined;
 
@@ -37,52 +37,54 @@ export const sampleOf = (host: HostFacts): { readonly memory?: number; readonly 
 /** How fast a disk fills is computed from answers that are at least this far apart. */
 export const SLOPE_MS = 600_000;
 
-/** Older readings say little of what happens now. */
+/** Older readings say little about the present fill rate. */
 const SLOPE_MAX_MS = 3 * SLOPE_MS;
 
-/** Older facts say nothing of what a host lacks now. */
+/** Older readings say nothing about a present shortage. */
 const FRESH_MS = 300_000;
 
-/** With less, the kernel can hardly keep the programs themselves in memory. */
+/** With a smaller share available, the kernel can hardly keep the programs' code in memory. */
 const LEAST_MEMORY = 1 / 50;
-/** On a large host that share is still much. ZFS leaves no more, and its cache does not count as available. */
+/** On a large host, that share is still a lot. ZFS leaves no more free, and its cache does not count as available. */
 const LEAST_MEMORY_KIB = 256 * 1024;
 
-/** Little memory is normal where nothing waits for it. A service at a limit of its own waits, too, while much is left. */
+/** Below this share, memory pressure means a shortage. Above it, the pressure may come from a unit's own limit. */
 const LITTLE_MEMORY = 1 / 10;
 
-const WAITS_PERCENT = 40;
+const MEMORY_PRESSURE_PERCENT = 40;
 
-/** Some process waits for a processor nearly all the time. */
+/** At this CPU pressure, some process waits for a processor nearly all the time. */
 const BUSY_PERCENT = 90;
 
-/** A shortage ends only this factor away from its limit, so that it does not come and go near it. */
-const CLEARLY = 1.5;
+/** A shortage ends only at this factor from its threshold, so that it does not flap. */
+const HYSTERESIS = 1.5;
 
-/** `by`: how far the limits are exceeded. */
-const LACKS: Readonly<Record<ScarceResource, (host: HostFacts, by: number) => boolean>> = {
-  memory: ({ memoryKib, pressure }, by) => {
+/** Tests a host for each shortage. A `factor` above 1 relaxes the thresholds. */
+const LACKS: Readonly<Record<ScarceResource, (host: HostFacts, factor: number) => boolean>> = {
+  memory: ({ memoryKib, pressure }, factor) => {
     if (memoryKib === undefined) return false;
-    const left = memoryKib.available / memoryKib.total / by;
-    const isGone = left < LEAST_MEMORY && memoryKib.available / by < LEAST_MEMORY_KIB;
-    return isGone || (left < LITTLE_MEMORY && (pressure?.memory ?? 0) * by >= WAITS_PERCENT);
+    const left = memoryKib.available / memoryKib.total / factor;
+    const isExhausted = left < LEAST_MEMORY && memoryKib.available / factor < LEAST_MEMORY_KIB;
+    return (
+      isExhausted || (left < LITTLE_MEMORY && (pressure?.memory ?? 0) * factor >= MEMORY_PRESSURE_PERCENT)
+    );
   },
-  cpu: ({ pressure }, by) => (pressure?.cpu ?? 0) * by >= BUSY_PERCENT,
+  cpu: ({ pressure }, factor) => (pressure?.cpu ?? 0) * factor >= BUSY_PERCENT,
 };
 
 const lacksOf = (now: HostFacts, before: readonly ScarceResource[] = []): readonly ScarceResource[] =>
-  (['memory', 'cpu'] as const).filter((lack) => LACKS[lack](now, before.includes(lack) ? CLEARLY : 1));
+  (['memory', 'cpu'] as const).filter((lack) => LACKS[lack](now, before.includes(lack) ? HYSTERESIS : 1));
 
 export const isFresh = ({ now }: Pick<HostHistory, 'now'>, nowMs: number): boolean =>
   nowMs - now.atMs <= FRESH_MS;
 
-/** Undefined at the first answer, and after a reboot. */
+/** CPU usage between two readings, in percent; undefined if one has no ticks, or after a reboot. */
 const cpuBetween = ({ cpuTicks: before }: HostFacts, { cpuTicks: now }: HostFacts): number | undefined =>
   before && now && now.total > before.total && now.idle >= before.idle
     ? Math.max(0, Math.round(100 - (100 * (now.idle - before.idle)) / (now.total - before.total)))
     : undefined;
 
-/** The readings after the next one. When the old one is too old, one from half that time takes its place. */
+/** Adds a reading to the history. When `before` becomes too old, the reading from half that time replaces it. */
 export const withReading = (known: HostHistory | undefined, now: HostFacts): HostHistory => {
   const lacks = lacksOf(now, known && isFresh(known, now.atMs) ? known.lacks : []);
   const cpu = known && isFresh(known, now.atMs) ? cpuBetween(known.now, now) : undefined;

@@ -1,4 +1,6 @@
-/** Converts between local time and a node's monotonic clock, and corrects the facts after the local clock was set back. */
+/**
+ * Converts between local time and a node's monotonic clock, and corrects the facts after the local clock was set back.
+ */
 import type { CheckFacts, ClockReading, ClusterFacts } from '../model/cluster.ts';
 import type { NodeUnits, ProbeResult } from '../model/observation.ts';
 
@@ -27,8 +29,8 @@ export const ourTimeAt = (readings: readonly ClockReading[], monotonicMs: number
     monotonicMs,
   );
 
-const noLater = <T extends { readonly atMs: number }>(seen: T, nowMs: number): T =>
-  seen.atMs <= nowMs ? seen : { ...seen, atMs: nowMs };
+const noLater = <T extends { readonly atMs: number }>(timed: T, nowMs: number): T =>
+  timed.atMs <= nowMs ? timed : { ...timed, atMs: nowMs };
 
 const resultsNoLater = (facts: CheckFacts, nowMs: number): CheckFacts => {
   const { last, lastOk, lastAnswer, firstFailure, lastFailure } = facts;

@@ -22,7 +22,7 @@ const POLLS_COUNTED = 4;
 /** The reported interval changes only when the real one differs from it by more than this factor. */
 const SAME_PACE = 1.5;
 
-/** The cluster is judged at least every five seconds. After a longer gap than this, the process or its machine was suspended. */
+/** Judgements are at most 5 s apart. A longer gap than this means that the process or its machine was suspended. */
 const PAUSE_MS = 10_000;
 
 const slackFor = (lateMs: number): number =>
@@ -34,9 +34,7 @@ const stretchFor = (lateShare: number, before: number): number => {
   return Math.max(stretch, Math.min(before, relieved));
 };
 
-/**
- * The median time between two polls of a healthy check, measured from its history, ms; 0 before there are two polls.
- */
+/** The measured median time between two polls of a healthy check, ms; 0 before there are two polls. */
 const scheduleMs = ({ checks }: ClusterFacts): number => {
   const gaps: number[] = [];
   for (const { history, target } of checks.values()) {
@@ -51,8 +49,8 @@ const scheduleMs = ({ checks }: ClusterFacts): number => {
 };
 
 /**
- * The wall time before which answers are outdated by a pause; undefined once all were asked again. `last`: the judgement
- * before `nowMs`. Only the wall clock goes on while the machine sleeps.
+ * Returns the wall time before which answers are outdated because this process was suspended; undefined once all are
+ * renewed. `last` is the previous judgement. Wall time is used because only that clock runs while the machine sleeps.
  */
 export const pausedMsOf = (last: Cluster, nowMs: number): number | undefined => {
   if (nowMs - last.atMs > PAUSE_MS) return last.atMs + PAUSE_MS;
@@ -60,7 +58,7 @@ export const pausedMsOf = (last: Cluster, nowMs: number): number | undefined => 
   return last.oldMs === undefined || nowMs < last.atMs ? undefined : last.options.lag?.pausedMs;
 };
 
-/** What `load` means for the polls; undefined while this process keeps up. The same object while nothing changes. */
+/** Computes the lag from `load`; undefined while this process keeps up. An unchanged lag keeps its object identity. */
 export const lagOf = (
   { lateShare, lateMs, behindMs, cpuShare }: OwnLoad,
   facts: ClusterFacts,

@@ -1,6 +1,4 @@
-/**
- * Merges what a node pushes between two snapshots: unit changes, ends of jobs, log lines, and the state of the feeds.
- */
+/** Merges the events that a node pushes between two snapshots: unit changes, job ends, log lines and feed states. */
 
 import type { PushedEvents } from '../model/cluster.ts';
 import type { LogLine, LogObservation, NodeUnits, Observation, UnitFacts } from '../model/observation.ts';
@@ -10,7 +8,6 @@ import { withCrashes } from './crash-series.ts';
 /** The log lines kept per unit: enough to see how a step failed; the journal has the whole log. */
 export const LOG_LINES_KEPT = 50;
 
-/** The events of a node that has not pushed anything yet. */
 export const NOTHING_PUSHED: PushedEvents = {
   feeds: {},
   logs: new Map(),
@@ -21,7 +18,10 @@ export const NOTHING_PUSHED: PushedEvents = {
 /** True when `a` is a later state of the unit than `b`, by the node's own clock. */
 const isNewer = (a: UnitFacts, b: UnitFacts): boolean => (a.stateChangeMs ?? 0) > (b.stateChangeMs ?? 0);
 
-/** Adds to a unit its crashes and its last failed run, from its previous facts. `nowMs` is on the node's monotonic clock. */
+/**
+ * Adds to a unit its crashes and its last failed run, from its previous facts. `nowMs` is on the node's monotonic
+ * clock.
+ */
 const withPast = (unit: UnitFacts, known: UnitFacts | undefined, nowMs: number | undefined): UnitFacts => {
   const next = withCrashes(unit, known, nowMs);
   if (!isRecurring(unit) || !isActivating(unit)) return next;
@@ -38,7 +38,7 @@ export const withUnit = (snapshot: NodeUnits, pushed: UnitFacts, atMs: number): 
   if (known === undefined || isNewer(known, pushed)) return snapshot;
   const { monotonicMs } = snapshot;
   const nowMs = monotonicMs && Math.max(monotonicMs, pushed.stateChangeMs ?? 0);
-  // No signal reports changed files, and what the snapshot said of them has been corrected.
+  // No signal reports changed files, so the snapshot's corrected `needsReload` is kept.
   const { needsReload } = known;
   const next = pushed.needsReload === needsReload ? pushed : { ...pushed, needsReload };
   return {
@@ -62,7 +62,7 @@ const keepPushed = (snapshot: NodeUnits, known: NodeUnits | undefined): NodeUnit
   };
 };
 
-/** The new snapshot with what is known from the previous one of the same boot. */
+/** Carries newer pushed states, crash series and failed runs over from the previous snapshot of the same boot. */
 export const continueFrom = (snapshot: NodeUnits, known: NodeUnits | undefined): NodeUnits => {
   const merged = keepPushed(snapshot, known);
   const before = new Map(
@@ -75,7 +75,7 @@ export const continueFrom = (snapshot: NodeUnits, known: NodeUnits | undefined):
 const isIn = (lines: readonly LogLine[], { atMs, text }: LogLine): boolean =>
   lines.some((line) => line.atMs === atMs && line.text === text);
 
-/** Puts before the `kept` lines of a unit those of a `backlog` that are older. Both are oldest first. */
+/** Prepends the older lines of a `backlog` to the `kept` lines of a unit. Both are oldest first. */
 export const withBacklog = (kept: readonly LogLine[], backlog: readonly LogLine[]): readonly LogLine[] => [
   ...backlog.filter((line) => line.atMs <= (kept[0]?.atMs ?? Infinity) && !isIn(kept, line)),
   ...kept,
@@ -97,7 +97,6 @@ const withLines = (
 
 type PushedObservation = Extract<Observation, { readonly kind: 'job-end' | 'log' | 'feed' }>;
 
-/** Adds one pushed event. */
 export const withPushed = (events: PushedEvents, observation: PushedObservation): PushedEvents => {
   switch (observation.kind) {
     case 'job-end':

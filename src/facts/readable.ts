@@ -1,14 +1,14 @@
-/** Keeps an observation that cannot be judged away from the facts, so that all others are still judged. */
+/** Isolates observations that make the judgement throw, so that all others are still judged. */
 import type { Observation, ProbeResult, SshFailure } from '../model/observation.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 
 const WHY_CHARS = 150;
 
-/** The text for an answer at which the console itself has failed. */
+/** The text for an answer that the console failed to process. `why` is the thrown value. */
 export const unreadText = (why: unknown): string =>
   `its answer could not be read: ${sanitiseLine(why instanceof Error ? why.message : String(why), WHY_CHARS)}`;
 
-/** The result without its answer. It makes the check unknown. */
+/** Replaces a result by an `unread` failure, which makes the check's verdict unknown. */
 export const unreadResult = ({ atMs, phases }: ProbeResult, why: unknown): ProbeResult => ({
   ok: false,
   atMs,
@@ -25,14 +25,14 @@ export const unreadFailure = (why: unknown): SshFailure => ({
 
 export type Readable = {
   readonly observations: readonly Observation[];
-  /** For each one that was left out: "node02: its answer could not be read: …". */
+  /** One message for each dropped observation: "node02: its answer could not be read: …". */
   readonly faults: readonly string[];
 };
 
 /**
- * Finds the observations at which `attempt` throws, which must have no effects. The result of a check is replaced by one
- * that makes it unknown. Others are left out, so that the facts of their node go stale. Throws what `attempt` throws
- * without any observation.
+ * Finds the observations for which `attempt` throws. `attempt` must have no side effects. Such a check result is
+ * replaced by an `unread` failure. Other observations are dropped, so that the facts of their node go stale. Throws if
+ * `attempt` throws even without any observation.
  */
 export const readable = (
   all: readonly Observation[],
@@ -40,7 +40,7 @@ export const readable = (
 ): Readable => {
   let observations: readonly Observation[] = [];
   const faults: string[] = [];
-  // By halves: one attempt judges the whole cluster.
+  // The list is bisected, because each attempt judges the whole cluster.
   const add = (some: readonly Observation[]): void => {
     try {
       attempt([...observations, ...some]);

@@ -12,14 +12,10 @@ import { listNodes } from '../model/text/name-lists.ts';
 
 type Change = Pick<ClusterEvent, 'subject' | 'from' | 'to' | 'reason'>;
 
-/**
- * The event of the node already covers this instance: the node is unreachable, or none of its checks is answered in
- * time.
- */
+/** True if the node's own event covers this instance: the node is unreachable, or all its checks are overdue. */
 const isCoveredByNode = (state: Cluster | undefined, instance: InstanceState): boolean =>
   state !== undefined && (isOutOfReach(state, instance.node) || isOverdue(state, instance));
 
-/** How the node responds. */
 const reachabilityOf = (node: NodeState | undefined): 'unreachable' | 'overdue' | 'answering' =>
   node?.reachable === false ? 'unreachable' : node?.overdue === undefined ? 'answering' : 'overdue';
 
@@ -31,13 +27,13 @@ const nodeChange = (before: NodeState | undefined, node: NodeState): Change[] =>
   return [{ subject: { kind: 'node', name: node.name }, from: before?.verdict, to: node.verdict, reason }];
 };
 
-/** Nothing is known yet: the instance, or one of its checks, was never looked at, or is asked again after a silence. */
+/** True if there is no result yet: the instance or one of its checks was never polled, or is being polled again. */
 const isUnseen = (instance: InstanceState | undefined): boolean =>
   instance === undefined ||
   (instance.verdict === 'unknown' &&
     (instance.ageMs === undefined || ['unseen', 'asked-again'].includes(instance.reason?.kind ?? '')));
 
-const isOld = (cluster: Cluster | undefined, instance: InstanceState | undefined): boolean =>
+const isStaleFromLag = (cluster: Cluster | undefined, instance: InstanceState | undefined): boolean =>
   cluster?.oldMs !== undefined && instance?.reason?.kind === 'stale';
 
 const instanceChange = (previous: Cluster | undefined, next: Cluster, instance: InstanceState): Change[] => {
@@ -50,8 +46,8 @@ const instanceChange = (previous: Cluster | undefined, next: Cluster, instance: 
   // The node became unreachable or came back. That is its own event; a healthy instance that reappears needs none.
   const cameBackFine = instance.verdict === 'ok' && wasCoveredByNode;
   const isFirstResult = isUnseen(instance) || (isUnseen(before) && !isTrouble);
-  // The lag of this console is one event, that of the cluster.
-  const isLag = isOld(next, instance) || (isOld(previous, before) && !isTrouble);
+  // When the console itself lags, the cluster gets one event and the instances get none.
+  const isLag = isStaleFromLag(next, instance) || (isStaleFromLag(previous, before) && !isTrouble);
   if (cameBackFine || isFirstResult || isLag) return [];
   const reason = reasonText(instance.reason);
   return [{ subject: instanceSubject(instance), from: before?.verdict, to: instance.verdict, reason }];
@@ -65,7 +61,7 @@ const quorumStatus = (service: ServiceState | undefined): string | undefined => 
   return isSplit ? 'split' : quorum.standing;
 };
 
-/** New checks of a service that runs, such as those just found, have no answer yet: that is no change. */
+/** True if none of the instances has answered yet, as with newly discovered checks. That is not a change. */
 const awaitsFirstAnswers = (next: Cluster, instances: Iterable<InstanceId>): boolean =>
   [...instances].every((id) => next.instances.get(id)?.ageMs === undefined);
 
@@ -83,12 +79,13 @@ const serviceChange = (before: ServiceState | undefined, service: ServiceState, 
   ];
 };
 
-/** A placed service runs on other nodes than before. */
+/** Reports that a placed service has moved to other nodes. */
 const moveOf = (before: ServiceState | undefined, { name, placed, verdict }: ServiceState): Change[] => {
   const [was = [], is = []] = [before?.placed?.nodes, placed?.nodes];
-  const [left, came] = [was.filter((node) => !is.includes(node)), is.filter((node) => !was.includes(node))];
-  if (left.length === 0 || came.length === 0) return [];
-  const reason = `moved from ${listNodes(left)} to ${listNodes(came)}`;
+  const oldNodes = was.filter((node) => !is.includes(node));
+  const newNodes = is.filter((node) => !was.includes(node));
+  if (oldNodes.length === 0 || newNodes.length === 0) return [];
+  const reason = `moved from ${listNodes(oldNodes)} to ${listNodes(newNodes)}`;
   return [{ subject: { kind: 'service', name }, from: before?.verdict, to: verdict, reason }];
 };
 
@@ -121,7 +118,7 @@ const isAbout = (cause: Finding, { subject }: Change): boolean => {
 const repeated = (cluster: Cluster | undefined): readonly Finding[] =>
   cluster?.causes.filter(({ rhythm }) => (rhythm?.count ?? 0) > EPISODES_TO_RECUR) ?? [];
 
-/** After its first episodes, a fault that comes again and again has two events: that it does, and that it no longer does. */
+/** After its first episodes, a recurring fault gets only two events: when it starts and when it stops recurring. */
 const withoutRepeats = (
   changes: readonly Change[],
   previous: Cluster | undefined,
@@ -129,24 +126,25 @@ const withoutRepeats = (
 ): readonly Change[] => {
   const [before, now] = [repeated(previous), repeated(next)];
   if (previous === undefined || before.length + now.length === 0) return changes;
-  const isIn = (some: readonly Finding[], { id }: Finding): boolean => some.some((one) => one.id === id);
-  const going = [...before, ...now].filter((cause) => isIn(previous.causes, cause) && isIn(now, cause));
-  const isAll = [...previous.causes, ...next.causes].every((cause) => isIn(going, cause));
+  const isIn = (causes: readonly Finding[], { id }: Finding): boolean =>
+    causes.some((cause) => cause.id === id);
+  const ongoing = [...before, ...now].filter((cause) => isIn(previous.causes, cause) && isIn(now, cause));
+  const areAllOngoing = [...previous.causes, ...next.causes].every((cause) => isIn(ongoing, cause));
   const begun = now
-    .filter((one) => !isIn(before, one))
-    .map((one) => `${one.where} fails repeatedly: ${causeText(one)}`);
+    .filter((cause) => !isIn(before, cause))
+    .map((cause) => `${cause.where} fails repeatedly: ${causeText(cause)}`);
   const ended = before
-    .filter((one) => !isIn(now, one) && previous.verdict === next.verdict)
+    .filter((cause) => !isIn(now, cause) && previous.verdict === next.verdict)
     .map(
-      (one) =>
-        `${one.where} ${isIn(next.causes, one) ? 'now fails permanently' : 'no longer fails repeatedly'}`,
+      (cause) =>
+        `${cause.where} ${isIn(next.causes, cause) ? 'now fails permanently' : 'no longer fails repeatedly'}`,
     );
   return [
     ...[...begun, ...ended].map((reason) => clusterEvent(previous, next, reason)),
     ...changes.filter((change) =>
       change.subject.kind === 'cluster'
-        ? !isAll
-        : !going.some((one) => isAbout(one, change) && (change.to === 'ok' || now.includes(one))),
+        ? !areAllOngoing
+        : !ongoing.some((cause) => isAbout(cause, change) && (change.to === 'ok' || now.includes(cause))),
     ),
   ];
 };

@@ -1,6 +1,4 @@
-/**
- * Reads the operator's keyboard: passes keys to the key table, and tells the store when no key was pressed for a while.
- */
+/** Reads the keyboard, passes keys to the key table, and notifies the store when the keyboard is quiet. */
 
 import { debugError } from '../lib/debug-channel.ts';
 import { createQuietTimer } from '../lib/served.ts';
@@ -11,7 +9,7 @@ import type { AppState } from '../state/state.ts';
 import type { StateStore } from '../state/store.ts';
 
 export type Keyboard = {
-  /** Starts to read the terminal's keys in raw mode; pasted text arrives apart from them. */
+  /** Puts the terminal into raw mode, enables bracketed paste, and starts to read keys. */
   readonly take: () => void;
   /** Stops reading keys, and puts the terminal back into cooked mode. */
   readonly release: () => void;
@@ -37,8 +35,8 @@ const KEYS_DRAWN = '\u001b[?7717h';
 const ESC_MS = 20;
 
 /**
- * Tells the store when no key was pressed for as long as the store waits, counted from when the screen shows its state.
- * `onKey` is to be called at each key.
+ * Dispatches `quiet` when no key was pressed for the time that `awaitedQuiet` requires, counted from when the screen
+ * shows the state. The caller must call `onKey` for each key.
  */
 const createQuietDetector = (store: StateStore, drawn: () => Promise<void>) => {
   const timer = createQuietTimer();
@@ -85,7 +83,7 @@ export const createKeyboard = (options: KeyboardOptions): Keyboard => {
     const quiet = createQuietDetector(store, drawn);
     /** The state before the last Esc, as long as that Esc may turn out to be the start of another key. */
     let beforeEsc: AppState | undefined;
-    const give = ({ keys, isEscUndone }: Keys): void => {
+    const handleKeys = ({ keys, isEscUndone }: Keys): void => {
       if (isEscUndone && beforeEsc !== undefined) store.dispatch({ kind: 'esc-undone', before: beforeEsc });
       const chords = keys.filter((key) => typeof key === 'string');
       const before = store.getState();
@@ -93,7 +91,7 @@ export const createKeyboard = (options: KeyboardOptions): Keyboard => {
         if (chords.length === keys.length) press(store, chords);
         else for (const key of keys) typeof key === 'string' ? press(store, [key]) : paste(store, key.pasted);
       } catch (error) {
-        // The rows of a view that cannot be drawn fail its keys, too. Only a key that changed nothing is safe to drop.
+        // A view whose rows throw also makes its keys throw. The error is safe to drop only if nothing changed.
         if (store.getState() !== before) throw error;
         debugError('key', error);
         store.dispatch({
@@ -111,11 +109,11 @@ export const createKeyboard = (options: KeyboardOptions): Keyboard => {
     };
     const onData = (chunk: string): void => {
       escTimer.stop();
-      give(decoder.read(chunk, performance.now()));
+      handleKeys(decoder.read(chunk, performance.now()));
       if (!decoder.endsInEsc()) return;
       escTimer.start(ESC_MS, () => {
         beforeEsc = store.getState();
-        give(decoder.takeEsc(performance.now()));
+        handleKeys(decoder.takeEsc(performance.now()));
       });
     };
     stdin.setEncoding('utf8');

@@ -1,4 +1,4 @@
-/** Gives the app the size of the terminal, and what follows from it. */
+/** Gives the app the terminal's size and the layout for that size. */
 
 import { useWindowSize } from 'ink';
 import { useLayoutEffect, useMemo } from 'react';
@@ -10,11 +10,11 @@ import { useSelector, useStore } from './use-store.ts';
 export const useFrame = (): Frame => {
   const { dispatch } = useStore();
   const { columns, rows } = useWindowSize();
-  const isOne = useSelector(isOneHost);
-  const frame = useMemo(() => frameFor({ columns, rows }, isOne), [columns, rows, isOne]);
-  const isKnown = useSelector(({ ui }) => ui.bodyRows === frame.listRows);
+  const hasOneHost = useSelector(isOneHost);
+  const frame = useMemo(() => frameFor({ columns, rows }, hasOneHost), [columns, rows, hasOneHost]);
+  const isStoreCurrent = useSelector(({ ui }) => ui.bodyRows === frame.listRows);
   useLayoutEffect(() => {
-    if (!isKnown) dispatch({ kind: 'resized', bodyRows: frame.listRows });
-  }, [dispatch, frame, isKnown]);
+    if (!isStoreCurrent) dispatch({ kind: 'resized', bodyRows: frame.listRows });
+  }, [dispatch, frame, isStoreCurrent]);
   return frame;
 };

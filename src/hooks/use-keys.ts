@@ -5,8 +5,8 @@ import { createKeyboard } from './keyboard.ts';
 import { useStore } from './use-store.ts';
 
 /**
- * Passes keys to the key table, which turns them into commands and actions. Ink's `useInput` cannot: it hands on the
- * rest of a key that a slow link has split as text, and does not tell which keys came together.
+ * Passes keys to the key table. Ink's `useInput` is not used: it treats the rest of an escape sequence that a slow link
+ * has split as text, and it does not report which keys arrived together.
  */
 export const useKeys = ({ isActive = true, acksKeys = false } = {}): void => {
   const store = useStore();

@@ -2,7 +2,7 @@
 import { useLayoutEffect } from 'react';
 import { useSelector, useStore } from './use-store.ts';
 
-/** `lines`: see `Ui.pageLines`; undefined while it is not known. */
+/** Sets `Ui.pageLines` to `lines`. Does nothing while `lines` is undefined. */
 export const usePageLength = (lines: number | undefined): void => {
   const { dispatch } = useStore();
   const known = useSelector(({ ui }) => ui.pageLines);

@@ -3,7 +3,7 @@
 import { serviceByName } from '../model/topology/graph.ts';
 import { useSelector } from './use-store.ts';
 
-/** A name that is no service, such as the client of a request, is its own title. */
+/** Returns a function from a service's name to its title. Any other name is returned with blanks for its hyphens. */
 export const useServiceTitle = (): ((name: string) => string) => {
   const topology = useSelector((state) => state.topology);
   return (name) => serviceByName(topology, name)?.title ?? name.replaceAll('-', ' ');

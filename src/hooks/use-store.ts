@@ -9,26 +9,26 @@ export const StoreContext = createContext<DrawnStores | undefined>(undefined);
 
 type Pace = keyof DrawnStores;
 
-/** Throws without a `StoreContext` above. */
+/** Returns the store that updates at this pace (see `drawnStores`). Throws outside a `StoreContext`. */
 export const useStore = (pace: Pace = 'live'): StateStore => {
   const stores = use(StoreContext);
   if (stores === undefined) throw new Error('useStore needs a StoreContext above it');
   return stores[pace];
 };
 
-/** Renders again when the selected value is another one. `select` must not build a new object at each call. */
+/** Selects a value, and renders again when its identity changes. `select` must not build a new object on each call. */
 export const useSelector = <Value>(select: (state: AppState) => Value, pace: Pace = 'rest'): Value => {
   const { subscribe, getState } = useStore(pace);
   return useSyncExternalStore(subscribe, () => select(getState()));
 };
 
-/** For a `select` that builds a few plain objects, such as words: renders again when their contents differ. */
+/** Like `useSelector`, for a `select` that builds small plain objects. The results are compared deeply. */
 export const useDerived = <Value>(select: (state: AppState) => Value, pace?: Pace): Value => {
   const last = useRef<Value>(undefined);
-  let from: AppState | undefined;
+  let lastState: AppState | undefined;
   return useSelector((state) => {
-    if (state !== from) last.current = share(last.current, select(state));
-    from = state;
+    if (state !== lastState) last.current = share(last.current, select(state));
+    lastState = state;
     return last.current as Value;
   }, pace);
 };

@@ -6,10 +6,10 @@ import { useAppState } from './use-store.ts';
 
 export const ViewportContext = createContext<Size>({ columns: 80, rows: Infinity });
 
-/** The size of the nearest `<Area>` or `<Region>`. Its rows are infinite where nothing scrolls: in a report, or read aloud. */
+/** Returns the size of the nearest `<Area>` or `<Region>`. `rows` is Infinity in reports and for screen readers. */
 export const useViewport = (): Size => use(ViewportContext);
 
-/** React ends the program after 50 renders in a row. */
+/** Limits repeated measurements, because React throws after 50 nested updates. */
 const CORRECTIONS_MAX = 10;
 
 /**
@@ -17,12 +17,12 @@ const CORRECTIONS_MAX = 10;
  * known before the frame is shown, and in `renderToString`. The size must not depend on what is done with it.
  */
 export const useSize = (): readonly [RefObject<DOMElement | null>, Size | undefined] => {
-  // Only these two change the layout, of the box or of its neighbours.
+  // Subscribe to the state and the viewport, because only they change the layout of the box or its neighbours.
   const state = useAppState();
   useViewport();
   const ref = useRef<DOMElement>(null);
   const [size, setSize] = useState<Size>();
-  // Should a size depend on itself after all, a pane that is a row off is better than no console.
+  // If a size does depend on itself, stop correcting it: a pane that is one row off is better than a crash.
   const corrections = useRef({ state, count: 0 });
   useLayoutEffect(() => {
     if (corrections.current.state !== state) corrections.current = { state, count: 0 };

@@ -17,7 +17,6 @@ export type Clock = {
   readonly every: (ms: number, then: () => void) => CancelTimer;
   /** Like `after`, in `served` time: a deadline does not pass while an answer that came in time is still unread. */
   readonly afterServed: (ms: number, then: () => void) => CancelTimer;
-  /** A signal that aborts after `ms`. */
   readonly timeout: (ms: number) => AbortSignal;
 };
 
@@ -40,7 +39,7 @@ export const systemClock: Clock = {
 /** How many minutes the local time zone is ahead of UTC at that moment. */
 export const utcOffsetMinutes = (atMs: number): number => -new Date(atMs).getTimezoneOffset();
 
-/** The name of the local time zone; its offset where it has none, as with a rule in TZ. */
+/** Returns the IANA name of the local time zone, or its offset in minutes if it has none, as with a rule in TZ. */
 export const localZone = (nowMs: number): string | number => {
   const name: string | undefined = new Intl.DateTimeFormat().resolvedOptions().timeZone;
   return name === undefined || name === 'Etc/Unknown' ? utcOffsetMinutes(nowMs) : name;

@@ -1,17 +1,17 @@
-/** Tells a debug log what the program does. It costs nothing while there is none. */
+/** Publishes events for the debug log. This costs nothing while no log is open. */
 import { channel } from 'node:diagnostics_channel';
 
-/** Plain data without secrets, without what commands print, and without log lines of services. */
+/** One entry of the debug log. It must not contain secrets, the output of commands, or log lines of services. */
 export type DebugNote = { readonly what: string } & Readonly<Record<string, string | number | undefined>>;
 
 export const debugChannel = channel('plasmatop:debug');
 
-/** `make` is called only if somebody listens. */
+/** Publishes an entry. `make` is called only if the channel has a subscriber. */
 export const debugNote = (make: () => DebugNote): void => {
   if (debugChannel.hasSubscribers) debugChannel.publish(make());
 };
 
-/** Notes an error that the program survives. `where` names what threw it. */
+/** Logs an error that was caught. `where` names the code that threw it. */
 export const debugError = (where: string, error: unknown): void =>
   debugNote(() => ({
     what: 'error caught',

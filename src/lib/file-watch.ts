@@ -8,18 +8,16 @@ export type FileWatchOptions = {
   /** Called before each poll. */
   readonly files: () => readonly string[];
   readonly everyMs: number;
-  /**
-   * Called when the files have changed and then stayed the same for two polls, so that no half-written file is read.
-   */
+  /** Called once changed files have stayed the same for two polls, so that no half-written file is read. */
   readonly onChange: () => void;
   /** While this returns true, `onChange` is called every few polls, even without a change. */
   readonly isUnsettled?: () => boolean;
 };
 
-/** Polls between two such calls. */
+/** The number of polls between two calls of `onChange` while `isUnsettled` is true. */
 const UNSETTLED_POLLS = 4;
 
-const signOf = async (path: string): Promise<string> => {
+const fingerprintOf = async (path: string): Promise<string> => {
   try {
     const { ino, size, mtimeMs, ctimeMs } = await stat(path);
     return `${path} ${ino} ${size} ${mtimeMs} ${ctimeMs}`;
@@ -41,7 +39,7 @@ export const watchFiles = ({
   let isClosed = false;
   let polls = 0;
   const pollOnce = async (): Promise<void> => {
-    const now = (await Promise.all(files().map(signOf))).join('\n');
+    const now = (await Promise.all(files().map(fingerprintOf))).join('\n');
     if (isClosed) return;
     known ??= now;
     polls = isUnsettled() ? polls + 1 : 0;
@@ -51,7 +49,7 @@ export const watchFiles = ({
       onChange();
     }
     last = now;
-    // At a multiple of the interval, other timers wake the process anyway.
+    // Align the poll to a multiple of the interval, when other timers wake the process anyway.
     timer = setTimeout(() => void pollOnce(), everyMs * 1.5 - ((performance.now() + everyMs / 2) % everyMs));
   };
   void pollOnce();

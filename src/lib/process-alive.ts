@@ -1,4 +1,4 @@
-/** Tells whether a process on this machine still runs, and finds the private directories that ended ones have left. */
+/** Checks whether a local process is running, and finds the private directories that dead processes left behind. */
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -14,18 +14,10 @@ const statArgs = (pid: number): readonly string[] => {
   }
 };
 
-/**
- * When the process started, in clock ticks since the boot; together with the pid it identifies the process. Linux only.
- */
+/** Returns the start time of a process in clock ticks since boot, which detects a reused pid (proc(5)). Linux only. */
 export const processStart = (pid: number): string | undefined => statArgs(pid).at(19);
 
-/**
- * True for a zombie: the process has ended, but its parent has not collected its exit code. In a container without an
- * init it may stay so forever.
- */
-const hasEnded = (pid: number): boolean => ['Z', 'X'].includes(statArgs(pid)[0] ?? '');
-
-/** `start`, when known, is compared with that of the process that has the pid now. */
+/** True if the process exists. If `start` (from `processStart`) is given, a reused pid does not count. */
 export const isRunning = (pid: number, start?: string): boolean => {
   try {
     process.kill(pid, 0);
@@ -33,7 +25,8 @@ export const isRunning = (pid: number, start?: string): boolean => {
     // Any error other than "no such process" means that it exists, perhaps owned by another user.
     if (error instanceof Error && 'code' in error && error.code === 'ESRCH') return false;
   }
-  if (hasEnded(pid)) return false;
+  // A zombie has ended too. In a container without an init process, it may never be reaped.
+  if (['Z', 'X'].includes(statArgs(pid)[0] ?? '')) return false;
   const now = start === undefined ? undefined : processStart(pid);
   return now === undefined || now === start;
 };
@@ -43,8 +36,8 @@ export const makeProcessDirectory = (parent: string, prefix: string): string =>
   mkdtempSync(join(parent, `${prefix}-${process.pid}-`));
 
 /**
- * The paths of such directories in `parent` whose process has ended. Only those that this user owns and no other may
- * enter: in a shared /tmp anybody can create a directory of this name, and its contents are acted upon. Never rejects.
+ * Lists the directories from `makeProcessDirectory` whose process has ended. Only private directories of this user
+ * count, because anybody can create such a name in /tmp, and callers act on the contents. Never rejects.
  */
 export const abandonedDirectories = async (parent: string, prefix: string): Promise<string[]> => {
   const named = new RegExp(`^${prefix}-(\\d{1,10})-[A-Za-z0-9]{6}$`, 'u');
@@ -53,13 +46,10 @@ export const abandonedDirectories = async (parent: string, prefix: string): Prom
     const pid = named.exec(name)?.[1];
     if (pid === undefined || isRunning(Number(pid))) return [];
     const path = join(parent, name);
-    return (await isOursAlone(path)) ? [path] : [];
+    // lstat, because a symbolic link of this name could lead elsewhere.
+    const stats = await lstat(path).catch(() => undefined);
+    const isPrivate = stats?.isDirectory() && stats.uid === process.getuid?.() && (stats.mode & 0o077) === 0;
+    return isPrivate ? [path] : [];
   });
   return (await Promise.all(abandoned)).flat();
-};
-
-const isOursAlone = async (path: string): Promise<boolean> => {
-  // lstat, because a link of this name could lead elsewhere.
-  const found = await lstat(path).catch(() => undefined);
-  return found?.isDirectory() === true && found.uid === process.getuid?.() && (found.mode & 0o077) === 0;
 };

@@ -1,13 +1,13 @@
 /**
- * Measures time without the periods in which this process could not run. On a busy host, or during long work of its
- * own, timers fire late and answers are read late: that must not count as a delay of the other side.
+ * Measures "served" time: monotonic time without the periods in which this process could not run. On a busy host, or
+ * while the event loop is blocked, timers fire late and answers are read late. That must not count against a node.
  */
 
 /** Interval of the timer that measures delays; shorter delays are not noticed. */
 const BEAT_MS = 50;
-/** The same while nothing is waited for, and no beat was late: to wake often costs a fourth of a calm console. */
+/** The interval while no deadline is pending and no beat was late. Fast beats cost 25 % of an idle console's CPU. */
 const IDLE_BEAT_MS = 1000;
-/** A beat that is later than this shows a busy host, and the next ones are quick for a while. */
+/** A beat that is later than this indicates a busy host, so the short interval is used for `WARY_MS`. */
 const LATE_MS = 25;
 const WARY_MS = 3000;
 
@@ -17,7 +17,7 @@ export const createServed = (monotonic: () => number) => {
   /** The total delay as of now, including that of the next beat if it is overdue. */
   const lateAt = (nowMs: number): number => lateMs + Math.max(0, nowMs - dueMs);
   return {
-    /** Must be called again after `nextMs`. The time by which that is late counts as time in which the process could not run. */
+    /** Must be called again after `nextMs`. Any delay counts as time in which the process could not run. */
     beat: (nextMs = BEAT_MS): void => {
       const nowMs = monotonic();
       lateMs = lateAt(nowMs);
@@ -35,7 +35,7 @@ export const createServed = (monotonic: () => number) => {
 const monotonic = performance.now.bind(performance);
 const [later, cancel] = [setTimeout, clearTimeout];
 
-let own: ReturnType<typeof createServed> | undefined;
+let servedClock: ReturnType<typeof createServed> | undefined;
 let next = { timer: undefined as NodeJS.Timeout | undefined, inMs: BEAT_MS, dueMs: Number.POSITIVE_INFINITY };
 let waryUntilMs = 0;
 const waits = new Set<unknown>();
@@ -44,20 +44,20 @@ const beat = (): void => {
   const nowMs = monotonic();
   if (nowMs - next.dueMs > LATE_MS) waryUntilMs = nowMs + WARY_MS;
   const inMs = waits.size > 0 || nowMs < waryUntilMs ? BEAT_MS : IDLE_BEAT_MS;
-  own?.beat(inMs);
+  servedClock?.beat(inMs);
   cancel(next.timer);
   next = { timer: later(beat, inMs).unref(), inMs, dueMs: nowMs + inMs };
 };
 
-/** The time for which this process could run since the first call, ms. */
+/** Returns the served time, ms. Only the difference between two values is meaningful. */
 export const servedMs = (): number => {
-  if (own === undefined) {
-    own = createServed(monotonic);
-    // To load and to start keeps any process busy.
+  if (servedClock === undefined) {
+    servedClock = createServed(monotonic);
+    // The process is always busy while it starts up.
     waryUntilMs = monotonic() + WARY_MS;
     beat();
   }
-  return own.now();
+  return servedClock.now();
 };
 
 /** A remainder up to this counts as over: timers only have whole ms. */

@@ -1,11 +1,11 @@
-/** Runs a parser on what a node has sent, so that neither its error nor its slowness reaches the rest of the console. */
+/** Runs a parser on untrusted input, so that neither an exception nor a slow parse affects the rest of the console. */
 import { type Context, createContext, Script } from 'node:vm';
 import { codeOf } from './error-code.ts';
 
-/** The largest honest answers take a fraction of it. */
+/** The largest legitimate answers take a fraction of this time. */
 const READ_MS = 500;
 
-/** On a shorter text no parser of ours is slow, and to watch the time costs a thread. */
+/** No built-in parser is slow on shorter input, so callers skip the time limit, which costs a thread. */
 export const SHORT_BYTES = 4096;
 
 export type Read<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly why: string };
@@ -18,7 +18,7 @@ const usedMs = (): number => {
   return (user + system) / 1000;
 };
 
-/** Only the timeout of `vm` can end a pattern or a loop that is under way. */
+/** Uses `vm`, because only its timeout can interrupt a running regular expression or loop. */
 const inTime = <T>(read: () => T, limitMs: number): T => {
   context ??= createContext();
   context.read = read;
@@ -29,7 +29,7 @@ const inTime = <T>(read: () => T, limitMs: number): T => {
         return CALL.runInContext(context, { timeout });
       } catch (error) {
         if (codeOf(error) !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
-        // If this process was kept from working meanwhile, that is no fault of the node.
+        // Only CPU time counts. If this process was starved of CPU, the parse is retried with a longer timeout.
         if (usedMs() - beforeMs >= limitMs / 2) throw new Error(`reading it takes more than ${limitMs} ms`);
       }
     }
@@ -39,8 +39,8 @@ const inTime = <T>(read: () => T, limitMs: number): T => {
 };
 
 /**
- * Calls `read`, which must have no effects: it may be ended anywhere, and called again. `mayBeSlow`: its time is limited to `limitMs`.
- * `why` is not sanitised. Never throws.
+ * Calls `read` and returns its value or its error message (`why`, not sanitised). With `mayBeSlow`, the call is limited
+ * to `limitMs`. `read` must then have no side effects, because it may be interrupted and called again. Never throws.
  */
 export const tryRead = <T>(read: () => T, mayBeSlow = false, limitMs = READ_MS): Read<T> => {
   try {

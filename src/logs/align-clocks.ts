@@ -6,8 +6,6 @@ import type { EntryTime, NodeClock } from './model.ts';
 /** Smaller differences between the clocks are ignored: a snapshot itself takes time to arrive. */
 const SKEW_FROM_US = 2_000_000;
 
-const withoutDashes = (boot: string | undefined): string | undefined => boot?.replaceAll('-', '');
-
 /** The node's wall clock and monotonic clock, from the newest entry that has both and its boot id. */
 export const wallReading = (entries: readonly EntryTime[]): WallReading | undefined => {
   const { atUs = 0, monotonicUs, boot } = entries.findLast((one) => one.monotonicUs !== undefined) ?? {};
@@ -16,7 +14,7 @@ export const wallReading = (entries: readonly EntryTime[]): WallReading | undefi
 
 /** How far the node's wall clock is ahead of ours, µs; undefined without a snapshot of that boot. */
 const aheadUs = (wall: WallReading | undefined, clock: NodeClock | undefined): number | undefined =>
-  wall === undefined || clock?.monotonicMs === undefined || withoutDashes(clock.bootId) !== wall.boot
+  wall === undefined || clock?.monotonicMs === undefined || clock.bootId?.replaceAll('-', '') !== wall.boot
     ? undefined
     : wall.atUs - wall.monotonicUs - (clock.atMs - clock.monotonicMs) * 1000;
 
@@ -26,23 +24,18 @@ const disagreementUs = (ahead: number): number => (Math.abs(ahead) < SKEW_FROM_U
 export const skewMsOf = (wall: WallReading | undefined, clock: NodeClock | undefined): number =>
   Math.round(disagreementUs(aheadUs(wall, clock) ?? 0) / 1000);
 
-type Placing = {
-  /** µs since the epoch, one for each entry. */
-  readonly keysUs: readonly number[];
-  readonly skewMs: number;
-};
-
 /**
- * Computes sort keys for entries in their journal's order. For entries of the newest boot the monotonic clock counts,
- * because a change of the wall clock does not affect it. When the node's wall clock is wrong, the keys are corrected to
- * our clock. Keys never go back behind `afterUs`: the journal's order takes precedence over the time.
+ * Computes one sort key (µs since the epoch) for each entry, in journal order. Entries of the newest boot are placed by
+ * the monotonic clock, which a change of the wall clock does not affect. If the node's wall clock is `skewMs` ahead,
+ * the keys are corrected to our clock. Journal keys never fall below `afterUs`, because the journal's order takes
+ * precedence.
  */
 export const placeEntries = (
   entries: readonly (EntryTime & { readonly line?: { readonly file?: string } })[],
   clock: NodeClock | undefined,
   afterUs: number,
   skewBeforeMs = 0,
-): Placing => {
+): { readonly keysUs: readonly number[]; readonly skewMs: number } => {
   const newest = entries.findLast(({ monotonicUs }) => monotonicUs !== undefined);
   const baseUs = newest?.monotonicUs === undefined ? undefined : newest.atUs - newest.monotonicUs;
   const skewUs = disagreementUs(aheadUs(wallReading(entries), clock) ?? skewBeforeMs * 1000);

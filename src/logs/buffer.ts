@@ -66,16 +66,16 @@ const bounded = (
   if ([...surplus.values()].every((count) => count === 0)) return { rows, tallies };
   const next = new Map(
     [...tallies].map(([node, tally]): [NodeName, LogTally] => {
-      const gone = surplus.get(node) ?? 0;
-      return [node, { ...tally, kept: tally.kept - gone, evicted: tally.evicted + gone }];
+      const removed = surplus.get(node) ?? 0;
+      return [node, { ...tally, kept: tally.kept - removed, evicted: tally.evicted + removed }];
     }),
   );
-  const left = rows.filter(({ node }) => {
-    const more = surplus.get(node) ?? 0;
-    if (more > 0) surplus.set(node, more - 1);
-    return more === 0;
+  const remaining = rows.filter(({ node }) => {
+    const excess = surplus.get(node) ?? 0;
+    if (excess > 0) surplus.set(node, excess - 1);
+    return excess === 0;
   });
-  return { rows: left, tallies: next };
+  return { rows: remaining, tallies: next };
 };
 
 /** Removes the lines of files that are also in the journal, since some programs write to both. */

@@ -6,7 +6,9 @@ import { isAboutRequest, isError, mayExplain, withoutLead } from './error-line.t
 import { knownLine } from './known-errors.ts';
 import { failedRun, gaveUp, lastWords } from './runs.ts';
 
-/** The message of a known error, or else of the first error, from which the later ones follow. `lines`: oldest first. */
+/**
+ * The message of a known error, or else of the first error, from which the later ones follow. `lines`: oldest first.
+ */
 export const mostRelevantLine = (lines: readonly LogLine[]): string | undefined => {
   const errors = lines.filter(isError);
   const found = knownLine(lines) ?? errors.find(({ text }) => !isAboutRequest(text)) ?? errors[0];
@@ -16,7 +18,7 @@ export const mostRelevantLine = (lines: readonly LogLine[]): string | undefined 
   return withoutLead(message === undefined ? found.text : `${message.text} ${found.text}`);
 };
 
-/** At a daemon-reload, systemd forgets how the commands beside the main process ended, but the journal has that. */
+/** At a daemon-reload, systemd forgets the exit status of control processes, but the journal still has it. */
 const controlProcessExit = (unit: UnitFacts, lines: readonly LogLine[]): string | undefined => {
   if (!exitedWithError(unit) || unit.failedCommand !== undefined || (unit.exitHow === 1 && unit.exitCode))
     return undefined;

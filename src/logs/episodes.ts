@@ -1,11 +1,10 @@
 /**
- * The baseline for events of any source. This module records in bounded memory when the events of one kind occurred, finds the
- * episode in which they repeat now, and compares its rate with their own past. All times are in ms on one clock.
+ * Finds unusual episodes of events. A bounded histogram records when the events of one kind occurred, and the rate of
+ * the current episode is compared with that of the past. All times are in ms on one clock.
  */
 
 export type Span = { readonly fromMs: number; readonly toMs: number };
 
-/** A number of events within a span. */
 export type Bin = Span & { readonly count: number };
 
 /** Since when the source is known, and the spans since then that were not read. */
@@ -22,7 +21,7 @@ export type Episode = Bin & {
 
 const BIN_MS = 1000;
 const MAX_BINS = 48;
-/** The newest bins are never merged, because they give the rhythm. */
+/** The newest bins are never merged, because the usual pause is computed from them. */
 const EXACT_BINS = 8;
 /** The minimum that counts as repeating. The errors around one restart are over sooner. */
 const REPEATS = { bins: 4, orEvents: 30, forMs: 12_000 };
@@ -30,7 +29,7 @@ const REPEATS = { bins: 4, orEvents: 30, forMs: 12_000 };
 export const SILENCE = { pauses: 5, minMs: 10_000, maxMs: 180_000 };
 /** An episode is new if its rate is this many times that of the past. */
 const NEW_FACTOR = 5;
-/** Only episodes older than this show a habit. More recent ones may belong to the current fault. */
+/** Only episodes older than this show that bursts are usual. More recent ones may belong to the current fault. */
 const HABIT_MS = 900_000;
 /** An episode that has lasted this long is the normal state. */
 export const PAST_MS = 86_400_000;

@@ -32,18 +32,19 @@ export const withoutLead = (text: string): string => {
   const fields = fieldsIn(text);
   if (fields !== '') return fields;
   let rest = text.replace(BEFORE_PROGRAM, '');
-  for (let left = LEAD.exec(rest); left !== null; left = LEAD.exec(rest)) rest = rest.slice(left[0].length);
+  for (let lead = LEAD.exec(rest); lead !== null; lead = LEAD.exec(rest)) rest = rest.slice(lead[0].length);
   return rest === '' ? text : rest;
 };
 
-/** PostgreSQL's details, a frame of a stack trace, or a property that Node.js prints below an error: `code: 'ENOSPC',`. */
+/**
+ * PostgreSQL's details, a frame of a stack trace, or a property that Node.js prints below an error: `code: 'ENOSPC',`.
+ */
 const BELOW_ERROR =
   /\b(?:STATEMENT|DETAIL|HINT|CONTEXT): {2}|^\s*(?:#\d+ |Stack trace:|LINE \d+: |thrown in |at |File "|raise |throw |Emitted '|(?!error)[a-z]\w*: (?:'[^']*'|-?\d+),?$)/u;
 
 /** Whether the line only continues the error above it. */
 export const isBelowError = (text: string): boolean => BELOW_ERROR.test(text);
 
-/** Whether the text reads like an error. */
 export const isErrorText = (text: string): boolean =>
   !isBelowError(text) && (ERROR_TEXT.test(text) || ERROR_NAME.test(text));
 
@@ -59,11 +60,11 @@ const NO_ERRORS =
   /\b(?:0|no|without) (?:errors?|fail(?:ed|ures?))\b|\b(?:err(?:ors?)?|fail(?:ed|ures?))"?[=:] ?(?:0\b|false|none|null|<nil>|"")/giu;
 /** A placeholder for a missing value: `client_name=unknown`, `unknown[10.0.0.1]`, `[unknown]`. */
 const PLACEHOLDER = /[=[<("](?:unknown|undefined)\b(?! \w{1,20}(?:[ ":]|$))|\bunknown\[/giu;
-/** A client has left early, as health checks do, ours too. Python announces such a traceback with a line of its own. */
+/** A client disconnected early, as health checks (ours too) do. The last phrase starts such a Python traceback. */
 const HANG_UP = /reset by peer|broken pipe|unexpected eof|during processing of request/iu;
 /** nginx logs an error for each request that it answers with 404. */
 const MISSING_PAGE = /\*\d+ (?:open\(\) )?"[^"]*" (?:failed|is not found) \(2: /u;
-/** In an access log the status decides, whatever words the client has sent: in the common format, HAProxy's, a table or JSON. */
+/** Captures the first digit of the status in an access log line: common log format, HAProxy's, a table or JSON. */
 export const ACCESS_STATUS =
   / HTTP\/[\d.]{1,3}" (\d)\d\d |\d\/\+?\d{1,9} (\d)\d\d \+?\d|\| (\d)\d\d \||"status": ?([1-5])\d\d\b/u;
 /** A request, a login or a query. A client has chosen parts of such a line, often without quotes around them. */
@@ -96,7 +97,7 @@ export const reportsFailure = (line: LogLine): boolean => {
   const level = levelOf(line.text);
   const status = ACCESS_STATUS.exec(line.text)?.slice(1).join('');
   if (status !== undefined && !(level === ERROR && IN_FIELDS.test(line.text))) return status === '5';
-  // The words decide only in a warning, and in a line without a level.
+  // The text is searched for error words only in a warning, and in a line without a level.
   if (level === ERROR || level === INFO) return level === ERROR;
   const text = line.text.replaceAll(NO_ERRORS, '').replaceAll(PLACEHOLDER, '');
   return !HANG_UP.test(text) && (isError({ ...line, text }) || REFUSAL.test(text));
@@ -113,9 +114,8 @@ export const messageOf = (text: string): string => {
 export const blamesPeer = ({ text }: Pick<LogLine, 'text'>): boolean =>
   /refused|timed? ?out|unreachable|no route|unavailable/iu.test(text) || ACCESS_STATUS.test(text);
 
-/** The syslog priority, or that of an error if the text calls itself one: most programs log all lines at one priority. */
+/** The line's syslog priority, or a worse level that its text states. Most programs log all lines at one priority. */
 export const severityOf = ({ text, priority }: Pick<LogLine, 'text' | 'priority'>): number =>
   Math.min(priority, levelOf(text) ?? (ERROR_NAME.test(text) ? ERROR : priority));
 
-/** Whether the line may explain a failure. */
 export const mayExplain = (line: LogLine): boolean => line.priority <= WARNING || isError(line);

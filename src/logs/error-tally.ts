@@ -14,12 +14,12 @@ import { templateOf } from './new-lines.ts';
 /** The line that represents a group, its whole template, and when a line with that template was last logged. */
 type Quote = { readonly line: LogLine; readonly template: string; readonly lastMs: number };
 
-/** The groups by the beginning of their template, the least recently logged first. */
+/** The groups, keyed by the first words of their template, the least recently logged first. */
 type Series = Map<string, { readonly bins: Bin[]; readonly quote: Quote }>;
 
 export type Tally = {
   readonly series: Series;
-  /** The lines that are no errors. */
+  /** The lines that are not errors. */
   readonly ordinary: Series;
   /** Absent until the unit's past has been read. */
   readonly past?: Coverage;
@@ -30,14 +30,14 @@ const MAX_GROUPS = 64;
 const PROTECTED_GROUPS = 16;
 /** Only the first words group lines, because the names of users and files make their ends differ. */
 const GROUP_WORDS = 8;
-/** The group of all lines that began a group, which reveals errors that repeat although no two of them are alike. */
-const UNLIKE = '*';
+/** A pseudo group of the first lines of all groups. It detects a stream of errors of which no two are alike. */
+const DISSIMILAR = '*';
 /** The group of all requests that have succeeded, which are never quoted. */
 const REQUESTS = '/';
-/** A usual line has come this often, and has stopped after this many of its average pauses, but not before `minMs`. */
+/** A line is steady after `bins` bins, and has stopped after `pauses` average pauses, but not before `minMs`. */
 const USUAL = { bins: 10, pauses: 10, minMs: 20_000 };
 
-/** The quoted line stays while its message recurs, so that the screen holds still, but not once that message has ended. */
+/** Keeps the quoted line while its message recurs, so that the screen does not flicker, and replaces it afterwards. */
 const nextQuote = (quote: Quote | undefined, line: LogLine, template: string): Quote => {
   const fresh = { line, template, lastMs: line.atMs };
   if (quote === undefined || line.invocation !== quote.line.invocation) return fresh;
@@ -60,7 +60,7 @@ export const countLine = (tally: Tally, line: LogLine): void => {
   const series = isFailure ? tally.series : tally.ordinary;
   const template = !isFailure && ACCESS_STATUS.test(line.text) ? REQUESTS : templateOf(messageOf(line.text));
   const group = template.split(' ', GROUP_WORDS).join(' ');
-  if (isFailure && !series.has(group)) addToGroup(series, UNLIKE, line, template);
+  if (isFailure && !series.has(group)) addToGroup(series, DISSIMILAR, line, template);
   addToGroup(series, group, line, template);
   if (series.size <= MAX_GROUPS) return;
   const totals = [...series].map(([name, { bins }]) => ({ name, total: countOf(bins) }));
@@ -68,7 +68,9 @@ export const countLine = (tally: Tally, line: LogLine): void => {
   series.delete(rarest?.name ?? '');
 };
 
-/** Whether an error, or with `withOrdinary` any line, has occurred several times lately. Then its past is worth reading. */
+/**
+ * Whether an error, or with `withOrdinary` any line, has occurred several times lately. Then its past is worth reading.
+ */
 export const mayRepeat = ({ series, ordinary }: Tally, nowMs: number, withOrdinary: boolean): boolean =>
   [...series.values(), ...(withOrdinary ? ordinary.values() : [])].some(
     ({ bins }) => countOf(bins.filter(({ toMs }) => nowMs - toMs < SILENCE.maxMs)) > 2,
@@ -77,7 +79,7 @@ export const mayRepeat = ({ series, ordinary }: Tally, nowMs: number, withOrdina
 /** The unusual lines that repeat at `nowMs`, in the order in which they began. Empty until the past has been read. */
 const repeatingIn = (series: Series, past: Tally['past'], nowMs: number): readonly RepeatingError[] => {
   const episodes = [...series].flatMap(([group, { bins, quote }]) => {
-    const episode = past && group !== REQUESTS && unusualEpisode(bins, past, nowMs, group === UNLIKE);
+    const episode = past && group !== REQUESTS && unusualEpisode(bins, past, nowMs, group === DISSIMILAR);
     return episode ? { ...episode, line: recordable(quote.line) } : [];
   });
   // An overdue error has ended if another one has begun since its last line. Otherwise it would hide that one.
@@ -87,7 +89,7 @@ const repeatingIn = (series: Series, past: Tally['past'], nowMs: number): readon
     .toSorted((one, other) => one.fromMs - other.fromMs)
     .map(({ line: { unit, text, priority, invocation }, isNew, fromMs, perMinute }) => ({
       ...{ unit, text, priority, invocation, isNew, sinceMs: fromMs },
-      // One significant digit keeps the screen still.
+      // Rounding to one significant digit keeps the displayed rate stable.
       perMinute: Math.max(1, Number(perMinute.toPrecision(1))),
     }));
 };

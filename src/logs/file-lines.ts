@@ -9,7 +9,7 @@ import { INFO, type LogEntry } from './model.ts';
 /** `writtenMs`: the last write, on the node's wall clock. `zone`: the node's offset from UTC, such as `+0100`. */
 export type LineOrigin = Readonly<{ path: string; unit: UnitName; writtenMs: number; zone: string }>;
 
-/** A date in the order of ISO 8601, of PHP and access logs, or of syslog and Apache, then the time, the year and the zone. */
+/** Captures a date (ISO 8601, PHP and access logs, or syslog and Apache), the time, its fraction, year and zone. */
 const TIME =
   /\[?(\d{4}[-/]\d\d[-/]\d\d|\d\d?[-/ ][A-Z][a-z]{2}[-/ ]\d{4}|(?:[A-Z][a-z]{2} ){1,2} ?\d\d?)[T :](\d\d:\d\d:\d\d)(?:[.,](\d{1,9}))?( \d{4}(?=\]))?(?: ?(Z|UTC|[+-]\d\d:?\d\d)\b| [A-Z]{2,3}T\b)?\]?/u;
 const EPOCH = /(?:^|"(?:time|ts|timestamp)": ?)(1\d{9})\.?(\d{3})?/u;
@@ -54,7 +54,7 @@ const ADDRESS =
   /(?:(^|(?:client|remote|rhost|forwarded|"ip)[\w-]{0,9}\W{1,4})|(\b(?:to|at|on|upstream|server)\W{1,4}(?:\w{1,9}:\/\/)?)|)(?<![\w.]|\w\/)((?:\d{1,3}\.){3}\d{1,3}|[23f][\da-f]{3}(?::[\da-f]{0,4}){2,7})/giu;
 const PRIVATE = /^(?:0|10|127|192\.168|172\.(?:1[6-9]|2\d|3[01]))\.|^f/iu;
 
-/** The line, shortened and without query strings, SQL literals and the addresses of clients. Servers and private addresses stay. */
+/** Shortens the line, and masks query strings, SQL literals and client addresses. Server and private addresses stay. */
 export const recordable = (line: LogLine): LogLine => {
   const masked = (all: string, client?: string, server?: string, address = ''): string =>
     client === undefined && (server || PRIVATE.test(address)) ? all : `${client ?? ''}***`;

@@ -33,8 +33,8 @@ const isValidPattern = (pattern: string): boolean => {
 };
 
 /**
- * Matches the text itself, too, so that `sshd[123]` finds what it says. RE2 takes linear time, so no line from a node can
- * make a pattern freeze the console.
+ * Compiles a pattern that also matches its own text literally, as for `sshd[123]`. RE2 runs in linear time, so no line
+ * from a node can make a pattern freeze the console.
  */
 const compile = (pattern: string): RE2JS => {
   const literal = RE2JS.quote(pattern);
@@ -45,8 +45,8 @@ const compile = (pattern: string): RE2JS => {
 let lastSearch: readonly [text: string, search: Search] | undefined;
 
 /**
- * Reads `PATTERN !EXCLUDED !EXCLUDED`, where each part is optional. A part is a regular expression that ignores case, or a
- * literal text if it is not valid as one, as while it is being typed.
+ * Reads `PATTERN !EXCLUDED !EXCLUDED`, where each part is optional. A part is a regular expression that ignores case,
+ * or a literal text if it is not valid as one, as while it is being typed.
  */
 export const parseSearch = (text: string): Search => {
   if (lastSearch?.[0] === text) return lastSearch[1];
@@ -112,6 +112,5 @@ export const findRow = (
 /** The filter levels that one key cycles through: everything, then less and less. */
 const LEVELS: readonly number[] = [EVERY_PRIORITY, 6, 5, 4, 3];
 
-/** The filter level after this one. */
 export const nextPriority = (priority: number): number =>
   LEVELS[(LEVELS.indexOf(priority) + 1) % LEVELS.length] ?? EVERY_PRIORITY;

@@ -1,4 +1,4 @@
-/** Recognises in a log the errors that another start does not fix, such as a full disk, and names the fix for each. Pure. */
+/** Recognises logged errors that a restart does not fix, such as a full disk, and names the remedy for each. Pure. */
 import type { Guess } from '../model/finding.ts';
 import type { LogLine } from '../model/observation.ts';
 import { isAboutRequest, isBelowError, isErrorText, withoutLead } from './error-line.ts';
@@ -11,7 +11,10 @@ export type Obstacle = {
   readonly first: string;
 };
 
-/** A client can forge a whole line with a line break, so a step that rests on a log line never stops or deletes anything. */
+/**
+ * A client can forge a whole line with a line break, so a step that rests on a log line never stops or deletes
+ * anything.
+ */
 type HarmlessStep = `${'check' | 'find' | 'correct' | 'raise' | 'renew' | 'restore'} ${string}`;
 
 type ErrorPattern = Pick<Obstacle, 'why'> & {
@@ -26,7 +29,7 @@ type ErrorPattern = Pick<Obstacle, 'why'> & {
   readonly onFile?: (path: string, line?: string) => HarmlessStep;
   /** Restricts the files to which `onFile` applies. */
   readonly file?: RegExp;
-  /** The node lacks something, whatever the files of the unit say. */
+  /** The error is a shortage on the node, and not a fault in the unit's files. */
   readonly isOfNode?: true;
   /** The program ends after this line, whatever it logs then, and whatever its exit code is. */
   readonly isFinal?: true;
@@ -64,8 +67,8 @@ export const ERROR_PATTERNS: readonly ErrorPattern[] = [
     first: 'correct its address (ip addr)',
   },
   {
-    // The kernel reports a full table of watches like a full disk, and one watcher too many like too many open files. But a
-    // watcher may also find the disk full when it writes, and a path may have its name.
+    // An exhausted inotify watch limit gives ENOSPC like a full disk, and an exhausted instance limit gives EMFILE.
+    // `about` excludes a watcher that fails to write to a full disk, and paths that merely contain "watch".
     pattern: /no space left on device|ENOSPC|too many open files|EMFILE/iu,
     about: /^(?!.*\bwrit(?:e|ing)\b).*(inotify|(?<![/.-])\bwatch(?:e[rs]s?|ing)?\b)/iu,
     why: 'it has reached the inotify limit',
@@ -79,7 +82,7 @@ export const ERROR_PATTERNS: readonly ErrorPattern[] = [
     isOfNode: true,
   },
   {
-    // The sandbox of a unit (`ProtectSystem=`) makes folders read-only, too. A faulty disk is known from its node.
+    // A unit's sandbox (`ProtectSystem=`) also makes folders read-only. A faulty disk is detected from the host facts.
     pattern: /read-only file ?system|EROFS/iu,
     why: 'a folder that it writes to is read-only',
     first: 'check why its folder is read-only (findmnt, unit file)',
@@ -122,7 +125,7 @@ export const ERROR_PATTERNS: readonly ErrorPattern[] = [
     isOfNode: true,
   },
   {
-    // Not for a socket in a folder, which is a matter of its mode.
+    // Unix sockets are excluded, because their errors are about file permissions.
     pattern: /permission denied|EACCES/iu,
     about: /^(?!.*(?:unix|\.sock\b)).*(\bbind|\blisten|make_sock)/iu,
     why: 'it has no permission to bind its port',
@@ -141,10 +144,10 @@ export const ERROR_PATTERNS: readonly ErrorPattern[] = [
     onFile: (path) => `restore ${path}`,
   },
   {
-    // A line number, or else the usual phrases.
+    // The pattern matches a line number, or else the usual phrases.
     pattern:
       /\bline(?=:? \d)|(?<=\.(?:conf|cfg|cn?f|ya?ml|toml|ini)|\/etc\/[\w./@+-]{1,100}):(?=\d)|(?:unknown|unrecogni[sz]ed|bad|invalid) (?:configuration )?(?:directive|keyword|option|parameter)|(?:syntax|pars(?:e|ing)) error|(?:error|failed|cannot|unable)(?: \w+)? pars/iu,
-    // Requests have parameters, too.
+    // Errors about requests mention parameters too, so the line must be about a configuration file.
     about: CONFIGURATION,
     file: CONFIGURATION,
     why: 'its configuration has an error',
@@ -167,12 +170,12 @@ const firstFor = ({ first, onFile, file }: ErrorPattern, text: string): string =
   return path === undefined ? first : (onFile?.(path.replace(/\.$/u, ''), line) ?? first);
 };
 
-/** The last line of a Python traceback says what went wrong, the one before it where. From 3.11 on, it marks the place. */
+/** The last line of a Python traceback names the error. The source line precedes it, from 3.11 on with a `^` line. */
 const TRACEBACK_END = /^\w+Error: /u;
 const PLACE_MARK = /^[\s~^]+$/u;
 
-/** The program says itself that it can do without: "no such file or directory, using defaults". */
-const GOES_ON =
+/** Matches errors that the program tolerates: "no such file or directory, using defaults". */
+const TOLERATED =
   /\b(?:ignor(?:ed|ing)|skipp(?:ed|ing)|continuing|falling back|reverting|using (?:the )?defaults?)\b/iu;
 
 /** Quotations and paths, which a client may choose. A quotation may contain quotes, so it ends only at the last one. */
@@ -181,32 +184,32 @@ const CLIENT_TEXT = /(?<!message: |\w)(["'])(?:.{0,2000}…$|.{0,2000}\1|.*)|(?<
 /** The known error that a line reports. `before` has the lines before it. */
 const patternIn = (line: LogLine, before: readonly LogLine[]): ErrorPattern | undefined => {
   const { text } = line;
-  if (GOES_ON.test(text) || isBelowError(text) || isAboutRequest(text)) return undefined;
+  if (TOLERATED.test(text) || isBelowError(text) || isAboutRequest(text)) return undefined;
   const message = withoutLead(text);
-  const own = message.replace(CLIENT_TEXT, (part) => '\0'.repeat(part.length));
+  const masked = message.replace(CLIENT_TEXT, (part) => '\0'.repeat(part.length));
   const place = TRACEBACK_END.test(text) ? before.findLast((one) => !PLACE_MARK.test(one.text)) : undefined;
   const context = place === undefined ? text : `${place.text} ${text}`;
   return ERROR_PATTERNS.find(
     ({ pattern, about, isFrom }) =>
       (isFrom?.(line) ?? true) &&
       [...message.matchAll(new RegExp(pattern, `g${pattern.flags}`))].some(
-        ({ index }) => own[index] !== '\0',
+        ({ index }) => masked[index] !== '\0',
       ) &&
       (about?.test(context) ?? true),
   );
 };
 
-/** Messages that only follow from an earlier error: "could not create any sockets", "aborting", "errors found in configuration". */
+/** Messages that only follow from an earlier error: "could not create any sockets", "aborting". */
 const CONSEQUENCE =
   /\b(?:abort|bind|clos|exit|initiali[sz]|listen|load|open|quit|set-?up|shut|socket|start|stop|terminat|test failed|found in config|config(?:uration)? file)|^(?:npm|make)\b/iu;
 
 /** Whether the text is an error with a reason of its own. */
 const isOwnError = (text: string): boolean =>
-  isErrorText(text) && !CONSEQUENCE.test(text) && !GOES_ON.test(text);
+  isErrorText(text) && !CONSEQUENCE.test(text) && !TOLERATED.test(text);
 
 /**
- * The newest known error, and the first line that reports it, if possible with a file. Undefined if the program went on and
- * failed for another reason.
+ * The newest known error, and the first line that reports it, if possible with a file. Undefined if the program went on
+ * and failed for another reason.
  */
 const findPattern = (
   lines: readonly LogLine[],
@@ -216,8 +219,8 @@ const findPattern = (
   const match = matches[last];
   if (match === undefined) return undefined;
   if (!match.isFinal && lines.slice(last + 1).some(({ text }) => isOwnError(text))) return undefined;
-  const own = lines.filter((_, at) => matches[at] === match);
-  const line = own.find(({ text }) => firstFor(match, text) !== match.first) ?? own[0];
+  const matching = lines.filter((_, at) => matches[at] === match);
+  const line = matching.find(({ text }) => firstFor(match, text) !== match.first) ?? matching[0];
   return line && { match, line };
 };
 
@@ -234,8 +237,9 @@ export const finalError = (lines: readonly LogLine[]): Obstacle | undefined => {
 export const blamesNode = (lines: readonly LogLine[]): boolean => findPattern(lines)?.match.isOfNode === true;
 
 /**
- * A pattern in a log is a guess, unless it is final, or names the file of a start that failed. `hadClients`: the run got
- * through its start, so a client may have written the line. `ask`: what the node could confirm it with.
+ * Returns the newest known error with its remedy; undefined if there is none. The result is only a `Guess`, unless the
+ * error is final, comes from systemd, or names a file during a failed start. `hadClients` means that the run had
+ * started, so a client may have written the line. `ask` names the node facts that could confirm the error.
  */
 export const knownError = (
   lines: readonly LogLine[],
@@ -268,13 +272,13 @@ const SETUP: Readonly<Record<number, Obstacle>> = {
 const EXIT_EXEC = 203;
 const SPAWNING = /^(?:\S+: )?Failed at step (\w+) spawning (\/\S+): /u;
 
-/** Why systemd could not run the program; undefined for an exit code of the program itself. `lines`: of that run. */
+/** Why systemd could not run the program; undefined if the exit code is the program's own. `lines` are that run's. */
 export const setupError = (exitCode: number, lines: readonly LogLine[]): Obstacle | undefined => {
   // systemd keeps no exit code for the first process of a service that forks.
   const isExec = exitCode === EXIT_EXEC || SPAWNING.exec(lines.at(-1)?.text ?? '')?.[1] === 'EXEC';
   if (!isExec && (exitCode < SETUP_EXITS[0] || exitCode > SETUP_EXITS[1])) return undefined;
   const [program] = lines.flatMap(({ text }) => SPAWNING.exec(text)?.[2] ?? []);
-  // A sandbox that names the program misses it a step earlier.
+  // If a sandbox setting names the missing program, systemd fails before the EXEC step.
   const isMissed = lines.some(
     ({ text }) => !SPAWNING.test(text) && text.includes(`${program}: No such file`),
   );

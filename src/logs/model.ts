@@ -34,7 +34,6 @@ export type LogBatch = {
   readonly gap?: boolean;
 };
 
-/** A mark between two lines. */
 export type LogMark =
   | { readonly kind: 'rebooted' }
   | { readonly kind: 'gap' }
@@ -48,7 +47,6 @@ type Placed = {
   readonly node: NodeName;
 };
 
-/** A row of the log view. */
 export type LogRow =
   | (Placed & { readonly kind: 'line'; readonly line: LogLine })
   | (Placed & { readonly kind: 'mark'; readonly mark: LogMark });
@@ -60,7 +58,7 @@ export type NodeClock = {
   readonly bootId?: string | undefined;
 };
 
-/** Counts for one node: every line that arrived was kept, evicted or shed. */
+/** Counts for one node. `shed` lines were dropped on arrival, and `evicted` rows later. */
 export type LogTally = {
   /** Rows in the buffer, including marks. */
   readonly kept: number;
@@ -85,7 +83,7 @@ export type LogBuffer = {
 
 /**
  * `boot`: the current boot, followed live. `previous`: the boot before, read once. `run`: the current runs, followed
- * live. `earlier`: the lines up to a time, read once. `search`: the lines of all units and of the kernel that contain a text, read once.
+ * live. `earlier`: lines up to a time, read once. `search`: unit and kernel lines that contain a text, read once.
  */
 export type LogMode = 'boot' | 'previous' | 'earlier' | 'run' | 'search';
 
@@ -120,7 +118,6 @@ export type LogSource =
   | { readonly state: 'read'; readonly isCut?: boolean }
   | { readonly state: 'failed'; readonly detail: string; readonly remedy: string };
 
-/** One delivery of new lines to the log view. */
 export type LogBatches = {
   readonly session: number;
   readonly batches: readonly LogBatch[];
@@ -128,7 +125,7 @@ export type LogBatches = {
   readonly sources: ReadonlyMap<NodeName, LogSource>;
 };
 
-/** One thing that systemd wrote about a unit, or that its host has booted. `cut`: what is older was not read. */
+/** One journal message of systemd about a unit, or a boot of its host. `cut` marks that older records were not read. */
 export type UnitRecord = EntryTime & {
   /** Absent for the host. */
   readonly unit?: UnitName;
@@ -142,7 +139,7 @@ export type UnitRecord = EntryTime & {
     | { readonly kind: 'failed'; readonly result: string };
 };
 
-/** A change that nobody judged: `to` only says whether it was for better or worse. */
+/** An event that is read from the journal instead of judged. `to` only says whether it was for better or worse. */
 export type JournalEvent = ClusterEvent & {
   readonly isFromJournal: true;
   readonly change: UnitRecord['change']['kind'];
@@ -154,5 +151,5 @@ export type JournalEvent = ClusterEvent & {
 
 export const isFromJournal = (event: ClusterEvent): event is JournalEvent => 'isFromJournal' in event;
 
-/** The prefix of each reason, because a journal knows less than a recording. */
+/** The prefix of a journal event's reason, which shows that the event is less complete than a recorded one. */
 export const MARK = 'journal: ';

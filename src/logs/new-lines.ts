@@ -35,8 +35,8 @@ const hashOf = ({ text }: LogLine): string => {
 const isNew = (line: LogLine, usual: ReadonlySet<string> | undefined): boolean =>
   !usual?.has(hashOf(line)) || knownLine([line]) !== undefined;
 
-/** A program may log errors for this long before it exits. A fault of unknown age is searched for equally far back. */
-const COMPLAINS_MS = 300_000;
+/** A program may log errors for this long before it exits. A fault of unknown age is searched for this far back. */
+const LEAD_UP_MS = 300_000;
 /** A line may come a little before the check that fails, or the stop that systemd logs. */
 const EARLY_MS = 5000;
 
@@ -44,7 +44,7 @@ const EARLY_MS = 5000;
 const healthyUntilMs = (run: readonly LogLine[]): number => {
   const bySystemd = run.filter(({ from }) => from === 'systemd');
   const failure = bySystemd.find(({ priority }) => priority <= WARNING);
-  if (failure !== undefined) return failure.atMs - COMPLAINS_MS;
+  if (failure !== undefined) return failure.atMs - LEAD_UP_MS;
   return (bySystemd.find(({ text }) => text.startsWith('Stopping '))?.atMs ?? Infinity) - EARLY_MS;
 };
 
@@ -84,7 +84,7 @@ export const sampleOf = (
     .map(({ line }) => line);
   const usual = new Set(healthy.filter(({ from }) => from === 'unit').map(hashOf));
   if (onset === undefined) return { usual: [...usual], lines: [] };
-  const recent = log.filter(({ agoMs }) => agoMs <= (onset.agoMs ?? COMPLAINS_MS) + EARLY_MS);
+  const recent = log.filter(({ agoMs }) => agoMs <= (onset.agoMs ?? LEAD_UP_MS) + EARLY_MS);
   const others = createEchoFilter()(recent.map(({ line }) => line));
   const lines = others.filter((line) => line.from === 'systemd' || (mayExplain(line) && isNew(line, usual)));
   return { ...(healthy.length > 0 && { usual: [...usual] }), lines: lines.slice(-LOG_LINES_KEPT) };
@@ -102,7 +102,6 @@ export const workedAgoMs = (log: readonly AgedLine[]): number | undefined =>
 
 export type LogFacts = Pick<ClusterFacts, 'pushed' | 'logSamples'>;
 
-/** The unit's last sample from this node, if it has been sampled. */
 export const sampleOn = (facts: LogFacts, node: NodeName, unit: UnitName): LogSample | undefined =>
   facts.logSamples.get(node)?.find((sample) => sample.unit === unit);
 

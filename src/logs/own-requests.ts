@@ -1,6 +1,6 @@
 /**
- * Removes the log lines with which a service rejects a request of plasmatop. The log alone decides, so the requests of
- * other consoles are recognised, too. A client that imitates them removes only the lines about its own requests. No I/O.
+ * Removes the log lines with which a service rejects a request of plasmatop. Only the log is used, so the requests of
+ * other consoles are recognised too. A client that imitates them hides only its own requests. No I/O.
  */
 
 import type { LogLine } from '../model/observation.ts';
@@ -13,7 +13,7 @@ export const HEALTH_PATHS = [
 ];
 /** These paths may be any other page of a program, so they count only if the answer is about health. */
 export const VAGUE_PATHS = ['/up', '/status', '/ping'];
-/** The first path of a search. Some programs answer 200 to any path, and then their health page proves nothing. */
+/** The first path that a search for a health page requests. A program that answers it with 200 accepts any path. */
 export const NO_PAGE = '/no-such-page-of-plasmatop';
 
 const CLIENT_ERROR = /(?<=[ ="]|":)40[0-5](?![\w.])/u;
@@ -26,14 +26,16 @@ const SEARCHED = new RegExp(`(?:${[NO_PAGE, ...HEALTH_PATHS, ...VAGUE_PATHS].joi
 /** A search for a health page begins with `NO_PAGE`, and takes at most this long. */
 const SEARCH_MS = 10_000;
 
-/** Returns a filter for consecutive batches of one node's lines, oldest first, which remembers when each search began. */
+/**
+ * Returns a filter for consecutive batches of one node's lines, oldest first, which remembers when each search began.
+ */
 export const createEchoFilter = () => {
   const searchMs = new Map<string, number>();
   const isEcho = ({ unit, atMs, text }: LogLine): boolean => {
     if (text.includes(NO_PAGE)) searchMs.set(unit, atMs);
     const isSearching = Math.abs(atMs - (searchMs.get(unit) ?? -Infinity)) < SEARCH_MS;
     if (!OWN_REQUEST.test(text) && !(isSearching && SEARCHED.test(text))) return false;
-    // A server error is evidence, whoever has asked.
+    // A server error is kept as evidence, even if our own request caused it.
     const status = SERVER_ERROR.test(text) ? '5' : ACCESS_STATUS.exec(text)?.slice(1).join('');
     return status === undefined ? CLIENT_ERROR.test(text) || REJECTION.test(text) : status === '4';
   };

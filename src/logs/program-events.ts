@@ -1,6 +1,6 @@
 /**
- * Derives the state of programs from the log of their manager: supervisord, pm2, Docker or podman. Their control sockets
- * are closed to an account without root, but each logs when a program starts and ends. Pure.
+ * Derives the state of programs from the log of their manager: supervisord, pm2, Docker or podman. Their control
+ * sockets are closed to an account without root, but each logs when a program starts and ends. Pure.
  */
 import type { Program } from '../model/inside.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
@@ -9,7 +9,7 @@ import { sanitiseLine } from '../model/text/sanitise.ts';
  * - `stop`: somebody has asked for a stop, so the next `exit` is no failure.
  * - `finish`: the program has ended as expected.
  * - `exit`: the program has ended, and nothing says that this was expected.
- * - `reset`: the manager has started anew, and knows none of the earlier programs.
+ * - `reset`: the manager has restarted, and knows none of the earlier programs.
  */
 type EventKind = 'start' | 'stop' | 'finish' | 'exit' | 'give-up' | 'unhealthy' | 'reset';
 
@@ -17,13 +17,13 @@ const supervisord = (text: string) => new RegExp(`^[\\d-]{10} [\\d:,]{12} [A-Z]{
 const pm2 = (text: string) => new RegExp(`^[\\dT:-]{19}: PM2 log: ${text}`, 'u');
 /** A reload gives the old process an id such as `_old_0`, which this pattern leaves out. */
 const PM2_APP = 'App \\[(?<name>[^\\]]+):\\d+\\]';
-/** The line is the id of systemd's message, and the unit that it is about. */
+/** The matched line consists of the id of systemd's message and the unit that it is about. */
 const scope = (ids: string) => new RegExp(`^(?:${ids})\\w+ docker-(?<container>[0-9a-f]{12})`, 'u');
-/** The line is the event, the container's id and name, its health, its exit code and its labels. */
+/** The matched line consists of the event, the container's id and name, its health, exit code and labels. */
 const podman = (event: string, state = '') =>
   new RegExp(`^(?:${event}) (?<container>[0-9a-f]{12})\\w* (?<name>\\S+) ${state}`, 'u');
 
-/** The first pattern that matches a line gives its event. One that names no program is about that of the event before. */
+/** The first matching pattern gives a line's event. An event that names no program is about the previous event's. */
 const EVENT_RULES = {
   supervisord: [
     ['reset', supervisord('supervisord started with pid')],
@@ -68,12 +68,12 @@ const STABLE_MS = 30_000;
 const RESTART_MS = 15_000;
 const MAX_PROGRAMS = 200;
 
-/** What the events have said about one program. Times are by our clock, ms. */
+/** The state of one program, accumulated from its events. Times are by our clock, ms. */
 type History = Pick<Program, 'name' | 'container' | 'unit' | 'end'> & {
   readonly last: EventKind;
-  /** When `last` became the kind of its newest event. */
+  /** When the kind of the newest event changed to `last`. */
   readonly sinceMs: number;
-  /** Its latest failures, oldest first, and the first one of their series. */
+  /** The times of the latest failures, oldest first, and of the first one of their series. */
   readonly crashesMs: readonly number[];
   readonly firstCrashMs?: number;
 };
@@ -126,7 +126,7 @@ const stateOf = (history: History, nowMs: number): Pick<Program, 'state' | 'sinc
   return { state: last === 'exit' && container === undefined ? 'failed' : 'stopped', sinceMs };
 };
 
-/** The state of each program at `nowMs`. Those that have ended as expected are left out. */
+/** The state of each program at `nowMs`. Programs that have ended as expected are left out. */
 export const programsAt = (histories: ProgramHistories, nowMs: number): readonly Program[] =>
   [...histories.values()].flatMap((history) => {
     const { name, container, unit, end } = history;

@@ -1,6 +1,6 @@
 /**
- * Finds the requests that keep failing in the access log of one unit, by comparing each path with its own past. The input
- * is the counts of consecutive intervals. A history is changed in place, and has no I/O and no clock.
+ * Finds the requests that keep failing in the access log of one unit, by comparing each path with its own past. The
+ * input is the counts of consecutive intervals. A history is changed in place, and has no I/O and no clock.
  */
 
 import type { RequestFailure, UnitTraffic } from '../model/traffic.ts';
@@ -42,7 +42,6 @@ export type RequestHistory = {
   firstMs?: number;
 };
 
-/** The length of an interval, ms. */
 export const INTERVAL_MS = 5000;
 const INTERVALS_KEPT = 60;
 const RATE_WINDOW_MS = 30_000;
@@ -52,17 +51,19 @@ const PATHS_REPORTED = 20;
 const LEAST_SHARE = { errors: 0.02, rejections: 0.5 };
 /** A run is reported from this size on. The errors during one restart are over sooner. */
 const CONFIRMED = { bad: 5, intervals: 3 };
-/** Without a dated past, so many failures take the place of a duration, and of a rate to compare with. */
+/** Without a dated past, this many failures confirm a run, instead of its duration and a comparison of rates. */
 const FAILURES_WITHOUT_PAST = 100;
-/** A run is over after so many successes that this number of failures would have been among them. */
+/** A run is over after enough successes that this many failures would have been expected among them. */
 const EXPECTED_FAILURES = 5;
-/** A path has worked if its earlier successes would have been less likely than this at the present share of failures. */
+/** A path has worked before if its earlier successes are less likely than this at the present share of failures. */
 const COINCIDENCE = 0.02;
-/** Every site has a background of errors. Thousands of runs a day are tested, so a confirmed one must be very unlikely. */
+/**
+ * Every site has a background of errors. Thousands of runs a day are tested, so a confirmed one must be very unlikely.
+ */
 const SURPRISE = { suspected: 4, confirmed: 12 };
 /** A run ends if no failure follows for eight times the usual gap between them, within these limits, ms. */
 const EXPIRY_MS = { least: 20_000, most: 300_000 };
-/** Traffic has stopped if this many requests were due, and it is reported for so long, ms. */
+/** Traffic has stopped if `requests` expected ones are missing. That is reported from `leastMs` until `mostMs`. */
 const SILENCE = { requests: 40, leastMs: 20_000, mostMs: 900_000 };
 
 export const newRequestHistory = (): RequestHistory => ({ series: new Map(), recent: [] });
@@ -79,7 +80,9 @@ const added = (all: readonly Counts[]): Counts => ({
   bad: sum(all.map(({ bad }) => bad)),
 });
 
-/** Many paths always redirect, so a redirect counts as a rejection only for all paths together, as in a redirect loop. */
+/**
+ * Many paths always redirect, so a redirect counts as a rejection only for all paths together, as in a redirect loop.
+ */
 const isBad = ({ path, counts }: Series, outcome: string): boolean => {
   if (counts === 'errors' || isServerError(outcome)) return counts === 'errors' && isServerError(outcome);
   return outcome !== 'ok' && (path === '' || !outcome.startsWith('3'));
@@ -170,7 +173,7 @@ const addToSeries = (series: Series, atMs: number, requests: readonly RequestCou
   if (interval.bad > 0) Object.assign(run, { lastBadMs: atMs, badIntervals: run.badIntervals + 1 });
   for (const { outcome, count } of failed)
     run.outcomes.set(outcome, (run.outcomes.get(outcome) ?? 0) + count);
-  // A path that always fails now and then must learn that, or a later outage of it would not be new.
+  // A low, lasting share of failures must become the path's usual one, or a later outage would not count as new.
   const isLong = total(run) >= 200 && run.badIntervals >= CONFIRMED.intervals;
   const isHabit = isLong && badShare(run) < 0.25 && standingOf(series, run) !== 'new';
   if (isHabit || hasRecovered(series, run)) endRun(series, run);
@@ -251,7 +254,6 @@ const silenceOf = ({ recent, series }: RequestHistory, nowMs: number): UnitTraff
   return isSilent && (wasExpected || endsOutage) ? { sinceMs, perSecond } : undefined;
 };
 
-/** Sums up the history as of `nowMs`. */
 export const trafficOf = (history: RequestHistory, nowMs: number): Omit<UnitTraffic, 'unit'> => {
   const since = (fromMs: number) =>
     history.recent.flatMap(({ atMs, requests }) => (atMs > fromMs ? requests : []));

@@ -21,7 +21,8 @@ const WORKED_MS = 60_000;
 
 /**
  * For how long the last run was active, ms; 0 if it never was, or if that is not known. When the latest start fails
- * before the unit is active, the active times are those of an older run: the start began after them, or ended long after.
+ * before the unit is active, the active times are those of an older run: the start began after them, or ended long
+ * after.
  */
 export const workedMs = (unit: UnitFacts): number => {
   const { activeEnterMs, activeExitMs, inactiveExitMs = 0, inactiveEnterMs } = unit;
@@ -32,7 +33,7 @@ export const workedMs = (unit: UnitFacts): number => {
   return isOlder ? 0 : Math.max(0, activeExitMs - activeEnterMs);
 };
 
-/** Whether the last run counts as a successful start. The restart count cannot show that: systemd counts every restart since the last manual start, also those that worked. */
+/** Whether the last run counts as a successful start. `NRestarts` cannot show that: it also counts runs that worked. */
 export const hasWorked = (unit: UnitFacts): boolean => workedMs(unit) >= WORKED_MS;
 
 /**
@@ -57,7 +58,9 @@ export const failedRun = (unit: UnitFacts, lines: readonly LogLine[]): string | 
 /** systemd's message for a process that exited with an error, as opposed to one that was killed. */
 const GAVE_UP = /Failed with result '(?:exit-code|core-dump|protocol)'/u;
 
-/** Whether the unit's processes ended by themselves, or systemd could not start them. Only then does the log say why. */
+/**
+ * Whether the unit's processes ended by themselves, or systemd could not start them. Only then does the log say why.
+ */
 export const gaveUp = (unit: UnitFacts, lines: readonly LogLine[]): boolean => {
   if (hasGivenUp(unit)) return true;
   // At each start, systemd resets the result of the run before, which then remains only in the log.
@@ -68,40 +71,40 @@ export const gaveUp = (unit: UnitFacts, lines: readonly LogLine[]): boolean => {
 };
 
 /** The messages that systemd logs at every failure, whatever the reason. */
-const SAYS_NOTHING = /Failed with result|Failed to start|Failed to (?:run|spawn) '/u;
+const GENERIC_FAILURE = /Failed with result|Failed to start|Failed to (?:run|spawn) '/u;
 
 /**
- * The lines of the failed run that may say why it failed: those of its processes, or of systemd where it did not get as
- * far as the program. Otherwise systemd's lines say less than the unit's state.
+ * The lines of the failed run that may explain its failure: those of its processes, and systemd's if the program was
+ * never executed. Otherwise systemd's lines add nothing to the unit's state.
  */
 const linesOfFailure = (unit: UnitFacts, lines: readonly LogLine[]): readonly LogLine[] => {
   const failed = failedRun(unit, lines);
   return lines.filter(
     ({ from, invocation, text }) =>
       (failed === undefined || invocation === failed) &&
-      (from === 'unit' || (failedBeforeProgram(unit) && !SAYS_NOTHING.test(text))),
+      (from === 'unit' || (failedBeforeProgram(unit) && !GENERIC_FAILURE.test(text))),
   );
 };
 
 /** A process logs its fatal error shortly before it exits, though a long trace may follow the error. */
 const LAST_LINES = 8;
 const LAST_MS = 1000;
-/** A program that has worked for long logs errors about its clients, too: also about the connections of a check. */
+/** In a long run, only errors this recent count: older ones are usually about clients, including our checks. */
 const RECENT_MS = 30_000;
 
-/** The lines that may say why a unit has ended. A unit that hung was killed long after its last line. */
+/** The last lines of the failed run. Old lines count after a timeout, because a hung unit is killed much later. */
 export const lastWords = (unit: UnitFacts, lines: readonly LogLine[]): readonly LogLine[] => {
   const all = linesOfFailure(unit, lines);
   const last = all.at(-1);
-  const own = all.filter(
+  const tail = all.filter(
     ({ atMs }, at) => at >= all.length - LAST_LINES || atMs > (last?.atMs ?? 0) - LAST_MS,
   );
   const end = lines.find(
     ({ from, invocation, text }) =>
       from === 'systemd' && invocation === last?.invocation && text.includes('Main process exited'),
   );
-  if (end === undefined || !hasWorked(unit) || hasTimedOut(unit)) return own;
-  return own.filter(({ atMs }) => atMs > end.atMs - RECENT_MS);
+  if (end === undefined || !hasWorked(unit) || hasTimedOut(unit)) return tail;
+  return tail.filter(({ atMs }) => atMs > end.atMs - RECENT_MS);
 };
 
 /** InvocationIDs by unit. */
@@ -119,6 +122,5 @@ export const runLog = (facts: ClusterFacts, node: NodeName, runs: Runs): readonl
 export const lastMessages = (facts: ClusterFacts, node: NodeName, runs: Runs): string | undefined =>
   runLog(facts, node, runs).findLast((line) => line.from === 'unit')?.text;
 
-/** True while the node pushes its journal lines. */
 export const isJournalLive = (facts: ClusterFacts, node: NodeName): boolean =>
   facts.pushed.get(node)?.feeds.journal?.state === 'live';

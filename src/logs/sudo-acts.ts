@@ -44,8 +44,8 @@ const PROGRAM = /^\/(?:[\w.+-]+\/)*(systemctl|reboot|poweroff|halt)$/u;
 const UNIT = /^[\w:.@\\*?[\]!-]{1,255}$/u;
 const SUFFIX = /\.(?:service|target|socket|mount|automount|swap|timer|path|slice|scope|device)$/u;
 /**
- * The commands that may have written a sudo message: sudo itself, its wrapper on NixOS, or the program that it has
- * already become when the journal looks.
+ * The `_COMM` values of a genuine sudo message: sudo, its NixOS wrapper, or the program that sudo has already executed
+ * when journald looks the process up.
  */
 const WRITERS: readonly string[] = [
   'sudo',
@@ -102,22 +102,22 @@ type ParsedCommand = Pick<SudoAct, 'words' | 'verb' | 'units'>;
 const parseCommand = (command: string): ParsedCommand | undefined => {
   const [path = '', ...args] = command.trim().split(/\s+/u);
   const program = PROGRAM.exec(path)?.[1];
-  if (program === undefined || args.length > MAX_WORDS || args.some((word) => ELSEWHERE.test(word))) return;
+  if (program === undefined || args.length > MAX_WORDS || args.some((arg) => ELSEWHERE.test(arg))) return;
   const words = [program, ...args];
   if (program !== 'systemctl') return { words, verb: program, units: [] };
   const plain: string[] = [];
   for (let at = 0; at < args.length; at += 1) {
-    const word = args[at] ?? '';
-    if (TAKES_VALUE.test(word)) at += 1;
-    else if (!word.startsWith('-')) plain.push(word);
+    const arg = args[at] ?? '';
+    if (TAKES_VALUE.test(arg)) at += 1;
+    else if (!arg.startsWith('-')) plain.push(arg);
   }
   const [verb = '', ...named] = plain;
   if (Object.hasOwn(NODE_VERBS, verb)) return { words, verb, units: [] };
-  if (!Object.hasOwn(UNIT_VERBS, verb) || named.some((word) => !UNIT.test(word))) return;
+  if (!Object.hasOwn(UNIT_VERBS, verb) || named.some((arg) => !UNIT.test(arg))) return;
   // Of these verbs only `reset-failed` works without a unit: it then resets all.
   if (named.length === 0 && verb !== 'reset-failed') return;
-  const isVague = named.some((word) => /[?[\]!]|\*[^*]*\*/u.test(word));
-  const resumes = verb === 'kill' && args.some((word) => /^(?:-s|--signal=)?(?:SIG)?CONT$/u.test(word));
+  const isVague = named.some((arg) => /[?[\]!]|\*[^*]*\*/u.test(arg));
+  const resumes = verb === 'kill' && args.some((arg) => /^(?:-s|--signal=)?(?:SIG)?CONT$/u.test(arg));
   return { words, verb: resumes ? 'thaw' : verb, units: isVague ? [] : named.map(unitOf) };
 };
 
@@ -125,9 +125,9 @@ const parseCommand = (command: string): ParsedCommand | undefined => {
 export const isSudoAct = (command: string): boolean => parseCommand(`/${command}`) !== undefined;
 
 /**
- * Parses `alice : TTY=pts/0 ; PWD=/home/alice ; USER=root ; COMMAND=/usr/bin/systemctl restart chainfire` and nothing
- * else; without a terminal, sudo-rs has a second blank behind the colon. A refusal has a text in place of the first field. A field that occurs twice may come from a crafted directory
- * name.
+ * Parses `alice : TTY=pts/0 ; PWD=/home/alice ; USER=root ; COMMAND=/usr/bin/systemctl restart chainfire`; undefined
+ * for anything else. Without a terminal, sudo-rs puts a second space after the colon. A refusal has a text instead of
+ * the first field. A repeated field is rejected, because it may come from a crafted directory name.
  */
 const sudoCallIn = (message: string) => {
   if (message.length > MAX_LINE) return;
@@ -171,11 +171,13 @@ export const withoutForgedSudo = (records: Records, passwd: string): Records => 
   });
 };
 
-/** Every command that sudo has allowed, in the order of the records. Without `time`, it is dated by the node's clock. */
+/**
+ * Every command that sudo has allowed, in the order of the records. Without `time`, it is dated by the node's clock.
+ */
 export const parseSudoCalls = (records: Records, time?: NodeTime) =>
   records.flatMap((record) => {
     const { fields, atMs, monotonicUs, boot } = record;
-    // sudo logs through syslog, and a script's `logger -t sudo` is not sudo. `withoutForgedSudo` deals with intent.
+    // sudo logs through syslog. This drops a script's `logger -t sudo`; `withoutForgedSudo` handles deliberate forgery.
     const isFromSudo = fields._COMM === undefined || WRITERS.some((name) => name === fields._COMM);
     const call = isFromSudo && fields._TRANSPORT !== 'stdout' && claimIn(record);
     const isThisBoot = time !== undefined && monotonicUs !== undefined && boot === time.boot;

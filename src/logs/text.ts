@@ -16,11 +16,8 @@ const MESSAGE_FIELD = /^(?:msg|message|event)$/iu;
 const HIDDEN_FIELD = /^(?:@?timestamp|time|ts|t|level(?:_?name)?|lvl|severity)$/iu;
 const readableTexts = new WeakMap<LogLine, string>();
 
-/** Empty unless the text is one whole object in JSON. */
-const fieldsOf = (text: string): readonly [string, unknown][] => Object.entries(parseJson(text) ?? {});
-
 const fromJson = (text: string): string => {
-  const fields = fieldsOf(text);
+  const fields: readonly [string, unknown][] = Object.entries(parseJson(text) ?? {});
   const message = fields.find(([name, value]) => MESSAGE_FIELD.test(name) && typeof value === 'string');
   if (message === undefined) return text;
   const [, level] = fields.find(([name]) => /^(?:level|lvl|severity)/iu.test(name)) ?? [];
@@ -33,7 +30,9 @@ const fromJson = (text: string): string => {
   return sanitiseLine(`${label.toUpperCase()} ${message[1]}  ${others.join(' ')}`.trim(), 2 * text.length);
 };
 
-/** The text for the screen. A line in JSON becomes its level and message, followed by its other fields as `name=value`. */
+/**
+ * The text for the screen. A line in JSON becomes its level and message, followed by its other fields as `name=value`.
+ */
 export const readableText = (line: LogLine): string => {
   if (!line.text.startsWith('{')) return line.text;
   const text = readableTexts.get(line) ?? fromJson(line.text);
@@ -41,7 +40,6 @@ export const readableText = (line: LogLine): string => {
   return text;
 };
 
-/** The text of a mark between two lines. */
 export const markText = (node: string, mark: LogMark): string => {
   switch (mark.kind) {
     case 'rebooted':

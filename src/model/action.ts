@@ -9,18 +9,18 @@ const units = z.array(z.string());
 const number = z.number();
 const maybe = number.optional();
 
-/** What an action is about. A step is named by its short name; a node means everything that runs there. */
+/** The target of an action. A first-boot step goes by its short name; a node means everything that runs there. */
 export type ActionTarget = Shape<typeof targetSchema>;
 
 const ownCommandSchema = z.object({
   name: z.string(),
-  /** Empty if it is for whole nodes. */
+  /** Empty if the command applies to whole nodes. */
   services: z.array(z.string()),
   run: z.array(z.string()),
   changes: z.boolean(),
   oneNode: z.boolean(),
   reboots: z.boolean(),
-  /** For the command, and again for what must be back after it. */
+  /** The timeout of the command. The services then get the same time again to recover. */
   timeoutMs: z.number(),
 });
 /** A command that the operator has defined in the configuration. */
@@ -29,7 +29,7 @@ export type OwnCommand = Shape<typeof ownCommandSchema>;
 export const requestSchema = z.object({
   verb: z.enum(ALL_VERBS),
   target: targetSchema,
-  /** What the verb `run` runs. */
+  /** The user-defined command that the verb `run` runs. */
   own: ownCommandSchema.optional(),
 });
 export type ActionRequest = Shape<typeof requestSchema>;
@@ -44,12 +44,9 @@ export const forecastSchema = z.object({
   after: number,
   /** True if the action takes the votes below what is needed, or keeps them there. */
   breaks: z.boolean(),
-  /**
-   * Nodes whose votes are missing too, because a restart there has not ended, whoever runs it; absent if there are
-   * none.
-   */
+  /** Nodes whose votes are also missing, because a restart is under way there; absent if there are none. */
   away: z.array(z.string()).optional(),
-  /** Why the votes may be too few whatever these numbers say: "no check reports the voting members". Absent if they are sure. */
+  /** Why these counts may be too high: "no check reports the voting members". Absent if they are certain. */
   doubt: z.string().optional(),
 });
 export type QuorumForecast = Shape<typeof forecastSchema>;
@@ -69,7 +66,7 @@ const pendingJobSchema = z.object({
   type: z.string().optional(),
   state: z.enum(['waiting', 'running']).optional(),
 });
-/** A systemd job, now or soon, on a unit that the action touches. Only the id is set if systemd did not say more. */
+/** A queued or running systemd job on an affected unit. Only `unit` and `id` are set if systemd reported no more. */
 export type PendingJob = Shape<typeof pendingJobSchema>;
 
 export const riskSchema = z.discriminatedUnion('kind', [
@@ -82,11 +79,11 @@ export const riskSchema = z.discriminatedUnion('kind', [
  * Why the operator must type a word to confirm.
  * - `split`: the group has several leaders, and changes that only one side has accepted may be lost.
  * - `quorum`: the action breaks a quorum.
- * - `unknown-votes`: it may break one, because the votes or the size of the group are not known.
+ * - `unknown-votes`: the action may break a quorum, because the votes or the size of the group are not known.
  * - `capability`: users lose something that works now.
- * - `system`: it interrupts a running unit of the operating system, such as ssh or the network.
- * - `last-instance`: no instance of these services is seen to work then.
- * - `stays-down`: nothing is lost yet, but less is left than now, and nothing comes back by itself.
+ * - `system`: the action interrupts a running unit of the operating system, such as ssh or the network.
+ * - `last-instance`: no instance of these services is known to work during the action.
+ * - `stays-down`: nothing is lost yet, but redundancy is reduced, and the units do not start again by themselves.
  * - `may-stay-down`: the same, unless the unit has `Restart=`.
  * - `hazard`: none of these, but the plan has `hazards`.
  */
@@ -96,9 +93,8 @@ const turnSchema = z.object({ ...requestSchema.shape, id: z.string() });
 
 const foreignActionSchema = z.object({
   ...requestSchema.shape,
-  /** Id of the action. */
   id: z.string(),
-  /** Who runs it: "alice", "alice on jump2". */
+  /** The operator who runs the action: "alice", "alice on jump2". */
   from: z.string(),
   sinceMs: number,
 });
@@ -114,10 +110,7 @@ export const planSchema = z.object({
   unit: z.string(),
   /** The units that the commands name: the instance's, the step's, those of a node, or the target that it boots to. */
   units,
-  /**
-   * The commands that run on the node, one after the other, each as unquoted words:
-   * ['sudo','-n','systemctl','restart','--','x.service'].
-   */
+  /** The commands that run on the node in order, each as an unquoted argv: ['sudo', '-n', 'systemctl', …]. */
   commands: z.array(z.array(z.string())),
   /** The same commands as the operator could type them: `ssh node02 -- sudo -n systemctl restart …`. */
   commandLines: z.array(z.string()),
@@ -127,33 +120,29 @@ export const planSchema = z.object({
   leavesStopped: units,
   /** Units that are down and start besides `units`: everything that a bring-up starts, or what a start pulls in. */
   starts: units,
-  /** Present systemd jobs on any of the units above. */
+  /** The queued or running systemd jobs on any of the units above. */
   pending: z.array(pendingJobSchema),
   leftDown: z.array(leftDownSchema),
   /** Units whose start systemd would skip. A restart stops them all the same. Absent if there are none. */
   skips: z.array(skippedSchema).optional(),
   /**
-   * What the guard cannot prove harmless, one sentence each. Any of them needs the typed word. A sentence stays the same
-   * while its hazard lasts, so it holds no age and no count. Absent if there are none.
+   * Consequences that cannot be proved harmless, one sentence each; absent if there are none. Any hazard requires a
+   * typed confirmation. A sentence must not change while its hazard lasts, so it contains no age and no count.
    */
   hazards: z.array(z.string()).optional(),
-  /** What else systemd does by the settings of the units, one sentence each. Absent if there is nothing. */
+  /** Side effects that the units' settings cause in systemd, one sentence each; absent if there are none. */
   effects: z.array(z.string()).optional(),
   /** Expected time until all of these units are back, ms. */
   expectedMs: number,
   quorum: z.array(forecastSchema),
-  /** What users lose during the action, or from then on, in sentences; empty if nothing that works now is lost. */
+  /** The user impact during or after the action, in sentences; empty if nothing that works now is lost. */
   users: z.array(z.string()),
-  /** Why it may not run; empty if it may. */
+  /** The reasons why the action may not run; empty if it may. */
   refusals: z.array(z.string()),
   /** The word that the operator must type to go on; absent if Enter is enough. */
   typed: z.string().optional(),
-  /** Why the word must be typed. */
   risk: riskSchema.optional(),
-  /**
-   * Actions that must end before this one begins; the forecasts above assume that they have. Absent if it begins at
-   * once.
-   */
+  /** Actions that must end before this one begins, as the forecasts above assume; absent if there are none. */
   behind: z.array(turnSchema).optional(),
   /** Unfinished actions of other consoles; absent if there are none. */
   beside: z.array(foreignActionSchema).optional(),
@@ -174,13 +163,13 @@ const partSchema = z.object({
   step: number,
   of: number,
 });
-/** Which step of which rollout an action is. */
+/** The position of an action in its rollout. */
 export type RolloutPart = Shape<typeof partSchema>;
 
 export const actionSchema = z.object({
   id: z.string(),
   plan: planSchema,
-  /** Who sent it, if it was another console; absent for the actions of this one. */
+  /** The operator of the other console that sent the action; absent for the actions of this console. */
   from: z.string().optional(),
   /** Absent if the action is the only step of its rollout. */
   part: partSchema.optional(),
@@ -196,9 +185,9 @@ export const actionSchema = z.object({
   runs: mapOf(z.string(), z.string()).optional(),
   /** Progress or result: "recovered in 6 s". */
   words: z.string(),
-  /** What is written to files in place of `words`, if those quote the output of an own command. */
+  /** The text that is stored instead of `words`, if that quotes the output of a user-defined command. */
   wordsToKeep: z.string().optional(),
-  /** While the action is tracked: stays the same as long as only the times in `words` change. */
+  /** Identifies the progress of a tracked action, and stays the same while only the times in `words` change. */
   stage: z.string().optional(),
 });
 export type Action = Shape<typeof actionSchema>;

@@ -1,4 +1,4 @@
-/** What a node is doing right now. It is read only while a page shows it, and is neither judged nor recorded. */
+/** The current processes and I/O of a node. They are read only while on screen, and are never judged or recorded. */
 
 import type { NodeName } from './inventory.ts';
 

@@ -3,9 +3,9 @@ import * as z from 'zod';
 import type { Shape } from './schema.ts';
 
 const text = {
-  /** Of HTTP at most BODY_KEPT_CHARS characters; a cut is marked. */
+  /** An HTTP body is truncated to BODY_KEPT_CHARS characters, and the truncation is marked. */
   body: z.string(),
-  /** The fields of the check by name; of HTTP also the other top-level scalars of a JSON object. */
+  /** The check's fields by name. For HTTP, the other top-level scalars of a JSON object are included. */
   json: z.record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.null()])).optional(),
 };
 
@@ -15,7 +15,7 @@ export const answerSchema = z.discriminatedUnion('kind', [
   // The answer in any other protocol.
   z.object({ kind: z.literal('text'), ...text }),
   z.object({ kind: z.literal('dns'), rcode: z.string(), addresses: z.array(z.string()) }),
-  // `isListed`: no connection was made this time, but the node says that the port listens as before.
+  // `isListed`: no connection was made this time, but the node reports that the port still listens.
   z.object({ kind: z.literal('tcp'), isListed: z.literal(true).optional() }),
   z.object({
     kind: z.literal('grpc'),

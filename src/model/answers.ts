@@ -1,17 +1,17 @@
-/** The facts of which only the latest answer of each node is kept. They share one way into the facts and the recording. */
+/** Lists the facts of which only each node's latest answer is kept. They are all folded and recorded the same way. */
 import type { NodeName } from './inventory.ts';
 import type { NodeAnswers } from './observation.ts';
 
 export type AnswerName = keyof NodeAnswers;
 
-/** Absent for a node that was not asked yet. */
+/** A map has no entry for a node that has not been queried yet. */
 export type LatestAnswers = {
   readonly [Name in keyof NodeAnswers]: ReadonlyMap<NodeName, NodeAnswers[Name]>;
 };
 
 const always = (): boolean => true;
 
-/** Whether an answer takes the place of the one before. */
+/** Whether a new answer replaces the previous one. */
 export const REPLACES: { readonly [Name in AnswerName]: (answer: NodeAnswers[Name]) => boolean } = {
   relations: always,
   unitSettings: always,
@@ -36,6 +36,6 @@ export const REPLACES: { readonly [Name in AnswerName]: (answer: NodeAnswers[Nam
 
 export const ANSWER_NAMES = Object.keys(REPLACES) as readonly AnswerName[];
 
-/** The answers with each map made by `make`, which must keep the kind of its values. */
+/** Builds all maps with `make`, which must return values of the type that belongs to each name. */
 export const mapAnswers = (make: (name: AnswerName) => ReadonlyMap<NodeName, unknown>): LatestAnswers =>
   Object.fromEntries(ANSWER_NAMES.map((name) => [name, make(name)])) as LatestAnswers;

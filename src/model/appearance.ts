@@ -5,6 +5,6 @@ export const THEMES = ['default', 'light', 'colour-blind'] as const;
 
 export type ThemeName = (typeof THEMES)[number];
 
-/** The first of these variables that is set names the locale. */
+/** Whether the locale uses UTF-8. The first of these variables that is set decides. */
 export const isUtf8 = (env: Readonly<Record<string, string | undefined>>): boolean =>
   /utf-?8/iu.test(env.LC_ALL || env.LC_CTYPE || env.LANG || '');

@@ -1,14 +1,14 @@
-/** What a node was asked and could not tell. Without this, "could not look" would pass for "nothing there". */
+/** A blind spot is a subject that could not be read on a node, and must not be mistaken for "nothing found". */
 import * as z from 'zod';
 import type { Shape } from './schema.ts';
 
 export const blindSpotSchema = z.object({
-  /** What is not seen: "disks and memory". */
+  /** The subject that could not be read: "disks and memory". */
   subject: z.string(),
   /** One sanitised line: "ss is not installed". */
   why: z.string(),
   remedy: z.string(),
-  /** `faults`: a healthy verdict proves less. `changes`: the list of changes lacks some. */
+  /** `faults`: a healthy verdict may miss a fault. `changes`: the list of changes is incomplete. */
   hides: z.enum(['faults', 'changes']).optional(),
 });
 export type BlindSpot = Shape<typeof blindSpotSchema>;

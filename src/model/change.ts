@@ -1,4 +1,4 @@
-/** What a node remembers of being changed. */
+/** The changes that a node has logged, such as boots, package upgrades, edited files and sudo commands. */
 import * as z from 'zod';
 import type { Shape } from './schema.ts';
 
@@ -15,20 +15,20 @@ const changeSchema = z.discriminatedUnion('kind', [
     ...at,
     kind: z.literal('package'),
     name: z.string(),
-    /** Absent for one that was installed. */
+    /** The old version; absent if the package was newly installed. */
     from: version.optional(),
-    /** Absent for one that was removed. */
+    /** The new version; absent if the package was removed. */
     to: version.optional(),
   }),
   z.object({
     ...at,
     kind: z.literal('activation'),
-    /** Generations of NixOS; 0 for a system that is none, as after `nixos-rebuild test`. Absent: not known. */
+    /** NixOS generations; 0 for a system without one, as after `nixos-rebuild test`. Absent if not known. */
     from: z.number().optional(),
     to: z.number(),
     /** The units that differ between the two systems. A switch restarts those that run, and starts the new ones. */
     units: z.object({ changed: z.array(z.string()), dropped: z.array(z.string()) }).optional(),
-    /** The command with which root gets back to the system before; only for the last activation. */
+    /** The command with which root rolls back to the previous system; only for the last activation. */
     undo: z.string().optional(),
   }),
   z.object({ ...at, kind: z.literal('file'), path: z.string() }),
@@ -41,7 +41,7 @@ export type Activation = Extract<Change, { kind: 'activation' }>;
 export const changesSchema = z.object({
   /** When the node was asked, by our clock. */
   atMs: z.number(),
-  /** Without it, the list lacks boots, reloads and sudo. */
+  /** False if the journal could not be read. The list then lacks boots, reloads and sudo commands. */
   hasJournal: z.boolean(),
   /** Oldest first. */
   changes: z.array(changeSchema),

@@ -1,6 +1,6 @@
-/** Knows the units of cloud-init, which turn green when they are started again, without repeating what failed. Pure. */
+/** Recognises the units of cloud-init. Restarting them succeeds without rerunning the module that failed. Pure. */
 
-/** From version 24.3 on, this unit does the work of all stages, and has their log. Their units only signal it. */
+/** From cloud-init 24.3 on, this unit runs all stages and has their log. The units of the stages only signal it. */
 export const CLOUD_INIT_MAIN = 'cloud-init-main.service';
 
 export const isCloudInit = (unit: string): boolean =>

@@ -1,4 +1,4 @@
-/** The parts of a cluster that a recording holds as they are. Their types come through cluster.ts, which loads no zod. */
+/** Schemas of the cluster state that is recorded unchanged. Import the types from cluster.ts, which loads no zod. */
 import * as z from 'zod';
 import { logLineSchema } from './log.ts';
 import { MANAGER_NAMES } from './managers.ts';
@@ -14,13 +14,13 @@ export const lagSchema = z.object({
   slackMs: number,
   /** Healthy targets are polled this many times less often, which leaves time for the others. */
   stretch: number,
-  /** How often each node is really polled, ms; set only while that is worth mentioning. */
+  /** The real poll interval of each node, ms; set only while the lag is large enough to report. */
   everyMs: number.optional(),
-  /** For a command that polls only once: how long that took, ms; set only if that is worth mentioning. */
+  /** For a command that polls only once: how long the poll took, ms; set only if the lag is reported. */
   tookMs: number.optional(),
-  /** This process did not run for a while: what was asked before this wall time is outdated. */
+  /** Set after this process was suspended: answers from before this wall time are outdated. */
   pausedMs: number.optional(),
-  /** This process fills a whole core itself, so no other work on this host is to blame. */
+  /** This process uses a whole core itself, so the lag is not caused by other work on this host. */
   isOwnWork: z.boolean(),
 });
 /** How far this process is behind with its polls. */
@@ -35,7 +35,7 @@ export const sampleSchema = z.object({
   totalMs: number,
   /** See `Phases.lateMs`. */
   lateMs: maybe,
-  /** Why it failed; absent if `ok`. */
+  /** The kind of failure; absent if `ok`. */
   failure: failureKindSchema.optional(),
 });
 /** One past result of a check, for the latency strip and for counting failures in a row. */
@@ -51,7 +51,7 @@ export const pushedSchema = z.object({
   logs: mapOf(z.string(), z.array(logLineSchema)),
   /** Log lines that were lost because they came faster than they can be kept. */
   logsDropped: number,
-  /** Absent until a log line has brought one. */
+  /** Absent until a log line with both timestamps has arrived. */
   wall: wallSchema.optional(),
   /** How the last systemd job of each unit ended. */
   jobEnds: mapOf(z.string(), jobEndSchema),
@@ -65,22 +65,22 @@ export type Blocker = Shape<typeof blockerSchema>;
 
 export const raftRoleSchema = z.enum(['leader', 'follower', 'candidate', 'learner', 'removed']);
 /**
- * The Raft role that a member reports. `candidate`: it has a vote and knows no leader. `learner`: it copies the log and
- * has no vote. `removed`: it has left the group.
+ * The Raft role that a member reports. `candidate`: has a vote and knows no leader. `learner`: copies the log and
+ * has no vote. `removed`: has left the group.
  */
 export type RaftRole = Shape<typeof raftRoleSchema>;
 
 export const replicaSchema = z.object({
-  /** `new`: it was never seen to be current. `unproved`: it was, but nothing shows that it is now. */
+  /** `new`: never seen to be current. `unproved`: was current, but nothing shows that it still is. */
   standing: z.enum(['new', 'current', 'unproved', 'behind']),
-  /** A position that the leader had at `atMs`, and that this member has not reached. `from`: its own one then. */
+  /** The leader's `position` at `atMs`, which this member has not reached. `from` was the member's position then. */
   owes: z.object({ position: number, atMs: number, from: number }).optional(),
   /** The node of the leader whose writes this member has missed. Kept until the member has caught up, or leads. */
   missed: z.string().optional(),
   /** A member that had missed the writes of this former leader has taken over. Kept until this one follows a leader. */
   hasDiverged: z.boolean().optional(),
 });
-/** How a member of a group keeps up with its leader, by their positions in the replication log. */
+/** The replication state of a group member, from its own and its leader's position in the replication log. */
 export type ReplicaState = Shape<typeof replicaSchema>;
 
 const quorumFaultSchema = z.discriminatedUnion('kind', [
@@ -100,7 +100,7 @@ export const quorumSchema = z.object({
   members: nodes,
   /** Nodes that report that they have no vote; absent if there are none. */
   voteless: nodes.optional(),
-  /** How many members have a vote: `members`, or more if they report more. Silent members count, too. */
+  /** The number of voters, including silent ones: `members`, or more if they report a larger group. */
   expected: number,
   needed: number,
   votes: number,
@@ -109,25 +109,25 @@ export const quorumSchema = z.object({
   /** A quorum was seen since our start; from then on too few votes mean `lost`, not `forming`. */
   everHeld: z.boolean().optional(),
   leader: z.string().optional(),
-  /** Where something else chooses who leads: when it was first seen that nobody does. */
+  /** For a group whose leader is chosen externally: when it was first seen without a leader. */
   unledSinceMs: maybe,
-  /** When its first members were seen to start while the other hosts were dark, in ms since our start. */
+  /** When the first members were seen to start while the other hosts were unreachable, ms since our start. */
   begunAfterMs: maybe,
   faults: z.array(quorumFaultSchema),
 });
 export type QuorumState = Shape<typeof quorumSchema>;
 
 export const placedSchema = z.object({
-  /** Undefined if no drop-in has proved who it is. */
+  /** Undefined if no drop-in identifies the manager. */
   manager: z.enum(MANAGER_NAMES).optional(),
-  /** Where it runs, or ran when it was last complete: several for a clone, none until it was seen to run. */
+  /** Where the service runs, or last ran completely: several nodes for a clone, none until it was seen to run. */
   nodes,
   /** The service was seen to move or to have a standby, so a second copy is one too many. */
   isSingle: z.boolean(),
-  /** The nodes on which it runs; set only while these are too many. */
+  /** The nodes on which the service runs; set only while there are too many. */
   copies: nodes.optional(),
 });
-/** Where a service belongs whose node is chosen by a cluster manager or a person, and not by the boot. */
+/** The placement of a service whose node is chosen by a cluster manager or an operator. */
 export type Placed = Shape<typeof placedSchema>;
 
 const scheduleSchema = z.object({
@@ -141,12 +141,9 @@ const scheduleSchema = z.object({
 export type CheckSchedule = Shape<typeof scheduleSchema>;
 
 export const optionsSchema = scheduleSchema.extend({
-  /**
-   * How long after our start a check without an answer waits for the first systemd snapshot before it counts as down,
-   * ms.
-   */
+  /** How long after our start an unanswered check waits for the first systemd snapshot before it counts as down, ms. */
   firstPollMs: number,
-  /** A certificate that ends within this time causes a warning, ms. */
+  /** A certificate that expires within this time causes a warning, ms. */
   certificateWarnMs: number,
   /** Units and patterns whose failure is no warning. */
   ignoredUnits: z.array(z.string()).optional(),
@@ -157,16 +154,13 @@ export const optionsSchema = scheduleSchema.extend({
   /** Absent while this process keeps up with its polls. */
   lag: lagSchema.optional(),
 });
-/**
- * What the judgement depends on besides facts. The schedule is that of systemd snapshots, and of each check without its
- * own.
- */
+/** The settings of a judgement. The schedule applies to systemd snapshots, and to checks without their own. */
 export type JudgeOptions = Shape<typeof optionsSchema>;
 
 export const eventSchema = z.object({
   seq: number,
   atMs: number,
-  /** What an operator did may be about a step or another unit: then `service` is the name of that. */
+  /** For an operator's action on a first-boot step or another unit, `service` holds the name of that step or unit. */
   subject: z.discriminatedUnion('kind', [
     z.object({ kind: z.literal('instance'), service: z.string(), node: z.string() }),
     z.object({ kind: z.literal('node'), name: z.string() }),

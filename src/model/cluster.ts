@@ -39,7 +39,6 @@ export type OwnLoad = {
   readonly cpuShare: number;
 };
 
-/** The recent results of one check. */
 export type CheckFacts = {
   readonly target: CheckTarget;
   readonly last?: ProbeResult;
@@ -65,9 +64,7 @@ export type ClusterFacts = LatestAnswers & {
   readonly clocks: ReadonlyMap<NodeName, readonly ClockReading[]>;
   readonly links: ReadonlyMap<NodeName, LinkState>;
   readonly pushed: ReadonlyMap<NodeName, PushedEvents>;
-  /**
-   * The `Condition…=` settings of units that are not met. They are read before a start, and while systemd skips a unit.
-   */
+  /** The unmet `Condition…=` settings of units. They are read before a start, and while systemd skips a unit. */
   readonly conditions: ReadonlyMap<NodeName, UnmetConditions>;
   /** Disks, memory and load of each node; absent until the node has reported them. */
   readonly hosts: ReadonlyMap<NodeName, HostHistory>;
@@ -101,9 +98,7 @@ export type CheckState = {
   readonly id: CheckId;
   readonly name: string;
   readonly verdict: 'ok' | 'degraded' | 'failing' | 'unknown';
-  /**
-   * Set if the check shows that callers fail: a page that users load fails, or a load balancer's backend has no server.
-   */
+  /** Set if the check shows that clients fail: a page fails to load, or a load balancer's backend has no server. */
   readonly front?: 'page' | 'no-server' | 'drained';
   /** Undefined if there is nothing to report. */
   readonly reason: Reason | undefined;
@@ -138,7 +133,10 @@ export type InstanceState = {
   /** Total time of the slowest check at its last poll, ms. */
   readonly latencyMs?: number;
   readonly raft?: RaftRole;
-  /** The role in a group without automatic failover, in which only an operator promotes a standby; kept while it is down. */
+  /**
+   * The role in a group without automatic failover, in which only an operator promotes a standby; kept while it is
+   * down.
+   */
   readonly fixedRole?: 'primary' | 'standby';
   /** The member's last answer said that it has no vote in its group; kept while it is silent. */
   readonly voteless?: true;
@@ -155,10 +153,7 @@ export type InstanceState = {
    * failures are real ones, and no longer part of starting up.
    */
   readonly provenMs?: number;
-  /**
-   * The unit was running but disabled when first seen, so being disabled does not mean that it was taken out of
-   * service.
-   */
+  /** The unit was running but disabled when first seen, so being disabled does not mean that it was retired. */
   readonly wasNeverEnabled?: boolean;
   /** The earliest expiry of a certificate among the instance's checks. */
   readonly certificateNotAfterMs?: number;
@@ -171,9 +166,7 @@ export type ServiceState = {
   readonly reason: Reason | undefined;
   /** The failing dependency; set only while the service is blocked. */
   readonly blockedBy?: Blocker;
-  /**
-   * The dependency that blocks some members while others serve. The service is degraded, but the fault is elsewhere.
-   */
+  /** The dependency that blocks only some members. The service is degraded, but the fault is elsewhere. */
   readonly partlyBlockedBy?: Blocker;
   /** A direct or indirect dependency that is completely unavailable now. */
   readonly lacks?: ServiceName;
@@ -181,7 +174,9 @@ export type ServiceState = {
   readonly recovers?: { readonly after: ServiceName; readonly sinceMs?: number };
   readonly instances: readonly InstanceId[];
   readonly quorum?: QuorumState;
-  /** In a group with asynchronous replicas: the node that was seen as the primary most recently, also if it is down now. */
+  /**
+   * In a group with asynchronous replicas: the node that was seen as the primary most recently, also if it is down now.
+   */
   readonly lastLeader?: NodeName;
   readonly placed?: Placed;
   readonly sinceMs: number;
@@ -195,7 +190,7 @@ export type LevelState = {
   readonly services: readonly ServiceName[];
 };
 
-/** None of `checks` checks is answered in time, although systemd reports these instances as active. */
+/** None of a node's checks (`checks` is their number) is answered in time, although these instances are active. */
 export type Overdue = { readonly checks: number; readonly instances: readonly InstanceId[] };
 
 export type NodeState = {
@@ -214,9 +209,7 @@ export type NodeState = {
   readonly steps: readonly StepState[];
   /** Faults of the host itself, such as a full disk, no free memory or a wrong clock; usually empty. */
   readonly hostFaults: readonly HostFault[];
-  /**
-   * Failed units that no failing service accounts for; absent if there is none, empty until the node has listed them.
-   */
+  /** Failed units that belong to no failing service; absent if there are none, empty until the node has listed them. */
   readonly failedUnits?: readonly UnitName[];
   readonly sinceMs: number;
   readonly link: LinkState;
@@ -228,7 +221,7 @@ export type NodeState = {
  * Whether users can use a capability.
  * - `at-risk`: it works, but one more failure takes it away.
  * - `starting`: a service that it needs is still starting.
- * - `unknown`: there is no data that tells whether it works.
+ * - `unknown`: no data shows whether it works.
  */
 export type CapabilityStatus = Severity | 'at-risk' | 'starting' | 'unknown';
 
@@ -251,7 +244,6 @@ export type CapabilityState = {
   readonly state: CapabilityStatus;
   /** The services that are responsible; empty if it works. */
   readonly because: readonly ServiceName[];
-  /** The state of each of these services. */
   readonly causes: readonly CapabilityCause[];
   /** The fallback that is in effect, if any: "Raft quorum: 2 of 3 hold". */
   readonly mitigation?: string;
@@ -275,7 +267,6 @@ export type Headline = {
   readonly here?: string;
   /** The summary of the first finding. */
   readonly sentence: string;
-  /** The effect on users. */
   readonly users?: string;
   /** The part of `users` that is a guess, which notifications leave out. */
   readonly guess?: string;
@@ -299,7 +290,9 @@ export type ObservedCluster = {
   readonly options: JudgeOptions;
 };
 
-/** The health of a cluster's instances, services and nodes, as their checks and systemd show it. Detectors read this. */
+/**
+ * The health of a cluster's instances, services and nodes, as their checks and systemd show it. Detectors read this.
+ */
 export type ClusterHealth = ObservedCluster & {
   /** The time of the judgement, ms since the epoch. */
   readonly atMs: number;
@@ -311,9 +304,7 @@ export type ClusterHealth = ObservedCluster & {
   readonly counts: Readonly<Record<Verdict, number>>;
   /** Age of the newest observation, ms; undefined before the first. */
   readonly dataAgeMs?: number;
-  /**
-   * Age of the oldest answer that is outdated because this process lags behind its polls, ms; absent if there is none.
-   */
+  /** Age of the oldest answer that is outdated because this process lags, ms; absent if there is none. */
   readonly oldMs?: number;
   /** At least one check runs without TLS verification. */
   readonly insecure: boolean;

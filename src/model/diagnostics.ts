@@ -1,20 +1,20 @@
-/** What a node finds out about its failing instances when it is asked to look for itself. */
+/** Diagnostics are what a node reports about the ports, limits and connections of its failing instances. */
 import * as z from 'zod';
 import type { Shape } from './schema.ts';
 
 const connectionSchema = z.enum(['accepted', 'refused', 'silent', 'no-route']);
-/** How an attempt to connect has ended. */
+/** The result of a connection attempt. */
 export type Connection = Shape<typeof connectionSchema>;
 
 const socketSchema = z.object({
   port: z.number(),
   protocol: z.enum(['tcp', 'udp']),
-  /** Absent if it listens on all addresses. */
+  /** Absent if the socket listens on all addresses. */
   address: z.string().optional(),
-  /** Connections, or bytes, that its process has not taken yet. */
+  /** The length of the receive queue: connections that are not accepted yet (TCP), or unread bytes (UDP). */
   waiting: z.number(),
   uid: z.number(),
-  /** The unit that has opened it, if `ss` tells. */
+  /** The unit that owns the socket, if `ss` reports it. */
   unit: z.string().optional(),
 });
 export type Socket = Shape<typeof socketSchema>;
@@ -22,20 +22,20 @@ export type Socket = Shape<typeof socketSchema>;
 const useSchema = z.object({ used: z.number(), limit: z.number() });
 export type LimitUse = Shape<typeof useSchema>;
 
-/** What a node has found about one failing instance. Absent fields could not be read. */
+/** The diagnostics of one failing instance. Absent fields could not be read. */
 const unitDiagnosticsSchema = z.object({
   service: z.string(),
-  /** When it was asked, by our clock. */
+  /** When the node was queried, by our clock. */
   atMs: z.number(),
-  /** The run that it is about; absent if the unit was failing. */
+  /** The InvocationID of the unit's run; absent if the unit was failing. */
   invocation: z.string().optional(),
-  /** Whatever listens on its ports. */
+  /** The sockets that listen on the service's ports, whichever process owns them. */
   sockets: z.array(socketSchema).optional(),
-  /** A port on which its unit listens, if nothing does on its own. */
+  /** Another port on which the unit listens, if nothing listens on its configured ports. */
   otherPort: z.number().optional(),
   tasks: useSchema.optional(),
   files: useSchema.optional(),
-  /** From the node to its own ports, to its peers, and to what it needs. */
+  /** Connection attempts from the node to the instance's own ports, to its peers, and to its dependencies. */
   tries: z.array(
     z.object({ service: z.string(), node: z.string(), port: z.number(), end: connectionSchema }),
   ),
@@ -44,7 +44,7 @@ export type UnitDiagnostics = Shape<typeof unitDiagnosticsSchema>;
 
 export const diagnosticsSchema = z.object({
   instances: z.array(unitDiagnosticsSchema),
-  /** Whether the names of other nodes resolve there. */
+  /** Whether the names of other nodes resolve on this node. */
   names: z.array(z.object({ node: z.string(), resolves: z.boolean() })),
 });
 export type Diagnostics = Shape<typeof diagnosticsSchema>;

@@ -10,7 +10,7 @@ import type { InstanceId, NodeName } from './inventory.ts';
 import type { Reason } from './reason.ts';
 import type { ServiceName } from './topology.ts';
 
-/** What can be at fault: an instance, a first-boot step, a node, or a service as a whole. */
+/** The thing that a finding is about: an instance, a first-boot step, a node, or a service as a whole. */
 export type Subject = ActionTarget | { readonly kind: 'service'; readonly service: ServiceName };
 
 type InstanceSubject = Extract<Subject, { readonly kind: 'instance' }>;
@@ -30,11 +30,11 @@ export const stepSubject = (step: { readonly name: string }, node: NodeName): Ac
 export const serviceSubject = (service: ServiceName): Subject => ({ kind: 'service', service });
 export const nodeSubject = (node: NodeName): ActionTarget => ({ kind: 'node', node });
 
-/** "iam@node02", "flaredb-cluster-join@node02", "node02", "iam". To show and to look up by, never to take apart. */
+/** "iam@node02", "flaredb-cluster-join@node02", "node02", "iam". Use it for display and as a key; never parse it. */
 export const subjectName = (subject: Subject): string =>
   subject.kind === 'service' ? subject.service : targetName(subject);
 
-/** Its name without the node that it is on. */
+/** The subject's name without its node. */
 export const subjectWord = (subject: Subject): string =>
   subject.kind === 'service' ? subject.service : targetWord(subject);
 
@@ -50,21 +50,21 @@ export const isSameSubject = (one: Subject, other: Subject): boolean =>
 export const hasSubject = ({ subjects }: Pick<Finding, 'subjects'>, subject: Subject): boolean =>
   subjects.some((one) => isSameSubject(one, subject));
 
-/** Between two episodes of a fault, something is still the subject of its cause. */
+/** Whether the subject has a recurring fault. This is also true between two episodes, while it looks healthy. */
 export const hasRecurringCause = (
   { causes }: { readonly causes: readonly Finding[] },
   subject: Subject,
 ): boolean => causes.some((cause) => cause.rhythm !== undefined && hasSubject(cause, subject));
 
 /**
- * What a statement rests on.
- * - `seen`: an answer, a state or a line.
- * - `inferred`: it follows from what was seen.
- * - `guessed`: it is near in time, usual for such software, or a pattern in a log.
+ * The strength of the evidence for a statement.
+ * - `seen`: observed directly, in an answer, a unit state or a log line.
+ * - `inferred`: deduced from what was observed.
+ * - `guessed`: based on closeness in time, on what is usual for such software, or on a pattern in a log.
  */
 export type Grade = 'seen' | 'inferred' | 'guessed';
 
-/** A guess is no string, so the compiler keeps it out of headlines, steps and notifications. Only clues show it. */
+/** A guess is not a string, so the compiler keeps it out of headlines, steps and notifications. Only clues show it. */
 export type Guess = { readonly maybe: string };
 
 export type FindingId = string;
@@ -75,7 +75,7 @@ export const causeId = ({ kind, subjects: [first] }: Pick<Finding, 'kind' | 'sub
 /** Something changed between the last good poll and the first bad one; times by our clock, ms. */
 export type ChangeInterval = { readonly fromMs: number; readonly toMs: number };
 
-/** How often it has happened, and when the first and the newest episode began. The first may not be known. */
+/** The number of episodes of a fault, and when the first and the newest began. The first may not be known. */
 export type Recurrence = { readonly count: number; readonly firstMs?: number; readonly lastMs: number };
 
 /** A tag that all nodes of a cause share. */
@@ -114,7 +114,7 @@ export const PRIORITIES = [
   /** A fault on this host keeps a service from being checked. */
   'unchecked',
   'minor',
-  /** A symptom that leads only while no cause is known. */
+  /** A symptom, which ranks first only while no cause is known. */
   'symptom',
   'starting',
   'no-ssh',
@@ -213,5 +213,5 @@ export type Evidence = {
   readonly cause?: FindingId;
 };
 
-/** A service that was seen to work for so long beside a fault does not fail because of it. */
+/** A service that has worked for this long despite a fault is not considered to fail because of that fault. */
 export const UNRELATED_MS = 300_000;

@@ -1,4 +1,4 @@
-/** What a node's own system reports, beside systemd: its disks, its memory and its load. */
+/** The facts of a node's operating system apart from systemd, such as disks, memory and load, and their faults. */
 import * as z from 'zod';
 import type { Shape } from './schema.ts';
 import type { ServiceName } from './topology.ts';
@@ -7,10 +7,10 @@ const number = z.number();
 const maybe = number.optional();
 
 const fileSystemSchema = z.object({
-  /** Where it is mounted, the first place first; a bind mount is another place of the same file system. */
+  /** The mount points, the original one first. The others are bind mounts. */
   mounts: z.array(z.string()),
   sizeKib: number,
-  /** What is left for ordinary processes. */
+  /** The space that is available to unprivileged processes. */
   freeKib: number,
   /** Absent where the file system has no fixed number of inodes. */
   freeInodes: maybe,
@@ -23,9 +23,9 @@ export type FileSystem = Shape<typeof fileSystemSchema>;
 export const hostSchema = z.object({
   atMs: number,
   fileSystems: z.array(fileSystemSchema),
-  /** Where file systems of other hosts are mounted, of which nothing else is known. */
+  /** The mount points of network file systems. Nothing else is known about them. */
   remoteMounts: z.array(z.string()).optional(),
-  /** Data folders that symbolic links lead to another mount than their path says. */
+  /** Data folders that are on another mount than their path suggests, because of a symbolic link. */
   linkedFolders: z.array(z.object({ folder: z.string(), mount: z.string() })).optional(),
   /** Present if `df` hangs: the mounts and data folders that do not answer, as far as they were found. */
   hangingPaths: z.array(z.string()).optional(),
@@ -33,15 +33,15 @@ export const hostSchema = z.object({
   swapKib: z.object({ total: number, free: number }).optional(),
   /** Processes that ran or waited to run, averaged over the last minute. */
   load: maybe,
-  /** The time of all cores since the boot, and how much of it they were idle. */
+  /** The CPU time of all cores since the boot, and the idle part of it. */
   cpuTicks: z.object({ total: number, idle: number }).optional(),
-  /** The share of the last ten seconds in which some process had to wait, in percent. */
+  /** Pressure stall information: the percentage of the last ten seconds in which some process had to wait. */
   pressure: z.object({ cpu: maybe, memory: maybe, io: maybe }).optional(),
   /** Processes killed for lack of memory since the boot; a container counts those of its whole host. */
   oomKills: maybe,
   /**
-   * How far the node's clock is at least ahead of this host's, ms; negative if it is behind, 0 if both may agree: the
-   * answer takes time.
+   * A lower bound of how far the node's clock is ahead of this host's, ms; negative if it is behind. The value is 0 if
+   * the round trip of the query could explain the difference.
    */
   clockMs: maybe,
   /** Failed units, also those that the topology does not know. */
@@ -50,30 +50,30 @@ export const hostSchema = z.object({
   changedUnits: z.array(z.string()).optional(),
   /** /etc/systemd/system is on a read-only mount, as on NixOS. */
   areUnitsReadOnly: z.literal(true).optional(),
-  /** What `shutdown` has scheduled, and for when by the node's clock. */
+  /** The shutdown that shutdown(8) has scheduled. `atMs` is by the node's clock. */
   shutdown: z.object({ isReboot: z.boolean(), atMs: number }).optional(),
 });
 /** Absent fields are not known: old kernels, containers and small systems report less. */
 export type HostFacts = Shape<typeof hostSchema>;
 
 const lackSchema = z.enum(['memory', 'cpu']);
-/** What everything on a host waits for. */
+/** A resource that a host is so short of that its processes stall. */
 export type ScarceResource = Shape<typeof lackSchema>;
 
 export const hostHistorySchema = z.object({
   now: hostSchema,
-  /** The used share of all cores since the answer before, in percent. */
+  /** CPU usage of all cores since the previous reading, in percent. */
   cpu: maybe,
-  /** What the host is short of. A shortage has a higher limit to begin than to go on, so earlier answers count, too. */
+  /** The scarce resources. The thresholds have hysteresis, so earlier readings count too. */
   lacks: z.array(lackSchema).optional(),
-  /** Older facts, which show how the disks fill up. */
+  /** An older reading, from which the fill rate of the disks is computed. */
   before: hostSchema.optional(),
-  /** From some time after `before`, to take its place later. */
+  /** A reading that is newer than `before`, and replaces it when that is too old. */
   between: hostSchema.optional(),
 });
 export type HostHistory = Shape<typeof hostHistorySchema>;
 
-/** What the services of a node lack. `filling`: it will be full after `ms`, if it goes on like this. */
+/** A fault of a file system that services use. `filling`: at the present rate, it will be full in `ms`. */
 export type DiskFault = {
   readonly kind: 'full' | 'no-inodes' | 'read-only' | 'filling';
   readonly mount: string;
@@ -84,13 +84,13 @@ export type DiskFault = {
   readonly isChosen?: true;
 };
 
-/** The node's clock is `ms` ahead of what the others show, or behind it if negative. */
+/** The node's clock is `ms` ahead of the other clocks, or behind them if negative. */
 export type ClockFault = { readonly kind: 'clock'; readonly ms: number };
 
-/** So little memory is left that everything on the node waits for it. */
+/** So little memory is left that the node's processes stall. */
 export type MemoryFault = { readonly kind: 'memory' };
 
-/** `df` hangs: at this mount or folder or, without one, only when it is asked about all at once. */
+/** `df` hangs at this mount or folder. Without `path`, it hangs only when it lists all file systems at once. */
 export type HangFault = { readonly kind: 'hanging'; readonly path?: string };
 
 export type ShutdownFault = { readonly kind: 'shutdown' } & NonNullable<HostFacts['shutdown']>;

@@ -1,6 +1,6 @@
 /**
- * Defines what is known about the inside of a running unit: what the titles of its processes say, and the state of the
- * programs or containers that it manages. systemd calls such a unit active, whatever happens inside it.
+ * Defines the state inside a running unit: the roles and faults that its process titles show, and the programs or
+ * containers that it manages. systemd reports such a unit as active, whatever happens inside it.
  */
 import * as z from 'zod';
 import type { Shape } from './schema.ts';
@@ -20,17 +20,21 @@ const faultKeys = (text: TextSchema) => ({
   byPeer: z.boolean().exactOptional(),
 });
 
-/** Builds the schema of the rules for the process titles of a program. `pattern` is the schema of a regular expression. */
+/**
+ * Builds the schema of the rules for the process titles of a program. `pattern` is the schema of a regular expression.
+ */
 export const titleRulesBlock = ({ text, shortName, block }: ValueSchemas, pattern: TextSchema) =>
   block({
     /** The name of the processes, as `ps -C` takes it. */
     program: shortName,
-    /** The first rule that matches a title gives the role. `candidate` is a replica without a connection to a primary. */
+    /**
+     * The first rule that matches a title gives the role. `candidate` is a replica without a connection to a primary.
+     */
     roles: z.array(block({ role: roleSchema, has: pattern })).exactOptional(),
     /**
-     * The first rule that holds for several seconds gives the fault. One process must match `has` all that time, another
-     * one must match `with`, and none may match `lacks`. In `means`, `{match}` stands for the first group of `has`, and
-     * `{other}` and `{pid}` for the first group and the process of `with`. Nothing else of a title is kept.
+     * The first rule that holds for several seconds gives the fault. One process must match `has` all that time,
+     * another one must match `with`, and none may match `lacks`. In `means`, `{match}` stands for the first group of
+     * `has`, and `{other}` and `{pid}` for the first group and the process of `with`. Nothing else of a title is kept.
      */
     faults: z.array(
       block({
@@ -50,16 +54,16 @@ export type InnerFault = Shape<typeof faultSchema>;
 
 export const titleReadingSchema = z.object({
   unit: z.string(),
-  /** The run of the unit that was read. */
+  /** The InvocationID of the run that was read. */
   invocation: z.string().optional(),
   role: roleSchema.optional(),
   fault: faultSchema.optional(),
 });
-/** What the rules have found in the process titles of one unit. */
+/** The role and the fault that the rules have found in the process titles of one unit. */
 export type TitleReading = Shape<typeof titleReadingSchema>;
 
 export const programSchema = z.object({
-  /** The watched unit that runs it; absent for a container that belongs to none. */
+  /** The watched unit that runs the program; absent for a container that belongs to none. */
   unit: z.string().optional(),
   name: z.string(),
   /** The first 12 digits of a container's id; absent for other programs. */
@@ -71,7 +75,7 @@ export const programSchema = z.object({
    * - `unhealthy`: it runs, and fails its own health check.
    */
   state: z.enum(['running', 'stopped', 'failed', 'crashing', 'unhealthy']),
-  /** How it last ended: "exit status 3". */
+  /** How the program last ended: "exit status 3". */
   end: z.string().optional(),
   /** When the state began, by our clock, ms; absent while it runs well. */
   sinceMs: z.number().optional(),

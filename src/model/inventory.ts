@@ -22,12 +22,12 @@ export type CheckTarget = {
   readonly spec: CheckSpec;
   readonly host: string;
   readonly port: number;
-  /** From where it connects: this host or, over ssh, the node. Absent when that is still to be found out. */
+  /** Whether the check connects from this host or, over ssh, from the node. Absent until that has been detected. */
   readonly via?: ClusterNode['via'];
   readonly serverName: string;
 };
 
-/** The name of a cluster for which nobody has chosen one. */
+/** The default name of a cluster. */
 export const UNNAMED = 'cluster';
 
 export const instanceId = (service: ServiceName, node: NodeName): InstanceId => `${service}@${node}`;

@@ -1,6 +1,6 @@
 /** Reads JSON that comes from outside, and may be anything. */
 
-/** The value of a text; undefined if the text is not JSON. */
+/** Parses JSON; undefined if the text is invalid. */
 export const parseJson = (text: string): unknown => {
   try {
     return JSON.parse(text);

@@ -14,7 +14,7 @@ const sshFailureKindSchema = z.enum([
   'unsupported',
   /** The login waits for a step in the browser, which its banner names. */
   'approval',
-  /** The node answers every command with words for people. */
+  /** The node answers every command with a message for people, instead of running it. */
   'no-commands',
   /** The account, its password or its certificate is no longer valid. */
   'expired',
@@ -35,9 +35,8 @@ export type SshFailureKind = Shape<typeof sshFailureKindSchema>;
 
 const sshFailureSchema = z.object({
   kind: sshFailureKindSchema,
-  /** ssh's own last line, sanitised. */
+  /** ssh's last line of error output, sanitised. */
   detail: z.string(),
-  /** What the operator can do, in one line. */
   remedy: z.string(),
   /** The jump host (ProxyJump, ProxyCommand) cannot be reached, and not the node itself. */
   atJump: z.literal(true).optional(),
@@ -65,5 +64,4 @@ export const linkSchema = z.discriminatedUnion('state', [
   z.object({ state: z.literal('up'), ...times }),
   z.object({ state: z.literal('failed'), ...times, failure: sshFailureSchema }),
 ]);
-/** The state of the ssh connection to a node. */
 export type LinkState = Shape<typeof linkSchema>;

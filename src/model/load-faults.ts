@@ -1,4 +1,4 @@
-/** Describes what keeps systemd from running a unit, or needs attention about one that runs, and the remedy. */
+/** Describes why systemd cannot run a unit, or why a running unit needs attention, and the remedy for each case. */
 
 import type { UnitFacts } from './observation.ts';
 import type { LoadFaultKind, SkippedBy, UnitNoteKind } from './reason.ts';
@@ -7,12 +7,12 @@ import { isDisabled, isUnreadable, loadFaultOf } from './unit.ts';
 
 export type LoadFault = {
   readonly kind: LoadFaultKind;
-  /** For a table cell. */
+  /** The label for a table cell. */
   readonly word: string;
   readonly words: string;
-  /** Short, for a row. */
+  /** The short remedy, for a row. */
   readonly remedy: string;
-  /** For a service that works all the same. */
+  /** The description for a service that works despite the fault. */
   readonly yet: string;
   /** The remedy in full; `unit` is the unit's name. */
   readonly advice: (unit: string) => string;
@@ -63,7 +63,7 @@ export const LOAD_FAULTS: Readonly<Record<LoadFaultKind, Omit<LoadFault, 'kind'>
   },
 };
 
-/** Undefined when systemd can run the unit. */
+/** Describes why systemd cannot run the unit; undefined if it can. */
 export const loadFault = (unit: Pick<UnitFacts, 'load' | 'isFrozen'>): LoadFault | undefined => {
   const kind = loadFaultOf(unit);
   return kind && { kind, ...LOAD_FAULTS[kind] };
@@ -71,20 +71,20 @@ export const loadFault = (unit: Pick<UnitFacts, 'load' | 'isFrozen'>): LoadFault
 
 export const READ_ONLY_UNITS = '/etc/systemd/system is read-only, so change the configuration of the node';
 
-/** How the settings' names begin. */
+/** The prefix of the unit-file settings that make systemd skip a start. */
 export const SKIP_SETTING: Readonly<Record<SkippedBy, string>> = {
   condition: 'Condition',
   assertion: 'Assert',
 };
 
-/** How to find out which setting it is. */
+/** Returns the advice on how to find the setting that made systemd skip the unit. */
 export const skipAdvice = (unit: string): string =>
   `${systemctlText('status', unit)} names it; once it is met, start the unit`;
 
-/** Something about a unit that runs and needs attention all the same. */
+/** A problem of a unit that runs but needs attention. */
 export type UnitNote = { readonly how: UnitNoteKind; readonly advice: string };
 
-/** Nothing came back about this unit of the account: not even whether its systemd runs. */
+/** Whether `systemctl --user` gave no answer about this user unit, not even whether the account's systemd runs. */
 export const isUnanswered = (facts: UnitFacts): boolean =>
   isUnreadable(facts) && isUserUnit(facts.unit) && facts.account === undefined;
 
@@ -93,7 +93,7 @@ const unreadableAdvice = (facts: UnitFacts): string =>
     ? "systemctl --user gives no answer: the account's systemd hangs, or the key is read-only (docs/security.md)"
     : `systemctl cannot show it, because a byte of its command line is not UTF-8: ${systemctlText('cat', facts.unit)}`;
 
-/** What does no harm now but will later, the nearest first. */
+/** Returns the problems that do no harm now but will later, the most imminent first. */
 export const unitNotes = (facts: UnitFacts): readonly UnitNote[] => {
   const notes: UnitNote[] = [];
   const note = (how: UnitNoteKind, advice: string) => notes.push({ how, advice });

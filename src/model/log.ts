@@ -1,4 +1,4 @@
-/** What the journal of a node reports its units. */
+/** The schemas of the log lines of units, and of the samples and repeating errors that are derived from them. */
 import * as z from 'zod';
 import type { Shape } from './schema.ts';
 
@@ -22,30 +22,30 @@ export const logSampleSchema = z.object({
   unit: z.string(),
   /** When the node was asked, by our clock. */
   atMs: z.number(),
-  /** Hashes of what the unit logged while it was healthy; absent if the journal has no such time. */
+  /** Hashes of the lines that the unit logged while healthy; absent if the journal covers no healthy period. */
   usual: z.array(z.string()).optional(),
-  /** When the oldest of its runs that worked is first seen in the journal, by our clock. */
+  /** The time of the first journal line of the unit's oldest run that worked, by our clock. */
   workedAtMs: z.number().optional(),
-  /** Its other warnings and errors since the fault began, and systemd's lines, oldest first. */
+  /** The unit's unusual warnings and errors since the fault began, and systemd's lines, oldest first. */
   lines: z.array(logLineSchema),
 });
-/** What the journal reports a unit that has a fault, or of a healthy peer. */
+/** An excerpt of the journal of a faulty unit, or of a healthy peer for comparison. */
 export type LogSample = Shape<typeof logSampleSchema>;
 
 const repeatingErrorSchema = logLineSchema
   .pick({ unit: true, text: true, priority: true, invocation: true })
   .extend({
-    /** When its present episode began, by our clock. */
+    /** When the error's current episode began, by our clock. */
     sinceMs: z.number(),
     perMinute: z.number(),
-    /** False if the unit's log does not go back far enough to tell. */
+    /** False if the unit's log does not go back far enough to prove that the error is new. */
     isNew: z.boolean(),
-    /** A new line that is no error, so `isNew` is false. It is reported only while a fault has no known cause. */
+    /** The line is new but not an error, so `isNew` is false. It is reported only while a fault has no known cause. */
     isOrdinary: z.boolean().optional(),
     /** A line that the unit used to log steadily stopped when this error began. */
     hasReplacedUsual: z.boolean().optional(),
   });
-/** An error that a unit logs again and again, with one of its lines. */
+/** An error that a unit logs repeatedly, with one example line. */
 export type RepeatingError = Shape<typeof repeatingErrorSchema>;
 
 export const logErrorsSchema = z.object({ errors: z.array(repeatingErrorSchema) });

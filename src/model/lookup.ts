@@ -1,4 +1,4 @@
-/** Answers the questions that are asked of a cluster again and again: about its units, nodes and services. */
+/** Common lookups and predicates on the units, nodes and services of a cluster. */
 
 import type { Change } from './change.ts';
 import type {
@@ -9,8 +9,7 @@ import type {
   ObservedCluster,
   StepState,
 } from './cluster.ts';
-import type { Finding, Subject } from './finding.ts';
-import { subjectName } from './finding.ts';
+import { type Finding, type Subject, subjectName } from './finding.ts';
 import { type ClusterNode, type Inventory, instanceId, type NodeName } from './inventory.ts';
 import type { LinkState, LogLine, SshFailure, UnitFacts } from './observation.ts';
 import { serviceByName, stepByName } from './topology/graph.ts';
@@ -23,15 +22,13 @@ type WithInstances = Pick<ClusterHealth, 'instances'>;
 /** One service on one node. */
 type Place = { readonly service: ServiceName; readonly node: NodeName };
 
-/** The node as it is configured. */
 export const nodeByName = ({ nodes }: Pick<Inventory, 'nodes'>, name: NodeName): ClusterNode | undefined =>
   nodes.find((node) => node.name === name);
 
-/** Commands can be sent to the node now. */
 export const isLinkUp = ({ facts }: WithFacts, node: NodeName): boolean =>
   facts.links.get(node)?.state === 'up';
 
-/** Neither the checks of the node nor ssh get through. */
+/** Whether neither the checks nor ssh reach the node. */
 export const isOutOfReach = ({ nodes }: Pick<ClusterHealth, 'nodes'>, node: NodeName): boolean =>
   nodes.get(node)?.reachable === false;
 
@@ -48,7 +45,7 @@ export const instanceAt = (
   { service, node }: Place,
 ): InstanceState | undefined => instances.get(instanceId(service, node));
 
-/** The unit that tells how an instance is, the worst of several; without data from systemd, the expected one. */
+/** The unit that decides an instance's health, the worst of several; without data from systemd, the configured one. */
 export const unitNameAt = (
   cluster: Pick<ClusterHealth, 'topology' | 'instances'>,
   place: Place,
@@ -62,7 +59,7 @@ export const stepOn = (
   unit: UnitName,
 ): StepState | undefined => nodes.get(node)?.steps.find((step) => step.unit === unit);
 
-/** While the service that a step works on is down, the step cannot succeed: its failure is a symptom. */
+/** Whether a step's failure is only a symptom: the step cannot succeed while the service that it sets up is down. */
 export const isSymptomStep = (
   cluster: WithInstances,
   node: NodeName,
@@ -72,11 +69,10 @@ export const isSymptomStep = (
   return verdict === 'down' || verdict === 'blocked';
 };
 
-/** The instance runs, but no check on its node is answered in time. */
+/** Whether the instance runs, but no check on its node is answered in time. */
 export const isOverdue = ({ nodes }: Pick<ClusterHealth, 'nodes'>, { id, node }: InstanceState): boolean =>
   nodes.get(node)?.overdue?.instances.includes(id) === true;
 
-/** The instances among the subjects. */
 export const instancesAmong = (
   cluster: WithInstances,
   subjects: readonly Subject[],
@@ -119,7 +115,7 @@ export const instancesOn = (cluster: ClusterHealth, node: NodeName): readonly In
     (service) => instanceAt(cluster, { service, node }) ?? [],
   ) ?? [];
 
-/** The instance fails, whether by itself or for want of another one. */
+/** Whether the instance fails, by itself or because of a dependency. */
 export const isUnhealthy = ({ verdict }: InstanceState): boolean =>
   verdict === 'down' || verdict === 'degraded' || verdict === 'late' || verdict === 'blocked';
 
@@ -150,13 +146,13 @@ export const subjectUnitName = (cluster: ClusterHealth, subject: Subject): UnitN
   return subject.kind === 'instance' ? unitNameAt(cluster, subject) : undefined;
 };
 
-/** The newest facts of that unit. */
+/** The newest facts of the unit of an instance or a first-boot step; undefined for other subjects. */
 export const subjectUnit = (cluster: ClusterHealth, subject: Subject): UnitFacts | undefined => {
   const unit = subjectUnitName(cluster, subject);
   return unit === undefined || subject.kind === 'service' ? undefined : unitOn(cluster, subject.node, unit);
 };
 
-/** The instance does not run, and should not: its service is placed on another node, or was taken off this one. */
+/** Whether the instance is meant not to run: its service is placed on another node, or was retired from this one. */
 export const isStandby = (instance: Pick<InstanceState, 'reason'> | undefined): boolean =>
   instance?.reason?.kind === 'standby' || instance?.reason?.kind === 'retired';
 
@@ -194,20 +190,20 @@ export const sshFailureOf = (link: LinkState | undefined): SshFailure | undefine
   return link?.state === 'connecting' ? link.after : undefined;
 };
 
-/** A password, a code, a passphrase or the confirmation of a host key may help, or somebody has to repair the login. */
+/** Whether ssh needs the operator: to enter a password, code or passphrase, confirm a host key, or fix the login. */
 export const needsPerson = (link: LinkState | undefined): boolean =>
   link?.state === 'failed' &&
   ['auth', 'asks', 'agent', 'expired', 'host-key-unknown'].includes(link.failure.kind);
 
-/** ssh works, but systemd does not answer over it: in rescue mode it has stopped everything, also its own bus. */
+/** Whether ssh works but systemd does not answer, as in rescue mode, where even D-Bus is stopped. */
 export const isSystemdSilent = (link: LinkState | undefined): boolean =>
   link?.state === 'failed' && link.failure.kind === 'no-systemd';
 
-/** Commands reach the node, whether or not its systemd answers. */
+/** Whether commands reach the node, even if its systemd does not answer. */
 export const isConnected = (link: LinkState | undefined): boolean =>
   link?.state === 'up' || isSystemdSilent(link);
 
-/** What a node has listed, and then the files of its units that lie elsewhere. */
+/** The changes that a node has listed, followed by changed files of its units in places that the list omits. */
 export const changesOn = ({ changes, manifest }: ClusterFacts, node: NodeName): readonly Change[] => [
   ...(changes.get(node)?.changes ?? []),
   ...(manifest.get(node)?.units ?? [])
@@ -215,7 +211,7 @@ export const changesOn = ({ changes, manifest }: ClusterFacts, node: NodeName): 
     .flatMap(({ path, changedMs }): Change[] => (changedMs ? [{ kind: 'file', path, atMs: changedMs }] : [])),
 ];
 
-/** On one host: the service may be in a group whose other members are not seen, so nothing can be forecast. */
+/** Whether only one node is watched, and the service may have group members elsewhere. No forecast is possible then. */
 export const hasUnseenPeers = (cluster: ClusterHealth, name: ServiceName): boolean => {
   if (cluster.nodes.size > 1) return false;
   const { raft, clusterSize } = membersOf(cluster, name)[0] ?? {};
@@ -223,7 +219,7 @@ export const hasUnseenPeers = (cluster: ClusterHealth, name: ServiceName): boole
   return clusterSize === undefined ? isMember : clusterSize > 1;
 };
 
-/** Nodes of which nobody knows what runs there: none of their services is named, and they have never answered. */
+/** The nodes whose services are unknown: none is configured, and the node has never answered. */
 export const unreadNodes = ({ inventory, facts }: ClusterHealth): readonly NodeName[] =>
   inventory.nodes.flatMap(({ name, services }) =>
     services.length === 0 && !facts.units.has(name) ? [name] : [],

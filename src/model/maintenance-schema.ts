@@ -1,4 +1,4 @@
-/** Maintenance: somebody has said that a node, a service on it, or one failure needs nobody's attention for a time. */
+/** A maintenance window silences the faults of a node or of a service on it, or one failure, for a limited time. */
 import * as z from 'zod';
 import { mapOf, type Shape, targetSchema } from './schema.ts';
 
@@ -7,18 +7,18 @@ export const maintenanceSchema = z.object({
   by: z.string(),
   reason: z.string().optional(),
   untilMs: z.number(),
-  /** The InvocationIDs of a stop or an old failure. Only these units are meant, and only until they are started again. */
+  /** The InvocationIDs of stopped or failed units. The window covers only these, and only until they start again. */
   runs: mapOf(z.string(), z.string()).optional(),
-  /** When the stop ended, or began if it is under way. What its units do later is not part of it. */
+  /** When the stop ended, or began if it is under way. Later starts and failures of its units are not covered. */
   stoppedMs: z.number().optional(),
-  /** The kind of the cause that the target had. No other is covered. */
+  /** The kind of cause that the target had. Other kinds are not covered. */
   cause: z.string().optional(),
 });
 export type Maintenance = Shape<typeof maintenanceSchema>;
 
-/** What the operator asks for. Without `forMs`, the maintenance on these targets ends. */
+/** A request to begin maintenance for `forMs`. Without `forMs`, the maintenance on these targets ends. */
 export type MaintenanceRequest = {
-  /** What each window covers. */
+  /** One window is opened for each scope. */
   readonly scopes: readonly Pick<Maintenance, 'target' | 'runs' | 'cause'>[];
   readonly forMs?: number;
   readonly reason?: string;

@@ -1,4 +1,4 @@
-/** Decides what maintenance covers, and words it. It changes no verdict, no vote and no impact. */
+/** Decides which faults maintenance covers, and describes its windows. It changes no verdict, vote or impact. */
 
 import type { ActionTarget } from './action.ts';
 import { targetName } from './actions/action-name.ts';
@@ -19,17 +19,17 @@ export const MAX_MAINTENANCE_MS = 7 * 24 * DEFAULT_MAINTENANCE_MS;
 
 type Observed = Pick<ClusterHealth, 'facts' | 'atMs'>;
 
-/** The unit has not been started since this run. systemd forgets the run of a stopped unit that nothing refers to. */
+/** Whether the unit has stayed down since this run. systemd forgets the run of a stopped, unreferenced unit. */
 const isDownSince = (unit: UnitFacts | undefined, run: string | undefined): boolean =>
   unit !== undefined &&
   run !== undefined &&
   !isUp(unit) &&
   (unit.invocation ? unit.invocation === run : isIdle(unit) && !wasDropped(unit));
 
-/** How far a time of a node may be off on our clock. */
+/** The error that is allowed for when a node's time is converted to our clock. */
 const SLACK_MS = 1000;
 
-/** The unit is down as the maintenance has left it. After a stop, it has neither started nor failed. */
+/** Whether the unit is still down as the maintenance left it. After a stop, it must not have started or failed. */
 const holdsDown = (cluster: Observed, { target, runs, stoppedMs }: Maintenance, name: UnitName): boolean => {
   const unit = unitOn(cluster, target.node, name);
   if (!isDownSince(unit, runs?.get(name))) return false;
@@ -48,16 +48,15 @@ const maintenanceOnNode = (cluster: Observed, node: NodeName): readonly Maintena
         [...maintenance.runs.keys()].some((unit) => holdsDown(cluster, maintenance, unit))),
   );
 
-type Caused = ClusterHealth & Partial<Pick<Cluster, 'causes' | 'warnings'>>;
+type WithFindings = ClusterHealth & Partial<Pick<Cluster, 'causes' | 'warnings'>>;
 
-const causeKind = ({ causes = [], warnings = [] }: Caused, subject: Subject): string | undefined =>
+const causeKind = ({ causes = [], warnings = [] }: WithFindings, subject: Subject): string | undefined =>
   [...causes, ...warnings].find((cause) => hasSubject(cause, subject))?.kind;
 
-/** The maintenance windows that hold now. */
 export const activeMaintenance = (cluster: Observed): readonly Maintenance[] =>
   [...cluster.facts.maintenance.keys()].flatMap((node) => maintenanceOnNode(cluster, node));
 
-/** The stop or the acknowledged failure because of which this unit is down. */
+/** Returns the window of the deliberate stop or the acknowledged failure for which this unit is down, if any. */
 export const maintenanceOnUnit = (
   cluster: Observed,
   node: NodeName,
@@ -66,7 +65,11 @@ export const maintenanceOnUnit = (
   maintenanceOnNode(cluster, node).find((maintenance) => holdsDown(cluster, maintenance, unit));
 
 /** The maintenance that covers the subject. A fault of a group as a whole is never covered. */
-export const maintenanceFor = (cluster: Caused, subject: Subject, kind?: string): Maintenance | undefined =>
+export const maintenanceFor = (
+  cluster: WithFindings,
+  subject: Subject,
+  kind?: string,
+): Maintenance | undefined =>
   subject.kind === 'service'
     ? undefined
     : (maintenanceOnNode(cluster, subject.node).find(
@@ -76,9 +79,9 @@ export const maintenanceFor = (cluster: Caused, subject: Subject, kind?: string)
           (cause === undefined || cause === (kind ?? causeKind(cluster, subject))),
       ) ?? maintenanceOnUnit(cluster, subject.node, subjectUnitName(cluster, subject) ?? ''));
 
-/** Maintenance on a unit that has failed is about that failure, and maintenance on another fault about its kind: the next one pages. */
+/** Limits a new window to the target's present failed run or kind of fault, so that the next fault alerts again. */
 export const maintenanceScope = (
-  cluster: Caused,
+  cluster: WithFindings,
   target: ActionTarget,
 ): MaintenanceRequest['scopes'][number] => {
   const unit = subjectUnit(cluster, target);
@@ -106,7 +109,7 @@ export const maintenanceText = (maintenance: Maintenance, nowMs: number, zone: T
   return `maintenance until ${until} ${maintenanceOwner(maintenance)}`;
 };
 
-/** "node02 · maintenance until 14:30 by mara: kernel". Targets with the same words share a line. */
+/** "node02 · maintenance until 14:30 by mara: kernel". Targets with the same text share a line. */
 export const maintenanceLines = (cluster: Observed, zone: TimeZone): readonly string[] =>
   [
     ...Map.groupBy(activeMaintenance(cluster), (maintenance) =>

@@ -1,22 +1,22 @@
-/** Knows the cluster managers: programs that decide on which node a unit runs, and start and stop it there. Pure. */
+/** Describes the cluster managers: programs that decide on which node a unit runs, and start and stop it. Pure. */
 
 import type { ManagerName, NodeUnits } from './observation.ts';
 import type { UnitName } from './topology.ts';
 import { isDownForGood, unitIn } from './unit.ts';
 
 type Manager = {
-  /** The units as which it runs. */
+  /** The manager's own units. */
   readonly units: readonly UnitName[];
-  /** Other units that it cannot run without. */
+  /** Other units that the manager depends on. */
   readonly restsOn?: readonly UnitName[];
-  /** The file that it puts into `/run/systemd/system/UNIT.d`. Without one, nothing proves which units it places. */
+  /** The manager's drop-in in `/run/systemd/system/UNIT.d`. Without one, nothing proves which units it places. */
   readonly dropIn?: string;
-  /** The command that tells an operator what it has decided. */
+  /** The command that shows the manager's decisions to an operator. */
   readonly status: string;
 };
 
 export const MANAGERS: Readonly<Record<ManagerName, Manager>> = {
-  // It writes the drop-in before a start, and removes it before a stop (lib/services/systemd.c).
+  // Pacemaker writes the drop-in before a start, and removes it before a stop (lib/services/systemd.c).
   Pacemaker: {
     units: ['pacemaker.service', 'pacemaker_remote.service'],
     restsOn: ['corosync.service'],
@@ -29,7 +29,7 @@ export const MANAGERS: Readonly<Record<ManagerName, Manager>> = {
     dropIn: 'reactor.conf',
     status: 'drbd-reactorctl status',
   },
-  // Its notify scripts may start anything.
+  // Keepalived's notify scripts may start anything.
   Keepalived: { units: ['keepalived.service'], status: 'journalctl -u keepalived' },
 };
 
@@ -49,7 +49,7 @@ export const runsManager = (snapshot: NodeUnits | undefined, name: ManagerName):
   return units.length === 0 ? undefined : !units.every(isDownForGood);
 };
 
-/** The first manager that is watched on the node. It may place a disabled unit there, which is a guess. */
+/** The first manager that is watched on the node. Callers may guess that it places the node's disabled units. */
 export const managerOn = (snapshot: NodeUnits | undefined): ManagerName | undefined =>
   MANAGER_NAMES.find((name) => runsManager(snapshot, name) !== undefined);
 

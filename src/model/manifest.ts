@@ -1,4 +1,4 @@
-/** What the units of a node are made of. Files are known by their hashes: their content is never among the facts. */
+/** A manifest lists the files and packages of a node's units. Only hashes are kept, never the content of a file. */
 import * as z from 'zod';
 import type { Shape } from './schema.ts';
 
@@ -16,14 +16,14 @@ export type ManifestPart = Shape<typeof partSchema>;
 
 const unitManifestSchema = z.object({
   unit: z.string(),
-  /** The run of the unit when this was asked. */
+  /** The unit's InvocationID when the manifest was read. */
   invocation: z.string().optional(),
   parts: z.array(partSchema),
-  /** The package that its program is from. */
+  /** The package that contains the unit's program. */
   package: z.object({ name: z.string(), version: z.string() }).optional(),
-  /** There is no file at the path of its program, which is still among the parts. */
+  /** The unit's program does not exist at its path, which is still listed in `parts`. */
   isProgramMissing: z.literal(true).optional(),
-  /** The unit may have more files of configuration: they were too many, too slow to list, or in a closed folder. */
+  /** Configuration files may be missing: they were too many, too slow to list, or in an unreadable folder. */
   isPartial: z.literal(true).optional(),
 });
 export type UnitManifest = Shape<typeof unitManifestSchema>;

@@ -1,7 +1,7 @@
 /** Finds the memory limit that a unit has reached: its own, or that of the slice around it. Pure. */
 import type { MemoryUse, UnitMemory } from './observation.ts';
 
-/** The kernel acts when a process needs more than is left, so that the use is hardly ever exactly the limit. */
+/** The kernel acts when an allocation would exceed the limit, so usage is hardly ever exactly at the limit. */
 const AT_LIMIT = 0.95;
 const MIB = 1024 ** 2;
 
@@ -24,7 +24,7 @@ export const reachedLimit = (memory: UnitMemory | undefined): ReachedLimit | und
 /** Whether the kernel slows the unit's processes down now, because they use more than `MemoryHigh=`. */
 export const isThrottled = ({ used, high }: MemoryUse): boolean => isFull({ used }, high);
 
-/** What a text says of the memory of a killed unit, and no more: equal texts must be equal values. */
+/** Reduces a killed unit's memory figures to those that are displayed, so that equal texts are equal values. */
 export const shownMemory = (memory: UnitMemory): UnitMemory => {
   const reached = reachedLimit(memory);
   if (reached?.slice !== undefined) {

@@ -1,6 +1,6 @@
 /**
- * Facts as probes, systemd and ssh report them. They hold no verdicts: the core makes those. Each type is derived from
- * the schema by which a recording is read. Others use `import type`, so that zod is not loaded for them.
+ * The schemas of what probes, systemd and ssh report. Observations contain no verdicts: `diagnose/` derives those.
+ * Recordings are read with these schemas. Other modules use `import type`, so that they do not load zod.
  */
 
 import * as z from 'zod';
@@ -30,7 +30,7 @@ export const failureKindSchema = z.enum([
   'refused',
   'unreachable',
   'dns',
-  /** The check goes over ssh, which does not carry it to the node. */
+  /** The check is forwarded over ssh, and the forwarding has failed. */
   'ssh',
   'tls-expired',
   'tls-untrusted',
@@ -46,14 +46,14 @@ export const failureKindSchema = z.enum([
   'protocol',
   'too-large',
   'unread',
-  /** A command has not ended in time. Unlike a timeout, this shows that its node answers. */
+  /** A command has not ended in time. Unlike a timeout, this proves that its node is reachable. */
   'hung',
   /** The node lacks the program of a command, or does not allow it. */
   'not-run',
-  /** ssh has not brought a command to the node. */
+  /** ssh could not deliver the command to the node. */
   'unasked',
 ]);
-/** Every way in which a probe can fail. `unread`: the console itself has failed at the answer. */
+/** Every way in which a probe can fail. `unread`: the console itself failed while it processed the answer. */
 export type ProbeFailureKind = Shape<typeof failureKindSchema>;
 
 const phasesSchema = z.object({
@@ -63,7 +63,7 @@ const phasesSchema = z.object({
   firstByteMs: maybe,
   bodyMs: maybe,
   totalMs: number,
-  /** How long this process was kept from working meanwhile, ms; not part of the other times. Usually absent. */
+  /** How long this process was stalled during the probe, ms; not included in the other times. Usually absent. */
   lateMs: maybe,
 });
 /** How long each phase took, ms. A kept-alive connection has neither connect nor tls. */
@@ -90,7 +90,7 @@ const probed = {
   certificate: certificateSchema.optional(),
   /** TLS was not verified, because the config says so. */
   insecure: z.boolean().optional(),
-  /** Made from the node, over its ssh connection: the host as the node sees it. */
+  /** Set if the probe connected from the node, over ssh: the target host as the node sees it. */
   fromNode: z.string().optional(),
 };
 
@@ -108,8 +108,8 @@ export const resultSchema = z.discriminatedUnion('ok', [
   }),
 ]);
 /**
- * `ok: true` means that the answer has the expected transport shape (HTTP status, JSON or text, DNS rcode and
- * address). The fields inside a JSON body are judged by the core.
+ * The result of one probe. `ok: true` means that the answer has the expected transport shape (HTTP status, JSON or
+ * text, DNS rcode and address). The fields of the body are judged later, in `facts/answer.ts`.
  */
 export type ProbeResult = Shape<typeof resultSchema>;
 
@@ -119,33 +119,33 @@ const failedCommandSchema = z.object({
   exitHow: number,
   exitCode: number,
 });
-/** A command of a unit beside its main process, without its arguments. `exitHow` is as of the main process. */
+/** A failed command of a unit other than its main process, without arguments. For `exitHow`, see `UnitEnd`. */
 export type FailedCommand = Shape<typeof failedCommandSchema>;
 
 const accountSchema = z.object({ lingers: z.boolean(), runtimeDir: z.string().optional() });
 /**
- * The systemd of the account that logs in. `lingers`: it runs without a login, too. `runtimeDir`: where systemctl finds it,
- * if a login does not say so.
+ * The login account's own systemd (`systemctl --user`). `lingers`: it also runs without a login. `runtimeDir`: the
+ * value for XDG_RUNTIME_DIR, if the login does not set it.
  */
 export type AccountSystemd = Shape<typeof accountSchema>;
 
 const memoryUseSchema = z.object({
   /** `MemoryCurrent`; absent while nothing runs. */
   used: maybe,
-  /** The most that it has used (`MemoryPeak`), from systemd 255 on. */
+  /** `MemoryPeak`, from systemd 255 on. */
   peak: maybe,
-  /** `MemoryMax=`: with more, its processes are killed. */
+  /** `MemoryMax=`: above this, processes are killed. */
   limit: maybe,
-  /** `MemoryHigh=`: with more, they are slowed down. */
+  /** `MemoryHigh=`: above this, processes are throttled. */
   high: maybe,
 });
-/** What a unit or a slice uses, and what it may use, in bytes. */
+/** The memory usage and limits of a unit or a slice, in bytes. */
 export type MemoryUse = Shape<typeof memoryUseSchema>;
 
 const unitMemorySchema = memoryUseSchema.extend({
   slice: memoryUseSchema.extend({ name: z.string() }).optional(),
 });
-/** `slice`: the one around the unit that limits it most, because all its units share that limit. */
+/** `slice` is the enclosing slice with the tightest limit, which all its units share. */
 export type UnitMemory = Shape<typeof unitMemorySchema>;
 
 const triggerUnitSchema = z.object({
@@ -172,7 +172,7 @@ const unitEndSchema = z.object({
   exitCode: maybe,
   /** `ExecMainCode`: 1 exited, 2 killed, 3 dumped core. */
   exitHow: maybe,
-  /** Known for a unit that is not healthy, as far as systemd tells it. */
+  /** Set for an unhealthy unit, as far as systemd reports it. */
   memory: unitMemorySchema.optional(),
   /** Known for a unit that failed although its main process did not. */
   failedCommand: failedCommandSchema.optional(),
@@ -183,7 +183,7 @@ export type UnitEnd = Shape<typeof unitEndSchema>;
 export const recurrenceSchema = z.object({ count: number, firstMs: maybe, lastMs: number });
 
 const crashSeriesSchema = recurrenceSchema.extend({
-  /** The time between the last two. It tells the rhythm of a series that began before the first snapshot. */
+  /** The time between the last two crashes: the interval of a series that began before the first snapshot. */
   gapMs: maybe,
   isPaused: z.literal(true).optional(),
   /** `NRestarts` of the present run. */
@@ -201,20 +201,20 @@ export type ManagerName = Shape<typeof managerSchema>;
 const unitSchema = z.object({
   ...unitEndSchema.shape,
   unit: z.string(),
-  /** Its real name, if `unit` is an alias. The journal knows no other. */
+  /** The unit's real name, if `unit` is an alias. The journal uses only the real name. */
   id: z.string().optional(),
   /**
-   * `unreadable`: `systemctl show` cannot print the unit, so that nothing is known about it. `no-manager`: it belongs to an
-   * account whose own systemd does not run. `unloaded`: an instance of a template that was stopped and is not enabled, or
-   * that was never started, so that systemd has forgotten it.
+   * `LoadState`, or one of our own values. `unreadable`: `systemctl show` cannot print the unit. `no-manager`: the unit
+   * belongs to an account whose own systemd does not run. `unloaded`: systemd has unloaded this instance of a template,
+   * because it was never started, or was stopped and is not enabled.
    */
   load: z.string(),
   active: z.string(),
   sub: z.string(),
   unitFile: z.string().optional(),
-  /** Taken from the node's host facts: systemctl cannot enable or disable it. */
+  /** The unit files are read-only, so systemctl cannot enable or disable the unit. Taken from the host facts. */
   isReadOnly: z.literal(true).optional(),
-  /** The cluster manager whose drop-in it has. Pacemaker's is only there where Pacemaker has started the unit. */
+  /** The cluster manager whose drop-in the unit has. Pacemaker's exists only where it has started the unit. */
   manager: managerSchema.optional(),
   restarts: maybe,
   mainPid: maybe,
@@ -222,7 +222,7 @@ const unitSchema = z.object({
   invocation: z.string().optional(),
   needsReload: z.boolean().optional(),
   isFrozen: z.boolean().optional(),
-  /** A signal has stopped its main process. systemd does not know that: it is taken from the node's process stats. */
+  /** A signal has stopped the main process. systemd does not know that, so it is taken from the process stats. */
   isSuspended: z.literal(true).optional(),
   canReload: z.boolean().optional(),
   /** The last `systemctl reload` of this run has failed. */
@@ -247,11 +247,11 @@ const unitSchema = z.object({
   condition: z.boolean().optional(),
   conditionMs: maybe,
   assertion: z.boolean().optional(),
-  /** Only for units of the account's own systemd: what that depends on. */
+  /** Only for user units: the state of the account's own systemd. */
   account: accountSchema.optional(),
-  /** What starts it when there is something to do (`TriggeredBy=`); absent for units that nothing triggers. */
+  /** The timers, sockets and paths that start the unit (`TriggeredBy=`); absent if there are none. */
   triggers: z.array(triggerUnitSchema).optional(),
-  /** `CPUUsageNSec` and `MemoryCurrent`. They change all the time, so that polling keeps only `NodeUnits.usage`. */
+  /** `CPUUsageNSec` and `MemoryCurrent`. They change constantly, so polling keeps only `NodeUnits.usage`. */
   counters: z.object({ cpuMs: maybe, memory: maybe }).optional(),
   /** Not from systemd, but counted from one snapshot to the next; absent once the unit has been up for a while. */
   crashes: crashSeriesSchema.optional(),
@@ -262,7 +262,7 @@ const unitSchema = z.object({
 export type UnitFacts = Shape<typeof unitSchema>;
 
 const unitUsageSchema = z.object({ unit: z.string(), cpu: maybe, memory: maybe });
-/** What a unit uses, rounded: percent of one core, and bytes. Absent where systemd does not count it. */
+/** A unit's rounded usage: `cpu` in percent of one core, `memory` in bytes. Absent without systemd's accounting. */
 export type UnitUsage = Shape<typeof unitUsageSchema>;
 
 const queuedJobSchema = z.object({
@@ -304,14 +304,14 @@ export const wallSchema = z.object({
 export type WallReading = Shape<typeof wallSchema>;
 
 const feedNameSchema = z.enum(['bus', 'journal']);
-/** What a node pushes over its ssh connection: systemd's D-Bus signals, and the lines of its journal. */
+/** The streams that a node pushes over ssh: systemd's D-Bus signals, and the lines of its journal. */
 export type FeedName = Shape<typeof feedNameSchema>;
 
 export const feedSchema = z.discriminatedUnion('state', [
   z.object({ state: z.literal('opening'), sinceMs: number }),
   z.object({ state: z.literal('live'), sinceMs: number }),
   z.object({
-    /** Unavailable or ended. It is tried again, and polling goes on meanwhile. */
+    /** The feed is unavailable or has ended. It is retried, and polling continues meanwhile. */
     state: z.literal('failed'),
     sinceMs: number,
     detail: z.string(),
@@ -324,7 +324,7 @@ export type FeedState = Shape<typeof feedSchema>;
 export const snapshotSchema = z.object({
   atMs: number,
   bootId: z.string().optional(),
-  /** Restarts of all that runs (`systemctl soft-reboot`), which keep the boot id. systemd counts them from 256 on. */
+  /** The count of `systemctl soft-reboot`, which keeps the boot id. systemd reports it from version 256 on. */
   softReboots: maybe,
   /** The node's monotonic clock at the time of the snapshot, ms. */
   monotonicMs: maybe,
@@ -337,11 +337,12 @@ export const snapshotSchema = z.object({
   /** Units that were updated by pushed events since the snapshot, and when, by our clock. */
   pushedMs: mapOf(z.string(), number).optional(),
 });
-/** A snapshot of a node's systemd. */
 export type NodeUnits = Shape<typeof snapshotSchema>;
 
 const startLimitSchema = z.object({ starts: number, withinMs: number });
-/** How often systemd starts a unit within a time, manually or on its own: `StartLimitBurst=`, `StartLimitIntervalSec=`. */
+/**
+ * How often systemd starts a unit within a time, manually or on its own: `StartLimitBurst=`, `StartLimitIntervalSec=`.
+ */
 export type StartLimit = Shape<typeof startLimitSchema>;
 
 const relationsSchema = z.object({
@@ -363,17 +364,17 @@ const unitSettingsSchema = z.object({
   load: z.string(),
   /** The unit was neither inactive nor failed when it was read. */
   isActive: z.boolean(),
-  /** The words of each property in `propagation.ts` that is not off, by its name. */
+  /** The values of each property in `propagation.ts` that is set, by property name. */
   values: mapOf(z.string(), units),
   /** Read only for the units in `WORKLOAD_SCOPES`: the scopes of the containers or machines that run. */
   workloads: units.optional(),
 });
-/** The settings by which an action on a unit, watched or not, reaches further. */
+/** The settings through which an action on a unit, watched or not, affects other units or the node. */
 export type UnitSettings = Shape<typeof unitSettingsSchema>;
 
 const privilegeSchema = z.enum(['root', 'polkit', 'untold', 'none']);
 /**
- * What an account without sudo may have systemd do.
+ * The rights over systemd of an account without sudo.
  * - `root`: everything.
  * - `polkit`: everything, because polkit allows it for every unit.
  * - `untold`: a polkit rule may allow some units or verbs, but only root may ask which.
@@ -385,7 +386,7 @@ const rightsSchema = z.discriminatedUnion('by', [
   z.object({
     by: z.literal('sudo'),
     atMs: number,
-    /** What sudo runs without a password, by the command behind `sudo -n`: "systemctl restart -- iam.service". */
+    /** Whether sudo runs each command without a password, by command: "systemctl restart -- iam.service". */
     may: mapOf(z.string(), z.boolean()),
     /** Where systemctl is on the node: a sudo rule must contain this path. */
     systemctl: z.string().optional(),
@@ -397,7 +398,7 @@ const rightsSchema = z.discriminatedUnion('by', [
   z.object({ by: z.literal('account'), atMs: number, privilege: privilegeSchema }),
   z.object({ by: z.literal('unknown'), atMs: number }),
 ]);
-/** What the account may do on a node, found out before any action. `unknown`: the answer was of no use. */
+/** The account's rights on a node, checked before any action. `unknown`: the check gave no usable answer. */
 export type NodeRights = Shape<typeof rightsSchema>;
 
 export const conditionsSchema = mapOf(z.string(), z.string());
@@ -413,9 +414,8 @@ export type RestartSeries = Shape<typeof restartSeriesSchema>;
 export const nodeAnswersSchema = z.object({
   /** The dependencies of those units that the node's systemd has loaded. */
   relations: z.array(relationsSchema),
-  /** Asked when an action is planned on the node. A unit that is missing could not be read. */
+  /** Read when an action is planned on the node. A unit that is missing could not be read. */
   unitSettings: z.array(unitSettingsSchema),
-  /** What we may do on the node. */
   rights: rightsSchema,
   /** When units were started, by our clock, as far as it counts towards a start limit that a plan cannot clear. */
   starts: mapOf(z.string(), z.array(number)),
@@ -427,18 +427,17 @@ export const nodeAnswersSchema = z.object({
   queues: queuesSchema,
   waits: waitsSchema,
   diagnostics: diagnosticsSchema,
-  /** The audit file answers this one for the node. */
+  /** This answer comes from the audit file, not from the node. */
   maintenance: z.array(maintenanceSchema),
   processStats: processStatsSchema,
   titles: z.array(titleReadingSchema),
   programs: z.array(programSchema),
   manifest: manifestSchema,
-  /** Oldest first. */
   changes: changesSchema,
-  /** Of all collectors together. */
+  /** The blind spots of all collectors. */
   blindSpots: z.array(blindSpotSchema),
 });
-/** What a node answers to the collectors of which only the latest answer counts. `answers.ts` has one row for each. */
+/** A node's answers to the collectors of which only the latest answer counts. `answers.ts` has a row for each. */
 export type NodeAnswers = Shape<typeof nodeAnswersSchema>;
 
 export type AnswerObservation<Name extends keyof NodeAnswers = keyof NodeAnswers> = {
@@ -457,7 +456,7 @@ export const observationSchema = z.discriminatedUnion('kind', [
   z.object({ ...of('units'), snapshot: snapshotSchema }),
   z.object({ ...of('host'), host: hostSchema }),
   z.object({ ...of('link'), link: linkSchema }),
-  // `unmet`: the conditions for which systemd would not start these of the `asked` units now.
+  // `unmet` has those of the `asked` units that systemd would not start now, each with its unmet condition.
   z.object({ ...of('conditions'), asked: units, unmet: conditionsSchema }),
   // Pushed between two snapshots: one unit as it is at `atMs`.
   z.object({ ...of('unit'), atMs: number, unit: unitSchema }),
@@ -466,7 +465,7 @@ export const observationSchema = z.discriminatedUnion('kind', [
     ...of('log'),
     /** In the journal's order. */
     lines: z.array(logLineSchema),
-    /** How many more came than are kept. */
+    /** The number of further lines that were dropped. */
     dropped: number,
     /** Taken from the newest line that has both times. */
     wall: wallSchema.optional(),

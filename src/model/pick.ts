@@ -1,6 +1,6 @@
 /** Copies some fields of an object, and compares and groups the items of a list. */
 
-/** Public JSON is made with it, so that a new field of an internal type does not get there. */
+/** Copies the named fields. Public JSON is built with this, so that new internal fields do not leak into it. */
 export const pick = <Of extends object, Name extends keyof Of>(from: Of, ...names: Name[]): Pick<Of, Name> =>
   Object.fromEntries(names.map((name) => [name, from[name]])) as Pick<Of, Name>;
 
@@ -8,7 +8,6 @@ export const pick = <Of extends object, Name extends keyof Of>(from: Of, ...name
 export const unanimous = <T>([first, ...others]: readonly T[]): T | undefined =>
   others.every((one) => one === first) ? first : undefined;
 
-/** A group has at least one item. */
 export type Group<T> = readonly [T, ...T[]];
 
 /** The items that have the same key, in the order in which the keys first appear. */

@@ -13,14 +13,14 @@ export type Problem = {
   readonly remedy: string;
 };
 
-/** At most this many problems are shown: a file of another kind altogether is wrong in every line. */
-const SHOWN_MAX = 50;
+/** At most this many problems are printed, because an unrelated file would have one in every line. */
+const PRINTED_MAX = 50;
 
 /** The problems as text, two lines each: `file:line:column: path: message`, then the remedy, indented. */
 export const formatProblems = (problems: readonly Problem[]): string => {
-  const omitted = problems.length - SHOWN_MAX;
-  const shown = problems.slice(0, SHOWN_MAX).map(formatProblem);
-  return [...shown, ...(omitted > 0 ? [`and ${omitted} more`] : [])].join('\n');
+  const omitted = problems.length - PRINTED_MAX;
+  const printed = problems.slice(0, PRINTED_MAX).map(formatProblem);
+  return [...printed, ...(omitted > 0 ? [`and ${omitted} more`] : [])].join('\n');
 };
 
 /** One problem on one line, with the last part of its file's name: `plasmatop.yaml:4: poll.timeout: …`. */
@@ -32,6 +32,6 @@ export const problemLine = ({ file, line, path, message }: Problem): string => {
 const formatProblem = ({ file, line, column, path, message, remedy }: Problem): string => {
   const place = [file, line, column].filter((part) => part !== undefined).join(':');
   // Problems quote the file, and a file may hold escape codes.
-  const shown = [place, path, message].filter((part) => part !== '').map((part) => sanitiseLine(part));
-  return `${shown.join(': ')}\n  remedy: ${sanitiseLine(remedy)}`;
+  const parts = [place, path, message].filter((part) => part !== '').map((part) => sanitiseLine(part));
+  return `${parts.join(': ')}\n  remedy: ${sanitiseLine(remedy)}`;
 };

@@ -1,10 +1,10 @@
-/** What a node's kernel knows of the processes of its units, and of its connections to other hosts. */
+/** The kernel's view of the processes of a node's units, and of the node's connections to other hosts. */
 import * as z from 'zod';
 import type { Shape } from './schema.ts';
 
 const processFaultSchema = z.object({
   unit: z.string(),
-  /** The run of the unit that it is about. */
+  /** The InvocationID of the affected run. */
   invocation: z.string().optional(),
   /** `suspended`: stopped by a signal, such as SIGSTOP. `no-files`: it has as many open files as its `limit` allows. */
   fault: z.enum(['suspended', 'no-files']),
@@ -16,16 +16,16 @@ export type ProcessFault = Shape<typeof processFaultSchema>;
 const endpointSchema = z.object({
   host: z.string(),
   port: z.number(),
-  /** Its ssh port gave no answer either, so it is not one port that is closed. */
+  /** The host's ssh port gave no answer either, so the problem is not limited to one port. */
   isHostSilent: z.literal(true).optional(),
 });
 export type Endpoint = Shape<typeof endpointSchema>;
 
 export const processStatsSchema = z.object({
   processes: z.array(processFaultSchema),
-  /** Its own IP addresses. */
+  /** The node's own IP addresses. */
   addresses: z.array(z.string()),
-  /** Where its programs want to connect, and get neither an answer nor a refusal. */
+  /** The endpoints to which the node's programs try to connect, and get neither an answer nor a refusal. */
   unanswered: z.array(endpointSchema),
   /** The TCP round trip of the node's ssh connections, in whole half seconds; absent below half a second. */
   roundTripMs: z.number().optional(),

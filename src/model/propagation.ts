@@ -1,6 +1,6 @@
 /**
- * Follows a job of systemd from unit to unit, as systemd.unit(5) describes it. The collector uses this to find the units
- * that it must read, and the plan to say what happens to them. Pure.
+ * Follows a job of systemd from unit to unit, as systemd.unit(5) describes it. The collector uses this to find the
+ * units that it must read, and the plan to say what happens to them. Pure.
  */
 
 import type { Verb } from './action.ts';
@@ -8,7 +8,7 @@ import type { UnitSettings } from './observation.ts';
 import type { UnitName } from './topology.ts';
 import { isLoaded } from './unit.ts';
 
-/** A kill is no job for systemd, but it has effects of its own. */
+/** A kill is not a systemd job, but is treated like one because it also affects other units. */
 export const JOB_TYPES = ['start', 'restart', 'stop', 'kill', 'reload'] as const;
 export type JobType = (typeof JOB_TYPES)[number];
 
@@ -29,16 +29,16 @@ export const needsSettings = (verb: Verb): boolean => verb in JOB_OF;
 type Dependency = {
   /** The setting in a unit file, which may be that of the other unit. */
   readonly setting: string;
-  /** The job that the other unit gets, by the job of this one. */
+  /** Maps the job of this unit to the job that the other unit gets. */
   readonly passes: Readonly<Partial<Record<JobType, JobType>>>;
 };
 
-/** After a kill, dependants stop or restart, depending on `Restart=`. The worse is assumed. */
+/** After a kill, dependants stop or restart, depending on `Restart=`. A stop, the worse case, is assumed. */
 const FOLLOWS = { stop: 'stop', kill: 'stop', restart: 'restart' } as const;
 const PULLS_IN = { start: 'start', restart: 'start' } as const;
 const EXCLUDES = { start: 'stop', restart: 'stop' } as const;
 
-/** By the property that `systemctl show` prints. */
+/** The dependencies between units, keyed by the property that `systemctl show` prints. */
 export const DEPENDENCIES = {
   RequiredBy: { setting: 'Requires', passes: FOLLOWS },
   RequisiteOf: { setting: 'Requisite', passes: FOLLOWS },
@@ -58,7 +58,7 @@ export const DEPENDENCIES = {
   TriggeredBy: { setting: 'TriggeredBy', passes: {} },
 } as const satisfies Readonly<Record<string, Dependency>>;
 
-/** What has an effect when a unit fails, ends or is no longer needed, and what systemd refuses. */
+/** The settings that take effect when a unit fails, ends or is no longer needed, or that make systemd refuse a job. */
 export const UNIT_SETTINGS = [
   'FailureAction',
   'SuccessAction',
@@ -78,7 +78,7 @@ export const UNIT_SETTINGS = [
 
 export type SettingName = keyof typeof DEPENDENCIES | (typeof UNIT_SETTINGS)[number];
 
-/** The words of a setting; empty if it is off. */
+/** The values of a setting; empty if it is off or was not read. */
 export const valuesOf = (unit: UnitSettings | undefined, name: SettingName): readonly string[] =>
   unit?.values.get(name) ?? [];
 
@@ -97,8 +97,8 @@ type Propagation = {
 };
 
 /**
- * The jobs that systemd adds to `named`. Like systemd, it passes a stop on through units that are down, and a start
- * through units that run. It does not look behind a target that is reached: that would be the whole boot.
+ * Returns the jobs that systemd adds to `named`. Like systemd, this propagates a stop through inactive units, and a
+ * start through active ones. A start is not followed through an active target, which would cover the whole boot.
  */
 export const propagate = (
   named: readonly UnitJob[],

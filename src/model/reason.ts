@@ -50,7 +50,7 @@ export type CheckReason =
   /** The endpoint shows a certificate that cannot be trusted. */
   | { readonly kind: 'certificate'; readonly failure: TlsFailure }
   | { readonly kind: 'no-answer'; readonly failure: 'timeout' | 'refused' | 'unreachable' | 'dns' }
-  /** The service works, but not for a new client. */
+  /** The service answers, but not on a new connection from this host. */
   | { readonly kind: 'shut-out'; readonly failure: 'only-old' | 'only-local' }
   /** The response is invalid, or the check could not be run. `detail` is the error message. */
   | {
@@ -133,8 +133,8 @@ export type UnitReason =
   | { readonly kind: 'contradicted'; readonly unit: LoadFaultKind | 'failed' | 'restarting' | 'stopped' };
 
 /**
- * A fault on our side: this host, the network or the configuration keeps checks from telling anything about a service.
- * Each has one row in `diagnose/detectors/local-faults.ts`.
+ * A fault on our side: this host, the network or the configuration keeps the checks from testing a service. Each has
+ * one row in `diagnose/detectors/local-faults.ts`.
  */
 export type OurSideFault =
   | 'name'
@@ -185,15 +185,11 @@ export type InstanceReason =
   /** The instance fails on a node that cannot store its data. */
   | { readonly kind: 'host'; readonly fault: DiskFault }
   | { readonly kind: 'node-unreachable'; readonly power?: PowerTransition }
-  /**
-   * The instance stopped answering. It is not known yet whether the node or the network is the reason, so it is checked again.
-   */
+  /** The instance stopped answering, and is checked again to find out whether the node or the network failed. */
   | { readonly kind: 'asked-again' }
   /** The instance does not answer, and is judged once its node's systemd has been polled. */
   | { readonly kind: 'systemd-not-asked'; readonly because: Reason | undefined }
-  /**
-   * The instance never joined its group or was never set up, because a first-boot step (a one-shot unit) is not done.
-   */
+  /** The instance never joined its group or was never set up, because a first-boot step is not done. */
   | {
       readonly kind: 'unmet-step';
       readonly lacks: 'join' | 'setup';
@@ -212,8 +208,8 @@ export type InstanceReason =
     };
 
 /**
- * A reason that carries its own text, because no code needs its details. Most reasons of a service or a node are of this
- * form. The kind is `note` unless some code has to recognise the reason.
+ * A reason that carries its own text, because no code needs its details. Most reasons of a service or a node are of
+ * this form. The kind is `note` unless some code has to recognise the reason.
  */
 export type TextReason = {
   readonly kind: 'note' | 'warning' | 'no-leader' | 'node-unread';
@@ -233,5 +229,4 @@ export const note = (text: string, otherTexts?: Pick<TextReason, 'short' | 'labe
 
 export type Reason = CheckReason | UnitReason | InstanceReason | TextReason;
 
-/** The reasons of one kind. */
 export type ReasonOf<K extends Reason['kind']> = Extract<Reason, { readonly kind: K }>;

@@ -1,15 +1,17 @@
-/** A page that is read from the nodes when the operator opens it. Its lines may hold secrets, and are never recorded. */
+/**
+ * A page that is read from the nodes when the operator opens it. Its lines may hold secrets, and are never recorded.
+ */
 
 import type { OwnCommand } from './actions/own-command.ts';
 
 export type RemotePageKind = 'differences' | 'unit' | 'unit-file' | 'output';
 
-/** Sanitised. */
+/** One sanitised line of a page. */
 export type ReadLine = { readonly text: string; readonly as?: 'heading' | 'note' | 'added' | 'removed' };
 
 export type RemotePageRequest = {
   readonly kind: RemotePageKind;
-  /** For `output`, what runs where: "uptime on 3 nodes". For `unit`, its name. */
+  /** For `output`, the command and its nodes: "uptime on 3 nodes". For `unit`, the unit's name. */
   readonly service: string;
   /** Undefined for the service as a whole. */
   readonly node: string | undefined;

@@ -1,4 +1,4 @@
-/** What a row, a page or a cause refers to, and how to read the ids that name it. */
+/** References to the resource behind a row, a page or a cause, and the parsers of their ids. */
 import type { Subject } from './finding.ts';
 import type { NodeName } from './inventory.ts';
 

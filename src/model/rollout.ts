@@ -20,23 +20,23 @@ const rolloutRequestSchema = z.object({
   verb: requestSchema.shape.verb,
   own: requestSchema.shape.own,
   targets: z.array(targetSchema),
-  /** What is rolled out, as text: "chainfire on 3 nodes", "3 marked". */
+  /** The targets as text: "chainfire on 3 nodes", "3 marked". */
   name: z.string(),
   /** How many targets run at a time if each batch waits for the one before; at least 1. */
   batch: number,
 });
 export type RolloutRequest = Shape<typeof rolloutRequestSchema>;
 
-/** Asks for all next steps that the console can do. They have their own verbs. */
+/** Requests all next steps that the console can run. Each step has its own verb. */
 type FixRequest = { readonly verb: 'fix' };
 
 export type PlanRequest = ActionRequest | RolloutRequest | FixRequest;
 
 export const roleSchema = z.enum(['down', 'alone', 'follower', 'leader', 'plain']);
 /**
- * What a target is to its Raft group.
+ * The role of a target in its Raft group.
  * - `down`: already down, or cut off from its group, so restarting it costs no vote.
- * - `alone`: of several leaders, the one that counts the fewest members: the others have left it.
+ * - `alone`: of several leaders, the one that counts the fewest members, because the others have left it.
  * - `plain`: no member of a group, or its role is unknown.
  */
 export type StepRole = Shape<typeof roleSchema>;
@@ -52,30 +52,26 @@ export type PlannedStep = Shape<typeof stepSchema>;
 export const rolloutPlanSchema = z.object({
   ...rolloutRequestSchema.shape,
   verb: z.enum([...ALL_VERBS, 'fix']),
-  /**
-   * In the order in which they would run now. The order is worked out again before each batch, because leadership
-   * moves.
-   */
+  /** The steps in their present order, which is recomputed before each batch because leadership moves. */
   steps: z.array(stepSchema),
   /** Each batch waits until the one before has recovered and every quorum has its votes back. */
   gated: z.boolean(),
-  /** Why in this order: "the leader last"; empty if any order would do. */
+  /** The reason for the order: "the leader last"; empty if any order would do. */
   why: z.string(),
   /** Targets that are left out, because there is nothing to do or no way to do it, with the reason. */
   leftOut: z.array(z.object({ target: targetSchema, why: z.string() })),
   /** For each quorum that the rollout touches: the votes now, at the worst moment, and after the end. */
   quorum: z.array(forecastSchema),
-  /** What users lose during the rollout, in sentences. */
+  /** The user impact during the rollout, in sentences. */
   users: z.array(z.string()),
   /** How long the rollout waits at a gate before it stops, ms. */
   gateMs: number,
   /** Expected time of the whole rollout, ms. */
   expectedMs: number,
-  /** Why it may not run; empty if it may. */
+  /** The reasons why the rollout may not run; empty if it may. */
   refusals: z.array(z.string()),
   /** The word that the operator must type to go on; absent if Enter is enough. */
   typed: z.string().optional(),
-  /** Why the word must be typed. */
   risk: riskSchema.optional(),
 });
 export type RolloutPlan = Shape<typeof rolloutPlanSchema>;

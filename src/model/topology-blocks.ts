@@ -1,6 +1,7 @@
 /**
  * Defines the parts of a topology that are the same in a topology file and in the loaded form, which a recording holds.
- * Both schemas are built from these parts: config/topology/schema.ts for a file, and topology-schema.ts for a recording.
+ * Both schemas are built from these parts: config/topology/schema.ts for a file, and topology-schema.ts for a
+ * recording.
  */
 import * as z from 'zod';
 import type { Shape } from './schema.ts';
@@ -24,14 +25,16 @@ export type ValueSchemas = {
 const flag = z.boolean().exactOptional();
 const unitType = z.enum(UNIT_TYPES);
 
-/** Builds the schema of one value in a health answer. */
 export const fieldBlock = ({ text, shortName, fieldName, block }: ValueSchemas) =>
   block({
-    /** A field of a JSON object, a JSONPath that begins with `$`, a metric, or a column of a CSV table: `up{job="db"}`. */
+    /**
+     * A field of a JSON object, a JSONPath that begins with `$`, a metric, or a column of a CSV table: `up{job="db"}`.
+     */
     name: fieldName,
     /**
      * - `status`: must equal `equals` or be in `oneOf`, otherwise the instance is degraded.
-     * - `fault`: the instance is degraded if the answer has it; with `equals`, `oneOf` or `atLeast`, only with such a value.
+     * - `fault`: the instance is degraded if the answer has it; with `equals`, `oneOf` or `atLeast`, only with such a
+     *   value.
      * - `link`: the connection to another service; must equal `equals` if present.
      * - `raft`: leader, follower or candidate; with `roles`, the word that means each of them.
      * - `cluster-size`: the number of members that this one sees, or a JSONPath that finds each of them.
@@ -42,7 +45,7 @@ export const fieldBlock = ({ text, shortName, fieldName, block }: ValueSchemas) 
     role: z.enum(['status', 'fault', 'link', 'raft', 'cluster-size', 'position', 'replicas', 'info']),
     equals: text.exactOptional(),
     oneOf: z.array(text).nonempty().exactOptional(),
-    /** For `status`: what another value means, for people who do not know the program: "its last snapshot failed". */
+    /** For `status`: the meaning of any other value, in plain words: "its last snapshot failed". */
     otherwise: text.exactOptional(),
     /** For `fault`: a number, or the name of the field that has it. */
     atLeast: z.union([text, z.number()]).exactOptional(),
@@ -54,9 +57,9 @@ export const fieldBlock = ({ text, shortName, fieldName, block }: ValueSchemas) 
     refuses: flag,
     /** For `status` and `fault`: another member of the group causes this, and the instance keeps its vote. */
     byPeer: flag,
-    /** For `status` and `fault`: what a person does about it, where a restart does not help. */
+    /** For `status` and `fault`: the operator's remedy, where a restart does not help. */
     remedy: text.exactOptional(),
-    /** For `raft`: the role that each value means. Other values say nothing, so that a second field may. */
+    /** For `raft`: the role that each value means. Other values are ignored, so that another field can give it. */
     roles: z.record(z.string(), text).exactOptional(),
     /** For `link`: the service that the instance connects to. */
     service: shortName.exactOptional(),
@@ -76,7 +79,7 @@ export const impactBlock = ({ text, shortName, block }: ValueSchemas) =>
     capabilities: z.array(shortName).default([]),
     /** The row holds for each node on which the service fails; without this, only if the service is lost everywhere. */
     perNode: flag,
-    /** The row is only usual for such software: nobody has said it of this cluster. */
+    /** The row is typical of such software, and has not been confirmed for this cluster. */
     guess: flag,
   });
 
@@ -85,7 +88,10 @@ export const mitigationBlock = ({ text, shortName, block }: ValueSchemas) =>
   block({
     /** The documented text: "Token cache (TTL)". */
     text,
-    /** The mitigation helps while the `quorum` holds, while other `instances` work, or after the `loss` of all instances. */
+    /**
+     * The mitigation helps while the `quorum` holds, while other `instances` work, or after the `loss` of all
+     * instances.
+     */
     when: z.enum(['quorum', 'instances', 'loss']).default('instances'),
     /** The capabilities that it helps; if absent, all that the service's failure affects. */
     capabilities: z.array(shortName).exactOptional(),
@@ -119,7 +125,7 @@ export const serviceKeys = (values: ValueSchemas) => {
     /** The documented `Type=`; the node's own is used where it is known. */
     type: unitType.exactOptional(),
     ...dependencyKeys(values),
-    /** `name`: what listens there, as it is documented: API, Raft, Gossip, VXLAN … */
+    /** `name` is the documented purpose of the port: API, Raft, Gossip, VXLAN … */
     ports: z.array(block({ port, name: text, protocol: z.enum(['tcp', 'udp']).default('tcp') })).default([]),
     /** The service from whose start the expected start time counts. */
     startAfter: shortName.exactOptional(),
@@ -127,11 +133,12 @@ export const serviceKeys = (values: ValueSchemas) => {
     /** Present on services that work only while enough members do. */
     quorum: quorumBlock(values).exactOptional(),
     /**
-     * How a write reaches the other instances. `async`: a primary acknowledges it before its replicas have it. `sync`: all
-     * have it by then, or share their storage. If absent, `async` is assumed where members report roles but need no majority.
+     * How a write reaches the other instances. `async`: a primary acknowledges it before its replicas have it. `sync`:
+     * all have it by then, or share their storage. If absent, `async` is assumed where members report roles but need no
+     * majority.
      */
     replication: z.enum(['async', 'sync']).exactOptional(),
-    /** The facts that are not known of the service, each with the step by which an operator changes that. */
+    /** The facts that are not known about the service, each with the step by which an operator can supply it. */
     unanswered: z.array(text).exactOptional(),
     /** The service belongs to the operating system. */
     system: flag,

@@ -39,7 +39,7 @@ const check = {
   anyAuthority: z.boolean().optional(),
   slowMs: number.optional(),
   intervalMs: number.optional(),
-  /** `intervalMs` applies only while the node is calm, and otherwise the common interval does. */
+  /** `intervalMs` applies only while the node is calm (see observe/poll/calm.ts); otherwise the common one does. */
   isSecondary: z.boolean().optional(),
   timeoutMs: number.optional(),
   fall: number.optional(),
@@ -65,7 +65,7 @@ const kindSchemas = CHECK_KINDS.map(({ names, settings }) =>
 );
 type KindSchema = (typeof kindSchemas)[number];
 
-// The compiler loses which settings belong to which name when it goes through the list of kinds.
+// The cast is needed because `map` loses which settings belong to which kind.
 const checkSchema = z.discriminatedUnion(
   'kind',
   kindSchemas as [KindSchema, ...KindSchema[]],
@@ -73,19 +73,20 @@ const checkSchema = z.discriminatedUnion(
 
 const serviceSchema = z.object({
   ...blocks.serviceKeys(VALUES),
-  /**
-   * Services that it cannot work without, on whatever nodes they run. systemd knows nothing of them: it neither stops
-   * nor starts them together.
-   */
+  /** Hard dependencies on services on any node. systemd does not know them, so it propagates no start or stop. */
   needs: z.array(text),
-  /** Services that it probably needs. They may explain why it fails, and promise no loss. Absent if there are none. */
+  /** Probable dependencies, used to explain failures but not to predict the effect of a stop. Absent if none. */
   mayNeed: z.array(text).optional(),
-  /** The entries of `needs` and `mayNeed` for which the service uses the instance on its own node, where there is one. */
+  /**
+   * The entries of `needs` and `mayNeed` for which the service uses the instance on its own node, where there is one.
+   */
   sameNode: z.array(text).optional(),
   /** The proper name: FlareDB, PlasmaVMC. */
   title: text,
   level: number,
-  /** The service's only unit, the first of several, or a pattern for the instances of a template: `ceph-osd@*.service`. */
+  /**
+   * The service's only unit, the first of several, or a pattern for the instances of a template: `ceph-osd@*.service`.
+   */
   unit: text,
   /** The service's other units, or patterns for them; absent if there are none. */
   moreUnits: z.array(text).optional(),
@@ -98,7 +99,7 @@ const serviceSchema = z.object({
   /** `RestartSec=` of the unit, s. */
   restartSec: number.optional(),
   checks: z.array(checkSchema),
-  /** The rules for its process titles, from `known/`. */
+  /** The rules for the service's process titles, from `known/`. */
   titles: titleRulesBlock(VALUES, text).optional(),
   mitigations: z.array(blocks.mitigationBlock(VALUES)),
   /** The documented unit file, if there is one: shown as it is, never parsed. */
@@ -126,16 +127,16 @@ export type Step = Shape<typeof stepSchema>;
 const doorSchema = z.object({
   title: text,
   check: checkSchema,
-  /** The node that asks; this host if absent. */
+  /** The node from which the door is checked; this host if absent. */
   from: text.optional(),
-  /** Where it was found. Absent for what the operator has written down as a user's request. */
+  /** Where the door was discovered. Absent for a user request that the operator has configured. */
   holder: z.object({ node: text, service: text.optional(), moves: z.boolean().optional() }).optional(),
-  /** The unit of another account that holds it. */
+  /** The unit of another account that listens on the door's port. */
   userUnit: text.optional(),
-  /** The loss of this port is no outage: nobody was seen to call it, or its peers serve. */
+  /** The loss of this port is not an outage: no client was seen to use it, or its peers take over. */
   isMinor: z.literal(true).optional(),
 });
-/** A way into the cluster that is asked as a new client would. Doors with the same title stand in for each other. */
+/** An entry point of the cluster, checked as a new client would use it. Doors with the same title are redundant. */
 export type Door = Shape<typeof doorSchema>;
 
 export const topologySchema = z.object({
@@ -146,9 +147,9 @@ export const topologySchema = z.object({
   doors: z.array(doorSchema).optional(),
   /** No file describes the cluster: its services were found on its nodes, and some of what is known is a guess. */
   isFound: z.literal(true).optional(),
-  /** The ports of some services have not been asked yet, so systemd alone tells how these are. */
+  /** The ports of some services have not been probed yet, so their health is known from systemd alone. */
   isAsking: z.literal(true).optional(),
-  /** Nodes that have not told which services they run, or whose answer could not be used. */
+  /** Nodes that have not reported which services they run, or whose answer could not be used. */
   unreadNodes: z.array(text).optional(),
   /** The most important fact that could not be discovered about a cluster that no file describes. */
   missing: text.optional(),

@@ -8,7 +8,7 @@ export type ServiceName = string;
 export type UnitName = string;
 export type CapabilityId = string;
 
-/** systemd calls these active as soon as their program runs, seconds before its port opens. */
+/** Whether systemd reports a unit of this `Type=` as active once its program runs, seconds before its port opens. */
 export const isActiveAtOnce = (type: string | undefined): boolean =>
   type === 'simple' || type === 'exec' || type === 'idle';
 
@@ -17,7 +17,7 @@ export const PEER_PORT = 'peers';
 
 /** A real request costs more than a health check, and may take longer. */
 export const DOOR_SCHEDULE = { intervalMs: 5000, timeoutMs: 4000, slowMs: 2000 } as const;
-/** Stands for the service in the target of a door. No service can have this name. */
+/** The placeholder for the service name in the check target of a door. No service can have this name. */
 export const DOOR = '(door)';
 
 /** The level of the operating system's units, unless they name another one. */

@@ -1,4 +1,4 @@
-/** The real work of a node's services: the requests in their access logs, and the connections that wait in their queues. */
+/** The real traffic of a node's services: the requests in their access logs, and their accept queues. */
 import * as z from 'zod';
 import type { Shape } from './schema.ts';
 

@@ -3,24 +3,24 @@
 import type { NodeName } from './inventory.ts';
 import type { LogLine } from './observation.ts';
 
-/** Sanitised. What systemd does not know or count is undefined. Times are ms since the epoch, by the node's clock. */
+/** One sanitised unit. Values that systemd does not report are undefined. Times are epoch ms by the node's clock. */
 export type ListedUnit = {
   readonly unit: string;
   readonly active: string;
   readonly sub: string;
   readonly description?: string;
-  /** Its name may be used in a command, and its kind can be watched. */
+  /** The unit's name is safe to use in a command, and its type can be watched. */
   readonly isWatchable: boolean;
-  /** When its state last changed; for a timer that has not failed, when it last ran. */
+  /** When the unit's state last changed; for a timer that has not failed, when it last ran. */
   readonly sinceMs?: number | undefined;
   /** The service that an active timer starts. */
   readonly job?: string | undefined;
   /** When a timer runs next. */
   readonly nextMs?: number | undefined;
   readonly bytes?: number | undefined;
-  /** The CPU time of its run so far. */
+  /** The CPU time of the current run. */
   readonly cpuMs?: number | undefined;
-  /** Percent of one core between each two of the last answers, oldest first. */
+  /** CPU usage between consecutive readings, in percent of one core, oldest first. */
   readonly cpu?: readonly number[];
 };
 
@@ -29,9 +29,9 @@ export type UnitList = {
   /** When the node was asked, monotonic. */
   readonly atMs: number;
   readonly tookMs?: number;
-  /** The names of its unit files, and for how many more answers they are taken as they are. */
+  /** The cached names of the node's unit files, and for how many more readings they are reused. */
   readonly files?: { readonly names: readonly string[]; readonly reuses: number };
-  /** systemd counts no memory there, so `bytes` is the sum of the processes' RSS. */
+  /** systemd has no memory accounting on the node, so `bytes` is the sum of the processes' RSS. */
   readonly isRss?: boolean;
   /** The node has more units than these. */
   readonly isCut?: boolean;
@@ -45,6 +45,6 @@ export type UnitLists = ReadonlyMap<NodeName, UnitList>;
 /** The newest lines of the unit under the cursor, oldest first. */
 export type UnitLog = Readonly<{ lines: readonly LogLine[]; source?: { state: string; detail?: string } }>;
 
-/** In the order in which the key goes through them. */
+/** The sort orders, in the order in which the sort key cycles through them. */
 export const UNIT_SORTS = ['state', 'memory', 'cpu', 'since', 'name'] as const;
 export type UnitSort = (typeof UNIT_SORTS)[number];

@@ -1,4 +1,4 @@
-/** Reads systemd's state strings. No other file compares them: it asks for a phase, or calls a predicate. */
+/** Interprets systemd's state strings. Other files use these phases and predicates instead of comparing strings. */
 
 import { shownMemory } from './memory-limit.ts';
 import type { JobEnd, NodeUnits, TriggerUnit, UnitEnd, UnitFacts, UnmetConditions } from './observation.ts';
@@ -6,7 +6,7 @@ import type { LoadFaultKind, SkippedBy } from './reason.ts';
 import type { UnitName } from './topology.ts';
 
 /**
- * Where a unit is in its life.
+ * The phase of a unit's life cycle.
  * - `reloading`: it runs, and reads its configuration again.
  * - `between-tries`: it has failed, and systemd waits before its next attempt to start it.
  * - `unknown`: systemd could not be asked, or reports a state that is newer than this program.
@@ -43,15 +43,14 @@ export const phaseOf = ({ active, sub }: Active): UnitPhase => {
   }
 };
 
-// Each of these is false for a unit of which nothing is known.
+// The following predicates are false for an undefined unit.
 
 /** The unit runs, and does not reload. */
 export const isRunning = (unit: Active | undefined): boolean => unit?.active === 'active';
 
-/** A service that runs, and not one that stays active after its process has ended. */
+/** Whether the service has running processes, unlike one that stays active after its process has exited. */
 export const hasProcesses = (unit: Active): boolean => isRunning(unit) && unit.sub === 'running';
 
-/** The unit runs or reloads. */
 export const isUp = (unit: Active | undefined): boolean =>
   unit !== undefined && (isRunning(unit) || phaseOf(unit) === 'reloading');
 
@@ -63,12 +62,12 @@ export const isInRestartDelay = (unit: Active | undefined): boolean =>
 
 export const isStopping = (unit: Active | undefined): boolean => unit?.active === 'deactivating';
 
-/** The unit has failed and systemd has marked it so. See `isFailing` for one that systemd still tries. */
+/** Whether the unit is in systemd's `failed` state. See `isFailing` for one that systemd still retries. */
 export const hasFailed = (unit: Active | undefined): boolean => unit?.active === 'failed';
 
 export const isInactive = (unit: Active | undefined): boolean => unit?.active === 'inactive';
 
-/** systemd will start it again. From 254 on, a unit is inactive or failed for a moment before that. */
+/** Whether an automatic restart is due. From systemd 254 on, the unit is briefly inactive or failed before it. */
 export const awaitsAutoRestart = ({ sub }: UnitFacts): boolean => sub.includes('auto-restart');
 
 /** The unit's start has got as far as `ExecStart=`. */
@@ -78,18 +77,16 @@ type Load = { readonly load?: string };
 
 export const isLoaded = (unit: Load | undefined): boolean => unit?.load === 'loaded';
 
-/** The node has no such unit. */
 export const isMissing = (unit: Load | undefined): boolean => unit?.load === 'not-found';
 
 export const isMasked = (unit: Load | undefined): boolean => unit?.load === 'masked';
 
-/** Somebody has taken it off the node, as is done with a first-boot step that is no longer needed. */
+/** Whether the unit was deleted or masked, as is done with a first-boot step that is no longer needed. */
 export const isRemoved = (unit: Load): boolean => isMissing(unit) || isMasked(unit);
 
-/** systemd cannot use its unit file. */
 export const hasBrokenFile = ({ load }: Load): boolean => load === 'error' || load === 'bad-setting';
 
-/** `systemctl show` cannot print it, so that nothing is known about it. */
+/** Whether `systemctl show` cannot print the unit, so that nothing is known about it. */
 export const isUnreadable = (unit: Load | undefined): boolean => unit?.load === 'unreadable';
 
 /** An instance of a template that systemd has dropped from its memory. */
@@ -98,7 +95,7 @@ export const isUnloaded = (unit: Load | undefined): boolean => unit?.load === 'u
 /** The unit belongs to an account whose own systemd does not run. */
 export const lacksManager = (unit: Load | undefined): boolean => unit?.load === 'no-manager';
 
-/** The node has the unit, and tells how it is. */
+/** Whether the unit exists on the node, and its state can be read. */
 export const isReported = (unit: Load): boolean => !isMissing(unit) && !isUnreadable(unit);
 
 /** Why systemd cannot run a unit at all; undefined when it can. */
@@ -114,29 +111,28 @@ export const loadFaultOf = ({
 export const isEnabled = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean =>
   unitFile?.startsWith('enabled') === true;
 
-/** Somebody has enabled or disabled it for good; other units are static, generated, masked and so on. */
+/** Whether the unit is permanently enabled or disabled, as opposed to static, generated, masked and so on. */
 export const isChosenAtBoot = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean =>
   unitFile === 'enabled' || unitFile === 'disabled';
 
-/** The unit's file is masked. If it still runs, systemd goes on calling it loaded. */
+/** Whether the unit file is masked. While such a unit still runs, systemd reports it as loaded. */
 export const hasMaskedFile = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean =>
   unitFile?.startsWith('masked') === true;
 
 /** The unit cannot be enabled: other units pull it in. */
 export const isStatic = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean => unitFile === 'static';
 
-/** systemd made its file from something else, such as a script in `/etc/init.d`. */
+/** Whether a generator made the unit file, for example from a script in `/etc/init.d`. */
 export const isGenerated = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean => unitFile === 'generated';
 
-/** The boot does not start it. */
 export const isDisabled = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean => unitFile === 'disabled';
 
-/** An inactive timer, socket or path starts nothing. One that the node was not asked about counts as active. */
+/** Whether a timer, socket or path is active, and so can start its unit. One that was not polled counts as active. */
 export const isArmed = ({ active = 'active' }: TriggerUnit): boolean => active === 'active';
 
 type Result = Pick<UnitEnd, 'result' | 'exitCode' | 'exitHow'>;
 
-/** Also true while it starts again: at each start systemd resets the result of the run before. */
+/** Also true while the unit starts again, because systemd resets the previous result at each start. */
 export const hasSucceeded = ({ result }: Result): boolean => result === 'success';
 
 /** The unit's last run failed because a command exited with an error. */
@@ -147,25 +143,25 @@ export const hitStartLimit = ({ result }: Result): boolean => result === 'start-
 
 export const ranOutOfMemory = ({ result }: Result): boolean => result === 'oom-kill';
 
-/** systemd ended it, because it took too long to start or to stop, or no longer told its watchdog that it lives. */
+/** Whether systemd ended the unit because its start or stop timed out, or its watchdog expired. */
 export const hasTimedOut = ({ result }: Result): boolean => result === 'timeout' || result === 'watchdog';
 
-/** systemd did not get as far as its program. */
+/** Whether the start failed before systemd executed the program. */
 export const failedBeforeProgram = ({ result }: Result): boolean => result === 'resources';
 
-/** One of its commands exited with an error, was killed, or took too long. */
+/** Whether one of the unit's commands exited with an error, was killed, or timed out. */
 export const hasCommandFailed = ({ result }: Result): boolean =>
   ['exit-code', 'signal', 'core-dump', 'timeout'].includes(result);
 
 const [SIGABRT, SIGKILL] = [6, 9];
 
-/** The process ended by itself. Where something else killed it, what it logged before is not the reason. */
+/** Whether the process ended by itself. If it was killed from outside, its last log lines are not the reason. */
 export const hasGivenUp = ({ result, exitCode, exitHow }: Result): boolean =>
   ['core-dump', 'start-limit-hit', 'protocol', 'resources'].includes(result) ||
   (result === 'exit-code' && !(exitHow === 2 && exitCode === SIGKILL)) ||
   (result === 'signal' && exitCode === SIGABRT);
 
-/** How its last run ended, with no more than its text needs: equal texts must be equal values. */
+/** How the unit's last run ended, reduced to the displayed fields, so that equal texts are equal values. */
 export const endOf = ({ result, exitCode, exitHow, type, memory, failedCommand }: UnitFacts): UnitEnd => ({
   result,
   ...(failedCommand !== undefined && { failedCommand }),
@@ -175,7 +171,7 @@ export const endOf = ({ result, exitCode, exitHow, type, memory, failedCommand }
   ...(result === 'oom-kill' && memory !== undefined ? { memory: shownMemory(memory) } : {}),
 });
 
-/** A signal has ended its last run, not the program itself. */
+/** Whether the unit is failing because a signal ended its last run. */
 export const wasKilled = (unit: UnitFacts): boolean => {
   const { result = '', exitHow = 1 } = (isCrashing(unit) ? unit.crashes?.end : undefined) ?? endOf(unit);
   return isFailing(unit) && (['signal', 'core-dump', 'oom-kill'].includes(result) || exitHow > 1);
@@ -184,7 +180,7 @@ export const wasKilled = (unit: UnitFacts): boolean => {
 /** The exit codes with which a wrapper such as conmon or a shell reports that a signal has ended its program. */
 const EXIT_OF_SIGNAL = { SIGTERM: 143, SIGKILL: 137 } as const;
 
-/** systemd calls the unit failed only because its program has passed on this signal as an exit code. */
+/** Whether the unit is marked failed only because its program reported this signal as an exit code. */
 export const hasPassedOn = (signal: keyof typeof EXIT_OF_SIGNAL, unit: UnitFacts): boolean =>
   hasFailed(unit) && exitedWithError(unit) && unit.exitHow === 1 && unit.exitCode === EXIT_OF_SIGNAL[signal];
 
@@ -194,19 +190,18 @@ const START_MS = 30_000;
 export const hasFailedToStart = (unit: UnitFacts): boolean =>
   isFailing(unit) && (unit.activeExitMs ?? 0) - (unit.inactiveExitMs ?? 0) < START_MS;
 
-/** systemd dropped this job, because a unit that it requires did not start. */
+/** Whether systemd dropped the job because a required unit did not start. */
 export const lackedDependency = (end: JobEnd | undefined): boolean => end?.result === 'dependency';
 
-/** systemd has a job for the unit, waiting or running. */
 export const hasJob = ({ job = 0 }: UnitFacts): boolean => job > 0;
 
-/** Inactive as intended: its timer, socket or path starts it when there is something to do. */
+/** Whether the unit is inactive as intended, waiting for its timer, socket or path to start it. */
 export const isOnCall = ({ active, triggers = [] }: UnitFacts): boolean =>
   active === 'inactive' && triggers.some(isArmed);
 
 /**
- * The timer that should start the unit again and again, and never will: it has no next time, or waits for the end of a
- * unit that remains active. While the unit works, or another timer is due to start it, a next time is yet to come.
+ * Returns the repeating timer that will never start the unit again: it has no next elapse, or waits for the end of a
+ * unit that remains active. A timer is not stalled while the unit works, or while another timer is due to start it.
  */
 export const stalledTimer = (unit: UnitFacts): TriggerUnit | undefined => {
   const { triggers = [] } = unit;
@@ -215,31 +210,29 @@ export const stalledTimer = (unit: UnitFacts): TriggerUnit | undefined => {
   return triggers.find(({ repeatingSub }) => repeatingSub === 'elapsed');
 };
 
-/** Its main process was killed or has failed, and `ExitType=cgroup` or `RemainAfterExit=` keeps the daemon active. */
+/** Whether the main process was killed or failed, while `ExitType=cgroup` or `RemainAfterExit=` keeps the unit up. */
 export const hasLostMainProcess = (unit: UnitFacts): boolean => {
   const { type, mainPid, exitHow = 0 } = unit;
   const hasEndedBadly = exitHow > 1 || (exitHow === 1 && !hasSucceeded(unit));
   return isRunning(unit) && type !== 'oneshot' && mainPid === undefined && hasEndedBadly;
 };
 
-/** The unit does its work and ends, again and again: a backup, a renewal of certificates. */
+/** Whether the unit is a triggered one-shot job, such as a backup or a certificate renewal. */
 export const isRecurring = ({ type, triggers }: UnitFacts): boolean =>
   type === 'oneshot' && triggers !== undefined;
 
-/** Running the unit is the job of a timer. Many jobs have no `Type=oneshot`, which shows only while they wait. */
+/** Whether the unit is a timer's job. A job without `Type=oneshot` is recognised only while it is inactive. */
 export const isRunnableJob = (unit: UnitFacts): boolean =>
   isRecurring(unit) || (isOnCall(unit) && (unit.triggers ?? []).some((one) => one.unit.endsWith('.timer')));
 
 /**
- * Inactive without a fault, and nothing will start it. From systemd 254 on, a restart passes `dead-before-auto-restart`.
+ * Whether the unit is inactive without a fault, and nothing will start it. From systemd 254 on, a unit is also briefly
+ * inactive (`dead-before-auto-restart`) during an automatic restart.
  */
 export const isIdle = (unit: UnitFacts): boolean =>
   unit.active === 'inactive' && !hasJob(unit) && !awaitsAutoRestart(unit) && !isOnCall(unit);
 
-/**
- * systemd has forgotten this instance of a template: it was stopped and does not start at boot. That is no fault as long as
- * others run.
- */
+/** Whether systemd has unloaded this stopped, disabled template instance. That is no fault while others run. */
 export const isForgotten = (unit: UnitFacts): boolean => unit.load === 'unloaded' && isIdle(unit);
 
 /** The units of a service without those that systemd has forgotten; all of them if it has forgotten all. */
@@ -248,17 +241,17 @@ export const inService = (units: readonly UnitFacts[]): readonly UnitFacts[] => 
   return remembered.length === 0 ? units : remembered;
 };
 
-/** Down, and systemd will not start it: a unit that is stopped because its dependency restarts stays stopped. */
+/** Whether the unit is down, and systemd will not start it, as after a stop that a dependency propagated. */
 export const isDownForGood = (unit: UnitFacts): boolean =>
   isIdle(unit) || (unit.active === 'failed' && !hasJob(unit));
 
 /** From this many automatic restarts on, another attempt does not count as a start: the verdict would flicker. */
 export const RESTARTS_TO_LOOP = 2;
 
-/** systemd has restarted it repeatedly: being up now is no sign that it stays up. */
+/** Whether systemd has restarted the unit repeatedly, so that being up now does not show that it stays up. */
 export const isLooping = (unit: UnitFacts): boolean => (unit.restarts ?? 0) >= RESTARTS_TO_LOOP;
 
-/** The unit comes up and crashes again and again. It counts as down while it is up, too, unless it works for a while each time. */
+/** Whether the unit is in a crash loop. It then counts as down even while up, unless it works for a while each time. */
 export const isCrashing = ({ active, crashes }: UnitFacts): boolean =>
   active !== 'failed' && (crashes?.count ?? 0) >= RESTARTS_TO_LOOP && !crashes?.isPaused;
 
@@ -279,22 +272,22 @@ export const isFailing = (unit: UnitFacts): boolean =>
   isHeldBetweenTries(unit);
 
 /**
- * The boot should have started the unit, and systemd never tried: after an ordering cycle it drops a start. The same holds
- * for a unit that was enabled since.
+ * Whether the unit is enabled, but systemd never tried to start it in this boot. systemd drops a start job to break an
+ * ordering cycle. A unit that was enabled after the boot looks the same.
  */
 export const wasDropped = (unit: UnitFacts): boolean =>
   isIdle(unit) &&
   unit.unitFile === 'enabled' &&
   [unit.inactiveExitMs, unit.activeEnterMs, unit.inactiveEnterMs, unit.conditionMs].every((ms) => !ms);
 
-/** The unit does no work, and waiting will not help: nothing starts it, or systemd's next attempt would fail like the last. */
+/** Whether the unit is down, and waiting will not help: nothing starts it, or the next attempt would fail again. */
 export const staysDown = (unit: UnitFacts): boolean => isDownForGood(unit) || isFailing(unit);
 
-/** systemd is working on the unit, or will. */
+/** Whether the unit is in a transition, or has one queued. */
 export const mayChange = (unit: UnitFacts): boolean =>
   hasJob(unit) || awaitsAutoRestart(unit) || !(isRunning(unit) || isInactive(unit) || hasFailed(unit));
 
-/** Nothing of it runs for long: it is inactive, or failing. systemd may still start it. */
+/** Whether the unit is inactive or failing. systemd may still start it. */
 export const isOutOfService = (unit: UnitFacts): boolean => isInactive(unit) || isFailing(unit);
 
 /**
@@ -328,8 +321,8 @@ const hasRun = (unit: UnitFacts): boolean =>
   unit.exitCode === 0;
 
 /**
- * The unit is inactive although its last start succeeded: it has done its work, or an unmet `Condition…=` says that there
- * is none. systemd then starts what requires it. An unmet `Assert…=` is a failure.
+ * The unit is inactive although its last start succeeded: it has done its work, or an unmet `Condition…=` says that
+ * there is none. systemd then starts what requires it. An unmet `Assert…=` is a failure.
  */
 export const isStartDone = (unit: UnitFacts): boolean => {
   const by = skippedBy(unit);
@@ -338,15 +331,15 @@ export const isStartDone = (unit: UnitFacts): boolean => {
 
 const OVER_STATES: ReadonlySet<string> = new Set(['running', 'degraded', 'maintenance', 'stopping']);
 
-/** systemd has started all that it will start. If it does not report its state: no job is queued any more. */
+/** Whether the boot has finished. If systemd reports no system state, that is when no job is queued any more. */
 export const isBootOver = (snapshot: NodeUnits): boolean =>
   snapshot.systemState === undefined
     ? snapshot.units.every((unit) => !hasJob(unit) || isRecurring(unit))
     : OVER_STATES.has(snapshot.systemState);
 
 /**
- * A snapshot older than this is not used, ms. systemd is polled less often than endpoints, and over a link that
- * reconnects with backoff.
+ * A snapshot older than this is not used, ms. The limit is generous because systemd is polled less often than
+ * endpoints, and over a link that reconnects with backoff.
  */
 export const SNAPSHOT_FRESH_MS = 45_000;
 
@@ -354,10 +347,7 @@ export const SNAPSHOT_FRESH_MS = 45_000;
 export const freshPoll = (snapshot: NodeUnits | undefined, nowMs: number): NodeUnits | undefined =>
   snapshot === undefined || nowMs - snapshot.atMs > SNAPSHOT_FRESH_MS ? undefined : snapshot;
 
-/**
- * Time from `sinceMs` on the node's monotonic clock until `nowMs` on the local clock, ms; undefined when either is
- * unknown.
- */
+/** Time from `sinceMs` (node's monotonic clock) to `nowMs` (our clock), ms; undefined if either is unknown. */
 export const elapsedOnNode = (
   snapshot: NodeUnits,
   sinceMs: number | undefined,
@@ -380,24 +370,24 @@ export const isSystemBooting = ({ systemState }: System): boolean =>
 export const isSystemUp = ({ systemState }: System): boolean =>
   systemState === 'running' || systemState === 'degraded';
 
-/** Some unit has failed, watched or not. */
+/** Whether some unit has failed, watched or not. */
 export const isSystemDegraded = ({ systemState }: System): boolean => systemState === 'degraded';
 
 export const isSystemStopping = ({ systemState }: System): boolean => systemState === 'stopping';
 
-/** The names that the journal has for these units. */
+/** Resolves aliases to the real unit names, which are those that the journal uses. */
 export const realNames = (
   snapshot: Pick<NodeUnits, 'units'> | undefined,
   names: readonly UnitName[],
 ): readonly UnitName[] => names.map((name) => unitIn(snapshot, name)?.id ?? name);
 
-/** Gives what the journal has told of a unit the name under which that unit is watched. */
+/** Replaces the real unit name in a record, such as a journal line, by the alias under which the unit is watched. */
 export const asWatched = <T extends { readonly unit?: UnitName }>(
   snapshot: Pick<NodeUnits, 'units'> | undefined,
-  told: T,
+  record: T,
 ): T => {
-  const alias = snapshot?.units.find(({ id }) => id !== undefined && id === told.unit);
-  return alias === undefined ? told : { ...told, unit: alias.unit };
+  const alias = snapshot?.units.find(({ id }) => id !== undefined && id === record.unit);
+  return alias === undefined ? record : { ...record, unit: alias.unit };
 };
 
 export const unitIn = (

@@ -14,7 +14,7 @@ const ROLES: ReadonlyMap<string, RaftRole> = new Map([
   ['removed', 'removed'],
 ]);
 
-/** Says that a member takes no part for now, as a sealed Vault: like a silent one, it counts towards the size only. */
+/** The role of a member that is temporarily out, such as a sealed Vault. It counts towards the group's size only. */
 export const INACTIVE = 'inactive';
 
 export const ROLE_WORDS: readonly string[] = [...ROLES.keys(), INACTIVE];
@@ -27,20 +27,19 @@ export const isVotelessRole = (role: RaftRole): boolean => role === 'learner' ||
 
 type Member = Pick<InstanceState, 'raft' | 'voteless'>;
 
-/** The member counts towards the majority. Every member does unless it has said otherwise; silence changes nothing. */
+/** Whether the member counts towards the majority. Every member does, unless it has reported that it has no vote. */
 export const isVoter = ({ voteless }: Member): boolean => voteless !== true;
 
-/** The member answers and has a vote; a candidate gives it to itself. */
+/** Whether the member answers and has a vote. A candidate counts, because it votes for itself. */
 export const isVoting = ({ raft }: Member): boolean => raft !== undefined && !isVotelessRole(raft);
 
-/** The member has a vote, and leads or follows a leader. */
 export const leadsOrFollows = ({ raft }: Member): boolean => raft === 'leader' || raft === 'follower';
 
 /**
- * The members whose votes a group has. Beside enough members that lead or follow, a candidate is cut off from them or
- * has never joined. Otherwise there is an election, in which all that answer may take part.
+ * Returns the members whose votes count. If enough members lead or follow, a candidate is cut off from them or has
+ * never joined. Otherwise an election is under way, in which every voter that answers may take part.
  */
 export const votesAmong = <T extends Member>(members: readonly T[], needed: number): readonly T[] => {
-  const led = members.filter(leadsOrFollows);
-  return led.length >= needed ? led : members.filter(isVoting);
+  const settled = members.filter(leadsOrFollows);
+  return settled.length >= needed ? settled : members.filter(isVoting);
 };

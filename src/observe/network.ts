@@ -1,4 +1,4 @@
-/** Everything through which the program reaches nodes. A test hands in twins that answer from a simulated cluster. */
+/** The factories for all network access to nodes. Tests replace them with fakes that use a simulated cluster. */
 import { createProber } from './checks/prober.ts';
 import { createLinks } from './ssh/control.ts';
 

@@ -24,7 +24,7 @@ export const openRollouts = ({ rollouts, ui }: AppState): readonly Rollout[] =>
 export const ownRunningRollouts = ({ rollouts }: AppState): readonly Rollout[] =>
   rollouts.filter((rollout) => !hasEnded(rollout) && singleActionOf(rollout)?.from === undefined);
 
-/** Acknowledges every end so far. Returns the same state if there is none to acknowledge. */
+/** Acknowledges the result of every ended rollout. Returns the same state if all are acknowledged already. */
 export const noteEnds = (state: AppState): AppState => {
   const ended = state.rollouts.filter(hasEnded).map(({ id }) => id);
   if (ended.every((id) => state.ui.noted.has(id))) return state;
@@ -38,7 +38,7 @@ export const noteEnd = (state: AppState): AppState => {
   return rollout === undefined ? state : withUi(state, { noted: new Set(state.ui.noted).add(rollout.id) });
 };
 
-/** A job of systemd as a row of the events. systemd does not say since when it is queued: its time is now. */
+/** A systemd job as a row of the events view. systemd does not report when it was queued, so `atMs` is now. */
 export type QueueRow = ClusterEvent & {
   readonly node: NodeName;
   readonly job: QueuedJob;
@@ -49,8 +49,8 @@ export type QueueRow = ClusterEvent & {
 export const isQueued = (event: ClusterEvent): event is QueueRow => 'job' in event;
 
 /**
- * Running jobs first, because the others wait for them. Waiting jobs of units that the topology does not know are left
- * out: a boot has hundreds.
+ * Returns the queued jobs, running ones first, because the others wait for them. Waiting jobs of units that the
+ * topology does not know are left out, because a boot has hundreds of them.
  */
 export const queueRowsOf = (state: AppState): readonly QueueRow[] => {
   const { facts, cluster, nowMs } = shown(state);

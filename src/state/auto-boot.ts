@@ -8,14 +8,14 @@ import { withUi } from './outcome.ts';
 import { hasBootNews, show } from './stack.ts';
 import type { AppState } from './state.ts';
 
-/** systemd starts up on most nodes, and nothing else is wrong. A restarted service or one rebooted node is not that. */
+/** True if most nodes are booting and nothing else is wrong. A restart of one service or node does not count. */
 const isClusterBooting = ({ cluster, facts }: AppState): boolean => {
   if (cluster.verdict !== 'starting' && cluster.verdict !== 'late') return false;
   const booting = [...facts.units.values()].filter(isSystemBooting);
   return 2 * booting.length > cluster.nodes.size;
 };
 
-/** The operator has chosen no view and no row, and is in the middle of nothing. */
+/** True if the operator has not navigated, filtered or marked, and has no dialog, pause or action in progress. */
 const isIdle = (state: AppState): boolean => {
   const { stack, remembered, dialog, palette, filter, marks, away } = state.ui;
   const hasMoved = stack.length > 1 || remembered.size > 0 || stack[0].anchor !== undefined;
@@ -25,15 +25,15 @@ const isIdle = (state: AppState): boolean => {
   return !hasMoved && !hasNarrowed && !isBusy;
 };
 
-/** Something is wrong that the first-boot view does not show: the boot is over, or a node is gone. */
+/** True if the first-boot view would hide a fault: the boot is over, or a cause hides the state of instances. */
 const hidesOutage = (state: AppState): boolean =>
   isTrouble(state.cluster.verdict) &&
   (!hasBootNews(state) || state.cluster.causes.some((cause) => detectorOf(cause).hidesInstances));
 
-/** Changes the view if the newest facts call for it. An operator who is busy when the boot begins is left alone. */
+/** Opens or closes the first-boot view as the facts require. The view is not opened while the operator is busy. */
 export const followBoot = (state: AppState): AppState => {
   const { autoBoot, stack, ignored = 'text' } = state.ui;
-  // A key on its way was meant for the view that goes: there `q` leads back, and in the tree it quits.
+  // Ignore keys that were typed for the closing view: there `q` goes back, but in the tree it quits.
   if (autoBoot === 'open' && hidesOutage(state))
     return withUi(show(state, stack[0].view), { autoBoot: 'over', ignored });
   if (autoBoot !== 'due' || state.fleet !== undefined || !isClusterBooting(state)) return state;
@@ -42,6 +42,6 @@ export const followBoot = (state: AppState): AppState => {
     : withUi(state, { autoBoot: 'over' });
 };
 
-/** After a key, even a refused one, the view is the operator's own. */
+/** Stops the first-boot view from closing automatically. Call this for every key, even a refused one. */
 export const keepView = (state: AppState): AppState =>
   state.ui.autoBoot === 'open' ? withUi(state, { autoBoot: 'over' }) : state;

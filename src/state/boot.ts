@@ -10,9 +10,9 @@ import { nodeRowId, targetOf, unitSubject } from './subjects.ts';
 /** The boot progress that the screen shows now. */
 export const bootOf = oncePer(shownCluster, (state) => bootProgress(shownCluster(state)));
 
-/** With at least this many rows, services outside the boot chain get a line each, too. */
+/** From this body height on, services outside the boot chain also get a row each in the chart. */
 const ALL_FROM_ROWS = 26;
-/** So do those of a node with so few in all, and those that hold it up or have a fault. */
+/** A node with at most this many entries lists them all, whatever the height. */
 const FEW_LINES = 8;
 /** Worst first. */
 const FAULTS: readonly BootState[] = ['failed', 'left-behind', 'late'];
@@ -33,19 +33,19 @@ export const bootLines = (state: AppState, { node, entries, at }: NodeBoot): rea
   );
 };
 
-/** The operator has folded the chart. No node has an empty name. */
+/** The value of `ui.bootNode` after the operator has folded the chart. No node has an empty name. */
 const NO_NODE = '';
 
 const anchoredRow = ({ ui }: AppState): ResourceId | undefined =>
   ui.stack.find(({ view }) => view === 'first-boot')?.anchor?.id;
 
-/** The row of the node that holds things up; undefined if none does, or the boot is long past. */
+/** Returns the row id of the node that delays the boot; undefined if none does, or if the boot is long past. */
 export const holderRow = (state: AppState): ResourceId | undefined => {
   const { past, heldBy } = bootOf(state);
   return past || heldBy === undefined ? undefined : nodeRowId(heldBy.node);
 };
 
-/** The node whose chart is shown: the operator's choice, else the one under the cursor's step, else the holder. */
+/** Returns the node to chart: the operator's choice, else that of the selected step, else the slowest node. */
 export const unfoldedBoot = (state: AppState): NodeBoot | undefined => {
   const { nodes, heldBy } = bootOf(state);
   const target = targetOf(anchoredRow(state));
@@ -62,7 +62,7 @@ export type MatrixRow = {
 };
 
 const REST = 'boot-group:rest';
-/** So many nodes always get a row each. More do if they take at most a third of the rows. */
+/** Up to this many nodes always get a row each. More nodes do so if they fill at most a third of the body. */
 const FEW_NODES = 5;
 
 const nodeRow = (boot: NodeBoot): MatrixRow => ({ id: nodeRowId(boot.node), nodes: [boot], kind: 'node' });
@@ -81,7 +81,10 @@ const groupId = (boot: NodeBoot): ResourceId => {
     : `boot-group:${PROBLEMS.indexOf(entry.state)}:${boot.seen ? entry.name : ''}`;
 };
 
-/** Few nodes keep their order. Of many, the holder and the unfolded one come first, then problems, then the rest. */
+/**
+ * Returns the rows of the matrix. A few nodes keep their order. Many nodes are grouped: the slowest and the unfolded
+ * node come first, then the groups with a problem, then the rest.
+ */
 export const matrixRows = (state: AppState): readonly MatrixRow[] => {
   const { nodes, heldBy } = bootOf(state);
   if (nodes.length <= Math.max(FEW_NODES, state.ui.bodyRows / 3)) return nodes.map(nodeRow);
@@ -106,13 +109,13 @@ export const matrixRows = (state: AppState): readonly MatrixRow[] => {
   return [...nodes.filter(isApart).map(nodeRow), ...groups];
 };
 
-/** The matrix, then the steps of the unfolded node. */
+/** Returns the row ids of the matrix, followed by those of the unfolded node's steps. */
 export const bootRowIds = (state: AppState): readonly ResourceId[] => {
   const boot = unfoldedBoot(state);
   return [...matrixRows(state), ...(boot === undefined ? [] : bootLines(state, boot))].map(({ id }) => id);
 };
 
-/** The node's chart is shown, or the group's nodes are listed. */
+/** True if the row's node has its chart open, or if the row's group lists its nodes. */
 export const isUnfolded = (state: AppState, { id, kind, nodes }: MatrixRow): boolean =>
   kind === 'node' ? nodes[0] === unfoldedBoot(state) : state.ui.unfolded.has(id);
 
@@ -127,7 +130,7 @@ export const toggledBoot = (state: AppState, id: ResourceId | undefined): Partia
 const nodeText = ({ node, done, entries, at }: NodeBoot): string =>
   `${node} boot: ${done} of ${entries.length} steps done${at === undefined ? '' : `, ${at.name} ${at.words}`}`;
 
-/** The row as one line of plain text. */
+/** Returns the row as one line of plain text; undefined if the first-boot view has no such row. */
 export const bootText = (state: AppState, id: ResourceId | undefined): string | undefined => {
   const { nodes } = bootOf(state);
   const node = nodes.find((one) => nodeRowId(one.node) === id);

@@ -1,4 +1,4 @@
-/** Computes what the screen derives from the judged cluster, once for each: the clues, the request path, the next steps. */
+/** Computes and caches values that the screen derives from the cluster: clues, the request path and next steps. */
 
 import { plannedSteps } from '../act/plan/steps.ts';
 import { headlineClues } from '../diagnose/clues/clues.ts';
@@ -9,15 +9,15 @@ import type { NextStep } from '../diagnose/steps/proposal.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { type AppState, type ResourceId, shown } from './state.ts';
 
-/** Caches `compute` for each key: a frame, its cursor and the keys all need the same value. */
+/** Memoises `compute` by the identity of `keyOf(state)`, because rendering and key handling need the same values. */
 export const oncePer = <Value extends object>(
   keyOf: (state: AppState) => object,
   compute: (state: AppState) => Value,
 ) => {
-  const known = new WeakMap<object, Value>();
+  const cache = new WeakMap<object, Value>();
   return (state: AppState): Value => {
-    const value = known.get(keyOf(state)) ?? compute(state);
-    known.set(keyOf(state), value);
+    const value = cache.get(keyOf(state)) ?? compute(state);
+    cache.set(keyOf(state), value);
     return value;
   };
 };
@@ -30,7 +30,7 @@ export const shownCluster = (state: AppState): Cluster => shown(state).cluster;
 
 export const firstCluesOf = oncePer(shownCluster, (state) => headlineClues(shownCluster(state)));
 
-/** The cluster as rows, pages and counts show it. */
+/** The cluster with the verdicts for rows and counts, in which an instance with a warning is degraded. */
 export const listedCluster = oncePer(shownCluster, (state) => ({
   ...shownCluster(state),
   ...shownCluster(state).rows,
@@ -40,11 +40,11 @@ export const requestPathOf = oncePer(shownCluster, (state) => requestPath(shownC
 
 /** "New VMs lost; Metrics lost. A create-VM request dies at …", to paste into a message. */
 export const impactText = (state: AppState): string => {
-  const touched = shown(state)
+  const affected = shown(state)
     .cluster.capabilities.filter((capability) => capability.state !== 'works')
     .map((capability) => `${capability.title} ${capabilityWord(capability.state)}`);
-  const what = touched.length === 0 ? 'No loss is seen.' : `${touched.join('; ')}.`;
-  return `${what} ${requestPathOf(state).sentence}`.trim();
+  const summary = affected.length === 0 ? 'No loss is seen.' : `${affected.join('; ')}.`;
+  return `${summary} ${requestPathOf(state).sentence}`.trim();
 };
 
 /** The steps that would repair what is broken, in the order in which to do them. */

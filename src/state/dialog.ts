@@ -24,7 +24,6 @@ export const awaitedInput = (dialog: Dialog): 'reason' | 'typed' | 'yes' => {
 export const planOf = (dialog: Dialog): RolloutPlan | undefined =>
   dialog.kind === 'confirm' ? dialog.plan : undefined;
 
-/** True if the plan in the dialog is refused, so that there is nothing to confirm. */
 export const isRefused = ({ ui: { dialog } }: AppState): boolean =>
   dialog !== undefined && (planOf(dialog)?.refusals.length ?? 0) > 0;
 
@@ -34,7 +33,7 @@ export const askedOf = (dialog: Dialog): unknown => planOf(dialog) ?? dialog.kin
 /** True once the keyboard was quiet while this confirmation was shown, so that a yes is meant for it. */
 const isSeen = (dialog: Dialog): boolean => dialog.seen === askedOf(dialog);
 
-/** The reason to ask for, where the configuration requires one and the plan is not refused. */
+/** Returns an empty `why` field for a dialog if the configuration requires a reason and the plan is not refused. */
 export const whyOf = ({ mode }: AppState, refusals: readonly string[] = []): { readonly why?: Why } =>
   mode.needsReason === true && refusals.length === 0 ? { why: { text: '', given: false } } : {};
 
@@ -81,10 +80,9 @@ export const editDialog = (dialog: Dialog, edit: (text: string) => string): Dial
   return { ...dialog, typed: [...edit(dialog.typed)].slice(0, TYPED_MAX).join('') };
 };
 
-/** Opens a dialog, or closes the open one. */
+/** Opens `dialog`, or closes the open dialog if it is undefined. */
 export const withDialog = (state: AppState, dialog?: Dialog): AppState => withUi(state, { dialog });
 
-/** Turns the pages of a long dialog. */
 export const turnDialog = (state: AppState, by: 1 | -1): AppState => {
   const { dialog } = state.ui;
   return dialog?.kind === 'confirm' ? withDialog(state, { ...dialog, page: (dialog.page ?? 0) + by }) : state;
@@ -140,7 +138,7 @@ export const confirm = (state: AppState): Change => {
 const QUIET_MS = 400;
 /** On a slow link, a user may press the key for no again within this time, because the screen has not changed yet. */
 const AGAIN_MS = 1500;
-/** Longer than the pauses of a key that is held. */
+/** Longer than the auto-repeat interval of a key that is held down. */
 const REST_MS = 100;
 
 /** `of` identifies the wait: another value starts a new one. */
@@ -157,7 +155,7 @@ export const awaitedQuiet = ({ ui: { dialog, ignored, isMoving } }: AppState): W
   return isMoving ? { of: 'cursor', ms: REST_MS } : undefined;
 };
 
-/** Runs when the keyboard was quiet: the open confirmation accepts an answer, ignored keys count, the cursor rests. */
+/** Ends the wait for a quiet keyboard: the confirmation accepts a yes, and keys are no longer ignored. */
 export const afterQuiet = (state: AppState): AppState => {
   const { dialog } = state.ui;
   const isAsked = dialog !== undefined && isReady(dialog);

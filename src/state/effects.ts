@@ -7,8 +7,8 @@ import type { RemotePageRequest } from '../model/remote-page.ts';
 import type { PlanRequest, RolloutPlan } from '../model/rollout.ts';
 
 /**
- * `beginning`: when the trouble of the shown moment began, or the last one before it. `beforeMs`: the moment before this
- * time, ms since the epoch. `ofDayMs`: a time of day, ms since midnight.
+ * A moment to show. `beginning`: the start of the current incident, or else of the previous one. `beforeMs`: the last
+ * moment before this time, in ms since the epoch. `ofDayMs`: a time of day, in ms since midnight.
  */
 export type Destination =
   | 'change-before'
@@ -39,7 +39,7 @@ export type Effect =
   | { readonly kind: 'plan'; readonly request: PlanRequest }
   /** `reason`: typed by the operator, where one is required. */
   | { readonly kind: 'run-plan'; readonly plan: RolloutPlan; readonly reason?: string }
-  /** Writes maintenance, or its end, to the audit; it comes back as a fact. */
+  /** Writes the start or the end of maintenance to the audit, from which it is read back as a fact. */
   | { readonly kind: 'maintenance'; readonly request: MaintenanceRequest }
   | { readonly kind: 'steer-rollout'; readonly id: string; readonly how: 'pause' | 'resume' | 'abort' }
   /** Reads these journals instead of the previous ones; answered with repeated `logs` events. */
@@ -49,7 +49,7 @@ export type Effect =
   | { readonly kind: 'read-remote-page'; readonly request: RemotePageRequest }
   /** Opens a login shell on this node in the console's terminal; answered with the event `returned`. */
   | { readonly kind: 'shell'; readonly node: NodeName; readonly reason?: string }
-  /** Lets ssh ask in the console's terminal for what logins lack; answered with the event `returned`. */
+  /** Lets ssh prompt for passwords or codes in the console's terminal; answered with the event `returned`. */
   | { readonly kind: 'log-in' }
   /** Shows plain text without control characters in the operator's pager; answered with the event `returned`. */
   | { readonly kind: 'page'; readonly title: string; readonly text: string }
@@ -63,7 +63,6 @@ export type EffectHandlers<Kinds extends Effect['kind'] = Effect['kind']> = {
   readonly [Kind in Kinds]: (effect: EffectOf<Kind>) => void;
 };
 
-/** Calls the handler for the effect's kind, if there is one. */
 export const runEffect = <Kind extends Effect['kind']>(
   handlers: Partial<EffectHandlers>,
   effect: EffectOf<Kind> & { readonly kind: Kind },

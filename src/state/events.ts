@@ -13,7 +13,7 @@ import type { Topology } from '../model/topology.ts';
 import type { Command } from './keys/bindings.ts';
 import type { AppState, Ignored, Mode, Notice, NoticeTone, ResourceId, Ui } from './state.ts';
 
-/** The effect of choosing a palette entry. */
+/** The command or the navigation that a palette entry stands for. */
 export type Choice =
   /** Runs the command as its key would; with `on`, as if that row were selected. */
   | { readonly kind: 'command'; readonly command: Command; readonly on?: ResourceId }
@@ -53,9 +53,8 @@ export type AppEvent =
   | { readonly kind: 'later'; readonly events: readonly ClusterEvent[]; readonly acts: readonly Act[] }
   /** Replaces parts of the state that are loaded elsewhere, and that need no new judgement. */
   | { readonly kind: 'loaded'; readonly data: Partial<Pick<AppState, LoadedField>> }
-  /** The operator comes from the past or goes there, and looks at the same place as before, which is in `ui`. */
+  /** Carries the view, cursor and filter in `ui` over when the screen switches between the past and the present. */
   | { readonly kind: 'look-as'; readonly ui: Ui }
-  /** The newest report from Prometheus. */
   | { readonly kind: 'fleet'; readonly report: FleetReport }
   | { readonly kind: 'action'; readonly action: Action }
   | { readonly kind: 'rollout'; readonly rollout: Rollout }
@@ -72,7 +71,7 @@ export type AppEvent =
   | { readonly kind: 'recent'; readonly plan: RolloutPlan; readonly recent: readonly string[] }
   /** Lines for the logs view, and the status of their nodes. */
   | { readonly kind: 'logs'; readonly update: LogBatches }
-  /** The answer to the effect `read`. */
+  /** The answer to the effect `read-remote-page`. */
   | { readonly kind: 'remote-page'; readonly remotePage: RemotePage }
   /** A new configuration applies from now on. */
   | {
@@ -83,7 +82,7 @@ export type AppEvent =
       readonly mode: Mode;
     }
   | { readonly kind: 'notice'; readonly text: string; readonly tone: NoticeTone }
-  /** This notice was shown for long enough. Needed where time stands still; else `tick` removes it. */
+  /** Removes this notice. A paused recording needs this, because it has no `tick` that would expire the notice. */
   | { readonly kind: 'notice-over'; readonly notice: Notice }
   /**
    * The effect `shell`, `log-in`, `page` or `suspend` has ended, and the screen has the terminal again. `isSudden`: the user may
@@ -92,22 +91,20 @@ export type AppEvent =
   | { readonly kind: 'returned'; readonly isSudden?: boolean }
   /** The keyboard has been quiet for as long as the state requires (`awaitedQuiet`), counted from the last draw. */
   | { readonly kind: 'quiet' }
-  /** The nodes are asked about the plan of the open confirmation, or no longer. */
+  /** The nodes are being polled to verify the plan of the open confirmation, or that poll has ended. */
   | { readonly kind: 'plan-asked'; readonly awaitsNodes: boolean }
   /** The previous Esc was the first byte of another key; `before` is the state before that Esc. */
   | { readonly kind: 'esc-undone'; readonly before: AppState }
   /** The confirmation was answered with no, or by a key that is no answer; in that case `notice` says so. */
   | { readonly kind: 'declined'; readonly ignored: Ignored | undefined; readonly notice?: string }
-  /** The terminal was resized. */
   | { readonly kind: 'resized'; readonly bodyRows: number }
-  /** The number of lines of the open page, for scrolling. */
+  /** Sets `Ui.pageLines`. */
   | { readonly kind: 'measured'; readonly lines: number }
-  /** As `unreadable` in the state. */
+  /** Sets `Ui.unreadable`. */
   | { readonly kind: 'unreadable'; readonly reason: string | undefined }
   | { readonly kind: 'command'; readonly command: Command }
   /** Moves the palette's cursor to this entry. */
   | { readonly kind: 'palette-at'; readonly id: string }
-  /** A palette entry was chosen. */
   | { readonly kind: 'chosen'; readonly choice: Choice }
   /** A key was pressed that is off now; `reason` says why. */
   | { readonly kind: 'refused'; readonly reason: string }

@@ -1,4 +1,4 @@
-/** Computes what instances and nodes use, and sorts by it. What is not counted is undefined, never 0. Pure. */
+/** Computes the resource usage of instances and nodes. A figure that is not measured is undefined, never 0. Pure. */
 import { failedShareOf, instanceTraffic } from '../diagnose/detectors/traffic.ts';
 import { sampleOf } from '../facts/host-samples.ts';
 import type { InstanceState } from '../model/cluster.ts';
@@ -8,16 +8,13 @@ import { elapsedOnNode, freshPoll, isRunning, isUp } from '../model/unit.ts';
 import { oncePer, shownCluster } from './derived.ts';
 import { type AppState, type Figure, type Figures, shown } from './state.ts';
 
-/** In the order in which the key sorts by them. */
+/** The sortable columns, in the order in which the sort key cycles through them. */
 export const UNIT_FIGURES = ['memory', 'cpu', 'uptime', 'restarts'] as const;
 export const HOST_FIGURES = ['memory', 'cpu', 'disk'] as const;
 
-/** Sums, the shortest uptime, and the longest latency. */
+/** Aggregates figures. Most are summed; uptime is the minimum, latency the maximum, and errors the overall share. */
 export const together = (all: readonly Figures[]): Figures => {
-  const fold = (
-    name: keyof Figures,
-    join = (one: number, other: number) => one + other,
-  ): number | undefined => {
+  const fold = (name: keyof Figures, join = (one: number, other: number) => one + other) => {
     const values = all.map((figures) => figures[name]).filter((value) => value !== undefined);
     return values.length === 0 ? undefined : values.reduce((one, other) => join(one, other));
   };
@@ -52,16 +49,16 @@ export const instanceFiguresOf = oncePer(shownCluster, (state): ReadonlyMap<Inst
     );
   };
   const traffic = new Map(instanceTraffic(cluster).map((one) => [one.instance.id, one]));
-  const withLatency = (one: InstanceState) => ({
+  const allFiguresOf = (one: InstanceState) => ({
     ...figuresOf(one),
     requests: traffic.get(one.id)?.perSecond,
     errors: traffic.get(one.id)?.failedShare,
     latency: one.stale ? undefined : one.latencyMs,
   });
-  return new Map([...cluster.instances].map(([id, instance]) => [id, withLatency(instance)]));
+  return new Map([...cluster.instances].map(([id, instance]) => [id, allFiguresOf(instance)]));
 });
 
-/** An older answer says nothing about the present. */
+/** Host figures that are older than this are stale. */
 export const HOST_FRESH_MS = 60_000;
 
 export const hostFigures = (state: AppState, node: NodeName): Figures => {
@@ -70,7 +67,7 @@ export const hostFigures = (state: AppState, node: NodeName): Figures => {
   return host && nowMs - host.now.atMs <= HOST_FRESH_MS ? { ...sampleOf(host.now), cpu: host.cpu } : {};
 };
 
-/** The most first, but the shortest uptime. Items without the figure come last. */
+/** Sorts by a figure in descending order, but by uptime in ascending order. Items without the figure come last. */
 export const sortedBy = <Item>(
   items: readonly Item[],
   by: Figure,

@@ -20,5 +20,5 @@ export const MAIN_VIEW_SPECS = {
 
 export type MainView = keyof typeof MAIN_VIEW_SPECS;
 
-/** In the order of their keys, from `1` on. The command of each is `view-tree`, `view-nodes` and so on. */
+/** The views in the order of their keys, from `1` on. Their commands are `view-tree`, `view-nodes` and so on. */
 export const MAIN_VIEWS = Object.keys(MAIN_VIEW_SPECS) as readonly MainView[];

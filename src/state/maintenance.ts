@@ -1,4 +1,4 @@
-/** The key for maintenance: what it is about, what its dialog asks for, and the notice when maintenance runs out. */
+/** Builds the maintenance dialog and its request, and the notice that maintenance has expired. */
 
 import type { Cluster } from '../model/cluster.ts';
 import { isSameSubject } from '../model/finding.ts';
@@ -17,7 +17,10 @@ import { selectedSubject } from './rows.ts';
 import type { AppState, MaintenanceDialog } from './state.ts';
 import { targetsBelow } from './subjects.ts';
 
-/** Begins maintenance on the selected row, or ends it. Of a service with faults, only those are meant. */
+/**
+ * Returns the dialog that begins or ends maintenance on the selected row, or why the row has none. If some instances of
+ * the row have faults, maintenance begins only on those.
+ */
 export const maintenanceDialog = (state: AppState): MaintenanceDialog | string => {
   const { cluster } = state;
   const all = targetsBelow(state, refOf(selectedSubject(state)));
@@ -35,7 +38,7 @@ export const maintenanceDialog = (state: AppState): MaintenanceDialog | string =
   return { kind: 'maintenance', scopes, ends, why: { text: '', given: false } };
 };
 
-/** The typed text is the reason. It may begin with a duration: "2h kernel". */
+/** Parses the typed text as the reason, which may begin with a duration, as in "2h kernel". */
 export const maintenanceRequest = ({ scopes, ends, why }: MaintenanceDialog): MaintenanceRequest => {
   const words = (why?.text ?? '').trim().split(' ');
   const typedMs = ends ? undefined : parseDuration(words[0] ?? '');
@@ -49,7 +52,7 @@ export const maintenanceRequest = ({ scopes, ends, why }: MaintenanceDialog): Ma
     : { scopes, reason, forMs: Math.min(typedMs || DEFAULT_MAINTENANCE_MS, MAX_MAINTENANCE_MS) };
 };
 
-/** Undefined unless maintenance has run out between the two. */
+/** Returns a notice about maintenance that was active in `before` and has expired by `now`; otherwise undefined. */
 export const runOutNotice = (before: Cluster, now: Cluster): string | undefined => {
   const expired = activeMaintenance(before).filter(({ untilMs }) => untilMs <= now.atMs);
   return expired.length === 0

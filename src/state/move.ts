@@ -22,18 +22,18 @@ export const move = (state: AppState, by: number): AppState => {
   }
   const ids = rowIds(state, frame);
   const index = Math.min(Math.max(ids.indexOf(selectedRow(state) ?? '') + by, 0), ids.length - 1);
-  // The details of a step, and the log of a boot, do not name their row: they must not lag.
+  // In these views the pane does not name its row, so it must follow the cursor without delay.
   const isMoving = frame.view !== 'steps' && frame.view !== 'first-boot';
   return withUi(select(state, ids, index), { isMoving });
 };
 
-/** Outside the tree and a boot, the cursor then stays on the first row, even when another row takes that place. */
+/** Moves to the first row. Except in the tree and the boot view, the cursor stays on top when rows are added. */
 export const toFirst = (state: AppState): AppState => {
   const frame = topFrame(state.ui);
   if (frame.view === 'logs') return scrollLogs(state, -Infinity);
   const ids = rowIds(state, frame);
   const top = withTop(state, { anchor: undefined, scroll: 0 });
-  // Without an anchor, the cursor of the tree would go to the cause, and that of a boot to the holder.
+  // Without an anchor, the cursor would follow the cause in the tree, and the slowest node in the boot view.
   return frame.view === 'tree' || frame.view === 'first-boot'
     ? select(top, ids, locate(ids, undefined))
     : top;
@@ -55,8 +55,8 @@ export const selectId = (state: AppState, id: string | undefined): AppState => {
 };
 
 /**
- * Stops the cursor from following the cause, or the holder of a boot, once the operator has done something with its
- * row. Else it would leave that row when it recovers, and the next key would mean another service or node.
+ * Stops the cursor from following the cause, or the slowest node of a boot, once the operator has used its row.
+ * Otherwise the cursor would leave that row when it recovers, and the next key would act on another service or node.
  */
 export const pinned = (before: AppState, { state, effects }: Outcome): AppState => {
   const { view } = topFrame(before.ui);
@@ -79,7 +79,7 @@ export const pinned = (before: AppState, { state, effects }: Outcome): AppState 
 const withFolded = (state: AppState, id: string, isOpen: boolean): AppState =>
   withUi(selectId(state, id), { unfolded: withFold(state.ui.unfolded, id, isOpen) });
 
-/** Folds or unfolds the selected row. In the tree, if the row is so already, goes to its parent or its first child. */
+/** Folds or unfolds the selected row. If a tree row is in that state already, moves to its parent or first child. */
 export const fold = (state: AppState, isOpen: boolean): AppState => {
   const unit = selectedUnit(state);
   if (unit !== undefined) return withFolded(state, unit.parent ?? unit.id, isOpen);
@@ -107,8 +107,8 @@ export const moveColumn = (state: AppState, by: number): AppState => {
 };
 
 /**
- * Sorts the tree or the nodes by their next column. A column without any figure is passed over, and a notice says so.
- * After the last one, the view is as at first.
+ * Sorts the tree or the nodes by their next column. A column without any figure is skipped with a notice. After the
+ * last column, the default order returns.
  */
 export const sortByNext = (state: AppState): Outcome => {
   const frame = topFrame(state.ui);
@@ -117,14 +117,14 @@ export const sortByNext = (state: AppState): Outcome => {
   const all = isTree
     ? [...instanceFiguresOf(state).values()]
     : state.inventory.nodes.map(({ name }) => hostFigures(state, name));
-  const later = frame.sort === undefined ? order : order.slice(order.indexOf(frame.sort) + 1);
-  const sort = later.find((name) => all.some((figures) => figures[name] !== undefined));
-  const passed = sort === undefined ? later : later.slice(0, later.indexOf(sort));
+  const remaining = frame.sort === undefined ? order : order.slice(order.indexOf(frame.sort) + 1);
+  const sort = remaining.find((name) => all.some((figures) => figures[name] !== undefined));
+  const skipped = sort === undefined ? remaining : remaining.slice(0, remaining.indexOf(sort));
   const sorted = withTop(state, { sort, anchor: undefined, column: undefined, scroll: 0 });
   return {
     // The cursor stays with its row when the order changes, so that a key never acts on another one.
     state: sort === undefined ? sorted : selectId(sorted, rowIds(sorted, topFrame(sorted.ui))[0]),
     effects: [],
-    ...(passed.length > 0 && { notice: `no figures for ${sentenceList(passed, 'or')}` }),
+    ...(skipped.length > 0 && { notice: `no figures for ${sentenceList(skipped, 'or')}` }),
   };
 };

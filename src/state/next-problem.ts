@@ -50,29 +50,29 @@ const atBootProblem = (state: AppState, from: string | undefined): AppState | un
   return selectId(withUi(state, { bootNode: node }), id);
 };
 
-const at = (state: AppState, id: string | undefined): AppState | undefined =>
+const selectIfFound = (state: AppState, id: string | undefined): AppState | undefined =>
   id === undefined ? undefined : selectId(state, id);
 
 const atBrokenNode = (state: AppState, from: string | undefined): AppState | undefined => {
   const places = nodeRowsOf(state).map((row) => {
-    const here = row.kind === 'group' ? row.nodes : [row.node];
+    const members = row.kind === 'group' ? row.nodes : [row.node];
     const isCause = shown(state).cluster.causes.some(({ nodes }) =>
-      here.some(({ name }) => nodes.includes(name)),
+      members.some(({ name }) => nodes.includes(name)),
     );
-    return { id: row.id, verdict: here[0]?.verdict, isCause };
+    return { id: row.id, verdict: members[0]?.verdict, isCause };
   });
-  return at(state, nextPlace(places, from));
+  return selectIfFound(state, nextPlace(places, from));
 };
 
-const atTreeProblem: typeof at = (state, from) =>
-  at(state, nextProblem(treeRowsOf(state), from, shown(toldState(state)).cluster));
+const atTreeProblem: typeof selectIfFound = (state, from) =>
+  selectIfFound(state, nextProblem(treeRowsOf(state), from, shown(toldState(state)).cluster));
 
-const atBrokenUnit: typeof at = (state, from) => {
+const atBrokenUnit: typeof selectIfFound = (state, from) => {
   const places = unitRowsOf(state).map(({ id, listed }) => ({ id, verdict: unitVerdict(listed) }));
-  return at(state, nextPlace(places, from));
+  return selectIfFound(state, nextPlace(places, from));
 };
 
-const FINDERS: Partial<Record<ViewId, typeof at>> = {
+const FINDERS: Partial<Record<ViewId, typeof selectIfFound>> = {
   nodes: atBrokenNode,
   units: atBrokenUnit,
   'first-boot': atBootProblem,

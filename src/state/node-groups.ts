@@ -16,20 +16,20 @@ export type NodeGroup = {
   /** The problem that the nodes have in common: "flashdns: timeout". */
   readonly words: string;
   readonly nodes: readonly NodeState[];
-  /** These are the nodes without any trouble. */
+  /** True for the group of healthy nodes. */
   readonly isRest: boolean;
 };
 
-/** The trouble of each node, without numbers that differ from node to node or from poll to poll; empty if it has none. */
+/** Returns a function that describes a node's problems ('' if none), without numbers that vary between polls. */
 const troubleFinder = ({ instances }: Cluster): ((node: NodeState) => string) => {
-  const unwell = Map.groupBy(
+  const unhealthy = Map.groupBy(
     [...instances.values()].filter(({ verdict }) => verdict !== 'ok'),
     ({ node }): NodeName => node,
   );
   return ({ name, reachable, link, steps, hostFaults, failedUnits = [] }) =>
     reachable
       ? [
-          ...(unwell.get(name) ?? []).map(({ service, verdict }) => `${service} ${verdict}`),
+          ...(unhealthy.get(name) ?? []).map(({ service, verdict }) => `${service} ${verdict}`),
           ...steps.map((step) => `${step.name} not done`),
           ...hostFaults.map(({ kind }) => `host: ${kind}`),
           ...failedUnits.map((unit) => `${unit} failed`),
@@ -38,7 +38,7 @@ const troubleFinder = ({ instances }: Cluster): ((node: NodeState) => string) =>
       : 'unreachable';
 };
 
-/** The worst trouble comes first, and the healthy rest last. Each group keeps the order of `nodes`. */
+/** Groups nodes with the same problem, worst first and healthy last. Each group keeps the order of `nodes`. */
 export const groupNodes = (nodes: readonly NodeState[], cluster: Cluster): readonly NodeGroup[] => {
   const troubleAt = troubleFinder(cluster);
   const alike = Map.groupBy(nodes, (node) => `nodes:${node.verdict} ${troubleAt(node)}`);

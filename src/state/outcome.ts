@@ -31,7 +31,6 @@ export const withUi = (state: AppState, change: Partial<Ui>): AppState => ({
   ui: { ...state.ui, ...change },
 });
 
-/** Opens a view on top of the present one. */
 export const push = (state: AppState, frame: ViewState): AppState =>
   withUi(state, { stack: [...state.ui.stack, frame], pageLines: 0 });
 

@@ -1,8 +1,7 @@
-/** Finds where one of the operator's own commands would run, and starts it: as a page, or as an action. */
+/** Finds the targets of a user-defined ("own") command, and starts it as a page or as an action. */
 
 import type { ActionTarget } from '../model/action.ts';
-import type { OwnCommand } from '../model/actions/own-command.ts';
-import { REBOOT } from '../model/actions/own-command.ts';
+import { type OwnCommand, REBOOT } from '../model/actions/own-command.ts';
 import { type Outcome, withPlanRequest } from './outcome.ts';
 import { showRemotePage } from './remote-page.ts';
 import { markedTargets } from './resolve-target.ts';
@@ -10,28 +9,29 @@ import { selectedSubject, selectedUnit } from './rows.ts';
 import type { AppState } from './state.ts';
 import { stopOf } from './what-if.ts';
 
-/** The name of an own command in the key table. */
+/** The name of a user-defined command in the key table. */
 export type OwnKey = `own:${string}`;
 
 export const ownKey = (name: string): OwnKey => `own:${name}`;
 
 export const isOwnKey = (command: string): command is OwnKey => command.startsWith('own:');
 
-/** One target for each node that is marked, or else that the selected row covers. */
+/** Returns a target for each marked node, or else each node of the selected row. `oneNode` prefers the leader. */
 export const ownTargets = (state: AppState, { services, oneNode }: OwnCommand): readonly ActionTarget[] => {
   const marked = markedTargets(state);
   const places = marked.length > 0 ? marked : [stopOf(state, selectedSubject(state)) ?? []].flat();
   // A row of the units view may have fewer nodes than its service.
-  const ofRow = selectedUnit(state)?.nodes;
-  const all = state.inventory.nodes.flatMap(({ name: node, services: here }): ActionTarget[] => {
-    if (ofRow?.includes(node) === false) return [];
+  const rowNodes = selectedUnit(state)?.nodes;
+  const all = state.inventory.nodes.flatMap(({ name: node, services: nodeServices }): ActionTarget[] => {
+    if (rowNodes?.includes(node) === false) return [];
     const onNode = places.filter((place) =>
-      'node' in place ? place.node === node : here.includes(place.service),
+      'node' in place ? place.node === node : nodeServices.includes(place.service),
     );
     if (services.length === 0) return onNode.length === 0 ? [] : [{ kind: 'node', node }];
     const service = services.find(
       (name) =>
-        here.includes(name) && onNode.some((place) => !('service' in place) || place.service === name),
+        nodeServices.includes(name) &&
+        onNode.some((place) => !('service' in place) || place.service === name),
     );
     return service === undefined ? [] : [{ kind: 'instance', service, node }];
   });

@@ -19,9 +19,9 @@ const onRow = (state: AppState, id: ResourceId): AppState | undefined =>
   rowIds(state, topFrame(state.ui)).includes(id) ? selectId(state, id) : undefined;
 
 /** Opens the view at the row, and clears the filters and the order if they hide it. */
-const at = (state: AppState, view: ViewId, id: ResourceId): AppState | undefined => {
-  const there = show(state, view);
-  return onRow(there, id) ?? onRow(withUi(unsorted(there), { filter: { text: '', editing: false } }), id);
+const showAtRow = (state: AppState, view: ViewId, id: ResourceId): AppState | undefined => {
+  const opened = show(state, view);
+  return onRow(opened, id) ?? onRow(withUi(unsorted(opened), { filter: { text: '', editing: false } }), id);
 };
 
 /** Unfolds what hides the row of an instance or a service. */
@@ -30,25 +30,27 @@ const revealed = (state: AppState, id: ResourceId, service: ServiceName): AppSta
   return withUi(state, { unfolded: above.reduce((now, one) => withFold(now, one, true), state.ui.unfolded) });
 };
 
-const place = (state: AppState, id: ResourceId): AppState | undefined => {
+const showRowOf = (state: AppState, id: ResourceId): AppState | undefined => {
   const ref = refOf(id);
   switch (ref?.kind) {
-    case 'node':
+    case 'node': {
       // The anchor brings the node out of a folded group. It selects the node itself, not one of its services.
-      return at(withTop(show(state, 'nodes'), { anchor: { id, index: 0 }, column: undefined }), 'nodes', id);
+      const anchored = withTop(show(state, 'nodes'), { anchor: { id, index: 0 }, column: undefined });
+      return showAtRow(anchored, 'nodes', id);
+    }
     case 'step':
-      return at(withUi(state, { bootNode: ref.node }), 'first-boot', id);
+      return showAtRow(withUi(state, { bootNode: ref.node }), 'first-boot', id);
     case 'instance':
     case 'service':
-      return at(revealed(state, id, ref.service), 'tree', id);
+      return showAtRow(revealed(state, id, ref.service), 'tree', id);
     default:
       return undefined;
   }
 };
 
-/** Opens the detail page of something without a row of its own, such as a step that the chart of a boot leaves out. */
+/** Moves the cursor to the row. Opens the detail page instead if there is no row, as for an unlisted boot step. */
 export const goTo = (state: AppState, id: ResourceId): AppState =>
-  place(state, id) ?? withDetailOf(state, id);
+  showRowOf(state, id) ?? withDetailOf(state, id);
 
 /** The state with the detail page of `id` on top: commands then apply to `id`. */
 export const withDetailOf = (state: AppState, id: ResourceId): AppState => push(state, frameOf('detail', id));

@@ -1,4 +1,4 @@
-/** Lets a live console show the past: a state of its own, beside the one that goes on. Pure. */
+/** Builds the separate state in which a live console shows the past, while the live state keeps updating. Pure. */
 
 import type { ClusterEvent } from '../model/cluster.ts';
 import { pick } from '../model/pick.ts';
@@ -25,18 +25,18 @@ const withEventsAt = ({ stack, remembered }: Ui, event: ClusterEvent | undefined
   };
 };
 
-/** The state with what changed after the shown moment. The cursor stays at this moment, between before and after. */
+/** Adds the events after the shown moment, and puts the cursor of the events view on the last event before them. */
 export const withLater = (state: AppState, later: readonly ClusterEvent[]): AppState =>
   withUi({ ...state, later }, withEventsAt(state.ui, shown(state).events[0], later.length));
 
-/** How the operator looks at the cluster: this stays the same on the way into the past and back. */
+/** Returns the view settings that carry over between the present and the past. */
 const viewOf = (ui: Ui): Partial<Ui> => ({
   ...pick(ui, 'unfolded', 'bootNode', 'helpInFull', 'treeMode', 'filter', 'otherFilter'),
-  // Now may come by itself while the operator types: the letters must not become keys.
+  // The present may return while the operator types. The palette stays open, so letters do not act as keys.
   palette: ui.palette,
 });
 
-/** A state for moments of the past. Until the first one comes, it is a copy of now. */
+/** Creates the read-only state for the past. It is a copy of the present until the first `moment` event. */
 export const pastOf = (state: AppState): AppState => ({
   ...state,
   ...shown(state),
@@ -52,7 +52,7 @@ export const pastOf = (state: AppState): AppState => ({
   ui: { ...state.ui, marks: new Set(), notice: undefined },
 });
 
-/** The state, seen as in `ui`. */
+/** Applies the views, cursors and filters of `ui` to the state. */
 export const lookAs = (state: AppState, ui: Ui): AppState =>
-  // The past has other events than now.
+  // The past and the present have different events, so the cursor of the events view is reset.
   withUi(state, { ...viewOf(ui), ...withEventsAt(ui, undefined, 0) });

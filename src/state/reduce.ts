@@ -36,13 +36,13 @@ const evaluate = (state: AppState): AppState => {
   const { topology, inventory, options, facts, nowMs } = state;
   const judged = judge({ topology, inventory, facts, options, nowMs, previous: state.cluster });
   const cluster = state.fleet === undefined ? judged : withFleet(judged, state.fleet, nowMs);
-  const fresh = diffEvents(state.cluster, cluster, (state.events[0]?.seq ?? 0) + 1);
+  const added = diffEvents(state.cluster, cluster, (state.events[0]?.seq ?? 0) + 1);
   const notice = runOutNotice(state.cluster, cluster);
   return withStory(state, {
     ...(notice === undefined ? state : withNotice(state, notice, 'info')),
     cluster,
     events:
-      fresh.length === 0 ? state.events : [...fresh.toReversed(), ...state.events].slice(0, EVENTS_KEPT),
+      added.length === 0 ? state.events : [...added.toReversed(), ...state.events].slice(0, EVENTS_KEPT),
   });
 };
 
@@ -109,29 +109,29 @@ export const reduce = (state: AppState, event: AppEvent): Outcome => outcomeOf(a
 const apply = (state: AppState, event: AppEvent): Change => {
   switch (event.kind) {
     case 'command':
-      return pressed(state, (now) => runCommand(now, event.command));
+      return afterKey(state, (now) => runCommand(now, event.command));
     case 'chosen':
-      return pressed(state, (now) => runChoice(now, event.choice));
+      return afterKey(state, (now) => runChoice(now, event.choice));
     case 'esc-undone':
       return undoEsc(state, event.before);
     case 'observed': {
       const judged = evaluate({ ...asOf(state, event), facts: observe(state.facts, event.observations) });
-      return followBoot(steady(state, expireNotice(withTrends(judged))));
+      return followBoot(keepCursorInPlace(state, expireNotice(withTrends(judged))));
     }
     case 'tick':
-      return steady(state, expireNotice(evaluate(asOf(state, event))));
+      return keepCursorInPlace(state, expireNotice(evaluate(asOf(state, event))));
     case 'moment':
-      return steady(state, withStory(state, atMoment(state, event)));
+      return keepCursorInPlace(state, withStory(state, atMoment(state, event)));
     case 'later':
       return withLater({ ...state, laterActs: event.acts }, event.events);
     case 'loaded': {
       const isKnown = Object.entries(event.data).every(([name, value]) => Reflect.get(state, name) === value);
-      return isKnown ? state : steady(state, { ...state, ...event.data });
+      return isKnown ? state : keepCursorInPlace(state, { ...state, ...event.data });
     }
     case 'look-as':
       return lookAs(state, event.ui);
     case 'fleet':
-      return steady(state, evaluate({ ...state, fleet: event.report }));
+      return keepCursorInPlace(state, evaluate({ ...state, fleet: event.report }));
     case 'action':
       return { ...state, rollouts: withAction(state.rollouts, event.action) };
     case 'rollout':
@@ -156,7 +156,7 @@ const apply = (state: AppState, event: AppEvent): Change => {
         ? { ...state, remotePage: event.remotePage }
         : state;
     case 'configured':
-      return steady(state, configured(state, event));
+      return keepCursorInPlace(state, configured(state, event));
     case 'notice':
       return withNotice(state, event.text, event.tone);
     case 'notice-over':
@@ -213,8 +213,8 @@ const atMoment = (state: AppState, { moment, isHeld }: EventOf<'moment'>): AppSt
   });
 };
 
-/** Any key removes the notice, because it covers the line that lists the keys. */
-const pressed = (state: AppState, run: (state: AppState) => Change): Outcome => {
+/** Runs a key's command. Every key first removes the notice, because the notice covers the list of keys. */
+const afterKey = (state: AppState, run: (state: AppState) => Change): Outcome => {
   const cleared = withUi(keepView(state), { notice: undefined, ignored: undefined, isMoving: false });
   const outcome = closeLogs(outcomeOf(run(cleared)));
   const next = pinned(state, outcome);
@@ -233,7 +233,7 @@ const dialogOf = (state: AppState, { plan, recent = [] }: EventOf<'planned'>): D
 };
 
 /** Keeps the selected row at the same place on the screen when rows appear or disappear above it. */
-const steady = (before: AppState, after: AppState): AppState => {
+const keepCursorInPlace = (before: AppState, after: AppState): AppState => {
   const frame = topFrame(after.ui);
   if (frame.anchor === undefined || after.held !== undefined) return after;
   const ids = rowIds(after, frame);

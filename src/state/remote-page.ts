@@ -19,6 +19,6 @@ export const showRemotePage = (state: AppState, request: RemotePageRequest): Out
   effects: [{ kind: 'read-remote-page', request }],
 });
 
-/** False once its page is closed or replaced. */
+/** Returns false once the page for this request has been closed or replaced. */
 export const isRemotePageOpen = ({ remotePage, ui }: AppState, request: RemotePageRequest): boolean =>
   remotePage?.request === request && ui.stack.some(({ view }) => view === 'remote-page');

@@ -72,7 +72,7 @@ const chosenFor = (condition: string, targets: readonly ActionTarget[], total: n
   return { targets, note: withNames(`${targets.length} of ${total} are ${condition}`, nodes) };
 };
 
-/** Returns the units that the verb may mean by this target; undefined without a systemd snapshot of its node. */
+/** Returns the target's units to which the verb may apply; undefined without a systemd snapshot of its node. */
 const unitFactsOf = (state: AppState, verb: Verb, target: ActionTarget): readonly UnitFacts[] | undefined => {
   const snapshot = shown(state).facts.units.get(target.node);
   const isMeantByNode = (unit: string): boolean =>
@@ -207,7 +207,7 @@ const resolveBringUp = (state: AppState, ref: ResourceRef | undefined): Resolved
 export const resolveTarget = (state: AppState, verb: Verb): ResolvedTarget => {
   const ref = refOf(selectedSubject(state));
   const nodes = selectedUnit(state)?.nodes;
-  // A row of the units view means its own nodes, which may be fewer than those of the service.
+  // A row of the units view covers only its own nodes, which may be fewer than those of the service.
   if (nodes !== undefined && ref?.kind === 'service') {
     const note = `this row has ${nodes.length} nodes`;
     const targets = nodes.map((node) => instanceSubject({ service: ref.service, node }));
@@ -243,7 +243,7 @@ export const resolveShellNode = (state: AppState): { readonly node: NodeName } |
 export const rowVerb = (state: AppState): Verb => {
   if (markedTargets(state).length > 0) return 'restart';
   const ref = refOf(selectedSubject(state));
-  // Of a unit that is not watched, only its line in the list is known.
+  // For an unwatched unit, only its entry in the unit list is known.
   if (ref === undefined) return isInactive(selectedUnit(state)?.listed) ? 'start' : 'restart';
   if (ref.kind === 'step' || areAll(state, isRecurring)) return 'rerun';
   const nodes = (ref.kind === 'node' ? [ref] : resolveTarget(state, 'restart').targets).map(

@@ -27,7 +27,7 @@ export const requestFor = (state: AppState, verb: Verb): ActionRequest | Rollout
 export const markedFor = (state: AppState, verb: Verb): readonly ActionTarget[] =>
   verb === 'restart' || verbs[verb].fits !== undefined ? markedTargets(state) : [];
 
-/** The rollout that can be paused: the selected one, or else the newest. In a log, the key pauses the log. */
+/** Returns the selected or newest rollout that can be paused. Undefined in a log, where the key pauses the log. */
 export const runningRollout = (state: AppState): Rollout | undefined => {
   if (state.mode.source === 'past' || state.logs !== undefined) return undefined;
   const running = state.rollouts.filter(

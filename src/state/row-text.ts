@@ -29,8 +29,8 @@ import {
 import { type AppState, shown, topFrame } from './state.ts';
 import { stopOf, whatIfOf } from './what-if.ts';
 
-const joined = (...words: readonly (string | undefined)[]): string =>
-  words.filter((word) => word !== undefined && word !== '').join(' ');
+const joined = (...parts: readonly (string | undefined)[]): string =>
+  parts.filter((part) => part !== undefined && part !== '').join(' ');
 
 /** "chainfire@node02 down exit 3, 5 restarts"; undefined when nothing is selected. */
 export const rowText = (state: AppState): string | undefined => {

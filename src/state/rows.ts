@@ -8,7 +8,7 @@ import type { Action, ActionTarget } from '../model/action.ts';
 import { targetName } from '../model/actions/action-name.ts';
 import { actionsOf, singleActionOf } from '../model/actions/rollouts.ts';
 import type { ClusterEvent, InstanceState, NodeState } from '../model/cluster.ts';
-import type { ClusterNode, NodeName } from '../model/inventory.ts';
+import type { NodeName } from '../model/inventory.ts';
 import { instanceAt, nodeByName } from '../model/lookup.ts';
 import { refOf } from '../model/resource-ref.ts';
 import type { Rollout } from '../model/rollout.ts';
@@ -37,28 +37,27 @@ import { causeRow, type TreeRow, treeRows } from './tree/rows.ts';
 import { foldedLevelsOf } from './unfolded.ts';
 import { unitRowSubject, unitRowsOf } from './units.ts';
 
-/** Each act once, newest first: those of this and other consoles, and those by hand. A rollout stands for its steps. */
+/** Returns each action once, newest first, from any console or run by hand. A rollout replaces its steps. */
 const actEventsOf = (state: AppState): readonly ActEvent[] => {
   const { rollouts, later, laterActs, mode } = state;
   const self = mode.source === 'past' ? 'the recording console' : 'this console';
-  const known = new Map<string, ActEvent>();
+  const byId = new Map<string, ActEvent>();
   const add = (acts: readonly Act[], isRunning: boolean): void => {
-    for (const act of acts) known.set(act.id, actEvent(act, isRunning));
+    for (const act of acts) byId.set(act.id, actEvent(act, isRunning));
   };
-  const own = (act: Act): Act => (act.who === '' ? { ...act, who: self } : act);
+  const withAuthor = (act: Act): Act => (act.who === '' ? { ...act, who: self } : act);
   add([...state.earlierActs, ...state.manualActs], false);
-  add(laterActs.map(own), true);
-  // These are known best, because they are watched. One that was never sent has a row, too: it says why.
-  const asked = actionsOf(rollouts).map(({ isUnsent: _isUnsent, ...action }) => action);
-  const watched = actsOf([], asked, rollouts).map(own);
-  add(watched, true);
+  add(laterActs.map(withAuthor), true);
+  // Tracked actions come last, so that they replace other records. An unsent one also gets a row, to show why.
+  const requested = actionsOf(rollouts).map(({ isUnsent: _isUnsent, ...action }) => action);
+  const tracked = actsOf([], requested, rollouts).map(withAuthor);
+  add(tracked, true);
   const lastMs = Math.max(shown(state).nowMs, later[0]?.atMs ?? 0, laterActs.at(-1)?.atMs ?? 0);
-  return [...known.values()]
-    .filter(({ atMs, act }) => (atMs <= lastMs || watched.includes(act)) && !known.has(act.partOf ?? ''))
+  return [...byId.values()]
+    .filter(({ atMs, act }) => (atMs <= lastMs || tracked.includes(act)) && !byId.has(act.partOf ?? ''))
     .toSorted((one, other) => other.atMs - one.atMs);
 };
 
-/** Rows of the tree view. */
 export const treeRowsOf = oncePerState((state): readonly TreeRow[] => {
   if (state.fleet !== undefined) return [];
   const { anchor, sort } = treeFrame(state.ui);
@@ -81,12 +80,11 @@ export const fleetRowsOf = oncePerState((state): readonly FleetRow[] => {
   return fleet === undefined ? [] : filteredRows(fleetRows(fleet, state.topology), state.ui.filter.text);
 });
 
-/** The nodes that pass the filter. */
-const nodesShown = (state: AppState, nodes: readonly ClusterNode[]): readonly NodeState[] => {
+const filteredNodes = (state: AppState): readonly NodeState[] => {
   const { cluster } = shown(state);
   const matches = filterOf(state.ui.filter.text);
   const titles = new Map(state.topology.services.map(({ name, title }) => [name, title]));
-  return nodes.flatMap((node) => {
+  return state.inventory.nodes.flatMap((node) => {
     const found = cluster.nodes.get(node.name);
     if (found === undefined) return [];
     const services = node.services.map((name) => `${name} ${titles.get(name)}`);
@@ -109,28 +107,23 @@ const UNGROUPED_MAX = 20;
  * next action would apply to another node.
  */
 const groupedRows = (state: AppState, nodes: readonly NodeState[]): readonly NodeRow[] => {
-  const held = state.ui.stack.find(({ view }) => view === 'nodes')?.anchor?.id;
+  const cursorId = state.ui.stack.find(({ view }) => view === 'nodes')?.anchor?.id;
   return groupNodes(nodes, shown(state).cluster).flatMap((group): readonly NodeRow[] => {
     const rows = group.nodes.map(nodeRow);
     if (rows.length === 1) return rows;
     const isFolded = !state.ui.unfolded.has(group.id);
-    return [{ ...group, kind: 'group', isFolded }, ...rows.filter(({ id }) => !isFolded || id === held)];
+    return [{ ...group, kind: 'group', isFolded }, ...rows.filter(({ id }) => !isFolded || id === cursorId)];
   });
 };
 
 /** Rows of the nodes view: few nodes in the inventory's order, many by their trouble. */
 export const nodeRowsOf = oncePerState((state): readonly NodeRow[] => {
-  const { inventory, ui } = state;
-  const sort = ui.stack.find(({ view }) => view === 'nodes')?.sort;
-  if (sort !== undefined)
-    return sortedBy(nodesShown(state, inventory.nodes), sort, ({ name }) => hostFigures(state, name)).map(
-      nodeRow,
-    );
-  const nodes = nodesShown(state, inventory.nodes);
+  const sort = state.ui.stack.find(({ view }) => view === 'nodes')?.sort;
+  const nodes = filteredNodes(state);
+  if (sort !== undefined) return sortedBy(nodes, sort, ({ name }) => hostFigures(state, name)).map(nodeRow);
   return nodes.length > UNGROUPED_MAX ? groupedRows(state, nodes) : nodes.map(nodeRow);
 });
 
-/** The name of an event's subject. */
 export const eventSubject = (event: ClusterEvent, isOneHost = false): string => {
   if (isChange(event)) return listNodes(event.change.nodes);
   const { subject } = event;
@@ -150,7 +143,7 @@ const changeEventsOf = oncePer(
   (state) => changeEvents(shown(state).facts.changes),
 );
 
-/** Newest first, with what operators did and changed. For the time before the console was opened, the journals tell. */
+/** Returns all events, actions and changes, newest first. Events before the console started come from journals. */
 export const allEventsOf = (state: AppState): readonly ClusterEvent[] => {
   const { events, facts } = shown(state);
   const older = state.journals.filter(({ atMs }) => atMs < facts.startedAtMs);
@@ -158,7 +151,6 @@ export const allEventsOf = (state: AppState): readonly ClusterEvent[] => {
   return inOrderOfTime(withActs, changeEventsOf(state));
 };
 
-/** Rows of the events view. */
 export const eventRowsOf = oncePerState((state): readonly ClusterEvent[] => {
   const matches = filterOf(state.ui.filter.text);
   const matchesFilter = (event: ClusterEvent): boolean =>
@@ -204,8 +196,8 @@ export const rowIds = (state: AppState, frame: ViewState): readonly ResourceId[]
 };
 
 /**
- * The id of the row under the cursor. Until the operator moves it, it follows the cause in the unfiltered tree, and the
- * node that holds things up in a boot.
+ * Returns the id of the row under the cursor. Until the operator moves it, the cursor follows the cause in the
+ * unfiltered tree, and the slowest node in the boot view.
  */
 export const selectedRow = (state: AppState): ResourceId | undefined => {
   const frame = topFrame(state.ui);
@@ -230,7 +222,6 @@ export const selectedEvent = selectedIn('events', eventRowsOf);
 export const selectedUnit = selectedIn('units', unitRowsOf);
 export const selectedStep = selectedIn('steps', nextStepsOf);
 
-/** The group under the cursor of the nodes view. */
 export const selectedGroup = (state: AppState): GroupRow | undefined => {
   const row = selectedIn('nodes', nodeRowsOf)(state);
   return row?.kind === 'group' ? row : undefined;
@@ -255,9 +246,7 @@ export const nodeToWatch = (state: AppState): NodeName | undefined => {
   return state.fleet === undefined || isKnown ? undefined : ref.node;
 };
 
-/**
- * The subject that `enter` opens and `r` acts on: that of the selected row, cell, event or action, or of the open page.
- */
+/** Returns the subject that commands act on: that of the selected row, cell, event or action, or of the open page. */
 export const selectedSubject = (state: AppState): ResourceId | undefined => {
   const frame = topFrame(state.ui);
   const id = ['detail', 'what-if', 'action'].includes(frame.view) ? frame.subject : selectedRow(state);
@@ -311,7 +300,6 @@ const eventTarget = ({ topology }: AppState, event: ClusterEvent | undefined): R
   return stepByName(topology, name) === undefined ? nodeRowId(node) : `step:${targetName(subject)}`;
 };
 
-/** The instance that a subject names, if it exists. */
 export const instanceOfSubject = (from: Shown, id: ResourceId | undefined): InstanceState | undefined => {
   const ref = refOf(id);
   return ref?.kind === 'instance' ? instanceAt(from.cluster, ref) : undefined;

@@ -12,30 +12,30 @@ export type ScreenStore = StateStore & {
 };
 
 export const createScreenStore = (now: StateStore): ScreenStore => {
-  let shown = now;
+  let active = now;
   const listeners = new Set<(state: AppState, previous: AppState) => void>();
   const notify = (state: AppState, previous: AppState): void => {
     for (const listener of listeners) listener(state, previous);
   };
   const follow = (store: StateStore): (() => void) =>
     store.subscribe((state, previous) => {
-      if (store === shown) notify(state, previous);
+      if (store === active) notify(state, previous);
     });
   follow(now);
   let unfollowPast: (() => void) | undefined;
   return {
-    getState: () => shown.getState(),
-    dispatch: (event) => shown.dispatch(event),
+    getState: () => active.getState(),
+    dispatch: (event) => active.dispatch(event),
     subscribe: (listener) => {
       listeners.add(listener);
       return () => listeners.delete(listener);
     },
     show: (past) => {
-      const before = shown.getState();
+      const before = active.getState();
       unfollowPast?.();
-      shown = past ?? now;
+      active = past ?? now;
       unfollowPast = past && follow(past);
-      notify(shown.getState(), before);
+      notify(active.getState(), before);
     },
   };
 };

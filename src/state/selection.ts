@@ -29,8 +29,8 @@ export const locate = (ids: readonly ResourceId[], anchor: Anchor | undefined): 
   const parent = parentOf(anchor.id);
   // The rows of one unit merge when its nodes get the same state.
   const [unit] = /^unit:\S+ /u.exec(anchor.id) ?? [];
-  const held = ids.findIndex((id) => (unit === undefined ? id === parent : id.startsWith(unit)));
-  return held >= 0 ? held : clamp(anchor.index, 0, ids.length - 1);
+  const fallback = ids.findIndex((id) => (unit === undefined ? id === parent : id.startsWith(unit)));
+  return fallback >= 0 ? fallback : clamp(anchor.index, 0, ids.length - 1);
 };
 
 /** The first visible row, chosen so that row `index` is visible with as little scrolling as possible. */

@@ -28,15 +28,15 @@ export const toggleHelp = (state: AppState): AppState =>
     ? back(state)
     : push(withUi(state, { helpInFull: false }), frameOf('help'));
 
-/** Returns the view on the screen to its first order. */
+/** Restores the default order of the view on the screen. */
 export const unsorted = (state: AppState): AppState =>
   topFrame(state.ui).sort === undefined
     ? state
     : withTop(state, { sort: undefined, anchor: undefined, scroll: 0 });
 
 /**
- * Goes one step back: closes the top view. On the home view, it acknowledges ended actions, or else clears the marks, the
- * filter, or the order. At last, it lets the cursor follow the cause again.
+ * Goes one step back by closing the top view. On the home view, it does the first of these that applies: acknowledge
+ * ended actions, clear the marks, clear the filter, reset the order, or let the cursor follow the cause again.
  */
 export const back = (before: AppState): AppState => {
   const [first, ...rest] = before.ui.stack;
@@ -70,6 +70,7 @@ const withStack = (state: AppState, stack: Ui['stack']): AppState => {
   return withUi(state, { stack, remembered: rememberedRows(ui), pageLines: 0, ...filters });
 };
 
+/** Switches to a view, with the cursor where it was last. Closes all other views except the home view. */
 export const show = (before: AppState, view: ViewId): AppState => {
   const state = noteEnd(before);
   const home = state.ui.stack[0];
@@ -79,12 +80,12 @@ export const show = (before: AppState, view: ViewId): AppState => {
 
 /** Opens the events at the action that runs, or whose end is unread, if there is one. */
 export const showEvents = (state: AppState): AppState => {
-  const there = show(state, 'events');
-  const [entry] = openRollouts(there);
-  return entry === undefined ? there : selectId(there, rolloutRowId(entry));
+  const opened = show(state, 'events');
+  const [rollout] = openRollouts(opened);
+  return rollout === undefined ? opened : selectId(opened, rolloutRowId(rollout));
 };
 
-/** A node boots, or one of its first-boot steps is not done. A step that an outage has taken along is no news. */
+/** True if a node is booting or has an unfinished first-boot step, other than one that waits for a failed unit. */
 export const hasBootNews = ({ facts, cluster }: Shown): boolean =>
   [...facts.units.values()].some((snapshot) => !isBootOver(snapshot)) ||
   [...cluster.nodes.values()].some(({ steps }) => steps.some(({ state }) => state !== 'held'));

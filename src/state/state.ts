@@ -35,20 +35,20 @@ export type Anchor = { readonly id: ResourceId; readonly index: number };
 export type Figure = 'memory' | 'cpu' | 'uptime' | 'restarts' | 'disk';
 
 /**
- * Of instances: bytes, percent of one core, ms, a count, requests per second, and the share of failed requests from 0 to 1.
- * Of nodes: percent of all that they have.
+ * For instances: memory in bytes, cpu in percent of one core, uptime and latency in ms, requests per second, and errors
+ * as a share of the requests from 0 to 1. For nodes: percent of the node's capacity.
  */
 export type Figures = { readonly [Name in Figure | 'latency' | 'requests' | 'errors']?: number | undefined };
 
-/** One for each 10 s, oldest first; undefined where the console did not run. */
+/** One sample for each 10 s, oldest first; undefined where the console did not run. */
 export type Samples = readonly (ReadonlyMap<ResourceId, Figures> | undefined)[];
 
-/** `slot`: the number of the newest sample, counted from the console's start. */
+/** `slot` numbers the newest sample from the console's start. `drawn` lags behind `samples` while all is healthy. */
 type Trends = { readonly slot: number; readonly samples: Samples; readonly drawn: Samples };
 
 /** One view on the stack, with its own cursor and scroll position. */
 export type ViewState = {
-  /** The tree or the nodes are one list, sorted by this. */
+  /** If set, the tree or the nodes view is a flat list that is sorted by this figure. */
   readonly sort?: Figure | undefined;
   readonly view: ViewId;
   /** Undefined: the first row, whichever it is; in the tree, the row of the cause. */
@@ -71,7 +71,7 @@ type Confirmation = {
   readonly why?: Why;
   /** The confirmation that was on screen while the keyboard was quiet: only that one accepts a yes. */
   readonly seen?: unknown;
-  /** The nodes are asked about the plan. Their answers may replace it, so no yes is offered yet. */
+  /** True while the nodes are polled to verify the plan. Their answers may replace it, so no yes is accepted. */
   readonly awaitsNodes?: boolean;
 };
 
@@ -115,7 +115,6 @@ export type Dialog = ActionDialog | ShellDialog | SteerDialog | MaintenanceDialo
  */
 export type Ignored = 'all' | 'text' | 'answers';
 
-/** The search of the command palette. */
 type Palette = {
   readonly text: string;
   /** The entry under the cursor; undefined: the first, whichever it is. */
@@ -133,7 +132,7 @@ export type Ui = {
   /** The node whose boot chart the operator has chosen; empty if the chart was folded. */
   readonly bootNode?: NodeName;
   readonly filter: { readonly text: string; readonly editing: boolean };
-  /** The units have a filter of their own. This is the text of the one that is not on the screen. */
+  /** The units view has its own filter. This field holds the text of whichever filter is not on the screen. */
   readonly otherFilter: string;
   /** The help explains each key; otherwise it shows the card of keys. */
   readonly helpInFull: boolean;
@@ -144,7 +143,6 @@ export type Ui = {
   /** The first-boot view opens by itself at most once. `open`: it has, and no key was pressed since. */
   readonly autoBoot: 'due' | 'open' | 'over';
   readonly dialog: Dialog | undefined;
-  /** Set while the palette is open. */
   readonly palette: Palette | undefined;
   readonly notice: Notice | undefined;
   /** Ids of ended actions whose end the operator has acknowledged. */
@@ -152,11 +150,11 @@ export type Ui = {
   /** Another program has the terminal, or is about to get it: keys typed now are not for the console. */
   readonly away: boolean;
   readonly ignored: Ignored | undefined;
-  /** The cursor has just moved, and may move on. */
+  /** True until the cursor has rested. Meanwhile, only the rows of the list are rendered. */
   readonly isMoving: boolean;
   /** Rows of the body, for paging and for keeping the cursor visible. */
   readonly bodyRows: number;
-  /** As the open view has measured: by how many lines a page can scroll, or how many lines of a log fill the screen. */
+  /** Measured by the open view: how many lines a page can scroll, or how many log rows fill the screen. */
   readonly pageLines: number;
   /** Why no yes is accepted: the screen does not show all that a confirmation warns of. */
   readonly unreadable?: string;
@@ -165,14 +163,12 @@ export type Ui = {
 /** Configured keys by command name, in the notation of src/state/keys. An empty list leaves the command without a key. */
 export type KeyMap = ReadonlyMap<string, readonly string[]>;
 
-/** How the console runs. */
 export type Mode = {
   readonly readOnly: boolean;
   /** `past`: a recording is played, and nothing can be changed. */
   readonly source: 'live' | 'demo' | 'past';
   /** Every action requires a reason. */
   readonly needsReason?: boolean;
-  /** The operator's own keys. */
   readonly keys?: KeyMap;
   readonly commands?: readonly OwnCommand[];
   /** Names the environment in a label that is always visible: "PRODUCTION". */
@@ -203,7 +199,7 @@ export type Shown = {
   readonly nowMs: number;
   /** Set while the whole cluster boots: when the console first saw that. */
   readonly bootSinceMs?: number;
-  /** Since when this console has seen the headline green without a break. */
+  /** The time since which this console has seen a healthy headline without interruption. */
   readonly healthySinceMs?: number;
 };
 
@@ -223,7 +219,7 @@ export type AppState = Shown & {
   readonly options: JudgeOptions;
   /** Every action and rollout, newest first. A single action is a rollout of one. */
   readonly rollouts: readonly Rollout[];
-  /** The judgement that the header goes on telling, while a change may be gone in a moment. */
+  /** The previous judgement, which the header keeps showing while a change may be transient. */
   readonly steadied?: Cluster;
   /** Set while the logs view is open. */
   readonly logs: LogsState | undefined;
@@ -238,15 +234,14 @@ export type AppState = Shown & {
   readonly ui: Ui;
   readonly mode: Mode;
   readonly config: ConfigStatus | undefined;
-  /** For clock times. */
   readonly timeZone: TimeZone;
   /** Set while paused: what the screen shows. The rest of the state is still updated. */
   readonly held: Shown | undefined;
-  /** Events from the nodes' journals, newest first; empty until the operator wants to know. */
+  /** Events from the nodes' journals, newest first; empty until the effect `read-journals` has run. */
   readonly journals: readonly JournalEvent[];
   /** The actions of the hours before the console was opened, newest first, according to the audit. */
   readonly earlierActs: readonly Act[];
-  /** The commands that people ran with sudo on the nodes themselves; empty until the operator wants to know. */
+  /** The commands that people ran with sudo on the nodes; empty until the effect `read-journals` has run. */
   readonly manualActs: readonly Act[];
   /** The last trouble before the console was opened, until the operator has looked at the past. */
   readonly earlier: OverTrouble | undefined;
@@ -254,7 +249,7 @@ export type AppState = Shown & {
   readonly later: readonly ClusterEvent[];
   /** The operators' acts in that time, oldest first. */
   readonly laterActs: readonly Act[];
-  /** Set if this state is a moment of the past, and a live console goes on behind it. */
+  /** The status of the live console, if this state is a moment of that console's past. */
   readonly now: Present | undefined;
 };
 
@@ -269,7 +264,6 @@ export const frameOf = (view: ViewId, subject?: ResourceId): ViewState => ({
 /** True for pages that open on top of another view: they scroll, and have no rows. */
 export const isPage = (view: ViewId): boolean => PAGES.some((page) => page === view);
 
-/** The view on screen. */
 export const topFrame = (ui: Ui): ViewState => ui.stack.at(-1) ?? ui.stack[0];
 
 /** Returns the data on the screen: the copy held while paused, otherwise the live state. */

@@ -5,7 +5,7 @@ import { type AppState, topFrame } from './state.ts';
 import type { StateStore } from './store.ts';
 import { nodesOfOpenPage } from './subjects.ts';
 
-/** A healthy cluster is drawn at each multiple of the first time, and judged at each multiple of the second. */
+/** A healthy cluster is rendered once every FRAME_MS, and judged once every JUDGE_MS. */
 const FRAME_MS = 10_000;
 const JUDGE_MS = 5000;
 
@@ -25,15 +25,15 @@ const isAtRest = (state: AppState): boolean =>
   state.held === undefined &&
   openRollouts(state).length === 0;
 
-/** Whether a judgement without news can be left out at `nowMs`. */
+/** True if a `tick` without new observations can be skipped at `nowMs`. */
 export const canSkipTick = (state: AppState, nowMs: number): boolean =>
   isAtRest(state) &&
   (state.ui.dialog ?? state.ui.notice) === undefined &&
   isSamePeriod(nowMs, state.nowMs, JUDGE_MS);
 
 /**
- * The nodes that must be asked at full speed. During a fault or an action these are all nodes, because a cause may be on
- * any of them. Otherwise they are the nodes of the open page, and those with a finding that `before` did not have.
+ * Returns the nodes that must be polled at the full rate. During a fault or an action these are all nodes, because a
+ * cause may be on any of them. Otherwise they are the nodes of the open page, and those with a new finding.
  */
 export const nodesToWake = (state: AppState, before: AppState): readonly NodeName[] => {
   const { findings, counts, instances } = state.cluster;
@@ -49,41 +49,41 @@ export const nodesToWake = (state: AppState, before: AppState): readonly NodeNam
  * True if the home view of a healthy cluster is open, and only latencies and ages have changed since a moment ago. Any
  * change of a verdict is an event, and so never waits.
  */
-export const isStill = (shown: AppState, next: AppState): boolean => {
-  const [was, is] = [shown.cluster.headline, next.cluster.headline];
+export const isStill = (drawn: AppState, next: AppState): boolean => {
+  const [was, is] = [drawn.cluster.headline, next.cluster.headline];
   return (
     isAtRest(next) &&
-    isSamePeriod(next.nowMs, shown.nowMs, FRAME_MS) &&
-    differOnlyIn(shown, next, POLLED) &&
+    isSamePeriod(next.nowMs, drawn.nowMs, FRAME_MS) &&
+    differOnlyIn(drawn, next, POLLED) &&
     (['verdict', 'sentence', 'cause', 'here'] as const).every((key) => is[key] === was[key]) &&
     (['links', 'pushed', 'relations', 'rights', 'changes'] as const).every(
-      (key) => next.facts[key] === shown.facts[key],
+      (key) => next.facts[key] === drawn.facts[key],
     ) &&
-    next.facts.hosts.size === shown.facts.hosts.size
+    next.facts.hosts.size === drawn.facts.hosts.size
   );
 };
 
-/** As `isStill`, but a cursor that is on its way is no change either. */
-const isStillAtRest = (shown: AppState, next: AppState): boolean => {
+/** Like `isStill`, but also ignores the steps of a cursor that is still moving. */
+const isStillAtRest = (drawn: AppState, next: AppState): boolean => {
   const isMove =
     next.ui.isMoving &&
     // Sorted rows may have changed places since they were drawn, and the cursor goes by the new order.
     topFrame(next.ui).sort === undefined &&
-    differOnlyIn(shown.ui, next.ui, ['stack', 'isMoving']) &&
-    differOnlyIn(topFrame(shown.ui), topFrame(next.ui), ['anchor', 'scroll']);
-  const rested = isMove ? { ...next, ui: shown.ui } : next;
-  return differOnlyIn(shown, rested, []) || isStill(shown, rested);
+    differOnlyIn(drawn.ui, next.ui, ['stack', 'isMoving']) &&
+    differOnlyIn(topFrame(drawn.ui), topFrame(next.ui), ['anchor', 'scroll']);
+  const rested = isMove ? { ...next, ui: drawn.ui } : next;
+  return differOnlyIn(drawn, rested, []) || isStill(drawn, rested);
 };
 
-/** The store without the states that `isSkipped` finds not worth a frame. */
+/** Wraps the store so that its subscribers do not see the states for which `isSkipped` returns true. */
 const skipping = (store: StateStore, isSkipped: typeof isStill): StateStore => {
-  let shown = store.getState();
-  let seen = shown;
+  let drawn = store.getState();
+  let latest = drawn;
   const getState = (): AppState => {
     const next = store.getState();
-    if (next !== seen && !isSkipped(shown, next)) shown = next;
-    seen = next;
-    return shown;
+    if (next !== latest && !isSkipped(drawn, next)) drawn = next;
+    latest = next;
+    return drawn;
   };
   const subscribe: StateStore['subscribe'] = (listener) => {
     let notified = getState();
@@ -96,13 +96,13 @@ const skipping = (store: StateStore, isSkipped: typeof isStill): StateStore => {
   return { getState, subscribe, dispatch: store.dispatch };
 };
 
-/** The store at the three paces at which the screen follows it. */
+/** Returns three views of the store, which notify their subscribers at different rates. */
 export const drawnStores = (store: StateStore) => ({
-  /** Every state: for keys. */
+  /** Has every state. Key handling uses this. */
   live: store,
-  /** Every step of the cursor: for its rows. */
+  /** Has every step of the cursor. The rows of lists use this. */
   cursor: skipping(store, isStill),
-  /** For all else. It follows the cursor when that rests, or with the next change of the cluster. */
+  /** Updates only when the cursor rests or the cluster changes. All other components use this. */
   rest: skipping(store, isStillAtRest),
 });
 

@@ -14,7 +14,7 @@ import { type AppState, frameOf, isOneHost } from './state.ts';
 
 type AppInit = Pick<AppState, 'topology' | 'inventory' | 'options' | 'mode' | 'nowMs' | 'timeZone'>;
 
-/** No data, nothing selected, every verdict unknown. */
+/** Returns a state without data or selection, in which every verdict is unknown. */
 export const initialState = (init: AppInit): AppState => {
   const { topology, inventory, options, nowMs } = init;
   const facts = emptyFacts(expectedTargets(topology, inventory), inventory.nodes, nowMs);
@@ -77,10 +77,8 @@ export type AppStore = StateStore & {
   readonly onEffect: (handler: (effect: Effect) => void) => () => void;
 };
 
-/** Creates the store for one cluster. Its first state has no facts, so every verdict is unknown. */
 export const createAppStore = (init: AppInit): AppStore => createStoreFrom(initialState(init));
 
-/** Creates a store that begins with this state. */
 export const createStoreFrom = (first: AppState): AppStore => {
   const store = createStore<AppState>(() => first);
   const handlers = new Set<(effect: Effect) => void>();
@@ -99,7 +97,10 @@ export const createStoreFrom = (first: AppState): AppStore => {
   };
 };
 
-/** Has the store judge the observations, or only the time if there are none. Returns them as they could be judged. */
+/**
+ * Dispatches the observations, or a `tick` if there are none. If the reducer throws, the observations are filtered with
+ * `readable` and a notice is shown. Returns the observations that were applied. Rethrows a subscriber's error.
+ */
 export const dispatchObserved = (
   store: AppStore,
   all: readonly Observation[],

@@ -1,6 +1,6 @@
 /**
- * Decides what the header is about. While a boot or an action runs, that is the story, and what it causes on its way is
- * no news. Only the screen is told so: verdicts, events, notifications and the guard see every change. Pure.
+ * Decides whether the header shows a "story": the progress of a boot or an action, instead of the temporary faults that
+ * it causes. This affects only the screen. Verdicts, events, notifications and the guard see every change. Pure.
  */
 
 import { touchedUnits } from '../act/plan/turn.ts';
@@ -21,11 +21,11 @@ import { type AppState, shown } from './state.ts';
 
 /** How long a crash and its log line may take to arrive, and sshd to open its port. */
 const SETTLE_MS = 3000;
-/** While everything starts at once, one instance may be slow or silent for so long. */
+/** While everything starts at once, an instance may be slow or unresponsive for this long. */
 const HICCUP_MS = 15_000;
 /** A node that was off when the boot began may take this long to appear. */
 const POWER_ON_MS = 60_000;
-/** systemd may say "starting" for ever, because of one job that hangs. */
+/** A boot counts as over after this time, because one hanging job can keep systemd "starting" for ever. */
 const BOOT_MAX_MS = 900_000;
 
 const faultsOf = ({ causes }: Cluster): readonly Finding[] =>
@@ -38,15 +38,15 @@ const isJustRetried = (cluster: Cluster, subject: Subject): boolean => {
   return (elapsedOnNode(snapshot, unit.inactiveExitMs, cluster.atMs) ?? Infinity) < SETTLE_MS;
 };
 
-/** The change may be gone in a moment: systemd tries a failing unit again, or the hosts have only just been switched on. */
-const isFleeting = (told: Cluster, now: Cluster): boolean => {
-  if (Math.abs(now.atMs - told.atMs) > 2 * SETTLE_MS || now.topology !== told.topology) return false;
+/** True if the change may be transient: systemd is retrying a failed unit, or the hosts have just powered on. */
+const isTransientChange = (previous: Cluster, now: Cluster): boolean => {
+  if (Math.abs(now.atMs - previous.atMs) > 2 * SETTLE_MS || now.topology !== previous.topology) return false;
   const { units, links, startedAtMs } = now.facts;
   if (units.size === 0 && ['unknown', 'starting'].includes(now.verdict) && now.atMs - startedAtMs < SETTLE_MS)
     return [...links.values()].some((link) => sshFailureOf(link)?.kind === 'refused');
-  const known = { subjects: faultsOf(told).flatMap(({ subjects }) => subjects) };
+  const known = { subjects: faultsOf(previous).flatMap(({ subjects }) => subjects) };
   return (
-    (now.verdict !== 'down' || told.verdict === 'down') &&
+    (now.verdict !== 'down' || previous.verdict === 'down') &&
     known.subjects.some((subject) => isJustRetried(now, subject)) &&
     faultsOf(now).every(({ subjects }) => subjects.every((subject) => hasSubject(known, subject)))
   );
@@ -72,33 +72,33 @@ const bootSince = (state: AppState): number | undefined => {
   if (nodes.some(({ over, elapsedMs = 0 }) => !over && elapsedMs > BOOT_MAX_MS)) return undefined;
   const isOpen = nodes.some(({ node, seen, entries, readyAtMs = 0 }) =>
     seen
-      ? entries.some(({ name, state: its }) => its !== 'done' && name !== 'ready') ||
+      ? entries.some(({ name, state: entryState }) => entryState !== 'done' && name !== 'ready') ||
         (cluster.headline.verdict === 'unknown' && Math.abs(nowMs - readyAtMs) < 2 * SETTLE_MS)
       : cluster.nodes.get(node)?.verdict !== 'ok' && nowMs - sinceMs < POWER_ON_MS,
   );
   return (isOpen || isComingUp(cluster.verdict)) && nowMs - sinceMs < BOOT_MAX_MS ? sinceMs : undefined;
 };
 
-/** Keeps what the header has to remember from one judgement to the next. */
+/** Updates the fields that the header carries from one judgement to the next. */
 export const withStory = (before: AppState, state: AppState): AppState => {
-  const told = before.steadied ?? before.cluster;
+  const previous = before.steadied ?? before.cluster;
   const isLive = state.mode.source !== 'past';
   const { headline, findings } = state.cluster;
   const isHealthy = isLive && headline.verdict === 'ok' && !hasOnlyAnomaly(findings);
   return {
     ...state,
-    steadied: isLive && isFleeting(told, state.cluster) ? told : undefined,
+    steadied: isLive && isTransientChange(previous, state.cluster) ? previous : undefined,
     bootSinceMs: bootSince(state),
     healthySinceMs: isHealthy ? (state.healthySinceMs ?? state.nowMs) : undefined,
   };
 };
 
-/** The state as the header tells it: without a change that may be gone in a moment. */
+/** Returns the state for the header, which keeps the previous judgement during a transient change. */
 export const toldState = oncePerState((state) =>
   state.steadied === undefined ? state : { ...state, cluster: state.steadied },
 );
 
-/** What has worked in this boot is not starting any more. */
+/** True if a subject of the finding has already worked in this boot, so that it no longer counts as starting. */
 const hasWorked = (cluster: Cluster, { subjects }: Finding): boolean =>
   instancesAmong(cluster, subjects).some(({ provenMs }) => provenMs !== undefined) ||
   subjects.some((one) => one.kind === 'service' && cluster.services.get(one.service)?.quorum?.everHeld);
@@ -111,7 +111,7 @@ const isBootStory = (state: AppState): boolean => {
       bootOf(state).nodes.some(({ seen, over, elapsedMs = 0 }) => seen && !over && elapsedMs < BOOT_MAX_MS)
     );
   const { phase, nodes } = bootOf(state);
-  const isOnTheWay = (cause: Finding): boolean => {
+  const isExpected = (cause: Finding): boolean => {
     const { hidesInstances, isStarting, isTransient } = detectorOf(cause);
     if (hidesInstances || isStarting) {
       const hasBegun = nodes.some(({ node, seen, over }) => cause.nodes.includes(node) && seen && !over);
@@ -125,22 +125,21 @@ const isBootStory = (state: AppState): boolean => {
     );
   };
   return (
-    faultsOf(cluster).every(isOnTheWay) &&
+    faultsOf(cluster).every(isExpected) &&
     nodes.every(({ entries }) => entries.every((entry) => entry.state !== 'failed'))
   );
 };
 
-/** The units that an action stops or starts. */
-
+/** True if the plan stops or starts the subject's unit. */
 const touches = (plan: Plan, cluster: Cluster, subject: Subject): boolean =>
   subjectNode(subject) === plan.target.node &&
   touchedUnits(plan).includes(subjectUnitName(cluster, subject) ?? '');
 
-/** The cause is a passing symptom of the services that the plans touch, or of those that need them. */
-const isEchoOf = (plans: readonly Plan[], cause: Finding, cluster: Cluster): boolean => {
+/** True if the cause is a transient symptom of the services that the plans touch, or of their dependants. */
+const isSideEffectOf = (plans: readonly Plan[], cause: Finding, cluster: Cluster): boolean => {
   const { topology } = cluster;
   const services = plans.flatMap(touchedUnits).map((unit) => serviceByUnit(topology, unit)?.name);
-  // A member that falls silent beside the one that is restarted is news.
+  // Another member that goes down during the restart is a real fault.
   const isSilent = instancesAmong(cluster, cause.subjects).some(({ verdict }) => verdict === 'down');
   return (
     detectorOf(cause).isTransient === true &&
@@ -151,7 +150,7 @@ const isEchoOf = (plans: readonly Plan[], cause: Finding, cluster: Cluster): boo
   );
 };
 
-/** A cause is as old as its first subject. This is when this one joined it. */
+/** Returns when this subject began to fail. The cause's own `sinceMs` is that of its first subject. */
 const faultSince = (cluster: Cluster, cause: Finding, subject: Subject): number => {
   const [instance] = instancesAmong(cluster, [subject]);
   const own =
@@ -166,16 +165,16 @@ const isActionStory = (rollout: Rollout, cluster: Cluster): boolean => {
   if (isOnHold || (plan.verb !== 'fix' && (!verbs[plan.verb].needsHealth || plan.own))) return false;
   const steps = rollout.steps.filter(({ state }) => isFix || state !== 'waiting');
   const plans = steps.map((step) => step.plan);
-  // What fails after its step has ended is news. What a fix leaves out, its confirmation has named.
+  // A unit that fails after its step has ended is unexpected. Older faults were listed in the fix's confirmation.
   const isExpected = (cause: Finding): boolean =>
-    isEchoOf(plans, cause, cluster) ||
+    isSideEffectOf(plans, cause, cluster) ||
     (cause.subjects.length > 0 &&
       cause.subjects.every(
         (subject) =>
           steps.some((step) => step.state !== 'ended' && touches(step.plan, cluster, subject)) ||
           (isFix && faultSince(cluster, cause, subject) < startedAtMs),
       ));
-  // Clients complain while their server is away. A unit that complains after its own restart may have a bad setting.
+  // Errors of clients are expected during a restart. Errors of the restarted unit may mean a bad setting.
   const isSpreading = cluster.warnings.some(({ subjects, sinceMs }) =>
     steps.some(
       (step) =>
@@ -190,7 +189,7 @@ const isActionStory = (rollout: Rollout, cluster: Cluster): boolean => {
 
 export type Story = { readonly kind: 'rollout'; readonly rollout: Rollout } | { readonly kind: 'boot' };
 
-/** Undefined if nothing runs, if the data are old, or if something else has failed: then the header tells that. */
+/** Returns the boot or rollout for the header; undefined if there is none, data are stale, or another fault exists. */
 export const storyOf = (state: AppState): Story | undefined => {
   const { cluster } = shown(state);
   if (state.fleet !== undefined || cluster.oldMs !== undefined) return undefined;

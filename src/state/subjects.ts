@@ -8,10 +8,8 @@ import { serviceByName, stepByName } from '../model/topology/graph.ts';
 import { serviceAt } from '../model/topology/same-unit.ts';
 import { placedTargets } from '../model/topology/targets.ts';
 import type { UnitName } from '../model/topology.ts';
-import type { AppState, ResourceId } from './state.ts';
-import { topFrame } from './state.ts';
+import { type AppState, type ResourceId, topFrame } from './state.ts';
 
-/** The row id of an action's target. */
 export const subjectOf = (target: ActionTarget): ResourceId => `${target.kind}:${targetName(target)}`;
 
 export const nodeRowId = (node: NodeName): ResourceId => subjectOf({ kind: 'node', node });
@@ -44,13 +42,13 @@ export const unitSubject = (
   return service && subjectOf({ kind: 'instance', service: service.name, node });
 };
 
-/** The processes of a service are read on at most so many nodes. */
+/** The maximum number of nodes on which the processes of a service are read. */
 export const PAGE_NODES_MAX = 10;
 
 /** The nodes whose processes the open page lists; empty if no page of a node, a service or an instance is open. */
-export const nodesOfOpenPage = (state: AppState, most = PAGE_NODES_MAX): readonly NodeName[] => {
+export const nodesOfOpenPage = (state: AppState, maxNodes = PAGE_NODES_MAX): readonly NodeName[] => {
   const { view, subject } = topFrame(state.ui);
   const targets =
     view === 'detail' && state.mode.source !== 'past' ? targetsBelow(state, refOf(subject)) : [];
-  return targets.flatMap(({ kind, node }) => (kind === 'step' ? [] : node)).slice(0, most);
+  return targets.flatMap(({ kind, node }) => (kind === 'step' ? [] : node)).slice(0, maxNodes);
 };

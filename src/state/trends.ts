@@ -2,17 +2,17 @@
 import { hostFigures, instanceFiguresOf, together } from './figures.ts';
 import { type AppState, type Figures, type ResourceId, type Samples, shown } from './state.ts';
 
-/** As often as a node's figures are renewed. */
+/** The sampling interval, which equals the refresh interval of a node's figures. */
 export const SAMPLE_MS = 10_000;
-/** The length of every curve's time axis. */
+/** The length of every curve's time axis, in samples. */
 export const SAMPLES_KEPT = 90;
-/** Curves that move cost many bytes, and draw the eye. At rest they move only after so many samples. */
+/** A healthy cluster redraws its curves only once in this many samples, because movement costs bytes and distracts. */
 const STILL_SAMPLES = 6;
 
 export const withTrends = (state: AppState): AppState => {
   const { cluster, facts, nowMs, trends = { slot: 0, samples: [], drawn: [] } } = state;
   const slot = Math.floor((nowMs - facts.startedAtMs) / SAMPLE_MS);
-  // The first sample is taken again and again, while the first answers come in.
+  // The first sample is replaced on every update, while the first answers are still arriving.
   if (slot === trends.slot && slot !== 0) return state;
   // A clock that steps back a little must not erase the curves.
   if (slot < trends.slot && slot > trends.slot - STILL_SAMPLES) return state;

@@ -8,7 +8,7 @@ const BROKEN: readonly Verdict[] = ['down', 'late', 'degraded'];
 
 const shutId = (id: ResourceId): ResourceId => `shut:${id}`;
 
-/** The operator's choices after one more. */
+/** Records that the operator has unfolded or folded a row. A folded row is stored as `shut:<id>`. */
 export const withFold = (
   choices: ReadonlySet<ResourceId>,
   id: ResourceId,
@@ -20,7 +20,7 @@ export const withFold = (
   return next;
 };
 
-/** The operating system is one row, until a unit of it breaks or the operator opens it. */
+/** The level of the operating system stays folded until one of its units fails or the operator unfolds it. */
 const isSystemShut = (state: AppState): boolean => {
   const units = state.topology.services.filter(isFolded);
   if (units.length === 0 || state.ui.unfolded.has(`level:${SYSTEM_LEVEL}`)) return false;
@@ -28,7 +28,6 @@ const isSystemShut = (state: AppState): boolean => {
   return !units.some(({ name }) => broken.has(name));
 };
 
-/** Returns the numbers of the levels that are folded. */
 export const foldedLevelsOf = (state: AppState): ReadonlySet<number> =>
   new Set([
     ...state.topology.levels.flatMap(({ number }) =>
@@ -40,18 +39,18 @@ export const foldedLevelsOf = (state: AppState): ReadonlySet<number> =>
 /** The operating system stays unfolded after a recovery, so that a unit that keeps failing does not move the rows. */
 const STAYS_UNFOLDED_MS = 120_000;
 
-/** The services of which an instance is broken, or was until a moment ago. If a whole node fails, that is one failure. */
+/** Returns the services with an instance that fails or failed recently. An unreachable node does not count. */
 const brokenServices = (state: AppState): ReadonlySet<ServiceName> => {
   const { cluster, events, nowMs } = shown(state);
-  const found = new Set<ServiceName>();
+  const broken = new Set<ServiceName>();
   for (const { service, node, verdict } of cluster.instances.values()) {
-    const at = cluster.nodes.get(node);
-    if (BROKEN.includes(verdict) && at?.reachable && at.overdue === undefined) found.add(service);
+    const host = cluster.nodes.get(node);
+    if (BROKEN.includes(verdict) && host?.reachable && host.overdue === undefined) broken.add(service);
   }
   for (const { atMs, subject, from } of events) {
     if (nowMs - atMs > STAYS_UNFOLDED_MS) break;
     if (subject.kind === 'instance' && from !== undefined && BROKEN.includes(from))
-      found.add(subject.service);
+      broken.add(subject.service);
   }
-  return found;
+  return broken;
 };

@@ -9,10 +9,10 @@ import type { AppState } from './state.ts';
 import { targetOf } from './subjects.ts';
 import { siblingsRefusal, type UnitRow, watchedAs } from './units.ts';
 
-/** These commands need no service: looking at a unit must change no verdict. */
+/** These commands work on an unwatched unit, because looking at a unit must not change any verdict. */
 export const READING_COMMANDS: readonly string[] = ['open', 'logs', 'unit-file', 'differences'];
 
-/** The keys of a service work on its page, too. Those that also work in a view without rows are about the cluster. */
+/** True for keys that act on a service. A key that also works in the impact view acts on the whole cluster. */
 const needsService = ({ command, scopes }: KeyRow): boolean =>
   command === 'open' || (scopes.includes('units') && scopes.includes('detail') && !scopes.includes('impact'));
 

@@ -14,7 +14,7 @@ import type { AppState, ResourceId } from './state.ts';
 import { targetOf, unitSubject } from './subjects.ts';
 import { filterOf } from './tree/filter.ts';
 
-/** Of a unit that stands for an instance: its verdict, its word ("exit 1", "leader"), and whether it is a cause. */
+/** The fields of a unit that belongs to an instance. `word` is its short status, such as "exit 1" or "leader". */
 type Judged = Partial<Pick<InstanceState, 'verdict' | 'word'> & Record<'isCause' | 'isSystem', boolean>>;
 type Placed = { readonly node: NodeName; readonly listed: ListedUnit & Judged };
 
@@ -26,14 +26,14 @@ export type UnitRow = Placed & {
   readonly parent?: ResourceId;
 };
 
-/** Undefined for a unit that is off, and may be. */
+/** Returns the verdict of a listed unit; undefined for an inactive unit that is not expected to run. */
 export const unitVerdict = (listed: Placed['listed']): Verdict | undefined => {
   if ((listed.verdict ?? 'ok') !== 'ok') return listed.verdict;
   if (hasFailed(listed)) return 'down';
   return isRunning(listed) ? 'ok' : isInactive(listed) ? undefined : 'starting';
 };
 
-/** The cause, so that the cursor starts there; failed, other trouble, services, daemons, timers, the rest, off. */
+/** Order: the cause (where the cursor starts), failed, unhealthy, services, daemons, timers, others, inactive. */
 const rankOf = (listed: Placed['listed']): number => {
   const verdict = unitVerdict(listed);
   if (verdict === undefined) return 7;
@@ -43,7 +43,7 @@ const rankOf = (listed: Placed['listed']): number => {
   return hasProcesses(listed) && listed.unit.endsWith('.service') ? 4 : 6;
 };
 
-/** The largest comes first, and what is not known last. */
+/** The sort key for each column. The largest value comes first, and unknown values come last. */
 const WEIGHTS: Readonly<Record<UnitSort, (listed: ListedUnit) => number | undefined>> = {
   state: (listed) => -rankOf(listed),
   memory: ({ bytes }) => bytes,
@@ -52,7 +52,7 @@ const WEIGHTS: Readonly<Record<UnitSort, (listed: ListedUnit) => number | undefi
   name: () => 0,
 };
 
-/** The watched units of each connected node. They are newer than its list, and are also there without one. */
+/** The watched units of each connected node. Their state is newer than the unit list, and is known without it. */
 const watchedOf = oncePer(shownCluster, (state) => {
   const cluster = listedCluster(state);
   const cause = leadingCause(cluster);
@@ -60,9 +60,9 @@ const watchedOf = oncePer(shownCluster, (state) => {
   const connected = state.inventory.nodes.filter(({ name }) => isLinkUp(cluster, name));
   const nodes = connected.map(({ name: node, tags }) => {
     const watched = cluster.facts.units.get(node)?.units.flatMap(({ unit, id = unit, load, active, sub }) => {
-      const { verdict, word: said, raft, service = '' } = byUnit.get(`${node} ${unit}`)?.[0] ?? {};
+      const { verdict, word: instanceWord, raft, service = '' } = byUnit.get(`${node} ${unit}`)?.[0] ?? {};
       if (verdict === undefined && (!isLoaded({ load }) || unit.endsWith('.target'))) return [];
-      const word = verdict === 'ok' ? raft : said;
+      const word = verdict === 'ok' ? raft : instanceWord;
       const isCause = cause?.services.includes(service) && cause.nodes.includes(node);
       const isSystem = verdict && serviceByName(state.topology, service)?.system === true;
       return { unit, id, active, sub, verdict, word, isCause, isSystem, isWatchable: true };
@@ -79,7 +79,7 @@ const rowsOf = (state: AppState): readonly UnitRow[] => {
   const heavier = (one: Placed, other: Placed): number => weigh(other) - weigh(one);
   const all = watchedOf(state).nodes.flatMap(({ node, tags, watched = [] }) => {
     const units = new Map(unitLists.get(node)?.units.map((one) => [one.unit, one]));
-    // The numbers of another state are outdated.
+    // If the unit's state has changed since the list was read, the list's figures are outdated.
     for (const one of watched)
       units.set(one.id, { ...(units.get(one.id)?.sub === one.sub && units.get(one.id)), ...one });
     return [...units.values()]
@@ -104,14 +104,14 @@ const rowsOf = (state: AppState): readonly UnitRow[] => {
   });
 };
 
-/** There may be a hundred thousand units, and the state changes with every poll. */
-const known = new WeakMap<UnitLists, { from: readonly unknown[]; rows: readonly UnitRow[] }>();
+/** The rows are cached, because there may be 100,000 units and the state changes with every poll. */
+const rowCache = new WeakMap<UnitLists, { inputs: readonly unknown[]; rows: readonly UnitRow[] }>();
 
 export const unitRowsOf = (state: AppState): readonly UnitRow[] => {
-  const from = [watchedOf(state).key, state.ui.filter.text, state.ui.unitSort, state.ui.unfolded];
-  const before = known.get(state.unitLists);
-  const rows = before?.from.every((part, at) => part === from[at]) ? before.rows : rowsOf(state);
-  known.set(state.unitLists, { from, rows });
+  const inputs = [watchedOf(state).key, state.ui.filter.text, state.ui.unitSort, state.ui.unfolded];
+  const cached = rowCache.get(state.unitLists);
+  const rows = cached?.inputs.every((part, at) => part === inputs[at]) ? cached.rows : rowsOf(state);
+  rowCache.set(state.unitLists, { inputs, rows });
   return rows;
 };
 
@@ -147,7 +147,7 @@ export const unitRowSubject = (state: AppState, row: UnitRow): ResourceId | unde
   return names.size === 1 && first?.kind === 'instance' ? `service:${first.service}` : undefined;
 };
 
-/** Why no verb may act on this row: an action is on a whole service, and would hit the unit's siblings. */
+/** Returns a refusal if the unit is one of several in its service, because an action would affect them all. */
 export const siblingsRefusal = (
   state: AppState,
   { listed: { unit }, nodes }: UnitRow,

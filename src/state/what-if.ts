@@ -19,7 +19,6 @@ export const stopOf = (state: AppState, id: ResourceId | undefined): Stop | unde
 
 const whatIfsOf = oncePer(shownCluster, () => new Map<string, WhatIf>());
 
-/** The effect of the stop on the state that the screen shows. */
 export const whatIfOf = (state: AppState, stop: Stop): WhatIf => {
   const key = `${stop.kind} ${subjectName(stop)}`;
   const found = whatIfsOf(state).get(key) ?? whatIf(shownCluster(state), stop);

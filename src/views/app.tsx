@@ -18,8 +18,8 @@ import { ErrorBoundary, REPORT_BUG } from './parts/error-boundary.tsx';
 import { Paragraph } from './parts/text.tsx';
 
 /**
- * Stands for a confirmation that could not be drawn, and answers it with no: nobody can agree to what was not shown.
- * What the operator is typing for it must not become keys of the view.
+ * Replaces a confirmation that failed to render, and declines it, because nobody can agree to what was not shown. Keys
+ * are then ignored for a moment, so that text typed for the confirmation does not act on the view.
  */
 const Decline = ({ message }: { readonly message: string }) => {
   const { dispatch } = useStore();
@@ -33,7 +33,7 @@ const Decline = ({ message }: { readonly message: string }) => {
   return null;
 };
 
-/** A part around the view. If it throws, the error takes its place, in at most `rows` rows. */
+/** Wraps a part of the frame. If the part throws, an error message of `rows` rows replaces it. */
 const Part = ({
   name,
   rows = 1,

@@ -1,4 +1,4 @@
-/** Reports on a changed configuration: one line while it is invalid or waits, and all of its problems in the help. */
+/** Provides the status line for a changed configuration that is invalid or waits to be applied. */
 
 import { problemLine } from '../model/problem.ts';
 import type { ConfigStatus } from '../state/state.ts';
@@ -7,6 +7,5 @@ import type { ConfigStatus } from '../state/state.ts';
 export const keptText = ({ problems: [first] }: Extract<ConfigStatus, { readonly kind: 'bad' }>): string =>
   `old configuration kept: ${first === undefined ? 'the new one is invalid' : problemLine(first)}`;
 
-/** Status text for a changed configuration that is not active. */
 export const configStatusText = (status: ConfigStatus): string =>
   status.kind === 'bad' ? keptText(status) : `the new configuration takes effect when ${status.until}`;

@@ -46,7 +46,7 @@ const currentText = (values: Chart['values'], text: Chart['text']): string => {
 
 type Props = { readonly charts: readonly Chart[]; readonly tone?: Tone; readonly rows?: number };
 
-/** As many curves as fit side by side. Without `rows`, they fill the viewport; with them, they stand within a page. */
+/** Draws as many curves as fit side by side. They fill the viewport, unless `rows` gives their height in a page. */
 export const Curves = ({ charts, tone = 'ok', rows }: Props) => {
   const theme = useTheme();
   const viewport = useViewport();

@@ -1,4 +1,4 @@
-/** The columns with what services and nodes use. */
+/** The columns that show the resource usage of services and nodes. */
 
 import { Fragment } from 'react';
 import { useTheme } from '../hooks/use-theme.ts';
@@ -14,7 +14,7 @@ const TITLES: Partial<Record<keyof Figures, string>> = { uptime: 'UPTIME', reque
 
 type TitleProps = SpanProps & { readonly name: keyof Figures; readonly sort?: Figure };
 
-/** The heading of a column, with a mark if the rows are sorted by it. It is a span. */
+/** The heading of a column as a `Span`, with a mark if the rows are sorted by that column. */
 export const FigureTitle = ({ name, sort, ...span }: TitleProps) => {
   const { unfolded } = useTheme().symbols;
   const mark = name === sort ? unfolded : '';
@@ -25,7 +25,7 @@ export const FigureTitle = ({ name, sort, ...span }: TitleProps) => {
 
 type Props = TreeColumns & { readonly now?: Figures; readonly trend?: readonly Figures[] };
 
-/** At the right edge of a row of the tree. Without `now`: the headings. */
+/** Shows the figures at the right edge of a tree row. Without `now`, shows their headings. */
 export const FigureCells = ({ figures, sort, curve: space, curved: withCurve, now, trend = [] }: Props) => {
   const theme = useTheme();
   const cells = figures.map((name) => {

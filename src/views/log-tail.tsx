@@ -13,7 +13,6 @@ import { type Columns, StaticTable } from './parts/data-table.tsx';
 import { Field } from './parts/page.tsx';
 import { width } from './text.ts';
 
-/** Says why a node's log has no lines. */
 export const MissingLog = ({ node }: { readonly node: NodeName }) => {
   const journal = useSelector((state) => journalOf(state, node));
   if (journal?.state !== 'failed')
@@ -57,12 +56,12 @@ type LogSource = Pick<InstanceState, 'id' | 'service' | 'node' | 'unit'>;
 
 type Props = { readonly instances: readonly LogSource[] };
 
-/** The newest line is the last, and the times are those of this host's clock. Without lines, this says why. */
+/** Merges the instances' last log lines, oldest first, with times on this host's clock. Explains an empty log. */
 export const LogTail = ({ instances }: Props) => {
   const state = useAppState();
   const count = useViewport().rows;
   const [first] = instances;
-  // What all lines have in common stands in the title.
+  // The source column omits what all lines have in common, because the title has that.
   const differs = (key: 'node' | 'service'): boolean => instances.some((one) => one[key] !== first?.[key]);
   const sourceKey = differs('service') ? (differs('node') ? 'id' : 'service') : 'node';
   const lines = instances

@@ -45,7 +45,7 @@ export const instanceLog = (
 export const journalOf = (state: AppState, node: NodeName): FeedState | undefined =>
   shown(state).facts.pushed.get(node)?.feeds.journal;
 
-/** Polling takes time: a clock that seems some ms less than two hours off is two hours off. */
+/** Rounds a clock offset to seconds or minutes, because the latency of the poll makes it slightly inexact. */
 const roundedMs = (ms: number): number => {
   const stepMs = ms < 60_000 ? 1000 : 60_000;
   return Math.round(ms / stepMs) * stepMs;
@@ -59,10 +59,10 @@ export const skewText = (skewMs: number): string =>
   `${formatAge(roundedMs(Math.abs(skewMs)))} ${skewMs > 0 ? 'ahead' : 'behind'}`;
 
 /** A note if the node's clock differs from ours; empty if it is right. */
-export const clockNotes = (about: NodeName, skewMs: number): readonly LogNote[] => {
+export const clockNotes = (node: NodeName, skewMs: number): readonly LogNote[] => {
   if (skewMs === 0) return [];
   const words = `its clock is ${skewText(skewMs)}${skewMs > 0 ? ' of' : ''} this host's; the sort order allows for that`;
-  return [{ about, words, tone: 'faint' }];
+  return [{ about: node, words, tone: 'faint' }];
 };
 
 /** How far the clock of the node's journal is ahead of ours, ms. */

@@ -1,4 +1,4 @@
-/** What every component needs above it. */
+/** Provides the contexts that every component needs: the store, the theme and the handler for rendering errors. */
 
 import { type PropsWithChildren, useMemo } from 'react';
 import type { Theme } from '../hooks/screen/theme.ts';

@@ -1,4 +1,4 @@
-/** The votes of each group in one row. */
+/** Shows the votes of all quorums in one row. */
 
 import { Box } from 'ink';
 import { useCluster } from '../hooks/use-cluster.ts';
@@ -10,7 +10,7 @@ import { votesAmong } from '../model/votes.ts';
 import { Row } from './parts/boxes.tsx';
 import { Cell, Label, Span } from './parts/text.tsx';
 
-/** A larger group is only counted. */
+/** A quorum with more members than this shows only its vote count, without marks. */
 const MARKED_MEMBERS = 7;
 
 const Quorum = ({ service, members, votes, expected, needed, standing }: QuorumState) => {

@@ -17,7 +17,7 @@ import { UnitsView } from './units/units-view.tsx';
 import { WhatIfView } from './what-if/what-if-view.tsx';
 
 type Entry = {
-  /** As a screen reader says it. */
+  /** The name that screen readers and error messages use. */
   readonly name: string;
   readonly View: ComponentType;
 };

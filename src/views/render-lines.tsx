@@ -10,7 +10,7 @@ import { Providers } from './providers.tsx';
 
 type Options = Partial<Size> & { readonly state: AppState; readonly theme: Theme };
 
-/** The rows, with the theme's escape codes. Without `rows` there are as many as needed, and nothing scrolls. */
+/** Returns the rendered lines, with the theme's escape codes. Without `rows`, the height is unlimited. */
 export const renderLines = (
   node: ReactNode,
   { state, theme, columns = 80, rows = Infinity }: Options,

@@ -10,16 +10,13 @@ import type { CURVED } from './tree/columns.ts';
 /** The scale never ends below this: differences between such short latencies are irrelevant. */
 const FLOOR_MS = 20;
 
-const markOf = (value: number, top: number, { symbols: { spark } }: Theme): string =>
-  spark[Math.min(spark.length - 1, Math.floor((value / top) * (spark.length - 1)))] ?? '';
-
 /** The last `columns` polls, oldest first, padded on the left so that the newest is always at the right edge. */
 export const sparkline = (history: readonly Sample[], columns: number, theme: Theme): string => {
   const recent = history.slice(-Math.max(0, columns));
   const top = Math.max(FLOOR_MS, ...recent.filter((sample) => sample.ok).map((sample) => sample.totalMs));
-  const marks = recent.map((sample) =>
-    sample.ok ? markOf(sample.totalMs, top, theme) : theme.symbols.sparkFailure,
-  );
+  const { spark, sparkFailure } = theme.symbols;
+  const markOf = (ms: number): string => spark[Math.floor((ms / top) * (spark.length - 1))] ?? '';
+  const marks = recent.map(({ ok, totalMs }) => (ok ? markOf(totalMs) : sparkFailure));
   return marks.join('').padStart(columns);
 };
 
@@ -47,7 +44,7 @@ const roundedUp = (value: number): number => {
   return power * ([1, 2, 5].find((factor) => factor * power >= value) ?? 10);
 };
 
-/** An idle service must not look busy, and a steady one not as if it were at a limit. */
+/** Scales a figure so that an idle service does not look busy, and a steady one does not seem to be at a limit. */
 export const serviceSeries = (trend: readonly Figures[], name: (typeof CURVED)[number]): Series => {
   const values = trend.map((figures) => figures[name]);
   const peak = peakOf(values) ?? 0;
@@ -61,7 +58,7 @@ export const serviceSeries = (trend: readonly Figures[], name: (typeof CURVED)[n
   return { values: onTimeAxis(values), top: tops[name] };
 };
 
-/** The lines of a curve, scaled to its width. Each column has the highest of its values, or only the mark `axis` without one. */
+/** Draws a curve as lines of text. Each column shows the peak of its values, or the `axis` mark if it has none. */
 export const curve = ({ values, top }: Series, { columns, rows }: Size, theme: Theme, axis = ' '): string => {
   const { area } = theme.symbols;
   const startOf = (column: number): number => Math.floor((column * values.length) / columns);

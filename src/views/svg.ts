@@ -24,23 +24,23 @@ export const escapeMarkup = (text: string): string =>
 
 /** `textLength` keeps the columns aligned, whatever font there is. */
 const runSvg = ({ text, columns, fill, back, isBold }: Run, column: number, y: number): string => {
-  const at = (of: number): string => (MARGIN + of * CELL.width).toFixed(1);
-  const long = (of: number): string => (of * CELL.width).toFixed(1);
-  const ground =
+  const xOf = (of: number): string => (MARGIN + of * CELL.width).toFixed(1);
+  const lengthOf = (of: number): string => (of * CELL.width).toFixed(1);
+  const background =
     back === undefined
       ? ''
-      : `<rect x="${at(column)}" y="${y}" width="${long(columns)}" height="${CELL.height}" fill="${back}"/>`;
-  const shown = text.trim();
-  if (shown === '') return ground;
+      : `<rect x="${xOf(column)}" y="${y}" width="${lengthOf(columns)}" height="${CELL.height}" fill="${back}"/>`;
+  const trimmed = text.trim();
+  if (trimmed === '') return background;
   const before = text.length - text.trimStart().length;
-  const blanks = text.length - shown.length;
+  const blanks = text.length - trimmed.length;
   const style = [
     ...(fill === FOREGROUND ? [] : [` fill="${fill}"`]),
     ...(isBold === true ? [' font-weight="700"'] : []),
     // Browsers do not pass this down from a group.
-    ...(shown.includes('  ') ? [' xml:space="preserve"'] : []),
+    ...(trimmed.includes('  ') ? [' xml:space="preserve"'] : []),
   ].join('');
-  return `${ground}<text x="${at(column + before)}" y="${y + 13}" textLength="${long(columns - blanks)}"${style}>${escapeMarkup(shown)}</text>`;
+  return `${background}<text x="${xOf(column + before)}" y="${y + 13}" textLength="${lengthOf(columns - blanks)}"${style}>${escapeMarkup(trimmed)}</text>`;
 };
 
 const lineSvg = (line: readonly Run[], row: number): string => {
@@ -54,7 +54,7 @@ const lineSvg = (line: readonly Run[], row: number): string => {
     .join('');
 };
 
-/** One SVG document, which can also stand within HTML. It is for the eyes alone: screen readers skip it. */
+/** Returns an SVG document, which can also be embedded in HTML. It is `aria-hidden`, so screen readers skip it. */
 export const toSvg = (lines: readonly (readonly Run[])[]): string => {
   const columns = Math.max(...lines.map((line) => line.reduce((sum, run) => sum + run.columns, 0)));
   const width = Math.round(columns * CELL.width + 2 * MARGIN);

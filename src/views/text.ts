@@ -10,9 +10,9 @@ export const width = (text: string): number => (isNarrow(text) ? text.length : s
 export const clip = (text: string, columns: number): string => {
   if (columns <= 0) return '';
   // Blanks at the end that do not fit are dropped without a mark.
-  const solid = text.trimEnd();
-  if (solid !== text && width(solid) <= columns)
-    return `${solid}${' '.repeat(Math.min(columns, width(text)) - width(solid))}`;
+  const trimmed = text.trimEnd();
+  if (trimmed !== text && width(trimmed) <= columns)
+    return `${trimmed}${' '.repeat(Math.min(columns, width(text)) - width(trimmed))}`;
   if (width(text) <= columns) return text;
   // cli-truncate looks for emoji with a pattern that takes as long to compile as the whole first frame takes to paint.
   if (isNarrow(text)) return `${text.slice(0, columns - 1)}…`;
@@ -79,12 +79,12 @@ const PLAIN: Readonly<Record<string, string>> = {
   '─': '-',
 };
 
-/** Text or a frame for terminals without Unicode. In names and log lines, other characters stay if the terminal has them. */
+/** Replaces the console's own symbols with ASCII. Unless `isUtf8`, all other non-ASCII text is replaced, too. */
 export const asciiOnly = (text: string, isUtf8: boolean): string => {
-  const own = text.replace(/[…·–→▏─±]/gu, (mark) => PLAIN[mark] ?? mark);
-  if (isUtf8 || !/\P{ASCII}/u.test(own)) return own;
+  const replaced = text.replace(/[…·–→▏─±]/gu, (mark) => PLAIN[mark] ?? mark);
+  if (isUtf8 || !/\P{ASCII}/u.test(replaced)) return replaced;
   segmenter ??= new Intl.Segmenter('en', { granularity: 'grapheme' });
-  return [...segmenter.segment(own)].map(({ segment }) => plainOf(segment)).join('');
+  return [...segmenter.segment(replaced)].map(({ segment }) => plainOf(segment)).join('');
 };
 
 let segmenter: Intl.Segmenter | undefined;

@@ -23,7 +23,7 @@ export const WORST_FIRST: readonly Verdict[] = [
   'ok',
 ];
 
-/** A node that does not answer while others do. Its services are unknown, but are shown as down: users do not get them. */
+/** True if the node is unreachable while others answer. Its instances are shown as down, as users cannot reach them. */
 export const isDead = ({ nodes }: Cluster, name: NodeName): boolean => {
   const node = nodes.get(name);
   return (
@@ -40,8 +40,8 @@ export const shownVerdict = ({ verdict, node }: InstanceState, cluster: Cluster)
 const WORD_CHARS = 9;
 
 /**
- * The mark and the word for an instance in a cell of `columns` columns. A healthy cell has no word, so that it is
- * still. A blocked one has none either: its row names the cause. A word that does not fit is left out.
+ * Returns the mark and the short status for an instance in a cell of `columns` columns. The status is omitted for a
+ * healthy instance, for a blocked one (whose row names the cause), and if it does not fit.
  */
 export const instanceCell = (
   instance: InstanceState,
@@ -50,17 +50,17 @@ export const instanceCell = (
   columns: number,
 ) => {
   const verdict = shownVerdict(instance, cluster);
-  const isSilent = !isStandby(instance) && (instance.verdict === 'ok' || instance.verdict === 'blocked');
+  const omitsStatus = !isStandby(instance) && (instance.verdict === 'ok' || instance.verdict === 'blocked');
   const word =
     instance.word.length <= WORD_CHARS ? instance.word : `${instance.word.slice(0, WORD_CHARS - 1)}.`;
   // A standby must not look like one more copy that runs.
   const mark = isStandby(instance) ? symbols.dot : glyph(verdict);
-  return { verdict, mark, word: isSilent || width(word) + 2 > columns ? '' : word };
+  return { verdict, mark, word: omitsStatus || width(word) + 2 > columns ? '' : word };
 };
 
 export const CAPABILITY_VERDICTS: Readonly<Record<CapabilityStatus, Verdict>> = {
   works: 'ok',
-  // It still works, so it is no failure, but it needs attention.
+  // A capability at risk still works, but it needs attention.
   'at-risk': 'late',
   starting: 'starting',
   unknown: 'unknown',
@@ -112,7 +112,6 @@ export const actionTone = (action: Action): Tone => {
 
 const ROLLOUT_VERDICTS = { running: 'starting', gate: 'starting', paused: 'degraded', done: 'ok' } as const;
 
-/** The verdict whose mark a rollout gets. */
 export const rolloutVerdict = (rollout: Rollout): Verdict => {
   const { state, steps } = rollout;
   const single = singleActionOf(rollout);

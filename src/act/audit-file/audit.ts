@@ -33,8 +33,8 @@ const cutBytes = (text: string): string => {
 /** Copies a record to the system log. Resolves with the reason if that failed, else with undefined. Never rejects. */
 const sendToSyslog = (text: string): Promise<string | undefined> =>
   new Promise((resolve) => {
-    const words = ['-t', 'plasmatop', '-p', 'authpriv.notice', '--', cutBytes(text)];
-    execFile('logger', words, { timeout: LOGGER_MS, killSignal: 'SIGKILL' }, (error, _stdout, stderr) => {
+    const args = ['-t', 'plasmatop', '-p', 'authpriv.notice', '--', cutBytes(text)];
+    execFile('logger', args, { timeout: LOGGER_MS, killSignal: 'SIGKILL' }, (error, _stdout, stderr) => {
       if (error === null) resolve(undefined);
       else if (error.code === 'ENOENT') resolve('there is no logger on this machine');
       else if (error.killed === true) resolve('logger does not answer');
@@ -84,7 +84,6 @@ const sanitised = (value: unknown): unknown => {
   return value;
 };
 
-/** Version of the record format. */
 const VERSION = 1;
 
 /** Formats a record as one JSON line, with control characters removed from its texts. */
@@ -107,7 +106,7 @@ const syslogText = (record: AuditRecord, { name, sudoUser }: Operator): string =
     ['targets', record.phase === 'rollout-begin' ? record.targets.join(' ') : undefined],
     [
       'commands',
-      record.phase === 'intent' ? record.commands.map((words) => words.join(' ')).join('; ') : undefined,
+      record.phase === 'intent' ? record.commands.map((argv) => argv.join(' ')).join('; ') : undefined,
     ],
   ];
   const fields = pairs.flatMap(([key, value]) =>
@@ -116,7 +115,6 @@ const syslogText = (record: AuditRecord, { name, sudoUser }: Operator): string =
   return [record.phase, record.verb, record.target, ...fields].join(' ');
 };
 
-/** Identifies this process in audit records. */
 export const thisProcess = (): Writer => ({
   host: hostname(),
   pid: process.pid,
@@ -158,8 +156,8 @@ const ownerIds = (sudoUid = process.env.SUDO_UID): readonly number[] => [
 ];
 
 /**
- * Opens the audit in `file`. Its directory (mode 0700) and the file (mode 0600) are created at the first record, because
- * watching must not need a writable disk. Where they cannot be written, only actions are refused.
+ * Opens the audit in `file`. Its directory (mode 0700) and the file (mode 0600) are created at the first record,
+ * because watching must not need a writable disk. Where they cannot be written, only actions are refused.
  */
 export const openAudit = (
   file: string,

@@ -1,7 +1,4 @@
-/**
- * Locks a file against other processes, of any user, with a lock file beside it. A lock whose process has died is
- * removed.
- */
+/** Locks a file against other processes of any user, with a lock file. The lock of a dead process is removed. */
 import { link, readdir, readFile, stat, unlink, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { basename, dirname, join } from 'node:path';
@@ -62,9 +59,7 @@ const removeLeftovers = async (path: string): Promise<void> => {
   }
 };
 
-/**
- * Returns the inode of the lock if this process got it, undefined if another one holds it. Throws file system errors.
- */
+/** Returns the lock's inode if this process got it, undefined if another one holds it. Throws file system errors. */
 const tryLock = async (path: string, clock: Clock): Promise<number | undefined> => {
   attemptCount += 1;
   // Written under another name and then linked, so that a lock file always names its holder.

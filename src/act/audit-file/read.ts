@@ -18,9 +18,7 @@ const TRIES = 5;
  */
 const ROTATION_SUFFIX = /^(?:\.\d{1,6}|[.-]\d{4}-?\d\d-?\d\d(?:-?\d{1,10})?)$/u;
 
-/**
- * Whether `other` is a rotated file of `name`. The suffix comes last or, as logrotate can do it, before the extension.
- */
+/** Whether `other` is a rotated file of `name`. The suffix comes last or, with logrotate, before the extension. */
 const isRotatedFile = (other: string, name: string): boolean => {
   const plain = other.replace(/\.gz$/u, '');
   if (plain.startsWith(name)) return ROTATION_SUFFIX.test(plain.slice(name.length));
@@ -115,8 +113,8 @@ const readTail = async (path: string, bytes: number): Promise<string> => {
 };
 
 /**
- * Reads back to `sinceMs`, `maxBytes` at most. Never rejects: `problem` tells why records may be missing. A missing file
- * is no problem.
+ * Reads the records since `sinceMs`, `maxBytes` at most. Never rejects: `problem` explains why records may be missing.
+ * A missing file is not a problem.
  */
 export const readAuditSince = async (
   file: string,
@@ -141,7 +139,7 @@ export const readAuditSince = async (
     texts.unshift(recent);
     remainingBytes -= Buffer.byteLength(text);
     if (recent.length < lines.length) break;
-    // A tail lacks its first line, so it never uses up all that is left.
+    // A tail lacks its first line, so `remainingBytes` never quite reaches 0.
     if (remainingBytes < maxBytes / 32)
       return { ...readAudit(texts.flat()), problem: 'the audit is too long' };
   }

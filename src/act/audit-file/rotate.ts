@@ -27,10 +27,7 @@ export const syncDirectory = async (directory: string): Promise<void> => {
   await handle?.close();
 };
 
-/**
- * The first unused number. An interrupted rotation may have left one file under two numbers; then the lower one is
- * freed.
- */
+/** The first unused number. If an interrupted rotation left one file under two numbers, the lower one is freed. */
 const freeNumber = async (file: string): Promise<number> => {
   for (let number = 1; ; number += 1) {
     const [one, next] = await Promise.all([inodeOf(`${file}.${number}`), inodeOf(`${file}.${number + 1}`)]);

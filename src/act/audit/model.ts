@@ -76,9 +76,7 @@ export type RolloutRecord =
       readonly durationMs: number;
     });
 
-/**
- * A shell on a node: who opened it, where, with which command and for how long. What is typed there is not recorded.
- */
+/** A shell on a node: who opened it, where, with which command and for how long. Its input is not recorded. */
 export type ShellRecord = RecordCommon & {
   readonly verb: 'shell';
   readonly target: NodeName;
@@ -107,9 +105,9 @@ type MaintenanceRecord = Pick<ActionCommon, 'id' | 'ts' | 'cluster' | 'target' |
   readonly outcome: 'succeeded';
   readonly words: string;
   readonly untilMs?: number;
-  /** The failed run that it is about. */
+  /** The failed run that the maintenance covers. */
   readonly before?: Invocations;
-  /** The kind of cause that it is about. */
+  /** The kind of cause that the maintenance covers. */
   readonly cause?: string;
 };
 
@@ -123,10 +121,7 @@ export type AuditRecord =
       readonly starts: readonly UnitName[];
       /** Expected time until all of the units are back, ms. */
       readonly expectedMs: number;
-      /**
-       * The runs before the command, for all affected units. An empty text: the unit had not run yet. Absent: not
-       * known.
-       */
+      /** The InvocationIDs of all affected units before the command: empty if never run, absent if not known. */
       readonly before: Invocations;
     })
   | (ActionCommon & {
@@ -222,7 +217,7 @@ export type AuditEntry = RecordIdentity & {
   readonly user: Operator;
   readonly writer?: Writer;
   readonly reason?: string;
-  /** The id of the rollout that it is a step of. */
+  /** The id of the rollout that this action is a step of. */
   readonly rollout?: string;
   readonly commands: readonly (readonly string[])[];
   readonly commandLines: readonly string[];
@@ -230,7 +225,7 @@ export type AuditEntry = RecordIdentity & {
   readonly starts: readonly UnitName[];
   readonly expectedMs: number;
   readonly before: ReadonlyMap<UnitName, string>;
-  /** When maintenance runs out. */
+  /** When the maintenance window expires. */
   readonly untilMs?: number;
   readonly cause?: string;
   readonly end?: AuditEnd;

@@ -156,7 +156,6 @@ export type AuditFilter = {
 const isTarget = (entry: AuditEntry, target: string): boolean =>
   entry.target === target || partsOf(entry.target).name === target || entry.units.includes(target);
 
-/** Whether the entry matches every field that is set in the filter. */
 export const isWanted = (entry: AuditEntry, filter: AuditFilter): boolean =>
   (filter.sinceMs === undefined || entry.atMs >= filter.sinceMs) &&
   (filter.target === undefined || isTarget(entry, filter.target)) &&

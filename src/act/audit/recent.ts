@@ -31,11 +31,10 @@ const endingText = ({ end }: AuditEntry): string => {
 
 export type Actor = { readonly user: Operator; readonly writer: Writer };
 
-/** A recent action as text, with its time. */
 export type RecentAct = { readonly atMs: number; readonly text: string };
 
 /**
- * Returns the newest actions of other processes as sentences, such as "alice restarted chainfire@node02 3 m ago:
+ * Returns the newest actions of other processes as sentences, such as "alice restarted chainfire@node02 3 min ago:
  * recovered in 6 s". The actions in `onNodes`, which come from the sudo logs, are merged in by time.
  */
 export const recentActs = (
@@ -83,8 +82,8 @@ const SENT_AFTER_MS = 30_000;
 /** An entry may lie this far in the future: the node's clock may run ahead. */
 const AHEAD_MS = 60_000;
 
-const withoutSudo = (words: readonly string[]): readonly string[] =>
-  words[0] === 'sudo' ? words.slice(words.findIndex((word, at) => at > 0 && !word.startsWith('-'))) : words;
+const withoutSudo = (argv: readonly string[]): readonly string[] =>
+  argv[0] === 'sudo' ? argv.slice(argv.findIndex((word, at) => at > 0 && !word.startsWith('-'))) : argv;
 
 const wasSentByConsole = (act: SudoAct, sent: readonly SentAct[]): boolean =>
   sent.some(
@@ -92,15 +91,12 @@ const wasSentByConsole = (act: SudoAct, sent: readonly SentAct[]): boolean =>
       node === act.node &&
       act.atMs >= atMs - SENT_BEFORE_MS &&
       act.atMs <= atMs + SENT_AFTER_MS &&
-      commands.some((words) => withoutSudo(words).join(' ') === act.words.join(' ')),
+      commands.some((argv) => withoutSudo(argv).join(' ') === act.words.join(' ')),
   );
 
 const STARTING_VERBS: readonly string[] = ['start', 'restart'];
 
-/**
- * Whether the command only cleared the start limit for a start that the same account ran right after it, as consoles
- * do.
- */
+/** Whether the command only cleared the start limit just before a start by the same account, as consoles do. */
 const isPreparation = (act: SudoAct, acts: readonly SudoAct[]): boolean =>
   act.verb === 'reset-failed' &&
   acts.some(
@@ -112,10 +108,7 @@ const isPreparation = (act: SudoAct, acts: readonly SudoAct[]): boolean =>
       atMs <= act.atMs + SENT_BEFORE_MS,
   );
 
-/**
- * Returns the command's units that the plan affects too; empty if it concerns the whole node, undefined if it is
- * unrelated.
- */
+/** Returns the command's units that the plan also affects; empty for a whole node, undefined if there are none. */
 const unitsConcerned = ({ node, units }: SudoAct, plan: Plan): readonly string[] | undefined => {
   if (node !== plan.target.node) return;
   if (units.length === 0) return [];

@@ -21,8 +21,8 @@ export type FactsSource = {
 export const IDLE = Symbol('idle');
 
 /**
- * Calls `evaluate` until it returns a result, and resolves with that result, or with `cancelled` when the signal aborts.
- * While `evaluate` returns undefined, extra polls are requested.
+ * Calls `evaluate` until it returns a result, and resolves with that result, or with `cancelled` when the signal
+ * aborts. While `evaluate` returns undefined, extra polls are requested.
  *
  * `evaluate` receives the wall time from which polls count as new. That time is `sinceMs` until the wall clock is set
  * back, and the time of the adjustment afterwards, because later polls would otherwise all look old.

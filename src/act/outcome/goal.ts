@@ -8,7 +8,6 @@ import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
 
-/** The final result of an action. */
 export type ActionEnd = {
   readonly outcome: ActionOutcome;
   /** The explanation for the operator and the audit log, such as "recovered in 6 s". */
@@ -72,10 +71,8 @@ export const pending = (outcome: ActionOutcome, detail: string): UnitStatus => (
   detail,
 });
 
-/** The status of a unit that cannot reach its goal any more. */
 export const failed = (detail: string): UnitStatus => ({ outcome: 'failed', isFinal: true, detail });
 
-/** The end condition of an action. */
 export type Goal = {
   readonly units: readonly UnitName[];
   readonly statusOf: (name: UnitName, observed: Observed) => UnitStatus;

@@ -51,7 +51,7 @@ const stopGoal = ({ options, plan, before, lost }: SentAction): Goal => ({
   },
 });
 
-/** An end condition that one look at each named unit decides. */
+/** An end condition that a single poll of each named unit decides. */
 type StateRow = {
   /** `before` is the same unit before the command. */
   readonly isReached: (unit: UnitFacts, before: UnitFacts | undefined) => boolean;

@@ -33,7 +33,7 @@ import { factsIn, healthStatus, isNewRun, runStatus, splitBrainText } from './un
 /** The log line that explains a failure may arrive this long after the run has ended. */
 const LOG_DELAY_MS = 1500;
 
-/** Formats a duration for an outcome: "<1 s", "6 s", "2 m". */
+/** Formats a duration for an outcome: "<1 s", "6 s", "2 min". */
 export const durationText = (ms: number): string =>
   ms < 500 ? '<1 s' : formatAge(Math.round(ms / 1000) * 1000);
 
@@ -55,7 +55,8 @@ export const healthGoal = (action: SentAction, units: readonly UnitName[], succe
     const unit = factsIn(snapshot, name);
     const previous = factsIn(before, name);
     if (unit === undefined) {
-      // If no snapshot can come, the health checks of a single instance decide, provided that systemctl waited for the job.
+      // If no snapshot can come, the health checks of a single instance decide, provided that systemctl waited for the
+      // job.
       const needsSnapshot =
         units.length > 1 ||
         plan.target.kind === 'node' ||
@@ -170,7 +171,7 @@ export const reloadGoal = (action: SentAction): Goal => ({
 
 /**
  * After a user-defined command, the services that ran before must be healthy again. After one that reboots, the node
- * must also have a new boot id. Nobody knows what else the command has set going, so only its own timeout ends the wait.
+ * must also have a new boot id. The command's other effects are unknown, so only its own timeout ends the wait.
  */
 export const ownCommandGoal = (action: SentAction): Goal => {
   const { plan, before } = action;

@@ -61,7 +61,7 @@ export const awaitGoal = async (action: TrackedAction, goal: Goal): Promise<Acti
   const startedMs = clock.served();
   // A reboot is expected to cut the connection, and its goal requires a new boot id as evidence.
   let hasEvidence = lost === undefined || plan.own?.reboots === true;
-  /** Set while all units have their success: since when, and by which polls it was first seen. */
+  /** Set while all units have reached the goal: since when, and the time of the polls that first showed it. */
   let streak: { readonly fromMs: number; readonly polledAtMs: number; readonly sinceMs: number } | undefined;
 
   const source = { ...options, signal, pollNow: () => options.pollNow(node) };
@@ -109,13 +109,13 @@ export const awaitGoal = async (action: TrackedAction, goal: Goal): Promise<Acti
       if (hasEvidence || lost === undefined) return missedGoal(goal, missing);
       return { outcome: lost.timedOut ? 'timeout' : 'unknown', message: `${lost.why}; no sign that it ran` };
     }
-    const doubt =
+    const lostNote =
       lost === undefined ? [] : [`${lost.exitCode ? lost.why : `connection lost (${lost.why})`}, checking`];
     const count =
       statuses.length > 1 ? [`${statuses.length - waiting.length} of ${statuses.length} done`] : [];
     const [first] = waiting;
     action.onProgress(
-      [...doubt, ...count, ...(first ? [statusText(goal, [first])] : [])].join('; '),
+      [...lostNote, ...count, ...(first ? [statusText(goal, [first])] : [])].join('; '),
       `${first?.name} ${first?.stage ?? first?.detail}`,
     );
     return undefined;
@@ -137,7 +137,9 @@ const stillStoppedText = ({ options, plan, sinceMs }: TrackedAction): string => 
   return stopped.length === 0 ? '' : `; still stopped: ${sentenceList(stopped.map(unitLabel))}`;
 };
 
-/** A wrapper script may exit with 0 although its work has failed. Resolves with its last log line if that is an error. */
+/**
+ * A wrapper script may exit with 0 although its work has failed. Resolves with its last log line if that is an error.
+ */
 const errorAtExit = async ({ options, plan, before, signal }: TrackedAction): Promise<string | undefined> => {
   const unit = factsIn(options.cluster().facts.units.get(plan.target.node), plan.unit);
   const link = options.links.link(plan.target.node);

@@ -19,7 +19,6 @@ import { readRecentAudit } from '../audit-file/read.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
 
 export type UnresolvedOptions = Pick<RunnerOptions, 'topology' | 'inventory' | 'clock' | 'onAction'> & {
-  /** The path of the audit log. */
   readonly file: string;
   /** This process, whose own actions are watched by its runner. */
   readonly self: Writer;

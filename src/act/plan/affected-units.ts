@@ -47,10 +47,7 @@ export type ActionContext = ActionRequest & {
   readonly snapshot: NodeUnits | undefined;
 };
 
-/**
- * Returns the newest systemd state of a unit. For a service of several units, that of the unit which decides its
- * health.
- */
+/** Returns the newest systemd state of a unit; for a service of several units, that of the one deciding its health. */
 export const newestFacts = (
   { cluster, topology, target, snapshot }: ActionContext,
   name: UnitName,
@@ -110,19 +107,14 @@ const namedOnNode = (input: ActionContext, factsOf: FactsOf): NamedUnits => {
   return { units: units.filter((name) => !leftDown.some(({ unit }) => unit === name)), leftDown };
 };
 
-/**
- * Whether one of a service's several units is in the state that the verb is for. A restart is for those that do not
- * run.
- */
+/** Whether one of a service's several units needs the verb. A restart applies to the units that do not run. */
 const needsVerb = (verb: Verb, unit: UnitFacts | undefined): boolean => {
   if (unit === undefined) return false;
   if (verbs[verb].fits !== undefined) return isOffered(verb, unit);
   return isFailing(unit) || (verb === 'restart' && isDownForGood(unit));
 };
 
-/**
- * Leaves out masked or missing units, which would keep the others from starting. Returns all units if none can start.
- */
+/** Leaves out masked or missing units, which would keep the others from starting. Returns all if none can start. */
 const startable = (units: readonly UnitName[], factsOf: FactsOf): readonly UnitName[] => {
   const found = units.filter((name) => {
     const unit = factsOf(name);

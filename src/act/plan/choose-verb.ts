@@ -21,11 +21,11 @@ const BRING_UP: ChosenVerb = {
 };
 
 /** Returns the verb that suits the target better than the requested one, if there is one. */
-const betterVerb = (cluster: Cluster, asked: Verb, target: ActionTarget): ChosenVerb | undefined => {
+const betterVerb = (cluster: Cluster, requested: Verb, target: ActionTarget): ChosenVerb | undefined => {
   const unit = subjectUnit(cluster, target);
   const isJob = unit !== undefined && isRecurring(unit);
-  if (asked === 'restart') return target.kind === 'step' || isJob ? ONE_SHOT : undefined;
-  if (asked !== 'start') return undefined;
+  if (requested === 'restart') return target.kind === 'step' || isJob ? ONE_SHOT : undefined;
+  if (requested !== 'start') return undefined;
   if (target.kind === 'node') {
     // The boot target leaves a failed service down. A start by name resets it first.
     const { context, affected } = askGuard(cluster, { verb: 'start', target });
@@ -43,21 +43,25 @@ const betterVerb = (cluster: Cluster, asked: Verb, target: ActionTarget): Chosen
  * only that verb. Any other refusal of the better verb stands, because a plain restart would kill a job that is
  * running. The targets never change: the start of one service does not become that of its node.
  */
-export const chooseVerb = (cluster: Cluster, asked: Verb, targets: readonly ActionTarget[]): ChosenVerb => {
+export const chooseVerb = (
+  cluster: Cluster,
+  requested: Verb,
+  targets: readonly ActionTarget[],
+): ChosenVerb => {
   // A plain restart would kill a timer's job that is running. A rerun is chosen, so that the plan refuses it.
   const hasRunningJob = targets.some((target) => {
     const unit = subjectUnit(cluster, target);
     return unit !== undefined && isRecurring(unit) && isActivating(unit);
   });
-  if (asked === 'restart' && hasRunningJob) return ONE_SHOT;
+  if (requested === 'restart' && hasRunningJob) return ONE_SHOT;
   const [first, ...others] = targets.map((target) => {
-    const better = betterVerb(cluster, asked, target);
+    const better = betterVerb(cluster, requested, target);
     if (better === undefined) return undefined;
     const { refusals, commands } = askGuard(cluster, { verb: better.verb, target });
     const missingRights = rightsRefusals(target.node, cluster.facts.rights.get(target.node), commands);
     const lacksOnlyRights = missingRights.length > 0 && missingRights.length === refusals.length;
-    const isPlainAllowed = askGuard(cluster, { verb: asked, target }).refusals.length === 0;
+    const isPlainAllowed = askGuard(cluster, { verb: requested, target }).refusals.length === 0;
     return lacksOnlyRights && isPlainAllowed ? undefined : better;
   });
-  return first && others.every((other) => other?.verb === first.verb) ? first : { verb: asked };
+  return first && others.every((other) => other?.verb === first.verb) ? first : { verb: requested };
 };

@@ -1,6 +1,6 @@
 /**
  * Decides whether a verb (start, stop, reload and so on) applies to a systemd unit or a node in its present state, and
- * words the refusal if it does not. Each `may…` function returns true, or the reason for the refusal. Pure.
+ * explains the refusal if it does not. Each `may…` function returns true, or the reason for the refusal. Pure.
  */
 
 import { nothingToStart } from '../../diagnose/health/units-to-start.ts';

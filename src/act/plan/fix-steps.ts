@@ -1,4 +1,4 @@
-/** Tells which of the next steps the fix takes, why it leaves out the others, and what stays broken. Pure. */
+/** Decides which of the next steps the fix runs, why it leaves out the others, and which causes remain. Pure. */
 
 import type { NextStep } from '../../diagnose/steps/proposal.ts';
 import type { ActionRequest, Plan } from '../../model/action.ts';
@@ -13,11 +13,11 @@ import { startedBy } from './affected-units.ts';
 import { hazardsOf } from './hazards.ts';
 import { actionsFor, askGuard, plannedSteps } from './steps.ts';
 
-/** The steps that the fix considers. A last resort is a guess, and a guess never acts. */
+/** The steps that the fix considers. A last resort is only a guess, and is never run automatically. */
 export const consideredSteps = (cluster: Cluster): readonly NextStep[] =>
   plannedSteps(cluster).filter((step) => !step.lastResort && actionsFor(cluster, step).length > 0);
 
-/** The plan would start a unit that somebody keeps down for maintenance. */
+/** Whether the plan would start a unit that is down for maintenance. */
 const undoesMaintenance = (
   cluster: Cluster,
   { target: { node }, starts }: Pick<Plan, 'target' | 'starts'>,
@@ -30,7 +30,7 @@ const undoesMaintenance = (
     );
   });
 
-/** Why the fix leaves an action to the operator although the guard would let it run; undefined if it is proved. */
+/** Why the fix leaves an action to the operator although the guard allows it; undefined if it is proved safe. */
 export const whyUnproved = (
   cluster: Cluster,
   plan: Pick<Plan, 'target' | 'starts' | 'hazards'>,
@@ -44,7 +44,7 @@ export const whyUnprovedNow = (cluster: Cluster, action: ActionRequest): string 
   return whyUnproved(cluster, { ...action, starts: startedBy(input), hazards: hazardsOf(input) });
 };
 
-/** True if the fix has a step to take. Else why its first step is left out; undefined if there is none at all. */
+/** Returns true if the fix has a step to run, or else why its first step is left out; undefined without any step. */
 export const hasProvedStep = (cluster: Cluster): true | string | undefined => {
   let first: string | undefined;
   for (const action of consideredSteps(cluster).flatMap((step) => actionsFor(cluster, step))) {
@@ -56,7 +56,7 @@ export const hasProvedStep = (cluster: Cluster): true | string | undefined => {
   return first ?? (refused && `${refused.words} needs your decision: ${refused.why}`);
 };
 
-/** The next steps that the guard has refused, and the last resorts. */
+/** The next steps that the guard has refused, and the last resorts, each with the reason why the fix omits it. */
 export const unconsidered = (cluster: Cluster): RolloutPlan['leftOut'] => {
   const considered = new Set(consideredSteps(cluster));
   return plannedSteps(cluster).flatMap((step) => {

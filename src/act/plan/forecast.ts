@@ -115,7 +115,8 @@ const holdsVote = (cluster: Cluster, service: Service, node: NodeName): boolean 
   const own = members.find((member) => member.node === node);
   const quorum = cluster.services.get(service.name)?.quorum;
   if (own === undefined || quorum === undefined) return undefined;
-  // A leader or a follower implies a majority. If too few of them are seen, running members that report no role may be the rest.
+  // A leader or a follower implies a majority. If too few of them are seen, running members that report no role may be
+  // the rest.
   const mayVote = (member: InstanceState): boolean =>
     leadsOrFollows(member) || (isVoter(member) && member.raft === undefined && isRunning(member.unit));
   const activeVoters = members.filter(leadsOrFollows).length;
@@ -130,7 +131,7 @@ const holdsVote = (cluster: Cluster, service: Service, node: NodeName): boolean 
   return isVoter(own) && own.verdict === 'unknown' ? undefined : false;
 };
 
-/** Whether a check can tell a working member from one without a leader. An open port or a member list cannot. */
+/** Whether a check can distinguish a working member from a leaderless one. An open port or a member list cannot. */
 const reportsHealth = (check: CheckSpec): boolean => {
   const fields = fieldsOf(check);
   return check.kind !== 'tcp' && (fields.length === 0 || fields.some(({ role }) => role !== 'cluster-size'));
@@ -241,9 +242,7 @@ const newlyWorse = (
   );
 };
 
-/**
- * Returns sentences about what users lose: the capabilities first, then the other effects that the topology describes.
- */
+/** Returns the user impact in sentences: the lost capabilities first, then the topology's other effects. */
 const userImpactOf = (spec: VerbSpec, consequences: Consequences): readonly string[] => {
   const { during, unreachable } = consequences;
   const { topology } = during;
@@ -334,9 +333,7 @@ const riskOf = (
     : undefined;
 };
 
-/**
- * Forecasts votes, effects on users and the risk while `units` are down on the node or, for a start, once they are up.
- */
+/** Forecasts votes, user impact and risk while `units` are down on the node or, for a start, once they are up. */
 export const forecastCosts = (
   scope: ForecastScope,
   spec: VerbSpec,

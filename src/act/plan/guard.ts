@@ -163,8 +163,7 @@ const pendingRefusal = (input: GuardInput): string[] => {
   const own = pending.filter(({ unit }) => units.includes(unit));
   return own.flatMap((job) => {
     const facts = newestFacts(input, job.unit);
-    // Jobs from systemd's automatic restarts do not count: they come and go, and the operator must be able to end the
-    // loop.
+    // Jobs of automatic restarts do not count: they come and go, and the operator must be able to end the loop.
     const isAutomaticRestart = facts !== undefined && isFailing(facts);
     const isWaiting = (job.state ?? (isInactive(facts) ? 'waiting' : 'running')) === 'waiting';
     const isStart = (job.type ?? 'start') === 'start';

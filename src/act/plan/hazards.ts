@@ -69,10 +69,7 @@ export const promotionHazards = (input: ActionContext & AffectedUnits): readonly
   return started.flatMap((instance) => promotionHazard(cluster, instance) ?? []);
 };
 
-/**
- * Returns the cluster in which later steps of a rollout are judged: a primary that `plan` starts counts as leading
- * again.
- */
+/** Projects the cluster for the later steps of a rollout: a primary that `plan` starts counts as leading again. */
 export const afterStarts = (
   cluster: Cluster,
   plan: Pick<Plan, 'verb' | 'target' | 'units' | 'starts'>,
@@ -91,10 +88,7 @@ export const peerPortOf = (service: Service): number | undefined =>
     ? service.ports.find(({ name }) => name === PEER_PORT)?.port
     : undefined;
 
-/**
- * Warns if the action interrupts a member of a guessed group while another member is missing, or no majority would be
- * left.
- */
+/** Warns if the action interrupts a member of a guessed group that lacks a member, or would lose its majority. */
 const probableGroupHazards = (input: HazardInput): readonly string[] => {
   const { cluster, target, running = [] } = input;
   return interruptedServices(input).flatMap((service) => {
@@ -139,9 +133,7 @@ const lostLockHazards = (input: HazardInput): readonly string[] => {
 
 type Restart = Pick<Plan, 'verb' | 'target' | 'units' | 'takesAlong'>;
 
-/**
- * Returns the running units that the action restarts, each with the files that have changed since its process started.
- */
+/** Returns the running units that the action restarts, each with the files that changed since its process started. */
 export const untriedFiles = (
   cluster: Cluster,
   { verb, target: { node }, units, takesAlong }: Restart,
@@ -181,7 +173,6 @@ const untriedFileHazards = (input: ActionContext & AffectedUnits): readonly stri
   });
 };
 
-/** Each returns one sentence for each hazard that it finds. */
 const FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
   failoverHazards,
   promotionHazards,

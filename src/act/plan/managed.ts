@@ -16,7 +16,6 @@ import { type ActionContext, type AffectedUnits, newestFacts, startedBy } from '
 
 type ManagedInput = ActionContext & AffectedUnits;
 
-/** Returns the hazard of applying the verb to one unit, if there is one. */
 const unitHazard = (
   { cluster, topology, target, verb, own }: ManagedInput,
   unit: UnitFacts,
@@ -65,7 +64,7 @@ const managerHazards = ({ cluster, snapshot, target, units, takesAlong }: Manage
     return [`${name} stops or moves what it runs on ${target.node}`];
   });
 
-/** Returns one sentence for each such hazard of the action. */
+/** Returns one sentence for each hazard that the action has because of a cluster manager or a disabled unit. */
 export const managedHazards = (input: ManagedInput): readonly string[] => {
   const { verb, units, takesAlong } = input;
   const { interrupts, needsHealth } = verbs[verb];

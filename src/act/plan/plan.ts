@@ -27,7 +27,6 @@ import { touchedUnits, turnOf } from './turn.ts';
 
 export type PlanInput = ActionRequest & {
   readonly cluster: Cluster;
-  /** Whether systemctl is run through sudo. */
   readonly sudo: boolean;
   /** sudo on the nodes asks for a password. */
   readonly sudoAsks?: boolean;
@@ -158,7 +157,7 @@ export const planAction = (request: PlanInput): Plan => {
   const first = newestFacts(context, units[0] ?? '');
   const hazards = hazardsOf({ ...context, ...affected, running: request.running });
   const beside = foreignActionsOf(request, spec.interrupts === true, allUnits);
-  // Another console's action on this node asks for the typed name, which is the only way to overrule its note.
+  // Another console's action on this node requires the typed name, which is the only way to overrule its note.
   const isUnproved = hazards.length > 0 || beside.some((other) => other.target.node === node);
   const { risk = isUnproved ? HAZARD : undefined, ...rest } = costs;
 

@@ -42,7 +42,6 @@ const RISKS: Readonly<Record<Risk['kind'], (titles: readonly string[]) => RiskWo
   hazard: () => ({ would: 'have a hazard', sentence: 'This is not known to be safe.' }),
 };
 
-/** Returns the two wordings of a risk. */
 export const riskWords = (risk: Risk): RiskWords => RISKS[risk.kind](titlesOf(risk));
 
 const HIGHEST_FIRST = Object.keys(RISKS);

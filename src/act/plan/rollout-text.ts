@@ -17,7 +17,7 @@ import { singleActionOf, singlePlanOf } from '../../model/actions/rollouts.ts';
 import { endedWell } from '../../model/actions/verbs.ts';
 import type { Rollout, RolloutPlan } from '../../model/rollout.ts';
 
-/** The verb and a blank. The name of a reboot already begins with its verb. */
+/** The verb followed by a space; empty for a reboot, whose name already begins with its verb. */
 const verbPrefix = ({ verb, own, steps }: RolloutPlan): string =>
   isBuiltInReboot(own) ? '' : `${steps[0]?.plan.isJob && verb !== 'fix' ? 'run' : verbPhrase(verb)} `;
 
@@ -56,7 +56,9 @@ export const RECOVERING = 'waiting for the cluster to recover';
 export const endedStepCount = ({ steps }: Rollout): number =>
   steps.filter(({ state }) => state === 'ended').length;
 
-/** Returns the number of the step that the rollout is at, from 1. Of parallel steps, the first unfinished one counts. */
+/**
+ * Returns the number of the step that the rollout is at, from 1. Of parallel steps, the first unfinished one counts.
+ */
 export const currentStepNumber = (rollout: Rollout): number =>
   Math.max(1, endedStepCount(rollout) + Number(rollout.steps.some(({ state }) => state === 'running')));
 

@@ -223,7 +223,7 @@ const currentSettings = (
   read: readonly UnitSettings[],
 ): ReadonlyMap<UnitName, UnitSettings> => {
   const watchedName = (unit: string): UnitName => asWatched(snapshot, { unit }).unit;
-  // A restart passes no stop on in systemd 252. It does in 257.
+  // A restart does not follow `PropagatesStopTo=` in systemd 252. It does in 257.
   const keepsOthers =
     JOB_OF[verb] === 'restart' && Number.parseInt(snapshot?.systemdVersion ?? '', 10) <= 252;
   return new Map(
@@ -232,18 +232,17 @@ const currentSettings = (
       .map((one) => {
         const facts = unitIn(snapshot, one.unit);
         const isActive = facts === undefined ? one.isActive : !isDownForGood(facts) && !isOnCall(facts);
-        const values = new Map([...one.values].map(([name, words]) => [name, words.map(watchedName)]));
+        const values = new Map([...one.values].map(([name, items]) => [name, items.map(watchedName)]));
         if (keepsOthers) values.delete('PropagatesStopTo');
         return [one.unit, { ...one, isActive, values }];
       }),
   );
 };
 
-/** Returns the jobs of an action, and the findings about them. */
 const findingsOf = (input: Input): { jobs: readonly UnitJob[]; findings: readonly Finding[] } => {
   const { verb, cluster, target } = input;
   const read = cluster.facts.unitSettings.get(target.node);
-  // Without its bus systemd tells nothing, and a bring-up is what brings the bus back.
+  // Without D-Bus, the settings cannot be read, and a bring-up is the action that starts D-Bus again.
   const isBlind = verb === 'bring-up' && isSystemdSilent(cluster.facts.links.get(target.node));
   const type = JOB_OF[verb];
   if (read === undefined || isBlind || type === undefined) return { jobs: [], findings: [] };

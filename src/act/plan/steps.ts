@@ -1,7 +1,7 @@
 /**
- * Checks the proposed repair steps against the guard, which refuses actions that would do harm, such as losing a quorum.
- * A refused step stays in the list as a manual one, with the reason. The screen, `status` and the automatic fix all use this
- * list. Pure.
+ * Checks the proposed repair steps against the guard, which refuses actions that would do harm, such as losing a
+ * quorum. A refused step stays in the list as a manual one, with the reason. The screen, `status` and the automatic fix
+ * all use this list. Pure.
  */
 
 import { nextSteps, RUNNING } from '../../diagnose/next-steps.ts';
@@ -18,7 +18,9 @@ import { afterStarts, promotionHazards } from './hazards.ts';
 import { managedHazards } from './managed.ts';
 import { guardedAction } from './plan.ts';
 
-/** Returns a copy of the cluster in which some facts about the node's units are changed. Verdicts are not recomputed. */
+/**
+ * Returns a copy of the cluster in which some facts about the node's units are changed. Verdicts are not recomputed.
+ */
 export const withUnits = (
   cluster: Cluster,
   node: NodeName,
@@ -45,7 +47,7 @@ export const whenUp = (
 ): Cluster => {
   if (up.length === 0) return cluster;
   const { facts } = withUnits(cluster, target.node, ({ unit }) => up.includes(unit) && RUNNING);
-  // Only a rerun asks whether what it requires is healthy, and a large cluster has many instances.
+  // Only a rerun checks the health of its requirements, and copying the instances of a large cluster is costly.
   if (verb !== 'rerun') return { ...cluster, facts };
   const instances = new Map(cluster.instances);
   for (const one of instances.values()) {
@@ -94,18 +96,18 @@ const refusalsOf = (cluster: Cluster, steps: readonly NextStep[]): ReadonlyMap<s
   return refused;
 };
 
-const known = new WeakMap<Cluster, readonly NextStep[]>();
+const stepsCache = new WeakMap<Cluster, readonly NextStep[]>();
 
 /** The next steps for the cluster, most helpful first. The result is cached for each judgement. */
 export const plannedSteps = (cluster: Cluster): readonly NextStep[] => {
-  const steps = known.get(cluster) ?? nextSteps(cluster, (all) => refusalsOf(cluster, all));
-  known.set(cluster, steps);
+  const steps = stepsCache.get(cluster) ?? nextSteps(cluster, (all) => refusalsOf(cluster, all));
+  stepsCache.set(cluster, steps);
   return steps;
 };
 
 /**
- * The actions that the automatic fix runs for a step. A unit that systemd keeps restarting has only a manual step. The fix
- * reruns it all the same, because that does no harm and clears the start limit.
+ * The actions that the automatic fix runs for a step. A unit that systemd keeps restarting has only a manual step. The
+ * fix reruns it all the same, because that does no harm and clears the start limit.
  */
 export const actionsFor = (
   cluster: Cluster,
@@ -116,8 +118,10 @@ export const actionsFor = (
   return nodes.flatMap((node) => {
     const rerun: ActionRequest = { verb: 'rerun', target: { ...about, node } };
     const unit = subjectUnit(cluster, rerun.target);
-    const isTried =
+    const isRetried =
       unit !== undefined && isFailing(unit) && !hasFailed(unit) && !maintenanceFor(cluster, rerun.target);
-    return isTried && objectionTo(askGuard(betweenTries(cluster, node), rerun)) === undefined ? [rerun] : [];
+    return isRetried && objectionTo(askGuard(betweenTries(cluster, node), rerun)) === undefined
+      ? [rerun]
+      : [];
   });
 };

@@ -43,7 +43,7 @@ export const turnOf = <C extends { readonly risk?: Risk }>(
   const overlapping = running.filter(
     (action) => isIdleAction(action) && isShared(cluster, action.plan, plan),
   );
-  // If two on the same node ran at once, their effects could not be told apart.
+  // If two actions ran on the same node at once, their effects could not be distinguished.
   const onSameNode = overlapping.filter((action) => action.plan.target.node === plan.target.node);
   const costsNow = costs(running);
   const onOtherNodes = overlapping.filter(

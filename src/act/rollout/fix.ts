@@ -29,10 +29,7 @@ export const fixActions = (cluster: Cluster): readonly ActionRequest[] =>
 
 const STOPPED = { active: 'inactive', sub: 'dead', job: 0 } as const;
 
-/**
- * Plans each recommended action as if those before it had worked. Refused and unproved actions are left out, with the
- * reason.
- */
+/** Plans each recommended action as if the earlier ones had worked. Refused and unproved ones go into `leftOut`. */
 const safePlans = (input: Planning): { readonly plans: readonly Plan[] } & Pick<RolloutPlan, 'leftOut'> => {
   const actions = fixActions(input.cluster);
   // Dependants that wait for a failing unit may have been stopped by the time that its rerun succeeds.
@@ -174,7 +171,7 @@ export const dueFixStep = (
   return undefined;
 };
 
-/** Whether nothing is down or recovering, no requests fail, and the diagnosis recommends none of these steps. Warnings may remain. */
+/** Whether nothing is down or recovering, no requests fail, and none of these steps is recommended any more. */
 export const hasOutageEnded = (cluster: Cluster, steps: readonly RolloutStep[]): boolean =>
   cluster.oldMs === undefined &&
   cluster.verdict !== 'down' &&

@@ -26,7 +26,7 @@ const restoredGroups = (topology: Topology, { plan, role }: PlannedStep): readon
 
 const withMoreVotes = (forecast: QuorumForecast, votes: number): QuorumForecast => {
   const { expected, needed } = forecast;
-  const plus = (of: number): number => Math.min(expected, of + votes);
+  const plus = (count: number): number => Math.min(expected, count + votes);
   const now = plus(forecast.now);
   const during = Math.min(now, forecast.during + votes);
   return { ...forecast, now, during, after: plus(forecast.after), breaks: during < needed };

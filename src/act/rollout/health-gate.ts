@@ -124,7 +124,7 @@ const unconfirmedVoter = (
     const member = cluster.instances.get(instanceId(service, node));
     if (member?.raft === undefined) return false;
     const polls = member.checks.flatMap(({ id }) => cluster.facts.checks.get(id) ?? []).filter(reportsVotes);
-    return polls.some((snapshot) => !hasAnsweredSince(snapshot, sinceMs));
+    return polls.some((check) => !hasAnsweredSince(check, sinceMs));
   });
 
 /** Returns what the gate waits for in one quorum group; undefined if the group has all the votes that are `wanted`. */

@@ -61,9 +61,7 @@ const asRunning = (plan: Plan): Action => ({
   words: '',
 });
 
-/**
- * Returns the plan on the same node that restarts all units of `plan` as dependants. They must not be restarted twice.
- */
+/** Returns the plan on the same node that restarts all units of `plan` as dependants, to avoid a second restart. */
 const planIncluding = (plan: Plan, plans: readonly Plan[]): Plan | undefined =>
   plans.find(
     ({ target, takesAlong, refusals }) =>
@@ -102,7 +100,7 @@ const oneIsEnough = ({ services }: Cluster, target: ActionTarget): boolean => {
 };
 
 /**
- * Plans several targets. If `gated`, each batch waits until the one before it is healthy; otherwise all start at once.
+ * Plans several targets. If `gated`, each batch waits until the previous one is healthy; otherwise all start at once.
  */
 const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
   const { verb, name, cluster, running = [], rollouts = [] } = input;
@@ -119,8 +117,7 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
   const planStep = (target: ActionTarget, parallel: readonly Plan[], projected = cluster): Plan => {
     const isElsewhere = (other: Plan): boolean => other.target.node !== target.node;
     const others = parallel.filter(isElsewhere).map(asRunning);
-    // Targets on one node run one after the other, so only units that stay down are still missing when the next one
-    // runs.
+    // Targets on one node run in sequence, so only units that stay down are still missing when the next one runs.
     const stoppedBefore = leavesDown ? parallel.filter((other) => !isElsewhere(other)) : [];
     return planAction({
       ...input,

@@ -15,7 +15,6 @@ import { createScheduler, type Scheduler, type SchedulerOptions } from './schedu
 export type RolloutsOptions = Omit<SchedulerOptions, 'runner'> & {
   /** The cluster's name, for the audit log. */
   readonly clusterName: string;
-  /** Runs one step. */
   readonly runner: Pick<Runner, 'execute' | 'objections' | 'cancel'>;
   readonly audit: Pick<Audit, 'write'>;
 };

@@ -1,7 +1,7 @@
 /**
  * Runs the steps of one rollout. Whenever the cluster or the rollout changes, the scheduler asks which step is due, and
  * starts it once the health gate is open. An ordinary rollout goes batch by batch and stops at its first failure. A fix
- * runs the steps that the cluster still needs, and continues after a failure unless something that ran was lost.
+ * runs the steps that the cluster still needs, and continues after a failed step that interrupted no running unit.
  */
 
 import type { ActionTarget, Plan } from '../../model/action.ts';
@@ -88,8 +88,8 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     rollout = { ...rollout, ...next };
     options.onRollout(rollout);
   };
-  const changeStep = (of: Plan, next: Partial<RolloutStep>): void =>
-    change({ steps: rollout.steps.map((step) => (isStepOf(step, of) ? { ...step, ...next } : step)) });
+  const changeStep = (stepPlan: Plan, next: Partial<RolloutStep>): void =>
+    change({ steps: rollout.steps.map((step) => (isStepOf(step, stepPlan) ? { ...step, ...next } : step)) });
   const report = (state: Rollout['state'], words: string): void => {
     if (rollout.state !== state || rollout.words !== words) change({ state, words });
   };
@@ -148,7 +148,9 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     return whyGateIsClosed(wanted, cluster, sinceMs, touchedNodes(), nextNodes);
   };
 
-  /** Polls every node that the gate depends on. On a busy host, the regular polls may not renew stale answers in time. */
+  /**
+   * Polls every node that the gate depends on. On a busy host, the regular polls may not renew stale answers in time.
+   */
   const pollNow = (): void => {
     const cluster = options.cluster();
     const voters = [...cluster.services.values()].flatMap(({ quorum }) => quorum?.members ?? []);

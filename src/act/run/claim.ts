@@ -1,7 +1,7 @@
 /**
  * Keeps two consoles from interrupting the same service at once. Before its command is sent, an action is announced in
- * two places: as a note on the nodes, for consoles on other hosts, and as an intent record in the audit log. The plan is
- * checked once more against the announcements of others while each place is locked.
+ * two places: as a note on the nodes, for consoles on other hosts, and as an intent record in the audit log. The plan
+ * is checked once more against the announcements of others while each place is locked.
  */
 
 import type { Plan } from '../../model/action.ts';
@@ -56,7 +56,7 @@ export const claimTurn = async (
       () => request.objections({ hasTypedName: false }).length === 0,
     );
     if (lease === undefined && mayRun()) {
-      // Only notes object, and the typed name overrules them. If a note is genuine, the wait reveals its action.
+      // Only other consoles' notes object, and the typed name overrules them. The wait lets a genuine action show up.
       await new Promise<void>((resolve) => options.clock.afterServed(NOTE_WAIT_MS, resolve));
       objections = await request.checkAgain();
       if (objections.length === 0) lease = await others.take(intent.id, plan, mayRun);

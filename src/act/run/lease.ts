@@ -1,5 +1,5 @@
 /**
- * Defines the notes by which a console tells consoles of other accounts and hosts that it is interrupting a service:
+ * Defines the notes by which a console informs those of other accounts and hosts that it is interrupting a service:
  * the shell commands that write, list and remove them on a node, and the parser of the list. A note is a symbolic link
  * whose target is the text. Such a link is created atomically, is read without opening a file, and can be changed only
  * by its owner. Pure.
@@ -41,9 +41,7 @@ export const notePrefix = ({ host, pid, start = '' }: Writer): string =>
 const pathOf = (name: string): string => `${DIRECTORY}/${name}`;
 
 export type NoteContent = {
-  /** File name of the note. */
   readonly name: string;
-  /** Id of the action. */
   readonly id: string;
   readonly plan: Plan;
   readonly user: string;
@@ -95,10 +93,7 @@ export const listCommand = (write?: readonly string[]): readonly string[] => {
 
 export const removeCommand = (name: string): readonly string[] => ['rm', '-f', '--', pathOf(name)];
 
-/**
- * Whether the note has not expired. If the node's clock was set back, the age is negative, and the note expires all the
- * same.
- */
+/** Whether the note has not expired. A negative age, after the node's clock was set back, expires in the same way. */
 export const isInForce = ({ ageMs }: Pick<Note, 'ageMs'>): boolean => Math.abs(ageMs) <= LEASE_MS;
 
 const NOTE = /^(\d{1,12})(?:\.\d+)? (plasmatop-[A-Za-z0-9.-]{1,100}) (.*)$/u;

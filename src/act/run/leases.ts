@@ -1,7 +1,7 @@
 /**
  * Announces this console's disruptive actions to consoles on other hosts and accounts, and reads their announcements.
- * An announcement is a note (a small file) on nodes that all consoles reach. A note is a lease: it is renewed while the
- * action runs, and expires soon after its console has died.
+ * An announcement is a note (a symbolic link) on nodes that all consoles reach. A note is a lease: it is renewed while
+ * the action runs, and expires soon after its console has died.
  */
 
 import type { Clock } from '../../lib/clock.ts';
@@ -29,29 +29,22 @@ export type LeaseOptions = {
   readonly link: (node: NodeName) => Link | undefined;
   readonly clock: Clock;
   readonly self: Writer;
-  /** The operator's account name. */
   readonly user: string;
 };
 
 export type Lease = {
-  /** Removes the note. If the action `isUnfinished`, as far as anybody knows, the note stays until it expires. */
+  /** Removes the note. If the action may still be running (`isUnfinished`), the note stays until it expires. */
   readonly end: (isUnfinished: boolean) => Promise<void>;
 };
 
-/**
- * Each note goes to up to this many nodes, so that two consoles that reach different nodes still have one in common.
- */
+/** Each note goes to up to this many nodes, so that consoles that reach different nodes still have one in common. */
 const MAX_NODES = 7;
-/** Longest wait for a node's answer. */
 const ANSWER_TIMEOUT_MS = 5000;
 /** Longest wait for the other nodes once one has the note: they only matter to consoles that do not reach that one. */
 const EXTRA_WAIT_MS = 1500;
 const RENEW_MS = LEASE_MS / 3;
 
-/**
- * The nodes that carry the notes: those with voting services, always in the same order, so that all consoles use the
- * same ones.
- */
+/** The nodes that carry the notes: those with voting services, sorted so that all consoles use the same ones. */
 const meetingNodes = ({ services }: Topology, { nodes }: Inventory): readonly NodeName[] => {
   const voting = new Set(services.flatMap(({ name, quorum }) => (quorum === undefined ? [] : [name])));
   const voters = nodes.filter((node) => node.services.some((service) => voting.has(service)));
@@ -101,7 +94,6 @@ export const createLeases = (options: LeaseOptions) => {
     return [...found.values()];
   };
 
-  /** Asks the nodes for their notes. */
   const refresh = async (): Promise<void> => {
     await Promise.all(links().map((link) => ask(link)));
   };

@@ -89,8 +89,8 @@ export const createOthers = (options: LeaseOptions & { readonly auditFile: strin
     open,
     readAudit,
     refresh,
-    take: async (...asked: Parameters<typeof leases.take>) => {
-      const lease = await leases.take(...asked);
+    take: async (...args: Parameters<typeof leases.take>) => {
+      const lease = await leases.take(...args);
       scheduleRefresh();
       return lease;
     },

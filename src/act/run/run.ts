@@ -217,9 +217,9 @@ export const createRunner = (options: RunnerOptions) => {
     const { id, plan } = execution.action;
     const { signal } = execution.abort;
     const begunMs = clock.monotonic();
-    const early = await awaitTurn(execution);
+    const earlyObjections = await awaitTurn(execution);
     if (signal.aborted) return NOT_SENT;
-    if (early.length > 0) return refusal(early);
+    if (earlyObjections.length > 0) return refusal(earlyObjections);
     const link = options.links.link(plan.target.node);
     if (link === undefined) return refusal([`no ssh to ${plan.target.node}`]);
 
@@ -230,9 +230,9 @@ export const createRunner = (options: RunnerOptions) => {
     const compare = await beginComparison(options, plan, link, signal);
     const checkAgain = (): Promise<readonly string[]> =>
       checkWithNewAnswers(options, plan, (cluster) => replan(plan, request, id, cluster).objections, signal);
-    const late = await checkAgain();
+    const lateObjections = await checkAgain();
     if (signal.aborted) return NOT_SENT;
-    if (late.length > 0) return refusal(late);
+    if (lateObjections.length > 0) return refusal(lateObjections);
 
     const claim = await claimTurn(options, plan, {
       intent: {

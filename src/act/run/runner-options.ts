@@ -14,7 +14,6 @@ import type { SudoPassword } from './sudo-password.ts';
 export type RunnerOptions = {
   readonly topology: Topology;
   readonly inventory: Inventory;
-  /** Returns the ssh connection to a node. */
   readonly links: { readonly link: (node: NodeName) => Link | undefined };
   readonly audit: Pick<Audit, 'write' | 'writeOnce'>;
   /** The actions of other consoles. If absent, only this console's actions are considered. */
@@ -36,7 +35,6 @@ export type RunnerOptions = {
   readonly cluster: () => Cluster;
   /** Calls the listener after every update of the facts, until the returned function is called. */
   readonly subscribe: (listener: () => void) => () => void;
-  /** Requests a poll of this node now. */
   readonly pollNow: (node: NodeName) => void;
   /** Receives an action after every change. */
   readonly onAction: (action: Action) => void;

@@ -36,7 +36,6 @@ const ownCommandResult = (own: OwnCommand, result: RunResult & { ok: true }): Se
 
 type SendOptions = {
   readonly signal: AbortSignal;
-  /** The standard input of each command. */
   readonly input: string | undefined;
   /** Called before each command. `isLast` marks the command that does what the operator asked for. */
   readonly onCommand: (command: readonly string[], isLast: boolean) => void;
@@ -60,7 +59,7 @@ export const sendCommands = async (
     const result = await link.run(command, { timeoutMs, signal, input });
     if (result.ok) {
       const { exitCode, stderr } = result;
-      // The signal of a reboot may end the command before its connection.
+      // A reboot may kill the command before the connection closes, which gives exit code 255.
       const isSystemctlError = isBuiltInReboot(plan.own) && exitCode !== 0;
       if (plan.own && !isSystemctlError && !(plan.own.reboots && exitCode === 255))
         return ownCommandResult(plan.own, result);

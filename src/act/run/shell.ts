@@ -84,11 +84,11 @@ export const createShells = (options: ShellsOptions) => {
   };
 
   return {
-    /** Opens a shell with `run`. `reason`: given by the operator. Never rejects. */
+    /** Opens a shell with `run`. `reason` is the operator's reason, for the audit log. Never rejects. */
     open: (node: NodeName, run: Run, reason?: string): Promise<ShellNotice> => {
-      const one = openAudited(node, run, reason).finally(() => open.delete(one));
-      open.add(one);
-      return one;
+      const session = openAudited(node, run, reason).finally(() => open.delete(session));
+      open.add(session);
+      return session;
     },
     /** Resolves when the ends of all opened shells are in the audit. */
     settled: async () => {

@@ -5,9 +5,7 @@
 import type { NodeName } from '../../model/inventory.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 
-/**
- * Prompts for the password. Resolves with undefined if the operator gave none, or there is no terminal. Never rejects.
- */
+/** Prompts for the password. Resolves with undefined without an answer or a terminal. Never rejects. */
 export type AskPassword = (prompt: string) => Promise<string | undefined>;
 
 export type SudoPassword = ReturnType<typeof createSudoPassword>;

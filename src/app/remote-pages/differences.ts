@@ -1,4 +1,4 @@
-/** Compares the nodes of a service now, and gives the files that differ as unified diffs. */
+/** Compares a service across its nodes, and renders the files that differ as unified diffs. */
 
 import { structuredPatch } from 'diff';
 import { ABSENT, type Trait, traitsOf, type UnitOnNode } from '../../diagnose/clues/traits.ts';
@@ -17,7 +17,7 @@ import { shellOn } from '../../observe/systemd/shell.ts';
 const NODES_MAX = 10;
 const DIFFS_MAX = 12;
 const LINE_CHARS = 400;
-/** The time that a diff takes grows with the square of this. */
+/** The maximum edit distance. The time that a diff takes grows with its square. */
 const EDITS_MAX = 400;
 
 type Reached = UnitOnNode & { readonly link: Link };
@@ -31,9 +31,9 @@ type Group = {
 
 export const note = (text: string): ReadLine => ({ text, as: 'note' });
 
-/** The largest first. Of equal ones, that with a healthy node. */
-const groupsOf = ({ values, paths }: Trait, specimens: readonly Reached[]): readonly Group[] => {
-  const all = specimens.map((one, index) => ({ ...one, value: values[index], path: paths?.[index] }));
+/** Groups the nodes by their value of a trait, the largest group first. A tie goes to the group with a healthy node. */
+const groupsOf = ({ values, paths }: Trait, samples: readonly Reached[]): readonly Group[] => {
+  const all = samples.map((one, index) => ({ ...one, value: values[index], path: paths?.[index] }));
   return [...Map.groupBy(all, ({ value }) => value)]
     .toSorted(([, one], [, other]) => other.length - one.length)
     .flatMap(([value, [first, ...rest]]) =>
@@ -44,8 +44,8 @@ const groupsOf = ({ values, paths }: Trait, specimens: readonly Reached[]): read
 };
 
 /**
- * A diff of two keys tells nothing, and must not be on a screen that others may see. First the armour of PEM, OpenSSH,
- * PGP and ssh.com, then the formats of OpenVPN, NATS, PuTTY, age and BIND.
+ * A diff of two private keys is useless, and must not be on a screen that others may see. The pattern matches the
+ * armour of PEM, OpenSSH, PGP and ssh.com, then the formats of OpenVPN, NATS, PuTTY, age and BIND.
  */
 const PRIVATE_KEY =
   /(?:PRIVATE|SECRET) KEY(?: BLOCK)? ?----|-BEGIN OpenVPN |NKEY SEED-|PuTTY-User-Key-File-|AGE-SECRET-KEY-|Private-key-format:/u;
@@ -89,21 +89,21 @@ export const patchLines = (from: Side, to: Side): readonly ReadLine[] => {
 
 const titleOf = ({ name, paths }: Trait): string => paths?.find((path) => path !== undefined) ?? name;
 
-const comparison = async (specimens: readonly Reached[], whole: string): Promise<readonly ReadLine[]> => {
-  const traits = traitsOf(specimens).map((trait) => ({ ...trait, groups: groupsOf(trait, specimens) }));
+const comparison = async (samples: readonly Reached[], scopeText: string): Promise<readonly ReadLine[]> => {
+  const traits = traitsOf(samples).map((trait) => ({ ...trait, groups: groupsOf(trait, samples) }));
   const differing = traits.filter(({ groups }) => groups.length > 1);
   const unread = traits.flatMap((trait) => {
-    const nodes = specimens.filter((_, index) => trait.paths?.[index] && trait.values[index] === undefined);
+    const nodes = samples.filter((_, index) => trait.paths?.[index] && trait.values[index] === undefined);
     const where = listNodes(nodes.map(({ node }) => node));
     return nodes.length === 0 ? [] : [note(`The account could not read ${titleOf(trait)} on ${where}.`)];
   });
-  const isPartial = specimens.some(({ manifest }) => manifest.isPartial);
+  const isPartial = samples.some(({ manifest }) => manifest.isPartial);
   const same = traits.filter(({ groups, values }) => groups.length === 1 && !values.includes(undefined));
   const lines: ReadLine[] = [
     differing.length > 0
-      ? { text: `Differences between ${whole}: ${differing.map(({ name }) => name).join(', ')}.` }
+      ? { text: `Differences between ${scopeText}: ${differing.map(({ name }) => name).join(', ')}.` }
       : {
-          text: `${unread.length > 0 || isPartial ? 'Everything that could be compared' : 'The service'} is identical on ${whole}.`,
+          text: `${unread.length > 0 || isPartial ? 'Everything that could be compared' : 'The service'} is identical on ${scopeText}.`,
         },
     ...unread,
     ...(isPartial ? [note('Not all files of its configuration were compared.')] : []),
@@ -132,35 +132,36 @@ export const readDifferences = async (
   linkTo: (node: NodeName) => Link | undefined,
 ): Promise<readonly ReadLine[]> => {
   const members = membersOf(cluster, request.service);
-  const isWell = ({ verdict }: InstanceState): boolean => verdict === 'ok';
+  const isHealthy = ({ verdict }: InstanceState): boolean => verdict === 'ok';
   const selected = members.filter(({ node }) => node === request.node);
-  const unwell = members.filter((member) => !isWell(member));
-  // The selected node, some unwell ones, and healthy ones to compare them with.
+  const faulty = members.filter((member) => !isHealthy(member));
+  // The selected node, some unhealthy ones, and healthy ones to compare them with.
   const chosen = [
-    ...new Set([...selected, ...unwell.slice(0, NODES_MAX / 2), ...members.filter(isWell), ...unwell]),
+    ...new Set([...selected, ...faulty.slice(0, NODES_MAX / 2), ...members.filter(isHealthy), ...faulty]),
   ]
     .slice(0, NODES_MAX)
-    .toSorted((one, other) => Number(isWell(other)) - Number(isWell(one)));
-  const own = unitNameAt(cluster, selected[0] ?? unwell[0] ?? { ...request, node: chosen[0]?.node ?? '' });
+    .toSorted((one, other) => Number(isHealthy(other)) - Number(isHealthy(one)));
+  const wanted = unitNameAt(cluster, selected[0] ?? faulty[0] ?? { ...request, node: chosen[0]?.node ?? '' });
   const answers = await Promise.all(
     chosen.map(async (member): Promise<readonly Reached[]> => {
       const { node } = member;
       const direct = isLinkUp(cluster, node) ? linkTo(node) : undefined;
       const link = direct && lowPriority(direct);
-      const unit = own !== undefined && unitOn(cluster, node, own) ? own : unitNameAt(cluster, member);
+      const unit =
+        wanted !== undefined && unitOn(cluster, node, wanted) ? wanted : unitNameAt(cluster, member);
       if (link === undefined || unit === undefined) return [];
       const { units = [], kernel } = (await readManifest(shellOn(link), [unit], systemClock)) ?? {};
       const enablement = unitOn(cluster, node, unit)?.unitFile;
       return units.map((manifest) => ({ node, link, manifest, kernel, enablement }));
     }),
   );
-  const specimens = answers.flat();
+  const samples = answers.flat();
   const silent = chosen.filter((_, index) => answers[index]?.length === 0).map(({ node }) => node);
   const unasked = silent.length === 0 ? [] : [note(`No answer from ${listNodes(silent)}.`)];
-  if (specimens.length < 2) return [{ text: 'At least two nodes are needed for a comparison.' }, ...unasked];
-  const whole =
-    specimens.length === members.length
+  if (samples.length < 2) return [{ text: 'At least two nodes are needed for a comparison.' }, ...unasked];
+  const scopeText =
+    samples.length === members.length
       ? allNodes(members.length)
-      : `${specimens.length} of ${members.length} nodes`;
-  return [...unasked, ...(await comparison(specimens, whole))];
+      : `${samples.length} of ${members.length} nodes`;
+  return [...unasked, ...(await comparison(samples, scopeText))];
 };

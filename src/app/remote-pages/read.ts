@@ -1,4 +1,4 @@
-/** Reads the lines of a page from the nodes, as the ssh account. To add a page: its kind, its reader here, and its key. */
+/** Reads the lines of a page from the nodes, as the ssh account. A new page needs a kind, a reader here, and a key. */
 
 import PQueue from 'p-queue';
 import { type OwnCommand, ownCommandWords, ownExitText, ownWaitMs } from '../../model/actions/own-command.ts';
@@ -22,7 +22,7 @@ type Reader = (
   link: (node: NodeName) => Link | undefined,
 ) => Promise<readonly ReadLine[]>;
 
-/** The page of a unit that is not watched: what systemd says of it, and its file. */
+/** Reads the page of a unit that is not watched: the output of `systemctl status`, and its unit file. */
 const readUnit: Reader = async ({ service: unit, node = '' }, _, linkTo) => {
   const link = linkTo(node);
   const read = link
@@ -41,7 +41,7 @@ const NODES_MAX = 100;
 const DIFFS_MAX = 12;
 const LINE_CHARS = 2000;
 
-const where = (some: readonly { readonly node: NodeName }[]): string =>
+const nodeList = (some: readonly { readonly node: NodeName }[]): string =>
   listNodes(some.map(({ node }) => node));
 
 /** Reads the unit file of a service with its drop-ins, and folds the nodes on which it is the same. */
@@ -62,28 +62,28 @@ const readUnitFile: Reader = async (request, cluster, linkTo) => {
   const read = answers.filter((one) => 'text' in one);
   const unread = answers.filter((one) => 'problem' in one);
   const problems = [...Map.groupBy(unread, ({ problem }) => problem)].map(([problem, some]) =>
-    note(`${where(some)}: ${problem}`),
+    note(`${nodeList(some)}: ${problem}`),
   );
   const groups = [...Map.groupBy(read, ({ text }) => text)]
     .toSorted(([, one], [, other]) => other.length - one.length)
-    .map(([text, some]) => ({ text, label: where(some) }));
+    .map(([text, some]) => ({ text, label: nodeList(some) }));
   const [usual, ...others] = groups;
   if (usual === undefined) return [{ text: 'The unit file could not be read.' }, ...problems];
-  const whole =
+  const scopeText =
     read.length === members.length
       ? allNodes(read.length)
       : `the ${read.length} of ${members.length} nodes that were read`;
   const verdict =
     others.length === 0
-      ? `The unit file is identical on ${whole}.`
-      : `The unit file has ${groups.length} versions across ${whole}: ${groups.map(({ label }) => label).join(' | ')}.`;
+      ? `The unit file is identical on ${scopeText}.`
+      : `The unit file has ${groups.length} versions across ${scopeText}: ${groups.map(({ label }) => label).join(' | ')}.`;
   const stale = read.filter(({ unit }) => unit?.needsReload);
   return [
     ...(members.length > 1 ? [{ text: verdict }] : []),
     ...problems,
     ...(stale.length === 0
       ? []
-      : [{ text: `On ${where(stale)}, systemd has not read this version yet. Run daemon-reload.` }]),
+      : [{ text: `On ${nodeList(stale)}, systemd has not read this version yet. Run daemon-reload.` }]),
     ...others.slice(0, DIFFS_MAX).flatMap((other) => patchLines(usual, other)),
     { text: usual.label, as: 'heading' },
     ...usual.text
@@ -117,7 +117,7 @@ const ask = async (own: OwnCommand, link: Link | undefined): Promise<Answer> => 
   return { end: ownExitText(own, ran.exitCode, ran.durationMs), text };
 };
 
-/** Runs one of the operator's own commands that changes nothing. Nodes with the same output and end are shown once. */
+/** Runs a read-only command that the operator has configured. Nodes with the same output and exit are shown once. */
 const readOutput: Reader = async ({ run }, cluster, linkTo) => {
   if (run === undefined) return [];
   const answers = await new PQueue({ concurrency: NODES_AT_ONCE }).addAll(
@@ -127,14 +127,14 @@ const readOutput: Reader = async ({ run }, cluster, linkTo) => {
     })),
   );
   const groups = [...Map.groupBy(answers, ({ end, text }) => `${end}\n${text}`).values()];
-  const share = Math.max(1, Math.floor(LINES / groups.length) - 2);
+  const linesPerGroup = Math.max(1, Math.floor(LINES / groups.length) - 2);
   const linesOf = (group: typeof answers): readonly ReadLine[] => {
     const { end = '', text = '' } = group[0] ?? {};
     const lines = text === '' ? [] : text.split('\n');
-    const more = lines.length - share;
+    const more = lines.length - linesPerGroup;
     return [
       { text: `${nodeRanges(group.map(({ node }) => node))} (${group.length}): ${end}`, as: 'heading' },
-      ...lines.slice(0, share).map((line) => ({ text: sanitiseBlock(line, OUTPUT_CHARS) })),
+      ...lines.slice(0, linesPerGroup).map((line) => ({ text: sanitiseBlock(line, OUTPUT_CHARS) })),
       ...(more > 0 ? [note(`${plural(more, 'more line')} left out.`)] : []),
     ];
   };
@@ -151,10 +151,10 @@ const READERS: Readonly<Record<RemotePageKind, Reader>> = {
   output: readOutput,
 };
 
-/** A page draws all its lines, also those that are out of sight. */
+/** The length of a page is limited because all its lines are rendered, including those scrolled out of view. */
 const LINES_MAX = 500;
 
-/** Never rejects. */
+/** Reads the page of any kind. Never rejects: an error becomes a line of the page. */
 export const readPage: Reader = async (request, cluster, link) => {
   const lines = await READERS[request.kind](request, cluster, link).catch(() => [
     { text: 'The answers of the nodes could not be read.' },

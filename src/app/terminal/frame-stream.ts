@@ -1,4 +1,4 @@
-/** Stands between Ink and the terminal: takes whole frames, and passes on the cells that have changed, in few bytes. */
+/** Sits between Ink and the terminal: takes whole frames, and writes only the cells that have changed. */
 import {
   type StyledChar,
   styledCharsFromTokens,
@@ -12,10 +12,10 @@ const placeInRow = (column: number): string => `\u001b[${column + 1}G`;
 const ERASE_REST = '\u001b[K';
 const ERASE_ALL = '\u001b[H\u001b[J';
 
-/** So many unchanged cells between two changed ones are sent again, because a jump of the cursor takes as many bytes. */
+/** Fewer unchanged cells than this between two changes are rewritten, because moving the cursor takes as many bytes. */
 const GAP = 5;
 
-/** The codes that end an underline, inverse text and a background: a blank shows nothing else. */
+/** The SGR codes that end underline, inverse and background colour, the only styles that are visible on a space. */
 const SEEN_ON_BLANKS = new Set(['\u001b[24m', '\u001b[27m', '\u001b[49m']);
 
 const lookOf = (cell: StyledChar | undefined): string =>
@@ -24,7 +24,7 @@ const lookOf = (cell: StyledChar | undefined): string =>
     ? ' '
     : cell.styles.reduce((look, { code }) => look + code, cell.value);
 
-/** From which cell to which something has changed. */
+/** Returns the ranges `[from, to)` of the cells that have changed. */
 const changedRuns = (
   before: readonly StyledChar[],
   after: readonly StyledChar[],
@@ -55,19 +55,19 @@ const changedRow = (row: number, before: string, after: string, isWhole: boolean
     .join('');
 };
 
-/** If more rows change, it is another view or a scroll: to compare their cells would take long, and save little. */
+/** If more rows change, as in a scroll or a new view, they are rewritten whole: comparing cells would save little. */
 const COMPARED_ROWS = 24;
 
 /** More than this may reach the terminal in pieces. */
 const ONE_PIECE_CHARS = 300;
 
-/** Synchronised output: a terminal that knows this mode shows nothing of the text until it has all of it. */
+/** Wraps long output in synchronised output mode (2026), so that a terminal that supports it draws it all at once. */
 const atOnce = (text: string): string =>
   text.length > ONE_PIECE_CHARS ? `\u001b[?2026h${text}\u001b[?2026l` : text;
 
 /**
- * What to write to a terminal that shows the rows `before`, so that it shows the rows `after`; empty if both look the
- * same. Without `before`, it may show anything. Each row ends the styles that it begins, as Ink's rows do.
+ * Returns the escape sequences that change the screen from the rows `before` to the rows `after`; empty if both look
+ * the same. Without `before`, the screen is cleared first. Each row must end the styles that it begins, as Ink's do.
  */
 export const changedCells = (before: readonly string[] | undefined, after: readonly string[]): string => {
   const isWhole = after.filter((row, at) => row !== before?.[at]).length > COMPARED_ROWS;
@@ -77,23 +77,23 @@ export const changedCells = (before: readonly string[] | undefined, after: reado
   return atOnce(`${before === undefined ? ERASE_ALL : ''}${rows.join('')}`);
 };
 
-/** Besides frames, nothing is written but switches of the terminal's modes. */
+/** Apart from frames, Ink writes only sequences that switch terminal modes. */
 const MODES = /^(?:\u001b\[\?\d+[hl])*$/u;
 const ENTER = '\u001b[?1049h';
 const LEAVE = '\u001b[?1049l';
 /**
- * No cursor, and no wrapping. Terminals disagree on the width of some characters; without wrapping, a line that is too
- * long for one of them stays in its row, and all others stay in theirs. Mode 1007 makes the mouse wheel send arrow
- * keys on the alternate screen. Unlike mouse reports, it leaves the selection of text to the terminal. Its previous value is
- * saved and restored; a terminal that cannot do that keeps it on.
+ * Hides the cursor and disables wrapping. Terminals disagree on the width of some characters; without wrapping, a line
+ * that is too long does not shift the other rows. Mode 1007 makes the mouse wheel send arrow keys on the alternate
+ * screen. Unlike mouse reporting, it leaves text selection to the terminal. Its previous value is saved and restored; a
+ * terminal that cannot do that keeps it on.
  */
 const SCREEN_ON = '\u001b[?25l\u001b[?7l\u001b[?1007s\u001b[?1007h';
 const SCREEN_OFF = '\u001b[?1007r\u001b[?7h\u001b[?25h';
 
-/** `finish` has the last word on each frame. Nothing is drawn outside the alternate screen. */
+/** `finish` transforms each frame before it is drawn. Nothing is drawn outside the alternate screen. */
 export const createFrameStream = (terminal: NodeJS.WriteStream, finish: (frame: string) => string) => {
   let frame = '';
-  let shown: readonly string[] | undefined;
+  let drawnRows: readonly string[] | undefined;
   let isOnScreen = false;
   let isDue = false;
 
@@ -101,18 +101,18 @@ export const createFrameStream = (terminal: NodeJS.WriteStream, finish: (frame: 
     if (!isDue) return;
     isDue = false;
     const rows = finish(frame).split('\n');
-    const changes = changedCells(shown, rows);
-    shown = rows;
+    const changes = changedCells(drawnRows, rows);
+    drawnRows = rows;
     if (changes !== '') terminal.write(changes);
   };
-  // A box that is measured takes Ink two frames. The operator sees only the second.
+  // Ink needs two frames for a box that is measured. Deferring the draw skips the first.
   const drawSoon = (): void => {
     isDue = isOnScreen;
     process.nextTick(draw);
   };
   const switchModes = (text: string): string => {
     if (text !== ENTER && text !== LEAVE) return text;
-    [isDue, shown, isOnScreen] = [false, undefined, text === ENTER];
+    [isDue, drawnRows, isOnScreen] = [false, undefined, text === ENTER];
     return isOnScreen ? `${text}${SCREEN_ON}` : `${SCREEN_OFF}${text}`;
   };
   const write = (text: string, done?: () => void): boolean => {
@@ -121,7 +121,7 @@ export const createFrameStream = (terminal: NodeJS.WriteStream, finish: (frame: 
       drawSoon();
       return true;
     }
-    // Ink writes nothing, and waits, to learn that the terminal has got the frame.
+    // Ink writes an empty string with a callback to wait until the terminal has received the frame.
     if (done !== undefined) draw();
     return terminal.write(switchModes(text), done);
   };
@@ -132,7 +132,7 @@ export const createFrameStream = (terminal: NodeJS.WriteStream, finish: (frame: 
     }),
     /** Draws the last frame anew, because something else may have changed the terminal. */
     redraw: () => {
-      shown = undefined;
+      drawnRows = undefined;
       drawSoon();
     },
   };

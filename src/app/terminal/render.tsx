@@ -1,4 +1,4 @@
-/** Mounts the app on the terminal, and takes it off for a while or for good. */
+/** Mounts the app on the terminal, and suspends or unmounts it. */
 
 import { isDeepStrictEqual } from 'node:util';
 import { render, useApp, useWindowSize } from 'ink';
@@ -13,27 +13,17 @@ import { asciiOnly } from '../../views/text.ts';
 import { createFrameStream } from './frame-stream.ts';
 import { createTerminalControl, drainStdin, releaseStdin, type TerminalControl } from './terminal-control.ts';
 
-export type Screen = {
+export type Screen = Pick<TerminalControl, 'runInForeground' | 'suspend'> & {
   /** Resolves when the screen has left the terminal; rejects with an error that no part of the screen has caught. */
   readonly closed: Promise<void>;
   /** Closes the screen. While another program has the terminal, this waits until the terminal is back. */
   readonly close: () => void;
-  /**
-   * Gives the terminal to `use`, in cooked mode and on the main screen, and redraws everything afterwards. Keys that
-   * are still unread by then are dropped. Returns the result of `use`.
-   */
-  readonly runInForeground: <Result>(use: () => Promise<Result>) => Promise<Result>;
-  /**
-   * Stops the console and gives the terminal to the shell, until the shell continues the console; false if there is no
-   * shell that could. Calls `after` before the screen is back.
-   */
-  readonly suspend: (after: () => void) => Promise<boolean>;
   /** Draws with other colours or symbols from now on. */
   readonly retheme: (theme: ThemeOptions) => void;
 };
 
 export type DrawnScreen = Screen & {
-  /** Resolves when the terminal has got the present state. */
+  /** Resolves when the terminal has received the current state. */
   readonly drawn: () => Promise<void>;
 };
 
@@ -65,8 +55,8 @@ const Console = ({ control, isHeld, acksKeys, onResize }: ConsoleProps) => {
 };
 
 /**
- * Makes every SIGWINCH a resize: a terminal that shrank and grew back before this process noticed has the known size,
- * but has lost lines. Returns the function that ends this.
+ * Emits `resize` at every SIGWINCH: a terminal that shrank and grew back before this process noticed has the same size,
+ * but has lost lines. Returns the function that removes the listeners.
  */
 const resizeOnSignal = (stdout: NodeJS.WriteStream): (() => void) => {
   let hasResized = false;
@@ -91,14 +81,14 @@ export const openScreen = ({ store, theme: first, stdin, stdout, acksKeys }: Scr
   let theme = createTheme(options);
   let isHeld = true;
   let isClosed = false;
-  // In ASCII mode nothing else may reach the terminal, not even the mark with which Ink cuts a text.
+  // In ASCII mode no other character may reach the terminal, not even the ellipsis with which Ink truncates text.
   const stream = createFrameStream(stdout, (frame) => (theme.ascii ? asciiOnly(frame, theme.isUtf8) : frame));
   const tree = () => (
     <Providers store={store} theme={theme} onDrawError={debugError}>
       <Console control={control} isHeld={isHeld} acksKeys={acksKeys} onResize={stream.redraw} />
     </Providers>
   );
-  // After its end, Ink would mount the app anew, which takes the keyboard.
+  // After unmounting, a rerender would mount the app again and take the keyboard.
   const update = (): void => {
     if (!isClosed) ink.rerender(tree());
   };
@@ -124,7 +114,7 @@ export const openScreen = ({ store, theme: first, stdin, stdout, acksKeys }: Scr
     stdin,
     stdout: stream.stdout,
     alternateScreen: true,
-    // Whole frames, at once. Ink's own way of updating sends several times as many bytes.
+    // This makes Ink write whole frames without throttling. Its own updates send several times as many bytes.
     debug: true,
     // The caller has checked that both are terminals. By default Ink would look for CI in the environment.
     interactive: true,

@@ -14,7 +14,7 @@ type Handling = {
 
 export type TerminalControl = ReturnType<typeof createTerminalControl>;
 
-/** For `kill`: every process of our group. The shell also waits for a wrapper that started the console. */
+/** With this pid, kill(2) signals the whole process group, including any wrapper that started the console. */
 const OUR_GROUP = 0;
 
 /** How long to wait for a stop to take effect. It has none if there is no shell that could continue the process. */
@@ -22,8 +22,8 @@ const STOP_MS = 200;
 
 /** Stops reading keys, so that the program that has the terminal now gets them. */
 export const releaseStdin = async (stdin: NodeJS.ReadStream): Promise<void> => {
-  // The stream reads on without a listener, and would take keys from that program. It notices the missing listener one
-  // turn of the event loop later, and can be paused only then.
+  // The stream keeps reading without a listener, and would take keys from that program. It notices the missing listener
+  // one turn of the event loop later, and can be paused only then.
   await turn();
   stdin.pause();
   await turn();
@@ -67,15 +67,12 @@ export const createTerminalControl = ({ stopReading, takeBack }: Handling) => {
     }
   };
 
-  /** Runs one `use` after the other: the screen cannot leave the terminal twice. */
+  /** Runs `use` with the screen suspended. Calls are serialised, because the screen cannot be suspended twice. */
   const whileAway = async <Result>(use: () => Promise<Result>): Promise<Result> => {
     while (away !== undefined) await away;
     if (suspend === undefined) throw new Error('the screen is not on the terminal');
     const left = leave(suspend, use);
-    const settled = left.then(
-      () => {},
-      () => {},
-    );
+    const settled = left.catch(() => {});
     away = settled;
     try {
       return await left;
@@ -84,9 +81,7 @@ export const createTerminalControl = ({ stopReading, takeBack }: Handling) => {
     }
   };
 
-  /**
-   * Stops this process as if the signal were not caught. Resolves when it goes on, or with false if it did not stop.
-   */
+  /** Stops this process as if SIGTSTP were not caught. Resolves when it continues, or with false if it did not stop. */
   const suspendProcess = async (pid = process.pid): Promise<boolean> => {
     process.off('SIGTSTP', onStop);
     let isContinued = false;
@@ -105,12 +100,12 @@ export const createTerminalControl = ({ stopReading, takeBack }: Handling) => {
   };
 
   // In raw mode Ctrl-Z is a key (see `suspend`). This signal comes from outside, or from the terminal while a child has
-  // it; the child then tidies the terminal itself.
+  // it; the child then restores the terminal modes itself.
   const onStop = (): void => {
     if (hasChild) void suspendProcess();
     else if (!isStopping) {
       isStopping = true;
-      // A stop that comes while the screen is still on its way back is handled after that.
+      // A stop that arrives while the screen is being restored is handled afterwards.
       whileAway(() => {
         isStopping = false;
         return suspendProcess();
@@ -126,7 +121,7 @@ export const createTerminalControl = ({ stopReading, takeBack }: Handling) => {
   };
 
   return {
-    /** Called when the screen can be taken off the terminal; returns the function that ends this. */
+    /** Installs the signal handlers once the screen is mounted; returns the function that removes them. */
     begin: (suspendTerminal: Suspend) => {
       suspend = suspendTerminal;
       process.on('SIGTSTP', onStop);
@@ -137,6 +132,10 @@ export const createTerminalControl = ({ stopReading, takeBack }: Handling) => {
         process.off('SIGCONT', onContinue);
       };
     },
+    /**
+     * Gives the terminal to `use`, in cooked mode and on the main screen, and redraws everything afterwards. Keys that
+     * are still unread by then are dropped. Returns the result of `use`.
+     */
     runInForeground: <Result>(use: () => Promise<Result>): Promise<Result> =>
       whileAway(async () => {
         hasChild = true;
@@ -147,8 +146,8 @@ export const createTerminalControl = ({ stopReading, takeBack }: Handling) => {
         }
       }),
     /**
-     * Stops every process that the shell started together with this one, as Ctrl-Z would; false if there is no shell that
-     * could continue them. Calls `after` when they go on, before the screen is back: keys typed from then on count.
+     * Stops the whole process group, as Ctrl-Z would. Resolves with false if no shell has job control over it. Calls
+     * `after` when the group continues, before the screen is restored; keys typed from then on are accepted.
      */
     suspend: (after: () => void): Promise<boolean> =>
       whileAway(async () => {

@@ -60,8 +60,8 @@ const ACTION_EXITS: readonly Row[] = [
 ];
 
 /**
- * How many of `count` targets run at a time. A verb that interrupts services needs
- * --rolling or --all-at-once for several, so that a slip does not take them all down. Throws a `Refusal`.
+ * Returns how many of `count` targets run at a time. Throws a `Refusal` if the flags conflict, or if a verb that
+ * interrupts services has several targets and neither --rolling nor --all-at-once: a typo must not stop them all.
  */
 export const chooseBatch = (
   verb: Verb,
@@ -87,12 +87,12 @@ export const chooseBatch = (
   return rolling || (rolls && !allAtOnce) ? Math.min(batch ?? 1, count) : count;
 };
 
-const act = async (verb: Verb, words: readonly string[], context: Context): Promise<number> => {
+const act = async (verb: Verb, targetArgs: readonly string[], context: Context): Promise<number> => {
   const { node = [], reason, timeout: timeoutMs, 'dry-run': isDryRun = false, yes, confirm } = context.flags;
   if (timeoutMs === 0)
     throw refusal('--timeout must be greater than 0', 'Leave out --timeout, or write 90s.');
   const config = await loadConfigFor(context);
-  const named = readTargets(verb, words, node, config);
+  const named = readTargets(verb, targetArgs, node, config);
   const steps = named.targets.filter(({ kind }) => kind === 'step');
   if (verb === 'restart' && steps.length > 0 && steps.length < named.targets.length)
     throw refusal('steps cannot be restarted together with services or nodes', 'Use one command for each.');
@@ -129,14 +129,14 @@ const targetWords = { usage: 'TARGET…', type: text('TARGET', 'targets'), many:
 
 const shared = { flags, exits: ACTION_EXITS, answersByExitCode: true } as const;
 
-/** `choices`: what the verb does for a target that needs something else; see act/plan/choose-verb.ts. */
-const verbCommand = (verb: Verb, choices: readonly Row[], examples: readonly Row[]): Command =>
+/** `specialCases`: the targets for which the verb is replaced or extended; see act/plan/choose-verb.ts. */
+const verbCommand = (verb: Verb, specialCases: readonly Row[], examples: readonly Row[]): Command =>
   defineCommand({
     ...shared,
     words: targetWords,
     sections: [
       targetsSection(commandTargets(verb)),
-      ...(choices.length === 0 ? [] : [{ title: 'Special cases', rows: choices }]),
+      ...(specialCases.length === 0 ? [] : [{ title: 'Special cases', rows: specialCases }]),
     ],
     examples,
     run: (context) => act(verb, context.words, context),

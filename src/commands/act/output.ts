@@ -31,7 +31,7 @@ export type ActEnd = {
   readonly outcome: ActOutcome;
   readonly words: string;
   readonly exitCode: number;
-  /** Since the action began, ms; absent when none did. */
+  /** Time since the action began; absent if no action began. */
   readonly afterMs?: number;
   /** How each target ended, in the order in which they ended. */
   readonly actions: readonly Action[];
@@ -41,17 +41,17 @@ export type ActEnd = {
 type PlanEntry = { readonly label: string; readonly text: string };
 
 export type ActWriter = {
-  /** `entries` describe the plan for people. */
+  /** `entries` are the human-readable lines of the plan. The JSON writer ignores them. */
   readonly plan: (plan: RolloutPlan, entries: readonly PlanEntry[], atMs: number) => string;
   readonly change: (action: Action, atMs: number) => string;
-  /** What a rollout waits for before it goes on. */
+  /** Formats a line that says which condition a rollout waits for before it continues. */
   readonly waits: (words: string, atMs: number) => string;
   readonly end: (end: ActEnd, atMs: number) => string;
 };
 
 export type ActWriterOptions = {
   readonly verb: Verb;
-  /** The verb of the command line, for which `verb` may be a better fit. */
+  /** The verb on the command line. `verb` differs from it if another verb suits the targets better. */
   readonly asked: Verb;
   /** "chainfire@node02", "chainfire on 3 nodes". */
   readonly title: string;
@@ -60,26 +60,22 @@ export type ActWriterOptions = {
 };
 
 const LABEL_WIDTH = 'also restarts'.length;
-/** The longest word of a phase. */
 const PHASE_WIDTH = 'not-healthy'.length;
 
-/** The action's outcome, or its phase until there is one. */
 const actionState = ({ phase, outcome }: Action): ActionPhase | ActionOutcome => outcome ?? phase;
 
-/**
- * A new key means a new line. While the action is tracked its stage counts, not its text, which may hold a countdown.
- */
+/** A line is printed whenever this key changes. While watching, the key omits the text, which may hold a countdown. */
 export const changeKey = (action: Action): string =>
   `${actionState(action)} ${(action.phase === 'watching' ? action.stage : undefined) ?? action.words}`;
 
 /** Lines for people: `09:41:07  chainfire@node02  watching     checking that it stays healthy`. */
 export const textWriter = (options: ActWriterOptions): ActWriter => {
-  const { verb, title: about, targets, ascii } = options;
+  const { verb, title, targets, ascii } = options;
   const width = Math.max(...targets.map((target) => targetName(target).length));
   const line = (text: string): string => printedLine(text, ascii);
-  const row = (atMs: number, target: string, phase: string, words: string): string => {
+  const row = (atMs: number, target: string, phase: string, detail: string): string => {
     const time = formatClock(atMs, utcOffsetMinutes(atMs));
-    return line(`${time}  ${target.padEnd(width)}  ${phase.padEnd(PHASE_WIDTH)}  ${words}`);
+    return line(`${time}  ${target.padEnd(width)}  ${phase.padEnd(PHASE_WIDTH)}  ${detail}`);
   };
   return {
     plan: (plan, entries) =>
@@ -91,7 +87,7 @@ export const textWriter = (options: ActWriterOptions): ActWriter => {
     waits: (words, atMs) => row(atMs, '-', 'waiting', words),
     end: ({ outcome, words, afterMs }) => {
       const after = afterMs === undefined ? '' : ` after ${formatElapsed(afterMs)}`;
-      return line(`${outcome}${after}: ${verb} ${about}: ${words}`);
+      return line(`${outcome}${after}: ${verb} ${title}: ${words}`);
     },
   };
 };

@@ -23,25 +23,24 @@ import { lineWriter } from '../output.ts';
 import type { NamedTargets } from '../targets.ts';
 import { type ActEnd, type ActWriter, changeKey, jsonWriter, textWriter } from './output.ts';
 
-/** The flags that may confirm an action. */
 type Confirming = { readonly yes?: boolean; readonly confirm?: string };
 
-/** What the command line asks for. */
+/** The action that the command line requests. */
 type Order = NamedTargets &
   Confirming & {
     readonly verb: Verb;
-    /** How many targets run at a time. */
     readonly batch: number;
     readonly reason: string | undefined;
     readonly timeoutMs: number | undefined;
     readonly isDryRun: boolean;
   };
 
-/** A text that is replaced sooner than this gets no line. */
+/** A progress text is printed only if it stays unchanged for this long. */
 const LASTING_MS = 400;
 /** After this time the action is tried without knowing the account's rights, or the node's process stats. */
 const ANSWER_MS = 10_000;
-const NAMED = 3;
+/** More nodes than this are counted instead of named. */
+const MAX_NAMES = 3;
 
 /** Names what has no data yet: "the systemd of node03 and 4 health checks". */
 const missingText = ({ facts, inventory, options }: AppState): string => {
@@ -51,28 +50,29 @@ const missingText = ({ facts, inventory, options }: AppState): string => {
         ssh !== undefined && !facts.units.has(name) && sshFailureOf(facts.links.get(name)) === undefined,
     )
     .map(({ name }) => name);
-  const open = [...facts.checks.values()].filter((known) => !hasEnoughResults(known, options));
-  const named = withoutData.length > NAMED ? plural(withoutData.length, 'node') : sentenceList(withoutData);
+  const pendingChecks = [...facts.checks.values()].filter((known) => !hasEnoughResults(known, options));
+  const nodes =
+    withoutData.length > MAX_NAMES ? plural(withoutData.length, 'node') : sentenceList(withoutData);
   return sentenceList([
-    ...(withoutData.length === 0 ? [] : [`the systemd of ${named}`]),
-    ...(open.length === 0 ? [] : [plural(open.length, 'health check')]),
+    ...(withoutData.length === 0 ? [] : [`the systemd of ${nodes}`]),
+    ...(pendingChecks.length === 0 ? [] : [plural(pendingChecks.length, 'health check')]),
   ]);
 };
 
 /**
  * Waits until every endpoint, and every systemd that ssh reaches, has been polled, so that the plan rests on data.
- * Connections to the nodes in `needed` are retried until the time is up; the plan then says what prevented them. Returns
- * what is still missing, if that is too much for a plan.
+ * Connections to the nodes in `needed` are retried until the timeout; the plan then reports why they failed. Resolves
+ * with a description of the missing data, or with undefined if there is enough for a plan.
  */
-const untilSeen = async (
+const waitForPlanData = async (
   { store, config }: App,
   verb: Verb,
   needed: readonly NodeName[],
   context: CommandContext,
 ): Promise<string | undefined> => {
-  const isSeen = ({ cluster }: AppState): boolean => isFirstPollComplete(cluster, true, needed);
-  const seen = await untilState(store, isSeen, firstDataMs(config()), context);
-  if (seen === 'timeout' && !isFirstPollComplete(store.getState().cluster, true))
+  const isPolled = ({ cluster }: AppState): boolean => isFirstPollComplete(cluster, true, needed);
+  const waitResult = await untilState(store, isPolled, firstDataMs(config()), context);
+  if (waitResult === 'timeout' && !isFirstPollComplete(store.getState().cluster, true))
     return missingText(store.getState());
   // The plan can object to missing rights only once they are known, even if all other data came earlier.
   const has =
@@ -82,7 +82,7 @@ const untilSeen = async (
   if (asksRights(config())) await untilState(store, has('rights'), ANSWER_MS, context);
   // Only the process stats show a suspended process.
   if (verb === 'thaw') await untilState(store, has('processStats'), ANSWER_MS, context);
-  // Only its next answer shows whether a replica of a busy primary keeps up.
+  // A second poll is needed to show whether a replica keeps up with a busy primary.
   const isCompared = ({ cluster }: AppState): boolean =>
     ![...cluster.instances.values()].some(({ replica }) => replica?.standing === 'new' && replica.owes);
   await untilState(store, isCompared, 3 * config().poll.intervalMs, context);
@@ -92,8 +92,8 @@ const untilSeen = async (
 type Consent = 'given' | 'ask' | { readonly message: string; readonly remedy: string };
 
 /**
- * Whether the flags already confirm the action. `typed`: the word that a risky plan wants typed; --yes does not replace
- * it. `names`: the words that --confirm accepts when the plan wants no such word.
+ * Decides from the flags whether the action is confirmed, needs a prompt, or is refused. `typed`: the name that must be
+ * typed to confirm a dangerous plan; --yes does not replace it. `names`: the values that --confirm accepts otherwise.
  */
 export const consentFor = (
   typed: string | undefined,
@@ -128,34 +128,34 @@ export const planAndRun = async (app: App, order: Order, context: CommandContext
   const isJson = context.flags.json;
   app.start();
   const needed = targets.map(({ node }) => node);
-  const missing = await untilSeen(app, asked, needed, context);
+  const missing = await waitForPlanData(app, asked, needed, context);
   const { verb, why } = chooseVerb(app.store.getState().cluster, asked, targets);
 
   const options = { verb, asked, title, targets, ascii: config.ui.ascii };
-  const forPeople = textWriter(options);
-  const writer: ActWriter = isJson ? jsonWriter(options) : forPeople;
+  const humanWriter = textWriter(options);
+  const writer: ActWriter = isJson ? jsonWriter(options) : humanWriter;
   const write = lineWriter(stdout);
   const end = (how: Omit<ActEnd, 'actions'> & Partial<Pick<ActEnd, 'actions'>>): number => {
     write(writer.end({ actions: [], ...how }, clock.now()));
     return how.exitCode;
   };
-  const nothing = (outcome: ActEnd['outcome'], code: number, words: string): number =>
-    end({ outcome, exitCode: code, words: `${words}; nothing was sent` });
+  const giveUp = (outcome: ActEnd['outcome'], code: number, reason: string): number =>
+    end({ outcome, exitCode: code, words: `${reason}; nothing was sent` });
 
   const request = { verb, targets, name: title, batch };
   if (missing === undefined && !stopped.aborted)
     await app.askAbout(app.plan(request).steps.map(({ plan }) => plan));
-  if (stopped.aborted) return nothing('stopped', exitCode.unknown, 'stopped while checking the cluster');
-  if (missing !== undefined) return nothing('unseen', exitCode.unknown, `no answer in time from ${missing}`);
+  if (stopped.aborted) return giveUp('stopped', exitCode.unknown, 'stopped while checking the cluster');
+  if (missing !== undefined) return giveUp('unseen', exitCode.unknown, `no answer in time from ${missing}`);
   const plan = app.plan(request);
-  const chosen = why === undefined ? [] : [{ label: asked, text: `as a ${verb}: ${why}` }];
-  const entries = [...chosen, ...entriesOf({ plan }, app.store.getState(), 'full')];
+  const verbChange = why === undefined ? [] : [{ label: asked, text: `as a ${verb}: ${why}` }];
+  const entries = [...verbChange, ...entriesOf({ plan }, app.store.getState(), 'full')];
   write(writer.plan(plan, entries, clock.now()));
-  if (plan.refusals.length > 0) return nothing('refused', exitCode.refused, plan.refusals.join('; '));
+  if (plan.refusals.length > 0) return giveUp('refused', exitCode.refused, plan.refusals.join('; '));
   if (order.isDryRun) {
     return config.readOnly
-      ? nothing('read-only', exitCode.noPermission, 'the action could run, but not in read-only mode')
-      : nothing('could-run', exitCode.ok, 'the action could run');
+      ? giveUp('read-only', exitCode.noPermission, 'the action could run, but not in read-only mode')
+      : giveUp('could-run', exitCode.ok, 'the action could run');
   }
 
   const consent = consentFor(plan.typed, [...new Set(targets.map(targetWord))], order, canAsk(context));
@@ -167,15 +167,15 @@ export const planAndRun = async (app: App, order: Order, context: CommandContext
       plan.risk,
       clock.now(),
     );
-    return nothing('unconfirmed', exitCode.noPermission, others === '' ? message : `${others}; ${message}`);
+    return giveUp('unconfirmed', exitCode.noPermission, others === '' ? message : `${others}; ${message}`);
   }
   if (consent === 'ask') {
     // With --json the plan on stdout is for programs, so the operator reads it on stderr before the prompt.
-    if (isJson) stderr.write(forPeople.plan(plan, entries, clock.now()));
+    if (isJson) stderr.write(humanWriter.plan(plan, entries, clock.now()));
     const risk = plan.risk === undefined ? '' : `${riskWords(plan.risk).sentence} `;
     const isYes = await askConfirmation(context, plan.typed, risk, config.ui.banner);
-    if (stopped.aborted) return nothing('stopped', exitCode.noPermission, 'stopped before the confirmation');
-    if (!isYes) return nothing('unconfirmed', exitCode.noPermission, 'not confirmed');
+    if (stopped.aborted) return giveUp('stopped', exitCode.noPermission, 'stopped before the confirmation');
+    if (!isYes) return giveUp('unconfirmed', exitCode.noPermission, 'not confirmed');
   }
 
   const beganMs = clock.monotonic();
@@ -212,7 +212,7 @@ const endOf = (rollout: Rollout, isAborted: boolean): ActEnd => {
   const worst = [exitCode.notDone, exitCode.unknown].find((code) =>
     outcomes.some((one) => EXITS[one] === code),
   );
-  // A rollout that was refused or stopped at a gate is half done if a step has succeeded.
+  // A rollout that was refused or stopped at a health gate counts as partly done if any step has succeeded.
   const otherwise = outcomes.includes('succeeded') ? exitCode.notDone : exitCode.refused;
   return isAborted
     ? { ...result, outcome: 'cancelled', exitCode: worst ?? exitCode.unknown }
@@ -244,17 +244,14 @@ const untilEnded = async (
 
 type Reporter = { readonly change: (action: Action) => void; readonly waits: (words: string) => void };
 
-/**
- * Writes a line for each change of an action that lasts, and for its end if there are several actions. Returns the function
- * that ends this.
- */
-const reportChanges = ({ store }: App, hasEnds: boolean, report: Reporter): (() => void) => {
+/** Reports each lasting change of an action and, with `reportsEnds`, its end. Returns a function that stops this. */
+const reportChanges = ({ store }: App, reportsEnds: boolean, report: Reporter): (() => void) => {
   type LastReport = { readonly phase: Action['phase']; readonly key: string };
   const lastReports = new Map<string, LastReport>();
-  const waiting = new Map<string, NodeJS.Timeout>();
-  let waits = '';
-  let atGate: NodeJS.Timeout | undefined;
-  const say = (action: Action, key: string): void => {
+  const pendingTimers = new Map<string, NodeJS.Timeout>();
+  let lastGateText = '';
+  let gateTimer: NodeJS.Timeout | undefined;
+  const reportChange = (action: Action, key: string): void => {
     lastReports.set(action.id, { phase: action.phase, key });
     report.change(action);
   };
@@ -263,23 +260,23 @@ const reportChanges = ({ store }: App, hasEnds: boolean, report: Reporter): (() 
     for (const action of actionsOf(rollouts).toReversed()) {
       const key = changeKey(action);
       const last = lastReports.get(action.id);
-      clearTimeout(waiting.get(action.id));
+      clearTimeout(pendingTimers.get(action.id));
       // The end of a single action is the command's last line, which also has the result.
-      const isSkipped = action.phase === 'audit' || (action.phase === 'done' && !hasEnds);
+      const isSkipped = action.phase === 'audit' || (action.phase === 'done' && !reportsEnds);
       if (isSkipped || last?.key === key) continue;
-      if (last?.phase !== action.phase) say(action, key);
-      else waiting.set(action.id, setTimeout(say, LASTING_MS, action, key));
+      if (last?.phase !== action.phase) reportChange(action, key);
+      else pendingTimers.set(action.id, setTimeout(reportChange, LASTING_MS, action, key));
     }
     const [rollout] = rollouts;
-    const words = rollout?.state === 'gate' ? rollout.words : '';
-    if (words === waits) return;
-    waits = words;
-    clearTimeout(atGate);
-    if (words !== '') atGate = setTimeout(report.waits, LASTING_MS, words);
+    const gateText = rollout?.state === 'gate' ? rollout.words : '';
+    if (gateText === lastGateText) return;
+    lastGateText = gateText;
+    clearTimeout(gateTimer);
+    if (gateText !== '') gateTimer = setTimeout(report.waits, LASTING_MS, gateText);
   });
   return () => {
     unsubscribe();
-    clearTimeout(atGate);
-    for (const timer of waiting.values()) clearTimeout(timer);
+    clearTimeout(gateTimer);
+    for (const timer of pendingTimers.values()) clearTimeout(timer);
   };
 };

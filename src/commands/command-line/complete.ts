@@ -10,14 +10,11 @@ import { allFlags, locateCommand, tokenise } from './parse.ts';
 /** Names may come from any file, so only words that need no quoting in a shell are offered. */
 const PLAIN_WORD = /^[\w.:@-]+$/u;
 
-/** The flags before the cursor, with their values. */
-type GivenFlags = ReadonlyMap<string, string | undefined>;
-
-/** The values of a type. Names come from the configuration that the flags select. */
+/** Returns the completions for a value. Node and service names come from the configuration that `flags` select. */
 const valuesOf = async (
   type: ValueType<unknown> | undefined,
   current: string,
-  flags: GivenFlags,
+  flags: ReadonlyMap<string, string | undefined>,
   { env, cwd, home }: Environment,
 ): Promise<readonly string[]> => {
   const offers = type?.offers ?? [];

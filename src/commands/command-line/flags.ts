@@ -3,7 +3,7 @@ import { suggestName } from '../../config/topology/names.ts';
 import { parseDuration, parsePastTime } from '../../model/text/clock-time.ts';
 import { MAIN_VIEWS } from '../../state/main-views.ts';
 
-/** A word and its meaning. */
+/** One row of a two-column table in the help. */
 export type Row = readonly [word: string, means: string];
 
 /** The words that the shell completes: the nodes of the configuration, all its targets, or these fixed words. */
@@ -11,7 +11,7 @@ type Offered = 'nodes' | 'targets' | readonly string[];
 
 /** How a flag's value, or an argument, is read. */
 export type ValueType<Value> = {
-  /** Stands for the value in the help: FILE, N. */
+  /** The name of the value in the help, such as FILE or N. */
   readonly placeholder: string;
   readonly read: (typed: string) => Value | NotA;
   readonly offers?: Offered;
@@ -19,9 +19,9 @@ export type ValueType<Value> = {
   readonly negative?: true;
 };
 
-/** Says that a text is no value of its type. */
+/** The result of `ValueType.read` for invalid input. */
 export class NotA {
-  /** Ends the sentence "--timeout soon is not": "a duration". */
+  /** Completes the error message "--timeout soon is not …", for example with "a duration". */
   readonly what: string;
   readonly remedy: string;
 
@@ -42,7 +42,7 @@ export type Flag = {
 
 export type Flags = Readonly<Record<string, Flag>>;
 
-/** The values of the flags that were given. */
+/** The parsed values of the flags on the command line. A switch is a boolean, and a repeatable flag is a list. */
 export type FlagValues<Of extends Flags> = {
   readonly [Name in keyof Of]?: Of[Name] extends { readonly type: ValueType<infer Value> }
     ? Of[Name] extends { readonly many: true }
@@ -64,7 +64,7 @@ export const directory = text('DIR');
 
 export const target = text('TARGET', 'targets');
 
-/** One of these words. `what`: "a view". */
+/** A value from a fixed list. `what` names the type in error messages: "a view". */
 export const choice = <Word extends string>(
   placeholder: string,
   what: string,
@@ -75,29 +75,29 @@ export const choice = <Word extends string>(
   offers: words,
 });
 
-export const wholeNumber = (least: number, most: number): ValueType<number> => ({
+export const wholeNumber = (min: number, max: number): ValueType<number> => ({
   placeholder: 'N',
   read: (typed) =>
-    /^-?\d+$/u.test(typed) && Number(typed) >= least && Number(typed) <= most
+    /^-?\d+$/u.test(typed) && Number(typed) >= min && Number(typed) <= max
       ? Number(typed)
-      : new NotA(`a number from ${least} to ${most}`, 'Write a whole number.'),
-  negative: least < 0 || undefined,
+      : new NotA(`a number from ${min} to ${max}`, 'Write a whole number.'),
+  negative: min < 0 || undefined,
 });
 
-const MOST_MS = 7 * 24 * 3_600_000;
+const MAX_DURATION_MS = 7 * 24 * 3_600_000;
 
-/** In ms, at most a week. */
+/** A duration such as `90s` or `1h30m`, parsed to ms. The maximum is one week. */
 export const duration: ValueType<number> = {
   placeholder: '10m',
   read: (typed) => {
     const ms = typed === '0' ? 0 : parseDuration(typed);
-    return ms !== undefined && ms <= MOST_MS
+    return ms !== undefined && ms <= MAX_DURATION_MS
       ? ms
       : new NotA('a duration', 'Write it like 90s, 10m or 1h30m, at most 7d.');
   },
 };
 
-/** A moment of the past: a function from the time of now to that moment, both in ms since the epoch. */
+/** A past time such as `2h` or `today`, parsed to a function of the current time. Both are ms since the epoch. */
 export const time: ValueType<(nowMs: number) => number> = {
   placeholder: 'WHEN',
   read: (typed) =>
@@ -115,15 +115,15 @@ export const TIMES = {
   ],
 } as const;
 
-const MOST_SPEED = 1000;
+const MAX_SPEED = 1000;
 
 /** How many times faster than real time. */
 export const speed: ValueType<number> = {
   placeholder: 'X',
   read: (typed) =>
-    /^\d+(?:\.\d+)?$/u.test(typed) && Number(typed) > 0 && Number(typed) <= MOST_SPEED
+    /^\d+(?:\.\d+)?$/u.test(typed) && Number(typed) > 0 && Number(typed) <= MAX_SPEED
       ? Number(typed)
-      : new NotA('a speed', `Write a number above 0, at most ${MOST_SPEED}, as in --speed 2.`),
+      : new NotA('a speed', `Write a number above 0, at most ${MAX_SPEED}, as in --speed 2.`),
 };
 
 /** Flags of every command. */
@@ -163,7 +163,7 @@ export const nodes = {
 /** Arguments that mean the same as `--nodes`. */
 export const nodeWords = { usage: '[NODE…]', type: text('NODE', 'nodes'), many: true } as const;
 
-/** Narrows targets to nodes. */
+/** The flag --node, which limits the targets to some nodes. */
 export const onNode = {
   node: {
     type: text('NAME', 'nodes'),

@@ -7,7 +7,7 @@ import { commonFlags, usageLine } from './parse.ts';
 
 const WIDTH = 78;
 
-/** The commands that an operator needs. */
+/** The commands that the program's help describes. All others are only named. */
 const GROUPS: readonly (readonly [title: string, commands: readonly CommandName[]])[] = [
   ['Watch', ['watch', 'status', 'logs']],
   ['Act and report', ['restart', 'report']],
@@ -30,15 +30,15 @@ const flagRows = (flags: Flags): readonly Row[] =>
 
 /** The help of the program. It fits a terminal of 80×24. */
 export const programHelp = (): string => {
-  const shown = GROUPS.flatMap(([, names]) => names);
-  const width = Math.max(...shown.map((name) => name.length));
+  const featured = GROUPS.flatMap(([, names]) => names);
+  const width = Math.max(...featured.map((name) => name.length));
   const groups = GROUPS.map(([title, names]) =>
     table(
       title,
       names.map((name) => [name.padEnd(width), summarise(name)]),
     ),
   );
-  const others = COMMANDS.filter((name) => !shown.includes(name));
+  const others = COMMANDS.filter((name) => !featured.includes(name));
   return `${[
     'plasmatop: watch a cluster of systemd services, find the cause, act over SSH',
     groups.join('\n'),
@@ -57,7 +57,7 @@ const COMMON_EXITS: readonly Row[] = [
   ['78', 'wrong configuration'],
 ];
 
-/** All exit codes of a command that has some of its own, in their order. */
+/** Merges a command's own exit codes with the common ones, sorted by number. */
 export const exitRows = (own: readonly Row[]): readonly Row[] =>
   [...new Map([...COMMON_EXITS, ...own])].toSorted(
     ([a], [b]) => Number.parseInt(a, 10) - Number.parseInt(b, 10),

@@ -1,7 +1,4 @@
-/**
- * Lists the commands, in the order of the docs. A command's module is loaded only when that command is meant, so its
- * summary stands here.
- */
+/** Lists the commands, in the order of the docs. Modules are loaded on demand, so the summaries are kept here. */
 import type { Command } from '../command.ts';
 
 type Listed = readonly [summary: string, load: () => Promise<{ readonly command: Command }>];

@@ -1,4 +1,4 @@
-/** Checks the command line strictly, has meow read it, and gives each value its type. Errors name the nearest known word. */
+/** Validates the command line, parses it with meow and converts the values. Errors suggest the nearest known name. */
 import { parseArgs } from 'node:util';
 import { nearestName } from '../../config/topology/names.ts';
 import { commandFor, isVerb } from '../../model/actions/verbs.ts';
@@ -19,14 +19,13 @@ export type Invocation = {
 export const usageLine = (name: CommandName, { words }: Command): string =>
   `plasmatop ${name === 'watch' ? '[watch]' : name}${words ? ` ${words.usage}` : ''}`;
 
-/** The flags of every command that this one takes too. */
+/** Returns the global flags, except those that the command excludes with `without`. */
 export const commonFlags = ({ without = [] }: Command): Flags =>
   Object.fromEntries(Object.entries(everywhere).filter(([name]) => !without.some((one) => one === name)));
 
-/** Every flag that the command takes. */
 export const allFlags = (command: Command): Flags => ({ ...commonFlags(command), ...command.flags });
 
-/** Takes the words apart into flags with their values, and arguments. It accepts anything. */
+/** Splits the arguments into flags and positional arguments, without validating them. */
 export const tokenise = (argv: readonly string[], flags: Flags) => {
   const options = Object.entries(flags).map(([name, { type, short }]) => [
     name,
@@ -65,11 +64,11 @@ export const locateCommand = async (argv: readonly string[]): Promise<Located> =
   const watch = await loadCommand('watch');
   const firstWord = (flags: Flags) => tokenise(argv, flags).find(({ kind }) => kind === 'positional')?.index;
   if (firstWord(allFlags(watch)) === undefined) return { name: 'watch', command: watch, at: undefined };
-  // A node, or something is wrong. The word in question is no value of any command's flag.
+  // The first positional argument is a node or a mistake. The flags of all commands are needed to skip their values.
   const all = await Promise.all(COMMANDS.map(loadCommand));
   const at = firstWord(Object.assign({}, ...all.map(({ flags }) => flags), allFlags(watch)));
   const name = argv[at ?? -1] ?? '';
-  // A command may stand behind a flag that it does not take.
+  // A command may follow a flag that it does not accept.
   return isCommand(name)
     ? { name, command: await loadCommand(name), at }
     : { name: 'watch', command: watch, at };
@@ -81,7 +80,7 @@ const unknownFlag = (name: string, candidates: readonly string[], help: string):
   return refusal(`unknown flag "${name}"`, remedy);
 };
 
-/** Refuses a first word that is more likely a command than a node. Names with digits or dots are those of nodes. */
+/** Throws a `Refusal` if the argument looks like a mistyped command. Names with digits or dots count as nodes. */
 const refuseMistyped = (word: string): void => {
   if (isVerb(word)) throw refusal(`there is no command ${word}`, `Use ${commandFor(word)}`);
   const near = /^[a-z-]*$/iu.test(word) && nearestName(word, COMMANDS);
@@ -92,7 +91,7 @@ const refuseMistyped = (word: string): void => {
     );
 };
 
-/** `flag`: what stood before the value, for the error. */
+/** Converts a value or throws a `Refusal`. `flag` is the prefix for the error message: "--timeout ". */
 const readValue = (type: ValueType<unknown>, typed: string, flag = ''): unknown => {
   const value = type.read(typed);
   if (value instanceof NotA) throw refusal(`${flag}${typed || '""'} is not ${value.what}`, value.remedy);
@@ -103,13 +102,13 @@ const readValue = (type: ValueType<unknown>, typed: string, flag = ''): unknown 
 const meowName = (name: string): string =>
   name.replace(/^no-/u, '').replace(/-(.)/gu, (_, letter: string) => letter.toUpperCase());
 
-/** The values of the `given` flags, and the other words. */
+/** Parses validated arguments with meow. Returns the values of the `given` flags, and the positional arguments. */
 const read = async (
   argv: readonly string[],
   given: ReadonlyMap<string, Flag>,
 ): Promise<{ readonly flags: Readonly<Record<string, unknown>>; readonly words: readonly string[] }> => {
   const { default: meow } = await import('meow');
-  // meow sets the title, which would erase the arguments that `ps` shows. Without Node's own property it cannot.
+  // meow sets process.title, which would erase the arguments that `ps` shows. Deleting Node's property prevents that.
   const { title } = process;
   Reflect.deleteProperty(process, 'title');
   const { flags, input } = meow({
@@ -137,8 +136,8 @@ const read = async (
 };
 
 /**
- * Reads the words after the program's name; rejects with a `Refusal`. meow alone would read `--dry-run=yes` as off, and
- * drop a flag that lacks its value: it gets only words that have passed the check.
+ * Parses the arguments after the program's name; rejects with a `Refusal`. They are validated before meow gets them,
+ * because meow would read `--dry-run=yes` as false and drop a flag that lacks its value.
  */
 export const parseCommandLine = async (argv: readonly string[]): Promise<Invocation> => {
   const { name, command, at } = await locateCommand(argv);
@@ -153,12 +152,12 @@ export const parseCommandLine = async (argv: readonly string[]): Promise<Invocat
   const names = Object.keys(flags).map((one) => `--${one}`);
   const given = new Map<string, Flag>();
   const checked: string[] = [];
-  const words: string[] = [];
+  const positionals: string[] = [];
   for (const token of tokenise(
     argv.filter((_, index) => !isNamed || index !== at),
     flags,
   )) {
-    if (token.kind === 'positional') words.push(token.value);
+    if (token.kind === 'positional') positionals.push(token.value);
     if (token.kind !== 'option') continue;
     const flag = Object.hasOwn(flags, token.name) ? flags[token.name] : undefined;
     if (!flag && Object.hasOwn(everywhere, token.name) && !nearestName(token.rawName, names)) {
@@ -183,27 +182,27 @@ export const parseCommandLine = async (argv: readonly string[]): Promise<Invocat
       }
       if (given.has(token.name) && !flag.many)
         throw refusal(`--${token.name} is given twice`, 'Remove one of them.');
-      // meow takes a separate value with a dash for a flag, and strips the quotes from a value behind `=`.
+      // meow mistakes a separate value with a leading dash for a flag, and strips quotes from a value after `=`.
       if (token.value.startsWith('-')) checked.push(`--${token.name}=${token.value}`);
       else checked.push(`--${token.name}`, token.value);
     }
     given.set(token.name, flag);
   }
   const bare = { name, command, isNamed, flags: {}, words: [] };
-  const asked = ['version', 'help'].find((one) => given.has(one));
-  if (asked !== undefined) return { ...bare, flags: { [asked]: true } };
-  const late = isNamed ? undefined : words.find(isCommand);
-  if (late !== undefined)
-    throw refusal(`the command ${late} must come first`, `See: plasmatop ${late} --help`);
-  const extra = command.words?.many ? undefined : words[command.words ? 1 : 0];
+  const infoFlag = ['version', 'help'].find((one) => given.has(one));
+  if (infoFlag !== undefined) return { ...bare, flags: { [infoFlag]: true } };
+  const lateCommand = isNamed ? undefined : positionals.find(isCommand);
+  if (lateCommand !== undefined)
+    throw refusal(`the command ${lateCommand} must come first`, `See: plasmatop ${lateCommand} --help`);
+  const extra = command.words?.many ? undefined : positionals[command.words ? 1 : 0];
   if (extra !== undefined) {
     throw refusal(`"${extra}" is one argument too many`, `Usage: ${usageLine(name, command)}. See: ${help}`);
   }
   // meow takes 20 ms to load.
-  if (given.size + words.length === 0) return bare;
-  const values = await read([...checked, '--', ...words], given);
-  if (command.words === nodeWords && words.length > 0) {
-    const nodes = [values.flags.nodes ?? [], words].flat().join(',');
+  if (given.size + positionals.length === 0) return bare;
+  const values = await read([...checked, '--', ...positionals], given);
+  if (command.words === nodeWords && positionals.length > 0) {
+    const nodes = [values.flags.nodes ?? [], positionals].flat().join(',');
     return { ...bare, flags: { ...values.flags, nodes } };
   }
   const { words: expected } = command;

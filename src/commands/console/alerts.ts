@@ -15,16 +15,15 @@ export type Alert = {
   readonly cause: string;
 };
 
-/** Which alerts were sent, and when. */
 export type AlertState = {
   readonly grade: Grade;
-  /** The cause of the last alert. */
+  /** The finding id of the last alert, or its headline if it had no cause. */
   readonly about?: string;
   /** When each cause was reported: all since the cluster was last healthy, and in the minute before that. */
   readonly atMs: ReadonlyMap<string, number>;
-  /** How long each subject has been at fault, and when last. A cause changes its id as a unit stops and starts. */
+  /** By subject: how long it has been faulty, and when last. Cause ids do not work: restarts change them. */
   readonly faults?: ReadonlyMap<string, { readonly forMs: number; readonly lastMs: number }>;
-  /** When each node was last seen to shut down cleanly, or to be away after that. */
+  /** By node: when it was last seen shutting down cleanly, or still unreachable after that. */
   readonly reboots?: ReadonlyMap<string, number>;
   readonly judgedMs?: number;
   /** When the cluster was last seen to be down. */
@@ -33,15 +32,15 @@ export type AlertState = {
   readonly hasUnreportedRecovery?: true;
 };
 
-/** Changes within a grade are no news, such as one more service that waits for the same cause, unless a new cause makes them. */
+/** Within one grade, only a new cause raises an alert. One more service that waits for the same cause does not. */
 type Grade = 'healthy' | 'degraded' | 'down';
 
-/** A cause is reported once in this time. A fault that begins within it after an alert belongs to that one. */
+/** A cause is reported at most once in this time. A fault that begins this soon after an alert counts as part of it. */
 const REPEAT_MS = 60_000;
 
 /** An alert waits this long: an outage often begins with one failure and is complete some seconds later. */
 const SETTLES_MS = 5000;
-/** How long an orderly change may degrade the cluster, and how long it may take a service away, ms. */
+/** How long a planned restart or reboot may leave the cluster degraded, or a service down, before an alert. */
 const RESTART = { degradedMs: 60_000, downMs: 20_000 };
 const REBOOT = { degradedMs: 300_000, downMs: 60_000 };
 
@@ -58,10 +57,10 @@ const GRADES: Readonly<Record<Verdict, Grade | undefined>> = {
 
 export const NO_ALERTS: AlertState = { grade: 'healthy', atMs: new Map() };
 
-/** `cause` is undefined for trouble that has none. */
+/** Returns the keys in `AlertState.faults` for a cause. A fault without a known cause has the key ''. */
 const keysOf = (cause?: Finding) => (cause?.subjects.length ? cause.subjects.map(subjectName) : ['']);
 
-/** The state after these subjects were seen at fault. What comes and goes within a minute is one fault. */
+/** Updates the fault durations of `keys` and the rebooting nodes. A fault that returns within a minute continues. */
 const withTimes = (state: AlertState, { atMs, nodes, facts }: Cluster, keys: string[]): AlertState => {
   const faults = new Map([...(state.faults ?? [])].filter(([, { lastMs }]) => atMs - lastMs < REPEAT_MS));
   for (const key of keys) {
@@ -72,15 +71,16 @@ const withTimes = (state: AlertState, { atMs, nodes, facts }: Cluster, keys: str
   const reboots = new Map([...(state.reboots ?? [])].filter(([, lastMs]) => atMs - lastMs < REPEAT_MS));
   for (const { name, link, power, reachable, sinceMs } of nodes.values()) {
     if (!reachable && atMs - sinceMs >= REBOOT.degradedMs) continue;
-    // A node that loses its power or its network closes nothing: it only falls silent.
-    const isJustGone = link.state !== 'none' && atMs - (link.goneMs ?? 0) < SETTLES_MS;
-    const hasClosed = isJustGone && /closed|refused|no-systemd/u.test(sshFailureOf(link)?.kind ?? '');
+    // A clean shutdown closes the ssh connection. After a loss of power or network, the connection only times out.
+    const isJustDisconnected = link.state !== 'none' && atMs - (link.goneMs ?? 0) < SETTLES_MS;
+    const hasClosed = isJustDisconnected && /closed|refused|no-systemd/u.test(sshFailureOf(link)?.kind ?? '');
     const isStopping = power !== undefined || isSystemStopping(facts.units.get(name) ?? {});
     if (hasClosed || isStopping || (!reachable && reboots.has(name))) reboots.set(name, atMs);
   }
   return { ...state, faults, reboots, judgedMs: atMs };
 };
 
+/** Returns how long a fault must last before it raises an alert. Planned restarts and reboots get more time. */
 const waitMsOf = (cause: Finding | undefined, cluster: Cluster, { reboots }: AlertState): number => {
   const { nodes = [], rhythm } = cause ?? {};
   const isOutage = cause === undefined ? cluster.verdict === 'down' : cause.causesOutage;
@@ -91,13 +91,13 @@ const waitMsOf = (cause: Finding | undefined, cluster: Cluster, { reboots }: Ale
   const change = reboots?.size ? REBOOT : cluster.atMs - changedMs < RESTART.degradedMs && RESTART;
   if (!change || rhythm || ownMs !== undefined) return isOutage ? 0 : (ownMs ?? SETTLES_MS);
   if (!isOutage) return change.degradedMs;
-  // Orderly work takes one node at a time.
-  const away = [...cluster.nodes.values()].flatMap(({ name, reachable }) => (reachable ? [] : name));
+  // Planned work affects one node at a time, so several unavailable nodes are a real outage.
+  const unreachable = [...cluster.nodes.values()].flatMap(({ name, reachable }) => (reachable ? [] : name));
   const stopped = stops.flatMap((one) => (one.causesOutage ? one.nodes : []));
-  return new Set([...away, ...stopped]).size > 1 ? SETTLES_MS : change.downMs;
+  return new Set([...unreachable, ...stopped]).size > 1 ? SETTLES_MS : change.downMs;
 };
 
-/** A cause as bad as the cluster that began well after the last alert: whoever knows of that one expects nothing new. */
+/** Finds an unreported cause as severe as the current grade that began at least a minute after the last alert. */
 const newCause = ({ grade, atMs }: AlertState, causes: readonly Finding[]): Finding | undefined =>
   causes.find(
     ({ id, verdict, causesOutage, sinceMs }) =>
@@ -106,7 +106,7 @@ const newCause = ({ grade, atMs }: AlertState, causes: readonly Finding[]): Find
       sinceMs - Math.max(...atMs.values()) >= REPEAT_MS,
   );
 
-/** An outage that is over counts only as long as its causes may not be reported again. */
+/** Returns the report times to keep. After a recovery, only those that still suppress a repeat are kept. */
 const remembered = ({ grade, atMs }: AlertState, isHealthy: boolean, nowMs: number): AlertState['atMs'] =>
   isHealthy || grade === 'healthy' ? new Map([...atMs].filter(([, ms]) => nowMs - ms < REPEAT_MS)) : atMs;
 
@@ -114,7 +114,7 @@ const remembered = ({ grade, atMs }: AlertState, isHealthy: boolean, nowMs: numb
 export const nextAlert = (state: AlertState, cluster: Cluster): Next => {
   const { headline, causes } = cluster;
   if (headline.verdictWithoutMaintenance === undefined) return alertFor(state, cluster);
-  // A fault that somebody has acknowledged is not over, so no alert is sent. It is news again when the maintenance ends.
+  // A fault that went into maintenance is not over, so no recovery is reported. It alerts again after the maintenance.
   if (state.grade === 'healthy' || causes.some(({ id }) => id === state.about)) return { state: NO_ALERTS };
   if (headline.verdictWithoutMaintenance === 'unknown') return { state };
   const sentence = `Only maintenance is left. ${headline.sentence}`;
@@ -127,15 +127,15 @@ type Next = { readonly state: AlertState; readonly alert?: Alert };
 
 const alertFor = (before: AlertState, cluster: Cluster): Next => {
   const { verdict, headline, atMs } = cluster;
-  // Requests that still work make the colour milder, but a lost quorum is news all the same.
+  // The verdict is only "degraded" while requests still work, but a lost quorum must alert as "down".
   const isLost = [...cluster.services.values()].some(({ quorum }) => quorum?.standing === 'lost');
   const grade = verdict === 'degraded' && isLost ? 'down' : GRADES[verdict];
   const isHealthy = grade === 'healthy';
-  const loud = cluster.causes.filter((one) => !one.inMaintenance);
-  const outages = loud.filter((one) => one.causesOutage);
-  // Users may fail although no cause says why.
+  const activeCauses = cluster.causes.filter((one) => !one.inMaintenance);
+  const outages = activeCauses.filter((one) => one.causesOutage);
+  // User requests may fail without a known cause. `undefined` stands for that fault.
   const unexplained = (grade === 'down' ? outages : cluster.causes).length === 0 ? [undefined] : [];
-  const present = grade === undefined || isHealthy ? [] : [...loud, ...unexplained];
+  const present = grade === undefined || isHealthy ? [] : [...activeCauses, ...unexplained];
   const downMs = grade === 'down' ? atMs : before.downMs;
   const state = withTimes({ ...before, downMs }, cluster, present.flatMap(keysOf));
   const lastedMs = (cause?: Finding) => keysOf(cause).map((key) => state.faults?.get(key)?.forMs ?? 0);
@@ -144,13 +144,13 @@ const alertFor = (before: AlertState, cluster: Cluster): Next => {
   const isRecovering =
     grade === 'degraded' && state.grade === 'down' && atMs - (downMs ?? 0) < RESTART.degradedMs;
   if (grade === undefined || isRecovering) return { state };
-  // What was reported is over, though the cluster is not healthy: it is news if it comes back.
+  // The reported fault is over, although the cluster is not healthy. If the fault returns, it must alert again.
   if (!isHealthy && present.length === 0 && state.grade !== 'healthy')
     return { state: { ...state, about: undefined, hasUnreportedRecovery: true } };
   if (!isHealthy && !(grade === 'down' ? [...outages, ...unexplained] : present).some(isDue))
     return { state };
-  const causes = loud.filter(isDue);
-  // Neither the pause of a fault that was reported is news, nor its next episode.
+  const causes = activeCauses.filter(isDue);
+  // A recurring fault that was reported raises no alert when it pauses, nor when it returns.
   const isReported = causes.length > 0 && causes.every(({ id, rhythm }) => rhythm && state.atMs.has(id));
   if (isReported && state.grade === 'down' && !state.hasUnreportedRecovery) return { state };
   if (grade === state.grade && !state.hasUnreportedRecovery) {

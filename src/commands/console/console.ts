@@ -17,8 +17,7 @@ import { actionName } from '../../model/actions/action-name.ts';
 import { isUtf8 } from '../../model/appearance.ts';
 import type { Cluster, ClusterEvent } from '../../model/cluster.ts';
 import { formatDateTime, plural } from '../../model/text/durations.ts';
-import type { EffectHandlers } from '../../state/effects.ts';
-import { runEffect } from '../../state/effects.ts';
+import { type EffectHandlers, runEffect } from '../../state/effects.ts';
 import { eventSubject } from '../../state/rows.ts';
 import { createScreenStore } from '../../state/screen-store.ts';
 import type { ConfigStatus, Mode } from '../../state/state.ts';
@@ -34,12 +33,12 @@ import { recordConsole } from './record.ts';
 import { createForegroundRunner } from './run-in-foreground.ts';
 import type { Follow } from './watch-files.ts';
 
-type Asking = { ask?: AskPassword };
+type PasswordPrompt = { ask?: AskPassword };
 
-/** How long the first frame waits for unreachable nodes. They go on connecting behind it. */
+/** How long the first frame waits for unreachable nodes. Connecting continues in the background. */
 const PREFLIGHT_MS = 2500;
 
-/** A time and the parts that there are, with a line break. */
+/** Formats a line of a timestamp and the non-empty parts. */
 const timedLine = (atMs: number, ...parts: readonly (string | undefined)[]): string =>
   `${[formatDateTime(atMs, utcOffsetMinutes(atMs)), ...parts].filter(Boolean).join('  ')}\n`;
 
@@ -68,7 +67,7 @@ const asStream = async (
   let lastSeq = -1;
   let lastHeadline = '';
   const write = droppingWriter(stdout, stdout);
-  const report = (words: string): void => write(timedLine(clock.now(), 'configuration', words));
+  const report = (text: string): void => write(timedLine(clock.now(), 'configuration', text));
   let lastStatus: ConfigStatus | undefined;
   const unsubscribe = app.store.subscribe(({ events, cluster, config }) => {
     if (config !== lastStatus) {
@@ -108,8 +107,8 @@ export const runConsole = async (
   follow?: Follow,
 ): Promise<number> => {
   const { clock, random, stdin, stdout, stderr, env, stopped } = context;
-  // There is a terminal to ask on only while the screen is open.
-  const asking: Asking = {};
+  // `ask` is set only when the screen opens, because there is no terminal to prompt on before that.
+  const passwordPrompt: PasswordPrompt = {};
   const recording = recordConsole(
     clock,
     () => app.config(),
@@ -125,7 +124,7 @@ export const runConsole = async (
     source,
     runtimeDir: tmpdir(),
     onMoment: recording.onMoment,
-    askPassword: async (prompt) => asking.ask?.(prompt),
+    askPassword: async (prompt) => passwordPrompt.ask?.(prompt),
   });
   const endNotices = notifyOn(app, context);
   try {
@@ -146,7 +145,7 @@ export const runConsole = async (
     }
     if (stopped.aborted) return exitCode.ok;
     if (config.ui.screenReader || canPlaceCursor(env.TERM)) {
-      return await onTerminal(app, config, context, follow, asking);
+      return await onTerminal(app, config, context, follow, passwordPrompt);
     }
     stderr.write(`plasmatop: ${noScreenText(env.TERM)}\n`);
     return await asStream(app, context, follow);
@@ -190,7 +189,7 @@ const onTerminal = async (
   config: Config,
   context: CommandContext,
   follow: Follow | undefined,
-  asking: Asking,
+  passwordPrompt: PasswordPrompt,
 ): Promise<number> => {
   const { clock, stdin, stdout, env, stopped, takeCrashes } = context;
   const theme = themeOf(config, context);
@@ -214,7 +213,7 @@ const onTerminal = async (
     : await openDrawnScreen(view, theme, context);
 
   const lender = createForegroundRunner(screen, context);
-  asking.ask = lender.askHidden;
+  passwordPrompt.ask = lender.askHidden;
   close = (): void => {
     lender.close();
     screen.close();
@@ -228,30 +227,30 @@ const onTerminal = async (
   const journals = createJournals(app);
   const unitLists = serveUnitLists(app, clock);
   const stopActivities = serveActivities(app);
-  const lent = lendingEffects(app, view, screen, lender, context);
+  const foregroundEffects = lendingEffects(app, view, screen, lender, context);
   const terminal: EffectHandlers<TerminalEffectKind> = {
     quit: close,
-    suspend: lent.suspend,
-    page: lent.page,
+    suspend: foregroundEffects.suspend,
+    page: foregroundEffects.page,
     // OSC 52 sets the clipboard of the operator's own terminal, through any number of ssh hops.
     copy: ({ text }) => stdout.write(`\u001b]52;c;${Buffer.from(text).toString('base64')}\u0007`),
   };
   const handlers: EffectHandlers<ConsoleEffectKind> = {
     ...terminal,
-    ...lent,
+    ...foregroundEffects,
     'read-journals': journals.read,
     'watch-unit': unitLists.watchUnit,
     'watch-node': (effect) => following?.['watch-node']?.(effect),
     travel: (effect) => (lookBack ?? following)?.travel?.(effect),
   };
   const stopHandling = app.store.onEffect((effect) => runEffect(handlers, effect));
-  const first = context.flags.view;
-  if (first !== undefined) app.store.dispatch({ kind: 'command', command: `view-${first}` });
+  const firstView = context.flags.view;
+  if (firstView !== undefined) app.store.dispatch({ kind: 'command', command: `view-${firstView}` });
   app.start();
   app.watchUnresolved();
   app.onConfigured((next) => screen.retheme(themeOf(next, context)));
   const following = follow?.(app);
-  // A replay travels by itself.
+  // A replay handles the `travel` effect itself.
   const lookBack =
     app.store.getState().mode.source === 'past'
       ? undefined
@@ -269,8 +268,8 @@ const onTerminal = async (
   return exitCode.ok;
 };
 
-const ENTER = '\u001b[?1049h\u001b[?25l\u001b[H';
-const LEAVE = '\u001b[?25h\u001b[?1049l';
+const ENTER_ALT_SCREEN = '\u001b[?1049h\u001b[?25l\u001b[H';
+const LEAVE_ALT_SCREEN = '\u001b[?25h\u001b[?1049l';
 
 /** Shows the beginning of the title until Ink has loaded. If loading fails, the terminal is restored. */
 const openDrawnScreen = async (
@@ -281,13 +280,13 @@ const openDrawnScreen = async (
   const { cluster, nodes } = store.getState().inventory;
   // Keys pressed meanwhile wait for Ink. In cooked mode the terminal would echo them.
   stdin.setRawMode(true);
-  stdout.write(`${ENTER} ${cluster.replace(/[^ -~]/gu, '?')}  ${plural(nodes.length, 'node')}`);
+  stdout.write(`${ENTER_ALT_SCREEN} ${cluster.replace(/[^ -~]/gu, '?')}  ${plural(nodes.length, 'node')}`);
   try {
     const acksKeys = env.PLASMATOP_TEST_ACK_KEYS === '1';
     return (await loadScreen()).openScreen({ store, theme, stdin, stdout, acksKeys });
   } catch (error) {
     stdin.setRawMode(false);
-    stdout.write(LEAVE);
+    stdout.write(LEAVE_ALT_SCREEN);
     throw error;
   }
 };

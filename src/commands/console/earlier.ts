@@ -18,7 +18,7 @@ export const earlierActs = async (
   const wanted = entries.filter(
     (entry) => isOfCluster(entry, inventory) && entry.atMs < untilMs && entry.atMs >= untilMs - RECENT_MS,
   );
-  // A rollout stands for its steps.
+  // The steps of a rollout are omitted, because the rollout itself is listed.
   return actsOf(wanted, [], [])
     .filter(({ partOf }) => partOf === undefined)
     .toReversed();

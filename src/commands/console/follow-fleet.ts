@@ -1,4 +1,4 @@
-/** Keeps a console up to date whose nodes only Prometheus knows, and adds the nodes that the operator opens. */
+/** Updates a console whose nodes are known only from Prometheus, and adds the nodes that the operator opens. */
 
 import type { App } from '../../app/app.ts';
 import type { LoadedConfig } from '../../config/load.ts';
@@ -12,12 +12,12 @@ import { openedNodes } from '../../observe/prometheus/opened-node.ts';
 import type { CommandContext } from '../command.ts';
 import { type Follow, followFiles, type LoadWith } from './watch-files.ts';
 
-/** More often brings nothing new, even if Prometheus scrapes every second. */
-const LEAST_PACE_MS = 2000;
-const MOST_PACE_MS = 30_000;
-/** Data of so many scrapes ago say nothing of what happens now. */
+/** Querying more often brings no new data, even if Prometheus scrapes every second. */
+const MIN_INTERVAL_MS = 2000;
+const MAX_INTERVAL_MS = 30_000;
+/** Data counts as stale after this many scrape intervals. */
 const SCRAPES_TO_STALE = 3;
-const LEAST_STALE_MS = 60_000;
+const MIN_STALE_MS = 60_000;
 
 /** `load` reads the configuration, with the nodes that were opened. */
 export const followFleet =
@@ -29,35 +29,35 @@ export const followFleet =
     const loadWith = (found: string | undefined, nodes: Iterable<NodeEntry>): LoadedConfig =>
       load(found, { topology: app.config().topology, nodes: [...nodes] });
     const reload = (found?: string): LoadedConfig => loadWith(found, opened.values());
-    const lookOnce = async (): Promise<number> => {
+    const refresh = async (): Promise<number> => {
       const { prometheus, topology, cluster } = app.config();
-      if (prometheus === undefined) return MOST_PACE_MS;
+      if (prometheus === undefined) return MAX_INTERVAL_MS;
       const begunMs = clock.monotonic();
       // A changed configuration may name another Prometheus, so no client is kept.
       const client = createPrometheusClient(prometheus);
-      const looked = await client.look({ prometheus, topology, cluster });
+      const result = await client.look({ prometheus, topology, cluster });
       await client.close();
       if (end.signal.aborted) return 0;
       const { fleet: before } = store.getState();
-      if (looked.ok) {
+      if (result.ok) {
         const { node, group } = prometheus;
-        const fleet = judgeFleet({ topology, labels: { node, group }, answers: looked.answers });
-        const staleAfterMs = Math.max(LEAST_STALE_MS, SCRAPES_TO_STALE * prometheus.scrapeMs);
-        const dataMs = clock.now() - looked.ageMs;
+        const fleet = judgeFleet({ topology, labels: { node, group }, answers: result.answers });
+        const staleAfterMs = Math.max(MIN_STALE_MS, SCRAPES_TO_STALE * prometheus.scrapeMs);
+        const dataMs = clock.now() - result.ageMs;
         store.dispatch({ kind: 'fleet', report: { fleet, dataMs, staleAfterMs } });
       } else {
         // The last report stays on the screen, with its age.
-        const { problem, remedy } = looked;
+        const { problem, remedy } = result;
         store.dispatch({ kind: 'fleet', report: { ...before, trouble: { problem, remedy } } });
       }
       // A query that takes long is sent less often.
       const tookMs = clock.monotonic() - begunMs;
-      const paceMs = Math.min(MOST_PACE_MS, Math.max(LEAST_PACE_MS, prometheus.scrapeMs / 2));
-      return Math.max(paceMs - tookMs, 2 * tookMs);
+      const intervalMs = Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, prometheus.scrapeMs / 2));
+      return Math.max(intervalMs - tookMs, 2 * tookMs);
     };
-    const lookAgain = async (): Promise<void> => {
+    const refreshUntilStopped = async (): Promise<void> => {
       while (!end.signal.aborted) {
-        const pauseMs = await lookOnce();
+        const pauseMs = await refresh();
         await pause(pauseMs, end.signal);
       }
     };
@@ -82,12 +82,12 @@ export const followFleet =
         return;
       }
       opened = next;
-      const without =
+      const omittedText =
         found.leftOut.length === 0 ? '' : `, without ${sentenceList(found.leftOut)}: too many members`;
-      app.reload(loaded, `${node} is watched directly now${without}`);
+      app.reload(loaded, `${node} is watched directly now${omittedText}`);
     };
     const files = followFiles(app, reload);
-    void lookAgain();
+    void refreshUntilStopped();
     return {
       ...files,
       'watch-node': ({ node }) => watch(node),

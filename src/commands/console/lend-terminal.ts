@@ -13,8 +13,8 @@ import { showInPager } from './pager.ts';
 import type { ForegroundRunner } from './run-in-foreground.ts';
 
 /**
- * Runs `work`, lets the console take keys again, and shows the notice that `work` returns. `work` calls `onEnd` when its
- * program has ended, before the screen is back. If it never does, the operator may still be typing to that program.
+ * Runs `work`, gives the keyboard back to the console, and shows the notice that `work` returns. `work` calls `onEnd`
+ * when its program has ended, before the screen is redrawn. If it never does, the end counts as sudden.
  */
 const whileLent = async (
   store: StateStore,
@@ -31,7 +31,7 @@ const whileLent = async (
   if (notice !== undefined) store.dispatch({ kind: 'notice', text: notice.text, tone: notice.tone });
 };
 
-/** `screenStore` is the store on the screen, which may be that of the past. Only the present one reaches the nodes. */
+/** `screenStore` is the displayed store, which may show a recording. Only `app.store` may act on the nodes. */
 export const lendingEffects = (
   app: App,
   screenStore: StateStore,
@@ -41,7 +41,7 @@ export const lendingEffects = (
 ): EffectHandlers<'suspend' | 'page' | 'shell' | 'log-in'> => ({
   suspend: () =>
     whileLent(screenStore, async (onEnd) => {
-      // A screen that cannot leave the terminal is already closing.
+      // `suspend` rejects only when the screen is already closing, so no notice is needed.
       const wasStopped = await screen.suspend(onEnd).catch(() => true);
       return wasStopped
         ? undefined

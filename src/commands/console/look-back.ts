@@ -1,6 +1,6 @@
 /**
- * Lets the operator of a live console look at the past, which open consoles have recorded. Polling, recording, alerts
- * and running actions go on behind it: they know only the store of now.
+ * Shows recorded moments in a live console. Polling, recording, alerts and running actions continue in the background,
+ * because they use only the live store.
  */
 
 import { rolloutName, rolloutText } from '../../act/plan/rollout-text.ts';
@@ -17,14 +17,14 @@ import { pastOf, presentOf } from '../../state/past.ts';
 import type { ScreenStore } from '../../state/screen-store.ts';
 import { type AppStore, createStoreFrom } from '../../state/store.ts';
 
-/** After this time the operator is told that something happens: a day of many nodes takes seconds. */
+/** A notice appears if the search takes longer than this. Searching a day of many nodes takes seconds. */
 const SLOW_MS = 500;
 
-/** Loading takes as long as the first jump itself: it is done soon after the start, while nobody waits. */
+/** The modules take as long to load as the first jump itself, so they are preloaded this long after the start. */
 const LOAD_AFTER_MS = 5000;
 const load = () => Promise.all([import('../../history/recording/reader.ts'), import('../replay/player.ts')]);
 
-/** `travel` handles that effect of the present store. `terminal`: the only handlers that the past shares with now. */
+/** Returns the `travel` handler for the live store. `terminal`: the only effects that a recorded moment may run. */
 export const lookBackOn = (
   screen: ScreenStore,
   { store, config }: Pick<App, 'store' | 'config'>,
@@ -33,7 +33,7 @@ export const lookBackOn = (
   terminal: Partial<EffectHandlers<TerminalEffectKind>>,
 ): EffectHandlers<'travel'> & { readonly stop: () => void } => {
   const endings: Endings = new Map();
-  /** Set while the past is shown, or looked for. */
+  /** Set while a recorded moment is shown or searched for. */
   let leave: (() => void) | undefined;
   let hasLookedBack = false;
 
@@ -71,7 +71,7 @@ export const lookBackOn = (
       speed: 1,
       open: () => openRecording([config().record.directory], { known: endings, nowMs: clock.now() }),
       toNow: () => {
-        // The operator may have left while this was looked for, and may look at another moment by now.
+        // The operator may have left during the search, and may be viewing another moment by now.
         if (leave !== end) return;
         if (store.getState().held !== undefined) store.dispatch({ kind: 'command', command: 'pause' });
         store.dispatch({ kind: 'look-as', ui: past.getState().ui });
@@ -79,7 +79,7 @@ export const lookBackOn = (
         end();
       },
     });
-    // Nothing that acts listens to the past.
+    // The store of the past gets no handlers that can change a node.
     const unlisten = past.onEffect((effect) => runEffect({ ...terminal, travel: player.onTravel }, effect));
     stop = () => {
       unlisten();
@@ -90,7 +90,7 @@ export const lookBackOn = (
     }, SLOW_MS);
     const isFound = (await player.travel(to)) === 'there';
     clearTimeout(slow);
-    // To ask many nodes takes time, too, so the moment comes first.
+    // Reading the journals of many nodes is slow too, so it starts only after the moment was found.
     void journals.read();
     const { ui, logs } = store.getState();
     // A dialog, the palette or a log that was opened meanwhile is not replaced by the past.

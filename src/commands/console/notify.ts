@@ -1,4 +1,4 @@
-/** Notifies an operator who is not looking: by the terminal's bell, its notifications, and a command of their own. */
+/** Delivers alerts by the terminal's bell, by desktop notifications, and by `notify.command`. */
 import { dirname } from 'node:path';
 import type { App } from '../../app/app.ts';
 import { canPlaceCursor } from '../../app/terminal/terminal-control.ts';
@@ -13,27 +13,24 @@ const REASON_CHARS = 100;
 const throughTmux = (text: string): string =>
   `\u001bPtmux;${text.replaceAll('\u001b', '\u001b\u001b')}\u001b\\`;
 
-/** OSC 9 for iTerm2, Windows Terminal and others, OSC 777 for urxvt, foot and others; a terminal ignores what it does not know. */
-const notification = (cluster: string, text: string): string =>
-  `\u001b]9;${cluster}: ${text}\u0007\u001b]777;notify;plasmatop ${cluster};${text.replaceAll(';', ',')}\u0007`;
-
-/** The bell, and a notification. */
-const terminalAlert = (alert: Alert, cluster: string, isInTmux: boolean): string => {
-  const text = notification(cluster, alert.sentence);
-  return `\u0007${isInTmux ? throughTmux(text) : text}`;
+/** Returns a bell, OSC 9 (iTerm2, Windows Terminal) and OSC 777 (urxvt, foot). Terminals ignore unknown codes. */
+const terminalAlert = ({ sentence }: Alert, cluster: string, isInTmux: boolean): string => {
+  const osc9 = `\u001b]9;${cluster}: ${sentence}\u0007`;
+  const osc777 = `\u001b]777;notify;plasmatop ${cluster};${sentence.replaceAll(';', ',')}\u0007`;
+  return `\u0007${isInTmux ? throughTmux(osc9 + osc777) : osc9 + osc777}`;
 };
 
 /** Runs the operator's command; resolves with the reason if it fails. */
 const runCommand = async (
   file: string,
   args: readonly string[],
-  facts: Readonly<Record<string, string>>,
+  variables: Readonly<Record<string, string>>,
   cwd: string,
 ): Promise<string | undefined> => {
   const { execa } = await import('execa');
   const ended = await execa(file, args, {
     cwd,
-    env: facts,
+    env: variables,
     stdin: 'ignore',
     stdout: 'ignore',
     timeout: COMMAND_MS,
@@ -42,7 +39,7 @@ const runCommand = async (
   return ended.failed ? sanitiseLine(ended.stderr || (ended.shortMessage ?? ''), REASON_CHARS) : undefined;
 };
 
-/** Returns the function that ends it. */
+/** Sends alerts as the cluster changes. Returns a function that unsubscribes. */
 export const notifyOn = ({ store, config }: App, { env, stdout, stopped }: CommandContext): (() => void) => {
   let alerts = NO_ALERTS;
   return store.subscribe(({ cluster, inventory }, before) => {
@@ -51,20 +48,20 @@ export const notifyOn = ({ store, config }: App, { env, stdout, stopped }: Comma
     alerts = next.state;
     const { alert } = next;
     if (alert === undefined) return;
-    const { notify, file: written = '/' } = config();
+    const { notify, file: configFile = '/' } = config();
     if (notify.terminal && stdout.isTTY && canPlaceCursor(env.TERM))
       stdout.write(terminalAlert(alert, inventory.cluster, env.TMUX !== undefined));
     const [file, ...args] = notify.command;
     if (file === undefined) return;
-    const facts = {
+    const variables = {
       PLASMATOP_CLUSTER: inventory.cluster,
       PLASMATOP_VERDICT: alert.verdict,
       PLASMATOP_SENTENCE: alert.sentence,
       PLASMATOP_USERS: alert.users,
       PLASMATOP_CAUSE: alert.cause,
     };
-    // In the current folder, a relative path among the arguments could mean a file of anybody.
-    void runCommand(file, args, facts, dirname(written)).then((why) => {
+    // The command runs in the folder of the configuration. In the current one, a relative path could name any file.
+    void runCommand(file, args, variables, dirname(configFile)).then((why) => {
       if (why === undefined || stopped.aborted) return;
       store.dispatch({ kind: 'notice', text: `notify.command failed: ${why}`, tone: 'bad' });
     });

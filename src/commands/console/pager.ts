@@ -46,9 +46,9 @@ export const showInPager = async (
     if (directory !== undefined) await rm(directory, { recursive: true, force: true }).catch(() => {});
   };
   try {
-    // Remove what a console that was killed has left.
-    for (const left of await abandonedDirectories(runtimeDir, PREFIX))
-      await rm(left, { recursive: true, force: true });
+    // A console that was killed leaves its directory behind.
+    for (const abandoned of await abandonedDirectories(runtimeDir, PREFIX))
+      await rm(abandoned, { recursive: true, force: true });
     directory = makeProcessDirectory(runtimeDir, PREFIX);
     const file = join(directory, fileName(title));
     await writeFile(file, text, { mode: 0o600, flag: 'wx' });

@@ -1,4 +1,4 @@
-/** Records what an open console observes, as far as the configuration wants it. */
+/** Records the observations of an open console, if the configuration enables recording. */
 
 import type { AppOptions } from '../../app/app.ts';
 import { keepIdentity } from '../../config/identity.ts';
@@ -8,40 +8,40 @@ import type { Clock } from '../../lib/clock.ts';
 
 const MEGABYTES_A_DAY = 200;
 
-/** The limits of one cluster's recording. Less than a day gets the space of a whole one. */
+/** Returns the retention limits of one cluster's recording. Less than 24 hours get the space of a whole day. */
 const limitsFor = (hours: number) => ({ hours, megabytes: MEGABYTES_A_DAY * Math.max(1, hours / 24) });
 
 /**
- * `config` is first called at the first moment. `onStopped` is called once if nothing can be written, and
- * `onNews` when the disk is full and when it is no longer.
+ * Returns the app's `onMoment` callback, and `close`. `config` is not called before the first moment. `onStopped` is
+ * called once if nothing can be written, and `onNotice` when the disk fills up or has space again.
  */
 export const recordConsole = (
   clock: Clock,
   config: () => Config,
   onStopped: (reason: string) => void,
-  onNews: (text: string) => void,
+  onNotice: (text: string) => void,
 ) => {
   let recorder: Recorder | undefined;
-  let place: string | undefined;
-  let noted: Config['inventory'] | undefined;
+  let directory: string | undefined;
+  let savedInventory: Config['inventory'] | undefined;
   const limits = () => limitsFor(config().record.hours);
   const onMoment: NonNullable<AppOptions['onMoment']> = (observations, before, after) => {
     const { record, inventory, isFleet } = config();
     // Prometheus keeps the past of a fleet itself.
     if (!record.enabled || isFleet) return;
-    if (inventory !== noted) keepIdentity({ record });
-    noted = inventory;
-    if (record.directory !== place) {
+    if (inventory !== savedInventory) keepIdentity({ record });
+    savedInventory = inventory;
+    if (record.directory !== directory) {
       // The configuration is now that of another cluster.
       void recorder?.close();
-      place = record.directory;
-      recorder = createRecorder({ clock, directory: place, limits, pid: process.pid, onStopped, onNews });
+      directory = record.directory;
+      recorder = createRecorder({ clock, directory, limits, pid: process.pid, onStopped, onNews: onNotice });
     }
     recorder?.record(observations, before, after);
   };
   return {
     onMoment,
-    /** Resolves when everything is on the disk. */
+    /** Resolves when all moments have been written to disk. */
     close: async () => recorder?.close(),
   };
 };

@@ -22,7 +22,7 @@ export type ForegroundRunner = ReturnType<typeof createForegroundRunner>;
 
 export const createForegroundRunner = (
   screen: Screen,
-  { stdout, env: own, takeInterrupts }: Pick<CommandContext, 'stdout' | 'env' | 'takeInterrupts'>,
+  { stdout, env: baseEnv, takeInterrupts }: Pick<CommandContext, 'stdout' | 'env' | 'takeInterrupts'>,
 ) => {
   let child: ChildProcess | undefined;
   let closing = false;
@@ -37,10 +37,10 @@ export const createForegroundRunner = (
     ending.once('exit', () => clearTimeout(timer));
   };
 
-  const toItsEnd = ([file, ...words]: Words, env: CommandContext['env']): Promise<ChildEnd> =>
+  const runToEnd = ([file, ...args]: Words, env: CommandContext['env']): Promise<ChildEnd> =>
     new Promise((resolve) => {
       if (closing) return resolve(CLOSING);
-      child = spawn(file, words, { stdio: 'inherit', env });
+      child = spawn(file, args, { stdio: 'inherit', env });
       child.once('error', (error: NodeJS.ErrnoException) =>
         resolve({
           kind: 'not-started',
@@ -52,7 +52,7 @@ export const createForegroundRunner = (
       );
     });
 
-  /** Leaves the terminal to `work`; undefined if that was not possible. Never rejects. */
+  /** Hands the terminal to `work`. Resolves with undefined if the console is closing or `work` fails. Never rejects. */
   const lend = async <Result>(work: () => Promise<Result>): Promise<Result | undefined> => {
     if (closing) return undefined;
     // Ctrl-C and Ctrl-\ may signal every process on the terminal, but they are meant for the child.
@@ -61,7 +61,9 @@ export const createForegroundRunner = (
       return await screen.runInForeground(async () => {
         const modes = terminalModes();
         // A program that was killed has not restored the modes.
-        return work().finally(() => restoreModes(modes));
+        return work().finally(() => {
+          if (modes !== '') spawnSync('stty', [modes], { stdio: ['inherit', 'ignore', 'ignore'] });
+        });
       });
     } catch {
       return undefined;
@@ -73,7 +75,7 @@ export const createForegroundRunner = (
   return {
     close,
     lend,
-    /** Asks for a line that is not shown; undefined when the operator cancelled. Never rejects. */
+    /** Prompts for a line without echo; undefined if the operator cancelled. Never rejects. */
     askHidden: (prompt: string) =>
       lend(async () => {
         const onChild = (reader: ChildProcess): void => {
@@ -84,10 +86,10 @@ export const createForegroundRunner = (
         return typed;
       }),
     /** Runs a program until it ends. Never rejects. */
-    run: async (words: Words, { says, env = {}, after }: ForegroundRun = {}): Promise<ChildEnd> =>
+    run: async (args: Words, { says, env = {}, after }: ForegroundRun = {}): Promise<ChildEnd> =>
       (await lend(async () => {
         if (says !== undefined) stdout.write(`${says}\n`);
-        const ended = await toItsEnd(words, { ...own, ...env });
+        const ended = await runToEnd(args, { ...baseEnv, ...env });
         child = undefined;
         await after?.(ended);
         return ended;
@@ -102,8 +104,4 @@ const terminalModes = (): string => {
     encoding: 'utf8',
   });
   return status === 0 ? stdout.trim() : '';
-};
-
-const restoreModes = (modes: string): void => {
-  if (modes !== '') spawnSync('stty', [modes], { stdio: ['inherit', 'ignore', 'ignore'] });
 };

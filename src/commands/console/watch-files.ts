@@ -10,7 +10,7 @@ import type { Reloaded } from '../../state/state.ts';
 /** How often the files are checked. A changed configuration takes effect after two checks. */
 const WATCH_MS = 500;
 
-/** Reads the configuration, with what was found where it says nothing. */
+/** Loads the configuration from the file `found`. `discovered` supplies the services if the file describes none. */
 export type LoadWith = (found?: string, discovered?: LoadOptions['discovered']) => LoadedConfig;
 
 /** The running source of a console's cluster, with handlers for the effects that this kind of source can answer. */
@@ -21,7 +21,6 @@ export type Following = Partial<EffectHandlers<'watch-node' | 'travel'>> & {
 /** Starts to keep a running app up to date: from its files, Prometheus, a search or a recording. */
 export type Follow = (app: App) => Following;
 
-/** Reloads the configuration when its files change. */
 export const followFiles = (app: App, load: (found?: string) => LoadedConfig): Following => {
   const reread = (): Reloaded => app.reload(load(app.config().file));
   // The files may have changed while ssh asked for a password.

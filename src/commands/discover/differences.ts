@@ -9,34 +9,32 @@ import { topologyOn } from '../../model/topology/same-unit.ts';
 import { fits, hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
 
-/** New services, services on other nodes, ports that nobody listens on any more, and connections that nobody described. */
+/** Returns one line for each new or missing service, moved port, and new or missing connection. */
 export const differences = (
   { topology, inventory }: Pick<Config, 'topology' | 'inventory'>,
   { draft, nodes }: DiscoveryResult,
 ): readonly string[] => {
-  const asked = new Set(nodes.map(({ node }) => node));
+  const nodesRead = new Set(nodes.map(({ node }) => node));
   /** A discovered service may be one of several units of a service, or all instances of a template. */
   const isOf = (service: Service, { unit: { unit } }: DraftService): boolean =>
     hasUnit(service, unit) || unitNames(service).some((name) => fits(unit, name));
   /** Several services may have the unit, on different nodes. */
   const describedBy = (found: DraftService): readonly Service[] =>
     topology.services.filter((service) => isOf(service, found));
-  const titlesOf = (name: string): readonly string[] =>
+  const describedNames = (name: string): readonly string[] =>
     draft.services
       .filter((one) => one.name === name)
       .flatMap((found) => describedBy(found).map((one) => one.name));
 
-  const added = ({ name, unit, ports }: DraftService): string =>
-    `new: ${name} (${unit.unit}) on ${[...ports.keys()].join(', ')}`;
   const changesOf = (service: Service, found: DraftService): readonly string[] => {
     const all = draft.services.filter((one) => isOf(service, one));
     if (all[0] !== found) return [];
-    const known = dependenciesOf(topology, service.name).map((one) => one.service);
-    const seen = [...new Set(all.flatMap((one) => [...one.needs.keys()]))].map(titlesOf);
-    const needs = seen.flat();
+    const describedNeeds = dependenciesOf(topology, service.name).map((one) => one.service);
+    const seenNeeds = [...new Set(all.flatMap((one) => [...one.needs.keys()]))].map(describedNames);
+    const needs = seenNeeds.flat();
     return [
       ...inventory.nodes.flatMap((node): string[] => {
-        if (!asked.has(node.name) || !topologyOn(topology, node).services.includes(service)) return [];
+        if (!nodesRead.has(node.name) || !topologyOn(topology, node).services.includes(service)) return [];
         const isDescribed = node.services.includes(service.name);
         const own = all.flatMap((one) => one.ports.get(node.name) ?? []);
         if (!all.some((one) => one.ports.has(node.name)))
@@ -50,8 +48,8 @@ export const differences = (
             `moved: ${service.name} on ${node.name} no longer listens on port ${port}, but on ${own.join(', ')}`,
         );
       }),
-      ...seen
-        .filter((others) => others.length > 0 && !others.some((other) => known.includes(other)))
+      ...seenNeeds
+        .filter((others) => others.length > 0 && !others.some((other) => describedNeeds.includes(other)))
         .map((others) => `new: ${service.name} connects to ${sentenceList(others, 'or')}`),
       ...service.needs
         .filter((other) =>
@@ -66,7 +64,8 @@ export const differences = (
   const changes = draft.services.flatMap((found): readonly string[] => {
     if (stepByName(topology, found.unit.unit) !== undefined) return [];
     const services = describedBy(found);
-    return services.length === 0 ? [added(found)] : services.flatMap((service) => changesOf(service, found));
+    const added = `new: ${found.name} (${found.unit.unit}) on ${[...found.ports.keys()].join(', ')}`;
+    return services.length === 0 ? [added] : services.flatMap((service) => changesOf(service, found));
   });
   const missing = topology.services.filter(
     (service) => !isSystemOrJob(service) && !draft.services.some((found) => isOf(service, found)),

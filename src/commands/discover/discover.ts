@@ -31,8 +31,6 @@ const flags = {
   diff: { help: 'write nothing; print how the cluster differs from its topology' },
 } as const;
 
-type Context = CommandContext<typeof flags>;
-
 /** The lines of a configuration that its replacement keeps. */
 const keptSettings = (file: string): string =>
   Object.entries<unknown>(parse(readFileSync(file, 'utf8')) ?? {})
@@ -47,25 +45,11 @@ const ownSettings = ({ inventory, writtenNodes }: Config): readonly NodeEntry[] 
     ...(ssh !== address && { ssh }),
   }));
 
-/** Prints the files, or saves them. `files` has the text of each by its name. */
-const deliver = (files: Readonly<Record<string, string>>, context: Context): void => {
-  const { stdout, cwd } = context;
-  const { out = '.', force = false } = context.flags;
-  if (out === '-') {
-    stdout.write(Object.values(files).join('---\n'));
-    return;
-  }
-  for (const [name, text] of Object.entries(files)) {
-    for (const line of saveFile(resolve(cwd, out, name), text, force)) stdout.write(`${line}\n`);
-  }
-  trustWritten(resolve(cwd, out, CONFIG_FILE), context);
-};
-
-const discover = async (context: Context): Promise<number> => {
+const discover = async (context: CommandContext<typeof flags>): Promise<number> => {
   const { stdout, stderr, cwd, stopped } = context;
   const { out = '.', force = false, diff, cluster = UNNAMED } = context.flags;
   const configPath = resolve(cwd, out, CONFIG_FILE);
-  // Checked before the search, so that it is not in vain.
+  // The destination is checked first, so that half a minute of discovery is not wasted.
   if (!diff && out !== '-')
     for (const name of [TOPOLOGY_FILE, CONFIG_FILE]) checkPlace(resolve(cwd, out, name), force);
 
@@ -91,19 +75,24 @@ const discover = async (context: Context): Promise<number> => {
   }
   const former = config.file === undefined ? undefined : resolve(cwd, config.file);
   const kept = former === configPath ? keptSettings(former) : '';
-  deliver(
-    {
-      [TOPOLOGY_FILE]: topologyText(found, cluster),
-      [CONFIG_FILE]: `${configurationText(found, TOPOLOGY_FILE, ownSettings(config))}${kept}`,
-    },
-    context,
-  );
-  const then =
+  const files = {
+    [TOPOLOGY_FILE]: topologyText(found, cluster),
+    [CONFIG_FILE]: `${configurationText(found, TOPOLOGY_FILE, ownSettings(config))}${kept}`,
+  };
+  if (out === '-') {
+    stdout.write(Object.values(files).join('---\n'));
+    return exitCode.ok;
+  }
+  for (const [name, text] of Object.entries(files)) {
+    for (const line of saveFile(resolve(cwd, out, name), text, force)) stdout.write(`${line}\n`);
+  }
+  trustWritten(configPath, context);
+  const nextStep =
     former === undefined || former === configPath
       ? `run: plasmatop --config ${shellQuote(configPath)}`
       : // The new file has no other settings, such as those of ssh and TLS.
         `copy the topology and the nodes of the new plasmatop.yaml into ${config.file}`;
-  if (out !== '-') stdout.write(`next: review and correct the files, then ${then}\n`);
+  stdout.write(`next: review and correct the files, then ${nextStep}\n`);
   return exitCode.ok;
 };
 

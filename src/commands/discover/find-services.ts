@@ -28,7 +28,7 @@ import { openLinks, untilState } from '../live.ts';
 /** The time between two searches that found nothing. */
 export const RETRY_MS = 5000;
 const SNAPSHOTS_MS = 500;
-/** How often an open console looks for new services. What was there twice is taken over. */
+/** How often an open console looks for new services. A service is added once it has been seen twice in a row. */
 const WATCH_MS = 10_000;
 
 /**
@@ -37,14 +37,14 @@ const WATCH_MS = 10_000;
  */
 const ROUNDS = { console: 20, command: 2, files: 15 } as const;
 
-/** Both may change while a console is open. */
+/** The configuration and the links are read on each use, because they may change while a console is open. */
 type Cluster = {
   readonly config: () => Config;
   readonly links: Links | undefined;
   readonly knownRoutes?: KnownRoutes;
 };
 
-/** Yields what was found so far. Ends without anything when no node can be asked. */
+/** Yields the result so far whenever it changes. Yields nothing if no node can be reached. */
 async function* findServices(
   cluster: Cluster,
   options: Pick<DiscoverOptions, 'rounds' | 'watchMs' | 'isQuietFor'>,
@@ -88,7 +88,7 @@ async function* findServices(
   }
 }
 
-/** With what earlier runs saw and this one cannot. */
+/** Adds the services and dependencies that earlier runs saw, and saves the result for later runs. */
 const withRemembered = (found: DiscoveryResult, config: Config, context: CommandContext): DiscoveryResult => {
   keepIdentity(config);
   return remember(found, context, context.clock.now(), config.inventory.id);
@@ -105,7 +105,7 @@ export const findAll = async (
   const cluster = { config: () => config, links };
   try {
     for await (const found of findServices(cluster, { rounds: ROUNDS.files }, context)) {
-      // At first, only one node has answered.
+      // The first result has only one node and no services, so the progress line waits for the second.
       if (count === 1)
         context.stderr.write(
           `plasmatop: ${plural(found.draft.services.length, 'service')} on ${plural(found.nodes.length, 'node')}; detecting their dependencies, which takes half a minute …\n`,
@@ -119,13 +119,13 @@ export const findAll = async (
   return last;
 };
 
-/** Whether the built-in topology describes these nodes. `isComplete`: more than the first answer was waited for. */
+/** Returns true if the nodes run PlasmaCloud. `isComplete`: the other nodes have had time to answer, too. */
 const isBuiltin = (found: DiscoveryResult, isComplete = true): boolean =>
   hasUnits(found, new Set(builtinTopology().services.map(({ unit }) => unit)), isComplete);
 
 /**
- * What a single command needs to know of the nodes: what was found in the end, or at the first whole answer if that
- * `isEnough`. It has no services when no node could be asked; undefined when the built-in topology describes them.
+ * Discovers the services for a one-off command. The first complete result is offered to `isEnough`, which can end the
+ * search early. Resolves with `NOTHING_YET` if no node answers, and with undefined if the built-in topology fits.
  */
 export const search = async (
   config: Config,
@@ -134,15 +134,15 @@ export const search = async (
   isEnough?: (found: Discovered) => Promise<boolean>,
 ): Promise<Discovered | undefined> => {
   let last: DiscoveryResult | undefined;
-  let asks = isEnough;
+  let tryEarlyEnd = isEnough;
   const cluster = { config: () => config, links };
   for await (const found of findServices(cluster, { rounds: ROUNDS.command }, context)) {
     if (isBuiltin(found, last !== undefined)) return undefined;
     last = found;
     const isUnread = found.silent.length > 0 || found.nodes.some(({ hidesSockets }) => hidesSockets);
     if (isUnread || found.draft.services.length === 0 || isAsking(found)) continue;
-    if (await asks?.(describe(withRemembered(found, config, context)))) break;
-    asks = undefined;
+    if (await tryEarlyEnd?.(describe(withRemembered(found, config, context)))) break;
+    tryEarlyEnd = undefined;
   }
   return last === undefined ? NOTHING_YET : describe(withRemembered(last, config, context));
 };
@@ -175,7 +175,7 @@ export const showAsFound = (load: LoadWith, context: CommandContext): Follow => 
     );
     const { done, value } = await rest.next();
     if (done) return false;
-    // A single node says too little of any other cluster.
+    // The first result has only one node, so it is used only to recognise PlasmaCloud and is not shown.
     let isPlasmaCloud = isBuiltin(value, false);
     if (isPlasmaCloud) await rest.return(undefined);
     for await (const found of rest) {

@@ -15,8 +15,8 @@ import { dirname } from 'node:path';
 import { reasonIn } from '../../lib/error-code.ts';
 import { exitCode, type Refusal, refusal } from '../command.ts';
 
-/** Never replaces an earlier copy. */
-const copy = (path: string): string => {
+/** Copies the file to the first free name of `FILE.old`, `FILE.old2`, …, and returns that name. */
+const backUp = (path: string): string => {
   let old = `${path}.old`;
   for (let number = 2; existsSync(old); number += 1) old = `${path}.old${number}`;
   copyFileSync(path, old, constants.COPYFILE_EXCL);
@@ -37,19 +37,16 @@ export const checkPlace = (path: string, force: boolean): void => {
   );
 };
 
-/**
- * Copies the file if it has another text than the one to be written: somebody may have corrected it, or written more
- * than discovery can find. Returns the line that says so.
- */
+/** Backs up a file whose content would change, because it may have been edited by hand. Returns the line to print. */
 const keepFormer = (path: string, text: string): readonly string[] => {
   const former = existsSync(path) ? readFileSync(path, 'utf8') : text;
-  return former === text ? [] : [`kept ${copy(path)}`];
+  return former === text ? [] : [`kept ${backUp(path)}`];
 };
 
-/** Readable by all: it holds no secret, and others on the host may want to watch with it. */
+/** The files are world-readable: they hold no secret, and other users of the host may want to use them. */
 const MODE = 0o644;
 
-/** Writes a draft beside the file, and gives it the final name once it is complete. */
+/** Writes a temporary file in the same directory, and gives it the final name once it is complete. */
 const writeWhole = (path: string, text: string, force: boolean): void => {
   const draft = `${path}.${process.pid}.new`;
   mkdirSync(dirname(path), { recursive: true });

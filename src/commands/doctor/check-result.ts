@@ -1,14 +1,12 @@
-/** The results of the doctor's checks as data. The text and the JSON are made from them. */
+/** Defines the results of the doctor's checks, from which both the text and the JSON output are made. */
 
 /** `warning`: it works now, but something will fail. `skipped`: it cannot be checked because another check failed. */
 export type CheckState = 'ok' | 'warning' | 'failed' | 'skipped';
 
 export type CheckResult = {
-  /** The name of the check, in a word or two. */
   readonly check: string;
   readonly state: CheckState;
   readonly words: string;
-  /** How long the check took. */
   readonly ms?: number;
   /** A command or a sentence that says how to fix the problem. */
   readonly remedy?: string;
@@ -40,7 +38,6 @@ export const failed = bad('failed');
 
 export const skipped = (check: string, words: string): CheckResult => ({ check, state: 'skipped', words });
 
-/** The worst of all: failed, warning, or ok. */
 export const worstOf = (sections: readonly Section[]): 'ok' | 'warning' | 'failed' => {
   if (countOf(sections, 'failed') > 0) return 'failed';
   return countOf(sections, 'warning') > 0 ? 'warning' : 'ok';

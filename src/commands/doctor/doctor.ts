@@ -39,12 +39,12 @@ const endpointPoll = async (
   target: CheckTarget,
 ): Promise<CheckResult> => {
   let result = await prober.probe(target, context.stopped);
-  // One dropped packet is no finding.
+  // A timeout is retried once, because a single dropped packet is not a fault.
   if (!result.ok && result.failure.kind === 'timeout') result = await prober.probe(target, context.stopped);
   return endpointResult(target, result, context.clock.now(), judgeOptionsOf(config).certificateWarnMs);
 };
 
-const ssh = async (doctor: Doctor, node: ClusterNode): Promise<readonly CheckResult[]> => {
+const sshResults = async (doctor: Doctor, node: ClusterNode): Promise<readonly CheckResult[]> => {
   const { config, context, links } = doctor;
   const login = await loginResults(node, config, context, links);
   const link = links.link(node.name);
@@ -67,11 +67,11 @@ const sectionOf = async (doctor: Doctor, node: ClusterNode): Promise<Section> =>
     targets.some(({ via }) => via === 'ssh') ||
     (node.via === undefined && (await doctor.links.link(node.name)?.isIndirect()) === true);
   const named = nameResult(node, context, !isOverSsh);
-  const loggedIn = ssh(doctor, node);
+  const loggedIn = sshResults(doctor, node);
   const [name, login, answers] = await Promise.all([
     named,
     loggedIn,
-    // Without an address every endpoint would report the same failure, and so it would before the login.
+    // Without an address, or before a needed ssh login, every endpoint would only report the same failure.
     Promise.all([named, isOverSsh && loggedIn]).then(([{ state }]) =>
       state === 'failed' && !isOverSsh
         ? [skipped('endpoints', 'cannot be checked without an address')]

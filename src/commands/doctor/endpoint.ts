@@ -45,12 +45,13 @@ const remedyOf = (kind: ProbeFailureKind, target: CheckTarget): string => {
   }
 };
 
-/** ", certificate for 29 more days". */
-const lastsText = (result: ProbeResult, nowMs: number): string =>
+/** Returns a suffix like ", certificate valid for 29 more days"; empty without a certificate. */
+const validityText = (result: ProbeResult, nowMs: number): string =>
   result.certificate === undefined
     ? ''
     : `, certificate valid for ${Math.floor((result.certificate.notAfterMs - nowMs) / DAY_MS)} more days`;
 
+/** Converts the result of a probe. A certificate that expires within `warnMs` gives a warning. */
 export const endpointResult = (
   target: CheckTarget,
   result: ProbeResult,
@@ -62,16 +63,16 @@ export const endpointResult = (
   const ms = result.phases.totalMs;
   if (!result.ok) {
     const { kind, detail } = result.failure;
-    const words = detail === '' ? reasonText(failureReason(result.failure)) : detail;
-    return failed(service, `${where}: ${words}`, remedyOf(kind, target), ms);
+    const problem = detail === '' ? reasonText(failureReason(result.failure)) : detail;
+    return failed(service, `${where}: ${problem}`, remedyOf(kind, target), ms);
   }
-  const lasts = lastsText(result, nowMs);
+  const validity = validityText(result, nowMs);
   const leftMs = (result.certificate?.notAfterMs ?? Number.POSITIVE_INFINITY) - nowMs;
   if (leftMs < warnMs)
-    return warning(service, `${where}${lasts}`, 'renew the certificate before it expires', ms);
+    return warning(service, `${where}${validity}`, 'renew the certificate before it expires', ms);
   const { reason } = readAnswer(spec, result);
   if (reason?.kind === 'answer')
-    return warning(service, `${where}: ${reasonText(reason)}${lasts}`, 'plasmatop status', ms);
+    return warning(service, `${where}: ${reasonText(reason)}${validity}`, 'plasmatop status', ms);
   const route = result.fromNode === undefined ? '' : ', over ssh';
-  return ok(service, `${where}${route}${lasts}${result.insecure ? ', not verified' : ''}`, ms);
+  return ok(service, `${where}${route}${validity}${result.insecure ? ', not verified' : ''}`, ms);
 };

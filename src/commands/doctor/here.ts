@@ -17,11 +17,11 @@ const modeOf = (path: string): string => (statSync(path).mode & 0o777).toString(
 const configResult = ({ file, inventory }: Config): CheckResult => {
   const nodes = plural(inventory.nodes.length, 'node');
   if (file === undefined) return ok('config', `no file: ${nodes}`);
-  const words = `${file}, mode ${modeOf(file)}, ${nodes}`;
+  const summary = `${file}, mode ${modeOf(file)}, ${nodes}`;
   // Anyone who can write to this file can name an ssh_config in it, and an ssh_config can run programs as the operator.
   return (statSync(file).mode & 0o022) === 0
-    ? ok('config', words)
-    : warning('config', `${words}: other users can write to it`, `chmod go-w ${file}`);
+    ? ok('config', summary)
+    : warning('config', `${summary}: other users can write to it`, `chmod go-w ${file}`);
 };
 
 const clientResult = async (
@@ -45,23 +45,23 @@ const existingParent = (path: string): string =>
 
 const auditResult = ({ audit, readOnly }: Config): CheckResult => {
   const { file } = audit;
-  const place = existingParent(file);
+  const existingPath = existingParent(file);
   const isFile = existsSync(file);
-  const around = dirname(file);
-  if (isFile ? !statSync(file).isFile() : !statSync(place).isDirectory()) {
-    const what = isFile ? 'it is not a regular file' : `${place} is not a directory`;
+  const directory = dirname(file);
+  if (isFile ? !statSync(file).isFile() : !statSync(existingPath).isDirectory()) {
+    const what = isFile ? 'it is not a regular file' : `${existingPath} is not a directory`;
     return failed('audit', `${file}: ${what}`, 'set audit.file to a file of your own');
   }
-  if (!mayWrite(place)) {
+  if (!mayWrite(existingPath)) {
     // No action runs without an audit record, but a read-only console needs none.
     const finding = readOnly ? warning : failed;
     const remedy = 'make it writable, or set audit.file to a file of your own';
-    return finding('audit', `${file}: ${isFile ? 'it' : place} is not writable`, remedy);
+    return finding('audit', `${file}: ${isFile ? 'it' : existingPath} is not writable`, remedy);
   }
   if (isFile && (statSync(file).mode & 0o002) !== 0)
     return failed('audit', `${file}: all users can write to it`, `chmod o-w ${file}`);
-  if (existsSync(around) && (statSync(around).mode & 0o1002) === 0o002)
-    return failed('audit', `${file}: all users can replace it`, `chmod o-w ${around}`);
+  if (existsSync(directory) && (statSync(directory).mode & 0o1002) === 0o002)
+    return failed('audit', `${file}: all users can replace it`, `chmod o-w ${directory}`);
   return ok('audit', isFile ? `${file}, mode ${modeOf(file)}` : `${file}, created at the first action`);
 };
 
@@ -69,18 +69,17 @@ const auditResult = ({ audit, readOnly }: Config): CheckResult => {
  * A Unix socket path has at most 104 bytes on some systems. ssh needs 17 of them, our directory and the socket's name
  * the rest.
  */
-const RUNTIME_BYTES = 55;
+const MAX_RUNTIME_DIR_BYTES = 55;
 
 const socketResult = (runtimeDir: string): CheckResult => {
   if (!mayWrite(runtimeDir)) {
     return failed('sockets', `${runtimeDir} is not writable`, 'set TMPDIR to a directory of your own');
   }
-  if (Buffer.byteLength(runtimeDir) <= RUNTIME_BYTES) return ok('sockets', `in ${runtimeDir}`);
+  if (Buffer.byteLength(runtimeDir) <= MAX_RUNTIME_DIR_BYTES) return ok('sockets', `in ${runtimeDir}`);
   const remedy = 'set TMPDIR to a shorter path, like /tmp';
   return failed('sockets', `${runtimeDir}: the path is too long for a socket`, remedy);
 };
 
-/** Runs the checks; the findings have a fixed order. */
 export const localResults = async (
   config: Config,
   context: CommandContext,

@@ -52,15 +52,15 @@ const remedyOf = (
   config: Config,
 ): string => {
   const flags = config.ssh.configFile === undefined ? '' : `-F ${config.ssh.configFile} `;
-  const known =
+  const knownHostsName =
     effective.hostKeyAlias ??
     (effective.port === 22 ? effective.hostName : `[${effective.hostName}]:${effective.port}`);
   const [file] = effective.knownHosts;
-  const where = file === undefined ? '' : `-f ${file} `;
+  const fileFlag = file === undefined ? '' : `-f ${file} `;
   if (failure.atJump === true) return failure.remedy;
   switch (failure.kind) {
     case 'host-key-changed':
-      return `find out why; if the node was rebuilt: ssh-keygen ${where}-R '${known}'`;
+      return `find out why; if the node was rebuilt: ssh-keygen ${fileFlag}-R '${knownHostsName}'`;
     case 'host-key-unknown':
       return `connect once manually and compare the fingerprint: ssh ${flags}${sshWords(node)}`;
     case 'auth':
@@ -74,13 +74,13 @@ const isAboutHostKey = ({ kind, atJump }: SshFailure): boolean =>
   atJump !== true && (kind === 'host-key-changed' || kind === 'host-key-unknown');
 
 const hostKeyResult = ({ hostKey, knownFrom, failure }: LoginResult, remedy: string): CheckResult => {
-  const print = hostKey ?? 'the node presented no host key';
+  const keyText = hostKey ?? 'the node presented no host key';
   if (failure !== undefined && isAboutHostKey(failure))
-    return failed('host key', `${print}: ${failure.detail}`, remedy);
-  if (hostKey === undefined) return skipped('host key', print);
+    return failed('host key', `${keyText}: ${failure.detail}`, remedy);
+  if (hostKey === undefined) return skipped('host key', keyText);
   return knownFrom === undefined
-    ? warning('host key', `${print}: not verified by ssh`, 'set StrictHostKeyChecking yes in ssh_config')
-    : ok('host key', `${print}, known from ${sanitiseLine(knownFrom, 120)}`);
+    ? warning('host key', `${keyText}: not verified by ssh`, 'set StrictHostKeyChecking yes in ssh_config')
+    : ok('host key', `${keyText}, known from ${sanitiseLine(knownFrom, 120)}`);
 };
 
 /** Logs in once, over a connection of its own. `isLoggedIn` says whether commands can be sent to the node. */
@@ -110,7 +110,7 @@ export const loginResults = async (
   const hostKey = hostKeyResult(login, remedy);
   if (failure === undefined)
     return { findings: [ok('ssh', routeText(ssh), durationMs), hostKey], isLoggedIn: true };
-  const words = `${routeText(ssh)}: ${failure.detail}`;
+  const problem = `${routeText(ssh)}: ${failure.detail}`;
   const advice = isAboutHostKey(failure) ? 'see host key below' : remedy;
-  return { findings: [failed('ssh', words, advice, durationMs), hostKey], isLoggedIn: false };
+  return { findings: [failed('ssh', problem, advice, durationMs), hostKey], isLoggedIn: false };
 };

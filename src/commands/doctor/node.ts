@@ -28,7 +28,7 @@ import { unitResults } from './units.ts';
 
 const ASK_MS = 10_000;
 /** These collectors would only repeat the finding about the journal. */
-const OF_JOURNAL = ['logErrors', 'restarts'];
+const SKIPPED = ['logErrors', 'restarts'];
 
 export type NodeAccess = {
   readonly node: ClusterNode;
@@ -39,13 +39,13 @@ export type NodeAccess = {
 };
 
 const systemdResult = ({ systemdVersion, systemState }: NodeUnits, ms: number): CheckResult => {
-  const words = `systemd ${systemdVersion ?? '(version unknown)'}, ${systemState ?? 'state unknown'}`;
+  const summary = `systemd ${systemdVersion ?? '(version unknown)'}, ${systemState ?? 'state unknown'}`;
   return systemdVersion === undefined
-    ? warning('systemd', words, 'systemctl did not answer: does this node run systemd?', ms)
-    : ok('systemd', words, ms);
+    ? warning('systemd', summary, 'systemctl did not answer: does this node run systemd?', ms)
+    : ok('systemd', summary, ms);
 };
 
-/** `date` gives only whole seconds, so this is the least by which the clocks differ. */
+/** Compares the node's clock with this host's. `date` gives whole seconds, so the reported offset is a lower bound. */
 const clockResult = async ({ link, clock, signal }: NodeAccess): Promise<CheckResult> => {
   const beforeMs = clock.now();
   const ran = await link.run(['date', '+%s'], { timeoutMs: ASK_MS, signal });
@@ -58,8 +58,8 @@ const clockResult = async ({ link, clock, signal }: NodeAccess): Promise<CheckRe
   const behindMs = beforeMs - (earliestMs + 1000);
   const offMs = Math.max(aheadMs, behindMs);
   if (offMs <= 1000) return ok('clock', 'within one second of this host', ms);
-  const words = `${Math.floor(offMs / 1000)} s ${aheadMs > behindMs ? 'ahead of' : 'behind'} this host`;
-  return warning('clock', words, 'synchronise both with NTP: timedatectl set-ntp true', ms);
+  const summary = `${Math.floor(offMs / 1000)} s ${aheadMs > behindMs ? 'ahead of' : 'behind'} this host`;
+  return warning('clock', summary, 'synchronise both with NTP: timedatectl set-ntp true', ms);
 };
 
 const hostResults = ({ hosts }: ClusterFacts): readonly CheckResult[] => {
@@ -85,21 +85,21 @@ const rightsResult = (
   }
   const check = ssh.sudo && !isRoot(rights) ? 'sudo' : 'rights';
   if (rights === undefined || rights.by === 'unknown') {
-    const there = node.ssh === THIS_HOST ? '' : `ssh ${sshWords(node)} `;
-    const remedy = `try it manually: ${there}${ssh.sudo ? 'sudo -n -l' : 'id'}`;
+    const sshPrefix = node.ssh === THIS_HOST ? '' : `ssh ${sshWords(node)} `;
+    const remedy = `try it manually: ${sshPrefix}${ssh.sudo ? 'sudo -n -l' : 'id'}`;
     return warning(check, 'the node did not report what the account may do', remedy, ms);
   }
-  const words = rightsText(rights);
-  if (words === '') return ok(check, 'every action is allowed', ms);
+  const summary = rightsText(rights);
+  if (summary === '') return ok(check, 'every action is allowed', ms);
   const remedy =
     rights.by === 'sudo' ? sudoRemedy(node.name, rights) : 'set ssh.sudo: true, or see docs/rights.md';
-  return (isPowerless(rights) ? failed : warning)(check, words, remedy, ms);
+  return (isPowerless(rights) ? failed : warning)(check, summary, remedy, ms);
 };
 
 const journalResult = async ({ link, config, clock, signal, node }: NodeAccess): Promise<CheckResult> => {
   const startedMs = clock.monotonic();
-  const words = journalctl({ units: watchedUnits(config.topology, node).slice(0, 1), lines: 1 });
-  const ran = await runJournalctl(shellOn(link), words, { sudo: config.ssh.sudo, timeoutMs: ASK_MS, signal });
+  const argv = journalctl({ units: watchedUnits(config.topology, node).slice(0, 1), lines: 1 });
+  const ran = await runJournalctl(shellOn(link), argv, { sudo: config.ssh.sudo, timeoutMs: ASK_MS, signal });
   const ms = clock.monotonic() - startedMs;
   if (!ran.trouble) return ok('journal', `can be read${ran.usedSudo ? ', with sudo' : ''}`, ms);
   const { detail, remedy } = ran.trouble;
@@ -146,23 +146,23 @@ const signalsResult = async ({ link, clock, signal }: NodeAccess): Promise<Check
 };
 
 /** Runs the checks one after the other, over one connection. */
-export const nodeResults = async (look: NodeAccess): Promise<readonly CheckResult[]> => {
-  const { link, clock, signal, node, config } = look;
+export const nodeResults = async (access: NodeAccess): Promise<readonly CheckResult[]> => {
+  const { link, clock, signal, node, config } = access;
   const startedMs = clock.monotonic();
   const also = asksRights(config) ? ['rights'] : [];
   const nodeCollector = createNodeCollector(
     { node, link, clock, topology: config.topology, sudo: config.ssh.sudo },
     { also },
   );
-  const seen = await nodeCollector.snapshot({ signal, timeoutMs: config.ssh.connectTimeoutMs + ASK_MS });
+  const polled = await nodeCollector.snapshot({ signal, timeoutMs: config.ssh.connectTimeoutMs + ASK_MS });
   const ms = clock.monotonic() - startedMs;
-  if (!seen.ok) {
-    const { kind, detail, remedy } = seen.failure;
+  if (!polled.ok) {
+    const { kind, detail, remedy } = polled.failure;
     return [failed(kind === 'no-commands' ? 'commands' : 'systemd', detail, remedy, ms)];
   }
   let facts = emptyFacts([], [node], clock.now());
   const tookMs = new Map<string, number>();
-  for (const { name, ask } of nodeCollector.collectors.filter((one) => !OF_JOURNAL.includes(one.name))) {
+  for (const { name, ask } of nodeCollector.collectors.filter((one) => !SKIPPED.includes(one.name))) {
     const askedMs = clock.monotonic();
     const answer = await ask(signal);
     tookMs.set(name, clock.monotonic() - askedMs);
@@ -173,17 +173,17 @@ export const nodeResults = async (look: NodeAccess): Promise<readonly CheckResul
     { kind: 'blindSpots', node: node.name, answer: nodeCollector.blindSpots() },
   ]);
   const rights = facts.rights.get(node.name);
-  const { units } = withChangedFiles(seen.snapshot, facts.hosts.get(node.name)?.now);
+  const { units } = withChangedFiles(polled.snapshot, facts.hosts.get(node.name)?.now);
   return [
-    systemdResult(seen.snapshot, ms),
+    systemdResult(polled.snapshot, ms),
     ...unitResults(node, config.ssh.sudo && !isRoot(rights), units),
-    await clockResult(look),
+    await clockResult(access),
     ...hostResults(facts),
-    rightsResult(look, rights, tookMs.get('rights')),
-    await journalResult(look),
+    rightsResult(access, rights, tookMs.get('rights')),
+    await journalResult(access),
     ...blindSpotsOn(facts, node.name).map(({ words, remedy }) => warning('blind spot', words, remedy)),
     config.ssh.follow
-      ? await signalsResult(look)
+      ? await signalsResult(access)
       : ok(
           'signals',
           `not followed because ssh.follow is false; polling ${plural(nodeCollector.units.length, 'unit')}`,

@@ -10,7 +10,7 @@ const MARKS: Readonly<Record<CheckState, readonly [unicode: string, ascii: strin
   skipped: ['-', '-'],
 };
 
-/** Without `columns` nothing wraps. */
+/** `columns` is the terminal's width. Without it, nothing wraps. */
 type TextOptions = { readonly ascii: boolean; readonly columns?: number };
 
 const resultRows = (
@@ -30,12 +30,12 @@ export const sectionText = ({ title, findings }: Section, { ascii, columns }: Te
 /** "36 ok, 1 warning, 2 failed". */
 export const summaryText = (sections: readonly Section[]): string => {
   const warnings = countOf(sections, 'warning');
-  const left = countOf(sections, 'skipped');
+  const skipped = countOf(sections, 'skipped');
   const parts = [
     `${countOf(sections, 'ok')} ok`,
     ...(warnings === 0 ? [] : [plural(warnings, 'warning')]),
     `${countOf(sections, 'failed')} failed`,
-    ...(left === 0 ? [] : [`${left} could not be checked`]),
+    ...(skipped === 0 ? [] : [`${skipped} could not be checked`]),
   ];
   return `${parts.join(', ')}\n`;
 };

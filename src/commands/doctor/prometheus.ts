@@ -7,22 +7,22 @@ import { namelessQuery, scrapeQuery, strangersQuery } from '../../observe/promet
 import type { CommandContext } from '../command.ts';
 import { type CheckResult, failed, ok, warning } from './check-result.ts';
 
-const STRANGERS_SHOWN = 10;
-/** Recording rules are worth their trouble from this number of nodes on. */
-const RULES_FROM = 1000;
-/** Scrapes are never exactly on time. */
-const SAME_SCRAPE = 1.5;
+const MAX_NAMES = 10;
+/** Recording rules are recommended for at least this many nodes. */
+const RULES_FROM_NODES = 1000;
+/** The measured scrape interval may exceed the configured one by this factor, because scrapes are never on time. */
+const SCRAPE_TOLERANCE = 1.5;
 
-const firstFew = (names: readonly string[]): string => names.slice(0, STRANGERS_SHOWN).join(', ');
+const firstFew = (names: readonly string[]): string => names.slice(0, MAX_NAMES).join(', ');
 
 const scrapeResult = (configuredMs: number, seconds: number): CheckResult => {
-  const words = `each node every ${Math.round(seconds)} s`;
-  if (seconds * 1000 <= configuredMs * SAME_SCRAPE) return ok('its scrapes', words);
-  const why = `${words}, which is less often than prometheus.scrape specifies: healthy nodes may count as stale`;
+  const summary = `each node every ${Math.round(seconds)} s`;
+  if (seconds * 1000 <= configuredMs * SCRAPE_TOLERANCE) return ok('its scrapes', summary);
+  const why = `${summary}, which is less often than prometheus.scrape specifies: healthy nodes may count as stale`;
   return warning('its scrapes', why, `set prometheus.scrape to ${Math.round(seconds)}s`);
 };
 
-/** Nothing if the configuration names no Prometheus. */
+/** Resolves with no results if the configuration names no Prometheus. */
 export const prometheusResults = async (
   { prometheus, topology, cluster }: Config,
   { clock }: Pick<CommandContext, 'clock'>,
@@ -32,11 +32,11 @@ export const prometheusResults = async (
   const client = createPrometheusClient(prometheus);
   try {
     const begunMs = clock.monotonic();
-    const looked = await client.look(watched);
+    const result = await client.look(watched);
     const tookMs = clock.monotonic() - begunMs;
-    if (!looked.ok) return [failed('Prometheus', looked.problem, looked.remedy, tookMs)];
+    if (!result.ok) return [failed('Prometheus', result.problem, result.remedy, tookMs)];
     const { node, group } = prometheus;
-    const fleet = judgeFleet({ topology, labels: { node, group }, answers: looked.answers });
+    const fleet = judgeFleet({ topology, labels: { node, group }, answers: result.answers });
     const found = new Set(fleet.services.map(({ name }) => name));
     const missing = topology.services.filter(({ name }) => !found.has(name)).map(({ unit }) => unit);
     const [nameless, scrape, strangers] = [
@@ -48,12 +48,12 @@ export const prometheusResults = async (
     const unnamed = nameless.ok ? (nameless.samples[0]?.value ?? 0) : 0;
     const seconds = (scrape.ok ? scrape.samples[0]?.value : undefined) ?? Number.NaN;
     const findings: CheckResult[] = [];
-    if (fleet.nodes >= RULES_FROM && !looked.isRecorded) {
-      const words = 'without recording rules, each refresh costs Prometheus seconds of CPU time';
+    if (fleet.nodes >= RULES_FROM_NODES && !result.isRecorded) {
+      const summary = 'without recording rules, each refresh costs Prometheus seconds of CPU time';
       const remedy = 'load these rules into Prometheus: plasmatop metrics --rules > plasmatop.rules.yaml';
-      findings.push(warning('Prometheus', words, remedy, tookMs));
+      findings.push(warning('Prometheus', summary, remedy, tookMs));
     } else {
-      const rules = looked.isRecorded ? ', with recording rules' : '';
+      const rules = result.isRecorded ? ', with recording rules' : '';
       findings.push(ok('Prometheus', `${prometheus.url}${rules}`, tookMs));
     }
     if (fleet.nodes === 0) {

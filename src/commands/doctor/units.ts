@@ -74,12 +74,12 @@ const TROUBLES: readonly Trouble[] = [
   },
 ];
 
-/** The command for these units; of the account's own, it is for the first kind that there is. */
+/** Builds the command for these units. If there are both system and user units, it covers only the system units. */
 const systemctlOf = (verb: string, names: readonly UnitName[], sudo: boolean): string => {
-  const ofNode = names.filter((name) => !isUserUnit(name));
-  return ofNode.length === 0
+  const systemUnits = names.filter((name) => !isUserUnit(name));
+  return systemUnits.length === 0
     ? `systemctl --user ${verb} ${names.map(systemdName).join(' ')}`
-    : `${sudo ? 'sudo ' : ''}systemctl ${verb} ${ofNode.join(' ')}`;
+    : `${sudo ? 'sudo ' : ''}systemctl ${verb} ${systemUnits.join(' ')}`;
 };
 
 export const unitResults = (
@@ -88,9 +88,9 @@ export const unitResults = (
   units: readonly UnitFacts[],
 ): readonly CheckResult[] => {
   const found = TROUBLES.flatMap((trouble): CheckResult[] => {
-    const these = units.filter((facts) => TROUBLES.find(({ is }) => is(facts)) === trouble);
-    if (these.length === 0) return [];
-    const names = these.map(({ unit }) => unit);
+    const affected = units.filter((facts) => TROUBLES.find(({ is }) => is(facts)) === trouble);
+    if (affected.length === 0) return [];
+    const names = affected.map(({ unit }) => unit);
     const command = trouble.command ?? (trouble.verb && systemctlOf(trouble.verb, names, sudo));
     const remedy =
       command === undefined
@@ -98,8 +98,8 @@ export const unitResults = (
         : node.ssh === THIS_HOST
           ? command
           : `ssh ${sshWords(node)} ${command}`;
-    const instead = trouble.verb === 'enable' && these.some((one) => one.isReadOnly) && READ_ONLY_UNITS;
-    return [trouble.as('units', `${trouble.words}: ${names.join(', ')}`, instead || remedy)];
+    const bootRemedy = trouble.verb === 'enable' && affected.some((one) => one.isReadOnly) && READ_ONLY_UNITS;
+    return [trouble.as('units', `${trouble.words}: ${names.join(', ')}`, bootRemedy || remedy)];
   });
   return found.length > 0 ? found : [ok('units', `${units.length} of ${units.length} there`)];
 };

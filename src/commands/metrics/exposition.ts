@@ -1,4 +1,4 @@
-/** Gives the metrics of table.ts in the text format of Prometheus, and feeds the counters with observations. */
+/** Renders the metrics of table.ts in the text format of Prometheus, and feeds the counters with observations. */
 
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { CheckTarget, Inventory } from '../../model/inventory.ts';
@@ -65,7 +65,6 @@ export const createExposition = (watched: ExpositionOptions) => {
   );
   return {
     contentType: registry.contentType,
-    /** Adds observations to the counters. */
     count: createCounters(registry, watched),
     text: (state: ScrapedState): Promise<string> => {
       for (const { gauge, labels, collect } of gauges) {

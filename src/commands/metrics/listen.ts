@@ -11,15 +11,13 @@ export const DEFAULT_LISTEN: ListenAddress = { host: '127.0.0.1', port: 9808 };
 const HOST_PORT = /^(?:\[([0-9A-Fa-f:.]+)\]|([A-Za-z0-9.-]+)):(\d{1,5})$/u;
 const MAX_PORT = 65_535;
 
-/**
- * Parses `127.0.0.1:9808`, `[::1]:9808` or `localhost:9808`; undefined for anything else. Port 0 selects a free one.
- */
+/** Parses `127.0.0.1:9808`, `[::1]:9808` or `localhost:9808`; otherwise undefined. Port 0 selects a free port. */
 export const parseListen = (text: string): ListenAddress | undefined => {
-  const [, six, other, digits] = HOST_PORT.exec(text) ?? [];
-  const host = six ?? other;
+  const [, ipv6, other, digits] = HOST_PORT.exec(text) ?? [];
+  const host = ipv6 ?? other;
   const port = Number(digits);
   if (host === undefined || port > MAX_PORT) return undefined;
-  if (six !== undefined && isIP(six) !== 6) return undefined;
+  if (ipv6 !== undefined && isIP(ipv6) !== 6) return undefined;
   // Only digits and dots, but not an address: a typing error, not a name to look up.
   if (isIP(host) === 0 && /^[\d.]+$/u.test(host)) return undefined;
   return { host, port };
@@ -38,11 +36,10 @@ export const listenAddress: ValueType<ListenAddress> = {
 /** The address as it is written in a URL. */
 export const authority = ({ host, port }: ListenAddress): string => hostPort(host, port);
 
-/** Whether only this machine can connect. */
 export const isLoopback = (host: string): boolean =>
   host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
 
-/** Why the address cannot be used, and what helps. `code`: that of the error of `listen`. */
+/** Explains why the address cannot be used. `code` is the error code of `server.listen`. */
 export const listenTrouble = (
   address: ListenAddress,
   code = 'unknown error',

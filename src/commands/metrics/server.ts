@@ -10,8 +10,8 @@ const HEADERS_MS = 5000;
 /** A connection without any traffic for this long is closed. Prometheus opens a new one. */
 const IDLE_MS = 30_000;
 const MAX_HEADER_BYTES = 8192;
-/** Requests within this time get the same text. */
-const SAME_MS = 250;
+/** Requests within this time share one rendering of the metrics. */
+const CACHE_MS = 250;
 
 export type MetricsServerOptions = {
   readonly address: ListenAddress;
@@ -23,7 +23,7 @@ export type MetricsServerOptions = {
 export type Listening =
   | {
       readonly ok: true;
-      /** With the port that was actually bound. */
+      /** The address with the port that was actually bound. */
       readonly address: ListenAddress;
       readonly close: () => Promise<void>;
     }
@@ -47,20 +47,15 @@ const answer = (
   response.end(response.req.method === 'HEAD' ? undefined : body);
 };
 
-/** Creates the text once for all requests that arrive at about the same time. */
-const shared = (text: () => Promise<string>, clock: Clock): (() => Promise<string>) => {
-  let made: { readonly atMs: number; readonly text: Promise<string> } | undefined;
-  return () => {
-    const nowMs = clock.monotonic();
-    if (made === undefined || nowMs - made.atMs >= SAME_MS) made = { atMs: nowMs, text: text() };
-    return made.text;
-  };
-};
-
-/** Serves until closed. Never rejects. */
+/** Starts the server. Resolves once it listens, or with the error code if it cannot. Never rejects. */
 export const serveMetrics = (options: MetricsServerOptions): Promise<Listening> => {
   const { address, clock, contentType, text } = options;
-  const textNow = shared(text, clock);
+  let cached: { readonly atMs: number; readonly text: Promise<string> } | undefined;
+  const textNow = (): Promise<string> => {
+    const nowMs = clock.monotonic();
+    if (cached === undefined || nowMs - cached.atMs >= CACHE_MS) cached = { atMs: nowMs, text: text() };
+    return cached.text;
+  };
   const handle = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const [path] = (request.url ?? '').split('?');
     if (path !== '/metrics') {

@@ -31,7 +31,7 @@ export type Metric = {
 };
 
 /** Returns builders for the gauges about one kind of item, such as nodes. `names` are the labels that identify an item. */
-const about = <Name extends string, Item extends Record<Name, string | number>>(
+const gaugesFor = <Name extends string, Item extends Record<Name, string | number>>(
   names: readonly Name[],
   itemsOf: (scrape: Scrape) => Iterable<Item>,
 ) => {
@@ -72,26 +72,26 @@ const probesOf = ({ facts }: Scrape) =>
     last === undefined ? [] : { service, node, check: spec.id, last },
   );
 
-const cluster = about([], (scrape) => [scrape]);
-const levels = about(['level'], ({ cluster }) =>
+const cluster = gaugesFor([], (scrape) => [scrape]);
+const levels = gaugesFor(['level'], ({ cluster }) =>
   cluster.levels.map((one) => ({ ...one, level: one.number })),
 );
-const services = about(['service'], ({ cluster }) =>
+const services = gaugesFor(['service'], ({ cluster }) =>
   [...cluster.services.values()].map((one) => ({ ...one, service: one.name })),
 );
-const quorums = about(['service'], ({ cluster }) =>
+const quorums = gaugesFor(['service'], ({ cluster }) =>
   [...cluster.services.values()].flatMap(({ quorum }) => quorum ?? []),
 );
-const instances = about(['service', 'node'], ({ cluster }) => cluster.instances.values());
-const nodes = about(['node'], ({ cluster }) =>
+const instances = gaugesFor(['service', 'node'], ({ cluster }) => cluster.instances.values());
+const nodes = gaugesFor(['node'], ({ cluster }) =>
   [...cluster.nodes.values()].map((one) => ({ ...one, node: one.name })),
 );
-const capabilities = about(['capability'], ({ cluster }) =>
+const capabilities = gaugesFor(['capability'], ({ cluster }) =>
   cluster.capabilities.map((one) => ({ ...one, capability: one.id })),
 );
-const probes = about(['service', 'node', 'check'], probesOf);
+const probes = gaugesFor(['service', 'node', 'check'], probesOf);
 /** Of several series with the same labels the last one counts, which here is the newest probe of an instance. */
-const newestProbes = about(['service', 'node'], (scrape) =>
+const newestProbes = gaugesFor(['service', 'node'], (scrape) =>
   probesOf(scrape).toSorted((one, other) => one.last.atMs - other.last.atMs),
 );
 
@@ -108,7 +108,7 @@ const FAULTS = [
   'leader-elsewhere',
 ] as const satisfies readonly QuorumFault['kind'][];
 
-/** systemd's own words. Any other would be text from a node, which never becomes a label. */
+/** The values that systemd defines. Any other value is arbitrary text from a node, and must never become a label. */
 const UNIT_STATES = ['inactive', 'failed', 'activating', 'deactivating', 'reloading', 'maintenance'];
 const UNIT_RESULTS = [
   ...['success', 'protocol', 'timeout', 'exit-code', 'signal', 'core-dump', 'watchdog', 'start-limit-hit'],

@@ -1,4 +1,4 @@
-/** Plays a recording in a store: at the speed of time, step by step, or from another time on. */
+/** Plays a recording into a store: in real time or faster, step by step, or from a chosen time. */
 
 import { actsOf } from '../../history/incident/acts.ts';
 import { isTrouble } from '../../history/incident/troubled-times.ts';
@@ -18,54 +18,53 @@ import { NOTICE_MS } from '../../state/reduce.ts';
 import { eventSubject } from '../../state/rows.ts';
 import type { AppStore } from '../../state/store.ts';
 
-/** A longer time without a moment was not recorded, and is left out. */
+/** A longer time between two moments is a gap in the recording. Playback waits no longer than this. */
 const GAP_MS = 10_000;
 
 export type PlayerOptions = {
-  /** Called for each journey, because the recording may grow. */
+  /** Called for each jump, because the recording may grow. */
   readonly open: () => Promise<Recording>;
   readonly store: AppStore;
   readonly clock: Clock;
   readonly speed: number;
-  /** Called where the recording ends, if the present is behind it. */
+  /** Returns to the live view at the end of the recording. Absent in `plasmatop replay`. */
   readonly toNow?: () => void;
 };
 
-/** `missing`, `failed`: a notice says why. `busy`: another journey was not over. */
+/** The result of a jump. After `missing` and `failed`, a notice says why. `busy`: another jump is still running. */
 type Arrival = 'there' | 'missing' | 'failed' | 'busy';
 
 /** The events after a moment are listed for this time, and up to this number. */
 const LATER_MS = 600_000;
 const LATER_MAX = 200;
 
-/** Each console counted its own events from 1. Here, later ones have higher numbers. */
+/** Renumbers an event by its time, because each recording console counted its own events from 1. */
 const numbered = (event: ClusterEvent): ClusterEvent => ({
   ...event,
   seq: Math.floor(event.atMs) * 1000 + (event.seq % 1000),
 });
 
-/** The last moment before a change. Moments have whole milliseconds. */
+/** Returns the time just before a change. Moments have whole milliseconds. */
 const before = (changeMs: number | undefined): number | undefined =>
   changeMs === undefined ? undefined : Math.ceil(changeMs) - 1;
 
-/** The time of the first of these changes; the others are not read. */
 const firstTime = async (changes: AsyncGenerator<ClusterEvent>): Promise<number | undefined> =>
   (await changes.next()).value?.atMs;
 
-/** Whether the cluster had never been well since the console was opened that recorded this moment. */
-const isOlder = ({ events, facts }: Moment): boolean =>
-  !events.some(
+/** Returns true if the cluster has been healthy at some time since the recording console was opened. */
+const wasEverHealthy = ({ events, facts }: Moment): boolean =>
+  events.some(
     ({ subject, to, atMs }) => subject.kind === 'cluster' && to === 'ok' && atMs >= facts.startedAtMs,
   );
 
 /** Describes the first failure in this moment of something that worked before, preferring a root cause. */
 const firstChange = (moment: Moment): string => {
   const { changes, cluster } = moment;
-  // A node that falls silent is unknown for a moment before it counts as down.
-  const wasWell = !isOlder(moment);
+  // A node that stops answering is briefly unknown before it is down, so a change from unknown may be a new failure.
+  const wasHealthy = wasEverHealthy(moment);
   const broken = changes
     .filter(({ subject, from = 'unknown', to }) => {
-      return subject.kind !== 'cluster' && (wasWell || from !== 'unknown') && isTrouble(to);
+      return subject.kind !== 'cluster' && (wasHealthy || from !== 'unknown') && isTrouble(to);
     })
     .toReversed();
   const isToBlame = (change: ClusterEvent): boolean =>
@@ -77,8 +76,8 @@ const firstChange = (moment: Moment): string => {
 };
 
 /**
- * Removes notices from a moment that stands still: they cover the line that lists the keys. Returns the function that
- * ends this.
+ * Expires notices by a timer, because time stands still in a paused moment and a notice covers the key hints. Returns a
+ * function that stops this.
  */
 export const endNotices = (store: AppStore): (() => void) => {
   let timer: NodeJS.Timeout | undefined;
@@ -99,7 +98,7 @@ export const endNotices = (store: AppStore): (() => void) => {
 export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions) => {
   let playing = new AbortController();
 
-  const say = (text: string): void => store.dispatch({ kind: 'notice', text, tone: 'info' });
+  const showNotice = (text: string): void => store.dispatch({ kind: 'notice', text, tone: 'info' });
   const show = (moment: Moment, isHeld: boolean): void =>
     store.dispatch({ kind: 'moment', moment: { ...moment, events: moment.events.map(numbered) }, isHeld });
   /** The later events are read after the moment is on the screen. */
@@ -109,7 +108,7 @@ export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions
       events.unshift(numbered(change));
       if (events.length === LATER_MAX || signal.aborted) break;
     }
-    // The last moment of this time also knows how what was done in it has ended.
+    // The last moment of this period also has the results of the actions within it.
     const last = signal.aborted ? undefined : await recording.at(events[0]?.atMs ?? nowMs + LATER_MS);
     const rollouts = last?.rollouts ?? [];
     const acts = actsOf([], actionsOf(rollouts), rollouts).filter(({ atMs }) => atMs > nowMs);
@@ -119,11 +118,11 @@ export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions
   const warnOfGap = (moment: Moment, wantedMs: number): void => {
     if (wantedMs - moment.nowMs <= GAP_MS) return;
     const [wanted, found] = [wantedMs, moment.nowMs].map((atMs) => formatDateTime(atMs, moment.timeZone));
-    say(`nothing was recorded at ${wanted}; this is ${found}`);
+    showNotice(`nothing was recorded at ${wanted}; this is ${found}`);
   };
   const isHeld = (): boolean => store.getState().held !== undefined;
 
-  /** Resolves when the operator continues. */
+  /** Resolves when the operator resumes the playback. */
   const continued = (signal: AbortSignal): Promise<void> =>
     new Promise((resolve) => {
       const end = (): void => {
@@ -137,7 +136,7 @@ export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions
     });
 
   const playAfter = async (recording: Recording, atMs: number, signal: AbortSignal): Promise<void> => {
-    // The moments after it are not read before they are needed: most operators step on.
+    // The following moments are read only when playback resumes, because most operators jump again instead.
     if (isHeld()) await continued(signal);
     let [shownMs, shownAt] = [atMs, clock.monotonic()];
     for await (const moment of recording.moments({ fromMs: atMs + 1 })) {
@@ -152,7 +151,7 @@ export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions
       [shownMs, shownAt] = [moment.nowMs, wasHeld ? clock.monotonic() : dueAt];
     }
     if (signal.aborted) return;
-    if (toNow === undefined) say('the recording ends here');
+    if (toNow === undefined) showNotice('the recording ends here');
     else toNow();
   };
 
@@ -163,7 +162,7 @@ export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions
     show(from, isStep);
     if (isStep) void showLater(recording, from, signal);
     playAfter(recording, from.nowMs, signal).catch((error: unknown) => {
-      if (!signal.aborted) say(`the rest of the recording cannot be read: ${reasonIn(error)}`);
+      if (!signal.aborted) showNotice(`the rest of the recording cannot be read: ${reasonIn(error)}`);
     });
   };
 
@@ -172,7 +171,7 @@ export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions
     const shownMs = held?.nowMs ?? nowMs;
     if (to === 'change-before') return before(await firstTime(recording.changesBack(shownMs)));
     if (to === 'change-after') return firstTime(recording.changes({ fromMs: Math.floor(shownMs) + 1 }));
-    // A replay begins before the trouble that it was opened for.
+    // A replay starts before the incident, so the last incident is used if there is none at the current time.
     if (to === 'beginning')
       return (
         (await troubleAt(recording, shownMs)).fromMs ?? (await troubleAt(recording, recording.toMs)).fromMs
@@ -195,46 +194,46 @@ export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions
     const atMs = await timeOf(recording, to);
     const moment = atMs === undefined ? undefined : await recording.at(atMs);
     if (moment === undefined || atMs === undefined) {
-      say(missing(recording, to));
+      showNotice(missing(recording, to));
       return 'missing';
     }
     playFrom(recording, moment, true);
-    if (to === 'beginning') say(firstChange(moment));
+    if (to === 'beginning') showNotice(firstChange(moment));
     warnOfGap(moment, atMs);
     return 'there';
   };
 
-  /** One journey at a time: a key that is held down would otherwise start many. */
+  /** Only one jump runs at a time, because a key that is held down would otherwise start many. */
   let isTravelling = false;
-  /** Shows another moment, and stays there. */
+  /** Jumps to another moment and pauses there. */
   const travel = async (to: Destination): Promise<Arrival> => {
     if (isTravelling) return 'busy';
     isTravelling = true;
     try {
       return await travelIn(await open(), to);
     } catch (error) {
-      say(`the past cannot be shown: ${reasonIn(error)}`);
+      showNotice(`the past cannot be shown: ${reasonIn(error)}`);
       return 'failed';
     } finally {
       isTravelling = false;
     }
   };
   const stopNotices = endNotices(store);
-  /** Handles the effect `travel`: as `travel`, but it may also lead back to now. */
+  /** Handles the `travel` effect. Unlike `travel` above, it can also return to the live view. */
   const onTravel: EffectHandlers['travel'] = async ({ to }) => {
     if (to === 'now' && toNow !== undefined) return toNow();
-    // After the last change, there is only now.
+    // Stepping past the last change returns to the live view.
     if ((await travel(to)) === 'missing' && to === 'change-after') toNow?.();
   };
 
   return {
     travel,
     onTravel,
-    /** Goes on from this moment. */
+    /** Starts the playback at this moment. */
     play: (recording: Recording, from: Moment): void => {
       playFrom(recording, from, false);
       const [problem] = recording.problems;
-      if (problem !== undefined) say(`a part cannot be read: ${problem}`);
+      if (problem !== undefined) showNotice(`a part cannot be read: ${problem}`);
     },
     stop: () => {
       stopNotices();

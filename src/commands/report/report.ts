@@ -22,7 +22,7 @@ import { file, nodes, TIMES, time } from '../command-line/flags.ts';
 import { tryConfig } from '../load-config.ts';
 import { readManualActs, readUnrecorded } from './journals.ts';
 
-/** This much is read after an incident, because a node shows that it has rebooted only when ssh has reconnected. */
+/** This much of the recording is read after an incident, because a reboot shows only when ssh has reconnected. */
 const AFTER_MS = 30_000;
 /** The log line and the clues of a finding arrive within this time after its headline. */
 const CLUES_MS = 5000;

@@ -10,7 +10,7 @@ import { pictureOf } from '../../views/report/picture.tsx';
 import { sayHeadline } from '../../views/screen-reader/announce.ts';
 import { sayRows } from '../../views/screen-reader/say-view.tsx';
 
-/** Nobody can press a key in a picture, so none is shown. */
+/** Key hints are hidden, because they are useless in a picture. */
 const NO_KEYS: KeyMap = new Map(BINDINGS.map(({ command }) => [command, []]));
 
 type RecordedState = Pick<

@@ -11,7 +11,7 @@ import { fleetRows } from '../../state/tree/fleet-rows.ts';
 import { type CommandContext, exitCode, refusal } from '../command.ts';
 import { section, VERDICT_EXITS } from './output.ts';
 
-/** More nodes than these are only counted in the text. */
+/** The text lists at most this many nodes, and counts the rest. */
 const NODES_SHOWN = 50;
 
 const fleetText = (fleet: Fleet, { cluster, topology }: Config): string => {
@@ -64,12 +64,12 @@ export const fleetStatus = async (
 ): Promise<number> => {
   const { topology, cluster } = config;
   const client = createPrometheusClient(prometheus);
-  const looked = await client.look({ prometheus, topology, cluster });
+  const result = await client.look({ prometheus, topology, cluster });
   await client.close();
-  if (!looked.ok) throw refusal(looked.problem, looked.remedy, exitCode.unknown);
+  if (!result.ok) throw refusal(result.problem, result.remedy, exitCode.unknown);
   const { node, group } = prometheus;
-  const fleet = judgeFleet({ topology, labels: { node, group }, answers: looked.answers });
+  const fleet = judgeFleet({ topology, labels: { node, group }, answers: result.answers });
   const isJson = context.flags.json;
-  context.stdout.write(isJson ? fleetJson(fleet, cluster, looked.ageMs) : fleetText(fleet, config));
+  context.stdout.write(isJson ? fleetJson(fleet, cluster, result.ageMs) : fleetText(fleet, config));
   return VERDICT_EXITS[fleet.verdict];
 };

@@ -52,11 +52,11 @@ export const section = (heading: string, lines: readonly string[]): readonly str
  * not fully work.
  */
 const impactLines = (cluster: Cluster): readonly string[] => {
-  const touched = cluster.capabilities.filter(({ state }) => state !== 'works');
+  const affected = cluster.capabilities.filter(({ state }) => state !== 'works');
   // If every capability is unknown, the lines would all be the same.
   const hasNoData = cluster.capabilities.every(({ state }) => state === 'unknown');
-  if (touched.length === 0 || hasNoData) return [];
-  const rows = touched.map(({ title, state, causes, mitigation }) => [
+  if (affected.length === 0 || hasNoData) return [];
+  const rows = affected.map(({ title, state, causes, mitigation }) => [
     `  ${title}`,
     capabilityWord(state),
     `${causes.map(({ service, words }) => `${service}: ${words}`).join('; ')}${mitigation === undefined ? '' : `  ${mitigation}.`}`,
@@ -66,16 +66,16 @@ const impactLines = (cluster: Cluster): readonly string[] => {
 };
 
 /** Lists the diagnostics from the node of the cause's first instance. */
-const askedLines = (cluster: Cluster, { subjects, explains }: Finding): readonly string[] => {
+const diagnosticsLines = (cluster: Cluster, { subjects, explains }: Finding): readonly string[] => {
   const [instance] = [
     ...instancesAmong(cluster, subjects),
     ...explains.flatMap((id) => cluster.instances.get(id) ?? []),
   ];
-  const asked =
+  const diagnostics =
     instance === undefined || !unitDiagnosticsOf(instance, cluster)?.sockets
       ? []
       : diagnosticsRows(instance, cluster);
-  const rows = asked.map(([label, answer]) => [`      ${label}`, answer]);
+  const rows = diagnostics.map(([label, answer]) => [`      ${label}`, answer]);
   return rows.length === 0 ? [] : [`    diagnostics of ${instance?.id}`, ...alignColumns(rows)];
 };
 
@@ -97,10 +97,10 @@ const causeLines = (cluster: Cluster): readonly string[] => {
       ...cluesOf(cause, cluster).map(({ label, text }) => `    ${label}: ${text}`),
       ...(affected === '' ? [] : [`    affects ${plural(cause.explains.length, 'instance')}: ${affected}`]),
       ...(chain === '' ? [] : [`    symptom to cause: ${chain}`]),
-      ...askedLines(cluster, cause),
+      ...diagnosticsLines(cluster, cause),
     ];
   });
-  // The first finding and the note below it are in the first lines already.
+  // The headline already shows the first finding and its note.
   const notes = cluster.findings
     .slice(1)
     .filter(({ role, verdict }) => verdict === 'ok' || (role === 'warning' && verdict === 'degraded'))
@@ -109,8 +109,7 @@ const causeLines = (cluster: Cluster): readonly string[] => {
 };
 
 /**
- * Lines like `  1  rerun chainfire on node02  about 10 s  failed, exit 3`, in the order in which the steps
- * help. Below an action stands its command.
+ * Returns the next steps in order, each with its number, text, duration and reason, and below an action its command.
  */
 const nextLines = (cluster: Cluster): readonly string[] => {
   const steps = plannedSteps(cluster);
@@ -188,7 +187,7 @@ export const statusText = (cluster: Cluster, zone: TimeZone = 0): string => {
         ? [`  ${name}  not connected in time`]
         : [],
   );
-  const carried = inventory.nodes
+  const overSsh = inventory.nodes
     .filter(({ name, via }) => via === undefined && checkRouteOf(name, facts) === 'ssh')
     .map(({ name }) => name);
   return [
@@ -201,8 +200,8 @@ export const statusText = (cluster: Cluster, zone: TimeZone = 0): string => {
     ...nextLines(cluster),
     ...blindSpotLines(cluster),
     ...section('No ssh, so no data from systemd', links),
-    ...(carried.length > 0
-      ? ['', `Checked over ssh, as there is no direct route: ${onNodes(carried, inventory.nodes.length)}`]
+    ...(overSsh.length > 0
+      ? ['', `Checked over ssh, as there is no direct route: ${onNodes(overSsh, inventory.nodes.length)}`]
       : []),
     '',
   ].join('\n');

@@ -14,8 +14,8 @@ import { statusJson } from './json.ts';
 import { statusText, VERDICT_EXITS } from './output.ts';
 
 /**
- * Polls nodes that nothing describes. Who needs whom takes longest to find, and matters only at a fault. So the first
- * poll uses what is at hand sooner, and counts only if all is well.
+ * Discovers and polls nodes that have no topology. Dependencies take longest to discover and matter only during a
+ * fault, so an early poll runs without them. Its result is used only if the cluster is healthy.
  */
 const pollUndescribed = async (
   written: Config,
@@ -24,17 +24,17 @@ const pollUndescribed = async (
   poll: (config: Config, options?: Partial<OnceOptions>) => Promise<Cluster>,
 ): Promise<Cluster> => {
   const { search } = await import('../discover/find-services.ts');
-  let well: Cluster | undefined;
-  const isWell = async (found: Discovered): Promise<boolean> => {
+  let early: Cluster | undefined;
+  const isHealthy = async (found: Discovered): Promise<boolean> => {
     const trouble = new AbortController();
     const stopped = AbortSignal.any([context.stopped, trouble.signal]);
     const onTrouble = () => trouble.abort();
     const cluster = await poll(readConfig(context, found), { stopped, onTrouble });
-    if (!stopped.aborted && cluster.headline.verdict === 'ok' && cluster.causes.length === 0) well = cluster;
-    return well !== undefined;
+    if (!stopped.aborted && cluster.headline.verdict === 'ok' && cluster.causes.length === 0) early = cluster;
+    return early !== undefined;
   };
-  const found = await search(written, links, context, isWell);
-  return well ?? poll(readConfig(context, found));
+  const found = await search(written, links, context, isHealthy);
+  return early ?? poll(readConfig(context, found));
 };
 
 export const command = defineCommand({

@@ -49,7 +49,7 @@ export type Condition = {
   readonly isMet: boolean;
   /** The restarts of a failed unit. Each one is printed, although the state stays the same. */
   readonly restarts?: number;
-  /** The state says nothing yet, so it is not printed. */
+  /** The state is not meaningful yet, so it is not printed. */
   readonly isProvisional?: boolean;
 };
 

@@ -11,7 +11,7 @@ import type { WaitGoal } from './goal.ts';
 /** `from`: the previous state, if there was one. */
 type ConditionChange = Condition & { readonly from?: ConditionState };
 
-/** These states say nothing lasting, so they are neither printed nor remembered. */
+/** These states are transient, so they are neither printed nor remembered. */
 const PROVISIONAL: readonly ConditionState[] = ['unknown', 'settling'];
 /** These states are not printed as the first state of a condition. */
 const UNREMARKABLE: readonly ConditionState[] = ['waiting', 'done', 'ok', 'held', 'reachable', 'absent'];

@@ -5,7 +5,7 @@ import { formatProblems } from '../../model/problem.ts';
 import type { Topology } from '../../model/topology.ts';
 import { loadTopology } from './load.ts';
 
-/** The build puts it here as JSON: to parse and check the file would delay each start. */
+/** The build inlines the topology as JSON, because parsing and validating the file would delay each start. */
 declare const PLASMATOP_TOPOLOGY: string | undefined;
 
 const readSource = (): Topology => {

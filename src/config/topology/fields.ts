@@ -35,7 +35,6 @@ export const durationSchema = z
 /** Control characters, line breaks, and characters that are invisible or change the direction of text. */
 const UNPRINTABLE = /[\x00-\x1f\x7f-\x9f\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff]/u;
 
-/** Text on a single line. */
 export const lineSchema = z
   .string()
   .min(1, { error: withRemedy('is empty', 'write a text') })

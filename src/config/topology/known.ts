@@ -1,6 +1,6 @@
 /**
- * Reads what is known of software that many clusters run: how its health is asked, whether it votes, and what its loss
- * means. Each program has a file in `known/`, or in a folder of the operator.
+ * Reads the descriptions of known software: how to check its health, whether its members vote, and the impact of losing
+ * it. Each program has a file in `known/`, or in a folder of the operator.
  */
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ import { checkKnownChecks } from './references.ts';
 import { checkSchema, needKeys, SETTINGS, VALUES, type WrittenCheck } from './schema.ts';
 import { parseYaml, strict, withRemedy } from './source.ts';
 
-/** Without the name of a check, because a node may not answer that one: then the healthy members count. */
+/** Unlike in a topology, the quorum names no check. A node may not answer that check; healthy members count instead. */
 const quorum = strict({ votes: quorumBlock(VALUES).shape.votes });
 
 const { severity, perNode } = impactBlock(VALUES).shape;
@@ -23,7 +23,7 @@ const { severity, perNode } = impactBlock(VALUES).shape;
 const knownSchema = strict({
   title: lineSchema.exactOptional(),
   purpose: lineSchema.exactOptional(),
-  /** The versions of the program whose real answers, well and sick, are in `test/fixtures/known/`. */
+  /** The versions whose real responses, healthy and failing, are in `test/fixtures/known/`. */
   tested: z.array(lineSchema).nonempty().exactOptional(),
   /** Names of its units without instance and type: `patroni` also stands for `patroni@15-main.service`. */
   units: z
@@ -36,7 +36,7 @@ const knownSchema = strict({
       }),
     )
     .nonempty(),
-  /** The names of its server programs, by which it is known in units that somebody has named otherwise. */
+  /** The names of its server executables, which identify the software in units with other names. */
   programs: z.array(lineSchema).exactOptional(),
   start: durationSchema.exactOptional(),
   /** The software that this one needs if the cluster has it, each by a name from the `units` of that software. */
@@ -66,11 +66,11 @@ const knownSchema = strict({
     upstream: SETTINGS.regularExpression,
   }).exactOptional(),
   /**
-   * `port` is the program's default. On a node, each check that is answered as expected is used, on whatever port the
-   * program listens; otherwise its ports are only connected to. Of several with the same id, the first that is answered
-   * is used. Without a check, nothing is asked: the program has no port, a new one after each start, or takes a check
-   * for an attack. A command is used if the node can run it, unless a port answers a check with the same id. Without this
-   * key, the ports are asked as those of unknown software.
+   * `port` is the program's default. Each check that gets the expected response is used, on whichever port the program
+   * listens; otherwise its ports only get TCP checks. Of several checks with the same id, the first that works is used.
+   * An empty list disables all checks: the program has no port, a new one after each start, or treats a check as an
+   * attack. A command is used if the node can run it, unless a port answers a check with the same id. Without this key,
+   * the ports are probed like those of unknown software.
    */
   checks: z.array(checkSchema).readonly().exactOptional(),
   /** How an operator makes the program answer a check that it does not answer by default, by the id of the check. */
@@ -80,7 +80,7 @@ const knownSchema = strict({
   /** What the titles of its processes say about its role and its faults. They apply to the units named in `units`. */
   titles: titleRulesBlock(VALUES, SETTINGS.regularExpression).exactOptional(),
   quorum: quorum.exactOptional(),
-  /** As in a topology. It does not hold for the installations that `votesIf` finds. */
+  /** Has the same meaning as in a topology. It does not apply to the installations that match `votesIf`. */
   replication: z.enum(['async', 'sync']).exactOptional(),
   /**
    * Instead of `quorum`, if only some installations vote: those that answer the check, or its other `path`, with the value
@@ -95,8 +95,8 @@ const knownSchema = strict({
     quorum,
   }).exactOptional(),
   /**
-   * How a member tells to which group it belongs, where several run as the same unit: by a field in the answer to one of
-   * its checks, or by a page that lists the members of its group. It must stay the same while the network is cut.
+   * Identifies a member's group if several groups use the same unit: by a field in the response to one of its checks,
+   * or by a page that lists the members. The value must not change during a network partition.
    */
   group: z
     .union(
@@ -113,24 +113,24 @@ const knownSchema = strict({
   cutOff: lineSchema.exactOptional(),
 });
 
-/** The compiler does not know the short form of a block. */
+/** The input type that zod infers lacks the short form that `orWord` accepts. */
 type KnownNeed = string | { readonly unit: string; readonly sameNode?: boolean; readonly guess?: boolean };
 type KnownFile = Readonly<Omit<z.input<typeof knownSchema>, 'needs'> & { needs?: readonly KnownNeed[] }>;
 
-/** As its file has it, without defaults: `discover` copies parts of it to the topology that it writes. */
+/** A description as written, without defaults, because `discover` copies parts of it into the topology file. */
 export type KnownSoftware = KnownFile & {
   /** The checks that connect to a port. */
   readonly checks: readonly WrittenCheck[];
   readonly commands?: readonly WrittenCheck[];
   /** The software's file does not say how to check its ports. */
   readonly hasNoChecks?: true;
-  /** Only a file of the operator describes it. What that does not say is found as for unknown software. */
+  /** Only an operator's file describes the software. Anything that it omits is discovered as for unknown software. */
   readonly isNew?: true;
   /** The shipped file was never run against the program. An operator vouches for a file of their own. */
   readonly isUntested?: true;
 };
 
-/** The software of a file. What it does not say is taken from `base`, whose checks stay unless it has their ids or none. */
+/** Merges a file over `base`. The file's checks replace those with the same id, and an empty list removes them all. */
 const softwareOf = (file: KnownFile, base?: KnownSoftware): KnownSoftware => {
   const { checks: own } = file;
   const inherited = own?.length === 0 ? [] : [...(base?.checks ?? []), ...(base?.commands ?? [])];
@@ -141,10 +141,10 @@ const softwareOf = (file: KnownFile, base?: KnownSoftware): KnownSoftware => {
   return { ...base, ...file, checks, commands, ...((own ?? base) === undefined && { hasNoChecks: true }) };
 };
 
-/** Without real answers, a file claims no impact. Its checks, needs and quorum stay: they make actions more careful. */
+/** Removes the impact from untested software. Its checks, needs and quorum stay, because they make actions safer. */
 const withoutUnproved = (software: KnownSoftware): KnownSoftware => {
-  const { impact: _impact, cutOff: _cutOff, ...modest } = software;
-  return software.tested === undefined ? { ...modest, isUntested: true } : software;
+  const { impact: _impact, cutOff: _cutOff, ...rest } = software;
+  return software.tested === undefined ? { ...rest, isUntested: true } : software;
 };
 
 const filesIn = (folder: string): readonly string[] =>
@@ -181,7 +181,7 @@ export const shippedSoftware = (): readonly KnownSoftware[] => {
 };
 
 let own: readonly KnownSoftware[] = [];
-/** For software that `isNew`: what its file makes of the shipped software whose program the unit turns out to run. */
+/** For software that `isNew`: its file merged over each shipped description, in case the unit runs that program. */
 const onTopOf = new WeakMap<KnownSoftware, ReadonlyMap<KnownSoftware, KnownSoftware>>();
 
 const ownSoftware = (file: KnownFile): KnownSoftware => {
@@ -196,7 +196,7 @@ const ownSoftware = (file: KnownFile): KnownSoftware => {
 };
 
 /**
- * Reads the operator's files in these folders, and returns their mistakes. Without a mistake, they come before
+ * Loads the operator's descriptions from these folders, and returns their problems. If there are none, they override
  * the shipped ones from now on. A file may name commands, so no other account may be able to change it. Never throws.
  */
 export const learnSoftware = (folders: readonly string[]): readonly Problem[] => {
@@ -236,7 +236,7 @@ export const baseName = (unit: string): string => unit.replace(/(?:@.{0,255})?\.
 /** The software that runs as this unit: by the name of the unit, else by the program that it runs. */
 export const knownSoftware = (unit: string, program = ''): KnownSoftware | undefined => {
   const name = baseName(unit);
-  // The operator's first.
+  // The operator's descriptions take precedence.
   const all = own.length === 0 ? shippedSoftware() : [...own, ...shippedSoftware()];
   const runs = ({ programs }: KnownSoftware) => programs?.includes(program);
   const found = all.find(({ units }) => units.includes(name)) ?? all.find(runs);

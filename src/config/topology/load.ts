@@ -1,7 +1,4 @@
-/**
- * Reads a topology file: checks it against the schema, adds what follows from the rest, then checks its references.
- * Either accepts it as a whole or reports all problems.
- */
+/** Reads a topology file: validates it against the schema, fills in derived values, and checks its references. */
 import type { Problem } from '../../model/problem.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { isDispensable, isFolded } from '../../model/topology/graph.ts';
@@ -26,7 +23,7 @@ const levelsOf = (services: readonly WrittenService[]): ReadonlyMap<Service['nam
     if (known !== undefined) return known;
     entered.add(service);
     const below = services.filter((other) => dependsOn(service, other));
-    // A circle of needs is cut where it closes.
+    // A dependency cycle is broken at the edge that closes it.
     const open = below.filter((other) => levels.has(other.name) || !entered.has(other));
     const level = 1 + Math.max(0, ...open.map(levelOf));
     levels.set(service.name, level);
@@ -61,7 +58,7 @@ const levelNamed = (number: number, services: readonly Service[]): Level => ({
   description: number === 1 ? 'needs no other service' : needsText(number, services),
 });
 
-/** Programs go on without a known cache, only worse, unless the file says something else of its loss. */
+/** Defaults to the known impact of a cache, without which programs only work worse, if the file states no impact. */
 const completeImpact = ({ impact, unit }: WrittenService): Service['impact'] => {
   const known = impact.length > 0 ? [] : (knownSoftware(unit)?.impact ?? []);
   return isDispensable(known) ? known.map((row) => ({ ...row, capabilities: [], guess: true })) : impact;
@@ -74,7 +71,7 @@ const flowImpact = ({ name, impact }: WrittenService, topology: WrittenTopology)
     .filter(({ id }) => !impact.some((row) => row.severity === 'lost' && row.capabilities.includes(id)))
     .map(({ id, title }) => ({ severity: 'lost', text: `${title} fail`, capabilities: [id] }));
 
-/** Fills in the title, the levels, the loss of caches and the rules for process titles. A level that a service names must be described, unless none is. */
+/** Fills in the title, the levels, the impact of losing a cache, and the rules for process titles. */
 const complete = (written: WrittenTopology): Topology => {
   const levels = levelsOf(written.services);
   const services = written.services.map((service) => ({
@@ -84,6 +81,7 @@ const complete = (written: WrittenTopology): Topology => {
     impact: [...completeImpact(service), ...flowImpact(service, written)],
   }));
   const isDescribed = (number: number): boolean => written.levels.some((level) => level.number === number);
+  // An explicit level is generated only if the file describes no levels. Otherwise the file must describe it.
   const added = new Set(
     written.services.flatMap(({ name, level, system }) =>
       (level === undefined ? !system : written.levels.length === 0) ? (levels.get(name) ?? []) : [],

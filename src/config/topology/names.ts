@@ -13,13 +13,10 @@ export const URL_PATH = /^\/[\x21-\x7e]*$/u;
 export const HOST_NAME =
   /^(?=.{1,253}$)[A-Za-z0-9_](?:[A-Za-z0-9_-]*[A-Za-z0-9_])?(?:\.[A-Za-z0-9_](?:[A-Za-z0-9_-]*[A-Za-z0-9_])?)*\.?$/u;
 
-/** A full systemd unit name, or a pattern for the instances of a template. */
 export const isUnitPattern = (name: string): boolean => name.length <= 255 && UNIT_PATTERN.test(name);
 
-/** Lower-case letters, digits, `_`, `.` and `-`, not starting with a sign, at most 63 characters. */
 export const isShortName = (name: string): boolean => name.length <= 63 && SHORT_NAME.test(name);
 
-/** An absolute URL path of printable characters, at most 1024. */
 export const isUrlPath = (path: string): boolean => path.length <= 1024 && URL_PATH.test(path);
 
 /** A DNS name, an IPv4 or an IPv6 address (with a zone if need be). */

@@ -31,7 +31,6 @@ const WELL_KNOWN_UNITS = [
   'time-sync.target',
 ];
 
-/** Reports all contradictions in a topology that has already passed the schema. */
 export const checkReferences = (topology: Topology, report: Report): void => {
   checkNames(topology, report);
   checkServices(topology, report);
@@ -40,7 +39,7 @@ export const checkReferences = (topology: Topology, report: Report): void => {
   checkFlow(topology, report);
 };
 
-/** Reports each of the names that an earlier one has, too. `pathOf`: where the name with this index is written. */
+/** Reports each duplicate name. `pathOf` returns the location in the file of the name with this index. */
 const checkUnique = (
   what: string,
   names: readonly (string | number)[],
@@ -53,7 +52,7 @@ const checkUnique = (
   });
 };
 
-/** Reports each item of the list at `path` whose `key` an earlier one has, too. */
+/** Reports each item of the list at `path` that has the same `key` as an earlier item. */
 const checkUniqueKey = <Key extends string>(
   what: string,
   items: readonly Readonly<Record<Key, string | number>>[],
@@ -76,7 +75,7 @@ export const checkAmong = (
   if (!known.includes(name)) report(at, `there is no ${what} ${name}`, suggestName(name, known));
 };
 
-/** Reports at paths that begin with `start`. */
+/** Returns a `Report` that prefixes each path with `start`. */
 export const within =
   (report: Report, ...start: Path): Report =>
   (path, message, remedy) =>
@@ -94,8 +93,7 @@ const checkNames = (topology: Topology, report: Report): void => {
 };
 
 /**
- * A unit belongs to one step, or to services that run on different nodes: the configuration tells which. Within a
- * service, it is there once.
+ * A unit may belong to one step, or to several services that run on different nodes. A service may list it only once.
  */
 const checkOwners = (topology: Topology, report: Report): void => {
   const owned: { readonly name: UnitName; readonly by: Unit }[] = [];
@@ -112,9 +110,9 @@ const checkOwners = (topology: Topology, report: Report): void => {
       const other = owned.find(
         (one) => !isShared(one.name, name, one.by) && (fits(one.name, name) || fits(name, one.name)),
       )?.name;
-      const words = other === name ? 'is listed twice' : `fits ${other}, too`;
+      const problem = other === name ? 'is listed twice' : `fits ${other}, too`;
       if (other !== undefined)
-        report([...at, 'unit'], `unit ${name} ${words}`, 'remove or rename one of them');
+        report([...at, 'unit'], `unit ${name} ${problem}`, 'remove or rename one of them');
       owned.push({ name, by: unit });
     }
   }
@@ -137,7 +135,7 @@ const checkServices = (topology: Topology, whole: Report): void => {
         `level ${level} is not described`,
         `add it to "levels" or use one of ${levels.join(', ')}`,
       );
-    // Guesses stand between them in the file.
+    // In the file, guessed needs are mixed with the others, so the index is right only if there are none.
     for (const [place, name] of needs.entries()) known(name, mayNeed ? ['needs'] : ['needs', place], report);
     for (const name of mayNeed ?? []) known(name, ['needs'], report);
     if (startAfter !== undefined) known(startAfter, ['startAfter'], report);
@@ -167,7 +165,7 @@ const checkChecks = ({ name, checks, quorum }: Service, known: CheckService, rep
     report(['quorum', 'check'], `check ${check} reports no Raft role`, 'give it a field with "role: raft"');
 };
 
-/** The same for a file of known software. There, checks of ports with the same id stand in for each other. */
+/** Validates the checks of known software. Port checks may share an id there, because they are alternatives. */
 export const checkKnownChecks = (checks: readonly CheckSpec[], report: Report): void => {
   const ids = checks.map(({ kind, id }, index) => (kind === 'command' ? id : index));
   checkUnique('command', ids, (index) => ['checks', index, 'id'], report);
@@ -199,7 +197,7 @@ const checkRoles = ({ oneOf = [], roles }: BodyField, report: Report): void => {
   };
   // With "roles", the program's own words are on the left.
   for (const [place, word] of oneOf.entries()) role(roles?.[word] ?? word, 'oneOf', place);
-  for (const [said, word] of Object.entries(roles ?? {})) role(word, 'roles', said);
+  for (const [reported, word] of Object.entries(roles ?? {})) role(word, 'roles', reported);
 };
 
 /** The key that a field of this role lacks. */
@@ -269,15 +267,15 @@ const checkCycles = (topology: Topology, report: Report): void => {
     for (const later of namesOf(unit, 'before')) waits.get(ownerOf(later))?.push(unit.unit);
   }
   const seen = new Set<string>();
-  for (const [word, ways] of Object.entries({ needs, 'starts after': waits })) {
-    for (const cycle of cyclesOf(ways)) {
+  for (const [relation, graph] of Object.entries({ needs, 'starts after': waits })) {
+    for (const cycle of cyclesOf(graph)) {
       const key = cycle.toSorted().join(' ');
       if (seen.has(key)) continue;
       seen.add(key);
       const [first = ''] = cycle;
       report(
         [...(pathOf.get(first) ?? []), 'unit'],
-        `${first} ${word} itself: ${[...cycle, first].join(' → ')}`,
+        `${first} ${relation} itself: ${[...cycle, first].join(' → ')}`,
         'remove one of these dependencies',
       );
     }

@@ -25,7 +25,7 @@ import { durationSchema, lineSchema, listenSchema, orWord, portSchema, shortName
 import { HOST_NAME, isUnitPattern, isUrlPath, UNIT_PATTERN, URL_PATH } from './names.ts';
 import { checkedText, strict, withRemedy } from './source.ts';
 
-/** load.ts adds what follows from the rest. */
+/** The types of a parsed file. load.ts derives the missing levels and the title. */
 export type WrittenService = Omit<Service, 'level'> & { readonly level?: number };
 export type WrittenTopology = Omit<Topology, 'title' | 'services'> & {
   readonly title?: string;
@@ -46,7 +46,6 @@ const oneOrAllSchema = z
   .string(notUnits)
   .refine(isUnitPattern, notUnits)
   .meta({ pattern: UNIT_PATTERN.source, maxLength: 255 });
-/** The units of a service. */
 const serviceUnitsSchema = z.union([oneOrAllSchema, z.array(oneOrAllSchema).nonempty(notUnits)], notUnits);
 
 const flag = z.boolean().exactOptional();
@@ -111,7 +110,6 @@ export const SETTINGS: SettingSchemas = {
   fields: z.array(blocks.fieldBlock(VALUES)).default([]),
 };
 
-/** The keys that every check has. */
 const everyCheck = {
   id: shortNameSchema,
   port: portSchema,
@@ -178,7 +176,7 @@ const ofUnits = (written: string | readonly string[]): Pick<Service, 'unit' | 'm
 
 type Units = { readonly unit: string | readonly string[] } & UnitDependencies;
 
-/** All units that a service of the account's own systemd names belong to that one, too. */
+/** For `scope: user`: marks the service's unit, and all units that it refers to, as user units. */
 const ofAccount = ({ unit, after, requires, wants }: Units) => ({
   ...ofUnits([unit].flat().map(userUnit)),
   after: after.map(userUnit),
@@ -186,7 +184,7 @@ const ofAccount = ({ unit, after, requires, wants }: Units) => ({
   wants: wants.map(userUnit),
 });
 
-/** Where a need is met, and how sure it is. */
+/** `sameNode`: the dependency is on the same node. `guess`: it explains failures, but predicts no effect of a stop. */
 export const needKeys = { sameNode: flag, guess: flag };
 
 const needSchema = orWord('service', strict({ service: shortNameSchema, ...needKeys }));
@@ -251,7 +249,6 @@ const stepSchema = strict({
   }),
 );
 
-/** A whole topology file. */
 export const topologySchema: z.ZodType<WrittenTopology> = strict({
   ...blocks.topologyKeys(VALUES, stepSchema),
   title: lineSchema.exactOptional(),

@@ -18,7 +18,7 @@ type ProblemAt = (path: Path, message: string, remedy: string, at?: 'value' | 'k
 
 export type Refused = { readonly ok: false; readonly problems: readonly Problem[] };
 
-/** `written`: the value as the file has it, without defaults. */
+/** `written` is the document's value before the schema has filled in defaults. */
 export type Parsed<T> =
   | { readonly ok: true; readonly value: T; readonly written: unknown; readonly problemAt: ProblemAt }
   | Refused;
@@ -50,7 +50,6 @@ export const strict = <S extends z.ZodRawShape>(shape: S) =>
         : undefined,
   });
 
-/** Formats a value as YAML on one line. */
 export const inlineYaml = (value: unknown): string =>
   stringify(value, { collectionStyle: 'flow', flowCollectionPadding: false, lineWidth: 0 }).trimEnd();
 

@@ -17,7 +17,7 @@ const BUS = 'org.freedesktop.DBus';
 const SYSTEMD = 'org.freedesktop.systemd1';
 const MANAGER = `${SYSTEMD}.Manager`;
 const MANAGER_PATH = '/org/freedesktop/systemd1';
-/** systemd is the first client of its bus; an ssh login is a later one. */
+/** The unique bus names. systemd is the first client of its bus, and an ssh login is a later one. */
 const SYSTEMD_NAME = ':1.0';
 const OWN_NAME = ':1.7';
 const SERVER_ID = 'd1e5a2b36c74489fa0b1c2d3e4f50617';
@@ -33,8 +33,9 @@ export type BridgeOptions = {
 export class Bridge {
   readonly #options: BridgeOptions;
   readonly #frames = new Frames();
-  /** The systemd of this connection. A reboot starts another one and ends the connection. */
+  /** The systemd instance of this connection. A reboot replaces the instance and ends the connection. */
   readonly #manager: Manager | undefined;
+  /** The incomplete line of the SASL authentication; undefined after BEGIN. */
   #login: string | undefined = '';
   #serial = 0;
   #isSubscribed = false;
@@ -49,7 +50,7 @@ export class Bridge {
     this.#manager = options.shell()?.manager;
   }
 
-  /** Handles what the client wrote. Anything that is not D-Bus ends the connection, as on a real bus. */
+  /** Handles bytes from the client. Anything that is not D-Bus ends the connection, as on a real bus. */
   feed(chunk: Buffer): void {
     if (this.#ended) return;
     try {
@@ -64,7 +65,7 @@ export class Bridge {
     this.#end(0);
   }
 
-  /** Sends what has changed since the last call. */
+  /** Sends signals for the changes since the last call. */
   check(): void {
     const shell = this.#options.shell();
     if (this.#ended || shell === undefined) return;
@@ -118,7 +119,7 @@ export class Bridge {
     );
   }
 
-  /** Answers the login lines; returns the bytes that came after them. */
+  /** Answers the lines of the SASL authentication, and returns the bytes after BEGIN. */
   #logIn(chunk: Buffer): Buffer {
     // latin1 keeps one character per byte: what follows the login is binary.
     let text = (this.#login ?? '') + chunk.toString('latin1');
@@ -129,15 +130,15 @@ export class Bridge {
         this.#login = undefined;
         return Buffer.from(text, 'latin1');
       }
-      if (line === 'AUTH EXTERNAL') this.#say('DATA');
-      else if (line === 'DATA') this.#say(`OK ${SERVER_ID}`);
-      else this.#say('ERROR');
+      if (line === 'AUTH EXTERNAL') this.#writeLine('DATA');
+      else if (line === 'DATA') this.#writeLine(`OK ${SERVER_ID}`);
+      else this.#writeLine('ERROR');
     }
     this.#login = text;
     return Buffer.alloc(0);
   }
 
-  #say(line: string): void {
+  #writeLine(line: string): void {
     this.#options.write(Buffer.from(`${line}\r\n`));
   }
 
@@ -184,5 +185,4 @@ export class Bridge {
   }
 }
 
-/** True for the command line that starts a bridge. */
 export const isBridge = (command: string): boolean => command === 'systemd-stdio-bridge';

@@ -20,7 +20,7 @@ export type DnsOptions = {
 const NXDOMAIN = 3;
 const TTL_SECONDS = 5;
 
-/** The answer to one query; undefined when it is not a query. */
+/** Returns the response to a DNS query; undefined if the packet is not a query. */
 export const dnsAnswer = (query: Buffer, spec: Check<'dns'>): Buffer | undefined => {
   const read = tryRead(() => decode(query));
   if (!read.ok) return undefined;
@@ -53,18 +53,18 @@ export const dnsPort = ({ runner, node, service, spec, port }: DnsOptions): Port
     socket = undefined;
   };
   const bind = (): Socket => {
-    const own = createSocket('udp4', (query, from) => {
+    const created = createSocket('udp4', (query, from) => {
       runner.sync();
-      const answer = socket === own && state() === 'open' && dnsAnswer(query, spec);
-      if (answer) own.send(answer, from.port, from.address);
+      const answer = socket === created && state() === 'open' && dnsAnswer(query, spec);
+      if (answer) created.send(answer, from.port, from.address);
     });
-    own.on('error', () => {
-      if (socket !== own) return;
+    created.on('error', () => {
+      if (socket !== created) return;
       close();
       retry = setTimeout(reflect, RETRY_MS);
     });
-    bound = new Promise((resolve) => own.once('listening', resolve).once('close', resolve));
-    return own.bind({ port, address: LOOPBACK, exclusive: true });
+    bound = new Promise((resolve) => created.once('listening', resolve).once('close', resolve));
+    return created.bind({ port, address: LOOPBACK, exclusive: true });
   };
   const reflect = (): void => {
     if (state() === 'closed') close();

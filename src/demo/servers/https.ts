@@ -30,7 +30,6 @@ const KEEP_ALIVE_MS = 75_000;
 
 const NOT_FOUND = { status: 404, contentType: 'application/json', body: '{"error":"not found"}' };
 
-/** Returns one server for each endpoint. */
 export const httpsPorts = ({ runner, node, endpoints, certificate }: HttpsOptions): readonly PortServer[] => {
   const { world } = runner;
   const answer = (request: IncomingMessage, response: ServerResponse): void => {

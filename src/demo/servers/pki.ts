@@ -28,16 +28,11 @@ const VALIDITY: Readonly<Record<CertificateState, readonly [from: number, to: nu
 
 const serialNumber = (): string => `01${randomBytes(8).toString('hex')}`;
 
-/** Loaded only when a demo starts, because it takes longer to load than everything else here. */
-const loadX509 = async () => {
-  // tsyringe, on which @peculiar/x509 is built, does not load without it.
-  await import('reflect-metadata');
-  return import('@peculiar/x509');
-};
-
 /** Makes an authority; `nowMs` is wall time. */
 export const createPki = async (nowMs: number): Promise<Pki> => {
-  const x509 = await loadX509();
+  // The library is slow to load, so only a demo loads it. Its dependency tsyringe needs reflect-metadata first.
+  await import('reflect-metadata');
+  const x509 = await import('@peculiar/x509');
   const newKeys = (): Promise<webcrypto.CryptoKeyPair> =>
     webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
   const at = (days: number): Date => new Date(nowMs + days * DAY_MS);

@@ -1,6 +1,6 @@
 /**
- * One TCP port of a simulated node: open, closed (refused), silent (accepts, then says nothing), or shut: it refuses new
- * connections and keeps the others.
+ * Simulates one TCP port of a node. The port is `open`, `closed` (refuses connections), `silent` (accepts them but
+ * never answers) or `shut` (refuses new connections but keeps the existing ones).
  */
 import { createServer, type Server, type Socket } from 'node:net';
 import { LOOPBACK } from './ports.ts';
@@ -39,22 +39,22 @@ export const tcpPort = (
   };
   const listen = (): Server => {
     // Nagle's delay would add 40 ms to every answer of an ssh session.
-    const own = createServer({ noDelay: true }, accept).on('error', () => {
-      if (server !== own) return;
+    const created = createServer({ noDelay: true }, accept).on('error', () => {
+      if (server !== created) return;
       server = undefined;
       setTimeout(() => enter(mode), RETRY_MS).unref();
     });
     listening = new Promise((resolve) => {
-      for (const event of ['listening', 'error', 'close']) own.once(event, resolve);
+      for (const event of ['listening', 'error', 'close']) created.once(event, resolve);
     });
-    return own.listen({ port, host: LOOPBACK, exclusive: true });
+    return created.listen({ port, host: LOOPBACK, exclusive: true });
   };
   const enter = (next: GateMode): void => {
     const isListening = next === 'open' || next === 'silent';
     if (!isListening) server?.close();
     server = isListening ? (server ?? listen()) : undefined;
     if (next === mode) return;
-    // Connections that were held while silent belong to a boot that is over.
+    // Connections that were held while the port was silent belong to the previous boot.
     if (next === 'closed' || mode === 'silent') for (const socket of sockets) socket.destroy();
     if (next === 'silent') for (const socket of sockets) socket.pause();
     mode = next;

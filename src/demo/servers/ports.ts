@@ -1,6 +1,4 @@
-/**
- * Finds loopback ports for a demo, below the usual ephemeral range so that no other program gets them by chance.
- */
+/** Finds loopback ports for a demo below the ephemeral range, so that no other program gets them by chance. */
 import { createSocket } from 'node:dgram';
 import { type EventEmitter, once } from 'node:events';
 import { createServer } from 'node:net';

@@ -37,7 +37,6 @@ export class Runner {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Stops time for good. */
   stop(): void {
     this.#stopped = true;
     clearTimeout(this.#timer);
@@ -56,7 +55,10 @@ export class Runner {
       this.#seen = this.world.changes;
       for (const listener of [...this.#listeners]) listener();
     }
-    this.#arm();
+    clearTimeout(this.#timer);
+    const untilNextMs = (this.world.nextMs() - this.world.nowMs) / this.#speed;
+    const waitMs = Math.min(LONGEST_WAIT_MS, Math.max(SHORTEST_WAIT_MS, Math.ceil(untilNextMs)));
+    this.#timer = setTimeout(() => this.sync(), waitMs);
   }
 
   /** Jumps forward to a world time; time goes on from there. */
@@ -70,12 +72,5 @@ export class Runner {
   wallMs(worldMs: number): number {
     if (worldMs < 0) return this.#startWallMs + worldMs;
     return this.#anchor.wallMs + (worldMs - this.#anchor.worldMs) / this.#speed;
-  }
-
-  #arm(): void {
-    clearTimeout(this.#timer);
-    const untilNextMs = (this.world.nextMs() - this.world.nowMs) / this.#speed;
-    const waitMs = Math.min(LONGEST_WAIT_MS, Math.max(SHORTEST_WAIT_MS, Math.ceil(untilNextMs)));
-    this.#timer = setTimeout(() => this.sync(), waitMs);
   }
 }

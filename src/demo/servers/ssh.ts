@@ -134,7 +134,7 @@ export class SshNode {
     });
   }
 
-  /** Runs each line that comes in, until there are no more. */
+  /** Simulates the console's shared shell: runs each line, and prints the end marker with the exit code. */
   #share(channel: ServerChannel, user: string): void {
     runLines(channel, (line, ended) =>
       this.#run(channel, line, false, user, (code) => {
@@ -144,7 +144,7 @@ export class SshNode {
     );
   }
 
-  /** Passes bytes both ways until one side ends the connection. */
+  /** Simulates `systemd-stdio-bridge` until one side ends the connection. */
   #bridge(channel: ServerChannel, user: string): void {
     const bridge = new Bridge({
       shell: () => this.#shell(user),
@@ -182,7 +182,7 @@ export class SshNode {
         return;
       }
       stop();
-      // The client may leave as soon as it knows the exit code, so all output is sent before.
+      // The client may disconnect as soon as it has the exit code, so all output is sent first.
       channel.write(forTerminal(out), () => ended(code, run.exited));
     };
     const unsubscribe = runner.subscribe(check);

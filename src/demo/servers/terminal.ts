@@ -9,7 +9,6 @@ type RunLine = (line: string, ended: LineEnded) => () => void;
 const ESCAPE_SEQUENCE = /\x1b(?:\[[0-?]*[ -/]*[@-~]|O?.)?/gu;
 const [CTRL_C, CTRL_D] = ['\x03', '\x04'];
 
-/** Sends the exit code and ends the channel. */
 export const exit = (channel: ServerChannel, code: number): void => {
   channel.exit(code);
   channel.end();
@@ -35,14 +34,14 @@ export const runLines = (channel: ServerChannel, run: RunLine, prompt?: string):
       if (hasInputEnded) exit(channel, lastCode);
       return;
     }
-    const own = run(line, (code, exited) => {
-      if (interrupt !== own) return;
+    const interruptLine = run(line, (code, exited) => {
+      if (interrupt !== interruptLine) return;
       if (exited) return exit(channel, code);
       [interrupt, lastCode] = [undefined, code];
       echo(prompt);
       runNext();
     });
-    interrupt = own;
+    interrupt = interruptLine;
   };
   const submit = (): void => {
     echo('\r\n');

@@ -6,7 +6,6 @@
 import { marker } from '../../observe/systemd/parts.ts';
 import { done, type Reply, type Shell } from './reply.ts';
 
-/** Each second of traffic adds this much. */
 const BYTES_PER_SECOND = 4096;
 /** The average requests per second for each path. */
 const RATES = { '/api/v1/vms': 9, '/api/v1/volumes': 6, '/api/v1/networks': 3, '/api/v1/tokens': 4 };
@@ -30,7 +29,7 @@ export const listLogs = (shell: Shell): Reply => {
   );
 };
 
-/** The rows of one second of the node's uptime. */
+/** Returns the request counts for one second of the node's uptime, in the format of the awk program. */
 const countsAt = ({ world, node, manager, wallMs }: Shell, second: number, isDated: boolean): string => {
   const atMs = manager.bootAtMs + second * 1000;
   const time = isDated ? Math.floor(wallMs(atMs) / 5000) * 5 : '-';

@@ -27,7 +27,7 @@ const uptimeMs = (shell: Shell): number => monotonicMs(shell.manager, shell.worl
 const MEMORY_KIB = 8_048_560;
 const DISK_KIB = 41_151_808;
 
-/** Over the last 1, 5 and 15 minutes. */
+/** The load averages over the last 1, 5 and 15 minutes. */
 const loads = ({ node, world }: Shell): readonly string[] =>
   [1, 5, 15].map((minutes) => {
     const samples = Array.from({ length: minutes }, (_, ago) => loadAt(node, world.nowMs - ago * 60_000));
@@ -59,7 +59,6 @@ const PROC: Readonly<Record<string, string>> = {
   '/proc/self/mountinfo': '22 1 254:1 / / rw,relatime shared:1 - ext4 /dev/vda1 rw\n',
 };
 
-/** The files that can be read on a node. */
 /** Each running service has one process. */
 const processesOf = ({ world, manager }: Shell) =>
   world.topology.services.flatMap(({ name, unit }) => {
@@ -81,6 +80,7 @@ const processStat = (shell: Shell, path: string): string | undefined => {
   return found && `${found.pid} (${found.name}) S ${'0 '.repeat(10)}${ticks} 0\n`;
 };
 
+/** Returns the contents of a file on the node; undefined if it does not exist. */
 const file = (shell: Shell, path: string): string | undefined => {
   switch (path) {
     case '/proc/uptime': {
@@ -249,7 +249,7 @@ const COMMANDS: ReadonlyMap<string, Command> = new Map<string, Command>([
   // `timeout -s KILL 2 COMMAND`; nothing hangs here.
   ['timeout', (shell, args) => runCommand(shell, args.slice(3))],
   ['pgrep', () => done('', 1)],
-  // The simulated kernel has no addresses, mounts or resolver to tell of.
+  // The simulation has no addresses, mounts or resolver, so these commands print nothing.
   ...['ip', 'stat', 'getent', 'bash', 'findmnt'].map((name): [string, Command] => [name, () => done('')]),
   ['ps', ps],
   ['date', date],

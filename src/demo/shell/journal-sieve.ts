@@ -4,7 +4,7 @@ import type { Manager } from '../sim/manager.ts';
 import type { Options } from './options.ts';
 import { loadedUnits, type Shell, UsageError, unitName } from './reply.ts';
 
-/** An entry, and the boot that it belongs to. */
+/** An entry, and the systemd instance of the boot that it belongs to. */
 export type Kept = { readonly entry: JournalEntry; readonly manager: Manager };
 
 /** The boots that `--boot` names, oldest first; all without that option. */
@@ -24,7 +24,7 @@ const timeOf = (text: string, nowMs: number): number => {
   throw new UsageError(`Failed to parse timestamp: ${text}`);
 };
 
-/** A search always ignores case, as the console asks it to. */
+/** Compiles the pattern of `--grep`. It always ignores case, because the console always requests that. */
 const patternOf = (pattern = ''): RegExp => {
   try {
     return new RegExp(pattern.replaceAll(')*+', ')*'), 'i');
@@ -33,7 +33,7 @@ const patternOf = (pattern = ''): RegExp => {
   }
 };
 
-/** `journalctl --list-catalog` explains these. */
+/** The MESSAGE_ID of each message of systemd, as in `journalctl --list-catalog`. */
 const MESSAGE_IDS: readonly (readonly [RegExp, string])[] = [
   [/^(?:Started|Finished) /u, '39f53479d3a045ac8e11786248231fbf'],
   [/^(?:Failed to start|Dependency failed for) /u, 'be02cf6855d2428ba40df7e9d022f03d'],
@@ -45,7 +45,7 @@ const MESSAGE_IDS: readonly (readonly [RegExp, string])[] = [
 ];
 
 const messageIdOf = ({ from, message }: JournalEntry): string | undefined =>
-  from === 'systemd' ? MESSAGE_IDS.find(([words]) => words.test(message))?.[1] : undefined;
+  from === 'systemd' ? MESSAGE_IDS.find(([pattern]) => pattern.test(message))?.[1] : undefined;
 
 type Fields = Readonly<Record<string, string | undefined>>;
 
@@ -85,8 +85,8 @@ const matcherOf = (matches: readonly string[]): ((entry: JournalEntry) => boolea
   }
   return (entry) => {
     const fields: Fields = { ...fieldsOf(entry), MESSAGE_ID: messageIdOf(entry) };
-    return alternatives.some((words) =>
-      [...Map.groupBy(words, (word) => word.split('=')[0] ?? '')].every(([name, same]) =>
+    return alternatives.some((terms) =>
+      [...Map.groupBy(terms, (word) => word.split('=')[0] ?? '')].every(([name, same]) =>
         same.includes(`${name}=${fields[name] ?? ''}`),
       ),
     );

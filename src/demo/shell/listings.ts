@@ -49,12 +49,12 @@ export const statusText = (shell: Shell, [asked = '']: readonly UnitName[]): Rep
     since === undefined
       ? ''
       : ` since ${systemdDate(shell.wallMs(since))}; ${formatAge(shell.world.nowMs - since)} ago`;
-  const about = [
+  const lines = [
     `${GLYPHS[unit.active]} ${name} - ${description}`,
     `     Loaded: loaded (/etc/systemd/system/${name}; ${kind === 'target' ? 'static' : 'enabled; preset: enabled'})`,
     `     Active: ${unit.active} (${unit.sub})${result}${when}`,
   ];
-  if (unit.pid > 0) about.push(`   Main PID: ${unit.pid} (${unit.definition.identifier})`);
-  if (unit.statusText !== '') about.push(`     Status: "${unit.statusText}"`);
-  return done(`${about.join('\n')}\n`, unit.active === 'active' ? 0 : 3);
+  if (unit.pid > 0) lines.push(`   Main PID: ${unit.pid} (${unit.definition.identifier})`);
+  if (unit.statusText !== '') lines.push(`     Status: "${unit.statusText}"`);
+  return done(`${lines.join('\n')}\n`, unit.active === 'active' ? 0 : 3);
 };

@@ -39,7 +39,7 @@ export const unitName = (word: string): UnitName =>
 /** The node's monotonic clock at a world time, ms. The kernel took 1.8 s before systemd began. */
 export const monotonicMs = (manager: Manager, worldMs: number): number => worldMs - manager.bootAtMs + 1800;
 
-/** The same in whole µs, as systemd reports it; 0 for what has never happened. */
+/** The monotonic clock in whole µs, as systemd reports it; 0 for an event that has never happened. */
 export const monotonicUs = (manager: Manager, worldMs: number | undefined): number =>
   worldMs === undefined ? 0 : Math.round(monotonicMs(manager, worldMs) * 1000);
 
@@ -49,7 +49,7 @@ export const systemdDate = (wallMs: number): string => {
   return `${new Date(wallMs).toUTCString().slice(0, 3)} ${iso.slice(0, 10)} ${iso.slice(11, 19)} UTC`;
 };
 
-/** The names, with the loaded instances in the place of a pattern such as `worker@*.service`. */
+/** Expands each pattern, such as `worker@*.service`, to the loaded units that match it. */
 export const loadedUnits = ({ manager }: Shell, names: readonly UnitName[]): readonly UnitName[] =>
   names.flatMap((name) =>
     isPattern(name)
@@ -57,7 +57,7 @@ export const loadedUnits = ({ manager }: Shell, names: readonly UnitName[]): rea
       : [name],
   );
 
-/** systemd lets root do everything, and others what polkit allows. */
+/** systemd allows root everything. Other accounts are subject to polkit. */
 export const isRoot = ({ user }: Shell): boolean => user === 'root';
 
 export const polkitOf = ({ world, node }: Shell): Polkit => world.scenario.polkit?.get(node) ?? 'open';

@@ -26,7 +26,7 @@ export const rm = ({ manager }: Shell, args: readonly string[]): Reply => {
 /** `find /dev/shm … -name 'PREFIX*' -printf '%T@ %f %l\n'`, and the searches of the collectors. */
 export const find = (shell: Shell, args: readonly string[]): Reply => {
   const valueAfter = (option: string): string => args[args.indexOf(option) + 1] ?? '';
-  // The simulated systemd itself tells which unit files have changed.
+  // No search is needed, because the simulated systemd reports changed unit files itself.
   if (args.includes('-cnewer')) return done('');
   if (args.includes('-ctime')) {
     const files = [...shell.manager.written];

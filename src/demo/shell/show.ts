@@ -12,7 +12,7 @@ const SYSTEMD_VERSION = '252.39-1~deb12u2';
 
 type Property = readonly [name: string, value: string];
 
-/** systemd's way to write a span: `1min 30s`, `infinity`. */
+/** Formats a time span as systemd does: `1min 30s`, `infinity`. */
 const span = (ms: number | undefined): string => {
   if (ms === undefined) return 'infinity';
   const minutes = Math.floor(ms / 60_000);
@@ -53,7 +53,7 @@ const accounting = (
 };
 
 const DAY_MS = 86_400_000;
-/** What systemd adds to every service (DefaultDependencies=). */
+/** The dependencies that systemd adds to every service (DefaultDependencies=). */
 const DEFAULT_REQUIRES = ['sysinit.target', 'system.slice'];
 const DEFAULT_AFTER = ['basic.target', 'sysinit.target', 'systemd-journald.socket', 'system.slice'];
 

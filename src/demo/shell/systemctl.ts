@@ -26,13 +26,11 @@ const jobFailure = (shell: Shell, unit: UnitName, result: JobResult): string => 
   return `Job for ${unit} failed${why}.\nSee "systemctl status ${unit}" and "journalctl -xeu ${unit}" for details.\n`;
 };
 
-type Waiting = { readonly unit: UnitName; readonly job: number };
-
 /** Requests jobs for all units, then waits until each has ended: the exit code is 1 when one of them failed. */
 const changeUnits = (shell: Shell, type: JobType, units: readonly UnitName[], options: Options): Reply => {
   let err = '';
   let code = 0;
-  let waiting: Waiting[] = [];
+  let waiting: { readonly unit: UnitName; readonly job: number }[] = [];
   for (const unit of units) {
     const reply = shell.world.request(shell.node, type, unit);
     if (reply?.kind === 'queued') {
@@ -62,7 +60,6 @@ const changeUnits = (shell: Shell, type: JobType, units: readonly UnitName[], op
   };
 };
 
-/** Succeeds if there are no errors. */
 const endWith = (errors: readonly string[]): Reply => failed(errors.join(''), errors.length > 0 ? 1 : 0);
 
 const resetFailed = (shell: Shell, units: readonly UnitName[]): Reply => {
@@ -80,7 +77,7 @@ const SETTINGS = {
   thaw: { isFrozen: false },
 } as const;
 
-/** The verbs that end at once, and leave the processes of a unit where they are. */
+/** Runs the verbs that return at once and neither start nor stop a process. */
 const adjust = (shell: Shell, verb: keyof typeof SETTINGS | 'reload', units: readonly UnitName[]): Reply => {
   for (const name of units) {
     const unit = shell.manager.unit(name);
@@ -152,7 +149,7 @@ const daemonReload = (shell: Shell): Reply => {
 type Verb = {
   readonly run: (shell: Shell, units: readonly UnitName[], options: Options) => Reply;
   readonly needsUnit?: true;
-  /** For a verb that needs root: what a refusal says has failed, with `%` for each unit, and its exit code without polkit. */
+  /** For a verb that needs root: the action in "Failed to …" (`%` is the unit), and the exit code without polkit. */
   readonly refusal?: readonly [what: string, code: number];
 };
 

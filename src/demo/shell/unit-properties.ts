@@ -13,7 +13,7 @@ const timestamps = (shell: Shell, name: string, atMs: number | undefined): reado
   [`${name}Monotonic`, ['t', monotonicUs(shell.manager, atMs)]],
 ];
 
-/** The properties of the interface Service, in the order of systemd 252. Without a unit, those of a missing one. */
+/** The properties of the Service interface, in the order of systemd 252. Without `unit`, those of a missing unit. */
 export const serviceState = (unit?: Readonly<Unit>): readonly TypedProperty[] => [
   // A forking daemon has no main process until it has forked.
   [
@@ -27,7 +27,7 @@ export const serviceState = (unit?: Readonly<Unit>): readonly TypedProperty[] =>
   ['ExecMainStatus', ['i', unit?.exit.status ?? 0]],
 ];
 
-/** The same for the interface Unit, which every unit has. */
+/** The properties of the Unit interface, which every unit has. */
 export const unitState = (shell: Shell, unit?: Readonly<Unit>): readonly TypedProperty[] => {
   const job = unit && shell.manager.queue.of(unit.definition.name);
   return [

@@ -6,7 +6,7 @@
 type Link = ';' | '&&' | '||';
 
 export type ShellCommand = {
-  /** How it depends on the command before it. */
+  /** The operator that joins this command to the one before it. */
   readonly link: Link;
   readonly words: readonly string[];
   readonly stdout: 'out' | 'null';
@@ -17,10 +17,10 @@ export type Script =
   | { readonly ok: true; readonly commands: readonly ShellCommand[] }
   | { readonly ok: false; readonly message: string };
 
-/** Blanks, joined lines and comments match without a group. `other` begins nothing that is understood. */
+/** Blanks, line continuations and comments match without a group. `other` matches any unsupported character. */
 const TOKEN =
   /(?<redirect>2>&1|[12]?>\s*\/dev\/null)(?![^\s;&|])|(?<next>&&|\|\||[;\n])|\\\n|\s|#[^\n]*|(?<word>(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|\\$|[^\s;&|<>()'"\\])+)|(?<other>.)/gsu;
-/** The parts of a word that do not stand for themselves, and the same between double quotes. */
+/** The quotes, escapes and expansions in a word, and those within double quotes. */
 const SPECIAL = /'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)|\$\$|[$`]/gsu;
 const SPECIAL_IN_QUOTES = /\\(["\\$`])|\$\$|[$`]/gu;
 
@@ -76,8 +76,8 @@ export const parseScript = (text: string): Script => {
 const FOR_UNITS = /^for unit; do (?<commands>[^|]*) \| while /u;
 
 /**
- * The loop over units, written out. What filters its output is left out, because nothing is hidden in the demo; the loop
- * ends with its exit code, 0.
+ * Unrolls the console's `for unit` loop into plain commands. The filter after the pipe is dropped, because the demo has
+ * nothing to hide, and `true` stands in for its exit code. Other scripts are returned unchanged.
  */
 export const writtenOut = (script: string, units: readonly string[]): string => {
   const commands = FOR_UNITS.exec(script)?.groups?.commands;

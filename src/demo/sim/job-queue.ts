@@ -17,16 +17,12 @@ export class JobQueue {
   readonly #graph: () => UnitGraph;
   readonly #jobs = new Map<UnitName, Job>();
   readonly #events: JobEvent[] = [];
-  /** Jobs installed since boot. */
+  /** The number of jobs queued since boot, which is also the id of the last one. */
   installed = 0;
 
-  /** `graph` returns the units as systemd has read them last. */
+  /** `graph` returns the unit definitions as systemd last read them. */
   constructor(graph: () => UnitGraph) {
     this.#graph = graph;
-  }
-
-  get size(): number {
-    return this.#jobs.size;
   }
 
   of(unit: UnitName): Job | undefined {

@@ -27,7 +27,7 @@ export const unitGraph = (definitions: readonly UnitDefinition[]): UnitGraph => 
   return { definitions: new Map(definitions.map((each) => [each.name, each])), requiredBy };
 };
 
-/** The job that does what both want; undefined when they contradict. */
+/** Returns the job type that satisfies both; undefined if they conflict. */
 export const mergeJobTypes = (a: JobType, b: JobType): JobType | undefined => {
   if (a === b) return a;
   return a === 'stop' || b === 'stop' ? undefined : 'restart';
@@ -65,9 +65,7 @@ export const transaction = (
 
 const stopsFirst = (job: Job): boolean => job.type === 'stop' || job.type === 'restart';
 
-/**
- * Applies After= between two units that both have a job: starts go in order, stops in reverse, a stop before a start.
- */
+/** Applies After= between units that both have a job: starts run in order, stops in reverse, and stops go first. */
 export const mustWait = (graph: UnitGraph, jobs: Iterable<Job>, job: Job): boolean => {
   const after = graph.definitions.get(job.unit)?.after ?? [];
   for (const other of jobs) {

@@ -36,7 +36,7 @@ export class Manager {
   graph: UnitGraph;
   /** How often unit files were reloaded since the boot. */
   reloads = 0;
-  /** Grows whenever a unit or a job may have changed. */
+  /** Increases whenever a unit or a job may have changed. */
   changes = 0;
   /** World time of the next event that happens by itself; Infinity when there is none. */
   nextMs = Number.POSITIVE_INFINITY;
@@ -72,7 +72,6 @@ export class Manager {
     this.request('start', MULTI_USER);
   }
 
-  /** The manager's property SystemState. */
   get systemState(): 'starting' | 'running' | 'degraded' {
     if (this.finishedBootAtMs === undefined) return 'starting';
     return this.units().some((unit) => unit.active === 'failed') ? 'degraded' : 'running';
@@ -94,8 +93,7 @@ export class Manager {
 
   /** systemctl start, stop or restart of one unit. */
   request(type: JobType, name: UnitName): RequestReply {
-    const definition = this.graph.definitions.get(name);
-    if (definition === undefined) return { kind: 'not-found', unit: name };
+    if (!this.graph.definitions.has(name)) return { kind: 'not-found', unit: name };
     if (type === 'start' && name === MULTI_USER) this.isRescue = false;
     this.#enqueue(type, name);
     const job = this.queue.of(name)?.id;
@@ -103,7 +101,7 @@ export class Manager {
     return { kind: 'queued', job };
   }
 
-  /** The units that a request would queue a job for, without queuing any. */
+  /** Returns the units for which a request would queue a job, without queuing any. */
   wouldTouch(type: JobType, name: UnitName): readonly UnitName[] {
     return [...this.#plan(type, name).keys()];
   }
@@ -169,18 +167,18 @@ export class Manager {
   crash(name: UnitName, code: number, line: string): void {
     const unit = this.#units.get(name);
     if (unit === undefined || unit.pid === 0) return;
-    this.#machine.say(unit, 3, line);
+    this.#machine.logProcess(unit, 3, line);
     this.#machine.processEnded(unit, { kind: 'exit', code });
     this.#settle();
   }
 
-  /** A line in the journal from the unit's own process. */
+  /** Writes a line to the journal as the unit's own process. */
   log(name: UnitName, priority: number, line: string): void {
     const unit = this.#units.get(name);
-    if (unit !== undefined) this.#machine.say(unit, priority, line);
+    if (unit !== undefined) this.#machine.logProcess(unit, priority, line);
   }
 
-  /** A line that a program writes through syslog in a login session. */
+  /** Writes a line to the journal as a program in a login session, through syslog. */
   logSession(identifier: string, message: string): void {
     this.#sessionPid += 7;
     this.journal.append({
@@ -222,7 +220,7 @@ export class Manager {
         if (unit !== undefined && this.queue.of(job.unit) === job && this.#run(unit, job)) progressed = true;
       }
     }
-    if (this.queue.size === 0) this.finishedBootAtMs ??= this.#nowMs();
+    if (this.queue.all().length === 0) this.finishedBootAtMs ??= this.#nowMs();
     this.nextMs = Math.min(...[...this.#units.values()].map(nextTimer));
   }
 
@@ -252,15 +250,15 @@ export class Manager {
     if (result !== 'done' && result !== 'canceled') this.#failDependents(job);
   }
 
-  /** The starts of the units that require this one end with the result `dependency`. */
+  /** Fails the start jobs of all units that require this one, with the result `dependency`. */
   #failDependents(job: Job): void {
     for (const name of this.graph.requiredBy.get(job.unit) ?? []) {
       const dependent = this.queue.of(name);
       const unit = this.#units.get(name);
       if (dependent?.type !== 'start' || unit === undefined) continue;
       const result = `${name}: Job ${name}/start failed with result 'dependency'.`;
-      this.#machine.note(unit, 4, `Dependency failed for ${titled(unit)}.`, 'dependency');
-      this.#machine.note(unit, 5, result, 'dependency');
+      this.#machine.logSystemd(unit, 4, `Dependency failed for ${titled(unit)}.`, 'dependency');
+      this.#machine.logSystemd(unit, 5, result, 'dependency');
       this.#finish(dependent, 'dependency');
     }
   }

@@ -37,8 +37,8 @@ const heldBy = (step: Step, node: NodeName, world: Environment): string | undefi
   const service = serviceByName(world.topology, step.service ?? '');
   if (service === undefined) {
     const here = world.nodes().find(({ name }) => name === node);
-    const sick = here?.services.find((name) => !world.isHealthy(node, name));
-    return sick === undefined ? undefined : `waiting for ${sick} to be healthy`;
+    const unhealthy = here?.services.find((name) => !world.isHealthy(node, name));
+    return unhealthy === undefined ? undefined : `waiting for ${unhealthy} to be healthy`;
   }
   if (!world.isServing(node, service.name)) return `waiting for ${service.name} on this node`;
   const raft = world.raft(service.name);
@@ -63,7 +63,7 @@ const finishStep = (step: Step, node: NodeName, world: Environment): string => {
   return `joined ${count} of ${voters}${count === 1 ? ', bootstrap' : ''}`;
 };
 
-/** The next thing that the unit's process does on this node. */
+/** Returns what the unit's process does next on this node. This is the `Program` of the simulated systemd. */
 export const nextStep = (
   unit: UnitDefinition,
   startedAtMs: number,
@@ -83,7 +83,7 @@ export const nextStep = (
     const held = heldBy(step, node, world);
     if (held === undefined)
       return { kind: 'exit', atMs: nowMs, code: 0, line: finishStep(step, node, world) };
-    // A line every five seconds is enough to tell the reader what it waits for.
+    // The reason for waiting is logged every five seconds.
     if (Math.floor((nowMs - doneAtMs) / CHECK_MS) % 10 === 0) world.log(node, unit.name, held);
     return { kind: 'again', atMs: nowMs + CHECK_MS };
   }

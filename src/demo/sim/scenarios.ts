@@ -23,17 +23,17 @@ export type Fault =
   | AtNode<'vanish'>
   /** Health answers are delayed by this time, in real ms at any speed. */
   | (AtNode<'slow'> & { readonly service: ServiceName; readonly delayMs: number })
-  /** These lines are written into a unit file. systemd uses them once it reads its files again. */
+  /** Changes the dependencies in a unit file. systemd applies them at the next daemon-reload or boot. */
   | (AtUnit<'unit-file'> & { readonly says: UnitEdit })
   /** Somebody edits this file. That has no effect by itself. */
   | (AtNode<'file'> & { readonly path: string })
-  /** The unit logs this line, if it runs, and if the node has the fault `during`. */
+  /** The unit logs this line if it is running and, with `during`, if the node has that fault. */
   | (AtUnit<'log'> & { readonly line: string; readonly during?: 'bad-gateway' })
   /** Requests for this path get 502 from `sinceMs` on, until the unit is restarted. Its health check passes. */
   | (AtUnit<'bad-gateway'> & { readonly path: string; readonly sinceMs: number })
   /** systemd skips every start of the unit from now on. */
   | (AtUnit<'unmet-condition'> & { readonly condition: string })
-  /** `apart` form a cluster of their own, until the service is restarted on them. */
+  /** The nodes in `apart` form their own cluster, until the service is restarted on one of them. */
   | { readonly kind: 'split'; readonly service: ServiceName; readonly apart: readonly NodeName[] };
 
 export type FaultOf<Kind> = Extract<Fault, { kind: Kind }>;
@@ -54,7 +54,7 @@ export type Scenario = {
   readonly polkit?: ReadonlyMap<NodeName, Polkit>;
 };
 
-/** `asks`: polkit wants a password from everyone but root. `absent`: there is no polkit, so systemd obeys only root. */
+/** `asks`: polkit requires a password from everyone but root. `absent`: there is no polkit, so only root is allowed. */
 export type Polkit = 'open' | 'asks' | 'absent';
 
 export const MAX_NODES = 200;
@@ -222,7 +222,7 @@ export type ScenarioName = (typeof scenarios)[number]['name'];
 
 export const scenarioNamed = (name: string) => scenarios.find((entry) => entry.name === name);
 
-/** Builds a scenario for these nodes. Without a service whose members vote, the first service takes its part. */
+/** Builds a scenario for these nodes. If no service has a quorum, the faults hit the first service instead. */
 export const buildScenario = (
   name: ScenarioName,
   topology: Topology,
@@ -238,7 +238,7 @@ export const buildScenario = (
 
 const EDITED = ['chrony/chrony.conf', 'logrotate.conf', 'ssh/sshd_config', 'hosts', 'nftables.conf', 'motd'];
 
-/** Adds an ordinary day: traffic, edited files, and a log line of each service a minute, from an hour ago, for five hours. */
+/** Adds routine activity: traffic, edited files, and one log line a minute from each service, from -1 h to +4 h. */
 export const withRoutine = (scenario: Scenario, topology: Topology, nodes: readonly NodeName[]): Scenario => {
   if (scenario.begins === 'fresh') return scenario;
   const nodeAt = (turn: number): NodeName => nodes[turn % Math.min(nodes.length, CONTROL_NODES)] ?? '';
@@ -247,15 +247,15 @@ export const withRoutine = (scenario: Scenario, topology: Topology, nodes: reado
   );
   const lines = topology.services.flatMap(({ unit, quorum }, index) =>
     Array.from({ length: 300 }, (_, turn) => {
-      const some = ((turn + index * 31) ** 2 * 7919) % 997;
+      const noise = ((turn + index * 31) ** 2 * 7919) % 997;
       const texts = [
-        `served ${4000 + some} requests, p99 ${4 + (some % 9)} ms`,
-        quorum ? `saved snapshot at index ${812_000 + turn * 1000 + some}` : `synced ${some} records`,
-        `closed ${2 + (some % 12)} idle connections`,
-        quorum ? `compacted the log in ${20 + (some % 70)} ms` : 'renewed its lease',
+        `served ${4000 + noise} requests, p99 ${4 + (noise % 9)} ms`,
+        quorum ? `saved snapshot at index ${812_000 + turn * 1000 + noise}` : `synced ${noise} records`,
+        `closed ${2 + (noise % 12)} idle connections`,
+        quorum ? `compacted the log in ${20 + (noise % 70)} ms` : 'renewed its lease',
       ];
       const line = texts[turn % texts.length] ?? '';
-      return at((turn - 60) * 60_000 + some * 50, { kind: 'log', node: nodeAt(turn), unit, line });
+      return at((turn - 60) * 60_000 + noise * 50, { kind: 'log', node: nodeAt(turn), unit, line });
     }),
   );
   return { front: frontOf(topology), ...scenario, timeline: [...edits, ...lines, ...scenario.timeline] };

@@ -63,7 +63,7 @@ export class ServiceMachine {
     const now = this.#options.nowMs();
     const { name, type, kind } = unit.definition;
     if (!consumeStartLimit(unit, now)) {
-      this.note(unit, 4, `${name}: Start request repeated too quickly.`);
+      this.logSystemd(unit, 4, `${name}: Start request repeated too quickly.`);
       if (unit.result === 'success') unit.result = 'start-limit-hit';
       this.#fail(unit, undefined);
       return;
@@ -72,7 +72,7 @@ export class ServiceMachine {
     unit.condition = unit.unmet === undefined;
     if (!unit.condition) {
       const why = `because of an unmet condition check (${unit.unmet})`;
-      this.note(unit, 6, `${titled(unit)} was skipped ${why}.`, 'done');
+      this.logSystemd(unit, 6, `${titled(unit)} was skipped ${why}.`, 'done');
       events.started(unit);
       return;
     }
@@ -83,14 +83,14 @@ export class ServiceMachine {
     unit.processStartedMs = now;
     if (kind === 'target') {
       this.become(unit, 'active', 'active');
-      this.note(unit, 6, `Reached target ${titled(unit)}.`, 'done');
+      this.logSystemd(unit, 6, `Reached target ${titled(unit)}.`, 'done');
       events.started(unit);
       return;
     }
     this.#lastPid += 1 + Math.floor(random() * 12);
     unit.pid = this.#lastPid;
     unit.exit = { how: 0, status: 0 };
-    this.note(unit, 6, `Starting ${titled(unit)}...`);
+    this.logSystemd(unit, 6, `Starting ${titled(unit)}...`);
     unit.next = program(unit.definition, now, now);
     if (type === 'simple') {
       this.#up(unit, 'running', 'Started');
@@ -105,19 +105,18 @@ export class ServiceMachine {
     if (unit.active === 'deactivating') return;
     if (unit.pid === 0) {
       unit.restartAtMs = undefined;
-      this.note(unit, 6, `Stopped ${titled(unit)}.`, 'done');
+      this.logSystemd(unit, 6, `Stopped ${titled(unit)}.`, 'done');
       this.become(unit, 'inactive', 'dead');
       this.#options.events.stopped(unit);
       return;
     }
-    this.note(unit, 6, `Stopping ${titled(unit)}...`);
+    this.logSystemd(unit, 6, `Stopping ${titled(unit)}...`);
     unit.serving = false;
     unit.next = undefined;
     unit.stopAtMs = this.#options.nowMs() + STOP_MS;
     this.become(unit, 'deactivating', 'stop-sigterm');
   }
 
-  /** Runs everything that is due for the unit. */
   runTimers(unit: Unit): void {
     const now = this.#options.nowMs();
     const { name } = unit.definition;
@@ -125,7 +124,7 @@ export class ServiceMachine {
     if (unit.restartAtMs !== undefined && unit.restartAtMs <= now) {
       unit.restartAtMs = undefined;
       unit.restarts += 1;
-      this.note(unit, 6, `${name}: Scheduled restart job, restart counter is at ${unit.restarts}.`);
+      this.logSystemd(unit, 6, `${name}: Scheduled restart job, restart counter is at ${unit.restarts}.`);
       this.#options.events.restartDue(unit);
     }
     if (unit.next !== undefined && unit.next.atMs <= now) this.#runProcess(unit, unit.next);
@@ -152,7 +151,7 @@ export class ServiceMachine {
       end.kind === 'exit'
         ? `code=exited, status=${end.code}/${exitName(end.code)}`
         : `code=killed, status=${signal}/${signalName(signal)}`;
-    this.note(unit, 5, `${name}: Main process exited, ${how}`);
+    this.logSystemd(unit, 5, `${name}: Main process exited, ${how}`);
     this.#fail(unit, restartSecMs);
   }
 
@@ -160,8 +159,8 @@ export class ServiceMachine {
     become(unit, active, sub, this.#options.nowMs());
   }
 
-  /** A line from systemd about the unit and its present job. */
-  note(unit: Unit, priority: number, message: string, result?: JobResult): void {
+  /** Writes a journal line as systemd, about the unit and its current job. */
+  logSystemd(unit: Unit, priority: number, message: string, result?: JobResult): void {
     const job = this.#options.jobOf(unit);
     this.#options.journal.append({
       atMs: this.#options.nowMs(),
@@ -176,8 +175,8 @@ export class ServiceMachine {
     });
   }
 
-  /** A line from the unit's own process. */
-  say(unit: Unit, priority: number, message: string): void {
+  /** Writes a journal line as the unit's own process. */
+  logProcess(unit: Unit, priority: number, message: string): void {
     const { name, identifier } = unit.definition;
     this.#options.journal.append({
       atMs: this.#options.nowMs(),
@@ -197,7 +196,7 @@ export class ServiceMachine {
     else if (step.kind === 'again')
       unit.next = this.#options.program(unit.definition, unit.processStartedMs, this.#options.nowMs());
     else {
-      if (step.line !== undefined) this.say(unit, step.code === 0 ? 5 : 3, step.line);
+      if (step.line !== undefined) this.logProcess(unit, step.code === 0 ? 5 : 3, step.line);
       this.processEnded(unit, step);
     }
   }
@@ -205,14 +204,14 @@ export class ServiceMachine {
   #ready(unit: Unit): void {
     const { port, type } = unit.definition;
     unit.serving = true;
-    if (port !== undefined) this.say(unit, 6, `listening on :${port}`);
+    if (port !== undefined) this.logProcess(unit, 6, `listening on :${port}`);
     if (type === 'notify') unit.statusText = port === undefined ? 'serving' : `serving on :${port}`;
     if (unit.active === 'activating') this.#up(unit, 'running', 'Started');
   }
 
-  #up(unit: Unit, sub: SubState, word: 'Started' | 'Finished'): void {
+  #up(unit: Unit, sub: SubState, verb: 'Started' | 'Finished'): void {
     this.become(unit, 'active', sub);
-    this.note(unit, 6, `${word} ${titled(unit)}.`, 'done');
+    this.logSystemd(unit, 6, `${verb} ${titled(unit)}.`, 'done');
     this.#options.events.started(unit);
   }
 
@@ -222,8 +221,8 @@ export class ServiceMachine {
     unit.pid = 0;
     unit.exit = { how: 1, status: 0 };
     unit.flushRestarts = true;
-    this.note(unit, 6, `${unit.definition.name}: Deactivated successfully.`);
-    this.note(unit, 6, `Stopped ${titled(unit)}.`, 'done');
+    this.logSystemd(unit, 6, `${unit.definition.name}: Deactivated successfully.`);
+    this.logSystemd(unit, 6, `Stopped ${titled(unit)}.`, 'done');
     this.become(unit, 'inactive', 'dead');
     this.#options.events.stopped(unit);
   }
@@ -234,13 +233,13 @@ export class ServiceMachine {
       if (remainAfterExit) this.#up(unit, 'exited', 'Finished');
       else {
         this.become(unit, 'inactive', 'dead');
-        this.note(unit, 6, `Finished ${titled(unit)}.`, 'done');
+        this.logSystemd(unit, 6, `Finished ${titled(unit)}.`, 'done');
         this.#options.events.started(unit);
       }
       return;
     }
     unit.flushRestarts = true;
-    this.note(unit, 6, `${name}: Deactivated successfully.`);
+    this.logSystemd(unit, 6, `${name}: Deactivated successfully.`);
     this.become(unit, 'inactive', 'dead');
     this.#options.events.startFailed(unit);
   }
@@ -248,8 +247,8 @@ export class ServiceMachine {
   /** Waits in auto-restart for `restartInMs`; if that is undefined the unit stays `failed`. */
   #fail(unit: Unit, restartInMs: number | undefined): void {
     const wasStarting = unit.active !== 'active';
-    this.note(unit, 4, `${unit.definition.name}: Failed with result '${unit.result}'.`);
-    if (wasStarting) this.note(unit, 3, `Failed to start ${titled(unit)}.`, 'failed');
+    this.logSystemd(unit, 4, `${unit.definition.name}: Failed with result '${unit.result}'.`);
+    if (wasStarting) this.logSystemd(unit, 3, `Failed to start ${titled(unit)}.`, 'failed');
     this.become(unit, 'failed', 'failed');
     if (restartInMs === undefined) unit.flushRestarts = true;
     else {

@@ -1,6 +1,4 @@
-/**
- * The current state of one unit on a simulated node, and the rules that concern only this unit. Its manager changes it.
- */
+/** Defines the state of one unit on a simulated node, and the rules that concern only that unit. */
 import { constants } from 'node:os';
 import type { UnitDefinition } from './units.ts';
 
@@ -65,7 +63,7 @@ export type Unit = {
 
 /** StartLimitBurst= of every unit. */
 export const START_LIMIT_BURST = 5;
-/** StartLimitIntervalSec= of every unit. Starts by hand count, too. */
+/** StartLimitIntervalSec= of every unit. Manual starts count, too. */
 export const START_LIMIT_INTERVAL_MS = 300_000;
 
 export const newUnit = (definition: UnitDefinition): Unit => ({
@@ -112,9 +110,7 @@ export const become = (unit: Unit, active: ActiveState, sub: SubState, nowMs: nu
   if (was === 'active' && active !== 'active') unit.activeExitMs = nowMs;
 };
 
-/**
- * Counts a start against systemd's rate limit, whose window opens with the first start. False: the start is refused.
- */
+/** Counts a start against systemd's rate limit, whose window opens at the first start. Returns false if refused. */
 export const consumeStartLimit = (unit: Unit, nowMs: number): boolean => {
   if (unit.definition.kind === 'target') return true;
   if (unit.starts === 0 || nowMs > unit.startsBeganMs + START_LIMIT_INTERVAL_MS) {

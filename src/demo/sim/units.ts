@@ -46,10 +46,7 @@ const RESTART_SEC_MS = 10_000;
 const TIMEOUT_START_MS = 90_000;
 const STEP_MS = 1000;
 
-/**
- * The services that vote, and all that require them, also through others. In a large cluster only the control nodes run
- * these.
- */
+/** Returns the quorum services and all services that require them. In a large cluster only control nodes run these. */
 export const controlServices = (topology: Topology): ReadonlySet<ServiceName> => {
   const voting = topology.services.filter(({ quorum }) => quorum !== undefined);
   const units = new Set(voting.flatMap(({ unit }) => [unit, ...requiredBy(topology, unit)]));

@@ -1,6 +1,6 @@
 /**
- * The numbers of a simulated node: its load, memory and disk, and what its services count. They differ between nodes,
- * and drift slowly. Each follows from names and the world time alone, so that asking for one changes no other.
+ * Generates the metrics of a simulated node: load, memory, disk and the counters of its services. They differ between
+ * nodes and drift slowly. Each is a pure function of names and the world time, so reading one does not affect another.
  */
 import type { NodeName } from '../../model/inventory.ts';
 
@@ -17,18 +17,17 @@ type Drift = {
   readonly usual: readonly [low: number, high: number];
   /** How far the value moves away from the usual one. */
   readonly swing: number;
-  /** The value holds for so long. */
+  /** How long a value stays constant. */
   readonly holdMs: number;
 };
 
-/** Two waves of unlike length, so that no rhythm shows. Each key changes at moments of its own. */
+/** Adds two waves of different lengths, so that no rhythm is visible. Each key has its own phase. */
 const drift = (key: string, nowMs: number, { usual: [low, high], swing, holdMs }: Drift): number => {
   const phase = shareFor(`phase of ${key}`) * 100;
   const step = Math.floor(nowMs / holdMs + phase);
   return low + (high - low) * shareFor(key) + (swing * (Math.sin(step / 2) + Math.sin(step / 1.3))) / 2;
 };
 
-/** The load average of a node. */
 export const loadAt = (node: NodeName, nowMs: number): number =>
   drift(`load of ${node}`, nowMs, { usual: [0.35, 1.3], swing: 0.3, holdMs: MINUTE_MS / 2 });
 
@@ -50,20 +49,19 @@ export const unitMemoryAt = (node: NodeName, unit: string, nowMs: number): numbe
       drift(`${unit} of ${node}`, nowMs, { usual: [0.8, 1.2], swing: 0.05, holdMs: MINUTE_MS }),
   );
 
-/** The time for which something was busy within `upMs`, if that is a `usual` share which swings by a third. */
+/** Returns the busy time within `upMs`. The load is about the `usual` share, and swings by a third. */
 const busyMs = (key: string, usual: number, upMs: number): number => {
   const waveMs = MINUTE_MS * (1 + shareFor(`wave of ${key}`));
   return usual * (0.5 + shareFor(key)) * (upMs + (waveMs / 3) * Math.sin(upMs / waveMs));
 };
 
-/** The CPU time of a unit that has run for `upMs`. */
 export const unitCpuMs = (node: NodeName, unit: string, upMs: number): number =>
   busyMs(`${unit} on ${node}`, 0.003 + 0.1 * shareFor(`cpu of ${unit}`) ** 3, upMs);
 
 /** The time for which the cores of a node were busy since its boot, on average. */
 export const nodeCpuMs = (node: NodeName, upMs: number): number => busyMs(`cpu of ${node}`, 0.2, upMs);
 
-/** From here on, a documented number is taken for a capacity, which is the same everywhere and always. */
+/** A documented number of at least this size is treated as a capacity, which is constant on all nodes. */
 const CAPACITY_FROM = 1000;
 
 /** Returns the number that a service on a node reports in a field, near the documented `example`. */

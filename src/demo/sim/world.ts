@@ -69,11 +69,11 @@ export class World {
   readonly random: () => number;
   /** World time in ms; 0 is the start of the demo. */
   nowMs: number;
-  /** Grows whenever something may have changed. */
+  /** Increases whenever something may have changed. */
   changes = 0;
   readonly #nodes: ReadonlyMap<NodeName, Node>;
   readonly #rafts: ReadonlyMap<ServiceName, Raft>;
-  /** The faults that last until somebody heals them. */
+  /** The faults that last until an operator fixes them. */
   #faults: readonly Fault[] = [];
   #pending: Scenario['timeline'];
 
@@ -146,7 +146,7 @@ export class World {
 
   /** An operator's systemctl start, stop or restart of one unit, now. Undefined: the node is not up. */
   request(node: NodeName, type: JobType, unit: UnitName): RequestReply | undefined {
-    const manager = this.#up(node);
+    const manager = this.#managerOf(node);
     if (manager === undefined) return undefined;
     if (type !== 'stop') this.#heal(node, 'restart', manager.wouldTouch(type, unit));
     const reply = manager.request(type, unit);
@@ -156,7 +156,7 @@ export class World {
 
   /** An operator's reset-failed; false when there is no such unit or the node is not up. */
   resetFailed(node: NodeName, unit: UnitName): boolean {
-    const manager = this.#up(node);
+    const manager = this.#managerOf(node);
     if (manager === undefined || !manager.resetFailed(unit)) return false;
     this.changes += 1;
     this.#heal(node, 'reset-failed', [unit]);
@@ -164,24 +164,24 @@ export class World {
   }
 
   set(node: NodeName, ...change: Parameters<Manager['set']>): void {
-    this.#up(node)?.set(...change);
+    this.#managerOf(node)?.set(...change);
     this.changes += 1;
   }
 
   /** An operator's daemon-reload; nothing happens when the node is not up. */
   daemonReload(node: NodeName): void {
-    this.#up(node)?.daemonReload();
+    this.#managerOf(node)?.daemonReload();
     this.changes += 1;
   }
 
   /** An operator's `systemctl isolate rescue.target`. */
   rescue(node: NodeName): void {
-    this.#up(node)?.rescue();
+    this.#managerOf(node)?.rescue();
     this.#elect();
   }
 
   kill(node: NodeName, unit: UnitName, signal: number): 'not-found' | 'not-running' | 'sent' | undefined {
-    const sent = this.#up(node)?.kill(unit, signal);
+    const sent = this.#managerOf(node)?.kill(unit, signal);
     this.#elect();
     return sent;
   }
@@ -196,7 +196,6 @@ export class World {
     this.#elect();
   }
 
-  /** Adds a fault now. */
   inject(fault: Fault): void {
     this.#applyFault(fault);
     this.#elect();
@@ -235,11 +234,12 @@ export class World {
     if (answer.kind !== 'http') return { status: 404, contentType: text, body: 'not found' };
     if (answer.json === undefined) return { status: answer.status, contentType: text, body: answer.body };
     const fields = fieldsOf(spec);
-    const cut = fields.filter(
+    const brokenLinks = fields.filter(
       (one) => one.role === 'link' && one.service && !this.#linked(node, one.service),
     );
     const isJoining = raft?.isMember(node) === false;
-    const otherError = member.raft === 'candidate' ? 'no leader' : cut[0] && `${cut[0].name} disconnected`;
+    const otherError =
+      member.raft === 'candidate' ? 'no leader' : brokenLinks[0] && `${brokenLinks[0].name} disconnected`;
     const error = isJoining ? 'not a member yet' : otherError;
     const json = { ...answer.json };
     for (const { name, role, example } of fields) {
@@ -247,7 +247,7 @@ export class World {
         json[name] = countAt(node, name, example, this.nowMs);
       if (role === 'status' && error) json[name] = isJoining ? 'joining' : 'degraded';
     }
-    for (const { name } of cut) json[name] = 'disconnected';
+    for (const { name } of brokenLinks) json[name] = 'disconnected';
     const body = JSON.stringify(error ? { ...json, error, term: raft?.term } : json);
     return { status: error ? 503 : answer.status, contentType: 'application/json', body };
   }
@@ -261,7 +261,7 @@ export class World {
 
   /** Writes an ordinary line into the journal, as the unit's process. */
   log(node: NodeName, unit: UnitName, line: string): void {
-    this.#up(node)?.log(unit, 6, line);
+    this.#managerOf(node)?.log(unit, 6, line);
   }
 
   #linked(node: NodeName, service: ServiceName): boolean {
@@ -270,9 +270,7 @@ export class World {
     return [...this.#nodes.keys()].some((name) => this.isServing(name, service));
   }
 
-  /**
-   * An instance that is cut off from its own backend cannot serve others: FlareDB without Chainfire is no token store.
-   */
+  /** An instance that has lost its own backend cannot serve others: FlareDB without Chainfire cannot store tokens. */
   #linksHold(node: NodeName, service: ServiceName): boolean {
     const checks = serviceByName(this.topology, service)?.checks ?? [];
     const fields = checks.flatMap(fieldsOf);
@@ -288,14 +286,14 @@ export class World {
   }
 
   isServing(name: NodeName, service: ServiceName): boolean {
-    return this.#up(name)?.unit(this.#unitOf(service))?.serving === true;
+    return this.#managerOf(name)?.unit(this.#unitOf(service))?.serving === true;
   }
 
   #unitOf(service: ServiceName): UnitName {
     return serviceByName(this.topology, service)?.unit ?? '';
   }
 
-  #up(name: NodeName): Manager | undefined {
+  #managerOf(name: NodeName): Manager | undefined {
     return this.#nodes.get(name)?.manager;
   }
 
@@ -328,7 +326,7 @@ export class World {
     for (const raft of this.#rafts.values()) {
       const live = raft.joinedNodes.filter((node) => this.isServing(node, raft.service));
       for (const { node, line } of raft.update(this.nowMs, live))
-        this.#up(node)?.log(this.#unitOf(raft.service), 5, line);
+        this.#managerOf(node)?.log(this.#unitOf(raft.service), 5, line);
     }
   }
 
@@ -337,7 +335,7 @@ export class World {
       this.#faults = [...this.#faults, fault];
     switch (fault.kind) {
       case 'exits':
-        if (fault.kills) this.#up(fault.node)?.crash(fault.unit, fault.code, fault.line);
+        if (fault.kills) this.#managerOf(fault.node)?.crash(fault.unit, fault.code, fault.line);
         return;
       case 'vanish': {
         const node = this.#nodes.get(fault.node);
@@ -351,26 +349,27 @@ export class World {
         // The file is on disk, so a reboot reads it too.
         const files = this.#nodes.get(fault.node)?.unitFiles;
         files?.set(fault.unit, { ...files.get(fault.unit), ...fault.says });
-        this.#up(fault.node)?.edit(fault.unit, fault.says);
-        this.#up(fault.node)?.written.set(`/etc/systemd/system/${fault.unit}`, this.nowMs);
+        this.#managerOf(fault.node)?.edit(fault.unit, fault.says);
+        this.#managerOf(fault.node)?.written.set(`/etc/systemd/system/${fault.unit}`, this.nowMs);
         return;
       }
       case 'file':
-        this.#up(fault.node)?.written.set(fault.path, this.nowMs);
+        this.#managerOf(fault.node)?.written.set(fault.path, this.nowMs);
         return;
       case 'log':
         if (fault.during && this.faultsOn(fault.node, fault.during).length === 0) return;
-        if (this.#up(fault.node)?.unit(fault.unit)?.serving) this.log(fault.node, fault.unit, fault.line);
+        if (this.#managerOf(fault.node)?.unit(fault.unit)?.serving)
+          this.log(fault.node, fault.unit, fault.line);
         return;
       case 'unmet-condition':
-        this.#up(fault.node)?.set(fault.unit, { unmet: fault.condition });
+        this.#managerOf(fault.node)?.set(fault.unit, { unmet: fault.condition });
         return;
       case 'split':
         this.#rafts.get(fault.service)?.splitOff(fault.apart);
     }
   }
 
-  /** Ends the faults that an operator heals by restarting or resetting these units. Called before a new process starts. */
+  /** Ends the faults that a restart or reset of these units fixes. Must be called before the new process starts. */
   #heal(node: NodeName, by: 'restart' | 'reset-failed', units: readonly UnitName[]): void {
     this.#faults = this.#faults.flatMap((fault) => {
       if (

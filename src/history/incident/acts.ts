@@ -39,7 +39,6 @@ export type Act = {
   readonly end?: { readonly atMs: number; readonly outcome: string; readonly detail: string };
 };
 
-/** The text for each recorded outcome of an action or a rollout. */
 const OUTCOME_TEXTS: Readonly<Record<string, string>> = {
   succeeded: 'done',
   done: 'done',

@@ -37,7 +37,6 @@ export const createTracker = <Value extends object>(keyOf: (value: Value) => str
   };
 };
 
-/** The sum of the lengths of the periods, ms. */
 export const totalMs = (periods: readonly Period[]): number =>
   periods.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
 

@@ -1,4 +1,4 @@
-/** Reads the lines of a recording: what was known at its start, and what each moment adds. Pure. */
+/** Decodes the lines of a recording: a header, the initial state, and one line for each moment. Pure. */
 
 import * as z from 'zod';
 import { judge } from '../../diagnose/judge.ts';
@@ -49,13 +49,13 @@ const numbers = z.array(z.number()).default([]);
 
 const momentSchema = z.object({
   t: z.number(),
-  /** Results that came again: the place of the check, and how long before `t`. */
+  /** Repeated results, two numbers each: the index of the check, and the ms before `t`. */
   r: numbers,
-  /** Snapshots that came again: the place of the node, how long before `t`, and how far its clock was ahead. */
+  /** Repeated snapshots, three numbers each: the index of the node, the ms before `t`, and its clock drift in µs. */
   u: numbers,
   l: lagSchema.nullable().optional(),
   m: z.unknown().optional(),
-  /** Observations, events, actions and rollouts: cleaned before they are checked. */
+  /** Observations, events, actions and rollouts. They are sanitised before they are validated. */
   o: z.array(z.unknown()).default([]),
   e: z.array(z.unknown()).default([]),
   j: z.array(z.unknown()).default([]),
@@ -79,11 +79,13 @@ const factsOf = (
   { nodes }: Inventory,
 ): ClusterFacts => {
   if (written.checks.length !== targets.length) throw new Unreadable('its facts belong to other checks');
-  const checks = targets.map((target, place): [CheckTarget['id'], CheckFacts] => {
-    const { results, failuresInRow, passesInRow, history, ...places } = written.checks[place] as WrittenCheck;
+  const checks = targets.map((target, index): [CheckTarget['id'], CheckFacts] => {
+    const { results, failuresInRow, passesInRow, history, ...indexes } = written.checks[
+      index
+    ] as WrittenCheck;
     const known: Partial<Record<(typeof RESULTS)[number], ProbeResult>> = {};
     for (const name of RESULTS) {
-      const result = results[places[name] ?? -1];
+      const result = results[indexes[name] ?? -1];
       if (result !== undefined) known[name] = result;
     }
     return [target.id, { target, ...known, failuresInRow, passesInRow, history }];
@@ -92,7 +94,7 @@ const factsOf = (
   return { ...written, checks: new Map(checks), links: new Map([...links, ...written.links]) };
 };
 
-/** The state before the first moment, as far as the next judgement reads it. */
+/** Rebuilds a `Cluster` with only the fields that `judge` reads from the previous judgement. */
 const remembered = ({ instances, services, nodes, series }: Memory, blank: Cluster): Cluster => ({
   ...blank,
   ...(series && { series }),
@@ -117,7 +119,7 @@ const remembered = ({ instances, services, nodes, series }: Memory, blank: Clust
   ),
 });
 
-/** The newest observation of each subject at the start, as it is written. `start` fits `startSchema`. */
+/** Returns the raw newest observation of each subject in the initial state. `start` must fit `startSchema`. */
 const subjectsIn = (start: unknown, targets: readonly CheckTarget[]): Map<string, unknown> => {
   const { facts } = start as {
     readonly facts: {
@@ -126,8 +128,8 @@ const subjectsIn = (start: unknown, targets: readonly CheckTarget[]): Map<string
     };
   };
   return knownSubjects({
-    checks: targets.map(({ id }, place) => {
-      const { results = [], last } = facts.checks[place] ?? {};
+    checks: targets.map(({ id }, index) => {
+      const { results = [], last } = facts.checks[index] ?? {};
       return { id, last: last === undefined ? undefined : results[last] };
     }),
     units: facts.units,
@@ -141,17 +143,17 @@ export type Written = {
   readonly changes: readonly ClusterEvent[];
   readonly actions: readonly Action[];
   readonly rollouts: readonly WrittenRollout[];
-  /** Null: this process keeps up again. Undefined: as before. */
+  /** The console's own lag. Null means that it has ended, and undefined that it is unchanged. */
   readonly lag: OwnLag | null | undefined;
 };
 
 type Entries = Pick<z.infer<typeof momentSchema>, 't' | 'r' | 'u' | 'o'>;
 
-const numberAt = (list: readonly number[], place: number): number => list[place] ?? Number.NaN;
+const numberAt = (list: readonly number[], index: number): number => list[index] ?? Number.NaN;
 
 /**
- * Returns the function that reads the observations of each line, oldest first. `facts`: what is known at the start;
- * `known`: the same as it is written.
+ * Returns a function that decodes the observations of each line, and must get the lines oldest first. `facts` is the
+ * initial state. `known` holds the raw last observation of each subject, to which deltas are applied.
  */
 const createObservationReader = (
   facts: ClusterFacts,
@@ -167,14 +169,14 @@ const createObservationReader = (
     if (observation.kind === 'units') snapshots.set(observation.node, observation.snapshot);
     return observation;
   };
-  const resultAt = (place: number, atMs: number): Observation => {
-    const check = targets[place]?.id;
+  const resultAt = (index: number, atMs: number): Observation => {
+    const check = targets[index]?.id;
     const result = check && results.get(check);
     if (check === undefined || !result) throw new Unreadable('it repeats a result that it does not have');
     return { kind: 'probe', check, result: { ...result, atMs } };
   };
-  const snapshotAt = (place: number, atMs: number, aheadUs: number): Observation => {
-    const node = nodes[place]?.name;
+  const snapshotAt = (index: number, atMs: number, aheadUs: number): Observation => {
+    const node = nodes[index]?.name;
     const before = node === undefined ? undefined : snapshots.get(node);
     if (node === undefined || before?.monotonicMs === undefined) {
       throw new Unreadable('it repeats a snapshot that it does not have');
@@ -192,15 +194,15 @@ const createObservationReader = (
     return keep(checked(observationSchema, value));
   };
   return ({ t, r, u, o }) => {
-    const again: Observation[] = [];
-    for (let at = 0; at < r.length; at += 2) again.push(resultAt(numberAt(r, at), t - numberAt(r, at + 1)));
+    const repeats: Observation[] = [];
+    for (let at = 0; at < r.length; at += 2) repeats.push(resultAt(numberAt(r, at), t - numberAt(r, at + 1)));
     for (let at = 0; at < u.length; at += 3)
-      again.push(snapshotAt(numberAt(u, at), t - numberAt(u, at + 1), numberAt(u, at + 2)));
-    return [...again, ...o.map(written)];
+      repeats.push(snapshotAt(numberAt(u, at), t - numberAt(u, at + 1), numberAt(u, at + 2)));
+    return [...repeats, ...o.map(written)];
   };
 };
 
-/** Reads the first two lines. Throws `Unreadable`, as `read` does. */
+/** Decodes the header and the initial state. This function and the returned ones throw `Unreadable` on bad input. */
 export const openFile = ([first = '', second = '']: readonly string[]) => {
   const { topology, inventory, options, ...zone } = checked(headerSchema, cleaned(firstOf(first)));
   const raw = cleaned(parsed(second));
@@ -208,7 +210,7 @@ export const openFile = ([first = '', second = '']: readonly string[]) => {
   const targets = expectedTargets(topology, inventory);
   const facts = factsOf(written.facts, targets, inventory);
   const observed = { topology, inventory, options, facts, nowMs };
-  // The next judgement takes nothing else from the one before, so no node needs to be judged for it.
+  // Only `memory` matters to the next judgement, so the other fields can come from judging an empty cluster.
   const blank = judge({
     ...observed,
     inventory: { ...inventory, nodes: [] },
@@ -223,9 +225,9 @@ export const openFile = ([first = '', second = '']: readonly string[]) => {
   return {
     /** The state before the first moment. */
     start,
-    /** Returns the state that the judgement of the last moment read has left for the next one. */
+    /** Returns the previous judgement for the moment that follows the last one read. */
     remembered: (): Cluster => remembered(checked(memorySchema, cleaned(known)), blank),
-    /** Must be called for each moment, oldest first: each is written as the difference to those before. */
+    /** Must be called for each moment, oldest first, because each is stored as a delta. */
     read: (line: string): Written => {
       const { m, l, e, j, p, ...entries } = checked(momentSchema, parsed(line));
       if (m !== undefined) known = changed(known, m);
@@ -246,28 +248,26 @@ const ownerSchema = z.object({
 });
 
 /**
- * Whose file it is, without reading more of it: many are opened at once. `owner`: the id of the cluster, or its name if
- * it has none. Throws `Unreadable` if the file is no recording.
+ * Identifies the cluster of a file from its header alone, which is fast. `owner` is the id of the cluster, or its name
+ * if it has none. Throws `Unreadable` if the file is not a recording.
  */
 export const ownerOf = ([first = '']: readonly string[]) => {
   const { cluster, id = cluster, nodes } = checked(ownerSchema, firstOf(first)).inventory;
   return { cluster: sanitiseLine(cluster), owner: sanitiseLine(id), nodes: nodes.length };
 };
 
-/** The time at the beginning of a line. */
 const TIME = /^\{"t":(\d+(?:\.\d+)?)[,}]/u;
 
-/** The time of a moment, without reading more of it; `NaN` if the line is none. */
+/** Returns the time of a moment without parsing the whole line; `NaN` if the line is not a moment. */
 export const timeIn = (line: string): number => Number(TIME.exec(line)?.[1]);
 
-/** The times of all moments. */
 export const timesIn = (lines: readonly string[]): readonly number[] =>
   lines
     .slice(2)
     .map(timeIn)
     .filter((timeMs) => !Number.isNaN(timeMs));
 
-/** How a line with changes is told from the others without reading it. A text in it cannot hold a plain quote. */
+/** Detects a line with events without parsing it. A JSON string cannot contain this, because its quotes are escaped. */
 const HAS_CHANGES = ',"e":[';
 
 /** The changes that were seen while a file was written, oldest first. */
@@ -279,7 +279,7 @@ export function* changesIn(lines: readonly string[]): Generator<ClusterEvent> {
   }
 }
 
-/** When something had changed last before the file began. */
+/** Returns the time of the last event before the file began; undefined if there was none. */
 export const lastChangeBefore = ([, second = '{}']: readonly string[]): number | undefined => {
   const { events } = checked(z.object({ events: z.array(z.unknown()).default([]) }), parsed(second));
   return events.length === 0 ? undefined : checked(eventSchema, events[0]).atMs;

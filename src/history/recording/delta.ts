@@ -60,13 +60,13 @@ const pairsIn = (value: unknown): readonly (readonly [string, unknown])[] => {
 
 const INDEX = /^\d+$/u;
 
-/** Sets a field whatever its name is: an assignment to `__proto__` would change the object's kind. */
+/** Sets a field of any name. A plain assignment to `__proto__` would change the object's prototype. */
 const setField = (fields: Record<string, unknown>, name: string, value: unknown): void => {
   if (name !== '__proto__') fields[name] = value;
   else Object.defineProperty(fields, name, { value, enumerable: true, configurable: true, writable: true });
 };
 
-/** Applies what `deltaOf` has found. `delta` comes from a file: throws if it is none. */
+/** Applies a result of `deltaOf`. `delta` is untrusted: a `TypeError` is thrown if it is malformed. */
 export const applyDelta = (before: unknown, delta: unknown): unknown => {
   if (!hasFields(delta)) throw new TypeError('a change is expected');
   if (Object.hasOwn(delta, 'v')) return delta.v;

@@ -1,12 +1,12 @@
 /**
- * Writes what a console observes as lines of JSON. Most results of a healthy cluster say the same as the one before, and
- * need two numbers. Pure.
+ * Encodes a console's observations as lines of JSON. Most results in a healthy cluster repeat the previous one, and are
+ * stored as just two numbers. Pure.
  */
 
 import { isDeepStrictEqual } from 'node:util';
 import { DEFAULT_SLOW_MS } from '../../diagnose/health/check-verdict.ts';
 import { readAnswer } from '../../facts/answer.ts';
-import { tellsOfRestart } from '../../facts/crash-series.ts';
+import { isRestartMessage } from '../../facts/crash-series.ts';
 import { mayExplain } from '../../logs/error-line.ts';
 import type { Action } from '../../model/action.ts';
 import { actionsOf, singlePlanOf } from '../../model/actions/rollouts.ts';
@@ -46,7 +46,7 @@ const ofNode = (state: NodeState) => ({
   steps: state.steps.map((step) => pick(step, 'name', 'unit', 'state', 'sinceMs')),
 });
 
-/** Picks from a judgement what the next one takes from it. */
+/** Picks the fields of a judgement that the next judgement reads. */
 const memoryOf = ({ instances, services, nodes, series }: Cluster) =>
   ({
     instances: [...instances.values()].map(ofInstance),
@@ -58,7 +58,7 @@ const memoryOf = ({ instances, services, nodes, series }: Cluster) =>
 const EVENTS_KEPT = 100;
 const ACTIONS_KEPT = 20;
 const ROLLOUTS_KEPT = 5;
-/** Of a check that has always passed in time, no more results are needed; any other keeps its history. */
+/** Only this many results are kept for a check that has always passed in time. Other checks keep their history. */
 const PASSES_KEPT = 4;
 
 const json = (value: unknown): string =>
@@ -66,34 +66,34 @@ const json = (value: unknown): string =>
 
 const checkOf = ({ target, history, ...facts }: CheckFacts) => {
   const results: ProbeResult[] = [];
-  const places: Partial<Record<(typeof RESULTS)[number], number>> = {};
+  const indexes: Partial<Record<(typeof RESULTS)[number], number>> = {};
   for (const name of RESULTS) {
     const result = facts[name];
     if (result === undefined) continue;
-    const place = results.indexOf(result);
-    places[name] = place === -1 ? results.push(result) - 1 : place;
+    const index = results.indexOf(result);
+    indexes[name] = index === -1 ? results.push(result) - 1 : index;
   }
   const { failuresInRow, passesInRow } = facts;
   const limitMs = target.spec.slowMs ?? DEFAULT_SLOW_MS;
   const isGood = history.every(({ ok, totalMs }) => ok && totalMs <= limitMs);
   return {
     results,
-    ...places,
+    ...indexes,
     failuresInRow,
     passesInRow,
     history: isGood ? history.slice(-PASSES_KEPT) : history,
   } satisfies Omit<WrittenCheck, 'results' | 'history'> & Record<string, unknown>;
 };
 
-/** Ordinary log lines are left out: they are many, say nothing about a failure, and may hold what is private. */
-const telling = (lines: readonly LogLine[]): readonly LogLine[] =>
-  lines.filter((line) => mayExplain(line) || tellsOfRestart(line));
+/** Drops ordinary log lines: they are numerous, do not explain failures, and may contain private data. */
+const relevant = (lines: readonly LogLine[]): readonly LogLine[] =>
+  lines.filter((line) => mayExplain(line) || isRestartMessage(line));
 
 const pushedOf = (events: PushedEvents) => ({
   ...events,
   logs: new Map(
     [...events.logs].flatMap(([unit, lines]) => {
-      const kept = telling(lines);
+      const kept = relevant(lines);
       return kept.length === 0 ? [] : [[unit, kept]];
     }),
   ),
@@ -106,8 +106,8 @@ const factsOf = (facts: ClusterFacts) => ({
 });
 
 /**
- * The latency is recorded again when it is at least twice or half of what is recorded, and that can be seen. Below the
- * limit it does not matter how long this process was kept from working: on a busy host that always differs.
+ * A latency below the check's slow limit is recorded again only if it has doubled or halved, and changed by at least
+ * `LATENCY_MS`. The time in which this process could not run is ignored, because it always varies on a busy host.
  */
 const LATENCY_FACTOR = 2;
 const LATENCY_MS = 20;
@@ -124,7 +124,7 @@ const isAlike = (before: ProbeResult, result: ProbeResult): boolean =>
   deltaOf(before, { ...result, atMs: before.atMs, phases: before.phases, answer: before.answer }) ===
   undefined;
 
-/** The result says what the one before said. Other texts in its answer may differ, as long as it is read the same. */
+/** True if the result repeats the previous one. The answer's text may differ if it parses to the same values. */
 const isRepeat = (before: ProbeResult, result: ProbeResult, target: CheckTarget): boolean => {
   if (!isAlike(before, result) || !isLikeLatency(before, result, target)) return false;
   if (share(before.answer, result.answer) === before.answer) return true;
@@ -133,7 +133,7 @@ const isRepeat = (before: ProbeResult, result: ProbeResult, target: CheckTarget)
   return share(reading, readAnswer(target.spec, result)) === reading;
 };
 
-/** How far the node's clock is from where it is expected, µs; undefined if the snapshot says anything new. */
+/** Returns the drift of the node's clock in µs if the snapshot repeats the previous one, and otherwise undefined. */
 const repeatedUnits = (before: NodeUnits, snapshot: NodeUnits): number | undefined => {
   const { atMs, monotonicMs } = snapshot;
   if (before.monotonicMs === undefined || monotonicMs === undefined) return undefined;
@@ -174,20 +174,20 @@ const wasSetBack = ({ checks, units }: ClusterFacts, observations: readonly Obse
 
 export type Encoder = ReturnType<typeof beginFile>['encoder'];
 
-/** Begins a file with everything that is known, so that it can be read without the files before it. */
+/** Starts a file with the complete state, so that it can be read alone. Returns the first two lines and an encoder. */
 export const beginFile = (state: Recorded) => {
   const { topology, inventory, options, facts, cluster, events, nowMs, timeZone } = state;
   const actions = actionsOf(state.rollouts);
   const rollouts = state.rollouts.filter(({ plan }) => !singlePlanOf(plan)).slice(0, ROLLOUTS_KEPT);
-  /** The place of each check, its result that was last written in full, and in which moment that was. */
+  /** For each check: its index, the result that was last written in full, and the number of that moment. */
   const checks = new Map(
-    [...facts.checks.values()].map(({ target, last }, place) => [
+    [...facts.checks.values()].map(({ target, last }, index) => [
       target.id,
-      { place, target, last, writtenIn: 0 },
+      { index, target, last, writtenIn: 0 },
     ]),
   );
   let moment = 0;
-  const nodes = new Map(inventory.nodes.map(({ name }, place) => [name, place]));
+  const nodes = new Map(inventory.nodes.map(({ name }, index) => [name, index]));
   const known = knownSubjects({
     checks: [...facts.checks].map(([id, { last }]) => ({ id, last })),
     units: facts.units,
@@ -208,7 +208,7 @@ export const beginFile = (state: Recorded) => {
       const check = observation.kind === 'probe' ? checks.get(observation.check) : undefined;
       if (observation.kind === 'probe' && check?.last !== undefined && !isInOrder) {
         if (check.writtenIn !== moment && isRepeat(check.last, observation.result, check.target)) {
-          results.push(check.place, atMs - observation.result.atMs);
+          results.push(check.index, atMs - observation.result.atMs);
           continue;
         }
       }
@@ -217,17 +217,17 @@ export const beginFile = (state: Recorded) => {
         // A pushed unit may be older or newer than a snapshot in the same moment.
         if (observation.kind === 'unit') touched.add(`units ${observation.node}`);
         const kept =
-          observation.kind === 'log' ? { ...observation, lines: telling(observation.lines) } : observation;
+          observation.kind === 'log' ? { ...observation, lines: relevant(observation.lines) } : observation;
         if (kept.kind !== 'log' || kept.lines.length > 0) others.push(kept);
         continue;
       }
       const before = known.get(subject);
       if (observation.kind === 'units' && !isInOrder && !touched.has(subject) && before !== undefined) {
-        const place = nodes.get(observation.node);
+        const index = nodes.get(observation.node);
         const { snapshot: old } = before as typeof observation;
         const aheadUs = repeatedUnits(old, observation.snapshot);
-        if (place !== undefined && aheadUs !== undefined) {
-          snapshots.push(place, atMs - observation.snapshot.atMs, aheadUs);
+        if (index !== undefined && aheadUs !== undefined) {
+          snapshots.push(index, atMs - observation.snapshot.atMs, aheadUs);
           continue;
         }
       }
@@ -248,14 +248,14 @@ export const beginFile = (state: Recorded) => {
     memory,
     events: events.slice(0, EVENTS_KEPT),
     actions: actions
-      .filter(({ part }, place) => place < ACTIONS_KEPT || writtenRollouts.has(part?.rollout ?? ''))
+      .filter(({ part }, index) => index < ACTIONS_KEPT || writtenRollouts.has(part?.rollout ?? ''))
       .map(withoutOutput),
     rollouts: rollouts.map((one) => writtenRollout(one, false)),
   };
   return {
     lines: `${json({ ...header, ...writtenZone(timeZone, nowMs) })}\n${json(start)}\n`,
     encoder: {
-      /** The lines of one moment. `before`: the state to which these observations were added. */
+      /** Returns the line for one moment. `before` is the state to which these observations were added. */
       moment: (observations: readonly Observation[], before: Recorded, after: Recorded): string => {
         const lastSeq = before.events[0]?.seq ?? 0;
         const fresh = after.events === before.events ? [] : after.events.filter(({ seq }) => seq > lastSeq);
@@ -266,9 +266,9 @@ export const beginFile = (state: Recorded) => {
         for (const one of rollouts) writtenRollouts.set(one.id, one);
         const hasLag = after.options.lag !== lag;
         lag = after.options.lag;
-        const forgotten = memory;
+        const previousMemory = memory;
         memory = memoryOf(after.cluster);
-        const learned = deltaOf(forgotten, memory);
+        const memoryDelta = deltaOf(previousMemory, memory);
         const isInOrder = wasSetBack(before.facts, observations);
         const { results, snapshots, others } = pack(observations, after.nowMs, isInOrder);
         const line = json({
@@ -277,7 +277,7 @@ export const beginFile = (state: Recorded) => {
           ...(results.length > 0 && { r: results }),
           ...(snapshots.length > 0 && { u: snapshots }),
           ...(others.length > 0 && { o: others }),
-          ...(learned && { m: learned }),
+          ...(memoryDelta && { m: memoryDelta }),
           ...(hasLag && { l: lag ?? null }),
           ...(fresh.length > 0 && { e: fresh }),
           ...(news.length > 0 && { j: news.map(withoutOutput) }),

@@ -1,6 +1,6 @@
 /**
- * Names the files of a recording. A name tells when the file begins and who wrote it, so that a moment is found without
- * opening every file.
+ * Names the files of a recording. A name holds the start time and the writer, so a moment is found without opening
+ * every file.
  */
 import { basename } from 'node:path';
 
@@ -8,15 +8,15 @@ export const FORMAT = 'plasmatop recording';
 /** Increased whenever an older reader would misread a new file. */
 export const VERSION = 3;
 
-/** A jump to a moment reads one file up to there; each file begins with everything that is known. */
+/** The longest time that one file covers. Seeking replays one file from its beginning, so files are kept short. */
 export const FILE_MS = 300_000;
 
 export type FileName = {
   /** When the file begins, ms since the epoch. */
   readonly startMs: number;
-  /** One console; several may write at the same time. */
+  /** Identifies the console, because several may write at the same time. */
   readonly writer: string;
-  /** Counts the files of all writers in the order in which they were begun: the clock may have been wrong. */
+  /** The serial number of the file among those of all writers. It orders the files even if the clock was wrong. */
   readonly number: number;
 };
 
@@ -26,7 +26,7 @@ const NAME = /^(\d{4})-(\d\d)-(\d\d)T(\d\d)(\d\d)(\d\d)\.(\d{3})Z_([\w-]{1,40})_
 export const fileName = ({ startMs, writer, number }: FileName): string =>
   `${new Date(startMs).toISOString().replaceAll(':', '')}_${writer}_${number}.jsonl.gz`;
 
-/** Undefined for files that are no part of a recording. */
+/** Parses a file name; undefined if the file is not part of a recording. */
 export const readFileName = (name: string): FileName | undefined => {
   const [, year, month, day, hour, minute, second, ms, writer, number] = NAME.exec(name) ?? [];
   if (writer === undefined) return undefined;
@@ -36,7 +36,6 @@ export const readFileName = (name: string): FileName | undefined => {
 
 export type File = FileName & { readonly path: string };
 
-/** The files of a recording among these paths. */
 export const recordedFiles = (paths: readonly string[]): readonly File[] =>
   paths.flatMap((path) => {
     const name = readFileName(basename(path));

@@ -39,7 +39,7 @@ export const subjectOf = (observation: Observation): string | undefined => {
   return IN_FULL.includes(observation.kind) ? undefined : `${observation.kind} ${observation.node}`;
 };
 
-/** The newest observation of each subject in the facts: the first difference of a file refers to it. */
+/** Returns the newest observation of each subject in the facts. The first deltas of a file refer to these. */
 export const knownSubjects = (facts: {
   readonly checks: Iterable<{ readonly id: string; readonly last?: unknown }>;
   readonly units: Iterable<readonly [string, unknown]>;
@@ -52,17 +52,17 @@ export const knownSubjects = (facts: {
   return known;
 };
 
-/** The distinct results of a check, which mostly are one. */
+/** The fields of `CheckFacts` that hold a result. Often they all hold the same one, which is stored only once. */
 export const RESULTS = ['last', 'lastOk', 'lastAnswer', 'firstFailure', 'lastFailure'] as const;
 
-/** The node's monotonic clock at `atMs`, if both clocks have gone on evenly since an older snapshot; in whole µs. */
+/** Extrapolates the node's monotonic clock from a snapshot to `atMs`, plus a drift. Returns ms, rounded to µs. */
 export const expectedMonotonicMs = (
   before: { readonly atMs: number; readonly monotonicMs: number },
   atMs: number,
   aheadUs: number,
 ): number => Math.round((before.monotonicMs + atMs - before.atMs) * 1000 + aheadUs) / 1000;
 
-/** `isKnown`: its plan was written before. */
+/** Converts a rollout to its stored form. With `isKnown`, the plan is omitted because it was written before. */
 export const writtenRollout = (rollout: Rollout, isKnown: boolean): WrittenRollout => {
   const { plan, steps, ...rest } = rollout;
   const places = new Map(plan.steps.map((step, place) => [targetName(step.plan.target), place]));
@@ -77,7 +77,7 @@ export const writtenRollout = (rollout: Rollout, isKnown: boolean): WrittenRollo
   };
 };
 
-/** Returns the rollouts after these rollouts and actions were written, newest first. */
+/** Applies recorded rollouts and actions to the known rollouts. The result is newest first. */
 export const withWritten = (
   known: readonly Rollout[],
   written: readonly WrittenRollout[],

@@ -1,4 +1,4 @@
-/** Parses the lines of a recording. They may come from anybody: their texts are cleaned, and their shape is checked. Pure. */
+/** Parses the untrusted lines of a recording: sanitises their texts and validates their shape. Pure. */
 
 import type * as z from 'zod';
 import { tryRead } from '../../lib/try-read.ts';
@@ -6,12 +6,12 @@ import { parseJson } from '../../model/json.ts';
 import { sanitiseBlock, sanitiseLine } from '../../model/text/sanitise.ts';
 import { applyDelta } from './delta.ts';
 
-/** Why a file, or the rest of it, cannot be read: one sentence. */
+/** The error for a file that cannot be read, or not to its end. The message is one sentence. */
 export class Unreadable extends Error {}
 
 const TEXT_CHARS = 100_000;
 const PLAIN = /^[\x20-\x7e]*$/u;
-/** Texts of several lines. */
+/** The fields whose text may have several lines. */
 const BLOCKS = ['body', 'excerpt'];
 
 export const cleaned = (value: unknown, name = ''): unknown => {
@@ -42,7 +42,7 @@ export const checked = <T>(schema: z.ZodType<T>, value: unknown): T => {
   throw new Unreadable(`${issue?.path.join('.') || 'a line'}: ${issue?.message ?? 'has another shape'}`);
 };
 
-/** The value with a difference that was written. */
+/** Applies a recorded delta to a value. Throws `Unreadable` if the delta is malformed. */
 export const changed = (before: unknown, delta: unknown): unknown => {
   const read = tryRead(() => applyDelta(before, delta));
   if (!read.ok) throw new Unreadable(read.why);

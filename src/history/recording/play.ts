@@ -1,4 +1,4 @@
-/** Judges the moments of a recording again, as they were judged then. Pure. */
+/** Replays a recording by judging its moments again. Pure. */
 
 import { judge } from '../../diagnose/judge.ts';
 import { observe } from '../../facts/fold-facts.ts';
@@ -14,7 +14,7 @@ const withLag = (options: JudgeOptions, lag: Written['lag']): JudgeOptions => {
   return lag === null ? rest : { ...rest, lag };
 };
 
-/** The state with everything of these moments, before the last one is judged. */
+/** Adds the contents of these moments to the state, without judging it. */
 const advance = (state: Recorded, moments: readonly Written[]): Recorded => {
   const changes = moments.toReversed().flatMap((one) => one.changes);
   return {
@@ -31,9 +31,9 @@ const advance = (state: Recorded, moments: readonly Written[]): Recorded => {
 };
 
 /**
- * The moments of one file that are not before `fromMs`, oldest first. Those before need no judgement, because what it
- * has left for the next one is written. Throws `Unreadable` where the file cannot be read any further; the moments
- * until there are good.
+ * Yields the moments of one file from `fromMs` on, oldest first. Earlier moments are not judged, because the file
+ * stores what each judgement passes to the next. Throws `Unreadable` at the first bad line; the moments before it are
+ * valid.
  */
 export function* momentsOf(
   lines: readonly string[],

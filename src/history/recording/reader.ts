@@ -1,4 +1,4 @@
-/** Opens the files of a recording and finds its moments. The files may be cut short, damaged, or not ours. */
+/** Opens the files of a recording and finds its moments. The files may be truncated, damaged or foreign. */
 import { basename } from 'node:path';
 import type { ClusterEvent } from '../../model/cluster.ts';
 import { changesIn, lastChangeBefore, timesIn } from './decode.ts';
@@ -16,26 +16,26 @@ export type Range = {
 export type Recording = {
   /** The cluster's name in the newest file. */
   readonly cluster: string;
-  /** When the first file begins, and the last moment. */
+  /** The start of the first file and the time of the last moment, ms since the epoch. */
   readonly fromMs: number;
   readonly toMs: number;
   /** A sentence for each file that could not be read, with the reason. The list grows while more files are read. */
   readonly problems: readonly string[];
-  /** Whether a console watched at this time. */
+  /** Whether a console was recording at this time. */
   readonly covers: (atMs: number) => boolean;
-  /** The moments of this time, oldest first, each judged again as it was judged then. */
+  /** Yields the moments in the range, oldest first, each judged again. */
   readonly moments: (range?: Range) => AsyncGenerator<Moment, void>;
   /** Returns the last moment that is not later than this time; undefined before the first one. */
   readonly at: (atMs: number) => Promise<Moment | undefined>;
   /** The changes until this time, newest first. */
   readonly changesBack: (atMs: number) => AsyncGenerator<ClusterEvent>;
-  /** All changes of this time, oldest first. Much faster than `moments`, because nothing is judged. */
+  /** Yields the changes in the range, oldest first. This is much faster than `moments`, because nothing is judged. */
   readonly changes: (range?: Range) => AsyncGenerator<ClusterEvent>;
 };
 
 const EXAMPLE = fileName({ startMs: Date.UTC(2026, 11, 24, 3), writer: '4711-k2f', number: 1 });
 
-/** The name of a file says when it begins, so a renamed one cannot be read. */
+/** Explains why no recording was found. A file's name holds its start time, so a renamed file cannot be read. */
 const missing = (paths: readonly string[]): string => {
   const renamed = paths.find((path) => path.endsWith('.gz'));
   return renamed === undefined
@@ -44,9 +44,9 @@ const missing = (paths: readonly string[]): string => {
 };
 
 export type OpenOptions = {
-  /** Makes it faster to open the same files again. */
+  /** A cache that makes it faster to open the same files again. */
   readonly known?: Endings;
-  /** Later files are left out if there are others: they were written while the clock was wrong. */
+  /** Files that begin after this time are ignored, unless there are no others: the clock was wrong for them. */
   readonly nowMs?: number;
 };
 
@@ -79,13 +79,13 @@ export const openRecording = async (
   const spans = spansOf(writers);
 
   let unpacked: { readonly path: string; readonly read: ReturnType<typeof linesOf> } | undefined;
-  /** A journey finds a time in a file, and then shows a moment of the same one: it is unpacked once. */
+  /** Caches the last file, because seeking first finds a time in a file and then reads a moment from the same file. */
   const read = (path: string): ReturnType<typeof linesOf> => {
     if (unpacked?.path !== path) unpacked = { path, read: linesOf(path) };
     return unpacked.read;
   };
 
-  /** The moments of one file that count, as far as it can be read. */
+  /** Yields the readable moments of one span. `from` picks the first moment from the times in the file. */
   async function* momentsIn(
     { path, afterMs, untilMs }: Span,
     from: (times: readonly number[]) => number | undefined,
@@ -106,7 +106,7 @@ export const openRecording = async (
     }
   }
 
-  /** The changes of one file that count, as far as it can be read, oldest first. */
+  /** Returns the readable changes of one span, oldest first. */
   const changesOf = (lines: readonly string[], { path, afterMs, untilMs }: Span): readonly ClusterEvent[] => {
     const found: ClusterEvent[] = [];
     try {
@@ -119,7 +119,7 @@ export const openRecording = async (
     return found;
   };
 
-  /** When something had changed last before this file; each file begins with the changes before it. */
+  /** Returns the time of the last change before this file, which its initial state records. */
   const changeBefore = (lines: readonly string[], { path }: Span): number | undefined => {
     try {
       return lastChangeBefore(lines);
@@ -166,7 +166,7 @@ export const openRecording = async (
       let quiet: { readonly writer: string; readonly sinceMs: number | undefined } | undefined;
       for (const span of spans.toReversed()) {
         if (span.afterMs >= atMs) continue;
-        // Leaves out quiet hours: each file tells when its console had seen the last change before it.
+        // Skip the files without changes: each file records when its console last saw a change before it.
         if (span.writer === quiet?.writer && span.afterMs >= (quiet.sinceMs ?? atMs)) continue;
         const { lines } = await read(span.path);
         yield* changesOf(lines, span)

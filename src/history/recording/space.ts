@@ -1,6 +1,6 @@
 /**
- * Keeps the recordings within their limits, and deletes the oldest of them when the disk is full. Which are the oldest,
- * and how old they are, is told by the recordings themselves: a wrong clock would delete them all.
+ * Keeps the recordings within their limits, and deletes the oldest when the disk is full. Retention is measured by the
+ * files' serial numbers and recorded hours, not by the current time: a wrong clock would delete them all.
  */
 import { mkdir, readdir, stat, statfs, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -9,7 +9,7 @@ import { codeOf } from '../../lib/error-code.ts';
 import { type File, recordedFiles } from './format.ts';
 
 const HOUR_MS = 3_600_000;
-/** The bytes that must be free before writing resumes on a full disk: enough for some minutes. Twice as many are deleted. */
+/** The free bytes needed to resume on a full disk, enough for some minutes. `deleteOldest` frees twice as many. */
 const ROOM = 1_000_000;
 
 export type Limits = { readonly hours: number; readonly bytes: number };
@@ -23,7 +23,7 @@ const namesIn = async (directory: string): Promise<readonly File[]> =>
 export const newestNumber = async (directory: string): Promise<number> =>
   (await namesIn(directory)).reduce((newest, { number }) => Math.max(newest, number), 0);
 
-/** With its parents. Node's own recursion says "no such file" where the disk is read-only. */
+/** Like `mkdir -p`. Node's `recursive` option is not used, because it reports ENOENT on a read-only disk. */
 export const createDirectory = async (directory: string): Promise<void> => {
   const create = (): Promise<void> =>
     mkdir(directory, { mode: 0o700 }).catch((error: unknown) => {
@@ -38,7 +38,7 @@ export const createDirectory = async (directory: string): Promise<void> => {
   }
 };
 
-/** Newest first. Another console may delete the same old files at the same time. */
+/** Lists the files, newest first. Files that another console deletes meanwhile are skipped. */
 const stored = async (directory: string): Promise<readonly Stored[]> => {
   const found = await Promise.all(
     (await namesIn(directory)).map(async (file) => {
@@ -53,8 +53,8 @@ const stored = async (directory: string): Promise<readonly Stored[]> => {
 export const remove = (path: string): Promise<void> => unlink(path).catch(() => {});
 
 /**
- * Keeps the last `hours` in which something was recorded, and deletes the oldest files if all take too much. `current`
- * may still grow to `reserved`.
+ * Keeps the last `hours` in which something was recorded, and deletes the oldest files beyond `bytes`. `current` is the
+ * path of the open file, which is never deleted and may still grow by `reserved` bytes.
  */
 export const prune = async (
   directory: string,
@@ -67,7 +67,7 @@ export const prune = async (
   for (const { path, size, startMs } of await stored(directory)) {
     total += size;
     recorded.add(Math.floor(startMs / HOUR_MS));
-    // The hour that goes on comes on top.
+    // The current, incomplete hour does not count towards the limit.
     if (path !== current && (total > bytes || recorded.size > hours + 1)) await remove(path);
   }
 };

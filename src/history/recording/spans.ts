@@ -1,4 +1,4 @@
-/** Finds and unpacks the files of a recording: which consoles have written them, and which file counts for which time. */
+/** Finds and unpacks the files of a recording, and decides which console's file is read for which period. */
 
 import { createReadStream } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
@@ -10,21 +10,21 @@ import { ownerOf, timesIn } from './decode.ts';
 import { FILE_MS, type File, recordedFiles } from './format.ts';
 import { Unreadable } from './parse.ts';
 
-/** More than a console writes into one file; a small file can grow to any size when it is unpacked. */
+/** A limit against gzip bombs. It is more than a console writes into one file. */
 const FILE_CHARS = 512 * 1024 * 1024;
 
-/** Most files are read at once: each further part would wait for other threads, which takes long on a busy host. */
+/** Most files fit in one chunk. Each further chunk waits for the thread pool, which is slow on a busy host. */
 const PART_BYTES = 1024 * 1024;
 
-/** The lines of a file that are complete. `problem`: why there are no more. */
+/** The complete lines of a file. `problem` says why the rest could not be read. */
 type Lines = { readonly lines: readonly string[]; readonly problem?: string };
 
-/** Unpacks a file, which may be cut short, damaged, or not ours. */
+/** Unpacks a file, which may be truncated, damaged or foreign. Never rejects. */
 export const linesOf = async (path: string): Promise<Lines> => {
   const chunks: Buffer[] = [];
   let size = 0;
   let problem: string | undefined;
-  // A file that is still written, or whose console was killed, has no end.
+  // A file that is still being written, or whose console was killed, has no gzip trailer.
   const gunzip = createGunzip({ finishFlush: constants.Z_SYNC_FLUSH, chunkSize: PART_BYTES });
   const file = createReadStream(path, { highWaterMark: PART_BYTES });
   file.once('error', (error) => gunzip.destroy(error));
@@ -47,7 +47,7 @@ export const linesOf = async (path: string): Promise<Lines> => {
 export const filesIn = async (path: string): Promise<readonly string[]> =>
   (await stat(path)).isDirectory() ? (await readdir(path)).map((name) => join(path, name)) : [path];
 
-/** A file, and the time for which it counts: where two consoles wrote at once, only one of them is read. */
+/** A file and the period (`afterMs`, `untilMs`] for which it is read. Spans of different consoles never overlap. */
 export type Span = {
   readonly path: string;
   /** The console that wrote it. */
@@ -61,8 +61,8 @@ export type Span = {
 type Ending = ReturnType<typeof ownerOf> & { readonly size: number; readonly endMs: number };
 
 /**
- * The last files that were read before, by their path. On a host with many operators they are hundreds, and most of them
- * never change again.
+ * Caches the ending of each console's last file, by path. A host with many operators has hundreds of such files, and
+ * most of them never change again.
  */
 export type Endings = Map<string, Ending>;
 
@@ -91,7 +91,7 @@ export const writersOf = async (
   const writers: Writer[] = [];
   for (const own of Map.groupBy(recordedFiles(paths), ({ writer }) => writer).values()) {
     const sorted = own.toSorted((one, other) => one.number - other.number);
-    // Usually the last file is good. If the console was killed as it began, it holds nothing yet.
+    // Usually the last file is readable. It is empty if the console was killed just after creating it.
     for (let last = sorted.at(-1); last !== undefined; last = sorted.at(-1)) {
       try {
         writers.push({ ...(await endingOf(last, known)), files: sorted });
@@ -105,7 +105,7 @@ export const writersOf = async (
   return writers;
 };
 
-/** The parts of a time that no other one covers. */
+/** Returns the parts of `span` that are outside all `covered` spans. */
 const without = (span: Span, covered: readonly Span[]): readonly Span[] =>
   covered.reduce<readonly Span[]>(
     (parts, { afterMs, untilMs }) =>
@@ -121,8 +121,8 @@ const without = (span: Span, covered: readonly Span[]): readonly Span[] =>
   );
 
 /**
- * Decides which file counts for which time, where several consoles wrote at once: that of the console that watched the
- * most nodes, and of those the oldest. A console that was suspended wrote nothing meanwhile.
+ * Decides which file is read for which period. Where consoles overlap, the one that watched the most nodes wins, and
+ * then the one that started first. A suspended console leaves a gap, which another console can fill.
  */
 export const spansOf = (writers: readonly Writer[]): readonly Span[] => {
   const startOf = ({ files }: Writer): number => files[0]?.startMs ?? 0;

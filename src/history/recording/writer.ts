@@ -16,21 +16,20 @@ import { createDirectory, deleteOldest, hasRoom, isFullDisk, newestNumber, prune
 const FILE_SHARE = 1 / 20;
 /** The most characters that may be buffered for a slow disk. */
 const WAITING_CHARS = 32 * 1024 * 1024;
-/** How often a full disk is looked at again, and how long a file must have been written until the disk counts as usable again. */
+/** How often a full disk is checked again, and how long writing must succeed before the disk counts as usable. */
 const LOOK_MS = 10_000;
 const MEGABYTE = 1_000_000;
 
 export type RecorderOptions = {
-  /** For this cluster alone; it is created if need be. */
+  /** The directory for this cluster only. It is created if it does not exist. */
   readonly directory: string;
-  /** The last hours in which something was recorded are kept, unless they take more space. Read again for each file. */
+  /** The retention limits (see `prune`). They are read again for each file. */
   readonly limits: () => { readonly hours: number; readonly megabytes: number };
   readonly clock: Clock;
-  /** Identifies this process. */
   readonly pid: number;
   /** Called once if nothing more can be written, with the reason. */
   readonly onStopped: (reason: string) => void;
-  /** Called when the disk is full, and when recording continues, with a sentence. */
+  /** Called with a sentence for the operator when the disk is full, and when recording resumes. */
   readonly onNews: (text: string) => void;
 };
 
@@ -49,7 +48,7 @@ type Full = {
   /** Nothing was deleted, or it did not help. */
   isWaiting: boolean;
   hasRoom: boolean;
-  /** When the disk is looked at again, by the monotonic clock. */
+  /** The monotonic time of the next check for free space. */
   lookAtMs: number;
 };
 
@@ -78,14 +77,14 @@ export const createRecorder = (options: RecorderOptions) => {
     return prune(directory, { hours, bytes }, current, bytes * FILE_SHARE);
   };
 
-  /** One more than all files that are there, and than those that this writer has begun before. */
+  /** Returns a number higher than that of every existing file, and of every file that this writer has begun. */
   const nextNumber = (): Promise<number> => {
     const [before, newest] = [number, newestNumber(directory).catch(() => 0)];
     number = Promise.all([before, newest]).then((known) => Math.max(...known) + 1);
     return number;
   };
 
-  /** Old recordings are given up once. If the disk is full again at once, something else takes the space. */
+  /** Deletes old recordings only once. If the disk is full again right away, something else is filling it. */
   const giveUpOldest = async (): Promise<void> => {
     const isFirst = full === undefined;
     full ??= { isWaiting: false, hasRoom: false, lookAtMs: 0 };
@@ -98,7 +97,7 @@ export const createRecorder = (options: RecorderOptions) => {
       onNews('the disk is full: recording waits until there is space');
     }
   };
-  /** Two files may meet the full disk at once: one that ends, and the next. */
+  /** Shared, because two files can hit the full disk at once: the one that is being closed, and the next. */
   let making: Promise<void> | undefined;
   const makeRoom = (): Promise<void> => {
     making ??= giveUpOldest().finally(() => {
@@ -145,7 +144,7 @@ export const createRecorder = (options: RecorderOptions) => {
     }
   };
 
-  /** `startMs`: the time of its first moment, which is a little earlier than now. */
+  /** Starts a new file. `startMs` is the time of its first moment, which is a little earlier than now. */
   const open = (state: Recorded, startMs: number): OpenFile => {
     file?.gzip.end();
     // Each line can be read as soon as it is written, also after the process was killed.
@@ -159,7 +158,7 @@ export const createRecorder = (options: RecorderOptions) => {
   };
 
   let last: Cluster | undefined;
-  /** The file is long enough. Or it cannot go on, because the configuration has changed, or moments were left out. */
+  /** True if the file has reached its age or size limit, the configuration has changed, or moments were skipped. */
   const needsNewFile = ({ startMs, out }: OpenFile, { cluster }: Recorded): boolean => {
     const ageMs = clock.now() - startMs;
     return (

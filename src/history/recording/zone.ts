@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { offsetAt, type TimeZone } from '../../model/text/time-zone.ts';
 
-/** The offset at the beginning of the file stands in where the zone has no name, or the reader does not know it. */
+/** The offset at the start of the file is the fallback for a zone that has no name, or is unknown to the reader. */
 export const zoneSchema = z.object({ utcOffsetMinutes: z.number(), timeZone: z.string().optional() });
 type WrittenZone = z.output<typeof zoneSchema>;
 

@@ -1,7 +1,4 @@
-/**
- * Computes how many rows and columns each part of the screen gets. There is one layout, which is designed for 80x24 and
- * larger. A smaller terminal shows the same layout, clipped.
- */
+/** Computes the size of each part of the screen. The layout is designed for 80x24; a smaller terminal clips it. */
 
 export type Size = { readonly columns: number; readonly rows: number };
 
@@ -27,7 +24,7 @@ export const frameFor = ({ columns, rows }: Size, isOneHost = false): Frame => {
   return { columns, rows, isTooSmall: columns < MIN_COLUMNS || rows < MIN_ROWS, headerRows, listRows };
 };
 
-/** From so many rows of a list on, there is room for frames and panes. */
+/** From this list height on, there is room for borders and panes. */
 export const PANES_FROM_ROWS = 20;
 
 /** Columns of the panes at the right, with their frames; 0 if there are none. */

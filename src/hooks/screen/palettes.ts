@@ -13,7 +13,7 @@ export type Palette = {
   readonly muted?: Color;
   /** For terminals with 16 colours, which define their exact values themselves. */
   readonly basic: Readonly<Record<Hue, ForegroundColorName>>;
-  /** By default `SELECTED`. */
+  /** Defaults to `SELECTED`. */
   readonly selected?: Selected;
 };
 

@@ -125,7 +125,6 @@ const ASCII: Symbols = {
 
 /** How a tone looks, whatever colours the terminal has. */
 type Look = {
-  /** A colour of the theme's palette. */
   readonly hue?: Hue;
   /** Less important than other text. */
   readonly muted?: true;
@@ -165,7 +164,7 @@ const hasOwnColors = (mode: ColorMode): boolean => mode === 'truecolor' || mode 
 const colorIn = (mode: ColorMode, [hex, index]: Color, basic?: string): string | undefined =>
   ({ truecolor: hex, '256': `ansi256(${index})`, '16': basic, mono: undefined, none: undefined })[mode];
 
-/** With 16 colours, grounds are inverse: only the terminal knows which of its colours are readable together. */
+/** With 16 colours, a background is drawn as inverse text, as only the terminal knows which colours contrast. */
 const onGround = (mode: ColorMode, { ground, text, basic }: Ground): TextStyle =>
   hasOwnColors(mode)
     ? { backgroundColor: colorIn(mode, ground), color: colorIn(mode, text), bold: true }
@@ -187,7 +186,7 @@ const stylesBy = (style: (look: Look) => TextStyle): Styles =>
 const barStyles = (mode: ColorMode, palette: Palette, tone: BarTone): Styles => {
   if (tone !== 'cursor' || !hasOwnColors(mode)) {
     const bar = styleOf(mode, palette, LOOKS[tone]);
-    // Without colours, a bar in a bar is what stands out.
+    // The bar itself is inverse here, so an inverse tone stands out by inverting it again.
     return stylesBy((look) => (look.inverse && mode !== 'none' ? { ...bar, inverse: !bar.inverse } : bar));
   }
   const { ground, text, hues = palette.hues, muted } = palette.selected ?? SELECTED;
@@ -198,7 +197,6 @@ const barStyles = (mode: ColorMode, palette: Palette, tone: BarTone): Styles => 
   });
 };
 
-/** Creates the glyphs and tones of a named theme for a terminal. */
 export const createTheme = ({ ascii, isUtf8 = true, color, name = 'default' }: ThemeOptions): Theme => {
   const palette = PALETTES[name];
   // Components are drawn again when they get another theme, so each is made once.

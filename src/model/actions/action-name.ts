@@ -12,9 +12,7 @@ import { commandFor, verbs } from './verbs.ts';
 export const targetName = (target: ActionTarget): string =>
   target.kind === 'node' ? target.node : `${targetWord(target)}@${target.node}`;
 
-/**
- * The target without its node, as the operator types it to confirm a risky action: the service, the step or the node.
- */
+/** The service, step or node name alone, which the operator types to confirm a risky action. */
 export const targetWord = (target: ActionTarget): string => {
   if (target.kind === 'instance') return target.service;
   return target.kind === 'step' ? target.step : target.node;
@@ -28,7 +26,9 @@ export const targetPhrase = (target: ActionTarget): string =>
 export const verbPhrase = (verb: Verb | 'fix'): string =>
   verb === 'daemon-reload' ? verb : verb.replace('-', ' ');
 
-/** The verb that the operator reads. Only a one-shot unit is rerun: for a failed service, the same command is a restart. */
+/**
+ * The verb that the operator reads. Only a one-shot unit is rerun: for a failed service, the same command is a restart.
+ */
 export const displayedVerb = ({ verb, target, isJob }: ActionRequest & Pick<Plan, 'isJob'>): Verb =>
   verb === 'rerun' && target.kind === 'instance' && !isJob ? 'restart' : verb;
 
@@ -40,7 +40,7 @@ export const actionName = (action: ActionRequest): string =>
 export const actionCommand = ({ verb, target }: ActionRequest, clusterFlags?: string): string =>
   `${withClusterFlags(commandFor(verb), clusterFlags)} ${shellQuote(targetName(target))}`;
 
-/** What a whole node stands for: a node itself is not started or stopped, but the services on it are. */
+/** The prefix of a node's name in a title. The node itself is not started or stopped, but the services on it are. */
 const ON_NODE = { services: 'all services on ', units: 'all on ', 'boot-target': '' } as const;
 
 /** "Restart chainfire on node02", "Stop all services on node02", "Bring up node02". */
@@ -71,5 +71,5 @@ export const pendingText = ({ unit, id, type, state }: PendingJob): string =>
 export const withRemedy = (fault: string, remedy = ''): string =>
   remedy === '' ? fault : `${fault} – ${remedy}`;
 
-/** A text may have several of them: each ends with its part of the text. */
+/** Removes each remedy that `withRemedy` has added. A remedy ends at the next semicolon. */
 export const withoutRemedy = (text: string): string => text.replace(/ – [^;]*/gu, '');

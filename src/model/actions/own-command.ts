@@ -1,16 +1,16 @@
-/** How one of the operator's own commands is sent, and how its end is told. */
+/** Builds the command line of a user-defined command ("own command"), and describes how it ended. */
 import type { OwnCommand } from '../action.ts';
 import { formatAge } from '../text/durations.ts';
 
 export type { OwnCommand };
 
-/** The exit codes of `timeout` when the time is over: after TERM, and after KILL. */
+/** The exit codes of timeout(1) after it has ended the command with SIGTERM, and with SIGKILL. */
 const TIMED_OUT = [124, 137];
 const KILL_AFTER_S = 2;
 
 /**
- * What is sent. The node ends the command itself, as closing the session would not. TERM comes first, because sudo passes
- * it on.
+ * Returns the argv that is sent to the node. timeout(1) ends the command there, which closing the ssh session would not
+ * do. SIGTERM comes first, because sudo forwards it to the command.
  */
 export const ownCommandWords = ({ run, timeoutMs }: OwnCommand): readonly string[] => [
   'timeout',
@@ -26,10 +26,12 @@ export const ownExitText = ({ timeoutMs }: OwnCommand, exitCode: number, tookMs:
     ? `ended after ${formatAge(timeoutMs)}`
     : `exit ${exitCode}`;
 
-/** How long to wait for the answer: the node's own limit comes first. */
+/** How long to wait for the command's result, ms. The timeout on the node expires first. */
 export const ownWaitMs = ({ timeoutMs }: OwnCommand): number => timeoutMs + 2 * KILL_AFTER_S * 1000;
 
-/** The built-in reboot. It is planned like a user-defined command, but is sent through sudo like any systemctl command. */
+/**
+ * The built-in reboot. It is planned like a user-defined command, but is sent through sudo like any systemctl command.
+ */
 export const REBOOT: OwnCommand = {
   name: 'reboot',
   services: [],

@@ -1,7 +1,4 @@
-/**
- * Tells which systemctl commands the account may run on a node, from the rights that were checked beforehand, and
- * explains refusals. Pure.
- */
+/** Decides from cached rights which systemctl commands the account may run on a node, and explains refusals. Pure. */
 
 import type { NodeName } from '../inventory.ts';
 import type { NodeRights, Privilege } from '../observation.ts';
@@ -14,36 +11,36 @@ import { VERBS, type Verb, verbs } from './verbs.ts';
 /** A unit that no node has: an account that may act on this one may act on any unit. */
 export const ANY_UNIT: UnitName = 'plasmatop-any.service';
 
-/** The command behind `sudo -n`, exactly as an action sends it. */
+/** Returns the argv that follows `sudo -n`, exactly as an action sends it. */
 export const rightsCommand = (verb: Verb, unit: UnitName): readonly string[] => [
   'systemctl',
   ...verbs[verb].systemctl,
   ...(verbs[verb].namesNothing ? [] : ['--', unit]),
 ];
 
-/** The verbs about which sudo is asked in advance. */
+/** The verbs whose sudo rights are checked in advance. */
 export const ASKED_VERBS: readonly Verb[] = VERBS.filter((verb) => !verbs[verb].isUnasked);
 
-export const rightsKey = (words: readonly string[]): string => words.join(' ');
+export const rightsKey = (argv: readonly string[]): string => argv.join(' ');
 
-/** None of the commands that the console uses is allowed. */
+/** Whether the account may run none of the commands that the console uses. */
 export const isPowerless = (rights: NodeRights): boolean =>
   rights.by === 'sudo'
     ? rights.may.size > 0 && [...rights.may.values()].every((allowed) => !allowed)
     : rights.by === 'account' && rights.privilege === 'none';
 
-/** Root needs no sudo, and many hosts that it logs in to have none. */
+/** Whether ssh logs in as root. Root needs no sudo, and such hosts often have none installed. */
 export const isRoot = (rights: NodeRights | undefined): boolean =>
   rights?.by === 'account' && rights.privilege === 'root';
 
 type SudoRights = Extract<NodeRights, { readonly by: 'sudo' }>;
 
-/** Whether sudo allows `words` (without `sudo -n`). Undefined when this command was not checked: then it is tried. */
-const mayRun = (rights: SudoRights, words: readonly string[]): boolean | undefined => {
-  const known = rights.may.get(rightsKey(words));
+/** Whether sudo allows `argv` (without `sudo -n`). Undefined if the command was not checked, so it has to be tried. */
+const mayRun = (rights: SudoRights, argv: readonly string[]): boolean | undefined => {
+  const known = rights.may.get(rightsKey(argv));
   if (known !== undefined) return known;
-  const any = [...words.slice(0, words.indexOf('--') + 1), ANY_UNIT];
-  if (rights.may.get(rightsKey(any)) === true) return true;
+  const forAnyUnit = [...argv.slice(0, argv.indexOf('--') + 1), ANY_UNIT];
+  if (rights.may.get(rightsKey(forAnyUnit)) === true) return true;
   return isPowerless(rights) ? false : undefined;
 };
 
@@ -62,7 +59,7 @@ export const clearable = (
   return units.filter((unit) => may(unit) === true).map((unit) => [unit]);
 };
 
-/** What would let the account act with sudo. */
+/** Returns the advice that would let the account act with sudo. */
 export const sudoRemedy = (node: NodeName, rights: SudoRights): string => {
   if (rights.program === 'missing') return `sudo is not installed on ${node}: install it, or log in as root`;
   if (rights.needsTty) return ttyRule(rights.needsTty.account);
@@ -72,14 +69,14 @@ export const sudoRemedy = (node: NodeName, rights: SudoRights): string => {
   return `allow it in ${rulesOf(node, rights.systemctl)}${exact}${asks}, see docs/rights.md`;
 };
 
-const isRefused = (rights: NodeRights, [sudo, , ...words]: readonly string[]): boolean =>
+const isRefused = (rights: NodeRights, [sudo, , ...argv]: readonly string[]): boolean =>
   rights.by === 'sudo'
-    ? sudo === 'sudo' && mayRun(rights, words) === false
+    ? sudo === 'sudo' && mayRun(rights, argv) === false
     : sudo !== 'sudo' && isPowerless(rights);
 
 /**
- * Why the node would refuse what the last of these commands does; empty when it is allowed, or when the rights are not
- * known. The others only prepare it.
+ * Returns why the node would refuse the last of these commands; empty if it is allowed, or if the rights are not known.
+ * The earlier commands only prepare the last one, and are not checked.
  */
 export const rightsRefusals = (
   node: NodeName,
@@ -95,24 +92,21 @@ export const rightsRefusals = (
   return [`no permission for \`${command.join(' ')}\` on ${node}: ${remedy}`];
 };
 
-/** A warning in the confirmation, for accounts whose rights only a try can show. */
+/** Returns a warning for the confirmation if the account's polkit rights cannot be checked in advance. */
 export const rightsDoubt = (node: NodeName, rights: NodeRights | undefined): string | undefined =>
   rights?.by === 'account' && rights.privilege === 'untold'
     ? `polkit on ${node} may refuse it: that is known only after trying`
     : undefined;
 
-/**
- * Whether the verb is allowed on this unit, or on any unit of the node when none is given. Undefined when not known:
- * then it is tried.
- */
+/** Whether the verb is allowed on `unit` or, without one, on at least one unit. Undefined if that was not checked. */
 const mayUse = (rights: SudoRights, verb: Verb, unit?: UnitName): boolean | undefined => {
   if (unit !== undefined) return mayRun(rights, rightsCommand(verb, unit));
-  const start = rightsKey(rightsCommand(verb, ''));
-  const answers = [...rights.may].flatMap(([key, allowed]) => (key.startsWith(start) ? [allowed] : []));
+  const prefix = rightsKey(rightsCommand(verb, ''));
+  const answers = [...rights.may].flatMap(([key, allowed]) => (key.startsWith(prefix) ? [allowed] : []));
   return answers.length === 0 ? undefined : answers.some(Boolean);
 };
 
-/** Why a verb is not offered, short enough for the footer and the help. Undefined when nothing is known against it. */
+/** Why a verb is not offered, short enough for the footer and the help. Undefined unless it is known to be denied. */
 export const verbBarred = (
   node: NodeName,
   rights: NodeRights | undefined,
@@ -126,11 +120,11 @@ export const verbBarred = (
       ? `only root may run ${systemctl} on ${node}, there is no polkit: see docs/rights.md`
       : undefined;
   if (mayUse(rights, verb, unit) !== false) return undefined;
-  const what = isPowerless(rights) ? 'anything with sudo' : `sudo ${systemctl}`;
-  return `this account may not run ${what} on ${node}: see docs/rights.md`;
+  const denied = isPowerless(rights) ? 'anything with sudo' : `sudo ${systemctl}`;
+  return `this account may not run ${denied} on ${node}: see docs/rights.md`;
 };
 
-const ACCOUNT_WORDS: Readonly<Record<Privilege, string>> = {
+const PRIVILEGE_TEXTS: Readonly<Record<Privilege, string>> = {
   root: '',
   polkit: '',
   untold: 'polkit does not allow this account to control every unit; it may allow some',
@@ -140,26 +134,30 @@ const ACCOUNT_WORDS: Readonly<Record<Privilege, string>> = {
 /** "sudo: restart allowed; start and stop denied"; empty when everything is allowed, or nothing is known. */
 export const rightsText = (rights: NodeRights): string => {
   if (rights.by === 'unknown') return '';
-  return rights.by === 'sudo' ? sudoText(rights) : ACCOUNT_WORDS[rights.privilege];
+  return rights.by === 'sudo' ? sudoText(rights) : PRIVILEGE_TEXTS[rights.privilege];
 };
 
-/** The answers about the verb on single units; one yes if it is allowed on any unit. */
+/** Returns sudo's answers for the verb on single units; `[true]` if the verb is allowed on every unit. */
 const answersTo = (rights: SudoRights, verb: Verb): readonly boolean[] => {
-  const start = rightsKey(rightsCommand(verb, ''));
-  const any = `${start}${ANY_UNIT}`;
-  if (rights.may.get(any) === true) return [true];
-  return [...rights.may].flatMap(([key, allowed]) => (key.startsWith(start) && key !== any ? [allowed] : []));
+  const prefix = rightsKey(rightsCommand(verb, ''));
+  const anyUnitKey = `${prefix}${ANY_UNIT}`;
+  if (rights.may.get(anyUnitKey) === true) return [true];
+  return [...rights.may].flatMap(([key, allowed]) =>
+    key.startsWith(prefix) && key !== anyUnitKey ? [allowed] : [],
+  );
 };
 
 const sudoText = (rights: SudoRights): string => {
   if (rights.program === 'missing') return 'sudo is not installed';
   if (isPowerless(rights)) return 'sudo runs nothing for this account without a password';
-  const byWord = Map.groupBy(ASKED_VERBS, (verb) => {
+  const verbsByAccess = Map.groupBy(ASKED_VERBS, (verb) => {
     const answers = answersTo(rights, verb);
     if (answers.length === 0) return undefined;
     return answers.every(Boolean) ? 'allowed' : answers.some(Boolean) ? 'for some units' : 'denied';
   });
-  const words = (['allowed', 'for some units', 'denied'] as const).filter((word) => byWord.has(word));
-  if (words.every((word) => word === 'allowed')) return '';
-  return `sudo: ${words.map((word) => `${sentenceList(byWord.get(word) ?? [])} ${word}`).join('; ')}`;
+  const levels = (['allowed', 'for some units', 'denied'] as const).filter((level) =>
+    verbsByAccess.has(level),
+  );
+  if (levels.every((level) => level === 'allowed')) return '';
+  return `sudo: ${levels.map((level) => `${sentenceList(verbsByAccess.get(level) ?? [])} ${level}`).join('; ')}`;
 };

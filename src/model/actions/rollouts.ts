@@ -8,7 +8,6 @@ import type { Action, Plan } from '../action.ts';
 import type { Rollout, RolloutPlan, RolloutStep } from '../rollout.ts';
 import { targetName } from './action-name.ts';
 
-/** Returns the plan of a rollout whose only step is `plan`. */
 export const rolloutOfOne = (plan: Plan): RolloutPlan => {
   const { verb, own, target, quorum, users, expectedMs, refusals, typed, risk } = plan;
   const request = { verb, own, targets: [target], name: targetName(target), batch: 1 };
@@ -39,6 +38,7 @@ export const singlePlanOf = ({ verb, targets, steps }: RolloutPlan): Plan | unde
 export const singleActionOf = ({ plan, steps }: Rollout): Action | undefined =>
   singlePlanOf(plan) && steps[0]?.action;
 
+/** Whether the rollout is over, completed or not. */
 export const hasEnded = ({ state }: Rollout): boolean => state === 'done' || state === 'stopped';
 
 const ROLLOUTS_KEPT = 200;

@@ -8,7 +8,7 @@ import type { UnitName } from '../topology.ts';
 
 export type VerbSpec = {
   readonly targets: readonly ('instance' | 'step' | 'node')[];
-  /** What the verb acts on when its target is a whole node. `units`: services and first-boot steps. */
+  /** The units that the verb acts on when its target is a whole node. `units` means services and first-boot steps. */
   readonly onNode: 'services' | 'units' | 'boot-target';
   /** The state of a unit in which the verb applies; absent if that is not decided by one state. */
   readonly fits?: 'down' | 'up' | 'failed' | 'reloadable' | 'known' | 'alive' | 'frozen';
@@ -20,11 +20,11 @@ export type VerbSpec = {
   readonly doing: string;
   /** "alice restarted …" */
   readonly did: string;
-  /** The command is about systemd itself. The units only show whether it has worked. */
+  /** The command names no unit, because it acts on systemd itself. The units only show whether it has worked. */
   readonly namesNothing?: true;
-  /** sudo is not asked about it in advance, because it logs each `sudo -l`. A try shows the right. */
+  /** The sudo right is not checked in advance, because sudo logs each `sudo -l`. The command is simply tried. */
   readonly isUnasked?: true;
-  /** It interrupts nothing, but may break the service: several targets always take turns. */
+  /** The verb interrupts nothing, but may break the service, so several targets always run one after the other. */
   readonly rolls?: true;
   /** Units that require the named ones go down with them. */
   readonly takesAlong?: true;
@@ -133,7 +133,7 @@ const specs = {
     did: 'thawed',
     isUnasked: true,
   },
-  /** Restarts what failed, after resetting its failed state. */
+  /** Restarts a failed or one-shot unit, after resetting its failed state. */
   rerun: {
     targets: ['instance', 'step'],
     onNode: 'boot-target',
@@ -145,7 +145,7 @@ const specs = {
     interrupts: true,
     needsHealth: true,
   },
-  /** One of the operator's own commands, which the request carries. It may do anything, so it counts as a restart. */
+  /** Runs the user-defined command in the request. The command may do anything, so it is treated like a restart. */
   run: {
     targets: ['instance', 'node'],
     onNode: 'services',
@@ -169,7 +169,7 @@ const specs = {
   },
 } as const satisfies Readonly<Record<string, VerbSpec>>;
 
-/** What `thaw` runs for a process that a signal has stopped: `systemctl thaw` only thaws the control group. */
+/** The variant of `thaw` for a process that a signal has stopped: `systemctl thaw` only thaws the control group. */
 export const RESUME: VerbSpec = { ...specs.thaw, systemctl: ['kill', '-s', 'CONT'] };
 
 export type Verb = keyof typeof specs;
@@ -178,7 +178,7 @@ export const verbs: Readonly<Record<Verb, VerbSpec>> = specs;
 
 export const isVerb = (word: string): word is Verb => Object.hasOwn(verbs, word);
 
-/** With the verb of own commands, for what is recorded. */
+/** All verbs including `run`, for the schemas of recordings. */
 export const ALL_VERBS: readonly Verb[] = Object.keys(verbs).filter(isVerb);
 
 /** The verbs of systemctl. Each has an entry in the palette and a rule for sudo. */
@@ -193,7 +193,7 @@ export const SYSTEMCTL_VERBS = [
   'reset-failed',
 ] as const satisfies readonly Verb[];
 
-/** The command that does what the verb does: "plasmatop restart" for a rerun, "plasmatop systemctl kill". */
+/** The plasmatop command for a verb: "plasmatop restart" for a rerun, "plasmatop systemctl kill". */
 export const commandFor = (verb: Verb): string => {
   if (SYSTEMCTL_VERBS.some((one) => one === verb)) return `plasmatop systemctl ${verb}`;
   return `plasmatop ${verb === 'rerun' ? 'restart' : verb === 'bring-up' ? 'start' : verb}`;
@@ -203,18 +203,16 @@ export const commandFor = (verb: Verb): string => {
 export const commandTargets = (verb: Verb): VerbSpec['targets'] =>
   verb === 'restart' ? ['instance', 'step', 'node'] : verbs[verb].targets;
 
-/** Several targets can take turns, each when the one before is healthy. */
+/** Whether the verb can roll over several targets, each starting when the one before is healthy. */
 export const canRoll = (verb: Verb): boolean => {
   const { rolls, interrupts, leavesDown } = verbs[verb];
   return rolls === true || (interrupts === true && !leavesDown);
 };
 
-/** The command returns before systemd has finished the job. */
+/** Whether the command returns before systemd has finished the job. */
 export const isHandedOver = (verb: Verb): boolean => verbs[verb].systemctl.includes('--no-block');
 
-/**
- * `silent`: sudo never asks, and fails at once when the right is missing. `asks`: sudo reads a password from its input.
- */
+/** `silent`: sudo never prompts, and fails at once without the right. `asks`: sudo reads a password from stdin. */
 export type SudoMode = 'none' | 'silent' | 'asks';
 
 export const SUDO_WORDS: Readonly<Record<SudoMode, readonly string[]>> = {
@@ -223,7 +221,7 @@ export const SUDO_WORDS: Readonly<Record<SudoMode, readonly string[]>> = {
   asks: ['sudo', '-S', '--prompt='],
 };
 
-type Named = {
+type CommandScope = {
   readonly names: readonly UnitName[];
   /** The units whose start limit is cleared first, one group for each command. */
   readonly cleared: readonly (readonly UnitName[])[];
@@ -232,8 +230,8 @@ type Named = {
   readonly account?: AccountSystemd;
 };
 
-/** The words that reach the systemd of these units. */
-const leadOf = ({ sudo, account }: Pick<Named, 'sudo' | 'account'>): readonly string[] => {
+/** Returns the argv up to the verb, which addresses either the system's or the account's systemd. */
+const systemctlPrefix = ({ sudo, account }: Pick<CommandScope, 'sudo' | 'account'>): readonly string[] => {
   if (account === undefined) return [...SUDO_WORDS[sudo], 'systemctl'];
   const { runtimeDir } = account;
   const env = runtimeDir === undefined ? [] : ['env', `XDG_RUNTIME_DIR=${runtimeDir}`];
@@ -248,19 +246,18 @@ const leadOf = ({ sudo, account }: Pick<Named, 'sudo' | 'account'>): readonly st
  */
 export const verbCommands = (
   { systemctl, namesNothing }: VerbSpec,
-  { names, cleared, ...to }: Named,
+  { names, cleared, ...access }: CommandScope,
 ): readonly (readonly string[])[] => {
   // `systemctl reset-failed` without a unit would reset every unit of the node.
   if (names.length === 0) return [];
-  const lead = leadOf(to);
-  if (namesNothing) return [[...lead, ...systemctl]];
+  const prefix = systemctlPrefix(access);
+  if (namesNothing) return [[...prefix, ...systemctl]];
   return [
-    ...cleared.map((group) => [...lead, 'reset-failed', '--', ...group.map(systemdName)]),
-    [...lead, ...systemctl, '--', ...names.map(systemdName)],
+    ...cleared.map((group) => [...prefix, 'reset-failed', '--', ...group.map(systemdName)]),
+    [...prefix, ...systemctl, '--', ...names.map(systemdName)],
   ];
 };
 
-/** How an action of any verb can end. */
 export const ACTION_OUTCOMES = [
   'succeeded',
   'unverified',
@@ -272,5 +269,5 @@ export const ACTION_OUTCOMES = [
   'unknown',
 ] as const;
 
-/** The action has run and no harm was seen, so a rollout goes on. `unverified`: nothing shows that it had an effect. */
+/** Whether the action ran without visible harm, so that a rollout continues. `unverified`: no effect was proved. */
 export const endedWell = (outcome?: string): boolean => outcome === 'succeeded' || outcome === 'unverified';

@@ -7,8 +7,8 @@ export type { BodyField };
 export type JsonScalar = string | number | boolean | null;
 
 /**
- * The samples of a metric, or the cells of a column in a CSV table, must all have the value `equals`; with `any`, one of
- * those that have the same label `by`. `otherwise` comes before the labels of those that do not: "no server for".
+ * The samples of a metric, or the cells of a column in a CSV table, must all have the value `equals`; with `any`, one
+ * of those that have the same label `by`. `otherwise` comes before the labels of those that do not: "no server for".
  */
 export type SamplesRule = {
   readonly name: string;
@@ -16,17 +16,20 @@ export type SamplesRule = {
   readonly equals: string;
   readonly any?: boolean;
   readonly otherwise: string;
-  /** For the backends of a balancer: the column with the state of each server, or the metric that counts them by `state`. */
+  /**
+   * For the backends of a balancer: the column with the state of each server, or the metric that counts them by
+   * `state`.
+   */
   readonly servers?: string;
 };
 
 /** The rules for the body of an answer. Without any rule, every body is accepted. */
 export type BodyRules = {
-  /** Looked for in the body. */
+  /** The fields that are looked up in the body. */
   readonly fields: readonly BodyField[];
   /** The body is a JSON object. */
   readonly json?: boolean;
-  /** All of the body, without white space at its ends. */
+  /** The expected body, without leading and trailing white space. */
   readonly text?: string;
   /** A regular expression that the body contains. */
   readonly matches?: string;
@@ -50,7 +53,7 @@ export type CheckBase = {
   readonly slowMs?: number;
 };
 
-/** An error in a setting, as it reads after the written value, and how to fix it. */
+/** An error in a setting. The message is printed after the offending value. */
 export type Mistake = readonly [message: string, remedy: string];
 
 /** The schemas from which a kind of check builds its settings. There is one set for a file, and one for a recording. */
@@ -79,7 +82,7 @@ export type Member = { readonly raft: string; readonly size: number };
 
 /** The functions that describe the checks of one kind, and their answers. */
 export type CheckWords<Check, Answer> = {
-  /** Absent if it asks no port. */
+  /** Absent if the check uses no port. */
   readonly protocol?: 'tcp' | 'udp';
   /** The request, in a form that an operator could run. */
   readonly request: (check: Check, host: string, port: number) => string;

@@ -1,6 +1,6 @@
 /**
- * The kinds of health checks: one entry each, with its settings and its words. The schemas of topology files and of
- * recordings follow from these entries.
+ * Defines each kind of health check with its settings and display texts. The schemas of topology files and of
+ * recordings are derived from these entries.
  */
 import type * as z from 'zod';
 import type { Answer } from '../answer-schema.ts';
@@ -44,7 +44,7 @@ const healthyFields = (fields: readonly BodyField[], member: Member): Values =>
     fields.flatMap((field) => (field.role === 'fault' ? [] : [[field.name, healthyValue(field, member)]])),
   );
 
-/** The healthy answer of a service that tells values in a protocol of its own. */
+/** The healthy answer of a service that reports values in a protocol other than HTTP. */
 const healthyValues = ({ text, fields }: BodyRules, member: Member): TextAnswer => {
   const json = healthyFields(fields, member);
   return { kind: 'text', body: text ?? JSON.stringify(json), json };
@@ -98,7 +98,7 @@ const http = checkKind({
   errorCode: ({ status }, check) => (check.status.includes(status) ? undefined : String(status)),
 });
 
-/** Checks that a DNS server knows an A record, or refuses the question as it should, over UDP. */
+/** Checks over UDP that a DNS server returns an A record, or the expected error code. */
 const dns = checkKind({
   names: ['dns'],
   settings: ({ hostName, choice, ipv4 }: SettingSchemas) => ({
@@ -167,7 +167,7 @@ const line = checkKind({
     ]),
     text: text.exactOptional(),
     matches: regularExpression.exactOptional(),
-    /** Looked for at the beginnings of the lines: `role:master`, `Mode: leader`, `STAT accepting_conns 1`. */
+    /** The fields are matched at the start of a line: `role:master`, `Mode: leader`, `STAT accepting_conns 1`. */
     fields,
   }),
   protocol: 'tcp',
@@ -189,9 +189,9 @@ const mongodb = checkKind({
 
 export const LOGGED_IN = 'logged in';
 
-/** Logs in to MariaDB or MySQL as a user without a password and without rights, and asks for values that all may see. */
+/** Logs in to MariaDB or MySQL without a password or privileges, and reads variables that every user may see. */
 const mysql = checkKind({
-  // The two log in in different ways.
+  // MariaDB and MySQL authenticate differently, so each has its own name.
   names: ['mariadb', 'mysql'],
   // The fields are names of status or system variables in any case, or the `role` that follows from them.
   settings: ({ fields }: SettingSchemas) => ({ fields }),
@@ -212,7 +212,7 @@ const handshake = (body: string) => ({
 
 export const HAS_ROOT_ENTRY = 'gives its root entry';
 
-/** Asks a directory server for its root entry, which everybody may read. */
+/** Reads the root DSE of an LDAP server, which needs no login. */
 const ldap = checkKind({
   names: ['ldap'],
   ...handshake(HAS_ROOT_ENTRY),
@@ -221,7 +221,7 @@ const ldap = checkKind({
 
 export const ANSWERS_LOGINS = 'answers logins';
 
-/** Asks a broker of MQTT for a session, without a password. A refusal is an answer, too. */
+/** Sends an MQTT CONNECT without a password. A refusal also proves that the broker works. */
 const mqtt = checkKind({
   names: ['mqtt'],
   ...handshake(ANSWERS_LOGINS),
@@ -230,21 +230,21 @@ const mqtt = checkKind({
 
 export const ASKS_FOR_PASSWORD = 'asks for a password';
 
-/** Asks PostgreSQL for a login, as its clients do, and leaves when it wants the password. */
+/** Sends PostgreSQL a StartupMessage, and disconnects when the server asks for the password. */
 const postgresql = checkKind({
   names: ['postgresql'],
   ...handshake(ASKS_FOR_PASSWORD),
   request: (_, host, port) => `psql postgresql://plasmatop@${hostPort(host, port)}/postgres`,
 });
 
-/** Stands for the port of a command. */
+/** The placeholder for the port of a `command` check. */
 export const NO_PORT = 0;
 /** With one interval and two timeouts, a command that hangs counts as failing within 20 s. */
 export const COMMAND_INTERVAL_MS = 10_000;
 export const COMMAND_TIMEOUT_MS = 3000;
-/** Each run is a process on a node. */
+/** These limits protect the node, on which each run starts a process. */
 export const COMMAND_LIMITS = { minIntervalMs: 1000, maxTimeoutMs: 60_000 } as const;
-/** The longest pause after a command that hangs again and again, unless its interval is longer. */
+/** The longest backoff after a command that keeps hanging, unless its interval is longer. */
 export const HUNG_PAUSE_MS = 60_000;
 
 /** Runs a program on the node, over ssh and without sudo, and checks its exit code and its output. */
@@ -285,7 +285,7 @@ export const CHECK_KINDS = [
 type AnyKind = (typeof CHECK_KINDS)[number];
 type Entry<Name, Shape> = { readonly names: readonly Name[]; readonly settings: (schemas: never) => Shape };
 
-type Held<Kind> =
+type Loaded<Kind> =
   Kind extends Entry<infer Name, infer Shape extends z.ZodRawShape> ? CheckWith<Name, Shape> : never;
 type Written<Kind> =
   Kind extends Entry<infer Name, infer Shape extends z.ZodRawShape>
@@ -293,8 +293,8 @@ type Written<Kind> =
     : never;
 
 /** A check of any kind, with its defaults filled in. */
-export type AnyCheck = Held<AnyKind>;
-/** The kind and the settings of a check as a file has them. */
+export type AnyCheck = Loaded<AnyKind>;
+/** The kind and the settings of a check as they are written in a topology file. */
 export type WrittenSettings = Written<AnyKind>;
 
 /** A check of this kind, or of one that shares its entry. */
@@ -313,14 +313,12 @@ export const kindOf = ({ kind }: AnyCheck): CheckWords<AnyCheck, Answer> => BY_N
 export const isHttp = (check: AnyCheck): check is Check<'http'> =>
   check.kind === 'http' || check.kind === 'https';
 
-/** Whether a check applies to this node. */
 export const appliesTo = ({ nodes }: Pick<AnyCheck, 'nodes'>, node: string) => nodes?.includes(node) ?? true;
 
-/** The check of a web server or proxy: it asks what users ask, and any page will do. */
+/** Whether the check requests the front page of a web server or proxy, and accepts any page, even a 404. */
 export const isFrontPage = (check: AnyCheck): boolean =>
   isHttp(check) && check.path === '/' && check.status.includes(404);
 
-/** The fields that the check expects in the answer. */
 export const fieldsOf = (check: AnyCheck): readonly BodyField[] => ('fields' in check ? check.fields : []);
 
 /** The names of the other fields by which this one is judged. */
@@ -329,7 +327,7 @@ export const comparedWith = ({ atLeast, unless = {} }: BodyField): readonly stri
   ...Object.keys(unless),
 ];
 
-/** The values of these fields, if the answer has any. */
+/** The field values in the answer, by name; undefined if it has none. */
 export const valuesOf = (answer: Answer | undefined): Values | undefined =>
   answer !== undefined && 'json' in answer ? answer.json : undefined;
 

@@ -28,9 +28,9 @@ export const parseDuration = (text: string): number | undefined => {
 const DATE = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d)?)(Z)?)?$/u;
 
 /**
- * Reads `2h` (that long ago), `today`, `yesterday`, `09:41` (when it was last that time), `2026-11-23` or
- * `2026-11-23 09:41`, in local time unless a Z follows. Returns the function from the time of now to that moment, in ms
- * since the epoch; undefined for any other text.
+ * Parses `2h` (that long ago), `today`, `yesterday`, `09:41` (its last occurrence), `2026-11-23` or `2026-11-23 09:41`,
+ * in local time unless a Z follows. Returns a function that maps the current time to that moment, both in ms since the
+ * epoch; undefined for any other text.
  */
 export const parsePastTime = (text: string): ((nowMs: number) => number) | undefined => {
   const agoMs = parseDuration(text);
@@ -67,17 +67,17 @@ export const parseClock = (text: string): number | undefined => {
 
 type Span = { readonly fromMs: number; readonly toMs: number };
 
-/** When it was last that time of day within the span; undefined if it never was. */
+/** The last occurrence of a time of day (ms since midnight) within the span; undefined if there is none. */
 export const lastTimeOfDay = (
   ofDayMs: number,
   { fromMs, toMs }: Span,
   zone: TimeZone,
 ): number | undefined => {
   const todayMs = Math.floor(wallMs(toMs, zone) / DAY_MS) * DAY_MS + ofDayMs;
-  // Where the clocks were changed, a time of day was there twice, or never.
+  // On a daylight saving change, a time of day occurs twice, or not at all.
   const offsets = [toMs, toMs - DAY_MS].map((atMs) => offsetAt(atMs, zone) * MINUTE_MS);
   const found = [todayMs, todayMs - DAY_MS]
-    .flatMap((shownMs) => offsets.map((ms) => shownMs - ms).filter((atMs) => wallMs(atMs, zone) === shownMs))
+    .flatMap((localMs) => offsets.map((ms) => localMs - ms).filter((atMs) => wallMs(atMs, zone) === localMs))
     .filter((atMs) => atMs >= fromMs && atMs <= toMs);
   return found.length === 0 ? undefined : Math.max(...found);
 };

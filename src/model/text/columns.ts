@@ -21,7 +21,6 @@ export const twoColumns = (rows: readonly (readonly [string, string])[]): string
   );
 };
 
-/** Pads each column to its widest cell. */
 export const alignColumns = (rows: readonly (readonly string[])[], between = '  '): readonly string[] => {
   const widths =
     rows[0]?.map((_, index) => rows.reduce((most, row) => Math.max(most, row[index]?.length ?? 0), 0)) ?? [];

@@ -6,7 +6,7 @@ const MINUTE = 60 * SECOND;
 const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 
-/** How long ago or how long: `0 s`, `42 s`, `3 m`, `5 h`, `12 d`. Negative counts as 0. */
+/** How long ago or how long: `0 s`, `42 s`, `3 min`, `5 h`, `12 d`. Negative counts as 0. */
 export const formatAge = (ms: number): string => {
   const value = Math.max(0, ms);
   if (value < MINUTE) return `${Math.floor(value / SECOND)} s`;
@@ -49,7 +49,7 @@ export const shownLatencyMs = (ms: number): number =>
 export const formatSpan = (ms: number): string =>
   ms < 1000 ? `${ms} ms` : `${Number((ms / 1000).toFixed(3))} s`;
 
-/** The last time that a `Date` can hold. A damaged recording may say any time, and must still be drawn. */
+/** The last time that a `Date` can hold. A damaged recording may contain any time, and must still be displayed. */
 const LAST_MS = 8.64e15;
 const isoTime = (atMs: number): string => new Date(Math.max(-LAST_MS, Math.min(LAST_MS, atMs))).toISOString();
 
@@ -97,7 +97,7 @@ export const formatSize = (bytes: number): string => {
     : `${Number((bytes / MIB / 1024).toFixed(1))} GiB`;
 };
 
-/** A share from 0 to 1 in whole percent: "48 %". Only none is "0 %". */
+/** A share from 0 to 1 in whole percent: "48 %". Only exactly 0 is "0 %". */
 export const formatShare = (share: number): string =>
   share > 0 && share < 0.005 ? '<1 %' : `${Math.round(100 * share)} %`;
 

@@ -3,10 +3,10 @@
 import type { NodeName } from '../inventory.ts';
 import { plural, sentenceList } from './durations.ts';
 
-/** A name around its last number. */
+/** Splits a name at its last number. */
 const NUMBERED = /^(?<before>.*?)(?<digits>\d{1,15})(?<after>\D*)$/u;
 
-/** "062-065,118". A range never joins numbers whose leading zeros it would not give back. */
+/** "062-065,118". Numbers form a range only if expanding it would restore their leading zeros. */
 const rangesText = (numbers: readonly string[]): string => {
   const runs: { readonly first: string; last: string }[] = [];
   for (const digits of numbers.toSorted((one, other) => Number(one) - Number(other))) {
@@ -17,7 +17,9 @@ const rangesText = (numbers: readonly string[]): string => {
   return runs.map(({ first, last }) => (first === last ? first : `${first}-${last}`)).join(',');
 };
 
-/** "node[062-065,118], db1", as Slurm and pdsh write names that differ only in their last number. Empty without names. */
+/**
+ * "node[062-065,118], db1", as Slurm and pdsh write names that differ only in their last number. Empty without names.
+ */
 export const nodeRanges = (names: readonly string[]): string => {
   const parts = [...new Set(names)].map((name) => {
     const { before = name, digits = '', after = '' } = NUMBERED.exec(name)?.groups ?? {};

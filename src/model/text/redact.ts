@@ -3,7 +3,7 @@
  * the name before it. Each pattern consumes what it has scanned or has a bounded length, so the time is linear.
  */
 
-/** What stands before a credential, and the credential. A password in a URL may hold a raw `@` or `/`. */
+/** Group 1 is the text before a credential; the rest is the credential. A URL's password may hold a raw `@` or `/`. */
 const BY_POSITION = [
   /(:\/\/[^\s/:"[]{0,128}:)(?!\d{1,5}[\s/?#,;)'])[^\s"]{1,256}(?=@)/gu,
   /(:\/\/)[\w-]{20,256}(?=@)/gu,
@@ -18,14 +18,14 @@ const BY_POSITION = [
 ];
 
 const NAME = 'pass(?:word|wd|phrase)|[_.-]pass|pwd|secret|token|(?:api|access|secret|private)[_-]?key';
-/** In quotes, also those of JSON inside JSON, or up to a space or the next pair. The closing quote may be cut off. */
+/** A value is quoted (also as JSON inside JSON), or ends at a space or the next pair. The closing quote is optional. */
 const VALUE = String.raw`(\\"|["'])((?:(?!\3)(?:\\.|.))*)|((?:(?![&;,]\w{1,40}=)[^\s"'])+)`;
 const NAMED = new RegExp(
   String.raw`(--[\w-]{0,40}(?:${NAME})(?= )|${NAME})(\\?["']? ?(?:=>?|:) ?\[?|(?<=--[\w-]{1,60}) )(?:${VALUE})`,
   'giu',
 );
 const NO_SECRET = /^(?:true|false|null|none|yes|no|ok|up|down|is|must|flag|option|or|and|\**)[.,;)}\]]*$/iu;
-/** A path or a word after a colon may go on with a sentence: "invalid token: expired", "secret: permission denied". */
+/** Matches prose after a colon, which is not a secret: "invalid token: expired", "secret: permission denied". */
 const PROSE =
   /(?<=[a-z] |[/(][\w.-]{0,40})(?:[\w-]+: |passwd:)(?:[a-z]{1,15}|\d{1,3}|x509)[.,:;)]*(?![^\s"'])|[\w-]+: ?(?:[a-z']{1,15}:? [a-z]+(?![\w=:])|\/[a-z]{1,9}\/)|PWD=\//iuy;
 
@@ -35,6 +35,6 @@ const redactNamed = (text: string): string =>
     return PROSE.test(text) || NO_SECRET.test(quoted ?? bare) ? all : `${name}${separator}${quote}***`;
   });
 
-/** Reads 4096 characters more than the caller keeps: the `@` that marks a password in a URL may be beyond the cut. */
+/** Redacts and truncates to `keptChars` + 4096: the `@` that marks a URL's password may lie beyond the caller's cut. */
 export const redact = (text: string, keptChars: number): string =>
   redactNamed(BY_POSITION.reduce((rest, one) => rest.replace(one, '$1***'), text.slice(0, keptChars + 4096)));

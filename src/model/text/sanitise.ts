@@ -13,16 +13,16 @@ const STRING_SEQUENCE = /(?:\x1b[\]PX^_]|[\x90\x98\x9d-\x9f])[^\x07\x1b\x9c]*(?:
 const CSI_SEQUENCE = /(?:\x1b\[|\x9b)[0-?]*[ -/]*[@-~]?/gu;
 const OTHER_ESCAPE = /\x1b[ -/]*[0-~]?/gu;
 /**
- * What changes only the look of the character before it: variation selectors and skin tones. Terminals disagree on how
- * wide the two are together, so that a line could run over its edge.
+ * Variation selectors and skin tones, which modify the preceding character. Terminals disagree on the width of such a
+ * pair, so a line could overflow.
  */
-const LOOKS = /[\ufe00-\ufe0f\u{1f3fb}-\u{1f3ff}\u{e0100}-\u{e01ef}]/gu;
+const MODIFIERS = /[\ufe00-\ufe0f\u{1f3fb}-\u{1f3ff}\u{e0100}-\u{e01ef}]/gu;
 /** Bidi overrides, zero-width characters, fillers, line and paragraph separators, tag characters, soft hyphen. */
 const INVISIBLE = /[\p{Default_Ignorable_Code_Point}\u2028\u2029\ufff9-\ufffb]/gu;
 const LONE_SURROGATE = /\p{Surrogate}/gu;
 const CONTROL_BUT_LINES = /[\x00-\x08\x0b-\x1f\x7f-\x9f]/gu;
 
-/** Replaces what was removed: visible, one column wide, harmless. */
+/** The replacement for removed sequences: visible, one column wide, harmless. */
 const PLACEHOLDER = '\u00b7';
 const CUT_MARK = '…';
 
@@ -33,7 +33,7 @@ const strip = (text: string, maxChars: number): string =>
     .replace(STRING_SEQUENCE, PLACEHOLDER)
     .replace(CSI_SEQUENCE, PLACEHOLDER)
     .replace(OTHER_ESCAPE, PLACEHOLDER)
-    .replace(LOOKS, '')
+    .replace(MODIFIERS, '')
     .replace(INVISIBLE, PLACEHOLDER)
     .replace(LONE_SURROGATE, '\ufffd');
 
@@ -54,8 +54,8 @@ export const sanitiseBlock = (text: string, maxChars = 4096): string => {
   return cut(lines.replace(CONTROL_BUT_LINES, PLACEHOLDER), maxChars);
 };
 
-/** Like `sanitiseLine`, without credentials: for what a program on a node has written, such as a log line. */
+/** Like `sanitiseLine`, and redacts credentials. Use it for the output of programs on a node, such as a log line. */
 export const sanitiseMessage = (text: string, max: number): string => sanitiseLine(redact(text, max), max);
 
-/** Like `sanitiseBlock`, without credentials: for the answer to a check. */
+/** Like `sanitiseBlock`, and redacts credentials. Use it for the answer to a check. */
 export const sanitiseOutput = (text: string, max: number): string => sanitiseBlock(redact(text, max), max);

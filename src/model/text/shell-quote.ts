@@ -1,12 +1,9 @@
 /** Quotes words for a POSIX shell, so that text never becomes code on a node. */
 
-/** In the place of a name for ssh: the host that the console runs on. Its commands run without ssh. */
+/** The pseudo ssh target of the host that the console runs on. Commands for it run without ssh. */
 export const THIS_HOST = 'this-host';
 
-/**
- * Words of only these characters need no quotes in any shell. `=` is safe only in an option: a leading `K=V` is an
- * assignment.
- */
+/** Words of only these characters need no quotes. `=` is safe only in an option: a leading `K=V` is an assignment. */
 const SAFE_WORD = /^(?:[A-Za-z0-9_./:,@%+-]+|-[A-Za-z0-9_./:,@%+=-]+)$/u;
 
 /**
@@ -37,7 +34,7 @@ export type SshLineSettings = {
   readonly user?: string;
   /** `Key=value`, for ssh's -o. */
   readonly options?: readonly string[];
-  /** The command asks on a terminal. */
+  /** The command prompts on a terminal, so ssh needs `-t`. */
   readonly hasTerminal?: boolean;
 };
 
@@ -68,7 +65,7 @@ export const sshCommandLine = (
   return `${local.map(shellQuote).join(' ')} ${bare ? remote : shellQuote(remote)}`;
 };
 
-/** The node kills the command after so many seconds, if it can be killed. */
+/** Wraps the command in timeout(1), so that the node sends it SIGKILL after `seconds`. */
 export const killedAfter = (seconds: number, ...command: readonly string[]): readonly string[] => [
   'timeout',
   '-s',

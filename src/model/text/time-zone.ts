@@ -1,9 +1,9 @@
-/** Tells how far a time zone is from UTC at a moment. */
+/** Computes the UTC offset of a time zone at a given moment. */
 
 /** A name such as `Europe/Berlin`, or minutes east of UTC that never change. */
 export type TimeZone = string | number;
 
-/** Clocks are changed at a full quarter of an hour, so Intl is asked once for each. */
+/** Offsets change only at a full quarter of an hour, so Intl's answer is cached for each quarter. */
 const QUARTER_MS = 900_000;
 
 const zones = new Map<string, { format: Intl.DateTimeFormat; offsets: Map<number, number> }>();
@@ -19,7 +19,7 @@ export const offsetAt = (atMs: number, timeZone: TimeZone): number => {
   const quarter = Math.floor(atMs / QUARTER_MS);
   const known = zone.offsets.get(quarter);
   if (known !== undefined) return known;
-  // A damaged recording may say any time, and must still be drawn.
+  // A damaged recording may contain any time, and must still be displayed.
   const date = new Date(atMs);
   const text = Number.isNaN(date.getTime()) ? '' : zone.format.format(date);
   const [, sign, hours = 0, minutes = 0] = /GMT([+-])(\d\d):(\d\d)/u.exec(text) ?? [];
@@ -28,5 +28,5 @@ export const offsetAt = (atMs: number, timeZone: TimeZone): number => {
   return offset;
 };
 
-/** The moment at which a clock in UTC shows what one in this zone shows at `atMs`. */
+/** Shifts `atMs` so that its UTC fields give the local time in `zone`. */
 export const wallMs = (atMs: number, zone: TimeZone): number => atMs + offsetAt(atMs, zone) * 60_000;

@@ -3,9 +3,9 @@ import type { CheckFacts, CheckSchedule, ClusterFacts } from '../cluster.ts';
 import type { CheckId } from '../inventory.ts';
 import type { CheckSpec, Service, ServiceName, Topology } from '../topology.ts';
 
-/** The interval of secondary questions on a calm node, ms. With the polls that confirm it, a fault shows within 30 s. */
+/** The interval of secondary polls on a calm node, ms. With the confirming polls, a fault shows within 30 s. */
 export const CALM_INTERVAL_MS = 14_000;
-/** The same for a question whose first answer proves a fault, such as a full disk. */
+/** The same for a poll whose first answer proves a fault, such as a full disk. */
 export const RARE_INTERVAL_MS = 22_000;
 
 export const scheduleOf = (spec: CheckSpec, common: CheckSchedule): CheckSchedule => ({
@@ -18,19 +18,16 @@ export const scheduleOf = (spec: CheckSpec, common: CheckSchedule): CheckSchedul
 export const hasEnoughResults = (
   { target, passesInRow, failuresInRow }: CheckFacts,
   common: CheckSchedule,
-): boolean => {
-  const { fall } = scheduleOf(target.spec, common);
-  return passesInRow > 0 || failuresInRow >= fall;
-};
+): boolean => passesInRow > 0 || failuresInRow >= scheduleOf(target.spec, common).fall;
 
-/** How often a service can show something new: the interval of its most frequent check, ms. */
+/** The interval of a service's most frequent check, ms; the common interval if it has none. */
 export const signalsEveryMs = ({ checks }: Pick<Service, 'checks'>, { intervalMs }: CheckSchedule): number =>
   checks.length === 0 ? intervalMs : Math.min(...checks.map((spec) => spec.intervalMs ?? intervalMs));
 
-/** How often the cluster can show something new, ms. `ssh`: systemd snapshots are taken as well. */
+/** The shortest poll interval in the cluster, ms. `ssh` is true if systemd snapshots are taken as well. */
 export const anySignalEveryMs = ({ services }: Topology, common: CheckSchedule, ssh: boolean): number => {
-  const paces = services.flatMap((one) => (one.checks.length > 0 ? signalsEveryMs(one, common) : []));
-  return Math.min(...paces, ssh || paces.length === 0 ? common.intervalMs : Infinity);
+  const intervals = services.flatMap((one) => (one.checks.length > 0 ? signalsEveryMs(one, common) : []));
+  return Math.min(...intervals, ssh || intervals.length === 0 ? common.intervalMs : Infinity);
 };
 
 /** The longest poll interval of any of these checks, ms. */
@@ -68,9 +65,9 @@ export const stableMs = (
   services: readonly ServiceName[],
 ): number => {
   const checks = topology.services.flatMap((one) => (services.includes(one.name) ? one.checks : []));
-  const paces = checks.length === 0 ? [common] : checks.map((spec) => scheduleOf(spec, common));
+  const schedules = checks.length === 0 ? [common] : checks.map((spec) => scheduleOf(spec, common));
   return Math.max(
-    ...paces.map(
+    ...schedules.map(
       ({ fall, intervalMs }) => Math.max(MIN_STABLE_POLLS, fall) * Math.min(intervalMs, common.intervalMs),
     ),
   );

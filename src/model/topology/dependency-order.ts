@@ -7,15 +7,15 @@ import { servicesAlike } from './same-unit.ts';
 
 export type DependencyOrder = {
   readonly service: Service;
-  /** Services that it requires on its own node. */
+  /** The services that this one requires on its own node. */
   readonly requires: readonly ServiceName[];
   /** The entries of `requires` whose unit is another service on some nodes: each counts only where it runs. */
   readonly onlyHere: ReadonlySet<ServiceName>;
-  /** Services that it needs on any node. */
+  /** The services that this one needs on any node. */
   readonly needs: readonly ServiceName[];
   /** Like `needs`, but the service works without them, only worse. */
   readonly helpful: readonly ServiceName[];
-  /** Services that it probably cannot work without. */
+  /** The services that this one probably needs. */
   readonly guesses: readonly ServiceName[];
   /** No file describes the cluster. */
   readonly isFound: boolean;
@@ -28,8 +28,8 @@ const linkedServices = (service: Service): ServiceName[] =>
     .flatMap((field) => (field.role === 'link' && field.service !== undefined ? [field.service] : []));
 
 /**
- * Every service once, dependencies before dependents. A dependency cycle is cut where it closes: of its services, the one
- * that comes first in `entries` comes last.
+ * Every service once, dependencies before dependents. A dependency cycle is cut where it closes: of its services, the
+ * one that comes first in `entries` comes last.
  */
 export const dependencyOrderOf = (topology: Topology, entries: readonly Service[]): DependencyOrder[] => {
   const services = new Map(topology.services.map((service) => [service.name, service]));

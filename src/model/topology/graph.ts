@@ -1,7 +1,4 @@
-/**
- * Looks up dependencies between services, and lists the checks and units that an inventory calls for. Pure; computes no
- * verdicts.
- */
+/** Looks up dependencies between services, and lists the checks and units that an inventory calls for. Pure. */
 import { appliesTo, kindOf } from '../checks/kinds.ts';
 import type { CheckTarget, ClusterNode, Inventory } from '../inventory.ts';
 import { checkId, doorTarget, instanceId } from '../inventory.ts';
@@ -20,8 +17,8 @@ export type Dependency = {
 };
 
 /**
- * The dependents of a service with this impact work without it, only worse, as without a cache: the topology names what
- * its loss degrades, and nothing that it takes away.
+ * Whether dependants still work without a service of this impact, as without a cache: its failure degrades some
+ * capability, and loses none.
  */
 export const isDispensable = (impact: readonly Pick<ImpactRow, 'severity'>[]): boolean =>
   impact.some(({ severity }) => severity === 'degraded') &&
@@ -39,24 +36,23 @@ export const needsOf = (
   return { vital: needs.filter((name) => !isHelpful(name)), helpful: needs.filter(isHelpful) };
 };
 
-/** A unit of the operating system, or a job: it is watched, but it is none of the cluster's services. */
+/** Whether the service is a system unit or a job. These are watched, but are not among the cluster's main services. */
 export const isSystemOrJob = (service: Pick<Service, 'system' | 'job'> | undefined): boolean =>
   service?.system === true || service?.job === true;
 
-/** The service shares one row with the rest of the operating system, as long as all is well there. */
+/** Whether the service shares one row with the other system units while they are all healthy. */
 export const isFolded = ({ system, level }: Service): boolean => system === true && level === SYSTEM_LEVEL;
 
-/** The services of the cluster itself. */
 export const mainServices = ({ services }: Pick<Topology, 'services'>): readonly Service[] =>
   services.filter((service) => !isSystemOrJob(service));
 
-/** The service fails without the other one. */
+/** Whether the dependent service fails without the dependency. */
 export const isHard = ({ by }: Pick<Dependency, 'by'>): boolean => by === 'requires' || by === 'needs';
 
 /** A service in the tree of dependencies, drawn once, under its strongest dependency. */
 export type DependencyNode = {
   readonly service: ServiceName;
-  /** How it depends on the service above; absent at a root. */
+  /** The kind of dependency on the parent; absent at a root. */
   readonly edge?: Dependency['by'];
   /** The service's other dependencies, which the tree does not draw. */
   readonly also: readonly Dependency[];
@@ -66,11 +62,11 @@ export type DependencyNode = {
 export const serviceByName = (topology: Topology, name: ServiceName): Service | undefined =>
   topology.services.find((service) => service.name === name);
 
-/** Where a node is known, `topologyOn` must tell which of several services with this unit runs there. */
+/** Several services may share a unit name. If the node is known, pass the result of `topologyOn` as `topology`. */
 export const serviceByUnit = (topology: Topology, unit: UnitName): Service | undefined =>
   topology.services.find((service) => hasUnit(service, unit));
 
-/** The TCP ports that the topology names for a service, or asks. */
+/** The TCP ports that the topology lists or checks for a service. */
 export const portsOf = ({ ports, checks }: Service): readonly number[] => [
   ...new Set([
     ...checks.flatMap((check) => (kindOf(check).protocol === 'tcp' && check.port) || []),
@@ -82,7 +78,6 @@ export const portsOf = ({ ports, checks }: Service): readonly number[] => [
 export const stepByName = (topology: Topology, name: string): Step | undefined =>
   topology.firstBoot.steps.find((step) => step.unit === name || step.name === name);
 
-/** The service or first-boot step that has this unit. */
 export const ownerOfUnit = (topology: Topology, unit: UnitName): Service | Step | undefined =>
   serviceByUnit(topology, unit) ?? stepByName(topology, unit);
 
@@ -105,7 +100,6 @@ export const predecessorsOf = (topology: Topology, unit: UnitName): readonly Uni
   ...topology.firstBoot.steps.flatMap((step) => (step.before.includes(unit) ? step.unit : [])),
 ];
 
-/** Returns the units that a unit requires directly. */
 export const requirementsOf = (topology: Topology, unit: UnitName): readonly UnitName[] =>
   ownerOfUnit(topology, unit)?.requires ?? [];
 
@@ -167,7 +161,10 @@ export const dependentsOf = (topology: Topology, name: ServiceName): Dependency[
 export const allDependencies = (topology: Topology, name: ServiceName): ServiceName[] =>
   closure([name], (one) => dependenciesOf(topology, one).map(({ service }) => service)).slice(1);
 
-/** Every service without which this one cannot run: hard dependencies followed to the end, nearest first, itself excluded. */
+/**
+ * Every service without which this one cannot run: hard dependencies followed to the end, nearest first, itself
+ * excluded.
+ */
 export const hardClosure = (topology: Topology, name: ServiceName): ServiceName[] =>
   closure([name], (one) =>
     dependenciesOf(topology, one)
@@ -188,18 +185,12 @@ export const startedAfter = (topology: Topology, name: ServiceName): ReadonlySet
   );
 };
 
-type Placed = {
-  readonly depth: number;
-  readonly parent?: Dependency;
-  readonly also: readonly Dependency[];
-};
-
 /**
  * The dependencies as trees for drawing. Each service appears exactly once: under a service that it requires if there
  * is one, else under one that it wants; among several, under the deepest. Siblings and roots keep the topology's order.
  */
 export const dependencyForest = (topology: Topology): DependencyNode[] => {
-  const placed = new Map<ServiceName, Placed>();
+  const placed = new Map<ServiceName, { depth: number; parent?: Dependency; also: readonly Dependency[] }>();
   const place = (name: ServiceName): void => {
     const dependencies = dependenciesOf(topology, name);
     const depthOf = (dependency: Dependency): number => placed.get(dependency.service)?.depth ?? -1;
@@ -262,7 +253,7 @@ export const expectedTargets = (topology: Topology, inventory: Inventory): Check
   ...(topology.doors ?? []).map(doorTarget),
 ];
 
-/** Where systemd's `StateDirectory=` puts it, unless the topology says otherwise. */
+/** The service's data folder. The default is where systemd's `StateDirectory=` puts it. */
 export const dataFolder = ({ name, dataDir }: Pick<Service, 'name' | 'dataDir'>): string =>
   dataDir ?? `/var/lib/${name}`;
 
@@ -275,8 +266,8 @@ export const dataFolders = (topology: Topology, node: ClusterNode): readonly str
 ];
 
 /**
- * The units to ask a node's systemd about: those of its services, then its first-boot steps. `snapshot`: the units that
- * the node has are named in place of patterns.
+ * The units to poll on a node: those of its services, then its first-boot steps. With a `snapshot`, patterns are
+ * expanded to the units that the node has.
  */
 export const watchedUnits = (
   topology: Topology,
@@ -292,10 +283,7 @@ export const watchedUnits = (
   return snapshot === undefined ? names : unitsThere(names, snapshot);
 };
 
-/**
- * Expected time until the last of `units` is up, ms. Each unit starts once those of `units` that it depends on are
- * up.
- */
+/** Expected time until all `units` are up, ms. Each starts once its dependencies among them are up. */
 export const expectedMs = (topology: Topology, units: readonly UnitName[]): number => {
   const readyMs = new Map<UnitName, number>();
   const readyAt = (name: UnitName): number => {

@@ -1,6 +1,4 @@
-/**
- * Indexes which service runs on which node, once per topology and inventory, so that judging uses numbers, not names.
- */
+/** Indexes which service runs on which node, so that judging can use array indexes instead of names. */
 import {
   type CheckId,
   checkId,

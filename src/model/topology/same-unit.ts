@@ -1,7 +1,4 @@
-/**
- * Tells services with the same unit apart: two clusters of one program may both run as `patroni.service`, but on
- * different nodes. Pure.
- */
+/** Distinguishes services that share a unit name, such as two Patroni clusters on different nodes. Pure. */
 
 import type { ClusterHealth, InstanceState } from '../cluster.ts';
 import type { ClusterNode, Inventory, NodeName } from '../inventory.ts';
@@ -16,11 +13,11 @@ export const unitInBoth = (one: Service, other: Service): UnitName | undefined =
 
 type Alike = ReadonlyMap<ServiceName, readonly ServiceName[]>;
 
-const known = new WeakMap<Topology, { readonly alike: Alike; readonly byNode: Map<string, Topology> }>();
+const cache = new WeakMap<Topology, { readonly alike: Alike; readonly byNode: Map<string, Topology> }>();
 
-const lookedAt = (topology: Topology) => {
-  const before = known.get(topology);
-  if (before !== undefined) return before;
+const indexOf = (topology: Topology) => {
+  const cached = cache.get(topology);
+  if (cached !== undefined) return cached;
   const { services } = topology;
   const alike = new Map(
     services.flatMap((service): [ServiceName, readonly ServiceName[]][] => {
@@ -29,19 +26,19 @@ const lookedAt = (topology: Topology) => {
     }),
   );
   const found = { alike, byNode: new Map() };
-  known.set(topology, found);
+  cache.set(topology, found);
   return found;
 };
 
 /** For each service that shares a unit with others: the others. */
-export const servicesAlike = (topology: Topology): Alike => lookedAt(topology).alike;
+export const servicesAlike = (topology: Topology): Alike => indexOf(topology).alike;
 
 /**
- * The topology without those services whose unit is another service on this node. What is looked up in it by a unit is
- * the service that the node runs.
+ * Returns the topology without the services whose unit name belongs to another service on this node. A lookup by unit
+ * then finds the service that the node runs.
  */
 export const topologyOn = (topology: Topology, node: Pick<ClusterNode, 'services'> | undefined): Topology => {
-  const { alike, byNode } = lookedAt(topology);
+  const { alike, byNode } = indexOf(topology);
   if (alike.size === 0 || node === undefined) return topology;
   const runs = new Set(node.services);
   const absent = new Set(

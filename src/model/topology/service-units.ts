@@ -1,4 +1,4 @@
-/** Tells which units belong to a service: one, several, or all of a node that fit `ceph-osd@*.service`. Pure. */
+/** Matches units to services. A service has one unit, several, or all that fit `ceph-osd@*.service`. Pure. */
 
 import type { NodeUnits, UnitFacts } from '../observation.ts';
 import type { Service, Step, UnitName } from '../topology.ts';
@@ -26,17 +26,17 @@ export const fits = (pattern: UnitName, unit: UnitName): boolean => {
   );
 };
 
-/** The names and patterns of its units, as the topology has them. */
+/** The unit names and patterns of a service, unexpanded. */
 export const unitNames = ({ unit, moreUnits = [] }: Named): readonly UnitName[] => [unit, ...moreUnits];
 
 export const hasUnit = ({ unit, moreUnits }: Named, name: UnitName): boolean =>
   fits(unit, name) || moreUnits?.some((other) => fits(other, name)) === true;
 
-/** The service may consist of more than one unit on a node. */
+/** Whether the service may consist of more than one unit on a node. */
 export const hasSeveralUnits = ({ unit, moreUnits }: Named): boolean =>
   moreUnits !== undefined || isPattern(unit);
 
-/** Some of these names, as a set that also knows patterns. */
+/** A set of unit names whose `has` also matches patterns. */
 export type UnitSet = Pick<ReadonlySet<UnitName>, 'has'>;
 
 export const unitSet = (names: readonly UnitName[]): UnitSet => {
@@ -50,21 +50,18 @@ export const unitSet = (names: readonly UnitName[]): UnitSet => {
 /** `ceph-osd@2` comes before `ceph-osd@10`. */
 export const byUnitName = new Intl.Collator('en', { numeric: true }).compare;
 
-/**
- * Puts the units of a node in the place of each pattern. A pattern that no unit fits stays: systemctl and journalctl
- * understand it, too.
- */
+/** Expands each pattern to the node's units. A pattern without a match stays: systemctl and journalctl accept it. */
 export const unitsThere = (
   names: readonly UnitName[],
   snapshot: Pick<NodeUnits, 'units'> | undefined,
 ): readonly UnitName[] => {
   if (!names.some(isPattern)) return names;
   const known = (snapshot?.units ?? []).map(({ unit }) => unit);
-  const there = names.flatMap((name) => {
+  const expanded = names.flatMap((name) => {
     const found = isPattern(name) ? known.filter((unit) => fits(name, unit)) : [];
     return found.length === 0 ? [name] : found.toSorted(byUnitName);
   });
-  return [...new Set(there)];
+  return [...new Set(expanded)];
 };
 
 /** The facts of all units of a service on a node, in the order of their names. */
@@ -81,7 +78,7 @@ export const isUserUnit = (name: UnitName): boolean => name.startsWith(PREFIX);
 
 export const userUnit = (name: string): UnitName => `${PREFIX}${name}`;
 
-/** The name that systemd knows. */
+/** The unit's name without the `user/` prefix, as systemd knows it. */
 export const systemdName = (name: UnitName): string => (isUserUnit(name) ? name.slice(PREFIX.length) : name);
 
 /** "systemctl --user enable syncthing.service", for an operator. */

@@ -14,7 +14,6 @@ export const nodesRunning = (inventory: Inventory, owner: Service | Step): reado
     .map(({ name }) => name);
 };
 
-/** Returns the target that is this service or step on one node. */
 export const targetOn = (owner: Service | Step, node: NodeName): ActionTarget =>
   isStep(owner) ? { kind: 'step', step: owner.name, node } : { kind: 'instance', service: owner.name, node };
 

@@ -52,7 +52,7 @@ export const readCertificate = (peer: PeerCertificate): Certificate | undefined 
   };
 };
 
-/** Why the peer's certificate is refused; undefined if it is valid. With `anyAuthority`, only dates and name count. */
+/** Returns the error for a rejected certificate, if any. With `anyAuthority`, only the dates and the name count. */
 export const certificateError = (
   socket: TLSSocket,
   peer: PeerCertificate,
@@ -79,7 +79,7 @@ export const withCertificate = (
     if (notBeforeMs > nowMs)
       return probeFailure(kind, `certificate is not valid before ${formatDate(notBeforeMs)}`);
     if (notAfterMs <= nowMs) return probeFailure(kind, `certificate expired on ${formatDate(notAfterMs)}`);
-    // The certificate itself is valid, so one of the authorities above it is not.
+    // The certificate itself is valid, so a CA certificate in its chain has expired.
     return probeFailure(kind, `${detail}: an authority of it, ${issuer}`);
   }
   if (kind === 'tls-name') {

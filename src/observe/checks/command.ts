@@ -1,4 +1,4 @@
-/** Runs the command of a check on its node, as the account that logs in, and compares what comes back with the check. */
+/** Runs the command of a check on its node, as the ssh user, and compares the result with what the check expects. */
 import type { Clock } from '../../lib/clock.ts';
 import { type Check, COMMAND_TIMEOUT_MS, type TextAnswer } from '../../model/checks/kinds.ts';
 import type { ProbeResult } from '../../model/observation.ts';
@@ -15,11 +15,11 @@ type Spec = Check<'command'> & OwnSchedule;
 /** Shows that the node has run the line, and not a forced command instead. */
 const BEGIN = 'plasmatop:begin';
 const MAX_BYTES = 64 * 1024;
-/** The time for a free session and for the way, beyond that of the command. */
+/** Extra time for waiting for a free session and for the network, on top of the command's timeout. */
 const SSH_MS = 5000;
-/** Of the shell and of `timeout`: the program is missing or may not run. */
+/** The exit codes of the shell and of timeout(1) for a program that is missing or cannot be executed. */
 const NOT_RUN = [125, 126, 127];
-/** 255 if the shell has made way for `timeout`, which is killed with the command. 124 is that of uutils. */
+/** The exit codes after a timeout: 124 from uutils, 137 for SIGKILL, and 255 if the shell has exec'd `timeout`. */
 const KILLED = [124, 137, 255];
 
 const linesIn = (text: string): readonly string[] => text.split(/\r?\n/u).filter((one) => one.trim() !== '');
@@ -31,21 +31,22 @@ export const readCommand = (
   stdout: string,
   stderr: string,
 ): Outcome<TextAnswer> => {
-  const [out, errors] = [linesIn(stdout), linesIn(stderr)];
-  const lines = [...out, ...errors];
+  const [outputLines, errors] = [linesIn(stdout), linesIn(stderr)];
+  const lines = [...outputLines, ...errors];
   const lineWith = (source: string): string | undefined => {
     const pattern = new RegExp(source, 'u');
     return lines.find((one) => pattern.test(one));
   };
-  const bad = spec.fails === undefined ? undefined : lineWith(spec.fails);
+  const failureLine = spec.fails === undefined ? undefined : lineWith(spec.fails);
   const answer: TextAnswer = { kind: 'text', body: sanitiseOutput(lines.join('\n'), BODY_KEPT_CHARS) };
   if (!spec.exit.includes(exit)) {
-    // Programs end their errors with the conclusion. An indented line only continues it.
+    // Programs print the conclusion of an error last. An indented line only continues the line before it.
     const last = errors.findLast((line) => /^\S/u.test(line)) ?? errors.at(-1);
-    const said = bad ?? last ?? out[0] ?? `${spec.run[0]} ends with exit code ${exit}`;
-    return { answer: { ...answer, json: { exit } }, failure: probeFailure('status', said) };
+    const reason = failureLine ?? last ?? outputLines[0] ?? `${spec.run[0]} ends with exit code ${exit}`;
+    return { answer: { ...answer, json: { exit } }, failure: probeFailure('status', reason) };
   }
-  if (bad !== undefined) return { answer, failure: probeFailure('body', `says "${bad.trim()}"`) };
+  if (failureLine !== undefined)
+    return { answer, failure: probeFailure('body', `says "${failureLine.trim()}"`) };
   if (spec.matches === undefined || lineWith(spec.matches) !== undefined) return { answer };
   return { answer, failure: probeFailure('body', lines[0] ? `says "${lines[0].trim()}"` : 'prints nothing') };
 };
@@ -54,7 +55,7 @@ const outcomeOf = (spec: Spec, ran: RunResult, timeoutMs: number): Outcome => {
   const hung = failed('hung', `${spec.run[0]} did not end within ${timeoutMs / 1000} s`);
   const isLate = ran.durationMs >= timeoutMs;
   if (!ran.ok)
-    // Not even KILL ends a process that waits for a disk.
+    // Even SIGKILL does not end a process that is blocked on disk I/O.
     return isLate && ran.printed?.includes(BEGIN)
       ? hung
       : failed('unasked', `not asked: ${ran.failure.detail}`);
@@ -67,7 +68,7 @@ const outcomeOf = (spec: Spec, ran: RunResult, timeoutMs: number): Outcome => {
   return readOrFail(() => readCommand(spec, exitCode, stdout.slice(at + BEGIN.length), stderr), hasPattern);
 };
 
-/** Never rejects. `link`: undefined if ssh is off for the node. */
+/** Runs a command check. `link` is undefined if ssh is off for the node. Never rejects. */
 export const probeCommand = async (
   spec: Spec,
   link: Pick<Link, 'runLine'> | undefined,

@@ -54,7 +54,7 @@ export type Connection = {
   error?: Error;
 };
 
-/** The authorities that are installed on this host, and Node's own, most of which are the same. */
+/** Returns the CA certificates of this host and those built into Node, without duplicates. */
 const readKnownCas = (): string[] => [
   ...new Set([...getCACertificates('system'), ...getCACertificates('default')]),
 ];
@@ -85,11 +85,11 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
     X25519: new Map<Credentials, SecureContext>(),
   };
   /**
-   * By default each handshake makes a post-quantum key, which doubles its cost. A check without credentials does
-   * without, once its server has used X25519. After any handshake that does not finish, it stays with the default.
+   * By default each handshake generates a post-quantum key, which doubles its cost. A check without credentials skips
+   * that once its server has negotiated X25519. After an unfinished handshake, the check keeps the default for good.
    */
   const curves = new Map<CheckId, keyof typeof byCurves>();
-  /** A check that sends a secret keeps the stronger key exchange, and an entry point is asked as a browser would ask. */
+  /** A check that sends a secret keeps the stronger key exchange, and a door is checked with a browser's settings. */
   const mayUseX25519 = ({ service, spec }: CheckTarget): boolean =>
     service !== DOOR &&
     !credentials?.has(service) &&
@@ -150,9 +150,9 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
         // SNI does not allow IP addresses.
         servername: isIP(serverName) === 0 ? serverName : '',
         secureContext: context,
-        // Only HTTP has a name that every server knows.
+        // ALPN is sent only for HTTP, because servers may not know the names of other protocols.
         ...(spec.kind !== 'tcp' && { ALPNProtocols: [spec.kind === 'grpc' ? 'h2' : 'http/1.1'] }),
-        // The certificate is judged below: Node would break off the handshake, and cannot check an IP address as its name.
+        // The certificate is verified below: Node would abort the handshake, and cannot match an IP address.
         rejectUnauthorized: false,
         checkServerIdentity: (_name, certificate) => {
           peer = certificate;
@@ -166,7 +166,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
       const settle = (error?: Error): void => {
         socket.off('error', settle);
         if (curve === 'X25519' && connection.stage === 'tls') {
-          // The server may have stopped taking that curve, which is no fault.
+          // The server may no longer accept X25519. That is not a fault, so reconnect with the default curves.
           context = secureContext(target);
           Object.assign(connection, { stage: 'connect', socket: undefined, error: undefined });
           reach();
@@ -213,7 +213,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
     return connection;
   };
 
-  /** Builds the result of a probe, with what its connection has shown of TLS. */
+  /** Builds the result of a probe, and adds the certificate and the TLS details of its connection. */
   const resultOf = (
     target: CheckTarget,
     certificate: Certificate | undefined,
@@ -222,11 +222,11 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
   ): ProbeResult => {
     const failure =
       outcome.failure && withCertificate(outcome.failure, certificate, target.serverName, clock.now());
-    const ofTls = {
+    const tlsDetails = {
       ...(certificate && { certificate }),
       ...(insecure && usesTls(target.spec) && { insecure }),
     };
-    return probeResult({ ...measured, ...ofTls }, failure ? { ...outcome, failure } : outcome);
+    return probeResult({ ...measured, ...tlsDetails }, failure ? { ...outcome, failure } : outcome);
   };
 
   return { dial, resultOf };

@@ -1,6 +1,6 @@
 /**
- * Sends one DNS question directly to the node. This bypasses the resolver and its cache, and shows the response code.
- * The question goes over UDP, or over TCP where ssh carries it.
+ * Sends one DNS query directly to the node, which bypasses the resolver's cache and exposes the response code. The
+ * query uses UDP, or TCP if it goes through ssh.
  */
 import { createSocket } from 'node:dgram';
 import { isIP } from 'node:net';
@@ -36,7 +36,6 @@ const isOurQuestion = (packet: Decoded, spec: Check<'dns'>): boolean => {
   );
 };
 
-/** The addresses, or the aliases, in the answer. */
 const recordsOf = ({ answers = [] }: Decoded, type: 'A' | 'CNAME'): string[] =>
   answers.flatMap((record) => (record.type === type ? [record.data] : []));
 
@@ -49,7 +48,7 @@ export const readDnsAnswer = (message: Buffer, id: number, spec: Check<'dns'>): 
   } catch {
     return failed('protocol', `${message.length} bytes that are not DNS`);
   }
-  // `decode` reads missing bytes at the end as nothing, which would give an address of three numbers.
+  // `decode` does not throw on a truncated message, and would return an address with three octets.
   if ((decode.bytes ?? 0) > message.length)
     return failed('protocol', `an answer cut short after ${message.length} bytes`);
   if (packet.type !== 'response') return failed('protocol', 'the query was echoed instead of answered');
@@ -62,11 +61,14 @@ export const readDnsAnswer = (message: Buffer, id: number, spec: Check<'dns'>): 
   if (spec.address !== undefined && addresses.includes(spec.address)) return { answer };
   const alias = recordsOf(packet, 'CNAME').at(-1);
   const none = alias === undefined ? 'no address' : `an alias without an address, ${alias}`;
-  const came = addresses.length > 0 ? addresses.join(', ') : none;
-  const cut = packet.flag_tc ? ' (truncated answer)' : '';
+  const actual = addresses.length > 0 ? addresses.join(', ') : none;
+  const suffix = packet.flag_tc ? ' (truncated answer)' : '';
   return {
     answer,
-    failure: probeFailure('body', `${spec.query} is ${came}, expected ${spec.rcode ?? spec.address}${cut}`),
+    failure: probeFailure(
+      'body',
+      `${spec.query} is ${actual}, expected ${spec.rcode ?? spec.address}${suffix}`,
+    ),
   };
 };
 
@@ -77,7 +79,7 @@ const questionOf = (spec: Check<'dns'>, id: number): Packet => ({
   questions: [{ type: spec.type, name: spec.query, class: 'IN' }],
 });
 
-/** Over TCP, each message follows its length in two bytes. */
+/** Over TCP, each message has a two-byte length prefix (RFC 1035, section 4.2.2). */
 const overTcp = (spec: Check<'dns'>, id: number): Handshake<DnsOutcome> => ({
   request: streamEncode(questionOf(spec, id)),
   isWhole: (received) => received.length >= 2 && received.length >= 2 + received.readUInt16BE(0),

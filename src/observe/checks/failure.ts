@@ -13,7 +13,7 @@ export type Outcome<Own = Answer> =
   | { readonly answer: Own; readonly failure?: undefined }
   | { readonly answer?: Own; readonly failure: ProbeFailure };
 
-/** `measured`: when the probe began, how long it took, and what it has seen of TLS. */
+/** Combines an outcome with the start time, the phase durations and the TLS details of its probe. */
 export const probeResult = (measured: Omit<ProbeResult, 'ok' | 'answer'>, outcome: Outcome): ProbeResult =>
   outcome.failure === undefined
     ? { ...measured, ok: true, answer: outcome.answer }
@@ -22,7 +22,7 @@ export const probeResult = (measured: Omit<ProbeResult, 'ok' | 'answer'>, outcom
 /** Code of plasmatop's own error for a configured authority, certificate or key that OpenSSL cannot use. */
 export const TLS_MATERIAL_CODE = 'PLASMATOP_TLS_MATERIAL';
 
-/** Code of plasmatop's own error for a check that ssh does not carry to the node. */
+/** Code of plasmatop's own error for a check that could not be forwarded through ssh. */
 export const NO_ROUTE_CODE = 'PLASMATOP_NO_ROUTE';
 
 const DETAIL_CHARS = 200;
@@ -33,12 +33,12 @@ export const probeFailure = (kind: ProbeFailureKind, detail: string): ProbeFailu
   detail: sanitiseMessage(detail, DETAIL_CHARS),
 });
 
-/** The outcome of a probe that has no answer to keep. */
+/** Creates the outcome of a probe that failed without an answer. */
 export const failed = (kind: ProbeFailureKind, detail: string) => ({ failure: probeFailure(kind, detail) });
 
 /**
- * Returns the result of `read`; the failure `unread` if it throws, or if it `mayBeSlow` and takes too long. `read` must
- * have no effects.
+ * Returns the result of `read`, or the failure `unread` if it throws. With `mayBeSlow`, exceeding the time limit of
+ * `tryRead` is such a failure too. `read` must have no side effects.
  */
 export const readOrFail = <T>(
   read: () => T,
@@ -154,9 +154,7 @@ const textOf = (thrown: unknown): string => {
   }
 };
 
-/**
- * Converts an error to a failure. An error that is not in the table becomes a `protocol` failure with its own message.
- */
+/** Converts an error to a failure. An unknown error becomes a `protocol` failure with the original message. */
 export const failureOf = (error: unknown): ProbeFailure => {
   const code = keyOf(codeOf(error) || (error instanceof AggregateError ? codeOf(error.errors[0]) : ''));
   const entry = Object.hasOwn(CODES, code) ? CODES[code] : undefined;

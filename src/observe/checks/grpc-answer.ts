@@ -1,6 +1,6 @@
 /**
- * The request and the answer of the gRPC health service. Both are single messages with one field, and the connection is
- * that of the other HTTP checks: a gRPC library would bring its own, which knows neither our deadlines nor ssh.
+ * Encodes the request and decodes the response of grpc.health.v1. Each is one message with one field, sent with the
+ * HTTP client of the other checks. A gRPC library would open its own connections, without our deadlines or ssh routes.
  */
 
 import { type Check, GRPC_STATES, type GrpcAnswer } from '../../model/checks/kinds.ts';
@@ -10,7 +10,7 @@ import type { HttpReply } from './http-answer.ts';
 
 /** A flag for compression and four bytes of length come before each message. */
 const PREFIX_BYTES = 5;
-/** Field 1 as a string, and as a number. */
+/** The protobuf tags of field 1 as a length-delimited value, and as a varint. */
 const [STRING_1, NUMBER_1] = [0x0a, 0x08];
 
 const UNIMPLEMENTED = '12';

@@ -1,4 +1,4 @@
-/** Holds the shared parts of the checks that speak a service's own protocol. Each has a module that exports `handshake`. */
+/** Shared code for the checks that speak a service's own protocol. Each protocol module exports `handshake`. */
 import type { BodyRules } from '../../model/checks/check-kind.ts';
 import type { TextAnswer } from '../../model/checks/kinds.ts';
 import { sanitiseMessage, sanitiseOutput } from '../../model/text/sanitise.ts';
@@ -8,41 +8,41 @@ import { BODY_KEPT_CHARS, bodyFailure, isBodyIgnored, valuesIn } from './http-an
 /** The request that a check sends over one TCP connection, and how it reads the answer. */
 export type Handshake<Read = { readonly answer: TextAnswer; readonly failure?: ProbeFailure }> = {
   readonly request: Buffer;
-  /** All that the service should have got by now, after the request. */
+  /** Returns all follow-up messages that are due after `received`, including those that were already sent. */
   readonly replies?: (received: Buffer) => readonly Buffer[];
   /** Whether the answer is complete. Without it, the service closes the connection after its answer. */
   readonly isWhole?: (received: Buffer) => boolean;
-  /** `read` applies a pattern of the topology. */
+  /** True if `read` applies a pattern from the topology, which may be slow. */
   readonly hasOwnPattern?: boolean;
   readonly read: (received: Buffer) => Read;
 };
 
 const EXCERPT_CHARS = 50;
 
-const says = (text: string, kind: 'body' | 'status' = 'body'): ProbeFailure =>
+const quotingFailure = (text: string, kind: 'body' | 'status' = 'body'): ProbeFailure =>
   probeFailure(kind, `says "${sanitiseMessage(text, EXCERPT_CHARS)}"`);
 
-/** Keeps only the values that the check reads: others, such as counters, would differ in each answer. */
+/** Applies the body rules to a text answer. Values that the check does not read, such as counters, are dropped. */
 export const readText = (spec: BodyRules, text: string, values: object): ReturnType<Handshake['read']> => {
   const json = valuesIn(spec, text, values) ?? {};
   const lines = Object.entries(json).map(([name, value]) => `${name} ${value}`);
   const body = sanitiseOutput(lines.length === 0 ? text : lines.join('\n'), BODY_KEPT_CHARS);
   const answer: TextAnswer = { kind: 'text', body, json };
   if (isBodyIgnored(spec) || bodyFailure(spec, text, values, json) === undefined) return { answer };
-  // An error instead of the expected values, such as "NOAUTH", says more than their names.
-  return { answer, failure: says(text) };
+  // An error text such as "NOAUTH" is more useful than the names of the missing values.
+  return { answer, failure: quotingFailure(text) };
 };
 
 /** An error that the service reports. `isForAll`: it affects every client, not only ours. */
 export type Refusal = { readonly text: string; readonly isForAll: boolean };
 
-/** An error that affects all clients has a failure kind of its own. */
+/** Builds the outcome for a server error. The failure kind is `status` if it affects all clients, or else `body`. */
 export const refusal = ({ text, isForAll }: Refusal) => ({
   answer: { kind: 'text', body: sanitiseOutput(text, BODY_KEPT_CHARS) } as const,
-  failure: says(text, isForAll ? 'status' : 'body'),
+  failure: quotingFailure(text, isForAll ? 'status' : 'body'),
 });
 
-/** For a service that only has to answer: `healthy` is what that shows. */
+/** Builds `read` for a service that only has to answer without an error. `healthy` is the body reported on success. */
 export const readError =
   (errorIn: (received: Buffer) => Refusal | undefined, healthy: string): Handshake['read'] =>
   (received) => {

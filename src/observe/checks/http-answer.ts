@@ -17,7 +17,6 @@ import { readStatusWords } from './status-words.ts';
  */
 const { STATUS_CODES } = process.getBuiltinModule('node:http');
 
-/** How much of a body is kept, in characters. */
 export const BODY_KEPT_CHARS = 2048;
 const FIELDS_KEPT = 32;
 const FIELD_CHARS = 200;
@@ -37,7 +36,7 @@ export type HttpReply = {
   readonly broken?: ProbeFailure;
 };
 
-/** With more lines than these, little is gained. */
+/** `narrowed` gives up after this many matching lines, because filtering then saves little. */
 const LINES_NARROWED = 100;
 
 const utf8 = new TextDecoder('utf-8');
@@ -81,20 +80,20 @@ const statusSummary = (spec: Check<'http'>, reply: HttpReply): string => {
 
 const excerpt = (text: string): string => sanitiseMessage(text, EXCERPT_CHARS);
 
-/** The body must be JSON or a text, so that it cannot be metrics. */
+/** True if the check expects JSON or a certain text, so the body is not read as metrics. */
 const isNoMetrics = ({ json, text, matches }: BodyRules): boolean => json || (text ?? matches) !== undefined;
 
-/** The body may be metrics, of which programs report thousands. */
+/** True if the check may read the body as metrics, which can be thousands of lines. */
 export const readsMetrics = (rules: BodyRules): boolean =>
   rules.samples !== undefined || (rules.fields.length > 0 && !isNoMetrics(rules));
 
-/** A pattern or a JSONPath of the topology can be slow even on a short answer. */
+/** True if the check has a regular expression or a complex JSONPath, which can be slow even on a short answer. */
 export const hasOwnPattern = ({ matches, fields }: BodyRules): boolean =>
   matches !== undefined || fields.some(({ name }) => name.startsWith('$') && /\.\.|\?/u.test(name));
 
 /**
- * Of metrics, only the lines that the check may read, found without a pattern: programs report thousands of others every
- * few seconds. Any other body stays as it is, and so do metrics without such a line.
+ * Reduces a metrics body to the lines that the check may read. It uses a plain byte search, because services report
+ * thousands of lines at every poll. Other bodies, and metrics without a matching line, are returned unchanged.
  */
 export const narrowed = (rules: BodyRules, bytes: Uint8Array): Buffer => {
   const body = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -112,12 +111,11 @@ export const narrowed = (rules: BodyRules, bytes: Uint8Array): Buffer => {
   return lines.size === 0 ? body : Buffer.concat([...lines.values()]).subarray(1);
 };
 
-/** The check has no rule for the body. */
 export const isBodyIgnored = (rules: BodyRules): boolean => !isNoMetrics(rules) && !readsMetrics(rules);
 
 const SEPARATOR = /^[:=\s]\s*/u;
 
-/** The values behind these names, each at the beginning of a line: `role:master`, `Mode: leader`. */
+/** Returns the values of the lines that begin with these names: `role:master`, `Mode: leader`. */
 export const lineValues = (text: string, names: readonly string[]): Readonly<Record<string, string>> => {
   const lines = text.split(/\r?\n/u);
   return Object.fromEntries(
@@ -128,7 +126,7 @@ export const lineValues = (text: string, names: readonly string[]): Readonly<Rec
   );
 };
 
-/** The values that the fields of the check name, from JSON, from metrics, or from a text that has to match; else undefined. */
+/** Extracts the check's fields from `value` (the parsed JSON), or else from `text`. Undefined if there are none. */
 export const valuesIn = (
   rules: BodyRules,
   text: string,
@@ -165,7 +163,7 @@ const wrongSamples = (text: string, { name, by, equals, any }: SamplesRule): rea
   return samples.filter((sample) => !isRight(sample) && !enough.has(sample.labels.get(by)));
 };
 
-/** The lines about what is wrong come first: the end of a long text is cut. */
+/** Returns the lines of the rule's samples. Failing samples come first, because a long text is clipped. */
 const ruledLines = (text: string, rule: SamplesRule): readonly string[] => {
   const wrong = new Set(wrongSamples(text, rule).map(({ labels }) => labels.get(rule.by)));
   const rank = ({ labels }: Sample): number => (wrong.has(labels.get(rule.by)) ? 0 : 1);
@@ -174,7 +172,7 @@ const ruledLines = (text: string, rule: SamplesRule): readonly string[] => {
     .map(({ line }) => line);
 };
 
-/** The samples that the check reads: a program reports thousands of others before them. */
+/** Returns only the samples that the check reads, which may otherwise be hidden behind thousands of others. */
 const samplesText = ({ samples, fields }: BodyRules, text: string): string => {
   const lines = fields.flatMap(({ name }) => samplesOf(text, name).next().value?.line ?? []);
   return [...lines, ...(samples === undefined ? [] : ruledLines(text, samples))].join('\n');
@@ -183,7 +181,7 @@ const samplesText = ({ samples, fields }: BodyRules, text: string): string => {
 /** How many labels a failure names. */
 const NAMED = 3;
 
-/** The states of a backend's servers: " (1 DOWN, 2 MAINT)". Empty if the answer does not tell them. */
+/** Counts the states of a backend's servers: " (1 DOWN, 2 MAINT)". Empty if the answer has none. */
 const serverStates = (text: string, { by, servers }: SamplesRule, backend: string): string => {
   const counts = new Map<string, number>();
   for (const { labels, value } of servers === undefined ? [] : samplesOf(text, servers)) {
@@ -205,6 +203,7 @@ const samplesFailure = (text: string, rule: SamplesRule): ProbeFailure | undefin
   return probeFailure('body', `${otherwise} ${shortList(named, NAMED)}`);
 };
 
+/** Returns the first body rule that is violated, if any. `text` is undefined for invalid UTF-8. */
 export const bodyFailure = (
   rules: BodyRules,
   text: string | undefined,
@@ -255,12 +254,12 @@ export const readReply = (
   const isExpected = spec.status.includes(reply.status);
   const isPage = !isMetrics && spec.samples === undefined && reply.broken === undefined;
   const { verdict, quote } = isPage ? readStatusWords(bodyText, value) : {};
-  // The front page of a site is no health page, and an expected error may well say that it is one.
-  const isSick = verdict !== undefined && spec.path !== '/' && reply.status === 200;
-  const ownWords = isSick ? probeFailure('body', verdict) : undefined;
+  // A site's front page is not a health page, and an expected error status naturally comes with an error text.
+  const reportsFault = verdict !== undefined && spec.path !== '/' && reply.status === 200;
+  const reportedFailure = reportsFault ? probeFailure('body', verdict) : undefined;
   const failure = isExpected
     ? isBodyIgnored(spec)
-      ? ownWords
+      ? reportedFailure
       : wrongBody()
     : probeFailure('status', statusSummary(spec, reply));
   const isQuoted = quote !== undefined && (verdict !== undefined || reply.status >= 500);

@@ -29,12 +29,11 @@ import { createMask, type Mask } from './mask.ts';
 import { createPeriods, type IsCalm } from './renewal.ts';
 import { startDeadline, startStopwatch } from './timing.ts';
 
-/** Longest body that is read. */
 const BODY_MAX_BYTES = 65_536;
 /** Programs report thousands of metrics in one answer. */
 const METRICS_MAX_BYTES = 64 * BODY_MAX_BYTES;
-/** The limit for everything received in one probe, against interim answers, status lines or chunks without end. */
-const ANSWER_SHARE = 4;
+/** One probe may receive this multiple of the body limit in total, to stop endless 1xx responses or chunk headers. */
+const ANSWER_FACTOR = 4;
 
 /** Longer than usual poll intervals; the server's own Keep-Alive hint may shorten it. */
 const KEEP_ALIVE_MS = 120_000;
@@ -46,7 +45,6 @@ const GRPC_FIELDS = ['content-type', 'grpc-status', 'grpc-message'];
 
 type ExchangeSpec = Check<'http' | 'grpc'> & OwnSchedule;
 
-/** The request of a probe, its size limit, and the function that reads the answer. */
 type Exchange = {
   readonly request: {
     readonly method: 'GET' | 'POST';
@@ -77,6 +75,7 @@ export type HttpProbe = {
   readonly close: () => Promise<void>;
 };
 
+/** An undici client with at most one connection, which is kept alive between the probes of one check. */
 type Line = {
   readonly key: string;
   readonly server: string;
@@ -85,7 +84,7 @@ type Line = {
   connection?: Connection;
   /** Called whenever data has arrived, before it is parsed. */
   onData?: (() => void) | undefined;
-  /** How long its last answer took to begin. */
+  /** The time to the first byte of the last response. */
   tripMs?: number;
 };
 type Head = Pick<HttpReply, 'status' | 'statusText' | 'location' | 'contentEncoding'>;
@@ -94,10 +93,10 @@ type Head = Pick<HttpReply, 'status' | 'statusText' | 'location' | 'contentEncod
 const keyOf = ({ id, via, host, port, serverName }: CheckTarget): string =>
   [id, via, host, port, serverName].join(' ');
 
-const first = (value: string | string[] | undefined): string | undefined =>
+const headerValue = (value: string | string[] | undefined): string | undefined =>
   Array.isArray(value) ? value.join(', ') : value;
 
-/** Front ends refuse a request whose Host header is not the name in TLS; the dialler connects to the host as configured. */
+/** Proxies reject a Host header that differs from the TLS server name. The dialler still connects to `host`. */
 const originOf = ({ spec, serverName, port }: CheckTarget): string => {
   // An administration port on loopback rejects any other name, as a defence against DNS rebinding.
   const name = !usesTls(spec) && spec.host === '127.0.0.1' && !spec.site ? spec.host : serverName;
@@ -112,7 +111,7 @@ const brokenBody = (error: unknown, bytes: number): ProbeFailure =>
     ? failureOf(error)
     : probeFailure('body', `cut short after ${bytes} ${bytes === 1 ? 'byte' : 'bytes'}`);
 
-/** The body without gzip, which a server may use unless it is told not to. It may grow to `maxBytes`. */
+/** Decompresses a gzip body up to `maxBytes`. A server may use gzip if the request has no Accept-Encoding. */
 const unpacked = (reply: HttpReply, maxBytes: number): HttpReply => {
   if (reply.contentEncoding?.trim().toLowerCase() !== 'gzip' || reply.broken !== undefined) return reply;
   try {
@@ -127,9 +126,9 @@ const unpacked = (reply: HttpReply, maxBytes: number): HttpReply => {
 const tooLarge = (maxBytes: number): ProbeFailure =>
   probeFailure('too-large', `body larger than ${maxBytes / 1024} KiB`);
 
-const readWhole = (spec: ExchangeSpec, came: HttpReply, mask: Mask): Outcome => {
+const readWhole = (spec: ExchangeSpec, received: HttpReply, mask: Mask): Outcome => {
   const { read, maxBytes } = exchangeOf(spec);
-  const whole = unpacked(came, maxBytes);
+  const whole = unpacked(received, maxBytes);
   const isNarrowed = spec.kind !== 'grpc' && whole.broken === undefined;
   const reply = isNarrowed ? { ...whole, body: narrowed(spec, whole.body) } : whole;
   const mayBeSlow = reply.body.length > SHORT_BYTES || (spec.kind !== 'grpc' && hasOwnPattern(spec));
@@ -138,7 +137,7 @@ const readWhole = (spec: ExchangeSpec, came: HttpReply, mask: Mask): Outcome => 
 
 const lastReplies = new WeakMap<CheckTarget, { readonly reply: HttpReply; readonly outcome: Outcome }>();
 
-/** Most replies equal the one before. They get the same outcome object, which nobody has to read again. */
+/** Most replies equal the previous one. They reuse its outcome object, so that they are not parsed again. */
 const readOnce = (target: CheckTarget, spec: ExchangeSpec, reply: HttpReply, mask: Mask): Outcome => {
   const last = lastReplies.get(target);
   if (last && isDeepStrictEqual(last.reply, reply)) return last.outcome;
@@ -151,8 +150,8 @@ const REDIRECTS = new Set([301, 302, 303, 307, 308]);
 const REDIRECTS_MAX = 3;
 
 /**
- * The path to which the page has moved, on the same origin and under its own name. Any other page, such as one for a
- * login, would answer 200 however the service is.
+ * Returns the path of a redirect if it has the same origin and still contains the page's name. Other redirects are not
+ * followed, because a login page, for example, answers 200 whatever the state of the service is.
  */
 const movedTo = (target: CheckTarget, spec: ExchangeSpec, from: string, head: Head): string | undefined => {
   const { status, location } = head;
@@ -164,12 +163,12 @@ const movedTo = (target: CheckTarget, spec: ExchangeSpec, from: string, head: He
   return name !== undefined && there.pathname.includes(name) ? `${there.pathname}${there.search}` : undefined;
 };
 
-/** How a new connection fails at a firewall, or at a server that has no room for it. */
+/** The failures of a new connection that a firewall blocks, or that exceeds the server's connection limit. */
 const SHUT_OUT: ReadonlySet<ProbeFailureKind> = new Set(['timeout', 'refused', 'protocol']);
 
 const serverOf = ({ node, port }: CheckTarget): string => `${node}:${port}`;
 
-/** A new connection was accepted, and then nothing came. */
+/** True if a new connection was accepted, but no response arrived. */
 const isIgnored = (result: ProbeResult): boolean =>
   !result.ok &&
   result.failure.kind === 'timeout' &&
@@ -178,7 +177,7 @@ const isIgnored = (result: ProbeResult): boolean =>
 
 const STALE_CODES = new Set(['UND_ERR_SOCKET', 'ECONNRESET', 'EPIPE']);
 
-/** Opens nothing before the first probe. */
+/** Creates the HTTP prober. It opens no connection before the first probe. */
 export const createHttpProbe = (
   dialler: Dialler,
   options: Omit<DiallerOptions, 'routeTo'> & { readonly timeoutMs: number; readonly isCalm?: IsCalm },
@@ -187,7 +186,7 @@ export const createHttpProbe = (
   /** Holds connections between probes only, so that two probes of one target never share one. */
   const idle = new Map<string, Line>();
   const open = new Set<Line>();
-  /** Servers that serve one connection at a time: a kept one would shut their clients out. */
+  /** The servers that handle one connection at a time. A kept-alive connection would block their other clients. */
   const serial = new Set<string>();
   const periodOf = createPeriods(options.isCalm);
 
@@ -196,7 +195,7 @@ export const createHttpProbe = (
       connect: (_options, callback) => {
         line.connection = dialler.dial(target, (socket) => {
           if (socket instanceof Error) return callback(socket, null);
-          // HTTP/2 takes the data from below the socket. Without TLS nothing negotiates it, so undici is told as if TLS had.
+          // HTTP/2 bypasses the socket's events. Without TLS there is no ALPN, so undici is given a fake ALPN result.
           if (target.spec.kind !== 'grpc') socket.on('readable', () => line.onData?.());
           else if (!usesTls(target.spec)) Object.assign(socket, { alpnProtocol: 'h2' });
           callback(null, socket);
@@ -251,8 +250,8 @@ export const createHttpProbe = (
       const { atMs, total } = startStopwatch(clock);
       const { request, maxBytes } = exchangeOf(spec);
       // The credentials are for the service's own pages, and a site would pass them on to its application.
-      const { headers: own = {} } = (!spec.site && credentials?.get(target.service)) || {};
-      const mask = createMask(own);
+      const { headers: auth = {} } = (!spec.site && credentials?.get(target.service)) || {};
+      const mask = createMask(auth);
       let line = taken;
       const reused = line.connection;
       let ended = false;
@@ -263,14 +262,14 @@ export const createHttpProbe = (
       const keepFields = (from: Readonly<Record<string, string | string[] | undefined>>): void => {
         if (spec.kind !== 'grpc') return;
         for (const name of GRPC_FIELDS) {
-          const value = first(from[name]);
+          const value = headerValue(from[name]);
           // gRPC escapes its messages like a URL.
           if (value !== undefined) fields[name] = mask.text(unescapeUrl(value));
         }
       };
       const chunks: Buffer[] = [];
       let bytes = 0;
-      let asked = { ...request, headers: { ...request.headers, ...own, 'user-agent': 'plasmatop' } };
+      let outgoing = { ...request, headers: { ...request.headers, ...auth, 'user-agent': 'plasmatop' } };
       let redirects = 0;
 
       const dialled = (): boolean => line.connection !== reused;
@@ -308,8 +307,8 @@ export const createHttpProbe = (
         const socket = line.connection?.socket;
         const fromBytes = socket?.bytesRead ?? 0;
         line.onData = () => {
-          if ((socket?.bytesRead ?? 0) - fromBytes > ANSWER_SHARE * maxBytes) {
-            end(probeFailure('too-large', `answer larger than ${(ANSWER_SHARE * maxBytes) / 1024} KiB`));
+          if ((socket?.bytesRead ?? 0) - fromBytes > ANSWER_FACTOR * maxBytes) {
+            end(probeFailure('too-large', `answer larger than ${(ANSWER_FACTOR * maxBytes) / 1024} KiB`));
           }
         };
       };
@@ -323,8 +322,8 @@ export const createHttpProbe = (
           if (status < 200) return;
           headMs = clock.served();
           keepFields(headers);
-          const location = first(headers.location);
-          const contentEncoding = first(headers['content-encoding']);
+          const location = headerValue(headers.location);
+          const contentEncoding = headerValue(headers['content-encoding']);
           head = {
             status,
             statusText: mask.text(statusText),
@@ -341,12 +340,14 @@ export const createHttpProbe = (
         onResponseEnd: (_controller, trailers) => {
           keepFields(trailers);
           const moved =
-            head && !ended && redirects < REDIRECTS_MAX ? movedTo(target, spec, asked.path, head) : undefined;
+            head && !ended && redirects < REDIRECTS_MAX
+              ? movedTo(target, spec, outgoing.path, head)
+              : undefined;
           if (moved === undefined) return end();
           redirects += 1;
-          asked = { ...asked, path: moved };
+          outgoing = { ...outgoing, path: moved };
           [head, headMs, bytes, chunks.length] = [undefined, undefined, 0, 0];
-          ask();
+          send();
         },
         onResponseError: (_controller, reported) => {
           const error = line.connection?.error ?? reported;
@@ -362,17 +363,17 @@ export const createHttpProbe = (
             sentMs = undefined;
             void drop(line);
             line = openLine(target);
-            ask();
+            send();
           } else end(head === undefined ? failureOf(error) : brokenBody(error, bytes));
         },
       };
-      const ask = (): void => void line.client.dispatch(asked, handler);
+      const send = (): void => void line.client.dispatch(outgoing, handler);
 
       const { timeoutMs = options.timeoutMs } = spec;
       const endDeadline = startDeadline(timeoutMs + extraMs, signal, (why) =>
         end(overdueFailure(why, stage(), timeoutMs, line.connection?.reaching?.refusal())),
       );
-      ask();
+      send();
     });
 
   const probeRenewing: HttpProbe['probe'] = async (target, spec, signal) => {
@@ -381,8 +382,8 @@ export const createHttpProbe = (
     const { socket, begunMs = 0 } = old?.connection ?? {};
     if (old === undefined || socket?.destroyed !== false || clock.monotonic() - begunMs < periodMs)
       return exchange(target, spec, signal, old ?? openLine(target));
-    // The old connection stays open meanwhile: its end would make room at a server that has none. On a slow link, the
-    // handshakes of TCP and TLS take two more round trips.
+    // The old connection stays open meanwhile, because closing it would free a slot and hide a connection limit. The
+    // timeout is extended by the two round trips that the TCP and TLS handshakes take.
     const fresh = await exchange(target, spec, signal, openLine(target), 2 * (old.tripMs ?? 0));
     if (fresh.ok || fresh.answer !== undefined || !SHUT_OUT.has(fresh.failure.kind) || signal.aborted) {
       void drop(old);
@@ -399,7 +400,7 @@ export const createHttpProbe = (
   };
 
   /** Closes the idle connections to a server; false if there are none. */
-  const leave = (server: string): boolean => {
+  const closeIdle = (server: string): boolean => {
     const held = [...idle].filter(([, line]) => line.server === server);
     for (const [key, line] of held) {
       idle.delete(key);
@@ -411,13 +412,13 @@ export const createHttpProbe = (
   const probe: HttpProbe['probe'] = async (target, spec, signal) => {
     const result = await probeRenewing(target, spec, signal);
     if (signal.aborted || !isIgnored(result)) return result;
-    // The server may be waiting on a connection of ours, also on that of another check.
+    // The server may be blocked by one of our idle connections, even one of another check.
     const server = serverOf(target);
-    if (!leave(server)) return result;
+    if (!closeIdle(server)) return result;
     const alone = await exchange(target, spec, signal, openLine(target));
     if (!alone.ok && alone.answer === undefined) return result;
     serial.add(server);
-    leave(server);
+    closeIdle(server);
     return alone;
   };
 

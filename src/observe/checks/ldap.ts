@@ -4,7 +4,7 @@ import { type Handshake, type Refusal, readError } from './handshake.ts';
 
 const FILTER = Buffer.from('objectClass');
 
-/** The entry itself (scope 0), without its attributes ("1.1"), in the first message of the connection. */
+/** A SearchRequest with message id 1 for the root DSE itself (scope 0), without attributes ("1.1"). */
 const ldapRequest = Buffer.concat([
   Buffer.from([0x30, 0x2a, 2, 1, 1, 0x63, 0x25, 4, 0, 10, 1, 0, 10, 1, 0, 2, 1, 0, 2, 1, 0, 1, 1, 0]),
   Buffer.from([0x87, FILTER.length]),
@@ -15,7 +15,7 @@ const ldapRequest = Buffer.concat([
 
 type Element = { readonly tag: number; readonly body: Buffer; readonly rest: Buffer };
 
-/** The first element: its type, its length, and the rest. A long length has its own length before it. */
+/** Parses the first BER element: tag, length (short or long form) and body. Undefined if it is incomplete. */
 const first = (bytes: Buffer = Buffer.alloc(0)): Element | undefined => {
   const [tag, short] = bytes;
   if (tag === undefined || short === undefined) return undefined;
@@ -28,7 +28,7 @@ const first = (bytes: Buffer = Buffer.alloc(0)): Element | undefined => {
     : { tag, body: bytes.subarray(start, end), rest: bytes.subarray(end) };
 };
 
-/** One is the entry. Thousands would keep this process from its work. */
+/** A normal answer has two messages. The limit keeps a flood of messages from blocking the event loop. */
 const MESSAGES_MAX = 10;
 const SEARCH_RESULT_DONE = 0x65;
 
@@ -51,14 +51,14 @@ const BUSY: ReadonlyMap<number, string> = new Map([
   [52, 'unavailable'],
 ]);
 
-/** Why there is no entry; undefined if there is one. */
+/** Returns the error in the search result; undefined if the search succeeded. */
 const ldapError = (received: Buffer): Refusal | undefined => {
   const result = resultIn(received);
   const code = result && first(result);
   if (code === undefined) return { text: 'not an LDAP answer', isForAll: false };
   const number = code.body[0] ?? 0;
   if (number === 0) return undefined;
-  // Behind the code stand the name of an entry, and what the server says.
+  // An LDAPResult has the resultCode, the matchedDN and the diagnosticMessage, in that order.
   const serverMessage = first(first(code.rest)?.rest)?.body.toString('utf8');
   const busy = BUSY.get(number);
   return { text: serverMessage || (busy ?? `LDAP result ${number}`), isForAll: busy !== undefined };

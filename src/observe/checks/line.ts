@@ -1,4 +1,4 @@
-/** Sends the lines of a check, and finds its values at the beginnings of the lines of the answer. */
+/** The `line` check: sends text lines, and reads `name: value` pairs from the lines of the answer. */
 import type { Check } from '../../model/checks/kinds.ts';
 import { type Handshake, readText } from './handshake.ts';
 import { hasOwnPattern, lineValues } from './http-answer.ts';

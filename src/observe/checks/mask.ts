@@ -1,6 +1,6 @@
-/** Hides what a check presents from what it reports: some endpoints repeat the headers of a request. */
+/** Masks a check's credentials in its answers, because some endpoints echo the request headers. */
 
-/** Shorter values are words that an answer may contain anyway. */
+/** Shorter values are not masked, because an answer may contain them by chance. */
 const LEAST_CHARS = 8;
 
 export type Mask = {
@@ -10,7 +10,7 @@ export type Mask = {
 
 const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
 
-/** One character as a URL, JSON, a program's source or HTML writes it, also if that was done several times over. */
+/** Matches one character escaped as in a URL, JSON, source code or HTML, even if it was escaped repeatedly. */
 const ESCAPE =
   /(?:%(?:25){0,3}|\\{1,8}(?:u00|x))([0-7][0-9a-f])|\\{1,8}([^a-z0-9])|&(?:amp;){0,3}(?:#x0{0,4}([0-7][0-9a-f])|#0{0,4}(\d{2,3})|(amp|lt|gt|quot|apos));|\+/giu;
 
@@ -18,13 +18,13 @@ const characterOf = (match: readonly (string | undefined)[]): string => {
   const [, hex, quoted, htmlHex, decimal, entity = ''] = match;
   const code = decimal === undefined ? Number.parseInt(hex ?? htmlHex ?? '', 16) : Number(decimal);
   const character = quoted ?? ENTITIES[entity.toLowerCase()] ?? (code >= 0 ? String.fromCharCode(code) : '+');
-  // In a form, a plus stands for a space.
+  // In form encoding, a plus stands for a space.
   return character === '+' ? ' ' : character;
 };
 
 const unescaped = (text: string): string => text.replace(ESCAPE, (...match) => characterOf(match));
 
-/** For each character of `unescaped(text)` and for its end, where that is in `text`. */
+/** Maps each index of `unescaped(text)`, including its length, to the corresponding index in `text`. */
 const placesIn = (text: string): readonly number[] => {
   const places: number[] = [];
   let next = 0;
@@ -66,7 +66,7 @@ export const createMask = (headers: Readonly<Record<string, string>>): Mask => {
     .flatMap((part) => [part, part.slice(part.indexOf('=') + 1), part.replace(/={1,2}$/u, '')])
     .filter(({ length }) => length >= LEAST_CHARS);
   if (secrets.length === 0) return { text: (output) => output, bytes: (bytes) => bytes };
-  // A secret may hold what looks like an escape, and come back with that decoded or escaped once more.
+  // A secret may contain something that looks like an escape, and be echoed with that decoded or escaped again.
   const plain = [...new Set(secrets.flatMap((secret) => [secret.replaceAll('+', ' '), unescaped(secret)]))];
   const text: Mask['text'] = (output) =>
     secrets.reduce((left, secret) => left.replaceAll(secret, '***'), withoutEscaped(output, plain));

@@ -3,7 +3,7 @@
  * metric, and the other columns of its row are the labels: `status{svname="BACKEND"}`.
  */
 
-/** Longer lines are passed over. The head of the table of HAProxy has about 2500 characters. */
+/** Longer lines are skipped. The header of HAProxy's table has about 2500 characters. */
 const LINE_CHARS = 16_384;
 
 const LABEL = /\b([a-zA-Z_]\w*)="((?:[^"\\]|\\.)*)"/gu;
@@ -14,7 +14,7 @@ const labelsOf = (text: string): ReadonlyMap<string, string> =>
 
 /** The names of the columns. HAProxy begins them with "# ", and the last one is empty. */
 const TABLE_HEAD = /^(?:# )?([\w-]+(?:,[\w-]*)+)\r?\n/u;
-/** A cell in quotes may contain commas, and two quotes for each one. */
+/** A quoted cell may contain commas, and doubles each quote (RFC 4180). */
 const CELL = /(?:"((?:[^"]|"")*)"|([^,]*))(?:,|$)/guy;
 
 const headOf = (text: string): string | undefined => TABLE_HEAD.exec(text.slice(0, LINE_CHARS))?.[1];
@@ -24,7 +24,7 @@ const cellsOf = (row: string): readonly string[] =>
     ? row.split(',')
     : [...row.matchAll(CELL)].map(([, quoted, plain = '']) => quoted?.replaceAll('""', '"') ?? plain);
 
-/** `value` is as it is written. */
+/** `value` is the unparsed text of the value. */
 export type Sample = {
   readonly line: string;
   readonly labels: Pick<ReadonlyMap<string, string>, 'get'>;
@@ -40,9 +40,9 @@ function* rowsOf(text: string, head: string, name: string): Generator<Sample> {
     const cells = cellsOf(row);
     const cell = cells[column];
     if (row === '' || cell === undefined) continue;
-    // The first two columns name a row. All hundred of them would be different in each answer.
+    // Only the first two columns, which name the row, are kept. The other hundred change with every answer.
     const line = `${cells.slice(0, 2).join('/')} ${cell}`;
-    // One word, as in metrics: "UP 1/3" is a server that counts as up, although it fails its checks.
+    // Only the first word is the value: "UP 1/3" is a server that still counts as up although it fails its checks.
     const [value = ''] = cell.split(' ', 1);
     yield { line, labels: { get: (label) => cells[columns.indexOf(label)] }, value };
   }
@@ -66,13 +66,13 @@ export function* samplesOf(text: string, selector: string): Generator<Sample> {
 }
 
 /**
- * The samples that are shown to the operator. In a table these are those of all rows: which servers of a backend are down
- * tells why it has none.
+ * Returns the samples to display. For a CSV table these are all rows, because the states of a backend's servers explain
+ * why the backend is down.
  */
 export const shownSamples = (text: string, selector: string): readonly Sample[] => [
   ...samplesOf(text, headOf(text) === undefined ? selector : selector.replace(/\{.*/u, '')),
 ];
 
-/** The value of the first of these samples; undefined when there is none. */
+/** Returns the value of the first sample that matches `selector`; undefined if there is none. */
 export const sampleOf = (text: string, selector: string): string | undefined =>
   samplesOf(text, selector).next().value?.value;

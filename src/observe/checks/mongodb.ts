@@ -1,16 +1,16 @@
 /**
- * Writes MongoDB's command `hello`, and reads the answer. Every driver sends it before its login, to learn who is the
- * primary. A driver would do far more, and knows neither our deadlines nor ssh.
+ * Encodes MongoDB's `hello` command, which needs no login and names the primary, and decodes the answer. A driver is
+ * not used, because it does far more and supports neither our deadlines nor our ssh routes.
  */
 import type { Check } from '../../model/checks/kinds.ts';
 import { type Handshake, readText } from './handshake.ts';
 
 type Value = string | number | boolean | null;
 
-/** A message begins with its length, its number, the number of the request, and what it is: 2013 is OP_MSG. */
+/** The header has four int32 fields: messageLength, requestID, responseTo and opCode. */
 const HEADER_BYTES = 16;
 const OP_MSG = 2013;
-/** Behind the header stand four bytes of flags and the kind of the section, which is 0: a document. */
+/** The header is followed by four bytes of flags and the section kind, which is 0 for a document. */
 const DOCUMENT_AT = HEADER_BYTES + 5;
 
 const int32 = (value: number): Buffer => {
@@ -39,10 +39,10 @@ const helloRequest = Buffer.concat([
   Buffer.alloc(1),
 ]);
 
-/** More than a replica set can have members. */
+/** More than the number of members that a replica set can have. */
 const MOST_TEXTS = 100;
 
-/** How many texts the array at this place begins with. Each has its type, its index as a name, and its length. */
+/** Counts the leading strings of the BSON array at `start`. Each has a type byte, its index as a name, and a length. */
 const textsIn = (bytes: Buffer, start: number): number => {
   let count = 0;
   for (let at = start + 4; bytes[at] === 2 && count < MOST_TEXTS; count += 1) {
@@ -52,7 +52,7 @@ const textsIn = (bytes: Buffer, start: number): number => {
   return count;
 };
 
-/** How to read the types of BSON that the answer has: its length, and a single value or the number of texts in a list. */
+/** Readers by BSON type. Each returns the length in bytes and, if useful, a value. An array gives its string count. */
 const TYPES: Readonly<
   Record<number, (bytes: Buffer, at: number) => readonly [length: number, value?: Value]>
 > = {
@@ -73,7 +73,7 @@ const TYPES: Readonly<
   18: (bytes, at) => [8, Number(bytes.readBigInt64LE(at))],
 };
 
-/** The single values of the document. Ends where it cannot be read: the bytes come from the node. */
+/** Returns the top-level values of the document. The bytes are untrusted, so parsing stops at the first error. */
 const documentValues = (bytes: Buffer): Readonly<Record<string, Value>> => {
   const values = new Map<string, Value>();
   let at = DOCUMENT_AT + 4;
@@ -94,7 +94,7 @@ const documentValues = (bytes: Buffer): Readonly<Record<string, Value>> => {
   return Object.fromEntries(values);
 };
 
-/** By the rules that MongoDB gives to the authors of its drivers ("Server Discovery and Monitoring"). */
+/** Derives the member's state as in MongoDB's driver specification "Server Discovery and Monitoring". */
 const stateOf = (hello: Readonly<Record<string, Value>>): string => {
   if (hello.isWritablePrimary === true) return 'primary';
   if (hello.isreplicaset === true) return 'in no replica set';
@@ -103,12 +103,12 @@ const stateOf = (hello: Readonly<Record<string, Value>>): string => {
 };
 
 /**
- * Returns the answer's scalars, its `state`, "none" as the `primary` of a member that knows none, and how many `voters`
- * its set has at least: the answer leaves out hidden members, and does not say whether passive ones vote.
+ * Returns the answer's scalars and `state`. `primary` is "none" if a member knows no primary. `voters` is a lower
+ * bound, because the answer omits hidden members and does not say whether passive members vote.
  */
 const readHello = (received: Buffer): Readonly<Record<string, Value>> => {
   const hello = documentValues(received);
-  // MongoDB answers so for some seconds after SIGTERM, while its clients move to the other members.
+  // MongoDB sends this error for some seconds after SIGTERM, while its clients move to the other members.
   if (hello.codeName === 'ShutdownInProgress') return { state: 'stopping' };
   if (hello.isWritablePrimary === undefined) return hello;
   const state = stateOf(hello);

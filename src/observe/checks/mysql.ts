@@ -1,11 +1,11 @@
 /**
- * Logs in to MariaDB or MySQL as `plasmatop`, without a password, and reads variables. After 100 connections in a row
- * without a login, the server refuses everything from the host that made them.
+ * Logs in to MariaDB or MySQL as `plasmatop`, without a password, and reads variables. A plain TCP check is unsafe: the
+ * server blocks a host after 100 connections in a row without a login (max_connect_errors).
  */
 import { type Check, LOGGED_IN } from '../../model/checks/kinds.ts';
 import { type Handshake, type Refusal, readText, refusal } from './handshake.ts';
 
-/** Each message has its length in three bytes, its number, and the rest. */
+/** Builds a packet: a three-byte length, the sequence number, and the payload. */
 const message = (number: number, body: Buffer): Buffer => {
   const head = Buffer.alloc(4);
   head.writeUIntLE(body.length, 0, 3);
@@ -17,12 +17,12 @@ const message = (number: number, body: Buffer): Buffer => {
 const CAPABILITIES = 0x0008_a201;
 const UTF8 = 33;
 
-/** How the server checks passwords by default. Otherwise it first asks to do it in another way. */
+/** The default authentication plugin of each server. With another one, the server first asks to switch plugins. */
 const PLUGINS = { mariadb: 'mysql_native_password', mysql: 'caching_sha2_password' } as const;
 
 /**
- * Sent before the greeting of the server: if it hangs, and the connection is given up, it still finds a login there
- * later and does not count the connection as broken.
+ * The login is sent without waiting for the server's greeting. If the server hangs and the check times out, the server
+ * still reads the login later, and does not count the connection as aborted.
  */
 const mysqlLogin = (kind: Check<'mysql'>['kind']): Buffer => {
   const head = Buffer.alloc(32);
@@ -38,7 +38,7 @@ const QUIT = message(0, Buffer.from([1]));
 /** The variables from which `role` is derived. */
 const ROLE_VARIABLES = ['read_only', 'wsrep_on', 'slave_running', 'slave_heartbeat_period'];
 
-/** Neither query needs a right. */
+/** Neither query needs a privilege. */
 const queries = (names: readonly string[]): readonly Buffer[] => {
   const wanted = [...new Set([...ROLE_VARIABLES, ...names.filter((name) => /^\w{1,64}$/u.test(name))])];
   const list = wanted.map((name) => `'${name}'`).join(', ');
@@ -49,7 +49,7 @@ const queries = (names: readonly string[]): readonly Buffer[] => {
 
 type Message = { readonly number: number; readonly body: Buffer };
 
-/** The answer has about 20. Thousands of tiny ones would keep this process from its work. */
+/** A normal answer has about 20 packets. The limit keeps a flood of tiny ones from blocking the event loop. */
 const MESSAGES_MAX = 200;
 
 const messagesIn = (received: Buffer): readonly Message[] => {
@@ -66,24 +66,24 @@ const messagesIn = (received: Buffer): readonly Message[] => {
 
 const isOk = ({ body }: Message): boolean => body[0] === 0;
 const isError = ({ body }: Message): boolean => body[0] === 0xff;
-/** Ends the columns of a table, and its rows. Before the login, it asks for another way to check the password. */
+/** An EOF packet ends the columns and the rows of a result set. Before the login, 0xfe is an AuthSwitchRequest. */
 const isEnd = ({ body }: Message): boolean => body[0] === 0xfe;
 
-/** The messages before the login, and those after it. */
+/** Splits the packets at the OK of the login. The second part is undefined until the login has succeeded. */
 const parts = (received: Buffer): readonly [readonly Message[], readonly Message[] | undefined] => {
   const messages = messagesIn(received);
   const at = messages.findIndex(isOk);
   return at === -1 ? [messages, undefined] : [messages.slice(0, at), messages.slice(at + 1)];
 };
 
-/** All that the server should have got by now, after the login. */
+/** Returns all packets that are due after the login request: an empty password for each switch, then the queries. */
 const mysqlReplies = (received: Buffer, names: readonly string[]): readonly Buffer[] => {
   const [before, after] = parts(received);
   const empty = before.filter(isEnd).map(({ number }) => message((number + 1) % 256, Buffer.alloc(0)));
   return after === undefined ? empty : [...empty, ...queries(names), QUIT];
 };
 
-/** Two tables with two ends each. */
+/** The answer has two result sets with two EOF packets each. */
 const ENDS = 4;
 
 const isWholeMysql = (received: Buffer): boolean => {
@@ -91,22 +91,22 @@ const isWholeMysql = (received: Buffer): boolean => {
   return [...before, ...after].some(isError) || after.filter(isEnd).length >= ENDS;
 };
 
-/** Too many connections, shutdown, no memory, no thread. */
+/** The error numbers that affect all clients: too many connections, shutdown, out of memory, and out of threads. */
 const FOR_ALL = new Set([1040, 1053, 1037, 1038, 1041, 1135]);
 
-/** The error that it reports, such as "Too many connections"; undefined after a login. */
+/** Returns the server's error, such as "Too many connections"; undefined if the login and the queries succeeded. */
 const mysqlError = (received: Buffer): Refusal | undefined => {
   const [before, after] = parts(received);
   const error = [...before, ...(after ?? [])].find(isError);
   if (error === undefined)
     return after === undefined ? { text: 'not a MariaDB or MySQL answer', isForAll: false } : undefined;
   if (error.body.length < 3) return { text: 'an error without a message', isForAll: false };
-  // Once it knows the client, it adds a code of five characters.
+  // After the handshake, the message starts with "#" and a five-character SQLSTATE.
   const text = error.body.toString('utf8', 3).replace(/^#.{5}/u, '');
   return { text, isForAll: FOR_ALL.has(error.body.readUInt16LE(1)) };
 };
 
-/** A text of less than 251 bytes follows its length. */
+/** Reads the name and the value of a row. Each has a one-byte length prefix, which holds for up to 250 bytes. */
 const cellsOf = ({ body }: Message): readonly [string, string] => {
   const split = 1 + (body[0] ?? 0);
   return [body.toString('utf8', 1, split), body.toString('utf8', split + 1, split + 1 + (body[split] ?? 0))];
@@ -118,14 +118,14 @@ const roleOf = (values: ReadonlyMap<string, string>): string | undefined => {
   if (values.get('wsrep_on') === 'ON' || values.get('wsrep_cluster_status') === 'Primary') return undefined;
   if (values.get('slave_running') === 'ON') return 'replica';
   const isReadOnly = values.get('read_only') !== 'OFF';
-  // MariaDB: it has followed another server. The one that took over for it is no longer read-only.
+  // On MariaDB, a heartbeat period shows that the server was a replica. A promoted one is no longer read-only.
   if (Number(values.get('slave_heartbeat_period') ?? 0) > 0) return isReadOnly ? 'cut off' : 'unknown';
   return isReadOnly ? 'replica' : 'primary';
 };
 
 /**
- * The variables by their names in lower case, and the `role` of a server that is not in a Galera cluster. MariaDB has
- * the variables of Galera without a cluster, too, and then they say that it is disconnected.
+ * Returns the variables by their lower-case names, and the `role` of a server outside a Galera cluster. The `wsrep_`
+ * variables of such a server are dropped, because MariaDB would report "Disconnected" in them.
  */
 const mysqlValues = (received: Buffer): ReadonlyMap<string, string> => {
   const [, after = []] = parts(received);

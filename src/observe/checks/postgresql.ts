@@ -1,4 +1,4 @@
-/** Writes the first message of a login to PostgreSQL, and reads the answer. No password is ever sent. */
+/** Sends a StartupMessage to PostgreSQL, and reads the answer. No password is ever sent. */
 import { ASKS_FOR_PASSWORD } from '../../model/checks/kinds.ts';
 import { type Handshake, type Refusal, readError } from './handshake.ts';
 
@@ -12,10 +12,10 @@ const loginRequest = Buffer.concat([size, VERSION, PARAMETERS]);
 
 type Message = { readonly type: string; readonly body: Buffer };
 
-/** A server without a password sends about 20. Thousands of tiny ones would keep this process from its work. */
+/** A login without a password yields about 20 messages. The limit keeps a flood from blocking the event loop. */
 const MESSAGES_MAX = 100;
 
-/** Each message is a letter, the length of the rest, and the rest. */
+/** Each message has a type letter, an int32 length that includes itself, and a body. */
 const messagesIn = (received: Buffer): readonly Message[] => {
   const messages: Message[] = [];
   let at = 0;
@@ -28,17 +28,17 @@ const messagesIn = (received: Buffer): readonly Message[] => {
   return messages;
 };
 
-/** A request for a login has a number other than 0, which means that none is needed. */
+/** True for an authentication request. Code 0 is AuthenticationOk, which requests nothing. */
 const isRequest = ({ type, body }: Message): boolean => type === 'R' && body.some((byte) => byte !== 0);
 
 /** The answer to a StartupMessage ends with a request for a password, an ErrorResponse, or ReadyForQuery. */
 const isWholeLogin = (received: Buffer): boolean =>
   messagesIn(received).some((message) => isRequest(message) || 'EZ'.includes(message.type));
 
-/** The SQLSTATE classes that mean the server rejects all clients: no resources (53), or it starts, recovers or shuts down (57). */
+/** The SQLSTATE classes that affect all clients: insufficient resources (53) and operator intervention (57). */
 const FOR_ALL = /^5[37]/u;
 
-/** The error that it reports, such as "the database system is starting up"; undefined if a login is possible. */
+/** Returns the server's error, such as "the database system is starting up"; undefined if a login is possible. */
 const loginError = (received: Buffer): Refusal | undefined => {
   const error = messagesIn(received).find(({ type }) => type === 'E');
   if (error === undefined)

@@ -34,12 +34,12 @@ export type ProberOptions = {
   /** Default timeout for a whole probe, including the name lookup. */
   readonly timeoutMs: number;
   readonly clock: Clock;
-  /** In [0, 1). */
+  /** Returns a number in [0, 1). */
   readonly random: () => number;
   /** The ssh connection of a node; undefined without ssh. */
   readonly link?: (node: NodeName) => (Route & Pick<Link, 'run' | 'runLine' | 'spareChannels'>) | undefined;
   readonly isCalm?: IsCalm;
-  /** Given when it is to outlive this prober. */
+  /** Pass this to keep the detected routes beyond the life of this prober. */
   readonly knownRoutes?: KnownRoutes;
 };
 
@@ -54,14 +54,13 @@ export type Prober = {
   readonly close: () => Promise<void>;
 };
 
-/** The kinds that speak a protocol of their own over one TCP connection. */
+/** The kinds of check that speak a service's own protocol over one TCP connection. */
 const PROTOCOLS = { ldap, line, mariadb: mysql, mongodb, mqtt, mysql, postgresql };
 
 export type HandshakeCheck = Check<keyof typeof PROTOCOLS>;
 
-/** Returns the request of this check, and the function that reads the answer. */
 export const handshakeOf = (check: HandshakeCheck): Handshake =>
-  // The compiler does not see that the protocol is the one of this check.
+  // The compiler cannot relate `check.kind` to the parameter type of its handler.
   PROTOCOLS[check.kind](check as never);
 
 const NO_SSH: Route = {
@@ -77,7 +76,7 @@ const NO_SSH: Route = {
   }),
 };
 
-/** Opens nothing yet. */
+/** Creates the prober. It opens no connection before the first probe. */
 export const createProber = (options: ProberOptions): Prober => {
   const { clock, random } = options;
   const routeTo = ({ via, node }: CheckTarget): Route | undefined =>
@@ -117,11 +116,11 @@ export const createProber = (options: ProberOptions): Prober => {
     const watch = startStopwatch(clock);
     try {
       const result = await dispatch(target, signal);
-      // Whoever gets the result can rely on it: the judge, the poller, the search for services.
+      // Parse the answer once here, so that the judge, the poller and discovery never get one that makes them throw.
       const read = tryRead(() => result.answer && readAnswer(target.spec, result));
       return read.ok ? result : unreadResult(result, read.why);
     } catch (error) {
-      // A host or path that cannot be requested at all: the target is wrong, and the console must go on.
+      // The host or path is invalid. That is an error in the target, and must not end the console.
       return watch.result({ failure: failureOf(error) });
     }
   };

@@ -8,12 +8,12 @@ import type { Destination } from '../ssh/forward.ts';
 import type { Link } from '../ssh/types.ts';
 import { NO_ROUTE_CODE } from './failure.ts';
 
-/** After this silence the next address is tried too. The silent one may still answer: a slow link is not a dead one. */
+/** After this delay the next address is tried in parallel. The first attempt continues, because it may only be slow. */
 const NEXT_ADDRESS_MS = 250;
 const TCP_KEEP_ALIVE_MS = 30_000;
 
 export type Reaching = {
-  /** Ends all attempts. Nothing is called any more. */
+  /** Cancels all attempts. No callback is called afterwards. */
   readonly stop: () => void;
   /** The error of an address that refused, while others are still silent. */
   readonly refusal: () => unknown;
@@ -38,7 +38,7 @@ const isRefusal = (error: unknown): boolean => codeOf(error) === 'ECONNREFUSED';
 export const reach = <T>({ host, onResolved, attempt, onReached, onFailed }: Steps<T>): Reaching => {
   const running = new Set<() => void>();
   const errors: unknown[] = [];
-  let left: readonly LookupAddress[] = [];
+  let untried: readonly LookupAddress[] = [];
   let hasEnded = false;
   let stopWaiting = (): void => {};
 
@@ -51,7 +51,7 @@ export const reach = <T>({ host, onResolved, attempt, onReached, onFailed }: Ste
 
   const fail = (error: unknown): void => {
     errors.push(error);
-    if (left.length > 0) tryNext();
+    if (untried.length > 0) tryNext();
     else if (running.size === 0) {
       hasEnded = true;
       // Other errors may come from addresses that this host cannot use, such as IPv6 without a route.
@@ -61,9 +61,9 @@ export const reach = <T>({ host, onResolved, attempt, onReached, onFailed }: Ste
 
   const tryNext = (): void => {
     stopWaiting();
-    const [address, ...others] = left;
+    const [address, ...others] = untried;
     if (address === undefined) return;
-    left = others;
+    untried = others;
     if (others.length > 0) stopWaiting = afterServed(NEXT_ADDRESS_MS, tryNext);
     try {
       const close = attempt(address, {
@@ -84,11 +84,11 @@ export const reach = <T>({ host, onResolved, attempt, onReached, onFailed }: Ste
     }
   };
 
-  // An address is passed on as it is.
+  // `lookup` returns an IP address unchanged.
   lookup(host, { all: true }, (error, addresses) => {
     if (hasEnded) return;
     if (isIP(host) === 0) onResolved();
-    left = addresses ?? [];
+    untried = addresses ?? [];
     if (error) fail(error);
     else tryNext();
   });
@@ -107,13 +107,13 @@ const CODE_OF: Readonly<Partial<Record<SshFailure['kind'], string>>> = {
 };
 
 /**
- * A network error at the node is reported like one at this host; everything else is a fault of ssh. So is
- * a dead jump host, which says nothing of the node behind it.
+ * Gives a network error on the node the same code as one on this host. Other failures are attributed to ssh, including
+ * a dead jump host, which says nothing about the node behind it.
  */
 const errorOf = ({ kind, detail, remedy, atJump }: SshFailure): Error => {
   const code = (atJump ? undefined : CODE_OF[kind]) ?? NO_ROUTE_CODE;
-  const words = code === NO_ROUTE_CODE && remedy !== '' ? `${detail} – ${remedy}` : detail;
-  return Object.assign(new Error(words), { code });
+  const message = code === NO_ROUTE_CODE && remedy !== '' ? `${detail} – ${remedy}` : detail;
+  return Object.assign(new Error(message), { code });
 };
 
 const CONNECTING = errorOf({ kind: 'busy', detail: 'ssh is still connecting', remedy: '' });

@@ -1,20 +1,20 @@
-/** Says how often a check makes a new connection. Only that meets what a new client meets: a firewall, or a limit. */
+/** Decides how often a check opens a new connection. Only a new one detects a firewall or a connection limit. */
 import type { CheckId, CheckTarget, NodeName } from '../../model/inventory.ts';
 
-/** With the polls that confirm it, a fault shows within 20 s. */
+/** Including the polls that confirm it, a fault is detected within 20 s. */
 export const RENEW_MS = 10_000;
-/** On a calm node, it shows within this time. */
+/** On a calm node, a fault is detected within this time. */
 const CALM_DETECTION_MS = 30_000;
 const POLL_MS = 2000;
-/** The mean time between two new connections of all checks. One over ssh starts a process. */
+/** The mean time between two new connections, over all checks. Connections through ssh cost more. */
 const SPACING_MS = { direct: 50, ssh: 200 };
-/** The multiples of this number are spread evenly between whole numbers, however many there are. */
+/** The fractional parts of this number's multiples are spread evenly over [0, 1), however many there are. */
 const GOLDEN_RATIO = 0.618_034;
 
 /** Whether new connections to the node may be made less often. */
 export type IsCalm = (node: NodeName) => boolean;
 
-/** Returns the period of a check, ms. Many checks get longer ones, each its own, so that they do not come at once. */
+/** Returns a function that gives a check's renewal period, ms. With many checks, the periods grow and are staggered. */
 export const createPeriods = (isCalm?: IsCalm): ((target: CheckTarget) => number) => {
   const shares = new Map<CheckId, number>();
   return ({ id, node, spec: { fall = 2, intervalMs }, via = 'direct' }) => {

@@ -1,6 +1,6 @@
 /**
- * Sends each check by the route that leads to its node: from this host, or from the node itself over its ssh connection.
- * Where the configuration does not say which, it is found out.
+ * Chooses the route of each check: directly from this host, or from the node itself through its ssh connection. If the
+ * configuration names no route, the route is detected.
  */
 import { isIP } from 'node:net';
 import { isUnreachable } from '../../diagnose/health/reachability.ts';
@@ -12,8 +12,8 @@ import { listSockets } from '../systemd/sockets.ts';
 import type { Route } from './reach.ts';
 
 /**
- * How the ports of each node are reached, by its ssh connection. `direct`: one of them has accepted a connection from
- * this host. `ssh`: they are closed to it. This holds as long as the node keeps its address.
+ * The detected route to each node, keyed by its ssh connection. `direct`: a port has accepted a connection from this
+ * host. `ssh`: the ports are closed to this host. An entry is valid as long as the node keeps its address.
  */
 export type KnownRoutes = WeakMap<Route, { readonly address: string; readonly via: 'direct' | 'ssh' }>;
 
@@ -25,8 +25,8 @@ const LOOPBACK = '127.0.0.1';
 const SOCKETS_MS = 3000;
 
 /**
- * The TCP sockets on the first address of an interface. A further address may move between nodes, so that another
- * node would answer the check.
+ * Lists the TCP sockets that are bound to the first address of an interface. Further addresses may be floating ones, at
+ * which another node would answer the check.
  */
 const socketsOnOwnAddresses = async (route: NonNullable<ReturnType<LinkTo>>): Promise<readonly Socket[]> => {
   const options = { timeoutMs: SOCKETS_MS, isShared: true };
@@ -39,7 +39,7 @@ const socketsOnOwnAddresses = async (route: NonNullable<ReturnType<LinkTo>>): Pr
 
 const isRefused = (result: ProbeResult): boolean => !result.ok && result.failure.kind === 'refused';
 
-/** The port has accepted a connection, even if its service hangs. A refusal may be that of a firewall. */
+/** True if the port accepted the connection, even if its service hangs. A refusal may come from a firewall. */
 const isAccepted = (result: ProbeResult): boolean =>
   result.ok ||
   result.phases.connectMs !== undefined ||
@@ -51,7 +51,7 @@ const withRemark = (result: ProbeResult, remark: string, kind?: ProbeFailureKind
   return { ...result, failure: { kind: kind ?? failure.kind, detail: `${failure.detail}; ${remark}` } };
 };
 
-/** Something on the way, or the address on which the service listens, keeps clients out. */
+/** Marks a port that answers only on its node: a firewall or the listen address keeps other clients out. */
 const onlyLocal = (direct: ProbeResult, { node }: CheckTarget): ProbeResult =>
   withRemark(
     direct,
@@ -59,7 +59,7 @@ const onlyLocal = (direct: ProbeResult, { node }: CheckTarget): ProbeResult =>
     direct.ok || direct.failure.kind === 'dns' ? undefined : 'only-local',
   );
 
-/** How the last attempt of a check from this host ended. `isSilentThere`: it has failed on the node, too, since then. */
+/** The last direct attempt of a check. `isSilentThere` is true if the check has since failed on the node, too. */
 type Attempt = {
   readonly target: CheckTarget;
   readonly route: Route;
@@ -67,9 +67,9 @@ type Attempt = {
   isSilentThere?: boolean;
 };
 
-/** Returns a function that makes one check, with `probe` for each attempt. */
+/** Returns a function that runs one check by the right route, and calls `probe` for each attempt. */
 export const createRoutes = (known: KnownRoutes, link: LinkTo, clock: Clock) => {
-  /** Where on its node each port was found last. */
+  /** The address on the node at which each port last accepted a connection. */
   const accepted = new Map<string, string>();
   const attempts = new Map<CheckId, Attempt>();
   const listed = new Map<NodeName, { atMs: number; sockets: Promise<readonly Socket[]> }>();
@@ -84,21 +84,21 @@ export const createRoutes = (known: KnownRoutes, link: LinkTo, clock: Clock) => 
   };
 
   /**
-   * Whether this port is the odd one: another port of its node accepts connections from this host, or, if the node has
-   * no other, the same service does on a node that ssh reaches in the same way. Where a firewall lets only ssh through,
-   * neither holds.
+   * True if only this port is blocked: another port of its node accepts direct connections or, if the node has no other
+   * port, the same service does on a node with the same kind of ssh route. This is false behind a firewall that lets
+   * only ssh through.
    */
-  const isOdd = async ({ node, port, service }: CheckTarget, route: Route): Promise<boolean> => {
+  const isOnlyBlockedPort = async ({ node, port, service }: CheckTarget, route: Route): Promise<boolean> => {
     const all = [...attempts.values()];
-    const beside = all.filter(({ target }) => target.node === node && target.port !== port);
-    if (beside.length > 0) return beside.some((one) => one.isAccepted);
+    const otherPorts = all.filter(({ target }) => target.node === node && target.port !== port);
+    if (otherPorts.length > 0) return otherPorts.some((one) => one.isAccepted);
     for (const peer of all.filter((one) => one.isAccepted && one.target.service === service))
       if (peer.target.node !== node && (await peer.route.isIndirect()) === (await route.isIndirect()))
         return true;
     return false;
   };
 
-  /** The node's name is no substitute for this address, because Debian resolves it to 127.0.1.1 there. */
+  /** Finds the address that the port listens on. The node's name is no substitute: Debian resolves it to 127.0.1.1. */
   const listeningAddress = async ({ node, port }: CheckTarget): Promise<string | undefined> => {
     const [route, atMs] = [link(node), clock.monotonic()];
     if (route && atMs - (listed.get(node)?.atMs ?? -Infinity) > SOCKETS_MS)
@@ -106,7 +106,7 @@ export const createRoutes = (known: KnownRoutes, link: LinkTo, clock: Clock) => 
     return (await listed.get(node)?.sockets)?.find((one) => one.port === port)?.address;
   };
 
-  /** Some services listen only on the address of their node, and not on loopback. */
+  /** Runs a check from its node. If loopback refuses, it tries the node's address, where some services listen. */
   const overSsh = async (target: CheckTarget, probe: Probe): Promise<ProbeResult> => {
     const key = `${target.instance} ${target.host} ${target.port}`;
     const attempt = async (host: string): Promise<ProbeResult> => ({
@@ -129,31 +129,31 @@ export const createRoutes = (known: KnownRoutes, link: LinkTo, clock: Clock) => 
   };
 
   /**
-   * A port that drops connections from this host is asked from its node, only to tell a firewall from a service that
-   * hangs. After a failure there it is not asked again, because sshd may log each.
+   * Repeats a timed-out direct check from the node, only to distinguish a firewall from a hanging service. After a
+   * failure on the node it is not repeated again, because sshd may log each failed forward.
    */
   const explained = async (direct: ProbeResult, attempt: Attempt, probe: Probe): Promise<ProbeResult> => {
     const { target, route, isSilentThere } = attempt;
     const isDropped = !direct.ok && direct.failure.kind === 'timeout';
-    if (!isDropped || isSilentThere || !(await isOdd(target, route))) return direct;
+    if (!isDropped || isSilentThere || !(await isOnlyBlockedPort(target, route))) return direct;
     attempt.isSilentThere = !(await overSsh(target, probe)).ok;
     return attempt.isSilentThere ? direct : onlyLocal(direct, target);
   };
 
   /**
-   * Where ssh leads through a jump host, this host is no client like others: ports that are closed to it may be open to
-   * them. So a check that fails from here is made from the node, too. If it gets through there, the network is taken for
-   * closed, from the beginning or since a VPN ended. But as long as other ports behind a jump host accept connections
-   * from here, a port that no longer does is a fault to be shown: its clients may meet it, too.
+   * Detects the route. Behind a jump host, ports that are closed to this host may be open to real clients, so a failed
+   * direct check is repeated from the node. If that succeeds, the network is assumed to be closed to this host, for
+   * example because a VPN is down. But while other ports behind a jump host still accept direct connections, a port
+   * that stops doing so is reported as a fault, because its clients may be affected too.
    */
-  const byItself = async (
+  const byDetectedRoute = async (
     target: CheckTarget,
     route: Route,
     probe: Probe,
     signal: AbortSignal,
   ): Promise<ProbeResult> => {
     const { host: address, id } = target;
-    /** Asked again after each wait: another check of the node may have found it out meanwhile. */
+    /** Called again after each `await`, because another check of the node may have detected the route meanwhile. */
     const via = (): 'direct' | 'ssh' | undefined => {
       const found = known.get(route);
       return found?.address === address ? found.via : undefined;
@@ -174,21 +174,21 @@ export const createRoutes = (known: KnownRoutes, link: LinkTo, clock: Clock) => 
     attempt.isSilentThere = before?.isSilentThere;
     if (!(await route.isIndirect())) return isFirst ? direct : explained(direct, attempt, probe);
     if (via() === 'direct' && isFirst) return direct;
-    const carried = await overSsh(target, probe);
+    const forwarded = await overSsh(target, probe);
     const isNameKnown = direct.ok || direct.failure.kind !== 'dns';
-    if (via() === 'direct' ? await isNetworkOpen() : isNameKnown && (await isOdd(target, route)))
-      return carried.ok ? onlyLocal(direct, target) : direct;
-    if (isAccepted(carried) && via() === undefined) known.set(route, { address, via: 'ssh' });
-    if (isAccepted(carried) || via() === 'ssh') return carried;
-    // Such as an sshd that forbids it.
-    return route.state().state === 'up' && !carried.ok && carried.failure.kind === 'ssh'
-      ? withRemark(direct, `over ssh: ${carried.failure.detail}`)
+    if (via() === 'direct' ? await isNetworkOpen() : isNameKnown && (await isOnlyBlockedPort(target, route)))
+      return forwarded.ok ? onlyLocal(direct, target) : direct;
+    if (isAccepted(forwarded) && via() === undefined) known.set(route, { address, via: 'ssh' });
+    if (isAccepted(forwarded) || via() === 'ssh') return forwarded;
+    // The forward itself failed, for example because sshd forbids it.
+    return route.state().state === 'up' && !forwarded.ok && forwarded.failure.kind === 'ssh'
+      ? withRemark(direct, `over ssh: ${forwarded.failure.detail}`)
       : direct;
   };
 
   return (target: CheckTarget, probe: Probe, signal: AbortSignal): Promise<ProbeResult> => {
     if (target.via === 'ssh') return overSsh(target, probe);
     const route = target.via === undefined ? link(target.node) : undefined;
-    return route === undefined ? probe(target) : byItself(target, route, probe, signal);
+    return route === undefined ? probe(target) : byDetectedRoute(target, route, probe, signal);
   };
 };

@@ -1,4 +1,4 @@
-/** Checks that a TCP port accepts connections, with TLS if the check uses it, and if the check has something to say, what the service answers. */
+/** Checks that a TCP port accepts connections, optionally with TLS. With a handshake, it also reads the answer. */
 import type { Socket } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
 import { SHORT_BYTES } from '../../lib/try-read.ts';
@@ -17,7 +17,7 @@ import type { Handshake } from './handshake.ts';
 import { startDeadline, startStopwatch } from './timing.ts';
 
 const ANSWER_MAX_BYTES = 65_536;
-/** All that has come is looked at with each piece. An honest answer comes in a few. */
+/** The whole answer is parsed again after each chunk, so their number is limited. A normal answer has only a few. */
 const PIECES_MAX = 1000;
 const LINGER_MS = 500;
 
@@ -56,16 +56,16 @@ const converse = (
       for (const reply of step.due ?? []) socket.write(reply);
       replied += step.due?.length ?? 0;
     })
-    // An error is ignored: a service that refuses its clients often cuts the connection right after it has said why.
+    // Socket errors are ignored: a service that refuses clients often resets the connection right after its message.
     .on('close', () =>
       end(received.length === 0 || isWhole !== undefined ? failureOf({ code: 'ECONNRESET' }) : undefined),
     );
-  // Not every protocol has a word for goodbye, but all services close a connection on which no more will come.
+  // Not every protocol has a QUIT command, but every service closes the connection after the client's FIN.
   if (isWhole === undefined) socket.end(request);
   else socket.write(request);
 };
 
-/** Connects to the target, and closes the connection in the end. Rejects only if the configured certificates cannot be used. */
+/** Runs one TCP check and closes its connection. Rejects only if the configured certificates cannot be used. */
 export const probeTcp = (
   target: CheckTarget,
   { timeoutMs, clock, dialler, handshake }: ProbeOptions,
@@ -89,7 +89,7 @@ export const probeTcp = (
     const connection = dialler.dial(target, (socket) => {
       if (socket instanceof Error) return end({ failure: failureOf(socket) });
       if (handshake === undefined) {
-        // A greeting that meets a closed socket causes a reset, which the service logs as an error.
+        // Linger, because a greeting sent to a closed socket causes a reset, which the service logs as an error.
         const cancel = clock.after(LINGER_MS, () => socket.destroy());
         socket.on('close', cancel).resume().end();
         return report({ answer: { kind: 'tcp' } });

@@ -6,7 +6,7 @@ import { type Outcome, probeResult } from './failure.ts';
 
 export type Laps = { dnsMs?: number; connectMs?: number; firstByteMs?: number };
 
-/** Measures how long a poll took, and reports apart how long this process did not run meanwhile. */
+/** Measures the duration of a probe. Time in which this process could not run is reported separately as `lateMs`. */
 export const startStopwatch = ({ now, monotonic, served }: Clock) => {
   const [atMs, startedMs, startedServedMs] = [now(), monotonic(), served()];
   let lapMs = startedServedMs;

@@ -29,7 +29,7 @@ import {
 } from './follow.ts';
 import { loggedMsOf, type Range, type RangeContent } from './read-ranges.ts';
 
-/** A source that has had nothing to read is looked at this seldom, ms. */
+/** The polling interval for a journal without requests, and for a node without log files, ms. */
 const IDLE_MS = 60_000;
 const JOURNAL_PAST_S = 900;
 const TOO_MANY = {
@@ -45,7 +45,7 @@ type State = HintCache & {
   /** By unit: until when its journal has been read, in seconds on the node's wall clock. */
   readonly journalTimes: Map<UnitName, number>;
   readonly histories: Map<UnitName, RequestHistory>;
-  /** The logs in which a request has been counted. */
+  /** The log families (see `familyOf`) in which a request has been counted. */
   readonly counted: Set<string>;
   /** Whether any log has had a request within the last `IDLE_MS`. */
   hasRequests?: boolean;
@@ -53,7 +53,7 @@ type State = HintCache & {
   readAtMs?: number;
   /** By path: why the requests of an access log were not all counted at its last reading. */
   readonly limits: Map<string, Blindness>;
-  /** While the node has nothing to read: the units for which that was found, and when, monotonic ms. */
+  /** Set while the node has no logs to read: its units at the time of that result, and the time in monotonic ms. */
   idle?: { readonly units: string; readonly atMs: number };
 };
 
@@ -92,7 +92,7 @@ const datedRequests = (
   });
 };
 
-/** Says why the requests of a range were not all counted; undefined if they were. */
+/** Returns the reason why a range was not counted in full; undefined if it was. */
 const limitOf = (
   { source, file, age, skipped }: UnitRange,
   content: RangeContent,
@@ -108,7 +108,7 @@ const limitOf = (
   return { subject: `the requests in ${source}`, why: 'its format is not known', remedy };
 };
 
-/** One blind spot for all unreadable files, so that it fits the header. */
+/** Combines all unreadable files into one blind spot, so that it fits the header. */
 const unreadable = (files: readonly LogFile[]): Blindness | undefined => {
   const logs = new Set(files.flatMap(({ path, isReadable }) => (isReadable ? [] : familyOf(path))));
   const [first, ...others] = [...logs].map((path) => path.replace('/var/log/', '')).toSorted();
@@ -119,32 +119,32 @@ const unreadable = (files: readonly LogFile[]): Blindness | undefined => {
 
 /** Reads the ranges and counts their requests. Resolves with undefined if the node does not answer. */
 const readRanges = async (run: CollectorRun, state: State, ranges: readonly UnitRange[], timing: Timing) => {
-  const read = await readContents(run.shell, ranges);
-  if (read === undefined) return undefined;
+  const results = await readContents(run.shell, ranges);
+  if (results === undefined) return undefined;
   const nowMs = run.clock.now();
-  const requests = read.flatMap(({ range, content }) => datedRequests(range, content, nowMs, timing));
-  for (const [unit, own] of Map.groupBy(requests, (one) => one.unit)) {
+  const requests = results.flatMap(({ range, content }) => datedRequests(range, content, nowMs, timing));
+  for (const [unit, unitRequests] of Map.groupBy(requests, (request) => request.unit)) {
     const known = state.histories.get(unit);
     // If our clock was set back, the history would stay in the future.
     const history = known && (known.recent.at(-1)?.atMs ?? 0) <= nowMs ? known : newRequestHistory();
     state.histories.set(unit, history);
     const lastMs = history.recent.at(-1)?.atMs ?? 0;
-    const intervals = Map.groupBy(own, ({ atMs }) => Math.max(atMs, lastMs));
-    for (const [atMs, counts] of [...intervals].toSorted(([one], [other]) => one - other))
+    const intervals = Map.groupBy(unitRequests, ({ atMs }) => Math.max(atMs, lastMs));
+    for (const [atMs, counts] of [...intervals].toSorted(([a], [b]) => a - b))
       addRequests(history, atMs, counts);
   }
-  return read;
+  return results;
 };
 
-/** Counts the lines that are no requests in the tally of their log, whose past is what the first reading has found. */
+/** Adds the lines that are not requests to the tally of their log. The first reading supplies the tally's `past`. */
 const countText = (
   { fileTallies, snapshot }: CollectorRun,
   { files, nowMs }: { readonly files: readonly LogFile[]; readonly nowMs: number },
-  read: readonly { readonly range: UnitRange; readonly content: RangeContent }[],
+  results: readonly { readonly range: UnitRange; readonly content: RangeContent }[],
 ): void => {
   for (const file of files.toReversed()) {
-    const [log, own] = [familyOf(file.path), read.filter(({ range }) => range.file === file)];
-    const lines = own.map(({ content }) => fileEntries(file, content.text).map(({ line }) => line));
+    const [log, fileResults] = [familyOf(file.path), results.filter(({ range }) => range.file === file)];
+    const lines = fileResults.map(({ content }) => fileEntries(file, content.text).map(({ line }) => line));
     const [head = [], tail = []] = lines;
     // Before its first line, a log was quiet since its last rotation, or else since the start of its unit.
     const upMs = (snapshot?.monotonicMs ?? 0) - (unitIn(snapshot, file.unit)?.activeEnterMs ?? 0);
@@ -194,16 +194,16 @@ export const logFilesCollector = defineCollector({
       })),
       ...journalRanges(withoutFiles, state, nodeSeconds),
     ];
-    const read = await readRanges(run, state, ranges, {
+    const results = await readRanges(run, state, ranges, {
       aheadMs: nodeSeconds * 1000 - clock.now(),
       isBacklog,
     });
-    if (read === undefined) return undefined;
+    if (results === undefined) return undefined;
     state.readAtMs = clock.monotonic();
 
-    countText(run, listing, read);
-    state.offsets = offsetsAfter(files, ranges, read, state.offsets);
-    for (const { range, content } of read) {
+    countText(run, listing, results);
+    state.offsets = offsetsAfter(files, ranges, results, state.offsets);
+    for (const { range, content } of results) {
       if (!range.file) state.journalTimes.set(range.unit, nodeSeconds);
       if (content.requests.length > 0) state.counted.add(familyOf(range.source));
       const limit = limitOf(range, content, state.counted.has(familyOf(range.source)));

@@ -11,7 +11,7 @@ import { namesOf, ownerByName } from './owner.ts';
 
 /** The units of a node that may have log files, and the paths that the topology names for them. */
 export type LogOwners = Readonly<Record<'units' | 'proxies', readonly UnitName[]> & { given: Hint[] }>;
-/** A path, whose last part may have a `*`, or the name of an account. */
+/** A clue to a unit's log files: a path, whose last part may have a `*`, or the name of an account. */
 type Hint = { readonly unit: UnitName | undefined; readonly value: string };
 
 export const logOwners = (topology: Topology, all: readonly UnitName[]): LogOwners => {
@@ -23,17 +23,17 @@ export const logOwners = (topology: Topology, all: readonly UnitName[]): LogOwne
 
 /** The settings with which units and common programs name their log files. */
 const KEYS = 'StandardOutput|StandardError|access_log|error_log|CustomLog|ErrorLog|logfile|stdout_logfile';
-/** A line of grep: the file, and then an account, the value of a setting, or the paths that logrotate rotates. */
+/** Matches a line of grep: the file, then an account, the value of a setting, or the paths that logrotate rotates. */
 const HINT = new RegExp(
   String.raw`^([^:]+):(?:\s*user[\s=]+([\w-]+)|(?:\s*(?:php_\w+\[)?(?:${KEYS})\b|(?<=logrotate\.d/.+)(?="?/))(.*))`,
   'iu',
 );
-/** The files of rsyslog repeat the journal. */
+/** Paths that are not read: devices, and the files of rsyslog, which repeat the journal. */
 const NO_LOG = /^\/(?:dev|proc)\/|^\/var\/log\/(?:syslog|messages|secure|(?:auth|kern|mail|daemon|user)\.)/u;
 const FILES_MAX = 40;
 const LISTED = /^(\d+:\d+) (\d{1,15}) ([\d.]{1,30}) (\S{1,5}) (\S{1,64}) (\/.*)$/u;
 
-/** A line that names an account may also hold its password, so only lines with nothing else are read. */
+/** A line that names an account may also hold its password, so only lines with nothing but the name are matched. */
 export const hintCommands = (folders: readonly string[]) => [
   killedAfter(2, 'grep', '-rsIiw', ...KEYS.split('|').flatMap((key) => ['-e', key]), '--', ...folders),
   killedAfter(2, 'grep', '-rsIix', '-e', String.raw`\s*user\W*\w*-*\w*\W*`, '--', ...folders),
@@ -55,21 +55,21 @@ const readHints = async (shell: NodeShell, { units, proxies }: LogOwners) => {
   return ran.ok ? hints.toSorted((one, other) => rankOf(one) - rankOf(other)) : undefined;
 };
 
-/** The unit of a file: by the topology, by the file's name, by a setting, or by the `account` that owns the file. */
+/** Finds the unit of a file by, in this order: the topology, its name, a setting, or the `account` that owns it. */
 const ownerOf = (path: string, account: string, hints: readonly Hint[], { units, given }: LogOwners) => {
   const namesFile = ({ value }: Hint): boolean => {
     const [start = '', end] = value.split('*');
     if (end === undefined) return familyOf(path) === familyOf(start);
     return path.startsWith(start) && familyOf(path).endsWith(end);
   };
-  const [naming, written] = [hints.filter(namesFile), given.find(namesFile)];
-  if (!isPlainPath(path) || (!written && NO_LOG.test(path))) return undefined;
-  if (written || (naming.length === 0 && !path.startsWith('/var/log/'))) return written?.unit;
-  const running = hints.filter(({ value }) => value === account && account !== 'root');
-  return ownerByName(familyOf(path), units) ?? [...naming, ...running].find(({ unit }) => unit)?.unit;
+  const [pathHints, configured] = [hints.filter(namesFile), given.find(namesFile)];
+  if (!isPlainPath(path) || (!configured && NO_LOG.test(path))) return undefined;
+  if (configured || (pathHints.length === 0 && !path.startsWith('/var/log/'))) return configured?.unit;
+  const accountHints = hints.filter(({ value }) => value === account && account !== 'root');
+  return ownerByName(familyOf(path), units) ?? [...pathHints, ...accountHints].find(({ unit }) => unit)?.unit;
 };
 
-/** Lists the regular files that were written in the last two days. A line `readable` follows each one that is. */
+/** Lists the regular files written in the last two days. Each readable file is followed by the line `readable`. */
 export const listCommand = (folders: readonly string[], depth: string) =>
   killedAfter(
     2,
@@ -77,10 +77,13 @@ export const listCommand = (folders: readonly string[], depth: string) =>
     ...['-mtime', '-2', '-printf', '%D:%i %s %T@ %Tz %u %p\\n', '-readable', '-printf', 'readable\\n'],
   );
 
-/** What the caller keeps of one node, so that its settings are read again only when its units change. */
+/** A cache for one node, kept by the caller, so that /etc is searched again only when the node's units change. */
 export type HintCache = { units?: string; hints?: readonly Hint[] | undefined };
 
-/** Lists a node's log files, the most recently written first, with the time of its wall clock. */
+/**
+ * Lists a node's log files, the most recently written first. `nowMs` is the node's wall clock, or 0 if it is unknown.
+ * `isCut` means that older files were left out. Resolves with undefined if the node does not answer.
+ */
 export const listFiles = async (shell: NodeShell, owners: LogOwners, cache: HintCache = {}) => {
   if (cache.units !== owners.units.join() || !cache.hints) cache.hints = await readHints(shell, owners);
   cache.units = owners.units.join();
@@ -97,11 +100,11 @@ export const listFiles = async (shell: NodeShell, owners: LogOwners, cache: Hint
   const more = outside.length > 0 ? await shell.parts(command, { isShared: true }) : undefined;
   const errors = `${ran.stderr}\n${more?.ran.ok ? more.ran.stderr : ''}`;
   // A folder that the account may not open counts as one unreadable file.
-  const closed = [...errors.matchAll(/^find: \W(\/\S+)\W: Permission denied$/gmu)];
+  const deniedFolders = [...errors.matchAll(/^find: \W(\/\S+)\W: Permission denied$/gmu)];
   const lines = [
     ...parts.files,
     ...(more?.parts.files ?? []),
-    ...closed.map(([, path], at) => `0:${at} 0 0 - - ${path}`),
+    ...deniedFolders.map(([, path], at) => `0:${at} 0 0 - - ${path}`),
   ];
   const ownerless: string[] = [];
   const found = lines.flatMap((line, at): LogFile | [] => {
@@ -114,7 +117,7 @@ export const listFiles = async (shell: NodeShell, owners: LogOwners, cache: Hint
   const newest = found.toSorted((one, other) => other.writtenMs - one.writtenMs).slice(0, FILES_MAX);
   return {
     files: newest,
-    /** An access log that belongs to none of the units, as that of a web server that a cluster manager starts. */
+    /** The path of an access log that belongs to no unit, e.g. of a web server that a cluster manager starts. */
     ownerless: ownerless.toSorted()[0],
     isCut: found.length > FILES_MAX,
     nowMs: Math.round(Number.parseFloat(parts.date[0] ?? '') * 1000) || 0,

@@ -22,7 +22,7 @@ export type LogFile = LineOrigin & {
 export type FileRange = Range & {
   readonly file: LogFile;
   readonly age: 'new' | 'latest' | 'past';
-  /** The bytes before the range that were too many to read. */
+  /** The number of new bytes before the range that were skipped, because the file has grown too fast. */
   readonly skipped: number;
 };
 
@@ -35,25 +35,25 @@ const HEAD_BYTES = 4 * 1024;
 const isRotated = (path: string): boolean => /[.-]\d[\d-]{0,20}$/u.test(path);
 export const isCompressed = (path: string): boolean => /\.(?:[gx]z|bz2|zst|lz4|zip)$/u.test(path);
 
-/** Every line of such a file may name a client, even if its format is unknown. */
+/** Any line of an access log may identify a client, even if its format is unknown. */
 export const isAccessLog = (path: string): boolean => /access/iu.test(path.slice(path.lastIndexOf('/')));
 
 /** The path without the date or number of a rotation, which is the same for all generations of a log. */
 export const familyOf = (path: string): string =>
   path.replace(/[._-]?\d{4}-?\d\d-?\d\d[\d_]*|(?:\.\d{1,3})?(?:\.(?:[gx]z|bz2|zst))?$/gu, '');
 
-/** By the id of a file, how far it has been read. */
+/** The byte offset up to which each file has been read, by `LogFile.id`. */
 export type Offsets = ReadonlyMap<string, number | undefined>;
 
-/** `offsets` is undefined before the first reading. */
+/** Chooses the byte ranges for the next reading. `offsets` is undefined before the first reading. */
 export const rangesToRead = (files: readonly LogFile[], offsets?: Offsets): readonly FileRange[] => {
   const readable = files.filter((file) => file.isReadable);
   const grown = readable.filter(({ id, bytes }) => bytes !== (offsets?.get(id) ?? 0));
   const limit = Math.min(RANGE_BYTES, Math.floor(READING_BYTES / (grown.length || 1)));
   return grown.flatMap((file): readonly FileRange[] => {
     const common = { file, source: file.path, hidesText: isAccessLog(file.path) };
-    const tail = (age: FileRange['age'], offset: number, most: number): FileRange => {
-      const from = Math.max(offset, file.bytes - most);
+    const tail = (age: FileRange['age'], offset: number, maxBytes: number): FileRange => {
+      const from = Math.max(offset, file.bytes - maxBytes);
       const skipped = age === 'new' ? from - offset : 0;
       return { ...common, age, from, bytes: file.bytes - from, skipped, isMidLine: from > offset };
     };
@@ -94,7 +94,7 @@ export const offsetsAfter = (
   return new Map([...absent.slice(-ABSENT_KEPT), ...offsets]);
 };
 
-/** Resolves with the ranges that were read to their end; with undefined if the node does not answer. */
+/** Resolves with the ranges that were read completely; with undefined if the node does not answer. */
 export const readContents = async <One extends Range>(shell: NodeShell, ranges: readonly One[]) => {
   const limits = { maxBytes: READING_BYTES, isShared: true };
   const ran = ranges.length === 0 ? undefined : await shell.run(readCommand(ranges), limits);

@@ -3,7 +3,7 @@
 import { systemdName } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 
-/** The names after which a unit's files may be called, the most specific first: `php8.2-fpm`, then `php8.2` and `php`. */
+/** The names that a unit's files may have, the most specific first: `php8.2-fpm`, then `php8.2` and `php`. */
 export const namesOf = (unit: UnitName): readonly string[] => {
   const name = systemdName(unit).replace(/\.\w+$/u, '');
   const [template = ''] = name.split('@', 1);

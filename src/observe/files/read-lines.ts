@@ -12,22 +12,22 @@ import type { Range } from './read-ranges.ts';
 
 type Ask = Omit<JournalAsk, 'follow'> & Pick<Range, 'showsFailures'>;
 
-/** A file does not say in which boot or run a line was written, so a question for a certain one excludes files. */
+/** A log file records neither boot nor invocation, so a query for a particular one excludes all files. */
 const isWanted = ({ units, boot, invocations }: Ask, file: follow.LogFile): boolean =>
   !boot && !invocations && (units.length === 0 || unitSet(units).has(file.unit));
 
-/** `since` is an age such as `-60s`. */
-const selected = (entries: readonly LogEntry[], { priority = 7, since }: Ask, nowMs: number) => {
+/** Filters entries by priority and age. `since` is a relative time such as `-60s`. */
+const filterEntries = (entries: readonly LogEntry[], { priority = 7, since }: Ask, nowMs: number) => {
   const fromMs = since === undefined ? 0 : nowMs + 1000 * Number.parseInt(since, 10);
   return entries.filter(({ line }) => line.priority <= priority && line.atMs >= fromMs);
 };
 
-/** What the caller keeps of one node to follow its files. */
+/** The read positions in the files of one node. The caller keeps it between calls of `readFiles`. */
 export type FileCursor = HintCache & { offsets?: follow.Offsets };
 
 /**
- * Reads the last lines of the units' files. With the same `cursor` again, it reads the new ones. Access logs are read
- * only with `showsFailures`.
+ * Reads the last lines of the units' files or, with a `cursor` from an earlier call, the new ones. `shed` counts the
+ * new lines that were dropped. Access logs are read only with `showsFailures`.
  */
 export const readFiles = async (shell: NodeShell, owners: LogOwners, ask: Ask, cursor: FileCursor = {}) => {
   const { files: all, nowMs = 0 } = (await listFiles(shell, owners, cursor)) ?? {};
@@ -45,7 +45,7 @@ export const readFiles = async (shell: NodeShell, owners: LogOwners, ask: Ask, c
   const entries = read.flatMap(({ range, content }) => fileEntries(range.file, content.text));
   const fresh = read.flatMap(({ range, content }) => (range.age === 'new' ? content : []));
   const shed = fresh.reduce((sum, { textCount, text }) => sum + textCount - text.length, 0);
-  return { entries: selected(entries, ask, nowMs), shed, nowMs };
+  return { entries: filterEntries(entries, ask, nowMs), shed, nowMs };
 };
 
 /** Only the end of a file is searched, which bounds the cost for the node. */
@@ -62,11 +62,11 @@ export const searchFiles = async (shell: NodeShell, owners: LogOwners, pattern: 
   const wanted = all.filter((file) => isWanted(ask, file));
   const files = wanted.filter(({ isReadable }) => isReadable);
   const unreadable = wanted.find(({ isReadable }) => !isReadable)?.path;
-  const words = [SEARCH_SCRIPT, 'sh', pattern, `${ask.lines + 1}`, ...files.map(({ path }) => path)];
-  const ran = files[0] && (await shell.run(['timeout', '-s', 'TERM', '20', 'sh', '-c', ...words]));
+  const args = [SEARCH_SCRIPT, 'sh', pattern, `${ask.lines + 1}`, ...files.map(({ path }) => path)];
+  const ran = files[0] && (await shell.run(['timeout', '-s', 'TERM', '20', 'sh', '-c', ...args]));
   const [, ...matches] = splitAtMarkers(ran?.ok ? ran.stdout : '', ['file']);
   const entries = files.flatMap((file, at) => fileEntries(file, matches[at]?.lines ?? [], false));
   const hasFailed = ran && (!ran.ok || ran.truncated || ran.exitCode !== 0 || ran.stderr.includes('grep:'));
   const isCut = files.some(({ bytes }) => bytes > SEARCH_BYTES);
-  return { entries: selected(entries, ask, nowMs), isCut, hasFailed, unreadable };
+  return { entries: filterEntries(entries, ask, nowMs), isCut, hasFailed, unreadable };
 };

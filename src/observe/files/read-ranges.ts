@@ -15,7 +15,7 @@ export type Range = {
   /** The offset in a file. For the journal, the first and the last time, in seconds on the node's wall clock. */
   readonly from: number;
   readonly until?: number;
-  /** The most that is read. */
+  /** The maximum number of bytes to read. */
   readonly bytes: number;
   /** `from` may be in the middle of a line. */
   readonly isMidLine?: boolean;
@@ -33,7 +33,7 @@ export type RangeContent = {
   /** The number of lines that record no request, of which `text` has the last ones, not sanitised. */
   readonly textCount: number;
   readonly text: readonly string[];
-  /** `time` is as in the lines, for `loggedMsOf`. It needs `isDated`. */
+  /** `time` is the timestamp as logged, or `-` without `isDated`. `loggedMsOf` parses it. */
   readonly requests: readonly (RequestCount & { readonly time: string })[];
 };
 
@@ -47,7 +47,7 @@ const SLOW_SECONDS = 5;
 const PROGRAM = String.raw`
   function found() { return substr($0, RSTART, RLENGTH) }
   function value(  text) { text = found(); sub(/^[^:=]*[:=] ?"?/, "", text); return text }
-  # Only the first telling segment of a path is kept, and not even that if it may be an id.
+  # Only the first distinctive segment of a path is kept, and not even that if it may be an id.
   function section(  part, count, at, path) {
     sub(/^https?:\/\/[^\/]*/, "", target); sub(/[?#;].*/, "", target);
     count = split(target, part, "/");
@@ -84,7 +84,7 @@ const PROGRAM = String.raw`
   !status && flags ~ /h/ && flags ~ /e/ { next }
   # A line with the date of an access log is a malformed request or a TCP session, and names a client.
   !status { if (flags ~ /h/ || $0 !~ /\[[0-9][0-9]\/[A-Z][a-z][a-z]\/[0-9]+:/) text[texts++ % ${TEXT_LINES}] = $0; next }
-  # The console, load balancers and other monitors are no users.
+  # Requests of the console, load balancers and other monitors are not counted.
   /plasmatop|"OPTIONS / || target ~ /^\/([-_]\/?)?(health|ready|live|ping|metrics|stats)(z|[-_]?check|\.php)?\/?([;?]|$)/ { next }
   flags ~ /e/ { if (status + 0 >= 500) text[texts++ % ${TEXT_LINES}] = $0; next }
   {
@@ -147,7 +147,7 @@ export const loggedMsOf = (text: string, nodeZone: string): number => {
 
 const REQUESTS = /^requests (\S{1,40}) (\/[\w./*-]{0,100}) (ok|slow|[345]\d\d) (\d{1,9})$/u;
 
-/** The content of each range in the output of `readCommand`; undefined for a range whose reading has not ended. */
+/** Parses the output of `readCommand`, with one element for each range; undefined for a range that was cut off. */
 export const parseRanges = (stdout: string): readonly (RangeContent | undefined)[] =>
   splitAtMarkers(stdout, ['range'])
     .slice(1)

@@ -1,6 +1,6 @@
 /**
- * Tracks which nodes are calm. A calm node is asked its secondary questions less often, while the main
- * check of each instance keeps its interval. Any sign of a change wakes the node, and it is asked at full speed again.
+ * Tracks which nodes are calm. The secondary checks and the collectors of a calm node run less often, while the main
+ * check of each instance keeps its interval. Any sign of a change wakes the node, which restores the normal intervals.
  */
 import type { Clock } from '../../lib/clock.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -10,7 +10,7 @@ const AWAKE_MS = 30_000;
 
 export type Calm = ReturnType<typeof createCalm>;
 
-/** `onWoken` is called when a calm node wakes. Its secondary questions are then overdue. */
+/** `onWoken` is called when a calm node wakes, so that the caller can run the polls that were slowed down. */
 export const createCalm = (clock: Clock, onWoken: (node: NodeName) => void) => {
   const startMs = clock.monotonic();
   const wokenMs = new Map<NodeName, number>();

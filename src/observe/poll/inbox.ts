@@ -11,7 +11,7 @@ import { unitIn } from '../../model/unit.ts';
 
 /** Delay for poll results, which come in rounds: one frame for each round. */
 const BATCH_MS = 100;
-/** Delay for pushed events, which should show at once. Their feed has already waited for the end of a burst. */
+/** Delay for pushed events, which should appear at once. Their feed has already waited for the end of a burst. */
 const PUSH_MS = 5;
 /** Minimum time between two deliveries of pushed events. */
 const PUSH_PACE_MS = 50;
@@ -31,7 +31,7 @@ const factsIn = (observation: Observation, node: NodeName, unit: UnitName): Unit
   return unitIn(observation.snapshot, unit);
 };
 
-/** Creates an inbox that keeps everything until it is started. */
+/** Creates an inbox, which buffers all observations until `start` is called. */
 export const createInbox = ({ clock, deliver }: InboxOptions) => {
   let waiting: Observation[] = [];
   let state: 'new' | 'running' | 'stopped' = 'new';
@@ -60,7 +60,6 @@ export const createInbox = ({ clock, deliver }: InboxOptions) => {
     /** Takes a poll result. `isRoutine`: the result holds nothing new, and can wait for the next delivery. */
     observe: (observation: Observation, isRoutine = false): void =>
       take(observation, isRoutine ? Number.POSITIVE_INFINITY : BATCH_MS),
-    /** Takes an event that a node has pushed. */
     push: (observation: Observation): void =>
       take(observation, Math.max(PUSH_MS, deliveredMs + PUSH_PACE_MS - clock.monotonic())),
     /** Returns the newest undelivered facts of a unit, if there are any. */

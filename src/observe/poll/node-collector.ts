@@ -35,7 +35,7 @@ const SNAPSHOT_MAX_AGE_MS = 27_000;
 const PONG_WAIT_MS = 500;
 const DETAILS_MS = 5000;
 
-/** What the collectors of each node keep when the configuration changes, as it does at every result of discovery. */
+/** The state of each node's collectors that survives a change of the configuration, e.g. by discovery. */
 export type CollectorMemories = WeakMap<
   Link,
   Pick<CollectorRun, 'fileTallies'> & {
@@ -75,21 +75,21 @@ export const createNodeCollector = (
   let last: NodeUnits | undefined;
   /** When `last` was taken, monotonic ms; minus infinity if it must not be reused. */
   let takenMs = Number.NEGATIVE_INFINITY;
-  let changedFilesThen = '';
+  let changedFilesAtSnapshot = '';
 
   /** No signal reports an edited unit file, but the host collector does. */
   const changedFiles = (): string => `${cluster()?.facts.hosts.get(node.name)?.now.changedUnits ?? ''}`;
   const isLastCurrent = (): boolean =>
     hasNoSignalSince(signalFeed?.(), takenMs) &&
     clock.monotonic() - takenMs < SNAPSHOT_MAX_AGE_MS &&
-    changedFiles() === changedFilesThen;
+    changedFiles() === changedFilesAtSnapshot;
   const withDetails = (snapshot: NodeUnits) => details.addTo(snapshot, unhealthyUnits(cluster(), node.name));
 
   const take = async (options: ShellOptions): Promise<SnapshotResult> => {
     const known = last?.units ?? [];
     const [askedAtMs, askedMs] = [clock.now(), clock.monotonic()];
     takenMs = Number.NEGATIVE_INFINITY;
-    changedFilesThen = changedFiles();
+    changedFilesAtSnapshot = changedFiles();
     const result = await takeSnapshot(link, units, {
       ...options,
       clock,
@@ -141,7 +141,7 @@ export const createNodeCollector = (
     /** The watched units, and patterns for those that only the node knows. */
     units,
     collectors: COLLECTORS.filter(({ name, isOptIn }) => !isOptIn || also.includes(name)).map(bind),
-    /** Returns what the collectors could not look at in their last runs. */
+    /** Returns the blind spots that the collectors reported in their last runs. */
     blindSpots: (): readonly BlindSpot[] => COLLECTORS.flatMap(({ name }) => blindSpots.get(name) ?? []),
     /** Waits for the login and takes a snapshot, with the details of units that have failed. */
     snapshot: (options: ShellOptions): Promise<SnapshotResult> => {
@@ -163,7 +163,7 @@ export const createNodeCollector = (
     },
     /**
      * Reads the memory usage of the units that are judged unhealthy, which later snapshots then include. Resolves with
-     * the last snapshot and this added; with undefined if all units are healthy.
+     * the last snapshot plus this usage; with undefined if all units are healthy.
      */
     askMemory: async (signal: AbortSignal): Promise<NodeUnits | undefined> => {
       const unhealthy = unhealthyUnits(cluster(), node.name);

@@ -6,7 +6,7 @@ import type { CancelTimer, Clock } from '../../lib/clock.ts';
 
 export type PollTask = {
   readonly id: string;
-  /** With Infinity, the task runs only when `pollNow` names it. */
+  /** The time between the starts of two runs. With Infinity, the task runs only when `pollNow` names it. */
   readonly intervalMs: number;
   /** Up to this many failures in a row the interval does not grow, so that a fault is confirmed quickly. Default 2. */
   readonly patience?: number;
@@ -33,21 +33,7 @@ export type PollerOptions = {
   readonly tickMs?: number;
 };
 
-export type Poller = {
-  readonly start: () => void;
-  /**
-   * Aborts running tasks; resolves when they have ended, at the latest after STOP_GRACE_MS. The poller cannot be
-   * started again.
-   */
-  readonly stop: () => Promise<void>;
-  /** The largest delay among tasks whose last run succeeded, ms; normally 0. */
-  readonly behindMs: () => number;
-  /**
-   * Runs these tasks now, or once more if they are running. Resolves when each has ended a run that began after this
-   * call, or when the poller does not run.
-   */
-  readonly pollNow: (ids: readonly string[]) => Promise<void>;
-};
+export type Poller = ReturnType<typeof createPoller>;
 
 /** A task is late only after two intervals: one for the wait with its jitter, and one for the run itself. */
 const INTERVALS_IN_TIME = 2;
@@ -86,17 +72,17 @@ export const tickMsFor = (checks: number, intervalMs: number): number =>
 type Entry = {
   readonly task: PollTask;
   intervalMs: number;
-  /** When its next run is due. During a run it is Infinity, unless `pollNow` has asked for another. */
+  /** When the next run is due. During a run it is Infinity, unless `pollNow` has asked for another. */
   dueMs: number;
   failuresInRow: number;
   /** When the last finished run began; undefined before it, and after a failed run. */
   polledMs?: number | undefined;
-  /** The callers of `pollNow` that wait for the end of its next run. */
+  /** The callers of `pollNow` that wait for the end of the next run. */
   readonly waiters: (() => void)[];
 };
 
 /** Creates a poller that does nothing until `start()`. */
-export const createPoller = (options: PollerOptions): Poller => {
+export const createPoller = (options: PollerOptions) => {
   const { clock, random, stretch = () => 1, tickMs } = options;
   const entries = new Map<string, Entry>();
   const running = new Map<Entry, { readonly controller: AbortController; readonly done: Promise<void> }>();
@@ -118,7 +104,7 @@ export const createPoller = (options: PollerOptions): Poller => {
    * How many tasks may start in one tick: twice the average. After a stall all tasks are due at once, and would stay
    * together for good if the surplus did not wait for the next tick.
    */
-  const roomInTick = (): number => {
+  const maxStartsPerTick = (): number => {
     let average = 0;
     for (const { intervalMs } of entries.values()) average += (tickMs ?? 0) / intervalMs;
     return 2 * Math.max(CHECKS_PER_TICK, average);
@@ -129,10 +115,10 @@ export const createPoller = (options: PollerOptions): Poller => {
     timer = undefined;
     const nowMs = Math.max(armedMs, clock.monotonic());
     let next: Entry | undefined;
-    let room = roomInTick();
+    let startsLeft = maxStartsPerTick();
     for (const entry of entries.values()) {
       if (running.has(entry)) continue;
-      if (entry.dueMs <= nowMs && entry.waiters.length === 0 && --room < 0)
+      if (entry.dueMs <= nowMs && entry.waiters.length === 0 && --startsLeft < 0)
         entry.dueMs = nowMs + (tickMs ?? 0);
       if (entry.dueMs <= nowMs) launch(entry);
       else if (entry.dueMs < (next?.dueMs ?? Infinity)) next = entry;
@@ -159,9 +145,9 @@ export const createPoller = (options: PollerOptions): Poller => {
     }
     running.delete(entry);
     entry.polledMs = ok ? begunMs : undefined;
-    const plainMs = entry.task.paceMs?.() ?? entry.task.intervalMs;
+    const baseMs = entry.task.paceMs?.() ?? entry.task.intervalMs;
     // The interval is not stretched after a failure, so that faults are confirmed as fast as usual.
-    entry.intervalMs = ok ? plainMs * stretch() : plainMs;
+    entry.intervalMs = ok ? baseMs * stretch() : baseMs;
     entry.failuresInRow = ok ? 0 : entry.failuresInRow + 1;
     const dueMs =
       ok && tickMs !== undefined && entry.intervalMs >= tickMs
@@ -196,11 +182,13 @@ export const createPoller = (options: PollerOptions): Poller => {
         arm(entry);
       }
     },
+    /** Aborts running tasks for good. Resolves when they have ended, at the latest after `STOP_GRACE_MS`. */
     stop: () => {
       stopping ??= stop();
       return stopping;
     },
-    behindMs: () => {
+    /** Returns the largest delay among tasks whose last run succeeded, ms; normally 0. */
+    behindMs: (): number => {
       if (state !== 'started') return 0;
       const nowMs = clock.monotonic();
       let behindMs = 0;
@@ -209,7 +197,11 @@ export const createPoller = (options: PollerOptions): Poller => {
       }
       return behindMs;
     },
-    pollNow: async (ids) => {
+    /**
+     * Runs these tasks now, or once more if they are running. Resolves when each has ended a run that began after this
+     * call, or when the poller is not running.
+     */
+    pollNow: async (ids: readonly string[]): Promise<void> => {
       if (state !== 'started') return;
       const nowMs = clock.monotonic();
       const runs = ids

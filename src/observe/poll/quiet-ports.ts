@@ -22,7 +22,7 @@ export const LISTENERS_PARTS = { begin: [['ss', '-n', '-t', 'state', 'listening'
 
 type Sockets = readonly SocketRow[];
 
-/** The local addresses of a port, as one text. A socket whose queue is full accepts nobody, and is left out. */
+/** The addresses on which a port listens, as one string. A socket with a full accept queue is left out. */
 const localsOf = (sockets: Sockets, port: number): string => {
   const accepting = sockets.filter(
     ({ local, receiveQueue, sendQueue }) => local.port === port && receiveQueue <= sendQueue,
@@ -33,7 +33,7 @@ const localsOf = (sockets: Sockets, port: number): string => {
 /** A node that does not list its ports is asked again after this time. */
 const NO_LIST_RETRY_MS = 300_000;
 
-/** With an interval of its own, the operator has said how often to connect. Another host is not in the node's list. */
+/** A check with its own interval always connects, as configured. So does a check of a host other than the node. */
 const mayUseList = ({ spec }: CheckTarget): boolean =>
   spec.kind === 'tcp' &&
   spec.tls !== true &&
@@ -49,26 +49,26 @@ export type QuietOptions = {
   readonly isCalm?: (node: NodeName) => boolean;
 };
 
-/** The last connection, and where the node listened on that port at the time. */
+/** The last successful connection of a check, and the addresses on which the node listened at the time. */
 type Accepted = {
   readonly result: ProbeResult & { readonly ok: true };
   readonly atMs: number;
   readonly locals: Promise<string>;
 };
 
-/** Returns a `probe` that connects only where the node's list is not enough. A failure is always that of a connection. */
+/** Wraps `probe` so that it connects only when the node's list is not enough. Only a real connection can fail. */
 export const withQuietPorts = ({ probe, link, intervalMs, clock, isCalm }: QuietOptions): Prober['probe'] => {
   const accepted = new Map<CheckId, Accepted>();
   const periodOf = createPeriods(isCalm);
   /** The newest request to each node, which serves all its checks until `untilMs`. */
-  const asked = new Map<NodeName, { untilMs: number; readonly answer: Promise<Sockets> }>();
+  const requests = new Map<NodeName, { untilMs: number; readonly answer: Promise<Sockets> }>();
 
   /** Resolves with no sockets if the node does not list them. Never rejects. */
   const listenersOf = async (node: NodeName, signal: AbortSignal): Promise<Sockets> => {
     const nodeLink = link(node);
     if (nodeLink?.state().state !== 'up') return [];
     const nowMs = clock.monotonic();
-    const known = asked.get(node);
+    const known = requests.get(node);
     const calmMs = isCalm?.(node) ? CALM_INTERVAL_MS - intervalMs : 0;
     if (known !== undefined && nowMs < known.untilMs + calmMs) return known.answer;
     const options = { timeoutMs: TIMEOUT_MS, signal, isShared: true };
@@ -81,7 +81,7 @@ export const withQuietPorts = ({ probe, link, intervalMs, clock, isCalm }: Quiet
         return hasNoList ? [] : parseSocketTable(parts.begin);
       });
     const request = { untilMs: Number.POSITIVE_INFINITY, answer };
-    asked.set(node, request);
+    requests.set(node, request);
     return answer;
   };
 

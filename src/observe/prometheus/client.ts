@@ -1,4 +1,4 @@
-/** Asks Prometheus, or what answers like it, over its HTTP API. Never throws. */
+/** A client for the HTTP API of Prometheus and compatible servers. Failures are returned as `Trouble`, not thrown. */
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { Agent, request } from 'undici';
@@ -21,16 +21,16 @@ import {
 
 /** A busy Prometheus may need long for thousands of nodes without recorded series. */
 const TIMEOUT_MS = 60_000;
-/** A megabyte is enough for 5000 names; what is far more is refused, not read. */
+/** A megabyte is enough for 5000 names. A response beyond this limit is rejected. */
 const MAX_BYTES = 64 * 1024 ** 2;
-/** With more names than these, only numbers are asked. */
+/** With more failing series than this, only their counts are queried. */
 const NAMES_MAX = 5000;
-/** Thanos and VictoriaMetrics would otherwise leave out what one of their stores did not tell. */
+/** Without these parameters, Thanos and VictoriaMetrics return partial results when one of their stores is down. */
 const COMPLETE = { partial_response: 'false', deny_partial_response: '1' };
-/** So many nodes are asked for the exact state of their units. */
+/** The exact states of units are queried for at most this many nodes. */
 const STATES_MAX = 300;
 const LABEL_CHARS = 200;
-/** Longer than any header, so that a token that is repeated there is whole when it is masked. */
+/** An error is clipped to this length before masking. It exceeds any header, so that an echoed token stays whole. */
 const ERROR_CHARS = 256 * 1024;
 
 export type Trouble = { readonly ok: false; readonly problem: string; readonly remedy: string };
@@ -90,7 +90,7 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig) =
   const agent = new Agent({ connect: ca === undefined ? {} : { ca }, bodyTimeout: TIMEOUT_MS });
   const mask = createMask(headers);
 
-  /** One query in PromQL. */
+  /** Runs one instant query in PromQL. */
   const ask = async (query: string): Promise<Asked> => {
     try {
       const response = await request(`${url}/api/v1/query`, {
@@ -130,14 +130,14 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig) =
     }
   };
 
-  /** Ends a look at its first query that fails. */
+  /** Like `ask`, but throws with the `Trouble` as `cause`, so that `look` stops at the first failed query. */
   const samplesOf = async (query: string): Promise<readonly Sample[]> => {
     const asked = await ask(query);
     if (!asked.ok) throw new Error(asked.problem, { cause: asked });
     return asked.samples;
   };
 
-  /** The recorded series; undefined if there are none. */
+  /** Queries the series of the recording rules; undefined if there are none. */
   const recorded = async (watched: Watched) => {
     const totals = await samplesOf(recordedQuery(watched, TOTALS));
     if (totals.length === 0) return undefined;
@@ -160,14 +160,14 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig) =
 
   const look = async (watched: Watched): Promise<Looked> => {
     const { node } = watched.prometheus;
-    const kept = await recorded(watched);
-    const { isCounted, found: read } = kept ?? (await fromSeries(watched));
+    const fromRules = await recorded(watched);
+    const { isCounted, found: read } = fromRules ?? (await fromSeries(watched));
     const lists = QUERY_NAMES.map((name) => [name, read[name] ?? []]);
     const found = Object.fromEntries(lists) as Record<QueryName, readonly Sample[]>;
     const inactive = found.inactiveUnitList.flatMap(({ labels }) => labels[node] ?? []);
     const asked = new Set([...new Set(inactive)].slice(0, STATES_MAX));
     const silent = found.silentNodeList.flatMap(({ labels }) => hostIn(labels[node] ?? '') || []);
-    const [age] = await samplesOf(ageQuery(watched, kept !== undefined));
+    const [age] = await samplesOf(ageQuery(watched, fromRules !== undefined));
     // Nothing matches an empty list, so an answer without series costs almost nothing.
     const states = await samplesOf(statesQuery(watched, [...asked]));
     const answeringProbeList = await samplesOf(probesQuery(watched, silent.slice(0, STATES_MAX), 1));
@@ -175,13 +175,13 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig) =
       ok: true,
       answers: { ...found, states, asked, answeringProbeList, isCounted },
       ageMs: (age?.value ?? 0) * 1000,
-      isRecorded: kept !== undefined,
+      isRecorded: fromRules !== undefined,
     };
   };
 
   return {
     ask,
-    /** Everything that a fleet is judged by. */
+    /** Runs all queries that are needed to judge the fleet. */
     look: (watched: Watched): Promise<Looked> =>
       look(watched).catch(({ message, cause }) => cause ?? trouble(message, '')),
     close: () => agent.close(),

@@ -1,4 +1,4 @@
-/** Finds out from Prometheus how a node has to be watched directly: with which services, and with which other nodes. */
+/** Uses Prometheus to find the services of a node, and the other nodes that must be watched together with it. */
 
 import { hostIn, probedService } from '../../diagnose/fleet/model.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -18,7 +18,7 @@ export type OpenedNodes =
     }
   | Trouble;
 
-/** A quorum is judged only if all members of its group are watched. */
+/** Returns the node and the other members of its quorums, because a quorum can be judged only with all members. */
 export const openedNodes = async (
   node: NodeName,
   watched: Watched,

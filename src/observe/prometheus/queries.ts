@@ -1,4 +1,4 @@
-/** Writes the queries to Prometheus in PromQL, and the rules that record the same. Pure. */
+/** Builds the PromQL queries, and the recording rules for the same queries. Pure. */
 import { stringify } from 'yaml';
 import type { QueryName } from '../../diagnose/fleet/model.ts';
 import { unitNames } from '../../model/topology/service-units.ts';
@@ -15,20 +15,19 @@ export type SeriesNames = {
   readonly scrapeMs: number;
 };
 
-/** An existing Prometheus that watches the nodes. */
 export type PrometheusConfig = SeriesNames & {
   /** Without a slash at the end. */
   readonly url: string;
-  /** HTTP headers, by their names in lower case. Not shown or written anywhere. */
+  /** HTTP headers by lower-case name. They may hold secrets, and must not be displayed or written to files. */
   readonly headers: Readonly<Record<string, string>>;
-  /** The authority of its certificate, as PEM text. */
+  /** The CA certificate for the server, as PEM text. */
   readonly ca?: string;
 };
 
 export type Watched = {
   readonly prometheus: SeriesNames;
   readonly topology: Topology;
-  /** Tells the recorded series of this cluster from those of others. */
+  /** Distinguishes the recorded series of this cluster from those of others. */
   readonly cluster: string;
 };
 
@@ -48,9 +47,9 @@ const RECORDED: Readonly<Record<QueryName, string>> = {
 };
 export const QUERY_NAMES = Object.keys(RECORDED) as readonly QueryName[];
 
-/** How long after it was last seen a node or unit is still missed. */
+/** A node or unit whose series has disappeared is reported as lost for this long. */
 const MISSED = '1h';
-/** Data are stale when so many scrapes have failed to renew them. */
+/** Data are stale after this many scrape intervals without an update. */
 const SCRAPES_TO_STALE = 3;
 const RULES_EVERY = '30s';
 
@@ -73,7 +72,7 @@ const unitMatcher = ({ topology }: Watched): string =>
 const unitsMatcher = (names: readonly UnitName[]): string =>
   `name=~${JSON.stringify(names.map((name) => escapePattern(name).replace('\\*', '.+')).join('|'))}`;
 
-/** The port in the address that a probe checks, as a label. A URL without one has that of its scheme. */
+/** Adds the label `port` from the address of a probe. A URL without a port gets the default port of its scheme. */
 const withPort = (probes: string): string =>
   [
     ['80', 'http://.*'],
@@ -84,11 +83,11 @@ const withPort = (probes: string): string =>
     probes,
   );
 
-/** One series for each target and each value of `labels`: a pair of Prometheus servers writes everything twice. */
+/** Keeps one series for each target and value of `labels`, because an HA pair of servers writes everything twice. */
 const once = ({ prometheus: { group, node } }: Watched, of: string, labels: readonly string[] = []): string =>
   `max by (${[...new Set([group ?? node, node, 'instance', ...labels])].join(', ')}) (${of})`;
 
-/** The host in an address such as `https://node07:8080/health`, as a label. */
+/** Adds the label `host` from an address such as `https://node07:8080/health` in `label`. */
 const withHost = (series: string, label: string): string =>
   `label_replace(${series}, "host", "$1", "${label}", "(?:[a-z][a-z0-9+.-]*://)?(\\\\[[^]]+\\\\]|[^/:]+).*")`;
 
@@ -102,7 +101,7 @@ export const queriesOf = (watched: Watched): Readonly<Record<QueryName, string>>
   const units = activeUnits(watched, [unitMatcher(watched)]);
   const probes = selector('probe_success', [select]);
   const probers = `${selector('up', [`job!=${JSON.stringify(job)}`, select])} and on (job) last_over_time(${probes}[${MISSED}])`;
-  // A target that one server reaches is there. A unit or probe that one has seen to fail does not work.
+  // With an HA pair, a target is up if either server reaches it. A unit or probe fails if either saw it fail.
   const eachNode = (of: string): string => once(watched, of);
   const eachUnit = (of: string): string => once(watched, of, ['name']);
   const eachProbe = (of: string): string => once(watched, withPort(of), ['service', 'port']);
@@ -134,17 +133,17 @@ export const statesQuery = (watched: Watched, nodes: readonly string[]): string 
   return `${selector('node_systemd_unit_state', [unitMatcher(watched), anyOf(node, nodes), select])} == 1`;
 };
 
-/** Seconds between two scrapes of a node, from those of the last ten minutes. */
+/** Asks for the scrape interval in seconds, estimated from the last ten minutes. */
 export const scrapeQuery = (watched: Watched): string => {
   const nodes = nodesOf(watched);
   return `max((time() - min_over_time(timestamp(${nodes})[10m:5s])) / count_over_time(${nodes}[10m]))`;
 };
 
-/** How many nodes lack the label that should name them. */
+/** Asks how many nodes lack the label that should name them. */
 export const namelessQuery = (watched: Watched): string =>
   `count(${nodesOf(watched, `${watched.prometheus.node}=""`)})`;
 
-/** Probes whose address names no node that has an exporter. */
+/** Asks for the probes whose address matches no node with an exporter. */
 export const strangersQuery = (watched: Watched): string => {
   const { node, select } = watched.prometheus;
   return `${withHost(withHost(selector('probe_success', [select]), 'instance'), node)} unless on (host) ${withHost(nodesOf(watched), node)}`;
@@ -176,7 +175,7 @@ export const unitsQuery = (watched: Watched, node: string): string =>
     onHosts(watched.prometheus.node, [node]),
   ]);
 
-/** More members are no group that one host could watch beside the console's own work. */
+/** A larger quorum group is too much work for one console to watch directly. */
 const MEMBERS_MAX = 7;
 
 /** Asks on which nodes a service runs; no answer if there are too many. */
@@ -187,15 +186,14 @@ export const membersQuery = (watched: Watched, service: Pick<Service, 'unit' | '
 
 const PREFIX = 'plasmatop:';
 
-/** Asks for recorded series. */
 export const recordedQuery = ({ cluster }: Watched, names: readonly QueryName[]): string =>
   `{__name__=~"${PREFIX}(${names.map((name) => RECORDED[name]).join('|')})",fleet=${JSON.stringify(cluster)}}`;
 
-/** The query that a recorded series answers. */
+/** Returns the query that a recorded series stands for; undefined for any other series. */
 export const queryOfSeries = (series: string): QueryName | undefined =>
   QUERY_NAMES.find((name) => `${PREFIX}${RECORDED[name]}` === series);
 
-/** How old the newest data are, in seconds. */
+/** Asks for the age of the newest data, in seconds. */
 export const ageQuery = (watched: Watched, isRecorded: boolean): string =>
   `time() - max(timestamp(${isRecorded ? recordedQuery(watched, ['nodes']) : nodesOf(watched)}))`;
 

@@ -15,25 +15,25 @@ export type SshEndpoint = Destination & {
   /** `Key=value`, each passed with -o. They cannot override the settings that the console depends on. */
   readonly options: readonly string[];
   readonly connectTimeoutMs: number;
-  /** A ProxyCommand of the operator leads there, which may wait for a sign-on in the browser. */
+  /** The connection uses a ProxyCommand from the operator's ssh_config, which may wait for a browser sign-on. */
   readonly hasTunnel?: boolean;
-  /** A tunnel or a long ConnectTimeout, here or at a jump host, gives the login more time than usual. */
+  /** The login gets extra time, because this host or a jump host has a tunnel or a long ConnectTimeout. */
   readonly isSlow?: boolean | undefined;
   readonly controlPath: string;
-  /** The variables that ssh_config has ssh send with each command. */
+  /** The variables from SendEnv and SetEnv in ssh_config, which are sent with each command. */
   readonly environment?: Readonly<Record<string, string>>;
   /** The client is older than OpenSSH 8.7. */
   readonly isOldClient?: boolean;
-  /** Replaces the way through a jump host. `openFailure`: why that host has last failed to connect onwards. */
+  /** The ProxyCommand that replaces a ProxyJump. `openFailure` returns the jump host's last forwarding error. */
   readonly proxy?: { readonly command: string; readonly openFailure?: () => string };
-  /** Keeps a ProxyCommand from prompting while nobody can answer: a program for SSH_ASKPASS, and another command. */
+  /** Stops a ProxyCommand from prompting: a stub for SSH_ASKPASS and, if possible, the command with BatchMode. */
   readonly unattended?: { readonly askpass: string; readonly proxyCommand?: string | undefined };
 };
 
 /**
- * `master` connects and keeps the connection; if it `isPatient`, it waits two minutes for a login to be approved.
- * Over an existing master, `shell` is a login with a terminal, and `forward` connects its input and output to a port that
- * the node reaches. `login-test` opens a connection of its own: it runs only `true` and logs on stderr how it connected.
+ * `master` opens and keeps the connection; with `isPatient` it waits two minutes for the login to be approved. `shell`
+ * (an interactive login) and `forward` (`ssh -W`) use an existing master. `login-test` opens a separate connection,
+ * runs only `true`, and writes debug messages to stderr.
  */
 export type SshRole =
   | { readonly kind: 'master'; readonly batch: boolean; readonly isPatient?: boolean }
@@ -42,18 +42,17 @@ export type SshRole =
   | { readonly kind: 'forward'; readonly to: string };
 
 /**
- * Override what ssh_config may hold for the operator's own logins: a client in the background, without input or with
- * debug messages would be lost to the console. An older client does not know them, and refuses them.
+ * These settings override ssh_config, because the console cannot control a client that forks, has no stdin or prints
+ * extra debug messages. Clients before OpenSSH 8.7 reject them.
  */
 export const SETTINGS_OF_8_7 = ['ForkAfterAuthentication=no', 'StdinNull=no', 'LogVerbose=none'] as const;
 
-/** The time for a step in the browser: as long as sshd waits for a login by default. */
+/** The time allowed for approving a login in the browser. It equals sshd's default LoginGraceTime. */
 export const APPROVAL_MS = 120_000;
 
 /** Printed on stderr in place of a prompt that nobody could have answered. */
 export const PROMPT_MARKER = 'plasmatop: the ProxyCommand asks a question';
 
-/** The settings of a destination, as arguments of `ssh`. */
 export const destinationArgv = ({ configFile, user, options = [] }: Destination): string[] => [
   ...(configFile === undefined ? [] : ['-F', configFile]),
   ...(user === undefined ? [] : ['-l', user]),
@@ -61,24 +60,24 @@ export const destinationArgv = ({ configFile, user, options = [] }: Destination)
 ];
 
 /**
- * A ProxyCommand that uses an open connection to a jump host, and asks nothing. Without `controlPath` it
- * is the operator's own connection, which ssh_config names.
+ * Builds a ProxyCommand that reuses an open connection to a jump host and never prompts. Without `controlPath`, it uses
+ * the operator's own ControlMaster from ssh_config.
  */
 export const proxyThrough = (hop: Destination, controlPath?: string): string => {
-  // A ProxyJump is part of the name of the operator's socket, so it has to stay.
-  const own = controlPath === undefined ? [] : ['ProxyCommand=false'];
-  const settings = ['BatchMode=yes', 'ControlMaster=no', 'LogLevel=ERROR', ...own];
-  const words = [
+  // ProxyJump is hashed into the name of the operator's control socket (%C), so it must not be overridden there.
+  const noFallback = controlPath === undefined ? [] : ['ProxyCommand=false'];
+  const settings = ['BatchMode=yes', 'ControlMaster=no', 'LogLevel=ERROR', ...noFallback];
+  const argv = [
     'ssh',
     ...(controlPath === undefined ? [] : ['-S', controlPath.replaceAll('%', '%%')]),
     ...settings.flatMap((setting) => ['-o', setting]),
     ...destinationArgv(hop),
   ];
-  const literal = (some: readonly string[]): string => remoteCommand(some).replaceAll('%', '%%');
-  return `${literal(words)} -W '[%h]:%p' -- ${literal([hop.target])}`;
+  const literal = (parts: readonly string[]): string => remoteCommand(parts).replaceAll('%', '%%');
+  return `${literal(argv)} -W '[%h]:%p' -- ${literal([hop.target])}`;
 };
 
-/** The environment of an ssh that logs in while nobody can answer. Clients before 8.4 use SSH_ASKPASS only with a DISPLAY. */
+/** The environment for a login without prompts. Clients before 8.4 use SSH_ASKPASS only if DISPLAY is set. */
 export const unattendedEnvironment = ({ unattended }: SshEndpoint): Readonly<Record<string, string>> =>
   unattended === undefined
     ? {}
@@ -88,23 +87,23 @@ export const unattendedEnvironment = ({ unattended }: SshEndpoint): Readonly<Rec
 export const sshArgv = (endpoint: SshEndpoint, role: SshRole): string[] => {
   const master = role.kind === 'master';
   const isLoginTest = role.kind === 'login-test';
-  const asks = master && !role.batch;
-  const proxy = endpoint.proxy?.command ?? (asks ? undefined : endpoint.unattended?.proxyCommand);
+  const mayPrompt = master && !role.batch;
+  const proxy = endpoint.proxy?.command ?? (mayPrompt ? undefined : endpoint.unattended?.proxyCommand);
   // ssh must not give up a tunnel that waits for a sign-on, so the console's own deadline applies to tunnels.
   const connectMs = endpoint.connectTimeoutMs + (endpoint.hasTunnel ? APPROVAL_MS : 0);
   const seconds = Math.max(1, Math.ceil(connectMs / 1000));
   const settings = [
-    `BatchMode=${asks ? 'no' : 'yes'}`,
+    `BatchMode=${mayPrompt ? 'no' : 'yes'}`,
     `ControlMaster=${master ? 'yes' : 'no'}`,
     'ControlPersist=no',
     `ConnectTimeout=${seconds}`,
-    // The console tries again by itself.
+    // The console retries by itself (see retry.ts).
     'ConnectionAttempts=1',
     'ClearAllForwardings=yes',
     'PermitLocalCommand=no',
     'RemoteCommand=none',
-    // A forward says only in its debug messages that the port has accepted. Below INFO, a master prints neither the
-    // banner nor why a connection from the node was not opened.
+    // `ssh -W` reports an accepted connection only at DEBUG1. Below INFO, a master prints neither the banner nor the
+    // reason why a forwarded connection failed.
     `LogLevel=${isLoginTest || role.kind === 'forward' ? 'DEBUG1' : master ? 'INFO' : 'ERROR'}`,
     ...(isLoginTest ? ['FingerprintHash=sha256'] : []),
     // These debug messages name the server's version.

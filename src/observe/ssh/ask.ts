@@ -1,17 +1,15 @@
-/** Lets ssh ask the operator for what logins lack: a password, a code, a passphrase or the confirmation of a host key. */
+/** Lets ssh prompt the operator for a password, a one-time code, a passphrase or the confirmation of a host key. */
 import { needsPerson } from '../../model/lookup.ts';
 import type { Jump } from './jumps.ts';
 import type { Login, Person } from './login.ts';
 import { waitAtMost } from './wait.ts';
 
-/**
- * After this many refusals in a row the other nodes are not asked about: a wrong key is usually wrong on every node.
- */
+/** The remaining nodes are skipped after this many refused logins in a row: a wrong key is usually wrong everywhere. */
 const REFUSALS_IN_ROW = 3;
-/** How long the nodes behind a jump host get to tell whether they have prompts of their own. */
+/** How long to wait for the nodes behind a jump host to connect, or to turn out to need a prompt themselves. */
 const BEHIND_MS = 10_000;
 
-/** When each login was last asked about, as a serial number. */
+/** When each login last prompted, as a serial number. */
 const turns = new WeakMap<Login, number>();
 let lastTurn = 0;
 const byTurn = (a: Asked, b: Asked): number => (turns.get(a.login) ?? 0) - (turns.get(b.login) ?? 0);
@@ -19,28 +17,27 @@ const byTurn = (a: Asked, b: Asked): number => (turns.get(a.login) ?? 0) - (turn
 export type Asked = { readonly name: string; readonly login: Login };
 
 /**
- * Asks one host at a time and each once at most, a jump host before the nodes behind it. The least recently asked go
- * first, so that a few which always refuse do not keep the others from their turn. `before` gives the jump hosts of a
- * login.
+ * Prompts for one host at a time, at most once each, and for a jump host before the nodes behind it. The hosts that
+ * prompted least recently go first, so that hosts which always refuse do not starve the others.
  */
 export const askAll = async (
   nodes: readonly Asked[],
-  before: (login: Login) => readonly Jump[],
+  jumpsOf: (login: Login) => readonly Jump[],
   person: Person,
 ): Promise<void> => {
   const { onLine, signal } = person;
   const asked = new Set<Login>();
-  const open = (): readonly Asked[] =>
+  const pending = (): readonly Asked[] =>
     nodes
       .flatMap((node) => {
-        const first = [...before(node.login), node].find(({ login }) => login.connection() === undefined);
+        const first = [...jumpsOf(node.login), node].find(({ login }) => login.connection() === undefined);
         return first && !asked.has(first.login) && needsPerson(first.login.state()) ? [first] : [];
       })
       .toSorted(byTurn);
   let refusals = 0;
-  for (let [next] = open(); next !== undefined && !signal?.aborted; [next] = open()) {
+  for (let [next] = pending(); next !== undefined && !signal?.aborted; [next] = pending()) {
     if (refusals === REFUSALS_IN_ROW) {
-      onLine(`${refusals} logins in a row were refused: skipping ${open().length} more nodes`);
+      onLine(`${refusals} logins in a row were refused: skipping ${pending().length} more nodes`);
       return;
     }
     const { name, login } = next;
@@ -49,14 +46,14 @@ export const askAll = async (
     turns.set(login, lastTurn);
     onLine(`${name}: ${login.problem()?.detail}`);
     onLine(`${name}: ssh may prompt you now; you may need to touch your security key`);
-    const now = await login.connect(person);
+    const result = await login.connect(person);
     // Ctrl-C cancels all remaining prompts, not only this one.
-    if (now.state === 'failed' && now.failure.kind === 'cancelled') return;
-    refusals = now.state === 'up' ? 0 : refusals + 1;
-    const behind = nodes.map((node) => [...before(node.login), node].map((one) => one.login));
+    if (result.state === 'failed' && result.failure.kind === 'cancelled') return;
+    refusals = result.state === 'up' ? 0 : refusals + 1;
+    const routes = nodes.map((node) => [...jumpsOf(node.login), node].map((hop) => hop.login));
     const follow = async (route: readonly Login[]): Promise<void> => {
-      if (route.includes(login)) for (const one of route) await one.ready();
+      if (route.includes(login)) for (const hop of route) await hop.ready();
     };
-    await waitAtMost(Promise.all(behind.map(follow)), BEHIND_MS, signal);
+    await waitAtMost(Promise.all(routes.map(follow)), BEHIND_MS, signal);
   }
 };

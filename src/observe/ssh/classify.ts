@@ -6,7 +6,7 @@ import { PROMPT_MARKER, type SshEndpoint } from './argv.ts';
 type Rule = {
   readonly kind: SshFailureKind;
   /** Tested on each line; the last line that matches becomes the detail. */
-  readonly says: RegExp;
+  readonly expr: RegExp;
   readonly remedy: string;
   readonly isGoingDown?: true;
 };
@@ -17,7 +17,7 @@ export const noClient = (detail: string): SshFailure => ({
   remedy: 'install the OpenSSH client and have `ssh` on PATH',
 });
 
-/** The console's own deadline for a login has passed, after `ms`. */
+/** The failure for a login that missed the console's own deadline of `ms`. */
 export const noLogin = ({ hasTunnel }: SshEndpoint, ms: number): SshFailure => ({
   kind: 'timeout',
   detail: `no login within ${Math.round(ms / 1000)} s`,
@@ -26,7 +26,7 @@ export const noLogin = ({ hasTunnel }: SshEndpoint, ms: number): SshFailure => (
     : 'the node accepts connections but completes no login: check its load and its sshd',
 });
 
-/** Reads the server's version from the debug messages of ssh. */
+/** Detects tinyssh from the server version in the debug messages of ssh. */
 export const isTinyssh = (stderr: string): boolean => /^debug1: .{0,99}match: tinyssh/mu.test(stderr);
 
 export const TINYSSH: SshFailure = {
@@ -39,86 +39,86 @@ export const TINYSSH: SshFailure = {
 const RULES: readonly Rule[] = [
   {
     kind: 'host-key-changed',
-    says: /REMOTE HOST IDENTIFICATION HAS CHANGED|^Host key for .* has changed|REVOKED HOST KEY|marked as revoked|differs from the key for the IP address/u,
+    expr: /REMOTE HOST IDENTIFICATION HAS CHANGED|^Host key for .* has changed|REVOKED HOST KEY|marked as revoked|differs from the key for the IP address/u,
     remedy: 'find out why its key changed; if the node was rebuilt, remove the old key with ssh-keygen -R',
   },
   {
     kind: 'config',
-    says: /Bad configuration option|bad configuration options|Bad owner or permissions|Can't open user config file|no argument after keyword|extra arguments at end|^command-line.*line \d|(?:unknown|illegal|invalid) option|ControlPath too long|too long for Unix domain socket|unix_listener:|muxserver_listen|jumphost loop/u,
+    expr: /Bad configuration option|bad configuration options|Bad owner or permissions|Can't open user config file|no argument after keyword|extra arguments at end|^command-line.*line \d|(?:unknown|illegal|invalid) option|ControlPath too long|too long for Unix domain socket|unix_listener:|muxserver_listen|jumphost loop/u,
     remedy:
       'correct ssh_config or the ssh section of the configuration; `ssh -G NODE` shows the effective settings',
   },
   {
     kind: 'config',
-    says: /Unable to negotiate with|no matching .{1,100} found|banner line contains invalid|No SSH version received|invalid format|Bad remote protocol|Protocol major versions differ/u,
+    expr: /Unable to negotiate with|no matching .{1,100} found|banner line contains invalid|No SSH version received|invalid format|Bad remote protocol|Protocol major versions differ/u,
     remedy: 'check that the port is an SSH server and that it shares an algorithm with this client',
   },
   {
     kind: 'host-key-unknown',
-    says: /host key is known for|Host key verification failed/u,
+    expr: /host key is known for|Host key verification failed/u,
     remedy: 'connect once by hand and check the fingerprint, or add its key to known_hosts',
   },
   {
     kind: 'agent',
-    says: /^sign_and_send_pubkey: signing failed.{0,200}agent/u,
+    expr: /^sign_and_send_pubkey: signing failed.{0,200}agent/u,
     remedy: 'the node accepts the key, but your ssh agent does not sign: unlock or touch the key',
   },
   {
-    // No key is among the ways that are left.
+    // The server offers no public-key method.
     kind: 'asks',
-    says: new RegExp(`Permission denied \\((?:keyboard-interactive|password|,)+\\)|^${PROMPT_MARKER}$`, 'u'),
+    expr: new RegExp(`Permission denied \\((?:keyboard-interactive|password|,)+\\)|^${PROMPT_MARKER}$`, 'u'),
     remedy: 'the node requires a code or a password: the console prompts for it at startup and on :log in',
   },
   {
     kind: 'auth',
-    says: /Permission denied \(|Permission denied, please try again|Too many authentication failures|No supported authentication methods|UNPROTECTED PRIVATE KEY/u,
+    expr: /Permission denied \(|Permission denied, please try again|Too many authentication failures|No supported authentication methods|UNPROTECTED PRIVATE KEY/u,
     remedy:
       'check user and key: `ssh-add -l` lists the keys offered, ssh_config names the user; sshd also refuses keys while others may write to the home there',
   },
   {
     kind: 'expired',
-    says: /account has expired/u,
+    expr: /account has expired/u,
     remedy: 'an administrator must renew the account: `chage -l USER` on the node shows what has expired',
   },
   {
     kind: 'expired',
-    says: /password has expired/u,
+    expr: /password has expired/u,
     remedy: 'log in to the node by hand, which asks for a new password',
   },
   {
     kind: 'closed',
-    says: /^"?System is going down/u,
+    expr: /^"?System is going down/u,
     remedy: 'the node reboots or powers off within five minutes; `shutdown -c` as root there cancels that',
     isGoingDown: true,
   },
   {
     kind: 'closed',
-    says: /not permitted to log in|^"?System is booting up/u,
+    expr: /not permitted to log in|^"?System is booting up/u,
     remedy: 'wait until the node has booted; if logins stay blocked, remove /run/nologin there as root',
   },
   {
     kind: 'dns',
-    says: /Could not resolve hostname|Name or service not known|nodename nor servname/u,
+    expr: /Could not resolve hostname|Name or service not known|nodename nor servname/u,
     remedy: 'correct the ssh name in the configuration, or add the host to ssh_config or DNS',
   },
   {
     kind: 'refused',
-    says: /Connection refused|administratively prohibited/u,
+    expr: /Connection refused|administratively prohibited/u,
     remedy: 'the host is up but its sshd does not answer: check that sshd runs and on which port',
   },
   {
     kind: 'timeout',
-    says: /timed out|^Timeout, server .* not responding/u,
+    expr: /timed out|^Timeout, server .* not responding/u,
     remedy: 'check power, network and firewall between here and the node',
   },
   {
     kind: 'unreachable',
-    says: /No route to host|Network is unreachable|Host is down|Network is down|jump host does not reach it/u,
+    expr: /No route to host|Network is unreachable|Host is down|Network is down|jump host does not reach it/u,
     remedy: 'check the address and the route from here to the node',
   },
   {
     kind: 'busy',
-    says: /kex_exchange_identification|ssh_exchange_identification|MaxStartups/u,
+    expr: /kex_exchange_identification|ssh_exchange_identification|MaxStartups/u,
     remedy: 'sshd on the node rejects new connections (MaxStartups): plasmatop will retry',
   },
 ];
@@ -126,23 +126,23 @@ const RULES: readonly Rule[] = [
 const JUMP_REMEDY = 'look at the jump host that ssh_config names (ProxyJump), not at the node';
 
 /**
- * True when the failure lies at the jump host. A connection through a jump host always ends with "Connection closed",
- * whatever the cause. If the jump host does not reach the node, it reports that for a channel; any other message
- * concerns the way to the jump host itself.
+ * True if the jump host itself is at fault. A failed connection through a jump host always ends with "Connection
+ * closed". If the jump host cannot reach the node, it reports a channel error; any other message is about the
+ * connection to the jump host.
  */
 const isAtJump = (lines: readonly string[], detail: string): boolean =>
   lines.some((line) => /^kex_exchange_identification: Connection closed/u.test(line)) &&
   !/^(?:kex_exchange_identification|channel \d|stdio forwarding)/u.test(detail);
 
-/** The failure of a jump host, as that of a host behind it. */
+/** Converts the failure of a jump host into the failure of a host behind it. */
 export const atJump = (failure: SshFailure, jump: string): SshFailure => {
   if (failure.atJump === true) return failure;
   const { kind, detail, remedy } = failure;
-  const isOfNetwork = ['refused', 'timeout', 'unreachable', 'dns'].includes(kind);
-  return { kind, detail: `${jump}: ${detail}`, remedy: isOfNetwork ? JUMP_REMEDY : remedy, atJump: true };
+  const isNetwork = ['refused', 'timeout', 'unreachable', 'dns'].includes(kind);
+  return { kind, detail: `${jump}: ${detail}`, remedy: isNetwork ? JUMP_REMEDY : remedy, atJump: true };
 };
 
-/** Why a jump host did not connect onwards is told only to the master there. Puts it into the stderr of a login. */
+/** Only the jump host's master learns why forwarding failed. This inserts that reason into the stderr of a login. */
 export const withJumpReason = (stderr: string, { proxy }: SshEndpoint): string =>
   stderr
     .replace(
@@ -162,14 +162,14 @@ const linesOf = (stderr: string): string[] =>
 
 /** Why a connection, or an attempt to connect, ended; `stderr` is the output of that ssh process. */
 export const classifyConnection = (stderr: string): SshFailure => {
-  // This line only sums up the one before it.
+  // A "banner exchange" line only repeats the error before it.
   const lines = linesOf(stderr).filter((line, at) => at === 0 || !line.startsWith('banner exchange: '));
-  // Whatever went wrong before it, such as a key that cannot be read: the host has counted a refused login.
+  // A final "Permission denied" outranks earlier errors, such as an unreadable key: the host counted a failed login.
   const last = lines.findLast((line) => !/^(?:kex_exchange_identification|Connection closed by)/u.test(line));
   const isDenied = last?.includes('Permission denied (') === true;
-  for (const { kind, says, remedy, isGoingDown } of RULES) {
+  for (const { kind, expr, remedy, isGoingDown } of RULES) {
     if (isDenied && !['agent', 'asks', 'auth'].includes(kind)) continue;
-    const detail = lines.findLast((line) => says.test(line));
+    const detail = lines.findLast((line) => expr.test(line));
     if (detail === undefined) continue;
     return isAtJump(lines, detail)
       ? { kind, detail, remedy: kind === 'asks' ? remedy : JUMP_REMEDY, atJump: true }
@@ -184,6 +184,6 @@ export const classifyConnection = (stderr: string): SshFailure => {
   return { kind: 'closed', detail: detail ?? 'the connection ended', remedy: CLOSED_REMEDY };
 };
 
-/** The node runs no command until the password is changed; undefined for any other end of a command. */
+/** Returns a failure if the node refuses commands until the password is changed, and otherwise undefined. */
 export const expiredPassword = (stderr: string): SshFailure | undefined =>
   /^Password change required but no TTY available/mu.test(stderr) ? classifyConnection(stderr) : undefined;

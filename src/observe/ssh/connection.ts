@@ -20,14 +20,14 @@ import { createSharedShell } from './shared-shell.ts';
 import type { Link, OpenEnd, Opened, ShellRoute } from './types.ts';
 import { waitAtMost } from './wait.ts';
 
-/** When a master dies, its end may be noticed a moment after that of its command. */
+/** The exit of a master may be noticed this much later than the end of its commands. */
 const MASTER_DEATH_MS = 250;
 const LOGIN_SHELL_MS = 20_000;
-/** sshd still counts a session if its end and the request for the next one come together. */
+/** sshd still counts a closed session if the request for the next one arrives right after the close. */
 const FREE_MS = 50;
-/** See `createMux`. */
+/** The connection is replaced after this many refused channels. See `refusals` in mux.ts. */
 const REFUSALS_MAX = 2000;
-/** About as long as a kernel tries to connect. */
+/** About the time after which Linux gives up a TCP connect (tcp_syn_retries in tcp(7)). */
 const FORWARD_MS = 130_000;
 
 export const CLOSING: SshFailure = { kind: 'cancelled', detail: 'the console is closing', remedy: '' };
@@ -45,14 +45,14 @@ export const NO_SESSION: SshFailure = {
   remedy: 'raise MaxSessions on the node',
 };
 
-/** A command may have been sent before. */
+/** The connection was lost after the command was sent, so the command may have run. */
 export const CUT_OFF: SshFailure = {
   kind: 'closed',
   detail: 'the connection ended while the command was running',
   remedy: CLOSED_REMEDY,
 };
 
-/** The code of RFC 4254 for a connection that sshd forbids. */
+/** SSH_OPEN_ADMINISTRATIVELY_PROHIBITED (RFC 4254, section 5.1). */
 const PROHIBITED = 1;
 
 export type Connection = ReturnType<typeof createConnection>;
@@ -69,11 +69,11 @@ export const createConnection = ({ master, endpoint, clock, closing }: Connectio
   const sessionLimit = createSessionLimit(clock);
   const mux = createMux(endpoint.controlPath);
   const variables = Object.entries({ ...endpoint.environment, ...SSH_ENVIRONMENT });
-  /** The destinations whose last attempt has led to no connection. */
+  /** The destinations whose last forward failed. */
   const failing = new Set<string>();
 
   let hasFewSessions = false;
-  /** Sessions that are requested or open, those that are open, the most that were open at once, and sshd's limit. */
+  /** `taken`: sessions requested or open. `peak`: the most ever open at once. `limit`: the inferred MaxSessions. */
   const sessions = { taken: 0, open: new Set<unknown>(), peak: 1, limit: Number.POSITIVE_INFINITY };
 
   /** Why the master has ended; undefined if it is still alive a moment after one of its commands has ended. */
@@ -82,7 +82,7 @@ export const createConnection = ({ master, endpoint, clock, closing }: Connectio
     return died.kind === 'value' ? died.value : undefined;
   };
   void mux.ended.then(async (fault) => {
-    // A master that dies says why.
+    // If the master is exiting, wait for it, so that its own error is the one reported.
     if (fault === undefined) await death();
     master.kill({ ...NO_MASTER, ...(fault && { detail: `the connection was given up: ${fault}` }) });
   });
@@ -91,7 +91,7 @@ export const createConnection = ({ master, endpoint, clock, closing }: Connectio
   const start = (line: string): OpenProcess => {
     const requests = [...variables.map((variable) => ['env', false, ...variable]), ['exec', true, line]];
     const isOverLimit = sessions.taken >= sessions.limit;
-    // The first refusals do not show the limit, because nothing waits for `FREE_MS` until then.
+    // The first refusals do not reveal the limit, because the delay of `FREE_MS` applies only after a refusal.
     const showsLimit = hasFewSessions && !isOverLimit;
     const { stream, stderr, ...channel } = mux.open({ type: 'session', requests, isOverLimit });
     if (!isOverLimit) sessions.taken += 1;
@@ -116,17 +116,17 @@ export const createConnection = ({ master, endpoint, clock, closing }: Connectio
     return { stdin: stream, stdout: stream, stderr, ended: closed.promise, close };
   };
   const limits = { timeoutMs: LOGIN_SHELL_MS, maxBytes: 65_536, clock, signal: closing };
-  /** The line as the login shell of the node can read it. */
+  /** Wraps a line for `sh` if the login shell on the node is not a POSIX shell. */
   const carry = createLoginShell((line) => runToEnd(start(line), limits));
 
-  /** Leaves it running until it ends, has to give way, or the connection is closed. */
+  /** Starts a long-running command. The session limit may close it to make room for a more important one. */
   const startFor = (line: string, use: Use): OpenProcess => {
     const started = start(line);
     void started.ended.then(sessionLimit.hold(use, started.close));
     return started;
   };
 
-  /** After a cleaner has removed the socket's folder, any account may create another socket at that path. */
+  /** Checks the owner too: after a tmp cleaner removes the directory, any account may create a socket at that path. */
   const hasSocket = (): boolean =>
     lstatSync(endpoint.controlPath, { throwIfNoEntry: false })?.uid === process.geteuid?.();
 
@@ -134,14 +134,14 @@ export const createConnection = ({ master, endpoint, clock, closing }: Connectio
     const fields = [to.host, to.port, '127.0.0.1', 0];
     const { stream, opened, ended } = mux.open({ type: 'direct-tcpip', fields });
     const end = await waitAtMost(Promise.race([opened, ended]), FORWARD_MS, signal);
-    // TLS and undici use no more of a socket than this stream has.
+    // TLS and undici use only the socket methods that this stream also has.
     if (end.kind === 'value' && !end.value) return { ok: true, socket: stream as Socket };
     stream.destroy();
     if (end.kind === 'aborted') return { ok: false, failure: CANCELLED };
     const refusal = end.kind === 'late' ? { code: 0, words: 'timed out' } : end.value?.refusal;
     if (refusal === undefined) return { ok: false, failure: (await death()) ?? NO_MASTER };
-    const words = refusal.code === PROHIBITED ? 'administratively prohibited' : refusal.words;
-    return { ok: false, failure: forwardFailure(to, sanitiseLine(words, 200)) };
+    const reason = refusal.code === PROHIBITED ? 'administratively prohibited' : refusal.words;
+    return { ok: false, failure: forwardFailure(to, sanitiseLine(reason, 200)) };
   };
 
   const forwardByClient: Link['forward'] = async (to, signal) => {
@@ -163,7 +163,7 @@ export const createConnection = ({ master, endpoint, clock, closing }: Connectio
     carry,
     /** sshd has refused a session. */
     hasFewSessions: () => hasFewSessions,
-    /** True if the connection should be replaced: its master is full of refused channels, or its socket was removed. */
+    /** True if the connection should be replaced: too many channels were refused, or its socket was removed. */
     isWorn: () => mux.refusals() > REFUSALS_MAX || !hasSocket(),
     runShared: createSharedShell((line) => startFor(line, 'shared')),
     open: async (command: readonly string[], use: Use = 'view'): Promise<Opened> => {

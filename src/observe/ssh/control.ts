@@ -1,7 +1,4 @@
-/**
- * Manages the ssh connections to all nodes: one ControlMaster each, with a limit on simultaneous connects. Closing
- * removes all of them.
- */
+/** Manages the ssh connections to all nodes: one ControlMaster each, with a limit on simultaneous connects. */
 import { lstatSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -45,13 +42,12 @@ export type SshSettings = {
   readonly options: readonly string[];
   /** Applies where neither `options` nor ssh_config set ConnectTimeout. */
   readonly connectTimeoutMs: number;
-  /** Commands that may run at a time over one connection; by default `MAX_CHANNELS`. */
+  /** How many commands may run at once over one connection; by default `MAX_CHANNELS`. */
   readonly maxChannels?: number;
 };
 
 export type LinkNode = Pick<Destination, 'target' | 'options'> & { readonly name: NodeName };
 
-/** The nodes that have ssh. */
 export const linkNodes = ({ nodes }: Inventory): readonly LinkNode[] =>
   nodes.flatMap(({ name, ssh: target, sshOptions: options }) => (target ? [{ name, target, options }] : []));
 
@@ -68,9 +64,9 @@ export type Preflight = {
   /** True when ssh can use the terminal to ask for a password or to confirm a host key. */
   readonly interactive: boolean;
   readonly write: (line: string) => void;
-  /** Limit for all connects without prompts together, ms. Without it, slow logins get the time that they need. */
+  /** Total limit for the logins without prompts, ms. If it is absent, slow logins get the time that they need. */
   readonly timeoutMs?: number;
-  /** Cancels the running attempts and prompts, and asks no more. */
+  /** Cancels the running attempts and all remaining prompts. */
   readonly signal?: AbortSignal;
 };
 
@@ -79,25 +75,22 @@ export type Links = {
   readonly link: (node: NodeName) => Link | undefined;
   readonly shell: (node: NodeName) => ShellRoute;
   readonly states: () => ReadonlyMap<NodeName, LinkState>;
-  /** Every login was refused, and none is tried again without a person. */
+  /** True if every login was refused, and none will be retried until the operator asks for it. */
   readonly hasGivenUp: () => boolean;
-  /**
-   * Connects to every node. Nodes that need a password or the confirmation of a host key then ask for it, one at a
-   * time.
-   */
+  /** Connects to every node. Then prompts, one node at a time, for passwords and for unknown host keys. */
   readonly preflight: (options: Preflight) => Promise<ReadonlyMap<NodeName, LinkState>>;
-  /** Tries the logins again that wait for a person. ssh asks on the terminal, once for all nodes behind a jump host. */
+  /** Retries the logins that need the operator. ssh prompts on the terminal, only once for a shared jump host. */
   readonly logIn: (person: Person) => Promise<void>;
-  /** Logs in over a connection of its own, by the same way, and tells how; shows no prompts. */
+  /** Tests a login over a separate connection with the same route, without prompts. See login-test.ts. */
   readonly testLogin: (node: NodeName, signal: AbortSignal) => Promise<LoginResult>;
   /**
    * Changes the set of nodes: known ones keep their connection, removed ones are disconnected, and new ones connect
    * when first used.
    */
   readonly update: (nodes: readonly LinkNode[]) => void;
-  /** Calls `noteResponse` of the node's link. */
+  /** Calls `Login.noteResponse` for the node. */
   readonly noteResponse: (node: NodeName) => void;
-  /** Ends every command and connection within a second. What already runs on a node continues there. */
+  /** Ends every command and connection within a second. Processes that already run on a node continue there. */
   readonly close: () => Promise<void>;
 };
 
@@ -109,10 +102,10 @@ const noSocket = (detail: string): SshFailure => ({
 
 /** Creates one link per node. Nothing connects before the first command or the preflight. */
 export const createLinks = ({ nodes, ssh, runtimeDir, clock, onState }: LinksOptions): Links => {
-  const cold = new PQueue({ concurrency: COLD_CONNECTS });
-  const limit: LoginDeps['limit'] = (start, isThere, isAlone) => {
-    if (isAlone || cold.pending === 0) cold.concurrency = isAlone ? 1 : COLD_CONNECTS;
-    void cold.add(start, { priority: isThere ? 1 : 0 });
+  const connectQueue = new PQueue({ concurrency: COLD_CONNECTS });
+  const limit: LoginDeps['limit'] = (start, isHostUp, isAlone) => {
+    if (isAlone || connectQueue.pending === 0) connectQueue.concurrency = isAlone ? 1 : COLD_CONNECTS;
+    void connectQueue.add(start, { priority: isHostUp ? 1 : 0 });
   };
   let directory: string | undefined;
   let stopGuard = (): void => {};
@@ -130,10 +123,10 @@ export const createLinks = ({ nodes, ssh, runtimeDir, clock, onState }: LinksOpt
 
   let isOld: Promise<boolean> | undefined;
   /** Counts the logins, so that each has its own socket path: one that is closing may still use its old one. */
-  let opened = 0;
+  let loginCount = 0;
   const endpointFor = ({ options = [], ...to }: Destination): (() => Promise<SshEndpoint | SshFailure>) => {
-    const index = opened;
-    opened += 1;
+    const index = loginCount;
+    loginCount += 1;
     return async () => {
       try {
         const controlPath = socketPath(index);
@@ -155,7 +148,7 @@ export const createLinks = ({ nodes, ssh, runtimeDir, clock, onState }: LinksOpt
   const jumps = createJumps({ endpointFor, clock });
 
   const links = new Map<NodeName, ManagedLink>();
-  /** The links that need no login. */
+  /** The links to the host that the console runs on. */
   const locals = new Map<NodeName, LocalLink>();
   const linkOf = (name: NodeName): LocalLink | undefined => links.get(name) ?? locals.get(name);
   const targets = new Map<NodeName, string>();
@@ -167,7 +160,7 @@ export const createLinks = ({ nodes, ssh, runtimeDir, clock, onState }: LinksOpt
     if (target === THIS_HOST) {
       const local = createLocalLink(name, ssh.maxChannels ?? MAX_CHANNELS, clock);
       locals.set(name, local);
-      // The caller does not have the links yet.
+      // Deferred, because `createLinks` has not returned to its caller yet.
       queueMicrotask(() => onState(name, local.state()));
       return;
     }
@@ -183,7 +176,7 @@ export const createLinks = ({ nodes, ssh, runtimeDir, clock, onState }: LinksOpt
       isIndirect: (signal) => isIndirect(to, clock, signal),
       maxChannels: ssh.maxChannels ?? MAX_CHANNELS,
       limit,
-      isOneAtATime: () => cold.concurrency === 1,
+      isOneAtATime: () => connectQueue.concurrency === 1,
       clock,
       // State changes of a removed node are ignored.
       onState: (state) => {
@@ -199,8 +192,8 @@ export const createLinks = ({ nodes, ssh, runtimeDir, clock, onState }: LinksOpt
     locals.delete(name);
     targets.delete(name);
     if (link === undefined) return;
-    const left: Promise<unknown> = link.close().finally(() => leaving.delete(left));
-    leaving.add(left);
+    const closed: Promise<unknown> = link.close().finally(() => leaving.delete(closed));
+    leaving.add(closed);
   };
   for (const node of nodes) add(node);
 
@@ -212,7 +205,7 @@ export const createLinks = ({ nodes, ssh, runtimeDir, clock, onState }: LinksOpt
   const isOpenJump = (login: Login): boolean =>
     jumps.logins().includes(login) && login.connection() !== undefined;
 
-  /** Runs `work`; the signal cancels the attempts to connect that are under way meanwhile. */
+  /** Runs `work`. If the signal aborts meanwhile, all running attempts to connect are cancelled. */
   const untilAborted = async (signal: AbortSignal | undefined, work: () => Promise<void>): Promise<void> => {
     const interrupt = (): void => {
       for (const login of logins()) login.interrupt();
@@ -257,8 +250,7 @@ export const createLinks = ({ nodes, ssh, runtimeDir, clock, onState }: LinksOpt
         : testLogin(endpoint, clock, signal);
     },
     update: (wanted) => {
-      const known = [...targets];
-      for (const [name, target] of known) {
+      for (const [name, target] of [...targets]) {
         if (!wanted.some((node) => node.name === name && `${node.target} ${node.options ?? []}` === target))
           remove(name);
       }

@@ -1,4 +1,4 @@
-/** Asks the ssh client of this host, without connecting: its effective configuration (`ssh -G`), and what it knows. */
+/** Queries the local ssh client without connecting: its effective configuration (`ssh -G`) and its capabilities. */
 import { homedir } from 'node:os';
 import { matchesGlob } from 'node:path';
 import type { Clock } from '../../lib/clock.ts';
@@ -18,9 +18,9 @@ export type EffectiveSsh = {
   readonly connectTimeoutMs?: number;
   /** As in ssh_config: `user@host:port,host`. */
   readonly jump?: string;
-  /** The connection goes through another host, by a ProxyCommand. */
+  /** A ProxyCommand routes the connection through another host. */
   readonly proxied: boolean;
-  /** As in ssh_config; not sanitised, and not to be shown. */
+  /** As in ssh_config. It is not sanitised, and must not be displayed. */
   readonly proxyCommand?: string;
   /** The name under which the host key is stored, when it differs from the host name. */
   readonly hostKeyAlias?: string;
@@ -38,10 +38,9 @@ export type Effective =
   | { readonly ok: true; readonly ssh: EffectiveSsh }
   | { readonly ok: false; readonly reason: string; readonly failure: SshFailure };
 
-/** This proxy looks up host keys in a directory server, and connects directly, without a host between. */
+/** The ProxyCommand of SSSD only looks up host keys in a directory server, and then connects directly. */
 const DIRECT_PROXY = /(?:^|\/)sss_ssh_knownhostsproxy\b/u;
 
-/** The arguments of `ssh`, without `ssh` itself. */
 export const effectiveArgv = (to: Destination): string[] => [...destinationArgv(to), '-G', '--', to.target];
 
 /** ssh looks for the certificate of `id_ed25519` in `id_ed25519-cert.pub`. */
@@ -92,7 +91,7 @@ export const parseEffective = (stdout: string): EffectiveSsh | undefined => {
   };
 };
 
-/** Whether ssh leads there through a jump host or a ProxyCommand; false when that is not known. */
+/** Whether ssh reaches the destination through a jump host or a ProxyCommand; false if `ssh -G` fails. */
 export const isIndirect = async (
   destination: Destination,
   clock: Clock,
@@ -117,7 +116,7 @@ export const effectiveSsh = async (
   return { ok: false, reason, failure };
 };
 
-/** Whether the operator has an open connection there that ssh_config lets others share; never rejects. */
+/** Whether the operator already has a ControlMaster for the destination (`ssh -O check`). Never rejects. */
 export const hasOwnMaster = async (to: Destination, clock: Clock, signal: AbortSignal): Promise<boolean> => {
   const argv = [...destinationArgv(to), '-O', 'check', '--', to.target];
   const ran = await runProcess('ssh', argv, { ...LIMITS, clock, signal });

@@ -1,6 +1,6 @@
 /**
- * Opens a TCP connection from a node by an ssh client of its own. That is for `needsSocket`, and for a port that has failed
- * last time: the master frees the channel of such a client after a refusal, but never one of `mux.ts`.
+ * Opens a TCP connection from a node with a separate `ssh -W` process. This is used for `needsSocket`, and for a port
+ * that failed last time: the master frees the refused channel of such a client, but never one opened by `mux.ts`.
  */
 import { spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
@@ -14,7 +14,7 @@ export type Destination = {
   /** A host name or address, as the node sees it. */
   readonly host: string;
   readonly port: number;
-  /** A socket of the kernel. Over any other stream, undici loses the body of an HTTP/2 answer that has trailers. */
+  /** Requires a real socket. Over any other stream, undici loses the body of an HTTP/2 response that has trailers. */
   readonly needsSocket?: boolean;
 };
 
@@ -22,18 +22,18 @@ export type Forwarded =
   | { readonly ok: true; readonly socket: Socket }
   | { readonly ok: false; readonly failure: SshFailure };
 
-/** Makes one socket the input and output of ssh, which has only pipes otherwise. */
+/** Connects both stdin and stdout of ssh to descriptor 3, so that the caller gets a single duplex socket. */
 const SCRIPT = 'exec ssh "$@" <&3 >&3 3>&-';
 /** Logged by the client when the port on the node has accepted. */
 const ACCEPTED = 'master session id: ';
 
 type Started =
   | { readonly socket: Socket }
-  /** The client has ended, or did not start. */
+  /** The client exited. `unstarted` holds the error if it could not be spawned. */
   | { readonly stderr: string }
   | { readonly unstarted: string };
 
-/** Resolves when the port has accepted, or never will. The signal ends an attempt, not an open connection. */
+/** Resolves when the port has accepted or the attempt has failed. The signal does not close an open connection. */
 export const startForward = async (
   endpoint: SshEndpoint,
   { host, port }: Destination,
@@ -47,12 +47,12 @@ export const startForward = async (
       ...DETACHED,
     }),
   );
-  // Most errors are events, but not the lack of memory.
+  // `spawn` reports most errors as events, but throws when memory is short.
   if (!spawned.ok) return { unstarted: spawned.why };
   const child = spawned.value;
   const { promise, resolve } = Promise.withResolvers<Started>();
   child.on('error', ({ message }) => resolve({ unstarted: message }));
-  // Without file descriptors there are no pipes, whatever the type says.
+  // When file descriptors run out, `stdio` is undefined despite its type.
   const socket = (child.stdio as typeof child.stdio | undefined)?.[3] as Socket | undefined;
   if (socket === undefined) return promise;
   const close = (): void => void socket.destroy();
@@ -73,14 +73,14 @@ export const startForward = async (
   }
 };
 
-/** sshd's own words, in the C locale of its host; other words mean that the node found no way to the port. */
-const REASONS: readonly (readonly [says: RegExp, kind: SshFailure['kind']])[] = [
+/** The error texts of sshd in the C locale. Any other text is treated as `unreachable`. */
+const REASONS: readonly (readonly [pattern: RegExp, kind: SshFailure['kind']])[] = [
   [/Connection refused/u, 'refused'],
   [/timed out/u, 'timeout'],
   [/not known|name resolution|No address associated/u, 'dns'],
 ];
 
-/** Why a connection was not opened. `reason` is what sshd answered; an old client does not log it. */
+/** Builds the failure of a forward. `reason` is sshd's error text, and is empty if an old client did not log it. */
 export const forwardFailure = ({ host, port }: Destination, reason: string): SshFailure => {
   const detail = `connect from the node to ${hostPort(host, port)}`;
   if (reason === '') {
@@ -94,7 +94,7 @@ export const forwardFailure = ({ host, port }: Destination, reason: string): Ssh
         'set AllowTcpForwarding local there; PermitOpen or the options of your key in authorized_keys may forbid it, too',
     };
   }
-  const [, kind = 'unreachable'] = REASONS.find(([says]) => says.test(reason)) ?? [];
+  const [, kind = 'unreachable'] = REASONS.find(([pattern]) => pattern.test(reason)) ?? [];
   if (kind === 'dns') {
     return { kind, detail: `the node does not know the name ${host}`, remedy: 'correct "host" of the check' };
   }

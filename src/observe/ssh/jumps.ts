@@ -1,7 +1,6 @@
 /**
- * Logs in to each jump host once, for all hosts behind it. Left to itself, ssh starts another ssh for each of them, to
- * which BatchMode does not apply: without a terminal it answers every prompt with an empty word, until the account is
- * locked.
+ * Logs in to each jump host once, for all hosts behind it. By default, ssh starts a second ssh for each ProxyJump, and
+ * BatchMode does not apply to that process. Without a terminal it sends empty passwords until the account is locked.
  */
 import { access, constants, writeFile } from 'node:fs/promises';
 import type { Clock } from '../../lib/clock.ts';
@@ -16,7 +15,7 @@ import { waitAtMost } from './wait.ts';
 /** `[user@]host[:port]`, where an address may stand in brackets. */
 const JUMP = /^(?:ssh:\/\/)?(?:(.{1,255})@)?(?:\[([^\]]{1,255})\]|([^:@]+))(?::(\d+))?$/u;
 
-/** The last host of a ProxyJump; the others are the way to that one. */
+/** Parses the last host of a ProxyJump list. The hosts before it become its own ProxyJump. */
 const lastJump = (jump: string, configFile: string | undefined): Destination | undefined => {
   const hosts = jump.split(',');
   const [, user, address, target = address, port] = JUMP.exec(hosts.pop() ?? '') ?? [];
@@ -28,20 +27,20 @@ const lastJump = (jump: string, configFile: string | undefined): Destination | u
   return { target, configFile, user, options };
 };
 
-/** A word that neither ssh nor a shell would change. */
+/** An argument that neither ssh nor a shell would expand. */
 const PLAIN = /^[\w@/.~][\w@/.:,=+-]*$/u;
 const TO_THE_HOST = /^(["']?)(?:%h|\[%h\]):%p\1$/u;
 const OPTION_OF: Readonly<Record<string, string>> = { '-p': 'Port=', '-i': 'IdentityFile=', '-o': '' };
 
-/** `ssh -W %h:%p bastion`, which is older than ProxyJump and means the same; undefined for any other command. */
+/** Parses a ProxyCommand such as `ssh -W %h:%p bastion`, which equals a ProxyJump; undefined for other commands. */
 export const hopOfCommand = (command: string): Destination | undefined => {
-  const [program, ...words] = command.split(/\s+/u);
+  const [program, ...args] = command.split(/\s+/u);
   if (program !== 'ssh' && program !== '/usr/bin/ssh') return undefined;
   const options: string[] = [];
   const given = new Map<string, string>();
-  for (let word = words.shift(); word !== undefined; word = words.shift()) {
-    if (/^-[qAaxT]+$/u.test(word)) continue;
-    const [flag, value = ''] = word.startsWith('-') ? [word, words.shift()] : ['target', word];
+  for (let arg = args.shift(); arg !== undefined; arg = args.shift()) {
+    if (/^-[qAaxT]+$/u.test(arg)) continue;
+    const [flag, value = ''] = arg.startsWith('-') ? [arg, args.shift()] : ['target', arg];
     if (!(flag === '-W' ? TO_THE_HOST : PLAIN).test(value) || given.has(flag)) return undefined;
     if (flag in OPTION_OF) options.push(`${OPTION_OF[flag]}${value}`);
     else if (['target', '-W', '-l', '-F'].includes(flag) && !value.startsWith('~')) given.set(flag, value);
@@ -53,8 +52,8 @@ export const hopOfCommand = (command: string): Destination | undefined => {
 };
 
 /**
- * The host through which ssh would connect. Undefined if it connects directly, or through a program of which that is not
- * known. `configFile`: the one given with -F, which ssh passes on to a ProxyJump, but none of the other settings.
+ * Returns the jump host that ssh would use; undefined for a direct connection or an unrecognised ProxyCommand.
+ * `configFile` is the argument of -F, which is the only setting that ssh passes on to a ProxyJump.
  */
 export const hopOf = (
   { jump, proxyCommand }: EffectiveSsh,
@@ -64,7 +63,7 @@ export const hopOf = (
   return proxyCommand === undefined ? undefined : hopOfCommand(proxyCommand);
 };
 
-/** Any other ProxyCommand that starts ssh, changed so that it asks nothing; undefined if it starts another program. */
+/** Adds BatchMode to a ProxyCommand that starts ssh; undefined if it starts another program. */
 const inBatchMode = (command: string): string | undefined => {
   const [program] = /^(?:\S*\/)?ssh(?=\s)/u.exec(command) ?? [];
   return program && `${program} -o BatchMode=yes${command.slice(program.length)}`;
@@ -87,7 +86,7 @@ const LOOP: SshFailure = {
   remedy: 'correct ProxyJump in ssh_config',
 };
 
-/** Stands in for the person whom an ssh within a ProxyCommand would ask, and ends that ssh before it answers. */
+/** The SSH_ASKPASS program for an ssh within a ProxyCommand. It kills that ssh before it sends an empty password. */
 const ASKPASS_STUB = `#!/bin/sh
 [ "$SSH_ASKPASS_PROMPT" != none ] || exit 0
 echo "${PROMPT_MARKER}" >&2
@@ -100,7 +99,7 @@ const NO_ASKPASS: SshFailure = {
   remedy: 'set TMPDIR to a directory that you may write to, and that is not mounted noexec',
 };
 
-/** For a ProxyCommand that cannot be shared. Undefined if the script cannot run: ssh takes that for an empty answer. */
+/** Installs the askpass stub. Undefined if the stub cannot be run, because ssh would then send an empty password. */
 const withoutPrompts = async (to: SshEndpoint, command: string): Promise<SshEndpoint | undefined> => {
   const askpass = `${to.controlPath}.ask`;
   try {
@@ -115,12 +114,12 @@ const withoutPrompts = async (to: SshEndpoint, command: string): Promise<SshEndp
 export const createJumps = ({ endpointFor, clock }: JumpsOptions) => {
   const jumps = new Map<string, Jump>();
   const through = new WeakMap<Login, Jump>();
-  /** Called at the next change of a jump host's state. */
+  /** For each jump host, the callbacks for its next change of state. */
   const waiting = new Map<Login, Set<() => void>>();
-  /** The logins that have failed because of a jump host, by its login. */
+  /** For each jump host, the logins that failed because of it. They are retried when it is up. */
   const held = new Map<Login, Set<Login>>();
 
-  /** The jump hosts of its last attempt, the one nearest to this host first. */
+  /** Returns the jump hosts that the last attempt of `login` used, the nearest first. */
   const before = (login: Login): readonly Jump[] => {
     const jump = through.get(login);
     return jump === undefined ? [] : [...before(jump.login), jump];
@@ -148,7 +147,7 @@ export const createJumps = ({ endpointFor, clock }: JumpsOptions) => {
     return { name: hop.target, login };
   };
 
-  /** Unlike `ready`, it does not wait for the approval of a login: that has to be shown meanwhile. */
+  /** Waits until a login has left `connecting`. Unlike `ready`, it returns while an approval is still pending. */
   const settled = (login: Login, signal: AbortSignal): Promise<void> =>
     new Promise((resolve) => {
       const wake = (): void => {
@@ -164,8 +163,8 @@ export const createJumps = ({ endpointFor, clock }: JumpsOptions) => {
     });
 
   /**
-   * Adds the way to an endpoint of `login`, and waits for the jump host on it. `onWaiting` is called if the login
-   * there seems to wait for its approval. Never rejects.
+   * Adds the route from ssh_config to an endpoint of `login`, and waits for its jump host. `onWaiting` is called if the
+   * login to the jump host seems to wait for an approval. Never rejects.
    */
   const route = async (
     login: Login,
@@ -175,7 +174,7 @@ export const createJumps = ({ endpointFor, clock }: JumpsOptions) => {
   ): Promise<SshEndpoint | SshFailure> => {
     const effective = await effectiveSsh(given, clock, signal);
     through.delete(login);
-    // Without its configuration, ssh might go through a jump host all the same.
+    // Do not try without the configuration: ssh might use a jump host that is not handled here.
     if (!effective.ok) return signal.aborted ? CLOSING : effective.failure;
     const hop = hopOf(effective.ssh, given.configFile);
     const { proxyCommand, proxied, environment } = effective.ssh;
@@ -185,7 +184,7 @@ export const createJumps = ({ endpointFor, clock }: JumpsOptions) => {
     const to = { ...given, environment, connectTimeoutMs, hasTunnel, isSlow };
     if (hop === undefined) {
       if (proxyCommand === undefined) return to;
-      // The proxy of SSSD logs in nowhere.
+      // The ProxyCommand of SSSD never prompts, so it works without the stub.
       return (await withoutPrompts(to, proxyCommand)) ?? (proxied ? NO_ASKPASS : to);
     }
 
@@ -200,10 +199,10 @@ export const createJumps = ({ endpointFor, clock }: JumpsOptions) => {
     if ([...before(jump.login), jump].some((one) => one.login === login)) return LOOP;
     through.set(login, jump);
     await settled(jump.login, signal);
-    const why = jump.login.problem();
-    if (why?.kind === 'approval' && !signal.aborted) {
+    const problem = jump.login.problem();
+    if (problem?.kind === 'approval' && !signal.aborted) {
       // This may be only a slow login after an ordinary banner with a link.
-      onWaiting?.(atJump(why, jump.name));
+      onWaiting?.(atJump(problem, jump.name));
       await waitAtMost(jump.login.ready(), to.connectTimeoutMs + LOGIN_GRACE_MS, signal);
     }
     if (signal.aborted) return CLOSING;

@@ -15,13 +15,13 @@ import { waitAtMost } from './wait.ts';
 
 /** After this many commands in a row without an answer, the connection is closed. */
 const SILENCES_TO_END = 2;
-/** A command that sshd had no session for is not sent again if less than this is left of its time. */
+/** A command that was refused a session is not retried if less than this is left of its timeout. */
 const LEAST_MS = 500;
 const PROBE_MS = 5000;
-/** The marker that ends an answer in parts. */
+/** The marker at the end of a multi-part answer. */
 const END = 'plasmatop:end';
 export const DEFAULT_MAX_BYTES = 1024 * 1024;
-/** A look at the units of a node is long, and the same every time. */
+/** The debug log clips command lines to this length: the snapshot command is long and never changes. */
 const NOTED_CHARS = 500;
 
 export type ManagedLink = Link & {
@@ -37,7 +37,7 @@ export type LinkDeps = LoginDeps & {
   readonly isIndirect: (signal: AbortSignal) => Promise<boolean>;
 };
 
-/** How a command ended, without what it printed. */
+/** Describes the result of a command for the debug log, without its output. */
 const endOf = (ran: RunResult): Readonly<Record<string, string | number | undefined>> => ({
   ms: Math.round(ran.durationMs),
   ...(ran.ok ? { exit: ran.exitCode } : { failure: ran.failure.kind, detail: ran.failure.detail }),
@@ -73,7 +73,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
   /** True when no other command is running; called by a command as it ends. */
   const isOnlyCommand = (): boolean => channels.pending <= 1;
 
-  /** A command that uses ssh itself may pass on the words of another sshd. Ours says them for every command. */
+  /** Confirms with a trivial command, because the message may come from another sshd that the command connected to. */
   const isPasswordExpired = async ({ start }: Connection): Promise<boolean> => {
     const limits = { timeoutMs: PROBE_MS, maxBytes: DEFAULT_MAX_BYTES, clock, signal: closing.signal };
     return expiredPassword((await runToEnd(start('true'), limits)).stderr) !== undefined;
@@ -87,9 +87,9 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
       sent,
       durationMs: clock.monotonic() - startedAt,
     });
-    const over = login.connection();
-    if (over === undefined) return failed(NO_MASTER, false);
-    const { runShared, sessionLimit, carry } = over;
+    const connection = login.connection();
+    if (connection === undefined) return failed(NO_MASTER, false);
+    const { runShared, sessionLimit, carry } = connection;
     const processOptions = {
       maxBytes: options.maxBytes ?? DEFAULT_MAX_BYTES,
       clock,
@@ -97,10 +97,10 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     };
     const canShare = options.isShared && deps.maxChannels > 1 && !sessionLimit.isClosedTo('shared');
     const runAlone = async () => {
-      // Half of the time is left to the command, which shows what a login script that hangs has printed.
+      // Half of the timeout is reserved for the command, whose result shows the output of a hanging login script.
       const known = await waitAtMost(carry(line), timeoutMs / 2, processOptions.signal);
       const carried = known.kind === 'value' ? known.value : { line, input: '' };
-      return runToEnd(over.start(carried.line), {
+      return runToEnd(connection.start(carried.line), {
         timeoutMs: Math.max(1, timeoutMs - (clock.monotonic() - startedAt)),
         endsWhenFull: options.endsWhenFull,
         lastLine: lastLineOf(line),
@@ -122,25 +122,24 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
           detail: `no answer in ${seconds(options.timeoutMs)}`,
           remedy: 'the node or its network hangs: check its load and its network',
         };
-        // For the second time nothing came back over this connection: it may be dead without having noticed. A single
-        // slow answer is no proof and must not end a running restart, so while other commands are running, ServerAlive
-        // decides.
+        // Repeated timeouts without any output suggest a dead connection. One timeout is no proof, and closing the
+        // connection could interrupt a restart. So while other commands are running, ServerAliveInterval decides.
         if (ran.stdout === '' && lastResponseMs < startedAt && isOnlyCommand()) {
           silences += 1;
-          if (silences >= SILENCES_TO_END) over.kill(failure);
+          if (silences >= SILENCES_TO_END) connection.kill(failure);
         }
         return { ...failed(failure, true), printed: ran.stdout };
       }
       case 'exited': {
         if (ran.exitCode === undefined) {
-          // The state of the link changes first.
-          await over.death();
+          // Wait for the master, so that the link reports its failure before this command does.
+          await connection.death();
           return failed(closing.signal.aborted ? CLOSING : CUT_OFF, true);
         }
         const expired = ran.exitCode === 1 ? expiredPassword(ran.stderr) : undefined;
-        if (expired !== undefined && (await isPasswordExpired(over))) {
+        if (expired !== undefined && (await isPasswordExpired(connection))) {
           // sshd notices a new password only at the next login.
-          over.kill(expired);
+          connection.kill(expired);
           return failed(expired, false);
         }
         lastResponseMs = clock.monotonic();
@@ -160,7 +159,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     }
   };
 
-  /** Sends the command until sshd has a session for it. A refused one has not reached the node. */
+  /** Retries the command until sshd grants a session. This is safe, because a refused command never ran. */
   const runWhenSessionIsFree = async (
     line: string,
     remainingMs: () => number,
@@ -246,7 +245,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
   };
 
   const forward: Link['forward'] = async (to, signal) => {
-    // A further attempt to connect may take longer than the caller can wait.
+    // Report the last failure at once: another login attempt may take longer than the caller can wait.
     const failure = login.connection() ? undefined : (login.problem() ?? (await login.ready()));
     if (failure !== undefined) return { ok: false, failure };
     if (closing.signal.aborted || signal.aborted) return { ok: false, failure: CANCELLED };

@@ -1,4 +1,4 @@
-/** The link to the host that the console runs on: the same commands as on any node, without ssh. */
+/** The link to the host that the console runs on. It runs the same commands as on any node, but without ssh. */
 import { connect } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
 import { codeOf } from '../../lib/error-code.ts';
@@ -13,7 +13,7 @@ import type { Link, OpenEnd } from './types.ts';
 
 export type LocalLink = Omit<ManagedLink, 'login'>;
 
-/** As after a login, a line begins at home, and without the variables that change what systemd's programs print. */
+/** Imitates a login: starts in the home directory, and unsets the variables that change the output of systemd. */
 const shellArgv = (line: string): readonly string[] => [
   '-c',
   `cd 2>/dev/null; unset TZ SYSTEMD_COLORS SYSTEMD_URLIFY SYSTEMD_LOG_LEVEL; ${line}`,
@@ -28,7 +28,7 @@ const noShell = (reason: string): SshFailure => ({
 /** The exit code that ssh reports for a command that a signal has ended. */
 const SIGNALLED = 255;
 
-/** The words of sshd, which `forwardFailure` reads. */
+/** Translates error codes into the texts of sshd, which `forwardFailure` parses. */
 const CONNECT_ERRORS: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'Connection refused',
   ETIMEDOUT: 'Connection timed out',

@@ -1,13 +1,13 @@
 /**
- * sshd hands each command to the account's login shell. One such as nushell or elvish has its own quotes, and its own
- * `echo`, `date` and `ls`. There, a line goes to `sh` through the standard input instead.
+ * sshd passes each command to the account's login shell. Shells such as nushell and elvish have their own quoting and
+ * their own `echo`, `date` and `ls`. With such a shell, the command line is sent to `sh` on stdin instead.
  */
 import { remoteCommand } from '../../model/text/shell-quote.ts';
 import type { ProcessResult } from './run.ts';
 
-/** Every shell reads these two alike: their one quoted word has no quote, backslash or `!` in it. */
+/** All shells parse this command and the next alike: the quoted argument has no single quote, backslash or `!`. */
 export const WHICH_SHELL = remoteCommand(['sh', '-c', 'echo; echo plasmatop:shell "$SHELL"']);
-/** `read` takes no more than its line, so the command gets the rest of the input. */
+/** `read` consumes only one line, so the command gets the rest of the input. */
 const THROUGH_SH = remoteCommand(['sh', '-c', 'IFS= read -r line; eval "$line"']);
 
 const SHELL = /^plasmatop:shell (?:\S{0,200}\/)?([^\s/]{1,40})$/mu;
@@ -17,13 +17,13 @@ const POSIX = /^(?:sh|bash|dash|ash|m?ksh|zsh)$/u;
 export type Carried = { readonly line: string; readonly input: string };
 
 /**
- * `ask` runs a line over the connection. It is used once, unless ssh fails. A forced command that refuses it gets the
- * plain line, which it can check.
+ * Returns a function that adapts a line to the login shell. The shell is detected once with `run`, and again if ssh
+ * failed. If a forced command refuses the detection, lines are sent unchanged so that it can check them.
  */
-export const createLoginShell = (ask: (line: string) => Promise<ProcessResult>) => {
+export const createLoginShell = (run: (line: string) => Promise<ProcessResult>) => {
   let isForeign: Promise<boolean> | undefined;
   return async (line: string): Promise<Carried> => {
-    isForeign ??= ask(WHICH_SHELL).then(({ stdout, exitCode = 255 }) => {
+    isForeign ??= run(WHICH_SHELL).then(({ stdout, exitCode = 255 }) => {
       if (exitCode === 255) isForeign = undefined;
       return !POSIX.test(SHELL.exec(stdout)?.[1] ?? 'sh');
     });

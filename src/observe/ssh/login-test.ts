@@ -1,7 +1,4 @@
-/**
- * Tests one separate login to find out whether it succeeds, which host key is shown, and where that is known from.
- * Changes nothing.
- */
+/** Runs a separate test login to diagnose a failure, and to report the host key and its entry in known_hosts. */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
@@ -24,9 +21,9 @@ import { quoted, withBanner } from './said.ts';
 
 const TIMEOUT_MS = 5000;
 const MAX_BYTES = 256 * 1024;
-/** `exec`, because only the process that was started is killed: an agent that does not answer must not outlive it. */
+/** Uses `exec`, because a timeout kills only the direct child, and `ssh-add` may hang on an unresponsive agent. */
 const ASK_AGENT = `SSH_AUTH_SOCK=\${1:-$SSH_AUTH_SOCK} exec ssh-add -L`;
-/** Describes the certificates of the agent, which come first, and those in the files. */
+/** Prints the details of the certificates in `$1` (from the agent) and in the files named by the other arguments. */
 const DESCRIBE =
   '{ printf "%s\\n" "$1"; shift; [ $# = 0 ] || cat -- "$@"; } 2>/dev/null | ssh-keygen -L -f -';
 
@@ -40,7 +37,7 @@ const parseCertificates = (text: string): readonly Certificate[] =>
     return { id: sanitiseLine(id, 80), endsMs, ends: sanitiseLine(ends ?? '', 40).replace('T', ' ') };
   });
 
-/** Adds the expired certificate to a refused login, if there is no other one: the node does not say why. Never rejects. */
+/** Mentions it in a refused login if all certificates have expired, because sshd gives no reason. Never rejects. */
 const withExpiredCertificate = async (
   failure: SshFailure,
   destination: Destination,
@@ -52,13 +49,13 @@ const withExpiredCertificate = async (
   const { identityAgent = '', certificateFiles } = effective.ssh;
   const options = { timeoutMs: TIMEOUT_MS, maxBytes: MAX_BYTES, clock, signal };
   const agent = await runProcess('sh', ['-c', ASK_AGENT, 'sh', identityAgent], options);
-  const held = agent.stdout.split('\n').filter((line) => /^\S+-cert-v\d\d@/u.test(line));
-  const argv = ['-c', DESCRIBE, 'sh', held.join('\n'), ...certificateFiles];
+  const agentCertificates = agent.stdout.split('\n').filter((line) => /^\S+-cert-v\d\d@/u.test(line));
+  const argv = ['-c', DESCRIBE, 'sh', agentCertificates.join('\n'), ...certificateFiles];
   const ran = await runProcess('sh', argv, options);
   const certificates = parseCertificates(ran.stdout);
   const last = certificates.toSorted((one, other) => one.endsMs - other.endsMs).at(-1);
   if (last === undefined || !(last.endsMs <= clock.now())) return failure;
-  // The login may have failed for another reason, and the certificate be a forgotten one.
+  // Keep the original error and remedy, because the expired certificate may be an unused leftover.
   return {
     ...failure,
     detail: `${failure.detail.replace(/\.$/u, '')}; your ssh certificate "${last.id}" expired on ${last.ends}`,
@@ -74,18 +71,18 @@ const LOGIN_MS = 10_000;
 export type LoginTest = {
   readonly isAuthenticated: boolean;
   readonly hostKey?: string;
-  /** `/home/ops/.ssh/known_hosts:3`. */
+  /** The file and line that hold the key: `/home/ops/.ssh/known_hosts:3`. */
   readonly knownFrom?: string;
 };
 
 export type LoginResult = LoginTest & { readonly failure?: SshFailure; readonly durationMs: number };
 
-const first = (lines: readonly string[], says: RegExp): RegExpExecArray | undefined =>
-  lines.map((line) => says.exec(line)).find((found) => found !== null);
+const first = (lines: readonly string[], pattern: RegExp): RegExpExecArray | undefined =>
+  lines.map((line) => pattern.exec(line)).find((found) => found !== null);
 
 /**
- * Parses the client's DEBUG1 output of a login. The node's banner appears among these lines, so facts about the host
- * are read only from the lines before it: a forged banner cannot change them.
+ * Parses the client's DEBUG1 output of a login. The node's banner appears among these lines, so only the first match
+ * counts: ssh logs the host key before the banner, and a forged banner cannot replace it.
  */
 export const parseLogin = (stderr: string): LoginTest => {
   const lines = stderr.split(/\r?\n/u).map((line) => sanitiseLine(line, 400));
@@ -97,8 +94,8 @@ export const parseLogin = (stderr: string): LoginTest => {
 };
 
 /**
- * `own`: the lines that name the failure, without debug lines, and without the node's banner, which they follow. What the node
- * says about a refused login stands after the last of them.
+ * Splits the stderr of a test login into ssh's own error lines (`own`) and the node's banner, and drops debug lines.
+ * The banner lies between SERVICE_ACCEPT and the last debug line; the reason for a refusal follows that line.
  */
 const splitLog = (stderr: string): { readonly own: string; readonly banner: string } => {
   const lines = stderr.split('\n');
@@ -112,7 +109,7 @@ const splitLog = (stderr: string): { readonly own: string; readonly banner: stri
   return { own: part(true), banner: quoted(part(false)) };
 };
 
-/** sshd ends the connection like this when PAM does not let the account in, whatever the rule is. */
+/** Reclassifies a close after a key was offered as a refusal: sshd closes like this when PAM rejects the account. */
 const asRefusal = (failure: SshFailure, stderr: string): SshFailure =>
   failure.remedy === CLOSED_REMEDY && /^debug1: (?:Server accepts key|Offering public key): /mu.test(stderr)
     ? {
@@ -122,19 +119,19 @@ const asRefusal = (failure: SshFailure, stderr: string): SshFailure =>
       }
     : failure;
 
-/** Logs in once, runs `true` and reports how; never rejects and shows no prompts. */
+/** Logs in once and runs `true`. Never rejects and shows no prompts. */
 export const testLogin = async (
   endpoint: SshEndpoint,
   clock: Clock,
   signal?: AbortSignal,
 ): Promise<LoginResult> => {
   const timeoutMs = endpoint.connectTimeoutMs + LOGIN_MS;
-  const own = { ...endpoint, isOldClient: endpoint.isOldClient ?? (await isOldClient(clock, signal)) };
-  const ran = await runProcess('ssh', sshArgv(own, { kind: 'login-test' }), {
+  const target = { ...endpoint, isOldClient: endpoint.isOldClient ?? (await isOldClient(clock, signal)) };
+  const ran = await runProcess('ssh', sshArgv(target, { kind: 'login-test' }), {
     timeoutMs,
     maxBytes: MAX_CHARS,
     maxStderrChars: MAX_CHARS,
-    env: unattendedEnvironment(own),
+    env: unattendedEnvironment(target),
     clock,
     signal,
   });
@@ -152,11 +149,11 @@ export const testLogin = async (
   return { ...login, failure: asRefusal(explained, ran.stderr) };
 };
 
-/** The discard service, which nobody runs: a host that is up refuses it, unless its firewall drops the packet. */
+/** The discard port, which is normally closed: a live host refuses the connection, unless its firewall drops it. */
 const CLOSED_PORT = 9;
 const REFUSAL_MS = 1000;
 
-/** Tells an sshd that hangs or is filtered from a dead host. A tunnel or a jump host would answer in its place. */
+/** Distinguishes a hanging or filtered sshd from a dead host. This works only without a tunnel or a jump host. */
 const withSignOfLife = async (
   failure: SshFailure,
   endpoint: SshEndpoint,
@@ -183,8 +180,8 @@ const withSignOfLife = async (
 };
 
 /**
- * Finds out more about a failed login where ssh's own message does not name the reason; never rejects. `wasUp`: the
- * attempt before this one has led to a connection.
+ * Diagnoses a failed login for which ssh's own message gives no reason. `wasUp` is true if the previous attempt
+ * succeeded. Never rejects.
  */
 export const explainLogin = async (
   failure: SshFailure,
@@ -196,12 +193,12 @@ export const explainLogin = async (
   if (failure.kind === 'auth') return withExpiredCertificate(failure, endpoint, clock, signal);
   if (failure.kind === 'timeout' && !failure.atJump) return withSignOfLife(failure, endpoint, clock, signal);
   if (failure.kind !== 'closed') return failure;
-  // Only the debug messages tell how far the login came, and which words are not part of the banner.
+  // Only the debug messages show how far the login got, and which lines are the banner.
   const test = async (): Promise<SshFailure> => {
     const { failure: found = failure } = await testLogin(endpoint, clock, signal);
     return found.kind === 'cancelled' ? failure : found;
   };
   const found = await test();
-  // A refusal is final. But a node that goes down during a login ends it in the same way, once.
+  // A refusal stops the retries. A node that shuts down during a login looks the same once, so test again.
   return found.kind === 'auth' && wasUp ? test() : found;
 };

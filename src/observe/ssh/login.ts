@@ -1,4 +1,4 @@
-/** Keeps one login to a node or a jump host: connects, and connects again where that does no harm. */
+/** Maintains the login to one node or jump host, and reconnects unless that could lock the account. */
 
 import type { Clock } from '../../lib/clock.ts';
 import type { LinkState, SshFailure } from '../../model/observation.ts';
@@ -15,21 +15,20 @@ import { type WaitResult, waitAtMost } from './wait.ts';
  */
 export const LOGIN_GRACE_MS = 10_000;
 const RENEW_AGAIN_MS = 60_000;
-/** The most that a caller waits for a slow first login beyond its own limit. Many nodes may be queued before it. */
+/** The most that a caller waits beyond its own timeout for a slow first login, which may be queued behind others. */
 const SLOW_LOGIN_SECONDS = 120;
 
-/** The operator at the terminal, whom ssh may ask. `onLine` shows what ssh and the host say meanwhile. */
+/** The operator at the terminal, whom ssh may prompt. `onLine` prints the messages of ssh and the host meanwhile. */
 export type Person = { readonly onLine: (line: string) => void; readonly signal?: AbortSignal | undefined };
 
 export type Login = {
   readonly state: () => LinkState;
-  /** Undefined while there is none. */
   readonly connection: () => Connection | undefined;
   /** Why there is no connection; undefined before the first attempt has ended. */
   readonly problem: () => SshFailure | undefined;
-  /** The login was refused, and only a person can start another attempt. */
+  /** The login was refused, and only the operator can start another attempt. */
   readonly hasGivenUp: () => boolean;
-  /** Connects unless already connected, also after a refusal. ssh prompts only if there is a person. */
+  /** Connects unless already connected, even after a refusal. ssh may prompt only if `person` is given. */
   readonly connect: (person?: Person) => Promise<LinkState>;
   /**
    * Resolves to undefined when there is a connection, otherwise to the reason why not. It waits for an attempt that is
@@ -38,35 +37,31 @@ export type Login = {
   readonly ready: () => Promise<SshFailure | undefined>;
   /** Waits for `ready` for at most `ms`, but for longer while a login that `isSlow` is under way. */
   readonly readyWithin: (ms: number, signal?: AbortSignal) => Promise<WaitResult<SshFailure | undefined>>;
-  /** The first attempt may take long: see `SshEndpoint.isSlow`, or it waits for its turn at the ssh agent. */
+  /** True if the first attempt may take long: see `SshEndpoint.isSlow`, or logins are queued for the ssh agent. */
   readonly isSlow: () => boolean;
   /**
-   * Opens a replacement for the connection, which stays in use until then and is kept if the login fails. With
-   * `isUseless`, the connection keeps what it carries but gets nothing new, and a failure becomes the state.
+   * Opens a replacement connection. The old one stays in use meanwhile, and is kept if the login fails. With
+   * `isUseless`, the old one keeps its open channels but gets no new ones, and a failed login is reported as the state.
    */
   readonly renew: (isUseless?: boolean) => void;
-  /** Closes the connections that have been replaced. */
   readonly closeReplaced: () => Promise<unknown>;
   /** Cancels the current attempt to connect; an established connection stays. */
   readonly interrupt: () => void;
-  /**
-   * Called when the host answers in another way after a silence: retries at once and more often, unless the failure
-   * needs a fix first.
-   */
+  /** Called when a silent host answers a check again. Retries at once, unless the failure needs a fix first. */
   readonly noteResponse: () => void;
-  /** Called when the connection has been of use: earlier failures then no longer delay the next attempt. */
+  /** Called when the connection has worked. Resets the retry backoff. */
   readonly noteUse: () => void;
   readonly close: () => Promise<void>;
 };
 
 export type LoginDeps = {
-  /** Called for each attempt to connect: how to get there now, or why there is no way. `onWaiting` shows what the way waits for meanwhile. */
+  /** Called for each attempt. Returns the endpoint or a failure. `onWaiting` reports a pending approval. */
   readonly endpoint: (
     signal: AbortSignal,
     onWaiting?: (why: SshFailure) => void,
   ) => Promise<SshEndpoint | SshFailure>;
-  /** Limits how many connects run at once, to one for `isAlone`; hosts that are known to be up go first. */
-  readonly limit: (start: () => Promise<unknown>, isThere: boolean, isAlone: boolean) => void;
+  /** Limits the number of simultaneous connects, to one with `isAlone`. Hosts that are known to be up go first. */
+  readonly limit: (start: () => Promise<unknown>, isHostUp: boolean, isAlone: boolean) => void;
   readonly isOneAtATime?: () => boolean;
   readonly clock: Clock;
   readonly onState: (state: LinkState) => void;
@@ -82,10 +77,10 @@ export const createLogin = (deps: LoginDeps): Login => {
   let interrupting = new AbortController();
   let tries: Tries | undefined;
   let problem: SshFailure | undefined;
-  /** The last attempt has led to a connection. */
+  /** The last attempt succeeded. */
   let wasUp = false;
   let attempts = 0;
-  /** Until the way is known, a slow jump host may be on it. */
+  /** Starts as true, because the route may include a slow jump host. */
   let isRouteSlow = true;
   const isSlow = (): boolean => attempts <= 1 && (isRouteSlow || deps.isOneAtATime?.() === true);
   const replaced = new Set<Connection>();
@@ -94,7 +89,7 @@ export const createLogin = (deps: LoginDeps): Login => {
   let renewAtMs = 0;
 
   const enter = (next: LinkState): LinkState => {
-    // The attempts to replace a working connection are not shown.
+    // The state stays `up` while a working connection is being replaced.
     if (connection !== undefined && state.state === 'up') return state;
     state = next;
     if (!closing.signal.aborted) deps.onState(next);
@@ -132,7 +127,7 @@ export const createLogin = (deps: LoginDeps): Login => {
     return enter({ state: 'up', sinceMs: clock.now() });
   };
 
-  /** A login that waits for its approval makes room for the next one. */
+  /** Starts the master through the connect queue. A login that waits for its approval gives up its slot. */
   const startInTurn = (endpoint: SshEndpoint, signal: AbortSignal, person?: Person, isAlone = false) =>
     new Promise<MasterStart>((resolve) => {
       const start = async (onWaiting: () => void): Promise<MasterStart> => {
@@ -170,7 +165,7 @@ export const createLogin = (deps: LoginDeps): Login => {
     clearTimeout(retryTimer);
     interrupting = new AbortController();
     const signal = AbortSignal.any([closing.signal, interrupting.signal]);
-    const before = problem;
+    const previousProblem = problem;
     attempts += 1;
     enter({ state: 'connecting', sinceMs: clock.now() });
     const found = await deps.endpoint(signal, report);
@@ -179,18 +174,18 @@ export const createLogin = (deps: LoginDeps): Login => {
     const endpoint = { ...found, controlPath: found.controlPath + suffix };
     if (state.state === 'failed') {
       // The jump host no longer waits for its approval.
-      problem = before;
+      problem = previousProblem;
       enter({ state: 'connecting', sinceMs: clock.now() });
     }
     let started = await startInTurn(endpoint, signal, person);
-    // The agent of a token refuses to sign while it is busy with the login to another node.
+    // The agent of a hardware token refuses to sign while it is busy with the login to another node.
     if (!started.ok && started.failure.kind === 'agent' && person === undefined)
       started = await startInTurn(endpoint, signal, person, true);
     if (!started.ok) {
-      // A prompt that was not answered has changed nothing.
-      if (person === undefined || started.failure.kind !== 'cancelled' || before === undefined)
+      // A cancelled prompt restores the previous failure.
+      if (person === undefined || started.failure.kind !== 'cancelled' || previousProblem === undefined)
         return fail(started.failure);
-      fail(before);
+      fail(previousProblem);
       return { state: 'failed', sinceMs: clock.now(), failure: started.failure };
     }
     if (!closing.signal.aborted) return adopt(started.master, endpoint);
@@ -206,10 +201,10 @@ export const createLogin = (deps: LoginDeps): Login => {
     }));
 
   const connect: Login['connect'] = async (person) => {
-    // The current attempt may not be allowed to prompt: wait for its end, then start one that is.
-    const under = connecting && (await connecting);
+    // The running attempt may be in BatchMode. Wait for it, and then start one that may prompt.
+    const awaitedState = connecting && (await connecting);
     if (closing.signal.aborted || person?.signal?.aborted) return state;
-    if (connection?.alive() || (under !== undefined && person === undefined)) return state;
+    if (connection?.alive() || (awaitedState !== undefined && person === undefined)) return state;
     return begin(person);
   };
 

@@ -1,11 +1,11 @@
-/** Lets commands that can wait take turns, so that they leave a session for the snapshot of their node. */
+/** Queues low-priority commands, so that they leave a session free for the snapshot of their node. */
 import PQueue from 'p-queue';
 import type { Link } from './types.ts';
 
-/** By the function that counts the channels, which all wrappers of one link share. */
+/** The key is the function `spareChannels`, because all wrappers of one link share it. */
 const queues = new WeakMap<Link['spareChannels'], PQueue>();
 
-/** The same link, but its commands wait for a spare channel, and their time starts then. A higher priority goes first. */
+/** Wraps a link so that commands wait for a spare channel before their timeout starts. Higher priority goes first. */
 export const lowPriority = (link: Link, priority = 0): Link => {
   const queue = queues.get(link.spareChannels) ?? new PQueue();
   queues.set(link.spareChannels, queue);
@@ -15,7 +15,7 @@ export const lowPriority = (link: Link, priority = 0): Link => {
   };
   return {
     ...link,
-    run: (...given) => inTurn(() => link.run(...given)),
-    runLine: (...given) => inTurn(() => link.runLine(...given)),
+    run: (...args) => inTurn(() => link.run(...args)),
+    runLine: (...args) => inTurn(() => link.runLine(...args)),
   };
 };

@@ -12,11 +12,11 @@ import { awaitedApproval, missedSignOn, splitBanner, withBanner } from './said.t
 
 const KILL_AFTER_MS = 500;
 /** The last output of ssh may arrive a moment after its end. */
-const LAST_WORDS_MS = 50;
-/** The lines that ssh logs about a connection that could not be opened from the host. */
+const LAST_OUTPUT_MS = 50;
+/** The lines that ssh logs when the host could not open a forwarded connection. */
 const OPEN_FAILURES = /^channel \d+: open failed: (.*)\r?\n/gmu;
 const SERVER_VERSION = /^debug1: .{0,40}compat_banner.*\r?\n/mu;
-/** A login that takes this long after a banner with a link waits for somebody to follow it. */
+/** A login that is still pending this long after a banner with a URL is assumed to wait for an approval. */
 const APPROVAL_AFTER_MS = 1500;
 const FIRST_POLL_MS = 10;
 const SLOWEST_POLL_MS = 100;
@@ -26,8 +26,8 @@ export type Master = {
   readonly ended: Promise<SshFailure>;
   readonly alive: () => boolean;
   /**
-   * Why the last connection that could not be opened from the node failed, in the words of sshd; empty if none did.
-   * After several failures at the same moment it may be the reason of another one.
+   * Returns sshd's error text for the last forward that failed; empty if none did. If several forwards fail at the same
+   * moment, the text may belong to another one.
    */
   readonly openFailure: () => string;
   /** Ends the process; `ended` then resolves with `failure`. */
@@ -44,9 +44,9 @@ export type MasterOptions = {
   /** Time limit for the login, ms; undefined waits until the operator has answered. */
   readonly timeoutMs: number | undefined;
   readonly signal: AbortSignal;
-  /** Given if ssh may ask on the terminal. Receives its output until the login is through, by lines and sanitised. */
+  /** If this is set, ssh may prompt on the terminal. It receives ssh's sanitised output lines until the login ends. */
   readonly onLine?: ((line: string) => void) | undefined;
-  /** Called when a login without prompts turns out to wait for a step in the browser. It then gets more time. */
+  /** Called when a login without prompts turns out to wait for an approval in the browser. Its deadline is extended. */
   readonly onApproval: (why: SshFailure) => void;
 };
 
@@ -69,14 +69,14 @@ const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions) => {
   let errorText = '';
   let openFailure = '';
   let alive = true;
-  let isIn = false;
+  let isLoggedIn = false;
   let hasAnswered = false;
   let reason: SshFailure | undefined;
   let endedBy: NodeJS.Signals | null = null;
   const kill: Master['kill'] = (failure) => {
     reason ??= failure;
-    // After the login, the ProxyCommand still has to carry ssh's goodbye.
-    if (isIn) child.kill();
+    // After the login, the ProxyCommand must stay alive to pass on ssh's disconnect message.
+    if (isLoggedIn) child.kill();
     else endSsh(child);
   };
   child.stderr.setEncoding('utf8');
@@ -84,20 +84,20 @@ const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions) => {
     hasAnswered ||= SERVER_VERSION.test(output);
     if (isTinyssh(output)) kill(TINYSSH);
     const chunk = output.replace(SERVER_VERSION, '').replace(OPEN_FAILURES, (all, reason: string) => {
-      // Before the login it is that of a jump host.
-      if (!isIn) return all;
+      // Before the login, such a line comes from a jump host and explains why the login fails.
+      if (!isLoggedIn) return all;
       openFailure = sanitiseLine(reason, 200);
       return '';
     });
     errorText = (errorText + chunk).slice(-STDERR_KEPT_CHARS);
-    if (isIn) return;
+    if (isLoggedIn) return;
     for (const line of chunk.split(/\r?\n/u)) if (line.trim() !== '') onLine?.(sanitiseLine(line, 200));
   });
   // Waits for the end of the process, not of the pipe: a ProxyCommand that outlives ssh keeps the pipe open.
   const exited = new Promise<void>((resolve) => {
     child.nodeChildProcess.once('exit', (_code, signal) => {
       endedBy = signal;
-      setTimeout(resolve, LAST_WORDS_MS);
+      setTimeout(resolve, LAST_OUTPUT_MS);
     });
   });
   const ended = Promise.race([child, exited]).then((result) => {
@@ -107,7 +107,7 @@ const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions) => {
     if (endedBy === 'SIGINT') return reason ?? INTERRUPTED;
     const { own, banner } = splitBanner(errorText, reason === undefined);
     const failure = reason ?? classifyConnection(withJumpReason(own, endpoint));
-    return isIn ? failure : withBanner(failure, banner);
+    return isLoggedIn ? failure : withBanner(failure, banner);
   });
   return {
     ended,
@@ -115,11 +115,11 @@ const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions) => {
     openFailure: () => openFailure,
     /** Returns the host's banner, as far as it has arrived. */
     banner: () => splitBanner(errorText, false).banner,
-    /** The ssh server has sent its version. A client older than 8.7 does not tell. */
+    /** The ssh server has sent its version. Always false with a client older than 8.7, which does not log it. */
     hasAnswered: () => hasAnswered,
-    /** To call after the login, whose output says nothing about the end of the connection. */
+    /** Must be called after the login. Discards the output so far, which cannot explain a later disconnect. */
     loggedIn: () => {
-      isIn = true;
+      isLoggedIn = true;
       errorText = '';
     },
     kill,
@@ -143,11 +143,11 @@ export const startMaster = async (options: MasterOptions): Promise<MasterStart> 
   signal.addEventListener('abort', cancel, { once: true });
   const giveUpAfter = (ms: number) => afterServed(ms, () => master.kill(noLogin(options.endpoint, ms)));
   let endDeadline = timeoutMs === undefined ? undefined : giveUpAfter(timeoutMs);
-  let endPatience: (() => void) | undefined;
-  let awaited = '';
+  let cancelApprovalCheck: (() => void) | undefined;
+  let approvalBanner = '';
   const awaitApproval = (): void => {
-    awaited = master.banner();
-    const why = awaitedApproval(awaited);
+    approvalBanner = master.banner();
+    const why = awaitedApproval(approvalBanner);
     if (why === undefined) return;
     endDeadline?.();
     endDeadline = giveUpAfter(APPROVAL_MS);
@@ -161,16 +161,16 @@ export const startMaster = async (options: MasterOptions): Promise<MasterStart> 
         master.loggedIn();
         return { ok: true, master };
       }
-      if (timeoutMs !== undefined && endPatience === undefined && awaitedApproval(master.banner()))
-        endPatience = afterServed(APPROVAL_AFTER_MS, awaitApproval);
+      if (timeoutMs !== undefined && cancelApprovalCheck === undefined && awaitedApproval(master.banner()))
+        cancelApprovalCheck = afterServed(APPROVAL_AFTER_MS, awaitApproval);
       await Promise.race([sleep(pauseMs), master.ended]);
     }
     const failure = await master.ended;
     const isInTunnel = options.endpoint.hasTunnel && !master.hasAnswered();
-    return { ok: false, failure: isInTunnel ? missedSignOn(failure, awaited) : failure };
+    return { ok: false, failure: isInTunnel ? missedSignOn(failure, approvalBanner) : failure };
   } finally {
     endDeadline?.();
-    endPatience?.();
+    cancelApprovalCheck?.();
     signal.removeEventListener('abort', cancel);
   }
 };

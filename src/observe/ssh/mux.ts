@@ -1,7 +1,7 @@
 /**
- * Opens channels over the control socket of an OpenSSH master, so that no command needs a process of its own here. After
+ * Opens channels over the control socket of an OpenSSH master, so that a command needs no local process. After
  * `MUX_C_PROXY` (PROTOCOL.mux of OpenSSH 7.4 and later), that socket carries the messages of RFC 4254 as the node sends
- * them. So its bytes are hostile.
+ * them, so all input is untrusted.
  */
 import { connect } from 'node:net';
 import { Duplex, Readable } from 'node:stream';
@@ -15,12 +15,12 @@ const SSH = {
 /** The most that a node may send on a channel beyond what has been read, bytes. */
 const WINDOW = 1024 * 1024;
 const PACKET = 32 * 1024;
-/** OpenSSH takes no larger message from a server, and no larger one from us. */
+/** OpenSSH's limit for one message, in both directions. */
 const MESSAGE_MAX = 256 * 1024;
-/** No honest node leaves so many channels open, or so many of our bytes unread. */
+/** A well-behaved node never leaves this many channels open, or this many of our bytes unread. */
 const CHANNELS_MAX = 1000;
 const UNREAD_MAX = 16 * WINDOW;
-/** As a shell tells of a command that may not be run. */
+/** The exit code of a POSIX shell for a command that cannot be executed. */
 const NOT_RUN = 126;
 
 /** A uint32, a boolean or a string of RFC 4251. */
@@ -49,33 +49,30 @@ const readerOf = (message: Buffer) => {
 };
 type Reader = ReturnType<typeof readerOf>;
 
-/** `code` is that of RFC 4254, section 5.1; `words` are not sanitised. */
+/** `code` is the reason code of RFC 4254, section 5.1. `words` is the server's description, and is not sanitised. */
 export type Refusal = { readonly code: number; readonly words: string };
 
 export type ChannelEnd = {
-  /** The node has not opened the channel, so nothing has reached it. */
+  /** The node refused to open the channel, so the command was not sent. */
   readonly refusal?: Refusal;
-  /** The command has ended. 255 if it named no exit code, as after a signal. */
+  /** Set if the command has ended. It is 255 if no exit status was sent, as after a signal. */
   readonly exitCode?: number;
 };
 
 export type Channel = {
-  /** While it is not read, the node cannot send more. It reports no errors. To destroy it closes the channel. */
+  /** While the stream is not read, the node cannot send more. It emits no errors. Destroying it closes the channel. */
   readonly stream: Duplex & { bytesRead: number };
   readonly stderr: Readable;
   /** Resolves when the node has opened the channel, which it may never do. */
   readonly opened: Promise<void>;
-  /**
-   * Resolves when the node has let go of the channel, or the connection has ended. sshd keeps that of a session until its
-   * command has ended.
-   */
+  /** Resolves when the node closes the channel or the connection ends. sshd closes a session only after its command. */
   readonly ended: Promise<ChannelEnd>;
 };
 
 export type ChannelAsk = {
   readonly type: 'session' | 'direct-tcpip';
   readonly fields?: readonly Field[];
-  /** The requests to send when it is open, each with its name first. */
+  /** The channel requests to send once it is open, each starting with the request type. */
   readonly requests?: readonly (readonly Field[])[];
   /** The node is known to refuse the channel, so it ends as refused and nothing is sent. */
   readonly isOverLimit?: boolean;
@@ -89,9 +86,9 @@ const createChannel = (send: Send, { type, requests = [] }: ChannelAsk) => {
   let isClosed = false;
   let hasEof = false;
   let exitCode: number | undefined;
-  /** Bytes that have come, and for which the node has got no new window. */
+  /** The bytes received that have not yet been returned to the node with a window adjustment. */
   let used = 0;
-  /** Goes on with what waits for the node: a write, or the end of the input. */
+  /** Continues a write or an EOF that waits for the channel to open, or for more window. */
   let resume: (() => void) | undefined;
 
   const sendToPeer = (message: number, ...fields: readonly Field[]): void => {
@@ -118,11 +115,11 @@ const createChannel = (send: Send, { type, requests = [] }: ChannelAsk) => {
     if (chunk === null) sendToPeer(SSH.eof);
     done();
   };
-  // A stream asks for more before its reader has taken what it holds.
+  // Deferred, because a stream calls `read` before its buffered data has been consumed.
   const read = (): void => queueMicrotask(grant);
   const stderr = new Readable({ read });
   const duplex = new Duplex({
-    // A connection ends as a socket does. A session stays after its output, for its exit code.
+    // A forwarded connection closes like a socket. A session stays open after EOF, to receive the exit code.
     allowHalfOpen: type === 'session',
     autoDestroy: type !== 'session',
     read,
@@ -130,7 +127,7 @@ const createChannel = (send: Send, { type, requests = [] }: ChannelAsk) => {
     final: (done) => write(null, done),
     destroy: (error, done) => {
       sendToPeer(SSH.close);
-      // The node may keep the channel for long, and with it all that its readers have collected.
+      // The node may keep the channel open for long. Removing the listeners frees the data that they have collected.
       for (const output of [stream, stderr.destroy()]) output.removeAllListeners('data');
       done(error);
     },
@@ -151,7 +148,7 @@ const createChannel = (send: Send, { type, requests = [] }: ChannelAsk) => {
     used += data.length;
     stream.bytesRead += data.length;
     if (used > WINDOW) throw new RangeError('the node ignores the window');
-    // A copy, so that a few bytes do not keep all that came with them.
+    // Copy the data, so that a small slice does not keep the whole socket buffer alive.
     if (!hasEof && data.length > 0) output.push(Buffer.from(data));
     grant();
   };
@@ -162,7 +159,7 @@ const createChannel = (send: Send, { type, requests = [] }: ChannelAsk) => {
     if (isAnswer !== (peer === undefined)) throw new RangeError('a message is out of order');
     if (message === SSH.confirmation) {
       peer = { id: from.uint32(), window: from.uint32(), packet: Math.min(PACKET, from.uint32() || 1) };
-      // A command that was given up meanwhile must not run.
+      // A command that was cancelled meanwhile must not run.
       if (stream.destroyed) sendToPeer(SSH.close);
       for (const request of requests) sendToPeer(SSH.request, ...request);
       opened.resolve();
@@ -173,7 +170,7 @@ const createChannel = (send: Send, { type, requests = [] }: ChannelAsk) => {
     else if (message === SSH.request) {
       const [name, wantsReply] = [from.string().toString(), from.byte()];
       if (name === 'exit-status') exitCode = Math.min(255, from.uint32());
-      // With ClientAliveInterval, sshd asks on a channel, and ends a connection that does not answer.
+      // With ClientAliveInterval, sshd sends keepalive requests on a channel, and disconnects without a reply.
       if (wantsReply) sendToPeer(SSH.failure);
     } else if (message === SSH.openFailure)
       end({ refusal: { code: from.uint32(), words: from.string().toString() } });
@@ -186,12 +183,12 @@ const createChannel = (send: Send, { type, requests = [] }: ChannelAsk) => {
     resume?.();
     return message === SSH.close || message === SSH.openFailure;
   };
-  /** A command that has told its output and its exit code has ended, whatever becomes of the connection. */
+  /** Handles a lost connection. A command that has already sent EOF and its exit code still counts as completed. */
   const lose = (): void => end(hasEof && exitCode !== undefined ? { exitCode } : {});
   return { channel: { stream, stderr, opened: opened.promise, ended: ended.promise }, receive, lose, end };
 };
 
-/** Never throws. It ends with the master, or with the first message that breaks the protocol. */
+/** Connects to the master. The mux ends with the master or at the first protocol violation. Never throws. */
 export const createMux = (controlPath: string) => {
   const socket = connect(controlPath).on('error', () => {});
   const channels = new Map<number, ReturnType<typeof createChannel>>();
@@ -201,7 +198,7 @@ export const createMux = (controlPath: string) => {
   let rest: Buffer = Buffer.alloc(0);
   let fault: string | undefined;
 
-  // Unencrypted, a packet is a string whose first byte says that it has no padding.
+  // An unencrypted packet is a length, a padding length of 0, and the payload.
   const send: Send = (type, ...fields) =>
     void socket.write(encode([Buffer.concat([Buffer.of(0, type), encode(fields)])]));
   socket.write(encode([encode([MUX.hello, MUX.version]), encode([MUX.askProxy, 0])]));
@@ -247,7 +244,7 @@ export const createMux = (controlPath: string) => {
       }
       return channel;
     },
-    /** Each channel that the node has refused stays in the master, which gets slower with them, and ends at 16,384. */
+    /** Counts refused channels. The master never frees them, slows down as they add up, and exits at 16,384. */
     refusals: () => refusals,
     /** Resolves when no channel can be opened any more; with the reason, unless the master has simply ended. */
     ended: new Promise<string | undefined>((resolve) => {

@@ -10,32 +10,32 @@ const SLOWEST_RETRY_MS = 15_000;
 const BOOT_MS = 60_000;
 const SLOWEST_BOOT_RETRY_MS = 3000;
 /**
- * The waits after each refusal of the key by a host that has just booted: its accounts or keys may come late. No
- * password is sent, and with the first refusal these stay below the five that fail2ban allows by default.
+ * The delays after each refusal of the key by a host that has just booted, whose accounts or keys may appear late. No
+ * password is sent, and the four refusals in total stay below the five that fail2ban allows by default.
  */
 const LATE_ACCOUNT_MS = [15_000, 60_000, 300_000];
-const OF_NETWORK: readonly SshFailureKind[] = ['timeout', 'unreachable', 'refused', 'closed', 'dns'];
+const NETWORK_FAILURES: readonly SshFailureKind[] = ['timeout', 'unreachable', 'refused', 'closed', 'dns'];
 
 /** The failed attempts in a row. */
 export type Tries = {
   readonly kind: SshFailureKind;
   /**
-   * The number of failures in a row. It restarts at 1 when a host that is coming up fails in a new way, and at 0 when
-   * it was heard of.
+   * The number of failures in a row. It restarts at 1 when a booting host fails in a new way, and at 0 when the host
+   * answers a check.
    */
   readonly count: number;
   /** When the host last appeared to come up, or began to refuse connections after another failure; monotonic, ms. */
   readonly upSinceMs?: number;
-  /** One of the failures was of the network, so the host may have booted since. */
+  /** One of the failures was a network failure, so the host may have rebooted since. */
   readonly wasAway?: boolean;
-  /** How many of the failures were refusals of the key. It never restarts: a ban looks like a boot. */
+  /** How many of the failures were refusals of the key. This count is never reset, because a ban looks like a boot. */
   readonly refusals?: number;
 };
 
 const isRefusedLogin = (kind: SshFailureKind): boolean =>
   kind === 'auth' || kind === 'asks' || kind === 'agent' || kind === 'expired';
 
-/** True for failures that somebody must fix: that the host is up does not help. */
+/** True for failures that need a fix: they persist although the host is up. */
 const isLasting = (kind: SshFailureKind): boolean =>
   isRefusedLogin(kind) ||
   kind === 'host-key-changed' ||
@@ -43,24 +43,23 @@ const isLasting = (kind: SshFailureKind): boolean =>
   kind === 'config' ||
   kind === 'no-client';
 
-/** Adds one more failure. */
 export const failedAgain = (before: Tries | undefined, kind: SshFailureKind, nowMs: number): Tries => {
   const isNew = before?.kind !== kind;
   const upSinceMs = isNew && kind === 'refused' ? nowMs : before?.upSinceMs;
   // A new kind of failure on a host that is coming up is progress, so the count restarts.
   const count = isNew && upSinceMs !== undefined ? 1 : (before?.count ?? 0) + 1;
-  const wasAway = before?.wasAway === true || OF_NETWORK.includes(kind);
+  const wasAway = before?.wasAway === true || NETWORK_FAILURES.includes(kind);
   const refusals = (before?.refusals ?? 0) + (kind === 'auth' ? 1 : 0);
   return { kind, count, upSinceMs, wasAway, refusals };
 };
 
-/** The host answered in another way; undefined when that is no reason to retry at once. */
+/** Resets the backoff because the host answered a check; undefined if the failure needs a fix first. */
 export const retryNow = (tries: Tries, nowMs: number): Tries | undefined =>
   isLasting(tries.kind) ? undefined : { ...tries, count: 0, upSinceMs: nowMs };
 
 /**
- * Time from the end of the last attempt to the next, ms. Undefined after a refused login: fail2ban and pam_faillock count
- * those, and lock the operator out. Only a host that was away gets a few more tries with the key.
+ * Returns the delay before the next attempt, ms. Undefined after a refused login, because fail2ban and pam_faillock
+ * count those and lock the operator out. Only a host that was unreachable gets a few more attempts with the key.
  */
 export const retryDelayMs = (tries: Tries, nowMs: number): number | undefined => {
   const { kind, count, upSinceMs, wasAway, refusals = 0 } = tries;

@@ -48,7 +48,7 @@ export type ProcessOptions = {
    * Limit per pipe; output beyond it is read and dropped, so that the process can finish and its exit code is right.
    */
   readonly maxBytes: number;
-  /** The answer is complete at that limit. */
+  /** Closes the process as soon as `maxBytes` is exceeded, and reports exit code 0. */
   readonly endsWhenFull?: boolean | undefined;
   /** Limit for stderr in characters; default 8192. */
   readonly maxStderrChars?: number;
@@ -62,7 +62,7 @@ export type ProcessOptions = {
 };
 
 export type ProcessResult = {
-  /** Undefined when the process was killed here, has lost its connection, or did not start. */
+  /** Undefined if the process was killed by this module, lost its connection, or did not start. */
   readonly exitCode: number | undefined;
   readonly stdout: string;
   readonly stderr: string;
@@ -73,7 +73,7 @@ export type ProcessResult = {
   readonly durationMs: number;
 };
 
-/** English messages, because the program parses them: here, and on the node when its sshd accepts LC_*. */
+/** Selects English messages, which the program parses. This applies on the node too, if its sshd accepts LC_*. */
 export const SSH_ENVIRONMENT = { LC_ALL: 'C' } as const;
 
 /** Keeps the first `maxBytes` of a pipe and drops the rest. */
@@ -122,7 +122,7 @@ export const openProcess = async (
   });
   endWithUs(subprocess, subprocess);
   const { stdin, stdout, stderr, nodeChildProcess: child } = subprocess;
-  // The children of a killed shell keep its pipes open. They lose them, as on a node when ssh ends.
+  // The children of a killed shell keep its pipes open. Close the pipes, as happens on a node when ssh ends.
   child.once('exit', (_code, endedBy) => {
     const closePipes = (): void => {
       for (const pipe of child.stdio) pipe?.destroy();
@@ -141,7 +141,7 @@ export const openProcess = async (
   return { stdin, stdout, stderr, ended, close };
 };
 
-/** Returns a function that gives the beginning of its stderr, sanitised. */
+/** Collects the stderr of a process. The returned function gives its beginning, sanitised. */
 export const keepStderr = ({ stderr }: OpenProcess): (() => string) => {
   const kept = createCollector(STDERR_KEPT_CHARS);
   stderr.on('data', kept.take);
@@ -152,8 +152,8 @@ export const keepStderr = ({ stderr }: OpenProcess): (() => string) => {
 export const runToEnd = async (running: OpenProcess, options: ProcessOptions): Promise<ProcessResult> => {
   const { maxBytes, maxStderrChars = STDERR_KEPT_CHARS, clock, signal, lastLine } = options;
   const startedAt = clock.monotonic();
-  const [out, err] = [createCollector(maxBytes), createCollector(maxBytes)];
-  /** Why it was closed here. `exited`: its answer is complete. */
+  const [output, errorOutput] = [createCollector(maxBytes), createCollector(maxBytes)];
+  /** Why this function closed the process. `exited` means that its answer was complete. */
   let closedAs: ProcessResult['end'] | undefined;
   const closeAs = (end: ProcessResult['end']) => (): void => {
     closedAs ??= end;
@@ -162,15 +162,15 @@ export const runToEnd = async (running: OpenProcess, options: ProcessOptions): P
   let tail = '';
   let endLingering: (() => void) | undefined;
   running.stdout.on('data', (chunk: Buffer) => {
-    out.take(chunk);
+    output.take(chunk);
     if (lastLine === undefined) return;
     tail = (tail + chunk.toString('latin1')).slice(-lastLine.length - 2);
     endLingering?.();
     if (tail === `\n${lastLine}\n`) endLingering = afterServed(LINGER_MS, closeAs('exited'));
   });
-  running.stderr.on('data', err.take);
+  running.stderr.on('data', errorOutput.take);
   for (const pipe of options.endsWhenFull ? [running.stdout, running.stderr] : [])
-    pipe.on('data', () => (out.full() || err.full()) && closeAs('exited')());
+    pipe.on('data', () => (output.full() || errorOutput.full()) && closeAs('exited')());
   running.stdin.end(options.input);
   const endDeadline = afterServed(options.timeoutMs, closeAs('timeout'));
   const cancel = closeAs('cancelled');
@@ -182,16 +182,15 @@ export const runToEnd = async (running: OpenProcess, options: ProcessOptions): P
   endLingering?.();
   return {
     exitCode: closedAs === 'exited' ? 0 : exitCode,
-    stdout: out.text(),
-    stderr: sanitiseBlock(err.text(), maxStderrChars),
-    truncated: out.full() || err.full(),
+    stdout: output.text(),
+    stderr: sanitiseBlock(errorOutput.text(), maxStderrChars),
+    truncated: output.full() || errorOutput.full(),
     end: closedAs ?? (reason === '' ? 'exited' : 'not-started'),
     reason,
     durationMs: clock.monotonic() - startedAt,
   };
 };
 
-/** Runs `file` to its end, as `runToEnd` does. */
 export const runProcess = async (
   file: string,
   argv: readonly string[],

@@ -1,4 +1,4 @@
-/** Reads what a host says to people at login: its banner, and what its login scripts or a forced command print. Pure. */
+/** Parses a host's login banner, and the output of its login scripts or of a forced command. Pure. */
 import type { SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 
@@ -8,18 +8,18 @@ const LINK = /\bhttps?:\/\/\S/u;
 /** Every marker in an answer begins like this. */
 const MARK = 'plasmatop:';
 
-/** The text in one line, without the frame of a banner. Of a long one only the end, or what leads to its last link. */
+/** Flattens a banner to one line without its decorative frame. Keeps the last 300 characters up to its last URL. */
 export const quoted = (text: string): string => {
   const lines = text
     .slice(-READ_CHARS)
     .split('\n')
     .map((line) => sanitiseLine(line, QUOTED_CHARS).replace(/^[#*|\s]+/u, ''))
     .filter((line) => /[\p{L}\p{N}]/u.test(line));
-  const words = lines.slice(0, lines.findLastIndex((line) => LINK.test(line)) + 1 || undefined).join(' ');
-  return words.length > QUOTED_CHARS ? `…${words.slice(1 - QUOTED_CHARS)}` : words;
+  const joined = lines.slice(0, lines.findLastIndex((line) => LINK.test(line)) + 1 || undefined).join(' ');
+  return joined.length > QUOTED_CHARS ? `…${joined.slice(1 - QUOTED_CHARS)}` : joined;
 };
 
-/** The last line of an ssh that came as far as the banner. Through a proxy, the peer is UNKNOWN, however far it came. */
+/** The last line of a login that got as far as the banner. Through a proxy the peer is always UNKNOWN. */
 const LATE_END =
   /: Permission denied \(|^(?:Connection (?:closed|reset) by|Disconnected from) (?!UNKNOWN)\S+ port |^Connection to \S+ port \d+ timed out/u;
 /** The messages of ssh itself during a login. */
@@ -33,30 +33,30 @@ const PROXY_END = /^(?:Connection (?:closed|reset) by|Disconnected from) UNKNOWN
 const EARLY =
   /^(?:(?:kex|ssh)_exchange_ident|banner exchange|channel \d|[Ss]tdio forwarding|ssh: |mux_client|Control socket|Host key verification failed\.|plasmatop: )|: Permission denied \(/u;
 
-/** Splits the stderr of an ssh that logs in: ssh passes on a banner among its own lines. `hasFailed`: it has given up. */
+/** Splits the stderr of a login into ssh's own lines and the host's banner. `hasFailed` is true if ssh gave up. */
 export const splitBanner = (
   stderr: string,
   hasFailed: boolean,
 ): { readonly own: string; readonly banner: string } => {
   const lines = stderr.trimEnd().split('\n');
   const last = lines.at(-1) ?? '';
-  // If these are the words of another proxy after all, the login test that follows a closed connection tells.
+  // This may mistake a proxy's output for a banner. The login test after a closed connection corrects that.
   const isLate = LATE_END.test(last) || (PROXY_END.test(last) && !lines.some((line) => EARLY.test(line)));
   if (hasFailed && !isLate) return { own: stderr, banner: '' };
   const { own = [], banner = [] } = Object.groupBy(lines, (line) =>
-    [OWN, QUANTUM_WARNING, LATE_END, PROXY_END].some((says) => says.test(line)) ? 'own' : 'banner',
+    [OWN, QUANTUM_WARNING, LATE_END, PROXY_END].some((pattern) => pattern.test(line)) ? 'own' : 'banner',
   );
   return { own: own.join('\n'), banner: quoted(banner.join('\n')) };
 };
 
-/** Adds the banner to a login that was refused or took too long: it may say why. */
+/** Appends the banner to the failure of a refused or timed-out login, because the banner may give the reason. */
 export const withBanner = (failure: SshFailure, banner: string): SshFailure => {
   if (banner === '' || !['auth', 'asks', 'timeout'].includes(failure.kind)) return failure;
   const awaited = failure.kind === 'timeout' ? awaitedApproval(banner) : undefined;
   return awaited ?? { ...failure, detail: `${failure.detail.replace(/\.$/u, '')}; login banner: ${banner}` };
 };
 
-/** For a login that goes on waiting after this banner; undefined if that has no link to follow. */
+/** Returns the `approval` failure for a login that hangs after this banner; undefined if the banner has no URL. */
 export const awaitedApproval = (banner: string): SshFailure | undefined =>
   LINK.test(banner)
     ? {
@@ -67,8 +67,8 @@ export const awaitedApproval = (banner: string): SshFailure | undefined =>
     : undefined;
 
 /**
- * Makes the failure of a tunnel final if it has waited for a sign-on, because each start may open another browser tab.
- * `awaited`: what it printed before it waited. A link alone may be that of a manual.
+ * Stops the retries of a tunnel that waited for a sign-on, because each start may open another browser tab. `awaited`
+ * is the tunnel's output before it waited. A URL alone is not enough, because it may point to a manual.
  */
 export const missedSignOn = (failure: SshFailure, awaited: string): SshFailure => {
   if (failure.kind === 'cancelled' || !/browser|(?:sign|log)[ -]?[io]n\b/iu.test(awaited)) return failure;
@@ -76,28 +76,28 @@ export const missedSignOn = (failure: SshFailure, awaited: string): SshFailure =
   return { kind: 'asks', detail, remedy: 'type :log in to start it again, and follow its link' };
 };
 
-/** For an answer that has none of the markers that were asked for; undefined if it has no words either. */
+/** Builds a failure for output that has none of the expected markers; undefined if it has a marker or no text. */
 export const saidInstead = (printed: string): SshFailure | undefined => {
-  // A flood is not meant for people.
-  const words = printed.includes(MARK) || printed.length > READ_CHARS ? '' : quoted(printed);
-  if (words === '') return undefined;
+  // Very long output is not a message for the operator.
+  const message = printed.includes(MARK) || printed.length > READ_CHARS ? '' : quoted(printed);
+  if (message === '') return undefined;
   return {
     kind: 'no-commands',
-    detail: `the node runs no command, and prints: ${words}`,
+    detail: `the node runs no command, and prints: ${message}`,
     remedy:
       'if the message names another user, set ssh.user; else see the forced command of the key and the login scripts',
   };
 };
 
 /**
- * Returns a function that removes what the login scripts of one node print without a line end, such as a window title:
- * it would become part of the first line of each answer. Answers that begin with a marker show what it is.
+ * Returns a filter that removes what a node's login scripts print without a final newline, such as a window title. That
+ * text would corrupt the first line of each answer. The filter learns it from answers that begin with a marker.
  */
 export const createNoiseFilter = (): ((line: string, stdout: string) => string) => {
   let noise = '';
   return (line, stdout) => {
     const mark = line.includes(`echo ${MARK}`) ? stdout.indexOf(MARK) : -1;
-    // A session that is used again prints it only once.
+    // A reused session prints the noise only once, so the last known noise is kept.
     if (mark > 0) noise = stdout.slice(stdout.lastIndexOf('\n', mark) + 1, mark) || noise;
     const at = noise === '' ? -1 : `\n${stdout}`.indexOf(`\n${noise}`);
     return at < 0 ? stdout : stdout.slice(0, at) + stdout.slice(at + noise.length);

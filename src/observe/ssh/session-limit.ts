@@ -5,8 +5,8 @@ import type { SshFailure } from '../../model/observation.ts';
 import { waitAtMost } from './wait.ts';
 
 /**
- * The uses of a long-lived session, in the order in which they give way: a preview, the journal and the signals of the
- * node, the shell that the collectors share, and what the operator has opened, such as the log view.
+ * The purposes of long-lived sessions, in the order in which they are closed to make room: a preview, the journal feed,
+ * the D-Bus feed, the shell that the collectors share, and views that the operator has opened.
  */
 const USES = ['preview', 'journal', 'bus', 'shared', 'view'] as const;
 export type Use = (typeof USES)[number];
@@ -24,14 +24,10 @@ export const FEW_SESSIONS: SshFailure = {
 export const createSessionLimit = (clock: Clock) => {
   const held = new Set<{ readonly use: Use; readonly close: () => void }>();
   const closed = new Set<Use>();
-  let madeMs = Number.NEGATIVE_INFINITY;
+  let lastEvictionMs = Number.NEGATIVE_INFINITY;
   let waiting = Promise.withResolvers<void>();
-  const ended = (): void => {
-    waiting.resolve();
-    waiting = Promise.withResolvers();
-  };
   return {
-    /** Closed for good, until the next connection: there is no session for it. */
+    /** True if sessions for this purpose are disabled for the rest of the connection. */
     isClosedTo: (use: Use): boolean => closed.has(use),
     /** Registers an open session; the returned function is called when it has ended. */
     hold: (use: Use, close: () => void): (() => void) => {
@@ -39,19 +35,22 @@ export const createSessionLimit = (clock: Clock) => {
       held.add(session);
       return () => void held.delete(session);
     },
-    /** sshd has refused a session, for a command or for `use`: closes the first that gives way. */
+    /** Closes the least important sessions after sshd has refused one, for a command or for the purpose `refused`. */
     refused: (refused?: Use): void => {
-      if (clock.monotonic() - madeMs < SETTLE_MS) return;
-      const isThere = (use: Use): boolean => use === refused || [...held].some((one) => one.use === use);
-      const next = USES.find((use) => !closed.has(use) && isThere(use));
+      if (clock.monotonic() - lastEvictionMs < SETTLE_MS) return;
+      const isWanted = (use: Use): boolean => use === refused || [...held].some((one) => one.use === use);
+      const next = USES.find((use) => !closed.has(use) && isWanted(use));
       if (next === undefined) return;
-      madeMs = clock.monotonic();
+      lastEvictionMs = clock.monotonic();
       // The operator's own sessions are opened again as soon as a session is free.
       if (next !== 'view') closed.add(next);
       for (const { use, close } of held) if (use === next) close();
     },
-    /** Must be called when sshd has let go of a session. */
-    ended,
+    /** Must be called when sshd has closed a session. */
+    ended: (): void => {
+      waiting.resolve();
+      waiting = Promise.withResolvers();
+    },
     /** Resolves when a session may be free: one has ended, or some time has passed. */
     free: async (): Promise<void> => {
       await waitAtMost(waiting.promise, SETTLE_MS);

@@ -1,4 +1,4 @@
-/** Runs the short commands for a node in one shell that stays open: a new session costs the node more than most of them. */
+/** Runs a node's short commands in one persistent shell, because a new session costs more than most of them do. */
 
 import { afterServed } from '../../lib/served.ts';
 import { sanitiseBlock } from '../../model/text/sanitise.ts';
@@ -12,10 +12,9 @@ export const OVER = 'plasmatop:over';
 const ENDS_WITH_OVER = new RegExp(`\\n${OVER} (\\d{1,3})\\n$`, 'u');
 const TAIL_CHARS = OVER.length + 6;
 
-/** A line waits so long for those before it. Then it gets a session of its own. */
+/** A command waits this long for the commands before it, and then gets its own session. */
 const TURN_MS = 300;
 
-/** Runs each line that it reads. */
 export const SHARED_SHELL = remoteCommand([
   ...['sh', '-c'],
   `while read -r line; do eval "$line" </dev/null; code=$?; echo; echo ${OVER} $code; done`,
@@ -42,11 +41,11 @@ const createSession = ({ stdin, stdout, stderr, ended, close }: OpenProcess): Ru
     new Promise((resolve) => {
       if (hasEnded) return resolve(undefined);
       const startedAt = clock.monotonic();
-      const out = createCollector(maxBytes);
-      const err = createCollector(STDERR_KEPT_CHARS);
+      const output = createCollector(maxBytes);
+      const errorOutput = createCollector(STDERR_KEPT_CHARS);
       let tail = '';
       const take = (chunk: Buffer): void => {
-        out.take(chunk);
+        output.take(chunk);
         tail = (tail + chunk.subarray(-TAIL_CHARS).toString('latin1')).slice(-TAIL_CHARS);
         const answered = settle;
         // Text that was printed on stderr just before may be read in the same turn of the event loop.
@@ -58,17 +57,17 @@ const createSession = ({ stdin, stdout, stderr, ended, close }: OpenProcess): Ru
         settle = undefined;
         endDeadline();
         signal?.removeEventListener('abort', cancel);
-        stderr.off('data', err.take);
+        stderr.off('data', errorOutput.take);
         // Pausing the stream stops the node from sending more between two requests.
         stdout.off('data', take).pause();
-        // A late rest of this answer would be mistaken for the next one.
+        // The late remainder of this answer would be mistaken for the next answer.
         if (end !== 'exited') close();
         resolve(
           end && {
             exitCode: Number(ENDS_WITH_OVER.exec(tail)?.[1] ?? 0),
-            stdout: out.text().replace(ENDS_WITH_OVER, ''),
-            stderr: sanitiseBlock(err.text(), STDERR_KEPT_CHARS),
-            truncated: out.full(),
+            stdout: output.text().replace(ENDS_WITH_OVER, ''),
+            stderr: sanitiseBlock(errorOutput.text(), STDERR_KEPT_CHARS),
+            truncated: output.full(),
             end,
             reason: '',
             durationMs: clock.monotonic() - startedAt,
@@ -77,15 +76,15 @@ const createSession = ({ stdin, stdout, stderr, ended, close }: OpenProcess): Ru
       };
       if (signal?.aborted) return cancel();
       signal?.addEventListener('abort', cancel, { once: true });
-      stderr.on('data', err.take);
+      stderr.on('data', errorOutput.take);
       stdout.on('data', take).resume();
       stdin.write(`${line}\n`);
     });
 };
 
 /**
- * `start` runs a shell line on the node and leaves it running. The returned function resolves to undefined when the line
- * cannot be run in this way.
+ * `start` runs a shell line on the node and leaves it running. The returned function resolves to undefined if the line
+ * cannot use the shared shell; the caller must then run it in a session of its own.
  */
 export const createSharedShell = (start: (line: string) => OpenProcess): RunLine => {
   let session: RunLine | undefined;

@@ -1,6 +1,4 @@
-/**
- * Ends the connections of a console that was killed: their ssh processes would run for as long as the nodes are up.
- */
+/** Closes the connections of a killed console, whose ssh processes would otherwise run as long as the nodes are up. */
 import { spawn } from 'node:child_process';
 import { abandonedDirectories } from '../../lib/process-alive.ts';
 import { DETACHED } from './run.ts';
@@ -38,7 +36,7 @@ const run = (directory: string, input: 'pipe' | 'ignore'): (() => void) => {
  */
 export const guardConnections = (directory: string): (() => void) => run(directory, 'pipe');
 
-/** Does the same at once for consoles that were killed together with their guard. Never rejects. */
+/** Closes the connections of consoles that were killed together with their guard process. Never rejects. */
 export const sweepConnections = async (runtimeDir: string, prefix: string): Promise<void> => {
   for (const directory of await abandonedDirectories(runtimeDir, prefix)) run(directory, 'ignore');
 };

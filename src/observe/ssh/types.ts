@@ -34,11 +34,11 @@ export type RunOptions = {
   readonly signal?: AbortSignal;
   /** Limit per pipe; the rest is read and dropped. Default 1 MiB. */
   readonly maxBytes?: number;
-  /** Closes the session at that limit instead. The exit code of a truncated result then says nothing. */
+  /** Closes the session at `maxBytes` instead. The exit code of a truncated result is then meaningless. */
   readonly endsWhenFull?: boolean;
   /** Written to the command's stdin, which is empty by default. For secrets: it appears in no argument. */
   readonly input?: string;
-  /** The line only reads, and ends soon. Where the node allows it, all such lines share one session. */
+  /** Marks a short, read-only command. Where the node allows it, all such commands share one session. */
   readonly isShared?: boolean;
 };
 
@@ -69,33 +69,34 @@ export type Opened =
 export type ShellRoute =
   | {
       readonly ok: true;
+      /** The program and its arguments. */
       readonly words: readonly [string, ...string[]];
-      /** To call after an exit with 255: resolves to the reason when the connection has ended. */
+      /** Call this after exit code 255. Resolves to the failure if the connection has ended, or else undefined. */
       readonly lost: () => Promise<SshFailure | undefined>;
     }
   | { readonly ok: false; readonly reason: string };
 
-/** One node's connection, as used by probes and actions. Nothing here rejects. */
+/** One node's connection, as used by probes and actions. No method rejects. */
 export type Link = {
   readonly node: NodeName;
   readonly state: () => LinkState;
   /** Whether ssh reaches the node through a jump host or a ProxyCommand. */
   readonly isIndirect: () => Promise<boolean>;
-  /** Runs one command; each word is quoted and arrives unchanged. */
+  /** Runs one command. Each argument is quoted and arrives unchanged. */
   readonly run: (command: readonly string[], options: RunOptions) => Promise<RunResult>;
   /** Runs a shell line that is already quoted. */
   readonly runLine: (line: string, options: RunOptions) => Promise<RunResult>;
   /** How many commands that may hang can run at once, so that a session is left for snapshots and actions. */
   readonly spareChannels: () => number;
   /**
-   * Starts one command over the current connection and leaves it running. It does not wait for a connection and does
-   * not count towards `maxChannels`, but uses one of the sessions that the node's sshd allows: when they do not suffice,
-   * it is closed, depending on `use`.
+   * Starts a long-running command over the current connection, and fails at once if there is none. The command does not
+   * count towards `maxChannels`, but does count towards sshd's MaxSessions. If sessions run short, it may be closed,
+   * depending on `use` (see session-limit.ts).
    */
   readonly open: (command: readonly string[], use?: Use) => Promise<Opened>;
   /**
-   * Opens a TCP connection from the node to a port. It uses none of the sessions that the node's sshd allows. The signal
-   * ends an attempt, not an open connection.
+   * Opens a TCP connection from the node to a port. This does not count towards sshd's MaxSessions. The signal cancels
+   * an attempt, but does not close an open connection.
    */
   readonly forward: (to: Destination, signal: AbortSignal) => Promise<Forwarded>;
 };

@@ -16,13 +16,13 @@ export const waitAtMost = async <T>(
   signal?: AbortSignal,
   clock: Clock = systemClock,
 ): Promise<WaitResult<T>> => {
-  const { promise: cut, resolve } = Promise.withResolvers<WaitResult<T>>();
+  const { promise: interrupted, resolve } = Promise.withResolvers<WaitResult<T>>();
   const endDeadline = clock.afterServed(ms, () => resolve({ kind: 'late' }));
   const onAbort = (): void => resolve({ kind: 'aborted' });
   if (signal?.aborted) onAbort();
   signal?.addEventListener('abort', onAbort);
   try {
-    return await Promise.race([promise.then((value) => ({ kind: 'value' as const, value })), cut]);
+    return await Promise.race([promise.then((value) => ({ kind: 'value' as const, value })), interrupted]);
   } finally {
     endDeadline();
     signal?.removeEventListener('abort', onAbort);

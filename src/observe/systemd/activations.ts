@@ -11,7 +11,7 @@ import type { NodeShell } from './shell.ts';
 import { BOOT_MATCHES } from './unit-changes.ts';
 
 const PROFILE = '/nix/var/nix/profiles/system';
-/** NixOS always has the find of GNU. Each activation makes the first link anew, and a boot also the second. */
+/** NixOS always has GNU find. Each activation recreates the first link, and a boot also the second. */
 export const LINKS_COMMAND = [
   ...['find', '/run/current-system', '/run/booted-system', '/nix/var/nix/profiles'],
   ...['-maxdepth', '1', '-type', 'l', '-printf', 'link %T@ %f %l\\n'],
@@ -26,7 +26,7 @@ const SWITCH = /^switching to system configuration (\S+)$/u;
 /** The file of a unit, a drop-in, or the link that starts it. */
 const UNIT_LINK = /^(?:[^/ ]+\.wants\/)?(\w[\w:.@-]{0,80}\.(?:service|timer|socket))(?:\.d\/\S+)? /u;
 
-/** A system, by its path in the store, at a time of the node's clock, ms. */
+/** A NixOS system, by its path in the store, and a time on the node's clock, ms. */
 type SystemAt = { readonly system: string; readonly atMs: number };
 type SystemLink = SystemAt & { readonly name: string; readonly generation: number };
 const byTime = (one: SystemAt, other: SystemAt): number => one.atMs - other.atMs;
@@ -37,7 +37,7 @@ const linkIn = (line: string): SystemLink | [] => {
   return system ? { name, generation, system, atMs: Math.floor(Number(seconds) * 1000) } : [];
 };
 
-/** The switches and the earlier boots that the journal has. A boot logs no system, so the last chosen one is taken. */
+/** Finds the switches and earlier boots in the journal. A boot logs no system, so the last saved one is assumed. */
 const historyIn = (records: readonly JournalRecord[], generations: readonly SystemLink[]) => {
   const entries = records.flatMap(({ fields: { MESSAGE: text }, boot, atMs }) =>
     typeof text === 'string' ? { text, boot, atMs } : [],
@@ -55,7 +55,10 @@ const historyIn = (records: readonly JournalRecord[], generations: readonly Syst
   return { switches, boots, oldestMs: entries.at(-1)?.atMs ?? Infinity };
 };
 
-/** The command that returns to a system. `--rollback` goes to the generation below the default one, which is wrong after `test`, `boot` or a rollback. */
+/**
+ * The command that returns to a system. `--rollback` selects the generation below the default one, which is the wrong
+ * one after `test`, `boot` or a rollback.
+ */
 const commandTo = (system: string, generations: readonly SystemLink[], defaultName = ''): string => {
   const at = generations.findIndex(({ name }) => name === defaultName);
   if (generations[at - 1]?.system === system) return 'nixos-rebuild switch --rollback';
@@ -79,13 +82,15 @@ const compare = async (shell: NodeShell, systems: Lines, watched: Lines) => {
   const listings = await Promise.all(systems.map((system) => shell.lines(unitLinksCommand(system))));
   const [old, now] = listings.map((lines) => lines && new Set(lines));
   if (!old || !now) return undefined;
-  const [all, kept] = [unitsIn(old.symmetricDifference(now)), unitsIn(now)];
+  const [differing, remaining] = [unitsIn(old.symmetricDifference(now)), unitsIn(now)];
   // An update changes a hundred units, of which only the first are named.
-  const changed = [...new Set([...watched, ...all])].filter((unit) => all.has(unit) && kept.has(unit));
-  return { changed, dropped: [...all.difference(kept)].sort() };
+  const changed = [...new Set([...watched, ...differing])].filter(
+    (unit) => differing.has(unit) && remaining.has(unit),
+  );
+  return { changed, dropped: [...differing.difference(remaining)].sort() };
 };
 
-/** The units that differ, by the paths of both systems. A system in the store never changes. */
+/** Caches the differing units by the paths of both systems, because a system in the store never changes. */
 export type ComparedSystems = Map<string, Activation['units']>;
 
 /**
@@ -107,19 +112,19 @@ export const readActivations = async (
   const numberOf = (system: string) => links.findLast((one) => one.system === system)?.generation ?? 0;
   const { switches, boots, oldestMs } = historyIn((await queryJournal(shell, QUERY)) ?? [], generations);
   const linked = links.filter(({ name }) => name.endsWith('-system'));
-  const runs = [...boots, ...switches, ...linked].filter((one) => SYSTEM.test(one.system));
+  const timeline = [...boots, ...switches, ...linked].filter((one) => SYSTEM.test(one.system));
   const activations: Activation[] = [];
-  for (const [index, { system, atMs }] of runs.sort(byTime).entries()) {
-    const before = runs[index - 1];
+  for (const [index, { system, atMs }] of timeline.sort(byTime).entries()) {
+    const before = timeline[index - 1];
     if (before === undefined || atMs < sinceMs) continue;
-    // Where the journal does not reach, a generation that was made in between may have run, or not.
+    // A generation that was created before the oldest journal entry may or may not have been activated.
     const isUnseen = (one: SystemAt) => one.atMs > before.atMs && one.atMs < Math.min(atMs, oldestMs);
     const isSure = generations.filter(isUnseen).every((one) => one.system === system);
     if (isSure && before.system === system) continue;
     const both = [before.system, system];
     if (isSure && !known.get(`${both}`)) known.set(`${both}`, await compare(shell, both, watched));
     const units = isSure && known.get(`${both}`);
-    const isLast = runs.slice(index).every((later) => later.system === system);
+    const isLast = timeline.slice(index).every((later) => later.system === system);
     const undo = isLast ? commandTo(before.system, generations, named('system')?.system) : undefined;
     const origin = units && { from: numberOf(before.system), units, undo };
     activations.push({ kind: 'activation', atMs, to: numberOf(system), ...origin });

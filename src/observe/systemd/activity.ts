@@ -10,7 +10,7 @@ import type { NodeShell } from './shell.ts';
 
 export const LIST_PROCESSES = ['ps', '-e', '--width', '800', '-o', 'pid,stat,rss,unit:200,uunit:200,args'];
 const NODE_FILES = ['/proc/uptime', '/proc/sys/kernel/osrelease', '/proc/net/dev', '/proc/diskstats'];
-/** The CPU time is read for at most so many processes, the running and the large ones first. */
+/** The CPU time is read for at most this many processes, the running and the large ones first. */
 const PROCESSES_MAX = 2000;
 const LIMITS = { maxBytes: 8 * 1024 ** 2, isShared: false };
 /** Linux reports CPU time in hundredths of a second, and disk traffic in sectors of 512 bytes. */
@@ -37,7 +37,7 @@ const parseProcess = (line: string): ProcessInfo | [] => {
 
 const countersIn = (line: string): readonly (readonly [string, string | number | undefined])[] => {
   const [, file = '', text = ''] = /^\/proc\/([\w/]+): *(.*)/u.exec(line) ?? [];
-  // The name of a process stands in brackets, and may hold anything.
+  // The name of a process is in parentheses, and may contain any character.
   const fields = text
     .slice(text.lastIndexOf(')') + 1)
     .trim()

@@ -11,17 +11,17 @@ import { hasNoSignalSince } from './signal-feed.ts';
 
 const TIMEOUT_MS = 5000;
 const HANG_MS = HANG_S * 1000;
-/** Three rounds are enough to find out that `df` is that of busybox, that it hangs, and where. */
+/** Three rounds are enough to detect that `df` is busybox's, that it hangs, and at which mount. */
 const ROUNDS = 3;
 const PROCESSES_KEPT = 500;
 
-/** Lists the commands about disks that are running, and all mounts. Neither touches a mount. */
+/** Lists the running disk commands and all mounts, without accessing any mount. */
 export const LOOK_PARTS = {
   begin: [within('pgrep', '-a', '-x', 'df'), within('pgrep', '-a', '-x', 'stat')],
   mounts: [['cat', '/proc/self/mountinfo']],
 };
 
-/** The output of `LOOK_PARTS`. Each process has its number and its command line. */
+/** The output of `LOOK_PARTS`. Each process is a line with its pid and its command line. */
 type Survey = { readonly processes: readonly string[]; readonly mounts: readonly string[] };
 const NOTHING_HANGS: Survey = { processes: [], mounts: [] };
 
@@ -47,17 +47,17 @@ type State = {
   hanging: Hanging;
   survey: Survey;
   /** No command hung in the last round. False at first, because an earlier console may have left a process behind. */
-  isAllWell: boolean;
+  wasClean: boolean;
   /** systemd's last list of failed units, and when it was asked for, monotonic ms. */
   failed?: { readonly units: HostFacts['failedUnits']; readonly askedMs: number };
 };
 
-/** Runs the host command once. Unless the result `isComplete`, another round would learn more. */
+/** Runs the host command once. Unless `isComplete`, another round is needed. Undefined if ssh fails. */
 const readRound = async ({ shell, node, topology, clock, signalFeed }: CollectorRun, state: State) => {
-  const found = state.isAllWell ? NOTHING_HANGS : await findHanging(shell, state.survey);
+  const found = state.wasClean ? NOTHING_HANGS : await findHanging(shell, state.survey);
   if (found === undefined) return undefined;
   state.survey = found;
-  state.isAllWell = false;
+  state.wasClean = false;
   const [atMs, askedMs] = [clock.now(), clock.monotonic()];
   const plan = planDisks({ ...state, ...found, folders: dataFolders(topology, node), nowMs: askedMs });
   const asksSystemd = !hasNoSignalSince(signalFeed?.(), state.failed?.askedMs ?? -Infinity);
@@ -69,16 +69,16 @@ const readRound = async ({ shell, node, topology, clock, signalFeed }: Collector
   const parsed = parseHost(ran.stdout, atMs, clock.now());
   if (asksSystemd) state.failed = parsed.failedUnits && { units: parsed.failedUnits, askedMs };
   const host = { ...parsed, failedUnits: state.failed?.units };
-  const silent = [...plan.held, ...late];
-  const isOtherDf =
-    host.fileSystems.length === 0 && !isSilent(host) && !silent.some(({ part }) => part === 'disks');
-  if (isOtherDf) state.isBusybox = !state.isBusybox;
-  else state.isAllWell = silent.length === 0;
+  const hung = [...plan.held, ...late];
+  const usedWrongDf =
+    host.fileSystems.length === 0 && !isSilent(host) && !hung.some(({ part }) => part === 'disks');
+  if (usedWrongDf) state.isBusybox = !state.isBusybox;
+  else state.wasClean = hung.length === 0;
   const faulty = unanswered(plan, late);
   const hangingPaths = [...new Set(faulty.flatMap(({ path }) => path ?? []))];
   return {
     host: faulty.length === 0 ? host : { ...host, hangingPaths },
-    isComplete: !isOtherDf && late.every(({ path }) => path !== undefined),
+    isComplete: !usedWrongDf && late.every(({ path }) => path !== undefined),
   };
 };
 
@@ -95,7 +95,7 @@ export const hostCollector = defineCollector({
   // A hanging mount has already taken several timeouts to find.
   isRoutine: (answer) => answer.kind === 'host' && !answer.host.hangingPaths,
   limits: { timeoutMs: TIMEOUT_MS, isShared: true },
-  newState: (): State => ({ isBusybox: false, hanging: new Map(), survey: NOTHING_HANGS, isAllWell: false }),
+  newState: (): State => ({ isBusybox: false, hanging: new Map(), survey: NOTHING_HANGS, wasClean: false }),
   read: async (run, state) => {
     let host: HostFacts | undefined;
     for (let round = 0; round < ROUNDS; round += 1) {

@@ -1,12 +1,12 @@
 /**
- * Detects that a command could not look at what it was asked about. A command that is refused, missing or of another
- * implementation prints nothing on stdout, which every parser would read as "nothing there".
+ * Detects blind spots in the result of a command. A command that is refused, missing or of another implementation
+ * prints nothing on stdout, which every parser would read as "nothing there".
  */
 import type { BlindSpot } from '../../model/blind-spot.ts';
 import type { RunResult } from '../ssh/types.ts';
 import { marker } from './parts.ts';
 
-/** Why a collector could not look; not sanitised. With `subject`, only that part of its answer is missing. */
+/** The reason for a blind spot; not sanitised. With `subject`, only that part of the collector's answer is missing. */
 export type Blindness = Pick<BlindSpot, 'why' | 'remedy'> & { readonly subject?: string };
 
 /** The exit code of a forced command that refuses a line, as the filter in docs/security.md does. */
@@ -53,7 +53,7 @@ const blindnessOfError = (error: string): Blindness | [] => {
   return { subject, why, remedy: `install ${packageName} there` };
 };
 
-/** Finds what a shell line could not look at. A lost connection is left out, because the link's state reports it. */
+/** Finds the blind spots in the result of a shell line. A lost connection is left to the link's state. */
 export const blindnessIn = (line: string, ran: RunResult): readonly Blindness[] => {
   if (!ran.ok)
     return ran.failure.kind === 'timeout' ? [{ why: ran.failure.detail, remedy: ran.failure.remedy }] : [];

@@ -25,21 +25,21 @@ export type AuthStep = {
 export class Auth {
   /** The client's first message; the zero byte is part of the protocol. */
   static readonly hello = '\0AUTH EXTERNAL\r\n';
-  #held: Buffer = Buffer.alloc(0);
+  #buffered: Buffer = Buffer.alloc(0);
   #bytesRead = 0;
   #isAnonymous = false;
 
   /** Takes bytes from the bus. Throws a DbusError when the bus refuses the login. */
   feed(chunk: Buffer): AuthStep {
     this.#bytesRead += chunk.length;
-    this.#held = Buffer.concat([this.#held, chunk]);
+    this.#buffered = Buffer.concat([this.#buffered, chunk]);
     let send = '';
-    for (let end = this.#held.indexOf('\n'); end !== -1; end = this.#held.indexOf('\n')) {
-      const line = this.#held.toString('latin1', 0, end).trimEnd();
-      this.#held = this.#held.subarray(end + 1);
+    for (let end = this.#buffered.indexOf('\n'); end !== -1; end = this.#buffered.indexOf('\n')) {
+      const line = this.#buffered.toString('latin1', 0, end).trimEnd();
+      this.#buffered = this.#buffered.subarray(end + 1);
       // A login script may have printed text without a line end before the first answer.
       if (/OK [0-9a-f]{32}$|^OK [0-9a-f]+$/u.test(line))
-        return { send: `${send}BEGIN\r\n`, rest: this.#held };
+        return { send: `${send}BEGIN\r\n`, rest: this.#buffered };
       if (/DATA$|^DATA\b/u.test(line)) send += 'DATA\r\n';
       else if (/^(?:REJECTED|ERROR)\b/u.test(line)) send += this.#tryAnonymous();
     }
@@ -65,7 +65,6 @@ export const UNIT_PATH = `${SYSTEMD_PATH}/unit`;
 const manager = (member: string): string =>
   `type='signal',sender='${SYSTEMD}',path='${SYSTEMD_PATH}',interface='${MANAGER}',member='${member}'`;
 
-/** The signals to receive. */
 const RULES = [
   manager('JobNew'),
   manager('JobRemoved'),
@@ -88,9 +87,8 @@ export type BusEvents = {
   readonly write: (bytes: Buffer) => void;
   /** Signals arrive from now on. Also called after systemd has re-executed itself. Earlier changes are not reported. */
   readonly onLive: () => void;
-  /** A signal from systemd. */
   readonly onSignal: (message: Message) => void;
-  /** A ping is answered. `isSubscribed`: systemd sends its signals here, and those from before have all come. */
+  /** Called when a ping is answered. `isSubscribed`: the subscription is intact, and all earlier signals have come. */
   readonly onPong?: (isSubscribed: boolean) => void;
 };
 
@@ -127,8 +125,8 @@ export class BusClient {
   }
 
   /**
-   * Subscribes again: systemd then says whether it still knows this subscriber. D-Bus's own Ping would prove less, and
-   * the bridge answers it itself. Only once the client is live.
+   * Subscribes again, to which systemd answers whether it still knows this subscriber. D-Bus's own Ping would prove
+   * less, because the bridge answers it itself. Must be called only after `onLive`.
    */
   ping(): void {
     this.#subscribe();
@@ -180,9 +178,9 @@ export class BusClient {
       if (message.type !== MESSAGE_TYPE.reply) return;
     }
     if (message.type === MESSAGE_TYPE.error && errorName !== SUBSCRIBED) {
-      const says = `${member}: ${errorName ?? 'refused'}`;
+      const detail = `${member}: ${errorName ?? 'refused'}`;
       // Other errors are temporary: systemd was not on the bus yet, or was just leaving it.
-      throw DENIED.has(errorName) ? new BusRefusal(says) : new DbusError(says);
+      throw DENIED.has(errorName) ? new BusRefusal(detail) : new DbusError(detail);
     }
     if (message.type !== MESSAGE_TYPE.reply && message.type !== MESSAGE_TYPE.error) return;
     if (member !== 'Subscribe' && member !== 'ping') return;

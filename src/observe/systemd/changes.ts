@@ -29,20 +29,20 @@ const LINES_KEPT = 20_000;
 const KILLED = [124, 137];
 const TOO_SLOW = { subject: 'changed files', why: 'find took too long', remedy: 'look for them on the node' };
 
-/** The folders to search, the smallest first in case the time runs out. A slash at the end follows a link. */
+/** The folders to search, the smallest first in case the time runs out. A trailing slash follows a symlink. */
 const PLACES = [
   ...['/run/systemd/shutdown', '/var/lib/rpm/', '/run/systemd/system', '/etc'],
   ...['/usr/lib/systemd/system', '/usr/local/bin', '/usr/local/sbin', '/usr/sbin', '/usr/bin'],
 ];
 
-/** The time of the inode counts, because a file that is copied or put back may keep its old time of modification. */
+/** The command compares ctime, because a file that is copied or restored may keep its old mtime. */
 export const CHANGES_COMMAND = remoteSequence([
   ['echo', marker('begin')],
   ['date', '+%s.%N'],
   ['date', '+%z'],
   LINKS_COMMAND,
   [
-    // A power loss leaves zero bytes in the log, for which grep would take it for binary.
+    // A power loss leaves NUL bytes in the log. Without -a, grep would then treat it as binary.
     ...['grep', '-a', '-h', '-e', ' install ', '-e', ' upgrade ', '-e', ' remove '],
     ...['/var/log/dpkg.log.1', '/var/log/dpkg.log'],
   ],
@@ -56,7 +56,7 @@ export const CHANGES_COMMAND = remoteSequence([
 /** This command reads every package, so it is run only after the database has changed. */
 export const RPM_COMMAND = 'env LC_ALL=C TZ=UTC rpm -qa --last --nodigest --nosignature';
 
-/** The calls of sudo are read apart from these entries, so that a script which calls it all day cannot push out a boot. */
+/** The sudo calls have a separate query, so that a script that calls sudo all day cannot displace a boot. */
 const MANAGER_QUERY = {
   withinMs: WITHIN_MS,
   lines: 200,
@@ -74,7 +74,7 @@ const STARTS_QUERY = {
   fields: ['_PID', 'UNIT', 'JOB_TYPE', 'JOB_ID'],
   matches: ['_PID=1', 'JOB_TYPE=start', 'JOB_TYPE=reload'],
 };
-/** Leaves out what PAM says about each call. sudo-rs logs with PAM's priority, but to the facility auth. */
+/** Excludes PAM's session messages. sudo-rs logs its calls with the same priority as PAM, but to the facility auth. */
 const SUDO_MATCHES = ['PRIORITY=5', '+', 'SYSLOG_IDENTIFIER=sudo', 'SYSLOG_FACILITY=4'];
 const SUDO_QUERY = { withinMs: WITHIN_MS, lines: 500, matches: SUDO_MATCHES };
 
@@ -118,7 +118,7 @@ const dpkgIn = (lines: readonly string[]): readonly Change[] => {
   });
 };
 
-/** "nginx-1.20.1-14.el9.x86_64   Sat Dec 26 12:12:44 2026". rpm does not remember the version before. */
+/** Parses lines such as "nginx-1.20.1-14.el9.x86_64   Sat Dec 26 12:12:44 2026". rpm keeps no previous version. */
 const rpmIn = (lines: readonly string[]): readonly Change[] =>
   lines.flatMap((line): Change[] => {
     const [whole = '', ...date] = line.split(' ');
@@ -151,9 +151,9 @@ const startsIn = (records: Records): NonNullable<Changes['starts']> => {
   const later = all.filter(
     ({ unit, atMs }) => atMs > bootedMs && /^(?!user[-@]|systemd-).*\.service$/u.test(unit),
   );
-  return [...Map.groupBy(later, ({ unit }) => unit).values()].flatMap((own) => {
-    // Of the lines of one job, the oldest stays.
-    const jobs = [...new Map(own.map(({ job, ...start }) => [job, start])).values()];
+  return [...Map.groupBy(later, ({ unit }) => unit).values()].flatMap((unitStarts) => {
+    // A job logs several lines. The records are newest first, so the Map keeps the oldest.
+    const jobs = [...new Map(unitStarts.map(({ job, ...start }) => [job, start])).values()];
     return jobs.length > 2 ? [] : jobs;
   });
 };
@@ -202,7 +202,7 @@ export type ChangesAnswer = {
   readonly nixos?: Awaited<ReturnType<typeof readActivations>>;
 };
 
-/** An activation writes the accounts and other files of /etc anew, within this time before it sets its link. */
+/** An activation rewrites the accounts and other files of /etc within this time before it sets its link. */
 const WRITING_MS = 5000;
 
 /** Combines all changes, dated by our clock. `aheadMs` is how far the node's clock is ahead of ours. */
@@ -223,7 +223,7 @@ export const parseNodeChanges = (
   ]
     .flat()
     .map((change) => ({ ...change, atMs: change.atMs - aheadMs }))
-    // This also drops what has no valid time.
+    // This also drops changes whose time is NaN.
     .filter(({ atMs }) => atMs > nowMs - WITHIN_MS && atMs < nowMs + FUTURE_MS);
   const hasJournal = manager !== undefined && sudo !== undefined;
   const starts = startsIn(jobs)
@@ -260,7 +260,7 @@ export const changesCollector = defineCollector({
     if (!ran.ok || aheadMs === undefined) return undefined;
     // Each reading of the clock differs a little, and would shift the times of all changes.
     if (Math.abs(aheadMs - state.aheadMs) > 1000) state.aheadMs = aheadMs;
-    // A list that was cut short only adds to the one before.
+    // A truncated list is merged with the previous one.
     const isCut = ran.truncated || KILLED.includes(ran.exitCode);
     if (isCut) shell.cannotSee(TOO_SLOW);
     state.files = isCut ? [...new Set([...lines, ...state.files])].slice(0, LINES_KEPT) : lines;

@@ -1,6 +1,6 @@
 /**
- * The form of a collector. A collector reads one subject from a node, such as its disks or the dependencies of its units.
- * A definition says when it runs, and has the function that sends its commands and parses their output.
+ * Defines the interface of collectors. A collector reads one subject from a node, such as its disks or the dependencies
+ * of its units. Its definition says when it runs, and has the function that sends its commands and parses their output.
  * observe/poll/collectors.ts lists all collectors.
  */
 
@@ -41,7 +41,6 @@ export type Trigger =
   | 'past'
   | 'manual-actions';
 
-/** The parameters of a trigger. */
 export type CollectRequest = {
   /** The planned actions on this node. */
   readonly plans?: readonly Plan[];
@@ -72,7 +71,7 @@ export type OwnAction = {
   readonly toMs: number;
 };
 
-/** A node, and what stays the same for all runs of its collectors. */
+/** The node, and the values that are the same for all runs of its collectors. */
 export type CollectorContext = {
   readonly node: ClusterNode;
   readonly topology: Topology;
@@ -91,7 +90,6 @@ export type CollectorContext = {
   readonly takeLogs?: () => readonly LogObservation[];
 };
 
-/** The input of one run of a collector. */
 export type CollectorRun = CollectorContext &
   CollectRequest & {
     readonly shell: NodeShell;
@@ -108,13 +106,13 @@ export type CollectorRun = CollectorContext &
 export type Collector<Name extends string = string, State = unknown, Answer = unknown> = {
   /** If `NodeAnswers` has a field of this name, the answer has that field's schema and becomes the fact of this name. */
   readonly name: Name;
-  /** The blind spot that is reported when a command cannot look. Absent if the answer itself says so. */
+  /** The blind spot to report when a command is refused or missing. Absent if the answer itself reports that. */
   readonly sees?: Pick<BlindSpot, 'subject' | 'hides'>;
   /** The polling interval of the console, ms. */
   readonly everyMs?: number;
   /** While this holds and the node is calm, the collector runs only every `CALM_INTERVAL_MS`. */
   maySlowDown?(state: State, cluster: Cluster | undefined): boolean;
-  /** Makes that interval `RARE_INTERVAL_MS`. */
+  /** Slows the collector down to `RARE_INTERVAL_MS` instead of `CALM_INTERVAL_MS`. */
   readonly changesRarely?: boolean;
   readonly dueAt?: readonly Trigger[];
   /** Whether a new snapshot makes the collector run at once. */
@@ -125,7 +123,7 @@ export type Collector<Name extends string = string, State = unknown, Answer = un
   readonly isNeededBy?: (plan: Plan) => boolean;
   /** The longest time that the caller of a trigger waits for the answer, ms. */
   readonly maxWaitMs?: number;
-  /** The collector that reports a part of what this one reads. It runs before this one's first answer counts. */
+  /** The name of a collector that reports data which this one reads. It runs before this one's first answer is used. */
   readonly feeds?: string;
   /** The answer differs every time, so it need not be drawn before the next tick of the clock. */
   isRoutine?(answer: Collected): boolean;
@@ -133,9 +131,9 @@ export type Collector<Name extends string = string, State = unknown, Answer = un
   readonly isSignOfLife?: true;
   /** The collector runs only if the program names it: only the console needs it, or it may call sudo, which logs calls. */
   readonly isOptIn?: true;
-  /** With a priority, its commands wait for a spare ssh channel. Higher numbers go first. */
+  /** With a priority, the commands wait until an ssh channel is free. Higher numbers go first. */
   readonly priority?: number;
-  /** The defaults of its commands. */
+  /** The default timeout and limits of the collector's commands. */
   readonly limits?: ShellOptions;
   /** Creates what the collector remembers of one node between its runs. */
   readonly newState?: () => State;

@@ -30,15 +30,15 @@ const INSTANCES_ASKED = 16;
 const ENDPOINTS_TRIED = 24;
 const NAMES_ASKED = 4;
 const SOCKETS_KEPT = 8;
-/** The first answer may have come before the fault had its full effect. */
+/** The delay before a node is asked again, because the first answer may predate the full effect of the fault. */
 const AGAIN_MS = 10_000;
-/** The limit for an instance that fails in one run after the other. */
-const MOST_ASKS = 6;
-/** About how many runs of an instance the node was asked, and how often about the last run. */
+/** A unit in a crash loop is diagnosed for at most this many of its runs. */
+const MAX_RUNS = 6;
+/** `runs`: how many runs of an instance were diagnosed. `times`: how often the last run was. */
 const UNASKED = { runs: 0, times: 0 };
 const TASKS = { used: ['TasksCurrent', count], limit: ['TasksMax', count] } as const;
 
-/** The numbered parts resolve `localhost` and then `names`: a node that does not resolve the first cannot be asked. */
+/** The numbered parts resolve `localhost` and then `names`. If `localhost` fails, the other results mean nothing. */
 export const diagnosticsParts = (
   units: readonly UnitName[],
   pids: readonly number[],
@@ -62,7 +62,7 @@ const portsOn = ({ service, node }: InstanceState, { topology, inventory }: Clus
     return protocol && [undefined, '127.0.0.1', '{address}'].includes(spec.host)
       ? {
           port: spec.port,
-          // A name server needs its port for both.
+          // A name server needs its port for both TCP and UDP.
           protocol: spec.kind === 'dns' ? undefined : protocol,
           isOuter: protocol === 'tcp' && spec.host !== '127.0.0.1',
         }
@@ -84,7 +84,7 @@ const addressOf = (node: NodeName, { inventory, facts }: Cluster): string | unde
   return own.includes(address) ? address : isIP(address) === 0 && own.length === 1 ? own[0] : undefined;
 };
 
-/** The endpoints that the node tries: one port of the instance itself, and one of each partner with that of its sshd. */
+/** The endpoints to connect to: one port of the instance itself, and for each partner one port and its sshd. */
 const endpointsOf = (instance: InstanceState, cluster: Cluster) =>
   (isUp(instance.unit) ? [instance, ...partnersOf(instance, cluster)] : []).flatMap((to) => {
     const host = addressOf(to.node, cluster);
@@ -102,7 +102,7 @@ const askDiagnostics = async (
   { shell, clock }: CollectorRun,
   cluster: Cluster,
   failing: readonly InstanceState[],
-  named: readonly NodeName[],
+  namesToResolve: readonly NodeName[],
   isSettled: (instance: InstanceState) => boolean,
 ): Promise<Diagnostics | undefined> => {
   const atMs = clock.now();
@@ -110,14 +110,14 @@ const askDiagnostics = async (
   const asked = diagnosticsParts(
     running.flatMap(({ unit }) => (isUserUnit(unit) ? [] : unit)),
     running.flatMap(({ mainPid }) => mainPid || []),
-    named.map((node) => hostNameOf(cluster, node)),
+    namesToResolve.map((node) => hostNameOf(cluster, node)),
   );
-  // A server logs each connection that says nothing, and MySQL blocks a host after a hundred of them.
-  const isToTry = (one: InstanceState, end = ''): boolean =>
+  // A server logs each connection that sends nothing, and MySQL blocks a host after a hundred of them.
+  const mustTry = (one: InstanceState, end = ''): boolean =>
     !isSettled(one) || ['silent', 'no-route'].includes(end);
   const paths = new Set(
     failing.flatMap((one) =>
-      endpointsOf(one, cluster).flatMap((to) => (isToTry(one, earlierEnd(one, to, cluster)) ? to.path : [])),
+      endpointsOf(one, cluster).flatMap((to) => (mustTry(one, earlierEnd(one, to, cluster)) ? to.path : [])),
     ),
   );
   const [{ ran, parts }, ends] = await Promise.all([
@@ -133,7 +133,7 @@ const askDiagnostics = async (
   const files = openFilesIn(parts.processes);
   const tasks = parseBlocks(TASKS, parts.tasks);
   return {
-    names: resolves(0) ? named.map((node, at) => ({ node, resolves: resolves(at + 1) })) : [],
+    names: resolves(0) ? namesToResolve.map((node, at) => ({ node, resolves: resolves(at + 1) })) : [],
     instances: failing.map((instance): UnitDiagnostics => {
       const { service, unit } = instance;
       const ports = portsOn(instance, cluster);
@@ -142,14 +142,14 @@ const askDiagnostics = async (
           ({ port, protocol = socket.protocol }) => port === socket.port && protocol === socket.protocol,
         );
       const { used, limit } = tasks.find(({ id }) => id === (unit?.id ?? unit?.unit)) ?? {};
-      const atPorts = sockets?.filter(isOwn);
-      const other = unit && sockets?.find((one) => one.protocol === 'tcp' && one.unit === unit.unit);
+      const ownSockets = sockets?.filter(isOwn);
+      const otherSocket = unit && sockets?.find((one) => one.protocol === 'tcp' && one.unit === unit.unit);
       return {
         service,
         atMs,
         invocation: isUp(unit) ? unit?.invocation : undefined,
-        sockets: atPorts?.slice(0, SOCKETS_KEPT),
-        ...(other && atPorts?.length === 0 && { otherPort: other.port }),
+        sockets: ownSockets?.slice(0, SOCKETS_KEPT),
+        ...(otherSocket && ownSockets?.length === 0 && { otherPort: otherSocket.port }),
         tasks: used === undefined || limit === undefined ? undefined : { used, limit },
         files: files(unit?.mainPid ?? 0),
         tries: endpointsOf(instance, cluster).flatMap(({ path, ...to }) => {
@@ -170,9 +170,9 @@ type State = {
 };
 
 /**
- * Asks about each new fault, and once more a little later. After that it asks only while its answer is taken for the
- * cause, because nothing else would show the repair. Nodes without a fault are asked only whether they resolve the same
- * names. The result is the part of the last one that still applies.
+ * Diagnoses each new fault, and once more a little later. After that the node is asked only while the diagnosis is the
+ * reported cause, because nothing else would show the repair. Nodes without a fault are asked only whether they resolve
+ * the same names. A run that sends no command returns the part of the last answer that still applies.
  */
 export const diagnosticsCollector = defineCollector({
   name: 'diagnostics',
@@ -193,30 +193,30 @@ export const diagnosticsCollector = defineCollector({
       one !== undefined &&
       (diagnosedFaultOf(one, cluster) !== undefined || unreachedBy(one, cluster).length > 0);
     const isAsked =
-      // A unit that fails has no cause while something else answers at its port.
+      // A failing unit is not listed as a cause while another process answers at its port.
       cluster.facts.units.get(node)?.units.some(isFailing) ||
       nodesToDiagnose(cluster.causes, cluster).has(node) ||
-      // A finding can move the node into a cause that has enough sample nodes without it.
+      // A diagnosis can move the node into a cause that has enough sample nodes without it.
       state.answer?.instances.some(({ service }) => isExplained(instanceAt(cluster, { service, node })));
     const all = isAsked ? [...cluster.instances.values()].filter(needsDiagnostics) : [];
     const failing = all.filter((one) => one.node === node).slice(0, INSTANCES_ASKED);
     const partners = [...failing, ...all]
       .slice(0, INSTANCES_ASKED)
       .flatMap((one) => (isUp(one.unit) ? partnersOf(one, cluster) : []));
-    const named = [...new Set(partners.map((one) => one.node))]
+    const namesToResolve = [...new Set(partners.map((one) => one.node))]
       .filter((other) => other !== node && /^[a-z\d][\w.-]*$/iu.test(hostNameOf(cluster, other)))
       .slice(0, NAMES_ASKED);
-    const topics = [...failing.map(({ id }) => id), ...named];
+    const topics = [...failing.map(({ id }) => id), ...namesToResolve];
     const asksOf = (topic: string) => state.asks.get(topic) ?? UNASKED;
     state.asks = new Map(topics.map((topic) => [topic, asksOf(topic)]));
-    const isRested = clock.monotonic() - state.askedMs >= AGAIN_MS;
+    const hasWaited = clock.monotonic() - state.askedMs >= AGAIN_MS;
     const isNew = (one: InstanceState): boolean => unitDiagnosticsOf(one, cluster) === undefined;
     const isSettled = (one: InstanceState): boolean => !isNew(one) && asksOf(one.id).times >= 2;
     const isDue = (one: InstanceState): boolean =>
-      isNew(one) ? asksOf(one.id).runs < MOST_ASKS : isRested && (!isSettled(one) || isExplained(one));
-    const isWanted = failing.some(isDue) || named.some((other) => asksOf(other).times === 0);
-    if (isWanted && (state.failuresInRow < 2 || isRested)) {
-      const fresh = await askDiagnostics(run, cluster, failing, named, isSettled);
+      isNew(one) ? asksOf(one.id).runs < MAX_RUNS : hasWaited && (!isSettled(one) || isExplained(one));
+    const isWanted = failing.some(isDue) || namesToResolve.some((other) => asksOf(other).times === 0);
+    if (isWanted && (state.failuresInRow < 2 || hasWaited)) {
+      const fresh = await askDiagnostics(run, cluster, failing, namesToResolve, isSettled);
       state.askedMs = clock.monotonic();
       state.failuresInRow = fresh === undefined ? state.failuresInRow + 1 : 0;
       state.answer = fresh ?? state.answer;
@@ -228,7 +228,7 @@ export const diagnosticsCollector = defineCollector({
       instances: state.answer.instances.filter(({ service }) =>
         failing.some((one) => one.service === service),
       ),
-      names: state.answer.names.filter((one) => named.includes(one.node)),
+      names: state.answer.names.filter((one) => namesToResolve.includes(one.node)),
     };
     return state.answer;
   },

@@ -1,27 +1,27 @@
 /**
  * Chooses the commands that read a node's disks. A `df` that waits for a mount often cannot be killed, so no command is
- * run again while its process is still there. Meanwhile the mounts are asked one by one, which shows the one that
- * hangs and keeps the others. Pure.
+ * run again while its process still exists. Meanwhile each mount is queried separately, which identifies the one that
+ * hangs and still gives figures for the others. Pure.
  */
 
 /** After this long a command counts as hanging, and is killed if it can be. */
 export const HANG_S = 2;
-/** A command that could be killed is run again after this long, and then ever more rarely. */
+/** A hanging command that could be killed is run again after this time. The pause then doubles up to the maximum. */
 const FIRST_REST_MS = 60_000;
 const LONGEST_REST_MS = 600_000;
 
 export type DiskCommand = {
-  /** The part of the answer that it fills. */
+  /** The part of the output that the command prints. */
   readonly part: 'disks' | 'inodes' | 'folders' | 'devices';
   readonly argv: readonly string[];
-  /** The mount or folder, if it is about a single one. */
+  /** The mount or folder, if the command reads a single one. */
   readonly path?: string;
 };
 
 const COLUMNS = '--output=source,size,avail,itotal,iavail,target';
 
 /** The commands for one mount, or for all. The `df` of busybox knows neither `--output` nor `-l`. */
-const aboutMounts = (isBusybox: boolean, path?: string): readonly DiskCommand[] => {
+const mountCommands = (isBusybox: boolean, path?: string): readonly DiskCommand[] => {
   const paths = path === undefined ? [] : [path];
   if (!isBusybox) return [{ part: 'disks', argv: ['df', ...(path ? [] : ['-l']), COLUMNS, ...paths], path }];
   return [
@@ -30,8 +30,8 @@ const aboutMounts = (isBusybox: boolean, path?: string): readonly DiskCommand[] 
   ];
 };
 
-/** The commands that find the mounts of folders, following links. The `df` of busybox does not say which folder a line is about. */
-const aboutFolders = (isBusybox: boolean, folders: readonly string[]): readonly DiskCommand[] => {
+/** The commands that find the mounts of folders, following symlinks. busybox's `df` does not print the folder. */
+const folderCommands = (isBusybox: boolean, folders: readonly string[]): readonly DiskCommand[] => {
   if (folders.length === 0) return [];
   const path = folders.length === 1 ? folders[0] : undefined;
   return isBusybox
@@ -39,7 +39,7 @@ const aboutFolders = (isBusybox: boolean, folders: readonly string[]): readonly 
     : [{ part: 'folders', argv: ['df', '--output=file,target', ...folders], path }];
 };
 
-/** The commands that hang, by their command lines: when each may be asked again (monotonic, ms), and how long it rests. */
+/** The hanging commands by command line: when each may run again (monotonic ms), and the length of its pause. */
 export type Hanging = ReadonlyMap<string, { readonly untilMs: number; readonly restMs: number }>;
 
 const keyOf = ({ argv }: DiskCommand): string => argv.join(' ');
@@ -65,28 +65,31 @@ export type DiskSituation = {
 /** Decides which commands run now, and which are held back. */
 export const planDisks = (situation: DiskSituation): DiskPlan => {
   const { mounts, folders, isBusybox, processes, hanging, nowMs } = situation;
-  const isStuck = (one: DiskCommand): boolean => processes.some((line) => line.endsWith(keyOf(one)));
-  const isHeld = (one: DiskCommand): boolean =>
-    isStuck(one) || nowMs < (hanging.get(keyOf(one))?.untilMs ?? 0);
+  const isStuck = (command: DiskCommand): boolean => processes.some((line) => line.endsWith(keyOf(command)));
+  const isHeld = (command: DiskCommand): boolean =>
+    isStuck(command) || nowMs < (hanging.get(keyOf(command))?.untilMs ?? 0);
   /** A command for all paths is not run until each path that has hung has answered again. */
   const choose = (together: readonly DiskCommand[], singly: readonly DiskCommand[]) =>
-    together.some(isHeld) || singly.some((one) => isStuck(one) || hanging.has(keyOf(one)))
-      ? [...together.filter((one) => one.path === undefined && isHeld(one)), ...singly]
+    together.some(isHeld) || singly.some((command) => isStuck(command) || hanging.has(keyOf(command)))
+      ? [...together.filter((command) => command.path === undefined && isHeld(command)), ...singly]
       : together;
   const all = [
     ...choose(
-      aboutMounts(isBusybox),
-      mounts.flatMap((mount) => aboutMounts(isBusybox, mount)),
+      mountCommands(isBusybox),
+      mounts.flatMap((mount) => mountCommands(isBusybox, mount)),
     ),
     ...choose(
-      aboutFolders(isBusybox, folders),
-      folders.flatMap((folder) => aboutFolders(isBusybox, [folder])),
+      folderCommands(isBusybox, folders),
+      folders.flatMap((folder) => folderCommands(isBusybox, [folder])),
     ),
   ];
   return { ask: all.filter((one) => !isHeld(one)), held: all.filter(isHeld), stuck: all.filter(isStuck) };
 };
 
-/** The commands that hang after a round in which `late` gave no answer. The end of a stuck process shows that its mount is back. */
+/**
+ * Updates the hanging commands after a round in which the `late` ones timed out. A stuck command may run again as soon
+ * as its process has ended, because its mount is back then.
+ */
 export const hangingAfter = (
   before: Hanging,
   { held, stuck }: DiskPlan,
@@ -94,18 +97,18 @@ export const hangingAfter = (
   nowMs: number,
 ): Hanging =>
   new Map(
-    [...held, ...late].map((one) => {
-      const known = before.get(keyOf(one));
-      if (stuck.includes(one)) return [keyOf(one), { untilMs: 0, restMs: 0 }];
-      if (known !== undefined && held.includes(one)) return [keyOf(one), known];
+    [...held, ...late].map((command) => {
+      const known = before.get(keyOf(command));
+      if (stuck.includes(command)) return [keyOf(command), { untilMs: 0, restMs: 0 }];
+      if (known !== undefined && held.includes(command)) return [keyOf(command), known];
       const restMs = Math.min(LONGEST_REST_MS, 2 * (known?.restMs ?? 0) || FIRST_REST_MS);
-      return [keyOf(one), { untilMs: nowMs + restMs, restMs }];
+      return [keyOf(command), { untilMs: nowMs + restMs, restMs }];
     }),
   );
 
 /**
- * The commands that show a fault. An old process that asks about all mounts or folders does not, if they were asked one
- * by one instead: it may wait for a mount that was detached long ago.
+ * Returns the commands that indicate a fault. A stuck process for all mounts or folders does not count if they were
+ * queried separately instead: it may be waiting for a mount that was detached long ago.
  */
 export const unanswered = (
   { ask, held, stuck }: DiskPlan,

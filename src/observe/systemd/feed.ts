@@ -45,16 +45,16 @@ export type FeedOptions = {
   readonly node: NodeName;
   readonly feed: FeedName;
   readonly link: Pick<Link, 'open' | 'run' | 'runLine' | 'state'>;
-  /** Decides which feed gives way when sshd allows too few sessions; the name of the feed if absent. */
+  /** Decides which feed is closed first when sshd allows too few sessions. The default is the name of the feed. */
   readonly use?: Use;
   readonly command: readonly string[];
-  /** Another command for the same data, after `refused` was refused. */
+  /** Returns another command for the same data, to try after the command `refused`. */
   readonly fallback?: (refused: readonly string[], refusal: FeedTrouble) => readonly string[] | undefined;
   /** Starts reading stdout; the returned function ends that and is called once, when this run is over. */
   readonly read: (session: FeedSession) => () => void;
   /** Recognises an end with a specific reason; undefined selects the general description. */
   readonly explain?: (end: OpenEnd) => FeedTrouble | undefined;
-  /** Advice for when the command is not installed. */
+  /** The remedy to show when the command is not installed. */
   readonly missing: string;
   readonly clock: Clock;
   readonly observe: (observation: Observation) => void;
@@ -92,7 +92,7 @@ export const troubleOf = (end: OpenEnd, program: string, missing: string): FeedT
 export const createFeed = (options: FeedOptions): Feed => {
   const { node, feed, link, clock, observe } = options;
   let reported: FeedState | undefined;
-  /** Ends the present run, if there is one. */
+  /** Ends the current run, if there is one. */
   let end: (() => void) | undefined;
   let retryTimer: NodeJS.Timeout | undefined;
   let tries = 0;

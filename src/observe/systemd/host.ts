@@ -29,8 +29,8 @@ const PROC_TERMS = [
 const SHUTDOWN = '/run/systemd/shutdown/scheduled';
 
 /**
- * systemd makes the folder of its generators anew each time it loads the units. The time of the inode counts, because a
- * file that is put back keeps its old time of modification.
+ * systemd recreates the folder of its generators each time it loads the units. The command compares ctime, because a
+ * restored file keeps its old mtime.
  */
 const CHANGED_FILES = [
   ...['find', '/etc/systemd/system', '/run/systemd/system', '/usr/lib/systemd/system'],
@@ -51,7 +51,7 @@ const FAILED_UNITS: readonly Command[] = [
 
 const NOW = ['date', '+%s.%N'] as const;
 
-/** The time before and after each command shows which of them hang: a filter on the node allows no exit codes. */
+/** Prints the time around each command to show which ones hang, because a command filter does not allow exit codes. */
 const diskCommands = (commands: readonly DiskCommand[]): readonly Command[] => [
   ...commands.flatMap(({ part, argv }) => [
     ['echo', marker('time')],
@@ -64,8 +64,8 @@ const diskCommands = (commands: readonly DiskCommand[]): readonly Command[] => [
 ];
 
 /**
- * The shell line of the host collector. Each part may be missing on a node. `grep` reduces files with hundreds of lines to the wanted ones.
- * `asksSystemd` adds the list of failed units, which costs the node more than all the rest.
+ * Builds the shell line of the host collector. Each part may be missing on a node. `asksSystemd` adds the list of
+ * failed units, which costs the node more than all the rest.
  */
 export const hostCommand = (commands: readonly DiskCommand[], asksSystemd = true): string =>
   remoteSequence([
@@ -120,9 +120,9 @@ type Mount = {
   readonly readOnly?: 'error' | 'chosen';
 };
 
-/** Whoever mounts something read-only sets the option of the mount. After an error, only the file system has it. */
+/** A deliberate read-only mount has `ro` among its mount options. After an error, only the superblock has it. */
 const readOnlyOf = (type: string, mount: string, fileSystem: string): Mount['readOnly'] => {
-  const has = (options: string, word: string): boolean => options.split(',').includes(word);
+  const has = (options: string, option: string): boolean => options.split(',').includes(option);
   if (has(fileSystem, 'emergency_ro')) return 'error';
   if (has(mount, 'ro')) return 'chosen';
   if (!has(fileSystem, 'ro')) return undefined;
@@ -154,7 +154,7 @@ const mountsIn = (lines: readonly string[]): readonly Mount[] =>
 /** A mount's path becomes part of a command, and a filter on the node refuses a whole line for one odd character. */
 const PLAIN_PATH = /^\/[\w ./:,@%+=-]*$/u;
 
-/** One place of each file system in `/proc/self/mountinfo` that may hold data; those nearest to the root first. */
+/** Returns one mount point of each file system in `/proc/self/mountinfo` that may hold data, the shortest first. */
 export const mountsToAsk = (lines: readonly string[]): readonly string[] => {
   const mounts = mountsIn(lines)
     .filter(({ holdsData, isImage, target }) => holdsData && !isImage && PLAIN_PATH.test(target))
@@ -166,14 +166,14 @@ export const mountsToAsk = (lines: readonly string[]): readonly string[] => {
 };
 
 /**
- * A line of `df` about a local disk, in the columns asked for or, with a share in percent, in those of POSIX. The remote
- * ones, such as `nas:/srv` and `//nas/srv`, are known from the list of mounts.
+ * Matches a line of `df` about a local disk, with the columns of `--output` or with those of POSIX. Remote file
+ * systems, such as `nas:/srv` and `//nas/srv`, are taken from the list of mounts instead.
  */
 const DISK = /^(?!\S*:|\/\/)\S+ +(\d+) +(?:\d+ +(\d+) +\d+%|(\d+) +(\d+|-) +(\d+|-)) +(\/.*)$/u;
 
 /**
- * `df` names most file systems once; their other mount points come from the list of mounts. Some of those may be
- * read-only although the others are not. `inodeLines`: the same table about inodes, where one table cannot have both.
+ * `df` lists most file systems once, so their other mount points come from `mounts`. Only some of those may be
+ * read-only. `inodeLines` is the output of `df -i`, for busybox, which cannot print blocks and inodes together.
  */
 const fileSystemsIn = (
   lines: readonly string[],
@@ -191,18 +191,18 @@ const fileSystemsIn = (
     const [, size, plainAvail, avail = plainAvail, ownInodes, ownFree, target] = DISK.exec(line) ?? [];
     if (target === undefined || Number(size) === 0) return [];
     const { all: inodes = ownInodes, free: freeInodes = ownFree } = inodesAt.get(target) ?? {};
-    const first = sanitiseLine(target, PATH_CHARS);
-    const here = mounts.findLast((mount) => mount.target === first);
+    const listedPath = sanitiseLine(target, PATH_CHARS);
+    const listedMount = mounts.findLast((mount) => mount.target === listedPath);
     const use = {
       sizeKib: Number(size),
       freeKib: Number(avail),
       ...(Number(inodes) > 0 && { freeInodes: Number(freeInodes) }),
     };
-    if (here === undefined) return [{ mounts: [first], ...use }];
+    if (listedMount === undefined) return [{ mounts: [listedPath], ...use }];
     // btrfs has a line for each subvolume.
-    if (here.isImage || seen.has(here.device)) return [];
-    seen.add(here.device);
-    const all = [here, ...mounts.filter(({ device }) => device === here.device)];
+    if (listedMount.isImage || seen.has(listedMount.device)) return [];
+    seen.add(listedMount.device);
+    const all = [listedMount, ...mounts.filter(({ device }) => device === listedMount.device)];
     return [...Map.groupBy(all, ({ readOnly }) => readOnly)].map(([readOnly, same]) => ({
       mounts: [...new Set(same.map((mount) => mount.target))],
       ...use,
@@ -246,7 +246,7 @@ const UNIT_FILE = /^\/(?:etc|run|usr\/lib)\/systemd\/system\/([\w:.\\@-]{1,255})
 const CHANGED_KEPT = 200;
 
 const changedUnitsIn = (lines: readonly string[]): readonly string[] => {
-  // A host without a clock of its own loads its units in the past, so that even the files of systemd seem newer.
+  // A host without a real-time clock loads its units at a time in the past, so even systemd's own files seem newer.
   if (lines.includes('/usr/lib/systemd/system/basic.target')) return [];
   const units = lines.flatMap((line) => {
     const [, name = '', inside] = UNIT_FILE.exec(line) ?? [];
@@ -265,7 +265,7 @@ const shutdownIn = (lines: readonly string[]): HostFacts['shutdown'] => {
   return atUs !== undefined && isReal ? { isReboot, atMs: Math.floor(atUs / 1000) } : undefined;
 };
 
-/** Waiting for a disk is idle time. The columns after the eighth are part of the first two. */
+/** iowait counts as idle. The columns after the eighth (guest time) are included in the first two; see proc(5). */
 const cpuTicksIn = (lines: readonly string[]): HostFacts['cpuTicks'] => {
   const line = lines.find((one) => /^\/proc\/stat:cpu (?: \d{1,15}){8,10}$/u.test(one));
   if (line === undefined) return undefined;
@@ -278,8 +278,8 @@ const cpuTicksIn = (lines: readonly string[]): HostFacts['cpuTicks'] => {
 const DATE = /^(\d{9,11})(?:\.(\d{3})\d{6}|\.?(?:%?N)?)$/u;
 
 /**
- * How far the node's clock is at least ahead of ours. The clock was read at some time between the command and the answer, so
- * that a slow link never looks like a wrong clock.
+ * Returns the minimum offset of the node's clock from ours in ms, positive if it is ahead; undefined without a date in
+ * `lines`. The clock was read at an unknown time within `ours`, so a slow link never looks like a wrong clock.
  */
 export const clockIn = (lines: readonly string[], ours: readonly [asked: number, answered: number]) => {
   const [, seconds, millis] = lines.map((line) => DATE.exec(line)).find((found) => found !== null) ?? [];
@@ -301,7 +301,7 @@ export const lateDiskCommands = (stdout: string, asked: readonly DiskCommand[]):
   });
 };
 
-/** Parses the answer to `hostCommand`, which came at `answeredMs`. Values that it lacks are undefined. */
+/** Parses the output of `hostCommand`, sent at `atMs` and answered at `answeredMs`. Missing values are undefined. */
 export const parseHost = (stdout: string, atMs: number, answeredMs: number): HostFacts => {
   const parts = splitAtMarkers(stdout, PARTS);
   /** The lines of all parts of this name; undefined if there is none. */

@@ -1,4 +1,4 @@
-/** Reads what an action's outcome is compared by: a node's listening ports, and the log and processes of some units. */
+/** Reads the state that is compared before and after an action: listening ports, and the log and processes of units. */
 
 import type { Socket } from '../../model/diagnostics.ts';
 import type { LogLine } from '../../model/observation.ts';
@@ -21,7 +21,7 @@ export type Inspection = {
 
 export type InspectOptions = { readonly signal?: AbortSignal; readonly mainPid?: number | undefined };
 
-/** `units`: by the names that the journal has for them. Never rejects. */
+/** `units` are the real names, as in the journal, not aliases. Never rejects. */
 export const inspectUnits = async (
   link: Link,
   units: readonly UnitName[],
@@ -31,14 +31,14 @@ export const inspectUnits = async (
   const list = () => listSockets(link, { timeoutMs: 8000, signal });
   const sockets = await list();
   const records = await queryJournal(shell, { ...LOG_QUERY, units, sudo });
-  // A resolver has a UDP socket for the moment of each query, so only those count that are listed twice.
-  const lasting = new Set((await list())?.map(({ port }) => port));
+  // A resolver opens a short-lived UDP socket for each query, so a UDP port counts only if it is listed twice.
+  const secondPorts = new Set((await list())?.map(({ port }) => port));
   const ps = ['ps', '-ww', '-o', 'pid,args', '-p', `${mainPid}`, '--ppid', `${mainPid}`];
   const ran = mainPid ? await shell.run(ps) : undefined;
   const rows = ran?.ok && !ran.truncated ? [...ran.stdout.matchAll(/^ {0,9}(\d{1,9}) (.+)/gmu)] : [];
   return {
     processes: new Map(rows.map(([, pid, args = '']) => [Number(pid), args])),
-    sockets: sockets?.filter(({ protocol, port }) => protocol === 'tcp' || lasting.has(port)),
+    sockets: sockets?.filter(({ protocol, port }) => protocol === 'tcp' || secondPorts.has(port)),
     lines: records && entriesOf(records, new Set(units)).map(({ line }) => line),
   };
 };

@@ -34,7 +34,7 @@ type IntakeOptions = {
   readonly seen?: SeenLines;
 };
 
-/** A line is parsed as late as possible, because most lines of a flood are dropped before. */
+/** A line is parsed as late as possible, because most lines of a flood are dropped before that. */
 type Waiting = { readonly order: number; content: string | JournalEntry | undefined };
 
 export type JournalIntake = ReturnType<typeof createJournalIntake>;
@@ -87,7 +87,6 @@ export const createJournalIntake = (units: UnitSet, options: IntakeOptions) => {
   };
 
   return {
-    /** Takes the next bytes of the output. */
     take: (chunk: Uint8Array): void => {
       const lines = (unfinishedLine + decoder.decode(chunk, { stream: true })).split('\n');
       const limit = linesPerUnit();

@@ -36,12 +36,12 @@ export type JournalEntry = LogEntry & {
   readonly job?: { readonly id: number; readonly result: string };
 };
 
-/** The maximum length of a line's text in the facts, and in the log view. */
+/** The maximum length of a line's text: `TEXT_CHARS` in the facts, `VIEW_CHARS` in the log view. */
 const TEXT_CHARS = 300;
 export const VIEW_CHARS = 2000;
 const WORD_CHARS = 64;
 const CURSOR_CHARS = 256;
-/** A placeholder for a colour code would split the words that the operator searches for. */
+/** Colour codes are removed, because a placeholder would split the words that the operator searches for. */
 const COLOUR = /\x1b\[[0-9;]*[mK]/gu;
 /** journalctl writes null for a field of more than 4096 bytes. */
 const TOO_LONG = '(a line too long to be sent)';
@@ -73,7 +73,6 @@ const textOf = (value: unknown): string | undefined => {
 const word = (value: unknown): string | undefined =>
   typeof value === 'string' && value !== '' && value.length <= WORD_CHARS * 4 ? value : undefined;
 
-/** Whether systemd itself wrote the entry. */
 const isFromSystemd = (fields: Fields): boolean =>
   fields._PID === '1' || fields._SYSTEMD_UNIT === 'init.scope';
 
@@ -87,7 +86,7 @@ const ownerOf = (fields: Fields, units: UnitSet) => {
   const isFromRoot = fields._UID === '0';
   // journalctl returns the user units of the ssh account only.
   const isFromUserManager = fields._SYSTEMD_USER_UNIT === 'init.scope';
-  // Only a search takes lines without a unit. A name that the writer chose is in brackets: it cannot pass for the kernel.
+  // Only a search accepts lines without a unit. A self-chosen name gets parentheses, so it cannot pass for the kernel.
   const writer = fields._TRANSPORT === 'kernel' ? 'kernel' : `(${word(fields.SYSLOG_IDENTIFIER) ?? '?'})`;
   const candidates: readonly (readonly [unit: unknown, from: LogLine['from'], invocation?: unknown])[] = [
     [isFromSystemd(fields) && fields.UNIT, 'systemd', fields.INVOCATION_ID],
@@ -130,7 +129,7 @@ export const entryOf = (
   const clock = from === 'systemd' &&
     time.monotonicUs && { monotonicMs: Math.floor(time.monotonicUs / 1000) };
   const line = { unit, atMs, priority, text, from, ...(invocation && { invocation }), ...clock };
-  // Only the lines of a log view are never recorded.
+  // Client details are removed from all lines that may be recorded. The lines of the log view never are.
   const hidesClient = textChars !== VIEW_CHARS && (isAboutRequest(text) || MAY_NAME_CLIENT.test(text));
   return {
     ...time,
@@ -140,7 +139,6 @@ export const entryOf = (
   };
 };
 
-/** Applies `entryOf` to records, and keeps their order. */
 export const entriesOf = (records: readonly JournalRecord[], units: UnitSet, textChars?: number) =>
   records.flatMap((record) => entryOf(record, units, textChars) ?? []);
 

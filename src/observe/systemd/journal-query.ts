@@ -1,4 +1,4 @@
-/** Reads past entries from a node's journal. Every single run of journalctl goes through this file. */
+/** Reads past entries from a node's journal. All runs of journalctl without `--follow` go through this file. */
 
 import { type JournalRecord, parseRecords } from '../../logs/journal-record.ts';
 import type { LogEntry } from '../../logs/model.ts';
@@ -70,7 +70,7 @@ export type JournalQuery = Omit<JournalSelection, 'follow' | 'since' | 'isNewest
   readonly withinMs?: number;
   /** `sudo -n` may be tried where the account may not read the journal. */
   readonly sudo?: boolean;
-  /** Called if the journal could not be read. `hasAnswered` is false if the reason is one of ssh. */
+  /** Called if the journal could not be read. `hasAnswered` is false if ssh has failed. */
   readonly onTrouble?: (trouble: FeedTrouble, hasAnswered: boolean) => void;
 };
 

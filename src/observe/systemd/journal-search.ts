@@ -26,14 +26,14 @@ export type JournalSearch = Pick<JournalAsk, 'lines' | 'boot' | 'priority'> & {
   readonly withinMs: number;
 };
 
-const codesOf = (text: string): string => Buffer.from(text).toString('hex').replace(/../gu, '\\x$&');
+const hexEscapes = (text: string): string => Buffer.from(text).toString('hex').replace(/../gu, '\\x$&');
 
 /**
- * A pattern for exactly this text, without signs that a command filter refuses. The first character is always sent as a
- * code, so that the search does not find its own command in the log of sudo.
+ * Returns a pattern for exactly this text, without characters that a command filter refuses. The first character is
+ * always hex-escaped, so that the search does not find its own command in the log of sudo.
  */
 export const literalPattern = (text: string): string =>
-  text.replace(/^\p{ASCII}|[^\w :/\P{ASCII}-]/gu, codesOf);
+  text.replace(/^\p{ASCII}|[^\w :/\P{ASCII}-]/gu, hexEscapes);
 
 const COLOURS = String.raw`(?:\x1b\[[0-9;]*[mK])*+`;
 /** The parts of a pattern: a separator between words, a letter beyond ASCII, or syntax that must stay as it is. */
@@ -50,9 +50,9 @@ export const tolerantPattern = (pattern: string): string =>
     if (part === '^') return `^${COLOURS}`;
     if (letter === undefined) return between === undefined ? part : `(?:${COLOURS}${part}${COLOURS})`;
     const upper = letter.toUpperCase();
-    // At the end of a word, Σ has another small form.
+    // At the end of a word, Σ has a different lower-case form.
     const forms = new Set([letter, upper, upper.toLowerCase(), `a${upper}`.toLowerCase().slice(1)]);
-    return `(?:${[...forms].map(codesOf).join('|')})`;
+    return `(?:${[...forms].map(hexEscapes).join('|')})`;
   });
 
 /** The command for a search. Without units, it searches the whole journal. */
@@ -62,7 +62,7 @@ export const searchCommand = (
 ): readonly string[] => [
   // sudo passes TERM on, but not KILL.
   ...['timeout', '-s', 'TERM', String(SECONDS)],
-  // One more line shows whether some are left out. Without --reverse, older versions search only the last --lines.
+  // One extra line shows whether matches were left out. Without --reverse, older versions search only the last --lines.
   ...queryCommand({
     withinMs,
     lines: lines + 1,
@@ -73,7 +73,7 @@ export const searchCommand = (
   }),
   // By itself, journalctl respects case as soon as the pattern has a capital: "OOM" would miss "oom-kill".
   '--case-sensitive=false',
-  `--grep=${pattern.replace(/\P{ASCII}/gu, codesOf)}`,
+  `--grep=${pattern.replace(/\P{ASCII}/gu, hexEscapes)}`,
 ];
 
 const TOO_SLOW = {
@@ -111,7 +111,7 @@ type SearchOptions = {
   /** `sudo -n` may be tried where the user may not read the whole journal. */
   readonly sudo: boolean;
   readonly signal: AbortSignal;
-  /** Called once for each node. One that has failed may still have found some lines. */
+  /** Called once for each node. A node whose search has failed may still have found some lines. */
   readonly found: (batch: LogBatch, source: LogSource) => void;
 };
 
@@ -144,7 +144,7 @@ const searchNode = async (
       ? { detail: `no permission to read ${files.unreadable}`, remedy: 'let adm read it' }
       : undefined);
   if (signal.aborted) return;
-  // Here the node chooses the names of the units, too.
+  // Any unit matches here, so its name comes from the node and must be sanitised.
   const journal = entriesOf(answer.records, { has: () => true }, VIEW_CHARS).map((entry) => ({
     ...entry,
     line: { ...entry.line, unit: sanitiseLine(entry.line.unit, NAME_CHARS) },

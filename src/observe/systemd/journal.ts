@@ -34,7 +34,7 @@ export type JournalAsk = {
   readonly units: readonly UnitName[];
   readonly follow: boolean;
   /**
-   * How many of the newest lines to read. With `since` journalctl sends all of them, and the intake keeps the newest.
+   * How many of the newest lines to read. With `since`, journalctl sends all lines, and the intake keeps the newest.
    */
   readonly lines: number;
   /** 0 is the present boot, -1 the previous one; undefined means all. */
@@ -52,7 +52,7 @@ export type JournalAsk = {
 const unitOption = (unit: UnitName): string =>
   `--${isUserUnit(unit) ? 'user-' : ''}unit=${systemdName(unit)}`;
 
-/** `--user-unit` covers only the ssh account. The lines of another account's unit are among those of its systemd. */
+/** `--user-unit` covers only the ssh account, so the units of other accounts are replaced with their user managers. */
 export const withForeign = (units: readonly UnitName[], foreign: readonly UnitName[]): readonly UnitName[] =>
   units.map((unit) => (foreign.includes(unit) ? 'user@*.service' : unit));
 
@@ -61,7 +61,7 @@ export type JournalSelection = Partial<JournalAsk> & {
   readonly fields?: readonly string[];
   /** `FIELD=VALUE`, with `+` between alternatives. */
   readonly matches?: readonly string[];
-  /** An answer that is cut off then loses the oldest entries. */
+  /** Prints the newest entry first, so that a truncated output loses the oldest. */
   readonly isNewestFirst?: boolean;
 };
 
@@ -72,8 +72,8 @@ const ALL_NAMESPACES = '--namespace=*';
 export const journalctl = (selection: JournalSelection): string[] => {
   const { units = [], follow, lines, boot, invocations = [], since, priority, isNewestFirst } = selection;
   const { fields = JOURNAL_FIELDS, matches = [], untilMs } = selection;
-  const own = invocations.map((id) => `_SYSTEMD_INVOCATION_ID=${id}`);
-  const byInvocation = invocations.map((id) => `INVOCATION_ID=${id}`);
+  const fromUnit = invocations.map((id) => `_SYSTEMD_INVOCATION_ID=${id}`);
+  const fromSystemd = invocations.map((id) => `INVOCATION_ID=${id}`);
   return [
     'journalctl',
     ...(follow ? ['--follow'] : []),
@@ -89,7 +89,7 @@ export const journalctl = (selection: JournalSelection): string[] => {
     ...(untilMs === undefined ? [] : [`--until=@${(untilMs / 1000).toFixed(3)}`]),
     ...(priority === undefined ? [] : [`--priority=${priority}`]),
     ...units.map(unitOption),
-    ...(own.length === 0 ? [] : [...own, '+', ...byInvocation]),
+    ...(fromUnit.length === 0 ? [] : [...fromUnit, '+', ...fromSystemd]),
     ...matches,
   ];
 };
@@ -98,33 +98,32 @@ export const NO_RIGHT = 'no permission to read the journal';
 const TOO_OLD = 'its journalctl is too old';
 const GROUPS = 'add the user to group adm or systemd-journal';
 
-/**
- * stderr texts that mean the journal cannot be read. journalctl then either goes on and shows nothing, or exits with 0.
- */
-const REFUSALS: readonly { says: RegExp; detail: string; remedy: string }[] = [
+/** The messages on stderr that mean the journal cannot be read. journalctl may still keep running, or exit with 0. */
+const REFUSALS: readonly { regex: RegExp; detail: string; remedy: string }[] = [
   {
-    says: /not seeing messages from other users|insufficient permissions|Permission denied/iu,
+    regex: /not seeing messages from other users|insufficient permissions|Permission denied/iu,
     detail: NO_RIGHT,
     remedy: GROUPS,
   },
   {
     // Not every message of sudo is a refusal: it may complain about the host name and still work.
-    says: /^sudo(?:-rs)?: .*(?:password|terminal)|sudo.{0,20}(?:not found|No such file)|not found: sudo|not allowed to execute|may not run sudo|not in the sudoers/imu,
+    regex:
+      /^sudo(?:-rs)?: .*(?:password|terminal)|sudo.{0,20}(?:not found|No such file)|not found: sudo|not allowed to execute|may not run sudo|not in the sudoers/imu,
     detail: NO_RIGHT,
     remedy: `${GROUPS}, or let it sudo journalctl`,
   },
   {
-    says: /No journal files were (?:found|opened)/iu,
+    regex: /No journal files were (?:found|opened)/iu,
     detail: 'no journal is kept there',
     remedy: 'set Storage= in journald.conf, or start systemd-journald',
   },
   {
-    says: /no persistent journal was found|no such boot|boot entry found|look up boot|no such boot ID/iu,
+    regex: /no persistent journal was found|no such boot|boot entry found|look up boot|no such boot ID/iu,
     detail: 'no journal of the boot before is kept',
     remedy: 'Storage=persistent in journald.conf keeps it from the next boot on',
   },
   {
-    says: /unrecognized option|unknown option|invalid option/iu,
+    regex: /unrecognized option|unknown option|invalid option/iu,
     detail: TOO_OLD,
     remedy: 'systemd 236 or newer is needed',
   },
@@ -132,7 +131,7 @@ const REFUSALS: readonly { says: RegExp; detail: string; remedy: string }[] = [
 
 /** Interprets stderr text of journalctl or sudo; undefined when it does not mean a refusal. */
 export const refusalOf = (stderr: string): FeedTrouble | undefined => {
-  const rule = REFUSALS.find(({ says }) => says.test(stderr));
+  const rule = REFUSALS.find(({ regex }) => regex.test(stderr));
   return rule && { kind: 'refused', detail: rule.detail, remedy: rule.remedy };
 };
 
@@ -161,8 +160,8 @@ export const fallbackOf = (
 const mayReadAll = new WeakSet<LinkState>();
 
 /**
- * Detects that journalctl has shown the account only its own lines, which it says only with plain text and not with
- * JSON. Undefined if `command` cannot have missed lines for that reason.
+ * Detects that journalctl shows the account only its own lines. journalctl warns about that with text output, but not
+ * with JSON. Resolves with undefined if `command` cannot have missed lines for that reason.
  */
 export const silentRefusal = async (shell: NodeShell, command: Command): Promise<FeedTrouble | undefined> => {
   const has = (start: string): boolean => command.some((word) => word.startsWith(start));
@@ -233,7 +232,6 @@ const readSession = (
 type FollowOptions = Pick<FeedOptions, 'node' | 'link' | 'use' | 'clock' | 'observe'> & {
   readonly ask: JournalAsk;
   readonly sudo: boolean;
-  /** Receives the output. */
   readonly intake: JournalIntake;
   /** Called when the intake may have new lines to drain. */
   readonly report: () => void;

@@ -33,7 +33,7 @@ const FLOOD = { why: 'lines come too fast to read all', remedy: 'find the unit t
 
 type Query = (query: JournalQuery) => ReturnType<typeof queryJournal>;
 
-/** Reads the lines of these units, oldest first, and what they cover. `nowMs` is on the node's wall clock. */
+/** Reads samples of these units' logs, oldest first, and the time that they cover. `nowMs` is the node's wall clock. */
 const readPast = async (query: Query, units: readonly UnitName[], nowMs: number) => {
   const lines: LogLine[] = [];
   const unread: Span[] = [];
@@ -56,7 +56,7 @@ const readPast = async (query: Query, units: readonly UnitName[], nowMs: number)
 };
 
 type State = {
-  /** By the main unit of a service. `queriedUntilMs`: the feed repeats the lines up to this time, which a query brought. */
+  /** By the main unit of a service. Feed lines up to `queriedUntilMs` are skipped, because a query has counted them. */
   readonly tallies: Map<UnitName, Tally & { readonly queriedUntilMs: number }>;
   readonly withoutEchoes: ReturnType<typeof createEchoFilter>;
   hasReadRecent?: boolean;
@@ -68,7 +68,7 @@ type State = {
   floodMs: number;
 };
 
-/** Replaces the tally of a service with one of these lines. */
+/** Replaces the tally of a service with a new one that counts these lines. */
 const startTally = (state: State, key: UnitName, lines: readonly LogLine[], past?: Tally['past']) => {
   const tally = { series: new Map(), ordinary: new Map(), past, queriedUntilMs: lines.at(-1)?.atMs ?? 0 };
   for (const line of state.withoutEchoes(lines)) countLine(tally, line);
@@ -94,7 +94,7 @@ export const logErrorsCollector = defineCollector({
     const batches = takeLogs?.() ?? [];
     const feed = cluster?.facts.pushed.get(node.name)?.feeds.journal;
     const foreign = foreignUnits(topology, node.name);
-    // Strangers fill the logs of sshd and similar system services with errors.
+    // Scanners on the internet fill the logs of sshd and similar system services with errors.
     const watched = snapshot.units.flatMap(({ unit }) => (serviceByUnit(topology, unit)?.system ? [] : unit));
     const units = [...realNames(snapshot, watched), ...foreign];
     // The units of one service, such as its workers, are counted together.
@@ -121,7 +121,7 @@ export const logErrorsCollector = defineCollector({
       state.hasReadRecent = recent !== undefined && state.failure === undefined;
       state.wall = wallReading(recent ?? []) ?? state.wall;
       const lines = (recent ?? []).map(({ line }) => line);
-      for (const [key, own] of Map.groupBy(lines, ({ unit }) => keyOf(unit))) startTally(state, key, own);
+      for (const [key, group] of Map.groupBy(lines, ({ unit }) => keyOf(unit))) startTally(state, key, group);
     }
     for (const batch of batches) {
       state.wall = batch.wall ?? state.wall;
@@ -140,9 +140,10 @@ export const logErrorsCollector = defineCollector({
     const nowMs = clock.now() + state.skewMs;
     const withOrdinary = cluster !== undefined && needsAnyClue(cluster, node.name);
     for (const [key, tally] of state.tallies) {
-      const own = units.filter((unit) => keyOf(unit) === key);
-      if (tally.past !== undefined || own.length === 0 || !mayRepeat(tally, nowMs, withOrdinary)) continue;
-      const found = await readPast(query, own, nowMs);
+      const members = units.filter((unit) => keyOf(unit) === key);
+      if (tally.past !== undefined || members.length === 0 || !mayRepeat(tally, nowMs, withOrdinary))
+        continue;
+      const found = await readPast(query, members, nowMs);
       if (found !== undefined) startTally(state, key, found.lines, found.past);
     }
     const flood = clock.monotonic() - state.floodMs < RETRY_MS ? FLOOD : undefined;

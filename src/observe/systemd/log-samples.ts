@@ -89,8 +89,8 @@ export const logSamplesCollector = defineCollector({
       const agoMs = workedAgoMs(lines);
       // A line of an earlier boot has no age, but is older than this boot.
       const workedAtMs = agoMs && snapshot.atMs - Math.min(agoMs, snapshot.monotonicMs ?? 0);
-      const own = files.entries.flatMap(({ line }) => (line.unit === unit.unit ? recordable(line) : []));
-      const all = withFileLines(lines, own, files.nowMs - (atMs - snapshot.atMs));
+      const inFiles = files.entries.flatMap(({ line }) => (line.unit === unit.unit ? recordable(line) : []));
+      const all = withFileLines(lines, inFiles, files.nowMs - (atMs - snapshot.atMs));
       samples.push({ unit: unit.unit, atMs, workedAtMs, ...sampleOf(all, onset) });
     }
     return samples.length === 0 ? undefined : samples;

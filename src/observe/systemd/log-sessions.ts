@@ -22,9 +22,9 @@ import { readJournal } from './journal-query.ts';
 import { literalPattern, searchJournals } from './journal-search.ts';
 import { shellOn } from './shell.ts';
 
-/** How many old lines each node begins with, and how many new lines of a unit one delivery may have. */
+/** How many old lines are read from each node, and how many new lines of a unit one delivery may have. */
 const LINES = 500;
-/** The nodes of a search share this many matches, but each may send a minimum. */
+/** The matches of a search are divided among its nodes, but each node may send at least `MATCHES_MIN`. */
 const MATCHES = 8000;
 const MATCHES_MIN = 20;
 /** New lines are delivered soon, but at most ten times a second. */
@@ -80,7 +80,7 @@ const createReader = (
   let current: { readonly link?: Link; readonly sudo: boolean; readonly stream?: Feed } | undefined;
   let isRead = false;
   const closing = new AbortController();
-  const ofFiles: LogBatch[] = [];
+  const fromFiles: LogBatch[] = [];
 
   const followFiles = async (owners: (node: NodeName) => LogOwners, { signal } = closing) => {
     for (const cursor = {}; !signal.aborted; await pause(FILES_EVERY_MS, signal)) {
@@ -89,7 +89,7 @@ const createReader = (
         link &&
         (await readFiles(shellOn(link, { signal }), owners(node), { ...ask, showsFailures: true }, cursor));
       if (!read?.entries.length || signal.aborted) continue;
-      ofFiles.push({ node, entries: read.entries, shed: read.shed });
+      fromFiles.push({ node, entries: read.entries, shed: read.shed });
       onChange();
     }
   };
@@ -139,9 +139,9 @@ const createReader = (
     drain: (): readonly LogBatch[] => {
       const { entries: followed, dropped: shed, gap } = intake.drain();
       const entries = [...unfollowed.splice(0), ...followed];
-      return [...(entries.length + shed === 0 ? [] : [{ node, entries, shed, gap }]), ...ofFiles.splice(0)];
+      return [...(entries.length + shed === 0 ? [] : [{ node, entries, shed, gap }]), ...fromFiles.splice(0)];
     },
-    /** Reads over the current connection, unless it already does or has read everything. */
+    /** Starts reading over the current connection, unless the reader already uses it or has finished. */
     bind: (): void => {
       const [link, sudo] = [options.link(node), options.sudo()];
       if (isRead || (current?.link === link && current?.sudo === sudo)) return;

@@ -36,8 +36,8 @@ const HASH_CHARS = 16;
  * Runs the parts, and resolves with undefined unless their output is complete. `errors` has the lines of stderr.
  * `isLate` means that one of the commands may have been killed before its end.
  */
-const ask = async <Asked extends Parts>(shell: NodeShell, asked: Asked) => {
-  const { status, parts, ran } = await shell.parts(asked);
+const ask = async <Asked extends Parts>(shell: NodeShell, commands: Asked) => {
+  const { status, parts, ran } = await shell.parts(commands);
   if (status !== 'complete' || !ran.ok || ran.truncated) return undefined;
   return { ...parts, errors: linesOf(ran.stderr), isLate: ran.durationMs >= KILL_AFTER_S * 1000 };
 };
@@ -60,7 +60,7 @@ const packageOf = (name = '', version = '', files: readonly string[] = []): Pack
     ? { name, version, files: files.filter((path) => path.startsWith('/etc/') && isPlainPath(path)) }
     : undefined;
 
-/** /nix/store/HASH-nginx-1.24.0/bin/nginx. Where the name has no version, the hash stands for it. */
+/** Parses /nix/store/HASH-nginx-1.24.0/bin/nginx. If the name has no version, the hash serves as one. */
 const nixPackage = (program: string): Package | undefined => {
   const [, hash, full = ''] = /^\/nix\/store\/(\w{8})\w{24}-([^/]+)/u.exec(program) ?? [];
   const at = full.search(/-\d/u);
@@ -73,13 +73,10 @@ const aliasesOf = (path: string): readonly string[] => [
   path.startsWith('/usr/') ? path.slice('/usr'.length) : `/usr${path}`,
 ];
 
-const askDpkg = async (
-  shell: NodeShell,
-  programs: readonly string[],
-): Promise<readonly (Package | undefined)[]> => {
+const askDpkg = async (shell: NodeShell, programs: readonly string[]) => {
   const owned =
     (await ask(shell, { owners: forPaths(programs.flatMap(aliasesOf), ['dpkg-query', '-S']) }))?.owners ?? [];
-  // "nginx: /usr/sbin/nginx", or with the architecture behind the name.
+  // A line is "nginx: /usr/sbin/nginx", or has the architecture after the package name.
   const owners = new Map(owned.map((line) => [line.split(': ')[1], /^(\w[\w.+-]{0,99}):/u.exec(line)?.[1]]));
   const names = programs.map((program) => aliasesOf(program).flatMap((path) => owners.get(path) ?? [])[0]);
   const known = names.filter((name) => name !== undefined);
@@ -87,7 +84,7 @@ const askDpkg = async (
     known.length === 0 ? undefined : await ask(shell, { packages: forPaths(known, ['dpkg-query', '-s']) });
   const packages = blocksIn(status?.packages ?? []).map((lines) => {
     const field = (name: string) => lines.find((line) => line.startsWith(`${name}: `))?.split(' ')[1];
-    // " /etc/dnsmasq.conf HASH", below "Conffiles:".
+    // Below "Conffiles:", each line is " /etc/dnsmasq.conf HASH".
     const files = lines.flatMap((line) => /^ (\S+) [\da-f]{32}$/u.exec(line)?.[1] ?? []);
     const found = packageOf(field('Package'), field('Version'), files);
     return found && { ...found, source: field('Source') };
@@ -95,10 +92,7 @@ const askDpkg = async (
   return names.map((name) => packages.find((one) => one !== undefined && one.name === name));
 };
 
-const askRpm = async (
-  shell: NodeShell,
-  programs: readonly string[],
-): Promise<readonly (Package | undefined)[]> => {
+const askRpm = async (shell: NodeShell, programs: readonly string[]) => {
   const answer = await ask(
     shell,
     numberedParts(programs.flatMap((path) => ['-qf', '-qcf'].map((how) => bounded('rpm', how, path)))),
@@ -115,9 +109,9 @@ const askPackages = async (shell: NodeShell, programs: readonly string[], inEtc:
   return new Map(programs.map((program, index) => [program, nixPackage(program) ?? found?.[index]]));
 };
 
-/** Folders in which a package has files for other programs. */
+/** Folders in which a package installs configuration for other programs. */
 const FOR_OTHERS = /^\/etc\/(?:init|logrotate|logcheck|cron|ufw|insserv|network|ppp|rsyslog|runit|sv\/)/u;
-/** changes.ts already reports the files in these places, or their times mean nothing. */
+/** changes.ts already reports changed files in these folders, or their times are meaningless, as in /nix. */
 const LISTED = /^\/(?:etc|usr|lib|s?bin|run|nix)\//u;
 const isWithin = (path: string, root: string): boolean => path === root || path.startsWith(`${root}/`);
 /** systemd lists a drop-in only after a reload. */
@@ -185,7 +179,7 @@ const findParts = async (shell: NodeShell, described: readonly UnitFiles[], inEt
   return { units, programStats: statsIn(programStats.stats) };
 };
 
-/** The hashes of programs, by their line of `stat`. A program is large, so it is hashed again only after a change. */
+/** Program hashes by their line of `stat`. A program is large, so it is hashed again only after a change. */
 type HashCache = { byStamp: ReadonlyMap<string | undefined, string | undefined> };
 
 /** Reads the manifest of the system units among `watched`. Undefined if there are none, or without an answer. */

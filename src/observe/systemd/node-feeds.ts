@@ -27,7 +27,7 @@ type NodeFeedsOptions = BusListener & {
 
 export type NodeFeeds = ReturnType<typeof createNodeFeeds>;
 
-/** Ten seconds of a flood. */
+/** The number of journal batches that a flood produces in ten seconds. */
 const BATCHES_KEPT = 100;
 const NOT_FOLLOWED = {
   detail: 'not followed, as the configuration says',
@@ -86,7 +86,7 @@ export const createNodeFeeds = (options: NodeFeedsOptions) => {
       nodes.filter(({ link }) => link.node === node && journals.has(node)).forEach(openJournal),
     /** Returns undefined while the node's signals are not received. */
     signalFeed: (node: NodeName): SignalFeed | undefined => signalFeeds.get(node),
-    /** Returns the newest batches of the node's journal since the last call. */
+    /** Returns the journal batches that arrived since the last call, at most the newest `BATCHES_KEPT`. */
     takeLogs: (node: NodeName): readonly LogObservation[] => logs.get(node)?.splice(0) ?? [],
     close: (): void => {
       for (const feed of [...journals.values(), ...buses.values()]) feed.close();

@@ -49,8 +49,8 @@ type ParsedParts<Name extends PropertyKey> = {
 };
 
 /**
- * Parses the output of `partsLine(asked)`. Text that login scripts print before the first marker is ignored. A marker out of
- * its turn was printed by one of the commands, so the answer counts as cut off there.
+ * Parses the output of `partsLine(asked)`. Text that login scripts print before the first marker is ignored. A marker
+ * that is out of order was printed by one of the commands, so the answer counts as cut off there.
  */
 export const parseParts = <Asked extends Parts>(stdout: string, asked: Asked): ParsedParts<keyof Asked> => {
   const expected = [...namesOf(asked), 'end'];

@@ -1,6 +1,6 @@
 /**
- * Collects what a node's kernel knows and systemd does not: whether the main process of a unit can work at all, and whether
- * the node's own connections get an answer. No command needs rights.
+ * Collects kernel data that systemd lacks: whether the main process of a unit is suspended or out of file descriptors,
+ * and whether the node's outgoing connections get an answer. No command needs rights.
  */
 import { isIP } from 'node:net';
 import { SSH_PORT } from '../../diagnose/health/diagnostics.ts';
@@ -20,7 +20,7 @@ const PROCESSES_ASKED = 200;
 const ADDRESSES_KEPT = 64;
 const ADDRESSES_KNOWN = 100_000;
 const ENDPOINTS_TRIED = 8;
-/** An endpoint that no program has wanted for this long is not tried any more: it may have been given up. */
+/** An endpoint that no program has tried to reach for this long is no longer tested: it may be out of use. */
 const WANTED_MS = 120_000;
 /** The sockets are listed at least this often. */
 const SOCKETS_MS = 60_000;
@@ -29,8 +29,8 @@ const filesOf = (pids: readonly number[], ...names: readonly string[]): readonly
   pids.flatMap((pid) => names.map((name) => `/proc/${pid}/${name}`));
 
 /**
- * From Linux 6.2 on, the size of `/proc/PID/fd` is the number of open files, and every account may read it. The counters
- * of TCP come with the same `grep`, and so does process 1, which shows whether processes are hidden.
+ * From Linux 6.2 on, the size of `/proc/PID/fd` is the number of open files, and every account may read it. The same
+ * `grep` reads the TCP counters, and the status of process 1, whose absence shows that /proc hides processes.
  */
 export const processCommands = (pids: readonly number[]): readonly (readonly string[])[] => [
   [
@@ -55,13 +55,13 @@ const retriesIn = (lines: readonly string[]): string | undefined => {
   return counts?.[names?.indexOf('TCPSynRetrans') ?? -1];
 };
 
-/** Lists all processes, oldest first, for units of which systemd knows no main process, such as the scripts of `/etc/init.d`. */
+/** Lists all processes, oldest first, for units without a main process, such as the scripts of `/etc/init.d`. */
 export const PROCESSES_COMMAND = ['ps', '-e', '--sort=start_time', '-o', 'pid,unit:256'] as const;
 
 /** Connects to all `HOST/PORT` at once, and prints how each attempt has ended within two seconds. */
 const CONNECT_SCRIPT = `for to; do (said=$(LC_ALL=C timeout 2 bash -c ': <>"/dev/tcp/$0"' "$to" 2>&1); echo "$to $? \${said##*: }") & done; wait`;
 
-/** The outcomes of a connection, by the exit code or the error of bash. Linux calls a route into a black hole an invalid argument. */
+/** Maps the exit code or error of bash to the outcome of a connection. A blackhole route gives "Invalid argument". */
 const ENDS: readonly (readonly [RegExp, Connection])[] = [
   [/^0\b/u, 'accepted'],
   [/^124\b/u, 'silent'],
@@ -69,7 +69,7 @@ const ENDS: readonly (readonly [RegExp, Connection])[] = [
   [/(?:unreachable|route to host|Invalid argument)$/u, 'no-route'],
 ];
 
-/** Lets the node connect to each `HOST/PORT`. Empty if it may not; undefined if ssh has failed. */
+/** Makes the node connect to each `HOST/PORT`. The map is empty if that is not allowed; undefined if ssh fails. */
 export const tryEndpoints = async (
   shell: NodeShell,
   paths: Lines,
@@ -94,7 +94,7 @@ const pairsIn = (lines: readonly string[], pattern: RegExp): readonly (readonly 
 /** Parses the output of `processCommands` into a lookup of the open files of a process. */
 export const openFilesIn = (lines: readonly string[]): ((pid: number) => LimitUse | undefined) => {
   const limits = new Map(pairsIn(lines, /^\/proc\/(\d+)\/limits:Max open files +(\d{1,15})/u));
-  // Older kernels say 0.
+  // Kernels before 6.2 report the size 0.
   const files = new Map(pairsIn(lines, /^\/proc\/(\d+)\/fd:([1-9]\d{0,14})$/u));
   return (pid) => {
     const [used, limit] = [files.get(`${pid}`), limits.get(`${pid}`)];
@@ -123,7 +123,7 @@ const processFaults = (shell: NodeShell, lines: Lines, mains: ReadonlyMap<number
   });
 };
 
-/** A connection whose first packet had to be sent again has had no answer for a second. */
+/** Matches the timer of a connection whose SYN was retransmitted, which happens after a second without an answer. */
 const RETRIED = /^\(on,[^,]*,[1-9]/u;
 
 const ROUND_TRIP_STEP_MS = 500;
@@ -143,13 +143,13 @@ const roundTripIn = (lines: readonly string[]): Pick<ProcessStats, 'roundTripMs'
 const pathOf = ({ host, port }: Endpoint): string => `${host}/${port}`;
 
 type State = {
-  /** The kernel has repeated a SYN packet since the run before. */
+  /** The kernel has retransmitted a SYN packet since the sockets were last listed. */
   hasRetried?: boolean;
   /** The `HOST/PORT` of the connections that were waiting in the last run. */
   waiting: Lines;
   /** The endpoints that the node tries itself, by `HOST/PORT`, and when a program last waited for each. */
   readonly suspects: Map<string, Endpoint & { readonly wantedMs: number }>;
-  /** For the host of each suspect, whether its sshd was silent, too. */
+  /** For the host of each suspect, whether a connection to its sshd timed out, too. */
   readonly silentHosts: Map<string, boolean>;
   /** The last listing of the sockets, if it showed nothing wrong. */
   listed?: Pick<ProcessStats, 'addresses'> & { readonly atMs: number; readonly retries: string };
@@ -175,9 +175,9 @@ const mainProcesses = async (shell: NodeShell, units: readonly UnitFacts[], stat
 };
 
 /**
- * Finds the endpoints in the cluster that do not answer this node; undefined if ssh fails. A waiting connection is only
- * a suspicion, because packets do get lost, so the node tries the endpoint itself in each run until it answers. Where
- * it may not do that, a connection counts that is waiting in two runs in a row.
+ * Finds the endpoints in the cluster that do not answer this node; undefined if ssh fails. A connection in SYN-SENT may
+ * be ordinary packet loss, so the node tests the endpoint in each run until it answers. If the node may not run that
+ * test, an endpoint counts as unanswered when a connection to it is waiting in two runs in a row.
  */
 const findUnanswered = async (
   { shell, topology, addresses }: CollectorRun,
@@ -233,12 +233,12 @@ export const processStatsCollector = defineCollector({
     const mains = await mainProcesses(shell, snapshot.units, state);
     const asked = processStatsParts([...mains.keys()]);
     // An address from which another node gets no answer may have moved here.
-    const isAddressSought = [...(cluster?.facts.processStats.values() ?? [])].some(
+    const hasUnanswered = [...(cluster?.facts.processStats.values() ?? [])].some(
       (one) => one.unanswered.length > 0,
     );
     // The sockets are listed again only for a reason: the kernel has counted a retry, or the answer was slow.
     const { listed } = state;
-    if (listed !== undefined && !isAddressSought && nowMs - listed.atMs < SOCKETS_MS) {
+    if (listed !== undefined && !hasUnanswered && nowMs - listed.atMs < SOCKETS_MS) {
       const { status, parts, ran } = await shell.parts({ processes: asked.processes }, { isShared: true });
       if (status !== 'complete') return undefined;
       state.hasRetried = retriesIn(parts.processes) !== listed.retries;

@@ -14,8 +14,9 @@ const MAX_ENTRIES = 2000;
 const OVERLAP_MS = 5000;
 
 /**
- * What has been read of one log. `askedMs` is when the last query began, monotonic ms. `newest` is the cursor of the
- * newest entry, or the last line of a file. `pidFile` is the `PIDFile=` of pm2's unit, beside which it writes its log.
+ * The read position and program histories of one log. `askedMs` is when the last query began, monotonic ms. `newest` is
+ * the cursor of the newest entry, or the last line of a file. `pidFile` is the `PIDFile=` of pm2's unit, which is in
+ * the same folder as its log.
  */
 type Log = { readonly histories: ProgramHistories; askedMs?: number; newest?: unknown; pidFile?: string };
 
@@ -37,7 +38,7 @@ const DOCKER_HIDES = {
   remedy: 'give the service docker a check for the port of each container',
 };
 
-/** Adds the entries that the journal has got since the last call. The values of `fields` make up an entry's line. */
+/** Adds the journal entries since the last call to `log`. Each entry becomes a line of the values of `query.fields`. */
 const readJournal = async (run: CollectorRun, manager: Manager, log: Log, query: JournalQuery) => {
   const { shell, clock, snapshot } = run;
   const askedMs = clock.monotonic();
@@ -61,7 +62,7 @@ export const pm2LogParts = (path: string) => ({
   lines: [['timeout', '-s', 'KILL', '2', 'tail', '-c', '65536', '--', path]],
 });
 
-/** Adds the lines that pm2's log file has got since the last call. */
+/** Adds the new lines of pm2's log file to `log`. */
 const readPm2File = async ({ shell, clock }: CollectorRun, log: Log, path: string): Promise<void> => {
   const { status, parts } = await shell.parts(pm2LogParts(path), { isShared: true });
   if (status !== 'complete') return;
@@ -72,7 +73,7 @@ const readPm2File = async ({ shell, clock }: CollectorRun, log: Log, path: strin
   log.newest = parts.lines.findLast(Boolean);
 };
 
-/** Reads the log of a manager that runs as this unit, and reports what it does not show. */
+/** Reads the log of the process manager that runs as `unit`, and reports its blind spots. */
 const readManager = async (
   run: CollectorRun,
   manager: Manager,
@@ -101,7 +102,7 @@ const MANAGER_UNITS: readonly (readonly [Manager, RegExp])[] = [
   ['docker', /^docker\.service$/u],
 ];
 
-/** A unit may run a container of podman, or the health check of one has failed. */
+/** Whether a unit may be running a podman container, or the health check of a container has failed. */
 const mayHavePodman = ({ snapshot, cluster, node }: CollectorRun): boolean =>
   snapshot?.units.some((one) => isUp(one) && (isGenerated(one) || /podman|^container-/u.test(one.unit))) ||
   (cluster?.facts.hosts.get(node.name)?.now.failedUnits ?? []).some(checkedContainer);
@@ -113,7 +114,7 @@ export const programsCollector = defineCollector({
   maySlowDown: () => true,
   isDue: (_, before) => before === undefined,
   keepsState: true,
-  /** The logs by the run of their manager's unit, and podman's by the boot. */
+  /** The logs are keyed by the invocation id of their manager's unit, and podman's by the boot id. */
   newState: () => ({ logs: new Map<string, Log>() }),
   read: async (run, state) => {
     const { snapshot, clock } = run;
@@ -130,7 +131,7 @@ export const programsCollector = defineCollector({
     }
     const podman: Log = state.logs.get(`${snapshot.bootId}`) ?? { histories: new Map() };
     logs.set(`${snapshot.bootId}`, podman);
-    // Where a generated unit was only an init script, one query in five minutes is enough.
+    // A generated unit may be only an init script, so until a container is found, one query in five minutes is enough.
     const isDue = clock.monotonic() - (podman.askedMs ?? -Infinity) > 300_000 && mayHavePodman(run);
     if (isDue || podman.histories.size > 0) await readJournal(run, 'podman', podman, PODMAN_QUERY);
     for (const one of programsAt(podman.histories, clock.now()))

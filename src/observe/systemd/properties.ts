@@ -21,7 +21,6 @@ export type PropertyTable = Readonly<Record<string, readonly [property: string, 
 export type Fields<Table extends PropertyTable> = { [Field in keyof Table]: ReturnType<Table[Field][1]> };
 export type Properties = ReadonlyMap<string, string>;
 
-/** The value as it is, not sanitised. */
 export const raw = (value = ''): string => value;
 
 /** All values of a property that repeats, not sanitised. */
@@ -45,7 +44,6 @@ const scaled = (factor: number) => (value?: string) => (count(value) ?? 0) / fac
 export const microsecondsAsMs = scaled(1000);
 export const nanosecondsAsMs = scaled(1e6);
 
-/** A boolean, which systemd prints as `yes` or `no`. */
 export const flag = (value?: string): boolean | undefined => (value ? value === 'yes' : undefined);
 
 const UNIT_MS: Readonly<Record<string, number>> = {
@@ -88,7 +86,6 @@ export const blocksIn = (lines: Lines): string[][] => {
   return blocks;
 };
 
-/** Parses the properties of one unit by a table. */
 export const parseFields = <Table extends PropertyTable>(
   table: Table,
   properties: Iterable<readonly [string, string]>,

@@ -1,6 +1,6 @@
 /**
- * Collects who waits for whom: the accept queues of a node's listening sockets and, while something hangs, the connections
- * on which its units wait for an answer. No command needs rights.
+ * Collects the accept queues of a node's listening sockets and, while something hangs, the outgoing connections on
+ * which its units wait for an answer. No command needs rights.
  */
 
 import { isIP } from 'node:net';
@@ -21,7 +21,7 @@ export const OUTGOING_COMMAND = 'ss -H -n -t -e -i state established state syn-s
   ' ',
 );
 
-/** A busy server has a queue for moments. One that is never seen empty for this long persists, ms. */
+/** A busy server has a queue for brief moments. A queue counts as persistent if it is never empty for this long, ms. */
 const PERSISTENT_MS = { console: 6000, once: 3000 };
 const RESAMPLE_MS = 1000;
 /** A connection without data for this long may be waiting, ms. */
@@ -35,7 +35,7 @@ export const parseQueues = (
   lines: Lines,
   units: readonly UnitName[],
 ): readonly Omit<AcceptQueue, 'sinceMs'>[] => {
-  const ofPorts = socketsIn(lines.filter((line) => line.startsWith('tcp'))).map(
+  const tcpQueues = socketsIn(lines.filter((line) => line.startsWith('tcp'))).map(
     ({ unit, port, waiting }) => ({
       // systemd holds the socket of a service that it starts on demand.
       unit: unit?.replace(/\.socket$/u, '.service'),
@@ -43,11 +43,11 @@ export const parseQueues = (
       length: waiting,
     }),
   );
-  const ofPaths = lines.flatMap((line) => {
+  const unixQueues = lines.flatMap((line) => {
     const [, length, socket = ''] = /^u_(?:str|seq) +LISTEN +([1-9]\d{0,9}) +\d+ +(\S+)/u.exec(line) ?? [];
     return isPlainPath(socket) ? { unit: ownerByName(socket, units), socket, length: Number(length) } : [];
   });
-  return [...ofPorts, ...ofPaths]
+  return [...tcpQueues, ...unixQueues]
     .flatMap(({ unit = '', ...queue }) =>
       queue.length > 0 && units.includes(unit) ? { unit, ...queue } : [],
     )
@@ -86,14 +86,14 @@ export const queuesCollector = defineCollector({
 });
 
 /**
- * Whether the process waits for an answer on this connection, by the kernel's times of the last data in each direction.
- * An idle connection in a pool has received its answer, so that its last data came in.
+ * Whether the process waits for an answer on this connection, judged by the kernel's times of the last data in each
+ * direction. On an idle connection in a pool, the last data was received rather than sent.
  */
 const isWaiting = (info: string, isOutside: boolean): boolean => {
   const value = (name: string): number => Number(new RegExp(` ${name}:(\\d+)`, 'u').exec(info)?.[1] ?? 0);
   const [sentMs, receivedMs, segments] = [value('lastsnd'), value('lastrcv'), value('data_segs_in')];
   if (Math.min(sentMs, receivedMs) < QUIET_MS) return false;
-  // The times are coarse. A request without an answer is acknowledged later than the answer before it came.
+  // The times are coarse. If they are equal, an ACK after the last received data shows that a request came later.
   const isUnanswered = receivedMs > sentMs || (receivedMs === sentMs && value('lastack') < receivedMs);
   // A TLS 1.3 server sends its session tickets after the first request, which looks like an answer.
   return isUnanswered || segments <= (isOutside ? HANDSHAKE_SEGMENTS : 0);

@@ -12,7 +12,7 @@ const BYTES_MAX = 131_072;
 /** The content, or the reason why it could not be read. Both are sanitised. */
 export type FileText = { readonly text: string } | { readonly problem: string };
 
-/** Runs a command that prints text. `okCode` is an exit code that counts as success beside 0. Never rejects. */
+/** Runs a command that prints text. `okCode` is an exit code that counts as success in addition to 0. Never rejects. */
 export const readText = async (shell: NodeShell, command: Command, okCode = 0): Promise<FileText> => {
   const ran = await shell.run(command, { maxBytes: BYTES_MAX, isShared: false });
   if (!ran.ok) return { problem: ran.failure.detail };

@@ -4,7 +4,7 @@ import { isUserUnit, unitNames } from '../../model/topology/service-units.ts';
 import { defineCollector } from './collector.ts';
 import { positive, raw, showUnits, spanMs } from './properties.ts';
 
-/** The table of properties, whose lists keep only the `known` units. */
+/** The table of properties. Dependency lists are reduced to the `known` units. */
 const tableFor = (known: ReadonlySet<string>) => {
   const knownUnits = (value = '') => value.split(' ').filter((name) => known.has(name));
   return {

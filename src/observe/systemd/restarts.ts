@@ -1,6 +1,6 @@
 /**
- * Counts the boots of a node, and the restarts of its units that nobody at a console has asked for. Restarts after a crash
- * are left out too, because systemd counts those itself.
+ * Counts the boots of a node, and the restarts of its units that no console has requested. Restarts after a crash are
+ * left out too, because systemd counts those itself.
  */
 
 import type { Recurrence } from '../../model/finding.ts';
@@ -15,20 +15,20 @@ import { queryJournal } from './journal-query.ts';
 import type { NodeShell } from './shell.ts';
 import { BOOT_MATCHES, JOURNALD } from './unit-changes.ts';
 
-/** "Started …" and "Scheduled restart job …". */
+/** The message ids of "Started …" and "Scheduled restart job …". */
 const STARTS = ['MESSAGE_ID=39f53479d3a045ac8e11786248231fbf', 'MESSAGE_ID=5eb03494b6584870a536b337290809b3'];
 const QUERY = { fields: JOURNAL_FIELDS, withinMs: 86_400_000, lines: 1000, sudo: false };
 /** The start jobs of all units. */
 const JOBS_QUERY = { fields: ['_PID', 'UNIT'], matches: ['_PID=1', 'JOB_TYPE=start'], lines: 1000 };
-/** `APART_MS` for boots: a server may take minutes for each. */
+/** The equivalent of `APART_MS` for boots, which may take a server minutes each. */
 const BOOTS_APART_MS = 900_000;
 /** A unit that restarts another one has started at most this long before the restart is complete, ms. */
 const LEAD_MS = 10_000;
 /** The times in a journal and in the audit log may differ by this much, ms. */
 const SLACK_MS = 2000;
 
-/** The times, oldest first, since the last pause of more than `apartMs`. */
-const latestRun = (times: readonly number[], apartMs: number): readonly number[] =>
+/** Returns the last series in `times` (oldest first): those after the last gap of more than `apartMs`. */
+const latestSeries = (times: readonly number[], apartMs: number): readonly number[] =>
   times.slice(times.findLastIndex((ms, index) => ms - (times[index - 1] ?? -Infinity) > apartMs));
 
 const recurrenceOf = (times: readonly number[]): Recurrence => ({
@@ -53,7 +53,7 @@ const readRestarts = async (
     monotonicMs === undefined ? Math.min(atMs, atUs / 1000) : atMs - monotonicMs + newestUs / 1000;
   const aheadMs = atUs / 1000 - newestMs;
   const times = new Map([BOOTS, ...units].map((key): [string, number[]] => [key, []]));
-  /** The units whose next start is systemd's own: after a boot, or after a crash. */
+  /** The units whose next start is automatic, after a boot or a crash, and so does not count as a restart. */
   let expected = new Set<string>();
   for (const [index, { line, boot, monotonicUs = 0 }] of [...entries.entries()].toReversed()) {
     const ourMs = Math.round(
@@ -71,8 +71,8 @@ const readRestarts = async (
 };
 
 /**
- * The service that started shortly before each of these restarts of `unit`, such as a watchdog. Of several, it is the one
- * that starts least often. `times` are by the node's wall clock, and `withinMs` reaches back to the first of them.
+ * Finds a service that started shortly before each of these restarts of `unit`, such as a watchdog. If several did, the
+ * one that starts least often wins. `times` are by the node's wall clock, and `withinMs` reaches back to the first.
  */
 const startedBefore = async (
   shell: NodeShell,
@@ -116,10 +116,12 @@ export const restartsCollector = defineCollector({
     for (const [key, all] of times) {
       const { unit } = asWatched(snapshot, { unit: key });
       const mayRecur = key !== BOOTS && all.length >= EPISODES_TO_RECUR;
-      const own = (mayRecur && (await ownActions?.(node.name, all[0] ?? 0))) || [];
-      const others = all.filter((ms) => !own.some((one) => one.units.includes(unit) && isDuring(ms, one)));
-      const run = latestRun(others, key === BOOTS ? BOOTS_APART_MS : APART_MS);
-      const last = run.slice(-EPISODES_TO_RECUR);
+      const consoleActions = (mayRecur && (await ownActions?.(node.name, all[0] ?? 0))) || [];
+      const unrequested = all.filter(
+        (ms) => !consoleActions.some((action) => action.units.includes(unit) && isDuring(ms, action)),
+      );
+      const latest = latestSeries(unrequested, key === BOOTS ? BOOTS_APART_MS : APART_MS);
+      const last = latest.slice(-EPISODES_TO_RECUR);
       const after =
         mayRecur && last.length === EPISODES_TO_RECUR
           ? await startedBefore(
@@ -129,10 +131,10 @@ export const restartsCollector = defineCollector({
               clock.now() - (last[0] ?? 0),
             )
           : undefined;
-      if (run.length > 0) series.set(unit, { ...recurrenceOf(run), ...(after && { after }) });
+      if (latest.length > 0) series.set(unit, { ...recurrenceOf(latest), ...(after && { after }) });
     }
 
-    // The journal may be unreadable, or begin anew at each boot, so the boots that were seen are counted, too.
+    // The journal may be unreadable or volatile, so the boots that the console has observed are counted, too.
     const known = cluster?.facts.restarts.get(node.name);
     const boots = known?.series.get(BOOTS);
     if (known !== undefined && known.bootId !== bootId) {

@@ -14,7 +14,7 @@ import type { NodeShell } from './shell.ts';
 const MISSING = /sudo.{0,200}not found/iu;
 /** A warning that does not keep sudo from working. */
 const HARMLESS = /^sudo: unable to resolve host /iu;
-/** sudo quotes a rule that it cannot parse, and answers by the others. */
+/** sudo prints a warning about a rule that it cannot parse, and answers by the remaining rules. */
 const SKIPS_RULE = /^\/etc\/sudoers[^\s:]{0,200}:\d+:\d+: /mu;
 
 /** Prints the path of systemctl and the version of sudo. `command` runs in sh, because csh lacks it. */
@@ -49,7 +49,7 @@ export const parseRights = (stdout: string, commands: readonly Command[]): Reado
   return found;
 };
 
-/** Asks sudo about these commands. `allowsNothing`: further questions are pointless. */
+/** Asks sudo about these commands; undefined without a valid answer. With `allowsNothing`, sudo refuses any command. */
 const askSudo = async (
   shell: NodeShell,
   commands: readonly Command[],
@@ -73,8 +73,8 @@ const askSudo = async (
 };
 
 /**
- * Asks sudo first about a unit name that no node has, because one question for each verb is enough where every unit is
- * allowed. Only the refused verbs are then asked for each unit. Undefined if the rights cannot be determined.
+ * Asks sudo first about a unit name that no node has, because one check for each verb is enough where every unit is
+ * allowed. Only the refused verbs are then checked for each unit. Undefined if the rights cannot be determined.
  */
 export const askRights = async (
   shell: NodeShell,
@@ -97,8 +97,8 @@ export const askRights = async (
           )
           .map((unit) => rightsCommand(verb, unit)),
   );
-  const each = await askSudo(shell, commands);
-  return each && { may: new Map([...may, ...each.may]), ...host };
+  const perUnit = await askSudo(shell, commands);
+  return perUnit && { may: new Map([...may, ...perUnit.may]), ...host };
 };
 
 /** The polkit action for start, stop, restart and reset-failed alike; systemd passes the unit as a detail. */

@@ -11,14 +11,14 @@ export type NodeShell = ReturnType<typeof shellOn>;
 
 /**
  * Binds `link` to the `defaults` of its commands; the timeout is 8 s unless they give another. `onBlindness` is called
- * after each command with what it could not look at, which is usually nothing. No method rejects.
+ * after each command with its blind spots, usually an empty list. No method rejects.
  */
 export const shellOn = (
   link: Pick<Link, 'run' | 'runLine' | 'state'>,
   defaults: ShellOptions = {},
   onBlindness?: (found: readonly Blindness[]) => void,
 ) => {
-  /** Runs a command, whose words are quoted here, or a shell line that is already quoted. */
+  /** Runs a command, whose arguments are quoted here, or a shell line that is already quoted. */
   const run = async (command: Command | string, options?: ShellOptions): Promise<RunResult> => {
     const limits = { timeoutMs: TIMEOUT_MS, ...defaults, ...options };
     const isLine = typeof command === 'string';

@@ -69,7 +69,7 @@ export const UNIT_PROPERTIES = {
   memory: ['MemoryCurrent', positive],
 } as const;
 
-/** Completes the parsed fields of a unit to its facts; undefined without a name, ActiveState or SubState. */
+/** Converts the parsed fields of a unit to `UnitFacts`; undefined without a name, ActiveState or SubState. */
 export const factsOf = (fields: Fields<typeof UNIT_PROPERTIES> & { id: string }): UnitFacts | undefined => {
   const { id, cpuMs, memory, ...state } = fields;
   const { active, sub, exitHow } = state;

@@ -7,13 +7,13 @@
 export type SignalFeed = {
   /** When the last signal came, about any unit, or when the feed began; monotonic ms. */
   readonly sinceMs: () => number;
-  /** Resolves with true when systemd has answered a ping: no signal from before is still on its way. Never rejects. */
+  /** Resolves with true when systemd has answered a ping, so no earlier signal is still in transit. Never rejects. */
   readonly confirm: () => Promise<boolean>;
 };
 
 /** A unit keeps changing for a moment after its start, and its CPU usage needs two snapshots. */
 const SETTLE_MS = 1500;
 
-/** Whether systemd would answer as it did to a command sent at `askedMs`, monotonic. False without a feed. */
+/** Whether the answer to a command sent at `askedMs` (monotonic) is still current. False without a feed. */
 export const hasNoSignalSince = (signalFeed: SignalFeed | undefined, askedMs: number): boolean =>
   signalFeed !== undefined && askedMs > signalFeed.sinceMs() + SETTLE_MS;

@@ -3,7 +3,6 @@ import { unreadText } from '../../facts/readable.ts';
 import { tryRead } from '../../lib/try-read.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { UnitFacts } from '../../model/observation.ts';
-import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { BusClient, BusRefusal } from './bus-client.ts';
 import { DbusError } from './dbus/message.ts';
@@ -15,7 +14,7 @@ import { isFailure, isReloaded, UnitSignals } from './unit-signals.ts';
 const COLLECT_MS = 10;
 /** After the first change, further ones are reported at most this often, ms. A stop is two changes in a row. */
 const REPORT_MS = 40;
-/** How much is read per PACE_MS; the rest waits on the node. Stopping a whole node sends about half of this. */
+/** The bytes read per `PACE_MS`; the rest waits on the node. Stopping a whole node sends about half of this. */
 const BYTES_PER_PACE = 128 * 1024;
 const PACE_MS = 100;
 /** Timeout from the start of the bridge until the subscription is confirmed. */
@@ -28,7 +27,7 @@ const SNAPSHOT_AFTER_MS = 400;
 
 const POLLED = 'changes are seen by polling meanwhile';
 
-/** The receiver of what the bus feeds of all nodes report. */
+/** The callbacks that the bus feeds of all nodes share. */
 export type BusListener = Pick<FeedOptions, 'clock' | 'observe'> & {
   /** Returns the newest facts of a unit, including those that are not delivered yet. */
   readonly known: (node: NodeName, unit: UnitName) => UnitFacts | undefined;
@@ -49,18 +48,13 @@ type BusOptions = BusListener &
 
 const troubleOf = (error: unknown): FeedTrouble => {
   // An unexpected error in parsing a node's data must end only that node's feed, not the console.
-  if (!(error instanceof DbusError)) {
-    return {
-      kind: 'refused',
-      detail: sanitiseLine(`system bus not understood: ${String(error)}`, 200),
-      remedy: POLLED,
-    };
-  }
+  if (!(error instanceof DbusError))
+    return { kind: 'refused', detail: `system bus not understood: ${String(error)}`, remedy: POLLED };
   const kind = error instanceof BusRefusal ? 'refused' : 'ended';
   return { kind, detail: `system bus: ${error.message}`, remedy: POLLED };
 };
 
-/** Reads one run of the bridge. */
+/** Reads one run of the bridge until the returned function is called. */
 const readBus = ({ command, live, fail }: FeedSession, options: BusOptions): (() => void) => {
   const { node, clock, known, observe } = options;
   const signals = new UnitSignals(node, options.units);
@@ -78,7 +72,7 @@ const readBus = ({ command, live, fail }: FeedSession, options: BusOptions): (()
 
   const giveUp = (): void =>
     fail({ kind: 'ended', detail: 'the system bus does not answer', remedy: POLLED });
-  /** Behind a flood of signals the answer may be late, so any data counts. */
+  /** Restarts the ping timeout. During a flood of signals the answer may be late, so any data proves a live bridge. */
   const awaitData = (): void => {
     cancelPongTimeout?.();
     cancelPongTimeout = pong && clock.afterServed(PONG_MS, giveUp);

@@ -15,14 +15,14 @@ export type SocketRow = {
   readonly local: HostPort;
   /** Undefined for a socket that listens. */
   readonly peer: HostPort | undefined;
-  /** For a TCP socket that listens: the connections that wait to be accepted, and how many may. Otherwise bytes. */
+  /** For a listening TCP socket: the length and the limit of its accept queue. For other sockets: bytes. */
   readonly receiveQueue: number;
   readonly sendQueue: number;
-  /** The value of a word such as `uid:33`, which the options `-e`, `-o` and `--cgroup` add. */
+  /** The value of a column such as `uid:33`, which the options `-e`, `-o` and `--cgroup` add. */
   readonly detail: (name: 'uid' | 'timer' | 'cgroup') => string | undefined;
 };
 
-/** `[::1]:53`, `127.0.0.53%lo:53` or `*:80`. An IPv4 address that is written as IPv6 is one all the same. */
+/** Parses `[::1]:53`, `127.0.0.53%lo:53` or `*:80`. An IPv4-mapped IPv6 address is converted to IPv4. */
 const hostPortOf = (text = ''): HostPort | undefined => {
   const [, host = '', port = ''] =
     /^\[?([0-9a-fA-F.:*]+)(?:%[\w.-]+)?\]?(?:%[\w.-]+)?:(\d+)$/u.exec(text) ?? [];
@@ -35,13 +35,14 @@ export const parseSocketTable = (lines: Lines): readonly SocketRow[] =>
   lines.flatMap((line): SocketRow | [] => {
     const columns = line.slice(0, LINE_CHARS).trim().split(/\s+/u);
     const queuesAt = columns.slice(0, 3).findIndex((word) => NUMBER.test(word));
-    const [received, sent = '', here, there, ...details] = queuesAt === -1 ? [] : columns.slice(queuesAt);
-    const local = hostPortOf(here);
+    const [received, sent = '', localText, peerText, ...details] =
+      queuesAt === -1 ? [] : columns.slice(queuesAt);
+    const local = hostPortOf(localText);
     if (local === undefined || !NUMBER.test(sent)) return [];
     return {
       protocol: columns[0] === 'udp' ? 'udp' : 'tcp',
       local,
-      peer: hostPortOf(there),
+      peer: hostPortOf(peerText),
       receiveQueue: Number(received),
       sendQueue: Number(sent),
       detail: (name) => details.find((word) => word.startsWith(`${name}:`))?.slice(name.length + 1),
@@ -63,7 +64,6 @@ export const unitOfCgroup = (path = ''): string | undefined =>
     .split('/')
     .findLast((part) => /^[\w@:\\.-]+$/u.test(part) && /\.(?:service|scope|socket)$/u.test(part));
 
-/** Reads the output of `LISTENING_COMMAND`. */
 export const socketsIn = (lines: Lines): readonly Socket[] =>
   parseSocketTable(lines).map(({ protocol, local: { host, port }, receiveQueue, detail }) => {
     const isOneAddress = isIP(host) !== 0 && host !== '0.0.0.0' && host !== '::';

@@ -1,6 +1,6 @@
 /**
- * Shortens a command from sudo's log to what may be shown and recorded. Any word may be a password, so a word stays only
- * if it is on a list here, or stands where the program takes nothing but a name. Pure.
+ * Redacts a command from sudo's log, so that it may be shown and recorded. Any argument may be a password, so one is
+ * kept only if it is on an allowlist here, or is in a position where the program accepts only a name. Pure.
  */
 import { isPlainPath } from './unit-files.ts';
 
@@ -31,7 +31,7 @@ const listedWords = (program: string): readonly RegExp[] => {
   return NETWORK_TOOLS.test(program) ? [NAMING_VERB, NETWORK_WORD, NETWORK_PLACE] : [];
 };
 
-/** "ip link set … down". `program`: without its path. */
+/** Replaces each run of unsafe arguments with an ellipsis: "ip link set … down". `program` has no path. */
 export const withoutSecrets = (program: string, args: readonly string[]): string => {
   const lists = listedWords(program);
   const kept: string[] = [];
@@ -41,10 +41,10 @@ export const withoutSecrets = (program: string, args: readonly string[]): string
     if (program === 'service') return kept.length === 0;
     return KILLERS.test(program) || (MANAGERS.test(program) && kept.some((word) => NAMING_VERB.test(word)));
   };
-  for (const word of args) {
-    const isPath = isPlainPath(word) && SYSTEM_FOLDER.test(word);
-    if (isPath || lists.some((list) => list.test(word)) || (NAME.test(word) && isNamePlace()))
-      kept.push(word);
+  for (const argument of args) {
+    const isPath = isPlainPath(argument) && SYSTEM_FOLDER.test(argument);
+    if (isPath || lists.some((list) => list.test(argument)) || (NAME.test(argument) && isNamePlace()))
+      kept.push(argument);
     else if (kept.at(-1) !== '…') kept.push('…');
   }
   return [program, ...kept].join(' ');

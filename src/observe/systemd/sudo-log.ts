@@ -28,8 +28,8 @@ export const accountsCommand = (uids: readonly string[]): Command =>
   killedAfter(2, 'getent', 'passwd', ...uids.slice(0, MAX_ACCOUNTS));
 
 /**
- * Like `queryJournal`, for the entries of sudo, without the forged ones. `matches` narrow them down, or add others after
- * a `+`. If the node does not name its accounts, only the calls that root has logged remain.
+ * Like `queryJournal`, but reads the entries of sudo and drops forged ones. `matches` narrow them down, or add others
+ * after a `+`. If the node cannot resolve user ids, only the calls that root has logged remain.
  */
 export const readSudoLog = async (shell: NodeShell, query: JournalQuery) => {
   const fields = [...new Set([...(query.fields ?? []), ...SUDO_FIELDS])];

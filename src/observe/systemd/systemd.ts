@@ -76,7 +76,6 @@ const snapshotParts = (units: Names, triggers: Names = [], patterns: Names = [])
   jobs: [['systemctl', 'list-jobs', '--full', '--no-pager']],
 });
 
-/** The shell line that takes one snapshot. */
 export const snapshotCommand = (...scope: Parameters<typeof snapshotParts>): string =>
   partsLine(snapshotParts(...scope));
 
@@ -87,7 +86,7 @@ const askedAs = (facts: UnitFacts, unit: UnitName): UnitFacts => ({
   ...(facts.unit !== unit && /^\w[\w:.@\\-]*$/u.test(facts.unit) && { id: facts.unit }),
 });
 
-/** If every unit was answered, the order resolves aliases. No more units are kept than were asked for. */
+/** If every unit was answered, aliases are resolved by position. No more units are kept than were asked for. */
 const matchToAsked = (facts: readonly UnitFacts[], units: Names): UnitFacts[] =>
   facts.length === units.length
     ? facts.map((fact, index) => askedAs(fact, units[index] ?? fact.unit))
@@ -193,12 +192,12 @@ const takeSystemSnapshot = async (
   if (!parsed.value.ok) return failed(await rejectionFailure(shell, ran, parsed.value.detail));
   const { snapshot, listed } = parsed.value;
 
-  // New instances are still missing, and so are the units from the first one on that systemctl cannot print.
+  // The answer lacks new instances, and all units from the first one that systemctl could not print.
   const answered = new Set(snapshot.units.map(({ unit }) => unit));
   const missing = [...new Set([...names, ...listed]).difference(answered)];
   const { found, failure, stderr } = await showUnits(shell, UNIT_PROPERTIES, missing);
   if (failure !== undefined) return failed(failure);
-  // A single unit may be at fault, but not all of them.
+  // systemctl may fail for a single unit. If it fails for all, systemd itself is not answering.
   if (answered.size + found.size === 0 && missing.length > 1)
     return failed(await systemctlFailure(shell, withLastError('systemctl shows no unit', stderr)));
   const added = missing.map((unit) => {

@@ -1,7 +1,7 @@
 /**
- * Collects what programs say about themselves in the titles of their processes, which every account may read. PostgreSQL
- * shows its role and its lock waits there. The rules come from `known/`. A title may hold a client's address, so only the
- * results of the rules leave this file.
+ * Collects the status that programs put into their process titles, which every account may read. PostgreSQL shows its
+ * role and its lock waits there. The rules come from `known/`. A title may hold a client's address, so only the results
+ * of the rules leave this file.
  */
 import { pause } from '../../lib/pause.ts';
 import type { InnerFault, TitleReading, TitleRules } from '../../model/inside.ts';
@@ -28,7 +28,7 @@ export const titlesCommand = (watched: readonly { rules: Pick<TitleRules, 'progr
 
 type Process = { readonly pid: string; readonly unit: string; readonly title: string };
 
-/** Leaves out processes younger than a second: a standby that is refused has a receiver for a moment at each attempt. */
+/** Leaves out processes younger than a second, because a refused standby briefly has a WAL receiver at each attempt. */
 const parseProcesses = (stdout: string): readonly Process[] =>
   linesOf(stdout).flatMap((line) => {
     const [start, pid = '', unit = ''] = /^ *(\d{1,9}) +[1-9]\d{0,11} (\S{1,100}) +/u.exec(line) ?? [];
@@ -47,20 +47,20 @@ type State = {
   /** Since when each process has matched each pattern without a break, by our clock, ms. */
   matchedSince: ReadonlyMap<string, number>;
   readings: readonly TitleReading[];
-  /** The runs of the units that were read last, and when the next reading is due, monotonic ms. */
+  /** The invocation ids of the units at the last reading, and when the next reading is due, monotonic ms. */
   invocations: string;
   dueMs: number;
 };
 
 type Watched = { readonly unit: UnitFacts; readonly rules: TitleRules };
 
-/** Applies the rules to one listing. `isMatched`: a rule matches now. `isOpen`: it has not matched long enough to count. */
+/** Applies the rules to one listing. `isMatched`: a rule matches now. `isOpen`: a match is too recent to count yet. */
 const applyRules = (watched: readonly Watched[], all: readonly Process[], state: State, nowMs: number) => {
   const matchedSince = new Map<string, number>();
   const results = watched.map(({ unit: { unit, id = unit, invocation }, rules }) => {
     const processes = all.filter((one) => one.unit === id);
     const before = state.readings.find((one) => one.unit === unit && one.invocation === invocation)?.fault;
-    /** The processes that match, the one that has done so for longest first. */
+    /** Returns the matching processes, sorted by how long they have matched, longest first. */
     const track = (pattern: string) =>
       matching(processes, pattern)
         .map((match) => {
@@ -70,12 +70,12 @@ const applyRules = (watched: readonly Watched[], all: readonly Process[], state:
           return { ...match, sinceMs };
         })
         .toSorted((a, b) => a.sinceMs - b.sinceMs);
-    const matches = rules.faults.flatMap(({ has, with: beside, lacks, ...fault }) => {
+    const matches = rules.faults.flatMap(({ has, with: companion, lacks, ...fault }) => {
       const [first] = lacks !== undefined && matching(processes, lacks).length > 0 ? [] : track(has);
-      const [other] = first === undefined || beside === undefined ? [first] : track(beside);
+      const [other] = first === undefined || companion === undefined ? [first] : track(companion);
       return first && other ? { fault, first, other, sinceMs: Math.max(first.sinceMs, other.sinceMs) } : [];
     });
-    // A known fault goes on while sessions time out and others take their place.
+    // A known fault continues while sessions time out and others take their place.
     const lasting = matches.find(({ fault, sinceMs }) =>
       fault.kind === before?.kind ? nowMs > sinceMs : nowMs - sinceMs >= LASTING_MS,
     );
@@ -104,10 +104,10 @@ export const titlesCollector = defineCollector({
   sees: { subject: 'roles and lock waits', hides: 'faults' },
   // Most runs send no command.
   everyMs: ALERT_MS,
-  // A match counts only after `LASTING_MS`, so a slower first sighting would leave a lock wait green for too long.
+  // A match counts only after `LASTING_MS`, so slower polling would report a lock wait too late.
   maySlowDown: ({ readings }) => readings.length === 0,
   isDue: (_, before) => before === undefined,
-  // What an action may lose depends on who is the primary now.
+  // The risk of an action depends on which member is the primary now.
   dueAt: ['plan', 'send'],
   maxWaitMs: 5000,
   keepsState: true,
@@ -130,7 +130,7 @@ export const titlesCollector = defineCollector({
       state.invocations = invocations;
       // The processes of a new run may be too young to show its role.
       state.dueMs = isMatched || isNewRun ? 0 : clock.monotonic() + CALM_MS;
-      // A title does not say how old it is, so the first reading goes on until a match ends or counts.
+      // A title has no timestamp, so the first reading is repeated until each match ends or has lasted long enough.
       if (!isFirst || !isOpen || clock.monotonic() > endMs || shell.signal.aborted) return state.readings;
       await pause(ALERT_MS / 2, shell.signal);
     }

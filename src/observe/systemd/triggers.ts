@@ -16,7 +16,7 @@ const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
 
-/** As systemd writes it: `Mon..Fri *-*-* 06:00:00`, `*-*-* *:00/15:00 UTC`. */
+/** Matches a calendar as systemd normalises it: `Mon..Fri *-*-* 06:00:00`, `*-*-* *:00/15:00 UTC`. */
 const CALENDAR = /^TimersCalendar=\{ OnCalendar=(?:([A-Z]\S*) )?\*-\*-\* ([^\s:]+):([^\s:]+):/u;
 const AFTER_START = /^TimersMonotonic=\{ OnUnitActiveUSec=(.+?) ; /u;
 /** `OnBootSec=`, `OnActiveSec=` and a calendar without a wildcard, a range, a list or a step are meant to elapse once. */
@@ -33,7 +33,6 @@ const everyOf = (line: string): readonly number[] => {
   return [minutes === '*' ? MINUTE_MS : HOUR_MS];
 };
 
-/** The `systemctl show` command for these triggers; needs no rights. */
 export const triggersCommand = (triggers: readonly UnitName[]): string[] => [
   ...['systemctl', 'show', '-p', PROPERTIES.join(','), '--'],
   ...triggers,
@@ -57,7 +56,6 @@ const triggerOf = (lines: readonly string[]): TriggerUnit | undefined => {
   };
 };
 
-/** Parses the answer to `triggersCommand`. */
 export const parseTriggers = (text: string): readonly TriggerUnit[] =>
   blocksIn(linesOf(text)).flatMap((lines) => triggerOf(lines) ?? []);
 
@@ -69,7 +67,7 @@ export const triggerNames = (
   ...new Set(units.flatMap(({ triggers = [] }) => triggers.filter(isWanted).map(({ unit }) => unit))),
 ];
 
-/** The units with what is known of their triggers. */
+/** Returns the units with each trigger replaced by its state from `known`, where there is one. */
 export const withTriggers = (
   units: readonly UnitFacts[],
   known: readonly TriggerUnit[],

@@ -12,7 +12,7 @@ import { type JournalQuery, queryJournal } from './journal-query.ts';
 import { EXIT_HOW } from './unit-details.ts';
 
 const UNIT_FAILED = 'd9b373ed55a64feb8242e02dbe79a49c';
-/** `journalctl --list-catalog` explains these. A match keeps the answer short on a node whose units are busy. */
+/** The ids are from `journalctl --list-catalog`. Matching them keeps the answer short on a node with busy units. */
 const MESSAGE_IDS = [
   ...['39f53479d3a045ac8e11786248231fbf', 'be02cf6855d2428ba40df7e9d022f03d'], // a start job has ended
   ...['9d1aaa27d60140bd96365438aad20286', '7ad2d189f7e94e70a38c781354912448'], // stopped, and ended without an error
@@ -22,9 +22,9 @@ const MESSAGE_IDS = [
 const JOURNAL_STARTED = 'f77379a8490b408bbe5f6940505a777b';
 export const JOURNALD = 'systemd-journald.service';
 export const BOOT_MATCHES = [`_SYSTEMD_UNIT=${JOURNALD}`, `MESSAGE_ID=${JOURNAL_STARTED}`];
-/** A unit that is started again and again fills any limit. The newest lines come first. */
+/** A unit in a restart loop would fill any limit, so the query keeps the newest lines. */
 const MAX_LINES = 2000;
-/** journald is also restarted by hand and by updates, but only a boot starts it so soon. */
+/** journald is also restarted by hand and by updates, but only a boot starts it within this uptime. */
 const BOOT_US = 300_000_000;
 const BOOTED = /^Journal started$/u;
 
@@ -65,7 +65,6 @@ export const parseChanges = (records: readonly JournalRecord[], units: UnitSet):
   });
 };
 
-/** The query for the changes of these units and for the boots. */
 export const changesQuery = (units: readonly UnitName[], withinMs: number): JournalQuery => ({
   withinMs,
   lines: MAX_LINES,
@@ -76,7 +75,7 @@ export const changesQuery = (units: readonly UnitName[], withinMs: number): Jour
   ],
 });
 
-/** If the `records` have filled their query, this marks that older changes were not read. */
+/** If the `records` have reached their query's limit, this prepends a `cut` marker for the unread older changes. */
 const withCut = (
   records: readonly JournalRecord[],
   changes: readonly UnitRecord[],
@@ -96,16 +95,18 @@ export const unitHistoryCollector = defineCollector({
     if (snapshot === undefined || withinMs === undefined) return undefined;
     const units = realNames(snapshot, watched);
     const query = { ...changesQuery(units, withinMs), sudo };
-    const ofWatched = await queryJournal(shell, query);
+    const watchedRecords = await queryJournal(shell, query);
     // The failures have a query of their own, so that a watched unit in a restart loop does not displace them.
     const matches = ['_PID=1', `MESSAGE_ID=${UNIT_FAILED}`];
-    const ofAll = ofWatched && (isOnce ? [] : await queryJournal(shell, { ...query, matches }));
-    if (ofWatched === undefined || ofAll === undefined) return undefined;
-    const failures = parseChanges(ofAll, { has: isUnitName }).filter(
+    const allFailures = watchedRecords && (isOnce ? [] : await queryJournal(shell, { ...query, matches }));
+    if (watchedRecords === undefined || allFailures === undefined) return undefined;
+    const failures = parseChanges(allFailures, { has: isUnitName }).filter(
       ({ change }) => change.kind === 'failed',
     );
-    const others = withCut(ofAll, failures).filter(({ unit }) => unit === undefined || !units.includes(unit));
-    const all = [...withCut(ofWatched, parseChanges(ofWatched, new Set(units))), ...others];
+    const others = withCut(allFailures, failures).filter(
+      ({ unit }) => unit === undefined || !units.includes(unit),
+    );
+    const all = [...withCut(watchedRecords, parseChanges(watchedRecords, new Set(units))), ...others];
     if (others.length > 0) all.sort((one, other) => one.atUs - other.atUs);
     const records = all.map((record) => asWatched(snapshot, record));
     return { kind: 'view', data: { journal: { records, snapshot } } };

@@ -1,6 +1,6 @@
 /**
- * Adds to a snapshot what the result of an unhealthy unit does not show: its memory limits, and which command beside
- * its main process has failed. These properties are read with a separate command, and only for the units that need them.
+ * Adds details of unhealthy units to a snapshot: their memory limits, and which command other than the main process has
+ * failed. These properties are read with a separate command, and only for the units that need them.
  */
 
 import type { Clock } from '../../lib/clock.ts';
@@ -83,7 +83,7 @@ const detailsOf = (unit: UnitName, found: ReadonlyMap<string, DetailFields>): De
   return { memory: Object.keys(memory).length > 0 ? memory : undefined, failedCommand };
 };
 
-/** The unit has failed although its main process has not: that never ran, exited with 0, or was stopped by systemd. */
+/** Whether the unit has failed although its main process never ran, exited with 0, or was stopped by systemd. */
 const hasOtherCommandFailed = ({ result, exitHow, exitCode }: UnitFacts): boolean =>
   hasCommandFailed({ result }) &&
   (exitHow === undefined || (exitHow === 1 && exitCode === 0) || (exitHow === 2 && exitCode === SIGTERM));
@@ -94,7 +94,7 @@ const needsMemory = (facts: UnitFacts, unhealthy: readonly UnitName[]): boolean 
 const stateOf = ({ unit, invocation, active, result }: UnitFacts) =>
   `${unit} ${invocation} ${active} ${result}`;
 
-/** The units of a node's instances that have a fault of their own. Of an instance with several, it has the worst. */
+/** The units of a node's degraded, late or down instances. Of an instance with several, the worst is listed. */
 export const unhealthyUnits = (cluster: Cluster | undefined, node: NodeName): readonly UnitName[] =>
   (cluster?.topology.services ?? []).flatMap(({ name, unit }) => {
     const instance = cluster?.instances.get(instanceId(name, node));
@@ -105,7 +105,7 @@ export const unhealthyUnits = (cluster: Cluster | undefined, node: NodeName): re
 
 /** Creates the cache of details for one node. Both methods take a snapshot, and the result of `unhealthyUnits`. */
 export const createUnitDetails = (clock: Pick<Clock, 'monotonic'>) => {
-  /** By `stateOf`. */
+  /** Keyed by `stateOf`. */
   let cache = new Map<string, Details & { readonly readMs: number }>();
   return {
     /** Reads what is missing or outdated. If the node does not answer, the next call tries again. */
@@ -130,7 +130,6 @@ export const createUnitDetails = (clock: Pick<Clock, 'monotonic'>) => {
       cache = new Map([...cache].filter(([state]) => states.has(state)));
       for (const facts of due) cache.set(stateOf(facts), { ...detailsOf(facts.unit, all), readMs });
     },
-    /** Returns the snapshot with the details that are known. */
     addTo: (snapshot: NodeUnits, unhealthy: readonly UnitName[]): NodeUnits => ({
       ...snapshot,
       units:

@@ -38,7 +38,7 @@ const programOf = (command = ''): string | undefined => {
   const [path = '', argv = ''] = command.replace('{ path=', '').split(' ; ', 2);
   if (!isPlainPath(path)) return undefined;
   if (!INTERPRETER.test(baseName(path))) return path;
-  // In a line of code, or behind a module, a path may be anything.
+  // With inline code (-c, -e) or a module (-m), a path among the arguments need not be the program.
   const isCode = / -[cem] /u.test(argv);
   const paths = pathsIn(argv.slice(argv.indexOf(' ') + 1)).filter((one) => one !== path);
   return paths.find((one) => (isCode ? /\/s?bin\//u.test(one) : !isConfiguration(one))) ?? path;
@@ -67,15 +67,15 @@ export const unitFilesOf = (unit: Fields<typeof FILE_PROPERTIES> & { id: string 
     program,
     /** The configuration files and folders that the unit names. */
     named: [...new Set(named)].filter((path) => path !== program).slice(0, PATHS_MAX),
-    /** When its running main process started, on the node's monotonic clock, ms. */
+    /** When the running main process started, on the node's monotonic clock, ms. */
     startedMs: unit.mainPid && unit.mainStartedMs,
   };
 };
 
 /**
- * The entries of /etc that have exactly the name of the unit, its program or its packages, or the first word of that name:
- * /etc/dnsmasq.d, and /etc/redis for redis-server. The list of the package is not enough: on Debian, /etc/nginx belongs to
- * nginx-common.
+ * Returns the entries of /etc that are named after the unit, its program or its packages, or after the first word of
+ * such a name: /etc/dnsmasq.d, and /etc/redis for redis-server. The package's file list is not enough: on Debian,
+ * /etc/nginx belongs to nginx-common.
  */
 export const ownEntries = (
   { id, program = '' }: UnitFiles,
@@ -94,7 +94,7 @@ export const ownEntries = (
 export const isLeftOver = (path: string): boolean =>
   /(?:[~-]|\.(?:bak|old|orig|save|tmp|sw[a-p]|dpkg-[a-z]{3,6}|ucf-[a-z]{3,4}|rpm[a-z]{3,4}))$/u.test(path);
 
-/** The name and the version in nginx-core-1.20.1-14.el9.x86_64. */
+/** Splits a full package name such as nginx-core-1.20.1-14.el9.x86_64. */
 export const splitRpmName = (full: string): readonly [name: string, version: string] => {
   const pieces = full.replace(/\.\w{1,20}$/u, '').split('-');
   return [pieces.slice(0, -2).join('-'), pieces.slice(-2).join('-')];

@@ -42,8 +42,8 @@ const PROPERTIES = {
 } as const;
 
 /**
- * The names come from the list, because `show` ends at the first unit that it cannot print. systemctl writes dates in
- * its own time zone, whose abbreviation could mean several.
+ * The names come from `list-units`, because `show` stops at the first unit that it cannot print. TZ is set because
+ * systemctl prints dates in the local time zone, whose abbreviation may be ambiguous.
  */
 export const UNIT_LIST_PARTS = {
   list: [instancesCommand([])],
@@ -54,7 +54,7 @@ export const UNIT_LIST_PARTS = {
 export const RSS_COMMAND = ['ps', '-e', '-o', 'rss,unit:256'];
 /** systemd unloads a unit that is stopped and disabled. Static ones, such as `systemd-halt`, are not for starting. */
 export const FILES_COMMAND = `env ${FROM_DISK} systemctl list-unit-files --state=disabled,enabled`.split(' ');
-/** `FILES_COMMAND` takes a second of CPU, so its output serves this many lists, and the first list goes without it. */
+/** `FILES_COMMAND` takes a second of CPU, so its output is reused for this many lists, and the first list skips it. */
 const FILES_REUSES = 60;
 const CPU_SAMPLES = 8;
 
@@ -106,7 +106,7 @@ const parseRss = (stdout: string): ReadonlyMap<string, number> => {
   return sums;
 };
 
-/** Of more than `maxUnits`, the failed units and those with the most memory are kept. Never rejects. */
+/** Reads the list. Above `maxUnits`, the failed units and those with the most memory are kept. Never rejects. */
 export const askUnitList = async (
   run: Pick<CollectorRun, 'shell' | 'clock' | 'maxUnits' | 'lastList' | 'withUnloaded'>,
 ): Promise<UnitList> => {
@@ -122,16 +122,16 @@ export const askUnitList = async (
   // Only a complete list proves that the other units are inactive.
   const unloaded = parts.details.length > 0 ? names.map((name) => `${name} stub inactive dead`) : [];
   const found = parseUnits([...unloaded, ...parts.list], parts.details);
-  // Where ps has listed nothing, it is not asked again.
+  // If ps has listed nothing before, it is not run again.
   const asksPs = found.every(({ bytes }) => bytes === undefined) && before?.isRss !== false;
   const ps = asksPs ? await shell.run(RSS_COMMAND) : undefined;
   const rss = parseRss(ps?.ok && !ps.truncated ? ps.stdout : '');
-  const earlier = new Map(before?.units.map((one) => [one.unit, one]));
-  const units = found.map((one) => {
-    const { cpuMs = Number.NaN, cpu = [] } = earlier.get(one.unit) ?? {};
-    const percent = (100 * ((one.cpuMs ?? Number.NaN) - cpuMs)) / (atMs - (before?.atMs ?? 0));
-    const bytes = one.bytes ?? rss.get(one.unit);
-    return { ...one, bytes, cpu: percent >= 0 ? [...cpu, percent].slice(-CPU_SAMPLES) : undefined };
+  const earlier = new Map(before?.units.map((listed) => [listed.unit, listed]));
+  const units = found.map((listed) => {
+    const { cpuMs = Number.NaN, cpu = [] } = earlier.get(listed.unit) ?? {};
+    const percent = (100 * ((listed.cpuMs ?? Number.NaN) - cpuMs)) / (atMs - (before?.atMs ?? 0));
+    const bytes = listed.bytes ?? rss.get(listed.unit);
+    return { ...listed, bytes, cpu: percent >= 0 ? [...cpu, percent].slice(-CPU_SAMPLES) : undefined };
   });
   const weigh = (one: ListedUnit): number => (isInactive(one) ? -1 : (one.bytes ?? 0));
   units.sort((a, b) => Number(hasFailed(b)) - Number(hasFailed(a)) || weigh(b) - weigh(a));

@@ -1,6 +1,6 @@
 /**
- * Collects the settings by which an action affects other units, such as `Requires=` and `Conflicts=`. The reading leads
- * from the watched units to all others that a job may propagate to. No rights are needed.
+ * Collects the settings by which an action affects other units, such as `Requires=` and `Conflicts=`. The collector
+ * follows them from the watched units to all units that a job may propagate to. No rights are needed.
  */
 
 import { WORKLOAD_SCOPES } from '../../model/managers.ts';
@@ -24,7 +24,7 @@ import { parseBlocks, showCommand, showUnits } from './properties.ts';
 const MAX_ROUNDS = 8;
 const MAX_UNITS = 400;
 
-/** The values go back to the node as unit names, and to the screen. */
+/** Values are validated because they are sent back to the node as unit names, and shown on the screen. */
 const VALID_VALUE = /^[\w:.@\\/%-]{1,256}$/u;
 const OFF = ['no', 'none'];
 /** Every unit has these by `DefaultDependencies=`, but they matter only while the node boots or shuts down. */

@@ -3,7 +3,7 @@ import type { NodeUnits, UnitFacts, UnitUsage } from '../../model/observation.ts
 import type { UnitName } from '../../model/topology.ts';
 import { hasProcesses } from '../../model/unit.ts';
 
-/** The figures of a node are renewed together, this often. CPU is the mean of that time. */
+/** The figures of a node are updated together, at this interval. CPU usage is the mean over the interval. */
 const TICK_MS = 10_000;
 /** Over a shorter time, the delay of one answer would falsify the rate. */
 const RATE_MIN_MS = 1000;
@@ -42,7 +42,7 @@ const sampleOf = (
   return { invocation, atMs, cpuMs, usage };
 };
 
-/** systemd keeps the CPU time of a run that has ended. */
+/** Whether the counters belong to a running unit. systemd also keeps the CPU time of a run that has ended. */
 const isCounted = (unit: UnitFacts): boolean =>
   unit.counters !== undefined &&
   (hasProcesses(unit) || unit.mainPid !== undefined || unit.counters.memory !== undefined);

@@ -51,7 +51,7 @@ export const askUserUnits = async (shell: NodeShell, units: readonly UnitName[])
   return parseUserUnits(ran.ok ? ran.stdout : '', units);
 };
 
-/** Everybody may read which accounts linger. Their systemd runs without a login, to keep services running. */
+/** Every account may list the lingering accounts, whose systemd runs without a login; see loginctl(1). */
 export const ACCOUNTS_PARTS = { own: [['id', '-un']], lingering: [['ls', '/var/lib/systemd/linger']] };
 
 /** The only result is a blind spot: the systemd of another account answers only that account and root. */

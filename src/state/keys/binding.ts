@@ -21,9 +21,9 @@ export type KeyRow<Name extends string = string> = {
   readonly chords: readonly Chord[];
   readonly command: Name;
   readonly scopes: readonly Scope[];
-  /** `move`: it moves a cursor or opens the palette, which does not list it. `tab`: it opens a view that has a tab. */
+  /** `move`: a navigation key, which the palette does not list. `tab`: a key that opens a view with a tab. */
   readonly kind?: 'move' | 'tab';
-  /** Label in the footer, and what finds it in the palette: two words. */
+  /** The short label in the footer. The palette searches this text, too. */
   readonly title: string;
   /** Replaces the title in some states, so that a key that toggles something is named after what it would do. */
   readonly titleNow?: (state: AppState) => string | false | undefined;
@@ -35,7 +35,7 @@ export type KeyRow<Name extends string = string> = {
   readonly past?: true;
   /** The key exists only while this holds; otherwise the help and the palette leave it out. */
   readonly when?: (state: AppState) => boolean;
-  /** Shown in the footer while it may act, in the table's order: always, only in the past, or where it is of use. */
+  /** When the footer lists the key, if it is enabled: always, only in the past, or when the function returns true. */
   readonly footer?: true | 'past' | ((state: AppState) => boolean);
   /** True, or why the key is off now; the text may name keys as in `help`. */
   readonly enabled?: (state: AppState) => true | string;

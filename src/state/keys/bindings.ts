@@ -31,7 +31,6 @@ const ROWS = [
   ...EVERYWHERE_KEYS,
 ];
 
-/** The name of a command in the key table. */
 export type Command = (typeof ROWS)[number]['command'] | Verb | OwnKey;
 
 export type Binding = KeyRow<Command>;
@@ -41,7 +40,6 @@ type WithMode = Pick<AppState, 'mode'>;
 /** The default table, without the configured keys. The footer shows keys in this order. */
 export const BINDINGS: readonly Binding[] = ROWS;
 
-/** The key table with the configured keys. */
 export const bindingsOf = ({ mode }: WithMode): readonly Binding[] =>
   withKeys(mode.commands ? [...BINDINGS, ...mode.commands.map(ownBinding)] : BINDINGS, mode.keys);
 
@@ -79,7 +77,6 @@ export const liveScopes = (state: AppState): readonly Scope[] => {
   return filter.editing ? ['filter'] : [topFrame(state.ui).view, 'view'];
 };
 
-/** The bindings of the active scopes. */
 export const liveBindings = (state: AppState): readonly Binding[] => {
   const scopes = liveScopes(state);
   const isPast = state.mode.source === 'past';
@@ -91,8 +88,8 @@ export const liveBindings = (state: AppState): readonly Binding[] => {
   );
 };
 
-/** Commands that change no node, but the actions of this console, or prepare one. */
-const ACTS_HERE: readonly Command[] = ['cancel-action', 'mark'];
+/** Commands that change no node, but that cancel or prepare an action. They are disabled in the past. */
+const ACTION_CONTROLS: readonly Command[] = ['cancel-action', 'mark'];
 
 /**
  * True when the binding may act now, otherwise the reason. This is the only read-only check among the keys;
@@ -100,17 +97,17 @@ const ACTS_HERE: readonly Command[] = ['cancel-action', 'mark'];
  */
 export const availability = (state: AppState, binding: Binding): true | string => {
   if (state.mode.source === 'past') {
-    const way = state.now === undefined ? '' : '; {now} returns to the present';
-    if (binding.risk || ACTS_HERE.includes(binding.command)) {
-      return withKeyLabels(state, `a recording is shown, so nothing can be changed${way}`);
+    const returnHint = state.now === undefined ? '' : '; {now} returns to the present';
+    if (binding.risk || ACTION_CONTROLS.includes(binding.command)) {
+      return withKeyLabels(state, `a recording is shown, so nothing can be changed${returnHint}`);
     }
     if (binding.command === 'logs' || binding.command === 'search-journals')
-      return withKeyLabels(state, `a recording holds no logs${way}`);
+      return withKeyLabels(state, `a recording holds no logs${returnHint}`);
   }
   if (binding.risk && state.mode.readOnly) return 'read-only: nothing can be changed from here';
   const unwatched = unitToWatch(state, binding);
   if (unwatched?.listed.isWatchable && READING_COMMANDS.includes(binding.command)) return true;
-  // Once it is watched, its failure would count.
+  // An action would make the unit watched, and its failure would then affect the verdict.
   if (unwatched && unitSet(state.options.ignoredUnits ?? []).has(unwatched.listed.unit))
     return 'a unit in ignoreUnits can only be looked at';
   if (unwatched)
@@ -119,5 +116,4 @@ export const availability = (state: AppState, binding: Binding): true | string =
   return answer === true ? true : withKeyLabels(state, answer);
 };
 
-/** Returns the title of a key in this state. */
 export const titleOf = (state: AppState, { title, titleNow }: Binding): string => titleNow?.(state) || title;

@@ -3,8 +3,7 @@
 /** A printable character or a named key, optionally with the prefix `ctrl-` or `alt-`. */
 export type Chord = string;
 
-/** Keys that have a name instead of a character. */
-const NAMED: readonly Chord[] = [
+const NAMED_KEYS: readonly Chord[] = [
   'up',
   'down',
   'left',
@@ -40,16 +39,17 @@ const SAME_AS: Readonly<Record<Chord, Chord>> = {
 };
 
 /** Key names as a configuration may write them. */
-const WRITTEN: readonly (readonly [string, Chord])[] = [
+const CONFIG_NAMES: readonly (readonly [string, Chord])[] = [
   ['space', ' '],
-  ...NAMED.map((chord) => [chord, chord] as const),
+  ...NAMED_KEYS.map((chord) => [chord, chord] as const),
   ['escape', 'esc'],
   ['return', 'enter'],
   ['pgup', 'pageup'],
   ['pgdn', 'pagedown'],
 ];
 
-const named = (word: string): Chord | undefined => WRITTEN.find(([name]) => name === word.toLowerCase())?.[1];
+const namedChord = (word: string): Chord | undefined =>
+  CONFIG_NAMES.find(([name]) => name === word.toLowerCase())?.[1];
 
 /** True for one letter, digit, punctuation mark or symbol. */
 export const isTyped = (text: string): boolean => /^[\p{L}\p{N}\p{P}\p{S}]$/u.test(text);
@@ -66,8 +66,8 @@ const EXAMPLES =
 /** Parses a chord from the configuration (`j`, `G`, `PgUp`, `ctrl-x`, `alt-x`), or says why it cannot be a key. */
 export const readChord = (text: string): Read => {
   if (text === ' ' || isTyped(text)) return { ok: true, chord: text };
-  const word = named(text);
-  if (word !== undefined) return { ok: true, chord: word };
+  const namedKey = namedChord(text);
+  if (namedKey !== undefined) return { ok: true, chord: namedKey };
   const [, modifier = '', key = ''] = /^(ctrl|alt)-(.)$/iu.exec(text) ?? [];
   if (modifier.toLowerCase() === 'alt' && isTyped(key)) return { ok: true, chord: `alt-${key}` };
   const chord = `ctrl-${key.toLowerCase()}`;
@@ -89,7 +89,7 @@ export const isAlt = (chord: Chord): boolean => chord.startsWith('alt-');
 /** Label of a chord on screen and in the docs. */
 export const chordLabel = (chord: Chord, ascii = false): string => {
   const arrows: Readonly<Record<string, string>> = { up: '↑', down: '↓', left: '←', right: '→' };
-  const words: Readonly<Record<string, string>> = {
+  const labels: Readonly<Record<string, string>> = {
     ' ': 'space',
     pageup: 'PgUp',
     pagedown: 'PgDn',
@@ -100,7 +100,7 @@ export const chordLabel = (chord: Chord, ascii = false): string => {
   };
   if (chord.startsWith('ctrl-')) return `Ctrl-${chord.slice('ctrl-'.length).toUpperCase()}`;
   if (isAlt(chord)) return `Alt-${chord.slice('alt-'.length)}`;
-  return (ascii ? undefined : arrows[chord]) ?? words[chord] ?? chord;
+  return (ascii ? undefined : arrows[chord]) ?? labels[chord] ?? chord;
 };
 
 /** The character that a chord types; undefined for other keys. */

@@ -44,7 +44,7 @@ const whyNoTarget = (state: AppState, verb: Verb): string => {
 const mayBringUp = ({ inventory, facts, topology }: AppState, node: NodeName): true | string => {
   const known = nodeByName(inventory, node);
   const snapshot = facts.units.get(node);
-  // The last snapshot is from before systemd fell silent.
+  // If systemd does not answer, the last snapshot is outdated and cannot rule out a bring-up.
   if (known === undefined || snapshot === undefined || isSystemdSilent(facts.links.get(node))) return true;
   const { starts, leftDown } = deadUnits(topology, known, snapshot, facts.conditions.get(node));
   return nodeEligibility('bring-up', node, starts, leftDown);
@@ -66,7 +66,7 @@ export const needsTarget = (state: AppState, verb: Verb): true | string => {
   );
 };
 
-/** Levels, summaries and the cluster as a whole have no unit that systemd could stop. */
+/** Returns the stop for the what-if page, or why the selected row has none. A level has no unit to stop. */
 export const stopToForecast = (state: AppState): Stop | string => {
   const stop = stopOf(state, selectedSubject(state));
   if (stop === undefined) return 'choose a service or a node first';
@@ -76,13 +76,13 @@ export const stopToForecast = (state: AppState): Stop | string => {
     : stop;
 };
 
-/** A step that a person does by hand has nothing to confirm here. */
+/** Returns the request for the selected next step, or why there is none. A manual step has no request. */
 export const stepRequest = (state: AppState): PlanRequest | string => {
   const step = selectedStep(state);
   return step === undefined ? 'there are no next steps' : (step.action ?? 'this step must be done manually');
 };
 
-/** The cluster of now counts, also while the screen is paused. */
+/** Checks that a fix would do something. This uses the live cluster, even while the screen is paused. */
 export const needsFix = ({ cluster }: AppState): true | string => {
   const answer = hasProvedStep(cluster);
   if (answer !== undefined) return answer;
@@ -92,7 +92,7 @@ export const needsFix = ({ cluster }: AppState): true | string => {
     : 'No automatic fix is available. {next-steps} shows why.';
 };
 
-/** A shell uses the existing ssh connection. */
+/** Returns the confirmation for a shell, or why none can open. A shell needs the existing ssh connection. */
 export const shellDialog = (state: AppState): Dialog | string => {
   const resolved = resolveShellNode(state);
   if (typeof resolved === 'string') return resolved;
@@ -104,13 +104,13 @@ export const shellDialog = (state: AppState): Dialog | string => {
     : `there is no ssh connection to ${resolved.node}`;
 };
 
-/** A log that is read goes on in the present. */
+/** Checks that the past can be shown. An open log prevents that, because it keeps following the present. */
 export const needsRecording = ({ mode, logs }: AppState): true | string => {
   if (mode.source === 'past') return true;
   return mode.unrecorded ?? (logs === undefined || 'close the log first, with {back}');
 };
 
-/** After quitting, the outcome of a running action would not be seen. */
+/** Checks that no action is running, because nobody would see its outcome after the console quits. */
 export const needsNoRunningAction = (state: AppState): true | string => {
   // While the past is shown, the actions that count are those that run now.
   const [rollout] = state.mode.source === 'past' ? (state.now?.running ?? []) : ownRunningRollouts(state);

@@ -32,7 +32,7 @@ const PART_MS = 2000;
  */
 const SEQUENCE =
   /^\u001b(?:\[M[\s\S]{3}|\[[235678]\$|\[\[?[0-?]*[ -/]*[@-LN-Z\\-~]|\[[0-?]+[ -/]*M|O[0-9;]*[@-~]|(?:\]\d|P[\d>!+])[^\u0007\u001b]*(?:\u0007|\u001b\\))/u;
-const BEGUN =
+const INCOMPLETE =
   /^\u001b(?:\[M[\s\S]{0,2}|\[\[?[0-?]*[ -/]*|O[0-9;]*|\]|(?:\]\d|P[\d>!+])[^\u0007\u001b]*\u001b?)$/u;
 
 const BY_LETTER: Readonly<Record<string, Chord>> = {
@@ -54,7 +54,7 @@ const BY_NUMBER: Readonly<Record<string, Chord>> = {
   8: 'end',
 };
 
-/** As xterm, kitty, rxvt and the Linux console send it. */
+/** The sequences for F1 in xterm, kitty, rxvt and the Linux console. */
 const F1 = [`${ESC}OP`, `${ESC}[P`, `${ESC}[11~`, `${ESC}[[A`];
 
 /** The key that sends a control character; undefined if none does. */
@@ -101,9 +101,9 @@ const sequenceChord = (sequence: string): Chord | undefined => {
 
 export const createDecoder = (): Decoder => {
   /** The start of a sequence that is still incomplete. */
-  let begun = '';
-  /** The Esc of `begun` was already returned as a key. */
-  let isGiven = false;
+  let pending = '';
+  /** True if the Esc at the start of `pending` was already returned as a key. */
+  let isEscReturned = false;
   let lastMs = 0;
 
   const decode = (input: string): Keys['keys'] => {
@@ -124,7 +124,7 @@ export const createDecoder = (): Decoder => {
       } else {
         const [sequence] = SEQUENCE.exec(rest) ?? [];
         if (sequence !== undefined) add(sequenceChord(sequence), sequence.length);
-        else if (rest === ESC || BEGUN.test(rest)) break;
+        else if (rest === ESC || INCOMPLETE.test(rest)) break;
         else {
           const next = String.fromCodePoint(rest.codePointAt(1) ?? 0);
           // Either Esc and a key soon after it, or Alt and that key: the key table decides which (resolve.ts).
@@ -133,28 +133,29 @@ export const createDecoder = (): Decoder => {
         }
       }
     }
-    begun = rest;
+    pending = rest;
     return keys;
   };
 
   return {
     read: (chunk, nowMs) => {
-      const isPasting = begun.startsWith(PASTE);
+      const isPasting = pending.startsWith(PASTE);
       // A paste may pause for any time. But if its end marker is lost, Esc or Ctrl-C must free the keyboard again.
       const isAbandoned = isPasting ? chunk === ESC || chunk === '\u0003' : nowMs - lastMs > PART_MS;
-      if (isAbandoned) begun = '';
-      const wasGiven = isGiven && begun !== '';
+      if (isAbandoned) pending = '';
+      const wasEscReturned = isEscReturned && pending !== '';
       lastMs = nowMs;
-      const whole = begun + chunk;
-      const isRest = wasGiven && (whole.startsWith(PASTE) || SEQUENCE.test(whole) || BEGUN.test(whole));
-      const keys = decode(wasGiven && !isRest ? whole.slice(ESC.length) : whole);
+      const whole = pending + chunk;
+      const followsEsc =
+        wasEscReturned && (whole.startsWith(PASTE) || SEQUENCE.test(whole) || INCOMPLETE.test(whole));
+      const keys = decode(wasEscReturned && !followsEsc ? whole.slice(ESC.length) : whole);
       // Whether the Esc was a key is undecided until the sequence is complete.
-      isGiven = isRest && begun === whole;
-      return { keys, isEscUndone: isRest && !isGiven };
+      isEscReturned = followsEsc && pending === whole;
+      return { keys, isEscUndone: followsEsc && !isEscReturned };
     },
-    endsInEsc: () => begun === ESC && !isGiven,
+    endsInEsc: () => pending === ESC && !isEscReturned,
     takeEsc: (nowMs) => {
-      isGiven = true;
+      isEscReturned = true;
       lastMs = nowMs;
       return { keys: ['esc'], isEscUndone: false };
     },

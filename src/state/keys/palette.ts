@@ -49,7 +49,7 @@ const subjectLabel = (id: ResourceId | undefined): string | undefined => {
   return ref && 'node' in ref ? targetPhrase(ref) : undefined;
 };
 
-/** The words that join the title of a command with the name of its row, as in "logs of iam on node02". */
+/** Joins the title of a command with the name of its row, as in "logs of iam on node02". */
 const ROW_PHRASES: Partial<Record<Command, (title: string, row: string) => string>> = {
   logs: (title, row) => `${title} of ${row}`,
   shell: (title, row) => `${title} on ${row} (ssh)`,
@@ -72,20 +72,19 @@ const objectOf = (state: AppState, command: Command): string | undefined => {
   return ON_SELECTED_ROW.includes(command) ? subjectLabel(selectedSubject(state)) : undefined;
 };
 
-const wordsOf = (state: AppState, binding: Binding): string => {
+const entryText = (state: AppState, binding: Binding): string => {
   const own = binding.command === 'reboot' ? REBOOT : ownOf(state, binding.command);
   if (own !== undefined) return ownText(own, ownTargets(state, own));
   if (binding.command === 'view-units') return `${binding.title} (top)`;
   return withRow(binding.command, titleOf(state, binding), objectOf(state, binding.command));
 };
 
-/** Entries for the keys that work here. */
 const keyEntries = (state: AppState): readonly PaletteEntry[] => {
   const live = liveBindings(state);
   const verb = jobRequest(state) ? 'act' : rowVerb(state);
   const entries = live
     .filter(({ kind, command }) => kind !== 'move' && (command === 'act' || command !== verb))
-    // The key that acts is listed as the verb that it would run.
+    // The `act` key is listed as the verb that it would run.
     .map((binding) =>
       binding.command === 'act' && verb !== 'act'
         ? {
@@ -96,7 +95,7 @@ const keyEntries = (state: AppState): readonly PaletteEntry[] => {
         : binding,
     )
     .map((binding): PaletteEntry => {
-      const words = wordsOf(state, binding);
+      const words = entryText(state, binding);
       return {
         id: `${binding.command} ${words}`,
         words,
@@ -180,12 +179,9 @@ const elsewhereEntries = (state: AppState): readonly PaletteEntry[] => {
 const weightOf = ({ choice }: PaletteEntry): number =>
   choice.kind === 'command' ? (choice.on === undefined ? 1 : 0.7) : 0.85;
 
-/** Whether typed letters were found in the middle of a command's verb, as "top" is in "stop". Nobody means that. */
+/** True if the match begins in the middle of a verb, as "top" does in "stop". Such a match is never intended. */
 const isAccident = ({ item: { verb = '' }, at: [first = 0] }: PaletteHit): boolean =>
   first > 0 && first < verb.length && !' -'.includes(verb[first - 1] ?? '');
-
-/** The state as it would be without the palette. */
-const beneath = (state: AppState): AppState => withUi(state, { palette: undefined });
 
 /** "@03:10" goes to that time of a recording. */
 const timeHits = (state: AppState, text: string): readonly PaletteHit[] => {
@@ -206,16 +202,16 @@ const timeHits = (state: AppState, text: string): readonly PaletteHit[] => {
 export const paletteHits = oncePerState((state): readonly PaletteHit[] => {
   const { palette } = state.ui;
   if (palette === undefined) return [];
-  const under = beneath(state);
-  const { on = [], off = [] } = Object.groupBy(keyEntries(under), (one) =>
+  const withoutPalette = withUi(state, { palette: undefined });
+  const { on = [], off = [] } = Object.groupBy(keyEntries(withoutPalette), (one) =>
     one.available() === true ? 'on' : 'off',
   );
-  // A better match still comes first if it is off: enter must say why, and not run something else.
-  const near = [...on, ...placeEntries(under), ...off];
+  // A disabled entry still comes first if it matches better: Enter must explain it, not run another entry.
+  const local = [...on, ...placeEntries(withoutPalette), ...off];
   // Without a search text, the list would contain every command for every target.
-  const far = palette.text.trim() === '' ? [] : elsewhereEntries(under);
-  const shown = new Set(near.map(({ id }) => id));
-  const entries = [...near, ...far.filter(({ id }) => !shown.has(id))];
+  const elsewhere = palette.text.trim() === '' ? [] : elsewhereEntries(withoutPalette);
+  const localIds = new Set(local.map(({ id }) => id));
+  const entries = [...local, ...elsewhere.filter(({ id }) => !localIds.has(id))];
   return [
     ...timeHits(state, palette.text.trim()),
     ...search(palette.text, entries, ({ words }) => words, weightOf).filter((hit) => !isAccident(hit)),

@@ -8,8 +8,8 @@ import { chordLabel } from './chords.ts';
 export const INPUTS: readonly Scope[] = INPUT_SCOPES;
 
 /**
- * True for keys that cannot be changed: answers to a confirmation, text editing, and the way out. They are the same on
- * every console, so that nobody says yes by mistake on an unfamiliar one.
+ * True for keys that cannot be remapped: answers to a confirmation, text editing, and quit. They are the same on every
+ * console, so that nobody confirms by mistake on an unfamiliar one.
  */
 export const isFixed = ({ scopes }: KeyRow): boolean => scopes.some((scope) => INPUTS.includes(scope));
 
@@ -81,13 +81,12 @@ const sharingYes = (table: readonly KeyRow[], keys: KeyMap): readonly KeyFault[]
   );
 };
 
-/** All faults of the configured keys. */
+/** Validates the configured keys. Returns an empty list if none conflicts with another key. */
 export const keyFaults = (table: readonly KeyRow[], keys: KeyMap): readonly KeyFault[] => [
   ...sharingYes(table, keys),
   ...clashes(table, keys),
 ];
 
-/** The commands whose keys can be configured. */
 export const remappable = (table: readonly KeyRow[]): readonly string[] => [
   ...new Set(table.filter((binding) => !isFixed(binding)).map(({ command }) => command)),
 ];

@@ -17,12 +17,12 @@ type Resolution =
   | { readonly kind: 'none' };
 
 /** True for characters, and for the keys that end or correct typed text. */
-const isOfText = (chord: Chord): boolean =>
+const isTextKey = (chord: Chord): boolean =>
   textOf(chord) !== undefined || chord === 'enter' || chord === 'tab' || chord === 'backspace';
 
 /** True for a no given with a letter or enter: pressed once more, the key would act on the view behind the confirmation. */
 const isSecondNo = (state: AppState, chord: Chord): boolean =>
-  isOfText(chord) &&
+  isTextKey(chord) &&
   bindingsOf(state).some(
     ({ command, scopes, chords }) =>
       command === 'cancel' && scopes.includes('confirm') && chords.includes(chord),
@@ -34,7 +34,7 @@ const whileIgnored = (state: AppState, chord: Chord): Resolution | undefined => 
     case 'all':
       return { kind: 'none' };
     case 'text':
-      return isOfText(chord) ? { kind: 'none' } : undefined;
+      return isTextKey(chord) ? { kind: 'none' } : undefined;
     case 'answers':
       return isSecondNo(state, chord)
         ? {
@@ -48,7 +48,6 @@ const whileIgnored = (state: AppState, chord: Chord): Resolution | undefined => 
   }
 };
 
-/** Returns what the chord means now. */
 export const resolve = (state: AppState, chord: Chord): Resolution => {
   if (state.ui.away) return { kind: 'none' };
   const ignored = whileIgnored(state, chord);
@@ -68,7 +67,6 @@ export const resolve = (state: AppState, chord: Chord): Resolution => {
   return text !== undefined && takesText(state) ? { kind: 'text', text } : { kind: 'none' };
 };
 
-/** True while typed characters go into an input. */
 const takesText = (state: AppState): boolean =>
   liveScopes(state).some((scope) => INPUTS.includes(scope) && scope !== 'confirm');
 
@@ -82,7 +80,7 @@ const eventOf = (state: AppState, chord: Chord, resolution: Resolution): AppEven
     case 'stray':
       return {
         kind: 'declined',
-        ignored: isOfText(chord) ? 'text' : undefined,
+        ignored: isTextKey(chord) ? 'text' : undefined,
         notice: withKeyLabels(state, 'Cancelled. Nothing was run. Only {confirm} confirms an action.'),
       };
     case 'refused':
@@ -96,7 +94,7 @@ const eventOf = (state: AppState, chord: Chord, resolution: Resolution): AppEven
   }
 };
 
-/** A new confirmation has opened: keys typed before it appeared must not answer it. */
+/** True if a new confirmation has opened. Keys that were typed before it appeared must not answer it. */
 export const isNewConfirmation = (now: Dialog | undefined, before: Dialog | undefined): boolean =>
   now !== undefined &&
   (before === undefined || planOf(now) !== planOf(before) || awaitedInput(now) !== awaitedInput(before));
@@ -104,7 +102,7 @@ export const isNewConfirmation = (now: Dialog | undefined, before: Dialog | unde
 type Target = { readonly getState: () => AppState; readonly dispatch: (event: AppEvent) => void };
 
 /** Terminals send Esc and a key soon after it like Alt and that key: two keys, unless a command uses the Alt chord. */
-const apart = (state: AppState, chord: Chord): readonly Chord[] =>
+const splitAlt = (state: AppState, chord: Chord): readonly Chord[] =>
   isAlt(chord) && ['stray', 'none'].includes(resolve(state, chord).kind)
     ? ['esc', chord.slice('alt-'.length)]
     : [chord];
@@ -138,8 +136,8 @@ const pressOne = (target: Target, chord: Chord, isAlone: boolean): boolean => {
  */
 export const press = (target: Target, chords: readonly Chord[]): void => {
   for (const chord of chords) {
-    for (const one of apart(target.getState(), chord)) {
-      if (!pressOne(target, one, chords.length === 1)) return;
+    for (const key of splitAlt(target.getState(), chord)) {
+      if (!pressOne(target, key, chords.length === 1)) return;
     }
   }
 };

@@ -12,11 +12,8 @@ import { runsOf, searchSubject } from './subject.ts';
 /** Rows kept over all nodes. Each node gets an equal share, but at least ROWS_PER_NODE. */
 const ROWS_KEPT = 8000;
 const ROWS_PER_NODE = 500;
-/** After a jump to a time, the log ends so much later, so that the whole minute is shown. */
+/** A jump to a time reads the journal this far beyond that time, so that the whole minute is shown. */
 const AFTER_TIME_MS = 60_000;
-
-/** True while the logs view is on the stack. */
-const hasLogs = ({ ui }: AppState): boolean => ui.stack.some(({ view }) => view === 'logs');
 
 export const withLogs = (state: AppState, change: Partial<LogsState>): AppState =>
   state.logs === undefined ? state : { ...state, logs: { ...state.logs, ...change } };
@@ -29,7 +26,7 @@ export const runParts = (state: AppState, { parts, isOfRun }: LogSubject): reado
         .map((part) => ({ ...part, runs: runsOf(state, part.node, part.units) }))
         .filter(({ runs }) => runs.length > 0);
 
-/** Starts to read anew. Settings such as level and search are kept. */
+/** Starts a new log session with an empty buffer. Settings such as the level and the search are kept. */
 export const startReading = (state: AppState, subject: LogSubject, mode: LogMode): Outcome => {
   const session = state.logSessions + 1;
   const parts = mode === 'run' ? runParts(state, subject) : subject.parts;
@@ -65,7 +62,7 @@ export const openLogs = (state: AppState, subject: LogSubject): Change =>
         subject.isOfRun ? 'run' : 'boot',
       );
 
-/** Lets all nodes search for the text, or asks for one. A log that is open gives way: only one is read at a time. */
+/** Searches all journals for `text`, or prompts for it if it is empty. This replaces any open log. */
 export const searchNodes = (state: AppState, text: string): Outcome => {
   const [first, ...rest] = state.ui.stack;
   const stack = [
@@ -82,7 +79,7 @@ export const searchNodes = (state: AppState, text: string): Outcome => {
 /** Stops reading once the logs view has left the stack. */
 export const closeLogs = (outcome: Outcome): Outcome => {
   const { state, effects } = outcome;
-  if (state.logs === undefined || hasLogs(state)) return outcome;
+  if (state.logs === undefined || state.ui.stack.some(({ view }) => view === 'logs')) return outcome;
   return { ...outcome, state: { ...state, logs: undefined }, effects: [...effects, { kind: 'close-logs' }] };
 };
 
@@ -98,12 +95,12 @@ export const reopenLogs = (state: AppState, before: LogsState): Change => {
 export const takeBatches = (state: AppState, { session, batches, sources }: LogBatches): AppState => {
   const { logs } = state;
   if (logs === undefined || logs.session !== session) return state;
-  const share = Math.floor(ROWS_KEPT / Math.max(1, logs.sources.size));
+  const rowsPerNode = Math.floor(ROWS_KEPT / Math.max(1, logs.sources.size));
   const buffer = appendBatches(
     logs.buffer,
     batches,
     (node) => state.facts.units.get(node),
-    Math.max(ROWS_PER_NODE, share),
+    Math.max(ROWS_PER_NODE, rowsPerNode),
   );
   const received = withLogs(state, {
     buffer,
@@ -114,11 +111,11 @@ export const takeBatches = (state: AppState, { session, batches, sources }: LogB
   return logs.mode === 'earlier' ? atTime(received, logs.subject.aroundMs ?? 0) : received;
 };
 
-/** Rows of a page, as measured last. */
+/** The number of log rows on one page, as last measured. */
 const pageRows = ({ ui }: AppState): number => Math.max(1, ui.pageLines > 0 ? ui.pageLines : ui.bodyRows - 1);
 
 /** Stops following, and places the view so that its lower edge is after row number `foot`. */
-const standAt = (state: AppState, logs: LogsState, foot: number, found = logs.found): AppState => {
+const pauseAt = (state: AppState, logs: LogsState, foot: number, found = logs.found): AppState => {
   const rows = logRows(logs);
   const index = Math.min(Math.max(foot, Math.min(rows.length, pageRows(state))), rows.length);
   return withLogs(state, {
@@ -138,7 +135,7 @@ export const scrollLogs = (state: AppState, by: number): AppState => {
   if (by === Number.POSITIVE_INFINITY) return follow(state);
   const foot = footIndex(logs);
   if (by > 0 && (logs.foot === undefined || foot >= logRows(logs).length)) return state;
-  return standAt(state, logs, foot + by);
+  return pauseAt(state, logs, foot + by);
 };
 
 /** Goes to the next match, counted from the last match or from the lower edge of the view. */
@@ -158,7 +155,7 @@ export const findMatch = (state: AppState, by: 1 | -1): Change => {
   // A wrapped line takes several rows, so a page has no fixed number of log rows. The last row is always visible.
   const isInView = !logs.wrap && index < foot && index >= foot - page;
   const next = isInView ? foot : logs.wrap || index >= foot ? index + 1 : index + Math.ceil(page / 2);
-  return standAt(state, logs, next, row.seq);
+  return pauseAt(state, logs, next, row.seq);
 };
 
 /** Marks the first row from this time on, in the middle of the view. */
@@ -166,7 +163,7 @@ const atTime = (state: AppState, atMs: number): AppState => {
   const rows = state.logs === undefined ? [] : logRows(state.logs);
   const index = rows.findIndex(({ keyUs }) => keyUs >= atMs * 1000);
   if (state.logs === undefined || index < 0) return state;
-  return standAt(state, state.logs, index + Math.ceil(pageRows(state) / 2), rows[index]?.seq);
+  return pauseAt(state, state.logs, index + Math.ceil(pageRows(state) / 2), rows[index]?.seq);
 };
 
 /** Goes to the last moment with this time of day. The journals are read again if the lines of a node begin later. */
@@ -176,7 +173,7 @@ const goToTime = (state: AppState, { mode, subject, buffer }: LogsState, ofDayMs
   const journalRows = buffer.rows.filter((row) => row.kind === 'line' && row.line.file === undefined);
   const byNode = [...Map.groupBy(journalRows, ({ node }) => node).values()];
   const reachesBack = (rows: typeof journalRows): boolean => (rows[0]?.keyUs ?? Infinity) <= aroundMs * 1000;
-  // A node with few lines has sent all of its boot.
+  // A node with fewer lines than the buffer limit has sent its whole boot.
   const isWhole = byNode.every((rows) => reachesBack(rows) || rows.length < ROWS_PER_NODE);
   const isKept = mode !== 'earlier' && isWhole && byNode.some(reachesBack);
   if (!isKept && mode !== 'search') return startReading(state, { ...subject, aroundMs }, 'earlier');
@@ -184,9 +181,8 @@ const goToTime = (state: AppState, { mode, subject, buffer }: LogsState, ofDayMs
   return moved === state ? { state, effects: [], notice: 'No line was logged since that time.' } : moved;
 };
 
-/** Pauses the log, or follows it again. */
 export const toggleFollow = (state: AppState, logs: LogsState): AppState =>
-  logs.held === undefined ? standAt(state, logs, footIndex(logs)) : follow(state);
+  logs.held === undefined ? pauseAt(state, logs, footIndex(logs)) : follow(state);
 
 /** Ends the input of the search, and goes to the last match. The text "@03:10" goes to that time instead. */
 export const keepSearch = (state: AppState, logs: LogsState): Change => {

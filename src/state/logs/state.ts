@@ -28,9 +28,9 @@ export type LogsState = {
   readonly buffer: LogBuffer;
   /** Set while the view is paused: the lines that it shows. */
   readonly held: LogBuffer | undefined;
-  /** While paused: the last visible row. */
+  /** While paused: the `seq` of the last visible row. */
   readonly foot: number | undefined;
-  /** The row of the last match. */
+  /** The `seq` of the row of the current match. */
   readonly found: number | undefined;
   /** The least severe priority that is shown. */
   readonly priority: number;
@@ -40,11 +40,11 @@ export type LogsState = {
   readonly wrap: boolean;
 };
 
-const rowsAsTheyCame = ({ held, buffer }: LogsState): readonly LogRow[] => (held ?? buffer).rows;
+const unfilteredRows = ({ held, buffer }: LogsState): readonly LogRow[] => (held ?? buffer).rows;
 
 /** The rows that pass the level and the search. */
 export const logRows = (logs: LogsState): readonly LogRow[] =>
-  filterRows(rowsAsTheyCame(logs), {
+  filterRows(unfilteredRows(logs), {
     priority: logs.priority,
     search: logs.search.text,
     isOnly: logs.onlyFound,
@@ -54,14 +54,14 @@ export const logRows = (logs: LogsState): readonly LogRow[] =>
 export const footIndex = (logs: LogsState): number => {
   const rows = logRows(logs);
   if (logs.foot === undefined) return rows.length;
-  const foot = rowsAsTheyCame(logs).find(({ seq }) => seq === logs.foot);
+  const foot = unfilteredRows(logs).find(({ seq }) => seq === logs.foot);
   return foot === undefined ? rows.length : rows.findLastIndex((row) => inOrder(row, foot) <= 0) + 1;
 };
 
 /** Number of lines received since the view was paused. */
 export const newSince = ({ held, buffer }: LogsState): number => {
   if (held === undefined) return 0;
-  const came = ({ tallies }: LogBuffer): number =>
+  const received = ({ tallies }: LogBuffer): number =>
     [...tallies.values()].reduce((sum, tally) => sum + tally.came, 0);
-  return came(buffer) - came(held);
+  return received(buffer) - received(held);
 };

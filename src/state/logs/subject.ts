@@ -1,6 +1,7 @@
 /** Determines which units' logs, on which nodes, belong to the selected row. */
 
 import type { LogPart } from '../../logs/model.ts';
+import type { Action } from '../../model/action.ts';
 import { targetPhrase, targetWord, unitLabel } from '../../model/actions/action-name.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import { refOf } from '../../model/resource-ref.ts';
@@ -15,11 +16,11 @@ import { type AppState, shown } from '../state.ts';
 import { targetsBelow } from '../subjects.ts';
 import type { LogSubject } from './state.ts';
 
-/** Most nodes read at once: each takes another ssh session and another process here. */
+/** The maximum number of nodes to read at once. Each one needs an ssh session and a local process. */
 const NODES_MAX = 32;
 const RUN_ID = /^[0-9a-f]{32}$/u;
 
-/** Ids of the units' current runs. Other text than a well-formed id must not get into a command. */
+/** Returns the invocation IDs of the units' current runs. Malformed IDs are dropped, as they go into a command. */
 export const runsOf = (
   { facts }: Pick<AppState, 'facts'>,
   node: NodeName,
@@ -62,7 +63,7 @@ const subject = (
   return { title, parts: parts.filter(({ node }) => read.has(node)), without, why, isOfRun: false };
 };
 
-/** The whole journals of all nodes. Without a text, no node is asked yet. */
+/** Returns the subject for a search of all journals. While `text` is empty, no node is queried. */
 export const searchSubject = ({ inventory: { nodes } }: AppState, text: string): LogSubject => ({
   title: text === '' ? 'all journals' : `"${text}" in all journals`,
   parts: nodes.flatMap(({ name, ssh }) =>
@@ -75,22 +76,20 @@ export const searchSubject = ({ inventory: { nodes } }: AppState, text: string):
 });
 
 /** The log of the selected action: the runs that it started where they are known, otherwise the logs of its units. */
-const actionSubject = (state: AppState): LogSubject | undefined => {
-  const action = selectedAction(state);
-  if (action === undefined) return undefined;
+const actionSubject = (state: AppState, action: Action): LogSubject => {
   const { node } = action.plan.target;
-  const on = state.inventory.nodes.filter(({ name }) => name === node);
-  const began = [...(action.runs ?? [])].filter(([, id]) => RUN_ID.test(id));
+  const nodes = state.inventory.nodes.filter(({ name }) => name === node);
+  const startedRuns = [...(action.runs ?? [])].filter(([, id]) => RUN_ID.test(id));
   const units =
-    began.length > 0
-      ? began.map(([unit]) => unit)
+    startedRuns.length > 0
+      ? startedRuns.map(([unit]) => unit)
       : action.plan.target.kind === 'node'
-        ? on.flatMap((one) => watchedUnits(state.topology, one))
+        ? nodes.flatMap((one) => watchedUnits(state.topology, one))
         : [...new Set([action.plan.unit, ...action.plan.units])];
-  const names =
+  const title =
     units.length > 2 ? `${action.plan.verb} of ${node}` : `${units.map(unitLabel).join(', ')} on ${node}`;
-  const all = subject(state, names, on, () => units);
-  const runs = began.map(([, id]) => id);
+  const all = subject(state, title, nodes, () => units);
+  const runs = startedRuns.map(([, id]) => id);
   return { ...all, parts: all.parts.map((part) => ({ ...part, runs })), isOfRun: runs.length > 0 };
 };
 
@@ -105,17 +104,18 @@ export const logSubjectOf = (state: AppState): LogSubject | string => {
 
 const rowSubject = (state: AppState): LogSubject | undefined => {
   const { inventory } = state;
-  if (selectedAction(state) !== undefined) return actionSubject(state);
+  const action = selectedAction(state);
+  if (action !== undefined) return actionSubject(state, action);
   const row = selectedUnit(state);
   if (row !== undefined) {
-    const on = inventory.nodes.filter(({ name }) => row.nodes.includes(name));
-    return subject(state, unitLabel(row.listed.unit), on, () => [row.listed.unit]);
+    const nodes = inventory.nodes.filter(({ name }) => row.nodes.includes(name));
+    return subject(state, unitLabel(row.listed.unit), nodes, () => [row.listed.unit]);
   }
   const ref = refOf(selectedSubject(state));
   const targets = targetsBelow(state, ref);
   const [first] = targets;
   if (first === undefined) return undefined;
-  const on = inventory.nodes.filter(({ name }) => targets.some(({ node }) => node === name));
+  const nodes = inventory.nodes.filter(({ name }) => targets.some(({ node }) => node === name));
   const title = first === ref ? targetPhrase(first) : targetWord(first);
-  return subject(state, title, on, () => unitsOfTarget(state, first));
+  return subject(state, title, nodes, () => unitsOfTarget(state, first));
 };

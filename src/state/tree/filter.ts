@@ -3,7 +3,7 @@
 /** `tags`: the tags of the nodes that the text is about. */
 export type Filter = (text: string, tags?: readonly string[]) => boolean;
 
-/** Case does not matter, and the beginning of a tag is enough. Undefined: the filter is empty. */
+/** Returns a case-insensitive matcher, for which a prefix of a tag is enough; undefined if `typed` is blank. */
 export const filterOf = (typed: string): Filter | undefined => {
   const words = typed
     .toLowerCase()
@@ -11,10 +11,10 @@ export const filterOf = (typed: string): Filter | undefined => {
     .filter((word) => word !== '');
   if (words.length === 0) return undefined;
   return (text, tags = []) => {
-    const hay = text.toLowerCase();
+    const lowerText = text.toLowerCase();
     return words.every(
       (word) =>
-        hay.includes(word) ||
+        lowerText.includes(word) ||
         (word.startsWith('@') && tags.some((tag) => tag.toLowerCase().startsWith(word.slice(1)))),
     );
   };

@@ -15,7 +15,7 @@ export type FleetRow = {
   readonly words: string;
 };
 
-/** Every node with a fault that has a name, in the order of the groups. */
+/** Returns a row for each node that a fault names. Faults of whole nodes come first. */
 export const fleetRows = ({ faults, nodeFaults }: Fleet, { services }: Topology): readonly FleetRow[] => {
   const titles = new Map(services.map(({ name, title }) => [name, title]));
   const rows = new Map<NodeName, FleetRow>();
@@ -24,17 +24,17 @@ export const fleetRows = ({ faults, nodeFaults }: Fleet, { services }: Topology)
     const { verdict, one } = NODE_FAULT_KINDS[kind];
     rows.set(node, { node, group, verdict, words: one });
   }
-  for (const [node, here] of Map.groupBy(faults, (fault) => fault.node)) {
+  for (const [node, serviceFaults] of Map.groupBy(faults, (fault) => fault.node)) {
     // A fault of the node itself replaces the faults of its services, which are then only unknown.
     if (node === undefined || rows.has(node)) continue;
-    const words = here
+    const words = serviceFaults
       .map(({ service, kind }) => `${titles.get(service)} ${FAULT_KINDS[kind].one}`)
       .join(', ');
     rows.set(node, {
       node,
       words,
-      group: here[0]?.group ?? '',
-      verdict: worst(here.map(({ kind }) => FAULT_KINDS[kind].verdict)),
+      group: serviceFaults[0]?.group ?? '',
+      verdict: worst(serviceFaults.map(({ kind }) => FAULT_KINDS[kind].verdict)),
     });
   }
   return [...rows.values()];

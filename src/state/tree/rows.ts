@@ -44,7 +44,7 @@ export type TreeRow =
       readonly state: ServiceState;
       /** One per node that runs it, in inventory order. */
       readonly instances: readonly InstanceState[];
-      /** Dependency mode: how it depends on the service above it; absent at a root, or when that service is hidden. */
+      /** Dependency mode: the kind of its dependency on the parent; absent at a root, or if the parent is hidden. */
       readonly edge?: Dependency['by'];
       /** Dependency mode: its other dependencies, which the tree does not draw. */
       readonly also: readonly Dependency[];
@@ -72,7 +72,7 @@ type Candidate = {
   readonly state: ServiceState;
   readonly instances: readonly InstanceState[];
   /** Instances to show below it when it is unfolded. */
-  readonly shown: readonly InstanceState[];
+  readonly visibleInstances: readonly InstanceState[];
   /** Unfolded by the filter, because only its instances match. */
   readonly opened: boolean;
 };
@@ -83,8 +83,8 @@ const PLAIN_ROOT = { depth: 0, foldable: false, folded: false, prefix: [] } as c
 /** A row with the rows below it. Depths and guide lines follow from this nesting: see `flatten`. */
 type Branch = { readonly row: TreeRow; readonly children: readonly Branch[] };
 
-const instanceRows = ({ service, shown }: Candidate): TreeRow[] =>
-  shown.map((instance) => ({
+const instanceRows = ({ service, visibleInstances }: Candidate): TreeRow[] =>
+  visibleInstances.map((instance) => ({
     kind: 'instance',
     id: `instance:${instance.id}`,
     ...PLAIN_ROOT,
@@ -98,9 +98,9 @@ const serviceBranch = (
   { unfolded, steps }: Layout,
   dependency: Pick<ServiceRow, 'edge' | 'also'>,
 ): Branch => {
-  const { service, state, instances, shown, opened } = candidate;
+  const { service, state, instances, visibleInstances, opened } = candidate;
   const id = `service:${service.name}`;
-  const foldable = shown.length > 0 && !opened;
+  const foldable = visibleInstances.length > 0 && !opened;
   const folded = foldable && !unfolded.has(id);
   const below = [
     ...steps.filter(({ step }) => step.service === service.name),
@@ -160,14 +160,14 @@ const serviceText = (service: Service, state: ServiceState): string =>
 const instanceText = (service: Service, instance: InstanceState): string =>
   `${service.name} ${service.title} ${instance.node} ${instance.verdict} ${reasonText(instance.reason)}`;
 
-/** The console writes "chainfire@node02" in many places, and operators copy that. */
+/** True if the filter is a prefix of the instance's id. Operators copy ids such as "chainfire@node02". */
 const isNamed = ({ id }: InstanceState, typed: string): boolean =>
   id.toLowerCase().startsWith(typed.trim().toLowerCase());
 
-/** Among more instances than these, one would have to search for the exceptions. */
+/** With more instances than this, the unhealthy ones are listed first. */
 const IN_ORDER_MAX = 12;
 
-const consider = (
+const candidateOf = (
   service: Service,
   input: TreeInput,
   tagsOf: ReadonlyMap<NodeName, readonly string[]>,
@@ -188,22 +188,21 @@ const consider = (
   const { healthy = [], other = [] } = Object.groupBy(hits, ({ verdict }) =>
     verdict === 'ok' ? 'healthy' : 'other',
   );
-  const shown = hits.length > IN_ORDER_MAX ? [...other, ...healthy] : hits;
-  return { service, state, instances, shown, opened: !isHit };
+  const visibleInstances = hits.length > IN_ORDER_MAX ? [...other, ...healthy] : hits;
+  return { service, state, instances, visibleInstances, opened: !isHit };
 };
 
-/** The services that pass the filter. */
-const select = (input: TreeInput): readonly Candidate[] => {
+const filteredServices = (input: TreeInput): readonly Candidate[] => {
   const { topology, inventory } = input.cluster;
   const matches = filterOf(input.filter);
   const tagsOf = new Map(inventory.nodes.map(({ name, tags }) => [name, tags]));
-  return topology.services.flatMap((service) => consider(service, input, tagsOf, matches) ?? []);
+  return topology.services.flatMap((service) => candidateOf(service, input, tagsOf, matches) ?? []);
 };
 
 const levelBranches = (layout: Layout, candidates: readonly Candidate[]): readonly Branch[] =>
   layout.cluster.levels.flatMap((judged): Branch | [] => {
-    const here = candidates.filter((candidate) => candidate.service.level === judged.number);
-    if (here.length === 0) return [];
+    const members = candidates.filter((candidate) => candidate.service.level === judged.number);
+    if (members.length === 0) return [];
     const hasFailedStep = layout.steps.some(
       ({ step, state }) => state && judged.services.includes(step.service ?? ''),
     );
@@ -214,11 +213,11 @@ const levelBranches = (layout: Layout, candidates: readonly Candidate[]): readon
     const folded = foldable && layout.foldedLevels?.has(level.number) === true;
     return {
       row: { kind: 'level', id: `level:${level.number}`, ...PLAIN_ROOT, foldable, folded, level },
-      children: folded ? [] : here.map((candidate) => serviceBranch(candidate, layout, { also: [] })),
+      children: folded ? [] : members.map((candidate) => serviceBranch(candidate, layout, { also: [] })),
     };
   });
 
-/** So many nodes get a row for one cause. All are in the views of the nodes and of the boot. */
+/** The maximum number of node rows for one cause. The nodes view and the boot view list all nodes. */
 const NODE_ROWS_MAX = 3;
 
 /** Returns the causes and warnings that the header names, in its order. */
@@ -227,7 +226,7 @@ const namedCauses = ({ causes, warnings, headline }: Cluster): readonly Finding[
   ...warnings,
 ];
 
-/** Where a node is at fault, or a unit has failed that is not watched, no row of a service has its page. */
+/** Returns rows for nodes that are at fault or have a failed unwatched unit, as no service row leads to their page. */
 const nodeRows = ({ cluster, filter, kept }: TreeInput): TreeRow[] => {
   if (filter !== '') return [];
   const nodes = [...cluster.nodes.values()];
@@ -244,7 +243,7 @@ const nodeRows = ({ cluster, filter, kept }: TreeInput): TreeRow[] => {
 
 type StepRow = Extract<TreeRow, { readonly kind: 'step' }>;
 
-/** The steps that are a cause, and those that wait for one. Steps that only went down with a service have its row. */
+/** Returns rows for steps that are a cause or wait for one. A step that only stopped with its service gets none. */
 const stepRows = ({ cluster, filter, kept }: TreeInput): StepRow[] => {
   const causes = cluster.causes.filter(({ subjects }) => subjects.every((one) => 'step' in one));
   if (causes.length === 0 && !kept?.startsWith('step:')) return [];
@@ -266,13 +265,13 @@ const stepRows = ({ cluster, filter, kept }: TreeInput): StepRow[] => {
 
 /** All rows of the home view, top to bottom. Row ids are unique and do not depend on verdicts. */
 export const treeRows = (input: TreeInput): readonly TreeRow[] => {
-  const candidates = select(input);
+  const candidates = filteredServices(input);
   const steps = stepRows(input);
   const nodes = input.cluster.services.size === 0 ? [] : nodeRows(input);
   if (input.mode === 'instances') return [...candidates.flatMap(instanceRows), ...steps, ...nodes];
-  const isShut = input.filter === '' && input.foldedLevels?.has(SYSTEM_LEVEL) === true;
+  const isSystemFolded = input.filter === '' && input.foldedLevels?.has(SYSTEM_LEVEL) === true;
   const drawn = candidates.filter(
-    ({ service, state }) => !(isShut && isFolded(service) && state.verdict === 'ok'),
+    ({ service, state }) => !(isSystemFolded && isFolded(service) && state.verdict === 'ok'),
   );
   const layout = { ...input, steps };
   const branches =

@@ -136,7 +136,6 @@ const RolloutDetails = ({ rollout }: RolloutProps) => (
   </>
 );
 
-/** The page of the selected action or rollout. */
 export const ActionPage = () => {
   const state = useAppState();
   const rollout = selectedRollout(state);

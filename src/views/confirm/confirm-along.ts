@@ -14,7 +14,7 @@ type Names = (units: readonly string[]) => string;
 const alongText = (units: readonly string[], verb: string, names: Names): string =>
   `${names(units)} ${verb}${units.length === 1 && !verb.startsWith('may') ? 's' : ''}`;
 
-const withIt = (plan: Plan, units: readonly string[], verb: string, names: Names): readonly Entry[] => {
+const sideEffects = (plan: Plan, units: readonly string[], verb: string, names: Names): readonly Entry[] => {
   // The sentences about side effects may name other units.
   const nothing =
     plan.effects === undefined ? 'No other units are affected' : 'Only the units named below are affected';
@@ -25,7 +25,7 @@ const withIt = (plan: Plan, units: readonly string[], verb: string, names: Names
   );
 };
 
-/** Units that require these and are down: the action does not start them. */
+/** Lists the dependants that are down and that the action does not start. */
 const leavesEntries = ({ leavesStopped, verb }: Plan, names: Names): readonly Entry[] => {
   const next = verb === 'restart' ? 'start them next' : 'bring up the node next';
   return leavesStopped.length === 0
@@ -49,7 +49,7 @@ const THEN = {
   kill: 'its processes end without cleaning up; it comes back only if its unit has Restart=',
 } as const;
 
-/** What else stops or starts, and what does not. */
+/** Returns the entries that say which other units stop or start, and which stay down. */
 export const alongEntries = (rollout: RolloutPlan, topology: Topology, detail: Detail): readonly Entry[] => {
   const names: Names = (units) => unitsText(units, topology, detail);
   const plan = singlePlanOf(rollout);
@@ -67,7 +67,7 @@ export const alongEntries = (rollout: RolloutPlan, topology: Topology, detail: D
       const isRisky = verb === 'rerun' && takesAlong.length > 0;
       const stopped = `${alongText(takesAlong, 'stay', names)} stopped until you bring up the node`;
       return [
-        ...withIt(plan, takesAlong, 'restart', names),
+        ...sideEffects(plan, takesAlong, 'restart', names),
         ...(isRisky ? plainWhen('if it fails', stopped) : []),
         ...leavesEntries(plan, names),
       ];
@@ -78,11 +78,11 @@ export const alongEntries = (rollout: RolloutPlan, topology: Topology, detail: D
         `a restart of ${plan.target.kind === 'node' ? 'the whole node' : names([...plan.units, ...takesAlong])}`,
       );
     case 'stop':
-      return [...withIt(plan, takesAlong, 'stop', names), ...plainWhen('to undo', undoText(plan))];
+      return [...sideEffects(plan, takesAlong, 'stop', names), ...plainWhen('to undo', undoText(plan))];
     case 'start':
-      return [...withIt(plan, starts, 'start', names), ...leavesEntries(plan, names)];
+      return [...sideEffects(plan, starts, 'start', names), ...leavesEntries(plan, names)];
     case 'kill':
-      return [...plainWhen('then', THEN.kill), ...withIt(plan, takesAlong, 'may stop', names)];
+      return [...plainWhen('then', THEN.kill), ...sideEffects(plan, takesAlong, 'may stop', names)];
     case 'bring-up':
       return starts.length === 0 ? [] : plainWhen('starts', `${names(starts)}.${tookText(plan)}`);
     default:

@@ -32,8 +32,8 @@ import { orderEntries, paceEntries } from './rollout-entries.ts';
 
 type PlanDialog = Pick<ActionDialog, 'plan' | 'chosen' | 'recent' | 'wasRefused'>;
 
-/** More units than this fill a small screen. */
-const MANY = 3;
+/** A service with more units than this gives only their number, because the names would fill a small screen. */
+const UNITS_NAMED_MAX = 3;
 
 /** "3 votes now, 2 meanwhile and 3 afterwards". A number that stays the same is left out. */
 const votesText = ({ now, during, after }: QuorumForecast): string =>
@@ -65,7 +65,7 @@ export const forecastEntry = (forecast: QuorumForecast, names = forecast.service
   };
 };
 
-type StatusText = { readonly words: readonly string[]; readonly tone: Tone };
+type StatusText = { readonly parts: readonly string[]; readonly tone: Tone };
 
 /** The state of the action's target before it runs. */
 const statusText = (plan: Plan, state: AppState): StatusText => {
@@ -74,29 +74,29 @@ const statusText = (plan: Plan, state: AppState): StatusText => {
     case 'instance': {
       const instance = instanceAt(state.cluster, target);
       const tone = instance?.verdict ?? 'unknown';
-      return { words: [tone, instance?.raft ?? '', reasonText(instance?.reason)], tone };
+      return { parts: [tone, instance?.raft ?? '', reasonText(instance?.reason)], tone };
     }
     case 'step': {
       const boot = bootOf(state).nodes.find((one) => one.node === target.node);
       const entry = boot?.entries.find((one) => one.unit === plan.unit);
-      if (entry === undefined) return { words: ['unknown'], tone: 'unknown' };
-      const isShown = entry.detail !== entry.words || entry.state === 'left-behind';
-      return { words: [isShown ? '' : entry.state, entry.words], tone: bootTone(entry.state) };
+      if (entry === undefined) return { parts: ['unknown'], tone: 'unknown' };
+      const omitsState = entry.detail !== entry.words || entry.state === 'left-behind';
+      return { parts: [omitsState ? '' : entry.state, entry.words], tone: bootTone(entry.state) };
     }
     case 'node': {
       const node = state.cluster.nodes.get(target.node);
       const tone = node?.verdict ?? 'unknown';
-      if (plan.verb !== 'bring-up') return { words: [tone, reasonText(node?.reason)], tone };
+      if (plan.verb !== 'bring-up') return { parts: [tone, reasonText(node?.reason)], tone };
       const down = plan.starts.length + plan.leftDown.length;
-      return { words: [`${plural(down, 'unit')} down`], tone };
+      return { parts: [`${plural(down, 'unit')} down`], tone };
     }
   }
 };
 
 const nowEntry = (plan: Plan, chosen: string | undefined, state: AppState): Entry => {
-  const { words, tone } = statusText(plan, state);
-  const now = words.filter((word) => word !== '').join(', ');
-  return { label: 'state', text: chosen === undefined ? now : `${now} · ${chosen}`, tone };
+  const { parts, tone } = statusText(plan, state);
+  const status = parts.filter((part) => part !== '').join(', ');
+  return { label: 'state', text: chosen === undefined ? status : `${status} · ${chosen}`, tone };
 };
 
 const leftDownEntries = (plan: Plan): readonly Entry[] =>
@@ -106,7 +106,7 @@ const leftDownEntries = (plan: Plan): readonly Entry[] =>
     'degraded',
   );
 
-/** Of a service that has several units on the node: which of them the action is about. */
+/** For a service with several units on the node, names the units that the action applies to. */
 const unitsEntry = ({ target, units, verb }: Plan, { topology, facts }: AppState): readonly Entry[] => {
   const service = target.kind === 'instance' ? serviceByName(topology, target.service) : undefined;
   const all = service === undefined ? [] : unitsOf(service, facts.units.get(target.node));
@@ -114,19 +114,18 @@ const unitsEntry = ({ target, units, verb }: Plan, { topology, facts }: AppState
   const others = all.length - units.length;
   const names = sentenceList(units.map(unitLabel));
   // The command names them, too.
-  const whole = all.length > MANY ? `all ${all.length} units` : `all units: ${names}`;
+  const whole = all.length > UNITS_NAMED_MAX ? `all ${all.length} units` : `all units: ${names}`;
   const text = others === 0 ? whole : `${names}, not the other ${others === 1 ? 'one' : others}`;
   return [{ label: verb, text, tone: 'plain' }];
 };
 
 /** Warns that a group's votes are not reliable while it has more than one leader. */
 const concurrentEntries = (quorum: readonly QuorumForecast[], { services }: Cluster): readonly Entry[] => {
-  const concurrentLeaders = quorum
+  const leaders = quorum
     .map(({ service }) => concurrentLeadersOf(services.get(service) ?? {}))
     .find((nodes) => nodes.length > 0);
-  const phrase =
-    concurrentLeaders && `${leadersLabel(concurrentLeaders)}: these votes are not from one cluster`;
-  return listed('', phrase === undefined ? [] : [phrase], 'degraded');
+  const warning = leaders && `${leadersLabel(leaders)}: these votes are not from one cluster`;
+  return plainWhen('', warning, 'degraded');
 };
 
 /** Groups with the same forecast share an entry. */
@@ -139,12 +138,12 @@ const quorumEntries = (quorum: readonly QuorumForecast[], cluster: Cluster): rea
   return [...forecasts, ...concurrentEntries(quorum, cluster)];
 };
 
-/** Members that nobody watches may keep the quorum, so no loss is forecast. That is no promise to users. */
+/** True if unwatched members may or may not keep the quorum. No loss is forecast then, but one is possible. */
 const isQuorumAtStake = ({ risk, quorum }: Pick<Plan, 'risk' | 'quorum'>): boolean =>
   (risk?.kind === 'quorum' || risk?.kind === 'unknown-votes') &&
   quorum.every(({ now, needed }) => now >= needed);
 
-/** "No impact" is a claim: it needs a healthy cluster, a known purpose of its services, and a plan without a risk. */
+/** "No impact" is stated only for a healthy cluster with described capabilities, and a plan without a risk. */
 const usersEntries = (plan: Pick<Plan, 'users' | 'risk' | 'quorum'>, cluster: Cluster): readonly Entry[] => {
   if (plan.users.length > 0) return listed('users', plan.users, 'flag');
   if (isQuorumAtStake(plan))

@@ -1,4 +1,4 @@
-/** The confirmation before an action: what users lose, the votes, the exact command, and what it takes along. */
+/** The confirmation before an action: the impact on users, the votes, the command, and the other affected units. */
 
 import { useKeyLabel } from '../../hooks/use-key-label.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
@@ -9,8 +9,7 @@ import { Keys } from '../frame/footer.tsx';
 import { Panel, Row, Stack } from '../parts/boxes.tsx';
 import { Banner } from '../parts/status.tsx';
 import { Cell, Label, TextInput } from '../parts/text.tsx';
-import type { NamePrompt, Prompt } from './confirmation.ts';
-import { confirmationFor, dialogTitle } from './confirmation.ts';
+import { confirmationFor, dialogTitle, type NamePrompt, type Prompt } from './confirmation.ts';
 import type { Entry } from './entry.ts';
 
 type Labelled = { readonly labelColumns: number };
@@ -45,12 +44,12 @@ const Reason = ({ text, given, labelColumns }: Why & Labelled) => (
   </Row>
 );
 
-const TypeName = ({ name, typed, words, riskBeside, riskAbove }: NamePrompt) => (
+const TypeName = ({ name, typed, instruction, riskBeside, riskAbove }: NamePrompt) => (
   <>
     {riskAbove.length > 0 && <Cell tone="strong">{riskAbove.join('\n')}</Cell>}
     <Row gap={1}>
       {riskBeside !== '' && <Cell tone="strong">{riskBeside}</Cell>}
-      <Cell>{words}</Cell>
+      <Cell>{instruction}</Cell>
       <TextInput tone={typed === name ? 'strong' : 'plain'}>{typed}</TextInput>
     </Row>
   </>

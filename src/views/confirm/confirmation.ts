@@ -41,11 +41,11 @@ export const cutTo = (
 
 export type NamePrompt = {
   readonly kind: 'name';
-  /** What has to be typed. */
+  /** The name that the operator must type. */
   readonly name: string;
   readonly typed: string;
-  readonly words: string;
-  /** Why a name is asked for: beside the words if the whole name still fits there, otherwise in rows above them. */
+  readonly instruction: string;
+  /** The risk that requires a name. It is shown beside the instruction if it fits there, and otherwise above it. */
   readonly riskBeside: string;
   readonly riskAbove: readonly string[];
 };
@@ -59,15 +59,15 @@ export const promptFor = (dialog: Dialog, columns: number): Prompt => {
   const { refusals, typed: name, risk } = dialog.plan;
   if (refusals.length > 0) return { kind: 'refused' };
   if (name === undefined) return { kind: 'yes-or-no' };
-  const words = `Type ${name} to continue:`;
+  const instruction = `Type ${name} to continue:`;
   const sentence = risk === undefined ? '' : riskWords(risk).sentence;
   // The caret needs a column, too.
-  const isBeside = sentence === '' || width(`${sentence} ${words} ${name}`) < columns;
+  const isBeside = sentence === '' || width(`${sentence} ${instruction} ${name}`) < columns;
   return {
     kind: 'name',
     name,
     typed: dialog.typed,
-    words,
+    instruction,
     riskBeside: isBeside ? sentence : '',
     riskAbove: isBeside ? [] : wrap(sentence, columns),
   };
@@ -78,10 +78,10 @@ const promptHeight = (prompt: Prompt): number =>
 
 /** Longer lines are hard to read. */
 const MAX_COLUMNS = 104;
-/** What the panel's border and margins take. */
+/** The space that the panel's border and margins take. */
 const AROUND = { columns: 6, rows: 2 } as const;
 
-/** What is asked about a running action, and what a yes does. */
+/** The title of each confirmation about a running action, and the entry that explains the effect of a yes. */
 const STEERS: Readonly<
   Record<SteerDialog['how'], { readonly title: string; readonly label: string; readonly text: string }>
 > = {
@@ -101,15 +101,10 @@ const STEERS: Readonly<
 
 const maintenanceEntries = (dialog: MaintenanceDialog): readonly Entry[] => {
   const { scopes, forMs } = maintenanceRequest(dialog);
-  if (forMs === undefined)
-    return [{ label: 'effect', text: 'Its faults cause notifications again.', tone: 'plain' }];
-  const what = scopes.every(({ runs }) => runs) ? 'this one failure' : 'its faults';
+  if (forMs === undefined) return plainWhen('effect', 'Its faults cause notifications again.');
+  const silenced = scopes.every(({ runs }) => runs) ? 'this one failure' : 'its faults';
   return [
-    {
-      label: 'silences',
-      text: `notifications about ${what}, unless a quorum or a whole service is lost`,
-      tone: 'plain',
-    },
+    ...plainWhen('silences', `notifications about ${silenced}, unless a quorum or a whole service is lost`),
     ...plainWhen(
       'lasts',
       `${formatAge(forMs)}; for another duration, begin the reason with it, as in "3h kernel update"`,
@@ -151,7 +146,7 @@ const wrapEntry = ({ label, text, tone }: Entry, columns: number): readonly Entr
 const warningsEnd = (entries: readonly Entry[]): number =>
   entries.findIndex(({ label }) => !['', 'refused', 'allowed', 'users', 'hazard', 'quorum'].includes(label));
 
-/** Whoever asks for all commands finds them right below the refusals, users, hazards and votes. */
+/** Moves the commands directly below the refusals, the impact on users, the hazards and the votes. */
 const commandsEarly = (entries: readonly Entry[]): readonly Entry[] => {
   const from = entries.findIndex(({ label }) => label === 'first' || label === 'runs');
   const to = warningsEnd(entries);
@@ -160,17 +155,17 @@ const commandsEarly = (entries: readonly Entry[]): readonly Entry[] => {
 
 type Confirmation = {
   readonly rows: readonly Entry[];
-  /** Of the text, without margins and border. */
+  /** The width of the text, without margins and border. */
   readonly columns: number;
   readonly labelColumns: number;
-  /** Rows of the entries. All pages have the same. */
+  /** The number of rows for the entries, which is the same on every page. */
   readonly height: number;
   readonly prompt: Prompt;
   /** Why no yes may be accepted: a warning or the command is on a page that was not reached yet. */
   readonly unreadable: string | undefined;
 };
 
-/** `moreKey` turns to the next page. */
+/** Lays out the dialog for a viewport of `size`. `moreKey` is the label of the key that turns the page. */
 export const confirmationFor = (
   state: AppState,
   dialog: Dialog,
@@ -187,7 +182,7 @@ export const confirmationFor = (
     : dialogEntries(state, dialog, 'brief');
   const labelColumns = 2 + Math.max(...entries.map(({ label }) => label.length));
   const all = entries.flatMap((entry) => wrapEntry(entry, columns - labelColumns));
-  // Why it is refused matters more than a command that cannot run.
+  // A refused plan pins no command, because the reason for the refusal matters more.
   const pinned =
     isInFull || prompt.kind === 'refused' ? 0 : all.filter(({ tone }) => tone === 'strong').length;
   const rows = cutTo(all, pinned, space, page, moreKey);

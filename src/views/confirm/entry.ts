@@ -16,7 +16,7 @@ export type Entry = { readonly label: string; readonly text: string; readonly to
 /** A confirmation names at most this many targets in one entry. */
 export const NAMED_MAX = 12;
 
-/** `brief` has every warning, too. `full` adds the explanations, and each command as one would type it here. */
+/** Both levels have every warning. `full` adds the explanations, and each command as one would type it here. */
 export type Detail = 'full' | 'brief';
 
 /** Lists units. Services are always named; boot steps, which have done their work, only in full. */
@@ -27,7 +27,7 @@ export const unitsText = (units: readonly string[], topology: Topology, detail: 
   return sentenceList([...named.map(unitLabel), plural(steps, 'boot step')]);
 };
 
-/** Most steps have no documented duration, because they are quick. */
+/** Returns " It takes about 10 s."; empty for a plan without a documented duration, as most quick steps are. */
 export const tookText = ({ expectedMs }: Pick<Plan, 'expectedMs'>): string =>
   expectedMs === 0 ? '' : ` It takes about ${spanText(expectedMs)}.`;
 
@@ -38,17 +38,18 @@ export const spanText = (ms: number): string =>
 export const listed = (label: string, texts: readonly string[], tone: Tone): readonly Entry[] =>
   texts.map((text, index) => ({ label: index === 0 ? label : '', text, tone }));
 
+/** Returns one entry, or none if `text` is undefined. */
 export const plainWhen = (label: string, text: string | undefined, tone: Tone = 'plain'): readonly Entry[] =>
   text === undefined ? [] : [{ label, text, tone }];
 
 /** Returns a line such as "node02$ sudo -n systemctl restart -- chainfire.service +2 units". */
 const shortCommand = ({ target, own, commands }: Plan): string | undefined => {
-  const words = commands.at(-1);
-  if (words === undefined) return undefined;
-  // A user-defined command may mean anything by its words, so it is never shortened.
-  const end = own || !words.includes('--') ? words.length : words.indexOf('--') + 2;
-  const units = end < words.length ? ` +${plural(words.length - end, 'unit')}` : '';
-  return `${target.node}$ ${remoteCommand(words.slice(0, end))}${units}`;
+  const argv = commands.at(-1);
+  if (argv === undefined) return undefined;
+  // The arguments of a user-defined command may mean anything, so it is never shortened.
+  const end = own || !argv.includes('--') ? argv.length : argv.indexOf('--') + 2;
+  const units = end < argv.length ? ` +${plural(argv.length - end, 'unit')}` : '';
+  return `${target.node}$ ${remoteCommand(argv.slice(0, end))}${units}`;
 };
 
 /** Lists the first plan's commands in the order in which they run, and names the targets that get the same ones. */

@@ -16,17 +16,17 @@ import { type Detail, type Entry, listed, NAMED_MAX, plainWhen, tookText, unitsT
 const orderText = (plan: RolloutPlan): string => {
   const { steps, gated, batch } = plan;
   const named = steps.slice(0, NAMED_MAX);
-  const one = ({ plan: { target }, role }: PlannedStep, index: number): string => {
+  const numberedStep = ({ plan: { target }, role }: PlannedStep, index: number): string => {
     const number = gated ? `${Math.floor(index / batch) + 1}. ` : '';
     const hasRole = role !== 'plain';
     return `${number}${stepLabel(plan, target)}${hasRole ? ` (${role === 'alone' ? 'isolated leader' : role})` : ''}`;
   };
   const more = steps.length - named.length;
-  const all = [...named.map(one), ...(more > 0 ? [`${more} more`] : [])];
+  const all = [...named.map(numberedStep), ...(more > 0 ? [`${more} more`] : [])];
   return all.join(gated ? '  ' : ', ');
 };
 
-/** A row for the steps of a fix that begin together, in the words of the header. */
+/** Returns one row for each stage of a fix. The steps are worded as in the header. */
 const stageTexts = ({ steps }: RolloutPlan, topology: Topology): readonly string[] =>
   [...Map.groupBy(steps, ({ stage }, index) => stage ?? index + 1)].map(([stage, some]) => {
     const named = some
@@ -85,10 +85,10 @@ const waitText = (plan: RolloutPlan, detail: Detail): string => {
 
 const batchText = (plan: RolloutPlan): string => {
   const { gated, batch, steps } = plan;
-  const about = tookText(plan);
-  if (!gated) return `All at once.${about}`;
-  if (hasSharedStage(plan)) return `Steps on the same line run in parallel.${about}`;
-  return `${batch === 1 ? 'One' : Math.min(batch, steps.length)} at a time.${about}`;
+  const duration = tookText(plan);
+  if (!gated) return `All at once.${duration}`;
+  if (hasSharedStage(plan)) return `Steps on the same line run in parallel.${duration}`;
+  return `${batch === 1 ? 'One' : Math.min(batch, steps.length)} at a time.${duration}`;
 };
 
 /** Says how many steps run at a time, and what the rollout waits for between them. */

@@ -19,8 +19,7 @@ import {
   plural,
 } from '../../model/text/durations.ts';
 import { scheduleOf } from '../../model/topology/check-schedule.ts';
-import type { AppState } from '../../state/state.ts';
-import { shown } from '../../state/state.ts';
+import { type AppState, shown } from '../../state/state.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { Field, Section, useIsPreview } from '../parts/page.tsx';
 import { Glyph } from '../parts/status.tsx';
@@ -42,15 +41,11 @@ const fieldText = (spec: BodyField, answer: Answer | undefined): readonly string
   return [`${name} ${String(value)}${isRight ? '' : ` (expected ${wanted})`}`];
 };
 
-const phaseItems = (phases: Phases): readonly string[] => {
-  const parts: readonly (readonly [string, number | undefined])[] = [
-    ['dns', phases.dnsMs],
-    ['connect', phases.connectMs],
-    ['tls', phases.tlsMs],
-    ['first byte', phases.firstByteMs],
-    ['body', phases.bodyMs],
-  ];
-  return parts.flatMap(([name, ms]) => (ms === undefined ? [] : [`${name} ${formatLatency(ms)}`]));
+const phaseItems = ({ dnsMs, connectMs, tlsMs, firstByteMs, bodyMs }: Phases): readonly string[] => {
+  const times = { dns: dnsMs, connect: connectMs, tls: tlsMs, 'first byte': firstByteMs, body: bodyMs };
+  return Object.entries(times).flatMap(([name, ms]) =>
+    ms === undefined ? [] : `${name} ${formatLatency(ms)}`,
+  );
 };
 
 const certificateTone = (notAfterMs: number, nowMs: number, warnMs: number): Tone => {
@@ -76,7 +71,7 @@ const failureText = (result: ProbeResult, columns: number): string => {
 };
 
 /** The check's schedule and thresholds, own or default: "every 2 s, timeout 1.5 s, down after 2 failures". */
-const paceItems = ({ options }: AppState, { target }: CheckFacts): readonly string[] => {
+const scheduleItems = ({ options }: AppState, { target }: CheckFacts): readonly string[] => {
   const { intervalMs, timeoutMs, fall } = scheduleOf(target.spec, options);
   return [
     `every ${formatSpan(intervalMs)}${target.spec.isSecondary ? ' while the node is calm' : ''}`,
@@ -159,12 +154,12 @@ const Results = ({ facts, last }: Props & { readonly last: ProbeResult }) => {
     answer === undefined ? [] : [...new Set(fieldsOf(spec).flatMap((field) => fieldText(field, answer)))];
   const detail = last.ok ? '' : last.failure.detail;
   // A preview has no space to show the same values twice.
-  const answered = !(isPreview && fields.length > 0) && answer && kindOf(spec).answerText(answer);
-  const seen = `${formatAge(shown(state).nowMs - last.atMs)} ago, ${formatLatency(phases.totalMs)}`;
+  const answerText = !(isPreview && fields.length > 0) && answer && kindOf(spec).answerText(answer);
+  const timing = `${formatAge(shown(state).nowMs - last.atMs)} ago, ${formatLatency(phases.totalMs)}`;
   return (
     <>
-      <Field label="last check">{last.ok ? seen : `${seen}: ${detail}`}</Field>
-      <Field label="answer">{answered !== detail && answered}</Field>
+      <Field label="last check">{last.ok ? timing : `${timing}: ${detail}`}</Field>
+      <Field label="answer">{answerText !== detail && answerText}</Field>
       <ItemsField label="fields" items={fields} />
       <Failures facts={facts} />
       <Latency facts={facts} />
@@ -173,18 +168,18 @@ const Results = ({ facts, last }: Props & { readonly last: ProbeResult }) => {
         {last.insecure && 'NOT VERIFIED: the configuration says insecure'}
       </Field>
       {certificate && <CertificateFields certificate={certificate} />}
-      <ItemsField label="schedule" items={paceItems(state, facts)} />
+      <ItemsField label="schedule" items={scheduleItems(state, facts)} />
     </>
   );
 };
 
-/** An only check omits its reason: the instance shows it already. */
+/** If the instance has only this check, its reason is omitted, because the page already shows it. */
 const Check = ({ check, isOnly }: { readonly check: CheckState; readonly isOnly: boolean }) => {
   const facts = shown(useAppState()).facts.checks.get(check.id);
   if (facts === undefined) return null;
   const { target, last } = facts;
   const verdict = check.verdict === 'failing' ? 'down' : check.verdict;
-  // The request may be tried by hand, on the host that made it.
+  // The request is shown so that the operator can repeat it by hand, on the host that made it.
   const request = kindOf(target.spec).request(target.spec, last?.fromNode ?? target.host, target.port);
   return (
     <Stack>

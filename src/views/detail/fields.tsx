@@ -11,13 +11,11 @@ import { Glyph } from '../parts/status.tsx';
 import { Label, Paragraph } from '../parts/text.tsx';
 import { width } from '../text.ts';
 
-/** A field's label, and the margins of the page. */
+/** The columns that a field's label and the page's margins take. */
 const AROUND_VALUE = 15;
 
-/** The columns that a value has beside its label. */
 export const useValueColumns = (): number => useViewport().columns - AROUND_VALUE;
 
-/** A page's title: the subject's name, and its state beside it. */
 export const Title = ({ name, children }: PropsWithChildren<{ readonly name: string }>) => (
   <Box gap={2}>
     <Label tone="strong">{name}</Label>
@@ -71,7 +69,7 @@ export const ExcerptSection = ({ excerpt }: { readonly excerpt: string | undefin
     </Section>
   );
 
-/** Sentences in line with the labels of fields. Nothing without text. */
+/** A paragraph that is aligned with the labels of fields. Renders nothing without text. */
 export const Note = ({ tone, children }: { readonly tone?: Tone; readonly children?: string }) =>
   children ? (
     <Paragraph tone={tone} paddingLeft={1}>

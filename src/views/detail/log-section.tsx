@@ -19,7 +19,7 @@ import { Note } from './fields.tsx';
 const LINES_SHOWN = 8;
 /** The gap after the time, and the margins of the page. */
 const AROUND_TEXT = 5;
-/** Most rows for one warning or error; other lines have one row. */
+/** The maximum number of rows for a warning or an error. Other lines get one row. */
 const BAD_ROWS = 3;
 
 const fittedText = (line: LogLine, columns: number): string =>
@@ -27,14 +27,14 @@ const fittedText = (line: LogLine, columns: number): string =>
 
 type Props = { readonly title: string; readonly node: NodeName; readonly log: readonly LogLine[] };
 
-/** Nothing if ssh is down and no lines were received before. */
+/** Renders nothing if ssh is down and no lines were received before. */
 export const LogSection = ({ title, node, log }: Props) => {
   const state = useAppState();
   const { columns } = useViewport();
   if (log.length === 0 && !isLinkUp(shown(state), node)) return null;
   const journal = journalOf(state, node);
   const [clock] = clockNotes(node, logSkewMs(state, node));
-  // Equal lines may follow each other, so only its place tells a line from the others.
+  // Lines may be identical, so their index is the React key.
   const lines = [...log.slice(-LINES_SHOWN).entries()];
   return (
     <Section title={title}>

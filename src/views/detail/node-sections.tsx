@@ -19,15 +19,13 @@ import { ActivityFields } from './process-section.tsx';
 
 const JOBS_NAMED = 4;
 
-const jobName = ({ unit, type }: QueuedJob): string => `${type} ${unitLabel(unit)}`;
-
 /** "2 running: start flaredb, start fiberlb; 9 waiting" */
 const jobSummary = (jobs: readonly QueuedJob[]): string => {
   const running = jobs.filter((job) => job.state === 'running');
   const waiting = jobs.length - running.length;
   const more = running.length > JOBS_NAMED ? ` and ${running.length - JOBS_NAMED} more` : '';
-  const names = running.slice(0, JOBS_NAMED).map(jobName).join(', ');
-  const runs = running.length === 0 ? '' : `${running.length} running: ${names}${more}`;
+  const names = running.slice(0, JOBS_NAMED).map(({ type, unit }) => `${type} ${unitLabel(unit)}`);
+  const runs = running.length === 0 ? '' : `${running.length} running: ${names.join(', ')}${more}`;
   const waits = waiting === 0 ? '' : `${waiting} waiting`;
   return [runs, waits].filter((part) => part !== '').join('; ');
 };
@@ -41,7 +39,7 @@ const Trouble = ({ label, words, remedy }: Record<'label' | 'words' | 'remedy', 
   </>
 );
 
-/** Nothing for a node with an empty job queue and nothing missing. */
+/** Shows the node's job queue, failed feeds, blind spots and missing rights. Renders nothing if there are none. */
 export const FeedFields = ({ node: { name, link } }: { readonly node: NodeState }) => {
   const state = useAppState();
   if (link.state === 'none') return <Note tone="faint">No ssh: no data about units and join steps.</Note>;

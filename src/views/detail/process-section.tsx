@@ -8,8 +8,7 @@ import { formatAge, formatCpu, formatSize } from '../../model/text/durations.ts'
 import { systemdName, unitsOf } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
 import { nodesOfOpenPage, PAGE_NODES_MAX } from '../../state/subjects.ts';
-import type { Columns } from '../parts/data-table.tsx';
-import { StaticTable } from '../parts/data-table.tsx';
+import { type Columns, StaticTable } from '../parts/data-table.tsx';
 import { Field, Section, useIsPreview } from '../parts/page.tsx';
 import { Note } from './fields.tsx';
 

@@ -20,7 +20,6 @@ import { Dependencies, ItemsField, Note, type VerdictRow, VerdictTable } from '.
 
 type Props = { readonly service: Service };
 
-/** What the service needs and what needs it, with the kind of each dependency. */
 export const DependsSection = ({ service }: Props) => {
   const topology = useSelector((state) => state.topology);
   const { services } = useSelector(listedCluster);
@@ -144,7 +143,7 @@ type InstanceListProps = {
   readonly namedBy: 'node' | 'service';
 };
 
-/** A preview has no latencies: they change with every poll, and a healthy screen is still. */
+/** A preview omits latencies, because they change with every poll and a healthy screen should not redraw. */
 export const InstanceList = ({ instances, namedBy }: InstanceListProps) => {
   const isPreview = useIsPreview();
   const notable =
@@ -173,20 +172,20 @@ export const InstanceList = ({ instances, namedBy }: InstanceListProps) => {
 
 /** "flaredb, iam and 3 first-boot steps stop with it."; nearest first. */
 const alongText = ({ stops, leftDown }: Cascade): string => {
-  const along = stops.filter(({ unit }) => leftDown.includes(unit));
-  const services = along.filter(({ kind }) => kind === 'service').map(({ name }) => name);
-  const steps = along.length - services.length;
-  const words = [...services.toReversed(), ...(steps === 0 ? [] : [plural(steps, 'first-boot step')])];
-  if (words.length === 0) return 'Nothing stops with it.';
-  return `${sentenceList(words)} ${along.length === 1 ? 'stops' : 'stop'} with it.`;
+  const stopped = stops.filter(({ unit }) => leftDown.includes(unit));
+  const services = stopped.filter(({ kind }) => kind === 'service').map(({ name }) => name);
+  const steps = stopped.length - services.length;
+  const names = [...services.toReversed(), ...(steps === 0 ? [] : [plural(steps, 'first-boot step')])];
+  if (names.length === 0) return 'Nothing stops with it.';
+  return `${sentenceList(names)} ${stopped.length === 1 ? 'stops' : 'stop'} with it.`;
 };
 
-/** Nothing for a unit that does not run. */
+/** Shows what a stop of the instance would do. Renders nothing if its unit does not run. */
 export const StopField = ({ instance: { service, node } }: { readonly instance: InstanceState }) => {
   const state = useAppState();
   const { sentence, cascades } = whatIfOf(state, { kind: 'instance', service, node });
   const [cascade] = cascades;
-  const known = serviceByName(state.topology, service);
-  if (known === undefined || !cascade?.stops.some(({ unit }) => hasUnit(known, unit))) return null;
+  const spec = serviceByName(state.topology, service);
+  if (spec === undefined || !cascade?.stops.some(({ unit }) => hasUnit(spec, unit))) return null;
   return <Field label="if it stops">{`${alongText(cascade)} ${sentence}`}</Field>;
 };

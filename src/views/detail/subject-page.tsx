@@ -13,8 +13,7 @@ import { serviceByName, stepByName } from '../../model/topology/graph.ts';
 import { bootOf } from '../../state/boot.ts';
 import { listedCluster } from '../../state/derived.ts';
 import { fleetRowsOf, instanceOfSubject, selectedSubject } from '../../state/rows.ts';
-import type { ResourceId } from '../../state/state.ts';
-import { type AppState, isOneHost, isThisHost, shown } from '../../state/state.ts';
+import { type AppState, isOneHost, isThisHost, type ResourceId, shown } from '../../state/state.ts';
 import { CURVE_SPAN, Curves, hostCharts } from '../curves.tsx';
 import { Background, Field, Page, Preview, Section } from '../parts/page.tsx';
 import { Pane } from '../parts/panes.tsx';
@@ -40,7 +39,7 @@ import { AskedSection, WhySection } from './why-section.tsx';
 
 type PageSubject = Pick<InstanceState, 'verdict' | 'reason' | 'sinceMs'>;
 
-/** What the first polls show may have been so for days. */
+/** A verdict from the first polls may be much older than the console, so its time ends in "or earlier". */
 const sinceText = (state: AppState, { verdict, sinceMs }: PageSubject): string => {
   const { nowMs, facts } = shown(state);
   const clock = formatClock(sinceMs, state.timeZone);
@@ -98,26 +97,26 @@ const InstancePage = ({ instance }: { readonly instance: InstanceState }) => {
 const ServicePage = ({ service }: { readonly service: ServiceState }) => {
   const { instances } = useSelector(listedCluster);
   const topology = useSelector((state) => state.topology);
-  const known = serviceByName(topology, service.name);
-  const level = !useSelector(isOneHost) && topology.levels.find(({ number }) => number === known?.level);
+  const spec = serviceByName(topology, service.name);
+  const level = !useSelector(isOneHost) && topology.levels.find(({ number }) => number === spec?.level);
   return (
-    <JudgedPage name={known?.title ?? service.name} subject={service}>
+    <JudgedPage name={spec?.title ?? service.name} subject={service}>
       <Background>
-        <Field label="name">{known?.longName}</Field>
+        <Field label="name">{spec?.longName}</Field>
         <Field label="level">{level && `${level.number || ''} ${level.title}`.trim()}</Field>
       </Background>
       <QuorumSection service={service} />
       <Section title="Nodes">
         <InstanceList instances={service.instances.flatMap((id) => instances.get(id) ?? [])} namedBy="node" />
       </Section>
-      {known && (
+      {spec && (
         <>
-          <ProcessSection service={known} />
-          <DependsSection service={known} />
+          <ProcessSection service={spec} />
+          <DependsSection service={spec} />
           <Background>
-            <ImpactSection service={known} />
-            <AboutSection service={known} />
-            <ExcerptSection excerpt={known.excerpt} />
+            <ImpactSection service={spec} />
+            <AboutSection service={spec} />
+            <ExcerptSection excerpt={spec.excerpt} />
           </Background>
         </>
       )}
@@ -127,7 +126,7 @@ const ServicePage = ({ service }: { readonly service: ServiceState }) => {
 
 const LevelPage = ({ level }: { readonly level: LevelState }) => {
   const { services } = useSelector(listedCluster);
-  const known = useSelector(({ topology }) => topology.levels.find(({ number }) => number === level.number));
+  const spec = useSelector(({ topology }) => topology.levels.find(({ number }) => number === level.number));
   const rows = level.services
     .flatMap((name) => services.get(name) ?? [])
     .map(({ verdict, name, reason }) => ({ verdict, name, state: verdict, reason: reasonText(reason) }));
@@ -140,7 +139,7 @@ const LevelPage = ({ level }: { readonly level: LevelState }) => {
       }
     >
       <Background>
-        <Note>{known?.description}</Note>
+        <Note>{spec?.description}</Note>
       </Background>
       <Section title="Services">
         <VerdictTable rows={rows} />
@@ -226,5 +225,4 @@ export const PagePane = ({ id, ...size }: Partial<Size> & { readonly id: Resourc
   </Pane>
 );
 
-/** The view behind `enter`. */
 export const DetailView = () => <SubjectPage id={useSelector(selectedSubject)} />;

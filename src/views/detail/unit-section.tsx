@@ -31,8 +31,7 @@ import {
   unitIn,
   wasDropped,
 } from '../../model/unit.ts';
-import type { AppState } from '../../state/state.ts';
-import { shown } from '../../state/state.ts';
+import { type AppState, shown } from '../../state/state.ts';
 import { Field, Section } from '../parts/page.tsx';
 import { ItemsField, Note } from './fields.tsx';
 
@@ -43,8 +42,8 @@ const activeText = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): string
 };
 
 const exitText = (unit: UnitFacts): string => {
-  const words = resultText(unit);
-  return words === '' || words === unit.result ? words : `${words} (${unit.result})`;
+  const description = resultText(unit);
+  return description === '' || description === unit.result ? description : `${description} (${unit.result})`;
 };
 
 const bootText = ({ unitFile }: UnitFacts): readonly string[] => {
@@ -52,16 +51,13 @@ const bootText = ({ unitFile }: UnitFacts): readonly string[] => {
   return [isChosenAtBoot({ unitFile }) ? `${unitFile} at boot` : unitFile];
 };
 
-/** What is wrong with a step: "exit 1 (exit-code) · 5 restarts", "left behind", "behind chainfire". */
-const wrongText = (step: StepState, unit: UnitFacts): readonly string[] => {
+/** Describes a step's fault: "exit 1 (exit-code)" and "5 restarts", or "waits for chainfire". */
+const stepFaultItems = (step: StepState, unit: UnitFacts): readonly string[] => {
   switch (step.state) {
     case 'failed': {
-      const exit = exitText(unit);
       const restarts = unit.restarts ?? 0;
-      return [
-        exit === '' ? reasonText(step.reason) : exit,
-        ...(restarts > 0 ? [plural(restarts, 'restart')] : []),
-      ];
+      const result = exitText(unit) || reasonText(step.reason);
+      return restarts > 0 ? [result, plural(restarts, 'restart')] : [result];
     }
     case 'left-behind':
       return [reasonText(step.reason)];
@@ -97,7 +93,7 @@ const stepRepair = (state: AppState, step: StepState, unit: UnitFacts): string =
 const ago = (atMs: number | undefined, { monotonicMs, atMs: seenMs }: NodeUnits, nowMs: number): string =>
   atMs === undefined || monotonicMs === undefined
     ? ''
-    : `${formatAge(Math.abs(monotonicMs + nowMs - seenMs - atMs))}`;
+    : formatAge(Math.abs(monotonicMs + nowMs - seenMs - atMs));
 
 /** "shop-backup.timer", "last 3 h ago", "next Fri 2026-12-25 02:00:00 UTC". */
 const triggerItems = (trigger: TriggerUnit, snapshot: NodeUnits, nowMs: number): readonly string[] => {
@@ -112,11 +108,11 @@ const triggerItems = (trigger: TriggerUnit, snapshot: NodeUnits, nowMs: number):
   ];
 };
 
-/** More units than this are only counted, if they run. */
+/** Running units beyond this number are only counted. */
 const UNITS_SHOWN = 12;
 
 /** "stopped and not enabled: worker@2, worker@3". */
-const forgottenText = (names: readonly string[]): string => {
+const unusedUnitsText = (names: readonly string[]): string => {
   const more = names.length > UNITS_SHOWN ? [`and ${names.length - UNITS_SHOWN} more`] : [];
   return `stopped and not enabled: ${[...names.slice(0, UNITS_SHOWN), ...more].join(', ')}`;
 };
@@ -148,22 +144,22 @@ type Props = { readonly instance: InstanceState; readonly unit: UnitFacts; reado
 /** The first-boot steps of the instance's service: without its join step, a member stays outside its cluster. */
 const BootSteps = ({ instance, snapshot }: Omit<Props, 'unit'>) => {
   const state = useAppState();
-  const undone = useCluster().nodes.get(instance.node)?.steps ?? [];
+  const unfinished = useCluster().nodes.get(instance.node)?.steps ?? [];
   return state.topology.firstBoot.steps
     .filter(({ service }) => service === instance.service)
     .flatMap((step) => unitIn(snapshot, step.unit) ?? [])
     .map((unit, index) => {
-      const wrong = undone.find((step) => step.unit === unit.unit);
+      const faultyStep = unfinished.find((step) => step.unit === unit.unit);
       const active = isMissing(unit) ? 'not on this node' : activeText(unit, snapshot, shown(state).nowMs);
       return (
         <Fragment key={unit.unit}>
           <ItemsField
             label={index === 0 ? 'first boot' : ''}
-            items={[unitLabel(unit.unit), active, ...(wrong ? wrongText(wrong, unit) : [])]}
-            tone={wrong && (wrong.state === 'failed' ? 'down' : 'degraded')}
+            items={[unitLabel(unit.unit), active, ...(faultyStep ? stepFaultItems(faultyStep, unit) : [])]}
+            tone={faultyStep && (faultyStep.state === 'failed' ? 'down' : 'degraded')}
           />
           <Field label="repair" tone="strong">
-            {wrong && stepRepair(state, wrong, unit)}
+            {faultyStep && stepRepair(state, faultyStep, unit)}
           </Field>
         </Fragment>
       );
@@ -267,7 +263,7 @@ type EachUnitProps = { readonly all: readonly UnitFacts[]; readonly snapshot: No
 const EachUnit = ({ all, snapshot }: EachUnitProps) => {
   const nowMs = useNow();
   const units = inService(all);
-  const forgotten = all.filter((unit) => !units.includes(unit)).map(({ unit }) => unitLabel(unit));
+  const unused = all.filter((unit) => !units.includes(unit)).map(({ unit }) => unitLabel(unit));
   const down = units.filter(staysDown);
   const listed = [...down, ...units.filter((unit) => !staysDown(unit))].slice(
     0,
@@ -285,12 +281,12 @@ const EachUnit = ({ all, snapshot }: EachUnitProps) => {
       {listed.length < units.length && (
         <Note tone="faint">{`and ${units.length - listed.length} more that are running`}</Note>
       )}
-      {forgotten.length > 0 && <Note tone="faint">{forgottenText(forgotten)}</Note>}
+      {unused.length > 0 && <Note tone="faint">{unusedUnitsText(unused)}</Note>}
     </Section>
   );
 };
 
-/** Of several units, the one that decides the instance's verdict is shown in full. */
+/** If the instance has several units, the one that decides its verdict is shown in full. */
 export const UnitSection = ({ instance }: { readonly instance: InstanceState }) => {
   const state = useAppState();
   const { facts } = shown(state);

@@ -15,8 +15,7 @@ import { reasonText } from '../../diagnose/reasons/text.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import type { InstanceState } from '../../model/cluster.ts';
-import type { Finding } from '../../model/finding.ts';
-import { hasSubject, instanceSubject } from '../../model/finding.ts';
+import { type Finding, hasSubject, instanceSubject } from '../../model/finding.ts';
 import { causeOf } from '../../model/lookup.ts';
 import { formatClock } from '../../model/text/durations.ts';
 import { type AppState, shown } from '../../state/state.ts';
@@ -32,7 +31,7 @@ const changedText = (cause: Finding, state: AppState): string => {
     : `${formatClock((changed.fromMs + changed.toMs) / 2, timeZone)} ± ${uncertaintySeconds(changed)} s`;
 };
 
-/** Nothing for a healthy instance without a warning. */
+/** Renders nothing for a healthy instance without a warning. */
 export const WhySection = ({ instance }: { readonly instance: InstanceState }) => {
   const state = useAppState();
   const { because } = useTheme().symbols;
@@ -40,10 +39,10 @@ export const WhySection = ({ instance }: { readonly instance: InstanceState }) =
   const evidence = evidenceFor(cluster, instance.id);
   // A root cause on its own would only repeat the instance's state.
   const chain = evidence.length === 1 && evidence[0]?.words === reasonText(instance.reason) ? [] : evidence;
-  const own = [causeOf(cluster, instance), ...cluster.warnings].find(
+  const finding = [causeOf(cluster, instance), ...cluster.warnings].find(
     (cause) => cause && hasSubject(cause, instanceSubject(instance)),
   );
-  if (chain.length === 0 && own === undefined) return null;
+  if (chain.length === 0 && finding === undefined) return null;
   return (
     <Section title="Why">
       {chain.map((link, index) => (
@@ -54,13 +53,13 @@ export const WhySection = ({ instance }: { readonly instance: InstanceState }) =
           <Paragraph tone={link.cause === undefined ? 'plain' : 'down'}>{evidenceText(link)}</Paragraph>
         </Box>
       ))}
-      <Field label="affects">{own && explainsText(own)}</Field>
-      <Field label="began">{own && changedText(own, state)}</Field>
+      <Field label="affects">{finding && explainsText(finding)}</Field>
+      <Field label="began">{finding && changedText(finding, state)}</Field>
       <Field label="evidence">
-        {own && gradeOf(own) === 'inferred' && 'inferred, not observed directly'}
+        {finding && gradeOf(finding) === 'inferred' && 'inferred, not observed directly'}
       </Field>
-      {own &&
-        cluesOf(own, cluster).map(({ label, text }) => (
+      {finding &&
+        cluesOf(finding, cluster).map(({ label, text }) => (
           <Field key={text} label={label}>
             {text}
           </Field>
@@ -69,12 +68,11 @@ export const WhySection = ({ instance }: { readonly instance: InstanceState }) =
   );
 };
 
-/** The diagnostics that were collected from the node. */
 export const AskedSection = ({ instance }: { readonly instance: InstanceState }) => {
-  const asked = diagnosticsRows(instance, shown(useAppState()).cluster);
-  return asked.length === 0 ? null : (
+  const rows = diagnosticsRows(instance, shown(useAppState()).cluster);
+  return rows.length === 0 ? null : (
     <Section title={`Diagnostics from ${instance.node}`}>
-      {asked.map(([label, answer]) => (
+      {rows.map(([label, answer]) => (
         <Field key={label} label={label}>
           {answer}
         </Field>

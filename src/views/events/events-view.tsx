@@ -23,7 +23,7 @@ import { Cell, Label, Paragraph } from '../parts/text.tsx';
 /** Fits "lightningstor@node03". */
 const SUBJECT_MIN_COLUMNS = 20;
 
-/** What changed after the shown moment of the past has a plus. */
+/** An event after the shown moment of the past has a negative age, which is written with a plus sign. */
 const ageText = (ageMs: number): string => (ageMs < 0 ? `+${formatAge(-ageMs)}` : formatAge(ageMs));
 
 /** The new verdict, and the old one if it differs. If they are equal, only the reason has changed. */
@@ -33,7 +33,7 @@ const Change = ({ event }: { readonly event: ClusterEvent }) => {
   if (isQueued(event)) return <Label tone="faint">{`${into} ${event.job.type}`}</Label>;
   if (isChange(event)) return <Label tone="key">{`${into} ${event.change.word}`}</Label>;
   const { to } = event;
-  // A journal only knows units, and nobody judged the service then.
+  // A journal records only the state of units, so its events have no judged verdict.
   const isJudged = !isFromJournal(event);
   const from = isJudged && event.from !== to ? event.from : undefined;
   return (
@@ -52,7 +52,7 @@ const useEventColumns = (): Columns<ClusterEvent> => {
   const subjectColumns = Math.max(SUBJECT_MIN_COLUMNS, Math.floor(useViewport().columns / 5));
   const timeZone = useSelector((state) => state.timeZone);
   const nowMs = useSelector((state) => shown(state).nowMs);
-  const isOne = useSelector(isOneHost);
+  const hasOneHost = useSelector(isOneHost);
   const time = (event: ClusterEvent): string => (isQueued(event) ? 'now' : formatClock(event.atMs, timeZone));
   return [
     { title: 'TIME', width: 8, gap: 0, tone: 'faint', cell: time },
@@ -64,7 +64,7 @@ const useEventColumns = (): Columns<ClusterEvent> => {
       tone: 'faint',
       cell: (event) => (isQueued(event) ? '' : ageText(nowMs - event.atMs)),
     },
-    { title: 'WHAT', width: subjectColumns, cell: (event) => eventSubject(event, isOne) },
+    { title: 'WHAT', width: subjectColumns, cell: (event) => eventSubject(event, hasOneHost) },
     { title: 'CHANGE', width: 12 + arrow.length, gap: 0, cell: (event) => <Change event={event} /> },
     { title: 'WHY', tone: (event) => (isAct(event) ? event.to : undefined), cell: ({ reason }) => reason },
   ];
@@ -76,12 +76,12 @@ export const EventsView = () => {
   const event = selectedEvent(state);
   const isWatched = selectedRollout(state) !== undefined;
   const startTime = formatClock(shown(state).facts.startedAtMs, state.timeZone);
-  const unseen = blindSpotSentence(shown(state).facts, 'changes');
+  const blindSpot = blindSpotSentence(shown(state).facts, 'changes');
   return (
     <>
-      {unseen && (
+      {blindSpot && (
         <Row paddingLeft={1}>
-          <Label tone="faint">{unseen}</Label>
+          <Label tone="faint">{blindSpot}</Label>
         </Row>
       )}
       <DataTable columns={columns} items={eventRowsOf(state)} idOf={eventRowId}>

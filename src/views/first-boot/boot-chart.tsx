@@ -1,3 +1,4 @@
+/** Draws one node's boot as a chart, with a bar on a time axis for each service or step. */
 import type { BootEntry, NodeBoot } from '../../diagnose/first-boot/model.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
@@ -59,10 +60,10 @@ const barOf = (
   return { from, passed, rest: Math.max(1, passed, columnAt(axis, expected?.endMs ?? 0) - from) - passed };
 };
 
-/** For the cursor and the mark before a name. */
+/** The columns for the cursor and the mark before a name. */
 const INDENT = 3;
-/** For the text after the longest bar: "failed 3 times, done at 1:20" fits. */
-const WORDS_COLUMNS = 30;
+/** The columns for the text after the longest bar. "failed 3 times, done at 1:20" fits. */
+const STATUS_COLUMNS = 30;
 
 const Ticks = ({ axis }: { readonly axis: Axis }) => (
   <Row flexGrow={1}>
@@ -108,7 +109,7 @@ export const BootChart = ({ boot }: { readonly boot: NodeBoot }) => {
   const nameWidth = Math.min(longest + 1, Math.floor(columns / 3));
   const axis = axisFor(
     entries,
-    Math.max(TICK_COLUMNS, columns - INDENT - nameWidth - WORDS_COLUMNS),
+    Math.max(TICK_COLUMNS, columns - INDENT - nameWidth - STATUS_COLUMNS),
     boot.elapsedMs,
   );
   const kept = problemOf(boot) ?? boot.at;

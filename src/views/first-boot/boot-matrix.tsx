@@ -86,7 +86,7 @@ const problemText = (boot: NodeBoot): string | undefined => {
   return entry && `${entry.name} ${PROBLEM_WORDS[entry.state] ?? 'unknown'}`;
 };
 
-/** The one thing to know about a row: "delays the boot", "flashdns failed", "ready at 0:50", "120 ready". */
+/** Returns the most important note on a row: "the slowest node", "flashdns failed", "ready at 0:50", "120 ready". */
 const rowNote = (state: AppState, { kind, nodes }: MatrixRow): string => {
   const [boot] = nodes;
   const { node, seen, earlier, entries, elapsedMs, snapshotAgeMs = 0 } = boot;
@@ -104,14 +104,14 @@ const rowNote = (state: AppState, { kind, nodes }: MatrixRow): string => {
   return boot.readyAfterMs === undefined ? 'ready' : `ready at ${formatTook(boot.readyAfterMs)}`;
 };
 
-/** Left beside the marks for the cursor, the fold mark and the beginning of the note. */
+/** The columns reserved for the cursor, the fold mark and the beginning of the note. */
 const SPARE_COLUMNS = 14;
 
-/** With so many columns more, a usual note is whole. */
+/** With this many further columns, a typical note is not clipped. */
 const NOTE_COLUMNS = 6;
-/** The chart does not take these from the matrix. */
+/** The matrix keeps this many rows when it competes with the chart for space. */
 const KEPT_ROWS = 5;
-/** For the progress, the headings and a line of the log. */
+/** The rows for the progress, the headings and one line of the log. */
 const OTHER_ROWS = 5;
 
 const headedWidth = ({ heading, names }: MatrixColumn): number => Math.max(width(heading), names.length);

@@ -22,9 +22,9 @@ import { BootChart } from './boot-chart.tsx';
 import { BootMatrix } from './boot-matrix.tsx';
 
 /** The two lines at the top of the view. `second` is empty if there is nothing to add. */
-type Answer = { readonly verdict: Verdict; readonly sentence: string; readonly second: string };
+type BootSummary = { readonly verdict: Verdict; readonly sentence: string; readonly second: string };
 
-/** What holds the boot does not end by waiting. */
+/** True if the entry that delays the boot has failed or was left behind, so that waiting will not help. */
 const isStuck = ({ nodes, heldBy }: BootProgress): boolean => {
   const state = nodes.find((node) => node.node === heldBy?.node)?.at?.state;
   return state === 'failed' || state === 'left-behind';
@@ -41,8 +41,8 @@ const waitingText = ({ nodes, heldBy }: BootProgress): string => {
   return `Waiting for it: ${sentenceList(waiting.map(({ name }) => name))}.`;
 };
 
-/** Shown only while the header tells of a fault, and not of the boot. */
-const bootingAnswer = (progress: BootProgress): Answer => {
+/** This overview is visible only while the header reports a fault instead of the boot's progress. */
+const bootingSummary = (progress: BootProgress): BootSummary => {
   const { done, total, etaMs, heldBy } = progress;
   const count = `${done} of ${total} steps done.`;
   const second = heldBy === undefined ? '' : `Waiting for ${heldBy.words}`;
@@ -56,7 +56,7 @@ const bootingAnswer = (progress: BootProgress): Answer => {
     : { verdict: 'starting', sentence: `${count}${left}`, second };
 };
 
-const unfinishedAnswer = (progress: BootProgress): Answer => {
+const unfinishedSummary = (progress: BootProgress): BootSummary => {
   const { done, total, heldBy, nodes } = progress;
   const unseen = nodes.filter((node) => !node.seen);
   if (nodes.every((node) => !node.seen || node.at === undefined)) {
@@ -85,7 +85,7 @@ const delayText = ({ slowest }: BootProgress): string => {
   return `Delayed by ${name} on ${node}, which took ${formatTook(tookMs)} ${how}.`;
 };
 
-const readyAnswer = (progress: BootProgress, nowMs: number): Answer => {
+const readySummary = (progress: BootProgress, nowMs: number): BootSummary => {
   const { nodes, tookMs } = progress;
   const last = nodes.find((node) => node.last)?.node;
   const took = `Ready${tookMs === undefined ? '' : ` after ${formatTook(tookMs)}`}${whenText(progress, nowMs)}`;
@@ -93,7 +93,7 @@ const readyAnswer = (progress: BootProgress, nowMs: number): Answer => {
   return { verdict: 'ok', sentence, second: delayText(progress) };
 };
 
-const bootAnswer = (state: AppState): Answer => {
+const bootSummary = (state: AppState): BootSummary => {
   const progress = bootOf(state);
   switch (progress.phase) {
     case 'unseen':
@@ -103,18 +103,18 @@ const bootAnswer = (state: AppState): Answer => {
         second: 'This view shows what systemd reports over ssh.',
       };
     case 'booting':
-      return bootingAnswer(progress);
+      return bootingSummary(progress);
     case 'unfinished':
-      return unfinishedAnswer(progress);
+      return unfinishedSummary(progress);
     case 'ready':
-      return readyAnswer(progress, shown(state).nowMs);
+      return readySummary(progress, shown(state).nowMs);
   }
 };
 
 const Overview = () => {
   const state = useAppState();
   const { phase, done, total } = bootOf(state);
-  const { verdict, sentence, second } = bootAnswer(state);
+  const { verdict, sentence, second } = bootSummary(state);
   return (
     <>
       <Progress verdict={verdict} share={phase === 'booting' ? done / total : undefined}>
@@ -128,7 +128,7 @@ const Overview = () => {
   );
 };
 
-/** The last lines. The unit's own last line in its current run is always one: it says more than systemd's do. */
+/** Returns the last lines, always with the unit's own last line of this run, which says more than systemd's. */
 const lastLines = (lines: readonly LogLine[], rows: number): readonly LogLine[] => {
   const last = lines.slice(-rows);
   const own = lines.findLast(

@@ -21,7 +21,7 @@ const NAME_MAX = 16;
 const STATE_COLUMNS = 24;
 const NODE_MAX = 24;
 const GROUP_MAX = 12;
-/** So many rows stay for the nodes, however many services there are. */
+/** This many rows are reserved for the nodes, however many services there are. */
 const NODE_ROWS_LEAST = 5;
 
 const tallyVerdict = ({ total, down, starting, unknown }: Tally): Verdict => {
@@ -42,8 +42,8 @@ type Bundle = readonly string[];
 /** One bundle for each group or, if there are more groups than columns, for several. */
 const bundled = (groups: readonly string[], columns: number): readonly Bundle[] => {
   if (groups.length < 2 || columns <= 0) return [];
-  const each = Math.ceil(groups.length / columns);
-  return [...Map.groupBy(groups, (_, index) => Math.floor(index / each)).values()];
+  const groupsPerMark = Math.ceil(groups.length / columns);
+  return [...Map.groupBy(groups, (_, index) => Math.floor(index / groupsPerMark)).values()];
 };
 
 type MarksProps = { readonly service: FleetService; readonly bundles: readonly Bundle[] };
@@ -74,7 +74,7 @@ const Services = ({ services, groups }: Pick<FleetState, 'services' | 'groups'>)
     Math.max('SERVICE'.length, ...listed.map(({ name }) => width(name))),
   );
   const bundles = bundled(groups, columns - nameColumns - STATE_COLUMNS - 5);
-  const each = bundles[0]?.length ?? 0;
+  const groupsPerMark = bundles[0]?.length ?? 0;
   const table: Columns<FleetService> = [
     { width: 1, cell: ({ verdict }) => <Glyph verdict={verdict} /> },
     { title: 'SERVICE', width: nameColumns, cell: ({ name }) => name },
@@ -84,8 +84,8 @@ const Services = ({ services, groups }: Pick<FleetState, 'services' | 'groups'>)
       tone: ({ verdict }) => (verdict === 'ok' ? 'plain' : verdict),
       cell: stateText,
     },
-    each > 0 && {
-      title: `${groups.length} GROUPS${each > 1 ? `, worst of ${each} each` : ''}`,
+    groupsPerMark > 0 && {
+      title: `${groups.length} GROUPS${groupsPerMark > 1 ? `, worst of ${groupsPerMark} each` : ''}`,
       cell: (service) => <GroupMarks service={service} bundles={bundles} />,
     },
   ];
@@ -141,7 +141,7 @@ const UnhealthyNodes = () => {
   return <DataTable columns={columns} items={rows} idOf={({ node }) => nodeRowId(node)} />;
 };
 
-/** Nothing until Prometheus has answered. */
+/** Renders nothing until Prometheus has answered. */
 export const Fleet = () => {
   const fleet = useSelector((state) => shown(state).fleet?.fleet);
   if (fleet === undefined) return null;

@@ -1,4 +1,4 @@
-/** Chooses the keys that the footer names, and finds the texts of the rows around it. Pure. */
+/** Chooses the keys that the footer lists, and finds the text of the open input. Pure. */
 
 import { isRefused } from '../../state/dialog.ts';
 import {
@@ -32,7 +32,7 @@ const rank = (state: AppState, { footer, command }: Binding): number => {
     command === 'cancel-action' ||
     (command === 'pause' && (state.held ?? state.logs ?? runningRollout(state)) !== undefined);
   if (footer === 'past' || command === 'log-in' || isSteering) return command === 'cancel-action' ? 1 : 0;
-  // On a quiet day, one looks and runs one's own commands more often than one restarts.
+  // While the cluster is healthy, operators open pages and run their own commands more often than they restart.
   return state.cluster.verdict === 'ok' && (isOwnKey(command) || command === 'open' || command === 'logs')
     ? 2
     : 3;
@@ -58,27 +58,27 @@ const waitText = ({ ui: { dialog, unreadable } }: AppState): string => {
   return unreadable === undefined ? 'in a moment' : 'after the last page';
 };
 
-/** As many keys as fit into `columns`. */
+/** Returns as many keys as fit into `columns`, with those in `ALWAYS_NAMED` last. */
 export const footerKeys = (state: AppState, columns: number, ascii: boolean): readonly FooterKey[] => {
   const keyOf = (binding: Binding): FooterKey => {
     const isOn = state.ui.dialog === undefined || availability(state, binding) === true;
     const title = titleOf(state, binding);
     const label = bindingLabel(state, { ...binding, title }, ascii) ?? '';
     if (binding.chords.length === 0) return { label, words: '', isOn };
-    // The key for yes works only after a moment, or once a name is typed: without colours, only the words tell.
+    // The confirm key works only after a moment or a typed name. Without colours, only its text can show that.
     const isTooEarly = binding.command === 'confirm' && !isOn;
     return { label, words: isTooEarly ? waitText(state) : title, isOn };
   };
-  const needs = ({ label, words }: FooterKey): number => width(`${label} ${words}`.trim()) + KEY_GAP;
+  const widthOf = ({ label, words }: FooterKey): number => width(`${label} ${words}`.trim()) + KEY_GAP;
   const isLast = ({ command }: Binding): boolean => ALWAYS_NAMED.includes(command);
   const all = offered(state);
   const last = all.filter(isLast).map(keyOf);
-  let space = last.reduce((left, key) => left - needs(key), columns + KEY_GAP);
+  let space = last.reduce((left, key) => left - widthOf(key), columns + KEY_GAP);
   const first: FooterKey[] = [];
   for (const key of all.filter((one) => !isLast(one)).map(keyOf)) {
-    if (needs(key) > space) continue;
+    if (widthOf(key) > space) continue;
     first.push(key);
-    space -= needs(key);
+    space -= widthOf(key);
   }
   return [...first, ...last].filter(({ label }) => label !== '');
 };

@@ -17,7 +17,7 @@ const NOTICE_TONES: Readonly<Record<NoticeTone, Tone>> = {
   bad: 'down',
 };
 
-/** One text, so that its gaps cover a border behind it. */
+/** Renders the keys as one text, so that the gaps between them hide a border behind them. */
 export const Keys = ({ columns }: { readonly columns: number }) => {
   const { ascii } = useTheme();
   const keys = useDerived((state) => footerKeys(state, columns, ascii));
@@ -34,7 +34,7 @@ export const Keys = ({ columns }: { readonly columns: number }) => {
   );
 };
 
-/** The text keeps so many columns before the keys get any. */
+/** The input keeps this many columns before the keys get any. */
 const INPUT_MIN_COLUMNS = 20;
 
 /** A text that is too long loses its beginning, so that the caret stays visible. */

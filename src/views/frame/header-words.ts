@@ -44,12 +44,12 @@ export const certificateText = (state: AppState): string => {
   return `The next certificate expires on ${formatDate(first.notAfterMs)}: ${first.service} on ${first.node}.`;
 };
 
-/** Flags that change what a key or a number means. */
+/** Returns the flags that affect how keys and numbers must be read, such as PAUSED and READ-ONLY. */
 const flagsOf = (state: AppState): readonly TonedText[] => {
   const { headline, insecure } = shown(state).cluster;
   const isPast = state.mode.source === 'past';
   const flags: TonedText[] = [];
-  // The first clause names a problem of this host: "This host is too busy". A note has the rest if there is space.
+  // The flag is only the first clause, such as "This host is too busy". The summary has the whole text.
   const hostProblem = headline.here?.split(/[:,]/u)[0];
   if (hostProblem !== undefined) flags.push([hostProblem, 'flag']);
   if (state.held !== undefined)

@@ -10,8 +10,7 @@ import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import { hasOnlyAnomaly } from '../../model/finding.ts';
 import { listedCluster } from '../../state/derived.ts';
-import type { AppState } from '../../state/state.ts';
-import { isOneHost, shown } from '../../state/state.ts';
+import { type AppState, isOneHost, shown } from '../../state/state.ts';
 import { storyOf, toldState } from '../../state/story.ts';
 import { Area, Bar, Row, Stack } from '../parts/boxes.tsx';
 import { Banner, Counts, Glyph, Statement } from '../parts/status.tsx';
@@ -61,7 +60,7 @@ const BARS: Partial<Record<Verdict, BarTone>> = {
   degraded: 'banner-yellow',
 };
 
-/** The texts below the sentence begin in its column. */
+/** Aligns the texts below the headline with its first letter. */
 const INDENT = 3;
 
 const ProofLine = ({ textOf }: { readonly textOf: (state: AppState) => string }) => {
@@ -117,7 +116,7 @@ const Summary = ({ rows }: { readonly rows: number }) => {
   );
 };
 
-/** Without `rows`, as in a report, the header takes as many as it needs, and names the faults also during an action. */
+/** Without `rows`, as in a report, the header takes the rows that it needs, and shows faults instead of progress. */
 export const Header = ({ rows }: { readonly rows?: number }) => {
   const hasStory = useSelector((state) => storyOf(state) !== undefined);
   return (

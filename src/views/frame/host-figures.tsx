@@ -1,4 +1,4 @@
-/** What the first line says of one host: its uptime, and what it uses. */
+/** Shows the uptime and the resource usage of a single host in the header's first row. */
 
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
@@ -18,7 +18,7 @@ export const HostFigures = () => {
   const bar = Math.min(20, Math.max(0, Math.floor((useViewport().columns - 80) / 5)));
   return [
     upMs !== undefined && <Cell key="up">{`up ${formatAge(upMs)}`}</Cell>,
-    // Without a bar, only "100 %" brings no blank of its own.
+    // Without a bar, the padding of the percentage is the gap. "100 %" has no padding, so it needs a gap.
     ...Object.entries({ cpu, mem, disk }).map(([name, percent]) => (
       <Row key={name} columnGap={Number(bar > 0 || percent === 100)}>
         <Cell tone="faint">{name}</Cell>

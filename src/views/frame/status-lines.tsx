@@ -1,4 +1,4 @@
-/** What stands around the view for a while: the configuration, actions, the present. */
+/** The temporary status lines below the view: for the configuration, for actions, and for the present. */
 
 import { Box } from 'ink';
 import { useKeyLabel } from '../../hooks/use-key-label.ts';
@@ -18,18 +18,18 @@ import { width } from '../text.ts';
 /** Columns of the glyph and of the rule's ends. */
 const MARGINS = 7;
 
-/** Takes the place of the lower rule. The words get rows of their own if they do not fit beside the action. */
+/** Replaces the lower rule. The status text gets rows of its own if it does not fit beside the action's name. */
 export const ActionStatus = () => {
   const state = useAppState();
   const { columns } = useViewport();
   const backKey = useKeyLabel('back');
   const actionsKey = useKeyLabel('view-events');
-  const [entry, ...others] = openRollouts(state);
-  if (entry === undefined || !hasActionStatus(state)) return null;
+  const [rollout, ...others] = openRollouts(state);
+  if (rollout === undefined || !hasActionStatus(state)) return null;
 
-  const { verdict, name, progress, tone, endedAtMs, words: all } = summarize(entry, state.nowMs);
+  const { verdict, name, progress, tone, endedAtMs, words: fullText } = summarize(rollout, state.nowMs);
   // The command is not repeated: it was in the confirmation, and is on the action's page.
-  const words = singleActionOf(entry)?.phase === 'running' ? 'command running' : all;
+  const statusText = singleActionOf(rollout)?.phase === 'running' ? 'command running' : fullText;
   const more = others.length > 0 && `+${others.length} more`;
   const canDismiss = endedAtMs !== undefined && state.ui.stack.length === 1;
   const hints = [
@@ -37,7 +37,7 @@ export const ActionStatus = () => {
     canDismiss && backKey && `${backKey} dismisses`,
     actionsKey && `${actionsKey} details`,
   ];
-  const fits = width([name, progress, words, ...hints].filter(Boolean).join('  ')) + MARGINS <= columns;
+  const fits = width([name, progress, statusText, ...hints].filter(Boolean).join('  ')) + MARGINS <= columns;
   const keys = (
     <Box gap={2}>
       {more && <Label tone="faint">{more}</Label>}
@@ -52,12 +52,12 @@ export const ActionStatus = () => {
         <Label>
           <Label tone="strong"> {name}</Label>
           {progress !== '' && `  ${progress}`}
-          {fits && <Label tone={tone}>{`  ${words}`}</Label>}
+          {fits && <Label tone={tone}>{`  ${statusText}`}</Label>}
         </Label>
       </Rule>
       {!fits && (
         <Paragraph tone={tone} marginLeft={3} marginRight={1} maxHeight={3} overflowY="hidden">
-          {words}
+          {statusText}
         </Paragraph>
       )}
     </Stack>
@@ -76,7 +76,7 @@ const ConfigLine = ({ status }: { readonly status: ConfigStatus }) => (
   </Row>
 );
 
-/** While the past is shown: how it is now, and the key that leads there. */
+/** While the past is shown, this line has the live status and the key that returns to the present. */
 const PresentLine = ({ verdict, sentence }: Present) => (
   <Rule right={<KeyHint command="now">returns</KeyHint>}>
     <Box columnGap={1}>
@@ -87,7 +87,7 @@ const PresentLine = ({ verdict, sentence }: Present) => (
   </Rule>
 );
 
-/** Below the view. With nothing to report, it is a rule. */
+/** Renders a plain rule if there is nothing to report. */
 export const StatusLines = () => {
   const [config, now] = [useSelector((state) => state.config), useSelector((state) => state.now)];
   const hasAction = useSelector(hasActionStatus);

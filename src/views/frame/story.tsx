@@ -29,7 +29,7 @@ import { Quorums } from '../quorums.tsx';
 import { width } from '../text.ts';
 import { actionVerdict } from '../verdict-words.ts';
 
-/** The sentence has a width of its own, so that the bar stays in its place when a number gets a digit more. */
+/** The sentence has a minimum width, so that the bar does not move when a number gains a digit. */
 const SENTENCE_COLUMNS = 60;
 const METER_COLUMNS = { least: 6, most: 40 };
 
@@ -65,7 +65,7 @@ export const Progress = ({ verdict, share, children }: ProgressProps) => {
 
 const Line = ({ children }: PropsWithChildren) => <Row paddingLeft={3}>{children}</Row>;
 
-/** What users lose while they do. What is milder comes and goes with each step: the votes tell it better. */
+/** Shows the impact on users during an outage. Milder impact changes with each step, so the votes replace it. */
 const Users = () => {
   const { verdict, users } = useCluster().headline;
   return <Line>{verdict === 'down' ? <Label tone="down">{users}</Label> : <Quorums />}</Line>;
@@ -76,14 +76,14 @@ const Boot = () => {
   const { headline } = useCluster();
   const isWhole = useSelector((state) => shown(state).bootSinceMs !== undefined);
   const names = nodes.flatMap(({ node, seen, over }) => (isWhole || (seen && !over) ? node : []));
-  const who = names.length > 1 ? plural(names.length, 'node') : listNodes(names);
+  const bootingNodes = names.length > 1 ? plural(names.length, 'node') : listNodes(names);
   const left =
     etaMs === undefined && done < total ? 'time left not known' : `about ${formatElapsed(etaMs ?? 0)} left`;
   const isOnTime = ['ok', 'starting', 'unknown'].includes(headline.verdict);
   return (
     <>
       <Progress verdict={isOnTime ? 'starting' : 'late'} share={done / total}>
-        {`Booting ${who}: ${done} of ${total} steps done, ${left}.`}
+        {`Booting ${bootingNodes}: ${done} of ${total} steps done, ${left}.`}
       </Progress>
       <Line>{heldBy && <Label>Waiting for {heldBy.words}</Label>}</Line>
       <Quorums paddingLeft={3} />
@@ -102,7 +102,7 @@ const stepVerdict = (step: RolloutStep): Verdict | undefined => {
   return step.state === 'running' ? 'starting' : undefined;
 };
 
-/** In columns. If there are more than fit, the rows of those that have ended go first. */
+/** Lists the steps in columns. If they do not all fit, the rows of ended steps are dropped first. */
 const Steps = ({ steps }: { readonly steps: readonly RolloutStep[] }) => {
   const { topology } = useCluster();
   const { columns, rows } = useViewport();

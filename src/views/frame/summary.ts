@@ -13,7 +13,7 @@ import { keyLabel } from '../../state/keys/bindings.ts';
 import { type AppState, shown } from '../../state/state.ts';
 import { clip, width, wrap, wrapTo } from '../text.ts';
 
-/** The glyph before the verdict, and the blanks around both. */
+/** The columns for the glyph before the verdict, and for the blanks around both. */
 const MARGINS = 4;
 export const LABEL_COLUMNS = 8;
 const CAUSES_MAX = 3;
@@ -85,11 +85,11 @@ const fittedCause = (parts: CauseParts, fits: (text: string) => boolean): string
   return causeText(parts, details);
 };
 
-/** The causes outside maintenance. For the others, the note on their maintenance stands. */
+/** Returns the causes outside maintenance. The others are represented by the note on their maintenance. */
 const openCauses = ({ causes, headline }: Cluster): readonly CauseParts[] =>
   (headline.causes ?? []).filter(({ id }) => !causes.some((one) => one.id === id && one.inMaintenance));
 
-/** Most operators come when the trouble is over. This says when and what it was, and which key shows it. */
+/** Describes the last incident and the key that shows it, because operators often arrive after it has ended. */
 const earlierTrouble = (state: AppState): readonly Item[] => {
   if (state.earlier === undefined) return [];
   const { fromMs, toMs, sentence } = state.earlier;
@@ -110,7 +110,7 @@ const remarksOf = (state: AppState): readonly Item[] => {
   return [{ label: verdict === 'ok' || isUnexplained ? 'note' : 'cause', text: cause }, ...next];
 };
 
-/** Maintenance, of which only the first `max` get a note, and a problem of this host. */
+/** Returns notes on the first `max` maintenance entries, and on a problem of this host. */
 const notesOf = (state: AppState, max: number): readonly Item[] => {
   const { cluster } = shown(state);
   const { here } = cluster.headline;
@@ -164,7 +164,7 @@ export const summaryOf = (state: AppState, columns: number, rows: number): Summa
   const step: Item = { text: '' };
   place(...causes, ...(hasStep ? [step] : []));
   for (const cause of causes) extend(cause);
-  // A list of what fails says nothing without its verb, which ends the first sentence.
+  // Show the whole first sentence, because its verb comes after the list of what fails.
   const [firstImpact = ''] = users.text.split(/(?<=\.) /u);
   extend(users, firstImpact);
   const remarks = remarksOf(state);
@@ -186,7 +186,7 @@ export const summaryOf = (state: AppState, columns: number, rows: number): Summa
       fittedCause(cause.parts, (text) => fits(cause, text)),
     ),
   );
-  // The first words of a sentence about what still works would read as more of what fails.
+  // The second sentence lists what still works. Its first words alone would read as further failures.
   const isSecondReadable = fits(users, users.text.slice(0, firstImpact.length + READABLE_COLUMNS));
   return {
     sentence: linesOf(sentence),

@@ -19,8 +19,7 @@ import {
 import { chordLabel } from '../../state/keys/chords.ts';
 import { INPUTS } from '../../state/keys/remap.ts';
 import { withoutTop, withUi } from '../../state/outcome.ts';
-import type { AppState } from '../../state/state.ts';
-import { topFrame } from '../../state/state.ts';
+import { type AppState, topFrame } from '../../state/state.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
 import { Field, Page } from '../parts/page.tsx';
@@ -82,9 +81,9 @@ const keySection = (
 
 /** The commands of the view beneath the help; in full, also the keys of the tabs, of inputs and of confirmations. */
 const sectionsOf = (state: AppState, ascii: boolean): readonly KeySection[] => {
-  const under = beneath(state);
+  const viewState = beneath(state);
   const { helpInFull } = state.ui;
-  const live = liveBindings(under).filter(({ kind }) => helpInFull || kind !== 'tab');
+  const live = liveBindings(viewState).filter(({ kind }) => helpInFull || kind !== 'tab');
   const {
     here = [],
     everywhere = [],
@@ -92,18 +91,18 @@ const sectionsOf = (state: AppState, ascii: boolean): readonly KeySection[] => {
   } = Object.groupBy(live, ({ chords, scopes }) =>
     chords.length === 0 ? 'palette' : scopes.includes('view') ? 'everywhere' : 'here',
   );
-  const asked = bindingsOf(state)
+  const inputKeys = bindingsOf(state)
     .filter(({ scopes }) => helpInFull && scopes.every((scope) => INPUTS.includes(scope)))
     .map((binding): Binding => ({ ...binding, enabled: () => true }));
   return [
-    keySection('In this view', here, under, ascii),
-    keySection('Everywhere', everywhere, under, ascii),
-    keySection(IN_PALETTE, palette, under, ascii),
-    keySection('While typing, and when asked to confirm', asked, under, ascii),
+    keySection('In this view', here, viewState, ascii),
+    keySection('Everywhere', everywhere, viewState, ascii),
+    keySection(IN_PALETTE, palette, viewState, ascii),
+    keySection('While typing, and when asked to confirm', inputKeys, viewState, ascii),
   ].filter(({ keys }) => keys.length > 0);
 };
 
-/** Nothing while the configuration is sound. */
+/** Renders nothing while the configuration is valid. */
 const ConfigProblems = () => {
   const config = useSelector((state) => state.config);
   if (config?.kind !== 'bad') return null;
@@ -129,21 +128,21 @@ const KeyCard = () => {
   const { columns } = useViewport();
   const all = sectionsOf(useAppState(), theme.ascii);
   const keys = all.flatMap((section) => (section.title === IN_PALETTE ? [] : section.keys));
-  const named = all.find(({ title }) => title === IN_PALETTE)?.keys ?? [];
-  // A screen reader hears no colour.
-  const words = ({ title, isOn }: KeyHelp): string =>
+  const keyless = all.find(({ title }) => title === IN_PALETTE)?.keys ?? [];
+  // The theme for screen readers has no glyphs or colours, so the text must say that a key is disabled.
+  const keyText = ({ title, isOn }: KeyHelp): string =>
     isOn || theme.glyph('ok') !== '' ? title : `${title}, off`;
-  const each = KEY_COLUMNS + GAPS + Math.max(0, ...keys.map(words).map(width));
-  const across = Math.max(1, Math.floor((columns - 1) / each));
+  const keyWidth = KEY_COLUMNS + GAPS + Math.max(0, ...keys.map(keyText).map(width));
+  const keysPerRow = Math.max(1, Math.floor((columns - 1) / keyWidth));
   return (
     <>
-      <Stack flexWrap="wrap" height={Math.ceil(keys.length / across)}>
+      <Stack flexWrap="wrap" height={Math.ceil(keys.length / keysPerRow)}>
         {keys.map((key) => (
-          <Row key={key.id} width={each} gap={1}>
+          <Row key={key.id} width={keyWidth} gap={1}>
             <Cell width={KEY_COLUMNS} align="right" tone={key.isOn ? 'key' : 'faint'}>
               {key.labels[0]}
             </Cell>
-            <Label tone={key.isOn ? 'plain' : 'faint'}>{words(key)}</Label>
+            <Label tone={key.isOn ? 'plain' : 'faint'}>{keyText(key)}</Label>
           </Row>
         ))}
       </Stack>
@@ -152,14 +151,15 @@ const KeyCard = () => {
           <Status key={verdict} verdict={verdict} />
         ))}
       </Box>
-      <Paragraph paddingLeft={1}>{`${IN_PALETTE}: ${named.map(({ title }) => title).join(', ')}`}</Paragraph>
+      <Paragraph
+        paddingLeft={1}
+      >{`${IN_PALETTE}: ${keyless.map(({ title }) => title).join(', ')}`}</Paragraph>
     </>
   );
 };
 
 const KEYS_COLUMNS = 17;
 
-/** A sentence for each key and mark. */
 const FullHelp = () => {
   const { ascii, glyph } = useTheme();
   return (

@@ -15,7 +15,7 @@ import { Paragraph } from '../parts/text.tsx';
 import { CapabilityTable, CapabilityTitle } from './capabilities.tsx';
 import { PathDiagram } from './path-diagram.tsx';
 
-/** The page's title, the sentence about the request, its two notes, and the blank row before each. */
+/** The rows for the page's title, the sentence about the request, its two notes, and the blank rows. */
 const OTHER_ROWS = 6;
 /** With fewer rows, the notes and the blank rows would make a usual page scroll. */
 const NOTES_FROM_ROWS = 19;
@@ -23,13 +23,13 @@ const NOTES_FROM_ROWS = 19;
 /** Says what still works on both sides of the point where a request fails. */
 const PathNotes = ({ path: { meanwhile, behind, diesAt } }: { readonly path: RequestPath }) => {
   const titleOf = useServiceTitle();
-  const working = `The request does not reach ${sentenceList(behind.map(titleOf))}.`;
+  const unreached = `The request does not reach ${sentenceList(behind.map(titleOf))}.`;
   return (
     <Stack marginTop={1}>
       <Field label="mitigation">
         {meanwhile.map(({ service, text }) => `${titleOf(service)}: ${text}.`).join(' ')}
       </Field>
-      <Field label="later steps">{diesAt !== undefined && behind.length > 0 && working}</Field>
+      <Field label="later steps">{diesAt !== undefined && behind.length > 0 && unreached}</Field>
     </Stack>
   );
 };
@@ -52,7 +52,7 @@ const Impact = () => {
   );
 };
 
-/** No capability knows of a failing request of the users, or of new errors. Such a warning therefore comes first. */
+/** Capabilities do not reflect failing user requests or new log errors, so such a warning is shown above them. */
 export const ImpactView = () => {
   const { warnings } = useCluster();
   const warning = warnings.find(({ verdict }) => verdict === 'down') ?? warnings[0];

@@ -20,7 +20,7 @@ const lineTone = ({ reached }: PathHop) => (reached ? 'plain' : 'faint');
 
 type HopProps = {
   readonly hop: PathHop;
-  /** What the receiver does for the request. The reason of a failure replaces it. */
+  /** The receiver's role in the request. The reason for a failure replaces it. */
   readonly purpose: string;
   readonly nameColumns: number;
   readonly textColumns?: number;

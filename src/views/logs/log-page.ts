@@ -1,8 +1,7 @@
 /** Chooses the rows of a log that fill the view. A page is built from the bottom up, from the newest line. */
 
 import { evictedOf } from '../../logs/buffer.ts';
-import type { LogRow } from '../../logs/model.ts';
-import { WARNING } from '../../logs/model.ts';
+import { type LogRow, WARNING } from '../../logs/model.ts';
 import { priorityLabel, readableText } from '../../logs/text.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { LogLine } from '../../model/observation.ts';
@@ -22,7 +21,7 @@ export const dayOf = (atMs: number, timeZone: TimeZone): string => {
   return `${date.toUTCString().slice(0, 3)} ${date.toISOString().slice(0, 10)}`;
 };
 
-/** How the rows of a log are shown. It is the same for all of them, and has no objects, so that rows can be memoised. */
+/** The format that all rows of a log share. Its values can be compared shallowly, so that rows can be memoised. */
 export type LogFormat = {
   readonly timeZone: TimeZone;
   readonly hasMillis: boolean;
@@ -53,7 +52,7 @@ export const logFormat = (logs: LogsState, columns: number, timeZone: TimeZone):
   return { timeZone, hasMillis, nodeWidth, unitWidth, textWidth, isWrapped: logs.wrap };
 };
 
-/** "error ", so that a priority is not told by colour alone; empty below warnings. */
+/** Returns a prefix such as "error ", so that colour is not the only sign of a priority; empty below warnings. */
 export const priorityPrefix = ({ priority }: LogLine): string =>
   priority <= WARNING ? `${priorityLabel(priority)} ` : '';
 
@@ -65,7 +64,7 @@ export const fittedText = (line: LogLine, { textWidth, isWrapped }: LogFormat): 
 
 type PageRow = {
   readonly row: LogRow;
-  /** What stands above the row: the new day, or how many older lines are gone. */
+  /** The divider above the row: the date of a new day, or the number of older lines that were evicted. */
   readonly heading: string | undefined;
 };
 
@@ -87,9 +86,9 @@ const fill = (logs: LogsState, format: LogFormat, index: number, by: 1 | -1, spa
   let free = space;
   for (let at = index, row = all[at]; row !== undefined && free > 0; at += by, row = all[at]) {
     const heading = headingAt(logs, at, format);
-    const own = row.kind === 'line' && format.isWrapped ? fittedText(row.line, format).length : 1;
+    const textRows = row.kind === 'line' && format.isWrapped ? fittedText(row.line, format).length : 1;
     rows.push({ row, heading });
-    free -= heading === undefined ? own : own + 1;
+    free -= heading === undefined ? textRows : textRows + 1;
   }
   return { rows, free };
 };

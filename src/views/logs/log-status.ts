@@ -1,4 +1,4 @@
-/** Words for the state of a log: what is read, what is filtered, and what is missing. */
+/** Describes the state of a log: what is read, what is filtered, and what is missing. */
 
 import type { Tone } from '../../hooks/screen/theme.ts';
 import { shedOf } from '../../logs/buffer.ts';
@@ -30,7 +30,7 @@ const followFlag = (logs: LogsState): LogFlag => {
   const states = [...logs.sources.values()].map(({ state }) => state);
   const isRead = states.every((state) => state === 'read');
   const live = states.filter((state) => state === 'live').length;
-  const fresh = newSince(logs);
+  const newLines = newSince(logs);
   if (logs.mode === 'search') {
     const read = states.filter((state) => state === 'read').length;
     if (isRead) return { text: states.length === 0 ? '' : plural(foundIn(logs), 'line'), tone: 'strong' };
@@ -38,7 +38,7 @@ const followFlag = (logs: LogsState): LogFlag => {
     return { text: `${doing} ${read} of ${states.length} read`, tone: 'degraded' };
   }
   if (logs.held !== undefined && !isRead) {
-    return { text: fresh > 0 ? `paused, ${fresh} new` : 'paused', tone: 'degraded' };
+    return { text: newLines > 0 ? `paused, ${newLines} new` : 'paused', tone: 'degraded' };
   }
   if (logs.mode === 'previous' || logs.mode === 'earlier') {
     if (states.includes('opening')) return { text: 'reading', tone: 'faint' };
@@ -59,10 +59,10 @@ const searchText = ({ subject, search, held, buffer, priority, onlyFound }: Logs
   return `${onlyFound ? 'only ' : ''}/${search.text}: ${plural(length, 'line')}`;
 };
 
-/** What the head of a log says about it. The day of the last visible row is named unless it is today. */
+/** Returns the flags in the log's title row. The date of the last visible row is included unless it is today. */
 export const logFlags = ({ nowMs, timeZone }: AppState, logs: LogsState): readonly LogFlag[] => {
   const { priority } = logs;
-  const shed = shedOf(logs.buffer);
+  const dropped = shedOf(logs.buffer);
   const last = logRows(logs)[footIndex(logs) - 1];
   const day = last?.kind === 'line' ? dayOf(last.line.atMs, timeZone) : '';
   const level = priority >= EVERY_PRIORITY ? '' : `${priorityLabel(priority)}${priority === 0 ? '' : '+'}`;
@@ -71,13 +71,13 @@ export const logFlags = ({ nowMs, timeZone }: AppState, logs: LogsState): readon
     { text: MODES[logs.mode], tone: 'strong' },
     { text: level, tone: 'strong' },
     { text: searchText(logs), tone: 'strong' },
-    { text: shed === 0 ? '' : `${shed} dropped`, tone: 'degraded' },
+    { text: dropped === 0 ? '' : `${dropped} dropped`, tone: 'degraded' },
     followFlag(logs),
   ];
   return flags.filter(({ text }) => text !== '');
 };
 
-/** Notes on nodes whose log is missing or whose clock is off, and on the last save. */
+/** Returns notes on nodes whose log is missing, whose clock is off, or whose search results were truncated. */
 export const logNotes = ({ subject, sources, buffer }: LogsState): readonly LogNote[] => {
   const failed = [...sources].flatMap(([about, source]): LogNote[] => {
     if (source.state !== 'failed') return [];
@@ -99,7 +99,6 @@ export const logNotes = ({ subject, sources, buffer }: LogsState): readonly LogN
   ];
 };
 
-/** The text in place of a log without lines. */
 export const emptyText = (logs: LogsState): string => {
   const { rows } = logs.held ?? logs.buffer;
   if (rows.length > 0 && logRows(logs).length === 0) {

@@ -43,7 +43,7 @@ type LogRowProps = LogFormat & {
   readonly node: string;
   readonly line: LogLine;
   readonly search: string;
-  /** The search stands on this line. */
+  /** True if this line is the current match of the search. */
   readonly isFound: boolean;
 };
 

@@ -29,7 +29,7 @@ const NAME_MAX = 18;
 const STATE_COLUMNS = 11;
 const LINK_COLUMNS = 10;
 const CELL_MAX = 12;
-/** In fewer columns, the name of a service is a riddle. The services then share one heading, and have only marks. */
+/** A narrower cell would clip service names too much. The services then share one heading, and show only marks. */
 const TITLES_FROM = 9;
 const MARK_COLUMNS = 2;
 /** A figure of the host with a bar of 10, 5 or 3 columns. */
@@ -47,10 +47,10 @@ const nodeWidths = (state: AppState, columns: number): NodeWidths => {
   const left = columns - 2 - name - STATE_COLUMNS - fixed.link;
   const services = mainServices(state.topology);
   const count = Math.max(1, services.length);
-  const beside = (host: number): number =>
+  const cellWidthBeside = (host: number): number =>
     Math.floor((left - Math.max(0, HOST_FIGURES.length * host - HOST_GAP)) / count);
-  const hasTitles = beside(isSorted ? Math.min(...HOST_COLUMNS) : 0) >= TITLES_FROM;
-  const fits = (one: number): boolean => beside(one) >= (hasTitles ? TITLES_FROM : MARK_COLUMNS);
+  const hasTitles = cellWidthBeside(isSorted ? Math.min(...HOST_COLUMNS) : 0) >= TITLES_FROM;
+  const fits = (one: number): boolean => cellWidthBeside(one) >= (hasTitles ? TITLES_FROM : MARK_COLUMNS);
   const host = facts.hosts.size === 0 ? 0 : (HOST_COLUMNS.find(fits) ?? 0);
   // The figures that were asked for take the place of the services.
   if (isSorted && host === 0)
@@ -59,8 +59,8 @@ const nodeWidths = (state: AppState, columns: number): NodeWidths => {
       host: Math.min(12, Math.max(PERCENT_COLUMNS, Math.floor(left / HOST_FIGURES.length))),
       cell: 0,
     };
-  const most = Math.max(CELL_MAX, ...services.map(({ title }) => width(title) + 1));
-  return { ...fixed, host, cell: hasTitles ? Math.min(most, beside(host)) : MARK_COLUMNS };
+  const maxCell = Math.max(CELL_MAX, ...services.map(({ title }) => width(title) + 1));
+  return { ...fixed, host, cell: hasTitles ? Math.min(maxCell, cellWidthBeside(host)) : MARK_COLUMNS };
 };
 
 /** Fits "100 %". */
@@ -85,7 +85,7 @@ export const UsageBar = ({ percent, bar, width }: { percent?: number; bar: numbe
 
 type HostProps = { readonly node: NodeState; readonly width: number };
 
-/** What the host lacks, or else what it uses. */
+/** Shows the host's first fault, or else its resource usage. */
 const HostUse = ({ node: { name, hostFaults, reachable }, width }: HostProps) => {
   const figures = useDerived((state) => hostFigures(state, name));
   const [fault] = hostFaults;
@@ -95,7 +95,7 @@ const HostUse = ({ node: { name, hostFaults, reachable }, width }: HostProps) =>
   return HOST_FIGURES.map((name) => <UsageBar key={name} percent={figures[name]} bar={bar} width={width} />);
 };
 
-/** `width`: of each figure with its bar. */
+/** Builds the column with the host's figures. `width` is the width of each figure with its bar. */
 export const hostColumn = (width: number, sort?: Figure): Column<Pick<HostProps, 'node'>> => ({
   title: (
     <Cell>
@@ -107,7 +107,7 @@ export const hostColumn = (width: number, sort?: Figure): Column<Pick<HostProps,
   cell: ({ node }) => <HostUse node={node} width={width} />,
 });
 
-const SILENCE = { booting: 'booting?', stopping: 'stopping', none: 'no reply' } as const;
+const UNREACHABLE_LABELS = { booting: 'booting?', stopping: 'stopping', none: 'no reply' } as const;
 
 type NodeItem = { readonly node: NodeState; readonly isSelected: boolean };
 
@@ -118,7 +118,7 @@ export const nodeColumns = (state: AppState, columns: number, theme: Theme): Col
   const { column: selectedService, sort } = topFrame(state.ui);
   const services = widths.cell > 0 ? mainServices(state.topology) : [];
   const hasTitles = widths.cell > MARK_COLUMNS;
-  /** Marks without headings do not say which services they are. */
+  /** Names the node's failing services, because marks without headings do not identify them. */
   const brokenOn = ({ name: node, reachable }: NodeState): string =>
     services
       .map(({ name }) => name)
@@ -145,7 +145,7 @@ export const nodeColumns = (state: AppState, columns: number, theme: Theme): Col
     return `${mark}${chosen} ${isDead(cluster, name) ? '' : word || role}`.trimEnd();
   };
   const stateText = ({ node: { verdict, reachable, power } }: NodeItem): string =>
-    `${glyph(verdict)} ${reachable ? verdict : SILENCE[power ?? 'none']}`;
+    `${glyph(verdict)} ${reachable ? verdict : UNREACHABLE_LABELS[power ?? 'none']}`;
   const linkOf = ({ name, link }: NodeState) =>
     linkLabel(link, facts.pushed.get(name), facts.rights.get(name));
   return [

@@ -14,10 +14,10 @@ import { EmptyList, List } from '../parts/list.tsx';
 import { Cell, Label } from '../parts/text.tsx';
 import { nodeColumns } from './node-cells.tsx';
 
-/** In fewer rows, a page says too little. */
+/** The minimum height for a useful page below the list. */
 const PAGE_FROM_ROWS = 6;
 
-/** Nodes that share a row. It shows if marks are set among them, since the next action applies to those. */
+/** The row of a group. It shows whether any of its nodes is marked, because the next action applies to marks. */
 const GroupCells = ({ group: { name, verdict, words, nodes, isFolded } }: { readonly group: GroupRow }) => {
   const { glyph, symbols } = useTheme();
   const { columns } = useViewport();
@@ -39,7 +39,7 @@ const GroupCells = ({ group: { name, verdict, words, nodes, isFolded } }: { read
   );
 };
 
-/** A group has the page of its first node if that has trouble. */
+/** Shows the page of the selected row. For an unhealthy group, that is the page of its first node. */
 const BelowList = () => {
   const [group, subject] = [useSelector(selectedGroup), useSelector(selectedSubject)];
   const [first] = group === undefined || group.isRest ? [] : group.nodes;
@@ -54,7 +54,7 @@ export const NodesView = () => {
   const columns = nodeColumns(state, viewport.columns, useTheme());
   const listRows = Math.min(rows.length, viewport.rows - 1);
   const spareRows = viewport.rows - 1 - listRows;
-  // A header that is full of other facts has no room for this line.
+  // The header may have no room for this line, so it is repeated here.
   const certificate = spareRows > PAGE_FROM_ROWS ? certificateText(state) : '';
   return (
     <>

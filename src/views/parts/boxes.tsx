@@ -29,7 +29,7 @@ export const Area = ({ children, ...size }: PropsWithChildren<Partial<Size>>) =>
   );
 };
 
-/** As an `Area`, but it takes the space that its neighbours leave. To measure that, Ink lays out and draws once more. */
+/** Like `Area`, but takes the space that its neighbours leave. Measuring that space costs another frame. */
 export const Region = ({ children, ...box }: Props) => {
   const [ref, size] = useSize();
   const isEndless = useViewport().rows === Infinity;

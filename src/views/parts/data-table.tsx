@@ -38,24 +38,24 @@ const sizeColumns = <Item,>(columns: Columns<Item>, items: readonly Item[]): rea
       return { ...column, gap, width: Math.min(maxWidth, widest) };
     });
 
-/** Texts that follow each other make one node of Ink, up to a column that takes what is left. */
+/** Merges adjacent text cells into one Ink node, up to a column of flexible width. */
 const drawCells = <Item,>(columns: readonly SizedColumn<Item>[], item: Item): readonly ReactNode[] => {
   const contents = columns.map(({ cell }) => cell(item));
   const spans: ReactNode[] = [];
   return [...columns.entries()].map(([key, { width, minWidth, gap, align, tone }]) => {
     const content = contents[key];
     const isText = typeof content === 'string';
-    const goesOn = isText && width !== undefined && typeof contents[key + 1] === 'string';
+    const joinsNext = isText && width !== undefined && typeof contents[key + 1] === 'string';
     const props = {
       width,
       align,
-      gap: goesOn ? gap : 0,
+      gap: joinsNext ? gap : 0,
       tone: typeof tone === 'function' ? tone(item) : tone,
     };
     if (isText) spans.push(<Span key={key} {...props} text={content} />);
     const size = width === undefined ? { flexGrow: 1, flexBasis: 0, minWidth } : !isText && { width };
     return (
-      !goesOn && (
+      !joinsNext && (
         <Row key={key} {...size} marginRight={gap}>
           {isText ? <Spans>{spans.splice(0)}</Spans> : content}
         </Row>

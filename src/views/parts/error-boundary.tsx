@@ -4,7 +4,6 @@ import { useSelector } from '../../hooks/use-store.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { type AppState, topFrame } from '../../state/state.ts';
 
-/** What the operator can do about such an error. */
 export const REPORT_BUG = 'This is a bug in plasmatop: please report it, with a --debug-log.';
 
 export type OnDrawError = (part: string, error: unknown) => void;
@@ -23,7 +22,7 @@ type Props = PropsWithChildren<{
 
 type State = { readonly attempt?: string; readonly message?: string };
 
-/** React gives errors only to classes. */
+/** React supports error boundaries only as class components. */
 class Catcher extends Component<Props & { readonly attempt: string; readonly onError?: OnDrawError }, State> {
   override state: State = {};
   #reported: string | undefined;
@@ -46,7 +45,7 @@ class Catcher extends Component<Props & { readonly attempt: string; readonly onE
   }
 }
 
-/** Changes with the view, the cursor and the second. Not with every state: drawing changes that, and would never end. */
+/** Returns the key for a retry. It must not change with every state, because rendering may dispatch and would loop. */
 const attemptOf = ({ ui, nowMs }: AppState): string => {
   const { view, subject, anchor } = topFrame(ui);
   return [view, subject, anchor?.id, Math.floor(nowMs / 1000)].join(' ');

@@ -28,11 +28,11 @@ export type ListProps<Item> = {
   readonly idOf: (item: Item) => ResourceId;
   /** A heading right above the first visible row stays visible. */
   readonly isHeading?: (item: Item) => boolean;
-  /** Its height. Where that is known, it saves measuring. */
+  /** The height of the list. Passing it saves a measurement. */
   readonly rows?: number;
   /** The list takes no more rows than it has items, and leaves the rest to what follows. */
   readonly isSnug?: boolean;
-  /** The list keeps so many rows when space is short. */
+  /** The list keeps this many rows when space is short. */
   readonly minRows?: number;
   /** This item stays visible while the cursor is in another list. */
   readonly isKept?: (item: Item) => boolean;
@@ -100,7 +100,7 @@ export const EmptyList = ({ children }: { readonly children: string }) => {
   );
 };
 
-/** The list comes first: of the `listRows` that it wants, it gives up only those beyond half of the viewport. */
+/** Shows details below a list that needs `listRows`. The details get the remaining rows, or half of the viewport. */
 export const RowDetails = ({ listRows, children }: PropsWithChildren<{ readonly listRows: number }>) => {
   const { rows } = useViewport();
   const maxHeight = rows === Infinity ? undefined : Math.max(rows - listRows, Math.floor(rows / 2));

@@ -12,14 +12,14 @@ import { Cell, Label, Paragraph } from './text.tsx';
 
 const PreviewContext = createContext(false);
 
-/** A page in here stands beside a list: it does not scroll, and says how many lines it leaves out. */
+/** Marks a page as a preview beside a list. A preview does not scroll, and says how many lines it leaves out. */
 export const Preview = ({ children }: PropsWithChildren) => (
   <PreviewContext value={true}>{children}</PreviewContext>
 );
 
 export const useIsPreview = (): boolean => use(PreviewContext);
 
-/** What a page shows only when it is opened: a preview has space for live facts alone. */
+/** Wraps static information that a preview omits, because a preview only has space for live facts. */
 export const Background = ({ children }: PropsWithChildren) => (useIsPreview() ? null : children);
 
 /** A title that stays, and lines that scroll below it. It fills its viewport. */
@@ -56,7 +56,6 @@ export const Page = ({ title, children }: PropsWithChildren<{ readonly title: Re
   );
 };
 
-/** A blank line, a title, and what belongs to it. */
 export const Section = ({ title, children }: PropsWithChildren<{ readonly title: string }>) => (
   <Stack marginTop={1}>
     <Label tone="strong">{title}</Label>

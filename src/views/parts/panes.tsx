@@ -10,7 +10,7 @@ export const FRAME = 2;
 
 type PaneProps = PropsWithChildren<Partial<Size> & { readonly title: string; readonly hint?: ReactNode }>;
 
-/** The size includes the frame, and is by default that of the viewport. With 0 rows, the pane is not there. */
+/** The size includes the border, and defaults to that of the viewport. Renders nothing with 0 rows. */
 export const Pane = ({ title, hint, children, ...size }: PaneProps) => {
   const viewport = useViewport();
   const { columns = viewport.columns, rows = viewport.rows } = size;

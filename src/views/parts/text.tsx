@@ -26,7 +26,7 @@ export const Cell = memo(({ tone, wrap, align, children, ...box }: CellProps) =>
   </Box>
 ));
 
-// Ink paints with chalk, which would guess the terminal's colours. The theme knows them, and asks for no others.
+// Disable chalk's own detection of colour support. The theme only uses colours that the terminal has.
 chalk.level = 3;
 
 const penOf = ({ color, backgroundColor: ground, dimColor, ...rest }: TextStyle): ChalkInstance => {
@@ -50,14 +50,14 @@ const paint = (text: string, style: TextStyle): string => {
 };
 
 export type SpanProps = Pick<CellProps, 'tone' | 'align'> & {
-  /** The text is cut or padded to so many columns. */
+  /** The text is cut or padded to this many columns. */
   readonly width?: number;
   /** Blanks after it. */
   readonly gap?: number;
   readonly text?: string;
 };
 
-/** A part of a text in a tone of its own. It is no node of Ink, which visits each of those in every frame. */
+/** Styled text that renders to a plain string. It creates no Ink node, because Ink visits every node in each frame. */
 export const Span = ({ tone = 'plain', width: columns, align, gap = 0, text: whole = '' }: SpanProps) => {
   const { styles } = useTheme();
   const text = columns === undefined ? whole : clip(whole, columns);
@@ -65,7 +65,7 @@ export const Span = ({ tone = 'plain', width: columns, align, gap = 0, text: who
   const [own, { plain }] = [styles[tone], styles];
   const before = ' '.repeat(align === 'right' ? free : 0);
   const after = ' '.repeat(free - before.length + gap);
-  // Ink parses every code anew in each frame. Blanks get none of their own, unless the tone would show on them.
+  // Ink parses all escape codes in each frame, so padding is styled separately only if the tone would show on it.
   const showsOnBlanks = (['backgroundColor', 'inverse', 'underline'] as const).some(
     (key) => own[key] !== plain[key],
   );

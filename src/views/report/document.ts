@@ -54,7 +54,7 @@ export type Clock = (atMs: number) => string;
 export const heading = (level: 1 | 2 | 3, text: string): Block => ({ kind: 'heading', level, text });
 export const paragraph = (text: string): Block => ({ kind: 'text', text });
 
-/** Returns no block if there are no rows. */
+/** Returns a table block, or no block if there are no rows. */
 export const table = (head: readonly string[], rows: readonly (readonly string[])[]): readonly Block[] =>
   rows.length === 0 ? [] : [{ kind: 'table', head, rows }];
 

@@ -40,7 +40,6 @@ const durationText = (ms: number): string => {
 export const lengthText = (periods: readonly TrackedPeriod[]): string =>
   `${periods.some(({ isOpen }) => isOpen) ? 'at least ' : ''}${durationText(totalMs(periods))}`;
 
-/** The title, the duration, the response times, and the chart. */
 const summarySection = (incident: Incident, clock: Clock): readonly Block[] => {
   const { fromMs, toMs, isOpen, healthyMs, worst, faults, acts } = incident;
   const [main] = faults;

@@ -20,7 +20,7 @@ const CHANGES_MAX = 8;
 const LOG_LINES_MAX = 12;
 const WORST_FIRST: readonly Verdict[] = ['down', 'late', 'blocked', 'degraded', 'unknown', 'starting', 'ok'];
 
-/** The first result of something healthy is no change. */
+/** A first result of "ok" is not announced, and neither is an event of the whole cluster. */
 const isWorthALine = ({ from, to, subject }: ClusterEvent): boolean =>
   subject.kind !== 'cluster' && !((from === undefined || from === 'unknown') && to === 'ok');
 
@@ -34,14 +34,14 @@ const sayEvents = (events: readonly ClusterEvent[]): readonly string[] => {
     if (first === undefined) return '';
     const { from, to, reason } = first;
     const nodes = group.flatMap(({ subject }) => (subject.kind === 'instance' ? [subject.node] : []));
-    const who =
+    const subjectText =
       first.subject.kind === 'instance' && nodes.length > 1
         ? `${first.subject.service} on ${sentenceList(nodes)}`
         : eventSubject(first);
-    const isOne = group.every((event) => event.from === from);
-    const was = from === undefined || from === to || !isOne ? '' : `, was ${from}`;
+    const haveSameOrigin = group.every((event) => event.from === from);
+    const was = from === undefined || from === to || !haveSameOrigin ? '' : `, was ${from}`;
     return screenReaderLine(
-      `${who} is ${from === to ? 'still ' : ''}${to}${was}${reason === '' ? '' : `: ${reason}`}`,
+      `${subjectText} is ${from === to ? 'still ' : ''}${to}${was}${reason === '' ? '' : `: ${reason}`}`,
     );
   });
 };
@@ -64,12 +64,12 @@ const clusterChanges = (before: AppState, after: AppState): readonly string[] =>
   if (isPaused || after.cluster === before.cluster) return [];
   const [was, is] = [before.cluster.headline, after.cluster.headline];
   const headline = was.sentence === is.sentence && was.here === is.here ? [] : sayHeadline(after);
-  const last = before.events[0]?.seq ?? 0;
-  const fresh = after.events
-    .filter((event) => event.seq > last && isWorthALine(event))
+  const lastSeq = before.events[0]?.seq ?? 0;
+  const newEvents = after.events
+    .filter((event) => event.seq > lastSeq && isWorthALine(event))
     .toReversed()
     .toSorted((one, other) => WORST_FIRST.indexOf(one.to) - WORST_FIRST.indexOf(other.to));
-  const sentences = sayEvents(fresh);
+  const sentences = sayEvents(newEvents);
   const more = sentences.length - CHANGES_MAX;
   return [
     ...headline,
@@ -78,21 +78,19 @@ const clusterChanges = (before: AppState, after: AppState): readonly string[] =>
   ];
 };
 
-/** Why a changed configuration is not active. */
 const configChanges = (before: AppState, { config }: AppState): readonly string[] =>
   config === undefined || config === before.config ? [] : [screenReaderLine(configStatusText(config))];
 
-/** The progress of actions and rollouts, and how they end. */
-const jobChanges = (before: AppState, after: AppState): readonly string[] => [
+const actionChanges = (before: AppState, after: AppState): readonly string[] => [
   ...actionsOf(after.rollouts).flatMap((action) => {
-    const known = actionsOf(before.rollouts).find(({ id }) => id === action.id);
-    if (known?.phase === action.phase && known.outcome === action.outcome) return [];
-    const words = action.outcome === undefined ? action.phase : `${action.outcome}, ${action.words}`;
-    return [screenReaderLine(`${actionName(action.plan)}: ${words}`)];
+    const previous = actionsOf(before.rollouts).find(({ id }) => id === action.id);
+    if (previous?.phase === action.phase && previous.outcome === action.outcome) return [];
+    const status = action.outcome === undefined ? action.phase : `${action.outcome}, ${action.words}`;
+    return [screenReaderLine(`${actionName(action.plan)}: ${status}`)];
   }),
   ...after.rollouts.flatMap((rollout) => {
-    const known = before.rollouts.find(({ id }) => id === rollout.id);
-    return singlePlanOf(rollout.plan) || known?.state === rollout.state
+    const previous = before.rollouts.find(({ id }) => id === rollout.id);
+    return singlePlanOf(rollout.plan) || previous?.state === rollout.state
       ? []
       : [screenReaderLine(`${rolloutName(rollout.plan)}: ${rolloutText(rollout)}`)];
   }),
@@ -104,11 +102,11 @@ const logChanges = (before: AppState, after: AppState): readonly string[] => {
   if (logs === undefined || logs.held !== undefined || logs.session !== before.logs?.session) return [];
   if (logs.buffer === before.logs.buffer || topFrame(after.ui).view !== 'logs') return [];
   const known = new Set(logRows(before.logs).map(({ seq }) => seq));
-  const fresh = logRows(logs).filter(({ seq }) => !known.has(seq));
-  const unsaid = fresh.length - LOG_LINES_MAX;
+  const newRows = logRows(logs).filter(({ seq }) => !known.has(seq));
+  const omitted = newRows.length - LOG_LINES_MAX;
   return [
-    ...(unsaid > 0 ? [`${unsaid} lines before these`] : []),
-    ...fresh.slice(-LOG_LINES_MAX).map(rowLine),
+    ...(omitted > 0 ? [`${omitted} lines before these`] : []),
+    ...newRows.slice(-LOG_LINES_MAX).map(rowLine),
   ];
 };
 
@@ -142,13 +140,12 @@ const screenChanges = (before: AppState, after: AppState): readonly string[] => 
       : [`${palette.text === was.palette.text ? '' : `${palette.text}: `}${sayPalette(after)}`];
   }
   const closed = was.dialog === undefined && was.palette === undefined ? [] : ['Closed.'];
-  if (!isSameView(before, after)) return sayView(after);
-  const isSifted = filter.editing !== was.filter.editing || treeMode !== was.treeMode;
-  if (isSifted && !filter.editing) return sayView(after);
-  if (helpInFull !== was.helpInFull) return sayView(after);
-  const rows = rowIds(after, topFrame(after.ui)).length - rowIds(before, topFrame(before.ui)).length;
+  if (!isSameView(before, after) || helpInFull !== was.helpInFull) return sayView(after);
+  const isRearranged = filter.editing !== was.filter.editing || treeMode !== was.treeMode;
+  if (isRearranged && !filter.editing) return sayView(after);
+  const addedRows = rowIds(after, topFrame(after.ui)).length - rowIds(before, topFrame(before.ui)).length;
   if (after.ui.unfolded !== was.unfolded || after.ui.bootNode !== was.bootNode)
-    return [`${Math.abs(rows)} rows ${rows < 0 ? 'less' : 'more'}; ${sayRow(after)}`];
+    return [`${Math.abs(addedRows)} rows ${addedRows < 0 ? 'less' : 'more'}; ${sayRow(after)}`];
   const isMoved =
     selectedRow(after) !== selectedRow(before) ||
     topFrame(after.ui).column !== topFrame(before.ui).column ||
@@ -160,7 +157,6 @@ const isIgnoring = ({ ui: { ignored } }: AppState): boolean => ignored === 'all'
 
 const isPast = ({ mode }: AppState): boolean => mode.source === 'past';
 
-/** Which moment of the past is shown. */
 const sayMoment = ({ nowMs, timeZone }: AppState): string => `The past, ${formatDateTime(nowMs, timeZone)}.`;
 
 const sayPause = (state: AppState): string => {
@@ -168,7 +164,7 @@ const sayPause = (state: AppState): string => {
   return isPast(state) ? sayMoment(state) : 'Paused: changes are not read out.';
 };
 
-/** What happens now, while the past is shown. */
+/** Announces a change of the live headline while the past is shown. */
 const presentChanges = (before: AppState, { now }: AppState): readonly string[] =>
   now === undefined || before.now === undefined || now.sentence === before.now.sentence
     ? []
@@ -176,7 +172,7 @@ const presentChanges = (before: AppState, { now }: AppState): readonly string[] 
 
 /** The lines to read out; empty if nothing relevant has changed. */
 export const announce = (before: AppState, after: AppState): readonly string[] => {
-  // The past and now have little in common, so both are told from the beginning.
+  // The past and the present have little in common, so a switch announces the whole headline.
   if (isPast(before) !== isPast(after)) {
     return [isPast(after) ? sayMoment(after) : 'This is now.', ...sayHeadline(after)];
   }
@@ -186,14 +182,14 @@ export const announce = (before: AppState, after: AppState): readonly string[] =
   // If only facts have changed, a moved cursor is not read out.
   const isUi = after.ui !== before.ui || after.held !== before.held || after.logs !== before.logs;
   return [
-    ...(isUi && after.held !== before.held ? [sayPause(after)] : []),
+    ...(after.held !== before.held ? [sayPause(after)] : []),
     ...(isUi ? screenChanges(before, after) : []),
     ...(isTyped ? [`typed: ${typed}`] : []),
     ...(notice !== undefined && notice !== before.ui.notice ? [screenReaderLine(notice.text)] : []),
     ...(isIgnoring(after) && !isIgnoring(before) ? ['Typing is ignored until you pause.'] : []),
     ...configChanges(before, after),
     ...logChanges(before, after),
-    ...jobChanges(before, after),
+    ...actionChanges(before, after),
     ...clusterChanges(before, after),
     ...presentChanges(before, after),
   ];

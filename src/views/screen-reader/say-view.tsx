@@ -33,7 +33,7 @@ import { SCREEN_READER, SCREEN_READER_COLUMNS, screenReaderLine } from './theme.
 /** More rows than these are only counted; the operator can move through them. */
 const ROWS_MAX = 40;
 const LOG_LINES = 20;
-/** So narrow that the card of keys has one key on a line. */
+/** This width forces the help to list one key on each line. */
 const NARROW = { columns: 30 };
 
 const spoken = (node: ReactNode, state: AppState, size: Partial<Size> = {}): readonly string[] =>
@@ -42,21 +42,17 @@ const spoken = (node: ReactNode, state: AppState, size: Partial<Size> = {}): rea
 const sayLines = (lines: readonly string[]): readonly string[] =>
   lines.map((line) => asciiOnly(screenReaderLine(line), true)).filter((line) => line !== '');
 
-const actionRowText = (state: AppState): string | undefined => {
-  const rollout = selectedRollout(state);
-  return rollout && `${rolloutName(rollout.plan)}, ${rollout.words}`;
-};
-
 const selectedText = (state: AppState): string => {
   const { view, column } = topFrame(state.ui);
   const id = selectedRow(state);
-  const own = view === 'events' ? actionRowText(state) : undefined;
+  const rollout = view === 'events' ? selectedRollout(state) : undefined;
+  const rolloutText = rollout && `${rolloutName(rollout.plan)}, ${rollout.words}`;
   // In the nodes view, the cursor may be on one of the row's services.
   const cell =
     view === 'nodes' && column !== undefined && refOf(id)?.kind === 'node' ? cellText(state) : undefined;
   const subject = selectedSubject(state);
   const isMarked = [...state.ui.marks].some((one) => `instance:${one}` === subject);
-  return screenReaderLine(`${isMarked ? 'marked, ' : ''}${cell ?? own ?? rowText(state) ?? ''}`);
+  return screenReaderLine(`${isMarked ? 'marked, ' : ''}${cell ?? rolloutText ?? rowText(state) ?? ''}`);
 };
 
 const cellText = (state: AppState): string | undefined => {
@@ -75,13 +71,12 @@ export const sayRow = (state: AppState): string => {
   return at < 0 ? 'No row.' : `${selectedText(state)}; row ${at + 1} of ${ids.length}`;
 };
 
-const onRow = (state: AppState, id: string, index: number): AppState =>
-  withTop(state, { anchor: { id, index }, column: undefined });
-
 /** The first rows of a list, each as a line. */
 export const sayRows = (state: AppState): readonly string[] => {
   const ids = rowIds(state, topFrame(state.ui));
-  const rows = ids.slice(0, ROWS_MAX).map((id, index) => selectedText(onRow(state, id, index)));
+  const rows = ids
+    .slice(0, ROWS_MAX)
+    .map((id, index) => selectedText(withTop(state, { anchor: { id, index }, column: undefined })));
   return [...rows, ...(ids.length > ROWS_MAX ? [`and ${ids.length - ROWS_MAX} more`] : [])];
 };
 
@@ -119,7 +114,7 @@ const entryLines = (entries: readonly Entry[]): readonly string[] => {
   return lines;
 };
 
-/** All of a confirmation at once: it has no pages here. */
+/** Returns the whole confirmation at once, without paging. */
 export const sayDialog = (state: AppState, dialog: Dialog): readonly string[] => {
   const columns = SCREEN_READER_COLUMNS;
   return [

@@ -58,12 +58,10 @@ const summaryText = (steps: readonly NextStep[]): string => {
   return `${steps.length} steps${manual === 0 ? '' : `, ${manual} manual`}. ${order}`;
 };
 
-/** The key of the fix works here and now. */
 const canFix = (state: AppState): boolean =>
   ownRunningRollouts(state).length === 0 &&
   liveBindings(state).some((one) => one.command === 'fix' && availability(state, one) === true);
 
-/** Why there is no step. */
 const noStepsText = (state: AppState): string => {
   const { causes, verdict, headline } = shown(state).cluster;
   if (headline.isUnexplained) return 'No cause was found, so no step is known. Read the logs.';
@@ -75,7 +73,7 @@ const noStepsText = (state: AppState): string => {
 
 const STEP_MAX_COLUMNS = 44;
 const TIME_COLUMNS = 7;
-/** Above a confirmation, fewer rows than these are left, and they are for the steps that it is about. */
+/** The summary needs this many rows. A confirmation leaves fewer, and those are needed for the steps. */
 const SUMMARY_FROM_ROWS = 6;
 /** The columns that must be left beside a step in the header for each key: the step itself comes first. */
 const SPARE_FOR = { fix: 16, logs: 24, hint: 50 } as const;

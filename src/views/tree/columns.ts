@@ -25,8 +25,7 @@ export type NodeCells = {
 type UnitFigure = keyof typeof UNIT_COLUMNS;
 
 /** The figures of real requests. They matter most, so they stay in an outage, and keep their curves longest. */
-const OF_TRAFFIC = ['requests', 'errors'] as const;
-/** The figures that have a curve. */
+const TRAFFIC_FIGURES = ['requests', 'errors'] as const;
 export const CURVED = ['requests', 'errors', 'memory', 'cpu', 'latency'] as const;
 
 /** Each width includes the gap before it. */
@@ -61,7 +60,7 @@ const MARKER = 2;
 /** Width of "├━", for each level of the tree by dependency. */
 const GUIDE = 2;
 /** From this width on, a cell has a word beside its mark. */
-const WORDS_FROM = 8;
+const STATUS_FROM_COLUMNS = 8;
 const CELL_MAX = 11;
 /** A name of up to this width is never clipped. */
 const NAME_KEPT = 18;
@@ -83,7 +82,7 @@ const tails = (names: readonly string[]): readonly string[] => {
   return names.map((name) => name.slice(common));
 };
 
-/** What the nodes' whole names may take together. */
+/** The maximum combined width at which the headings are the nodes' whole names. */
 const LABELS_MAX = 24;
 
 /** The headings depend on the names alone, so they are the same at every width, and in an outage. */
@@ -108,7 +107,7 @@ export const treeColumns = (
   const forCells = rest - STATE_MIN - 1;
   const cell = Math.min(CELL_MAX, Math.floor((forCells + 1) / Math.max(1, nodes.length)) - 1);
   const labels = labelsOf(nodes);
-  const wanted = cell >= WORDS_FROM ? cell : Math.max(2, ...labels.map(width));
+  const wanted = cell >= STATUS_FROM_COLUMNS ? cell : Math.max(2, ...labels.map(width));
   const cells = wanted <= cell ? { width: wanted, labels } : undefined;
   const state =
     cells === undefined
@@ -117,18 +116,18 @@ export const treeColumns = (
   return { name, state, cells, figures, hasNodes: rest > state + 2 };
 };
 
-/** The figures of which something is known, and as many of them as fit. The one that sorts always stays. */
+/** Returns the figures that have values, as many as fit. The figure that the rows are sorted by is always included. */
 const fitting = (
   all: readonly Figures[],
   hasSpace: (figures: readonly UnitFigure[]) => boolean,
   sort?: Figure,
 ): readonly UnitFigure[] => {
   // A column of zeros is not worth its space.
-  const tells = (name: UnitFigure) =>
+  const hasValues = (name: UnitFigure) =>
     all.some((one) => (name === 'restarts' ? one[name] : one[name] !== undefined));
-  // CPU takes two looks. Its column is there from the first, so that nothing moves.
+  // CPU usage needs two samples. Its column is there from the first one, so that the layout does not shift.
   const figures = (sort ? UNIT_FIGURES : ([...CURVED, 'uptime', 'restarts'] as const)).filter(
-    (name) => name === sort || tells(name) || (name === 'cpu' && tells('memory')),
+    (name) => name === sort || hasValues(name) || (name === 'cpu' && hasValues('memory')),
   );
   for (const name of figures.toReversed()) {
     if (name !== sort && !hasSpace(figures)) figures.splice(figures.indexOf(name), 1);
@@ -138,9 +137,9 @@ const fitting = (
 
 /** Fits "● all 200". */
 const ALL_COLUMNS = 10;
-/** What curves leave to the rest of a row. */
+/** The minimum width that curves must leave to the rest of a row. */
 const BESIDE_CURVES = 90;
-/** The best first. */
+/** The possible widths of a curve, in order of preference. */
 const CURVE_COLUMNS = [25, 17, 13, 11, 9, 7];
 
 /**
@@ -155,25 +154,25 @@ export const columnsWithFigures = (
   isOutage: boolean,
 ): TreeColumns => {
   const { name, state, cells } = treeColumns(nodes, nameColumns, columns);
-  const leastCell = isOutage ? Math.min(WORDS_FROM, cells?.width ?? 0) : 1;
+  const leastCell = isOutage ? Math.min(STATUS_FROM_COLUMNS, cells?.width ?? 0) : 1;
   const hasSpace = (figures: readonly UnitFigure[], space = columns): boolean =>
     cells === undefined
       ? 2 * MARGIN + name + state + 2 + (isOutage ? STATE_MAX : ALL_COLUMNS) + figuresWidth(figures) <= space
       : (treeColumns(nodes, nameColumns, space, figures).cells?.width ?? 0) >= leastCell;
-  const known = fitting(isOutage ? all.map((one) => pick(one, ...OF_TRAFFIC)) : all, hasSpace);
-  const without = (...names: readonly string[]) => known.filter((one) => !names.includes(one));
-  // The best first. A latency without its curve says little.
+  const available = fitting(isOutage ? all.map((one) => pick(one, ...TRAFFIC_FIGURES)) : all, hasSpace);
+  const without = (...names: readonly string[]) => available.filter((one) => !names.includes(one));
+  // The layouts in order of preference. A latency is left out unless it has a curve.
   const choices = [
-    { figures: known, plain: [] },
-    ...(known.includes('requests') ? [{ figures: without('latency', 'uptime'), plain: ['errors'] }] : []),
+    { figures: available, plain: [] },
+    ...(available.includes('requests') ? [{ figures: without('latency', 'uptime'), plain: ['errors'] }] : []),
     { figures: without('latency'), plain: ['memory', 'cpu'] },
   ];
   for (const { figures, plain } of choices) {
     const curved = CURVED.filter((one) => figures.includes(one) && !plain.some((name) => name === one));
-    const beside = (curve: number): number => columns - curve * curved.length;
-    const curve = CURVE_COLUMNS.find((one) => beside(one) >= BESIDE_CURVES && hasSpace(figures, beside(one)));
+    const restOf = (curve: number): number => columns - curve * curved.length;
+    const curve = CURVE_COLUMNS.find((one) => restOf(one) >= BESIDE_CURVES && hasSpace(figures, restOf(one)));
     if (curve !== undefined)
-      return { ...treeColumns(nodes, nameColumns, beside(curve), figures), curve, curved };
+      return { ...treeColumns(nodes, nameColumns, restOf(curve), figures), curve, curved };
   }
   return treeColumns(nodes, nameColumns, columns, without('latency'));
 };

@@ -22,7 +22,7 @@ import { toneOf } from './tree-words.ts';
 const DAY_MS = 86_400_000;
 const NAME_MAX = 12;
 
-/** Those in trouble first, then by memory or disk. CPU changes too often for an order. */
+/** Sorts unhealthy nodes first, then by memory or disk usage. CPU usage changes too often to sort by. */
 const fullestNodesOf = oncePerState((state) => {
   const rank = ({ name, verdict }: NodeState): number => {
     const { memory = 0, disk = 0 } = hostFigures(state, name);
@@ -44,35 +44,35 @@ export const NodeBars = () => {
   return <StaticTable columns={table} items={nodes.map((node) => ({ node }))} />;
 };
 
-/** A first result is no news, and neither is a change from unknown to healthy. */
-const isNews = ({ from, to }: ClusterEvent): boolean =>
+/** False for a first result, and for a change from unknown to healthy or unknown. */
+const isNotable = ({ from, to }: ClusterEvent): boolean =>
   from !== undefined && !(from === 'unknown' && (to === 'ok' || to === 'unknown'));
 
-/** Of the last 24 hours, newest first. */
+/** Returns the actions, changes and notable events of the last 24 hours, newest first. */
 export const recentChangesOf = oncePerState((state) =>
   allEventsOf(state).filter((event) => {
     const ageMs = shown(state).nowMs - event.atMs;
-    return ageMs >= 0 && ageMs < DAY_MS && (isAct(event) || isChange(event) || isNews(event));
+    return ageMs >= 0 && ageMs < DAY_MS && (isAct(event) || isChange(event) || isNotable(event));
   }),
 );
 
 export const RecentChanges = ({ lines }: { readonly lines: number }) => {
   const { glyph } = useTheme();
   const timeZone = useSelector((state) => state.timeZone);
-  const isOne = useSelector(isOneHost);
-  const what = (event: ClusterEvent) => {
+  const hasOneHost = useSelector(isOneHost);
+  const descriptionOf = (event: ClusterEvent) => {
     if (isAct(event)) return `${event.act.verb} ${eventSubject(event)}: ${event.reason}`;
     if (isChange(event)) return `${event.reason} on ${eventSubject(event)}`;
     return (
       <Label>
-        {eventSubject(event, isOne)} <Label tone={toneOf(event.to)}>{`${glyph(event.to)} ${event.to}`}</Label>{' '}
-        {event.reason}
+        {eventSubject(event, hasOneHost)}{' '}
+        <Label tone={toneOf(event.to)}>{`${glyph(event.to)} ${event.to}`}</Label> {event.reason}
       </Label>
     );
   };
   const table: Columns<ClusterEvent> = [
     { width: 5, gap: 2, tone: 'faint', cell: ({ atMs }) => formatClock(atMs, timeZone).slice(0, 5) },
-    { gap: 1, cell: what },
+    { gap: 1, cell: descriptionOf },
   ];
   return <StaticTable columns={table} items={useSelector(recentChangesOf).slice(0, lines)} />;
 };

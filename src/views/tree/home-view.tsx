@@ -32,7 +32,7 @@ import { Tree } from './tree.tsx';
 const PAGE_FROM_COLUMNS = 180;
 /** Where the tree leaves fewer rows than these, the page stands beside it. */
 const PANE_ROWS = 7;
-/** The log is that of at most so many nodes. */
+/** The log pane merges the logs of at most this many nodes. */
 const NODES_MAX = 5;
 
 /** The instances that a row is about: those of its level, service or node, or all. */
@@ -81,20 +81,20 @@ const logOf = oncePerState((state) => {
 
 /** The curves of the selected service or level on all nodes; if it has none, those of all services. */
 const curvesOf = oncePerState((state) => {
-  const of = (ref: ResourceRef | undefined) => {
+  const curvesFor = (ref: ResourceRef | undefined) => {
     const services = [...new Set(instancesOf(state, ref).map(({ service }) => `service:${service}`))];
     const charts = serviceCharts(trendOf(drawnSamples(state), services));
     return { title: `${nameOf(ref)}, ${CURVE_SPAN}`, charts };
   };
   const ref = refOf(selectedRow(state));
-  const own = of(ref?.kind === 'node' ? undefined : ref);
-  return own.charts.length > 0 ? own : of(undefined);
+  const own = curvesFor(ref?.kind === 'node' ? undefined : ref);
+  return own.charts.length > 0 ? own : curvesFor(undefined);
 });
 
 const isOutage = (state: AppState): boolean =>
   shown(state).cluster.causes.length > 0 || isTrouble(shown(state).cluster.headline.verdict);
 
-/** The lines of the nodes, the changes and the timers. An outage leaves the rows of the timers to its page. */
+/** The line counts of the lists of nodes, changes and timers. In an outage, the page gets the timers' rows. */
 const listLinesOf = oncePerState((state): readonly [number, number, number] => [
   shown(state).facts.hosts.size && state.inventory.nodes.length + 1,
   recentChangesOf(state).length,
@@ -103,10 +103,10 @@ const listLinesOf = oncePerState((state): readonly [number, number, number] => [
 
 const Lists = ({ rows, isFilled }: { readonly rows: number; readonly isFilled: boolean }) => {
   const lines = useSelector(listLinesOf);
-  const hasBegun = useSelector(
+  const canShowBeginning = useSelector(
     (state) => isTrouble(shown(state).cluster.verdict) && needsRecording(state) === true,
   );
-  const hint = hasBegun && <KeyHint command="beginning">how it began</KeyHint>;
+  const hint = canShowBeginning && <KeyHint command="beginning">how it began</KeyHint>;
   const [nodes = 0, changes = 0, timers = 0] = listRows(rows, lines, isFilled);
   const [listed, all] = [nodes - FRAME - 1, lines[0] - 1];
   return (
@@ -131,30 +131,30 @@ const Panes = () => {
   const log = useSelector(logOf);
   const { title, charts } = useSelector(curvesOf);
   const lines = useSelector(listLinesOf);
-  // It stays when a dialog takes rows.
+  // Unlike the viewport, `bodyRows` does not shrink when a dialog opens.
   const bodyRows = useSelector(({ ui }) => ui.bodyRows);
   // A filter must not move the panes with every letter.
   const treeRows = useSelector((state) =>
     Math.max(treeRowsOf(state).length, state.ui.filter.text ? TOP_ROWS - FRAME : 3),
   );
-  const side = paneColumns(columns);
+  const sideColumns = paneColumns(columns);
   // The tree comes first: neither its frame nor a pane takes a row that it needs.
   const isFramed = bodyRows >= PANES_FROM_ROWS && rows > treeRows + FRAME;
   const free = Math.max(0, rows - treeRows - 1 - (isFramed ? FRAME : 0));
   // Without a column of their own, the lists stand below the log.
-  const listSpace = side === 0 && free > TOP_ROWS ? Math.floor(free * 0.45) : 0;
+  const listSpace = sideColumns === 0 && free > TOP_ROWS ? Math.floor(free * 0.45) : 0;
   const lists = listRows(listSpace, lines, false).reduce((sum, one) => sum + one);
   const lower = lowerRows(rows - lists, free - lists, charts.length > 0, log.instances.length > 0);
   const below = lower.curves + lower.log;
   const isLong = bodyRows < treeRows + FRAME + PANE_ROWS;
-  const hasPage = side > 0 && (isTroubled || columns >= PAGE_FROM_COLUMNS || isLong);
+  const hasPage = sideColumns > 0 && (isTroubled || columns >= PAGE_FROM_COLUMNS || isLong);
   const page = Math.max(TOP_ROWS, Math.ceil(rows * (isTroubled ? 0.6 : 0.45)));
-  const beside = !hasPage && lines.some(Boolean) ? side : 0;
+  const listColumns = !hasPage && lines.some(Boolean) ? sideColumns : 0;
   const pageLists = listRows(rows - page, lines, false).reduce((sum, one) => sum + one);
   const top = rows - below - lists;
   return (
     <Box height={rows}>
-      <Area columns={hasPage ? columns - side : columns}>
+      <Area columns={hasPage ? columns - sideColumns : columns}>
         {isFramed ? (
           <Pane title="services" rows={top}>
             <Tree />
@@ -165,7 +165,7 @@ const Panes = () => {
           </Area>
         )}
         <Box flexShrink={0}>
-          <Area columns={columns - (hasPage ? side : beside)} rows={below}>
+          <Area columns={columns - (hasPage ? sideColumns : listColumns)} rows={below}>
             <Pane title={title} rows={lower.curves}>
               <Curves charts={charts} tone={isTroubled ? 'faint' : 'ok'} />
             </Pane>
@@ -173,13 +173,13 @@ const Panes = () => {
               <LogTail instances={log.instances} />
             </Pane>
           </Area>
-          <Area columns={beside} rows={below}>
+          <Area columns={listColumns} rows={below}>
             <Lists rows={below} isFilled />
           </Area>
         </Box>
         <Lists rows={lists} isFilled />
       </Area>
-      <Area columns={hasPage ? side : 0}>
+      <Area columns={hasPage ? sideColumns : 0}>
         <PagePane id={selected} rows={rows - pageLists} />
         <Lists rows={rows - page} isFilled={false} />
       </Area>

@@ -21,11 +21,11 @@ import { instanceCell, shownVerdict } from '../verdict-words.ts';
 import { type NodeCells, type TreeColumns, VERDICT_COLUMNS } from './columns.ts';
 import { asideText, branchText, levelName, nodeGroups, stateText, stepStatus, toneOf } from './tree-words.ts';
 
-type MarkProps = SpanProps & { readonly verdict: Verdict; readonly words?: string };
+type MarkProps = SpanProps & { readonly verdict: Verdict; readonly label?: string };
 
-/** A verdict's glyph, and words in its tone. */
-const Mark = ({ verdict, words = '', ...span }: MarkProps) => (
-  <Span tone={toneOf(verdict)} {...span} text={`${useTheme().glyph(verdict)} ${words}`.trimEnd()} />
+/** A verdict's glyph and a label, both in the verdict's tone. */
+const Mark = ({ verdict, label = '', ...span }: MarkProps) => (
+  <Span tone={toneOf(verdict)} {...span} text={`${useTheme().glyph(verdict)} ${label}`.trimEnd()} />
 );
 
 type NameProps = Record<'branch' | 'name', string> & { readonly isPlain: boolean; readonly width: number };
@@ -42,7 +42,7 @@ const Level = ({ level, isFolded }: { readonly level: LevelState; readonly isFol
   const { folded } = useTheme().symbols;
   return (
     <>
-      <Mark verdict={verdict} words={levelName(level)} />
+      <Mark verdict={verdict} label={levelName(level)} />
       {isFolded && (
         <Span tone="faint" text={` ${folded} ${verdict}, ${plural(services.length, 'service')}`} />
       )}
@@ -77,8 +77,8 @@ const Exceptions = ({ instances }: InstancesProps) => {
 
 type RowProps<Row> = { readonly row: Row; readonly columns: TreeColumns };
 
-/** A service's latency is that at the end of its curve: the newest would change with every poll. */
-const Use = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'service' | 'instance' }>>) => {
+/** Shows a row's figures. A service's latency is its last sample, as the live value changes with every poll. */
+const UsageCells = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'service' | 'instance' }>>) => {
   const instances = row.kind === 'service' ? row.instances : [row.instance];
   const all = useSelector(instanceFiguresOf);
   const samples = useSelector(drawnSamples);
@@ -91,9 +91,9 @@ const Use = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'service' | 'in
 const Service = ({ row, columns }: RowProps<ServiceRow>) => {
   const { name, state, cells } = columns;
   const { verdict } = row.state;
-  const words = clipAtClause(stateText(row.state), state - 2);
-  const marked = Math.min(state, width(words) + 2);
-  const aside = useSelector((now) => asideText(row, shown(now).facts, state - width(words) - 4));
+  const label = clipAtClause(stateText(row.state), state - 2);
+  const marked = Math.min(state, width(label) + 2);
+  const aside = useSelector((now) => asideText(row, shown(now).facts, state - width(label) - 4));
   return (
     <>
       <Name
@@ -102,7 +102,7 @@ const Service = ({ row, columns }: RowProps<ServiceRow>) => {
         isPlain={verdict === 'ok'}
         width={name}
       />
-      <Mark verdict={verdict} words={words} width={marked} />
+      <Mark verdict={verdict} label={label} width={marked} />
       <Span tone="faint" width={state - marked} text={aside && `  ${aside}`} />
       {cells === undefined ? (
         columns.hasNodes && <Exceptions instances={row.instances} />
@@ -129,7 +129,7 @@ const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance'
       />
       <Mark
         verdict={shownVerdict(instance, useCluster())}
-        words={columns.state > 1 ? verdict : ''}
+        label={columns.state > 1 ? verdict : ''}
         width={Math.min(columns.state, VERDICT_COLUMNS)}
         gap={1}
       />
@@ -140,8 +140,8 @@ const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance'
 
 const NodeAtFault = ({ node: { name, verdict, reason, failedUnits = [] } }: { readonly node: NodeState }) => {
   const failed = failedUnits.length > 0 && `failed: ${listNames(failedUnits.map(unitLabel))}`;
-  const words = [`Node ${name}`, reasonText(reason) || failed].filter(Boolean).join(' · ');
-  return <Mark verdict={failed && verdict === 'ok' ? 'degraded' : verdict} words={words} />;
+  const label = [`Node ${name}`, reasonText(reason) || failed].filter(Boolean).join(' · ');
+  return <Mark verdict={failed && verdict === 'ok' ? 'degraded' : verdict} label={label} />;
 };
 
 const StepRow = ({ row }: { readonly row: Extract<TreeRow, { kind: 'step' }> }) => {
@@ -151,7 +151,7 @@ const StepRow = ({ row }: { readonly row: Extract<TreeRow, { kind: 'step' }> }) 
     <>
       <Span tone="faint" gap={1} text={branchText(row, false, useTheme())} />
       <Span tone="strong" gap={1} text={row.depth === 0 ? name : name.replace(`${service}-`, '')} />
-      <Mark verdict={verdict} words={`on ${row.node}: ${words}`} />
+      <Mark verdict={verdict} label={`on ${row.node}: ${words}`} />
     </>
   );
 };
@@ -171,14 +171,13 @@ const Content = ({ row, columns }: RowProps<TreeRow>): ReactElement => {
   }
 };
 
-/** The cells of any row, for a `<List>`. */
 export const TreeCells = ({ row, columns }: RowProps<TreeRow>) => (
   <>
     <Spans>
       <Content row={row} columns={columns} />
     </Spans>
     {columns.figures.length > 0 && (row.kind === 'service' || row.kind === 'instance') && (
-      <Use row={row} columns={columns} />
+      <UsageCells row={row} columns={columns} />
     )}
   </>
 );

@@ -23,11 +23,11 @@ import type { ServiceRow, TreeRow } from '../../state/tree/rows.ts';
 import { width } from '../text.ts';
 import { shownVerdict, WORST_FIRST } from '../verdict-words.ts';
 
-/** Loudness follows importance: what is healthy has one quiet colour, and no trouble is faint. */
+/** Returns the tone of a verdict in the tree. Blocked and unknown are plain here, because no problem may be faint. */
 export const toneOf = (verdict: Verdict): Tone =>
   verdict === 'blocked' || verdict === 'unknown' ? 'plain' : verdict;
 
-/** The operating system stands last, so its number would only puzzle. */
+/** The level of the operating system is listed last, so its number would confuse and is omitted. */
 export const levelName = ({ number, title }: LevelState, separator = ' · '): string =>
   number === SYSTEM_LEVEL ? title : `Level ${number}${separator}${title}`;
 
@@ -67,7 +67,7 @@ const reportedText = ({ service, instances }: ServiceRow, facts: ClusterFacts): 
     })
     .join(', ');
 
-/** What follows the state if it fits: what else the service needs beside the one above it, or what it reports. */
+/** Returns the text after the state: the service's further dependencies, or else its reported numbers if they fit. */
 export const asideText = (row: ServiceRow, facts: ClusterFacts, columns: number): string => {
   const names = row.also.map((one) => `${isHard(one) ? 'needs' : 'wants'} ${one.service}`).join(', ');
   if (names !== '') return names;
@@ -89,7 +89,7 @@ export const nodeGroups = (instances: readonly InstanceState[], cluster: Cluster
   });
 };
 
-/** The branches that lead to a row, and its fold mark. By dependency, a branch tells how strong the tie is. */
+/** Returns a row's guide lines and fold mark. In the dependency tree, the line shows a hard or soft dependency. */
 export const branchText = (row: TreeRow, isMarked: boolean, { symbols }: Theme): string => {
   const { tee, end, down, hard, soft } = symbols.branch;
   const edge = row.kind === 'service' ? row.edge : undefined;
@@ -100,7 +100,7 @@ export const branchText = (row: TreeRow, isMarked: boolean, { symbols }: Theme):
   return `${row.prefix.map((guide) => guides[guide]).join('')}${isMarked ? symbols.mark : fold}`;
 };
 
-/** What a step's row says: the step's own error if there is one. */
+/** Returns the verdict and the text of a step's row. The text is the step's own error message if there is one. */
 export const stepStatus = (
   { step, node, state }: Extract<TreeRow, { kind: 'step' }>,
   cluster: Cluster,

@@ -69,7 +69,7 @@ const UnitTable = () => {
   );
 };
 
-/** What the rows leave out: "not connected: node03". */
+/** Describes what is missing from the list: "not connected: node03". */
 const gapsOf = (state: AppState): string => {
   if (state.mode.source === 'past') return 'only the watched units are recorded';
   const names = state.inventory.nodes.map(({ name }) => name);
@@ -81,11 +81,11 @@ const gapsOf = (state: AppState): string => {
       (isCut ? 'too many units to show all' : isRss && 'memory is summed from the processes on these nodes')
     );
   });
-  const named = [...gaps].flatMap(([words, nodes]) => (words ? `${words}: ${listNodes(nodes)}` : []));
+  const named = [...gaps].flatMap(([reason, nodes]) => (reason ? `${reason}: ${listNodes(nodes)}` : []));
   return [...(state.fleet ? ['only the nodes that you have opened are listed'] : []), ...named].join(' · ');
 };
 
-/** Until the journal answers, and in the past, it shows the lines that are known of a watched unit. */
+/** Until the journal answers, and in the past, this shows the lines already collected for a watched unit. */
 const UnitLog = ({ node, listed }: UnitRow) => {
   const state = useAppState();
   const { lines = [], source } = state.unitLog ?? {};

@@ -121,12 +121,12 @@ const LossSection = ({ losses }: { readonly losses: readonly Loss[] }) => {
   );
 };
 
-const UserSection = ({ found }: { readonly found: WhatIf }) => {
+const UserSection = ({ forecast }: { readonly forecast: WhatIf }) => {
   const topology = useSelector((state) => state.topology);
   const { arrow } = useTheme().symbols;
   const { columns } = useViewport();
-  const { capabilities } = found;
-  const effects = newEffects(found);
+  const { capabilities } = forecast;
+  const effects = newEffects(forecast);
   const table: Columns<WhatIf['capabilities'][number]> = [
     { width: 'fit', maxWidth: Math.floor(columns / 2) - 2, gap: 2, cell: ({ title }) => title },
     {
@@ -140,7 +140,7 @@ const UserSection = ({ found }: { readonly found: WhatIf }) => {
   return (
     <Section title="Users">
       <Note>
-        {capabilities.length + effects.length === 0 ? noImpactText(topology, found) : effects.join('\n')}
+        {capabilities.length + effects.length === 0 ? noImpactText(topology, forecast) : effects.join('\n')}
       </Note>
       <StaticTable columns={table} items={capabilities} />
     </Section>
@@ -151,8 +151,8 @@ export const WhatIfView = () => {
   const state = useAppState();
   const stop = stopOf(state, selectedSubject(state));
   if (stop === undefined) return <Page title={<Label tone="faint">It no longer exists.</Label>} />;
-  const found = whatIfOf(state, stop);
-  const { severity, sentence, cascades, quorums, losses, unreachable } = found;
+  const forecast = whatIfOf(state, stop);
+  const { severity, sentence, cascades, quorums, losses, unreachable } = forecast;
   return (
     <Page
       title={
@@ -162,7 +162,7 @@ export const WhatIfView = () => {
       }
     >
       <Note tone={severity === 'harm' ? 'strong' : 'plain'}>{sentence}</Note>
-      <CascadeSections stop={found.stop} cascades={cascades} />
+      <CascadeSections stop={forecast.stop} cascades={cascades} />
       {quorums.length > 0 && (
         <Section title="Quorum">
           {quorums.map((change) => (
@@ -171,7 +171,7 @@ export const WhatIfView = () => {
         </Section>
       )}
       {losses.length > 0 && <LossSection losses={losses} />}
-      {cascades.length > 0 && <UserSection found={found} />}
+      {cascades.length > 0 && <UserSection forecast={forecast} />}
       {unreachable.length > 0 && (
         <Section title="No data">
           <Note tone="degraded">{`${onNodes(unreachable, state.inventory.nodes.length)}: unreachable, not counted.`}</Note>

@@ -1,4 +1,4 @@
-/** The shape of a snapshot in a recording: all facts, what the judgement remembers, changes and rollouts. */
+/** The schemas for the state in a recording: the facts, the memory between judgements, and rollouts. */
 import * as z from 'zod';
 import { DETECTORS } from '../../../diagnose/detectors/list.ts';
 import { ANSWER_NAMES, type AnswerName, type LatestAnswers } from '../../../model/answers.ts';
@@ -29,7 +29,7 @@ const nodes = z.array(z.string());
 const number = z.number();
 const maybe = number.optional();
 
-/** One check. `results` are its distinct results, and the numbers after them are places in that list. */
+/** One check. `results` are its distinct results, and the five fields after it are indexes into that list. */
 const checkFactsSchema = z.object({
   results: z.array(resultSchema),
   last: maybe,
@@ -137,7 +137,7 @@ export const rolloutSchema = z.object({
   asked: z.enum(['pause', 'abort']).optional(),
   steps: z.array(
     z.object({
-      /** The place in the steps of the plan. */
+      /** The index into the steps of the plan. */
       place: number,
       role: roleSchema,
       state: z.enum(['waiting', 'running', 'ended', 'skipped']),

@@ -8,8 +8,7 @@ import type { PlanRequest } from '../../../model/rollout.ts';
 import { withDialog } from '../../dialog.ts';
 import { MAIN_VIEWS } from '../../main-views.ts';
 import { maintenanceDialog } from '../../maintenance.ts';
-import type { Change } from '../../outcome.ts';
-import { withPlanRequest } from '../../outcome.ts';
+import { type Change, withPlanRequest } from '../../outcome.ts';
 import { ownTargets, runOwn } from '../../own-commands.ts';
 import { rowVerb } from '../../resolve-target.ts';
 import { requestFor, runningRollout } from '../../rollouts.ts';
@@ -24,7 +23,7 @@ const ROWS = [...LISTS, 'first-boot', 'detail'] as const;
 const plan = (state: AppState, request: PlanRequest | undefined): Change =>
   request === undefined ? state : withPlanRequest(state, request);
 
-/** A verb has no key of its own. It is off in read-only mode, and where it has no target. */
+/** Builds the row of a verb, which has no default key. The verb is disabled in read-only mode or without a target. */
 const verb = <const Name extends Verb>(command: Name, help: string): KeyRow<Name> => ({
   chords: [],
   command,

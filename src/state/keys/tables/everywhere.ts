@@ -12,8 +12,7 @@ import { holdRollout, runningRollout } from '../../rollouts.ts';
 import { rowText } from '../../row-text.ts';
 import { selectedEvent } from '../../rows.ts';
 import { back, show, showEvents, toggleHelp } from '../../stack.ts';
-import type { AppState } from '../../state.ts';
-import { topFrame } from '../../state.ts';
+import { type AppState, topFrame } from '../../state.ts';
 import { INPUT_SCOPES, type KeyRow } from '../binding.ts';
 import { needsNoRunningAction, needsRecording } from '../conditions.ts';
 
@@ -22,7 +21,7 @@ const EVERY_SCOPE = ['view', ...INPUT_SCOPES] as const;
 /** The views that show the cluster, now or in the past. */
 const CLUSTER_VIEWS = [...MAIN_VIEWS, 'steps', 'detail', 'action', 'impact', 'what-if'] as const;
 
-/** While it exists, it comes first in the footer: nothing can be done on a node without a login. */
+/** This key comes first in the footer while a login is refused, because no action can run on that node. */
 export const LOG_IN_KEY: KeyRow<'log-in'> = {
   chords: [],
   command: 'log-in',
@@ -54,7 +53,7 @@ const goBack = (state: AppState): Change => {
   return after === state && state.now !== undefined ? travel('now')(state) : after;
 };
 
-/** A frozen screen continues first, so that nobody steers a rollout by an old picture. */
+/** Resumes a paused screen first, so that nobody pauses or resumes a rollout based on outdated data. */
 const pause = (state: AppState): Change => {
   if (state.held !== undefined) return { ...state, held: undefined };
   const rollout = runningRollout(state);

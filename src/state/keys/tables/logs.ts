@@ -40,7 +40,6 @@ type LogsKey<Name extends string> = Omit<KeyRow, 'command' | 'scopes' | 'run'> &
   readonly run: (state: AppState, logs: LogsState) => Change;
 };
 
-/** Builds the row of a key that acts on the open log. */
 const logsKey = <const Name extends string>(key: LogsKey<Name>, scope: Scope = 'logs'): KeyRow<Name> => ({
   ...key,
   scopes: [scope],

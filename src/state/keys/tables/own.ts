@@ -1,4 +1,4 @@
-/** The rows of the operator's own commands. Their keys are among the configured keys. */
+/** Builds the key table's rows for user-defined commands. Their chords come from the configured keys. */
 
 import type { OwnCommand } from '../../../model/actions/own-command.ts';
 import { remoteCommand } from '../../../model/text/shell-quote.ts';

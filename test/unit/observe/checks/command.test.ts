@@ -4,7 +4,7 @@ import { knownSoftware } from '../../../../src/config/topology/known.ts';
 import { loadTopology } from '../../../../src/config/topology/load.ts';
 import { checkSchema } from '../../../../src/config/topology/schema.ts';
 import { judgeCheck } from '../../../../src/diagnose/health/check-verdict.ts';
-import { keepVerdicts } from '../../../../src/facts/fold-facts.ts';
+import { withCheckResult } from '../../../../src/facts/fold-facts.ts';
 import type { CheckFacts } from '../../../../src/model/cluster.ts';
 import type { ProbeResult, UnitFacts } from '../../../../src/model/observation.ts';
 import { readCommand } from '../../../../src/observe/checks/command.ts';
@@ -61,7 +61,7 @@ describe('a command', () => {
       passesInRow: 0,
       history: [],
     };
-    const facts = [passed, passed, ...kinds.map((kind) => failed(1, kind, ''))].reduce(keepVerdicts, empty);
+    const facts = [passed, passed, ...kinds.map((kind) => failed(1, kind, ''))].reduce(withCheckResult, empty);
     const common = { intervalMs: 2000, timeoutMs: 1500, fall: 2 };
     expect(judgeCheck(empty.target.id, 'sign', facts, common, 2).state.verdict).toBe(verdict);
     // The longest pause after a hang does not make it stale.
