@@ -112,7 +112,7 @@ const oneLine = (code: string): string =>
     .filter((line) => line !== '' && !line.startsWith('#'))
     .join(' ');
 
-/** Takes five arguments for each range. The filter in docs/security.md knows this script by its hash. */
+/** Takes five arguments for each range. The filter share/plasmatop-read-only knows this script by its hash. */
 export const READ_SCRIPT = oneLine(`
   while [ $# -ge 5 ]; do
     echo ${marker('range')};

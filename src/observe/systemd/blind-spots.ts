@@ -9,14 +9,14 @@ import { marker } from './parts.ts';
 /** The reason for a blind spot; not sanitised. With `subject`, only that part of the collector's answer is missing. */
 export type Blindness = Pick<BlindSpot, 'why' | 'remedy'> & { readonly subject?: string };
 
-/** The exit code of a forced command that refuses a line, as the filter in docs/security.md does. */
+/** The exit code of a forced command that refuses a line, as share/plasmatop-read-only does. */
 export const EXIT_REFUSED = 126;
 const ERROR_LINES = 20;
 const ERROR_CHARS = 320;
 
 const FILTERED: Blindness = {
   why: 'the node refuses the command',
-  remedy: 'if its key has a forced command, update the filter from docs/security.md',
+  remedy: 'if its key has a forced command, update plasmatop-read-only there (docs/security.md)',
 };
 
 /** For each program: what is unknown without it, and the package that usually has its full version. */

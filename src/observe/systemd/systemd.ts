@@ -35,7 +35,7 @@ const NO_SYSTEMD = 'systemctl did not answer';
 const NO_SYSTEMD_REMEDY =
   'the node must run systemd and let this user call systemctl: try `ssh NODE systemctl show`';
 const REFUSED_REMEDY =
-  'the forced command of this key is older than this console: update the filter from docs/security.md';
+  'the forced command of this key is older than this console: update plasmatop-read-only (docs/security.md)';
 
 const MANAGER_PROPERTIES = {
   systemdVersion: ['Version', word],

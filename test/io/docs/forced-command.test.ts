@@ -1,12 +1,13 @@
 /**
- * Runs the filter of docs/security.md in a real shell. It allows what the console sends to read a node, and nothing
+ * Runs share/plasmatop-read-only in a real shell. The filter allows what the console sends to read a node, and nothing
  * else.
  */
 
 import { execFile, execFileSync } from 'node:child_process';
-import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { release, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
@@ -43,8 +44,7 @@ import { FILES_COMMAND, RSS_COMMAND, UNIT_LIST_PARTS } from '../../../src/observ
 import { ACCOUNTS_PARTS } from '../../../src/observe/systemd/user-units.ts';
 import { collectorOn } from '../../helpers/collector.ts';
 
-const page = readFileSync(new URL('../../../docs/security.md', import.meta.url), 'utf8');
-const filter = /^```sh\n(#!\/bin\/sh\n[\s\S]*?)^```$/m.exec(page)?.[1] ?? '';
+const filter = fileURLToPath(new URL('../../../share/plasmatop-read-only', import.meta.url));
 const units = builtinTopology().services.map(({ unit }) => unit);
 
 const disks = (folders: readonly string[], isBusybox = false, processes: readonly string[] = []) =>
@@ -62,7 +62,6 @@ const counting = (source: string): string => remoteCommand(readCommand([{ source
 let directory: string;
 beforeAll(() => {
   directory = mkdtempSync(join(tmpdir(), 'plasmatop-filter-'));
-  writeFileSync(join(directory, 'filter'), filter);
   // These commands only print how they were called, so the tests do not need systemd.
   for (const name of [
     'systemctl',
@@ -86,7 +85,7 @@ const sent = async (
 ): Promise<{ readonly code: number; readonly said: string; readonly errors?: string }> => {
   const env = { PATH: `${directory}:/usr/bin:/bin`, SSH_ORIGINAL_COMMAND: line };
   try {
-    const { stdout, stderr } = await promisify(execFile)('/bin/sh', [join(directory, 'filter')], { env });
+    const { stdout, stderr } = await promisify(execFile)(filter, { env });
     return { code: 0, said: stdout, errors: stderr };
   } catch (error) {
     const { code, stdout } = error as { readonly code: number; readonly stdout: string };

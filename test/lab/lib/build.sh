@@ -40,12 +40,11 @@ build_common() {
     install -m 600 "$lab/keys/$user.pub" "$root/home/$user/.ssh/authorized_keys"
     chroot "$root" chown -R "$user:" "/home/$user/.ssh"
   done
-  chroot "$root" usermod -aG systemd-journal ops
-  # The operator gets exactly the rights that the documentation recommends.
-  sed -n '/^```sudoers$/,/^```$/p' "$here/../../docs/rights.md" | grep -v '^```' >"$root/etc/sudoers.d/plasmatop"
-  [ -s "$root/etc/sudoers.d/plasmatop" ] || die 'docs/rights.md has no sudoers any more'
-  chmod 440 "$root/etc/sudoers.d/plasmatop"
-  chroot "$root" visudo -cq || die 'the sudoers of docs/rights.md are not valid'
+  chroot "$root" groupadd plasmatop
+  chroot "$root" usermod -aG systemd-journal,plasmatop ops
+  # The operator gets exactly the rights of the file that is shipped.
+  install -m 440 "$here/../../share/sudoers.all-units" "$root/etc/sudoers.d/plasmatop"
+  chroot "$root" visudo -cq || die 'share/sudoers.all-units is not valid'
   cat >"$root/etc/ssh/sshd_config.d/lab.conf" <<-X
 	PermitRootLogin no
 	PasswordAuthentication no

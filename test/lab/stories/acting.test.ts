@@ -6,6 +6,7 @@ import { selectInstance } from '../../e2e/select.ts';
 import { palette } from '../../helpers/keys.ts';
 import { pattern, RECOVERED_IN, restartStep, restartTitle } from '../../helpers/screen-text.ts';
 import { allActiveOn, confirm, desk, dropIn, healthy, plain, sh, shown, untilConnected } from '../hosts.ts';
+import { installSudoers, namedUnitsRules } from '../sudoers.ts';
 
 const NODE = 'node02';
 const state = () => shown(NODE, 'fiberlb', 'ActiveState');
@@ -73,9 +74,7 @@ describe('an action', () => {
   });
 
   it('acts with the sudoers for named units, which allows no other unit', async () => {
-    const sudoers = '/etc/sudoers.d/plasmatop';
-    // The lab has both files of docs/rights.md in one; only the lines of the second have a star.
-    await sh(NODE, `sed -i '/[*]/d; s/iam/fiberlb/' ${sudoers}`);
+    await installSudoers(NODE, namedUnitsRules('fiberlb.service', 'flaredb.service'));
     const allowed = await sh(
       NODE,
       [
@@ -97,7 +96,7 @@ describe('an action', () => {
   });
 
   it('names who has used sudo on the node, and nobody for a forged line', async () => {
-    const as = (user: string) => `setpriv --reuid ${user} --regid 65534 --clear-groups`;
+    const as = (user: string) => `setpriv --reuid ${user} --regid 65534 --init-groups`;
     const line = 'alice : PWD=/ ; USER=root ; COMMAND=/usr/bin/systemctl kill fiberlb';
     await sh(
       NODE,

@@ -1,5 +1,4 @@
 /** Watches, searches and restarts on a host with other tools, shells and rights than Debian's own. */
-import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import {
   downOn,
@@ -10,6 +9,7 @@ import {
   RECOVERED_IN,
 } from '../../../helpers/screen-text.ts';
 import { bareDesk, type Desk, lab, onHost, servicesDesk, sh, shown, statusSays } from '../../hosts.ts';
+import { allUnitsRules, exactRules, installSudoers, namedUnitsRules } from '../../sudoers.ts';
 
 const NODE = 'node01';
 const desk = (login = NODE): Desk => bareDesk(['--nodes', login]);
@@ -32,15 +32,13 @@ const problems = async ({ run }: Desk): Promise<readonly Finding[]> =>
     ({ state }: Finding) => state !== 'ok',
   );
 
-const page = readFileSync(new URL('../../../../docs/rights.md', import.meta.url), 'utf8');
-const [named = '', every = '', exact = ''] = [...page.matchAll(/^```(?:sudoers|sh)\n([\s\S]*?)^```$/gmu)].map(
-  ([, text = '']) => text.replaceAll('iam', 'api'),
-);
-const printing = (text: string): string => `cat <<'END'\n${text}END`;
-/** The scripts that print the files of docs/rights.md. */
-const SUDOERS = { 'named units': printing(named), 'every unit': printing(every), 'exact rules': exact };
+const SUDOERS = {
+  'named units': namedUnitsRules('api.service'),
+  'every unit': allUnitsRules(),
+  'exact rules': exactRules('api.service'),
+};
 
-const install = (file: keyof typeof SUDOERS) => sh(NODE, `{ ${SUDOERS[file]}\n} >/etc/sudoers.d/plasmatop`);
+const install = (file: keyof typeof SUDOERS) => installSudoers(NODE, SUDOERS[file]);
 const useSudoRs = () => onHost(NODE, 'ln', '-s', '/usr/lib/cargo/bin/sudo', '/usr/local/bin/');
 
 describe('other tools', () => {
@@ -100,7 +98,7 @@ describe('rights', () => {
     expect(await problems(desk(`root@${NODE}`))).toEqual([]);
   });
 
-  it('each file of docs/rights.md allows what its table says, with sudo and with sudo-rs', async () => {
+  it('each sudoers file allows what the table in docs/rights.md says, with sudo and with sudo-rs', async () => {
     const allows = async (): Promise<readonly string[]> => {
       const cells: string[] = [];
       for (const file of ['named units', 'every unit', 'exact rules'] as const) {

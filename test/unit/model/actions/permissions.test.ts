@@ -36,22 +36,20 @@ const ruleOf = (verb: Verb): string => rightsKey(rightsCommand(verb, '*')).repla
 /** `thaw` has a second command, for a suspended process. */
 const RULES = [...VERBS.map(ruleOf), 'systemctl kill -s CONT -- *'];
 
+const readShared = (name: string): string =>
+  readFileSync(new URL(`../../../../share/${name}`, import.meta.url), 'utf8');
+
 describe('sudo rights', () => {
-  it('have one sudoers line in docs/rights.md for each verb, and no other', () => {
-    const text = readFileSync(new URL('../../../../docs/rights.md', import.meta.url), 'utf8');
-    const lines = [...text.matchAll(/^ops ALL=\(root\) NOPASSWD: \/usr\/bin\/(.*)$/gmu)].map(
-      ([, words]) => words,
-    );
-    expect(lines).toHaveLength(RULES.length);
-    expect(new Set(lines)).toEqual(new Set(RULES));
+  it('have one line in share/sudoers.all-units for each verb, and no other', () => {
+    const lines = readShared('sudoers.all-units').match(/^[^#\n].*$/gmu);
+    const expected = RULES.map((rule) => `%plasmatop ALL=(root) NOPASSWD: /usr/bin/${rule}`);
+    expect(lines?.toSorted()).toEqual(expected.toSorted());
   });
 
-  it('have the same commands in the rules for NixOS', () => {
-    const text = readFileSync(new URL('../../../../docs/rights.md', import.meta.url), 'utf8');
-    const nix = /^```nix\n([\s\S]*?)^```$/mu.exec(text)?.[1] ?? '';
-    const lines = [...nix.matchAll(/^ {4}"([A-Za-z *-]+)"$/gmu)].map(([, words]) => `systemctl ${words}`);
-    expect(new Set(lines)).toEqual(new Set(RULES));
-    expect(nix).toContain('/run/current-system/sw/bin/systemctl');
+  it('have the same commands in the list of verbs for NixOS', () => {
+    const listed: string[] = JSON.parse(readShared('systemctl-verbs.json'));
+    const rules = [...listed.map((verb) => `systemctl ${verb} -- *`), 'systemctl daemon-reload'];
+    expect(rules.toSorted()).toEqual(RULES.toSorted());
   });
 
   it('name the place of the rules on the node', () => {

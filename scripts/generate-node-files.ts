@@ -1,0 +1,135 @@
+/**
+ * Writes the files in share/, which administrators install on the nodes: the forced command for read-only keys, and the
+ * sudoers rules. The templates are in scripts/node-files/. A test fails when a file is stale.
+ */
+import { createHash } from 'node:crypto';
+import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { RESUME, VERBS, verbs } from '../src/model/actions/verbs.ts';
+import { remoteCommand } from '../src/model/text/shell-quote.ts';
+import { hintCommands, listCommand } from '../src/observe/files/finder.ts';
+import { READ_SCRIPT, readCommand } from '../src/observe/files/read-ranges.ts';
+import { LISTENERS_PARTS } from '../src/observe/poll/quiet-ports.ts';
+import { LIST_PROCESSES } from '../src/observe/systemd/activity.ts';
+import { LOOK_PARTS } from '../src/observe/systemd/ask-host.ts';
+import { CHANGES_COMMAND, RPM_COMMAND } from '../src/observe/systemd/changes.ts';
+import { hostCommand } from '../src/observe/systemd/host.ts';
+import { type Command, marker } from '../src/observe/systemd/parts.ts';
+import { PROCESSES_COMMAND, processStatsParts } from '../src/observe/systemd/process-stats.ts';
+import { pm2LogParts } from '../src/observe/systemd/programs.ts';
+import { OUTGOING_COMMAND, QUEUES_COMMAND } from '../src/observe/systemd/queues.ts';
+import { LISTENING_COMMAND } from '../src/observe/systemd/sockets.ts';
+import { FILES_COMMAND, RSS_COMMAND } from '../src/observe/systemd/unit-list.ts';
+import { ACCOUNTS_PARTS } from '../src/observe/systemd/user-units.ts';
+
+/** The lines that replace each `{{name}}` in a template. */
+type Placeholders = Readonly<Record<string, readonly string[]>>;
+
+/** Quotes text for a `case` pattern that matches only this text. Double quotes keep inner single quotes readable. */
+const literal = (text: string): string =>
+  text.includes("'") ? `"${text.replace(/[\\"$`]/gu, '\\$&')}"` : `'${text}'`;
+
+/** The `case` branches that allow exactly the commands in these shell lines. The template allows the markers. */
+const allowLines = (...lines: readonly string[]): readonly string[] =>
+  [...new Set(lines.flatMap((line) => line.split('; ')))]
+    .filter((command) => !command.startsWith(`echo ${marker('')}`))
+    .map((command) => `${literal(command)}) ;;`);
+
+const allow = (...commands: readonly Command[]): readonly string[] =>
+  allowLines(...commands.map(remoteCommand));
+
+/** The pattern for a command with any further arguments. */
+const withArguments = (command: Command): string => `${literal(`${remoteCommand(command)} `)}*`;
+
+const filterPlaceholders = (): Placeholders => {
+  const readWords = readCommand([]);
+  const readLine = remoteCommand(readWords);
+  // The filter hashes the line up to the quote that closes the script.
+  const hashedText = readLine.slice(0, readLine.lastIndexOf("'"));
+  const { addresses, connecting, logins } = processStatsParts([]);
+  // Without folders, the commands that search folders end with `--`.
+  const searchesFolders = (command: Command): boolean => command.at(-1) === '--';
+  const hints = hintCommands([]);
+  return {
+    readScriptStart: [withArguments(readWords.slice(0, readWords.indexOf(READ_SCRIPT)))],
+    readScriptHash: [createHash('sha256').update(hashedText).digest('hex')],
+    unitFiles: allow(FILES_COMMAND),
+    logFiles: allow(listCommand(['/var/log'], '3'), ...hints.filter((command) => !searchesFolders(command))),
+    logSettings: hints.filter(searchesFolders).map(withArguments).join(' | \\\n').split('\n'),
+    localTime: allow(...pm2LogParts('').now),
+    host: allowLines(hostCommand([], false)),
+    hangingMounts: allow(...Object.values(LOOK_PARTS).flat()),
+    processes: allow(RSS_COMMAND, PROCESSES_COMMAND, LIST_PROCESSES),
+    network: allow(
+      ...LISTENERS_PARTS.begin,
+      LISTENING_COMMAND,
+      QUEUES_COMMAND,
+      OUTGOING_COMMAND,
+      ...connecting,
+      ...logins,
+      ...addresses,
+    ),
+    accounts: allow(...Object.values(ACCOUNTS_PARTS).flat()),
+    changes: allowLines(CHANGES_COMMAND, RPM_COMMAND),
+  };
+};
+
+const VERB_SPECS = [...VERBS.map((verb) => verbs[verb]), RESUME];
+
+/** The verbs of systemctl with their options, such as `kill -s KILL`. */
+const systemctlVerbs = (takesUnits: boolean): readonly string[] =>
+  VERB_SPECS.filter(({ namesNothing }) => takesUnits === !namesNothing).map(({ systemctl }) =>
+    systemctl.join(' '),
+  );
+
+const SYSTEMCTL = '/usr/bin/systemctl';
+const RULE_START = `%plasmatop ALL=(root) NOPASSWD: ${SYSTEMCTL}`;
+
+const rulesFor = (unit: string): readonly string[] =>
+  systemctlVerbs(true).map((verb) => `${RULE_START} ${verb} -- ${unit}`);
+
+const sudoersPlaceholders = (): Placeholders => ({
+  verbAlternatives: [systemctlVerbs(true).join('|')],
+  commandsWithoutUnit: [
+    systemctlVerbs(false)
+      .map((verb) => `${SYSTEMCTL} ${verb}`)
+      .join(', '),
+  ],
+  rulesForAllUnits: rulesFor('*'),
+  rulesForUnit: rulesFor('$unit'),
+  rulesWithoutUnit: systemctlVerbs(false).map((verb) => `${RULE_START} ${verb}`),
+});
+
+type NodeFile = { readonly name: string; readonly text: string; readonly isExecutable: boolean };
+
+/** Fills in a template. All lines of a placeholder get its indentation. */
+const fromTemplate = (name: string, placeholders: Placeholders): NodeFile => {
+  const template = readFileSync(new URL(`node-files/${name}.in`, import.meta.url), 'utf8');
+  const text = template.replace(/(^ *)?\{\{(\w+)\}\}/gmu, (_, indent = '', key: string) => {
+    const lines = placeholders[key];
+    if (!lines?.length) throw new Error(`${name}.in: there is no text for {{${key}}}`);
+    return lines.map((line) => `${indent}${line}`).join('\n');
+  });
+  return { name, text, isExecutable: text.startsWith('#!') };
+};
+
+/** All files of share/. */
+export const nodeFiles = (): readonly NodeFile[] => [
+  fromTemplate('plasmatop-read-only', filterPlaceholders()),
+  ...['plasmatop-sudoers', 'sudoers.all-units', 'sudoers.named-units'].map((name) =>
+    fromTemplate(name, sudoersPlaceholders()),
+  ),
+  {
+    name: 'systemctl-verbs.json',
+    text: `${JSON.stringify(systemctlVerbs(true), null, 2)}\n`,
+    isExecutable: false,
+  },
+];
+
+if (import.meta.main) {
+  const folder = new URL('../share/', import.meta.url);
+  mkdirSync(folder, { recursive: true });
+  for (const { name, text, isExecutable } of nodeFiles()) {
+    writeFileSync(new URL(name, folder), text);
+    chmodSync(new URL(name, folder), isExecutable ? 0o755 : 0o644);
+  }
+}
