@@ -1,5 +1,5 @@
 title: Monitoring agent
-purpose: observes its node and the programs there
+purpose: collects metrics or logs on its node
 units:
   - telegraf
   - collectd

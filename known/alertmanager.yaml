@@ -1,5 +1,5 @@
 title: Alertmanager
-purpose: sends the alerts of Prometheus to people
+purpose: sends notifications for the alerts of Prometheus
 tested: [0.28.1, 0.33.1]
 units: [prometheus-alertmanager, alertmanager]
 programs: [alertmanager, prometheus-alertmanager]

@@ -1,5 +1,5 @@
 title: Ceph monitor
-purpose: tells clients where their data are
+purpose: maintains the map of a Ceph cluster
 units: [ceph-mon]
 start: 5s
 checks:

@@ -1,5 +1,5 @@
 title: Ceph OSD
-purpose: stores the data of Ceph, one disk each
+purpose: stores the data of Ceph on one disk
 units: [ceph-osd]
 start: 10s
 # Its ports may be others after each start.

@@ -1,5 +1,5 @@
 title: chrony
-purpose: keeps the clock right
+purpose: synchronises the clock with NTP servers
 tested: [4.6.1]
 units: [chrony, chronyd]
 programs: [chronyd]
@@ -9,6 +9,6 @@ checks:
   - { id: tracking, kind: command, run: [chronyc, -n, tracking], interval: 1m }
 unanswered:
   tracking: it does not answer chronyc; "cmdport 0" in its configuration turns that off
-unseen: whether it reaches its servers; a wrong clock shows when the nodes are compared
+unseen: whether it reaches its NTP servers; a wrong clock is found by comparing the nodes
 impact:
   - { severity: degraded, text: Clocks drift apart }

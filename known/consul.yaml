@@ -1,5 +1,5 @@
 title: Consul
-purpose: keeps configuration and knows where services run
+purpose: provides service discovery and a key-value store
 tested: [1.7.3]
 units: [consul]
 start: 10s

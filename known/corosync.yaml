@@ -1,5 +1,5 @@
 title: Corosync
-purpose: tells Pacemaker which nodes are up
+purpose: provides membership and quorum for Pacemaker
 tested: [3.1.9]
 units: [corosync]
 start: 2s

@@ -1,5 +1,5 @@
 title: CouchDB
-purpose: keeps the data of programs
+purpose: stores JSON documents
 tested: [3.3.1]
 units: [couchdb]
 start: 5s

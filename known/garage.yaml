@@ -1,5 +1,5 @@
 title: Garage
-purpose: keeps files for programs
+purpose: provides S3-compatible object storage
 tested: [2.2.0]
 units: [garage]
 programs: [garage]

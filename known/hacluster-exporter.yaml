@@ -1,5 +1,5 @@
 title: Exporter of Pacemaker
-purpose: tells whether Pacemaker and Corosync work
+purpose: reports the metrics of Pacemaker and Corosync
 tested: [1.3.1, 1.4.0]
 units: [ha_cluster_exporter, prometheus-ha_cluster_exporter]
 programs: [ha_cluster_exporter]

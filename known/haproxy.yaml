@@ -1,5 +1,5 @@
 title: HAProxy
-purpose: passes requests on to the servers that work
+purpose: balances requests across backend servers
 tested: [2.6.12, 3.2.26]
 units: [haproxy]
 programs: [haproxy]
@@ -43,8 +43,8 @@ checks:
     samples: *table
 unanswered:
   backends: >-
-    its backends are unknown without "stats enable" and "stats uri /stats" in a frontend: it tells them over its
-    stats socket only to root. With option http-ignore-probes, use port 8404
+    its backends are unknown without "stats enable" and "stats uri /stats" in a frontend, because only root can
+    read the stats socket. With option http-ignore-probes, put that frontend on port 8404
 impact:
   - severity: lost
     text: Nobody reaches the services behind HAProxy

@@ -1,5 +1,5 @@
 title: Keepalived
-purpose: moves an address to a node that works
+purpose: moves a virtual IP address to a working node
 tested: [2.3.3]
 units: [keepalived]
 start: 2s

@@ -1,5 +1,5 @@
 title: Knot DNS
-purpose: answers DNS queries about its domains
+purpose: answers DNS queries for its own zones
 tested: [3.4.6]
 units: [knot]
 start: 2s
@@ -11,8 +11,8 @@ checks:
   - { id: name, kind: dns, port: 53, query: shop.example, address: 192.0.2.10 }
 unanswered:
   name: >-
-    no real name is asked, so whether its zones are loaded or have expired is unknown: add a dns check with one
-  dns: its port is only connected to, as it did not give the expected answer
+    no real name is asked, so whether its zones are loaded or have expired is unknown: add a dns check for one of your names
+  dns: only its port is checked, because it did not give the expected answer
 impact:
   - severity: lost
     text: The names of its domains cannot be looked up

@@ -1,5 +1,5 @@
 title: MinIO
-purpose: keeps files for programs
+purpose: provides S3-compatible object storage
 tested: [RELEASE.2025-01-20T14-49-07Z]
 units: [minio]
 programs: [minio]

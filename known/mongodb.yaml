@@ -1,5 +1,5 @@
 title: MongoDB
-purpose: keeps the data of programs
+purpose: stores JSON-like documents
 tested: [8.0.23, 8.3.7]
 units: [mongod, mongodb]
 programs: [mongod]

@@ -1,5 +1,5 @@
 title: Mosquitto
-purpose: passes messages between devices
+purpose: passes MQTT messages between devices
 tested: [2.0.11, 2.0.21]
 units: [mosquitto]
 start: 1s
@@ -8,7 +8,7 @@ checks:
   - { id: mqtt, kind: mqtt, port: 1883 }
   - { id: mqtt, kind: tcp, port: 1883 }
 unanswered:
-  mqtt: its port is only connected to, as it did not give the expected answer
+  mqtt: only its port is checked, because it did not give the expected answer
 impact:
   - severity: lost
     text: Devices cannot send or receive messages

@@ -1,5 +1,5 @@
 title: MUNGE
-purpose: vouches for the users of Slurm
+purpose: authenticates the users of Slurm
 tested: [0.5.16]
 units: [munge]
 programs: [munged]

@@ -1,5 +1,5 @@
 title: MySQL
-purpose: keeps the data of programs
+purpose: stores relational data
 tested: [9.6.0]
 units: [mysql, mysqld]
 programs: [mysqld]

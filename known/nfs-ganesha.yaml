@@ -10,6 +10,6 @@ checks:
   - { id: port, kind: tcp, port: 2049 }
 unanswered:
   call: it does not answer on 127.0.0.1, so only its port is checked
-unseen: whether its exports work; it answers without any, too
+unseen: whether its exports work; the server also answers when it has no exports
 impact:
   - { severity: lost, text: Programs hang on the shared files }

@@ -7,7 +7,7 @@ observes: true
 checks:
   # Not /metrics: each request for them makes the exporter measure everything.
   - { id: page, kind: http, port: 9100 }
-unseen: whether its metrics can be read; only its start page is asked for
+unseen: whether its metrics can be read; only its front page is requested
 impact:
   - severity: lost
     text: The metrics of the nodes are missing

@@ -1,5 +1,5 @@
 title: Nomad
-purpose: chooses the nodes on which programs run
+purpose: schedules workloads on the nodes
 tested: [1.11.3]
 units: [nomad]
 programs: [nomad]

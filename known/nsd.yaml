@@ -1,5 +1,5 @@
 title: NSD
-purpose: answers for its DNS zones
+purpose: answers DNS queries for its own zones
 units: [nsd]
 programs: [nsd]
 start: 2s

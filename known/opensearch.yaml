@@ -1,5 +1,5 @@
 title: OpenSearch
-purpose: searches in the data of programs
+purpose: indexes and searches documents
 tested: [3.5.0]
 units: [opensearch]
 start: 30s

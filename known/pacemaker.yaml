@@ -1,5 +1,5 @@
 title: Pacemaker
-purpose: keeps each of its services on a node that works
+purpose: starts cluster resources and moves them between nodes
 tested: [3.0.0]
 units: [pacemaker]
 start: 5s

@@ -1,5 +1,5 @@
 title: Patroni
-purpose: runs PostgreSQL and chooses its primary
+purpose: runs PostgreSQL with automatic failover
 tested: [3.0.2, 4.0.7, 4.1.5]
 units: [patroni]
 programs: [patroni]
@@ -53,8 +53,8 @@ votesIf:
   quorum: { votes: 2 }
 unanswered:
   clients: >-
-    its port is only connected to, so whether it takes clients is unknown: let pg_hba.conf ask the user plasmatop
-    for a password
+    whether it accepts clients is unknown unless pg_hba.conf asks the user plasmatop for a password; until then,
+    only its port is checked
 # The lock waits of PostgreSQL, as in postgresql.yaml. Patroni itself reports the roles and the replication.
 titles:
   program: postgres

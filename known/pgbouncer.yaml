@@ -1,5 +1,5 @@
 title: PgBouncer
-purpose: shares a few connections to PostgreSQL among many programs
+purpose: pools connections to PostgreSQL
 tested: [1.24.1]
 units: [pgbouncer]
 programs: [pgbouncer]

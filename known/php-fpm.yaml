@@ -1,5 +1,5 @@
 title: PHP
-purpose: makes the pages of websites
+purpose: runs web applications behind a web server
 tested: [8.4.27]
 # Debian has one unit for each version of PHP.
 units: [php-fpm, php7.4-fpm, php8.0-fpm, php8.1-fpm, php8.2-fpm, php8.3-fpm, php8.4-fpm, php8.5-fpm]

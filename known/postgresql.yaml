@@ -1,5 +1,5 @@
 title: PostgreSQL
-purpose: keeps the data of programs
+purpose: stores relational data
 tested: ['18.6']
 units: [postgresql, postgresql-13, postgresql-14, postgresql-15, postgresql-16, postgresql-17, postgresql-18]
 programs: [postgres]
@@ -10,8 +10,8 @@ checks:
   - { id: clients, kind: tcp, port: 5432 }
 unanswered:
   clients: >-
-    its port is only connected to, so whether it takes clients is unknown: let pg_hba.conf ask the user plasmatop
-    for a password
+    whether it accepts clients is unknown unless pg_hba.conf asks the user plasmatop for a password; until then,
+    only its port is checked
 unseen: how far a standby that receives WAL lags behind
 # With update_process_title=off, a standby has no role and nothing is a fault.
 titles:

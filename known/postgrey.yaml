@@ -1,5 +1,5 @@
 title: Postgrey
-purpose: tells the mail server which senders have to try again
+purpose: greylists senders for Postfix
 units: [postgrey]
 programs: [postgrey]
 start: 2s

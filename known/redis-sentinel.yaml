@@ -1,5 +1,5 @@
 title: Redis Sentinel
-purpose: lets a replica take over when Redis fails
+purpose: promotes a replica when the Redis primary fails
 tested: [8.0.2, 8.8.0]
 units: [redis-sentinel, valkey-sentinel]
 start: 2s

@@ -1,5 +1,5 @@
 title: SeaweedFS master
-purpose: tells clients where their files are
+purpose: tracks which volume server holds which data
 tested: ['4.18']
 units: [seaweedfs-master, weed-master, seaweedfs]
 start: 10s

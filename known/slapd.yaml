@@ -1,5 +1,5 @@
 title: OpenLDAP
-purpose: keeps accounts and groups
+purpose: provides an LDAP directory
 tested: [2.5.13, 2.6.10]
 units: [slapd]
 start: 2s
@@ -8,8 +8,8 @@ checks:
   # Where only those who have logged in may ask.
   - { id: ldap, kind: tcp, port: 389 }
 unanswered:
-  ldap: its port is only connected to, as it did not give the expected answer
-unseen: whether it takes changes
+  ldap: only its port is checked, because it did not give the expected answer
+unseen: whether it accepts writes
 impact:
   - severity: lost
     text: Nobody can log in with an account of the directory

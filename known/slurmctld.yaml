@@ -1,5 +1,5 @@
 title: Slurm controller
-purpose: takes jobs and gives them nodes
+purpose: queues jobs and assigns nodes to them
 tested: [24.11.5]
 units: [slurmctld]
 programs: [slurmctld]

@@ -1,5 +1,5 @@
 title: Squid
-purpose: passes on requests to the web
+purpose: forwards and caches web requests
 tested: ['5.7', '6.13']
 units: [squid]
 start: 5s

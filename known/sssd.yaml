@@ -1,5 +1,5 @@
 title: SSSD
-purpose: looks up the accounts of a directory
+purpose: looks up user accounts in a directory service
 tested: [2.10.1]
 units: [sssd]
 programs: [sssd]

@@ -8,7 +8,7 @@ checks:
   # A page, a redirect or a refusal proves that the server works. The other answers, 500 to 504, mean that it does
   # not reach the program that makes its pages.
   - { id: web, kind: http, port: 8080, status: [200, 204, 301, 302, 303, 307, 308, 401, 403, 404] }
-unseen: whether its applications have started; one that failed answers 404
+unseen: whether its applications have started; a failed application answers 404, which passes the check
 impact:
   - severity: lost
     text: Nobody reaches the web applications

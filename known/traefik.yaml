@@ -1,5 +1,5 @@
 title: Traefik
-purpose: passes requests on to the servers that work
+purpose: balances requests across backend servers
 tested: [3.7.1]
 units: [traefik]
 programs: [traefik]

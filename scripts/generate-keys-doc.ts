@@ -9,10 +9,14 @@ const DEFAULTS = { mode: { readOnly: false, source: 'live' } } as const;
 
 /** Where a key works, if the name of its scope does not say it. */
 const PLACES: Readonly<Partial<Record<Scope, string>>> = {
+  tree: 'tree view',
+  nodes: 'nodes view',
+  units: 'units view',
+  logs: 'log view',
   'first-boot': 'boot view',
-  steps: 'next steps',
-  detail: 'page of a row',
-  'logs-search': 'search of a log',
+  steps: 'list of next steps',
+  detail: 'detail page',
+  'logs-search': 'log search',
 };
 
 const labelsOf = (binding: Binding): readonly string[] =>
@@ -45,14 +49,30 @@ const row = (bindings: readonly Binding[]): string => {
 
 /** A key stands in the first section that one of its bindings fits. */
 const SECTIONS: Readonly<Record<string, (binding: Binding) => boolean>> = {
-  Moving: ({ kind }) => kind !== undefined,
-  Acting: (binding) =>
+  Navigation: ({ kind }) => kind !== undefined,
+  Actions: (binding) =>
     binding.risk === true && binding.chords.length > 0 && !placeOf(binding) && !isFixed(binding),
   'Other keys': (binding) =>
     binding.chords.length > 0 && (!isFixed(binding) || binding.scopes.includes('view')),
-  'In a confirmation or an input': ({ chords }) => chords.length > 0,
-  'Only in the palette': () => true,
+  'In a confirmation or a text field': ({ chords }) => chords.length > 0,
+  'Only in the command palette': () => true,
 };
+
+const INTRODUCTION = `This page lists every key and command of the console. In the console itself, press \`?\` to see the keys and why any of them is disabled. [The console](console.md) explains the views that the tables mention.
+
+- A command that is written with a colon, such as \`:restart\`, has no key by default. To run it, press \`:\` to open the command palette, type a few letters of its name, and press Enter.
+- "Asks first" means that plasmatop shows a [confirmation](console.md#actions) before it changes anything.
+- In a text field, Enter accepts the text, Esc cancels, and the arrow keys select or scroll.
+
+To change a key, use the name from the column "command" in the setting \`keys\` of your [configuration file](configuration.md). The keys of confirmations and text fields cannot be changed.
+
+\`\`\`yaml
+nodes: [node01, node02, node03]
+keys:
+  next-problem: tab      # another key
+  restart: [Z, ctrl-r]   # several keys
+  fix: none              # no key; the command stays in the palette
+\`\`\``;
 
 /** The whole document. */
 export const keysDocument = (): string => {
@@ -68,7 +88,7 @@ export const keysDocument = (): string => {
   return `${[
     '# Keys',
     '<!-- Written by npm run generate. -->',
-    'The setting [`keys`](configuration.md#the-settings) gives a command other keys, by the name in the second column. In an input, Enter accepts, Esc cancels, and the arrows select or scroll. A confirmation takes only its own key for yes.',
+    INTRODUCTION,
     ...Object.entries(SECTIONS).flatMap(([title, fits]) => [
       `## ${title}`,
       ['| key | command | what it does |', '|---|---|---|', ...(sections.get(fits) ?? []).map(row)].join(

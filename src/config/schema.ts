@@ -1,6 +1,6 @@
 /**
  * Defines the shape of plasmatop.yaml and describes each key. The same descriptions appear in
- * docs/plasmatop.schema.json. load.ts handles files, references and defaults that depend on each other.
+ * docs/settings.md and docs/plasmatop.schema.json. load.ts handles files, references and dependent defaults.
  */
 import * as z from 'zod';
 import { THEMES } from '../model/appearance.ts';
@@ -32,7 +32,7 @@ type Docs = {
   readonly examples?: readonly unknown[];
 };
 
-/** An optional key. The description is plain text in whole sentences. */
+/** An optional key. The description is plain text in whole sentences, of which "Default: …" is the last. */
 const key = <S extends z.ZodType>(schema: S, description: string, docs: Docs = {}) =>
   z.exactOptional(schema).meta({ description, ...docs });
 
@@ -45,41 +45,39 @@ const block = <Shape extends z.ZodRawShape>(shape: Shape, description: string) =
   z.prefault(strict(shape), {} as never).meta({ description });
 
 const userRequestSchema = strict({
-  name: lineSchema.meta({ description: 'A plural, as in "Orders fail".', examples: ['Orders'] }),
+  name: lineSchema.meta({ description: 'A plural noun, as in "Orders fail".', examples: ['Orders'] }),
   from: key(nodeNameSchema, 'The node that runs the check. Default: this host.', { examples: ['node01'] }),
   check: checkSchema.meta({
-    description: 'A check as in topology.md. A request needs host, and a command needs from.',
+    description: 'The check, as in topology.md. A request needs a host, and a command needs a node in from.',
     examples: [{ id: 'cart', kind: 'https', host: 'shop.example', port: 443 }],
   }),
 });
 
 const prometheusSchema = strict({
   url: urlSchema.meta({
-    description: 'The URL of the server, up to /api/v1.',
+    description: 'URL of the server, without /api/v1.',
     examples: ['https://metrics.example/prometheus'],
   }),
   headers: key(
     fileSchema,
-    'File with HTTP headers to send, such as a token or X-Scope-OrgID: one "Name: value" per line. Others must not be able to read it.',
+    'File with HTTP headers to send, such as a token or X-Scope-OrgID: one "Name: value" per line. Other users must not be able to read the file.',
     { examples: ['prometheus-headers.txt'] },
   ),
-  ca: key(fileSchema, 'The CA that signed its certificate, as PEM. Default: the CAs of the system.', {
+  ca: key(fileSchema, 'CA of the certificate of the server, as PEM. Default: the CAs of the system.', {
     examples: ['prometheus-ca.pem'],
   }),
-  select: key(selectSchema, 'Matchers that only the series of this cluster have.', {
+  select: key(selectSchema, 'PromQL label matchers that select the series of this cluster.', {
     examples: ['cluster="prod"'],
   }),
   job: key(lineSchema, 'Job that scrapes the node exporters.', { default: 'node' }),
-  node: key(labelSchema, 'Label that names the node of an exporter. A port is cut off.', {
+  node: key(labelSchema, 'Label that holds the name of the node. A port in its value is ignored.', {
     default: 'instance',
   }),
-  group: key(labelSchema, 'Label that groups the nodes.', { examples: ['rack'] }),
+  group: key(labelSchema, 'Label by which the nodes are grouped.', { examples: ['rack'] }),
   scrape: key(
     durationSchema,
-    'How often Prometheus scrapes the nodes. Data are stale after three times that.',
-    {
-      default: '1m',
-    },
+    'Scrape interval of the node exporters. A node whose data are older than three intervals is unknown.',
+    { default: '1m' },
   ),
 });
 
@@ -92,33 +90,39 @@ const commandSchema = strict({
   }),
   key: chordSchema.meta({
     title: 'key',
-    description: 'The key that runs the command. It must not be in use.',
+    description: 'The key that runs the command. No other command may use the same key.',
     examples: ['V'],
   }),
   run: z
     .array(lineSchema)
     .nonempty()
     .meta({
-      description: 'The program on the node, and its arguments. No shell reads them, and no sudo is added.',
+      description: 'The program on the node, and its arguments. No shell expands them; sudo is not added.',
       examples: [['uptime', '-p']],
     }),
   changes: z.boolean().meta({
     description:
-      'true: the command is an action, guarded like a restart. false: it runs at once, also in read-only mode.',
+      'true: the command is checked, confirmed and audited like a restart. false: the command runs at once, also in read-only mode.',
     examples: [false],
   }),
-  services: key(z.array(shortNameSchema), 'The services to which the command applies. Default: whole nodes.'),
-  oneNode: key(z.boolean(), 'true: run only on the leader of the chosen nodes, or else on the first.'),
-  reboots: key(z.boolean(), 'true: the connection may end, and the node must come back with a new boot.'),
+  services: key(z.array(shortNameSchema), 'Limits the command to these services. Default: whole nodes.'),
+  oneNode: key(
+    z.boolean(),
+    'true: run on one of the selected nodes only: the leader of the service, or else the first node. Default: false.',
+  ),
+  reboots: key(
+    z.boolean(),
+    'true: the command reboots the node, and has succeeded only when the node has booted again. This needs changes: true, and no services. Default: false.',
+  ),
   timeout: key(
     durationSchema,
-    'How long the command may run, and then how long the services may take to be healthy. Default: 10s; 2m if it changes something; 10m if it reboots.',
+    'Time limit for the command. The services then get the same time again to become healthy. Default: 10s, or 2m with changes, or 10m with reboots.',
   ),
 });
 
 const nodeSchema = strict({
   name: nodeNameSchema.meta({
-    description: 'Name of the node on the screen, on the command line and in the audit.',
+    description: 'Name of the node on the screen, on the command line and in the audit log.',
     examples: ['node01'],
   }),
   address: key(addressSchema, 'Host name or IP address for the health checks. Default: the name.', {
@@ -126,37 +130,33 @@ const nodeSchema = strict({
   }),
   ssh: key(
     sshSchema,
-    'Destination for ssh: an alias of ssh_config, a host name, an address or ssh://user@host:port. Default: the address. this-host: the commands run here, without ssh. false: no ssh to this node; only its health endpoints are checked, and no action can run there.',
+    'Destination for ssh: an alias of ssh_config, a host name, an address or ssh://user@host:port. With this-host, commands run on the host of plasmatop, without ssh. With false, only the health endpoints of the node are checked, and no action can run there. Default: the address.',
     { examples: ['ops@node02'] },
   ),
-  sshOptions: key(z.array(sshOptionSchema), 'Options for this node, which win over ssh.options.', {
+  sshOptions: key(z.array(sshOptionSchema), 'ssh options for this node. They override ssh.options.', {
     examples: [['ProxyJump=bastion']],
   }),
   via: key(
     viaSchema,
-    'The route of the health checks to this node. Default: the value of via for all nodes.',
-    {
-      examples: ['ssh'],
-    },
+    'How health checks reach this node: directly from this host, or through ssh. Default: the top-level via.',
+    { examples: ['ssh'] },
   ),
   services: key(
     z.array(shortNameSchema),
-    'Services that run on this node. Default: all services of the topology.',
-    {
-      examples: [['chainfire', 'flaredb']],
-    },
+    'The services of the topology that run on this node. Default: all services of the topology.',
+    { examples: [['chainfire', 'flaredb']] },
   ),
-  ports: key(portsSchema, 'Other ports on this node, as documented port: real port.', {
+  ports: key(portsSchema, 'Maps a port of the topology to the port that this node uses instead.', {
     examples: [{ 2379: 12379 }],
   }),
   serverName: key(
     serverNameSchema,
-    'Name in the certificate of this node. Default: tls.serverName, then the address.',
+    'Host name that the certificate of this node must have. Default: tls.serverName, or else the address.',
     { examples: ['node02.prod.example'] },
   ),
   tags: key(
     z.array(lineSchema),
-    'Labels of your choice. @rack-r07 means all nodes with that tag in --nodes, --node and the filter. If exactly the nodes with one tag fail, the cause names the tag.',
+    'Labels of your choice. In --nodes, --node and the filter of the console, @TAG stands for all nodes with that tag. If the failing nodes are exactly those with one tag, plasmatop names the tag in the cause.',
     { examples: [['rack-r07']] },
   ),
 }).meta({ description: 'A node with all its settings.' });
@@ -170,23 +170,23 @@ export const configSchema = strict({
   }),
   topology: key(
     fileSchema,
-    'The services of the cluster and their dependencies. plasmacloud is built in. found: what is found on the nodes, with the settings under services. Any other value is the path of a topology file. Default: what is found on the nodes, or plasmacloud if this file names services or ports.',
+    'The topology file, which describes the services and their dependencies. Two words can stand in its place: found discovers the services on the nodes at each start, and plasmacloud is the built-in topology of the demo cluster. Default: found, but plasmacloud if this file has services or ports, or has prometheus without nodes.',
     { examples: ['plasmacloud'] },
   ),
   nodes: key(
     z
       .array(orWord('name', nodeSchema))
       .nonempty({ error: withRemedy('contains no node', 'list at least one node: - name: node01') }),
-    'The nodes to watch. A plain name is also used as address and for ssh, and every service runs there. Required, unless --nodes or --inventory is given.',
+    'The nodes to watch. Each entry is a name, or a mapping with the settings of one node. A name alone is also used as the address and as the ssh destination. This setting is required, unless you use --nodes, --inventory or prometheus.',
     { examples: [['node01', 'node02', 'node03']] },
   ),
   prometheus: key(
     prometheusSchema,
-    'An existing Prometheus, or Thanos, Mimir or VictoriaMetrics, that watches the nodes. Without nodes, the console shows what it reports, for clusters that are too large to watch from one host. A node is watched directly once you open it.',
+    'An existing Prometheus, Thanos, Mimir or VictoriaMetrics server that monitors the nodes, for clusters that are too large to watch from one host. If the file has no nodes, the console shows what that server reports, and watches a node directly once you open the node.',
   ),
   via: key(
     viaSchema,
-    'The route of the health checks. direct: from this host to the ports of the nodes. ssh: from each node itself, over its ssh connection, to 127.0.0.1 there or, if that refuses, to its address. Use it if the network lets only ssh through, or the services listen on loopback only. Default: direct, but ssh for a node behind a jump host whose ports are closed to this host.',
+    'How health checks reach the nodes. With direct, this host connects to the ports of the nodes. With ssh, checks are forwarded through the ssh connection of each node. Use ssh if a firewall blocks the ports, or if the services listen on loopback only. Default: direct, but ssh for a node behind a jump host whose ports this host cannot reach.',
     { examples: ['ssh'] },
   ),
   poll: key(
@@ -194,11 +194,11 @@ export const configSchema = strict({
       interval: key(durationSchema, 'Time between two checks, at least 100ms.', { default: '2s' }),
       timeout: key(
         durationSchema,
-        'Longest time to wait for an answer. Must be shorter than the interval. If the interval is shorter than 2s, the default is three quarters of it.',
+        'Time limit for a check, which must be shorter than the interval. If the interval is shorter than 2s, the default is three quarters of it.',
         { default: '1500ms' },
       ),
     }),
-    'How often the nodes are checked.',
+    'The interval and the time limit of the health checks.',
   ),
   services: key(
     z.record(
@@ -206,59 +206,57 @@ export const configSchema = strict({
       strict({
         slow: key(
           durationSchema,
-          'A service that answers slower than this is degraded. Default: the value of the topology, or 750ms.',
+          'The service is degraded while its checks take longer than this. Default: the value in the topology, or 750ms.',
           { examples: ['50ms'] },
         ),
         headers: key(
           fileSchema,
-          'File with HTTP headers for the health checks, such as a token: one "Name: value" per line, as curl -H @FILE reads it. Others must not be able to read it.',
+          'File with HTTP headers for the health checks, such as a token: one "Name: value" per line, as curl -H @FILE reads it. Other users must not be able to read the file.',
           { examples: ['iam-headers.txt'] },
         ),
-        ca: key(fileSchema, 'The CA of this service, as PEM. Default: the value of tls.', {
+        ca: key(fileSchema, 'CA of the certificates of this service, as PEM. Default: tls.ca.', {
           examples: ['etcd-ca.pem'],
         }),
         cert: key(
           fileSchema,
-          'Client certificate for this service, as PEM. Also needs key. Default: that of tls.',
-          {
-            examples: ['etcd-client.pem'],
-          },
+          'Client certificate for this service, as PEM. Set key as well. Default: tls.cert.',
+          { examples: ['etcd-client.pem'] },
         ),
         key: key(fileSchema, 'Private key of this client certificate, as PEM without a passphrase.', {
           examples: ['etcd-client-key.pem'],
         }),
         interval: key(
           durationSchema,
-          'Time between two checks, at least 100ms. Default: the value of poll.',
+          'Time between two checks of this service, at least 100ms. Default: poll.interval.',
           { examples: ['10s'] },
         ),
         timeout: key(
           durationSchema,
-          'Longest time to wait for an answer. Must be shorter than the interval. Default: the value of poll.',
+          'Time limit for a check of this service, which must be shorter than the interval. Default: poll.timeout.',
           { examples: ['800ms'] },
         ),
       }),
     ),
-    'Settings for single services, by name. They replace the values of the topology and of poll.',
+    'Settings for individual services, by service name. These settings override the topology, poll and tls. If you have no topology file, also set topology: found.',
     { examples: [{ flashdns: { slow: '50ms', timeout: '800ms' } }] },
   ),
   tls: block(
     {
       ca: key(
         fileSchema,
-        'The CA that signed the certificates of the nodes, as PEM; it need not be a root. Default: the CAs of the system.',
+        'The CA that signed the certificates of the nodes, as PEM. An intermediate CA is accepted. Default: the CAs of the system.',
         { examples: ['ca.pem'] },
       ),
-      cert: key(fileSchema, 'Client certificate, as PEM, if the nodes require one. Also needs key.', {
+      cert: key(fileSchema, 'Client certificate, as PEM, if the nodes require one. Set key as well.', {
         examples: ['client.pem'],
       }),
       key: key(fileSchema, 'Private key of the client certificate, as PEM without a passphrase.', {
         examples: ['client-key.pem'],
       }),
-      insecure: setting(z.boolean(), 'true: do not verify certificates. The screen warns about it.', false),
+      insecure: setting(z.boolean(), 'true: do not verify certificates. The header shows a warning.', false),
       serverName: key(
         serverNameSchema,
-        'Name in the certificates; {node} is replaced by the name of the node. Default: the address of each node.',
+        'Host name that the certificates must have; {node} is replaced by the name of the node. Default: the address of each node.',
         { examples: ['{node}.prod.example'] },
       ),
     },
@@ -273,43 +271,41 @@ export const configSchema = strict({
       }),
       options: setting(
         z.array(sshOptionSchema),
-        'Options for ssh -o that say where and how to log in. ConnectTimeout is 5 seconds unless it is set here or in ssh_config.',
+        'Options for ssh -o, as Key=value. Only options that choose the route and the login are allowed, such as Port, ProxyJump and IdentityFile; put others in ssh_config. ConnectTimeout is 5 seconds unless it is set here or in ssh_config.',
         [],
-        {
-          examples: [['ServerAliveInterval=5']],
-        },
+        { examples: [['ServerAliveInterval=5']] },
       ),
       sudo: setting(
         z.boolean(),
-        'Run actions as sudo -n systemctl …; false: run them as the ssh user.',
+        'true: run actions with sudo -n systemctl. false: run systemctl as the ssh user.',
         true,
       ),
       sudoAsks: setting(
         z.boolean(),
-        'sudo on the nodes asks for a password. The console then asks you for it before the first action, and keeps it in memory.',
+        'Set this to true if sudo on the nodes asks for a password. The console then prompts you before the first action, and keeps the password in memory.',
         false,
       ),
       follow: setting(
         z.boolean(),
-        "Follow the journal and systemd's signals on each node. This keeps two processes running there. false: only poll systemd; no log lines.",
+        "true: follow the journal and systemd's signals, which keeps two processes running on each node. false: only poll systemd, and do not follow the journal.",
         true,
       ),
       checkRights: setting(
         z.boolean(),
-        'Ask sudo on each node (with sudo: false, polkit) in advance which actions the user may run. false: try them without asking.',
+        'true: ask sudo on each node in advance which actions the ssh user may run (or polkit, if sudo is false). false: try each action without asking.',
         true,
       ),
     },
-    'The ssh connections to the nodes. They use the OpenSSH client of this host.',
+    'The ssh connections to the nodes. plasmatop uses the OpenSSH client of this host.',
   ),
   theme: setting(
     z.enum(THEMES),
-    'Colours of the screen. default suits dark and light backgrounds. light needs a light one, colour-blind a dark one.',
+    'Colours of the screen. The default theme suits dark and light backgrounds. The light theme needs a light background, and colour-blind needs a dark one.',
     'default',
   ),
   banner: key(
     bannerTextSchema,
-    'Name of this environment, shown in red beside the name of the cluster and in every confirmation.',
+    'Name of this environment, shown in red beside the name of the cluster and in every confirmation. At most 20 characters.',
     { examples: ['PRODUCTION'] },
   ),
   notify: block(
@@ -321,29 +317,33 @@ export const configSchema = strict({
       ),
       command: setting(
         z.array(lineSchema),
-        'Program on this host to run, with its arguments. It gets PLASMATOP_CLUSTER, PLASMATOP_VERDICT, PLASMATOP_SENTENCE, PLASMATOP_USERS and PLASMATOP_CAUSE as environment variables.',
+        'Program to run on this host, with its arguments. The program gets PLASMATOP_CLUSTER, PLASMATOP_VERDICT, PLASMATOP_SENTENCE, PLASMATOP_USERS and PLASMATOP_CAUSE as environment variables.',
         [],
         { examples: [['/usr/local/bin/page-me']] },
       ),
     },
-    'What an open console does when the cluster breaks or recovers, at most once a minute for each cause.',
+    'How an open console notifies you when the cluster fails or recovers. Each cause is notified at most once a minute.',
   ),
   recordHours: setting(
     hoursSchema,
-    'How many hours of what an open console observes are kept for plasmatop replay, in at most 200 MB for each 24 hours. Hours in which nothing was recorded do not count. 0: record nothing.',
+    'Number of recorded hours to keep for plasmatop replay. Recordings take at most 200 MB for each 24 hours. Hours in which nothing was recorded do not count. 0 turns recording off.',
     DEFAULT_RECORD_HOURS,
   ),
   keys: key(
     keysSchema,
-    'Other keys for commands: one key, a list of keys, or none. keys.md lists the names of the commands.',
+    'Changes the key bindings. Each entry maps a command to one key, a list of keys, or none. keys.md lists the names of the commands.',
     { examples: [{ restart: ['Z', 'ctrl-r'], 'next-problem': 'tab', shell: 'none' }] },
   ),
-  commands: key(z.array(commandSchema), 'Your own commands on keys: see configuration.md.', {
+  commands: key(z.array(commandSchema), 'Commands of your own, each bound to a key: see configuration.md.', {
     examples: [[{ name: 'uptime', key: 'V', run: ['uptime', '-p'], changes: false }]],
   }),
-  users: key(z.array(userRequestSchema), 'Checks that act as a user. They set the colour of the headline.', {
-    examples: [[{ name: 'Orders', check: { id: 'cart', kind: 'https', host: 'shop.example', port: 443 } }]],
-  }),
+  users: key(
+    z.array(userRequestSchema),
+    'Checks that send the same requests as your users: see topology.md.',
+    {
+      examples: [[{ name: 'Orders', check: { id: 'cart', kind: 'https', host: 'shop.example', port: 443 } }]],
+    },
+  ),
   ignoreUnits: key(
     z.array(
       z.string().regex(/^(?=.*\.[a-z]+$)[\w:.@\\-]*(?:\*[\w:.@\\-]*)?$/u, {
@@ -353,7 +353,7 @@ export const configSchema = strict({
         ),
       }),
     ),
-    'Units whose failure is no warning. Any other failed unit on a node keeps the headline from being green. The units that a topology file names always count; the search for services leaves these out. One * may stand for a part of the name.',
+    'Units whose failure plasmatop ignores, and which discovery leaves out. Any other failed unit on a node causes a warning. A unit that a topology file names is never ignored. A name may contain one * as a wildcard.',
     { examples: [['fwupd-refresh.service', 'session-*.scope']] },
   ),
   readOnly: setting(z.boolean(), 'true: refuse every action on the cluster.', false),
@@ -361,21 +361,21 @@ export const configSchema = strict({
     {
       file: key(
         fileSchema,
-        'File with one JSON line before and one after each action. Default: $XDG_STATE_HOME/plasmatop/audit.jsonl.',
+        'The audit log, which gets one line of JSON before each action and one after it. Default: $XDG_STATE_HOME/plasmatop/audit.jsonl.',
         { examples: ['audit.jsonl'] },
       ),
       syslog: setting(
         z.boolean(),
-        'Also send each record to the system log (logger -t plasmatop -p authpriv.notice). The file remains the reference.',
+        'true: also send each record to the system log, with logger -t plasmatop -p authpriv.notice. The file is still written.',
         false,
       ),
       reason: setting(
         z.boolean(),
-        'true: require a reason for every action. The console asks for it; the command line needs --reason.',
+        'true: require a reason for every action. The console prompts for the reason, and the command line needs --reason.',
         false,
       ),
     },
-    'The record of all actions sent from this host.',
+    'The audit log, which records every action sent from this host.',
   ),
 });
 

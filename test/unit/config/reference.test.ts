@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { type ConfigKey, configBlocks } from '../../../scripts/config-settings.ts';
 import { fileSchemas } from '../../../scripts/file-schemas.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { configSchema } from '../../../src/config/schema.ts';
 import type { Config } from '../../../src/config/types.ts';
 import { formatProblems } from '../../../src/model/problem.ts';
-import { type ConfigKey, configBlocks } from './settings.ts';
 
 const docs = (name: string): string =>
   readFileSync(new URL(`../../../docs/${name}`, import.meta.url), 'utf8');
@@ -69,9 +69,10 @@ it('has at most 74 settings, blocks included: a new one must replace an old one'
 });
 
 describe('every configuration key', () => {
-  it('is named in the documentation', () => {
-    const text = ['configuration.md', 'prometheus.md', 'topology.md'].map(docs).join('');
-    expect(keys.filter(({ name }) => !new RegExp(`\\b${name}:`, 'u').test(text))).toEqual([]);
+  it('has a row or a section in docs/settings.md', () => {
+    const text = docs('settings.md');
+    const isListed = (path: string) => text.includes(`\n| \`${path}\` |`) || text.includes(`\n## ${path}\n`);
+    expect(keys.map(({ path }) => path).filter((path) => !isListed(path))).toEqual([]);
   });
 
   it('is described in full sentences', () => {

@@ -5,7 +5,7 @@ import { CHECK_KINDS } from '../../../src/model/checks/kinds.ts';
 
 it('has a row in docs/topology.md for each kind of check, and for no other', () => {
   const text = readFileSync(new URL('../../../docs/topology.md', import.meta.url), 'utf8');
-  const [table = ''] = text.slice(text.indexOf('| kind | asks | passes when |')).split('\n\n');
+  const [table = ''] = text.slice(text.indexOf('| Kind | Request |')).split('\n\n');
   const documented = [...table.matchAll(/^\| (`[^|]+`) \|/gmu)].map(([, names]) => names);
   const kinds = CHECK_KINDS.map(({ names }) => names.map((name) => `\`${name}\``).join(', '));
   expect(documented.toSorted()).toEqual(kinds.toSorted());

@@ -1,19 +1,20 @@
 /** Lists the settings of plasmatop.yaml, as its JSON Schema describes them. */
-import { fileSchemas, type JsonSchema } from '../../../scripts/file-schemas.ts';
-import { inlineYaml } from '../../../src/config/topology/source.ts';
+import { inlineYaml } from '../src/config/topology/source.ts';
+import { fileSchemas, type JsonSchema } from './file-schemas.ts';
 
 export type ConfigKey = {
   /** The name without its block: `interval`. */
   readonly name: string;
   readonly about: string;
   readonly needed: boolean;
+  readonly schema: JsonSchema;
   /** The default value, as YAML on one line. */
   readonly default?: string;
   /** An example value, as YAML on one line. */
   readonly example?: string;
 };
 
-type ConfigBlock = {
+export type ConfigBlock = {
   /** `poll`; `nodes[]` for the items of a list; empty for the top level. */
   readonly path: string;
   readonly keys: readonly ConfigKey[];
@@ -27,6 +28,7 @@ const keyOf = (name: string, schema: JsonSchema, needed: boolean): ConfigKey => 
     name,
     about: schema.description ?? '',
     needed,
+    schema,
     ...(schema.default === undefined ? {} : { default: inlineYaml(schema.default) }),
     ...(example === undefined ? {} : { example: inlineYaml(example) }),
   };

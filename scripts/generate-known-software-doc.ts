@@ -1,0 +1,281 @@
+/** Writes docs/known-software.md from the files in known/; a test fails when the page is stale. */
+import { writeFileSync } from 'node:fs';
+import { type KnownSoftware, knownSoftware, shippedSoftware } from '../src/config/topology/known.ts';
+import { checkSchema } from '../src/config/topology/schema.ts';
+import type { BodyField } from '../src/model/checks/check-kind.ts';
+import { type AnyCheck, fieldsOf, isFrontPage, isHttp } from '../src/model/checks/kinds.ts';
+
+const INTRODUCTION = `plasmatop recognises the programs on this page when it [discovers the services](topology.md#discover-the-services) of a cluster, and checks them without any configuration. The page says what is checked for each program, and what those checks cannot see.
+
+- A program is recognised by the name of its systemd unit, with or without an instance (\`@…\`). Some programs are also recognised by their executable, whatever the unit is called.
+- The ports below are the defaults. plasmatop also tries the other ports on which the program listens, and HTTPS in place of HTTP. If no check is answered, plasmatop falls back to a generic health page or a TCP connection.
+- A check fails if it gets no answer in time, or an error. An HTTP check expects status 200, unless another status is listed. The text in quotation marks is what the console reports.
+- A command runs on the node as the ssh user, without sudo, and must exit with 0 unless other codes are listed.
+- "Tested with" lists the versions whose real answers, both healthy and faulty, are part of plasmatop's test suite. For an untested program, plasmatop may miss or misread a fault, and does not predict the impact on users.
+- "Setup" says what you may have to configure before the program answers a check. Until then, the service's page in the console names what is unknown.
+- "Cannot see" names known gaps, and is not a complete list. [Limits](limits.md) has the gaps that apply to all programs.
+
+The state of the unit, its log and its listening sockets are watched for every service, also for a program that is not listed here. You can [describe your own software](topology.md#describe-your-own-software) in the same format as the files in [\`known/\`](../known).`;
+
+const GALERA =
+  'A Galera member is healthy only in the primary component, so any healthy member has a quorum.';
+
+/** Explanations for rules that a file expresses as a script, a pattern or a metric, by first unit and id of the check. */
+export const RULES: Readonly<Record<string, readonly string[]>> = {
+  'haproxy backends': ['Unhealthy if a backend has no working server.'],
+  'keepalived addresses': [
+    'The script reads the virtual addresses from `/etc/keepalived/keepalived.conf`, and looks for each one on the node and with ARP.',
+    'Unhealthy if no host answers for an address, or if two nodes hold the same address.',
+  ],
+  'mariadb state': ['Unhealthy if a read-only replica has stopped replicating.', GALERA],
+  'mysql state': [GALERA],
+  'slurmctld nodes': ['Unhealthy if no partition is up with at least one node that accepts jobs.'],
+  'slurmd controller': ['Unhealthy if the node cannot reach the controller.'],
+  'slurmd daemon': ['Unhealthy if the local slurmd does not report its status.'],
+  'slurmd state': [
+    'Unhealthy if the node is down, invalid or not responding, or if Slurm has drained it after a failed prolog, epilog or kill. A node that an administrator has drained is healthy.',
+  ],
+  'traefik services': ['Unhealthy if a service of Traefik has no working server.'],
+};
+
+/** The installations that `votesIf` finds, by the first unit. */
+export const VOTING_INSTALLATIONS: Readonly<Record<string, string>> = {
+  mariadb: 'in a Galera cluster',
+  mysql: 'in a Galera cluster',
+  'nats-server': 'with JetStream',
+  patroni: 'with `synchronous_mode_strict`',
+  'rabbitmq-server': 'with Khepri as the metadata store',
+  vault: 'with Raft storage',
+};
+
+/** The role `inactive` is left out: a `status` or `fault` field reports the same state, and says why. */
+const ROLE_FAULTS: Readonly<Record<string, string>> = {
+  candidate: 'the member has no leader or primary',
+  removed: 'the member does not belong to a group',
+};
+
+/** A longer command is a script, which nobody would read here. */
+const COMMAND_CHARS = 100;
+
+const code = (text: string | number): string => `\`${text}\``;
+const capitalise = (text: string): string => text.replace(/^./u, (first) => first.toUpperCase());
+const unique = (texts: readonly string[]): string[] => [...new Set(texts)];
+const either = (texts: readonly string[]): string =>
+  new Intl.ListFormat('en-GB', { type: 'disjunction' }).format(texts);
+const bullets = (lines: readonly string[], indent: string): string =>
+  lines.map((line) => `\n${indent}- ${line}`).join('');
+
+const titleOf = ({ title, units }: KnownSoftware): string => title ?? units[0] ?? '';
+
+const checksOf = ({ checks, commands = [] }: KnownSoftware): readonly AnyCheck[] =>
+  [...checks, ...commands].map((check) => checkSchema.parse(check));
+
+/** No server answers this query: `discover` writes the check as a comment, for the operator to fill in. */
+const isPlaceholder = (check: AnyCheck): boolean => check.kind === 'dns' && check.query.endsWith('.example');
+
+const requestText = (check: AnyCheck): string => {
+  const port = `port ${check.port}`;
+  switch (check.kind) {
+    case 'http':
+    case 'https': {
+      const statuses = isFrontPage(check) && check.status.includes(302) ? [] : check.status.map(String);
+      const expected = statuses.length === 0 ? 'a page, a redirect, 401, 403 or 404' : either(statuses);
+      return `HTTP request for ${code(check.path)} on ${port}${expected === '200' ? '' : `, expecting ${expected}`}`;
+    }
+    case 'dns':
+      return `DNS query for ${code(check.query)} on ${port}, expecting ${code(check.address ?? check.rcode ?? '')}`;
+    case 'tcp':
+      return `TCP connection to ${port}`;
+    case 'grpc':
+      return `gRPC health check on ${port}`;
+    case 'line':
+      return `${check.send.map(code).join(', ')} sent to ${port}`;
+    case 'mongodb':
+      return `${code('db.hello()')} on ${port}, without a login`;
+    case 'mariadb':
+    case 'mysql':
+      return `Login as ${code('plasmatop')} on ${port}, to read status variables`;
+    case 'ldap':
+      return `Anonymous LDAP search for the root DSE on ${port}`;
+    case 'mqtt':
+      return `MQTT ${code('CONNECT')} on ${port}; a refused login also passes`;
+    case 'postgresql':
+      return `PostgreSQL login as ${code('plasmatop')} on ${port}, which ends at the password prompt`;
+    case 'command': {
+      const line = check.run.map((word) => (word.includes(' ') ? `'${word}'` : word)).join(' ');
+      const exits = either(check.exit.map(String));
+      if (line.length > COMMAND_CHARS) return 'Shell script on the node';
+      return `Command ${code(line)}${exits === '0' ? '' : `, expecting exit code ${exits}`}`;
+    }
+  }
+};
+
+const fieldName = (name: string): string => code(name.replace(/^\$\./u, ''));
+
+/** The values of a `status` or `fault` field that are unhealthy; undefined for a JSONPath that only a program can read. */
+const conditionText = ({
+  name,
+  role,
+  equals,
+  oneOf,
+  atLeast,
+  unless = {},
+}: BodyField): string | undefined => {
+  if (/^\$.*[*[]/u.test(name)) return undefined;
+  const values = either((equals === undefined ? (oneOf ?? []) : [equals]).map(code));
+  const exceptions = Object.entries(unless).map(([other, value]) => `${fieldName(other)} is ${code(value)}`);
+  const except = exceptions.length === 0 ? '' : `, unless ${either(exceptions)}`;
+  if (role === 'status') return `${fieldName(name)} is not ${values}`;
+  if (atLeast !== undefined) return `${fieldName(name)} has reached ${code(atLeast)}${except}`;
+  return values === '' ? `the answer has ${fieldName(name)}` : `${fieldName(name)} is ${values}${except}`;
+};
+
+/** A program may answer with a whole sentence, whose beginning then serves as the name of the field. */
+const roleCondition = (name: string, value: string): string => {
+  if (name.includes(' ')) return `the answer has ${code(`${name} ${value}`)}`;
+  return value.includes(' ') ? `the answer has ${code(value)}` : `${fieldName(name)} is ${code(value)}`;
+};
+
+const fieldRules = (field: BodyField): readonly string[] => {
+  if (field.role === 'raft')
+    return Object.entries(field.roles ?? {}).flatMap(([value, role]) =>
+      role in ROLE_FAULTS ? `Unhealthy if ${roleCondition(field.name, value)}: ${ROLE_FAULTS[role]}.` : [],
+    );
+  if (field.role !== 'status' && field.role !== 'fault') return [];
+  const condition = conditionText(field);
+  const message = field.means ?? field.otherwise;
+  if (condition === undefined) return [`Unhealthy if the program ${message}.`];
+  return [`Unhealthy if ${condition}${message === undefined ? '' : `: "${message}"`}.`];
+};
+
+/** What a check reads from its answer, and which values are unhealthy. */
+const rulesOf = (check: AnyCheck): readonly string[] => {
+  const fields = fieldsOf(check);
+  const has = (role: BodyField['role']): boolean => fields.some((field) => field.role === role);
+  // plasmatop derives the role of these servers from several variables, so its values mean nothing to a reader.
+  const isRoleDerived = check.kind === 'mariadb' || check.kind === 'mysql';
+  const pattern = fields.length === 0 && (isHttp(check) || check.kind === 'line') ? check.matches : undefined;
+  return [
+    ...(has('raft') ? ['The answer gives the role of the member.'] : []),
+    ...(has('cluster-size') ? ['The answer gives the size of the group.'] : []),
+    ...(pattern === undefined ? [] : [`Unhealthy if the answer does not match ${code(pattern)}.`]),
+    ...fields.filter(({ role }) => role !== 'raft' || !isRoleDerived).flatMap(fieldRules),
+  ];
+};
+
+/** One item for each id. Of several checks with the same id, the first one that is answered is used. */
+const checkItems = (software: KnownSoftware): readonly string[] => {
+  const checks = checksOf(software).filter((check) => !isPlaceholder(check));
+  return [...Map.groupBy(checks, ({ id }) => id)].map(([id, variants]) => {
+    const [request, ...fallbacks] = unique(variants.map(requestText));
+    const details = [
+      ...unique(variants.flatMap(rulesOf)),
+      ...(RULES[`${software.units[0]} ${id}`] ?? []),
+      ...fallbacks.map((fallback) => `Fallback: ${fallback}.`),
+    ];
+    return `${request}.${bullets(details, '    ')}`;
+  });
+};
+
+const titlesText = ({ titles }: KnownSoftware): string | undefined => {
+  if (titles === undefined) return undefined;
+  // The last rule of a kind has the most general text.
+  const faults = new Map(titles.faults.map(({ kind, means }) => [kind, means.replace(' ({match})', '')]));
+  const roles = titles.roles === undefined ? '' : 'The titles give the role of the server. ';
+  return `${roles}The service is unhealthy once the titles have shown for 10 seconds that ${either([...faults.values()])}.`;
+};
+
+const votesText = ({ votes }: { readonly votes?: number | undefined }): string => {
+  if (votes === undefined) return 'more than half of the members must be healthy';
+  return votes === 1 ? 'one healthy member is enough' : `${votes} members must be healthy`;
+};
+
+const quorumText = ({ quorum, votesIf, units }: KnownSoftware): string | undefined => {
+  const sentences = [
+    ...(quorum === undefined ? [] : [votesText(quorum)]),
+    ...(votesIf === undefined
+      ? []
+      : [`${VOTING_INSTALLATIONS[units[0] ?? '']}, ${votesText(votesIf.quorum)}`]),
+  ];
+  return sentences.map((sentence) => `${capitalise(sentence)}.`).join(' ') || undefined;
+};
+
+const replicationText = (software: KnownSoftware): string | undefined => {
+  const { replication, quorum, votesIf, units } = software;
+  if (replication === undefined) return undefined;
+  if (replication === 'sync') return 'plasmatop assumes that a change of the leader loses no writes.';
+  const except = votesIf && !quorum ? `, except ${VOTING_INSTALLATIONS[units[0] ?? '']}` : '';
+  const hasPositions = checksOf(software).some((check) =>
+    fieldsOf(check).some(({ role }) => role === 'position'),
+  );
+  const lag = hasPositions
+    ? "plasmatop compares each replica's position with the primary's, and a replica is degraded after 20 seconds of lag."
+    : "plasmatop cannot measure the lag, so you must type the service's name to restart a primary that has replicas.";
+  return `Treated as [asynchronous](topology.md#replicas)${except}. ${lag}`;
+};
+
+const needsText = ({ needs = [] }: KnownSoftware): string | undefined =>
+  needs
+    .map((need) => {
+      const { unit, sameNode = false, guess = false } = typeof need === 'string' ? { unit: need } : need;
+      const title = knownSoftware(`${unit}.service`)?.title ?? unit;
+      return `${title}${sameNode ? ' on the same node' : ''}${guess ? ' (a guess)' : ''}`;
+    })
+    .join(', ') || undefined;
+
+/** The texts of `unanswered` that say what stays unknown. The others only report that a fallback is used. */
+const setupText = ({ unanswered = {} }: KnownSoftware): string | undefined =>
+  Object.values(unanswered)
+    .filter((text) => text.includes('unknown'))
+    .map((text) => `${capitalise(text.replace(/"([^"]+)"/gu, '`$1`'))}.`)
+    .join(' ') || undefined;
+
+const section = (software: KnownSoftware): string => {
+  const { purpose, units, programs, tested, unseen } = software;
+  const title = titleOf(software);
+  const checks = checkItems(software);
+  const executables = programs ? `, or any unit that runs ${either(programs.map(code))}` : '';
+  const facts = {
+    Units: `${units.map(code).join(', ')}${executables}`,
+    'Tested with': tested?.join(', ') ?? 'not tested against the real program',
+    Checks:
+      checks.length === 0 ? 'none; plasmatop sends no requests to this program.' : bullets(checks, '  '),
+    'Process titles': titlesText(software),
+    Quorum: quorumText(software),
+    Replication: replicationText(software),
+    'Depends on': needsText(software),
+    Setup: setupText(software),
+    'Cannot see': unseen && `${unseen}.`,
+  };
+  const items = Object.entries(facts).flatMap(([label, text]) =>
+    text === undefined ? [] : `- **${label}:**${text.startsWith('\n') ? '' : ' '}${text}`,
+  );
+  // A title such as "Ceph monitor" is a common noun.
+  const subject = / [a-z]/u.test(title) ? `The ${title}` : title;
+  return [`### ${title}`, `${subject} ${purpose}.`, items.join('\n')].join('\n\n');
+};
+
+const links = (all: readonly KnownSoftware[]): string =>
+  all
+    .map(titleOf)
+    .map((title) => `[${title}](#${title.toLowerCase().replaceAll(' ', '-')})`)
+    .join(', ');
+
+/** The whole of docs/known-software.md. */
+export const knownSoftwareDocument = (): string => {
+  const all = shippedSoftware().toSorted((a, b) => titleOf(a).localeCompare(titleOf(b), 'en'));
+  const { tested = [], untested = [] } = Object.groupBy(all, (one) => (one.tested ? 'tested' : 'untested'));
+  return `${[
+    '# Known software',
+    '<!-- Written by npm run generate. -->',
+    INTRODUCTION,
+    '## Overview',
+    `**Tested against the real program (${tested.length}):** ${links(tested)}.`,
+    `**Not tested against the real program (${untested.length}):** ${links(untested)}.`,
+    '## Programs',
+    ...all.map(section),
+  ].join('\n\n')}\n`;
+};
+
+if (import.meta.main)
+  writeFileSync(new URL('../docs/known-software.md', import.meta.url), knownSoftwareDocument());
