@@ -7,19 +7,8 @@
 }:
 let
   cfg = config.programs.plasmatop;
-  # The same commands as in docs/rights.md.
-  commands = [
-    "restart"
-    "start"
-    "stop"
-    "reset-failed"
-    "restart --no-block"
-    "start --no-block"
-    "reload"
-    "kill -s KILL"
-    "kill -s CONT"
-    "thaw"
-  ];
+  # The same verbs as in the sudoers files.
+  commands = lib.importJSON ../share/systemctl-verbs.json;
   onUnit = unit: map (command: "${command} -- ${unit}") commands;
 in
 {
@@ -28,6 +17,8 @@ in
 
     package = lib.mkOption {
       type = lib.types.package;
+      default = pkgs.callPackage ./package.nix { };
+      defaultText = lib.literalMD "the package of the release that this module comes from";
       description = "The package to install.";
     };
 
@@ -42,7 +33,7 @@ in
           "node02"
         ];
       };
-      description = "The configuration, written to /etc/plasmatop/plasmatop.yaml. Empty: no file.";
+      description = "The configuration, which is written to /etc/plasmatop/plasmatop.yaml unless it is empty.";
     };
 
     sudo = {

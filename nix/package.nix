@@ -1,45 +1,37 @@
-# Bundles the program and runs it on the Node of nixpkgs.
+# Installs the bundle of a release, and runs it on the Node of nixpkgs. The bundle has no dependencies, so nothing is
+# fetched or compiled. Use this file from the release's plasmatop-VERSION.tgz, because a checkout has no bundle.
 {
   lib,
-  buildNpmPackage,
-  importNpmLock,
+  stdenvNoCC,
   installShellFiles,
   makeWrapper,
   nodejs_24,
   openssh,
 }:
-buildNpmPackage {
+assert lib.assertMsg (builtins.pathExists ../dist/cli.js)
+  "plasmatop: this folder has no bundle. Use nix/package.nix from the release's .tgz; see docs/install.md.";
+stdenvNoCC.mkDerivation {
   pname = "plasmatop";
   inherit (lib.importJSON ../package.json) version;
-  src = lib.cleanSource ../.;
-
-  nodejs = nodejs_24;
-  npmDeps = importNpmLock { npmRoot = ../.; };
-  inherit (importNpmLock) npmConfigHook;
-  # The install script of the package "node" would download a Node.
-  npmRebuildFlags = [ "--ignore-scripts" ];
+  src = ../.;
 
   nativeBuildInputs = [
     installShellFiles
     makeWrapper
   ];
 
-  buildPhase = ''
-    runHook preBuild
-    node scripts/build.mjs
-    runHook postBuild
-  '';
+  # The scripts in share/ are copied to other hosts, which do not have this store.
+  dontPatchShebangs = true;
 
   installPhase = ''
     runHook preInstall
-    mkdir -p $out/lib/plasmatop/dist
-    cp -r bin $out/lib/plasmatop
-    cp dist/*.js dist/licences.txt $out/lib/plasmatop/dist
+    mkdir -p $out/lib/plasmatop $out/share/doc/plasmatop
+    cp -r bin dist package.json $out/lib/plasmatop
+    cp -r docs known $out/share/doc/plasmatop
+    cp -r share $out/share/plasmatop
     makeWrapper ${lib.getExe nodejs_24} $out/bin/plasmatop \
-      --add-flags "--max-semi-space-size=4 --heap-growing-percent=60 --no-parallel-scavenge $out/lib/plasmatop/bin/plasmatop.js" \
+      --add-flags $out/lib/plasmatop/bin/plasmatop.js \
       --suffix PATH : ${lib.makeBinPath [ openssh ]}
-    install -Dm644 -t $out/share/doc/plasmatop/known known/*.yaml
-    install -Dm644 -t $out/share/doc/plasmatop/docs docs/*.schema.json
     installManPage man/plasmatop.1
     for shell in bash zsh fish; do
       $out/bin/plasmatop completion $shell > plasmatop.$shell

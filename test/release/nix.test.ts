@@ -1,4 +1,7 @@
-/** Evaluates the NixOS module. There is no nixpkgs here, so its functions are replaced by the few that the module uses. */
+/**
+ * Evaluates the NixOS module without downloading nixpkgs, whose functions are replaced by the few that the module uses.
+ * CONTRIBUTING.md has the command that builds the package with nixpkgs itself.
+ */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -14,6 +17,7 @@ const evaluate = (settings: string): string => `
       mkIf = condition: value: if condition then value else { };
       mkMerge = parts: builtins.foldl' (all: part: all // part) { } parts;
       concatMap = builtins.concatMap;
+      importJSON = file: builtins.fromJSON (builtins.readFile file);
     };
     config.programs.plasmatop = ${settings};
   in
@@ -27,12 +31,12 @@ describe('for Nix', () => {
     execa('nix-instantiate', ['--store', 'dummy://', ...args], { cwd: repository });
 
   it('every file can be parsed', async () => {
-    const files = globSync(['flake.nix', 'nix/*.nix'], { cwd: repository });
-    expect(files).toHaveLength(3);
+    const files = globSync('nix/*.nix', { cwd: repository });
+    expect(files).toHaveLength(2);
     await nix('--parse', ...files);
   });
 
-  it('the module writes the configuration, and grants the rights that docs/rights.md recommends', async () => {
+  it('the module writes the configuration, and grants the rights of share/sudoers.all-units', async () => {
     const settings = `{
       enable = true; package = "plasmatop"; settings.nodes = [ "node01" ];
       sudo = { users = [ "ops" ]; units = [ "*" ]; };
@@ -42,8 +46,8 @@ describe('for Nix', () => {
     expect(config.environment.etc['plasmatop/plasmatop.yaml'].text).toBe('{"nodes":["node01"]}');
     const [rule] = config.security.sudo.extraRules;
     expect(rule).toMatchObject({ users: ['ops'], runAs: 'root' });
-    const page = readFileSync(join(repository, 'docs/rights.md'), 'utf8');
-    const documented = page.matchAll(/^ops ALL=\(root\) NOPASSWD: \/usr\/bin\/(systemctl .*)$/gmu);
+    const sudoers = readFileSync(join(repository, 'share/sudoers.all-units'), 'utf8');
+    const documented = sudoers.matchAll(/^%plasmatop ALL=\(root\) NOPASSWD: \/usr\/bin\/(systemctl .*)$/gmu);
     expect(rule.commands).toEqual(
       [...documented].map(([, command]) => ({
         command: `/run/current-system/sw/bin/${command}`,
