@@ -80,17 +80,23 @@ export type LoginResult = LoginTest & { readonly failure?: SshFailure; readonly 
 const first = (lines: readonly string[], pattern: RegExp): RegExpExecArray | undefined =>
   lines.map((line) => pattern.exec(line)).find((found) => found !== null);
 
+const isSuccess = (line: string): boolean => /^Authenticated to .* using "[a-z-]+"\.$/u.test(line);
+const STILL_TRYING = /^debug1: (?:Authentications that can continue|No more authentication methods)/u;
+
 /**
  * Parses the client's DEBUG1 output of a login. The node's banner appears among these lines, so only the first match
  * counts: ssh logs the host key before the banner, and a forged banner cannot replace it.
  */
 export const parseLogin = (stderr: string): LoginTest => {
   const lines = stderr.split(/\r?\n/u).map((line) => sanitiseLine(line, 400));
-  const at = lines.findIndex((line) => /^Authenticated to .* using "[a-z-]+"\.$/u.test(line));
+  const at = lines.findIndex(isSuccess);
   const before = at < 0 ? lines : lines.slice(0, at);
   const hostKey = first(before, /^debug1: Server host (?:key|certificate): (\S+ SHA256:[^\s,]+)/u)?.[1];
   const knownFrom = first(before, /^debug1: Found (?:key|CA key|certificate) in (.+)$/u)?.[1];
-  return { isAuthenticated: at >= 0, hostKey, knownFrom };
+  // A banner can contain the line about a success. After a real one, ssh lists no further methods.
+  const isAuthenticated =
+    lines.findLastIndex(isSuccess) > lines.findLastIndex((line) => STILL_TRYING.test(line));
+  return { isAuthenticated, hostKey, knownFrom };
 };
 
 /**

@@ -105,6 +105,11 @@ describe('an ssh login', () => {
     expect(parseLogin(banner.join('\n'))).toEqual(parseLogin(said.join('\n')));
   });
 
+  it('is not authenticated if ssh goes on trying after the line about a success', () => {
+    const refused = [...said, 'debug1: No more authentication methods to try.'];
+    expect(parseLogin(refused.join('\n')).isAuthenticated).toBe(false);
+  });
+
   it('is not authenticated when it did not succeed', () => {
     expect(parseLogin(said.slice(0, 4).join('\n'))).toMatchObject({ isAuthenticated: false });
   });
