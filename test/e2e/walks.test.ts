@@ -14,7 +14,7 @@ import { launch } from './driver.ts';
 
 const LOST = patternWith(
   'mu',
-)`^ ✖ ${lostQuorumSentence('Chainfire', 1, 3, 2)}\n {3}${CONTROL_PLANE_FAILS}\n {3}${CAUSE_LABEL} +chainfire on node02, node03 · .*cannot open raft log`;
+)`^ ✖ ${lostQuorumSentence('Chainfire', 1, 3, 2)}\n {3}${CONTROL_PLANE_FAILS}\n {3}${CAUSE_LABEL} +chainfire on node02, node03 · .*cannot lock`;
 const TREE = /SERVICE +STATE/u;
 
 it('README: the first screen and the keys of an outage', async () => {

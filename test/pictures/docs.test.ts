@@ -1,5 +1,6 @@
 /** Takes the pictures of docs/, and compares them with those on disk. `npm run pictures` writes them first. */
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { animate, type Still, screenToSvg } from '../../scripts/svg.ts';
 import { ARE_HEALTHY, HEALTHY, LOST_QUORUM, patternWith, READY_FOR_YES } from '../helpers/screen-text.ts';
@@ -8,6 +9,7 @@ import { openScene } from './scene.ts';
 
 const FOLDER = 'docs/pictures';
 const TITLES = {
+  'web-site': 'plasmatop names a database lock as the reason why nginx times out',
   calm: 'The console on a healthy cluster',
   confirmation: 'The confirmation before a restart',
   outage: 'The console during a lost quorum',
@@ -78,6 +80,14 @@ it('shows a first boot, and its join step that fails', async () => {
   await screen.press('n');
   await screen.until(/join refused/u);
   take('join-failure', screen);
+});
+
+it('shows a recorded fault of a real web site', async () => {
+  const recording = resolve('test/fixtures/corpus/forgotten-transaction-blocks-the-orders');
+  const { screen, skip } = await openScene({ args: ['replay', recording], columns: 132, rows: 24 });
+  await skip(115_000);
+  await screen.until(/requests fail.*waits for a lock/su);
+  take('web-site', screen);
 });
 
 it('shows one host', async () => {

@@ -83,8 +83,9 @@ const firstBoot: Plot = ({ voters, lastVoter: node, service: { unit } }) => ({
   timeline: voters.length > 1 ? [at(0, { kind: 'slow-start', node, unit, factor: 1.4 })] : [],
 });
 
+/** The obstacle is temporary, but systemd has given up by the time it is gone. So a restart is the right cure. */
 const quorumLoss: Plot = ({ voters, service: { unit, dataDir = '/var/lib' } }) => {
-  const line = `FATAL cannot open raft log ${dataDir}/wal-000042: bad magic`;
+  const line = `FATAL cannot lock ${dataDir}: a backup is running`;
   const crash = { kind: 'exits', unit, code: 3, afterMs: 300, line, kills: true } as const;
   const failing = voters.slice(-Math.ceil(voters.length / 2));
   const heals = { by: 'restart', times: 1 } as const;

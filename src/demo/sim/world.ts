@@ -381,8 +381,9 @@ export class World {
         const times = fault.heals.by === 'restart' ? fault.heals.times - 1 : 0;
         return times > 0 ? { ...fault, heals: { by: 'restart', times } } : [];
       }
+      if (by !== 'restart') return fault;
       if (fault.kind === 'bad-gateway' && fault.node === node && units.includes(fault.unit)) return [];
-      if (fault.kind !== 'split' || by !== 'restart') return fault;
+      if (fault.kind !== 'split') return fault;
       if (!fault.apart.includes(node) || !units.includes(this.#unitOf(fault.service))) return fault;
       this.raft(fault.service)?.heal();
       return [];
