@@ -46,6 +46,7 @@ const tier = (test: TestProjectInlineConfiguration['test']): TestProjectInlineCo
 /** The tiers that need no root. CONTRIBUTING.md says what belongs in which. */
 export default defineConfig({
   test: {
+    globalSetup: ['test/helpers/build.ts'],
     projects: [
       tier({ name: 'unit', include: [UNIT], env: { TEST_CASES: 'few', TEST_IO: 'none' }, ...computing }),
       tier({ name: 'sim', include: [SIM], env: { TEST_CASES: 'few' }, ...computing }),

@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fetchNode, makeExecutables } from './release/executable.mjs';
+import { ARCHITECTURES, makeExecutables } from './release/executable.mjs';
 import { makeLinuxPackages } from './release/linux-packages.mjs';
 import { makeNpmPackage } from './release/npm-package.mjs';
-import { root } from './setup.mjs';
+import { fail, root, run } from './shell.mjs';
 
 const out = join(root, 'release');
 rmSync(out, { recursive: true, force: true });
@@ -16,14 +16,17 @@ process.once('exit', () => rmSync(work, { recursive: true, force: true }));
 
 makeNpmPackage(work, out);
 
-const other = process.arch === 'x64' ? 'arm64' : 'x64';
-const otherNode = fetchNode(other, work);
-makeExecutables({ [process.arch]: process.execPath, [other]: join(otherNode, 'bin', 'node') }, work, out);
+const nodeLicence = makeExecutables(work, out);
+
+// The files for the nodes, for those who have only the single executable.
+const owner = ['--owner=0', '--group=0', '--numeric-owner'];
+if (run('tar', ['-czf', join(out, 'plasmatop-share.tar.gz'), ...owner, 'share']) !== 0)
+  fail('tar failed', 'Its error is above.');
 
 const licences = join(out, 'licences.txt');
-const texts = [join(root, 'LICENSE'), join(root, 'dist', 'licences.txt'), join(otherNode, 'LICENSE')];
+const texts = [join(root, 'LICENSE'), join(root, 'dist', 'licences.txt'), nodeLicence];
 writeFileSync(licences, texts.map((file) => readFileSync(file, 'utf8')).join(`\n${'='.repeat(80)}\n\n`));
-makeLinuxPackages([process.arch, other], licences, work, out);
+makeLinuxPackages(ARCHITECTURES, licences, work, out);
 
 const sums = readdirSync(out).map((name) => {
   const sum = createHash('sha256').update(readFileSync(join(out, name)));

@@ -1,47 +1,46 @@
-// `npm run demo`, `npm test` …: set up what is missing, then run the named thing on the pinned Node.
+// The npm scripts go through this file. It sets up what is missing, and then runs the named task on a Node that is new
+// enough. This file must run on Node 20 before any package is installed.
 import { spawn } from 'node:child_process';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { nodeFlags, pinnedEnv, pinnedNode, root, setUp } from './setup.mjs';
+import { buildIfStale, install, toolEnv } from './setup.mjs';
+import { fail, root } from './shell.mjs';
 
-const [name, ...rest] = process.argv.slice(2);
-
-const targets = {
-  demo: [...nodeFlags, join(root, 'bin', 'plasmatop.js'), 'demo'],
-  start: [...nodeFlags, join(root, 'bin', 'plasmatop.js')],
-  test: [join(root, 'scripts', 'test.mjs')],
-  lab: [join(root, 'scripts', 'lab.mjs')],
-  'test:lab': [join(root, 'scripts', 'test-lab.mjs')],
-  'test:release': [
-    join(root, 'node_modules', '.bin', 'vitest'),
-    'run',
-    '--config',
-    join(root, 'test', 'release', 'vitest.config.ts'),
-  ],
-  bench: [join(root, 'bench', 'run.ts')],
-  faults: [join(root, 'bench', 'faults', 'run.ts')],
-  pictures: [join(root, 'scripts', 'pictures.ts')],
-  fix: [join(root, 'node_modules', '.bin', 'biome'), 'check', '--write', '.'],
-  release: [join(root, 'scripts', 'release.mjs')],
-  generate: [join(root, 'scripts', 'generate.mjs')],
+const BIN = 'node_modules/.bin';
+/** For each task, the script that Node runs, relative to the checkout, and its first arguments. */
+const TASKS = {
+  demo: ['bin/plasmatop.js', 'demo'],
+  start: ['bin/plasmatop.js'],
+  test: ['scripts/test.mjs'],
+  lab: ['scripts/lab.mjs'],
+  'test:lab': ['scripts/test-lab.mjs'],
+  'test:release': [`${BIN}/vitest`, 'run', '--config', 'test/release/vitest.config.ts'],
+  bench: ['bench/run.ts'],
+  faults: ['bench/faults/run.ts'],
+  pictures: ['scripts/pictures.ts'],
+  format: [`${BIN}/biome`, 'check', '--write', '.'],
+  release: ['scripts/release.mjs'],
+  generate: ['scripts/generate.mjs'],
 };
 
-const target = targets[name];
-if (!target) {
-  process.stderr.write(
-    `plasmatop: nothing to run is called "${name}". There is: ${Object.keys(targets).join(', ')}\n`,
-  );
-  process.exit(64);
-}
+const [name, ...args] = process.argv.slice(2);
+if (name !== 'build' && !Object.hasOwn(TASKS, name))
+  fail(`there is no task "${name}"`, `The tasks are: build, ${Object.keys(TASKS).join(', ')}`);
 
-await setUp(['demo', 'start', 'release'].includes(name) ? 'run' : 'all');
+const node = install();
+if (name === 'build') rmSync(join(root, 'dist'), { recursive: true, force: true });
+// Formatting must also work on sources that do not build.
+if (name !== 'format') buildIfStale(node);
+if (name === 'build') process.exit(0);
 
-const child = spawn(pinnedNode, [...target, ...rest], { stdio: 'inherit', env: pinnedEnv() });
-// The terminal sends Ctrl-C to both; the child decides what it means.
+const [script, ...firstArgs] = TASKS[name];
+const child = spawn(node, [join(root, script), ...firstArgs, ...args], { stdio: 'inherit', env: toolEnv() });
+// The terminal sends Ctrl-C to both processes, and the child decides what it means.
 process.on('SIGINT', () => {});
 for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal));
 child.on('exit', (code, signal) => {
   if (signal) {
-    // Our own handlers would swallow it, and the caller would see a success.
+    // Our own handlers would swallow the signal, and the caller would see a success.
     process.removeAllListeners(signal);
     process.kill(process.pid, signal);
   } else process.exit(code ?? 1);

@@ -3,7 +3,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { ftruncateSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { labHome, labScript, runName, storyLabs } from '../test/lab/script.ts';
-import { pinnedNode, root } from './setup.mjs';
+import { root } from './shell.mjs';
 
 // Where no lab can run, the stories say why, and there is nothing to lock.
 const hasLabs = spawnSync(labScript, ['check'], { stdio: 'ignore' }).status === 0;
@@ -24,7 +24,7 @@ if (hasLabs) {
 
 const config = join(root, 'test', 'lab', 'vitest.config.ts');
 const child = spawn(
-  pinnedNode,
+  process.execPath,
   [join(root, 'node_modules', '.bin', 'vitest'), 'run', '--config', config, ...process.argv.slice(2)],
   { stdio: 'inherit' },
 );

@@ -1,8 +1,8 @@
-// Runs the tiers of tests that the first word names, and beside them lint, types and dead code.
+// Runs the tier of tests that the first argument names. The quick tier also checks lint, types and dead code.
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { pinnedNode, root, run } from './setup.mjs';
+import { root, run } from './shell.mjs';
 
 const bin = (name) => join(root, 'node_modules', '.bin', name);
 const QUICK = ['unit', 'smoke'];
@@ -10,7 +10,6 @@ const SIMULATED = ['sim', 'pictures'];
 const TIERS = {
   quick: QUICK,
   sim: SIMULATED,
-  all: [...QUICK, ...SIMULATED, 'deep', 'io', 'e2e'],
   deep: ['deep'],
   io: ['io'],
   e2e: ['e2e'],
@@ -22,20 +21,22 @@ const project = TIERS[name];
 // Named files run alone, in whichever tier they are. Property tests are in two tiers, and run with few cases.
 if (filters.length > 0 || !project.includes('unit')) {
   const isDeep = filters.some((filter) => filter.includes('deep/'));
-  const anywhere = TIERS.all.filter((tier) => tier !== 'deep' || isDeep);
+  const anywhere = Object.values(TIERS)
+    .flat()
+    .filter((tier) => tier !== 'deep' || isDeep);
   const projects = (name === 'quick' ? anywhere : project).map((tier) => `--project=${tier}`);
-  process.exit(run(pinnedNode, [bin('vitest'), 'run', ...projects, ...filters]));
+  process.exit(run(process.execPath, [bin('vitest'), 'run', ...projects, ...filters]));
 }
 
-/** Keeps what the check says, so that it stands between no lines of the tests. */
+/** Runs a check and buffers its output, so that it is not mixed with that of the tests. */
 const check = async (title, ...command) => {
-  const child = spawn('/bin/sh', ['-c', 'exec "$@" 2>&1', 'check', pinnedNode, ...command], {
+  const child = spawn('/bin/sh', ['-c', 'exec "$@" 2>&1', 'check', process.execPath, ...command], {
     cwd: root,
     env: { ...process.env, ...(process.stdout.isTTY && { FORCE_COLOR: '1' }) },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   const ended = new Promise((resolve) => child.once('close', (code) => resolve(code ?? 1)));
-  return { title, said: await text(child.stdout), code: await ended };
+  return { title, output: await text(child.stdout), code: await ended };
 };
 
 const checks = [
@@ -49,7 +50,7 @@ const failed = new Promise((resolve) => {
   for (const one of checks) one.then((end) => end.code !== 0 && resolve(end));
 });
 
-/** A check that fails ends the tests: those under way still clean up behind them. */
+/** A failed check cancels the tests. Tests that are running still clean up. */
 const endWithTheChecks = {
   onInit: (vitest) => {
     endWithTheChecks.onTestRunStart = () => void failed.then(() => vitest.cancelCurrentRun('test-failure'));
@@ -65,7 +66,7 @@ const ends = await Promise.all(checks);
 const first = await Promise.race([failed, ends]);
 if (first !== ends) {
   process.stderr.write(
-    `\n── ${first.title}\n${first.said}\nplasmatop: ${first.title} failed (exit ${first.code})\n`,
+    `\n── ${first.title}\n${first.output}\nplasmatop: ${first.title} failed (exit ${first.code})\n`,
   );
   process.exit(first.code);
 }

@@ -3,10 +3,18 @@
  * process.exit.
  */
 import { homedir } from 'node:os';
+import { setFlagsFromString } from 'node:v8';
 import { type ProcessAccess, runArgs } from './commands/run-words.ts';
 import { systemClock } from './lib/clock.ts';
 
 declare const PLASMATOP_VERSION: string;
+
+/**
+ * These flags make V8 collect garbage earlier, which saves a third of the console's memory with 50 nodes. V8 reads them
+ * at each collection, so they can be set after its start. A command in a pipe keeps the defaults, which are faster.
+ */
+const V8_FLAGS = '--semi-space-growth-factor=1 --heap-growing-percent=60 --no-parallel-scavenge';
+if (process.stdout.isTTY) setFlagsFromString(V8_FLAGS);
 
 /** Prints only the stack: Node itself would first print the source line, which in a bundle is very long. */
 const crash = (error: unknown): void => {

@@ -3,14 +3,14 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { fail, root, run } from '../setup.mjs';
+import { fail, root, run } from '../shell.mjs';
 
 const { version, description } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 const [summary] = description.split(', ');
 const ABOUT = 'It reads systemd over SSH and the health endpoints over HTTPS, DNS and TCP.';
 
 const EXAMPLE = `# yaml-language-server: $schema=plasmatop.schema.json
-# plasmatop discover writes such a file for your cluster. All settings: ../docs/configuration.md
+# plasmatop discover writes such a file for your cluster. All settings: ../docs/settings.md
 cluster: example
 topology: plasmacloud
 nodes:
@@ -19,7 +19,7 @@ nodes:
   - { name: node03, address: 10.0.0.13 }
 `;
 
-/** What the program itself prints. */
+/** Returns the output of plasmatop with these arguments. */
 const printed = (...args) => {
   const { status, stdout } = spawnSync(process.execPath, [join(root, 'bin', 'plasmatop.js'), ...args]);
   if (status !== 0) fail(`plasmatop ${args.join(' ')} failed`, 'Run it by hand to see why.');
@@ -48,6 +48,7 @@ const layOut = (tree, zshFolder, executable, licences) => {
   }
   for (const name of ['docs', 'known'])
     cpSync(join(root, name), join(tree, 'usr/share/doc/plasmatop', name), { recursive: true });
+  cpSync(join(root, 'share'), join(tree, 'usr/share/plasmatop'), { recursive: true });
   mkdirSync(join(tree, 'usr/bin'));
   cpSync(executable, join(tree, 'usr/bin/plasmatop'));
 };
@@ -64,7 +65,7 @@ Architecture: ${architecture}
 Maintainer: The plasmatop authors
 Section: admin
 Priority: optional
-Depends: libc6 (>= 2.28), libstdc++6 (>= 5.2)
+Depends: libc6 (>= 2.28), libstdc++6 (>= 5.2), libatomic1
 Recommends: openssh-client
 Description: ${summary}
  ${ABOUT}
@@ -85,7 +86,7 @@ Release: 1
 Summary: ${summary}
 License: MIT and others
 AutoReqProv: no
-Requires: libc.so.6(GLIBC_2.28)(64bit), libstdc++.so.6(GLIBCXX_3.4.21)(64bit)
+Requires: libc.so.6(GLIBC_2.28)(64bit), libstdc++.so.6(GLIBCXX_3.4.21)(64bit), libatomic.so.1()(64bit)
 Recommends: openssh-clients
 %description
 ${ABOUT}
@@ -99,6 +100,7 @@ cp -R '${tree}/.' '%{buildroot}'
 /usr/share/zsh/site-functions/_plasmatop
 /usr/share/fish/vendor_completions.d/plasmatop.fish
 /usr/share/doc/plasmatop
+/usr/share/plasmatop
 `,
   );
   const settings = {

@@ -1,15 +1,15 @@
 // Makes the npm package. Everything is bundled, so it depends on nothing: npm only unpacks it.
 import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fail, npmCommand, root, run } from '../setup.mjs';
+import { fail, root, runNpm } from '../shell.mjs';
 
-const COPIED = ['bin', 'docs', 'known', 'man', 'README.md', 'CHANGELOG.md', 'LICENSE'];
+const COPIED = ['bin', 'docs', 'known', 'man', 'nix', 'share', 'README.md', 'CHANGELOG.md', 'LICENSE'];
 
-/** What of dist/ is released: the bundles and their licences, without source maps. */
+/** The released part of dist/: the bundles and their licences, without source maps. */
 const bundles = readdirSync(join(root, 'dist')).filter((name) => /\.(js|txt)$/.test(name));
 
-/** Fields that only a checkout needs. The dependencies are what it builds from. */
-const OWN_FIELDS = ['private', 'scripts', 'allowScripts', 'dependencies', 'devDependencies'];
+/** Fields that only a checkout needs. The dependencies are already in the bundles. */
+const OWN_FIELDS = ['private', 'scripts', 'dependencies', 'devDependencies'];
 
 /** Writes the package's folder below `work` and packs it into `out`. */
 export const makeNpmPackage = (work, out) => {
@@ -20,7 +20,6 @@ export const makeNpmPackage = (work, out) => {
   const fields = Object.entries(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')));
   const published = Object.fromEntries(fields.filter(([name]) => !OWN_FIELDS.includes(name)));
   writeFileSync(join(folder, 'package.json'), `${JSON.stringify(published, null, 2)}\n`);
-  const [npm, ...first] = npmCommand();
-  if (run(npm, [...first, 'pack', folder, '--pack-destination', out, '--silent']) !== 0)
+  if (runNpm(['pack', folder, '--pack-destination', out, '--silent']) !== 0)
     fail('npm pack failed', 'The error of npm is above.');
 };

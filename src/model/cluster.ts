@@ -227,8 +227,7 @@ export type CapabilityStatus = Severity | 'at-risk' | 'starting' | 'unknown';
 
 /** Why one more failure would be an outage: the quorum has no spare vote, one instance is left, or a split. */
 export type RedundancyRisk =
-  | { readonly kind: 'quorum' | 'split' }
-  | { readonly kind: 'last'; readonly node: NodeName };
+  { readonly kind: 'quorum' | 'split' } | { readonly kind: 'last'; readonly node: NodeName };
 
 /** A service that is responsible for the state of a capability. */
 export type CapabilityCause = {

@@ -12,14 +12,7 @@ import type { UnitName } from './topology.ts';
  * - `unknown`: systemd could not be asked, or reports a state that is newer than this program.
  */
 export type UnitPhase =
-  | 'running'
-  | 'reloading'
-  | 'starting'
-  | 'between-tries'
-  | 'stopping'
-  | 'failed'
-  | 'inactive'
-  | 'unknown';
+  'running' | 'reloading' | 'starting' | 'between-tries' | 'stopping' | 'failed' | 'inactive' | 'unknown';
 
 type Active = { readonly active?: string; readonly sub?: string };
 

@@ -1,5 +1,5 @@
 /** Tests the console on real terminals: their sizes, their pasted text, and tmux, where most consoles run. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
@@ -41,14 +41,12 @@ it('draws the same frame after two hundred sizes, and after the terminal has los
   await session.until((text) => helpOf(text) === help);
 });
 
-it('starts Node anew with a limit on its heap, in the same process and environment', async () => {
-  const session = await ownConsole(await ownCluster(), { env: { NODE_OPTIONS: '', KEPT: 'yes' } });
-  const wordsIn = (file: string) => readFileSync(`/proc/${session.pid}/${file}`, 'utf8').split('\0');
-  expect(wordsIn('cmdline')).toContainEqual(expect.stringMatching(/^--max-semi-space-size=/u));
-  expect(wordsIn('environ')).toContain('KEPT=yes');
+it('sets only flags that V8 knows, because V8 would report any other on the terminal', async () => {
+  const session = ownSession({ args: ['--version'] });
+  expect((await session.exited.then(session.text)).trim()).toMatch(/^plasmatop [\d.]+$/u);
 });
 
-it('reads a file that it has inherited, which a new start of Node would close', async () => {
+it('reads a file that it has inherited, as with `--config <(…)`', async () => {
   const words = consoleOn({ configFile: '/dev/fd/3' });
   const file = join(ownDirectory(), 'plasmatop.yaml');
   writeFileSync(file, 'misspelt: true\n');

@@ -7,7 +7,7 @@ export default defineConfig({
   test: {
     root: fileURLToPath(new URL('../../', import.meta.url)),
     include: [stories],
-    globalSetup: ['test/lab/set-up.ts'],
+    globalSetup: ['test/helpers/build.ts', 'test/lab/set-up.ts'],
     setupFiles: ['test/lab/restore.ts'],
     tags: [{ name: 'gate', description: 'runs in .ci/run; all others run in .ci/full' }],
     maxWorkers: storyLabs.length,

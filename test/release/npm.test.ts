@@ -48,7 +48,7 @@ describe('the npm package', () => {
     });
     expect(exitCode).toBe(70);
     expect(stderr).toContain('needs Node 22.19 or newer, and this is 12.22.12');
-    expect(stderr).toContain('Install a newer Node, or use the plasmatop that needs none');
+    expect(stderr).toContain('Install a newer Node, or use the single executable');
   });
 
   it('keeps compiled code where no other user can leave any', async () => {

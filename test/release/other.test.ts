@@ -10,7 +10,7 @@ import { machine, released, version } from './files.ts';
 describe('the release', () => {
   it('has the right sums', async () => {
     const { stdout } = await execa('sha256sum', ['--check', 'SHA256SUMS'], { cwd: released('') });
-    expect(stdout.match(/: OK$/gmu)).toHaveLength(8);
+    expect(stdout.match(/: OK$/gmu)).toHaveLength(9);
   });
 
   it('has an .rpm that rpm checks and installs', async ({ skip }) => {

@@ -7,7 +7,7 @@ export default defineConfig({
   test: {
     root: fileURLToPath(new URL('../../', import.meta.url)),
     include: ['test/release/*.test.ts'],
-    globalSetup: ['test/release/set-up.ts'],
+    globalSetup: ['test/helpers/build.ts', 'test/release/set-up.ts'],
     tags: [{ name: 'gate', description: 'runs in .ci/run; all others run in .ci/full' }],
     testTimeout: TEST_MS,
     hookTimeout: TEST_MS,

@@ -43,8 +43,7 @@ const sendToSyslog = (text: string): Promise<string | undefined> =>
   });
 
 export type AuditResult =
-  | { readonly ok: true }
-  | { readonly ok: false; readonly problem: string; readonly remedy: string };
+  { readonly ok: true } | { readonly ok: false; readonly problem: string; readonly remedy: string };
 
 export type Audit = ReturnType<typeof openAudit>;
 

@@ -11,8 +11,7 @@ export type AskPassword = (prompt: string) => Promise<string | undefined>;
 export type SudoPassword = ReturnType<typeof createSudoPassword>;
 
 type Secret =
-  | { readonly ok: true; readonly input: string }
-  | { readonly ok: false; readonly message: string };
+  { readonly ok: true; readonly input: string } | { readonly ok: false; readonly message: string };
 
 const VERIFY_TIMEOUT_MS = 20_000;
 /** A wrong password is tried only once, because some nodes lock the account after a few. */

@@ -19,13 +19,7 @@ import { jsonLine, printedLine } from '../output.ts';
  * little data for a plan; `stopped`: a signal came before anything ran.
  */
 export type ActOutcome =
-  | ActionOutcome
-  | 'incomplete'
-  | 'could-run'
-  | 'unconfirmed'
-  | 'read-only'
-  | 'unseen'
-  | 'stopped';
+  ActionOutcome | 'incomplete' | 'could-run' | 'unconfirmed' | 'read-only' | 'unseen' | 'stopped';
 
 export type ActEnd = {
   readonly outcome: ActOutcome;

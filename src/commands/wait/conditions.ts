@@ -26,13 +26,7 @@ type NodeContact = 'unseen' | 'seen' | 'lost' | 'reachable' | 'unreachable';
  * instance is healthy, but is being stopped, has failed its last check, or has a recurring fault.
  */
 export type ConditionState =
-  | BootState
-  | Verdict
-  | QuorumState['standing']
-  | NodeContact
-  | 'failing'
-  | 'absent'
-  | 'settling';
+  BootState | Verdict | QuorumState['standing'] | NodeContact | 'failing' | 'absent' | 'settling';
 
 /** The fields up to `expectedMs` appear in the JSON output under these names. */
 export type Condition = {

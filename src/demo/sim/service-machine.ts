@@ -36,8 +36,7 @@ export type MachineOptions = {
 };
 
 export type ProcessEnd =
-  | { readonly kind: 'exit'; readonly code: number }
-  | { readonly kind: 'signal'; readonly signal: number };
+  { readonly kind: 'exit'; readonly code: number } | { readonly kind: 'signal'; readonly signal: number };
 
 /** Time from SIGTERM until the process has ended. */
 const STOP_MS = 100;

@@ -11,15 +11,7 @@ export type ProcessStep =
 type UnitResult = 'success' | 'exit-code' | 'signal' | 'start-limit-hit';
 export type ActiveState = 'inactive' | 'activating' | 'active' | 'deactivating' | 'failed';
 export type SubState =
-  | 'dead'
-  | 'waiting'
-  | 'start'
-  | 'running'
-  | 'exited'
-  | 'active'
-  | 'stop-sigterm'
-  | 'auto-restart'
-  | 'failed';
+  'dead' | 'waiting' | 'start' | 'running' | 'exited' | 'active' | 'stop-sigterm' | 'auto-restart' | 'failed';
 
 export type Unit = {
   /** As its manager last read it. */

@@ -19,8 +19,7 @@ export type Destination = {
 };
 
 export type Forwarded =
-  | { readonly ok: true; readonly socket: Socket }
-  | { readonly ok: false; readonly failure: SshFailure };
+  { readonly ok: true; readonly socket: Socket } | { readonly ok: false; readonly failure: SshFailure };
 
 /** Connects both stdin and stdout of ssh to descriptor 3, so that the caller gets a single duplex socket. */
 const SCRIPT = 'exec ssh "$@" <&3 >&3 3>&-';

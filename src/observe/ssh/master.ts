@@ -35,8 +35,7 @@ export type Master = {
 };
 
 export type MasterStart =
-  | { readonly ok: true; readonly master: Master }
-  | { readonly ok: false; readonly failure: SshFailure };
+  { readonly ok: true; readonly master: Master } | { readonly ok: false; readonly failure: SshFailure };
 
 export type MasterOptions = {
   readonly argv: readonly string[];

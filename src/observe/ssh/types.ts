@@ -62,8 +62,7 @@ export type OpenCommand = {
 };
 
 export type Opened =
-  | { readonly ok: true; readonly command: OpenCommand }
-  | { readonly ok: false; readonly failure: SshFailure };
+  { readonly ok: true; readonly command: OpenCommand } | { readonly ok: false; readonly failure: SshFailure };
 
 /** The command for a shell on the node over its connection, to run on the operator's own terminal. */
 export type ShellRoute =

@@ -2,9 +2,7 @@
 import { type Clock, systemClock } from '../../lib/clock.ts';
 
 export type WaitResult<T> =
-  | { readonly kind: 'value'; readonly value: T }
-  | { readonly kind: 'late' }
-  | { readonly kind: 'aborted' };
+  { readonly kind: 'value'; readonly value: T } | { readonly kind: 'late' } | { readonly kind: 'aborted' };
 
 /**
  * The value of `promise` if it settles within `ms`, not counting time in which this process could not run. Passes a

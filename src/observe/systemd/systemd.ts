@@ -126,8 +126,7 @@ export const parseSnapshot = (
 };
 
 export type SnapshotResult =
-  | { readonly ok: true; readonly snapshot: NodeUnits }
-  | { readonly ok: false; readonly failure: SshFailure };
+  { readonly ok: true; readonly snapshot: NodeUnits } | { readonly ok: false; readonly failure: SshFailure };
 
 type SnapshotOptions = ShellOptions & {
   readonly clock: Clock;

@@ -1,9 +1,13 @@
 # Builds the file systems of the hosts: the packages (kept), a layer that all hosts share, and the files that each host
 # keeps over a reinstallation.
 
+# The release needs libatomic1.
+all_packages="systemd,systemd-sysv,dbus,openssh-server,sudo,iproute2,procps,python3,openssl,libatomic1${packages:+,$packages}"
+has_packages() { [ "$(cat "$base.done" 2>/dev/null)" = "$all_packages" ]; }
+
 # Fetches a Debian with systemd, sshd and sudo, once. No other step needs the internet.
 build_packages() {
-  [ ! -e "$base.done" ] || return 0
+  ! has_packages || return 0
   echo "lab: fetching the packages of the hosts (${base##*/}, once)" >&2
   mkdir -p "$LAB_DIR/log"
   rm -rf --one-file-system "$base"
@@ -12,10 +16,10 @@ build_packages() {
   mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' | sed -n 1p)
   # In its own mount namespace, its mounts disappear with it, even when it is killed.
   unshare --mount mmdebstrap --variant=minbase --aptopt='Acquire::Check-Valid-Until "false"' \
-    --include="systemd,systemd-sysv,dbus,openssh-server,sudo,iproute2,procps,python3,openssl${packages:+,$packages}" \
+    --include="$all_packages" \
     "$LAB_SUITE" "$base" "deb $mirror $LAB_SUITE main" >"$LAB_DIR/log/${base##*/}.log" 2>&1 ||
     die "mmdebstrap failed: $(tail -n 3 "$LAB_DIR/log/${base##*/}.log")"
-  touch "$base.done"
+  echo "$all_packages" >"$base.done"
 }
 
 build_keys() {

@@ -149,7 +149,7 @@ export const SELDOM_KEYS = [
     command: 'maintenance',
     scopes: ['tree', 'nodes', 'steps', 'detail'],
     title: 'maintenance',
-    help: 'Begin maintenance on the selected node or service, or acknowledge its failure: it pages nobody for an hour. Where there is maintenance, end it. Asks first.',
+    help: 'Begin maintenance on the selected node or service, or acknowledge its failure: it sends no notifications for an hour, or for the time that you type. If it is in maintenance, end that. Asks first.',
     risk: true,
     ...acting(maintenanceDialog, withDialog),
   },

@@ -61,7 +61,10 @@ describe('a command', () => {
       passesInRow: 0,
       history: [],
     };
-    const facts = [passed, passed, ...kinds.map((kind) => failed(1, kind, ''))].reduce(withCheckResult, empty);
+    const facts = [passed, passed, ...kinds.map((kind) => failed(1, kind, ''))].reduce(
+      withCheckResult,
+      empty,
+    );
     const common = { intervalMs: 2000, timeoutMs: 1500, fall: 2 };
     expect(judgeCheck(empty.target.id, 'sign', facts, common, 2).state.verdict).toBe(verdict);
     // The longest pause after a hang does not make it stale.

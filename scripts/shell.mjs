@@ -1,0 +1,34 @@
+// Helpers that all scripts share. They must run on Node 20 before any package is installed.
+import { spawnSync } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+/** The folder of the checkout. */
+export const root = dirname(dirname(fileURLToPath(import.meta.url)));
+
+/**
+ * Runs a program in the checkout, with our input and output, and returns its exit code: 127 if it cannot be started,
+ * and 128 if a signal has ended it. `options` are those of `spawnSync`.
+ */
+export const run = (command, args, options = {}) => {
+  const { status, signal, error } = spawnSync(command, args, { cwd: root, stdio: 'inherit', ...options });
+  if (error) process.stderr.write(`plasmatop: ${command} could not be started: ${error.message}\n`);
+  if (error) return 127;
+  return signal ? 128 : (status ?? 1);
+};
+
+/** Runs the npm that has started this script, or else the one in the PATH, and returns its exit code. */
+export const runNpm = (args, options = {}, node = process.execPath) => {
+  const npm = process.env.npm_execpath;
+  return npm?.endsWith('.js') ? run(node, [npm, ...args], options) : run('npm', args, options);
+};
+
+/** Prints a problem with its remedy, and exits with 1. */
+export const fail = (problem, remedy) => {
+  process.stderr.write(`plasmatop: ${problem}\n  ${remedy}\n`);
+  process.exit(1);
+};
+
+/** Whether a file exists, and holds exactly this text. */
+export const hasContent = (file, text) => existsSync(file) && readFileSync(file, 'utf8') === text;
