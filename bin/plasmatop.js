@@ -2,7 +2,6 @@
 // Checks that Node is new enough, and starts the bundle in dist/.
 // This file is CommonJS and uses nothing newer than Node 10, so that an old Node can print the error message.
 const { existsSync } = require('fs');
-const { homedir } = require('os');
 const { join } = require('path');
 const { pathToFileURL } = require('url');
 
@@ -23,8 +22,4 @@ if (process.versions.node.localeCompare(minimum, 'en', { numeric: true }) < 0) {
 }
 if (!existsSync(bundle)) refuse('plasmatop: not built yet. Run: npm run build\n');
 
-// Node's default is a folder in /tmp, where another user could leave compiled code for us to run.
-require('module').enableCompileCache(
-  join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'plasmatop'),
-);
 import(pathToFileURL(bundle).href);

@@ -80,7 +80,6 @@ export const ENVIRONMENT: readonly Row[] = [
   ['XDG_CONFIG_HOME', 'directory of the user configuration; default ~/.config'],
   ['XDG_STATE_HOME', 'directory of the audit and recordings; default ~/.local/state'],
   ['XDG_CACHE_HOME', 'directory of compiled code; default ~/.cache'],
-  ['NODE_OPTIONS', 'if not empty: the console does not start Node anew with limits on its heap'],
   ['NO_COLOR', 'if not empty: no colours'],
   ['SHELL', 'the shell that the console opens on this host'],
   ['INK_SCREEN_READER', 'true: the same as --screen-reader'],

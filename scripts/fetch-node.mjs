@@ -30,10 +30,21 @@ export const NPM_COPIES = {
 
 const { engines } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 const MINIMUM = engines.node.replace('>=', '');
-const INSTALL_YOURSELF = `Install Node ${MINIMUM} or newer yourself, and run the command again.`;
+const INSTALL_YOURSELF = 'Install a current Node yourself, and run the command again.';
 
 /** Whether a version such as `22.19.0` meets `engines.node` in package.json. */
 export const isNewEnough = (version) => version.localeCompare(MINIMUM, 'en', { numeric: true }) >= 0;
+
+/**
+ * Whether the Node at this path can run the project's scripts. They are TypeScript and use `import.meta.main`, which
+ * Node 23, Node 24 before 24.2, and some builds of distributions do not support.
+ */
+export const isUsable = (node) => {
+  const source =
+    "if (process.features.typescript && 'main' in import.meta) console.log(process.versions.node)";
+  const { status, stdout } = spawnSync(node, ['--input-type=module', '--eval', source], { encoding: 'utf8' });
+  return status === 0 && stdout !== '' && isNewEnough(stdout.trim());
+};
 
 const canStart = (program) => spawnSync(program, ['--version']).status === 0;
 
@@ -96,7 +107,9 @@ export const installNode = (folder) => {
   const versions = `${CONDA_VERSION} ${NPM_COPIES.setup.version}`;
   if (canStart(node) && hasContent(stamp, versions)) return node;
 
-  process.stderr.write(`plasmatop needs Node ${MINIMUM} or newer, and this is ${process.versions.node}.\n`);
+  process.stderr.write(
+    `Your Node is too old: plasmatop needs ${MINIMUM} or newer, with support for TypeScript.\n`,
+  );
   rmSync(folder, { recursive: true, force: true });
   if (!canStart('micromamba') || !installFromConda(folder)) {
     if (process.platform !== 'linux' || !(process.arch in NPM_COPIES.setup))

@@ -94,7 +94,7 @@ const requestText = (check: AnyCheck): string => {
       return `${code('db.hello()')} on ${port}, without a login`;
     case 'mariadb':
     case 'mysql':
-      return `Login as ${code('plasmatop')} on ${port}, to read status variables`;
+      return `Database login as the user ${code('plasmatop')} on ${port}, to read status variables`;
     case 'ldap':
       return `Anonymous LDAP search for the root DSE on ${port}`;
     case 'mqtt':
@@ -157,7 +157,9 @@ const rulesOf = (check: AnyCheck): readonly string[] => {
   const pattern = fields.length === 0 && (isHttp(check) || check.kind === 'line') ? check.matches : undefined;
   return [
     ...(has('raft') ? ['The answer gives the role of the member.'] : []),
-    ...(has('cluster-size') ? ['The answer gives the size of the group.'] : []),
+    ...(has('cluster-size')
+      ? ['The answer to this check gives the number of members, from which the quorum is computed.']
+      : []),
     ...(pattern === undefined ? [] : [`Unhealthy if the answer does not match ${code(pattern)}.`]),
     ...fields.filter(({ role }) => role !== 'raft' || !isRoleDerived).flatMap(fieldRules),
   ];

@@ -1,18 +1,10 @@
 // Makes a fresh clone ready: finds a Node that is new enough, installs the packages and builds. Each step is skipped if
 // it has been done. This file must run on Node 20 before any package is installed.
 import { createHash } from 'node:crypto';
-import {
-  existsSync,
-  lstatSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { lstatSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { installNode, isNewEnough } from './fetch-node.mjs';
+import { installNode, isUsable } from './fetch-node.mjs';
 import { fail, hasContent, root, run, runNpm } from './shell.mjs';
 
 const at = (...parts) => join(root, ...parts);
@@ -37,8 +29,6 @@ export const toolEnv = () => ({
 });
 
 const installPackages = (node) => {
-  // A worktree may link to the packages of another checkout. Installing would empty that checkout's folder.
-  if (lstatSync(at('node_modules'), { throwIfNoEntry: false })?.isSymbolicLink()) return;
   const stamp = at('node_modules', '.plasmatop-installed');
   const wanted = hashFiles([at('package-lock.json')]);
   if (hasContent(stamp, wanted)) return;
@@ -64,16 +54,20 @@ export const buildIfStale = (node = process.execPath) => {
   writeFileSync(stamp, wanted);
 };
 
-/** Installs Node, if this one is too old, and the packages. Returns the path of the Node to use. Exits at a failure. */
+/** Installs Node, if the user's is too old, and the packages. Returns the path of the Node to use. Exits at a failure. */
 export const install = () => {
-  const node = isNewEnough(process.versions.node) ? process.execPath : installNode(at('.node'));
+  // This script may itself run on a fetched Node, through the link below. npm runs on the user's own.
+  const candidates = [process.env.npm_node_execpath, process.execPath];
+  const ownNode = candidates.find((path) => path && !path.startsWith(`${root}/`) && isUsable(path));
+  const node = ownNode ?? installNode(at('.node'));
+  // A worktree may link to the packages of another checkout. Installing would empty that checkout's folder.
+  if (lstatSync(at('node_modules'), { throwIfNoEntry: false })?.isSymbolicLink()) return node;
   installPackages(node);
   // npm and npx put this folder first in the PATH, so that `npx vitest` also gets the fetched Node.
   const link = at('node_modules', '.bin', 'node');
-  if (node !== process.execPath && !existsSync(link)) {
-    rmSync(link, { force: true });
-    symlinkSync(node, link);
-  }
+  if (ownNode !== undefined) rmSync(link, { force: true });
+  else if (!lstatSync(link, { throwIfNoEntry: false }))
+    symlinkSync(join('..', '..', '.node', 'bin', 'node'), link);
   return node;
 };
 

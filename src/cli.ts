@@ -2,7 +2,9 @@
  * Entry point of the bundle: runs the command that the arguments name and exits with its code. Only this file calls
  * process.exit.
  */
+import { enableCompileCache } from 'node:module';
 import { homedir } from 'node:os';
+import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { type ProcessAccess, runArgs } from './commands/run-words.ts';
 import { systemClock } from './lib/clock.ts';
@@ -15,6 +17,9 @@ declare const PLASMATOP_VERSION: string;
  */
 const V8_FLAGS = '--semi-space-growth-factor=1 --heap-growing-percent=60 --no-parallel-scavenge';
 if (process.stdout.isTTY) setFlagsFromString(V8_FLAGS);
+// This must follow the flags, because Node keeps a cache for each set of them. Its default folder is in /tmp, where
+// another user could leave compiled code for us to run.
+enableCompileCache(join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'plasmatop'));
 
 /** Prints only the stack: Node itself would first print the source line, which in a bundle is very long. */
 const crash = (error: unknown): void => {

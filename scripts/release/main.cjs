@@ -1,7 +1,5 @@
 // Starts plasmatop inside the single executable, which carries dist/ as assets. It loads no other file.
-const { enableCompileCache, isBuiltin, registerHooks } = require('node:module');
-const { homedir } = require('node:os');
-const { join } = require('node:path');
+const { isBuiltin, registerHooks } = require('node:module');
 const { getAsset } = require('node:sea');
 const { pathToFileURL } = require('node:url');
 
@@ -18,6 +16,4 @@ registerHooks({
     return { format: 'module', source: getAsset(url.slice(folder.length), 'utf8'), shortCircuit: true };
   },
 });
-// As in bin/plasmatop.js: not in /tmp, where another user could leave compiled code for us to run.
-enableCompileCache(join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'plasmatop'));
 import(`${folder}cli.js`);

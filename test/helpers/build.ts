@@ -1,9 +1,5 @@
 /** Vitest's global set-up: builds the program if it is stale, so that `npx vitest` never tests an old build. */
-import { spawnSync } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
-
-export default (): void => {
-  const script = fileURLToPath(new URL('../../scripts/setup.mjs', import.meta.url));
-  const { status } = spawnSync(process.execPath, [script], { stdio: 'inherit' });
-  if (status !== 0) throw new Error('plasmatop could not be built; the error is above');
+export default async (): Promise<void> => {
+  const { buildIfStale } = await import(new URL('../../scripts/setup.mjs', import.meta.url).href);
+  buildIfStale();
 };

@@ -14,9 +14,9 @@ const throughTmux = (text: string): string =>
   `\u001bPtmux;${text.replaceAll('\u001b', '\u001b\u001b')}\u001b\\`;
 
 /** Returns a bell, OSC 9 (iTerm2, Windows Terminal) and OSC 777 (urxvt, foot). Terminals ignore unknown codes. */
-const terminalAlert = ({ sentence }: Alert, cluster: string, isInTmux: boolean): string => {
-  const osc9 = `\u001b]9;${cluster}: ${sentence}\u0007`;
-  const osc777 = `\u001b]777;notify;plasmatop ${cluster};${sentence.replaceAll(';', ',')}\u0007`;
+const terminalAlert = ({ sentence: text }: Alert, cluster: string, isInTmux: boolean): string => {
+  const osc9 = `\u001b]9;${cluster}: ${text}\u0007`;
+  const osc777 = `\u001b]777;notify;plasmatop ${cluster};${text.replaceAll(';', ',')}\u0007`;
   return `\u0007${isInTmux ? throughTmux(osc9 + osc777) : osc9 + osc777}`;
 };
 

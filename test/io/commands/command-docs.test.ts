@@ -39,8 +39,8 @@ describe('generated pages', () => {
           .matchAll(/\benv\.([A-Z_]+)\b/gu),
       ].map(([, name]) => name),
     );
-    // The program sets the first for itself, and only tests set the others.
-    for (const name of ['REEXEC', 'TEST_ACK_KEYS', 'TEST_NO_STRETCH']) used.delete(`PLASMATOP_${name}`);
+    // Only tests set these.
+    for (const name of ['TEST_ACK_KEYS', 'TEST_NO_STRETCH']) used.delete(`PLASMATOP_${name}`);
     const told = ENVIRONMENT.flatMap(([names]) => names.split(', '));
     expect(told.toSorted()).toEqual([...used].toSorted());
   });

@@ -230,7 +230,8 @@ describe('connections', () => {
     const to = target(server.port, jsonSpec());
     const prober = proberWith();
     expect(failureOf(await look(to, prober))).toBe('none');
-    while (Date.now() <= endsAtMs) await new Promise((resolve) => setTimeout(resolve, 50));
+    // A certificate is valid during the whole of its last second (RFC 5280, 4.1.2.5), and OpenSSL counts in seconds.
+    while (Date.now() <= endsAtMs + 1000) await new Promise((resolve) => setTimeout(resolve, 50));
     expect(failureOf(await look(to, prober))).toMatch(/^tls-expired: certificate expired on /);
     expect(server.accepted()).toBe(2);
   });
