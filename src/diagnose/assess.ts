@@ -17,7 +17,7 @@ import { countVerdicts, worst } from './health/rollup.ts';
 import { cacheFor, validUntilMs } from './health/verdict-cache.ts';
 import { judgeCapabilities } from './impact/capabilities.ts';
 
-/** A start attempt keeps the time when the instance went down: in a crash loop, all attempts are one outage. */
+/** When the instance went down. A start attempt does not reset this time, so that a crash loop is one outage. */
 const downSince = (
   { verdict }: JudgedInstance,
   before: InstanceState | undefined,

@@ -45,14 +45,14 @@ import {
 export const RUNNING = { active: 'active', sub: 'running', result: 'success', job: 0 } as const;
 
 /** The snapshot as it will be when these units run. */
-const withUp = (snapshot: NodeUnits, up: readonly UnitName[]): NodeUnits => ({
+const withRunning = (snapshot: NodeUnits, up: readonly UnitName[]): NodeUnits => ({
   ...snapshot,
   units: snapshot.units.map((unit) => (up.includes(unit.unit) ? { ...unit, ...RUNNING } : unit)),
 });
 
 /**
- * Steps for what is still down on a node once everything that failed there runs again. A start of the boot target
- * brings all of it back at once; a single stopped unit is started alone.
+ * Returns the steps for the units that will still be down on a node after the restarts in `reruns`. A start of the boot
+ * target brings all of them back at once; a single stopped unit is started alone.
  */
 const startsOn = (
   cluster: Cluster,
@@ -66,17 +66,17 @@ const startsOn = (
   if (snapshot === undefined || first === undefined) return [];
   const topology = topologyOn(cluster.topology, node);
   const up = reruns.flatMap((one) => proposedUnit(cluster, one) ?? []);
-  const { starts } = deadUnits(topology, node, withUp(snapshot, up), facts.conditions.get(node.name));
+  const { starts } = deadUnits(topology, node, withRunning(snapshot, up), facts.conditions.get(node.name));
   const singles = causes.flatMap((cause) =>
     cause.subjects
       .filter((subject) => subjectNode(subject) === node.name)
       .flatMap((subject) => detectorOf(cause).start?.(cause, cluster, subject) ?? []),
   );
-  const alone = singles.map((one) => proposedUnit(cluster, one));
+  const singleUnits = singles.map((one) => proposedUnit(cluster, one));
   const brings = instancesWith(cluster, node.name, starts);
   // A replica may have to wait for its primary, which in turn may need the other units of this node.
   const mustWait = singles.length > 0 && brings.some((member) => promotionHazard(cluster, member));
-  if (mustWait || starts.every((unit) => alone.includes(unit))) return withObstacles(cluster, singles);
+  if (mustWait || starts.every((unit) => singleUnits.includes(unit))) return withObstacles(cluster, singles);
   const bringUp: Proposal = {
     id: `bring-up ${node.name}`,
     cause: first.id,
@@ -97,18 +97,22 @@ const startsOn = (
   return [bringUp, ...others];
 };
 
-/** Only failing checks show this cause, and they may fail because of another cause that is proven. */
-const hasRival = (cause: Finding, { causes }: Cluster): boolean =>
+/** True if only failing checks show this cause, and another cause is proven, which may explain those checks. */
+const hasProvenRival = (cause: Finding, { causes }: Cluster): boolean =>
   cause.isUnexplained === true && causes.some(({ isUnexplained }) => !isUnexplained);
 
 /** Puts the manual step that the detector has advised before the cause's other steps. */
 const withAdvice = (cause: Finding, cluster: Cluster, steps: readonly Proposal[]): readonly Proposal[] => {
   if (cause.advice === undefined) return steps;
   const affected = [...instancesAmong(cluster, cause.subjects), ...explainedBy(cause, cluster)];
-  // Between two episodes, the instances of a recurring fault need nothing to come back.
+  // A recurring fault's instances are healthy between two episodes, so the step does not restore them.
   const brings = affected.filter(({ verdict }) => verdict !== 'ok');
   const { text, why } = cause.advice;
-  const step = { ...manualStep(cause, cluster, text, brings), why, lastResort: hasRival(cause, cluster) };
+  const step = {
+    ...manualStep(cause, cluster, text, brings),
+    why,
+    lastResort: hasProvenRival(cause, cluster),
+  };
   const reruns = steps.filter(({ action }) => action?.verb === 'rerun');
   return [reruns.length === 0 ? step : { ...step, position: before(reruns), brings: [] }, ...steps];
 };
@@ -116,16 +120,23 @@ const withAdvice = (cause: Finding, cluster: Cluster, steps: readonly Proposal[]
 const undoRemedy = (cause: Finding, cluster: Cluster): Undo | undefined => {
   const undo = undoOf(cause, cluster);
   if (undo !== undefined) return undo;
-  const odd = differencesOf(cause, cluster).find(({ kind, paths }) => paths || kind === 'package');
-  return odd && { words: `undo what differs in ${odd.paths ? odd.name : 'its package'}` };
+  const difference = differencesOf(cause, cluster).find(({ kind, paths }) => paths || kind === 'package');
+  return (
+    difference && { words: `undo what differs in ${difference.paths ? difference.name : 'its package'}` }
+  );
 };
 
 /** Puts the reversal of a recent change first, if the cause's own steps only try a restart or point to the log. */
 const withUndo = (cause: Finding, cluster: Cluster, steps: readonly Proposal[]): readonly Proposal[] => {
   const [first] = steps;
   const instances = instancesAmong(cluster, cause.subjects);
-  // Somebody else restarts the service, so no change to it is to blame.
-  if (first === undefined || instances.length === 0 || hasRival(cause, cluster) || cause.isRestartSeries)
+  // A series of restarts comes from a person or a tool, so undoing a change would not stop it.
+  if (
+    first === undefined ||
+    instances.length === 0 ||
+    hasProvenRival(cause, cluster) ||
+    cause.isRestartSeries
+  )
     return steps;
   const isVague = first.lastResort || first.isVague || detectorOf(cause).suggestsUndo;
   const remedy = isVague
@@ -143,8 +154,8 @@ const withLogFirst = (steps: readonly NextStep[]): readonly NextStep[] => {
   if (!first?.lastResort || first.action === undefined) return steps;
   const { id, cause, why, nodes, action } = first;
   const words = `${READ_LOG} ${targetPhrase(action.target)}`;
-  const nothing = { lastResort: false, regains: [] };
-  return [{ ...nothing, id: `log ${id}`, cause, about: action.target, words, why, nodes }, ...steps];
+  const defaults = { lastResort: false, regains: [] };
+  return [{ ...defaults, id: `log ${id}`, cause, about: action.target, words, why, nodes }, ...steps];
 };
 
 type SshObstacle = 'off' | SshFailure;
@@ -174,13 +185,13 @@ const isReplaced = ({ one, why }: { readonly one: Proposal; readonly why: SshObs
 
 /** Adds the steps that repair ssh, and removes the last resorts on those nodes. */
 const withSshFirst = (cluster: Cluster, proposals: readonly Proposal[]): readonly Proposal[] => {
-  const barred = proposals.flatMap((one) => {
+  const blocked = proposals.flatMap((one) => {
     const [node = ''] = one.nodes;
     const why = one.action === undefined ? undefined : sshObstacleOn(cluster, node);
     return why === undefined ? [] : [{ one, why }];
   });
-  if (barred.length === 0) return proposals;
-  const byObstacle = Map.groupBy(barred, ({ one, why }) => {
+  if (blocked.length === 0) return proposals;
+  const byObstacle = Map.groupBy(blocked, ({ one, why }) => {
     if (why === 'off') return why;
     if (why.kind === 'no-systemd') return `${why.kind} ${one.nodes[0]}`;
     return `${why.kind}${why.atJump ? ' jump-host' : ''}`;
@@ -201,16 +212,17 @@ const withSshFirst = (cluster: Cluster, proposals: readonly Proposal[]): readonl
       brings: found.flatMap((each) => (isReplaced(each) ? each.one.brings : [])),
     };
   });
-  const replaced = new Set(barred.filter(isReplaced).map(({ one }) => one));
+  const replaced = new Set(blocked.filter(isReplaced).map(({ one }) => one));
   return [...first, ...proposals.filter((one) => !replaced.has(one))];
 };
 
-const isComing = (instance: InstanceState): boolean => instance.verdict === 'starting' || isBooting(instance);
+const isComingUp = (instance: InstanceState): boolean =>
+  instance.verdict === 'starting' || isBooting(instance);
 
-const ofGroup = (cluster: Cluster, quorum: QuorumState): readonly Proposal[] => {
+const quorumWaitSteps = (cluster: Cluster, quorum: QuorumState): readonly Proposal[] => {
   const { topology } = cluster;
   const { service, votes, expected, needed } = quorum;
-  const coming = membersOf(cluster, service).filter(isComing);
+  const coming = membersOf(cluster, service).filter(isComingUp);
   const cause =
     cluster.causes.find(({ services }) => services.includes(service)) ??
     cluster.causes.find(({ nodes }) => coming.some(({ node }) => nodes.includes(node)));
@@ -218,7 +230,7 @@ const ofGroup = (cluster: Cluster, quorum: QuorumState): readonly Proposal[] => 
   const nodes = coming.map(({ node }) => node);
   const index = topology.services.findIndex(({ name }) => name === service);
   const common = { cause: cause.id, nodes, position: { ...atService(index), phase: 'wait' } } as const;
-  // From then on, a start counts as late.
+  // A start counts as late after twice its expected time.
   const lateMs = 2 * (serviceByName(topology, service)?.startMs ?? 0);
   return [
     {
@@ -250,11 +262,11 @@ const awaitedMembers = (cluster: Cluster): readonly Proposal[] => {
   const names = new Set(quorums.map(({ service }) => service));
   return quorums
     .filter(({ service }) => !hardClosure(cluster.topology, service).some((name) => names.has(name)))
-    .flatMap((quorum) => ofGroup(cluster, quorum));
+    .flatMap((quorum) => quorumWaitSteps(cluster, quorum));
 };
 
-/** The nodes on which the service starts or has just started. */
-const newOn = (cluster: Cluster, service: ServiceName): readonly NodeName[] => {
+/** The nodes on which the service is starting, or has started within its `rejoinMs`. */
+const justStartedOn = (cluster: Cluster, service: ServiceName): readonly NodeName[] => {
   const withinMs = rejoinMs(serviceByName(cluster.topology, service));
   return membersOf(cluster, service).flatMap(({ node, unit, verdict }) => {
     if (verdict === 'starting') return [node];
@@ -265,11 +277,11 @@ const newOn = (cluster: Cluster, service: ServiceName): readonly NodeName[] => {
   });
 };
 
-const whatFor = (cluster: Cluster, service: ServiceName): Pick<Proposal, 'words' | 'why'> => {
+const waitText = (cluster: Cluster, service: ServiceName): Pick<Proposal, 'words' | 'why'> => {
   const after = recoversAfter(cluster.services.get(service));
   return after === undefined
     ? {
-        words: `wait for ${service} on ${listNodes(newOn(cluster, service))}`,
+        words: `wait for ${service} on ${listNodes(justStartedOn(cluster, service))}`,
         why: 'it has just started, and the services that need it should recover soon',
       }
     : { words: `wait for ${service}`, why: `${after} is back, so ${service} should recover soon` };
@@ -278,7 +290,7 @@ const whatFor = (cluster: Cluster, service: ServiceName): Pick<Proposal, 'words'
 const waitFor = (cluster: Cluster, service: ServiceName, instead: readonly Proposal[]): Proposal => ({
   id: `wait ${service}`,
   cause: instead[0]?.cause ?? '',
-  ...whatFor(cluster, service),
+  ...waitText(cluster, service),
   lastResort: false,
   nodes: [...new Set(instead.flatMap((one) => one.nodes))],
   isWait: true,
@@ -293,7 +305,7 @@ const awaitedBy = (cluster: Cluster, { lastResort, action }: Proposal): ServiceN
   if (recoversAfter(cluster.services.get(service)) !== undefined) return service;
   // The most basic dependency comes last in the closure.
   const needs = [service, ...hardClosure(cluster.topology, service)];
-  return needs.findLast((name) => newOn(cluster, name).length > 0);
+  return needs.findLast((name) => justStartedOn(cluster, name).length > 0);
 };
 
 /** Replaces each last resort with a step to wait, where waiting is likely to be enough. */
@@ -311,10 +323,10 @@ const waitingFirst = (cluster: Cluster, proposals: readonly Proposal[]): readonl
   return [...waits.filter(({ id }) => !rest.some((one) => one.id === id)), ...merged];
 };
 
-/** Why some of the steps may not run in this order, by their ids. */
+/** Returns the reason for each step that must not run in this order, by the id of the step. */
 type Guard = (steps: readonly NextStep[]) => ReadonlyMap<string, string>;
 
-/** A refused step is left to a person. That may change the order, so the guard is asked again. */
+/** Orders the steps. A step that the guard refuses becomes manual, which may change the order, so this repeats. */
 const guarded = (cluster: Cluster, proposals: readonly Proposal[], guard?: Guard): readonly NextStep[] => {
   const steps = orderSteps(cluster, proposals);
   const refused = guard?.(steps);

@@ -14,17 +14,17 @@ import { forUsers } from './impact/user-impact.ts';
 
 const indexOf = (priority: Priority): number => PRIORITIES.indexOf(priority);
 
-/** The priority of a finding after its links are considered. */
+/** The finding's index in `PRIORITIES`, lowered in rank if it is in maintenance or a cause explains it. */
 const priorityOf = ({ priority, inMaintenance, causedBy }: Finding): number => {
   if (inMaintenance) return Math.max(indexOf('maintenance'), indexOf(priority));
-  // A failing request leads only as long as no cause may explain it.
+  // A failing request ranks as an ordinary symptom once a cause may explain it.
   return indexOf(priority === 'no-contact' && causedBy.length > 0 ? 'symptom' : priority);
 };
 
-/** The finding is about a fault, and not about a start, missing data or a warning. */
+/** True if the finding is about a fault, and not about a start, missing data or a warning. */
 export const isFault = (finding: Finding): boolean => indexOf(finding.priority) <= indexOf('minor');
 
-/** Only jobs and units of the operating system have failed, and no service suffers from that. */
+/** True if only oneshot jobs and units of the operating system have failed, and no service is affected. */
 export const isPeripheral = (causes: readonly Finding[], topology: Topology): boolean =>
   causes.length > 0 &&
   causes.every(
@@ -74,7 +74,7 @@ const sortKey = (finding: Finding, cluster: ClusterHealth): readonly number[] =>
   const priority = priorityOf(finding);
   if (priority > indexOf('minor')) return [priority, indexOf(finding.priority)];
   const causes = causesOf(finding);
-  // Where the topology does not say what users lose, the highest level is the one that they use.
+  // If the topology lists no capabilities, users are assumed to depend most on its highest level.
   const levels = causes.map(({ services: [name = ''] }) => serviceByName(topology, name)?.level ?? 0);
   return [
     0,

@@ -2,11 +2,14 @@
 import { useLayoutEffect } from 'react';
 import { useSelector, useStore } from './use-store.ts';
 
-/** Sets `Ui.pageLines` to `lines`. Does nothing while `lines` is undefined. */
+/**
+ * Stores `lines` as `Ui.pageLines`, unless it is undefined. A `Page` passes its maximum scroll offset, which is the
+ * length of its content minus its height. The log view passes the number of log entries that fit on its first page.
+ */
 export const usePageLength = (lines: number | undefined): void => {
   const { dispatch } = useStore();
-  const known = useSelector(({ ui }) => ui.pageLines);
+  const storedLines = useSelector(({ ui }) => ui.pageLines);
   useLayoutEffect(() => {
-    if (lines !== undefined && lines !== known) dispatch({ kind: 'measured', lines });
-  }, [dispatch, lines, known]);
+    if (lines !== undefined && lines !== storedLines) dispatch({ kind: 'measured', lines });
+  }, [dispatch, lines, storedLines]);
 };

@@ -1,7 +1,9 @@
 /**
- * A reason says why a check, a systemd unit, an instance (one service on one node), a service or a node is in its
- * state. Code decides by a reason's `kind` and fields, never by its text; `diagnose/reasons/` formats it. Durations are
- * rounded as they are displayed, so that reasons with equal texts are equal values.
+ * A reason says why a health check, a systemd unit, an instance (one service on one node), a service or a node is in
+ * its state. Code decides by a reason's `kind` and fields, never by its text; `diagnose/reasons/` formats it. A field
+ * named `because` holds the underlying reason. Durations are rounded as they are displayed, so that reasons with equal
+ * texts are equal values. A first-boot step is a oneshot unit that sets a service up on a new node, for example by
+ * joining it to its Raft group.
  */
 
 import type { BodyField } from './checks/check-kind.ts';
@@ -14,14 +16,20 @@ import type { ServiceName, UnitName } from './topology.ts';
 
 /** A defect in the content of a health check's answer. */
 export type AnswerFlaw =
-  /** A status field has a bad value. `field` is set if the value is meaningless without it, like `false` or `1`. */
+  /**
+   * A status field has a bad value. `field` is set if the value is meaningless without it, like `false` or `1`. The
+   * other properties come from the topology: `means` describes the fault in plain words, `refuses` says that the
+   * service rejects its clients or their writes, and `byPeer` that another member of its group causes the fault.
+   */
   | ({ readonly kind: 'status'; readonly value: string; readonly field?: string } & Pick<
       BodyField,
       'means' | 'refuses' | 'byPeer' | 'remedy'
     >)
-  /** The service says that it has no connection to the service behind this field. */
+  /** The service reports that its connection to another service, such as its database, is broken. */
   | { readonly kind: 'link'; readonly field: string; readonly value: string }
+  /** The member reports a Raft role that is unknown, or that the topology does not accept. */
   | { readonly kind: 'role'; readonly field: string; readonly value: string }
+  /** The answer lacks the field that should hold the member's Raft role. */
   | { readonly kind: 'no-role'; readonly field: string }
   | { readonly kind: 'no-leader'; readonly term?: number };
 
@@ -30,12 +38,16 @@ export type PowerTransition = 'stopping' | 'booting';
 
 export type TlsFailure = Extract<ProbeFailureKind, `tls-${string}`>;
 
-/** `LoadState` of a unit that systemd cannot start. */
+/**
+ * Why systemd cannot run a unit. Most values are systemd's `LoadState`. `frozen` refers to `systemctl freeze`, and
+ * `no-manager` means that the unit is a user unit, and `systemd --user` does not run for its account.
+ */
 export type LoadFaultKind = 'not-found' | 'masked' | 'bad-setting' | 'error' | 'no-manager' | 'frozen';
 
 /** The setting of a unit file that made systemd skip a start: a `Condition…=` or an `Assert…=`. */
 export type SkippedBy = 'condition' | 'assertion';
 
+/** Warnings about a unit. `until-logout`: a user unit whose account lacks `loginctl enable-linger`. */
 export type UnitNoteKind = 'reload-failed' | 'changed-on-disk' | 'disabled' | 'unreadable' | 'until-logout';
 
 /** How long a start has taken, and its expected time, ms. */
@@ -44,15 +56,20 @@ export type StartProgress = { readonly elapsedMs: number; readonly expectedMs: n
 /** The unit's start job waits for other units; `unit` is set if the awaited one is known. */
 export type Waiting = { readonly kind: 'waiting'; readonly unit?: UnitName };
 
-/** Reasons of a single check. */
 export type CheckReason =
   | { readonly kind: 'slow'; readonly ms?: number }
-  /** The endpoint shows a certificate that cannot be trusted. */
+  /** The endpoint's certificate has expired, is not trusted, or has the wrong name. */
   | { readonly kind: 'certificate'; readonly failure: TlsFailure }
   | { readonly kind: 'no-answer'; readonly failure: 'timeout' | 'refused' | 'unreachable' | 'dns' }
-  /** The service answers, but not on a new connection from this host. */
+  /** The service answers only on an existing connection (`only-old`), or only from its own node (`only-local`). */
   | { readonly kind: 'shut-out'; readonly failure: 'only-old' | 'only-local' }
-  /** The response is invalid, or the check could not be run. `detail` is the error message. */
+  /**
+   * The response is invalid, or the check could not be run. `detail` is the error message.
+   * - `ssh`: the ssh connection could not forward the request to the node.
+   * - `unasked`: ssh could not deliver the check's command to the node.
+   * - `not-run`: the node lacks the command's program or forbids it, or ssh is turned off for the node.
+   * - `unread`: an answer arrived, but plasmatop itself failed while processing it.
+   */
   | {
       readonly kind: 'bad-answer';
       readonly failure: 'protocol' | 'too-large' | 'no-tls' | 'ssh' | 'unread' | 'not-run' | 'unasked';
@@ -70,25 +87,27 @@ export type CheckReason =
   /** The check passes, but its answer lacks this field. */
   | { readonly kind: 'no-field'; readonly field: string }
   /**
-   * The check has failed, but not often enough to count as down. `after` is its result before these failures; `refusal`
-   * means that the service answered with a server error.
+   * The latest poll failed, but not often enough in a row to change the verdict. `after` says what came before that: a
+   * series of wrong answers (`wrong-answer`), one that ended in a server error (`refusal`), or neither (`nothing`).
    */
   | {
       readonly kind: 'failing';
       readonly after: 'nothing' | 'wrong-answer' | 'refusal';
       readonly because: Reason | undefined;
     }
+  /** The check has not been polled yet. */
   | { readonly kind: 'unseen' }
+  /** The check's last result is too old to count. */
   | { readonly kind: 'stale'; readonly ageMs: number };
 
-/** Reasons of a systemd unit, and of the instance or step that it runs. */
+/** Reasons of a systemd unit, and of the instance or first-boot step that it runs. */
 export type UnitReason =
   /**
    * - `failed`: systemd has given up.
    * - `between-tries`: systemd waits before it starts the unit again.
    * - `restarting`: systemd is starting the unit again.
    * - `held`: the next start waits for other units.
-   * - `crashing`: it comes up each time, and crashes again.
+   * - `crashing`: the unit starts successfully each time, and then crashes again.
    */
   | {
       readonly kind: 'failed';
@@ -100,41 +119,52 @@ export type UnitReason =
       readonly crashes?: { readonly count: number; readonly withinMs?: number };
       readonly start?: StartProgress;
     }
-  /** A first-boot step failed; `tries` includes the first attempt. */
+  /** A first-boot step failed. `final`: systemd will not retry it. `tries` includes the first attempt. */
   | { readonly kind: 'step-failed'; readonly final: boolean; readonly end: UnitEnd; readonly tries: number }
+  /** systemd cannot start the unit at all, for example because its file is missing or masked. */
   | { readonly kind: 'unusable'; readonly load: LoadFaultKind }
   | {
       readonly kind: 'stopped';
       /**
-       * `dropped`: enabled, and yet never started in this boot. `untriggered`: `by`, which would start it, is stopped.
-       * `unplaced`: `manager` runs it on no node.
+       * `dropped`: the unit is enabled, but systemd never started it in this boot. `untriggered`: the trigger `by`,
+       * such as a timer or a socket, is stopped. `unplaced`: the cluster manager `manager` runs it on no node.
        */
       readonly how: 'disabled' | 'not-since-boot' | 'dropped' | 'untriggered' | 'unplaced' | 'stopped';
       readonly manager?: ManagerName;
       readonly end?: UnitEnd;
       readonly by?: UnitName;
     }
+  /** The unit went down with a unit that it requires. That unit is up again, but systemd does not restart this one. */
   | { readonly kind: 'left-behind'; readonly of: 'service' | 'step' }
-  /** systemd skipped its start, and would skip another one. */
+  /** systemd skipped the unit's start, and would skip the next start, too. */
   | { readonly kind: 'skipped'; readonly by: SkippedBy }
   /** `elapsedMs`: how long the stop has taken. */
   | { readonly kind: 'stopping'; readonly elapsedMs?: number }
-  /** A timer's job still runs although the next run is due. */
+  /** The unit that a timer started is still running, although its next run is due. */
   | { readonly kind: 'overrun' }
+  /** The repeating timer that should start the unit will never fire again. */
   | { readonly kind: 'stalled'; readonly timer: string }
   | Waiting
   /** `start`: how long the start has taken. `because`: what the checks report meanwhile. */
   | { readonly kind: 'starting'; readonly start?: StartProgress; readonly because?: Reason }
   /** The unit runs, but needs attention, or systemctl cannot show the unit. */
   | { readonly kind: 'unit-note'; readonly how: UnitNoteKind }
-  /** The unit's next start will fail: `peer` fails with the same file or, without `peer`, the file is gone. */
+  /**
+   * The unit runs, but its next start will fail. With `peer`: the file at `path` changed after the unit started, and
+   * the service fails to start on node `peer`, which has the same new file. Without `peer`: the program is missing.
+   */
   | { readonly kind: 'next-start'; readonly path: string; readonly peer?: NodeName }
   /** The service works, although systemd reports this state of the unit. */
   | { readonly kind: 'contradicted'; readonly unit: LoadFaultKind | 'failed' | 'restarting' | 'stopped' };
 
 /**
- * A fault on our side: this host, the network or the configuration keeps the checks from testing a service. Each has
- * one row in `diagnose/detectors/local-faults.ts`.
+ * A fault on our side (the host that runs plasmatop, its network or its configuration) that keeps the checks from
+ * testing a service. `diagnose/health/our-side.ts` detects these, and `diagnose/detectors/local-faults.ts` describes
+ * them.
+ * - `name`, `route`, `ssh`: the request never reached the node, because DNS, routing or ssh forwarding failed.
+ * - `silence`: ssh reaches every node, but all checks time out. `slow`: the checks are slow on every node.
+ * - `port`, `no-tls`: the configured port is probably wrong, or does not speak TLS.
+ * - `authority`, `server-name`, `handshake`: TLS fails because of the CA, the certificate's name, or the protocol.
  */
 export type OurSideFault =
   | 'name'
@@ -152,7 +182,7 @@ export type OurSideFault =
 export type InstanceReason =
   /** The instance's checks fail because of a fault on our side, so nothing is known about it. */
   | { readonly kind: 'this-end'; readonly fault: OurSideFault; readonly because: Reason | undefined }
-  /** `checks` of `total` have a problem; `first` describes the first of them. */
+  /** `checks` of the instance's `total` checks have a problem; `first` describes the first of them. */
   | {
       readonly kind: 'checks';
       readonly checks: number;
@@ -166,9 +196,11 @@ export type InstanceReason =
       readonly total: number;
       readonly first: { readonly unit: UnitName; readonly because: Reason | undefined };
     }
+  /** The service has no health check, and there is no recent systemd data about its unit. */
   | { readonly kind: 'unchecked' }
   /** The service runs on another node, chosen by a cluster manager or an operator. */
   | { readonly kind: 'standby' }
+  /** The instance was taken out of service on purpose, so it counts as healthy. */
   | { readonly kind: 'retired'; readonly how: 'removed' | 'stopped and disabled' }
   /** The service runs on all these nodes, but should run on fewer. */
   | { readonly kind: 'duplicate'; readonly nodes: readonly NodeName[] }
@@ -178,9 +210,9 @@ export type InstanceReason =
       readonly fault: ProcessFault['fault'] | 'frozen' | 'gone';
       readonly limit?: number;
     }
-  /** The unit runs, but its process titles show a fault, or one of its programs or containers fails. */
+  /** The unit runs, but its process titles (as in `ps`) show a fault, or one of its programs or containers fails. */
   | { readonly kind: 'inside'; readonly fault: InnerFault }
-  /** New connections from these nodes get neither an answer nor a refusal. */
+  /** Connection attempts from these nodes to the instance's `port` get neither an answer nor a refusal. */
   | { readonly kind: 'unheard'; readonly from: readonly NodeName[]; readonly port: number }
   /** The instance fails on a node that cannot store its data. */
   | { readonly kind: 'host'; readonly fault: DiskFault }
@@ -197,6 +229,7 @@ export type InstanceReason =
     }
   /** `ms` is the time until the certificate expires, or since it expired. */
   | { readonly kind: 'certificate-ends'; readonly ms: number; readonly hasExpired: boolean }
+  /** The instance fails because its dependency `by` fails. `isGuess`: that dependency was only inferred. */
   | { readonly kind: 'blocked'; readonly by?: ServiceName; readonly isGuess?: true }
   | { readonly kind: 'no-quorum'; readonly votes: number; readonly expected: number }
   | { readonly kind: 'two-leaders'; readonly nodes: readonly NodeName[] }
@@ -209,7 +242,8 @@ export type InstanceReason =
 
 /**
  * A reason that carries its own text, because no code needs its details. Most reasons of a service or a node are of
- * this form. The kind is `note` unless some code has to recognise the reason.
+ * this form. The kind is `note` unless code has to recognise the reason: `warning` marks a row as degraded although its
+ * service works, and `node-unread` means that the node's services are not known.
  */
 export type TextReason = {
   readonly kind: 'note' | 'warning' | 'no-leader' | 'node-unread';

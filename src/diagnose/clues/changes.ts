@@ -1,6 +1,6 @@
 /**
  * Finds the changes on a node that came shortly before a fault and may have caused it: edited files, package updates,
- * NixOS activations, sudo commands and boots. It describes them for the screen, and says how to undo the latest one. Pure.
+ * NixOS activations, sudo commands and boots. It describes them, and says how to undo the latest one. Pure.
  */
 
 import { ourTimeAt, UNCERTAIN_MS } from '../../facts/node-clock.ts';
@@ -73,7 +73,7 @@ const subjectText = (change: Change): string => {
   return change.kind === 'failed-reload' ? change.unit : '';
 };
 
-/** Whether a change has the whole name of one of the units as a word. */
+/** Returns a test of whether a change mentions one of the units by name, as a whole word. */
 export const namesOneOf = (units: readonly UnitName[]): ((change: Change) => boolean) => {
   const names = new Set(units.map((unit) => systemdName(unit).split(/[@.]/u)[0] ?? ''));
   return (change) =>
@@ -82,12 +82,15 @@ export const namesOneOf = (units: readonly UnitName[]): ((change: Change) => boo
       .some((word) => names.has(word));
 };
 
-/** How long before a fault a command counts, or a change that does not name the failing unit. */
+/**
+ * A change is a suspect if it came at most `IMMEDIATE_MS` before the fault. A change that concerns the failing unit may
+ * be `RECENT_MS` old, unless it is a command or one of many files that changed together.
+ */
 const IMMEDIATE_MS = 120_000;
 const RECENT_MS = 900_000;
-const BRIEF_MS = 10_000;
-const AT_ONCE_MS = 3000;
-const MANY = 10;
+const BRIEF_RUN_MS = 10_000;
+const STOP_EFFECT_MS = 3000;
+const BULK_FILE_COUNT = 10;
 /** A link that enables a unit matters only at the next boot, and reset-failed starts and stops nothing. */
 const WITHOUT_EFFECT = /\.wants\/|^systemctl reset-failed\b/u;
 const NETWORK_COMMAND = /^(?:nft|ip6?tables[\w-]*|ufw|firewall-cmd|tc|ip|nmcli|netplan|sysctl) /u;
@@ -119,7 +122,7 @@ const timesOf = (
     return (onNodeMs && ourTimeAt(cluster.facts.clocks.get(node) ?? [], onNodeMs)) || [];
   });
 
-/** Whether the subject is known to have worked before this time. A file that it has had from its first start is not a change. */
+/** Whether the subject is known to have worked before `atMs`. A file from before its first start is not a change. */
 const workedBefore = (cause: Finding, cluster: Cluster, place: NodeWithUnits, atMs: number): boolean => {
   const { facts } = cluster;
   const { node, units } = place;
@@ -132,7 +135,7 @@ const workedBefore = (cause: Finding, cluster: Cluster, place: NodeWithUnits, at
   return units.length === 0 || times.some((ms) => ms < atMs);
 };
 
-/** The changes of one node up to `untilMs` that touch the cause. */
+/** The changes on one node up to `untilMs` that are related to the cause. */
 const relatedChanges = (
   cause: Finding,
   cluster: Cluster,
@@ -153,20 +156,20 @@ const relatedChanges = (
   // With Type=simple, even a start that fails is active for a moment.
   const isBrief = units.some((unit) => {
     const { activeEnterMs = 0, activeExitMs = 0 } = unitOn(cluster, node, unit) ?? {};
-    return activeExitMs > activeEnterMs && activeExitMs - activeEnterMs < BRIEF_MS;
+    return activeExitMs > activeEnterMs && activeExitMs - activeEnterMs < BRIEF_RUN_MS;
   });
-  // A changed file may lie unread for days, until a start reads it. It is cleared once the unit has run with it.
+  // A changed file may stay unread for days, until the next start. It is no suspect once the unit has run with it.
   const isFirstRead = ({ kind, atMs }: Change): boolean =>
     (kind === 'file' || kind === 'package' || kind === 'activation') &&
     timesOf(cluster, { node, units }, 'inactiveExitMs').some((startMs) => startMs > untilMs - IMMEDIATE_MS) &&
     (isBrief || timesOf(cluster, { node, units }, 'activeEnterMs').some((upMs) => upMs < atMs));
-  const isOfNode =
+  const isNodeWideFault =
     units.length === 0 || detectorOf(cause).isNetworkFault === true || cause.reason?.kind === 'host';
   const all = changesOn(facts, node);
-  // When a node is set up, every service has files among the many that change.
-  const isOneOfMany = ({ kind, atMs }: Change): boolean =>
+  // Setting up a node changes many files at once, including some of every service, so they are weak evidence.
+  const isBulkChange = ({ kind, atMs }: Change): boolean =>
     kind === 'file' &&
-    all.filter((one) => one.kind === kind && Math.abs(one.atMs - atMs) < 60_000).length >= MANY;
+    all.filter((one) => one.kind === kind && Math.abs(one.atMs - atMs) < 60_000).length >= BULK_FILE_COUNT;
   const found = all.filter((change) => {
     const ageMs = untilMs - change.atMs;
     if (ageMs < -UNCERTAIN_MS || change.kind === 'daemon-reload' || WITHOUT_EFFECT.test(subjectText(change)))
@@ -175,22 +178,22 @@ const relatedChanges = (
     const isContent = change.kind === 'file' || change.kind === 'package';
     if (isContent && !isQuoted && !workedBefore(cause, cluster, { node, units }, change.atMs)) return false;
     if (isQuoted || isOwn(change)) {
-      const limitMs = change.kind === 'sudo' || isOneOfMany(change) ? IMMEDIATE_MS : RECENT_MS;
+      const limitMs = change.kind === 'sudo' || isBulkChange(change) ? IMMEDIATE_MS : RECENT_MS;
       return ageMs < limitMs || isFirstRead(change);
     }
     if (change.kind === 'scheduled-shutdown') return units.length === 0;
     const command = change.kind === 'sudo' ? change.command : '';
-    // A pattern or a process id names no unit, but its effect comes at once.
-    if (STOP_COMMAND.test(command) && ageMs < AT_ONCE_MS) return true;
+    // A command such as `pkill` or `kill` names no unit, but it takes effect at once.
+    if (STOP_COMMAND.test(command) && ageMs < STOP_EFFECT_MS) return true;
     const affectsWholeNode = change.kind === 'boot' || NETWORK_COMMAND.test(command);
-    return ageMs < IMMEDIATE_MS && (affectsWholeNode || (isOfNode && !isOneOfMany(change)));
+    return ageMs < IMMEDIATE_MS && (affectsWholeNode || (isNodeWideFault && !isBulkChange(change)));
   });
-  // A package brings its files.
+  // A file that changed just after a package was installed is reported as that package.
   const packages = all.filter(({ kind }) => kind === 'package');
   const packageOf = ({ kind, atMs }: Change): Change | undefined => {
-    const then =
+    const justInstalled =
       kind === 'file' ? packages.filter((one) => atMs >= one.atMs && atMs < one.atMs + 10_000) : [];
-    return then.find((one) => found.includes(one)) ?? then.at(-1);
+    return justInstalled.find((one) => found.includes(one)) ?? justInstalled.at(-1);
   };
   return [...new Set(found.map((change) => packageOf(change) ?? change))];
 };
@@ -203,7 +206,7 @@ const isLikelyCause = (change: Change): boolean =>
 
 type NodeChange = { readonly node: NodeName; readonly change: Change };
 
-/** The changes that touch the cause and came before it. The most relevant come first, and of those the newest. */
+/** The related changes that came before the cause. The most relevant come first, and of those the newest. */
 const changesBefore = (cause: Finding, cluster: Cluster): readonly NodeChange[] =>
   nodesWithChanges(cause, cluster)
     .flatMap((one) =>
@@ -221,9 +224,9 @@ export const lastChangeText = (cause: Finding, cluster: Cluster): string | undef
   const text = changeText(last.change);
   // Each node numbers its generations by itself.
   const keyOf = (one: Change) => (one.kind === 'activation' && subjectText(one)) || changeText(one);
-  // A change that goes from node to node reaches the second after the first has failed.
+  // A rolling change may reach the second node only after the first has failed.
   const asked = nodesWithChanges(cause, cluster);
-  const having = asked.filter(({ node, units }) => {
+  const withSameChange = asked.filter(({ node, units }) => {
     const own = cause.services.flatMap((service) => instanceAt(cluster, { service, node }) ?? []);
     return [beganMs(cause), ...own.map(unhealthySince)].some((untilMs) =>
       relatedChanges(cause, cluster, { node, units }, untilMs).some(
@@ -232,7 +235,7 @@ export const lastChangeText = (cause: Finding, cluster: Cluster): string | undef
     );
   });
   const age = formatAge(beganMs(cause) - last.change.atMs);
-  const nodes = having.map(({ node }) => node);
+  const nodes = withSameChange.map(({ node }) => node);
   const isSample = nodes.length > 1 && asked.length < cause.nodes.length;
   const some = isSample
     ? `${nodes.length} of the ${asked.length} nodes asked`
@@ -243,7 +246,7 @@ export const lastChangeText = (cause: Finding, cluster: Cluster): string | undef
 
 export type Undo = { readonly words: string; readonly how?: string };
 
-/** How to take back the last change that the present start has read, or that dropped the unit; usually undefined. */
+/** Says how to undo the last change that the unit's present start has read, or that removed the unit, if any. */
 export const undoOf = (cause: Finding, cluster: Cluster): Undo | undefined => {
   const beforeStart = (one: NodeWithUnits): readonly Change[] => {
     if (one.units.some((unit) => isMissing(unitOn(cluster, one.node, unit))))
@@ -271,12 +274,12 @@ export const undoOf = (cause: Finding, cluster: Cluster): Undo | undefined => {
 };
 
 /**
- * Describes other events on any node just before the fault: "shop-export started on node03, 40 s earlier". Only the time
- * links them to the fault. Undefined if there were none.
+ * Describes other events on any node just before the fault: "shop-export started on node03, 40 s earlier". Only the
+ * time links them to the fault. Undefined if there were none.
  */
 export const justBeforeText = (cause: Finding, cluster: Cluster): string | undefined => {
-  const own = nodesWithChanges(cause, cluster);
-  const named = changesBefore(cause, cluster)
+  const causeNodes = nodesWithChanges(cause, cluster);
+  const cited = changesBefore(cause, cluster)
     .slice(0, 1)
     .map(({ change }) => changeText(change));
   const events = [...cluster.facts.changes]
@@ -284,12 +287,12 @@ export const justBeforeText = (cause: Finding, cluster: Cluster): string | undef
       // Files that were written before any service ran belong to the node's installation.
       const units = cluster.facts.units.get(node)?.units.map(({ unit }) => unit) ?? [];
       const bootedMs = Math.min(...timesOf(cluster, { node, units }, 'activeEnterMs'));
-      const isOfNote = (one: Change): boolean =>
+      const isRelevant = (one: Change): boolean =>
         one.atMs > bootedMs &&
         !['daemon-reload', 'boot'].includes(one.kind) &&
         !WITHOUT_EFFECT.test(subjectText(one));
       return [
-        ...changes.filter(isOfNote).map((one) => ({ node, atMs: one.atMs, text: changeText(one) })),
+        ...changes.filter(isRelevant).map((one) => ({ node, atMs: one.atMs, text: changeText(one) })),
         ...starts.map(({ unit, isReload, atMs }) => ({
           node,
           atMs,
@@ -298,10 +301,11 @@ export const justBeforeText = (cause: Finding, cluster: Cluster): string | undef
       ];
     })
     .map((event) => ({ ...event, leadMs: cause.changed.toMs - event.atMs }))
-    .filter(({ leadMs, text }) => leadMs > -UNCERTAIN_MS && leadMs < IMMEDIATE_MS && !named.includes(text))
+    .filter(({ leadMs, text }) => leadMs > -UNCERTAIN_MS && leadMs < IMMEDIATE_MS && !cited.includes(text))
     .filter(
       ({ atMs }) =>
-        own.length === 0 || own.some((place) => workedBefore(cause, cluster, place, atMs - UNCERTAIN_MS)),
+        causeNodes.length === 0 ||
+        causeNodes.some((place) => workedBefore(cause, cluster, place, atMs - UNCERTAIN_MS)),
     )
     .toSorted((one, other) => one.leadMs - other.leadMs);
   const when = isAgeUnknown(cause, cluster.facts) ? 'before it was seen' : 'earlier';

@@ -23,7 +23,7 @@ import { peersWarning } from '../steps/start-warnings.ts';
 import { justBeforeText, lastChangeText } from './changes.ts';
 import { differencesOf } from './differences.ts';
 
-/** `grade` says how certain the link to the cause is. The text itself was observed, except under the label `guess`. */
+/** `grade` says how certain the link to the cause is. `text` is an observation, except under the label `guess`. */
 export type Clue = { readonly label: keyof typeof GRADES; readonly grade: Grade; readonly text: string };
 
 const GRADES = {
@@ -36,7 +36,7 @@ const GRADES = {
   warning: 'inferred',
 } as const;
 
-/** "patroni on node01, 40/min for 2 m: sorry, too many clients already". Each service has its turn before one has a second. */
+/** "patroni on node01, 40/min for 2 m: sorry, too many clients already". Lists each service's first error first. */
 const errorTexts = (errors: readonly NodeError[], { atMs, nodes }: Cluster): readonly string[] =>
   [...Map.groupBy(errors, ({ name }) => name)]
     .flatMap(([service, own]) =>
@@ -67,7 +67,7 @@ const LEAD_MS = 30_000;
 const mayBeEffect = (cause: Finding): boolean =>
   detectorOf(cause).isTransient === true || cause.isUnexplained === true;
 
-/** The most relevant first. While the units of a cause run, the errors and starts of all others are clues, too. */
+/** Returns the clues, most relevant first. If the cause may be an effect, other units' errors and starts count, too. */
 export const cluesOf = (cause: Finding, cluster: Cluster): readonly Clue[] => {
   const fromMs = isAgeUnknown(cause, cluster.facts) ? 0 : cause.changed.fromMs - LEAD_MS;
   const isClue = ({ isNew, isOrdinary, sinceMs }: NodeError) => isNew || (isOrdinary && sinceMs > fromMs);
@@ -100,10 +100,10 @@ export const headlineClues = (cluster: Cluster): readonly Clue[] => {
   return text === undefined ? clues : [...clues, { label: 'log', grade: GRADES.log, text }];
 };
 
-/** How many failing and how many healthy nodes are asked: a fault of a thousand nodes costs no more than one of ten. */
+/** How many failing and how many healthy nodes are queried, so that the cost does not grow with the cluster. */
 const SAMPLE_NODES = 5;
 
-const choose = (cause: Finding, { instances, nodes: all }: Cluster): readonly NodeName[] => {
+const sampleNodes = (cause: Finding, { instances, nodes: all }: Cluster): readonly NodeName[] => {
   const { nodes, services } = cause;
   // If the cause may be only an effect, its real cause may be on any node.
   if (mayBeEffect(cause) && all.size <= 2 * SAMPLE_NODES) return [...all.keys()];
@@ -118,20 +118,20 @@ const choose = (cause: Finding, { instances, nodes: all }: Cluster): readonly No
 };
 
 /** Cached, because each node's collector needs the choice, which looks at all instances. */
-const chosen = oncePerCluster(() => new Map<Finding, readonly NodeName[]>());
+const sampleCache = oncePerCluster(() => new Map<Finding, readonly NodeName[]>());
 
-/** The nodes to ask for details: some with each cause, and some on which its services work. Nobody is asked about a service that is only starting. */
+/** The nodes to query for details: a sample of failing and healthy nodes per cause, except for starting services. */
 export const nodesToDiagnose = (causes: readonly Finding[], cluster: Cluster): ReadonlySet<NodeName> => {
-  const known = chosen(cluster);
+  const known = sampleCache(cluster);
   for (const cause of causes) {
     const isSkipped = detectorOf(cause).isStarting || (cause.role === 'warning' && !cause.isUnexplained);
-    if (!isSkipped && !known.has(cause)) known.set(cause, choose(cause, cluster));
+    if (!isSkipped && !known.has(cause)) known.set(cause, sampleNodes(cause, cluster));
   }
   return new Set(causes.flatMap((cause) => known.get(cause) ?? []));
 };
 
-/** Whether any new line in the node's logs is a clue, because a fault that may begin there has no known cause. */
+/** Whether even ordinary new log lines of the node are clues, because an unexplained fault may originate there. */
 export const needsAnyClue = (cluster: Cluster, node: NodeName): boolean => {
-  const open = [...cluster.causes, ...cluster.warnings].filter((one) => isFault(one) && mayBeEffect(one));
-  return nodesToDiagnose(open, cluster).has(node);
+  const faults = [...cluster.causes, ...cluster.warnings].filter((one) => isFault(one) && mayBeEffect(one));
+  return nodesToDiagnose(faults, cluster).has(node);
 };

@@ -33,7 +33,7 @@ const amountText = (use: LimitUse | undefined): string =>
 const triesText = (tries: UnitDiagnostics['tries']): string =>
   tries.map(({ node, port, end }) => `${node}:${port} ${END[end]}`).join(', ') || 'not asked';
 
-/** Pairs of a label and what the node has found; none for an instance that is healthy, or that was stopped. */
+/** Returns rows of a label and a value; none for an instance that is healthy, or that was stopped. */
 export const diagnosticsRows = (
   instance: InstanceState,
   cluster: Cluster,

@@ -11,33 +11,33 @@ import { listNodes } from '../../model/text/name-lists.ts';
 import { isRunning } from '../../model/unit.ts';
 import { ABSENT, REPLACED, type Trait, traitsOf, type UnitOnNode } from './traits.ts';
 
-/** The nodes of one side, as the subject of a sentence. */
+/** The failing or the healthy nodes. `name` is the subject of a sentence. */
 type Side = { readonly name: string; readonly count: number };
 type Sides = { readonly faulty: Side; readonly healthy: Side; readonly areAllCompared: boolean };
 
 const verb = ({ count }: Side, one: string, many: string): string => (count === 1 ? one : many);
-/** Undefined unless the trait has one value where the service works, and never that value where it fails. */
+/** Describes a difference. Undefined unless all healthy nodes share one value that no failing node has. */
 const traitText = ({ kind, name, values, paths }: Trait, sides: Sides): string | undefined => {
   const { faulty, healthy } = sides;
-  const own = values.slice(0, faulty.count);
-  const usual = unanimous(values.slice(faulty.count));
+  const faultyValues = values.slice(0, faulty.count);
+  const healthyValue = unanimous(values.slice(faulty.count));
   // systemd reports a drop-in that the account may not read.
-  const isKnown = !own.includes(undefined) || (kind === 'drop-in' && usual === ABSENT);
-  if (usual === undefined || own.includes(usual) || !isKnown) return undefined;
+  const isKnown = !faultyValues.includes(undefined) || (kind === 'drop-in' && healthyValue === ABSENT);
+  if (healthyValue === undefined || faultyValues.includes(healthyValue) || !isKnown) return undefined;
   const has = `${faulty.name} ${verb(faulty, 'has', 'have')}`;
   const only = (text: string): string =>
     sides.areAllCompared && healthy.count > 1 ? `only ${text}` : `${text}, unlike ${healthy.name}`;
-  const value = unanimous(own);
-  if (usual === ABSENT) return only(`${has} ${name}`);
+  const value = unanimous(faultyValues);
+  if (healthyValue === ABSENT) return only(`${has} ${name}`);
   if (value === ABSENT) return only(`${faulty.name} ${verb(faulty, 'lacks', 'lack')} ${name}`);
   if (kind === 'program') return `${name} differs on ${faulty.name}`;
-  // Two nodes alone do not show whether such a thing differs between all nodes, as a file with an address does.
+  // Two nodes alone prove nothing: the trait may differ on every node, like a file that holds the node's address.
   const isSignificant = healthy.count > 1 || (faulty.count > 1 && value !== undefined);
   if (paths !== undefined) return isSignificant ? `${name} differs on ${faulty.name}` : undefined;
   if (value === undefined) return kind === 'package' ? `the package differs on ${faulty.name}` : undefined;
   if (kind === 'package') {
     const prefix = value.slice(0, value.indexOf(' ') + 1);
-    return `${has} ${value}, ${healthy.name} ${usual.startsWith(prefix) ? usual.slice(prefix.length) : usual}`;
+    return `${has} ${value}, ${healthy.name} ${healthyValue.startsWith(prefix) ? healthyValue.slice(prefix.length) : healthyValue}`;
   }
   if (kind === 'running') {
     const old = value === REPLACED ? faulty : healthy;
@@ -45,16 +45,16 @@ const traitText = ({ kind, name, values, paths }: Trait, sides: Sides): string |
   }
   if (!isSignificant) return undefined;
   return kind === 'kernel'
-    ? `${has} kernel ${value}, ${healthy.name} ${usual}`
-    : `the unit is ${value} on ${faulty.name}, ${usual} on ${healthy.name}`;
+    ? `${has} kernel ${value}, ${healthy.name} ${healthyValue}`
+    : `the unit is ${value} on ${faulty.name}, ${healthyValue} on ${healthy.name}`;
 };
 
-/** The traits in which the failing nodes differ from the healthy ones, the most relevant first: "only node03 has override.conf". */
+/** The traits in which failing and healthy nodes differ, most relevant first: "only node03 has override.conf". */
 export const differencesOf = (
   cause: Finding,
   cluster: Cluster,
 ): readonly (Trait & { readonly text: string })[] => {
-  // An older answer is about an earlier fault.
+  // A manifest that was read before this time belongs to an earlier fault.
   const onsetMs = cause.rhythm ? (cause.rhythm.firstMs ?? 0) : cause.changed.fromMs;
   return cause.services.flatMap((service) => {
     const members = membersOf(cluster, service);

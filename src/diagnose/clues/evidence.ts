@@ -1,6 +1,6 @@
 /**
- * Builds the chain of evidence for an instance with a problem: its own symptom first, then each dependency that it waits
- * for, and the cause last. Pure.
+ * Builds the chain of evidence for an instance with a problem: its own symptom first, then each dependency that it
+ * waits for, and the cause last. Pure.
  */
 
 import { WARNING } from '../../logs/model.ts';
@@ -24,20 +24,17 @@ import { isIdle } from '../../model/unit.ts';
 import { causeText } from '../reasons/cause-text.ts';
 import { reasonText } from '../reasons/text.ts';
 
-/**
- * The most relevant log line since the unit's newest start: its own last warning, else any last warning, else the last
- * line.
- */
+/** Quotes one line of the newest run: the unit's own last warning, else any last warning, else the last line. */
 const lastLog = (cluster: Cluster, node: NodeName, unit: UnitName = ''): string => {
   const lines = logLinesOn(cluster, node, unit);
   const newest = lines.findLast(({ invocation }) => invocation !== undefined)?.invocation;
-  const own = lines.filter(({ invocation }) => newest === undefined || invocation === newest);
-  const complaints = own.filter(({ priority }) => priority <= WARNING);
-  const logLine = complaints.findLast(({ from }) => from === 'unit') ?? complaints.at(-1) ?? own.at(-1);
+  const newestRun = lines.filter(({ invocation }) => newest === undefined || invocation === newest);
+  const warnings = newestRun.filter(({ priority }) => priority <= WARNING);
+  const logLine = warnings.findLast(({ from }) => from === 'unit') ?? warnings.at(-1) ?? newestRun.at(-1);
   return logLine === undefined ? '' : `, last log: ${logLine.text}`;
 };
 
-/** The text of what the instance itself reports, whatever the cause is. */
+/** Describes the instance's own symptom, whatever the cause is. */
 const symptomText = ({ verdict, reason, checks, blockedBy, unit }: InstanceState): string => {
   if (verdict !== 'blocked') return reasonText(reason);
   if (unit !== undefined && isIdle(unit)) {
@@ -47,7 +44,7 @@ const symptomText = ({ verdict, reason, checks, blockedBy, unit }: InstanceState
   return reasons.join(', ') || reasonText(reason);
 };
 
-/** `cause`: set if the instance is a subject of it. Then the link quotes its log. */
+/** `cause` is set if the instance is a subject of that cause. The link then quotes the instance's log. */
 const instanceLink = (cluster: Cluster, instance: InstanceState, cause?: FindingId): Evidence => {
   const log = cause === undefined ? '' : lastLog(cluster, instance.node, unitNameAt(cluster, instance));
   return { subject: instanceSubject(instance), words: `${symptomText(instance)}${log}`, cause };

@@ -7,7 +7,6 @@ import type { NodeName } from '../../model/inventory.ts';
 import type { ManifestPart, UnitManifest } from '../../model/manifest.ts';
 import { fileName } from './changes.ts';
 
-/** One unit on one node. */
 export type UnitOnNode = {
   readonly node: NodeName;
   readonly manifest: UnitManifest;
@@ -16,7 +15,7 @@ export type UnitOnNode = {
   readonly enablement: string | undefined;
 };
 
-/** In the order in which they are likely to explain a fault. */
+/** The kinds of traits, beginning with the most likely to explain a fault. */
 const KINDS = [
   'drop-in',
   'unit',
@@ -36,7 +35,7 @@ export type Trait = {
   readonly kind: (typeof KINDS)[number];
   /** "override.conf", "the program nginx", "kernel". */
   readonly name: string;
-  /** For each of the compared units, in their order. Undefined: not known. The value of a file is its hash. */
+  /** One value per compared unit, in their order; undefined if not known. The value of a file is its hash. */
   readonly values: readonly (string | undefined)[];
   /** Only for a file: its path on each node. */
   readonly paths?: readonly (string | undefined)[];
@@ -56,7 +55,7 @@ const fileTraits = (units: readonly UnitOnNode[]): readonly Trait[] => {
   );
   const keyOf = (part: ManifestPart, node: NodeName): string => {
     if (part.role === 'unit' || part.role === 'program') return part.role;
-    // A file is named after its node only where another node has its own name at that place.
+    // A path counts as containing the node's name only if another node has the same path with its own name.
     const pattern = patternOf(plain(part), node);
     return patterns.filter((own) => own.has(pattern)).length > 1 ? pattern : plain(part);
   };

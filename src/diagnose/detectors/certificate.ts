@@ -1,6 +1,6 @@
 /**
- * Detects endpoints that answer, but whose TLS certificate has expired, is not trusted or names another host. A certificate
- * that several services use is blamed on their nodes, and any other on its service.
+ * Detects endpoints that answer, but whose TLS certificate has expired, is not trusted or names another host. A
+ * certificate that several services use is blamed on their nodes, and any other on its service.
  */
 
 import { certificateKey } from '../../facts/answer.ts';
@@ -12,7 +12,7 @@ import { plural } from '../../model/text/durations.ts';
 import type { Detection, Detector } from './detector.ts';
 import { suspectInstances } from './detector.ts';
 
-/** How each failure reads: on its own, after one certificate, and after several. */
+/** The texts of each failure: a short reason, and the predicates for one certificate and for several. */
 const TEXTS: Readonly<Record<TlsFailure, readonly [why: string, one: string, many: string]>> = {
   'tls-expired': ['expired', 'has expired', 'have expired'],
   'tls-untrusted': ['not trusted', 'is not trusted', 'are not trusted'],
@@ -28,7 +28,7 @@ type BadCertificate = {
 
 const isTlsFailure = (kind: string | undefined): kind is TlsFailure => kind !== undefined && kind in TEXTS;
 
-/** Empty unless the certificate is all that is wrong with the instance. */
+/** Returns the instance's bad certificate, or nothing unless all of its failing checks have TLS failures. */
 const badCertificateOf = (instance: InstanceState, { facts }: ClusterHealth): readonly BadCertificate[] => {
   const results = instance.checks
     .filter(({ verdict }) => verdict === 'failing' || verdict === 'degraded')
@@ -45,8 +45,8 @@ const describe = (all: readonly BadCertificate[], failure: TlsFailure): Detectio
   const instances = all.map(({ instance }) => instance);
   const nodes = [...new Set(instances.map(({ node }) => node))];
   const service = unanimous(instances.map((instance) => instance.service));
-  const isOne = new Set(all.map(({ key }) => key)).size === 1;
-  const what = isOne ? 'certificate' : 'certificates';
+  const isSingleCertificate = new Set(all.map(({ key }) => key)).size === 1;
+  const what = isSingleCertificate ? 'certificate' : 'certificates';
   const isExpired = failure === 'tls-expired';
   const expiries = instances.flatMap(
     ({ certificateNotAfterMs }) => (isExpired && certificateNotAfterMs) || [],
@@ -72,7 +72,7 @@ const describe = (all: readonly BadCertificate[], failure: TlsFailure): Detectio
     priority: 'instance-down',
     mayBeLocal: true,
     summary: ({ place }) =>
-      `The ${what} of ${place} ${isOne ? one : many}: ${count} there cannot be trusted.`,
+      `The ${what} of ${place} ${isSingleCertificate ? one : many}: ${count} there cannot be trusted.`,
   };
 };
 
@@ -84,11 +84,11 @@ export const certificate: Detector = {
     return [...Map.groupBy(all, ({ failure }) => failure)].flatMap(([failure, bad]) => {
       const byNode = Map.groupBy(bad, ({ instance }) => instance.node);
       const byKey = Map.groupBy(bad, ({ key }) => key);
-      const isOfNode = ({ instance, key }: BadCertificate): boolean =>
+      const affectsSeveralServices = ({ instance, key }: BadCertificate): boolean =>
         [byNode.get(instance.node), byKey.get(key)].some((same) =>
           same?.some((other) => other.instance.service !== instance.service),
         );
-      const groups = groupsOf(bad, (one) => (isOfNode(one) ? '' : one.instance.service));
+      const groups = groupsOf(bad, (one) => (affectsSeveralServices(one) ? '' : one.instance.service));
       return groups.map((group) => describe(group, failure));
     });
   },

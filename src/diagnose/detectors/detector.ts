@@ -1,7 +1,7 @@
 /**
- * Defines a detector: a pure function that looks at the health of a cluster and reports one kind of problem. Detectors are
- * independent of each other. `diagnose/link/` then decides which of their detections explain which, and turns those that
- * remain into findings.
+ * Defines a detector: a pure function that looks at the health of a cluster and reports one kind of problem. Detectors
+ * are independent of each other. `diagnose/link/` then decides which of their detections explain which, and turns the
+ * remaining ones into findings.
  */
 
 import type { Cluster, ClusterHealth, InstanceState } from '../../model/cluster.ts';
@@ -58,14 +58,14 @@ export type Detection = Partial<Pick<Finding, Optional>> & {
   readonly subjects: readonly Subject[];
   /** The "chainfire" of "chainfire on node02". The default is the names of the subjects. */
   readonly what?: string;
-  /** Replaces the role of a detector that finds no causes. */
+  /** Overrides the detector's `role` for this detection. Not for detectors of causes. */
   readonly role?: Exclude<FindingRole, 'cause'>;
   readonly summary?: Template;
   /** The manual step that would help. */
   readonly advice?: Template;
   /** The reason for that step, if `why` is not a good one. */
   readonly adviceReason?: string;
-  /** When the subject broke, if something other than its unit records that, ms since the epoch. */
+  /** When the fault began, in ms since the epoch, if the unit does not record that (a certificate's expiry). */
   readonly brokeAtMs?: number;
   /** For a cause: the instances whose failure it explains, whatever the state of their dependencies. */
   readonly covers?: readonly InstanceState[];
@@ -73,27 +73,30 @@ export type Detection = Partial<Pick<Finding, Optional>> & {
   readonly coversUnexplained?: readonly InstanceState[];
   /** The detection is no cause itself: the instances that it `covers` fail because of this instance's cause. */
   readonly leadsTo?: InstanceState;
-  /** For a cause: other hosts may reach or trust the subjects, so an outage that it alone explains is doubtful. */
+  /** For a cause: the fault may affect only this host, so an outage that has no other cause is doubtful. */
   readonly mayBeLocal?: boolean;
   /** For a recurring fault: the kind of cause that each episode has. */
   readonly episodeKind?: string;
-  /** For a symptom that no dependency leads from: whether a cause may explain it. */
+  /** For a symptom that is not linked to causes by dependencies: tests whether `cause` may explain it. */
   readonly mayFollowFrom?: (cause: Finding) => boolean;
 };
 
-/** Properties of a kind of finding, by which other code treats it. Each is absent for an ordinary one. */
+/** Flags that tell other code how to treat a kind of finding. All are optional. */
 type Traits = {
   /** The finding is concluded from several facts, and not reported by a node or a check. */
   readonly isInferred?: true;
-  /** The fault may end by itself, once the services have noticed that what they need is back. */
+  /**
+   * The fault may be only the effect of another one, and may then end by itself: a check that fails while a dependency
+   * recovers, for example. Such a finding ranks as weaker evidence. Unrelated to systemd's transient units.
+   */
   readonly isTransient?: true;
-  /** Something is starting. That is no fault, and has no place in a report. */
+  /** A unit or node is starting. That is not a fault, so incident reports omit it. */
   readonly isStarting?: true;
-  /** The fault has passed for now and is expected back, so every present fault ranks before it. */
+  /** The fault is intermittent and absent at the moment, so every present fault ranks before it. */
   readonly isBetweenEpisodes?: true;
-  /** The fault is in the agreement of a group, and not in one of its members. */
+  /** The fault concerns a replicated group as a whole, such as its leader election, and not one member. */
   readonly isGroupFault?: true;
-  /** The fault keeps nodes or services from talking to each other. No restart helps its victims. */
+  /** The fault keeps nodes or services from reaching each other. Restarting the affected units does not help. */
   readonly isNetworkFault?: true;
   /** Nothing is known about the instances that the cause explains: they may work. */
   readonly hidesInstances?: true;
@@ -105,7 +108,7 @@ type Traits = {
   readonly isDeliberate?: true;
   /** A recent change is the likely reason, so its reversal is proposed before the cause's own steps. */
   readonly suggestsUndo?: true;
-  /** Set if an earlier cause has left this fault behind: a report counts it towards that cause, with this text. */
+  /** Set for a fault that an earlier cause leaves behind. Incident reports list it under that cause with this text. */
   readonly aftermath?: string;
   /** The delay before a notification, ms, in place of the usual one. */
   readonly notifyAfterMs?: number;
@@ -116,7 +119,7 @@ export type Detector = Traits & {
   readonly kind: string;
   /** The default is `cause`. */
   readonly role?: FindingRole;
-  /** Runs in every judgement, so it must be quick while all is well. `series`: the faults of the last minutes. */
+  /** Runs in every evaluation, so it must be fast on a healthy cluster. `series` holds the recent faults. */
   readonly detect: (cluster: ClusterHealth, series: readonly FaultSeries[]) => readonly Detection[];
   /** The detections are only candidates: one counts if a failing instance or service is traced to it. */
   readonly isCandidate?: true;
@@ -129,7 +132,7 @@ export type Detector = Traits & {
   ) => Pick<Finding, 'log' | 'obstacle' | 'guess'>;
   /** The steps that could repair a cause, in addition to its `advice`, in any order. */
   readonly steps?: (cause: Finding, cluster: Cluster) => readonly Proposal[];
-  /** How to start one subject alone. A start of the whole node is proposed instead where more is down there. */
+  /** Returns the step that starts one subject. If more units are down on its node, one step starts them all instead. */
   readonly start?: (cause: Finding, cluster: Cluster, subject: Subject) => Proposal | undefined;
 };
 
@@ -143,14 +146,14 @@ export const suspectInstances = oncePerCluster((cluster) =>
 
 /** One way in which an instance can fail by itself. */
 type InstanceRule = Omit<Detector, 'detect'> & {
-  /** Whether the instance has this fault. An object counts as yes, and sets fields of the detection. */
+  /** Tests whether the instance has this fault. A returned object means yes, and sets fields of the detection. */
   readonly matches: (
     instance: InstanceState,
     cluster: ClusterHealth,
   ) => Partial<Detection> | boolean | undefined;
 };
 
-/** Makes a detector from a rule. Its detection becomes a cause unless a dependency or an earlier detector explains it. */
+/** Makes a detector from a rule. A match becomes a cause unless a dependency or an earlier detector explains it. */
 export const instanceDetector = ({ matches, ...rest }: InstanceRule): Detector => ({
   ...rest,
   isCandidate: true,

@@ -12,7 +12,7 @@ import { actionStep } from '../steps/proposal.ts';
 import type { Detector, Template } from './detector.ts';
 import { instanceDetector, suspectInstances } from './detector.ts';
 
-/** The fault in a few words, and the manual step that removes it. */
+/** Returns a short description of the fault, and the manual step that fixes it. */
 const describe = (fault: DiagnosedFault): readonly [why: string, advice: Template] => {
   switch (fault.kind) {
     case 'filtered':
@@ -62,11 +62,11 @@ const detectorFor = (kind: DiagnosedFault['kind']): Detector =>
       const fault = diagnosedFaults(cluster).get(instance);
       if (fault?.kind !== kind) return false;
       const [why, advice] = describe(fault);
-      // A firewall that only this host runs into harms no other service.
-      const isOnlyHere =
+      // A firewall that blocks only this host, and no other node, harms no other service.
+      const isHarmlessToOthers =
         fault.kind === 'filtered' &&
         triesTo(cluster, instance.node, fault.port).every((one) => one.isThrough);
-      return { reason: undefined, why, obstacle: why, variant: why, advice, isHarmlessToOthers: isOnlyHere };
+      return { reason: undefined, why, obstacle: why, variant: why, advice, isHarmlessToOthers };
     },
   });
 

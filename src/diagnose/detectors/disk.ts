@@ -1,6 +1,6 @@
 /**
- * Detects file systems that accept no more writes, because they are full, out of inodes or read-only. Such a disk explains
- * the services that still run on it, and those that need them. A unit that has failed on it is a cause of its own.
+ * Detects file systems that accept no more writes, because they are full, out of inodes or read-only. Such a disk
+ * explains the services that still run on it, and their dependents. A unit that has failed on it is a separate cause.
  */
 
 import type { ClusterHealth, InstanceState, NodeState } from '../../model/cluster.ts';
@@ -15,14 +15,14 @@ import { diskObstacle } from '../steps/obstacles.ts';
 import type { Detection, Detector } from './detector.ts';
 import { suspectInstances } from './detector.ts';
 
-/** A disk that more services than this share is reported as a fault of the node. */
+/** A disk that is shared by more services than this is reported as a fault of the node. */
 const NAMED_SERVICES_MAX = 2;
 
 /** The instance still runs, and keeps its data on a disk that accepts no writes. */
 const runsOnFaultyDisk = ({ verdict, reason, unit }: InstanceState): boolean =>
   reason?.kind === 'host' && takesNoWrites(reason.fault) && (verdict === 'degraded' || isUp(unit));
 
-/** The dependency on a faulty disk that the instance uses: its neighbour, the leader, or any member if all are affected. */
+/** Finds a dependency on a faulty disk: the member on the same node, the leader, or any if all are affected. */
 const dependencyOnFaultyDisk = (
   instance: InstanceState,
   cluster: ClusterHealth,
@@ -39,7 +39,7 @@ const dependencyOnFaultyDisk = (
   })[0];
 };
 
-/** The faulty disks of a node. `running`: the instances that they affect. `isNamed`: those instances are the subjects. */
+/** A node's faulty disks with the instances `running` on them. With `blamesInstances`, those are the subjects. */
 const faultyDisksOn = ({ name: node, hostFaults }: NodeState, cluster: ClusterHealth) => {
   const disks = hostFaults.filter(takesNoWrites).flatMap((fault) => {
     const instances = fault.services.flatMap((service) => instanceAt(cluster, { service, node }) ?? []);
@@ -49,13 +49,13 @@ const faultyDisksOn = ({ name: node, hostFaults }: NodeState, cluster: ClusterHe
       node,
       fault,
       running,
-      isNamed: running.length > 0 && fault.services.length <= NAMED_SERVICES_MAX,
+      blamesInstances: running.length > 0 && fault.services.length <= NAMED_SERVICES_MAX,
     };
   });
   // The node itself can be the subject of only one cause.
-  const shared = disks.filter(({ isNamed }) => !isNamed);
+  const shared = disks.filter(({ blamesInstances }) => !blamesInstances);
   return [
-    ...disks.filter(({ isNamed }) => isNamed),
+    ...disks.filter(({ blamesInstances }) => blamesInstances),
     ...shared.slice(0, 1).map((first) => ({ ...first, running: shared.flatMap(({ running }) => running) })),
   ];
 };
@@ -64,8 +64,8 @@ export const disk: Detector = {
   kind: 'disk',
   detect: (cluster) => {
     const disks = [...cluster.nodes.values()].flatMap((node) => faultyDisksOn(node, cluster));
-    const alike = groupsOf(disks, ({ fault, running, isNamed }) =>
-      [fault.kind, fault.mount, ...(isNamed ? running.map(({ service }) => service) : [])].join(' '),
+    const alike = groupsOf(disks, ({ fault, running, blamesInstances }) =>
+      [fault.kind, fault.mount, ...(blamesInstances ? running.map(({ service }) => service) : [])].join(' '),
     );
     return alike.map((same): Detection => {
       const [first] = same;
@@ -80,10 +80,10 @@ export const disk: Detector = {
           return dependency !== undefined && covers.includes(dependency);
         }),
         reason,
-        // A restart makes no room, and the service may not come back without room.
+        // A restart frees no space, and the service may fail to start on a full disk.
         advice: ({ nodes }) => `${diskObstacle(reason)?.first}: ${nodes}`,
       };
-      if (first.isNamed) return common;
+      if (first.blamesInstances) return common;
       return {
         ...common,
         subjects: same.map(({ node }) => nodeSubject(node)),

@@ -1,6 +1,6 @@
 /**
- * Detects two causes in the chain of units that a node starts at boot. A first-boot step, such as the one-shot unit that
- * joins a cluster, may have failed. Or units were left behind: systemd stopped them together with a unit that they
+ * Detects two causes in the chain of units that a node starts at boot. A first-boot step, such as the one-shot unit
+ * that joins a cluster, may have failed. Or units were left behind: systemd stopped them together with a unit that they
  * require, and did not start them again when that unit came back.
  */
 
@@ -23,12 +23,11 @@ import { readFailureLog, rerunFailed } from './units.ts';
 
 type StepOnNode = { readonly step: StepState; readonly node: NodeName };
 
-/** Describes the failure of one step on one or more nodes. */
 const describeFailure = (failures: Group<StepOnNode>, cluster: ClusterHealth): Detection => {
   const [{ step, node }] = failures;
   const waiting = cluster.nodes.get(node)?.steps.filter(({ by }) => by === step.unit) ?? [];
   const service = serviceByName(cluster.topology, step.service ?? '');
-  // Without the number of attempts, so that the headline stays the same between them.
+  // The number of attempts is left out, so that the headline does not change with each attempt.
   const failure = reasonText(step.reason.kind === 'step-failed' ? { ...step.reason, tries: 1 } : step.reason);
   const common: Detection = {
     subjects: failures.map((one) => stepSubject(one.step, one.node)),
@@ -69,16 +68,16 @@ export const failedStep: Detector = {
   steps: rerunFailed,
 };
 
-/** The instances and steps that were left behind on a node, including those that are down only because of them. */
+/** The instances and steps that were left behind on a node, and those that are down only because of them. */
 const leftBehindOn = ({ name: node, steps }: NodeState, cluster: ClusterHealth) => {
   const instances = suspectInstances(cluster).filter((instance) => instance.node === node);
   const unitOf = (service = ''): UnitName => serviceByName(cluster.topology, service)?.unit ?? '';
-  const own = [
+  const directlyLeft = [
     ...steps.flatMap(({ state, unit, by }) => (state === 'left-behind' ? { unit, after: by } : [])),
     ...instances.flatMap(({ service, left }) => (left ? { unit: unitOf(service), after: left.after } : [])),
   ];
   const units = closure(
-    own.map(({ unit }) => unit),
+    directlyLeft.map(({ unit }) => unit),
     (stopped) => [
       ...steps.flatMap(({ unit, by }) => (by === stopped ? unit : [])),
       ...instances.flatMap(({ service, unit, blockedBy }) =>
@@ -89,8 +88,8 @@ const leftBehindOn = ({ name: node, steps }: NodeState, cluster: ClusterHealth) 
   return {
     instances: instances.filter(({ service }) => units.includes(unitOf(service))),
     steps: steps.flatMap((step) => (units.includes(step.unit) ? stepSubject(step, node) : [])),
-    /** The units that went down and came back alone. */
-    after: own.flatMap(({ after }) => after ?? []),
+    /** The required units that were restarted without their dependents. */
+    after: directlyLeft.flatMap(({ after }) => after ?? []),
     isHarmless: instances.every(({ left, unmet = '' }) => left === undefined && !units.includes(unmet)),
   };
 };

@@ -41,9 +41,9 @@ const disputes = (cluster: ClusterHealth): readonly Detection[] =>
   });
 
 /**
- * Two leaders are usually the two sides of a network partition. The operator should find that before any restart, because
- * the side that gives way loses the changes that only it has accepted. Of members that report different sizes, the one
- * with the smallest group is restarted.
+ * Two leaders are usually the two sides of a network partition. The operator should find the partition before any
+ * restart, because the leader that steps down loses the changes that only it has accepted. If members report different
+ * group sizes, the member with the smallest group is restarted.
  */
 const disputeSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] => {
   const [service = ''] = cause.services;
@@ -69,7 +69,7 @@ const disputeSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] => 
 export const GROUP_DETECTORS: readonly Detector[] = [
   { kind: 'split', isGroupFault: true, isCandidate: true, detect: disputes, steps: disputeSteps },
   {
-    // This is the cause of any service that fails while none of its members is at fault.
+    // This is the fallback cause for a service that fails while none of its members is at fault.
     kind: 'no-leader',
     isTransient: true,
     isGroupFault: true,

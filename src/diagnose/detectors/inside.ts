@@ -8,19 +8,19 @@ import { type Detector, instanceDetector } from './detector.ts';
 import { readRunningLog } from './running.ts';
 
 /** A program that was stopped longer ago has probably been removed, which its manager does not log. */
-const STOPPED_SHOWN_MS = 3_600_000;
-/** A fault began at most this long before its time, ms. One in the first reading may be of any age. */
+const STOPPED_MAX_AGE_MS = 3_600_000;
+/** A fault began at most this long before the poll that found it, unless that was the first poll. */
 const READ_EVERY_MS = 16_000;
 
-/** The programs of each node that can be read now. */
+/** The programs, such as containers, of each node whose ssh connection is up. */
 const programsByNode = ({ facts }: ClusterHealth) =>
   [...facts.programs].filter(([node, all]) => all.length > 0 && facts.links.get(node)?.state === 'up');
 
-/** One line for each program that has stopped lately, the newest first. A stop alone is no fault: it may be intended. */
+/** Returns one line per recently stopped program, newest first. A stop may be intended, so it is not a fault. */
 export const stoppedProgramLines = (cluster: ClusterHealth): readonly string[] =>
   programsByNode(cluster)
     .flatMap(([node, all]) => all.map((one) => ({ ...one, node, ageMs: cluster.atMs - (one.sinceMs ?? 0) })))
-    .filter(({ state, ageMs }) => state === 'stopped' && ageMs < STOPPED_SHOWN_MS)
+    .filter(({ state, ageMs }) => state === 'stopped' && ageMs < STOPPED_MAX_AGE_MS)
     .toSorted((a, b) => a.ageMs - b.ageMs)
     .map(({ node, ageMs, ...one }) => {
       const end = one.end ? ` (${one.end})` : '';

@@ -1,4 +1,4 @@
-/** Lists all detectors. To add one, add a row to the table in the file where it fits. */
+/** Lists all detectors. Add a new one to the `*_DETECTORS` array of the file for its topic, or to `DETECTORS`. */
 
 import type { Finding, Grade } from '../../model/finding.ts';
 import { certificate } from './certificate.ts';
@@ -22,7 +22,10 @@ import { TRAFFIC_DETECTORS } from './traffic.ts';
 import { UNIT_DETECTORS } from './units.ts';
 import { NOTICE_DETECTORS, WARNING_DETECTORS } from './warnings.ts';
 
-/** If several causes cover the same failing instance, the first one explains it. `unhealthy` takes whatever is left. */
+/**
+ * The order matters: if several causes cover the same failing instance, the earliest one explains it. The `unhealthy`
+ * detector, last in `CHECK_DETECTORS`, matches every failing instance and is therefore the fallback.
+ */
 export const DETECTORS: readonly Detector[] = [
   ...NODE_DETECTORS,
   localFault,
@@ -50,15 +53,18 @@ export const DETECTORS: readonly Detector[] = [
 
 const BY_KIND = new Map(DETECTORS.map((detector) => [detector.kind, detector]));
 
-/** The detector of a finding. Code that treats findings differently reads its traits, and never compares the kind. */
+/** Returns a finding's detector. Callers should branch on its flags (`Traits`), and never on the finding's kind. */
 export const detectorOf = ({ kind }: Pick<Finding, 'kind'>): Omit<Detector, 'kind' | 'detect'> =>
   BY_KIND.get(kind) ?? {};
 
-/** Whether a node or a check has reported the problem, or it was concluded from several facts. */
+/** Returns `seen` if a node or a check reported the problem, and `inferred` if it follows from several facts. */
 export const gradeOf = (finding: Finding): Exclude<Grade, 'guessed'> =>
   detectorOf(finding).isInferred ? 'inferred' : 'seen';
 
-/** A failing check only shows that something is wrong. Beside another fault in the same place, it is a part of that fault. */
+/**
+ * Whether `one` is merely a sign of `other`: `one` is transient, such as a failing check, and `other` is a definite
+ * fault that shares a service and a node with it.
+ */
 export const isPartOf = (one: FaultScope, other: FaultScope): boolean =>
   detectorOf(one).isTransient === true &&
   detectorOf(other).isTransient !== true &&

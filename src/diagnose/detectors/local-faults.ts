@@ -30,12 +30,12 @@ type Scope = {
   readonly hosts: readonly string[];
   /** " on port 2379"; empty if there are more than three ports. */
   readonly onPorts: string;
-  /** The failure of the first check, in a few words and in full. */
+  /** The failure of the first check as a short text. `detail` is the full error. */
   readonly failure: string;
   readonly detail: string;
   /** ssh reaches all of these nodes, and does not carry their checks yet. */
   readonly canUseSsh: boolean;
-  /** The checks hang because the nodes' ssh servers do. */
+  /** The checks hang because the ssh servers that forward them do not answer. */
   readonly isSshdSilent: boolean;
 };
 
@@ -50,7 +50,7 @@ const correctPort = ({ service, where }: Scope) => ({
   adviceReason: 'ss -ltnp on a node shows its ports',
 });
 
-/** Slowness everywhere leaves the instances healthy, so it has no row here. */
+/** The texts for each kind of fault. `slow` needs none, because it leaves the instances healthy. */
 const TEXTS: Readonly<Record<Exclude<OurSideFault, 'slow'>, (scope: Scope) => Partial<Detection>>> = {
   name: (scope) => {
     const { hosts, where, unchecked } = scope;
@@ -142,7 +142,7 @@ const scopeOf = (instances: readonly InstanceState[], cluster: ClusterHealth): S
   };
 };
 
-/** Healthy services that require the unchecked one suggest that it works, too. */
+/** Describes the impact. Healthy services that require the unchecked one suggest that it works, too. */
 const impactOf = (service: Scope['service'], { topology, services }: ClusterHealth): string => {
   const healthy = dependentsOf(topology, service?.name ?? '').filter(
     (dependent) => isHard(dependent) && services.get(dependent.service)?.verdict === 'ok',

@@ -1,6 +1,7 @@
 /**
- * Detects services that pass their checks, but keep logging an error that is new for them. On its own, that is an anomaly:
- * the header no longer says "healthy", but nothing turns yellow. It is a fault only if a second signal agrees.
+ * Detects services that pass their checks, but keep logging a new error. On its own, that is an anomaly: the header no
+ * longer says "healthy", but nothing turns yellow. It is a fault only if the unit has also crashed or its usual log
+ * lines have stopped.
  */
 
 import { SILENCE } from '../../logs/episodes.ts';
@@ -23,7 +24,7 @@ import { failingRequests, instanceTraffic } from './traffic.ts';
 
 const KIND = 'log-errors';
 
-/** A repeating error with its place. `name` is that of the service. The unit of another account has no instance. */
+/** A repeating error on a node. `name` is the service's name. `instance` is undefined for another account's unit. */
 export type NodeError = RepeatingError & {
   readonly name: string;
   readonly node: string;
@@ -33,7 +34,7 @@ export type NodeError = RepeatingError & {
 const subjectOf = ({ instance, node }: NodeError) =>
   instance ? instanceSubject(instance) : nodeSubject(node);
 
-/** Errors that begin within this time have no order, because each appears only when a request fails, ms. */
+/** Errors that begin within this many ms count as simultaneous, because each is logged only when a request fails. */
 const TOGETHER_MS = 10_000;
 
 /** A TCP check connects every few seconds and sends nothing. Many programs log that as an error. */
@@ -42,18 +43,18 @@ const EMPTY_CONNECTION = {
   text: /handshake|\bssl|\btls|\beof\b|disconnect|connection (?:lost|closed)|lost connection|zero bytes/iu,
 };
 
-const mayEchoCheck = ({ perMinute, text }: RepeatingError, { checks }: Service): boolean =>
+const mayBeCausedByOurCheck = ({ perMinute, text }: RepeatingError, { checks }: Service): boolean =>
   perMinute <= EMPTY_CONNECTION.perMinute &&
   EMPTY_CONNECTION.text.test(text) &&
   checks.some(({ kind }) => kind === 'tcp');
 
-/** How little a line says about the cause: an error of its own, a complaint about a peer or client, a request, any other. */
+/** Ranks a line: 0 the service's own error, 1 an error about a peer or client, 2 an access log line, 3 no error. */
 const vaguenessOf = ({ text, isOrdinary }: RepeatingError): number =>
   isOrdinary ? 3 : ACCESS_STATUS.test(text) ? 2 : Number(blamesPeer({ text }) || isAboutRequest(text));
 
 /**
- * The repeating errors that nobody has acknowledged, the best suspect first: an error of its own before the complaint of a
- * client, then what began first, then the service that others need, then the gravest.
+ * Returns the repeating errors that no maintenance covers, the most likely cause first. They are sorted by
+ * `vaguenessOf`, then by when they began, then by dependency level (dependencies first), then by severity.
  */
 export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
   const all = [...cluster.facts.logErrors].flatMap(([node, { errors }]) =>
@@ -62,13 +63,13 @@ export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
       const name = service?.name ?? unitLabel(systemdName(error.unit));
       const instance = service && instanceAt(cluster, { service: name, node });
       const found = { ...error, name, node, instance };
-      const counts = service
-        ? !mayEchoCheck(error, service)
+      const isRelevant = service
+        ? !mayBeCausedByOurCheck(error, service)
         : foreignUnits(cluster.topology, node).includes(error.unit);
-      // Where requests are counted, their rate decides, and not a single line.
-      const isCounted = instanceTraffic(cluster).some((one) => one.instance === instance);
-      if (ACCESS_STATUS.test(error.text) && (isCounted || failingRequests(cluster).length > 0)) return [];
-      return counts && !maintenanceFor(cluster, subjectOf(found), KIND) ? found : [];
+      // Where requests are counted, traffic.ts judges their failure rate, so single access log lines are ignored.
+      const hasTraffic = instanceTraffic(cluster).some((one) => one.instance === instance);
+      if (ACCESS_STATUS.test(error.text) && (hasTraffic || failingRequests(cluster).length > 0)) return [];
+      return isRelevant && !maintenanceFor(cluster, subjectOf(found), KIND) ? found : [];
     }),
   );
   const firstMs = Math.min(...all.flatMap(({ isNew, sinceMs }) => (isNew ? sinceMs : [])), cluster.atMs);
@@ -85,8 +86,8 @@ export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
   );
 });
 
-/** The unit has just started, and has not logged the error since: as far as is known, that has fixed it. */
-const isOfEarlierRun = (
+/** The unit has just restarted and has not logged the error since, so the restart may have fixed it. */
+const isFromEarlierRun = (
   { facts, atMs }: ClusterHealth,
   { node, unit: name, invocation }: NodeError,
 ): boolean => {
@@ -97,34 +98,37 @@ const isOfEarlierRun = (
   return invocation !== unit.invocation && upMs <= SILENCE.maxMs;
 };
 
-/** Whether requests fail or wait, or a service fails on a node without maintenance. That has a finding of its own. */
+/** Whether another finding exists: requests fail or queue up, or a service fails on a node without maintenance. */
 const hasOtherFault = (cluster: ClusterHealth): boolean =>
   failingRequests(cluster).length + queuedInstances(cluster).length > 0 ||
   suspectInstances(cluster)
     .filter((one) => isUnhealthy(one) && !isSystemOrJob(serviceByName(cluster.topology, one.service)))
     .some(({ node }) => activeMaintenance(cluster).every(({ target }) => target.node !== node));
 
-/** Reports one finding for each service whose healthy instances log new errors, the best suspect first. */
+/** Reports one finding for each service whose healthy instances log new errors, the most likely cause first. */
 export const logErrors: Detector = {
   kind: KIND,
   role: 'anomaly',
   isTransient: true,
   detect: (cluster) => {
     const errors = logErrorsOf(cluster).filter(
-      (error) => error.isNew && (error.instance?.verdict ?? 'ok') === 'ok' && !isOfEarlierRun(cluster, error),
+      (error) =>
+        error.isNew && (error.instance?.verdict ?? 'ok') === 'ok' && !isFromEarlierRun(cluster, error),
     );
     const byService = Map.groupBy(errors, ({ name }) => name);
-    return [...byService].map(([service, own]): Detection => {
-      const places = [...cluster.nodes.keys()].flatMap((name) => own.find(({ node }) => node === name) ?? []);
-      const sinceMs = Math.min(...own.map((error) => error.sinceMs));
+    return [...byService].map(([service, serviceErrors]): Detection => {
+      const firstPerNode = [...cluster.nodes.keys()].flatMap(
+        (name) => serviceErrors.find(({ node }) => node === name) ?? [],
+      );
+      const sinceMs = Math.min(...serviceErrors.map((error) => error.sinceMs));
       const title = serviceTitle(cluster.topology, service);
-      const hasStopped = own.some((error) => error.hasReplacedUsual);
-      const isConfirmed = hasStopped || own.some(({ instance }) => instance?.unit?.crashes);
+      const usualLinesStopped = serviceErrors.some((error) => error.hasReplacedUsual);
+      const isConfirmed = usualLinesStopped || serviceErrors.some(({ instance }) => instance?.unit?.crashes);
       const role = hasOtherFault(cluster) ? 'warning' : isConfirmed ? 'symptom' : undefined;
-      const signal = hasStopped ? ', and its usual lines have stopped' : ', and has crashed';
+      const signal = usualLinesStopped ? ', and its usual lines have stopped' : ', and has crashed';
       return {
         ...(role && { role, priority: 'log-errors', impact: 'The impact on users is not known.' }),
-        subjects: places.map(subjectOf),
+        subjects: firstPerNode.map(subjectOf),
         services: [service],
         what: service,
         reason: { kind: 'warning', text: 'new errors in its log', label: 'errors' },

@@ -21,7 +21,7 @@ type FailingFlow = {
   readonly isWholeNode: boolean;
 };
 
-/** Failing flows that have one explanation. */
+/** A network partition: failing flows that have one explanation. */
 type Cut = {
   /** The node at one end of the flows. */
   readonly node: NodeName;
@@ -35,7 +35,7 @@ const isHostSilent = ({ facts: { processStats } }: ClusterHealth, from: NodeName
     (one) => one.isHostSilent && processStats.get(to)?.addresses.includes(one.host),
   );
 
-/** The failing flows to the instance, as other kernels report them, and those from it, as its own node has tested. */
+/** The failing flows to the instance, from other nodes' socket tables, and from it, from its node's diagnostics. */
 const failingFlowsOf = (instance: InstanceState, cluster: ClusterHealth): readonly FailingFlow[] => {
   const { reason, node } = instance;
   const outgoing = unreachedBy(instance, cluster).map((flow) => ({ ...flow, from: node, isWholeNode: true }));
@@ -54,12 +54,12 @@ const endsOf = ({ from, to }: FailingFlow): readonly NodeName[] => [to.node, fro
 const isOneService = (flows: readonly FailingFlow[]): boolean =>
   new Set(flows.map(({ to }) => to.service)).size === 1 && !flows.some(({ isWholeNode }) => isWholeNode);
 
-/** Explains the flows with few nodes, beginning with the node that is part of most. Of two ends, it blames the silent one. */
+/** Groups the flows greedily by the node that occurs in most of them. In a tie, the destination is blamed. */
 const cutsAmong = (flows: readonly FailingFlow[]): readonly Cut[] => {
   const ends = [...flows.map(({ to }) => to.node), ...flows.map(({ from }) => from)];
-  const [most] = [...Map.groupBy(ends, (node) => node)].toSorted(([, a], [, b]) => b.length - a.length);
-  if (most === undefined) return [];
-  const [node] = most;
+  const [commonest] = [...Map.groupBy(ends, (node) => node)].toSorted(([, a], [, b]) => b.length - a.length);
+  if (commonest === undefined) return [];
+  const [node] = commonest;
   const own = flows.filter((flow) => endsOf(flow).includes(node));
   const rest = flows.filter((flow) => !own.includes(flow));
   if (rest.length > 0 && isOneService(flows)) return [{ node, flows, isSingleService: true }];
@@ -131,7 +131,7 @@ export const NETWORK_DETECTORS: readonly Detector[] = [
       cutsAmong(suspectInstances(cluster).flatMap((instance) => failingFlowsOf(instance, cluster))).map(
         (cut) => describeCut(cut, cluster),
       ),
-    // A server that hangs with a full accept queue looks like a firewall, until its node has been asked.
+    // A hung server with a full accept queue looks like a firewall until its node's diagnostics arrive.
     steps: (cause, cluster) =>
       tryRestart(
         cause,

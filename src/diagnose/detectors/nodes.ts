@@ -1,6 +1,6 @@
 /**
- * Detects the causes that concern whole nodes: a node is unreachable, it refuses every connection while it boots or shuts
- * down, or it answers ssh but none of its health checks. All nodes with the same problem form one cause.
+ * Detects the causes that concern whole nodes: a node is unreachable, it refuses every connection while it boots or
+ * shuts down, or it answers ssh but none of its health checks. All nodes with the same problem form one cause.
  */
 
 import { kindOf } from '../../model/checks/kinds.ts';
@@ -20,7 +20,7 @@ import type { Proposal } from '../steps/proposal.ts';
 import { manualStep } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
 
-/** Shown in place of the effect on users where this host cannot see it. */
+/** Replaces the impact on users when this host cannot observe it. */
 export const OTHERS_MAY_SEE = 'If it works for others, the fault is between this host and the nodes.';
 
 /** The part of a detection that blames these nodes for the state of everything on them. */
@@ -33,7 +33,7 @@ const unreachable = (cluster: ClusterHealth): readonly Detection[] => {
   const nodes = [...cluster.nodes.values()].filter(({ reachable, power }) => !reachable && !power);
   if (nodes.length === 0) return [];
   const blamed = blameNodes(nodes, cluster);
-  const hidden = blamed.covers.length;
+  const instanceCount = blamed.covers.length;
   const common: Detection = {
     ...blamed,
     priority: 'node-lost',
@@ -50,10 +50,10 @@ const unreachable = (cluster: ClusterHealth): readonly Detection[] => {
     return [{ ...common, priority: 'no-contact', summary, impact: OTHERS_MAY_SEE, overridesMatrix: true }];
   }
   const quorum = tightestQuorum(cluster);
-  const unknown = hidden === 0 ? '' : `: ${plural(hidden, 'instance')} unknown`;
+  const unknown = instanceCount === 0 ? '' : `: ${plural(instanceCount, 'instance')} unknown`;
   const holds = quorum === undefined ? '' : ` Quorum holds, ${quorum.votes} of ${quorum.expected}.`;
   // The node was lost before its services could be discovered, and it may have been the only one to run some.
-  const isUndiscovered = hidden === 0 && cluster.topology.isFound;
+  const isUndiscovered = instanceCount === 0 && cluster.topology.isFound;
   return [
     {
       ...common,
@@ -73,7 +73,7 @@ const booting = (cluster: ClusterHealth): readonly Detection[] => {
   if (nodes.length === 0) return [];
   const isAll = nodes.length === cluster.nodes.size;
   const stopping = nodes.filter(({ power }) => power === 'stopping').length;
-  const does =
+  const predicate =
     stopping === nodes.length
       ? `${stopping === 1 ? 'shuts' : 'shut'} down`
       : 'may be booting: no data from systemd yet';
@@ -83,13 +83,13 @@ const booting = (cluster: ClusterHealth): readonly Detection[] => {
       verdict: stopping > 0 ? 'degraded' : 'starting',
       priority: isAll ? 'no-contact' : 'node-lost',
       why: 'refuses all connections, no systemd data yet',
-      summary: ({ subject }) => `${subject} ${does}.`,
+      summary: ({ subject }) => `${subject} ${predicate}.`,
       overridesMatrix: isAll,
     },
   ];
 };
 
-/** The resource that all of these nodes lack. That explains late answers as well as a slow link would. */
+/** The resource that all of these nodes lack, if any. A shortage explains late answers as well as a slow link. */
 const commonShortage = (
   nodes: readonly NodeState[],
   { facts, atMs }: ClusterHealth,
@@ -140,11 +140,11 @@ const unanswered = (cluster: ClusterHealth): readonly Detection[] => {
   // A node's kernel accepts a connection even if the service does not answer.
   const connected = checks.filter(({ last }) => last?.phases.connectMs !== undefined).length;
   const shortage = commonShortage(nodes, cluster);
-  // If every node is affected, what they have in common is this host.
+  // If every node is affected, the likely fault is on this host, which all checks have in common.
   const isEverywhere =
     nodes.length > 1 &&
     [...cluster.instances.values()].every((one) => !one.checks[0] || names.includes(one.node));
-  const isLocal = isEverywhere && shortage === undefined;
+  const isFaultOfThisHost = isEverywhere && shortage === undefined;
   const [answer, its] = nodes.length === 1 ? ['answers', 'its'] : ['answer', 'their'];
   return [
     {
@@ -163,7 +163,7 @@ const unanswered = (cluster: ClusterHealth): readonly Detection[] => {
       advice: ({ place }) => `measure the link to ${place}: ping, mtr`,
       adviceReason: 'check its load and disks, too: a node that hangs looks the same',
       ...(shortage && SHORTAGE_TEXTS[shortage]),
-      ...(isLocal && {
+      ...(isFaultOfThisHost && {
         verdict: 'unknown',
         variant: 'silence',
         where: allNodes(nodes.length),

@@ -25,7 +25,7 @@ const hasServiceIn = ({ services }: ClusterHealth, wanted: Verdict): boolean =>
 const instancesIn = ({ instances }: ClusterHealth, wanted: Verdict): readonly InstanceState[] =>
   [...instances.values()].filter(({ verdict }) => verdict === wanted);
 
-/** Of the starting instances, the one for which most others on its node wait. */
+/** Returns the starting instance for which the most other instances on its node are waiting. */
 const mostAwaited = (
   cluster: ClusterHealth,
   starting: readonly InstanceState[],
@@ -58,8 +58,8 @@ const formingText = ({ topology, services }: ClusterHealth): string | undefined 
   return `${serviceTitle(topology, service)} has no quorum yet: ${count}.`;
 };
 
-/** Says who is starting: one service, several on one node, or the whole cluster. */
-const whoStarts = (
+/** Describes what is starting: one service, several services on one node, or the whole cluster. */
+const startingText = (
   cluster: ClusterHealth,
   starting: readonly InstanceState[],
   first?: InstanceState,
@@ -91,7 +91,7 @@ const startingUp = (cluster: ClusterHealth): Partial<Detection> | undefined => {
     subjects: starting.map(instanceSubject),
     verdict,
     priority: 'starting',
-    summary: `${whoStarts(cluster, starting, first)}: ${cluster.counts.ok} of ${cluster.instances.size} instances ready.`,
+    summary: `${startingText(cluster, starting, first)}: ${cluster.counts.ok} of ${cluster.instances.size} instances ready.`,
     impact: formingText(cluster),
     overridesMatrix: true,
     detail: first && `${first.service} on ${first.node} · ${reasonText(first.reason)}`,
@@ -138,7 +138,7 @@ const missingData = (cluster: ClusterHealth): Partial<Detection> | undefined => 
   };
 };
 
-/** Nothing is known about some nodes, because ssh fails and they have no check that says more. */
+/** Detects nodes whose state is unknown because ssh fails and no check gives an answer. */
 const unreadableNodes = ({ nodes }: ClusterHealth): Partial<Detection> | undefined => {
   const unread = sshFailures([...nodes.values()].filter(({ verdict }) => verdict === 'unknown'));
   // A refused login says more than a timeout, and the operator can fix it from here.
@@ -172,7 +172,7 @@ const notInstalled = ({ topology, nodes, instances, options }: ClusterHealth): P
     detail: withClusterFlags('wrong topology? To write one, run: plasmatop discover', options.clusterFlags),
   };
 
-/** How long "healthy" waits for the first reading of a journal that has just been opened, ms. */
+/** How long the verdict "healthy" is withheld until a newly opened journal has been read, ms. */
 const JOURNAL_WAIT_MS = 15_000;
 
 /** Says what is still missing for the verdict "healthy"; undefined if nothing is. */
@@ -184,7 +184,7 @@ const pendingText = (cluster: ClusterHealth): string | undefined => {
     return `${plural(count, 'service')} on ${where}: all units run. Checking their ports …`;
   if (count === 0) return `No service runs on ${where}, apart from the operating system.`;
   const awaitsJournal = [...facts.links].some(([node, link]) => {
-    // Checks answer before ssh has logged in. "Healthy" must not be said then, only to be taken back for the journal.
+    // Checks answer before ssh has logged in. Waiting avoids a "healthy" that the journal contradicts a moment later.
     const isFirstLogin = link.state === 'connecting' && link.after === undefined && link.goneMs === undefined;
     const openedMs = isFirstLogin ? link.sinceMs : facts.pushed.get(node)?.feeds.journal?.sinceMs;
     const hasTitles = facts.titles.has(node) || topology.services.every(({ titles }) => !titles);

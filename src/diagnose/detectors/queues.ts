@@ -1,6 +1,6 @@
 /**
- * Detects services that accept no more work, and follows their connections to what they wait for. The end of that chain is
- * the cause, and the health checks that time out along the way are its symptoms.
+ * Detects services that accept no more work, and follows their connections to what they wait for. The end of that chain
+ * is the cause, and the health checks that time out along the way are its symptoms.
  */
 
 import { hostPort } from '../../model/checks/kinds.ts';
@@ -36,17 +36,18 @@ import { failingRequests, isTimeout, trafficText } from './traffic.ts';
 /** An instance that may not keep up. */
 type Stall = {
   readonly instance: InstanceState;
-  /** 0 for a server that accepts every connection, however busy it is. */
+  /** The length of the accept queue; 0 for a server that accepts every connection, however busy it is. */
   readonly queued: number;
   readonly sinceMs: number;
-  /** Its requests fail, but none is seen to hang. */
+  /** The instance's requests fail with errors, and none is seen to time out. */
   readonly failsAtOnce?: boolean;
 };
 
-/** A stalled instance, the instances that it waits for in their order, and the last wait of that chain. */
+/** A stalled instance, the instances that it waits for (`through`, in order), and the last connection that waits. */
 type Chain = Stall & {
   readonly through: readonly InstanceState[];
   readonly wait?: PeerWait;
+  /** The chain ends at a host outside the cluster. */
   readonly isOutside?: true;
 };
 
@@ -67,7 +68,7 @@ export const queuedInstances = oncePerCluster((cluster): readonly Stall[] =>
 );
 
 /** The instances that serve failing requests or hanging pages: those of the web server, and of its dependencies. */
-const behindFailures = (cluster: ClusterHealth): readonly Stall[] =>
+const failingRequestStalls = (cluster: ClusterHealth): readonly Stall[] =>
   [
     ...suspectInstances(cluster)
       .filter(hasHangingPages)
@@ -79,19 +80,19 @@ const behindFailures = (cluster: ClusterHealth): readonly Stall[] =>
       .map((instance) => ({ instance, queued: 0, sinceMs, failsAtOnce })),
   );
 
-const nodeWith = ({ inventory, facts }: ClusterHealth, host: string, from: NodeName): NodeName | undefined =>
+const nodeAt = ({ inventory, facts }: ClusterHealth, host: string, from: NodeName): NodeName | undefined =>
   /^(?:127\.|::1$)/u.test(host)
     ? from
     : inventory.nodes.find(
         ({ name, address }) => address === host || facts.processStats.get(name)?.addresses.includes(host),
       )?.name;
 
-/** Whether the connections of a node can show what a hanging service waits for. Without `node`: those of any node. */
+/** Whether reading a node's connections could show what a stalled service waits for. Undefined means any node. */
 export const isWorthAskingForWaits = (cluster: ClusterHealth, node: NodeName | undefined): boolean => {
-  const stalls = [...queuedInstances(cluster), ...behindFailures(cluster)];
+  const stalls = [...queuedInstances(cluster), ...failingRequestStalls(cluster)];
   if (stalls.length === 0) return false;
   const isAwaited = [...cluster.facts.waits].some(([from, { waits }]) =>
-    waits.some(({ host }) => nodeWith(cluster, host, from) === node),
+    waits.some(({ host }) => nodeAt(cluster, host, from) === node),
   );
   return node === undefined || isAwaited || stalls.some(({ instance }) => instance.node === node);
 };
@@ -103,24 +104,25 @@ const listenerAt = (cluster: ClusterHealth, node: NodeName, port: number): Insta
   return instanceOf(cluster, node, unit) ?? expected;
 };
 
-/** A single connection that waits may be a subscription or a replication stream, so it counts only beside a queue. */
-const follow = (chain: Chain, cluster: ClusterHealth): Chain => {
+/** Extends the chain along the connections that wait for an answer, until no further wait is known. */
+const followWaits = (chain: Chain, cluster: ClusterHealth): Chain => {
   const last = chain.through.at(-1) ?? chain.instance;
-  const least = last === chain.instance && chain.queued > 0 ? 1 : 2;
+  // A single waiting connection may be a subscription or a replication stream, so it counts only with an accept queue.
+  const minCount = last === chain.instance && chain.queued > 0 ? 1 : 2;
   const wait = cluster.facts.waits
     .get(last.node)
-    ?.waits.find(({ unit, count }) => count >= least && instanceOf(cluster, last.node, unit) === last);
+    ?.waits.find(({ unit, count }) => count >= minCount && instanceOf(cluster, last.node, unit) === last);
   if (wait === undefined) return chain;
-  const node = nodeWith(cluster, wait.host, last.node);
+  const node = nodeAt(cluster, wait.host, last.node);
   if (node === undefined) return { ...chain, wait, isOutside: true };
   const next = listenerAt(cluster, node, wait.port);
   if (next === undefined || next.service === last.service || chain.through.includes(next)) return chain;
-  return follow({ ...chain, through: [...chain.through, next], wait }, cluster);
+  return followWaits({ ...chain, through: [...chain.through, next], wait }, cluster);
 };
 
 const endOf = ({ instance, through }: Chain): InstanceState => through.at(-1) ?? instance;
 
-/** The instance at the end of the chain, if other detectors find what is wrong with it. */
+/** The instance at the end of the chain, if it has a fault that another detector reports. */
 const failingEnd = (chain: Chain, cluster: ClusterHealth): InstanceState | undefined => {
   const end = endOf(chain);
   const onlyHangs = chain.through.length > 0 && end.reason?.kind !== 'inside' && mayLackPartner(end);
@@ -131,7 +133,7 @@ const failingEnd = (chain: Chain, cluster: ClusterHealth): InstanceState | undef
 const peerText = ({ host, port, name }: PeerWait): string =>
   name === undefined ? hostPort(host, port) : `${name} (${hostPort(host, port)})`;
 
-/** What is at the end of a chain: "192.0.2.7:443", "PostgreSQL on node03". Undefined if no wait was seen. */
+/** Names the end of a chain: "192.0.2.7:443", "PostgreSQL on node03". Undefined if no wait was seen. */
 const awaitedText = (chain: Chain, { topology }: ClusterHealth): string | undefined => {
   const { service, node } = endOf(chain);
   return (
@@ -142,14 +144,14 @@ const awaitedText = (chain: Chain, { topology }: ClusterHealth): string | undefi
 /** The instances that time out or report errors because they call one of the `stalled` ones, or share its node. */
 const victimsOf = (stalled: readonly InstanceState[], cluster: ClusterHealth): readonly InstanceState[] => {
   const suspects = suspectInstances(cluster).filter(mayLackPartner);
-  const near = suspects.filter(
+  const onSameNode = suspects.filter(
     ({ node, service }) =>
       !serviceByName(cluster.topology, service)?.quorum && stalled.some((one) => one.node === node),
   );
-  const services = new Set([...stalled, ...near].map(({ service }) => service));
+  const services = new Set([...stalled, ...onSameNode].map(({ service }) => service));
   return suspects.filter(
     (one) =>
-      [...stalled, ...near].includes(one) ||
+      [...stalled, ...onSameNode].includes(one) ||
       allDependencies(cluster.topology, one.service).some((name) => services.has(name)),
   );
 };
@@ -202,7 +204,7 @@ const describe = (chains: Group<Chain>, cluster: ClusterHealth): Detection => {
   };
 };
 
-/** Workers that give up together empty the queue for a moment, so a stall is still mentioned this long after its end, ms. */
+/** A stall is reported for this many ms after its end, because workers that time out together empty the queue. */
 const RELAPSE_MS = 30_000;
 
 const describeEnded = (
@@ -222,15 +224,15 @@ export const stalledService: Detector = {
     const recent = series.find(
       ({ kind, endedMs = cluster.atMs }) => kind === 'stalled' && cluster.atMs - endedMs < RELAPSE_MS,
     );
-    const stalls = [...queuedInstances(cluster), ...behindFailures(cluster)];
+    const stalls = [...queuedInstances(cluster), ...failingRequestStalls(cluster)];
     const chains = groupsOf(stalls, ({ instance }) => instance)
-      .map(([stall]) => follow({ ...stall, through: [] }, cluster))
+      .map(([stall]) => followWaits({ ...stall, through: [] }, cluster))
       // Without a queue, a wait for an answer may be a long poll. A wait for a connection never is.
       .filter(
         ({ queued, isOutside, failsAtOnce, wait }) =>
           queued > 0 || wait?.isConnecting || (isOutside && (!failsAtOnce || recent)),
       );
-    // A caller of a stalled service stalls, too. The chain of that service is the shorter one, with the same end.
+    // A caller of a stalled service stalls, too. Only the callee's chain is kept, which has the same end.
     const shortest = chains.filter(
       ({ through }) => !chains.some(({ instance }) => through.includes(instance)),
     );

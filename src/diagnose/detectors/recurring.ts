@@ -1,6 +1,6 @@
 /**
- * Detects faults that come and go: a unit that crashes again and again, a unit or node that somebody keeps restarting, and
- * any other cause of which earlier judgements have counted several episodes. The fault remains one cause between its
+ * Detects intermittent faults: a unit that crashes repeatedly, a unit or node that somebody keeps restarting, and any
+ * other cause of which earlier evaluations have counted several episodes. The fault remains one cause between its
  * episodes, so the verdict does not flicker. During an episode, `link/link.ts` joins it with the present cause.
  */
 
@@ -28,10 +28,10 @@ import { failedText } from '../reasons/units.ts';
 import { READ_LOG } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
 
-/** A unit that has been restarted without a pause for this long is meant to be restarted, ms. */
-const HABIT_MS = 12 * 3_600_000;
+/** Restarts that have recurred for longer than this many ms are assumed to be intended. */
+const ROUTINE_MS = 12 * 3_600_000;
 
-/** Completes a series of crashes that began before the first snapshot with the times and the result from the journal. */
+/** Adds the times and the result from the journal to a series of crashes that began before the first snapshot. */
 const withJournal = (crashes: CrashSeries, lines: readonly LogLine[]): CrashSeries => {
   const ends = lines.flatMap(({ from, text, atMs }) => {
     const result = from === 'systemd' ? /Failed with result '([a-z-]{1,20})'/u.exec(text)?.[1] : undefined;
@@ -41,12 +41,12 @@ const withJournal = (crashes: CrashSeries, lines: readonly LogLine[]): CrashSeri
   if (last === undefined || crashes.firstMs !== undefined) return crashes;
   const end = crashes.end ?? { result: last.result };
   const run = ends.slice(ends.findLastIndex(({ atMs }, at) => atMs - (ends[at - 1]?.atMs ?? 0) > APART_MS));
-  // The earlier crashes may only be missing from the last lines.
+  // The fetched lines may be too few to reach back to the earlier crashes.
   if (run.length === 1 && last.atMs - (lines[0]?.atMs ?? 0) <= APART_MS) return { ...crashes, end };
   return { ...crashes, end, count: run.length, firstMs: crashes.lastMs - last.atMs + (run[0]?.atMs ?? 0) };
 };
 
-/** The rhythm of the instance's crashes by this host's clock, and how the last one ended; undefined if they are over. */
+/** The count and times (by this host's clock) of an instance's crashes, and the last result; undefined once over. */
 const crashesOf = ({ node, unit }: InstanceState, cluster: ClusterHealth) => {
   const snapshot = cluster.facts.units.get(node);
   if (unit?.crashes === undefined || snapshot === undefined) return undefined;
@@ -59,9 +59,9 @@ const crashesOf = ({ node, unit }: InstanceState, cluster: ClusterHealth) => {
   if (crashes.count < RESTARTS_TO_LOOP || hasEnded || notedMs === undefined) return undefined;
   const lastMs = Math.min(notedMs, cluster.atMs);
   // In whole seconds, so that the cause stays the same from one reading of the node's clock to the next.
-  const whole = (ms: number): number => Math.floor(ms / 1000) * 1000;
-  const firstMs = crashes.firstMs && whole(lastMs) - whole(crashes.lastMs - crashes.firstMs);
-  const rhythm = { count: crashes.count, firstMs, lastMs: whole(lastMs) };
+  const floorToSecond = (ms: number): number => Math.floor(ms / 1000) * 1000;
+  const firstMs = crashes.firstMs && floorToSecond(lastMs) - floorToSecond(crashes.lastMs - crashes.firstMs);
+  const rhythm = { count: crashes.count, firstMs, lastMs: floorToSecond(lastMs) };
   return { rhythm, end: crashes.end ?? { result: '' } };
 };
 
@@ -95,7 +95,7 @@ const restartSeries = (cluster: ClusterHealth): readonly FaultSeries[] =>
       const series = { count, firstMs, lastMs, kind: 'recurring', nodes: [node] };
       if (key === BOOTS) return { ...series, subjects: [nodeSubject(node)], services: [], why: 'it reboots' };
       const [service, unit] = [serviceByUnit(cluster.topology, key), unitOn(cluster, node, key)];
-      if (!service || !unit || service.job || unit.triggers || lastMs - firstMs > HABIT_MS) return [];
+      if (!service || !unit || service.job || unit.triggers || lastMs - firstMs > ROUTINE_MS) return [];
       // systemd restarts a unit with those that it requires.
       const required = service.requires.flatMap((name) => unitOn(cluster, node, name) ?? []);
       if (required.some((other) => wentTogether(unit, other))) return [];
@@ -134,12 +134,12 @@ export const recurring: Detector = {
     const counted = history.filter(
       (series) => series.count >= EPISODES_TO_RECUR && !hasEnded(series, cluster.atMs),
     );
-    // Without new data, nobody knows that the fault is pausing.
+    // Without fresh data, it is not known whether the fault is absent at the moment.
     const isObserved = ({ services }: FaultSeries): boolean =>
       services.length === 0 || services.some((name) => membersOf(cluster, name).some(({ stale }) => !stale));
     return [
       ...[...crashSeries(cluster), ...counted].filter(isObserved).map((series) => describe(series, cluster)),
-      // Each stop or boot has a cause of its own. Their repetition is another one, which lasts.
+      // Each stop or boot is a short-lived cause. Their repetition is a separate cause that persists between them.
       ...restartSeries(cluster).map((series) => ({ ...describe(series, cluster), isRestartSeries: true })),
     ];
   },

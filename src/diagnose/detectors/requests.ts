@@ -1,7 +1,7 @@
 /**
  * Detects failures at the entry points of a cluster, which the topology calls doors. A door is either a user's request
- * that the operator has configured, or a port or shared address that discovery has found. A found door has a `holder`:
- * the node, and perhaps the service, that listens there. Each door is checked as a new client would use it.
+ * that the operator has configured, or a port or shared address that discovery has found. Only a discovered door has a
+ * `holder`: the node, and perhaps the service, that listens there. Each door is checked as a new client would use it.
  */
 
 import type { ClusterHealth, Verdict } from '../../model/cluster.ts';
@@ -21,8 +21,8 @@ const judgeDoor = (door: Door, { facts, options, atMs }: ClusterHealth) => {
   const { id } = doorTarget(door);
   const check = facts.checks.get(id);
   const { verdict, reason } = judgeCheck(id, door.title, check, options, atMs).state;
-  const isUnasked = verdict === 'unknown' || (reason?.kind === 'bad-answer' && reason.failure === 'ssh');
-  const state = isUnasked ? 'unknown' : verdict === 'ok' || reason?.kind === 'slow' ? 'works' : 'fails';
+  const isUnchecked = verdict === 'unknown' || (reason?.kind === 'bad-answer' && reason.failure === 'ssh');
+  const state = isUnchecked ? 'unknown' : verdict === 'ok' || reason?.kind === 'slow' ? 'works' : 'fails';
   const { lastOk, firstFailure } = check ?? {};
   const changed = { fromMs: lastOk?.atMs ?? facts.startedAtMs, toMs: firstFailure?.atMs ?? atMs };
   return { ...door, state, reason, changed, hasWorked: lastOk !== undefined } as const;
@@ -39,7 +39,7 @@ const shouldBeOpen = ({ holder }: Door, cluster: ClusterHealth): boolean => {
   return !holder.service || (['ok', 'degraded'].includes(instance?.verdict ?? '') && !isStandby(instance));
 };
 
-/** One state for each title: that of its best door. Empty if no node answers, because this host may be at fault then. */
+/** The best state among the doors of each title. Empty if no node answers, because this host may then be at fault. */
 const doorStates = oncePerCluster((cluster): readonly DoorState[] => {
   const { topology, nodes } = cluster;
   if ([...nodes.values()].every(({ reachable }) => !reachable)) return [];
@@ -60,7 +60,7 @@ export const doRequestsWork = (cluster: ClusterHealth): boolean => {
 const hasVerdict = ({ services }: ClusterHealth, wanted: Verdict): boolean =>
   [...services.values()].some(({ verdict }) => verdict === wanted);
 
-/** A found door counts only while it fails and no service is down: a lost service is the better description. */
+/** A discovered door is reported only while it fails and no service is down, which would describe the fault better. */
 const reportedDoors = (cluster: ClusterHealth): readonly DoorState[] =>
   doorStates(cluster)
     .filter(
@@ -75,7 +75,7 @@ const doorText = ({ title, state, reason, holder }: DoorState): string => {
   return `${what} ${state === 'fails' ? 'fail' : 'are not known to work'}: ${reasonText(reason)}.`;
 };
 
-/** Describes the results of the users' requests: "Orders fail: 503 Service Unavailable. Logins work." Empty if there is nothing to say. */
+/** Describes the doors: "Orders fail: 503 Service Unavailable. Logins work." Empty if none is reported. */
 export const requestsText = (cluster: ClusterHealth): string =>
   reportedDoors(cluster).map(doorText).join(' ');
 
@@ -97,7 +97,7 @@ const describeRequest = (door: DoorState, cluster: ClusterHealth): Detection | [
     isUnexplained: true,
     sinceMs: changed.toMs,
     changed,
-    // A failed backup job explains no outage, and neither does a fault beside which the door has long worked.
+    // A failed backup job explains no outage. Neither does a fault during which the door kept working for a long time.
     mayFollowFrom: ({ services: [name = ''], inMaintenance, sinceMs }) =>
       !inMaintenance &&
       !isSystemOrJob(serviceByName(cluster.topology, name)) &&
@@ -105,12 +105,12 @@ const describeRequest = (door: DoorState, cluster: ClusterHealth): Detection | [
   };
 };
 
-/** A found port no longer serves, although its service passes its own checks. */
+/** Describes a discovered port that no longer serves, although its service passes its own checks. */
 const describeDeadPort = (door: DoorState, cluster: ClusterHealth): Detection | [] => {
   const { title, holder, state, reason, changed } = door;
   if (holder === undefined || state !== 'fails' || isOutOfReach(cluster, holder.node)) return [];
   const instance = instanceAt(cluster, { service: '', ...holder });
-  // A port also fails for want of whatever is behind it.
+  // The port may fail only because a service behind it is down, which has its own finding.
   if (hasVerdict(cluster, 'down') || instance?.checks.some(({ verdict }) => verdict !== 'ok')) return [];
   const nodes =
     cluster.topology.doors?.flatMap((one) => (one.title === title && one.holder?.node) || []) ?? [];

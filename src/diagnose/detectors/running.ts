@@ -1,6 +1,6 @@
 /**
- * Detects the causes for which an instance's unit is active, but the service does not work: its process is stuck, it runs
- * twice, it is slow, it shuts out new clients, or it fails its health checks.
+ * Detects the causes for which an instance's unit is active, but the service does not work: its process is stuck, it
+ * runs twice, it is slow, it rejects new connections, or it fails its health checks.
  */
 
 import { namedFault } from '../../facts/answer.ts';
@@ -65,13 +65,13 @@ const rescueObstacle = ({ node }: InstanceState, cluster: ClusterHealth): string
   return failing.length > 1 ? link.failure.detail : undefined;
 };
 
-/** A fault inside a dependency, such as a lock in a database, that began shortly before the instance's pages failed. */
+/** Finds a dependency with an internal fault, such as a database lock, that may explain the failing pages. */
 const faultBehind = (instance: InstanceState, cluster: ClusterHealth): InstanceState | undefined =>
   (failingFronts(instance).length > 0 ? allDependencies(cluster.topology, instance.service) : [])
     .flatMap((name) => membersOf(cluster, name))
     .find((one) => one.reason?.kind === 'inside' && instance.sinceMs - one.sinceMs < UNRELATED_MS);
 
-/** These faults are certain, so they come before a full disk or a firewall. */
+/** These faults are certain, so `DETECTORS` lists them before a full disk or a firewall. */
 export const PROCESS_DETECTORS: readonly Detector[] = [
   instanceDetector({
     kind: 'duplicate',
@@ -99,7 +99,7 @@ export const PROCESS_DETECTORS: readonly Detector[] = [
   }),
 ];
 
-/** These rest on failing checks alone, so they come after all other causes. */
+/** These faults rest on failing checks alone, so `DETECTORS` lists them after the more specific causes. */
 export const CHECK_DETECTORS: readonly Detector[] = [
   instanceDetector({
     kind: 'shut-out',
@@ -134,7 +134,7 @@ export const CHECK_DETECTORS: readonly Detector[] = [
       return {
         reason,
         leadsTo: faultBehind(instance, cluster),
-        // The table of a load balancer says why a backend is down. A page that fails does not.
+        // A load balancer's status table says why a backend is down. A failing page gives no reason.
         isUnexplained: reason.kind !== 'answer' || isRefusal(reason),
         advice: ({ nodes }) => `check the servers behind ${instance.service} on ${nodes}`,
       };

@@ -1,6 +1,6 @@
 /**
- * Detects the services that are down, blocked or degraded as a whole. These findings are symptoms: they describe what the
- * service's callers get, such as a lost quorum, and are linked to the causes of its failing members afterwards.
+ * Detects the services that are down, blocked or degraded as a whole. These findings are symptoms: they describe what
+ * the service's callers get, such as a lost quorum, and are linked to the causes of its failing members afterwards.
  */
 
 import { namedFault, suffersForPeer } from '../../facts/answer.ts';
@@ -52,7 +52,7 @@ const twoLeaders = (title: string, nodes: readonly NodeName[]): Description => (
   impact: `Nothing has stopped, but the ${nodes.length === 2 ? 'two ' : ''}sides may accept different changes.`,
 });
 
-/** The most common reason of the instances, with the nodes that have it: one node's reason is never given to another. */
+/** The most common reason of the instances, and only the nodes that have exactly this reason. */
 const mainReasonOf = (instances: readonly InstanceState[]) => {
   const reason = commonReason(instances.map(steadyReason));
   const alike = instances.filter((instance) => reasonText(steadyReason(instance)) === reasonText(reason));
@@ -70,8 +70,8 @@ const noMemberServes = (
   // The other members may be healthy, like the replicas of a primary that accepts no changes.
   const refusing = members.filter(reportsRefusal);
   if (refusing.length > 0) {
-    const guilty = refusing.filter((member) => !suffersForPeer(member));
-    const { reason, nodes } = mainReasonOf(guilty.length > 0 ? guilty : refusing);
+    const withOwnFault = refusing.filter((member) => !suffersForPeer(member));
+    const { reason, nodes } = mainReasonOf(withOwnFault.length > 0 ? withOwnFault : refusing);
     return { summary: failsOn(nodes, soleCheckReason(reason)) };
   }
   const front = members.every(isRefusing) ? undefined : frontFailingEverywhere(members);
@@ -84,12 +84,12 @@ const noMemberServes = (
   const failing = down.length > 0 ? down : members;
   const { reason = service.reason, nodes: alike } = mainReasonOf(failing);
   const why = reason?.kind === 'left-behind' ? shortText(reason) : reasonText(reason);
-  const does = members.every(isRefusing) || failing.every(hasHangingPages) ? 'fails' : 'is down';
+  const predicate = members.every(isRefusing) || failing.every(hasHangingPages) ? 'fails' : 'is down';
   return {
     summary: ({ obstacle }) => {
       const nodes = obstacle === undefined ? alike : failing.map(({ node }) => node);
       const rest = nodes.length < members.length ? ' The rest fails, too.' : '';
-      return `${title} ${does} on ${onNodes(nodes, members.length)}: ${obstacle ?? why}.${rest}`;
+      return `${title} ${predicate} on ${onNodes(nodes, members.length)}: ${obstacle ?? why}.${rest}`;
     },
   };
 };
@@ -116,7 +116,7 @@ const describe = (service: ServiceState, cluster: ClusterHealth): Description =>
   }
   const members = membersOf(cluster, name);
   const leaders = concurrentLeadersOf(service);
-  // Users' requests that work make an outage milder. Two leaders lose data even while every request succeeds.
+  // An outage counts as degraded while the configured user requests succeed. Two leaders lose data even then.
   const severity = leaders.length === 0 && doRequestsWork(cluster) ? 'degraded' : 'down';
   if (quorum?.standing === 'lost') return { verdict: severity, ...quorumLost(title, members, quorum) };
   if (leaders.length > 0) return { verdict: severity, ...twoLeaders(title, leaders) };

@@ -1,6 +1,6 @@
 /**
- * Detects that real requests fail, from the counts of the services' access logs. That is a symptom, and the best evidence
- * of what users notice: it holds even if every health check passes.
+ * Detects that real requests fail, from the counts of the services' access logs. That is a symptom, and the best
+ * evidence of what users notice: it holds even if every health check passes.
  */
 
 import { INTERVAL_MS, isServerError } from '../../logs/request-history.ts';
@@ -16,11 +16,11 @@ import type { RequestFailure, UnitTraffic } from '../../model/traffic.ts';
 import { readLog } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
 
-/** From this share of failed requests on, a service is down. */
+/** A service counts as down if at least this share (0 to 1) of its requests fails. */
 export const OUTAGE_SHARE = 0.25;
-/** From this share of an instance's requests in 30 s on, failures are mentioned before they are known to last. */
+/** Failures of at least this share of an instance's requests in 30 s are reported before they are known to last. */
 const BEGINNING_SHARE = 0.05;
-const PATHS_NAMED = 2;
+const MAX_NAMED_PATHS = 2;
 
 type InstanceTraffic = UnitTraffic & { readonly instance: InstanceState };
 
@@ -54,20 +54,20 @@ export type FailingRequests = {
   readonly failures: readonly (RequestFailure & { readonly instance: InstanceState })[];
 };
 
-/** A path that has never worked here is an outage only if it works on another node, or if much else has failed with it. */
+/** Whether a failure is an outage. A path that never worked here must work elsewhere, or fail with many requests. */
 const isOutage = (
   { standing, path, outcome }: RequestFailure,
   own: UnitTraffic,
   all: readonly UnitTraffic[],
 ): boolean => {
   if (standing === 'suspected' || standing === 'extra') return false;
-  // The client ends every long poll, which is logged as 499.
-  const least = outcome === '499' ? 0.9 : OUTAGE_SHARE;
-  if (standing === 'new' || (standing === 'always' && own.failedShare >= least)) return true;
+  // nginx logs 499 when the client closes the connection, as it does after every long poll.
+  const minShare = outcome === '499' ? 0.9 : OUTAGE_SHARE;
+  if (standing === 'new' || (standing === 'always' && own.failedShare >= minShare)) return true;
   return all.some((other) => other !== own && other.workingPaths.includes(path));
 };
 
-/** Whether the failures of `proxy` are those of `server`. Without a known dependency, a proxy has the fewer instances. */
+/** Whether `proxy` only passes on the failures of `server`. If no dependency is known, the smaller one is the proxy. */
 const isBehind = (server: FailingRequests, proxy: FailingRequests, cluster: ClusterHealth): boolean => {
   const calls = (from: FailingRequests, to: FailingRequests): boolean =>
     allDependencies(cluster.topology, from.service).includes(to.service);
@@ -77,7 +77,7 @@ const isBehind = (server: FailingRequests, proxy: FailingRequests, cluster: Clus
   return calls(proxy, server) || (hasSamePath && isLarger);
 };
 
-/** The services whose requests fail. A proxy is left out if a service behind it reports failures, which says more. */
+/** The services whose requests fail, worst first. A proxy is left out if a service behind it reports the failures. */
 export const failingRequests = oncePerCluster((cluster): readonly FailingRequests[] => {
   const failing = [...trafficByService(cluster)].flatMap(([service, all]): FailingRequests | [] => {
     const failures = all.flatMap((own) =>
@@ -99,8 +99,9 @@ const failuresText = (failures: readonly RequestFailure[]): string => {
   const ranked = failures.toSorted((one, other) => other.count - one.count);
   const { outcome = '' } = ranked[0] ?? {};
   const paths = [...new Set(ranked.flatMap(({ path }) => path || []))];
-  const more = paths.length > PATHS_NAMED ? ` and ${plural(paths.length - PATHS_NAMED, 'more path')}` : '';
-  const named = paths.slice(0, PATHS_NAMED).join(more ? ', ' : ' and ') || 'several paths';
+  const more =
+    paths.length > MAX_NAMED_PATHS ? ` and ${plural(paths.length - MAX_NAMED_PATHS, 'more path')}` : '';
+  const named = paths.slice(0, MAX_NAMED_PATHS).join(more ? ', ' : ' and ') || 'several paths';
   const [singular, verb] =
     outcome === 'slow'
       ? ['is slow', 'are slow']
@@ -130,7 +131,7 @@ export const trafficText = (cluster: ClusterHealth): string | undefined => {
   const [front] = [...trafficByService(cluster)]
     .map(([service, all]) => ({ service, all, perSecond: all.reduce((sum, one) => sum + one.perSecond, 0) }))
     .toSorted((one, other) => levelOf(other.service) - levelOf(one.service));
-  // Requests that hang are not logged, so a success counts only if nothing else is known against it.
+  // Requests that hang are not logged, so success is claimed only if no instance has failures or has stopped logging.
   const isDoubtful = instanceTraffic(cluster).some(({ failures, silence }) => failures.length > 0 || silence);
   if (!front?.perSecond || isDoubtful || failedShareOf(front.all) >= 0.01) return undefined;
   const title = serviceTitle(cluster.topology, front.service);
@@ -151,7 +152,7 @@ const describeFailing = (failing: FailingRequests, cluster: ClusterHealth): Dete
     sinceMs,
     isOlder: sinceMs < cluster.facts.startedAtMs,
     changed: { fromMs: sinceMs - 10_000, toMs: sinceMs },
-    // A failed backup job explains no outage, and neither does a fault beside which the requests have long worked.
+    // A failed backup job explains no outage. Neither does a fault that began long before the requests failed.
     mayFollowFrom: (cause) =>
       !cause.inMaintenance &&
       !isSystemOrJob(serviceByName(cluster.topology, cause.services[0] ?? '')) &&
@@ -172,11 +173,11 @@ const describeSilence = (cluster: ClusterHealth): readonly Detection[] =>
     return { subjects: all.map(({ instance }) => instanceSubject(instance)), summary, sinceMs };
   });
 
-/** The services that have stopped logging requests. These may hang, so the absence of failures proves nothing. */
+/** The services that have stopped logging requests. They may hang, so the absence of failures proves nothing. */
 export const silentServices = (cluster: ClusterHealth): readonly ServiceName[] =>
   describeSilence(cluster).flatMap(({ subjects: [one] }) => (one?.kind === 'instance' ? one.service : []));
 
-/** Many requests have just failed. A restart does that too, so it is no fault yet, but neither is it healthy. */
+/** Reports requests that have just begun to fail. A restart causes that too, so it is only an anomaly at first. */
 const describeBeginning = (cluster: ClusterHealth): readonly Detection[] =>
   (failingRequests(cluster).length > 0 ? [] : instanceTraffic(cluster)).flatMap((traffic) => {
     const { instance, atMs, failedShare } = traffic;
@@ -209,7 +210,7 @@ const describeOtherErrors = (cluster: ClusterHealth): readonly Detection[] =>
     const subjects = [instanceSubject(instance)];
     if (failedShare < OUTAGE_SHARE || errors.every(({ outcome }) => outcome === '499'))
       return { subjects, summary: `${instance.id}: ${text}, but ${why}` };
-    // An overload looks like a scanner, so this is neither healthy nor an alarm.
+    // An overload looks like a vulnerability scanner in the log, so this is an anomaly and raises no alarm.
     const summary = `${formatShare(failedShare)} of requests fail on ${instance.node}: ${text}, but ${why}.`;
     return {
       subjects,

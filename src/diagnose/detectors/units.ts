@@ -43,7 +43,7 @@ const meetCondition = (cause: Finding, cluster: Cluster, subject: Subject): Prop
     : manualStepOn(cause, cluster, subject, `${targetPhrase(subject)}: meet ${unmet}`);
 };
 
-/** A start of a stopped service or of the unit that triggers it, unless systemd would skip that start. */
+/** The step that starts a stopped service or its trigger unit; undefined if systemd would skip that start. */
 const startAlone = (cause: Finding, cluster: Cluster, subject: Subject): Proposal | undefined => {
   if (subject.kind === 'service' || meetCondition(cause, cluster, subject) !== undefined) return undefined;
   const unit = subjectUnit(cluster, subject);
@@ -76,7 +76,7 @@ export const rerunFailed = (cause: Finding, cluster: Cluster): readonly Proposal
     ),
   );
 
-/** The error with which the subject's unit gave up, and its meaning if it is a known one. */
+/** Reads the error with which the subject's unit exited, and its meaning if the error is a known one. */
 export const readFailureLog: NonNullable<Detector['inspect']> = (subject, cluster) => {
   const unit = subjectUnit(cluster, subject);
   if (unit === undefined || subject.kind === 'service') return {};
@@ -125,7 +125,7 @@ export const UNIT_DETECTORS: readonly Detector[] = [
       },
   }),
   {
-    // Something fails for want of an instance that starts, or of a quorum that forms. The only step is to wait.
+    // Another service fails because an instance is still starting or a quorum is forming. The only step is to wait.
     ...startingInstance,
     detect: (cluster) => [
       ...startingInstance
@@ -180,7 +180,7 @@ export const UNIT_DETECTORS: readonly Detector[] = [
       if (unit === undefined) return false;
       const isStopped = downUnit(instance) && (isIdle(unit) || hasPassedOn('SIGTERM', unit));
       if (reason?.kind !== 'stopping' && !isStopped) return false;
-      // Nobody stopped a unit that gave up by itself, or that systemd did not start for want of a requirement.
+      // `dropped`: nobody stopped the unit. It exited by itself, or was not started because a requirement failed.
       const obstacle = isInactive(unit) ? obstacleOn(facts, node, unit.unit)?.why : undefined;
       return obstacle === undefined || { variant: 'dropped', obstacle };
     },

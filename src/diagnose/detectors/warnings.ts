@@ -1,6 +1,6 @@
 /**
- * Detects problems beside services that pass their checks. A warning keeps the header from saying "healthy". A notice is
- * shown as a note below it. Neither changes the result of an action, or notifies anybody.
+ * Detects problems that exist although the services pass their checks. A warning keeps the header from saying
+ * "healthy". A notice is displayed below the header. Neither changes the result of an action, or notifies anybody.
  */
 
 import { certificateNames } from '../../facts/answer.ts';
@@ -30,11 +30,11 @@ import { logErrorsOf } from './log-errors.ts';
 
 /** Failed units that no failing service already reports. */
 const failedUnits = ({ nodes }: ClusterHealth): Partial<Detection> | undefined => {
-  const reporting = [...nodes.values()].filter((node) => node.failedUnits !== undefined);
-  const naming = reporting.filter((node) => node.failedUnits?.length);
-  if (reporting.length === 0) return undefined;
-  const subjects = (naming.length > 0 ? naming : reporting).map(({ name }) => nodeSubject(name));
-  const names = [...new Set(naming.flatMap((node) => node.failedUnits ?? []))].map((unit) =>
+  const affected = [...nodes.values()].filter((node) => node.failedUnits !== undefined);
+  const withNames = affected.filter((node) => node.failedUnits?.length);
+  if (affected.length === 0) return undefined;
+  const subjects = (withNames.length > 0 ? withNames : affected).map(({ name }) => nodeSubject(name));
+  const names = [...new Set(withNames.flatMap((node) => node.failedUnits ?? []))].map((unit) =>
     checkedContainer(unit) ? `Health check of container ${checkedContainer(unit)}` : unitLabel(unit),
   );
   if (names.length === 0) {
@@ -70,10 +70,10 @@ const deadSshd = ({ nodes, options }: ClusterHealth): Partial<Detection> | undef
   };
 };
 
-/** A check has failed by now if its port has closed, ms. */
+/** Within this many ms after a port has closed, its check has failed. */
 const NOTICED_MS = 5000;
 
-/** A check has passed after the unit went down. An earlier answer says nothing about that state. */
+/** Whether a check has passed after the unit went down. An earlier pass proves nothing. */
 const hasAnsweredSince = (
   instance: InstanceState,
   unit: UnitFacts,
@@ -87,7 +87,7 @@ const hasAnsweredSince = (
   return (nodeTimeAt(facts.clocks.get(node) ?? [], passedMs) ?? -Infinity) > stoppedMs + UNCERTAIN_MS;
 };
 
-/** Makes a warning from a rule about one healthy instance. `whyOf` returns undefined if the instance is in order. */
+/** Makes a warning detector from a rule about one healthy instance. `whyOf` returns no text if all is well. */
 const instanceWarningDetector = (
   kind: string,
   whyOf: (instance: InstanceState, unit: UnitFacts, cluster: ClusterHealth) => string | undefined | false,
@@ -129,7 +129,7 @@ export const WARNING_DETECTORS: readonly Detector[] = [
   singleDetector('no-sshd', 'warning', deadSshd),
 ];
 
-/** Makes a notice from the first of some lines, with the number of the others. */
+/** Makes a detector whose notice is the first of the lines, followed by the number of the others. */
 const notice = (kind: string, linesOf: (cluster: ClusterHealth) => readonly string[]): Detector =>
   singleDetector(kind, 'notice', (cluster) => {
     const [first, ...others] = linesOf(cluster);
@@ -138,15 +138,18 @@ const notice = (kind: string, linesOf: (cluster: ClusterHealth) => readonly stri
     );
   });
 
-/** The healthy instances that have a remark. */
-const remarkable = oncePerCluster(({ instances }) =>
+/** The healthy instances that have a `reason`, such as a certificate that expires soon. */
+const healthyWithReason = oncePerCluster(({ instances }) =>
   [...instances.values()].filter(({ verdict, reason }) => verdict === 'ok' && reason !== undefined),
 );
 
 const instanceLine = (instance: InstanceState, text = reasonText(instance.reason)): string =>
   `${instance.service} on ${instance.node} · ${text}`;
 
-/** One line for each reason why ssh fails, the most common first. Without ssh, no disk is seen and no action can run. */
+/**
+ * One line for each reason why ssh fails, the most common first. Without ssh, the node's disks cannot be read and no
+ * action can run there.
+ */
 const sshLines = ({ nodes }: Pick<ClusterHealth, 'nodes'>): readonly string[] =>
   [...Map.groupBy(sshFailures([...nodes.values()]), ({ failure }) => sshFailureText(failure))]
     .toSorted(([, a], [, b]) => b.length - a.length)
@@ -155,11 +158,11 @@ const sshLines = ({ nodes }: Pick<ClusterHealth, 'nodes'>): readonly string[] =>
       return `ssh to ${nodes.size === 1 ? 'the node' : onNodes(names, nodes.size)} fails · ${text}`;
     });
 
-/** The problems that healthy instances would have at their next start. A unit file that has merely changed comes last. */
+/** The problems that healthy instances would have at their next start. A merely changed unit file comes last. */
 const nextStartLines = (cluster: ClusterHealth): readonly string[] => {
   const willFail = ({ unit, reason }: InstanceState): number =>
     Number(reason?.kind === 'next-start' || unit?.hasFailedReload === true);
-  return remarkable(cluster)
+  return healthyWithReason(cluster)
     .filter((instance) => instanceWarning(instance) !== undefined && instance.reason?.kind !== 'contradicted')
     .toSorted((a, b) => willFail(b) - willFail(a))
     .map((instance) => instanceLine(instance, instanceWarning(instance)));
@@ -198,16 +201,16 @@ export const NOTICE_DETECTORS: readonly Detector[] = [
   notice('next-start', nextStartLines),
   notice('not-found', ({ topology }) => (topology.missing ? [`not found: ${topology.missing}`] : [])),
   notice('certificate-ends', (cluster) =>
-    remarkable(cluster)
+    healthyWithReason(cluster)
       .filter(({ reason }) => reason?.kind === 'certificate-ends')
       .toSorted((a, b) => (a.certificateNotAfterMs ?? 0) - (b.certificateNotAfterMs ?? 0))
       .slice(0, 1)
       .map((instance) => instanceLine(instance)),
   ),
   notice('retired', (cluster) =>
-    remarkable(cluster).flatMap((one) => (one.reason?.kind === 'retired' ? instanceLine(one) : [])),
+    healthyWithReason(cluster).flatMap((one) => (one.reason?.kind === 'retired' ? instanceLine(one) : [])),
   ),
-  // An error that is as old as the unit's log cannot be compared with a time without it.
+  // An error that goes back to the start of the unit's log may or may not be new.
   notice('old-error', (cluster) =>
     logErrorsOf(cluster)
       .filter(({ isNew, isOrdinary }) => !isNew && !isOrdinary)

@@ -1,8 +1,7 @@
 /**
  * Reads the progress of one node's boot from a snapshot of its systemd units, for the boot view and the `wait` command.
  * The result has one entry per target, service and step (a one-shot unit that sets a service up), with times in ms
- * since the first of them started. The chain is the boot order that the topology file documents; it ends in `ready`.
- * Pure.
+ * since the first of them started. The chain is the boot order in the topology file, and ends in `ready`. Pure.
  */
 
 import { LOG_LINES_KEPT } from '../../facts/pushed-events.ts';
@@ -100,13 +99,11 @@ const firstStart = (units: readonly UnitFacts[]): number | undefined => {
   return times.length === 0 ? undefined : Math.min(...times);
 };
 
-/**
- * The type of the job that systemd has queued for a unit, "start" when the type is not known; undefined without a job.
- */
+/** The type of the unit's queued job, or "start" if the type is not known; undefined without a job. */
 const jobType = ({ unit, job: id }: UnitFacts, { jobs }: NodeUnits): string | undefined =>
   id ? (jobs?.find((job) => job.id === id && job.unit === unit)?.type ?? 'start') : undefined;
 
-/** The queued job leaves the unit running. */
+/** Whether the unit has a queued job after which it will be running. */
 const hasStartJob = (unit: UnitFacts, snapshot: NodeUnits): boolean => {
   const type = jobType(unit, snapshot);
   return type !== undefined && type !== 'stop';
@@ -149,29 +146,27 @@ const stateOf = (reading: UnitReading, startingMs: number | undefined): BootStat
   }
 };
 
-/** "0:07 of 0:15"; without an expected time only the first part. */
+/** "0:07 of about 0:15", or only "0:07" without an expected time. */
 const progressText = (elapsedMs: number, expectedMs: number | undefined): string =>
   `${formatElapsed(elapsedMs)}${expectedMs === undefined ? '' : ` of about ${formatElapsed(expectedMs)}`}`;
 
-const doneText = (unit: UnitFacts, isOfBoot: boolean, elapsedMs: number | undefined): string => {
+const doneText = (unit: UnitFacts, isBootStart: boolean, elapsedMs: number | undefined): string => {
   const restarts = unit.restarts ?? 0;
   const took = elapsedMs === undefined ? '' : `took ${formatTook(elapsedMs)}`;
   if (skippedBy(unit) !== undefined) return 'not needed: its condition is not met';
   const again =
-    restarts > 0 ? `after ${plural(restarts, 'restart')}` : isOfBoot ? '' : 'restarted after the boot';
+    restarts > 0 ? `after ${plural(restarts, 'restart')}` : isBootStart ? '' : 'restarted after the boot';
   return [took, again].filter((part) => part !== '').join(' ');
 };
 
-/** A job of another type, such as `restart`, is named: somebody requested it, and not the boot. */
+/** Describes the queued job. A type such as `restart` is named, because it comes from a person and not the boot. */
 const queueText = (type: string | undefined): string => {
   if (type === undefined) return 'not queued by systemd';
   if (type === 'stop') return 'queued to stop';
   return type === 'start' ? 'queued by systemd' : `queued to ${type}`;
 };
 
-/**
- * `words` describes an entry completely. `detail` leaves out its state, for places that display the state separately.
- */
+/** `words` is an entry's full text. `detail` omits the state, for places that display the state separately. */
 type EntryText = Pick<BootEntry, 'words' | 'detail'>;
 
 const entryText = (words: string, detail = words): EntryText => ({ words, detail });
@@ -180,7 +175,7 @@ const entryTextOf = (
   { unit, definition, snapshot, nowMs }: UnitReading,
   state: BootState,
   elapsedMs: number | undefined,
-  isOfBoot: boolean,
+  isBootStart: boolean,
 ): EntryText => {
   switch (state) {
     case 'failed': {
@@ -205,7 +200,7 @@ const entryTextOf = (
     case 'waiting':
       return entryText(isStopping(unit) ? 'stopping' : queueText(jobType(unit, snapshot)));
     case 'done':
-      return entryText(doneText(unit, isOfBoot, elapsedMs));
+      return entryText(doneText(unit, isBootStart, elapsedMs));
     case 'unknown':
       return entryText(
         isUnreadable(unit) ? reasonText({ kind: 'unit-note', how: 'unreadable' }) : unit.active,
@@ -219,8 +214,8 @@ const sinceBootMs = (timeMs: number | undefined, begunMs: number | undefined): n
 const JOURNAL_DELAY_MS = 1000;
 
 /**
- * The failed runs before the unit's last one, in ms since `begunMs`. systemd keeps only the times of the last run, so these
- * come from its lines in the journal. Empty if one of the earlier runs has succeeded.
+ * The failed runs before the unit's last one, in ms since `begunMs`. They come from the journal, because systemd keeps
+ * only the times of the last run. Empty if one of the earlier runs has succeeded.
  */
 const failedAttemptsOf = ({ unit, log }: UnitReading, begunMs: number) => {
   const lines = log.flatMap(({ monotonicMs, invocation, priority }) =>
@@ -228,7 +223,7 @@ const failedAttemptsOf = ({ unit, log }: UnitReading, begunMs: number) => {
       ? { atMs: monotonicMs - begunMs, invocation, isFailure: priority <= WARNING }
       : [],
   );
-  // The clock begins anew at each boot.
+  // The monotonic clock restarts at each boot, so the last backward jump marks the present boot.
   const firstOfBoot = lines.findLastIndex(({ atMs }, index) => atMs < (lines[index - 1]?.atMs ?? Infinity));
   const earlier = lines.slice(firstOfBoot).filter(({ invocation }) => invocation !== unit.invocation);
   const attempts = [...Map.groupBy(earlier, ({ invocation }) => invocation).values()].map((run) => ({
@@ -236,11 +231,11 @@ const failedAttemptsOf = ({ unit, log }: UnitReading, begunMs: number) => {
     endMs: run.find(({ isFailure }) => isFailure)?.atMs ?? Infinity,
   }));
   // The kept lines may begin after the failure of their first run.
-  const whole =
+  const completeAttempts =
     log.length >= LOG_LINES_KEPT && attempts[0]?.endMs === Infinity ? attempts.slice(1) : attempts;
   // The journal stamps a line when it receives it, which may be after the next run has begun.
   const lastRunMs = (unit.inactiveExitMs ?? 0) - begunMs + JOURNAL_DELAY_MS;
-  return whole.every(({ endMs }) => endMs <= lastRunMs) ? whole : [];
+  return completeAttempts.every(({ endMs }) => endMs <= lastRunMs) ? completeAttempts : [];
 };
 
 /** `begunMs` is the start of the boot on the node's clock. */
@@ -251,14 +246,14 @@ const readUnit = (bootUnit: BootUnit, reading: UnitReading, begunMs: number | un
   const failedAttempts =
     isStep(definition) && begunMs !== undefined ? failedAttemptsOf(reading, begunMs) : [];
   // The unit's times are those of the boot, unless it was restarted after it had succeeded.
-  const isOfBoot = failedAttempts.length > 0 || !(isBootOver(snapshot) && wasDown(unit));
+  const isBootStart = failedAttempts.length > 0 || !(isBootOver(snapshot) && wasDown(unit));
   // For a unit that is down, the start time belongs to an earlier run, if there was one.
-  const isBegun = state !== 'waiting' && state !== 'left-behind' && isOfBoot;
+  const isBegun = state !== 'waiting' && state !== 'left-behind' && isBootStart;
   const beginMs = isBegun
     ? (failedAttempts[0]?.beginMs ?? sinceBootMs(unit.inactiveExitMs, begunMs))
     : undefined;
   const upMs = isInactive(unit) ? unit.inactiveEnterMs : unit.activeEnterMs;
-  const endMs = state === 'done' && isOfBoot ? sinceBootMs(upMs, begunMs) : undefined;
+  const endMs = state === 'done' && isBootStart ? sinceBootMs(upMs, begunMs) : undefined;
   const tookMs = beginMs === undefined || endMs === undefined ? undefined : Math.max(0, endMs - beginMs);
   const elapsedMs =
     state === 'starting' || state === 'late'
@@ -272,7 +267,7 @@ const readUnit = (bootUnit: BootUnit, reading: UnitReading, begunMs: number | un
     beginMs,
     endMs,
     elapsedMs,
-    ...entryTextOf(reading, state, elapsedMs, isOfBoot),
+    ...entryTextOf(reading, state, elapsedMs, isBootStart),
     ...(failedAttempts.length > 0 && { failedAttempts }),
     ...(failedAttempts.length > 0 &&
       endMs !== undefined &&

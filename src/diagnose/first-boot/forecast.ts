@@ -9,7 +9,7 @@ import type { Topology, UnitName } from '../../model/topology.ts';
 import type { RawBootEntry } from './entries.ts';
 import type { BootEntry } from './model.ts';
 
-/** The time of a unit without an expected one, and the time left for a unit that has used up its expected one. */
+/** The assumed start time of a unit that has no expected one, and the time left for a unit that is overdue, ms. */
 const QUICK_MS = 1000;
 
 export type Forecast = {
@@ -131,7 +131,7 @@ export const buildEntries = (
     const holder = forecast?.holder ?? entry;
     const isHeld = state === 'waiting' && isQueued && holder.unit !== unit;
     const waits = `waits for ${holder.name}: ${holder.words}`;
-    // When a failure ends is not known, and so neither is when the entries after it start.
+    // Nobody knows when a failure will be fixed, so the entries that wait for it get no expected times.
     const isPending = state === 'waiting' || state === 'starting' || state === 'late';
     const isExpected = isPending && forecast !== undefined && Number.isFinite(forecast.endsInMs);
     return {

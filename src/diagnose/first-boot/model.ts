@@ -27,16 +27,16 @@ export type BootEntry = {
   readonly endMs?: number;
   /** The failed attempts before the present or last one, oldest first. `beginMs` is that of the first of them. */
   readonly failedAttempts?: readonly { readonly beginMs: number; readonly endMs: number }[];
-  /** How long it has been starting, or how long the start took; absent when systemd cannot tell. */
+  /** How long the entry has been starting, or how long its start took; absent if systemd does not report it. */
   readonly elapsedMs?: number;
   readonly expectedMs?: number;
-  /** When it is expected to start and end; absent once done, and when it waits for a failed entry. */
+  /** The expected start and end; absent once the entry is done, and while it waits for a failed entry. */
   readonly expected?: { readonly beginMs: number; readonly endMs: number };
   /** The entry that ultimately holds this one up, which need not be its direct predecessor. */
   readonly waitsFor?: string;
-  /** "starting 0:07 of 0:15", "waits for flaredb: starting 0:07 of 0:15", "exit 1, 3 restarts, next in 7 s", "0:14". */
+  /** The full text: "starting 0:07 of about 0:15", "exit 1, 3 restarts, next in 7 s", "took 0:14". */
   readonly words: string;
-  /** The same for places that already show the state: "0:07 of 0:15", "exit 1, 3 restarts". */
+  /** The text without the state, for places that already show it: "0:07 of about 0:15", "exit 1, 3 restarts". */
   readonly detail: string;
 };
 
@@ -60,7 +60,7 @@ export type NodeBoot = {
   readonly readyAtMs?: number;
   /** The time from the start of the first node's boot until this node was ready. */
   readonly readyAfterMs?: number;
-  /** The node booted long before the newest boot and is no part of that. */
+  /** The node booted long before the most recent boot of any node, and is not compared with the others. */
   readonly earlier: boolean;
   /** The cluster's readiness waits for this node: it is clearly the last. */
   readonly last: boolean;
@@ -72,7 +72,7 @@ export type NodeBoot = {
 export type Holder = {
   readonly node: NodeName;
   readonly unit: UnitName;
-  /** "flaredb on node03: starting 0:07 of 0:15" */
+  /** "flaredb on node03: starting 0:07 of about 0:15". */
   readonly words: string;
 };
 

@@ -119,10 +119,7 @@ const bootPhase = (nodes: readonly NodeBoot[]): BootPhase => {
   return nodes.every((node) => node.done === node.entries.length) ? 'ready' : 'unfinished';
 };
 
-/**
- * The boot ended long ago, before the console started. For nodes without a known clock every finished boot counts as
- * past.
- */
+/** The boot ended long ago, before the console started. A finished boot counts as past if its times are unknown. */
 const isPast = (nodes: readonly NodeBoot[], { facts, atMs }: Cluster): boolean =>
   nodes.every((node) => {
     if (!node.seen) return true;
@@ -142,7 +139,7 @@ const totalDurationMs = (nodes: readonly NodeBoot[]): number | undefined => {
 /** A start that exceeds its expected time by less than this is on time. */
 export const ON_TIME_MS = 2000;
 
-/** The entry that has exceeded its expected time by most. If one node was clearly the last, only that one has delayed the cluster. */
+/** The entry that has exceeded its expected time the most. If one node was clearly the last, only its entries count. */
 const slowestOf = (nodes: readonly NodeBoot[]): BootProgress['slowest'] =>
   nodes
     .filter(({ last, earlier }) => !earlier && (last || nodes.every((other) => !other.last)))

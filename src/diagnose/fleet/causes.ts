@@ -23,7 +23,7 @@ const servicesText = (titles: readonly string[], kind: FaultKind): string => {
   return `${subject} ${FAULT_KINDS[kind][titles.length === 1 ? 'one' : 'many']}`;
 };
 
-/** "node07", "all 40 nodes of r7", "12 of 40 nodes of r7", "57 nodes in 31 groups". `isFirst`: it begins a sentence. */
+/** "node07", "12 of 40 nodes of r7", "57 nodes in 31 groups". `isFirst` capitalises the start of a sentence. */
 const placeText = (places: readonly Place[], sizeOf: (group: string) => number, isFirst = false): string => {
   const nodes = places.flatMap(({ node }) => node ?? []);
   const count = countOf(places);

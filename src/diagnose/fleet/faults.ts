@@ -22,7 +22,7 @@ export const nodeFaults = (input: FleetInput): readonly NodeFault[] => {
   };
   const silent = answers.silentNodeList.map((sample): NodeFault => {
     const place = placeOf(sample, input);
-    // A dead exporter alone says nothing of its node.
+    // A dead exporter alone does not prove that its node is down. The node's probes must fail, too.
     const isSilent =
       place.node === undefined
         ? answers.isCounted && failingIn(place.group) >= place.count
@@ -50,10 +50,7 @@ const kindOnNode = (fault: NodeFault['kind'] | undefined, otherwise: FaultKind):
   return fault === 'silent' ? 'no-node' : 'no-data';
 };
 
-/**
- * Collects service faults. The first fault of a service on a node wins, except that a failing probe replaces an unknown
- * state.
- */
+/** Collects faults. The first one per service and node wins, but a failing probe replaces an unknown state. */
 const createFaultList = () => {
   const found = new Map<string, Fault>();
   return {
@@ -76,7 +73,7 @@ const createFaultList = () => {
 };
 type FaultList = ReturnType<typeof createFaultList>;
 
-/** Returns a function that gives the fault of a unit that is not active, as exactly as its state was queried. */
+/** Returns a function that gives the fault of a unit that is not active: `inactive` if its state was not queried. */
 const stateReader = ({ labels, answers }: FleetInput): ((sample: Sample) => FaultKind | undefined) => {
   const keyOf = ({ labels: { name, ...rest } }: Sample): string => `${name} ${rest[labels.node]}`;
   const states = new Map(answers.states.map((sample) => [keyOf(sample), sample.labels.state]));
@@ -89,7 +86,7 @@ const stateReader = ({ labels, answers }: FleetInput): ((sample: Sample) => Faul
   };
 };
 
-/** Where nodes are only counted, the faulty nodes of a group explain as many of its missing units. */
+/** Adds a counted group's missing units. Each faulty node of the group is assumed to explain one of them. */
 const addMissing = (
   found: FaultList,
   service: ServiceName,
@@ -107,7 +104,7 @@ const addMissing = (
   found.add(service, { ...place, count: place.count - silent - withoutData }, 'unreported');
 };
 
-/** Where nodes are only counted, those with another fault of this service most likely fail its probe, too. */
+/** Adds a counted group's probe faults, less the nodes that already have a fault of this service. */
 const addFailing = (found: FaultList, service: ServiceName, place: Place, kind: FaultKind): void => {
   const same = found.all().filter((one) => one.service === service && one.group === place.group);
   found.add(service, { ...place, count: Math.max(0, place.count - countOf(same)) }, kind);

@@ -1,7 +1,6 @@
 /**
- * Puts the judgement of a fleet (a cluster too large to poll over ssh, judged from Prometheus) into the headline and
- * the counts of the ordinary cluster state, so that the same header displays both. Outdated data counts as unknown.
- * Pure.
+ * Puts the evaluation of a fleet (a cluster too large to poll over ssh, judged from Prometheus) into the headline and
+ * the counts of the ordinary cluster state, so that one header displays both. Outdated data counts as unknown. Pure.
  */
 
 import type { Cluster, Headline, Verdict } from '../../model/cluster.ts';
@@ -49,7 +48,7 @@ const headlineOf = (report: FleetReport, nowMs: number): Headline => {
   return { ...localProblem, verdict, sentence, users, cause: second && `also: ${second.sentence}${more}` };
 };
 
-/** The cluster with the fleet's headline, verdict and counts. The nodes that are watched directly keep their own states. */
+/** Returns the cluster with the fleet's headline, verdict and counts. Directly watched nodes keep their states. */
 export const withFleet = (cluster: Cluster, report: FleetReport, nowMs: number): Cluster => {
   const headline = headlineOf(report, nowMs);
   const counts = countsOf(report.fleet?.services ?? []);

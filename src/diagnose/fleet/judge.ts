@@ -60,15 +60,16 @@ const verdictOf = ({ total, down, starting, unknown }: Tally): Verdict => {
 const UNIT_NOT_REPORTED: readonly FaultKind[] = ['unreported', 'no-node', 'no-data'];
 
 /**
- * A service in one group. `reporting` is how many nodes report its unit, `probed` on how many it is probed, and `dead` how
- * many of the group's `nodes` have no exporter that answers.
+ * Counts a service's instances in one group. Of the group's `nodes`, `reporting` report its unit, `probed` have a probe
+ * for it, and `dead` have no exporter that answers.
  */
 const tallyOf = (
   faults: readonly Fault[],
   nodeCounts: Readonly<Record<'reporting' | 'probed' | 'nodes' | 'dead', number>>,
 ): Tally => {
   const absent = countOf(faults.filter(({ kind }) => UNIT_NOT_REPORTED.includes(kind)));
-  // After an hour, Prometheus has forgotten the units of a dead node. What runs on all others most likely ran there, too.
+  // The queries look back one hour, so they miss the units of a node that has been dead for longer. A service that runs
+  // on all other nodes most likely ran there, too.
   const runsEverywhere =
     nodeCounts.reporting > 0 && nodeCounts.reporting === nodeCounts.nodes - nodeCounts.dead;
   const forgotten = runsEverywhere ? Math.max(0, nodeCounts.dead - absent) : 0;
@@ -122,7 +123,6 @@ const deadByGroup = (faultyNodes: readonly NodeFault[]): ReadonlyMap<string, num
   return new Map([...Map.groupBy(dead, ({ group }) => group)].map(([group, all]) => [group, countOf(all)]));
 };
 
-/** For a cluster without a known cause. */
 const sentenceWithoutCause = (
   nodes: number,
   services: readonly FleetService[],

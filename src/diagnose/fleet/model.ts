@@ -105,7 +105,7 @@ export type FleetCause = {
 export type Fleet = {
   /** How many nodes there are, as far as Prometheus knows. */
   readonly nodes: number;
-  /** In natural order; one without a name if nothing groups the nodes. */
+  /** The group names in natural order. Without a group label, there is one group with an empty name. */
   readonly groups: readonly string[];
   readonly services: readonly FleetService[];
   readonly faults: readonly Fault[];

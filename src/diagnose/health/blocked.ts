@@ -40,9 +40,7 @@ const OWN_FAULTS: ReadonlySet<Reason['kind'] | undefined> = new Set([
 export const showsOwnFault = ({ reason }: Pick<InstanceState, 'reason'>): boolean =>
   OWN_FAULTS.has(reason?.kind);
 
-/**
- * The first instance keeps the second from working. A starting one does not block another that still has time to start.
- */
+/** True if the first instance blocks the second. A starting one blocks it only once its startup grace is over. */
 const blocks = ({ verdict }: JudgedInstance, { hasTimeToStart }: JudgedInstance): boolean =>
   verdict === 'down' ||
   verdict === 'late' ||
@@ -64,11 +62,10 @@ const isUnavailable = (service: ServiceState): boolean =>
 const isElecting = ({ quorum }: ServiceState): boolean =>
   quorum?.standing === 'forming' || quorum?.faults.some((fault) => fault.kind === 'no-leader') === true;
 
-/** The service is available to its callers. */
 export const isServing = (service: ServiceState | undefined): boolean =>
   service !== undefined && !isUnavailable(service) && !isElecting(service);
 
-/** A service that this one is known to need has lost its quorum. */
+/** True if a declared dependency of the service has lost its quorum. */
 export const needsLostQuorum = ({ needs }: DependencyOrder, serviceOf: VerdictsSoFar['service']): boolean =>
   needs.some((name) => serviceOf(name)?.quorum?.standing === 'lost');
 
@@ -76,7 +73,7 @@ export const needsLostQuorum = ({ needs }: DependencyOrder, serviceOf: VerdictsS
 const cannotServe = (service: ServiceState, instance: JudgedInstance): boolean =>
   isUnavailable(service) || (!instance.hasTimeToStart && isElecting(service));
 
-/** Whether the dependency blocks the instance. Its instance on the same node decides, or else its state as a whole. */
+/** The blocker, if the dependency blocks the instance. Its instance on the same node decides, if it has one. */
 const blockerIn = (
   instance: JudgedInstance,
   dependency: ServiceName,
@@ -84,7 +81,7 @@ const blockerIn = (
 ): Blocker | undefined => {
   const service = judged.service(dependency);
   if (service === undefined || service.instances.length === 0) return undefined;
-  // A lost quorum is the larger problem: name the service, not the neighbour that is one of its silent members.
+  // A lost quorum is the larger problem, so the whole service is blamed and not its member on this node.
   const { quorum } = service;
   if (quorum?.standing === 'lost') return { service: dependency };
   const localInstance = judged.onSameNode(dependency);
@@ -189,7 +186,7 @@ const REJOIN_MS = 30_000;
 export const rejoinMs = (service: Pick<Service, 'startMs'> | undefined): number =>
   REJOIN_MS + (service?.startMs ?? 0);
 
-/** The service without which this one cannot work, on whatever node. */
+/** The unavailable dependency that keeps the service from working; usually undefined. */
 const missingDependency = (state: Pick<ServiceState, 'lacks' | 'blockedBy'>): ServiceName | undefined =>
   state.lacks ?? state.blockedBy?.service;
 
@@ -209,13 +206,13 @@ export const recoveryOf = (
   const known = missing === undefined ? before.recovers : undefined;
   const after = known?.after ?? (missing && (previous?.services.get(missing)?.recovers?.after ?? missing));
   if (after === undefined) return undefined;
-  // This service may have started already before the other one works.
+  // The recovery period begins only when the dependency serves again, even if this service started earlier.
   if (!isBack(after)) return { after };
   const sinceMs = known?.sinceMs ?? nowMs;
   return nowMs - sinceMs < rejoinMs(service) ? { after, sinceMs } : undefined;
 };
 
-/** The dependency that is back, while the service has not yet had its time to recover. */
+/** The dependency that has just returned, while the service is within its recovery period; else undefined. */
 export const recoversAfter = (
   service: Pick<ServiceState, 'recovers'> | undefined,
 ): ServiceName | undefined => (service?.recovers?.sinceMs === undefined ? undefined : service.recovers.after);

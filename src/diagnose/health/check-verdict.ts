@@ -42,7 +42,7 @@ export type JudgedCheck = Omit<AnswerVerdict, 'reason'> & {
    * certificate.
    */
   readonly mayBeSymptom: boolean;
-  /** When the poll was made whose answer was read here. */
+  /** The time of the poll whose answer was judged, ms. */
   readonly readAtMs?: number;
 };
 
@@ -56,7 +56,7 @@ export const DEFAULT_SLOW_MS = 750;
 const failingStaleMs = ({ failure, phases }: ProbeResult & { readonly ok: false }): number =>
   failure.kind === 'hung' ? INTERVALS_TO_STALE * (phases.totalMs + HUNG_PAUSE_MS) : FAILING_STALE_MS;
 
-/** How old a check's last result may be before it is stale, ms. `lag` is that of this process. */
+/** How old a check's last result may be before it is stale, ms. `lag` says how far plasmatop is behind its polls. */
 export const staleAfterMs = (last: ProbeResult, intervalMs: number, lag: JudgeOptions['lag']): number =>
   Math.max(INTERVALS_TO_STALE * intervalMs, last.ok ? 0 : failingStaleMs(last)) + (lag?.slackMs ?? 0);
 
@@ -86,14 +86,14 @@ const trendOf = (facts: CheckFacts, schedule: CheckSchedule): Trend => {
   return trend;
 };
 
-/** A latency does not count when this process was stalled for this share of it or more. */
+/** A latency is ignored if this process was stalled for at least this fraction of it. */
 const LATE_SHARE = 1 / 4;
 
 /** The latency above which an answer of this check is slow, ms. */
 export const slowLimitMs = ({ target }: Pick<CheckFacts, 'target'>): number =>
   target.spec.slowMs ?? DEFAULT_SLOW_MS;
 
-/** The check took too long, and this process was not to blame for that. */
+/** True if the check exceeded its latency limit, and a stall of this process does not explain that. */
 export const tookTooLong = (check: Pick<CheckFacts, 'target'>, { totalMs, lateMs = 0 }: Phases): boolean =>
   totalMs > slowLimitMs(check) && lateMs < LATE_SHARE * totalMs;
 
@@ -185,10 +185,7 @@ const judgeResults = (
   return facts.failuresInRow > 0 ? judgeFailed(facts, last, schedule) : judgePassing(facts, last, schedule);
 };
 
-/**
- * The answer is HTTP 403 or 404. For a page that users load, this counts as a failure only if the page was served
- * before.
- */
+/** True for HTTP 403 or 404. For a page that users load, this is a failure only if the page was served before. */
 export const isLostPage = (reason: Reason | undefined): boolean =>
   reason?.kind === 'answer' && ['403', '404'].includes(reason.code ?? '');
 
@@ -206,9 +203,7 @@ const frontOf = (
   return !lastOk && /MAINT|DRAIN/u.test(detail) && !/ DOWN/u.test(detail) ? 'drained' : 'no-server';
 };
 
-/**
- * Judges one check of a service at `nowMs`, by its own schedule or the common one. Undefined facts mean: never polled.
- */
+/** Judges one check at `nowMs`, by its own schedule or else by `defaults`. `facts` is undefined if never polled. */
 export const judgeCheck = (
   id: CheckState['id'],
   name: string,
@@ -221,7 +216,10 @@ export const judgeCheck = (
   return { ...rest, state: { id, name, verdict, reason, ...(front && { front }) } };
 };
 
-/** A server error (HTTP 5xx), a command that fails, or a DNS or gRPC server that fails or refuses. A body that merely says "degraded" is neither. */
+/**
+ * Codes of an HTTP server error, a failed command, or a DNS or gRPC server that fails or refuses. A body that merely
+ * says "degraded" has none of these.
+ */
 const REFUSALS = /^(?:5\d\d|SERVFAIL|REFUSED|NOT_SERVING|exit \d+)$/u;
 
 /** The reason means that the service answers, but rejects the request. */
@@ -233,9 +231,7 @@ export const isRefusal = (reason: Reason | undefined): boolean =>
   // The service refused before, and fails now, but not often enough yet to count as silent.
   (reason?.kind === 'failing' && reason.after === 'refusal');
 
-/**
- * The instance itself reports that it accepts no clients, or no writes. A Raft candidate may only be in an election.
- */
+/** True if the instance reports that it rejects clients or writes. A candidate in an election does not count. */
 export const reportsRefusal = ({ verdict, checks, raft }: Omit<Instance, 'unreachable'>): boolean =>
   verdict === 'degraded' && raft !== 'candidate' && checks.some(({ reason }) => namedFault(reason)?.refuses);
 
@@ -258,8 +254,8 @@ export const isNotServing = (instance: Instance): boolean =>
   isRefusing(instance);
 
 /**
- * Only standbys serve, and none of them takes over by itself. The primary is known to be among the other members, or no
- * standby receives anything from one.
+ * True if only standbys serve, and none of them takes over automatically. Either the primary is known to be down, or no
+ * standby receives data from a primary.
  */
 export const isPrimaryLost = (members: readonly Instance[]): boolean => {
   const { serving = [], lost = [] } = Object.groupBy(members, (one) =>
@@ -272,7 +268,7 @@ export const isPrimaryLost = (members: readonly Instance[]): boolean => {
   );
 };
 
-/** None of the members does the work of the service. Followers cannot do it for a leader that refuses or is lost. */
+/** True if no member serves clients. Followers cannot stand in for a leader that refuses requests or is lost. */
 export const isNoneServing = (members: readonly Instance[]): boolean => {
   if (isPrimaryLost(members)) return true;
   const isLeaderRefusing = members.some((one) => one.raft === 'leader' && reportsRefusal(one));

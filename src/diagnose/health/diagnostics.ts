@@ -24,9 +24,7 @@ export type DiagnosedFault =
   | { readonly kind: 'port-held'; readonly port: number; readonly unit: UnitName; readonly uid?: number }
   | { readonly kind: 'no-name'; readonly node: NodeName };
 
-/**
- * The ssh port is tried in addition to a partner's port, because the latter may be closed to other nodes on purpose.
- */
+/** This port is tested too, because a partner's service port may be closed to other nodes on purpose. */
 export const SSH_PORT = 22;
 
 export const failingChecks = ({ checks }: InstanceState, { facts }: ClusterHealth): readonly CheckFacts[] =>
@@ -102,7 +100,7 @@ const portFault = (
   unitDiagnostics: UnitDiagnostics,
   { target, last, failuresInRow }: CheckFacts,
 ): DiagnosedFault | undefined => {
-  // The first failure may be that of a connection that was kept.
+  // The first failure may have occurred on a kept-alive connection, which says nothing about the port.
   if (last?.ok !== false || last.fromNode !== undefined || failuresInRow < 2) return undefined;
   const { port, spec } = target;
   const { kind } = last.failure;
@@ -112,8 +110,8 @@ const portFault = (
   if (kind === 'refused' && unitDiagnostics.otherPort !== undefined)
     return { kind: 'other-port', port, other: unitDiagnostics.otherPort };
   // Over UDP, a server that gives no answer looks like a filter.
-  const isLost = ['timeout', 'unreachable', 'only-old'].includes(kind) && spec.kind !== 'dns';
-  const isDropped = kind === 'only-local' || (isLost && last.phases.connectMs === undefined);
+  const isUnanswered = ['timeout', 'unreachable', 'only-old'].includes(kind) && spec.kind !== 'dns';
+  const isDropped = kind === 'only-local' || (isUnanswered && last.phases.connectMs === undefined);
   return isDropped && isOpenAt(unitDiagnostics, port) ? { kind: 'filtered', port } : undefined;
 };
 
@@ -127,7 +125,7 @@ export const heldPort = (
   { topology, facts }: Pick<ClusterHealth, 'topology' | 'facts'>,
 ): DiagnosedFault | undefined => {
   const { lines } = newLinesOn(facts, node, serviceByName(topology, service)?.unit ?? '');
-  const saysInUse = lines.some(({ text }) => /already in use|address in use|EADDRINUSE/iu.test(text));
+  const logsConflict = lines.some(({ text }) => /already in use|address in use|EADDRINUSE/iu.test(text));
   const { port, unit, uid } =
     sockets.find(
       (one) =>
@@ -135,14 +133,12 @@ export const heldPort = (
         one.unit !== 'init.scope' &&
         !one.unit.endsWith('.socket') &&
         serviceByUnit(topology, one.unit) === undefined &&
-        (one.address === undefined || (saysInUse && (!isLoopback(one) || one.address === '127.0.0.1'))),
+        (one.address === undefined || (logsConflict && (!isLoopback(one) || one.address === '127.0.0.1'))),
     ) ?? {};
   return port === undefined || unit === undefined ? undefined : { kind: 'port-held', port, unit, uid };
 };
 
-/**
- * Finds a partner whose name the node cannot resolve. Many sites use addresses only, so another node must resolve it.
- */
+/** Finds a partner whose name this node cannot resolve while another node can. Many sites use no names at all. */
 const missingName = (instance: InstanceState, cluster: ClusterHealth): DiagnosedFault | undefined => {
   const { diagnostics } = cluster.facts;
   const partners = partnersOf(instance, cluster);
@@ -199,9 +195,7 @@ const shouldConnect = (from: string, to: string, port: number, cluster: ClusterH
   );
 };
 
-/**
- * The partners that the console reaches, but to whose nodes no test connection from the instance's node got through.
- */
+/** The partners that the console can reach, but test connections from the instance's node cannot. */
 export const unreachedBy = (
   instance: InstanceState,
   cluster: ClusterHealth,

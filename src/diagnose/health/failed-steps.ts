@@ -60,9 +60,7 @@ const judgeStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits): StepProble
     : undefined;
 };
 
-/**
- * The steps of one node that have a problem, in topology order. `before`: the same list from the previous judgement.
- */
+/** The node's steps that have a problem, in topology order. `before` is the result of the previous judgement. */
 export const stepsOf = (
   topology: Topology,
   snapshot: NodeUnits | undefined,
@@ -80,7 +78,7 @@ export const stepsOf = (
 
 /** How long a member may take to notice that its step has succeeded, ms. */
 const NOTICE_MS = 10_000;
-/** A step that runs for longer than this no longer excuses its service, ms. */
+/** After a step has run for this long, its service no longer counts as starting, ms. */
 const STEP_MAX_MS = 60_000;
 
 /** The services whose first-boot step runs on this node, or has succeeded a moment ago. */

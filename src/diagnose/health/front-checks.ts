@@ -23,7 +23,7 @@ export const frontFailingEverywhere = (
   return first?.find(({ name }) => others.every((checks) => checks.some((one) => one.name === name)));
 };
 
-/** The instance runs, and only its pages time out. It is not called down, because it may wait for what makes the pages. */
+/** True if the unit runs but a page times out. It may only be waiting for its backend, so it is not shown as down. */
 export const hasHangingPages = ({ unit, checks }: InstanceState): boolean =>
   isUp(unit) &&
   checks.some(

@@ -22,12 +22,10 @@ import type { Service } from '../../model/topology.ts';
 
 const FILLING_HORIZON_MS = 2 * 3_600_000;
 const HOUR_MS = 3_600_000;
-/**
- * A file system is full below the smaller of these amounts of free space: btrfs refuses larger writes from there on.
- */
+/** A file system counts as full below the smaller of these two limits, where btrfs starts to refuse larger writes. */
 const FULL_SHARE = 1 / 50;
 const FULL_KIB = 16 * 1024;
-/** A clock offset from which certificates, leases and the order of log lines suffer, ms. */
+/** A clock offset of this size or more disturbs certificates, leases and the order of log lines, ms. */
 const CLOCK_LIMIT_MS = 5000;
 type HostAnswers = Pick<HostHistory, 'now' | 'before' | 'between'>;
 type HostShortages = Pick<HostHistory, 'now' | 'lacks'>;
@@ -48,13 +46,13 @@ export const mountAbove = (
 const fileSystemOf = (path: string, host: HostFacts): FileSystem | undefined => {
   const linked = host.linkedFolders?.find(({ folder }) => folder === path);
   const mount = linked?.mount ?? mountAbove(path, host) ?? '';
-  // A mount that hangs is missing among the file systems, and the one above it does not hold the folder.
+  // A hanging mount is missing from `fileSystems`, and the mount above it must not be mistaken for it.
   if (host.hangingPaths?.some((hanging) => isWithin(path, hanging) && isWithin(hanging, mount)))
     return undefined;
   return host.fileSystems.find(({ mounts }) => mounts.includes(mount));
 };
 
-/** When the file system will be full, at the rate of the last minutes; undefined if it does not fill up soon. */
+/** The time until the file system is full at its recent rate, ms; undefined beyond `FILLING_HORIZON_MS`. */
 const fullInMs = (fileSystem: FileSystem, { now, before }: HostAnswers): number | undefined => {
   const [mount] = fileSystem.mounts;
   const old = before?.fileSystems.find(({ mounts }) => mounts[0] === mount);
@@ -139,9 +137,7 @@ export const takesNoWrites = (fault: HostFault): fault is DiskFault =>
 /** Kernel file systems, removable media, and mounts that belong to one login or container. */
 const IGNORED_MOUNTS = /^\/(?:proc|sys|dev|run|snap|media|var\/lib\/(?:kubelet|docker|containers))\/./u;
 
-/**
- * The faults of the file systems that hold these services' data, followed by other file systems that take no writes.
- */
+/** The faults of the file systems that hold these services' data, then any others that are full or read-only. */
 export const diskFaultsOf = (
   history: HostAnswers | undefined,
   services: readonly Service[],

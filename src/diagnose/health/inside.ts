@@ -19,7 +19,7 @@ const PROBLEMS: Readonly<Partial<Record<Program['state'], string>>> = {
 export const programLabel = ({ name, container }: Program): string =>
   `${container === undefined ? 'program' : 'container'} ${name}`;
 
-/** The fault of a manager's programs, which names the first one that fails; undefined if none does. */
+/** Describes the first failing one of the programs or containers that a unit supervises; undefined if none fails. */
 export const programsFault = (programs: readonly Program[]): InnerFault | undefined => {
   const [first, ...others] = programs
     .filter(({ state }) => state in PROBLEMS)
@@ -36,7 +36,7 @@ export const programsFault = (programs: readonly Program[]): InnerFault | undefi
   };
 };
 
-/** The roles and the faults inside a node's units. A fault of programs holds for whichever run the unit has. */
+/** The replication roles and faults inside a node's units. A program's fault applies to any run of its unit. */
 export const readingsOn = (facts: ClusterFacts, node: NodeName): readonly TitleReading[] => [
   ...(facts.titles.get(node) ?? []),
   ...[...Map.groupBy(facts.programs.get(node) ?? [], ({ unit }) => unit)].flatMap(([unit, programs]) => {
@@ -45,7 +45,7 @@ export const readingsOn = (facts: ClusterFacts, node: NodeName): readonly TitleR
   }),
 ];
 
-/** What is known about the inside of the unit's present run. */
+/** The replication role and the fault that were read inside the unit's current run; either may be undefined. */
 export const readingOf = ({ nodeContext }: InstanceInput, unit: UnitFacts | undefined) => {
   const own = (isUp(unit) && nodeContext.reachable ? nodeContext.inside : []).filter(
     (one) => one.unit === unit?.unit && (one.invocation ?? unit.invocation) === unit.invocation,
@@ -59,6 +59,6 @@ export const withInnerFault = (judged: InstanceVerdict, fault: InnerFault | unde
   const failsChecks = mayBeSymptom && (verdict === 'degraded' || verdict === 'down');
   if (fault === undefined || !(verdict === 'ok' || failsChecks)) return judged;
   const reason = { kind: 'inside', fault } as const;
-  // A worker also crashes for want of its database.
+  // The fault may be a symptom, because a worker also crashes when its database is down.
   return { ...judged, verdict: failsChecks ? verdict : 'degraded', reason, mayBeSymptom: true };
 };

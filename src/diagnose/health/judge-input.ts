@@ -27,7 +27,7 @@ import type { JudgedCheck } from './check-verdict.ts';
 export type JudgeInput = ObservedCluster & {
   /** Wall time of the judgement, ms. */
   readonly nowMs: number;
-  /** The previous judgement: what is unchanged keeps its timestamps and its identity. */
+  /** The previous judgement. Unchanged parts keep their timestamps and remain the same objects. */
   readonly previous?: ClusterHealth | undefined;
   /** The facts are hypothetical: there will be no further poll, so silence is judged at once. */
   readonly isHypothetical?: true;
@@ -47,7 +47,7 @@ export type NodeContext = {
   readonly answers: boolean;
   /** The node is reachable, and each of its checks times out. */
   readonly allTimedOut: boolean;
-  /** The node has no systemd snapshot yet, or none since it was away, and the first is on its way. */
+  /** The node's first systemd snapshot, or the first since it was unreachable, is still expected. */
   readonly awaitsFirstPoll: boolean;
   /** When the node became reachable again; set only while the first snapshot after that is awaited. */
   readonly wokeMs: number | undefined;
@@ -70,7 +70,7 @@ export type NodeContext = {
     readonly port: number;
   }[];
   readonly failed: FailedUnits;
-  /** The node's ssh connection does not work or has brought nothing yet, or its services could not be found. */
+  /** The node's ssh connection is down or has delivered no snapshot yet, or service discovery failed there. */
   readonly isUnread: boolean;
   /** The node's first-boot steps (one-shot units that set a service up) that have a problem. */
   readonly steps: readonly StepState[];

@@ -61,26 +61,26 @@ const withoutStalePass = (input: InstanceInput, check: JudgedCheck): JudgedCheck
   // The snapshot may be of any age: time alone does not make an outdated pass valid again.
   const unit = unitIn(input.snapshot, input.service.unit);
   if (unit === undefined || !isOutOfService(unit)) return check;
-  // A check that runs a command gets an exit code even without the service, which is no answer of the service.
+  // A command check exits with a code even while the service is down, so that code is not the service's answer.
   if (input.checks.get(state.id)?.target.spec.kind === 'command')
     return isOnCall(unit) || freshPoll(input.snapshot, input.nowMs) === undefined ? check : asSilenced(check);
   if (status !== 'passing' && status !== 'pending') return check;
   const pushedMs = input.snapshot?.pushedMs?.get(unit.unit) ?? Number.NEGATIVE_INFINITY;
   const onNodeMs = readAtMs === undefined ? undefined : nodeTimeAt(input.clock, readAtMs);
-  const isOld =
+  const isPassOutdated =
     readAtMs !== undefined &&
     (readAtMs < pushedMs || (onNodeMs ?? Number.POSITIVE_INFINITY) < (unit.inactiveEnterMs ?? 0));
   const last = input.checks.get(state.id)?.last;
   // A snapshot much older than a single failure does not confirm it.
   const isSilent = last?.ok === false && freshPoll(input.snapshot, last.atMs) !== undefined;
-  return isOld || isSilent ? asSilenced(check) : check;
+  return isPassOutdated || isSilent ? asSilenced(check) : check;
 };
 
 /** An instance's state with the extra fields that later stages of the judgement need. */
 export type JudgedInstance = Omit<InstanceState, 'sinceMs' | 'downSinceMs'> &
   Pick<InstanceVerdict, 'mayBeSymptom' | 'hasTimeToStart'> & {
     readonly brokenLinks: readonly ServiceName[];
-    /** When the poll was made that showed the Raft role. */
+    /** The time of the latest poll that reported the Raft role, ms. */
     readonly raftSeenMs?: number;
     /** The member reports that it leads, but also that it is unhealthy, so it may be giving way to another leader. */
     readonly mayBeSteppingDown?: true;
@@ -116,7 +116,7 @@ const judgeWithoutChecks = (input: InstanceInput, unit: UnitFacts | undefined): 
 /** A unit that takes longer to stop is reported although it still answers. */
 const LONG_STOP_MS = 10_000;
 
-/** The verdict for an instance that answers for now: its unit keeps crashing, or systemd has been stopping it for long. */
+/** The verdict for an instance that still answers although its unit keeps crashing or is slow to stop. */
 const verdictIfEnding = (
   { service, snapshot, nowMs }: InstanceInput,
   results: readonly JudgedCheck[],
@@ -285,8 +285,8 @@ export const lastRole = (facts: readonly CheckFacts[]): RaftRole | undefined =>
     .toSorted((a, b) => b.atMs - a.atMs)[0]?.raft;
 
 /**
- * When the current Raft role and cluster size were first seen; kept while they stay the same. Never later than the poll
- * itself: after the clock was set back, the group would otherwise stay unsettled for as long.
+ * When the current Raft role and cluster size were first seen, ms. The result is never later than the latest poll;
+ * otherwise the group would count as unsettled for a long time after the clock was set back.
  */
 const raftSince = (
   { raft, clusterSize, raftSeenMs }: Pick<JudgedInstance, 'raft' | 'clusterSize' | 'raftSeenMs'>,
@@ -370,7 +370,7 @@ const judgeInstance = (input: InstanceInput): JudgedInstance => {
   // While the cause of the silence is undecided, neither the silence nor an older answer counts.
   const isUndecided = nodeContext.reachable && nodeContext.isUndecided && fromChecks.verdict !== 'ok';
   const { role, fault } = readingOf(input, unit);
-  // Only silence speaks against the instance if neither an answer nor systemd's data about its unit shows a problem.
+  // The checks are merely unanswered if neither an answer nor systemd's state of the unit shows a problem.
   const isOnlySilent =
     isUndecided && !results.some((check) => answersUnhealthy(input, check)) && !unitVerdictOf(input, unit);
   const current = isOnlySilent

@@ -37,8 +37,8 @@ import { judgeService } from './rollup.ts';
 import { withSplit } from './split.ts';
 
 /**
- * When an instance that is down last worked, ms; 0 if never. Without checks, the end of its unit is used, less one poll
- * interval, which is when a check would have had its last answer.
+ * When an instance that is down last worked, ms; 0 if never. Without checks, this is one poll interval before its unit
+ * stopped, which is when a check would have had its last answer.
  */
 const lastWorkedMs = (
   { checks, unit, node }: JudgedInstance,
@@ -47,7 +47,7 @@ const lastWorkedMs = (
 ): number => {
   if (checks.length > 0)
     return Math.max(...checks.map(({ id }) => facts.checks.get(id)?.lastAnswer?.atMs ?? 0));
-  // If it keeps crashing, the first crash counts.
+  // In a crash loop, the first crash counts.
   const endMs = unit?.crashes?.firstMs ?? unit?.activeExitMs ?? 0;
   const atMs = endMs === 0 ? undefined : ourTimeAt(facts.clocks.get(node) ?? [], endMs);
   return atMs === undefined ? 0 : atMs - intervalMs;

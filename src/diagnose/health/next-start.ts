@@ -64,9 +64,7 @@ const hasSameFile = (facts: ClusterFacts, one: Member, other: Member, part: Mani
   );
 };
 
-/**
- * The members whose start may have failed because of their files, and not from a kill, a full disk or a port in use.
- */
+/** The members whose start failed, except where a kill, a full disk or a port in use explains the failure. */
 export const failedStarts = (facts: ClusterFacts, members: readonly Member[]): readonly Member[] =>
   members.filter(({ service, node, unit, reason }) => {
     if (unit === undefined || !hasFailedToStart(unit) || wasKilled(unit) || reason?.kind === 'host')

@@ -75,15 +75,15 @@ export const contextJudge = (
     const responds = !isSilentOverSsh && isReachable(probed, snapshot, options, nowMs);
     const isAwaited = link !== undefined && link.state !== 'none' && (link.state !== 'up' || !snapshot);
     const isUnread = isAwaited || topology.unreadNodes?.includes(name) === true;
-    const isCauseOpen =
+    const isCauseUnknown =
       isHypothetical !== true &&
       power === undefined &&
       (probed.answers ? hasSilence(checks) : !responds) &&
       isUndecided(responsesAt(nodeIndex), () => others(nodeIndex));
     // An unreachable node stays unreachable until it answers. While its silence is undecided, its votes do not count as
     // missing.
-    const reachable = power === undefined && (responds || (isCauseOpen && before?.reachable !== false));
-    // A host that comes up responds before systemd can be asked. It gets the time that all nodes get at the start.
+    const reachable = power === undefined && (responds || (isCauseUnknown && before?.reachable !== false));
+    // A returning host responds before systemd can be polled, so it gets the same grace as all nodes at startup.
     const hasJustReturned =
       before?.reachable === false && (before.power !== 'booting' || checks.some(isAnswering));
     const wokeMs = hasJustReturned ? nowMs : before?.wokeMs;
@@ -97,12 +97,12 @@ export const contextJudge = (
     return {
       reachable,
       answers: probed.answers,
-      allTimedOut: reachable && !isCauseOpen && !probed.answers && probed.allTimedOut,
+      allTimedOut: reachable && !isCauseUnknown && !probed.answers && probed.allTimedOut,
       awaitsFirstPoll: isWaking || awaitsFirstPoll(name, checks, facts, options, nowMs),
       wokeMs: isWaking ? wokeMs : undefined,
       refusingSinceMs,
       power,
-      isUndecided: isCauseOpen,
+      isUndecided: isCauseUnknown,
       hostFaults: [slow.get(name) ?? [], hostFaultsOf(host, services, clockMs, nowMs)].flat(),
       processes: facts.processStats.get(name)?.processes ?? [],
       inside: readingsOn(facts, name),

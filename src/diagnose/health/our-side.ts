@@ -109,10 +109,7 @@ const isSilentEverywhere = ({ places, contexts }: Input): boolean => {
   );
 };
 
-/**
- * Every instance with checks refuses connections, across several services, though systemd reports their units as
- * active.
- */
+/** True if all checked instances of several services refuse connections, although their units are active. */
 const isRefusedEverywhere = ({ places }: Input, failing: readonly FailingInstance[]): boolean => {
   const refused = failing.filter(
     ({ failure, instance }) => failure === 'refused' && instance.unit !== undefined,
@@ -171,7 +168,7 @@ const unsentRequestFault = (
   { contexts, facts }: Input,
 ): OurSideFault | undefined => {
   if (failure === 'dns') return 'name';
-  // Without its ssh connection, a refusal or a silence is that of sshd or of a jump host, and says nothing of the service.
+  // While ssh is down, a refusal or a timeout comes from sshd or a jump host, and not from the service.
   const isOverSsh = place.checks.every((id) => {
     const { last } = facts.checks.get(id) ?? {};
     return last?.ok !== false || last.fromNode !== undefined;

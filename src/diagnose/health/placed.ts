@@ -29,7 +29,7 @@ import { isNotServing } from './check-verdict.ts';
 import type { JudgeInput } from './judge-input.ts';
 import type { JudgedInstance } from './judge-instance.ts';
 
-/** Two nodes are not polled at the same moment, so a move may look like two copies for so long, ms. */
+/** Nodes are polled at different moments, so a service that moves may seem to run twice for this long, ms. */
 const OVERLAP_MS = 5000;
 /** Copies that start within this time of each other, as in a deployment, are meant to run side by side, ms. */
 const DEPLOYMENT_MS = 60_000;
@@ -51,7 +51,7 @@ type Copy = Pick<InstanceState, 'node'> & { readonly unit: UnitFacts };
 const startedAt = (facts: ClusterFacts, { node, unit }: Copy): number =>
   (unit.activeEnterMs && ourTimeAt(facts.clocks.get(node) ?? [], unit.activeEnterMs)) ?? -Infinity;
 
-/** Each copy was seen to run well after the last one had started. */
+/** True if each copy was still running `OVERLAP_MS` after the last one started, which rules out a move. */
 const runTogether = (facts: ClusterFacts, copies: readonly Copy[]): boolean => {
   const lastMs = Math.max(...copies.map((copy) => startedAt(facts, copy)));
   return copies.every(

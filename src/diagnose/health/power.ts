@@ -46,8 +46,9 @@ const sshOutage = (
 };
 
 /**
- * When the check last had an answer, good or bad, and since when it is refused, if it is. A refusal does not count once
- * `fall` polls after it had no response: a host that was powered off refuses first and is silent then.
+ * Returns the time of the check's last answer, good or bad, and the time since which its connections are refused. A
+ * refusal is ignored after `fall` polls without a response, because a host that powers off refuses before it goes
+ * silent.
  */
 const lastResponses = (
   { history }: CheckFacts,
@@ -84,15 +85,10 @@ export const isSnapshotDue = (link: LinkState | undefined, snapshot: NodeUnits |
   return outage.kind === undefined || BOOT_SSH_FAILURES.has(outage.kind);
 };
 
-/**
- * True if this process keeps watching, and so can wait for a boot. A command that polls once would wait anew in each
- * run.
- */
+/** True if this process polls continuously. A command that polls once cannot wait for a node to finish booting. */
 export const hasBootGrace = ({ firstPollMs }: JudgeOptions): boolean => firstPollMs > 0;
 
-/**
- * Returns `stopping` for a shutdown, or the time since which the node refuses connections as if booting, or undefined.
- */
+/** Returns `stopping` for a shutdown or, for a presumed boot, the time since which connections are refused, ms. */
 const powerEvidenceOf = (
   checks: readonly CheckFacts[],
   snapshot: NodeUnits | undefined,
@@ -123,9 +119,7 @@ const powerEvidenceOf = (
   return refusedMs;
 };
 
-/**
- * The check was refused within the time of one boot. After a longer silence, the next refusal belongs to a new boot.
- */
+/** True if the check was refused within `BOOT_MS`. After a longer silence, a refusal belongs to a new boot. */
 const hasRefusedLately = ({ history, last }: CheckFacts): boolean =>
   history.some(({ failure, atMs }) => failure === 'refused' && (last?.atMs ?? atMs) - atMs < BOOT_MS);
 

@@ -44,9 +44,7 @@ export const unansweredServices = (
     return toService.length === 0 ? [] : [{ service: service.name, from, port }];
   });
 
-/**
- * The nodes with a slow link. Empty if half of them or more are slow, because the console's own link is then at fault.
- */
+/** The nodes with a slow network link. Empty if half or more are slow, which points to this host's own network. */
 export const slowLinks = (
   processStats: ClusterFacts['processStats'],
 ): ReadonlyMap<NodeName, SlowLinkFault> => {
@@ -78,7 +76,7 @@ export const withProcessStats = (
   const hasAnswers = verdict === 'ok' && service.checks.some(({ kind }) => kind !== 'tcp');
   if (processVerdict?.reason?.kind === 'process' && processVerdict.reason.fault === 'no-files' && hasAnswers)
     return { ...processVerdict, verdict: 'degraded' };
-  // The processes that are left may do a part of its work.
+  // The unit's remaining processes may still do a part of its work.
   if (processVerdict && hasLostMainProcess(unit) && hasProcesses(unit) && verdict !== 'down')
     return { ...processVerdict, verdict: 'degraded' };
   const unanswered = nodeContext.unanswered.find((one) => one.service === service.name);

@@ -36,8 +36,8 @@ export type Member = Pick<
 export const votesNeeded = (expected: number): number => Math.floor(expected / 2) + 1;
 
 /**
- * The member may be voting unseen: it was never polled, or not for a while, or is closed to this host. A member on an
- * unreachable node does not count.
+ * True if the member may be voting although we cannot observe it: it has no recent poll, or rejects new connections
+ * from this host. A member on an unreachable node does not count.
  */
 const mayVote = (member: Member): boolean =>
   !isVoting(member) &&
@@ -45,7 +45,7 @@ const mayVote = (member: Member): boolean =>
     member.checks?.some(({ reason }) => reason?.kind === 'shut-out') === true) &&
   !member.unreachable;
 
-/** The member has no leader yet: its node boots, it starts, or it still elects within its start time. */
+/** True if the member has no leader yet because it boots, starts, or is in an election within its start time. */
 const isComingUp = (member: Member, service: Service, watchedMs: number): boolean =>
   !leadsOrFollows(member) &&
   (isBooting(member) ||
@@ -124,7 +124,7 @@ const sizeOf = (
   return { expected, needed: quorum?.votes ?? votesNeeded(expected), outside: expected - members.length };
 };
 
-/** An election is much shorter than this. */
+/** An upper bound on the duration of an election, ms. */
 const ELECTION_MS = 10_000;
 
 /**
@@ -154,18 +154,18 @@ export const hasFieldOf = ({ checks }: Service, wanted: BodyField['role']): bool
 
 export const reportsRoles = (service: Service): boolean => hasFieldOf(service, 'raft');
 
-/** Something else chooses who leads, as for databases with one writer: without that one, the group does not work. */
+/** True if an external tool chooses the leader, as for a database with one writer, which fails without a leader. */
 const isSingleWriter = (service: Service): boolean =>
   service.quorum?.votes !== undefined && reportsRoles(service);
 
-/** A failover may lose acknowledged writes. A majority cannot: it elects no leader that lacks them. */
+/** True if a failover may lose acknowledged writes. A majority quorum never elects a leader that lacks them. */
 export const isAsync = (service: Service): boolean => {
   const { replication, quorum } = service;
   const needsMajority = quorum !== undefined && quorum.votes === undefined;
   return replication === undefined ? reportsRoles(service) && !needsMajority : replication === 'async';
 };
 
-/** A single-writer group hands its leadership over, and has no leader meanwhile. */
+/** How long a single-writer group may be without a leader during a handover, ms. */
 const HANDOVER_MS = 10_000;
 
 const latestPollMs = (voters: readonly Member[]): number =>
@@ -192,13 +192,13 @@ const leaderlessStanding = (
   if (isHandingOver && hadLeader) return 'held';
   // The leader may be on a node that cannot be observed.
   if (hasUnreadNodes || members.some((member) => member.unreachable || mayVote(member))) return 'unknown';
-  const isBeginning = members.some((member) => isComingUp(member, service, watchedMs));
-  return isHandingOver || (isBeginning && previous?.everHeld !== true) ? 'forming' : 'lost';
+  const isStarting = members.some((member) => isComingUp(member, service, watchedMs));
+  return isHandingOver || (isStarting && previous?.everHeld !== true) ? 'forming' : 'lost';
 };
 
 /**
- * A leader counts only while enough members lead or follow. If a member is unseen, it may be the leader; if all answer
- * and none leads, there is no leader.
+ * True if the group is known to have no leader. A leader counts only while enough members lead or follow. A member
+ * without data may be the leader, so the absence of a leader is otherwise certain only if all members answer.
  */
 const isLeaderless = (
   { service, members, voters, needed, outside }: Group,
@@ -262,8 +262,8 @@ const standingOf = (group: Group): QuorumState['standing'] => {
   // The inventory has too few members for a majority. If all of them lead or follow, there is one.
   if (outside > 0 && withLeader > 0 && withLeader === members.length && withLeader + outside >= needed)
     return 'held';
-  // An election between two polls is not a loss. If all members were polled again and still too few lead or follow, it
-  // is.
+  // An election between two polls is not a loss. The quorum is lost only if too few members lead or follow after all of
+  // them were polled again.
   if (voters.length >= needed && previous?.standing === 'held' && !isSettled(voters)) return 'held';
   const unseen = members.filter(mayVote).length + outside;
   if (withLeader + unseen >= needed) return 'unknown';
@@ -284,11 +284,11 @@ const whilePoweringOn = (
   const starting = startingMembers(group);
   const responding = members.filter((member) => !member.unreachable || isBooting(member));
   if (standing === 'held' || previous?.everHeld === true || responding.length === 0) return { standing };
-  const isExcused =
+  const isPoweringOn =
     standing === 'lost' &&
     responding.every((member) => mayVote(member) || (starting.includes(member) && member.verdict !== 'late'));
   const previousMs = previous?.begunAfterMs;
-  if (!isExcused) return { standing, ...(previousMs !== undefined && { begunAfterMs: previousMs }) };
+  if (!isPoweringOn) return { standing, ...(previousMs !== undefined && { begunAfterMs: previousMs }) };
   // The clock may have been set back.
   const begunAfterMs = Math.min(previousMs ?? watchedMs, watchedMs);
   if (watchedMs - begunAfterMs >= BOOT_MS) return { standing, begunAfterMs };

@@ -14,18 +14,18 @@ const SSH_PROOF_MS = 15_000;
 /** The request never left the console's host, because name resolution or the ssh connection failed. */
 const isUnsent = (kind: ProbeFailureKind): boolean => kind === 'dns' || kind === 'ssh' || kind === 'unasked';
 
-/** Nothing came back, not even a refusal. */
+/** True if no response arrived, not even a refusal. */
 export const isUnreachable = (kind: ProbeFailureKind): boolean =>
   kind === 'timeout' || kind === 'unreachable' || isUnsent(kind);
 
-/** ssh gets no response from the node. That is all that can be known of a node without checks. */
+/** True if ssh gets no response from the node. For a node without checks, this is the only sign of an outage. */
 export const isSshSilent = (link: LinkState | undefined): boolean => {
   const failure = sshFailureOf(link);
   if (failure === undefined || failure.atJump || failure.isHostUp) return false;
   return failure.kind === 'timeout' || failure.kind === 'unreachable';
 };
 
-/** Each of the check's last `fall` polls failed in a way that `counts`. */
+/** True if the check's last `fall` polls all failed with a kind for which `counts` is true. */
 const isUnreachableFor = (
   facts: CheckFacts,
   fall: number,
@@ -47,11 +47,11 @@ export type Answering =
 
 const isResponse = ({ failure }: Sample): boolean => failure === undefined || !isUnreachable(failure);
 
-/** When this check last got any response, ms; -Infinity: never, as far as is remembered. */
+/** When this check last got any response, ms; -Infinity if its history has none. */
 const respondedAtMs = ({ history }: CheckFacts): number =>
   history.findLast(isResponse)?.atMs ?? Number.NEGATIVE_INFINITY;
 
-/** When this check got its first timeout in a row, ms. A refusal before it is a failure, too, and a response. */
+/** When the check's current run of unanswered polls began, ms. An earlier refusal counts as a response. */
 const silentSinceMs = ({ history, firstFailure }: CheckFacts): number => {
   const responded = history.findLastIndex(isResponse);
   return (responded < 0 ? firstFailure : history[responded + 1])?.atMs ?? 0;
@@ -100,11 +100,9 @@ export const isReachable = (
   return isSnapshotFresh && snapshot.atMs > node.unreachableSinceMs;
 };
 
-/** How the checks of one node went lately. Times are local, in ms; -Infinity: never, as far as is remembered. */
+/** The recent responses of one node. Times are by our clock, ms; -Infinity means that the history has none. */
 export type Responses = {
-  /**
-   * Each check got no response `fall` times in a row; checks with a longer interval than the common one do not count.
-   */
+  /** Each check got no response `fall` times in a row. Checks with a longer than usual interval are ignored. */
   readonly isSilent: boolean;
   /** When the last of the silent checks went silent; absent when none is silent. */
   readonly unreachableMs?: number;

@@ -11,7 +11,7 @@ import type { Service } from '../../model/topology.ts';
 import type { JudgedInstance } from './judge-instance.ts';
 import { hasFieldOf } from './quorum.ts';
 
-/** A replica with this lag is no longer proved to be current, ms. */
+/** With this lag or more, a replica no longer counts as `current`, ms. */
 const CURRENT_MS = 3000;
 /** A replica with this lag is `behind`, ms. After a failover, Patroni's replicas may need 15 s to follow the new leader. */
 const BEHIND_MS = 20_000;

@@ -35,7 +35,6 @@ export const worst = (verdicts: Iterable<Verdict>): Verdict => {
   return SEVERITY.find((verdict) => found.has(verdict)) ?? 'unknown';
 };
 
-/** True when `a` is worse than `b`. */
 export const isWorse = (a: Verdict, b: Verdict): boolean => SEVERITY.indexOf(a) < SEVERITY.indexOf(b);
 
 export const countVerdicts = (
@@ -68,7 +67,7 @@ const agreedReason = (members: readonly Member[], otherwise: Reason): Reason => 
 const countOf = (count: number, total: number, state: string): Reason =>
   note(`${count} of ${total} ${state}`);
 
-/** Leaves out the details that the rows of the instances show, so that "1 of 2 checks" or "not joined" remains. */
+/** Leaves out the details that the rows of the instances show, so that "1 check fails" or "not joined" remains. */
 const withoutDetail = (reason: Reason): Reason => {
   if (reason.kind === 'checks') return { kind: reason.kind, checks: reason.checks, total: reason.total };
   return reason.kind === 'unmet-step' ? { kind: reason.kind, lacks: reason.lacks } : reason;

@@ -28,7 +28,7 @@ const minorityNodes = (sizes: Sizes): readonly NodeName[] => {
   return minority.flat().map(([node]) => node);
 };
 
-/** Usually undefined: the members agree, or there is no quorum to compare. */
+/** Finds the service's split; undefined if its members agree, or if it has no quorum. */
 export const splitIn = (service: Pick<ServiceState, 'verdict' | 'quorum'>): Split | undefined => {
   const { verdict, quorum } = service;
   // Two leaders are a split, whatever the other members answer.
@@ -56,8 +56,8 @@ export const stillSplit = (service: ServiceState | undefined): string => {
 type MemberState = Pick<InstanceState, 'node' | 'verdict' | 'word' | 'reason' | 'split'>;
 
 /**
- * Marks each healthy member as degraded while its group is split over its answer. Its dependents and the vote count use
- * its own verdict. Returns the same array when there is no split.
+ * Marks the healthy members whose answers contradict their group as degraded. Dependents and the vote count still use
+ * `ownVerdict`. Returns the same array when there is no split.
  */
 export const withSplit = <T extends MemberState>(
   members: readonly T[],

@@ -14,7 +14,6 @@ import type { JudgedCheck } from './check-verdict.ts';
 import { type InstanceInput, type InstanceVerdict, joinChecks, plainVerdict } from './judge-input.ts';
 import { isLateStart, judgeUnit, startingFor } from './unit-verdict.ts';
 
-/** A check that is not healthy, with its newest result. */
 type FailingCheck = JudgedCheck & { readonly last: ProbeResult };
 
 const failingChecks = (input: InstanceInput, results: readonly JudgedCheck[]): readonly FailingCheck[] =>
@@ -63,7 +62,7 @@ const wasHealthyInThisRun = ({ before }: InstanceInput, unit: UnitFacts): boolea
 /** systemd's default for `TimeoutStartSec=`. */
 const LATE_MAX_MS = 90_000;
 
-/** The unit is active, but checks fail: their results are from before it was active, or from its first moments. */
+/** Judges an active unit whose failed polls date from before it became active, or from its first moments. */
 const judgeJustActivated = (
   input: InstanceInput,
   unit: UnitFacts,
@@ -75,9 +74,9 @@ const judgeJustActivated = (
   const { service, snapshot, nowMs } = input;
   const elapsedMs = elapsedOnNode(snapshot, unit.inactiveExitMs ?? unit.activeEnterMs, nowMs) ?? 0;
   if (phases.includes('after')) {
-    // A boot starts everything at once. A port that has not opened yet is late then, until its unit fails.
-    const isOfBoot = isSystemBooting(snapshot) || input.before?.verdict === 'late';
-    if (!isOfBoot || unit.inactiveEnterMs || elapsedMs > LATE_MAX_MS || answering(failing).length > 0)
+    // During a boot all units start at once, so a port that is still closed means `late` and not `down`.
+    const isDuringBoot = isSystemBooting(snapshot) || input.before?.verdict === 'late';
+    if (!isDuringBoot || unit.inactiveEnterMs || elapsedMs > LATE_MAX_MS || answering(failing).length > 0)
       return undefined;
     // Before the node's clock is known, every poll counts as `after`.
     const verdict = isLateStart(service, unit, elapsedMs) ? 'late' : 'starting';

@@ -37,9 +37,9 @@ import {
 import { type InstanceVerdict, plainVerdict } from './judge-input.ts';
 
 /**
- * `held`: a unit that it requires is not up. `left-behind`: all units that it requires are up, but one of them went
- * down or failed when this one went down; systemd starts a unit only once, so it stays down. `stopped`: it went down on
- * its own. `never`: it was not started in this boot, and the reason is unknown.
+ * Why a unit is inactive. `held`: a required unit is not up. `left-behind`: the unit went down together with a required
+ * unit, which is up again; systemd does not restart it. `stopped`: the unit went down on its own. `never`: the unit was
+ * not started in this boot, and the reason is unknown.
  */
 export type InactiveReason =
   | { readonly kind: 'held'; readonly by: UnitName }
@@ -101,7 +101,7 @@ const wholeSeconds = (ms: number): number => Math.floor(ms / 1000) * 1000;
 const startOf = ({ startMs }: Service, elapsedMs: number | undefined): { readonly start?: StartProgress } =>
   elapsedMs === undefined ? {} : { start: { elapsedMs: wholeSeconds(elapsedMs), expectedMs: startMs } };
 
-/** The reason for a start that has taken `elapsedMs` so far; undefined: unknown. */
+/** The reason for a start that has taken `elapsedMs` so far, which is undefined if it is not known. */
 export const startingFor = (service: Service, elapsedMs: number | undefined): ReasonOf<'starting'> => ({
   kind: 'starting',
   ...startOf(service, elapsedMs),
@@ -125,7 +125,7 @@ const nextTryMs = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): number 
   return leftMs > 0 ? Math.ceil(leftMs / 1000) * 1000 : undefined;
 };
 
-/** Why a unit is failing: "exit 3, 5 restarts, next in 7 s". */
+/** Why a unit is failing: "exit 3, 5 restarts, next try in 7 s". */
 export const failureOf = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): ReasonOf<'failed'> => {
   const isWaiting = isInRestartDelay(unit);
   const common = {
@@ -144,7 +144,7 @@ export const failureOf = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): 
   return { ...common, state: isWaiting ? 'between-tries' : 'restarting' };
 };
 
-/** A job that has to run every minute may take a few. */
+/** No job counts as overrunning before this time, because one that runs every minute may take several, ms. */
 const MIN_OVERRUN_MS = 300_000;
 
 /** The job still runs although its timer would have started it again by now. */
@@ -181,8 +181,8 @@ const judgeActivating = (
 /** The reason for a unit that systemd is stopping: it waits for the process until `TimeoutStopSec=`. */
 export const stopping = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): ReasonOf<'stopping'> => {
   // A unit that is stopped during its start was not active before.
-  const isOfRun = (unit.activeExitMs ?? 0) > (unit.inactiveExitMs ?? 0);
-  const ms = isOfRun ? elapsedOnNode(snapshot, unit.activeExitMs, nowMs) : undefined;
+  const wasActive = (unit.activeExitMs ?? 0) > (unit.inactiveExitMs ?? 0);
+  const ms = wasActive ? elapsedOnNode(snapshot, unit.activeExitMs, nowMs) : undefined;
   return { kind: 'stopping', ...(ms === undefined ? {} : { elapsedMs: wholeSeconds(ms) }) };
 };
 
@@ -205,9 +205,7 @@ const judgeIdle = (service: Service, unit: UnitFacts, snapshot: NodeUnits): Inst
   return { ...plainVerdict('down', { kind: 'left-behind', of: 'service' }), left: { after: inactive.after } };
 };
 
-/**
- * Judges a unit whose endpoint is not healthy. Undefined: systemd sees nothing wrong, so the endpoint's verdict counts.
- */
+/** Judges an instance by its unit. Returns undefined if systemd sees nothing wrong, so that the checks decide. */
 export const judgeUnit = (
   service: Service,
   unit: UnitFacts,

@@ -50,7 +50,7 @@ const obstacle = (
     return `waits for ${unit.triggers[0]?.unit}, which is stopped`;
   const unmet = unmetNow(unit, conditions);
   if (unmet !== undefined) return `has an unmet ${unmet}`;
-  // systemd would try to start it, but refuses when the start limit was reached, and it does not report that.
+  // systemd refuses to start a failed unit that has reached its start limit, and does not report that.
   return hasFailed(unit) && !hasJob(unit) ? 'has failed' : undefined;
 };
 

@@ -71,7 +71,7 @@ type CacheEntry = Results & {
 
 const NO_RESULTS: Results = { contexts: [], standalone: [], members: [], instances: [] };
 
-/** The results live as long as the state that was made from them. */
+/** The map is weak, so that an entry is freed together with the `ClusterHealth` that it belongs to. */
 const entries = new WeakMap<ClusterHealth, CacheEntry>();
 
 /** True when the context stays the same until its node has new facts, whatever the time. */
@@ -85,7 +85,7 @@ const isIndependentOfTime = (context: NodeContext): boolean => {
  * old, except while systemd counts the seconds until its next attempt, or of its stop.
  */
 const changesWithTime = ({ verdict, reason, unit, ageMs }: JudgedInstance): boolean => {
-  // Nothing is known of the instance that could grow old.
+  // The instance has no data that could become stale.
   if (reason?.kind === 'unseen' && ageMs === undefined && unit === undefined) return false;
   if (verdict === 'ok') return reason?.kind === 'certificate-ends';
   return verdict !== 'down' || isActivating(unit) || isStopping(unit);
@@ -149,7 +149,7 @@ export const cacheFor = (input: JudgeInput, placements: Placements) => {
       return isValid ? context : share(context, judge());
     },
 
-    /** An instance as judged on its own. */
+    /** The cached verdict of an instance on its own facts, before its group and dependencies are considered. */
     standalone: (place: Placement, context: NodeContext): CachedInstance | undefined => {
       const cached = last.standalone[place.index];
       const isValid = cached && nowMs < cached.untilMs && last.contexts[place.at] === context;
@@ -177,7 +177,6 @@ export const cacheFor = (input: JudgeInput, placements: Placements) => {
         ? previous?.nodes.get(name)
         : undefined,
 
-    /** Keeps the results for the next judgement. */
     keep: (health: ClusterHealth, results: Results): void => {
       entries.set(health, { ...results, atMs: nowMs, facts, options, placements });
     },

@@ -41,12 +41,12 @@ const mitigationInForce = (
   return text && `${text} (${working} of ${total} up)`;
 };
 
-/** "at risk", "lost"; at most 8 characters. */
+/** The label of a status, such as "at risk" or "lost". It has at most 8 characters. */
 export const capabilityWord = (state: CapabilityStatus): string => (state === 'at-risk' ? 'at risk' : state);
 
 /**
- * Worst first. `starting` passes by itself, so it is better than `degraded`. `unknown` may hide a failure, so it is
- * worse than `at-risk`.
+ * The statuses, worst first. `starting` ends by itself, so it is better than `degraded`. `unknown` may hide a failure,
+ * so it is worse than `at-risk`.
  */
 const WORST: readonly CapabilityStatus[] = ['lost', 'degraded', 'starting', 'unknown', 'at-risk', 'works'];
 

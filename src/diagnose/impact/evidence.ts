@@ -15,13 +15,13 @@ import { type ServiceVerdicts, serviceImpactsOf } from './service-impact.ts';
 
 const isHealthy = (instance: InstanceState): boolean => ownVerdict(instance) === 'ok';
 
-/** Something is or may be wrong on the node that no service's verdict shows. */
+/** The node has, or may have, a fault that no service's verdict shows. */
 const hasNodeLevelFault = ({ reason, hostFaults, failedUnits = [] }: NodeState): boolean =>
   reason?.kind === 'node-unread' || failedUnits.length > 0 || hostFaults.some(takesNoWrites);
 
 /**
- * The remaining members do all of the service's work, writes included. That they run proves nothing by itself: they may
- * be standbys, or hold other data.
+ * Whether the remaining members do all of the service's work, including writes. Running is not enough, because they may
+ * be standbys or hold other data.
  */
 const isTakenOver = (
   { name, quorum: quorumRule, mitigations }: Service,

@@ -20,7 +20,7 @@ export type PathHop = {
   readonly state: HopState;
   /** The verdict behind `state`. A hop is `uncertain` while its receiver starts, fails a check, or is without data. */
   readonly verdict: Verdict;
-  /** "quorum lost, 1 of 3 votes"; empty if the request passes. */
+  /** The reason, such as "quorum lost, 1 of 3 votes"; empty if the request passes. */
   readonly why: string;
   /** A request gets this far, because no hop before this one is dead. */
   readonly reached: boolean;
@@ -96,9 +96,7 @@ const rootText = (context: Context, name: ServiceName, place: ServiceName): stri
   return `${root === place ? '' : `${title} is `}${context.impacts.get(root)?.text ?? 'lost'}`;
 };
 
-/**
- * The service at which a request fails: a failed call fails its caller, a forwarded request is lost with the receiver.
- */
+/** Where a request fails: a failed call fails its caller, and a forwarded request fails at the receiver. */
 const failingServiceOf = ({ from, to, kind }: FlowHop): ServiceName => (kind === 'call' ? from : to);
 
 const sentenceOf = (context: Context, hops: readonly PathHop[]): string => {
@@ -109,7 +107,7 @@ const sentenceOf = (context: Context, hops: readonly PathHop[]): string => {
     const place = failingServiceOf(dead.hop);
     return `A ${requestName} fails at ${serviceTitle(context.topology, place)}: ${rootText(context, dead.hop.to, place)}.`;
   }
-  // The user-facing function may need services off the path. If it is lost, do not claim that a request succeeds.
+  // The path's capability may also need services that are not on the path. If it is lost, no success is claimed.
   const pathCapability = context.topology.capabilities.find(({ flow }) => flow);
   if (judgeCapabilities(context).some(({ id, state }) => id === pathCapability?.id && state === 'lost'))
     return '';

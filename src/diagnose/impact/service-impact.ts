@@ -71,7 +71,7 @@ const isPartlyBlocked = ({ verdict, checks }: InstanceState): boolean =>
 const isUnavailable = (member: Member): boolean =>
   member.verdict === 'down' || member.verdict === 'blocked' || member.unreachable;
 
-/** The node boots, and was never seen up: nothing that ran there is known to be lost. A single poll cannot tell. */
+/** The node is booting and was never seen up, so nothing on it is known to be lost. A single poll cannot tell. */
 const isFirstBoot = (node: NodeState | undefined): boolean =>
   node?.power === 'booting' &&
   node.refusingSinceMs !== undefined &&
@@ -134,9 +134,7 @@ type Standing = Pick<ServiceImpact, 'kind' | 'text' | 'risk'>;
 
 const WORKS: Standing = { kind: 'works', text: '' };
 
-/**
- * True if no vote can be spared. Members that are starting or without data count as votes, because they may still vote.
- */
+/** True if one more lost vote would break the quorum. Starting and unknown members count, as they may still vote. */
 const isQuorumTight = (members: readonly Member[], quorum: QuorumState): boolean => {
   const starting = members.filter(
     (member) =>
@@ -200,8 +198,7 @@ const standingOf = (topology: Topology, state: ServiceState, members: readonly M
   const byInstances = instancesImpact(members);
   if (quorum === undefined) return byInstances;
   const byQuorum = raftImpact(members.filter(isVoter), quorum) ?? WORKS;
-  // With a quorum, the votes tell how much redundancy is left, so a single working instance does not matter. Wrong
-  // answers do.
+  // With a quorum, the votes measure the redundancy, so `at-risk` by instances is ignored. A worse result still counts.
   return byInstances.kind !== 'at-risk' && KINDS.indexOf(byInstances.kind) < KINDS.indexOf(byQuorum.kind)
     ? byInstances
     : byQuorum;
@@ -221,14 +218,16 @@ const serviceImpactOf = (
     verdict: isPartlyBlocked(instance) ? 'degraded' : ownVerdict(instance),
     unreachable: isOutOfReach(all, instance.node),
   }));
-  const out = members.filter((member) => isUnavailable(member) && !isFirstBoot(all.nodes.get(member.node)));
+  const unavailable = members.filter(
+    (member) => isUnavailable(member) && !isFirstBoot(all.nodes.get(member.node)),
+  );
   const answering = members.filter((member) => member.verdict === 'degraded' && !member.unreachable);
   const isAllSlow = answering.length > 0 && answering.every(isSlow);
   return {
     service: service.name,
     ...(hasNoData ? { kind: 'unseen', text: 'no node answers' } : standingOf(all.topology, state, members)),
     slow: isAllSlow && !members.some((member) => member.verdict === 'ok'),
-    out: hasNoData ? [] : out.map(({ node }) => node),
+    out: hasNoData ? [] : unavailable.map(({ node }) => node),
     working: members.filter((member) => member.verdict === 'ok' || isDegradedButAnswering(member)).length,
     total: members.length,
     passesChecks: state.verdict === 'ok' && service.checks.some(({ kind }) => kind !== 'tcp'),
@@ -238,8 +237,8 @@ const serviceImpactOf = (
 export type Impacts = ReadonlyMap<ServiceName, ServiceImpact>;
 
 /**
- * `lost` if everything that the service cannot work without is lost; `failing` if it can still do a part of its work with
- * the rest: a proxy without one of its backends, or a program without its cache, which is slower.
+ * Returns `lost` if all vital dependencies of the service are lost, and `failing` if it can still do a part of its
+ * work, like a proxy without one backend or a program without its cache. Undefined if the impact does not change.
  */
 const impactOfLostNeeds = (
   topology: Topology,

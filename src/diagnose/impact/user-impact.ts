@@ -172,7 +172,7 @@ const effectsOf = (state: ServiceVerdicts, causes: readonly Finding[]): readonly
 export const usersGuess = (state: ServiceVerdicts, causes: readonly Finding[]): string | undefined =>
   effectSentences(effectsOf(state, causes).filter(({ isGuess }) => isGuess))[0];
 
-/** The effect of these causes on users, by the impact matrix: first the capabilities, then the effects that belong to none. */
+/** Describes the impact of these causes on users: first the capabilities, then the effects. Undefined if none. */
 export const usersText = (state: ClusterHealth, causes: readonly Finding[]): string | undefined => {
   const { topology, capabilities } = state;
   const isAllSeen = [...state.nodes.values()].every((node) => node.reachable);

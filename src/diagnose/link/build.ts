@@ -1,6 +1,6 @@
 /**
- * Builds a finding from a group of equal detections. Whatever the detector has left open is derived from the subjects:
- * their names, the time of the onset, the priority and the sentence. Pure.
+ * Builds a finding from a group of equal detections. Any field that the detector did not set is derived from the
+ * subjects: their names, the time of the onset, the priority and the sentence. Pure.
  */
 
 import { templateOf } from '../../logs/new-lines.ts';
@@ -21,7 +21,7 @@ import { instancesText } from '../steps/proposal.ts';
 import { earliestOnset, onsetOf, sharedTag } from './onset.ts';
 import type { Detected } from './trace.ts';
 
-/** The first log line, if all lines say the same apart from numbers, ids and addresses. */
+/** Returns the first log line if all lines are equal apart from numbers, ids and addresses; else undefined. */
 export const commonLine = (lines: readonly (string | undefined)[]): string | undefined =>
   unanimous(lines.map((line) => line && templateOf(line))) === undefined ? undefined : lines[0];
 
@@ -42,10 +42,11 @@ const instancesSummary = (
   { topology }: ClusterHealth,
 ): string => {
   const [only = '', ...others] = services;
-  const who = others.length === 0 ? `${serviceTitle(topology, only)} is` : `${services.length} services are`;
+  const opening =
+    others.length === 0 ? `${serviceTitle(topology, only)} is` : `${services.length} services are`;
   const ownReason = soleCheckReason(reason);
-  if (!isDown && ownReason?.kind === 'slow') return `${who} slow on ${place}.`;
-  return `${who} ${isDown ? 'down' : 'degraded'} on ${place}: ${obstacle ?? (shortText(ownReason) || why)}.`;
+  if (!isDown && ownReason?.kind === 'slow') return `${opening} slow on ${place}.`;
+  return `${opening} ${isDown ? 'down' : 'degraded'} on ${place}: ${obstacle ?? (shortText(ownReason) || why)}.`;
 };
 
 /** The nodes and the services of some detections, in the order of the inventory and of the topology. */
@@ -79,7 +80,7 @@ const timingOf = (group: readonly Detection[], cluster: ClusterHealth) => {
   return { ...earliestOnset(onsets), shared: sharedTag(new Map(byNode), cluster.inventory) };
 };
 
-/** `causedBy`: the causes of a symptom. The finding explains no instance yet. */
+/** Builds the finding of a non-empty group. `causedBy` holds a symptom's causes. The caller fills in `explains`. */
 export const buildFinding = (
   group: readonly Detected[],
   causedBy: readonly Finding[],
@@ -93,7 +94,7 @@ export const buildFinding = (
   const timing = timingOf(group, cluster);
   const instances = instancesAmong(cluster, subjects);
   const isDown = role === 'cause' && instances.some(({ verdict }) => verdict === 'down');
-  const isShownDown = isDown && !instances.every(hasHangingPages);
+  const isReportedDown = isDown && !instances.every(hasHangingPages);
   const reason = commonReason(group.map((detection) => detection.reason));
   const why = first.why ?? reasonText(reason);
   const obstacle = unanimous(group.map((detection) => detection.obstacle));
@@ -128,7 +129,7 @@ export const buildFinding = (
     verdict: first.verdict ?? DEFAULTS[role].verdict,
     priority: first.priority ?? (isDown ? 'instance-down' : DEFAULTS[role].priority),
     summary: fill(
-      first.summary ?? instancesSummary({ services, reason, obstacle, why }, place, isShownDown, cluster),
+      first.summary ?? instancesSummary({ services, reason, obstacle, why }, place, isReportedDown, cluster),
     ),
     where,
     why,

@@ -1,6 +1,6 @@
 /**
  * Chooses the most likely root among several causes that no known dependency links. A failing check is weak evidence,
- * because a service also fails its checks for want of another one. So a network fault that concerns the service, or a
+ * because a service also fails its checks when another one is down. So a network fault that concerns the service, or a
  * stronger fault from about the same time, is named before it. Pure.
  */
 
@@ -40,21 +40,21 @@ export const networkBehind = (
   );
 };
 
-/** The kinds of evidence for a cause, the strongest first. */
-const EVIDENCE = { ownFault: 0, silence: 1, complaint: 2 } as const;
+/** Evidence for a cause, the strongest first: a fault in its unit, process or disk; no answer; a wrong answer. */
+const EVIDENCE = { ownFault: 0, silence: 1, wrongAnswer: 2 } as const;
 
 const evidenceOf = (cause: Finding, cluster: ClusterHealth): number => {
   const instances = instancesAmong(cluster, cause.subjects);
   if (!detectorOf(cause).isTransient || instances.some(showsOwnFault)) return EVIDENCE.ownFault;
-  return instances.some(({ verdict }) => verdict === 'down') ? EVIDENCE.silence : EVIDENCE.complaint;
+  return instances.some(({ verdict }) => verdict === 'down') ? EVIDENCE.silence : EVIDENCE.wrongAnswer;
 };
 
 const mayExplain = (cause: Finding, effect: Finding, cluster: ClusterHealth): boolean => {
   const { isGroupFault, isTransient } = detectorOf(cause);
-  // The effects of a failed step or of a dispute in a group are known already.
+  // The effects of a failed first-boot step or of a split group have been traced already.
   const hasKnownEffects =
     (isGroupFault && !isTransient) || cause.subjects.some((subject) => 'step' in subject);
-  // No server waits for the job of a timer, and one that needs a unit of the operating system declares that.
+  // No service depends on a timer's job, and a dependency on a unit of the operating system would be declared.
   const isJob = instancesAmong(cluster, cause.subjects).some(
     ({ service, unit }) =>
       isSystemOrJob(serviceByName(cluster.topology, service)) || (unit && isRecurring(unit)),

@@ -24,11 +24,11 @@ type Tracer = ReturnType<typeof createTracer>;
 /** The instances that need a cause: they fail, or a fault keeps them from being checked. */
 const failingInstances = (cluster: ClusterHealth): readonly InstanceState[] => {
   // The first answers arrive one by one. A member that has lost its peers must not be blamed for answering first.
-  const isBeginning = cluster.atMs - cluster.facts.startedAtMs < cluster.options.firstPollMs;
+  const isFirstPoll = cluster.atMs - cluster.facts.startedAtMs < cluster.options.firstPollMs;
   return [...cluster.instances.values()].filter((instance) => {
     const isUncheckable = instance.verdict === 'unknown' && ourSideFaultOf(instance.reason) !== undefined;
     const isFailing = isUnhealthy(instance) || isUncheckable || isOutOfReach(cluster, instance.node);
-    return isFailing && !(isBeginning && awaitsOthers(instance, cluster));
+    return isFailing && !(isFirstPoll && awaitsOthers(instance, cluster));
   });
 };
 
@@ -49,7 +49,7 @@ const causesOfService = (
   return ownCause ? [ownCause] : members.flatMap((member) => traced.get(member) ?? []);
 };
 
-/** Adds what the subjects' logs say, as far as all of them agree. */
+/** Adds the log line, obstacle and guess that the detector's `inspect` finds, where all subjects agree on them. */
 const inspected = (detection: Detected, cluster: ClusterHealth): Detected => {
   const { inspect } = detection.detector;
   if (inspect === undefined) return detection;
@@ -71,8 +71,8 @@ const isEpisodeOf = (recurring: Finding, episodeKind: string, cause: Finding): b
 type Cause = { readonly finding: Finding; readonly sources: readonly Detected[] };
 
 /**
- * Gives each present cause the id and the rhythm of the recurring fault of which it is an episode. A recurring fault that
- * is between two episodes becomes a cause itself, unless its subjects have another problem.
+ * Gives each present cause the id and the `rhythm` (count and times) of the recurring fault of which it is an episode.
+ * A recurring fault that is between two episodes becomes a cause itself, unless its subjects have another problem.
  */
 const joinEpisodes = (present: readonly Cause[], recurring: readonly Detected[], cluster: ClusterHealth) => {
   const causes = [...present];
@@ -100,7 +100,7 @@ const joinEpisodes = (present: readonly Cause[], recurring: readonly Detected[],
   return causes;
 };
 
-/** Maintenance covers all subjects, and every instance that has broken because of them. It never covers an outage. */
+/** True if all subjects, and all instances that they broke, are in maintenance. An outage of a service never is. */
 const isInMaintenance = (finding: Finding, cluster: ClusterHealth): boolean => {
   const { kind, subjects, services, explains, causesOutage, causedBy } = finding;
   if (cluster.facts.maintenance.size === 0) return false;
@@ -128,7 +128,7 @@ type ServiceSymptom = {
   readonly causes: readonly Detected[];
 };
 
-/** The cause with its effects: the instances that it explains, and the outages that it is behind. */
+/** Adds a cause's effects to its finding: the instances that it explains, and whether it causes an outage. */
 const withEffects = (
   { finding, sources }: Cause,
   explained: readonly InstanceState[],

@@ -16,7 +16,7 @@ import type { Detected } from './trace.ts';
 /** The fields of a reason whose numbers identify a fault. Other numbers, such as counters, change from poll to poll. */
 const IDENTIFYING_FIELDS: ReadonlySet<string> = new Set(['exitCode', 'code', 'port', 'limit']);
 
-/** The same for reasons that describe the same fault. */
+/** Returns a key that is equal for reasons that describe the same fault. */
 const reasonKey = ({ reason }: Detection): string =>
   JSON.stringify(reason ?? '', (field, value: unknown) =>
     typeof value === 'object' || IDENTIFYING_FIELDS.has(field)
@@ -32,7 +32,7 @@ const exitCodeOf = ({ reason }: Detection): number | 'oom' | undefined => {
 
 type Item = { readonly detection: Detected; readonly instance: InstanceState; readonly kind: string };
 
-/** Splits the items of one kind and service by their values. An unknown exit code fits any other. */
+/** Splits the items of one kind and service by reason or exit code. An unknown code equals the first known one. */
 const byValues = (items: readonly Item[]): readonly (readonly Item[])[] => {
   const [usualCode] = items.flatMap(({ detection }) => exitCodeOf(detection) ?? []);
   const valuesOf = ({ detection, instance }: Item) =>

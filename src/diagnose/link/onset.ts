@@ -44,7 +44,6 @@ const earliestChange = (changes: readonly ChangeInterval[]): ChangeInterval => (
   toMs: Math.min(...changes.map(({ toMs }) => toMs)),
 });
 
-/** The onset of the earliest of several problems. */
 export const earliestOnset = (onsets: readonly Onset[]): Onset => ({
   sinceMs: Math.min(...onsets.map(({ sinceMs }) => sinceMs)),
   changed: earliestChange(onsets.map(({ changed }) => changed)),
@@ -77,12 +76,12 @@ const nodeOnset = (name: NodeName, affected: readonly InstanceState[], cluster: 
   return { sinceMs: firstMs, changed: { fromMs, toMs } };
 };
 
-/** When the polls showed the subject's problem. */
+/** The onset of the subject's problem, as observed by the polls. */
 const observedOnset = (subject: Subject, detection: Detection, cluster: ClusterHealth): Onset => {
   if (subject.kind === 'node') {
     const affected = [...(detection.covers ?? []), ...(detection.coversUnexplained ?? [])];
-    const here = affected.filter(({ node }) => node === subject.node);
-    return nodeOnset(subject.node, here, cluster);
+    const onNode = affected.filter(({ node }) => node === subject.node);
+    return nodeOnset(subject.node, onNode, cluster);
   }
   const [instance] = instancesAmong(cluster, [subject]);
   if (instance !== undefined) return instanceOnset(instance, cluster);

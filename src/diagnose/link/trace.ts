@@ -15,7 +15,6 @@ import { reportsRefusal } from '../health/check-verdict.ts';
 import { isWorking } from '../health/quorum.ts';
 import { concurrentLeadersOf } from '../health/split.ts';
 
-/** A detection with the detector that made it. */
 export type Detected = Detection & { readonly detector: Detector };
 
 /** The member is known to have no vote at present, and is not merely without data. */
@@ -37,7 +36,7 @@ const isWithoutPeers = ({ verdict, raft, checks, split }: InstanceState): boolea
   (raft === 'candidate' ||
     checks.every((check) => check.verdict !== 'failing' || suggestsNoLeader(check.reason)));
 
-/** Whether the member is at fault is not known until the other members of its group have been polled. */
+/** True if the member cannot be blamed yet, because the other members of its group have not been polled. */
 export const awaitsOthers = (instance: InstanceState, cluster: ClusterHealth): boolean =>
   cluster.services.get(instance.service)?.quorum?.standing === 'unknown' && isWithoutPeers(instance);
 
@@ -46,10 +45,10 @@ const culpritsOf = (cluster: ClusterHealth, service: ServiceName): readonly Inst
   const members = membersOf(cluster, service);
   const { quorum } = cluster.services.get(service) ?? {};
   if (quorum === undefined) {
-    const gone = members.filter(
+    const unavailable = members.filter(
       ({ verdict, node }) => verdict === 'down' || verdict === 'blocked' || isOutOfReach(cluster, node),
     );
-    return gone.length > 0 ? gone : members.filter(isUnhealthy);
+    return unavailable.length > 0 ? unavailable : members.filter(isUnhealthy);
   }
   const leaders = concurrentLeadersOf({ quorum });
   // A group without a quorum serves nobody, whoever claims to lead it.
@@ -61,7 +60,7 @@ const culpritsOf = (cluster: ClusterHealth, service: ServiceName): readonly Inst
   const silent = notVoting.filter((member) => !isWithoutPeers(member));
   if (voters.length - silent.length < quorum.needed) return silent;
   if (notVoting.length > 0) return notVoting;
-  // All members answer. Those that have just started took the leader with them, and will elect the next one.
+  // All members answer. If some have just restarted, the leader was among them, and an election will follow.
   const leaderless = voters.filter((member) => !leadsOrFollows(member) || reportsRefusal(member));
   const starting = leaderless.filter(({ verdict }) => verdict === 'starting');
   return starting.length > 0 ? starting : leaderless.filter(isUnhealthy);
@@ -143,10 +142,10 @@ export const createTracer = (causes: readonly Detected[], cluster: ClusterHealth
     if (blockedBy?.node !== undefined) return causeAt(blockedBy.service, blockedBy.node);
     if (blockedBy !== undefined) return causeOfService(blockedBy.service);
     if (unmet !== undefined) return causeOfStep(node, unmet, []);
-    const guiltyPeers = (suffersForPeer(instance) ? membersOf(cluster, service) : []).filter(
+    const failingPeers = (suffersForPeer(instance) ? membersOf(cluster, service) : []).filter(
       (member) => !suffersForPeer(member) && (isUnhealthy(member) || isOutOfReach(cluster, member.node)),
     );
-    if (guiltyPeers.length > 0) return mostCommon(guiltyPeers.map(causeOfInstance), service);
+    if (failingPeers.length > 0) return mostCommon(failingPeers.map(causeOfInstance), service);
     const quorum = cluster.services.get(service)?.quorum;
     if (quorum === undefined || !lacksPartners(instance, quorum, cluster)) return undefined;
     const members = culpritsIn(service);

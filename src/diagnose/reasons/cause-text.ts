@@ -22,7 +22,7 @@ export const taggedNodes = ({ all, tag }: SharedTag, count: number): string =>
 export const uncertaintySeconds = ({ fromMs, toMs }: Finding['changed']): number =>
   Math.max(1, Math.ceil((toMs - fromMs) / 2000));
 
-/** The fault already existed at the first poll, and the node has no record of when it began. */
+/** True if the fault already existed at the first poll, and the node has no record of when it began. */
 export const isAgeUnknown = (
   { isOlder, changed }: Pick<Finding, 'isOlder' | 'changed'>,
   { startedAtMs }: Pick<ClusterFacts, 'startedAtMs'>,

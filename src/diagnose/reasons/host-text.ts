@@ -32,5 +32,5 @@ export const hostFaultText = (fault: HostFault): string => {
   return `${mount} ${kind === 'filling' ? `will be full in ${formatAge(ms)}` : DISK[kind]}`;
 };
 
-/** Why no check of any node is answered, although ssh works. */
+/** The reason that is displayed when no check of any node gets an answer, although ssh works. */
 export const SLOW_LINK = 'link from this host: slow or filtered';

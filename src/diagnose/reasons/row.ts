@@ -9,7 +9,6 @@ export type ReasonFormat = Readonly<
   Record<'text' | 'short' | 'cell', (reason: Reason | undefined) => string>
 >;
 
-/** A fixed text, or a function that makes it from the reason. */
 export type ReasonText<R> = string | ((reason: R, format: ReasonFormat) => string);
 
 export type ReasonRow<R> = {
@@ -21,7 +20,6 @@ export type ReasonRow<R> = {
   readonly cell: ReasonText<R>;
 };
 
-/** A row for each kind of these reasons. */
 export type ReasonRows<R extends Reason> = { readonly [One in R as One['kind']]: ReasonRow<One> };
 
 /** Joins the non-empty parts with commas. */

@@ -12,7 +12,6 @@ import { concurrentLeadersText, leadersLabel, sizeText } from './group-text.ts';
 import { hostFaultText } from './host-text.ts';
 import { joined, type ReasonRows } from './row.ts';
 
-/** The presumed activity of a node that refuses all connections. */
 export const POWER: Readonly<Record<PowerTransition, string>> = {
   stopping: 'is shutting down',
   booting: 'seems to be booting',
@@ -25,7 +24,7 @@ const DISK_CELL = {
   filling: '',
 } as const;
 
-/** Where the mistake may be, if a fault on this host keeps an instance from being checked. */
+/** Hints at the setting to correct when a fault on this host keeps an instance from being checked. */
 const HINTS: Readonly<Partial<Record<OurSideFault, string>>> = {
   port: 'wrong port?',
   'no-tls': 'wrong port?',

@@ -32,7 +32,6 @@ const TEXTS: Readonly<Record<SshFailureKind, string>> = {
 export const sshFailureText = ({ kind, isGoingDown, atJump }: SshFailure): string =>
   `${isGoingDown ? 'it is about to shut down' : TEXTS[kind]}${atJump ? ' at the jump host' : ''}`;
 
-/** The nodes whose ssh connection fails, each with its failure. */
 export const sshFailures = (nodes: readonly NodeState[]) =>
   nodes.flatMap(({ name, link }) => {
     const failure = sshFailureOf(link);

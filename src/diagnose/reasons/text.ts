@@ -23,10 +23,10 @@ const format = (reason: Reason | undefined, column: keyof ReasonFormat): string 
   return typeof entry === 'string' ? entry : entry(reason, FORMAT);
 };
 
-/** One line for a row: "slow 1.5 s", "no quorum 1/3"; empty without a reason. */
+/** One line for a row: "slow 1.5 s", "no quorum: 1 of 3"; empty without a reason. */
 export const reasonText = (reason: Reason | undefined): string => format(reason, 'text');
 
-/** The text for a headline: "3/3" instead of "3/3 leader node01"; empty without a reason. */
+/** The text for a headline: "3 of 3 votes" instead of "3 of 3 votes, leader node01"; empty without a reason. */
 export const shortText = (reason: Reason | undefined): string => format(reason, 'short');
 
 /** The label for a table cell: "refused", "exit 3", "0:07"; empty if the reason has none. */
@@ -34,7 +34,7 @@ export const reasonCell = (reason: Reason | undefined): string => format(reason,
 
 const FORMAT: ReasonFormat = { text: reasonText, short: shortText, cell: reasonCell };
 
-/** The reason of the only failing check, in place of "1 of 2 checks". */
+/** Unwraps a `checks` reason if only one check fails, and returns any other reason unchanged. */
 export const soleCheckReason = (reason: Reason | undefined): Reason | undefined =>
   reason?.kind === 'checks' && reason.checks === 1 ? (reason.first?.because ?? reason) : reason;
 
@@ -56,6 +56,6 @@ const withoutCounters = (reason: Reason | undefined, isDown: boolean): Reason | 
 export const steadyReason = ({ verdict, reason }: InstanceState): Reason | undefined =>
   withoutCounters(reason, verdict === 'down');
 
-/** The most common of the reasons, or the first of those. Reasons with the same text count as one. */
+/** The most common of the reasons; the first one wins a tie. Reasons with the same text count as equal. */
 export const commonReason = (reasons: readonly (Reason | undefined)[]): Reason | undefined =>
   [...Map.groupBy(reasons, reasonText).values()].toSorted((a, b) => b.length - a.length)[0]?.[0];

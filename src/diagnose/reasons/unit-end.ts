@@ -53,9 +53,7 @@ const signalLabel = ({ exitCode }: UnitEnd): string =>
 
 const SIGTERM = 15;
 
-/**
- * How the main process failed, regardless of systemd's `Result`; empty if it was only stopped, or if that is unknown.
- */
+/** Describes how the main process failed, whatever systemd's `Result`; empty if it was stopped or is unknown. */
 const processText = ({ exitHow, ...end }: UnitEnd): string => {
   if (!end.exitCode || (exitHow === 2 && end.exitCode === SIGTERM)) return '';
   const results = { 1: 'exit-code', 2: 'signal', 3: 'core-dump' } as const;
@@ -63,9 +61,9 @@ const processText = ({ exitHow, ...end }: UnitEnd): string => {
   return result === undefined ? '' : resultText({ ...end, result });
 };
 
-/** `protocol`: the process did not do what the unit's `Type=` requires. */
+/** Texts for `Result=protocol`, by the unit's `Type=`: the process did not behave as that type requires. */
 const PROTOCOL: Readonly<Record<string, string>> = {
-  // Since systemd 258 its start is refused, too, when the process ignores the signal to reload.
+  // Since systemd 258, the start also fails if the process ignores the reload signal.
   'notify-reload': 'never reported ready, or ignores the reload signal',
   forking: 'never named its main process',
 };

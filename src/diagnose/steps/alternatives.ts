@@ -1,6 +1,6 @@
 /**
- * Suggests something safer when the operator is about to restart a unit: repair what a restart cannot fix, or first restart
- * the member or dependency that is already down. The confirmation shows the suggestion as one line. Pure.
+ * Suggests something safer when the operator is about to restart a unit: repair what a restart cannot fix, or first
+ * restart the member or dependency that is already down. The confirmation shows the suggestion as one line. Pure.
  */
 
 import type { Obstacle } from '../../logs/known-errors.ts';
@@ -34,45 +34,45 @@ const lastBlocker = (cluster: Cluster, blocker: Blocker): Blocker => {
   return root;
 };
 
-/** Why `loneLeader` picks this leader. */
+/** The reason that is displayed for restarting the `loneLeader`. */
 export const LONE_LEADER = 'this leader has the smallest group';
 
 /** "find the network fault between node01 and node03". */
 export const findCut = (concurrentLeaders: readonly NodeName[]): string =>
   `find the network fault between ${sentenceList(concurrentLeaders)}`;
 
-/** Why the network cut comes before any restart. */
+/** The reason that is displayed for finding a network partition before any restart. */
 export const CUT_FIRST = 'changes on one side may be lost';
 
 /**
- * Of two nodes that claim to lead, the one whose group has the fewest members: the others have left it. Undefined when
- * both report the same size, as in a group that is only cut in two: then no side is known to be the smaller.
+ * Of the members that claim to lead, returns the one that reports the smallest group: the others have left it. Returns
+ * undefined if the sizes are equal, as they are after a plain network partition.
  */
 export const loneLeader = (service: ServiceName, cluster: Cluster): InstanceState | undefined => {
   const leaders = concurrentLeadersOf(cluster.services.get(service) ?? {})
     .flatMap((leader) => cluster.instances.get(instanceId(service, leader)) ?? [])
     .toSorted((a, b) => (a.clusterSize ?? Infinity) - (b.clusterSize ?? Infinity));
-  const [lonely, next] = leaders;
-  const isKnown = (lonely?.clusterSize ?? Infinity) < (next?.clusterSize ?? Infinity);
-  return isKnown ? lonely : undefined;
+  const [smallest, next] = leaders;
+  const isKnown = (smallest?.clusterSize ?? Infinity) < (next?.clusterSize ?? Infinity);
+  return isKnown ? smallest : undefined;
 };
 
-type Safer = {
-  readonly words: string;
+type Suggestion = {
+  readonly text: string;
   /** The instance to restart first; absent when the suggestion is no restart, or its node is not known. */
   readonly instead?: InstanceId;
 };
 
-const restartFirst = (service: ServiceName, node: NodeName | undefined, why: string): Safer => ({
-  words: `restart ${service}${node === undefined ? '' : ` on ${node}`} first: ${why}`,
+const restartFirst = (service: ServiceName, node: NodeName | undefined, why: string): Suggestion => ({
+  text: `restart ${service}${node === undefined ? '' : ` on ${node}`} first: ${why}`,
   instead: node === undefined ? undefined : instanceId(service, node),
 });
 
-const fixFirst = ({ first, why }: Obstacle): Safer => ({
-  words: `${first === READ_LOG ? 'read its log' : first} first: ${why}`,
+const fixFirst = ({ first, why }: Obstacle): Suggestion => ({
+  text: `${first === READ_LOG ? 'read its log' : first} first: ${why}`,
 });
 
-/** Of the units that the action starts, the first that was stopped and misses something that no start brings, such as a mount. */
+/** The first failed requirement, such as a mount, of a stopped unit that the plan would start. */
 const missingFor = ({ target, units, starts }: Plan, cluster: Cluster) =>
   [...cluster.instances.values()].flatMap(({ node, unit, reason }) =>
     node === target.node && reason?.kind === 'stopped' && unit && [...units, ...starts].includes(unit.unit)
@@ -80,22 +80,21 @@ const missingFor = ({ target, units, starts }: Plan, cluster: Cluster) =>
       : [],
   )[0];
 
-const findSafer = (plan: Plan, cluster: Cluster): Safer | undefined => {
+const findSafer = (plan: Plan, cluster: Cluster): Suggestion | undefined => {
   const { target, verb } = plan;
   const missing = missingFor(plan, cluster);
   if (missing !== undefined) return fixFirst(missing);
-  // No other suggestion for stop, start and the others: a stop is the operator's own decision, and a start brings up what
-  // it needs.
+  // Only restarts get further suggestions: a stop is the operator's own decision, and a start brings up what it needs.
   if (target.kind !== 'instance' || (verb !== 'restart' && verb !== 'rerun')) return undefined;
   const instance = instanceAt(cluster, target);
   if ((instance?.certificateNotAfterMs ?? cluster.atMs + 1) <= cluster.atMs) {
-    return { words: `put a new certificate on ${target.node} first: a restart alone does not help` };
+    return { text: `put a new certificate on ${target.node} first: a restart alone does not help` };
   }
   const concurrentLeaders = concurrentLeadersOf(cluster.services.get(target.service) ?? {});
-  if (concurrentLeaders.length > 0) return { words: `${findCut(concurrentLeaders)} first: ${CUT_FIRST}` };
+  if (concurrentLeaders.length > 0) return { text: `${findCut(concurrentLeaders)} first: ${CUT_FIRST}` };
   if (instance?.verdict === 'unknown' && ourSideFaultOf(instance.reason) !== undefined) {
     return {
-      words: `check this host first: ${target.service} may be healthy (${reasonText(instance.reason)})`,
+      text: `check this host first: ${target.service} may be healthy (${reasonText(instance.reason)})`,
     };
   }
   const obstacle = diskObstacle(instance?.reason) ?? obstacleOn(cluster.facts, target.node, plan.unit);
@@ -104,7 +103,7 @@ const findSafer = (plan: Plan, cluster: Cluster): Safer | undefined => {
   if (lacks !== undefined) {
     const [down] = downMembers(cluster, lacks);
     return down === undefined
-      ? { words: `look at ${lacks} first: it does not work, and ${target.service} needs it` }
+      ? { text: `look at ${lacks} first: it does not work, and ${target.service} needs it` }
       : restartFirst(lacks, down.node, `it is down, and ${target.service} needs it`);
   }
   const blocker = instance?.blockedBy;
@@ -123,16 +122,15 @@ const findSafer = (plan: Plan, cluster: Cluster): Safer | undefined => {
 };
 
 /** The suggestion as one line; undefined when nothing is safer than the plan. */
-export const saferThan = (plan: Plan, cluster: Cluster): string | undefined =>
-  findSafer(plan, cluster)?.words;
+export const saferThan = (plan: Plan, cluster: Cluster): string | undefined => findSafer(plan, cluster)?.text;
 
 /**
  * `saferThan` for several plans. Suggestions to restart an instance that is itself among the targets are left out: the
  * rollout orders them.
  */
 export const saferThanAll = (plans: readonly Plan[], cluster: Cluster): string | undefined => {
-  const own = new Set(plans.flatMap(({ target }) => (target.kind === 'instance' ? targetName(target) : [])));
+  const ids = new Set(plans.flatMap(({ target }) => (target.kind === 'instance' ? targetName(target) : [])));
   return plans
     .flatMap((plan) => findSafer(plan, cluster) ?? [])
-    .find(({ instead }) => instead === undefined || !own.has(instead))?.words;
+    .find(({ instead }) => instead === undefined || !ids.has(instead))?.text;
 };

@@ -1,5 +1,5 @@
 /**
- * Finds "obstacles": reasons for which restarting a failed unit will not help, such as a full disk, a memory limit or a bad
+ * Finds "obstacles": reasons why restarting a failed unit will not help, such as a full disk, a memory limit or a bad
  * configuration. They are read from the unit's exit status and its last log lines. Each obstacle becomes a manual step
  * before the restart. Pure.
  */
@@ -39,50 +39,52 @@ import { resultText } from '../reasons/unit-end.ts';
 import { before, instancesText, type Proposal, proposedUnit, READ_LOG } from './proposal.ts';
 
 /** After this many failed starts in a row systemd gives up by default (`StartLimitBurst=`). */
-const STARTS_IN_VAIN = 5;
-/** A run that is shorter has not got through its start. */
-const AT_ONCE_MS = 10_000;
+const DEFAULT_START_LIMIT = 5;
+/** A run that is shorter than this counts as a failed start, ms. */
+const STARTUP_MS = 10_000;
+/** The `exitHow` (systemd's `ExecMainCode`) of a process that exited and was not killed. See waitid(2). */
+const CLD_EXITED = 1;
 
-/** Another start does not help a unit that needs more memory than it gets. */
-const memoryFirst = (memory: UnitMemory | undefined): string => {
+/** The manual step for a unit that the OOM killer has ended. */
+const memoryRemedy = (memory: UnitMemory | undefined): string => {
   const reached = reachedLimit(memory);
   if (reached !== undefined) {
     return reached.slice === undefined ? 'raise MemoryMax=' : `raise MemoryMax= of ${reached.slice}`;
   }
   // Before systemd 255, nothing shows whether the unit's limit or the node's memory was used up.
-  const isOpen = memory?.limit !== undefined && memory.peak === undefined;
-  return isOpen
+  const isAmbiguous = memory?.limit !== undefined && memory.peak === undefined;
+  return isAmbiguous
     ? 'raise MemoryMax=, or free memory on its node'
     : 'free memory on its node (ps aux --sort -rss)';
 };
 
-const HOST_FIRST: Readonly<Record<DiskFault['kind'], (mount: string) => string>> = {
+const DISK_REMEDIES: Readonly<Record<DiskFault['kind'], (mount: string) => string>> = {
   full: (mount) => `free space on ${mount}`,
   'no-inodes': (mount) => `delete small files on ${mount}`,
   'read-only': (mount) => `make ${mount} writable (dmesg, fsck)`,
   filling: (mount) => `free space on ${mount}`,
 };
 
-const diskFirst = (fault: DiskFault): Obstacle => ({
+const obstacleOfDisk = (fault: DiskFault): Obstacle => ({
   why: hostFaultText(fault),
-  first: HOST_FIRST[fault.kind](fault.mount),
+  first: DISK_REMEDIES[fault.kind](fault.mount),
 });
 
-/** With a smaller clock error, hardly any certificate is refused. */
-const REFUSED_CLOCK_MS = 60_000;
+/** A clock error below this many ms is unlikely to make a certificate appear invalid. */
+const MIN_CLOCK_ERROR_MS = 60_000;
 
-/** By a wrong clock, good certificates are not valid yet, or no longer. */
+/** Blames the node's clock if it is far off, because valid certificates then appear expired or not yet valid. */
 const wrongClock = (host: HostHistory, hosts: Iterable<HostHistory>): Obstacle | undefined => {
   const { atMs } = host.now;
   const [fault] = clockFaultsOf(host, commonClockMs(hosts, atMs), atMs);
-  return fault === undefined || Math.abs(fault.ms) < REFUSED_CLOCK_MS
+  return fault === undefined || Math.abs(fault.ms) < MIN_CLOCK_ERROR_MS
     ? undefined
     : { why: hostFaultText(fault), first: 'correct the clock of its node (timedatectl)' };
 };
 
 /**
- * Explains a unit's failure from the log of its last run, or from an exit code of systemd itself; undefined if the error
- * is not a known one. `host` shows which disk is full, and `hosts` show whether the node's clock is right.
+ * Explains a unit's failure from the log of its last run, or from an exit code of systemd itself; undefined if the
+ * error is not a known one. `host` shows which disk is full, and `hosts` show whether the node's clock is right.
  */
 export const knownFailure = (
   unit: UnitFacts,
@@ -90,27 +92,28 @@ export const knownFailure = (
   host?: HostHistory,
   hosts: Iterable<HostHistory> = [],
 ): Obstacle | Guess | undefined => {
-  const { exitCode = 0, exitHow = 1 } = unit.failedCommand ?? unit;
-  const words = lastWords(unit, lines);
-  const hasExited = exitedWithError(unit) || (hitStartLimit(unit) && exitHow === 1);
-  const hadClients = workedMs(unit) >= AT_ONCE_MS;
-  const setup = hasExited ? setupError(exitCode, hadClients ? [] : words) : undefined;
+  const { exitCode = 0, exitHow = CLD_EXITED } = unit.failedCommand ?? unit;
+  const lastLines = lastWords(unit, lines);
+  const hasExited = exitedWithError(unit) || (hitStartLimit(unit) && exitHow === CLD_EXITED);
+  // After the start, log lines may quote a client's input, so they are weaker evidence.
+  const mayHaveServedClients = workedMs(unit) >= STARTUP_MS;
+  const setup = hasExited ? setupError(exitCode, mayHaveServedClients ? [] : lastLines) : undefined;
   if (setup !== undefined) return setup;
-  const found = knownError(words, hadClients);
+  const found = knownError(lastLines, mayHaveServedClients);
   if (found?.ask === undefined || host === undefined) return found;
   if (found.ask === 'clock') return wrongClock(host, hosts) ?? found;
   const [disk, ...others] = usedUpDisks(host.now);
-  return disk === undefined || others.length > 0 ? found : diskFirst(disk);
+  return disk === undefined || others.length > 0 ? found : obstacleOfDisk(disk);
 };
 
-/** The unit's program gives up as soon as it is started. Never true for a oneshot, which is meant to end. */
+/** The unit's program exits as soon as it is started. Never true for a oneshot, which is meant to end. */
 const failsAtOnce = (unit: UnitFacts, lines: readonly LogLine[]): boolean =>
   unit.inactiveExitMs !== undefined &&
   unit.type !== 'oneshot' &&
   (hasFailed(unit) || isLooping(unit)) &&
   gaveUp(unit, lines) &&
-  workedMs(unit) < AT_ONCE_MS &&
-  // The other service may be back by now.
+  workedMs(unit) < STARTUP_MS &&
+  // An error that blames another service does not count, because that service may be back by now.
   !lastWords(unit, lines).some(blamesPeer);
 
 /** The obstacle that keeps a unit down; undefined when another start may help. */
@@ -122,16 +125,18 @@ export const obstacleOf = (
 ): Obstacle | undefined => {
   if (!isFailing(unit)) return isIdle(unit) ? finalError(lastWords(unit, lines)) : undefined;
   if (ranOutOfMemory(unit)) {
-    return { why: `it was ${resultText(unit)}`, first: memoryFirst(unit.memory) };
+    return { why: `it was ${resultText(unit)}`, first: memoryRemedy(unit.memory) };
   }
   const known = knownFailure(unit, lines, host, hosts);
   // An error that ended a long run may be gone after a restart, unless it is a full disk.
-  const mayPass =
-    hasFailed(unit) && workedMs(unit) >= AT_ONCE_MS && knownError(lastWords(unit, lines))?.ask !== 'disks';
-  if (known !== undefined && !mayPass && (gaveUp(unit, lines) || hasTimedOut(unit)))
+  const restartMayHelp =
+    hasFailed(unit) && workedMs(unit) >= STARTUP_MS && knownError(lastWords(unit, lines))?.ask !== 'disks';
+  // `hasFailed` is only systemd's state. `gaveUp` means that the program ended by itself and was not killed from
+  // outside, so its log explains the failure.
+  if (known !== undefined && !restartMayHelp && (gaveUp(unit, lines) || hasTimedOut(unit)))
     return 'maybe' in known ? { why: 'it has logged an error', first: READ_LOG } : known;
   const { restarts = 0 } = unit;
-  if (restarts < STARTS_IN_VAIN || hasWorked(unit)) {
+  if (restarts < DEFAULT_START_LIMIT || hasWorked(unit)) {
     return failsAtOnce(unit, lines) ? { why: 'its start fails at once', first: READ_LOG } : undefined;
   }
   const how = hitStartLimit(unit) ? '' : resultText(unit);
@@ -143,7 +148,7 @@ export const obstacleOf = (
 
 /** A disk on which a service cannot write; undefined if the reason is another one. */
 export const diskObstacle = (reason: Reason | undefined): Obstacle | undefined =>
-  reason?.kind === 'host' ? diskFirst(reason.fault) : undefined;
+  reason?.kind === 'host' ? obstacleOfDisk(reason.fault) : undefined;
 
 const DROPPED = /^Dependency failed for |failed with result 'dependency'/u;
 
@@ -187,13 +192,14 @@ export const obstacleOn = (
   );
 };
 
-type Held = { readonly one: Proposal; readonly obstacle: Obstacle; readonly isTried: boolean };
+/** A rerun that an obstacle blocks. `isRetrying` means that systemd is restarting the unit by itself. */
+type BlockedRerun = { readonly rerun: Proposal; readonly obstacle: Obstacle; readonly isRetrying: boolean };
 
-const heldBy = (cluster: Cluster, one: Proposal): Held | undefined => {
-  const [node = ''] = one.nodes;
-  const unit = proposedUnit(cluster, one);
-  const reason = one.brings[0]?.reason;
-  // systemd starts it again each time, so one more start is no cure.
+const blockedRerun = (cluster: Cluster, rerun: Proposal): BlockedRerun | undefined => {
+  const [node = ''] = rerun.nodes;
+  const unit = proposedUnit(cluster, rerun);
+  const reason = rerun.brings[0]?.reason;
+  // systemd restarts the unit after each crash, so one more start will not help.
   const crashes =
     reason?.kind === 'failed' && reason.state === 'crashing'
       ? { why: 'it keeps crashing', first: READ_LOG }
@@ -203,32 +209,35 @@ const heldBy = (cluster: Cluster, one: Proposal): Held | undefined => {
     (unit === undefined ? undefined : obstacleOn(cluster.facts, node, unit)) ??
     crashes;
   if (obstacle === undefined) return undefined;
-  return { one, obstacle, isTried: isActivating(unitOn(cluster, node, unit ?? '')) };
+  return { rerun, obstacle, isRetrying: isActivating(unitOn(cluster, node, unit ?? '')) };
 };
 
-/** Puts each obstacle once before the reruns that it holds up. Where systemd keeps restarting a unit by itself, no rerun is needed. */
+/**
+ * Adds one manual step per obstacle, before the reruns that it blocks. A blocked rerun is dropped if systemd keeps
+ * restarting the unit by itself.
+ */
 export const withObstacles = (cluster: Cluster, reruns: readonly Proposal[]): readonly Proposal[] => {
-  const held = reruns.flatMap((one) => heldBy(cluster, one) ?? []);
-  const first = groupsOf(held, ({ obstacle }) => obstacle.first).map((found) => {
-    const [{ one, obstacle }] = found;
-    const words = obstacle.first;
-    const targets = found.flatMap((each) => each.one.action?.target ?? []);
+  const blocked = reruns.flatMap((rerun) => blockedRerun(cluster, rerun) ?? []);
+  const manualSteps = groupsOf(blocked, ({ obstacle }) => obstacle.first).map((found) => {
+    const [{ rerun, obstacle }] = found;
+    const remedy = obstacle.first;
+    const targets = found.flatMap((each) => each.rerun.action?.target ?? []);
     const where = instancesText(
       targets.map((target) => ({ service: targetWord(target), node: target.node })),
     );
     return {
-      id: `first ${one.id}`,
-      cause: one.cause,
-      about: one.action?.target,
-      words: `${words}${words === READ_LOG ? '' : ':'} ${where}`,
+      id: `first ${rerun.id}`,
+      cause: rerun.cause,
+      about: rerun.action?.target,
+      words: `${remedy}${remedy === READ_LOG ? '' : ':'} ${where}`,
       why: obstacle.why,
       lastResort: false,
-      isVague: words === READ_LOG,
-      nodes: found.flatMap((each) => each.one.nodes),
-      position: before(found.map((each) => each.one)),
-      brings: found.flatMap((each) => (each.isTried ? each.one.brings : [])),
+      isVague: remedy === READ_LOG,
+      nodes: found.flatMap((each) => each.rerun.nodes),
+      position: before(found.map((each) => each.rerun)),
+      brings: found.flatMap((each) => (each.isRetrying ? each.rerun.brings : [])),
     };
   });
-  const tried = new Set(held.flatMap(({ one, isTried }) => (isTried ? [one] : [])));
-  return [...first, ...reruns.filter((one) => !tried.has(one))];
+  const retried = new Set(blocked.flatMap((each) => (each.isRetrying ? [each.rerun] : [])));
+  return [...manualSteps, ...reruns.filter((rerun) => !retried.has(rerun))];
 };

@@ -13,12 +13,12 @@ import { obstacleOn } from './obstacles.ts';
 import { promotionHazard } from './promotion.ts';
 import { byPosition, type NextStep, type Proposal } from './proposal.ts';
 
-/** A start that did not help. `agoMs` is 0 while systemd goes on trying; a manual start sets `restarts` back. */
+/** A start that did not help. `agoMs` is 0 while systemd keeps retrying. A manual start resets `restarts`. */
 type Try = { readonly agoMs: number; readonly restarts: number };
 
 /** A unit that started within this time and is still faulty counts as restarted without success, ms. */
 const LATELY_MS = 300_000;
-/** Tries that are closer count as one: else the order would change with each poll. */
+/** Tries within this many ms count as simultaneous. Otherwise the order would change with each poll. */
 const SAME_TRY_MS = 5000;
 
 /** The last start of the step's unit that did not help, whoever tried it; undefined if there was none. */
@@ -38,31 +38,31 @@ const isLater = (one: Try, other: Try): boolean =>
   one.agoMs + other.agoMs === 0 ? one.restarts + 1 < other.restarts : one.agoMs + SAME_TRY_MS < other.agoMs;
 
 /**
- * Rates how doubtful each step is: 0 if it has not failed before, and otherwise from 1 to below 2, higher for a more recent
- * failure. A step is at least as doubtful as those that must come before it on its node. A start that may lose data gets 2,
- * so that the group's last primary comes first.
+ * Rates how doubtful each step is: 0 if it has not failed before, and otherwise from 1 to below 2, higher for a more
+ * recent failure. A step is at least as doubtful as those that must come before it on its node. A start that may lose
+ * data gets 2, so that the group's last primary comes first.
  */
 const doubtsOf = (cluster: Cluster, proposals: readonly Proposal[]): ((one: Proposal) => number) => {
   const tries = proposals.flatMap((one) => {
     const tried = lastTry(cluster, one);
     return tried === undefined ? [] : [{ one, tried }];
   });
-  const own = tries.map(({ one, tried }) => {
+  const ownDoubts = tries.map(({ one, tried }) => {
     // A manual step must stay before the start that depends on it.
     const earlier = one.action === undefined ? [] : tries.filter((other) => isLater(tried, other.tried));
     return { one, doubt: 1 + earlier.length / tries.length };
   });
   // One step may be about several nodes, such as a log that says the same on each.
   const onNode = Map.groupBy(
-    own.flatMap((entry) => entry.one.nodes.map((node) => ({ ...entry, node }))),
+    ownDoubts.flatMap((entry) => entry.one.nodes.map((node) => ({ ...entry, node }))),
     ({ node }): NodeName | undefined => node,
   );
   const doubts = new Map(
     proposals.map((one) => {
-      const before =
+      const prerequisites =
         onNode.get(one.nodes[0])?.filter((other) => byPosition(other.one.position, one.position) <= 0) ?? [];
       const mayLoseData = one.action && one.brings.some((member) => promotionHazard(cluster, member));
-      return [one, mayLoseData ? 2 : Math.max(0, ...before.map(({ doubt }) => doubt))];
+      return [one, mayLoseData ? 2 : Math.max(0, ...prerequisites.map(({ doubt }) => doubt))];
     }),
   );
   return (one) => doubts.get(one) ?? 0;
@@ -96,7 +96,7 @@ const quorumSteps = (
     );
     const effort = ({ proposal, node, mayComeBack }: (typeof members)[number]): number => {
       const elsewhere = chosen.has(node) ? 0 : 1;
-      // A node that is off is a better hope than a member whose start has failed.
+      // Bringing back a node that is off is more promising than restarting a member whose start has failed.
       if (proposal.action === undefined) return elsewhere + (mayComeBack ? 2 : 10);
       return elsewhere + (proposal.lastResort ? 2 : 0) + 3 * doubt(proposal);
     };
@@ -111,7 +111,6 @@ const quorumSteps = (
   return found;
 };
 
-/** Sorts the proposals into the order in which they should be done. */
 const ordered = (
   cluster: Cluster,
   proposals: readonly Proposal[],
@@ -120,12 +119,12 @@ const ordered = (
 ): readonly Proposal[] => {
   const wanted = new Set([...quorums.values()].flat());
   // A step that comes earlier on the same node is a prerequisite, so it is urgent, too.
-  const leadsTo = ({ lastResort, nodes, position }: Proposal): boolean =>
+  const isPrerequisite = ({ lastResort, nodes, position }: Proposal): boolean =>
     !lastResort &&
     [...wanted].some(
       (one) => byPosition(position, one.position) < 0 && one.nodes.some((node) => nodes.includes(node)),
     );
-  const urgent = new Set(proposals.filter((one) => wanted.has(one) || leadsTo(one)));
+  const urgent = new Set(proposals.filter((one) => wanted.has(one) || isPrerequisite(one)));
   const rankOf = (one: Proposal): number => (urgent.has(one) ? 0 : one.lastResort ? 2 : 1);
   const nodes = new Map(cluster.inventory.nodes.map(({ name }, index) => [name, index]));
   const nodeAt = ({ nodes: [node] }: Proposal): number => nodes.get(node ?? '') ?? 0;

@@ -1,6 +1,6 @@
 /**
- * Keeps the repair steps away from services that a cluster manager such as Pacemaker starts and stops. Starting such a unit
- * by hand could run it twice, so those steps are replaced by a manual one that points to the manager. Pure.
+ * Keeps the repair steps away from services that a cluster manager such as Pacemaker starts and stops. Starting such a
+ * unit by hand could run it twice, so those steps are replaced by a manual one that points to the manager. Pure.
  */
 
 import type { Cluster } from '../../model/cluster.ts';
@@ -12,15 +12,15 @@ import { serviceAt } from '../../model/topology/same-unit.ts';
 import { isDisabled } from '../../model/unit.ts';
 import type { Proposal } from './proposal.ts';
 
-/** `isGuess`: the unit is disabled, and the manager runs beside it. */
+/** `isGuess` means that the only evidence is a disabled unit on a node that runs the manager. */
 type Placer = { readonly manager: ManagerName; readonly isGuess: boolean };
 
 /** The cluster manager that starts and stops a unit; usually undefined. */
 export const placerOf = (cluster: Cluster, node: NodeName, unit: UnitFacts): Placer | undefined => {
   const service = serviceAt(cluster, node, unit.unit);
   const proved = unit.manager ?? cluster.services.get(service?.name ?? '')?.placed?.manager;
-  const isFree = isDisabled(unit) && unit.triggers === undefined;
-  const manager = proved ?? (isFree ? managerOn(cluster.facts.units.get(node)) : undefined);
+  const isNotStartedBySystemd = isDisabled(unit) && unit.triggers === undefined;
+  const manager = proved ?? (isNotStartedBySystemd ? managerOn(cluster.facts.units.get(node)) : undefined);
   return manager && { manager, isGuess: proved === undefined };
 };
 

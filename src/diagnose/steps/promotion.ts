@@ -1,6 +1,6 @@
 /**
- * Finds the data that a start may cost in a group with asynchronous replicas. A member that starts while nobody leads
- * may become the primary, and the others then follow its copy, however old that is. Pure.
+ * Finds the data that a start may destroy in a group with asynchronous replicas. A member that starts while there is no
+ * primary may become the primary, and the others then follow its copy, however old that is. Pure.
  */
 
 import { ourTimeAt } from '../../facts/node-clock.ts';
@@ -13,10 +13,10 @@ import { isUp } from '../../model/unit.ts';
 import { lastRole } from '../health/judge-instance.ts';
 import { isAsync } from '../health/quorum.ts';
 
-/** A member answers until shortly before its unit begins to stop: this many poll intervals, with their jitter. */
+/** A member's last answer may precede its stop by this many poll intervals, including their jitter. */
 const UNSEEN_INTERVALS = 2;
 
-/** Converts a time of the member's unit to this host's clock, ms; undefined if it is not from the node's present boot. */
+/** Converts a timestamp of the member's unit to this host's clock, ms; undefined if not from the present boot. */
 const unitTimeMs = (
   { facts }: Cluster,
   { node, unit }: InstanceState,
@@ -28,7 +28,7 @@ const isRunningOrUnseen = ({ unit }: InstanceState): boolean => unit === undefin
 const lastAnswerMs = ({ facts }: Cluster, { checks }: InstanceState): number =>
   Math.max(0, ...checks.map(({ id }) => facts.checks.get(id)?.lastAnswer?.atMs ?? 0));
 
-/** The member may have run unobserved after `leader` fell silent, and so may have accepted writes as the primary. */
+/** The member may have run unobserved after the last answer of `leader`, and may have accepted writes as primary. */
 const mayHaveLedSince = (cluster: Cluster, leader: InstanceState, member: InstanceState): boolean => {
   if (member.raft !== undefined) return false;
   if (isRunningOrUnseen(member) || member.verdict === 'unknown') return true;
@@ -67,7 +67,7 @@ const stoppedLastHint = (cluster: Cluster, members: readonly InstanceState[]): s
   return isClear && rest.length > 0 ? ` (a guess: ${last?.node}, which stopped last)` : '';
 };
 
-/** The data that the member's own group may lose. Undefined if it already takes part, or is proved to lose nothing. */
+/** Describes the data that the member's group may lose. Undefined if it has already joined, or nothing can be lost. */
 const ownGroupHazard = (cluster: Cluster, own: InstanceState): string | undefined => {
   const { service: name, node } = own;
   const service = serviceByName(cluster.topology, name);
@@ -83,8 +83,8 @@ const ownGroupHazard = (cluster: Cluster, own: InstanceState): string | undefine
   const { lastLeader, quorum } = cluster.services.get(name) ?? {};
   const overwritten = (replicas: readonly InstanceState[]): string =>
     `${name} on ${node} may start with less data than its replica on ${sentenceList(replicas.map((one) => one.node))}, or with none, and the replica may then discard its own copy`;
-  const orphans = others.filter(({ raft }) => raft === 'candidate');
-  if (!isElected && orphans.length > 0) return overwritten(orphans);
+  const replicasWithoutPrimary = others.filter(({ raft }) => raft === 'candidate');
+  if (!isElected && replicasWithoutPrimary.length > 0) return overwritten(replicasWithoutPrimary);
 
   const leaders = others.filter((member) => member.raft === 'leader' && isRunningOrUnseen(member));
   if (leaders.length > 0) {
@@ -95,8 +95,8 @@ const ownGroupHazard = (cluster: Cluster, own: InstanceState): string | undefine
     return own.replica?.hasDiverged ? loss : undefined;
   }
   // The last primary cannot lead without the votes of others, but it takes part in their election.
-  const isStanding = others.some((member) => member.node === lastLeader && member.raft !== undefined);
-  if (isStanding && (quorum?.needed ?? 1) > 1) return undefined;
+  const isCandidate = others.some((member) => member.node === lastLeader && member.raft !== undefined);
+  if (isCandidate && (quorum?.needed ?? 1) > 1) return undefined;
   if (lastLeader !== undefined && lastLeader !== node)
     return `${lastLeader} was the last primary of ${name}: if ${node} takes over, the writes that only ${lastLeader} has are lost`;
   if (lastLeader === node && others.length > 0 && !isElected) return overwritten(others);
@@ -117,13 +117,13 @@ const electionHazard = (cluster: Cluster, store: ServiceName): string | undefine
   return undefined;
 };
 
-/** Describes the data that may be lost if `own` starts now, in a sentence that stays the same while the hazard lasts. */
+/** Describes the data that may be lost if `own` starts now; undefined if none. The text is stable between polls. */
 export const promotionHazard = (cluster: Cluster, own: InstanceState): string | undefined =>
   ownGroupHazard(cluster, own) ?? electionHazard(cluster, own.service);
 
 /**
- * The cluster as it will be when these instances have started and each that was its group's last primary leads again.
- * Later steps of the same plan are judged in it. Returns the same object if none of them is such a member.
+ * Forecasts the cluster after these instances have started, with each former primary among them leading again. Later
+ * steps of the same plan are evaluated against the result. Returns the same object if none was a primary.
  */
 export const withLeadersBack = (cluster: Cluster, started: readonly InstanceState[]): Cluster => {
   const back = started.filter((one) => isAwaitedLeader(cluster, one) && !promotionHazard(cluster, one));

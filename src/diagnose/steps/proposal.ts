@@ -32,13 +32,13 @@ export type NextStep = {
   readonly cause: FindingId;
   /** The action that the console can run; absent if a person has to do it. */
   readonly action?: ActionRequest;
-  /** For a manual step: what it is about, so that its log can be read here. */
+  /** The target of a manual step, so that the console can open its log. */
   readonly about?: ActionTarget;
-  /** The step is manual only because the guard refuses its action. */
+  /** The step is manual only because the console would refuse to run its action. */
   readonly isRefused?: true;
-  /** "restart chainfire on node02", "renew the certificate of node02". */
+  /** The instruction: "restart chainfire on node02", "renew the certificate of node02". */
   readonly words: string;
-  /** "failed, exit 3". */
+  /** The reason for the step: "failed, exit 3". */
   readonly why: string;
   /** Not certain to help: to be tried when nothing else is left. */
   readonly lastResort: boolean;
@@ -95,7 +95,7 @@ export type Proposal = Omit<NextStep, 'regains'> & {
 export const proposedUnit = (cluster: Cluster, { action }: Proposal): UnitName | undefined =>
   action && subjectUnitName(cluster, action.target);
 
-/** The position of a unit in the order of starts: services as they are documented, each step after what it needs. */
+/** The position of a unit in the start order: services in the topology's order, each step after its dependencies. */
 export const startPosition = (
   cluster: Cluster,
   unit: UnitName,
@@ -125,20 +125,25 @@ export const actionStep = (
   const { node } = target;
   const topology = topologyAt(cluster, node);
   const snapshot = cluster.facts.units.get(node);
-  // systemd restarts these with it.
-  const along = unitsThere(requiredBy(topology, unit), snapshot).filter((one) => isUp(unitIn(snapshot, one)));
+  // systemd also restarts the running units that require this one.
+  const dependents = unitsThere(requiredBy(topology, unit), snapshot).filter((one) =>
+    isUp(unitIn(snapshot, one)),
+  );
   const brings = instancesAmong(cluster, [target]);
   // One instance may have another reason than the cause: a disk may be full on one node only.
-  const own = brings[0]?.reason;
+  const ownReason = brings[0]?.reason;
   return {
     id: `${verb} ${targetName(target)}`,
     cause: cause.id,
     action: { verb, target },
     words: `${displayedVerb({ verb, target })} ${verbs[verb].namesNothing ? 'for ' : ''}${targetPhrase(target)}`,
-    why: own === undefined || own.kind === cause.reason?.kind ? causeText(cause) : reasonText(own),
+    why:
+      ownReason === undefined || ownReason.kind === cause.reason?.kind
+        ? causeText(cause)
+        : reasonText(ownReason),
     lastResort: false,
     nodes: [node],
-    ...(verbs[verb].needsHealth && { expectedMs: expectedMs(topology, [unit, ...along]) }),
+    ...(verbs[verb].needsHealth && { expectedMs: expectedMs(topology, [unit, ...dependents]) }),
     position: startPosition(cluster, unit, node),
     brings,
   };
@@ -155,7 +160,7 @@ export const tryRestart = (
     return restart === undefined ? [] : [{ ...restart, lastResort: true }];
   });
 
-/** Something that a person does on all nodes of the cause. */
+/** A manual step on all nodes of the cause. `words` is the instruction, and `brings` the instances that it repairs. */
 export const manualStep = (
   cause: Finding,
   { topology }: Cluster,
@@ -179,7 +184,7 @@ export const manualStep = (
   };
 };
 
-/** Something that a person does about one subject of the cause. */
+/** A manual step for one subject of the cause. */
 export const manualStepOn = (
   cause: Finding,
   cluster: Cluster,

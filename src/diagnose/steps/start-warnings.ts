@@ -1,6 +1,6 @@
 /**
- * Finds what an operator should know before starting or restarting units, although it is no reason to refuse the action: a
- * unit that would not come back, a scheduled shutdown, or systemd's start limit being nearly used up. Pure.
+ * Finds what an operator should know before starting or restarting units, although it is no reason to refuse the
+ * action: a unit that would not come back, a scheduled shutdown, or a start limit that is nearly reached. Pure.
  */
 
 import type { Plan, Skipped } from '../../model/action.ts';
@@ -37,7 +37,7 @@ export const instanceWarning = ({ reason, unit }: InstanceState): string | undef
   return restartWarning(unit) ?? (isDisabled ? reasonText(reason) : undefined);
 };
 
-/** Warns of the peers that the fault of a cause waits for; usually undefined. */
+/** Warns that healthy peers would fail like the cause at their next start; usually undefined. */
 export const peersWarning = ({ services, nodes }: Finding, cluster: Cluster): string | undefined => {
   for (const name of services) {
     const members = membersOf(cluster, name);
@@ -52,7 +52,7 @@ export const peersWarning = ({ services, nodes }: Finding, cluster: Cluster): st
   return undefined;
 };
 
-/** The warning for a confirmation, as one line; usually undefined. A shutdown of any node counts: it may take a vote away meanwhile. */
+/** The one-line warning for a confirmation; usually undefined. Any node's shutdown counts, as it may cost a vote. */
 export const startWarning = (plans: readonly Plan[], cluster: Cluster): string | undefined => {
   const { facts, nodes } = cluster;
   const starting = plans.filter(({ verb, refusals }) => verbs[verb].needsHealth && refusals.length === 0);
@@ -89,7 +89,7 @@ export const whySkipped = (unit: UnitFacts, skips: readonly Skipped[] = []): str
   return by && `${by === 'condition' ? 'a condition' : 'an assertion'} of its unit is not met`;
 };
 
-/** The start limits that may stop the plan: the account may not clear them, so its commands do not do it first. */
+/** The start limits that may block the plan, because this account may not run `systemctl reset-failed` first. */
 export const startLimits = (
   plan: Plan,
   { relations }: Pick<ClusterFacts, 'relations'>,
@@ -107,8 +107,8 @@ export const startLimits = (
 };
 
 /**
- * "fiberlb was started 5 times in 5 m: …"; undefined when more than this one start is left, as far as is known. systemd
- * may count fewer: it forgets all starts at once.
+ * Warns that a start limit is reached or nearly reached: "fiberlb was started 5 times in 5 m: …". Undefined if at least
+ * two starts are left. systemd may count fewer starts, because it resets its counter after each interval.
  */
 const limitWarning = (plan: Plan, facts: ClusterFacts, nowMs: number): string | undefined => {
   for (const [unit, { starts, withinMs }] of startLimits(plan, facts)) {
@@ -130,4 +130,4 @@ export const startLimitWarning = (
   facts: ClusterFacts,
   nowMs: number,
 ): string | undefined =>
-  plans.map((plan) => limitWarning(plan, facts, nowMs)).find((words) => words !== undefined);
+  plans.map((plan) => limitWarning(plan, facts, nowMs)).find((warning) => warning !== undefined);

@@ -33,8 +33,8 @@ export const lastStarts = oncePerCluster(({ instances, facts, atMs }) => {
 });
 
 /**
- * Somebody has booted a node of the series, or started one of its services or their dependencies. That explains its
- * last episode, or may have cured it.
+ * True if a node of the series has booted, or one of its services or their dependencies was started. That either
+ * explains the last episode, or may have fixed the fault.
  */
 const wasRestartedSince = ({ services, nodes, lastMs }: FaultSeries, cluster: ClusterHealth): boolean => {
   const { topology, facts } = cluster;
@@ -56,7 +56,7 @@ const isHealthyAgain = ({ services, nodes }: FaultSeries, cluster: ClusterHealth
     ),
   );
 
-/** The series with the present episode of its cause. */
+/** Records the cause's present episode in its series, which is the history of one recurring fault. */
 const withEpisode = (known: FaultSeries | undefined, cause: Finding, nowMs: number): FaultSeries => {
   const { count = 0, firstMs = nowMs, lastMs = nowMs, endedMs } = known ?? {};
   if (known !== undefined && endedMs === undefined) return known;
@@ -65,13 +65,13 @@ const withEpisode = (known: FaultSeries | undefined, cause: Finding, nowMs: numb
   return { ...pick(cause, 'kind', 'subjects', 'nodes', 'services', 'why'), ...rhythm };
 };
 
-/** Starts are no faults, and systemd counts the failures of units itself. */
+/** A start is not a fault, and systemd counts the failures of units itself, so neither is counted as an episode. */
 const isCounted = (cause: Finding): boolean => {
   const { isStarting, hasUnitsDown } = detectorOf(cause);
   return !isStarting && !hasUnitsDown && cause.verdict !== 'unknown' && cause.after === undefined;
 };
 
-/** The series to remember after this judgement. `before`: those that the previous judgement has remembered. */
+/** Returns the histories of recurring faults for the next judgement. `before` is the previous result. */
 export const nextSeries = (
   before: readonly FaultSeries[],
   allCauses: readonly Finding[],

@@ -1,6 +1,6 @@
 /**
  * Writes the lines at the top of the screen from the ranked findings: the sentence of the first finding, its effect on
- * users, and its causes. If only notices remain, the cluster is healthy, and the lines say on what evidence. Pure.
+ * users, and its causes. If only notices remain, the cluster is healthy, and the lines say how that was checked. Pure.
  */
 
 import { lagText } from '../../facts/own-lag.ts';
@@ -24,20 +24,20 @@ type HeadlineTexts = Omit<Headline, 'verdict' | 'verdictWithoutMaintenance'>;
 
 /** Counts the services that are known only by an open port or by systemd; undefined if all of them answer a health check. */
 const depthOf = (services: readonly Service[]): string | undefined => {
-  const asked = services.filter(({ checks }) => checks.some(({ kind }) => kind !== 'tcp')).length;
-  const unasked = services.filter(({ checks }) => checks.length === 0).length;
-  const ports = services.length - asked - unasked;
-  const bare = services.flatMap(({ title, checks, unanswered }) =>
+  const byCheck = services.filter(({ checks }) => checks.some(({ kind }) => kind !== 'tcp')).length;
+  const bySystemd = services.filter(({ checks }) => checks.length === 0).length;
+  const ports = services.length - byCheck - bySystemd;
+  const portOnly = services.flatMap(({ title, checks, unanswered }) =>
     checks.flatMap(({ kind, port }) => (unanswered && checks[1] && kind === 'tcp' ? `${title}:${port}` : [])),
   );
-  const note = bare.length === 0 ? '' : ` Only tested for an open port: ${sentenceList(bare)}.`;
-  if (asked === services.length) return note.trim() || undefined;
+  const note = portOnly.length === 0 ? '' : ` Only tested for an open port: ${sentenceList(portOnly)}.`;
+  if (byCheck === services.length) return note.trim() || undefined;
   const parts = [
     ...(ports > 0 ? [`${ports} only by an open port`] : []),
-    ...(unasked > 0 ? [`${unasked} only by systemd`] : []),
+    ...(bySystemd > 0 ? [`${bySystemd} only by systemd`] : []),
   ];
-  if (asked === 0) return `No service has a health check. Services checked: ${parts.join(', ')}.`;
-  return `Services checked: ${asked} by a health check, ${parts.join(', ')}.${note}`;
+  if (byCheck === 0) return `No service has a health check. Services checked: ${parts.join(', ')}.`;
+  return `Services checked: ${byCheck} by a health check, ${parts.join(', ')}.${note}`;
 };
 
 const healthyTexts = (cluster: ClusterHealth): HeadlineTexts => {
@@ -61,9 +61,9 @@ const recoverySentence = (causes: readonly Finding[], topology: Topology): strin
     serviceTitle(topology, name),
   );
   const isStarting = causes.every((cause) => detectorOf(cause).isStarting);
-  const does = `${titles.length === 1 ? 'is' : 'are'} ${isStarting ? 'starting' : 'recovering'}`;
+  const predicate = `${titles.length === 1 ? 'is' : 'are'} ${isStarting ? 'starting' : 'recovering'}`;
   const why = isStarting || causes.length > 1 ? '' : shortText(soleCheckReason(causes[0]?.reason));
-  return `${serviceTitle(topology, after)} is back, and ${sentenceList(titles)} ${does}${why && `: ${why}`}.`;
+  return `${serviceTitle(topology, after)} is back, and ${sentenceList(titles)} ${predicate}${why && `: ${why}`}.`;
 };
 
 /** "3 times in 4 m, last 20 s ago". */
@@ -77,7 +77,7 @@ const partsOfCause = (cause: Finding, nowMs: number): CauseParts => {
   return {
     ...pick(cause, 'id', 'where', 'isOlder', 'isUnexplained'),
     why: joined(causeText(cause), rhythm && rhythmText(rhythm, nowMs)),
-    // A full disk says everything: the process only complains about it.
+    // A full disk is the whole explanation, so the process's error message would add nothing.
     log: reason?.kind === 'host' ? undefined : (log ?? (obstacle === why ? undefined : obstacle)),
     age: formatAge(nowMs - cause.sinceMs),
   };
@@ -104,13 +104,13 @@ const causeTexts = (
   causes: readonly Finding[],
   cluster: ClusterHealth,
 ): Partial<HeadlineTexts> => {
-  const behind = new Set(causesOf(top).map(({ id }) => id));
-  // A start is not listed beside a real fault, unless that fault waits for it.
-  const listed = causes.filter(({ id, verdict }) => verdict !== 'starting' || behind.has(id));
+  const topCauses = new Set(causesOf(top).map(({ id }) => id));
+  // A starting instance is listed only if it is a cause of the first finding.
+  const listed = causes.filter(({ id, verdict }) => verdict !== 'starting' || topCauses.has(id));
   const parts = listed.map((cause) => partsOfCause(cause, cluster.atMs));
-  // Several causes are named in one line only if they have their effect together.
-  const isJoint = behind.size <= NAMED_CAUSES_MAX && behind.has(parts[0]?.id ?? '');
-  const named = isJoint ? parts.filter(({ id }) => behind.has(id)) : parts.slice(0, 1);
+  // Several causes share one line only if they jointly cause the first finding.
+  const isJoint = topCauses.size <= NAMED_CAUSES_MAX && topCauses.has(parts[0]?.id ?? '');
+  const named = isJoint ? parts.filter(({ id }) => topCauses.has(id)) : parts.slice(0, 1);
   const present = listed.filter((cause) => !detectorOf(cause).isBetweenEpisodes && !cause.inMaintenance);
   const recovery = recoverySentence(causesOf(top), cluster.topology);
   const isUnexplained =
@@ -143,7 +143,7 @@ export const headlineTexts = (
     return { ...common, ...healthyTexts(cluster), cause: top?.summary };
   if (isFault(top) && causesOf(top).length > 0)
     return { ...common, sentence: top.summary, ...causeTexts(top, causes, cluster) };
-  // Below a warning stands the next problem of another kind.
+  // The line below a warning or an anomaly shows the next problem of another kind.
   const next = findings.find(
     ({ role, kind, verdict }) => kind !== top.kind && role !== 'cause' && verdict !== 'unknown',
   );

@@ -25,7 +25,7 @@ const verdictOf = (findings: readonly Finding[]): Verdict =>
     ...findings.flatMap(({ role, verdict }) => (role === 'warning' || verdict === 'blocked' ? [] : verdict)),
   ]);
 
-/** The verdict for people and scripts. A warning counts if it ranks first. */
+/** The verdict that the header and the commands report. A warning counts only if it ranks first. */
 const headerVerdictOf = (findings: readonly Finding[]): Verdict => {
   const [first] = findings;
   return worst([verdictOf(findings), first?.role === 'warning' ? first.verdict : 'ok']);
@@ -53,7 +53,7 @@ const verdictWithoutMaintenance = (
   return isCovered ? worst([others, headerVerdictOf(rest)]) : undefined;
 };
 
-/** The causes in the order of the findings that they are behind, but the most likely root first. */
+/** The causes in the order of the findings that they explain, but with the most likely root first. */
 const orderCauses = (findings: readonly Finding[], cluster: ClusterHealth): readonly Finding[] => {
   const causes = [...new Set(findings.flatMap((finding) => (isFault(finding) ? causesOf(finding) : [])))];
   const present = causes.filter((cause) => !detectorOf(cause).isBetweenEpisodes && !cause.inMaintenance);
@@ -72,7 +72,7 @@ const rowsOf = (warnings: readonly Finding[], cluster: ClusterHealth): Cluster['
   const [instances, services] = [new Map(cluster.instances), new Map(cluster.services)];
   for (const { instance, reason } of warned) {
     const service = services.get(instance.service);
-    // The gravest warning comes first, and gives the instance and its service the same reason.
+    // The most severe warning comes first, and gives the instance and its service the same reason.
     if (instances.get(instance.id) !== cluster.instances.get(instance.id)) continue;
     instances.set(instance.id, { ...instance, verdict: 'degraded', reason, word: reasonCell(reason) });
     if (service?.verdict === 'ok') services.set(service.name, { ...service, verdict: 'degraded', reason });
@@ -84,7 +84,7 @@ const rowsOf = (warnings: readonly Finding[], cluster: ClusterHealth): Cluster['
   return { instances, services, levels, counts: countVerdicts(instances.values()) };
 };
 
-/** The parts of a cluster that follow from its findings. Those that equal the `previous` ones are the same objects. */
+/** Derives a cluster's summary from its ranked findings. Parts that equal those of `previous` are reused. */
 export const summarise = (
   ranked: readonly Finding[],
   cluster: ClusterHealth,

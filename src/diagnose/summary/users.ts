@@ -1,6 +1,7 @@
 /**
- * Writes the line about what users notice of the first finding. Measured requests are the best evidence. Next comes the
- * topology's impact matrix, and then a count of what still works. "No user impact" is said only with evidence. Pure.
+ * Writes the headline's line about the impact of the first finding on users. Measured requests are the best evidence.
+ * Next come the impacts that the topology declares (its impact matrix), and then a count of what still works. The line
+ * claims "No user impact" only with evidence. Pure.
  */
 
 import { suffersForPeer } from '../../facts/answer.ts';
@@ -45,9 +46,9 @@ const quorumHolds = ({ votes, expected, needed }: QuorumState): string =>
 /** Says how one service still works: its quorum holds, other instances work, or it still answers. */
 const remainingService = ({ name, quorum }: ServiceState, cluster: ClusterHealth): string => {
   const members = membersOf(cluster, name);
-  const sufferer = members.find(suffersForPeer);
-  if (sufferer !== undefined && members.some((one) => one.verdict !== 'ok' && !suffersForPeer(one)))
-    return `${asSentence(shortText(soleCheckReason(sufferer.reason)))}.`;
+  const affected = members.find(suffersForPeer);
+  if (affected !== undefined && members.some((one) => one.verdict !== 'ok' && !suffersForPeer(one)))
+    return `${asSentence(shortText(soleCheckReason(affected.reason)))}.`;
   if (quorum?.standing === 'held' && quorum.votes < quorum.expected) return quorumHolds(quorum);
   if (quorum?.standing === 'unknown') return 'The state of the other members is not known yet.';
   if (quorum?.standing === 'forming')
@@ -122,7 +123,7 @@ export const usersImpact = (
     return { users: top.impact ?? trafficText(cluster) ?? NOT_KNOWN };
   if (top.overridesMatrix || !isFault(top)) return { users: top.impact };
   const causes = causesOf(top);
-  // A fault that was seen stays in the headline, but old answers do not prove that users are spared.
+  // An observed fault stays in the headline, but outdated answers cannot prove that users are unaffected.
   if (cluster.oldMs !== undefined && !causes.some(({ causesOutage }) => causesOutage))
     return { users: `User impact is not known: the answers are up to ${formatAge(cluster.oldMs)} old.` };
   const expected = usersText(cluster, causes) ?? ownImpact(top, cluster);

@@ -15,7 +15,7 @@ import { isVotelessRole } from '../../model/votes.ts';
 
 type Failed = Extract<ProbeResult, { readonly ok: false }>;
 
-/** The check as if it had failed like this often enough to count. */
+/** Returns the check's facts as if it had failed with `last` often enough to change the verdict. */
 const asFailing = (facts: CheckFacts, last: Failed, defaults: CheckSchedule): CheckFacts => {
   const sample: Sample = { atMs: last.atMs, ok: false, totalMs: 1, failure: last.failure.kind };
   const polls = Math.max(1, scheduleOf(facts.target.spec, defaults).fall);
@@ -158,8 +158,8 @@ export const withServiceLost = (
       changes[field] = isElecting && !isVotelessRole(role) ? 'candidate' : role;
     }
     for (const name of links) changes[name] = 'disconnected';
-    const failsWithoutSaying = dependents.has(instance) && !reportingLink.has(instance);
-    if (!isElecting && links.length === 0 && !failsWithoutSaying) continue;
+    const failsWithoutLinkField = dependents.has(instance) && !reportingLink.has(instance);
+    if (!isElecting && links.length === 0 && !failsWithoutLinkField) continue;
     checks.set(id, asFailing(check, unavailableAnswer(check, changes, cluster.atMs), options));
   }
   return checks.size === 0 ? facts : { ...facts, checks: new Map([...facts.checks, ...checks]) };

@@ -86,7 +86,7 @@ export type Consequences = {
   readonly capabilities: readonly CapabilityChange[];
   /** Like `capabilities`, for sentences that belong to no capability: `title` is the sentence. */
   readonly effects: readonly CapabilityChange[];
-  /** Services of which an instance stops or no longer does its work. */
+  /** The services that have an instance that stops or no longer works. */
   readonly touched: readonly ServiceName[];
   /** There is evidence that the stop takes nothing from users that they have now. */
   readonly isHarmless: boolean;

@@ -40,7 +40,7 @@ export const unknownImpactText = (
   return `the impact on users is not known${undescribed.length === touched.length ? '' : ` for ${serviceList}`}`;
 };
 
-/** Shown where no loss is forecast: "No user impact." */
+/** The text for a forecast without losses: "No user impact.", or that the impact is not known. */
 export const noImpactText = (topology: Topology, forecast: Evidence): string =>
   asSentence(`${unknownImpactText(topology, forecast) ?? 'no user impact'}.`);
 
@@ -53,7 +53,6 @@ const uncertainQuorums = ({ quorums }: StopEffects): readonly QuorumChange[] =>
 const alreadyLostQuorums = ({ quorums }: StopEffects): readonly QuorumChange[] =>
   quorums.filter(({ was, becomes }) => was === 'lost' && becomes === 'lost');
 
-/** How severe the effects of the stop are. */
 export const severityOf = (forecast: StopEffects): StopSeverity => {
   const { stop, cascades, unreachable } = forecast;
   if (cascades.length === 0) {

@@ -1,8 +1,7 @@
 /**
- * Forecasts what stopping an instance (one service on one node), a service or a node would do. The first half of the
- * file applies the stop to a copy of the observed facts and judges these as usual, so that the forecast agrees with
- * what the screen shows during a real stop. The second half finds the cascade: the units that systemd stops along.
- * Pure.
+ * Forecasts what stopping an instance, a service or a node would do. The first half of the file applies the stop to a
+ * copy of the observed facts and evaluates them as usual, so that the forecast agrees with the screen during a real
+ * stop. The second half finds the cascade: the other units that systemd stops with the target. Pure.
  */
 
 import { unitLabel } from '../../model/actions/action-name.ts';
@@ -52,13 +51,9 @@ import type {
 } from './model.ts';
 import { sentenceOf, severityOf } from './sentence.ts';
 
-/** The stopped units, by node. */
 export type StoppedUnitsByNode = ReadonlyMap<NodeName, readonly UnitName[]>;
 
-/**
- * True if stopping these units ends the service on this node. A service with several units goes on while one of them
- * runs.
- */
+/** True if stopping these units ends the service on this node. A service with several units needs only one to run. */
 export const isOut = (
   { facts }: Cluster,
   service: Service,
@@ -122,7 +117,7 @@ const failingWithout = (
   return new Set(failing.map(({ id }) => id));
 };
 
-/** The cluster once the effects of the stop have spread: each service that fails takes along those that need it. */
+/** Evaluates the cluster after the stop, propagating each lost service to its dependents until nothing changes. */
 const healthAfterStop = (cluster: Cluster, stopped: Stopped): ClusterHealth => {
   const { topology, inventory, options, atMs: nowMs } = cluster;
   const input = { topology, inventory, options, nowMs, previous: cluster, isHypothetical: true } as const;
@@ -300,7 +295,7 @@ const cascadeOn = (cluster: Cluster, node: ClusterNode, stop: Stop): Cascade | u
   };
 };
 
-/** The forecast from the current facts; no node is asked. */
+/** Forecasts the stop from the current facts, without querying any node. */
 export const whatIf = (cluster: Cluster, stop: Stop): WhatIf => {
   const cascades = cluster.inventory.nodes.flatMap((node) => cascadeOn(cluster, node, stop) ?? []);
   const stoppedUnits = new Map(cascades.map(({ node, stops }) => [node, stops.map(({ unit }) => unit)]));

@@ -76,7 +76,7 @@ export type HttpProbe = {
 };
 
 /** An undici client with at most one connection, which is kept alive between the probes of one check. */
-type Line = {
+type Channel = {
   readonly key: string;
   readonly server: string;
   readonly client: Client;
@@ -98,7 +98,7 @@ const headerValue = (value: string | string[] | undefined): string | undefined =
 
 /** Proxies reject a Host header that differs from the TLS server name. The dialler still connects to `host`. */
 const originOf = ({ spec, serverName, port }: CheckTarget): string => {
-  // An administration port on loopback rejects any other name, as a defence against DNS rebinding.
+  // An admin port on loopback rejects any other Host, against DNS rebinding. `spec.site` sets the Host explicitly.
   const name = !usesTls(spec) && spec.host === '127.0.0.1' && !spec.site ? spec.host : serverName;
   // A URL cannot contain the zone of a link-local address.
   return `${usesTls(spec) ? 'https' : 'http'}://${hostPort(name.replace(/%.*/, ''), port)}`;
@@ -164,12 +164,12 @@ const movedTo = (target: CheckTarget, spec: ExchangeSpec, from: string, head: He
 };
 
 /** The failures of a new connection that a firewall blocks, or that exceeds the server's connection limit. */
-const SHUT_OUT: ReadonlySet<ProbeFailureKind> = new Set(['timeout', 'refused', 'protocol']);
+const BLOCKED: ReadonlySet<ProbeFailureKind> = new Set(['timeout', 'refused', 'protocol']);
 
 const serverOf = ({ node, port }: CheckTarget): string => `${node}:${port}`;
 
 /** True if a new connection was accepted, but no response arrived. */
-const isIgnored = (result: ProbeResult): boolean =>
+const wasAcceptedButUnanswered = (result: ProbeResult): boolean =>
   !result.ok &&
   result.failure.kind === 'timeout' &&
   result.phases.connectMs !== undefined &&
@@ -184,23 +184,25 @@ export const createHttpProbe = (
 ): HttpProbe => {
   const { tls, credentials, clock } = options;
   /** Holds connections between probes only, so that two probes of one target never share one. */
-  const idle = new Map<string, Line>();
-  const open = new Set<Line>();
+  const idle = new Map<string, Channel>();
+  const open = new Set<Channel>();
   /** The servers that handle one connection at a time. A kept-alive connection would block their other clients. */
-  const serial = new Set<string>();
+  const serialServers = new Set<string>();
   const periodOf = createPeriods(options.isCalm);
 
-  const openLine = (target: CheckTarget): Line => {
+  const openChannel = (target: CheckTarget): Channel => {
     const client = new Client(originOf(target), {
       connect: (_options, callback) => {
-        line.connection = dialler.dial(target, (socket) => {
+        channel.connection = dialler.dial(target, (socket) => {
           if (socket instanceof Error) return callback(socket, null);
-          // HTTP/2 bypasses the socket's events. Without TLS there is no ALPN, so undici is given a fake ALPN result.
-          if (target.spec.kind !== 'grpc') socket.on('readable', () => line.onData?.());
+          // HTTP/2 bypasses the socket's events. undici speaks it if the socket's ALPN result is `h2`, so that result
+          // is faked for gRPC without TLS.
+          if (target.spec.kind !== 'grpc') socket.on('readable', () => channel.onData?.());
           else if (!usesTls(target.spec)) Object.assign(socket, { alpnProtocol: 'h2' });
           callback(null, socket);
         });
       },
+      // This option does not prevent HTTP/2 here: it configures undici's own connector, which `connect` replaces.
       allowH2: false,
       keepAliveTimeout: KEEP_ALIVE_MS,
       keepAliveTimeoutThreshold: KEEP_ALIVE_MARGIN_MS,
@@ -208,34 +210,34 @@ export const createHttpProbe = (
       headersTimeout: 0,
       bodyTimeout: 0,
     });
-    const line: Line = { key: keyOf(target), server: serverOf(target), client };
-    open.add(line);
-    return line;
+    const channel: Channel = { key: keyOf(target), server: serverOf(target), client };
+    open.add(channel);
+    return channel;
   };
 
-  const drop = async (line: Line): Promise<void> => {
-    open.delete(line);
+  const drop = async (channel: Channel): Promise<void> => {
+    open.delete(channel);
     // While connecting, the client does not know its socket yet and would not close it.
-    line.connection?.reaching?.stop();
-    line.connection?.socket?.destroy();
-    await line.client.destroy();
+    channel.connection?.reaching?.stop();
+    channel.connection?.socket?.destroy();
+    await channel.client.destroy();
   };
 
-  const take = (target: CheckTarget): Line | undefined => {
+  const take = (target: CheckTarget): Channel | undefined => {
     const key = keyOf(target);
-    const line = idle.get(key);
+    const channel = idle.get(key);
     idle.delete(key);
     // A new client would refuse a certificate that has expired meanwhile.
-    const notAfterMs = line?.connection?.certificate?.notAfterMs ?? Infinity;
-    if (line === undefined || tls.insecure || notAfterMs > clock.now()) return line;
-    void drop(line);
+    const notAfterMs = channel?.connection?.certificate?.notAfterMs ?? Infinity;
+    if (channel === undefined || tls.insecure || notAfterMs > clock.now()) return channel;
+    void drop(channel);
     return undefined;
   };
 
-  const giveBack = (line: Line): void => {
-    if (!open.has(line)) return;
-    if (idle.has(line.key) || serial.has(line.server)) void drop(line);
-    else idle.set(line.key, line);
+  const release = (channel: Channel): void => {
+    if (!open.has(channel)) return;
+    if (idle.has(channel.key) || serialServers.has(channel.server)) void drop(channel);
+    else idle.set(channel.key, channel);
   };
 
   /** One request and its answer. `extraMs` is added to the timeout. */
@@ -243,18 +245,21 @@ export const createHttpProbe = (
     target: CheckTarget,
     spec: ExchangeSpec,
     signal: AbortSignal,
-    taken: Line,
+    taken: Channel,
     extraMs = 0,
   ): Promise<ProbeResult> =>
     new Promise((resolve) => {
       const { atMs, total } = startStopwatch(clock);
       const { request, maxBytes } = exchangeOf(spec);
-      // The credentials are for the service's own pages, and a site would pass them on to its application.
+      // `spec.site` names a virtual host. Its checks get no credentials, because the web server would pass them on to
+      // the application behind it.
       const { headers: auth = {} } = (!spec.site && credentials?.get(target.service)) || {};
       const mask = createMask(auth);
-      let line = taken;
-      const reused = line.connection;
+      let channel = taken;
+      const reused = channel.connection;
       let ended = false;
+      // These times come from `clock.served()`, which pauses while this process cannot run. Our own delays therefore do
+      // not count as the server's latency.
       let sentMs: number | undefined;
       let headMs: number | undefined;
       let head: Head | undefined;
@@ -272,41 +277,43 @@ export const createHttpProbe = (
       let outgoing = { ...request, headers: { ...request.headers, ...auth, 'user-agent': 'plasmatop' } };
       let redirects = 0;
 
-      const dialled = (): boolean => line.connection !== reused;
+      const dialled = (): boolean => channel.connection !== reused;
       const stage = (): Stage => {
         if (headMs !== undefined) return 'body';
-        return sentMs === undefined ? (line.connection?.stage ?? 'connect') : 'answer';
+        return sentMs === undefined ? (channel.connection?.stage ?? 'connect') : 'answer';
       };
 
       const phases = (): Phases => ({
-        ...(dialled() && line.connection?.laps),
+        ...(dialled() && channel.connection?.laps),
         ...(headMs !== undefined && sentMs !== undefined && { firstByteMs: headMs - sentMs }),
         ...(headMs !== undefined && { bodyMs: clock.served() - headMs }),
         ...total(),
       });
 
-      /** Ends the exchange. `broken` means that the reply is incomplete. Only a pass keeps the connection. */
+      /** Ends the exchange. `broken` means that the reply is incomplete. A failed check closes the connection. */
       const end = (broken?: ProbeFailure): void => {
         if (ended) return;
         ended = true;
         endDeadline();
-        line.onData = undefined;
+        channel.onData = undefined;
         const took = phases();
         const outcome: Outcome | undefined = head
           ? readOnce(target, spec, { ...head, fields, body: Buffer.concat(chunks), broken }, mask)
           : broken && { failure: broken };
-        line.tripMs = took.firstByteMs;
-        if ((broken ?? outcome?.failure) === undefined && target.service !== DOOR) giveBack(line);
-        else void drop(line);
+        channel.tripMs = took.firstByteMs;
+        // `DOOR` marks the check of an entry point, such as a public URL. That check must connect as a new client
+        // would, so its connection is never kept.
+        if ((broken ?? outcome?.failure) === undefined && target.service !== DOOR) release(channel);
+        else void drop(channel);
         if (outcome)
-          resolve(dialler.resultOf(target, line.connection?.certificate, { atMs, phases: took }, outcome));
+          resolve(dialler.resultOf(target, channel.connection?.certificate, { atMs, phases: took }, outcome));
       };
 
       /** Stops an endless reply that is neither header nor body; otherwise it would be read until the deadline. */
       const watchSize = (): void => {
-        const socket = line.connection?.socket;
+        const socket = channel.connection?.socket;
         const fromBytes = socket?.bytesRead ?? 0;
-        line.onData = () => {
+        channel.onData = () => {
           if ((socket?.bytesRead ?? 0) - fromBytes > ANSWER_FACTOR * maxBytes) {
             end(probeFailure('too-large', `answer larger than ${(ANSWER_FACTOR * maxBytes) / 1024} KiB`));
           }
@@ -350,49 +357,50 @@ export const createHttpProbe = (
           send();
         },
         onResponseError: (_controller, reported) => {
-          const error = line.connection?.error ?? reported;
+          const error = channel.connection?.error ?? reported;
           // The node may close an idle connection just as the request is sent. That says nothing about its health, so
           // the request is repeated once on a new connection.
           if (
             !ended &&
-            open.has(line) &&
+            open.has(channel) &&
             !dialled() &&
             head === undefined &&
             STALE_CODES.has(codeOf(error))
           ) {
             sentMs = undefined;
-            void drop(line);
-            line = openLine(target);
+            void drop(channel);
+            channel = openChannel(target);
             send();
           } else end(head === undefined ? failureOf(error) : brokenBody(error, bytes));
         },
       };
-      const send = (): void => void line.client.dispatch(outgoing, handler);
+      const send = (): void => void channel.client.dispatch(outgoing, handler);
 
       const { timeoutMs = options.timeoutMs } = spec;
       const endDeadline = startDeadline(timeoutMs + extraMs, signal, (why) =>
-        end(overdueFailure(why, stage(), timeoutMs, line.connection?.reaching?.refusal())),
+        end(overdueFailure(why, stage(), timeoutMs, channel.connection?.reaching?.refusal())),
       );
       send();
     });
 
+  /** Probes over the kept connection, or over a new one if the kept one is due for renewal. */
   const probeRenewing: HttpProbe['probe'] = async (target, spec, signal) => {
     const periodMs = periodOf(target);
     const old = take(target);
     const { socket, begunMs = 0 } = old?.connection ?? {};
     if (old === undefined || socket?.destroyed !== false || clock.monotonic() - begunMs < periodMs)
-      return exchange(target, spec, signal, old ?? openLine(target));
+      return exchange(target, spec, signal, old ?? openChannel(target));
     // The old connection stays open meanwhile, because closing it would free a slot and hide a connection limit. The
     // timeout is extended by the two round trips that the TCP and TLS handshakes take.
-    const fresh = await exchange(target, spec, signal, openLine(target), 2 * (old.tripMs ?? 0));
-    if (fresh.ok || fresh.answer !== undefined || !SHUT_OUT.has(fresh.failure.kind) || signal.aborted) {
+    const fresh = await exchange(target, spec, signal, openChannel(target), 2 * (old.tripMs ?? 0));
+    if (fresh.ok || fresh.answer !== undefined || !BLOCKED.has(fresh.failure.kind) || signal.aborted) {
       void drop(old);
       return fresh;
     }
     // The old connection keeps its age, so each further probe begins with a new connection, too.
     const again = await exchange(target, spec, signal, old);
     if (again.phases.connectMs !== undefined) return again;
-    if (!again.ok || isIgnored(fresh)) return fresh;
+    if (!again.ok || wasAcceptedButUnanswered(fresh)) return fresh;
     return {
       ...fresh,
       failure: probeFailure('only-old', `${fresh.failure.detail}; an old connection works`),
@@ -401,23 +409,23 @@ export const createHttpProbe = (
 
   /** Closes the idle connections to a server; false if there are none. */
   const closeIdle = (server: string): boolean => {
-    const held = [...idle].filter(([, line]) => line.server === server);
-    for (const [key, line] of held) {
+    const held = [...idle].filter(([, channel]) => channel.server === server);
+    for (const [key, channel] of held) {
       idle.delete(key);
-      void drop(line);
+      void drop(channel);
     }
     return held.length > 0;
   };
 
   const probe: HttpProbe['probe'] = async (target, spec, signal) => {
     const result = await probeRenewing(target, spec, signal);
-    if (signal.aborted || !isIgnored(result)) return result;
-    // The server may be blocked by one of our idle connections, even one of another check.
+    if (signal.aborted || !wasAcceptedButUnanswered(result)) return result;
+    // The server may be blocked by one of our idle connections, even by that of another check.
     const server = serverOf(target);
     if (!closeIdle(server)) return result;
-    const alone = await exchange(target, spec, signal, openLine(target));
+    const alone = await exchange(target, spec, signal, openChannel(target));
     if (!alone.ok && alone.answer === undefined) return result;
-    serial.add(server);
+    serialServers.add(server);
     closeIdle(server);
     return alone;
   };

@@ -12,7 +12,7 @@ import { Cell, Label } from '../parts/text.tsx';
 import { width } from '../text.ts';
 import { BOOT_VERDICTS, bootTone, entryText } from './boot-words.ts';
 
-/** Columns from the start of a boot, each `msPerColumn` long, and the times that get a label. */
+/** The time axis. It begins with the boot, and `ticksMs` are the times that get a label. */
 type Axis = {
   readonly columns: number;
   readonly msPerColumn: number;
@@ -20,7 +20,7 @@ type Axis = {
 };
 
 const TICKS_MS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 1800, 3600, 21_600, 86_400].map((s) => s * 1000);
-/** Width of a tick's time and a blank. */
+/** The width of a tick's label, including one space. */
 const TICK_COLUMNS = 6;
 
 /** Fits the entries into `columns` columns. The axis changes only by half ticks, so that bars stay in place. */
@@ -100,7 +100,10 @@ const StepBar = ({ entry, nowMs, axis }: StepBarProps) => {
   );
 };
 
-/** The chart takes at most half of the rows, and yields to the matrix. It scrolls to the step that fails or runs. */
+/**
+ * The chart takes at most half of the rows, and shrinks further if the table of nodes above it (`BootMatrix`) needs
+ * them. It scrolls to the step that has failed or is running.
+ */
 export const BootChart = ({ boot }: { readonly boot: NodeBoot }) => {
   const lines = bootLines(useAppState(), boot);
   const { columns, rows } = useViewport();
@@ -112,7 +115,7 @@ export const BootChart = ({ boot }: { readonly boot: NodeBoot }) => {
     Math.max(TICK_COLUMNS, columns - INDENT - nameWidth - STATUS_COLUMNS),
     boot.elapsedMs,
   );
-  const kept = problemOf(boot) ?? boot.at;
+  const focusedEntry = problemOf(boot) ?? boot.at;
   return (
     <Stack height={1 + Math.min(lines.length, Math.floor(rows / 2))} flexShrink={1} overflow="hidden">
       <Row paddingLeft={1}>
@@ -121,7 +124,7 @@ export const BootChart = ({ boot }: { readonly boot: NodeBoot }) => {
         </Cell>
         <Ticks axis={axis} />
       </Row>
-      <List items={lines} idOf={({ id }) => id} isKept={({ entry }) => entry === kept}>
+      <List items={lines} idOf={({ id }) => id} isKept={({ entry }) => entry === focusedEntry}>
         {({ entry }) => (
           <>
             <Glyph verdict={BOOT_VERDICTS[entry.state]} />

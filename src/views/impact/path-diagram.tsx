@@ -13,8 +13,10 @@ import { width } from '../text.ts';
 
 /** The share of a row that a stage takes if it makes calls. */
 const STAGE_SHARE = 0.48;
-/** The lines and the mark before the name of a stage, with their gaps. */
+/** The columns before the name of a stage: two for the line, one for the status glyph, and a gap after each. */
 const BEFORE_NAME = 5;
+/** The one-column gaps after the name of a stage and after its text. */
+const GAP_COLUMNS = 2;
 
 const lineTone = ({ reached }: PathHop) => (reached ? 'plain' : 'faint');
 
@@ -26,7 +28,7 @@ type HopProps = {
   readonly textColumns?: number;
 };
 
-/** The receiver of a hop: its mark, its name, and its purpose or fault. */
+/** The receiver of a hop: its status glyph, its name, and its purpose or fault. */
 const Receiver = ({
   hop: { hop, state, verdict, why, reached },
   purpose,
@@ -84,7 +86,9 @@ export const PathDiagram = ({ path, hasLabels }: Props) => {
     const [firstCall, ...otherCalls] = callsOf(to);
     const isLast = index === stages.length - 1;
     const corner = isLast ? branch.end : index === 0 && !hasLabels ? corners[0] : branch.tee;
-    const textColumns = firstCall && Math.max(0, stageColumns - BEFORE_NAME - widest(stages) - 2);
+    const textColumns = firstCall && Math.max(0, stageColumns - BEFORE_NAME - widest(stages) - GAP_COLUMNS);
+    // The line is solid (`hard`) as far as the request gets, and dashed (`soft`) after the hop at which it fails.
+    const line = stage.reached ? branch.hard : branch.soft;
     return (
       <Fragment key={`${from} ${to}`}>
         {hasLabels && index === 0 && <Label>{titleOf(from)}</Label>}
@@ -95,7 +99,7 @@ export const PathDiagram = ({ path, hasLabels }: Props) => {
           </Spans>
         )}
         <Spans>
-          <Span tone={lineTone(stage)} gap={1} text={corner + (stage.reached ? branch.hard : branch.soft)} />
+          <Span tone={lineTone(stage)} gap={1} text={corner + line} />
           <Receiver hop={stage} purpose={role} nameColumns={widest(stages)} textColumns={textColumns} />
           {firstCall && drawCall(firstCall)}
         </Spans>

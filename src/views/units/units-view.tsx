@@ -1,4 +1,4 @@
-/** The units view: all units and timers of all nodes, with equal ones in one row. */
+/** The units view lists all units and timers. Nodes on which a unit has the same state share one row. */
 
 import { Box } from 'ink';
 import { PANES_FROM_ROWS } from '../../hooks/screen/layout.ts';
@@ -44,8 +44,8 @@ const UnitTable = () => {
   const theme = useTheme();
   const nowMs = useSelector((state) => shown(state).nowMs);
   const hasNodes = !useSelector(isOneHost);
-  const room = useViewport().columns - (hasNodes ? 13 : 0);
-  const isWide = room >= 100;
+  const freeColumns = useViewport().columns - (hasNodes ? 13 : 0);
+  const isWide = freeColumns >= 100;
   const markOf = (verdict?: Verdict) => (verdict ? theme.glyph(verdict) : theme.symbols.dot);
   const tone = ({ listed }: UnitRow) => unitVerdict(listed) ?? 'faint';
   const sinceText = ({ listed: { sinceMs } }: UnitRow) => sinceMs && formatAge(nowMs - sinceMs);
@@ -56,7 +56,7 @@ const UnitTable = () => {
     { title: 'UNIT', width: isWide ? 32 : undefined, minWidth: NAME_MIN_COLUMNS, cell: nameCell },
     { title: 'STATE', width: 14, tone, cell: (row) => stateText(row, nowMs) },
     hasNodes && { title: 'NODES', width: 12, cell: nodesText },
-    room >= 76 && { width: 8, gap: 0, align: 'right', tone: 'ok', cell: cpuCurve },
+    freeColumns >= 76 && { width: 8, gap: 0, align: 'right', tone: 'ok', cell: cpuCurve },
     { title: 'CPU', width: 5, align: 'right', cell: cpuText },
     { title: 'MEMORY', width: 8, gap: 2, align: 'right', cell: memoryText },
     { title: 'SINCE', width: 7, tone: 'faint', cell: sinceText },
@@ -74,10 +74,10 @@ const gapsOf = (state: AppState): string => {
   if (state.mode.source === 'past') return 'only the watched units are recorded';
   const names = state.inventory.nodes.map(({ name }) => name);
   const gaps = Map.groupBy(names, (node) => {
-    const { lack, isCut, isRss } = state.unitLists.get(node) ?? { lack: 'not read yet' };
+    const { lack: whyNoUnits, isCut, isRss } = state.unitLists.get(node) ?? { lack: 'not read yet' };
     if (!isLinkUp(shown(state), node)) return 'not connected';
     return (
-      lack ??
+      whyNoUnits ??
       (isCut ? 'too many units to show all' : isRss && 'memory is summed from the processes on these nodes')
     );
   });
@@ -85,7 +85,7 @@ const gapsOf = (state: AppState): string => {
   return [...(state.fleet ? ['only the nodes that you have opened are listed'] : []), ...named].join(' · ');
 };
 
-/** Until the journal answers, and in the past, this shows the lines already collected for a watched unit. */
+/** Until the journal answers, and while a recording is replayed, this shows the lines that were already collected. */
 const UnitLog = ({ node, listed }: UnitRow) => {
   const state = useAppState();
   const { lines = [], source } = state.unitLog ?? {};
@@ -97,13 +97,14 @@ const UnitLog = ({ node, listed }: UnitRow) => {
 export const UnitsView = () => {
   const { columns, rows } = useViewport();
   const [row, gaps] = [useSelector(selectedUnit), useSelector(gapsOf)];
-  const isBeside = columns >= LOG_BESIDE_FROM_COLUMNS;
-  const hasPanes = rows < Infinity;
+  const isLogBeside = columns >= LOG_BESIDE_FROM_COLUMNS;
+  // The height is Infinity when the view is rendered as plain text, for a screen reader or a report.
+  const hasFixedHeight = rows < Infinity;
   const table = <UnitTable />;
   return (
-    <Box flexGrow={1} flexDirection={isBeside ? 'row' : 'column'}>
-      <Region flexGrow={isBeside ? 1.3 : rows < PANES_FROM_ROWS ? 3 : 2}>
-        {hasPanes && rows >= PANES_FROM_ROWS ? (
+    <Box flexGrow={1} flexDirection={isLogBeside ? 'row' : 'column'}>
+      <Region flexGrow={isLogBeside ? 1.3 : rows < PANES_FROM_ROWS ? 3 : 2}>
+        {hasFixedHeight && rows >= PANES_FROM_ROWS ? (
           <Region>
             <Pane title="units">{table}</Pane>
           </Region>
@@ -112,7 +113,7 @@ export const UnitsView = () => {
         )}
         <Stack paddingX={1}>{gaps !== '' && <Paragraph tone="faint">{gaps}</Paragraph>}</Stack>
       </Region>
-      {hasPanes && rows >= 12 && row && (
+      {hasFixedHeight && rows >= 12 && row && (
         <Region>
           <Pane title={`log of ${unitLabel(row.listed.unit)} on ${row.node}`}>
             <UnitLog {...row} />
