@@ -20,7 +20,8 @@ export const makeExecutables = (work, out) => {
   for (const arch of ARCHITECTURES) {
     const configFile = join(work, `sea-${arch}.json`);
     const config = {
-      main: join(root, 'scripts', 'release', 'main.cjs'),
+      // The executable keeps this path, so it must not name the folder of the checkout.
+      main: 'scripts/release/main.cjs',
       executable: nodes[arch],
       output: join(out, `plasmatop-linux-${arch}`),
       disableExperimentalSEAWarning: true,

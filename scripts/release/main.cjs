@@ -1,9 +1,9 @@
 // Starts plasmatop inside the single executable, which carries dist/ as assets. It loads no other file.
-const { isBuiltin, registerHooks } = require('node:module');
+const { createRequire, isBuiltin, registerHooks } = require('node:module');
 const { getAsset } = require('node:sea');
 const { pathToFileURL } = require('node:url');
 
-// The modules take places below the executable, where no real file can be.
+// The modules get URLs below the executable's own path, where no real file can exist.
 const folder = `${pathToFileURL(process.execPath).href}/`;
 
 registerHooks({
@@ -16,4 +16,5 @@ registerHooks({
     return { format: 'module', source: getAsset(url.slice(folder.length), 'utf8'), shortCircuit: true };
   },
 });
-import(`${folder}cli.js`);
+// In this main script, `import()` and `require()` load only Node's built-in modules, and do not call the hooks.
+createRequire(process.execPath)(`${folder}cli.js`);

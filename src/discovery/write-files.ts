@@ -298,7 +298,7 @@ export const gapsIn = (found: DiscoveryResult): readonly string[] => {
   );
   const unverified = [...found.checks.values()].flat().filter(({ check }) => check.anyAuthority);
   return [
-    ...unverified.map(({ check }) => `a trusted authority for ${check.site}: set tls.ca if it is private`),
+    ...unverified.map(({ check }) => `the CA of ${check.site}: if that CA is private, set tls.ca`),
     ...found.draft.gaps,
     ...(untrusted.length === 0
       ? []

@@ -4,6 +4,7 @@ import { reasonText } from '../../diagnose/reasons/text.ts';
 import { failureReason, readAnswer } from '../../facts/answer.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
+import { DOOR } from '../../model/topology.ts';
 import { type CheckResult, failed, ok, warning } from './check-result.ts';
 
 const DAY_MS = 86_400_000;
@@ -58,7 +59,8 @@ export const endpointResult = (
   nowMs: number,
   warnMs: number,
 ): CheckResult => {
-  const { service, spec } = target;
+  const { spec } = target;
+  const service = target.service === DOOR ? 'entry point' : target.service;
   const where = spec.kind === 'command' ? `${spec.id}, a command` : `${spec.id}, port ${target.port}`;
   const ms = result.phases.totalMs;
   if (!result.ok) {
@@ -74,5 +76,9 @@ export const endpointResult = (
   if (reason?.kind === 'answer')
     return warning(service, `${where}: ${reasonText(reason)}${validity}`, 'plasmatop status', ms);
   const route = result.fromNode === undefined ? '' : ', over ssh';
+  if (spec.anyAuthority && !result.insecure) {
+    const remedy = 'if the CA is private, name its certificate as tls.ca in the configuration';
+    return warning(service, `${where}${route}${validity}, but its CA is not verified`, remedy, ms);
+  }
   return ok(service, `${where}${route}${validity}${result.insecure ? ', not verified' : ''}`, ms);
 };

@@ -8,7 +8,7 @@ import { HANG_REMEDY, hostFaultText } from '../../diagnose/reasons/host-text.ts'
 import { withChangedFiles } from '../../facts/changed-files.ts';
 import { emptyFacts, observe } from '../../facts/fold-facts.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { isPowerless, isRoot, rightsText, sudoRemedy } from '../../model/actions/permissions.ts';
+import { isPowerless, isRoot, namedUnits, rightsText, sudoRemedy } from '../../model/actions/permissions.ts';
 import type { ClusterFacts } from '../../model/cluster.ts';
 import { type ClusterNode, sshWords, THIS_HOST } from '../../model/inventory.ts';
 import type { NodeRights, NodeUnits } from '../../model/observation.ts';
@@ -91,6 +91,9 @@ const rightsResult = (
   }
   const summary = rightsText(rights);
   if (summary === '') return ok(check, 'every action is allowed', ms);
+  // Rules for named units are the recommended set-up, so they are no reason for a warning.
+  const units = namedUnits(rights);
+  if (units.length > 0) return ok(check, `actions are allowed only on ${units.join(', ')}`, ms);
   const remedy =
     rights.by === 'sudo' ? sudoRemedy(node.name, rights) : 'set ssh.sudo: true, or see docs/rights.md';
   return (isPowerless(rights) ? failed : warning)(check, summary, remedy, ms);
@@ -122,7 +125,7 @@ const signalsResult = async ({ link, clock, signal }: NodeAccess): Promise<Check
   const live = new Promise<CheckResult>((resolve) => {
     const client = new BusClient({
       write: (bytes) => command.stdin.write(bytes),
-      onLive: () => resolve(ok('signals', `${BRIDGE} sends them`, tookMs())),
+      onLive: () => resolve(ok('signals', 'systemd reports changes at once', tookMs())),
       onSignal: () => {},
     });
     command.stdout.on('data', (chunk: Buffer) => {

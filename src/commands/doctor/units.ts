@@ -101,5 +101,5 @@ export const unitResults = (
     const bootRemedy = trouble.verb === 'enable' && affected.some((one) => one.isReadOnly) && READ_ONLY_UNITS;
     return [trouble.as('units', `${trouble.words}: ${names.join(', ')}`, bootRemedy || remedy)];
   });
-  return found.length > 0 ? found : [ok('units', `${units.length} of ${units.length} there`)];
+  return found.length > 0 ? found : [ok('units', `${units.length} of ${units.length} are installed`)];
 };

@@ -147,9 +147,17 @@ const answersTo = (rights: SudoRights, verb: Verb): readonly boolean[] => {
   );
 };
 
+/** The units on which sudo allows a restart, a start and a stop; empty if its rules are not limited to some units. */
+export const namedUnits = (rights: NodeRights): readonly UnitName[] => {
+  if (rights.by !== 'sudo' || mayUse(rights, 'restart', ANY_UNIT)) return [];
+  const units = new Set([...rights.may.keys()].map((key) => key.slice(key.lastIndexOf(' ') + 1)));
+  const mainVerbs = ['restart', 'start', 'stop'] as const;
+  return [...units].filter((unit) => mainVerbs.every((verb) => mayUse(rights, verb, unit)));
+};
+
 const sudoText = (rights: SudoRights): string => {
   if (rights.program === 'missing') return 'sudo is not installed';
-  if (isPowerless(rights)) return 'sudo runs nothing for this account without a password';
+  if (isPowerless(rights)) return 'without a password, sudo allows no action on the units of this node';
   const verbsByAccess = Map.groupBy(ASKED_VERBS, (verb) => {
     const answers = answersTo(rights, verb);
     if (answers.length === 0) return undefined;

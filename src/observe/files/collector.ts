@@ -10,7 +10,6 @@ import {
   type RequestHistory,
   trafficOf,
 } from '../../logs/request-history.ts';
-import { plural } from '../../model/text/durations.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { unitIn } from '../../model/unit.ts';
 import type { Blindness } from '../systemd/blind-spots.ts';
@@ -112,8 +111,10 @@ const limitOf = (
 const unreadable = (files: readonly LogFile[]): Blindness | undefined => {
   const logs = new Set(files.flatMap(({ path, isReadable }) => (isReadable ? [] : familyOf(path))));
   const [first, ...others] = [...logs].map((path) => path.replace('/var/log/', '')).toSorted();
-  const subject = others.length === 0 ? first : `${first} and ${plural(others.length, 'more log')}`;
-  const remedy = 'add the ssh account to the group adm, and let adm read the log, also after its rotation';
+  // Without a count, the header can merge the subjects of several nodes.
+  const subject = others.length === 0 ? first : `${first} and other logs`;
+  const remedy =
+    'add the ssh account to the group adm; if the file is still not readable, see docs/rights.md';
   return first === undefined ? undefined : { subject, why: 'the account may not read it', remedy };
 };
 

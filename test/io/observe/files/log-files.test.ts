@@ -172,7 +172,7 @@ test('reports unreadable files as one blind spot with a remedy', async () => {
   const node = fakeNode(files, (out) => out.replaceAll('readable\n', ''));
   await collect(node);
   expect(node.blind).toMatchObject([
-    { subject: 'iam/a.log and 1 more log', remedy: expect.stringContaining('adm') },
+    { subject: 'iam/a.log and other logs', remedy: expect.stringContaining('adm') },
   ]);
 });
 

@@ -64,7 +64,7 @@ describe('the units of a node', () => {
 
   it('are ok when all of them are installed', () => {
     expect(unitResults(node, true, [unit('a.service'), unit('b.service')])).toEqual([
-      { check: 'units', state: 'ok', words: '2 of 2 there' },
+      { check: 'units', state: 'ok', words: '2 of 2 are installed' },
     ]);
   });
 });
@@ -139,6 +139,14 @@ describe('an endpoint', () => {
       state: 'ok',
       words: expect.stringContaining('certificate valid for 30 more days') as unknown,
       ms: 12,
+    });
+  });
+
+  it('is a warning when the authority of its certificate is not verified', () => {
+    const lenient = { ...target, spec: { ...target.spec, anyAuthority: true } };
+    expect(endpointResult(lenient, answer(now + 30 * day), now, 14 * day)).toMatchObject({
+      state: 'warning',
+      remedy: expect.stringContaining('tls.ca'),
     });
   });
 

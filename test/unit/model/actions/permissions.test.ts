@@ -5,6 +5,7 @@ import {
   ASKED_VERBS,
   clearable,
   isPowerless,
+  namedUnits,
   rightsCommand,
   rightsDoubt,
   rightsKey,
@@ -135,13 +136,19 @@ describe('sudo rights', () => {
 
   it('are summarised in a line that names the missing rights, empty when none are missing', () => {
     expect(rightsText(rightsThat(() => true))).toBe('');
-    expect(rightsText(rightsThat(() => false))).toMatch(/runs nothing/);
+    expect(rightsText(rightsThat(() => false))).toMatch(/allows no action/);
     expect(rightsText(rightsThat((verb) => verb === 'restart' || verb === 'start'))).toBe(
       'sudo: restart and start allowed; stop, reset-failed, rerun and bring-up denied',
     );
     expect(rightsText(rightsThat((verb, unit) => verb !== 'stop' && unit !== 'iam.service'))).toMatch(
       /stop denied/,
     );
+  });
+
+  it('names the units only of rules that allow the usual verbs on some units', () => {
+    expect(namedUnits(rightsThat((_, unit) => unit === 'iam.service'))).toEqual(['iam.service']);
+    expect(namedUnits(rightsThat((verb, unit) => verb !== 'stop' && unit === 'iam.service'))).toEqual([]);
+    expect(namedUnits(rightsThat(() => true))).toEqual([]);
   });
 });
 
