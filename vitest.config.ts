@@ -7,16 +7,22 @@ import { PATIENCE_MS, TEST_MS } from './test/helpers/patience.ts';
 const UNIT = 'test/{unit,frames}/**/*.test.{ts,tsx}';
 const SIM = 'test/sim/**/*.test.{ts,tsx}';
 const root = import.meta.dirname;
-/** These files run a second time, with all their cases and their long tests. */
+/**
+ * The files that the quick tiers run with few cases. The `deep` tier runs them again, with all cases and their long
+ * tests.
+ */
 const shortened = globSync([UNIT, SIM], { cwd: root }).filter((file) =>
   /from '(?:fast-check|[./]+helpers\/cases\.ts)'/.test(readFileSync(join(root, file), 'utf8')),
 );
 
-/** What computes gets a core each, and goes first. Of what waits for programs, more go at a time. */
+/**
+ * CPU-bound tiers run first, with one worker per core. Tiers that wait for other programs run afterwards, with one more
+ * worker.
+ */
 const computing = {
   maxWorkers: availableParallelism(),
   sequence: { groupOrder: 0 },
-  // Simulations make much short-lived garbage, and no core is free for helper threads.
+  // Simulations allocate many short-lived objects, and no core is free for the garbage collector's threads.
   execArgv: ['--min-semi-space-size=64', '--max-semi-space-size=64', '--single-threaded-gc'],
 };
 const waiting = { maxWorkers: availableParallelism() + 1, sequence: { groupOrder: 1 } };
@@ -31,14 +37,14 @@ const SET_UP = [
 const tier = (test: TestProjectInlineConfiguration['test']): TestProjectInlineConfiguration => ({
   oxc: { jsx: { development: false } },
   test: {
-    // A process for each file costs as much as all that the files do.
+    // Starting a process for each file would take as long as the tests themselves.
     isolate: false,
     setupFiles: SET_UP,
     testTimeout: TEST_MS,
     hookTimeout: TEST_MS,
     expect: { poll: { timeout: PATIENCE_MS } },
     ...test,
-    // React as the built program has it: for development, it takes a stack trace for each element.
+    // Use React's production build, as the bundle does. The development build captures a stack trace for each element.
     env: { NODE_ENV: 'production', FORCE_COLOR: '1', TZ: 'UTC', LC_ALL: 'C.UTF-8', ...test?.env },
   },
 });
@@ -53,19 +59,19 @@ export default defineConfig({
       tier({
         name: 'pictures',
         include: [process.env.PICTURES_GALLERY ? 'test/pictures/gallery.ts' : 'test/pictures/*.test.ts'],
-        // A process of its own: nothing that another test has left in a module can change a picture.
+        // Each file gets its own process, so that module state from another test cannot change a picture.
         isolate: true,
         setupFiles: ['test/pictures/same-machine.ts', ...SET_UP],
         env: { SUDO_USER: '', SSH_CONNECTION: '' },
         testTimeout: 900_000,
         ...computing,
       }),
-      // It mostly waits, so it runs beside the unit tests instead of after them.
+      // The smoke tests mostly wait, so they run in parallel with the unit tests instead of after them.
       tier({ name: 'smoke', include: ['test/smoke/*.test.ts'], ...computing }),
       tier({
         name: 'deep',
         include: ['test/deep/**/*.test.ts', ...shortened],
-        // Whole incidents are simulated: how long that takes is the machine's affair.
+        // These tests simulate whole incidents, and their duration depends heavily on the machine.
         testTimeout: 900_000,
         ...computing,
       }),

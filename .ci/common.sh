@@ -1,10 +1,10 @@
 # Shared by .ci/run and .ci/full.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
-# What is skipped elsewhere for want of a tool or a lab is a failure here.
+# With CI=true, a test that lacks a tool or a lab fails instead of being skipped.
 export CI=true
 
-# install PACKAGE…: those of Debian's packages that are missing.
+# install PACKAGE…: installs the Debian packages that are missing.
 install() {
   local package missing=()
   for package; do
@@ -18,11 +18,11 @@ install() {
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 
-# has_passed_tests: whether vitest's output in $log has a test that passed. A run in which no test ran is a failure,
-# whatever the runner says.
+# has_passed_tests: succeeds if vitest's output in $log reports at least one passed test. A run without any test counts
+# as a failure, whatever its exit code.
 has_passed_tests() { grep -Eq 'Tests +.*[1-9][0-9]* passed' <(sed 's/\x1b\[[0-9;]*m//g' "$log"); }
 
-# The lab boots real hosts.
+# The packages that the lab needs to boot its hosts.
 lab_packages='openssh-client curl systemd-container mmdebstrap iproute2 openssl util-linux procps e2fsprogs nftables'
 # The tests of .ci/run talk to a real ssh, tmux, shells, HAProxy and Prometheus.
 gate_packages='openssh-server tmux bash-completion zsh fish man-db mandoc jq haproxy prometheus chromium busybox tinysshd'

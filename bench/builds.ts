@@ -8,16 +8,20 @@ import { healthyPattern } from '../test/helpers/screen-text.ts';
 
 export type Command = readonly [string, ...string[]];
 
-/** Ours, and the baseline's. */
+/** A value for this checkout, and one for the baseline. */
 export type Pair<T> = readonly [T, T];
 
-/** What every part gets. `--quick` shortens its windows, and its counts of rounds and nodes. */
+/**
+ * The input of every part of the benchmark. With `--quick`, `windowMs` and `rounds` reduce the durations and the counts
+ * of rounds and nodes to a quarter.
+ */
 export type Setting = {
   readonly builds: Pair<Command>;
   readonly windowMs: (seconds: number) => number;
   readonly rounds: (count: number) => number;
 };
 
+/** Runs `run` for this checkout and then for the baseline. */
 export const inTurn = async <T, R>(
   [ours, theirs]: Pair<T>,
   run: (one: T) => Promise<R>,
@@ -28,13 +32,18 @@ export const both = <T, R>([ours, theirs]: Pair<T>, read: (one: T) => R): Pair<R
   read(theirs),
 ];
 
-/** The program of a built checkout. Node gets no flags, as when an operator starts it without npm. */
+/**
+ * The command that starts a built checkout, without flags for Node, as an operator would. Throws if it is not built.
+ */
 export const commandOf = (folder: string): Command => {
   if (!existsSync(join(folder, 'dist', 'cli.js'))) throw new Error(`${folder} is not built: npm run build`);
   return [process.execPath, join(folder, 'bin', 'plasmatop.js')];
 };
 
-/** A folder is taken as it is. A revision is exported and built, once. */
+/**
+ * Returns the folder of the baseline. A checkout is used as it is. A git revision is exported to the cache and built
+ * there once. Rejects if `against` is neither.
+ */
 export const checkoutOf = async (against: string): Promise<string> => {
   // npm runs scripts in the project's folder, wherever it was called.
   const given = resolve(process.env.INIT_CWD ?? '', against);
@@ -46,18 +55,18 @@ export const checkoutOf = async (against: string): Promise<string> => {
   const folder = join(cache, commit);
   if (!existsSync(folder)) {
     mkdirSync(cache, { recursive: true });
-    const half = mkdtempSync(`${folder}-`);
-    await git({ buffer: false })`git archive ${commit}`.pipe`tar -x -C ${half}`;
-    renameSync(half, folder);
+    const partialFolder = mkdtempSync(`${folder}-`);
+    await git({ buffer: false })`git archive ${commit}`.pipe`tar -x -C ${partialFolder}`;
+    renameSync(partialFolder, folder);
   }
   await execa(process.execPath, [join(folder, 'scripts', 'setup.mjs')], { stdio: ['ignore', 2, 2] });
   return folder;
 };
 
-/** The driver sets these for tests. */
+/** Clears the variables that the test driver sets, so that the console behaves as it does for an operator. */
 const AS_FOR_OPERATORS = { PLASMATOP_TEST_ACK_KEYS: '', PLASMATOP_TEST_NO_STRETCH: '' };
 
-/** Opens a console for as long as `use` takes. `sinceMs` is the time since its start. */
+/** Keeps a console open until `use` has finished. `sinceMs` returns the time since the console was started. */
 export const withConsole = async <T>(
   command: Command,
   options: Omit<LaunchOptions, 'args'>,
@@ -74,7 +83,7 @@ export const withConsole = async <T>(
   }
 };
 
-/** Runs `use`, and then `end`, also if the bench is interrupted. Then only what `end` does at once is done. */
+/** Runs `use`, and then `end`. If the process exits in between, only the synchronous part of `end` runs. */
 export const ending = async <T>(end: () => unknown, use: () => Promise<T>): Promise<T> => {
   process.once('exit', end);
   try {

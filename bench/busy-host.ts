@@ -1,8 +1,8 @@
 /**
  * `node bench/busy-host.ts [MINUTES] [BURNERS]`: counts false alarms, which are bad verdicts on healthy services.
- * First, a busy host watches a healthy cluster, in which one service really stops halfway. The demo's servers run on
- * the same host, so they are slow, too. Then, an idle host watches 200 healthy nodes. One false alarm makes the exit
- * code 1. With 0 MINUTES, the busy host is left out.
+ * First, a host that runs BURNERS busy loops watches a healthy cluster, in which one service really stops halfway. The
+ * demo's servers run on the same host, so they are slow too. Then an idle host watches 200 healthy nodes. The exit code
+ * is 1 after any false alarm, or if the stop is not reported within 15 s. With 0 MINUTES, the first part is skipped.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { availableParallelism } from 'node:os';
@@ -32,7 +32,7 @@ const watch = (configFile: string) => {
     lines.push({ atMs: performance.now(), text });
     for (const listener of listeners) listener();
   });
-  /** The first matching line from now on, or from `fromMs`. */
+  /** Resolves with the first matching line since `fromMs`. */
   const until = (what: RegExp, fromMs = performance.now()): Promise<Line> =>
     new Promise((resolve) => {
       const look = (): void => {
@@ -49,26 +49,27 @@ const watch = (configFile: string) => {
 
 const ALARM = /^\S+ \S+ {2}(\S+) {2}\S+ → (?:degraded|late|down|blocked|unknown)\b/u;
 
-/** The lines with a bad verdict on a service or node other than `but`. */
-const alarms = (lines: readonly Line[], fromMs: number, but?: string): readonly string[] =>
+/** The lines since `fromMs` with a bad verdict on a node, or on a service other than `exceptService`. */
+const alarms = (lines: readonly Line[], fromMs: number, exceptService?: string): readonly string[] =>
   lines.flatMap(({ atMs, text }) => {
     const subject = ALARM.exec(text)?.[1];
-    const isTrue = subject === undefined || subject === 'cluster' || subject.split('@')[0] === but;
-    return atMs < fromMs || isTrue ? [] : [text];
+    const isExpected =
+      subject === undefined || subject === 'cluster' || subject.split('@')[0] === exceptService;
+    return atMs < fromMs || isExpected ? [] : [text];
   });
 
 /** Prints the first and the last false alarm of each kind, and their number. */
-const tellAlarms = (found: readonly string[]): void => {
+const printAlarms = (found: readonly string[]): void => {
   const kinds = Map.groupBy(found, (text) => text.split('→')[1]?.replace(/\d+/gu, 'n'));
-  for (const alike of kinds.values()) {
-    const ends = [...new Set([alike[0], alike.at(-1)])];
-    process.stderr.write(`${alike.length} false alarms: ${ends.join(' … ')}\n`);
+  for (const sameKind of kinds.values()) {
+    const ends = [...new Set([sameKind[0], sameKind.at(-1)])];
+    process.stderr.write(`${sameKind.length} false alarms: ${ends.join(' … ')}\n`);
   }
 };
 
 const burn = (count: number, seconds: number): readonly ChildProcess[] =>
   Array.from({ length: count }, () =>
-    // `timeout` ends them even if this process is killed.
+    // `timeout` ends the loops even if this process is killed.
     spawn('timeout', [String(seconds), 'sh', '-c', 'while :; do :; done'], { stdio: 'ignore' }),
   );
 
@@ -77,32 +78,33 @@ const measureBusy = async (): Promise<{ readonly rows: readonly Row[]; readonly 
   const console = watch(cluster.configFile);
   await console.until(healthyPattern({ nodes: 3 }), 0);
   const halfMs = minutes * 30_000;
-  const fires = burn(burners, Math.ceil(minutes * 60 + 120));
+  const busyLoops = burn(burners, Math.ceil(minutes * 60 + 120));
   const begunMs = performance.now();
   await sleep(halfMs);
   const stoppedMs = performance.now();
   await cluster.ssh(ON, `sudo -n systemctl stop ${STOPPED}`);
-  const named = await console.until(new RegExp(`${STOPPED}@${ON} .*→ down`, 'u'), stoppedMs);
+  const detection = await console.until(new RegExp(`${STOPPED}@${ON} .*→ down`, 'u'), stoppedMs);
   const startedMs = performance.now();
   await cluster.ssh(ON, `sudo -n systemctl start ${STOPPED}`);
   await console.until(new RegExp(`${STOPPED}@${ON} .*→ ok`, 'u'), startedMs);
   await sleep(halfMs);
-  for (const fire of fires) fire.kill();
+  for (const busyLoop of busyLoops) busyLoop.kill();
   console.end();
   await cluster.stop();
 
   const found = alarms(console.lines, begunMs, STOPPED);
-  tellAlarms(found);
-  const paces = console.lines.flatMap(({ text }) => /checked every ([\d.]+) s/u.exec(text)?.[1] ?? []);
-  const namedS = (named.atMs - stoppedMs) / 1000;
+  printAlarms(found);
+  const intervals = console.lines.flatMap(({ text }) => /checked every ([\d.]+) s/u.exec(text)?.[1] ?? []);
+  const detectionSeconds = (detection.atMs - stoppedMs) / 1000;
   return {
-    isHealthy: found.length === 0 && namedS <= 15,
+    isHealthy: found.length === 0 && detectionSeconds <= 15,
     rows: [
       { what: `false alarms in ${minutes} min beside ${burners} busy loops`, value: `${found.length}` },
-      { what: 'a service that stops is named after', value: `${namedS.toFixed(1)} s` },
+      { what: 'a service that stops is named after', value: `${detectionSeconds.toFixed(1)} s` },
       {
         what: 'pace that the console told',
-        value: paces.length === 0 ? 'as configured' : `every ${Math.max(...paces.map(Number))} s at most`,
+        value:
+          intervals.length === 0 ? 'as configured' : `every ${Math.max(...intervals.map(Number))} s at most`,
       },
     ],
   };
@@ -117,7 +119,7 @@ const measureIdle = async (): Promise<{ readonly rows: readonly Row[]; readonly 
   console.end();
   await cluster.stop();
   const found = alarms(console.lines, fromMs);
-  tellAlarms(found);
+  printAlarms(found);
   return {
     isHealthy: found.length === 0,
     rows: [{ what: `false alarms in ${QUIET_MS / 1000} s of 200 healthy nodes`, value: `${found.length}` }],

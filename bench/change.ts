@@ -11,7 +11,7 @@ import { type Figure, percentile } from './statistics.ts';
 const SIZE = { columns: 120, rows: 40 };
 const RUNNING = /▸ k8shost +● ok/;
 const STOPPED = /▸ k8shost .*✖ stopped/;
-/** The world time in which the unit stops, and in which it starts and becomes healthy. */
+/** The simulated time that the unit needs to stop, and to start and become healthy. */
 const STOP_MS = 1000;
 const START_MS = 60_000;
 
@@ -40,7 +40,7 @@ export const measureChange = async ({ builds, rounds }: Setting): Promise<readon
   const world = { nodes: 3, scenario: 'steady', speed: 1, topology: builtinTopology() } as const;
   const demo = await startDemo({ ...world, clock: systemClock, random: Math.random });
   return ending(demo.stop, async () => {
-    // With one poll an hour, a change must have been pushed.
+    // With only one poll an hour, any change on the screen must have come from systemd's signals.
     const config = await readFile(demo.configFile, 'utf8');
     await writeFile(demo.configFile, config.replace(/^poll:.*$/mu, 'poll: { interval: 1h, timeout: 1s }'));
     const samples = await inTurn(builds, (build) =>

@@ -1,7 +1,7 @@
 /**
- * `node bench/fleet.ts [NODES]`: measures how long plasmatop needs to read a large cluster from a real Prometheus, with 1 %
- * of the units failed, and compares its numbers with those of a full dump. One process plays all exporters. Needs the
- * program `prometheus`, and some minutes and GB.
+ * `node bench/fleet.ts [NODES]`: measures how long plasmatop needs to read a large cluster from a real Prometheus, with
+ * 1 % of the units failed, and compares its count of failed units with a direct query. One process simulates all
+ * exporters. The run needs the program `prometheus`, several minutes and several GB.
  */
 import { type ChildProcess, fork, spawn } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -27,20 +27,22 @@ const LOOKS = 9;
 const STATES = ['active', 'activating', 'deactivating', 'failed', 'inactive'];
 const topology = builtinTopology();
 
-/** Between 0 and 1, and always the same for the same numbers. */
+/** A deterministic pseudo-random number in [0, 1) for a service on a node. */
 const chance = (node: number, service: number): number =>
   ((Math.imul(node * 31 + service * 7 + 13, 2_654_435_761) >>> 8) & 0xffff) / 0x1_0000;
 
-/** What the exporters of one rack report. */
+/** The metrics page of all exporters in one rack. */
 const pageOf = (rack: number): string => {
   const lines: string[] = [];
   for (let node = rack; node < NODES; node += RACKS) {
-    const of = `instance="node${node}:9100",job="node",rack="r${rack}"`;
-    lines.push(`up{${of}} 1`);
+    const labels = `instance="node${node}:9100",job="node",rack="r${rack}"`;
+    lines.push(`up{${labels}} 1`);
     for (const [index, { unit }] of topology.services.entries()) {
       const now = chance(node, index) < BROKEN ? 'failed' : 'active';
       for (const state of STATES)
-        lines.push(`node_systemd_unit_state{${of},name="${unit}",state="${state}"} ${state === now ? 1 : 0}`);
+        lines.push(
+          `node_systemd_unit_state{${labels},name="${unit}",state="${state}"} ${state === now ? 1 : 0}`,
+        );
     }
   }
   return `${lines.join('\n')}\n`;
@@ -88,9 +90,9 @@ const measure = async (): Promise<void> => {
     { stdio: 'ignore' },
   );
   const client = createPrometheusClient({ ...names, url: `http://127.0.0.1:${PORT}`, headers: {} });
-  const numberOf = async (question: string): Promise<number> => {
-    const asked = await client.ask(question);
-    return asked.ok ? (asked.samples[0]?.value ?? 0) : 0;
+  const numberOf = async (query: string): Promise<number> => {
+    const response = await client.ask(query);
+    return response.ok ? (response.samples[0]?.value ?? 0) : 0;
   };
   const instances = NODES * topology.services.length;
   try {
@@ -99,9 +101,9 @@ const measure = async (): Promise<void> => {
     let down = 0;
     for (let look = 0; look < LOOKS; look += 1) {
       const begunMs = performance.now();
-      const looked = await client.look(watched);
-      if (!looked.ok) throw new Error(looked.problem);
-      const fleet = judgeFleet({ topology, labels: names, answers: looked.answers });
+      const result = await client.look(watched);
+      if (!result.ok) throw new Error(result.problem);
+      const fleet = judgeFleet({ topology, labels: names, answers: result.answers });
       ms.push(performance.now() - begunMs);
       down = fleet.services.reduce((sum, service) => sum + service.down, 0);
     }

@@ -19,7 +19,7 @@ import type { CheckSpec, Topology } from '../src/model/topology.ts';
 
 const NODES = 200;
 const NAME = 'node.bench';
-/** Above the ports of the built-in topology, and below those that the kernel gives to clients. */
+/** The servers listen above the ports of the built-in topology, and below the kernel's ephemeral ports. */
 const FIRST_PORT = 20_000;
 
 const addressOf = (index: number): string => `127.1.0.${index + 1}`;
@@ -29,7 +29,7 @@ const portsOf = ({ services }: Topology): ReadonlyMap<number, number> => {
   return new Map(ports.map((port, index) => [port, FIRST_PORT + index]));
 };
 
-/** The first node leads each group. */
+/** The body of a healthy answer to the check. The first node is the leader of every Raft group. */
 const bodyOf = (spec: CheckSpec, isFirst: boolean): string => {
   const answer = kindOf(spec).healthyAnswer(spec, { raft: isFirst ? 'leader' : 'follower', size: NODES });
   return answer.kind === 'http' ? answer.body : '';
@@ -67,9 +67,9 @@ const serve = async (cert: string, key: string): Promise<void> => {
   const topology = builtinTopology();
   const specs = topology.services.flatMap(({ checks }) => checks);
   for (const [port, listensOn] of portsOf(topology)) {
-    const here = specs.filter((spec) => spec.port === port);
-    const dns = here.find((spec) => spec.kind === 'dns');
-    if (dns === undefined) await serveHttps(listensOn, here, cert, key);
+    const specsOnPort = specs.filter((spec) => spec.port === port);
+    const dns = specsOnPort.find((spec) => spec.kind === 'dns');
+    if (dns === undefined) await serveHttps(listensOn, specsOnPort, cert, key);
     else {
       const all = Array.from({ length: NODES }, (_, index) => serveDns(listensOn, dns, addressOf(index)));
       await Promise.all(all);

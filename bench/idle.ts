@@ -32,7 +32,7 @@ const leaveOpen = ({ command, ready, env }: Program, allReady: () => Promise<voi
     await sleep(windowMs(60));
     const percent = ((cpuOf(session.pid) - before) * 100_000) / windowMs(60);
     const memory = memoryOf(session.pid, 'Rss');
-    // A console that has given up on its nodes only seems cheap.
+    // Verify that the program still works: a console that has lost its nodes would use misleadingly little CPU.
     await session.until(ready);
     return { percent, memory };
   });

@@ -1,4 +1,7 @@
-/** Measures how keys feel in a terminal of 120×40: in the console, which watches the demo over ssh, and in htop. */
+/**
+ * Measures the latency and CPU cost of key presses in a terminal of 120×40, for the console (on the demo, over ssh) and
+ * for htop.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { startDemoCluster } from '../test/e2e/demo-cluster.ts';
@@ -8,7 +11,7 @@ import { type Figure, median, percentile } from './statistics.ts';
 import { cpuOf, memoryOf } from './usage.ts';
 
 const SIZE = { columns: 120, rows: 40 };
-/** Between two keys that are pressed one by one. */
+/** The pause between single key presses. */
 const PAUSE_MS = 200;
 /** A keyboard repeats a held key 30 times a second. */
 const REPEAT_MS = 1000 / 30;
@@ -20,11 +23,14 @@ type Program = {
   readonly ready: RegExp;
   readonly down: string;
   readonly up: string;
-  /** The keys that open another view, and the first one again. */
+  /** The key that opens another view, and the key that returns to the first view. */
   readonly views: readonly [string, string];
 };
 
-/** htop switches the terminal to the arrow keys of applications. Its own settings would change its screen. */
+/**
+ * htop puts the terminal into application cursor mode, which changes the codes of the arrow keys. HTOPRC keeps the
+ * user's settings from changing its screen.
+ */
 const HTOP: Program = {
   command: ['htop'],
   env: { HTOPRC: '/dev/null' },
@@ -37,7 +43,7 @@ const HTOP: Program = {
 const repeated = <T>(items: readonly T[], times: number): readonly T[] =>
   Array.from({ length: times }, () => items).flat();
 
-/** The ms from each key to the first byte that the program writes. */
+/** Returns the time in ms from each key press to the first byte that the program writes. */
 const timeKeys = async (session: ProcessSession, keys: readonly string[]): Promise<readonly number[]> => {
   const samples: number[] = [];
   for (const key of keys) {
@@ -54,7 +60,7 @@ const timeKeys = async (session: ProcessSession, keys: readonly string[]): Promi
   return samples;
 };
 
-/** The ms of CPU for each key, with what the program still does after the last. */
+/** Sends the keys at the repeat rate, and returns the CPU time per key in ms, including the work after the last key. */
 const holdKeys = async (session: ProcessSession, keys: readonly string[]): Promise<number> => {
   const [before, begunMs] = [cpuOf(session.pid), performance.now()];
   for (const [at, key] of keys.entries()) {
@@ -65,7 +71,8 @@ const holdKeys = async (session: ProcessSession, keys: readonly string[]): Promi
   return ((cpuOf(session.pid) - before) * 1000) / keys.length;
 };
 
-const feel = ({ command, env, ready, down, up, views }: Program, { windowMs, rounds }: Setting) =>
+/** Returns the figures of one program, in the order of the goals of `keys` in run.ts. */
+const measureProgram = ({ command, env, ready, down, up, views }: Program, { windowMs, rounds }: Setting) =>
   withConsole(command, { ...SIZE, env }, async (session) => {
     await session.until(ready);
     await sleep(windowMs(4));
@@ -78,19 +85,19 @@ const feel = ({ command, env, ready, down, up, views }: Program, { windowMs, rou
 
 export const measureKeys = async (setting: Setting): Promise<readonly Figure[]> => {
   const { failed } = await execa({ reject: false })`htop --version`;
-  const htop = failed ? [] : await feel(HTOP, setting);
+  const htop = failed ? [] : await measureProgram(HTOP, setting);
   const { configFile, stop } = await startDemoCluster('--nodes', '3');
   const keys = { ready: healthyOn(3), down: 'down', up: 'up', views: ['2', '1'] } as const;
-  const felt = await ending(stop, () =>
+  const results = await ending(stop, () =>
     inTurn(setting.builds, async (build) => {
       const command: Command = [...build, '--config', configFile];
       // The first start of a build fills the compile cache, which takes 22 MB.
       await withConsole(command, SIZE, (session) => session.until(keys.ready));
-      return feel({ ...keys, command }, setting);
+      return measureProgram({ ...keys, command }, setting);
     }),
   );
-  return felt[0].map((_, at) => ({
-    values: both(felt, (all) => all[at] ?? Number.NaN),
+  return results[0].map((_, at) => ({
+    values: both(results, (all) => all[at] ?? Number.NaN),
     ...(htop[at] === undefined ? { note: 'htop is not installed' } : { beside: { htop: htop[at] } }),
   }));
 };

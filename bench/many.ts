@@ -7,19 +7,19 @@ import { memoryOf, sum, treeOf } from './usage.ts';
 
 const VERDICTS_MS = 120_000;
 
-/** Each build gets a new demo, so that none finds what another has left. */
+/** Measures one build on a new demo, so that no state is left from another measurement. */
 const watch = async (build: Command, nodes: number, { windowMs }: Setting) => {
   const { configFile, stop } = await startDemoCluster('--nodes', String(nodes));
   return ending(stop, () =>
     withConsole([...build, '--config', configFile], {}, async (session, sinceMs) => {
       const verdictsMs = await session.until(healthyOn(nodes), VERDICTS_MS).then(sinceMs);
       await sleep(windowMs(6));
-      // A process that runs for a moment is not one of a node.
+      // Take the median of five counts, so that short-lived processes are not counted.
       const counts: number[] = [];
       while (counts.length < 5)
         counts.push(await sleep(windowMs(0.5)).then(() => treeOf(session.pid).length));
       const memory = sum(treeOf(session.pid).map((pid) => memoryOf(pid, 'Pss')));
-      // A console that has given up on nodes only seems cheap.
+      // Verify that all nodes are still healthy: a console that has lost nodes would use misleadingly little memory.
       await session.until(healthyOn(nodes));
       return { verdictsMs, processes: median(counts), memory };
     }),

@@ -1,5 +1,5 @@
-// The least that a program of this kind can cost: undici polls the demo's HTTPS endpoints every 2 s, and the published Ink
-// draws a full screen every 5 s. It has no ssh and no diagnosis.
+// A lower bound for the cost of a program of this kind: undici polls the demo's HTTPS endpoints every 2 s, and
+// unmodified Ink draws a full screen every 5 s. There is no ssh and no diagnosis.
 // usage: NODE_ENV=production node bench/minimal.mjs DEMO_CONFIG
 import { readFileSync } from 'node:fs';
 import { Box, render, Text } from 'ink';

@@ -1,7 +1,8 @@
 /**
- * `node bench/recording.ts [NODES] [HOURS]`: records an hour of a healthy cluster, and measures the space, and the time
- * beside that of judging. The other hours are copies of it with later times. Then it opens the recording and jumps to
- * moments, as multiples of a plain read of one file. The cluster's time is simulated; the files are real.
+ * `node bench/recording.ts [NODES] [HOURS]`: records one hour of a healthy cluster, and measures the disk space and the
+ * time for recording and for evaluating it. The remaining hours are copies with shifted timestamps. The script then
+ * times opening the recording and seeking in it, relative to simply reading and parsing one file. The cluster's time is
+ * simulated, but the files are real.
  */
 
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -39,7 +40,7 @@ const recorder = createRecorder({
   onNews: (text) => console.error(text),
 });
 
-/** When each of them is due; like the poller's, the intervals vary by a tenth. */
+/** The next due time of each check and collector. As in the real poller, the intervals vary by 10 %. */
 const due = new Map<string, number>();
 const isDue = (id: string, everyMs: number): number | undefined => {
   const atMs = due.get(id) ?? START + Math.random() * everyMs;
@@ -70,18 +71,23 @@ const observed = (): readonly Observation[] => {
     }
     const hostMs = isDue(`${node.name}#host`, HOST_MS);
     if (hostMs !== undefined) {
-      const some = (most: number): number => Math.round(Math.random() * most);
+      const randomUpTo = (most: number): number => Math.round(Math.random() * most);
       found.push({
         kind: 'host',
         node: node.name,
         host: {
           atMs: hostMs,
           fileSystems: [
-            { mounts: ['/'], sizeKib: 5e8, freeKib: 3e8 - some(1e6), freeInodes: 3e7 - some(1e4) },
+            {
+              mounts: ['/'],
+              sizeKib: 5e8,
+              freeKib: 3e8 - randomUpTo(1e6),
+              freeInodes: 3e7 - randomUpTo(1e4),
+            },
           ],
-          memoryKib: { total: 6.4e7, available: 3e7 + some(1e6) },
-          load: some(400) / 100,
-          pressure: { cpu: some(300) / 100, memory: 0, io: some(100) / 100 },
+          memoryKib: { total: 6.4e7, available: 3e7 + randomUpTo(1e6) },
+          load: randomUpTo(400) / 100,
+          pressure: { cpu: randomUpTo(300) / 100, memory: 0, io: randomUpTo(100) / 100 },
           failedUnits: [],
         },
       });
@@ -123,7 +129,7 @@ for (const name of hour) {
   if (file === undefined) throw new Error(name);
   const text = textOf(name);
   for (let after = 1; after < HOURS; after += 1) {
-    // All times of the wall clock have 13 digits before the point.
+    // Every timestamp in ms since the epoch has 13 digits before the decimal point.
     const later = text.replace(/\b\d{13}\b/gu, (ms) => `${Number(ms) + after * HOUR_MS}`);
     const number = file.number + after * hour.length;
     const startMs = file.startMs + after * HOUR_MS;
@@ -153,7 +159,7 @@ for (let round = 0; round < ROUNDS; round += 1) {
   opened.push(await timed(() => openRecording([directory])));
   const recording = await openRecording([directory]);
   jumps.push(await timed(() => recording.at(START + Math.random() * lengthMs)));
-  // The last moment of a file: all of it is read.
+  // Seeking to the last moment of a file is the worst case, because the whole file is read.
   ends.push(
     await timed(() => recording.at(START + Math.floor(Math.random() * HOURS * 12) * 300_000 + 299_000)),
   );

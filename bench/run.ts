@@ -1,4 +1,6 @@
-/** `npm run bench`: prints the figures of bench/README.md, beside those of a baseline that runs on the same machine. */
+/**
+ * `npm run bench`: measures this checkout and a baseline on the same machine, and prints the table of bench/README.md.
+ */
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { repository } from '../test/e2e/driver.ts';
@@ -11,7 +13,7 @@ import { measureNode, measureStatus } from './shop.ts';
 import { type Figure, tableLine } from './statistics.ts';
 import { measureTests } from './tests.ts';
 
-/** The most that our value may be, or its ratio to the baseline's. */
+/** An upper limit for the value of this checkout, or for its ratio to the baseline's value. */
 type Target = { readonly value: number } | { readonly ratio: number };
 type Goal = readonly [what: string, unit: string, target?: Target];
 
@@ -49,15 +51,15 @@ const PARTS: Record<string, readonly [(setting: Setting) => Promise<readonly Fig
 };
 /** These parts run only if they are named. */
 const OPTIONAL = ['change', 'many'];
-const WORDS = Object.keys(PARTS);
-const USAGE = `usage: npm run bench -- [--against REV|FOLDER] [--quick] [${WORDS.join('|')}]…`;
+const PART_NAMES = Object.keys(PARTS);
+const USAGE = `usage: npm run bench -- [--against REV|FOLDER] [--quick] [${PART_NAMES.join('|')}]…`;
 
 const refuse = (why: string): never => {
   console.error(`bench: ${why}\n${USAGE}`);
   process.exit(64);
 };
 
-const readWords = () => {
+const readArguments = () => {
   try {
     return parseArgs({
       allowPositionals: true,
@@ -72,11 +74,17 @@ const lineOf = (
   [what, unit, target]: Goal,
   { values: [ours, theirs], beside = {}, note }: Figure,
 ): string => {
-  const shown = (value: number): string => `${value.toFixed(value < 3 ? 2 : value < 30 ? 1 : 0)}${unit}`;
-  const cells = [note ? `${what} (${note})` : what, shown(ours), shown(theirs), (ours / theirs).toFixed(2)];
+  const formatValue = (value: number): string =>
+    `${value.toFixed(value < 3 ? 2 : value < 30 ? 1 : 0)}${unit}`;
+  const cells = [
+    note ? `${what} (${note})` : what,
+    formatValue(ours),
+    formatValue(theirs),
+    (ours / theirs).toFixed(2),
+  ];
   cells.push(
     Object.entries(beside)
-      .map(([name, value]) => `${name}: ${shown(value)}`)
+      .map(([name, value]) => `${name}: ${formatValue(value)}`)
       .join(', '),
   );
   if (target === undefined) return tableLine([...cells, '', '']);
@@ -87,18 +95,19 @@ const lineOf = (
   return tableLine([...cells, limit, isMet ? 'met' : '**missed**']);
 };
 
-/** A part that fails says why, and the others go on. */
-const whyNot = (error: Error): string => {
+/** Reports a failed part and returns the text for its rows. The other parts still run. */
+const reportFailure = (error: Error): string => {
   console.error(`bench: ${error.message}`);
   process.exitCode = 1;
   return `not measured: ${error.message.split('\n')[0]}`;
 };
 
-const { values: flags, positionals } = readWords();
-for (const word of positionals) if (!WORDS.includes(word)) refuse(`no part is called "${word}"`);
-const isWanted = (word: string): boolean =>
-  positionals.length === 0 ? !OPTIONAL.includes(word) : positionals.includes(word);
-// Labs and servers are ended at the exit.
+const { values: flags, positionals } = readArguments();
+for (const partName of positionals)
+  if (!PART_NAMES.includes(partName)) refuse(`no part is called "${partName}"`);
+const isWanted = (partName: string): boolean =>
+  positionals.length === 0 ? !OPTIONAL.includes(partName) : positionals.includes(partName);
+// Exit explicitly, so that the exit handlers shut down the labs and servers.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(130));
 
 const ours = commandOf(repository);
@@ -112,8 +121,8 @@ console.log(
   `Node ${process.versions.node}, ${availableParallelism()} cores${flags.quick ? ', --quick' : ''}\n`,
 );
 console.log(tableLine(['measure', 'ours', `\`${flags.against}\``, 'ratio', 'beside', 'target', ''], true));
-for (const [, [measure, ...goals]] of Object.entries(PARTS).filter(([word]) => isWanted(word))) {
-  const figures = await measure({ builds: [ours, theirs], windowMs, rounds }).catch(whyNot);
+for (const [, [measure, ...goals]] of Object.entries(PARTS).filter(([partName]) => isWanted(partName))) {
+  const figures = await measure({ builds: [ours, theirs], windowMs, rounds }).catch(reportFailure);
   for (const [at, goal] of goals.entries()) {
     const figure = typeof figures === 'string' ? undefined : figures[at];
     console.log(figure ? lineOf(goal, figure) : tableLine([goal[0], '', '', '', '', '', String(figures)]));

@@ -1,4 +1,7 @@
-/** The parts that need real hosts. Each boots the lab's shop, which the console knows by the names of its nodes alone. */
+/**
+ * The parts of the benchmark that need real hosts. Each boots the lab's `shop` cluster, and gives the console only the
+ * names of the nodes.
+ */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -26,10 +29,11 @@ const SETTLE_MS = 120_000;
 const SCRAPE_MS = 15_000;
 
 type Shop = {
-  readonly root: (node: string, ...words: readonly string[]) => Promise<{ readonly stdout: string }>;
-  /** The command line that runs another beside the hosts. */
-  readonly beside: (...words: readonly string[]) => Command;
-  /** An empty folder. */
+  /** Runs a command as root on a node. */
+  readonly root: (node: string, ...args: readonly string[]) => Promise<{ readonly stdout: string }>;
+  /** Wraps a command so that it runs in the namespaces of the lab's jump host. */
+  readonly beside: (...args: readonly string[]) => Command;
+  /** Creates an empty folder for configuration and state. */
   readonly newHome: () => string;
 };
 
@@ -54,22 +58,23 @@ const withShop = async <T>(name: string, use: (shop: Shop) => Promise<T>): Promi
     await lab(labScript, ['down']);
     await lab(labScript, ['up']);
     await settle();
-    // The lab's script takes a tenth of the time by hand. To join a process that is there already takes nothing.
-    const door = lab(labScript, ['jump', 'sh', '-c', 'echo; exec cat'], { reject: false });
-    await once(door.stdout, 'data');
+    // Starting each command through lab.sh would add a tenth to the time of the manual check. Instead, one process
+    // stays on the jump host, and commands enter its namespaces with nsenter, which takes almost no time.
+    const jumpProcess = lab(labScript, ['jump', 'sh', '-c', 'echo; exec cat'], { reject: false });
+    await once(jumpProcess.stdout, 'data');
     return use({
-      root: (node, ...words) => lab(labScript, ['exec', node, ...words]),
-      beside: (...words) => [
+      root: (node, ...args) => lab(labScript, ['exec', node, ...args]),
+      beside: (...args) => [
         'nsenter',
         '-t',
-        String(door.pid),
+        String(jumpProcess.pid),
         '--net',
         '--mount',
         `--wd=${homes}`,
-        ...words,
+        ...args,
       ],
       newHome: () => mkdtempSync(join(homes, 'home-')),
-    }).finally(() => door.stdin.end());
+    }).finally(() => jumpProcess.stdin.end());
   });
 };
 
@@ -81,8 +86,8 @@ const timed = async (run: () => Promise<unknown>): Promise<number> => {
   return performance.now() - begunMs;
 };
 
-const run = ([file, ...words]: Command, env = {}) =>
-  execa(file, words, { env, stdin: 'ignore', timeout: SETTLE_MS });
+const run = ([file, ...args]: Command, env = {}) =>
+  execa(file, args, { env, stdin: 'ignore', timeout: SETTLE_MS });
 
 const byHand = ({ beside }: Shop): Promise<number> =>
   timed(() =>
@@ -91,34 +96,48 @@ const byHand = ({ beside }: Shop): Promise<number> =>
     ),
   );
 
-/** A quick answer counts only if it is whole. */
-const RIGHT = [healthyPattern({ services: 8, nodes: 3 }), /^etcd +ok .*leader/mu, /^patroni +ok .*leader/mu];
+/** The output of `status` must match all of these, so that a fast but incomplete answer does not count. */
+const EXPECTED_STATUS = [
+  healthyPattern({ services: 8, nodes: 3 }),
+  /^etcd +ok .*leader/mu,
+  /^patroni +ok .*leader/mu,
+];
 
 const status = ({ beside, newHome }: Shop, build: Command): Promise<number> =>
   timed(async () => {
     const { stdout } = await run(beside(...build, 'status', ...NAMES), envOf(newHome()));
-    if (!RIGHT.every((line) => line.test(stdout))) throw new Error(`${build.at(-1)} is wrong:\n${stdout}`);
+    if (!EXPECTED_STATUS.every((line) => line.test(stdout)))
+      throw new Error(`${build.at(-1)} is wrong:\n${stdout}`);
   });
 
 export const measureStatus = ({ builds, rounds }: Setting): Promise<readonly Figure[]> =>
   withShop('b1', async (shop) => {
     // Fills the compile cache and the page cache.
     await inTurn(builds, (build) => status(shop, build));
-    const hand: number[] = [];
+    const byHandMs: number[] = [];
     const all: Pair<number>[] = [];
     const afterHand = async (build: Command): Promise<number> => {
-      hand.push(await byHand(shop));
+      byHandMs.push(await byHand(shop));
       return status(shop, build);
     };
     while (all.length < rounds(3)) all.push(await inTurn(builds, afterHand));
-    const values = both([0, 1] as const, (side) => median(all.map((round) => round[side])) / median(hand));
-    return [{ values, note: `by hand: ${median(hand).toFixed(0)} ms` }];
+    const values = both(
+      [0, 1] as const,
+      (side) => median(all.map((round) => round[side])) / median(byHandMs),
+    );
+    return [{ values, note: `by hand: ${median(byHandMs).toFixed(0)} ms` }];
   });
 
-/** The cgroups that work for a scrape. They are idle otherwise, so they show its cost without the noise of the rest. */
+/**
+ * The cgroups that do the work of a scrape. They are otherwise idle, so they show its cost without the noise of the
+ * other services.
+ */
 const SCRAPED = ['init.scope', 'system.slice/dbus.service', 'system.slice/prometheus-node-exporter.service'];
 
-/** Seconds so far, of an average node: of all its processes, and of those in `SCRAPED`. */
+/**
+ * The CPU time so far in seconds, averaged over the nodes: `whole` for all processes, and `scraped` for those in
+ * `SCRAPED`.
+ */
 const nodeCpu = async ({ root }: Shop) => {
   const files = ['.', ...SCRAPED].map((group) => `/sys/fs/cgroup/${group}/cpu.stat`);
   const stats = await Promise.all(NODES.map((node) => root(node, 'grep', '-h', 'usage_usec', ...files)));
@@ -131,7 +150,7 @@ const nodeCpu = async ({ root }: Shop) => {
   };
 };
 
-/** The same in seconds a minute, while `during` runs. */
+/** The values of `nodeCpu` in seconds per minute, measured while `during` runs. */
 const cpuDuring = async (shop: Shop, during: () => Promise<unknown>) => {
   const before = await nodeCpu(shop);
   const begunMs = performance.now();
@@ -141,7 +160,7 @@ const cpuDuring = async (shop: Shop, during: () => Promise<unknown>) => {
   return { whole: (whole - before.whole) / minutes, scraped: (scraped - before.scraped) / minutes };
 };
 
-/** As Prometheus does it, with gzip. Debian's node_exporter has the systemd collector on. */
+/** Scrapes a node with gzip, as Prometheus does. Debian's node_exporter has the systemd collector enabled. */
 const scrape = async ({ beside }: Shop, node: string): Promise<void> => {
   const { stdout } = await run(
     beside('curl', '-fsS', '--compressed', '--noproxy', '*', `${node}:9100/metrics`),
@@ -155,16 +174,17 @@ export const measureNode = ({ builds, windowMs, rounds }: Setting): Promise<read
   const cost = async (shop: Shop, build: Command) => {
     const env = envOf(shop.newHome());
     const watched = await withConsole(shop.beside(...build, ...NAMES), { env }, async (session) => {
-      // The first search for connections takes about 35 s, and the console asks less 30 s after that.
+      // The first scan for connections takes about 35 s, and the console polls less often 30 s after that.
       await Promise.all([session.until(healthyOn(3), SETTLE_MS), sleep(windowMs(90))]);
       const used = await cpuDuring(shop, () => sleep(windowMs(60)));
       const screen = await session.until(healthyOn(3), SETTLE_MS);
-      // A console that checks less often only seems cheap.
+      // A console that has slowed its checks because the host is overloaded would seem misleadingly cheap.
       if (/too (?:slow|busy)/u.test(screen)) warning = 'not comparable: this host was too busy';
       return used;
     });
     const scrapeAll = () => Promise.all([...NODES.map((node) => scrape(shop, node)), sleep(SCRAPE_MS)]);
-    // The first scrape costs more than later ones. Meanwhile systemd ends the manager of the account that has logged out.
+    // The first scrape costs more than later ones, so it is not measured. In that time, systemd also stops the user
+    // manager of the console's ssh account.
     await scrapeAll();
     const { whole, scraped } = await cpuDuring(shop, async () => {
       for (let count = 0; count < rounds(4); count++) await scrapeAll();

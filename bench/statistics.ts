@@ -13,7 +13,10 @@ export const mean = (samples: readonly number[]): number =>
 
 export type Row = { readonly what: string; readonly value: string };
 
-/** Our value and the baseline's, and what else is needed to read them: `beside` has those of other programs. */
+/**
+ * One measurement. `values` has the value of this checkout and that of the baseline, and `beside` has the values of
+ * other programs by name.
+ */
 export type Figure = {
   readonly values: readonly [number, number];
   readonly beside?: Readonly<Record<string, number>>;

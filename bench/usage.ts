@@ -1,7 +1,7 @@
-/** Reads what a process and all that it has started use, from /proc. */
+/** Reads the CPU time, memory and descendants of a process from /proc. */
 import { readdirSync, readFileSync } from 'node:fs';
 
-/** A process may end at any time. */
+/** Returns an empty string if the process has exited. */
 const read = (pid: number, file: string): string => {
   try {
     return readFileSync(`/proc/${pid}/${file}`, 'utf8');
@@ -14,24 +14,28 @@ const read = (pid: number, file: string): string => {
 const statOf = (pid: number): readonly number[] =>
   read(pid, 'stat').split(') ').at(-1)?.split(' ').map(Number) ?? [];
 
+/** The pids of a process and all its descendants. */
 export const treeOf = (pid: number): readonly number[] => {
   const all = readdirSync('/proc').map(Number).filter(Number.isInteger);
-  const started = Map.groupBy(all, (one) => statOf(one)[1]);
+  const childrenByParent = Map.groupBy(all, (one) => statOf(one)[1]);
   const tree = [pid];
-  for (const one of tree) tree.push(...(started.get(one) ?? []));
+  for (const one of tree) tree.push(...(childrenByParent.get(one) ?? []));
   return tree;
 };
 
 export const sum = (values: readonly number[]): number => values.reduce((all, one) => all + one, 0);
 
-/** Seconds so far, with those of its ended children. */
+/** The CPU time of a process in seconds, including that of its children that have exited. */
 export const cpuOf = (pid: number): number => {
   const stat = statOf(pid);
-  // A tick is 10 ms, more than an idle ssh uses in a minute. schedstat is exact, but counts one thread only.
+  // A clock tick is 10 ms, which is more than an idle ssh uses in a minute. schedstat is exact, but covers only one
+  // thread, so it is used for single-threaded processes.
   const exact = stat[17] === 1 ? Number.parseInt(read(pid, 'schedstat'), 10) / 1e9 : 0;
   return (exact || sum(stat.slice(11, 13)) / 100) + sum(stat.slice(13, 15)) / 100;
 };
 
-/** MB. `Pss` divides each shared page among the processes that have it. */
+/**
+ * The memory of a process in MB, or 0 if it has exited. `Pss` divides each shared page among the processes that map it.
+ */
 export const memoryOf = (pid: number, kind: 'Rss' | 'Pss'): number =>
   (Number(new RegExp(`^${kind}: +(\\d+)`, 'mu').exec(read(pid, 'smaps_rollup'))?.[1] ?? 0) * 1024) / 1e6;

@@ -1,7 +1,8 @@
 /**
- * Asks the real Ansible where it connects, and prints the answers as test/fixtures/ansible/routes.jsonl has them.
+ * Records how the real Ansible connects to the hosts of sample inventories, and prints the results in the format of
+ * test/fixtures/ansible/routes.jsonl. A fake ssh passes Ansible's arguments to `ssh -G`, so each result is the
+ * configuration that ssh would use.
  * Usage: node scripts/ansible-routes.ts [COUNT of random inventories] [SEED], with `ansible` in PATH.
- * A stand-in for ssh hands Ansible's arguments to `ssh -G`, so the answer is what ssh makes of them.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -18,7 +19,7 @@ const ini = (title: string, hosts: string, more = {}): Case => ({
   files: { hosts, ...more },
 });
 
-const WRITTEN: readonly Case[] = [
+const HANDWRITTEN: readonly Case[] = [
   ini(
     'old spellings, a second mention and priorities',
     `[old]
@@ -132,7 +133,7 @@ const source = fc.tuple(
   fc.boolean(),
   fc.uniqueArray(group, { minLength: 2, maxLength: 4, selector: ({ name }) => name }),
 );
-const beside = fc.tuple(
+const varsFile = fc.tuple(
   fc.constantFrom(...GROUPS.map((name) => `group_vars/${name}`), ...HOSTS.map((name) => `host_vars/${name}`)),
   fc.constantFrom('.yml', '.yaml', '/a.yml', '/b', '/c.off'),
   vars,
@@ -141,17 +142,17 @@ const beside = fc.tuple(
 const python = (value: unknown): string => (value === null ? 'None' : JSON.stringify(value));
 
 const textOf = ([isYaml, written]: typeof source extends fc.Arbitrary<infer T> ? T : never): string => {
-  // Only later groups are children, so that there is no circle.
+  // A group may have only later groups as children, which prevents cycles.
   const groups = written.map((one) => ({
     ...one,
     children: one.children.filter((child) => GROUPS.indexOf(child) > GROUPS.indexOf(one.name)),
   }));
-  const words = (some: object) => Object.entries(some).map(([key, value]) => `${key}=${python(value)}`);
+  const assignments = (some: object) => Object.entries(some).map(([key, value]) => `${key}=${python(value)}`);
   const sections = groups.flatMap(({ name, hosts, children, vars }) => [
     `[${name}]`,
-    ...hosts.map(([host, port, own]) => [host + port, ...words(own)].join(' ')),
+    ...hosts.map(([host, port, hostVars]) => [host + port, ...assignments(hostVars)].join(' ')),
     `[${name}:vars]`,
-    ...words(vars),
+    ...assignments(vars),
     `[${name}:children]`,
     ...children,
     ...children.map((child) => `[${child}]`),
@@ -159,7 +160,7 @@ const textOf = ([isYaml, written]: typeof source extends fc.Arbitrary<infer T> ?
   const bodies = groups.map(({ name, hosts, children, vars }) => [
     name,
     {
-      hosts: Object.fromEntries(hosts.map(([host, port, own]) => [host + port, own])),
+      hosts: Object.fromEntries(hosts.map(([host, port, hostVars]) => [host + port, hostVars])),
       vars,
       children: Object.fromEntries(children.map((child) => [child, null])),
     },
@@ -168,7 +169,7 @@ const textOf = ([isYaml, written]: typeof source extends fc.Arbitrary<infer T> ?
 };
 
 const [count = 40, seed = 1] = process.argv.slice(2).map(Number);
-const site = fc.tuple(fc.array(source, { minLength: 1, maxLength: 2 }), fc.array(beside, { maxLength: 6 }));
+const site = fc.tuple(fc.array(source, { minLength: 1, maxLength: 2 }), fc.array(varsFile, { maxLength: 6 }));
 const random = fc.sample(fc.noBias(site), { numRuns: count, seed }).map(
   ([sources, more], index): Case => ({
     title: `random ${seed}.${index}`,
@@ -183,29 +184,32 @@ const random = fc.sample(fc.noBias(site), { numRuns: count, seed }).map(
 const [ssh, version] = ['command -v ssh', 'ansible --version'].map(
   (line) => execFileSync('sh', ['-c', line], { encoding: 'utf8' }).split('\n')[0],
 );
-/** "?" is the user where Ansible names none. ssh prints nothing if it refuses the arguments, such as two jump hosts. */
-const STAND_IN = `#!/bin/sh
+/**
+ * The fake ssh. The user is "?" if Ansible sets none. `ssh -G` prints nothing if it rejects the arguments, for example
+ * two jump hosts.
+ */
+const FAKE_SSH = `#!/bin/sh
 for last; do :; done
 echo 'User ?' >config.$$
 ${ssh} -G -F config.$$ "$@" >"routes/\${last#true }" || true
 `;
 
-for (const one of [...WRITTEN, ...random]) {
+for (const one of [...HANDWRITTEN, ...random]) {
   const cwd = mkdtempSync(join(tmpdir(), 'ansible-'));
   for (const [name, text] of Object.entries(one.files)) {
     mkdirSync(dirname(join(cwd, 'site', name)), { recursive: true });
     writeFileSync(join(cwd, 'site', name), text);
   }
   mkdirSync(join(cwd, 'routes'));
-  writeFileSync(join(cwd, 'ssh'), STAND_IN, { mode: 0o700 });
+  writeFileSync(join(cwd, 'ssh'), FAKE_SSH, { mode: 0o700 });
   const env = { PATH: `${cwd}:${process.env.PATH}`, HOME: cwd, LC_ALL: 'C.UTF-8' };
-  const ran = spawnSync(
+  const result = spawnSync(
     'ansible',
     ['all', '-i', one.path, '-m', 'raw', '-a', 'true {{ inventory_hostname }}'],
     { cwd, env },
   );
-  if (ran.status !== 0 || ran.stderr.includes('Unable to parse'))
-    throw new Error(`${one.title}: ${ran.stderr}`);
+  if (result.status !== 0 || result.stderr.includes('Unable to parse'))
+    throw new Error(`${one.title}: ${result.stderr}`);
   const routes = readdirSync(join(cwd, 'routes')).map((name) => {
     const text = readFileSync(join(cwd, 'routes', name), 'utf8');
     const lines = text.match(/^(?:user|hostname|port|proxyjump|proxycommand) .*/gmu);

@@ -1,4 +1,5 @@
-// Bundles src/ into dist/: one entry, split so that what the first frame does not need is loaded later.
+// Bundles src/ into dist/. The bundle has one entry, and is split so that code which the first frame does not need is
+// loaded later.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -10,13 +11,15 @@ import { requireStandIns, standIn } from './fast-ink/index.mjs';
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 
-/** The source of a string with the value as JSON. */
+/** A JavaScript string literal that contains the value as JSON. */
 const asJson = (value) => JSON.stringify(JSON.stringify(value));
 
-/** The YAML files that belong to the program are read and checked once, here. A mistake in one ends the build. */
+/**
+ * The YAML files that ship with the program are parsed and validated at build time. A mistake in one fails the build.
+ */
 const shipped = { PLASMATOP_KNOWN: asJson(shippedSoftware()), PLASMATOP_TOPOLOGY: asJson(builtinTopology()) };
 
-/** Puts these contents in the place of every module that `name` matches. */
+/** A plugin that replaces every module whose id matches `name` with `contents`. */
 const replace = (name, contents) => ({
   name: `replace ${name}`,
   resolveId: { filter: { id: name }, handler: (id) => `\0replaced:${id}` },
@@ -26,7 +29,10 @@ const replace = (name, contents) => ({
   },
 });
 
-/** ssh2 compares names of its classes, which a minifier changes: it gets a bundle of its own. Only the demo loads it. */
+/**
+ * ssh2 gets a bundle of its own, because it compares the names of its classes, which a minifier changes. Only the demo
+ * loads it.
+ */
 const ssh2Apart = {
   name: 'ssh2-apart',
   resolveId: { filter: { id: /^ssh2$/ }, handler: () => ({ id: './ssh2.js', external: true }) },
@@ -40,7 +46,10 @@ const fastInk = {
   },
 };
 
-/** These libraries compile patterns for all emoji as they load. Few texts need them: each is loaded when it is called first. */
+/**
+ * These libraries compile regular expressions for all emoji when they load. Few texts need them, so each library is
+ * loaded on its first call.
+ */
 const lateWidths = {
   name: 'late-widths',
   resolveId: { filter: { id: /^(?:string-width|cli-truncate)$/ }, handler: (id) => `\0late:${id}` },
@@ -54,9 +63,9 @@ const lateWidths = {
 };
 
 /**
- * Each file costs a third of a millisecond before the first frame. What the console loads statically is therefore one
- * file; only what every command loads is another, so that `--version` and `--help` do not wait for the console.
- * It must hold all that cli.ts imports.
+ * Each file delays the first frame by a third of a millisecond, so the console's static imports go into one chunk. The
+ * code that every command loads goes into the chunk `base`, so that `--version` and `--help` do not load the console.
+ * `base` must contain everything that cli.ts imports.
  */
 const groups = [
   { name: 'base', test: /\/src\/(?:commands\/run-words|lib\/clock)\.ts$/, priority: 2 },
@@ -72,7 +81,8 @@ const bundle = (input, { plugins, ...output }) =>
     input,
     cwd: root,
     platform: 'node',
-    // ES modules where a package has both: only they keep their named exports behind a dynamic import.
+    // Prefer a package's ES module to its CommonJS one, because only the former keeps its named exports in a dynamic
+    // import.
     resolve: { mainFields: ['module', 'main'] },
     transform: {
       target: 'node22',
@@ -80,14 +90,14 @@ const bundle = (input, { plugins, ...output }) =>
         'process.env.NODE_ENV': '"production"',
         PLASMATOP_VERSION: JSON.stringify(version),
         ...shipped,
-        // An ES module does not have these two, which CommonJS dependencies ask for.
+        // CommonJS dependencies use these two variables, which do not exist in an ES module.
         __filename: 'import.meta.filename',
         __dirname: 'import.meta.dirname',
       },
     },
     plugins,
     logLevel: 'warn',
-    // One command may load at its start what another loads later.
+    // A module may be a static import of one command and a dynamic import of another.
     checks: { ineffectiveDynamicImport: false },
     output: {
       dir: join(root, 'dist'),
@@ -104,7 +114,8 @@ const bundle = (input, { plugins, ...output }) =>
 const program = await bundle(
   { cli: join(root, 'src', 'cli.ts') },
   {
-    // Ink asks for react-devtools-core only when DEV=true; a bundle cannot, so it gets an empty module.
+    // Ink imports react-devtools-core only when DEV=true, but the bundler must resolve it anyway, so it gets an empty
+    // module.
     plugins: [replace(/^react-devtools-core$/, 'export default {};'), ssh2Apart, fastInk, lateWidths],
     codeSplitting: { groups },
   },
@@ -112,13 +123,13 @@ const program = await bundle(
 const ssh2 = await bundle(
   { ssh2: 'ssh2' },
   {
-    // ssh2 is faster with parts that a compiler makes, and works without them. Nothing may look for them at run time.
+    // ssh2 has optional native addons. They are replaced, so that the bundle does not search for them at run time.
     plugins: [replace(/^cpu-features$|\.node$/, "throw new Error('left out')")],
     keepNames: true,
   },
 );
 
-/** The licence of a package in the bundles: its file, or at least the name. */
+/** The name, version and licence name of a bundled package, followed by the text of its licence files. */
 const licenceOf = (folder) => {
   const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   const files = readdirSync(folder).filter((file) => /^(licen[cs]e|copying|notice)/i.test(file));

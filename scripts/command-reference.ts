@@ -1,4 +1,4 @@
-/** What docs/commands.md and the man page say, gathered from the commands themselves. */
+/** Collects the content of docs/commands.md and the man page from the definitions of the commands. */
 
 import type { Command, HelpSection } from '../src/commands/command.ts';
 import { everywhere, type Flags, nodes, type Row } from '../src/commands/command-line/flags.ts';
@@ -11,7 +11,7 @@ export type CommandReference = {
   readonly spec: Command & { readonly usage: string; readonly help: string };
   readonly flags: readonly Row[];
   readonly sections: readonly HelpSection[];
-  /** Of the flags of everywhere, those that it does not take. */
+  /** The global flags that this command does not accept. */
   readonly without: readonly string[];
 };
 
@@ -36,7 +36,7 @@ export const commandReferences = (): Promise<readonly CommandReference[]> =>
     }),
   );
 
-/** What the exit codes of all commands mean. */
+/** The exit codes of all commands, with their meanings. */
 export const exitCodes: readonly Row[] = [
   ['0', 'ok; condition met (wait); done and healthy (actions)'],
   ['1', 'degraded (status), warnings (doctor), timeout (wait), not healthy (actions), or a crash'],
@@ -52,41 +52,77 @@ export const exitCodes: readonly Row[] = [
   ['128+n', 'ended by signal n'],
 ];
 
-/** Files that it reads or writes without being told their names. */
+/** The files that plasmatop reads or writes by default. */
 export const FILES: readonly Row[] = [
-  ['./plasmatop.yaml', 'the configuration; the first existing file is used'],
-  ['$XDG_CONFIG_HOME/plasmatop/plasmatop.yaml', 'the same, second; $XDG_CONFIG_HOME is ~/.config by default'],
-  ['/etc/plasmatop/plasmatop.yaml', 'the same, third'],
+  [
+    './plasmatop.yaml',
+    'The configuration file. Unless --config or PLASMATOP_CONFIG names a file, plasmatop looks here first and uses the first file that exists.',
+  ],
+  [
+    '$XDG_CONFIG_HOME/plasmatop/plasmatop.yaml',
+    'The per-user configuration file, used if ./plasmatop.yaml does not exist. $XDG_CONFIG_HOME defaults to ~/.config.',
+  ],
+  [
+    '/etc/plasmatop/plasmatop.yaml',
+    'The system-wide configuration file, used if neither of the files above exists.',
+  ],
   [
     '$XDG_CONFIG_HOME/plasmatop/known/',
-    'your own descriptions of software; /etc/plasmatop/known/ comes second',
+    'Your own descriptions of software that plasmatop should recognise and check. This directory is searched before /etc/plasmatop/known/.',
   ],
   [
     '$XDG_STATE_HOME/plasmatop/audit.jsonl',
-    'the audit: actions sent from this host; $XDG_STATE_HOME is ~/.local/state by default',
+    'The audit log, which records the actions run from this host. $XDG_STATE_HOME defaults to ~/.local/state.',
   ],
-  ['$XDG_STATE_HOME/plasmatop/recordings/', 'what consoles and plasmatop record have seen'],
-  ['$XDG_STATE_HOME/plasmatop/clusters/', 'what was found on nodes without a topology; it may be deleted'],
-  ['$XDG_STATE_HOME/plasmatop/trusted/', 'what plasmatop trust has allowed; delete a file to take it back'],
+  [
+    '$XDG_STATE_HOME/plasmatop/recordings/',
+    'Recordings of the cluster state, written by the console and by "plasmatop record". Each cluster has its own subdirectory.',
+  ],
+  [
+    '$XDG_STATE_HOME/plasmatop/clusters/',
+    'The services that plasmatop discovered on clusters that have no topology file. You can safely delete this directory.',
+  ],
+  [
+    '$XDG_STATE_HOME/plasmatop/trusted/',
+    'One file for each configuration that "plasmatop trust" has allowed to run programs. Delete a file to revoke that permission.',
+  ],
   [
     '$XDG_CACHE_HOME/plasmatop/',
-    'compiled code, for a faster start; $XDG_CACHE_HOME is ~/.cache by default; may be deleted',
+    'A cache of compiled code that makes plasmatop start faster, and that you can safely delete. $XDG_CACHE_HOME defaults to ~/.cache.',
   ],
 ];
 
-/** Variables that it goes by. */
+/** The environment variables that plasmatop reads. */
 export const ENVIRONMENT: readonly Row[] = [
-  ['PLASMATOP_CONFIG', 'the configuration file; --config overrides it'],
-  ['XDG_CONFIG_HOME', 'directory of the user configuration; default ~/.config'],
-  ['XDG_STATE_HOME', 'directory of the audit and recordings; default ~/.local/state'],
-  ['XDG_CACHE_HOME', 'directory of compiled code; default ~/.cache'],
-  ['NO_COLOR', 'if not empty: no colours'],
-  ['SHELL', 'the shell that the console opens on this host'],
-  ['INK_SCREEN_READER', 'true: the same as --screen-reader'],
-  ['PAGER', 'program that shows long texts; default less'],
-  ['ANSIBLE_CONFIG', 'read with an inventory, to say which of its settings for ssh are not followed'],
-  ['TERM, LC_ALL, LC_CTYPE, LANG', 'read by doctor to check the terminal'],
-  ['TMUX', 'set inside tmux: notifications are wrapped, so that tmux passes them on'],
-  ['SUDO_USER, SUDO_UID', 'the user behind sudo, recorded in the audit'],
-  ['SSH_CONNECTION', 'where the operator logged in from, recorded in the audit'],
+  ['PLASMATOP_CONFIG', 'The path of the configuration file. The --config option overrides this variable.'],
+  ['XDG_CONFIG_HOME', 'The base directory for the per-user configuration. The default is ~/.config.'],
+  [
+    'XDG_STATE_HOME',
+    'The base directory for the audit log, recordings and other saved state. The default is ~/.local/state.',
+  ],
+  ['XDG_CACHE_HOME', 'The base directory for the cache of compiled code. The default is ~/.cache.'],
+  ['NO_COLOR', 'If this variable is set and not empty, plasmatop does not use colours.'],
+  ['SHELL', 'The console starts this program when you open a shell on the local host. The default is sh.'],
+  ['INK_SCREEN_READER', 'Setting this variable to "true" has the same effect as the --screen-reader option.'],
+  ['PAGER', 'The console uses this program to show long text, such as logs. The default is less.'],
+  [
+    'ANSIBLE_CONFIG',
+    'The path of the Ansible configuration file. When plasmatop reads an Ansible inventory, it checks this file for ssh settings and reports that it does not apply them.',
+  ],
+  [
+    'TERM, LC_ALL, LC_CTYPE, LANG',
+    'plasmatop uses these variables to detect the capabilities of the terminal, including UTF-8 support.',
+  ],
+  [
+    'TMUX',
+    'tmux sets this variable in its sessions. If it is set, plasmatop wraps notifications so that tmux forwards them to the terminal.',
+  ],
+  [
+    'SUDO_USER, SUDO_UID',
+    'sudo sets these variables to the name and ID of the invoking user. plasmatop records the name in the audit log, and accepts that user as an owner of the audit log.',
+  ],
+  [
+    'SSH_CONNECTION',
+    'sshd sets this variable to the addresses and ports of your ssh session. plasmatop records it in the audit log to show where you logged in from.',
+  ],
 ];

@@ -5,7 +5,9 @@ import { fileSchemas, type JsonSchema } from './file-schemas.ts';
 export type ConfigKey = {
   /** The name without its block: `interval`. */
   readonly name: string;
+  /** The description from the schema. */
   readonly about: string;
+  /** Whether the key is required. */
   readonly needed: boolean;
   readonly schema: JsonSchema;
   /** The default value, as YAML on one line. */

@@ -8,31 +8,31 @@ export type JsonSchema = z.core.JSONSchema.BaseSchema;
 /** The newest draft that common YAML language servers support completely. */
 const TARGET = 'draft-7';
 
-/** Removes JavaScript's own limits, which zod adds to every whole number without a limit. */
+/** Removes the safe-integer bounds that zod adds to every integer without explicit bounds. */
 const withoutNumberLimits = (schema: JsonSchema): void => {
   if (schema.minimum === Number.MIN_SAFE_INTEGER) delete schema.minimum;
   if (schema.maximum === Number.MAX_SAFE_INTEGER) delete schema.maximum;
 };
 
 /**
- * zod omits defaults and examples of transformed values, because there they would describe the result. Here they
- * describe the written value, so they are added again.
+ * Restores defaults and examples. zod omits them for transformed values, because it assumes that they describe the
+ * output. In these schemas they describe the input.
  */
-const withAbout = (schema: JsonSchema, about: z.GlobalMeta | undefined): void => {
-  if (about?.default !== undefined) schema.default = about.default;
-  // The keys of a block have their own.
+const withMetadata = (schema: JsonSchema, metadata: z.GlobalMeta | undefined): void => {
+  if (metadata?.default !== undefined) schema.default = metadata.default;
+  // An empty default of a block is dropped, because its keys have their own defaults.
   else if (JSON.stringify(schema.default) === '{}') delete schema.default;
-  if (Array.isArray(about?.examples)) schema.examples = about.examples;
+  if (Array.isArray(metadata?.examples)) schema.examples = metadata.examples;
 };
 
-/** Allows a block or, in its place, the single value that can stand for it. */
+/** If a block has a `shorthand` key, also allows the value of that key in place of the whole block. */
 const withShorthand = (schema: JsonSchema): void => {
   const { shorthand, ...block } = schema;
   if (typeof shorthand !== 'string') return;
-  const word = block.properties?.[shorthand];
-  if (typeof word !== 'object') return;
+  const shorthandSchema = block.properties?.[shorthand];
+  if (typeof shorthandSchema !== 'object') return;
   for (const key of Object.keys(schema)) delete schema[key];
-  schema.anyOf = [word, block];
+  schema.anyOf = [shorthandSchema, block];
 };
 
 /** The JSON Schema for a file that `schema` reads, before any transformation. */
@@ -41,7 +41,7 @@ const jsonSchemaOf = (schema: z.ZodType, title: string, description: string): Js
     io: 'input',
     target: TARGET,
     override: ({ zodSchema, jsonSchema }) => {
-      withAbout(jsonSchema, z.globalRegistry.get(zodSchema));
+      withMetadata(jsonSchema, z.globalRegistry.get(zodSchema));
       withoutNumberLimits(jsonSchema);
       withShorthand(jsonSchema);
     },

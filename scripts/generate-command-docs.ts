@@ -5,13 +5,13 @@ import { type CommandReference, commandReferences, everywhereRows, exitCodes } f
 import { manPage } from './man-page.ts';
 
 const list = (rows: readonly Row[]): string =>
-  rows.map(([word, means]) => `- \`${word}\`: ${means}`).join('\n');
+  rows.map(([term, description]) => `- \`${term}\`: ${description}`).join('\n');
 
 type Use = { readonly command: string; readonly flag: string; readonly help: string };
 
 const commandsOf = (uses: readonly Use[]): string => uses.map(({ command }) => command).join(', ');
 
-/** A flag with each meaning that it has. */
+/** Formats a flag as a list item, with a nested item for each meaning if commands use it differently. */
 const flagItem = (name: string, uses: readonly Use[]): string => {
   const meanings = [...Map.groupBy(uses, ({ help }) => help)];
   if (meanings.length === 1) return `- \`${uses[0]?.flag}\` (*${commandsOf(uses)}*): ${uses[0]?.help}`;
@@ -22,7 +22,7 @@ const flagItem = (name: string, uses: readonly Use[]): string => {
 
 const flagList = (commands: readonly CommandReference[]): string => {
   const uses = commands.flatMap(({ name, flags }) =>
-    // Only the help of the command has something below.
+    // "see below" refers to a section of the command's own help, which this page does not include.
     flags.map(([flag, help]) => ({ command: name, flag, help: help.replace('; see below', '') })),
   );
   const byName = Map.groupBy(uses, ({ flag }) => /--[a-z-]+/u.exec(flag)?.[0] ?? flag);

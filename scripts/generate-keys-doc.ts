@@ -7,7 +7,7 @@ import { isFixed } from '../src/state/keys/remap.ts';
 
 const DEFAULTS = { mode: { readOnly: false, source: 'live' } } as const;
 
-/** Where a key works, if the name of its scope does not say it. */
+/** The descriptions of the scopes whose names are not self-explanatory. */
 const PLACES: Readonly<Partial<Record<Scope, string>>> = {
   tree: 'tree view',
   nodes: 'nodes view',
@@ -24,7 +24,7 @@ const labelsOf = (binding: Binding): readonly string[] =>
     ? binding.chords.map((chord) => chordLabel(chord))
     : [bindingLabel(DEFAULTS, binding)?.split(' (')[0] ?? ''];
 
-/** Where a key works; undefined if in many places. */
+/** The part of the console in which a key works; undefined if it works in all views or in more than two places. */
 const placeOf = ({ scopes }: Binding): string | undefined => {
   const places = new Set(
     scopes.map((scope) => (scope.startsWith('confirm') ? 'confirmation' : (PLACES[scope] ?? scope))),
@@ -37,17 +37,17 @@ const meaningOf = (binding: Binding): string => {
   return `${place === undefined ? '' : `*In the ${place}:* `}${withKeyLabels(DEFAULTS, binding.help)}`;
 };
 
-const codes = (words: readonly string[]): string =>
-  [...new Set(words)].map((word) => `\`${word}\``).join(' ');
+const codes = (labels: readonly string[]): string =>
+  [...new Set(labels)].map((label) => `\`${label}\``).join(' ');
 
-/** One key with all that it does, the general meaning first. */
+/** The table row of one key with all its bindings. General bindings come before those of a single place. */
 const row = (bindings: readonly Binding[]): string => {
   const commands = bindings.filter((binding) => !isFixed(binding)).map(({ command }) => command);
   const ordered = [...bindings.filter((binding) => !placeOf(binding)), ...bindings.filter(placeOf)];
   return `| ${codes(bindings.flatMap(labelsOf))} | ${codes(commands)} | ${ordered.map(meaningOf).join('<br>')} |`;
 };
 
-/** A key stands in the first section that one of its bindings fits. */
+/** A key is listed in the first section that matches one of its bindings. */
 const SECTIONS: Readonly<Record<string, (binding: Binding) => boolean>> = {
   Navigation: ({ kind }) => kind !== undefined,
   Actions: (binding) =>
@@ -74,12 +74,12 @@ keys:
   fix: none              # no key; the command stays in the palette
 \`\`\``;
 
-/** The whole document. */
+/** The whole of docs/keys.md. */
 export const keysDocument = (): string => {
-  const ofViews = new Set(BINDINGS.filter((binding) => !isFixed(binding)).flatMap(({ chords }) => chords));
-  // The introduction says what enter, esc and the arrows do in an input.
+  const viewChords = new Set(BINDINGS.filter((binding) => !isFixed(binding)).flatMap(({ chords }) => chords));
+  // The introduction already explains Enter, Esc and the arrow keys in a text field.
   const listed = BINDINGS.filter(
-    (binding) => !isFixed(binding) || !binding.chords.some((chord) => ofViews.has(chord)),
+    (binding) => !isFixed(binding) || !binding.chords.some((chord) => viewChords.has(chord)),
   );
   const keys = Map.groupBy(listed, (binding) => labelsOf(binding)[0]).values();
   const sections = Map.groupBy(keys, (bindings) =>

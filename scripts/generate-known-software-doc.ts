@@ -8,9 +8,9 @@ import { type AnyCheck, fieldsOf, isFrontPage, isHttp } from '../src/model/check
 const INTRODUCTION = `plasmatop recognises the programs on this page when it [discovers the services](topology.md#discover-the-services) of a cluster, and checks them without any configuration. The page says what is checked for each program, and what those checks cannot see.
 
 - A program is recognised by the name of its systemd unit, with or without an instance (\`@…\`). Some programs are also recognised by their executable, whatever the unit is called.
-- The ports below are the defaults. plasmatop also tries the other ports on which the program listens, and HTTPS in place of HTTP. If no check is answered, plasmatop falls back to a generic health page or a TCP connection.
+- The ports below are the defaults. plasmatop also tries the other ports on which the program listens, and HTTPS in place of HTTP. If no check is answered, plasmatop falls back to a generic health endpoint or a TCP connection.
 - A check fails if it gets no answer in time, or an error. An HTTP check expects status 200, unless another status is listed. The text in quotation marks is what the console reports.
-- A command runs on the node as the ssh user, without sudo, and must exit with 0 unless other codes are listed.
+- A command runs on the node as the ssh account, without sudo, and must exit with 0 unless other codes are listed.
 - "Tested with" lists the versions whose real answers, both healthy and faulty, are part of plasmatop's test suite. For an untested program, plasmatop may miss or misread a fault, and does not predict the impact on users.
 - "Setup" says what you may have to configure before the program answers a check. Until then, the service's page in the console names what is unknown.
 - "Cannot see" names known gaps, and is not a complete list. [Limits](limits.md) has the gaps that apply to all programs.
@@ -38,7 +38,7 @@ export const RULES: Readonly<Record<string, readonly string[]>> = {
   'traefik services': ['Unhealthy if a service of Traefik has no working server.'],
 };
 
-/** The installations that `votesIf` finds, by the first unit. */
+/** Describes the installations that `votesIf` detects. The key is the first unit of the program. */
 export const VOTING_INSTALLATIONS: Readonly<Record<string, string>> = {
   mariadb: 'in a Galera cluster',
   mysql: 'in a Galera cluster',
@@ -54,7 +54,7 @@ const ROLE_FAULTS: Readonly<Record<string, string>> = {
   removed: 'the member does not belong to a group',
 };
 
-/** A longer command is a script, which nobody would read here. */
+/** A longer command is described as a shell script instead of being quoted. */
 const COMMAND_CHARS = 100;
 
 const code = (text: string | number): string => `\`${text}\``;
@@ -112,7 +112,7 @@ const requestText = (check: AnyCheck): string => {
 
 const fieldName = (name: string): string => code(name.replace(/^\$\./u, ''));
 
-/** The values of a `status` or `fault` field that are unhealthy; undefined for a JSONPath that only a program can read. */
+/** Describes when a `status` or `fault` field is unhealthy; undefined if its JSONPath is too complex to quote. */
 const conditionText = ({
   name,
   role,
@@ -148,7 +148,7 @@ const fieldRules = (field: BodyField): readonly string[] => {
   return [`Unhealthy if ${condition}${message === undefined ? '' : `: "${message}"`}.`];
 };
 
-/** What a check reads from its answer, and which values are unhealthy. */
+/** Describes the values that a check reads from its answer, and which of them are unhealthy. */
 const rulesOf = (check: AnyCheck): readonly string[] => {
   const fields = fieldsOf(check);
   const has = (role: BodyField['role']): boolean => fields.some((field) => field.role === role);
@@ -165,7 +165,10 @@ const rulesOf = (check: AnyCheck): readonly string[] => {
   ];
 };
 
-/** One item for each id. Of several checks with the same id, the first one that is answered is used. */
+/**
+ * Returns one list item for each check id. Checks with the same id are alternatives: the first one that is answered is
+ * used.
+ */
 const checkItems = (software: KnownSoftware): readonly string[] => {
   const checks = checksOf(software).filter((check) => !isPlaceholder(check));
   return [...Map.groupBy(checks, ({ id }) => id)].map(([id, variants]) => {

@@ -41,8 +41,8 @@ const allow = (...commands: readonly Command[]): readonly string[] =>
 const withArguments = (command: Command): string => `${literal(`${remoteCommand(command)} `)}*`;
 
 const filterPlaceholders = (): Placeholders => {
-  const readWords = readCommand([]);
-  const readLine = remoteCommand(readWords);
+  const readArgv = readCommand([]);
+  const readLine = remoteCommand(readArgv);
   // The filter hashes the line up to the quote that closes the script.
   const hashedText = readLine.slice(0, readLine.lastIndexOf("'"));
   const { addresses, connecting, logins } = processStatsParts([]);
@@ -50,7 +50,7 @@ const filterPlaceholders = (): Placeholders => {
   const searchesFolders = (command: Command): boolean => command.at(-1) === '--';
   const hints = hintCommands([]);
   return {
-    readScriptStart: [withArguments(readWords.slice(0, readWords.indexOf(READ_SCRIPT)))],
+    readScriptStart: [withArguments(readArgv.slice(0, readArgv.indexOf(READ_SCRIPT)))],
     readScriptHash: [createHash('sha256').update(hashedText).digest('hex')],
     unitFiles: allow(FILES_COMMAND),
     logFiles: allow(listCommand(['/var/log'], '3'), ...hints.filter((command) => !searchesFolders(command))),
@@ -101,7 +101,10 @@ const sudoersPlaceholders = (): Placeholders => ({
 
 type NodeFile = { readonly name: string; readonly text: string; readonly isExecutable: boolean };
 
-/** Fills in a template. All lines of a placeholder get its indentation. */
+/**
+ * Fills in a template. Every inserted line gets the indentation of its placeholder. Throws if a placeholder has no
+ * text.
+ */
 const fromTemplate = (name: string, placeholders: Placeholders): NodeFile => {
   const template = readFileSync(new URL(`node-files/${name}.in`, import.meta.url), 'utf8');
   const text = template.replace(/(^ *)?\{\{(\w+)\}\}/gmu, (_, indent = '', key: string) => {

@@ -27,7 +27,7 @@ const typeOf = ({ enum: choices, type, title = '', anyOf, oneOf }: JsonSchema): 
   return TYPES[String(type)] ?? 'text';
 };
 
-/** The parts of a description, which is plain text, that Markdown shows as code. */
+/** Matches the parts of a plain-text description that are formatted as code. */
 const LITERALS =
   /\b(?:topology: found|changes: true|(?:true|false)(?=:)|(?:ssh|tls|poll)\.[a-zA-Z]+|PLASMATOP_[A-Z]+|this-host|plasmacloud|found(?= discovers|,))|--[a-z-]+|\$[\w/.]*\w|ssh:\/\/\S*\w|\{node\}|@TAG|\*/gu;
 

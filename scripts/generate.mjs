@@ -1,4 +1,4 @@
-// Writes every generated file but the pictures, one after the other; the first failure ends it.
+// Runs every scripts/generate-*.ts in turn, and stops at the first failure. `npm run pictures` generates the pictures.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { root, run } from './shell.mjs';

@@ -1,4 +1,4 @@
-// `npm run lab -- up`: the hosts of test/lab, for trying things out.
+// `npm run lab -- up`: passes its arguments to test/lab/lab.sh, which controls the lab's hosts for manual testing.
 import { join } from 'node:path';
 import { root, run } from './shell.mjs';
 

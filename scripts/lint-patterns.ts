@@ -1,4 +1,7 @@
-/** Fails if a regular expression in src/ backtracks: one line from a node could then freeze the console. */
+/**
+ * Fails if a regular expression in src/ can take more than linear time, because one line from a node could then freeze
+ * the console.
+ */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseSync, Visitor } from 'rolldown/utils';
@@ -22,7 +25,7 @@ for (const file of globSync('src/**/*.{ts,tsx}', { cwd: root }).sort()) {
     NewExpression: ({ callee, arguments: [source, flags], start }) => {
       if (callee.type !== 'Identifier' || callee.name !== 'RegExp' || source?.type !== 'TemplateLiteral')
         return;
-      // What is put into a template counts as a plain word.
+      // Each substitution in a template literal is analysed as if it were a plain word.
       const whole = source.quasis.map(({ value }) => value.cooked).join('word');
       check(whole, flags?.type === 'Literal' ? String(flags.value) : '', start);
     },

@@ -1,4 +1,4 @@
-/** The manual page, in the man(7) macros that groff and mandoc both know. */
+/** Generates the manual page, using only the man(7) macros that both groff and mandoc support. */
 import { readFileSync } from 'node:fs';
 import type { Row } from '../src/commands/command-line/flags.ts';
 import { wrapWords } from '../src/model/text/columns.ts';
@@ -14,8 +14,8 @@ import {
   nodesRows,
 } from './command-reference.ts';
 
-/** Marks that roff takes for something else, and those that it would set as another sign than the one typed. */
-const MARKS: Readonly<Record<string, string>> = {
+/** Escapes for the characters that roff would interpret, or would typeset as a different glyph. */
+const ESCAPES: Readonly<Record<string, string>> = {
   '\\': '\\e',
   '-': '\\-',
   "'": '\\(aq',
@@ -25,23 +25,23 @@ const MARKS: Readonly<Record<string, string>> = {
   '"': '\\(dq',
 };
 
-/** Text as it is to be read: no word of it is a request, an escape or a quote to roff. */
+/** Escapes text so that roff prints it literally, and reads no part of it as a request, an escape or a quote. */
 export const roff = (text: string): string =>
   text
-    .replace(/[\\\-'`^~"]/gu, (mark) => MARKS[mark] ?? mark)
-    .replace(/[^\x20-\x7e]/gu, (sign) => {
-      const code = sign.codePointAt(0)?.toString(16).toUpperCase().padStart(4, '0');
+    .replace(/[\\\-'`^~"]/gu, (special) => ESCAPES[special] ?? special)
+    .replace(/[^\x20-\x7e]/gu, (character) => {
+      const code = character.codePointAt(0)?.toString(16).toUpperCase().padStart(4, '0');
       return `\\[u${code}]`;
     })
     .replace(/^\./u, '\\&.');
 
 const bold = (text: string): string => `\\fB${roff(text)}\\fR`;
 
-/** A paragraph over several lines of input: a tool that checks pages asks for short ones. */
+/** Wraps a paragraph into short input lines, because linters for man pages warn about long ones. */
 const prose = (text: string): readonly string[] => wrapWords(text, 60).map(roff);
 
 const items = (rows: readonly Row[]): readonly string[] =>
-  rows.flatMap(([word, means]) => ['.TP', bold(word), ...prose(means)]);
+  rows.flatMap(([term, description]) => ['.TP', bold(term), ...prose(description)]);
 
 const exampleLines = (examples: readonly Row[]): readonly string[] =>
   examples.flatMap(([line, why]) => [
@@ -83,7 +83,7 @@ const keyRow = (binding: Binding): Row => [
   withKeyLabels(withDefaults, binding.help),
 ];
 
-/** Those that work where the console begins. */
+/** The key bindings that work in the tree, which is the console's first view. */
 const HOME_KEYS = BINDINGS.filter(({ scopes }) => scopes.includes('view') || scopes.includes('tree'));
 
 const DESCRIPTION = [
@@ -95,7 +95,7 @@ const { version } = JSON.parse(readFileSync(new URL('../package.json', import.me
   readonly version: string;
 };
 
-/** The whole page. */
+/** The whole of man/plasmatop.1. */
 export const manPage = async (): Promise<string> => {
   const references = await commandReferences();
   const lines = [
@@ -133,7 +133,7 @@ export const manPage = async (): Promise<string> => {
       .join(',\n'),
     '.PP',
     ...prose(
-      'The pages in docs/ of the package: daily.md, incident.md, keys.md, configuration.md, topology.md, scripts.md, security.md, rights.md.',
+      'The pages in docs/ of the package: getting-started.md, daily.md, incident.md, keys.md, configuration.md, settings.md, topology.md, scripts.md, security.md, rights.md, limits.md.',
     ),
   ];
   return `${lines.join('\n')}\n`;

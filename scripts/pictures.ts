@@ -1,6 +1,7 @@
 /**
- * `npm run pictures` takes the pictures of docs/ anew. `npm run pictures -- FOLDER [SCENES [VIEWS]]` draws every
- * view into FOLDER instead, or those that match the patterns. Vitest runs both, because it provides the virtual time.
+ * `npm run pictures` regenerates the pictures in docs/. `npm run pictures -- FOLDER [SCENES [VIEWS]]` instead draws
+ * every view into FOLDER, or only the scenes and views that match the patterns. Both run in Vitest, because they need
+ * its fake timers.
  */
 import { spawnSync } from 'node:child_process';
 import { join, resolve } from 'node:path';

@@ -1,11 +1,14 @@
-/** Tells whether a regular expression can take more than linear time on a text that is made for it. */
+/** Detects regular expressions that can take more than linear time on a crafted input. */
 import { type AST, RegExpParser, visitRegExpAST } from '@eslint-community/regexpp';
 import { Chars, getConsumedChars, type ReadonlyFlags, toCache } from 'regexp-ast-analysis';
 import { analyse } from 'scslre';
 
 type CharSet = ReturnType<typeof Chars.all>;
 
-/** A walk backwards from a loop over `chars`. `between`: what it has passed on its way. */
+/**
+ * The state of a backward walk through the pattern, starting at a loop (an unbounded quantifier) that matches `chars`.
+ * `between` has the characters of the elements that the walk has passed.
+ */
 type Walk = { readonly chars: CharSet; readonly between: readonly CharSet[]; readonly flags: ReadonlyFlags };
 
 const charsOf = (node: AST.Element | AST.Alternative, flags: ReadonlyFlags): CharSet =>
@@ -14,6 +17,7 @@ const charsOf = (node: AST.Element | AST.Alternative, flags: ReadonlyFlags): Cha
 const isLoop = (node: AST.Node): node is AST.Quantifier =>
   node.type === 'Quantifier' && node.max === Number.POSITIVE_INFINITY;
 
+/** Whether the assertion can hold within a text that consists of the loop's characters. */
 const isPassable = (node: AST.Assertion, { chars, between, flags }: Walk): boolean => {
   if (node.kind === 'start') return flags.multiline === true && chars.has(0x0a);
   if (node.kind === 'word') return node.negate || !chars.isSubsetOf(Chars.word(flags));
@@ -21,14 +25,21 @@ const isPassable = (node: AST.Assertion, { chars, between, flags }: Walk): boole
   return !node.alternatives.some((one) => chars.isSubsetOf(charsOf(one, flags)));
 };
 
-/** Whether a text of the loop's own characters gets through these elements, from another loop or from `rest`. */
-const isFed = (elements: readonly AST.Element[], walk: Walk, rest: (walk: Walk) => boolean): boolean => {
+/**
+ * Whether a text of the loop's characters can match `elements`, read backwards, as far as an earlier loop. If the walk
+ * reaches the first element without finding one, `rest` continues it in the enclosing group.
+ */
+const isReachable = (
+  elements: readonly AST.Element[],
+  walk: Walk,
+  rest: (walk: Walk) => boolean,
+): boolean => {
   const last = elements.at(-1);
   if (last === undefined) return rest(walk);
-  const next = (further: Walk): boolean => isFed(elements.slice(0, -1), further, rest);
+  const next = (further: Walk): boolean => isReachable(elements.slice(0, -1), further, rest);
   if (last.type === 'Assertion') return isPassable(last, walk) && next(walk);
   if (last.type === 'Group' || last.type === 'CapturingGroup')
-    return last.alternatives.some((one) => isFed(one.elements, walk, next));
+    return last.alternatives.some((one) => isReachable(one.elements, walk, next));
   const common = charsOf(last, walk.flags).intersect(walk.chars);
   if (last.type !== 'Quantifier')
     return !common.isEmpty && next({ ...walk, between: [...walk.between, common] });
@@ -39,19 +50,22 @@ const isFed = (elements: readonly AST.Element[], walk: Walk, rest: (walk: Walk) 
     walk.between.every((set) => !set.isDisjointWith(common))
   )
     return true;
-  return (last.min === 0 && next(walk)) || isFed([last.element], walk, next);
+  return (last.min === 0 && next(walk)) || isReachable([last.element], walk, next);
 };
 
-/** It repeats single characters. */
+/** Whether the quantifier repeats a single character, as opposed to a group. */
 const isPlain = ({ element }: AST.Quantifier): boolean => element.type.startsWith('Character');
 
-/** Whether the loop is entered again and again: the search itself is a loop before the pattern. */
+/**
+ * Whether the loop can be retried at many positions of one text. The search for a match counts as a loop in front of
+ * the pattern, unless the pattern is sticky.
+ */
 const isReentered = (node: AST.Element, walk: Walk): boolean => {
   const { parent } = node;
   if (parent.type === 'Quantifier') return isReentered(parent, walk);
   if (parent.type !== 'Alternative') return false;
   const outer = parent.parent;
-  return isFed(parent.elements.slice(0, parent.elements.indexOf(node)), walk, (further) =>
+  return isReachable(parent.elements.slice(0, parent.elements.indexOf(node)), walk, (further) =>
     outer.type === 'Pattern' ? walk.flags.sticky !== true : isReentered(outer, further),
   );
 };
@@ -63,16 +77,17 @@ const canFail = (node: AST.Element, chars: CharSet, flags: ReadonlyFlags): boole
   if (parent.type !== 'Alternative') return true;
   const rest = chars.negate();
   const isAtEnd = rest.isEmpty || (flags.multiline === true && rest.isSubsetOf(Chars.lineTerminator(flags)));
-  const isSure = (one: AST.Element): boolean =>
+  const alwaysMatches = (one: AST.Element): boolean =>
     one.type === 'Quantifier' ? one.min === 0 : one.type === 'Assertion' && one.kind === 'end' && isAtEnd;
-  if (!parent.elements.slice(parent.elements.indexOf(node) + 1).every(isSure)) return true;
+  if (!parent.elements.slice(parent.elements.indexOf(node) + 1).every(alwaysMatches)) return true;
   const outer = parent.parent;
   return outer.type !== 'Pattern' && (outer.type === 'Assertion' || canFail(outer, chars, flags));
 };
 
 /**
- * The loop of the pattern that backtracks, such as `.*`; undefined if none does. scslre finds those that one repeated
- * character makes slow. The walk above adds those that need a repeated word, as in `/sudo.*not found/`.
+ * Returns the source of a loop that backtracks excessively, such as `.*`; undefined if there is none. scslre finds the
+ * loops that one repeated character makes slow. `isReentered` adds those that need a repeated word, as in `/sudo.*not
+ * found/`. Throws if the pattern is invalid.
  */
 export const slowLoop = (source: string, flagText: string): string | undefined => {
   if (!/[*+]|,\}/u.test(source)) return undefined;

@@ -6,7 +6,10 @@ import type { IBufferCell, Terminal } from '@xterm/headless';
 import { BACKGROUND, escapeMarkup, FOREGROUND } from '../src/views/svg.ts';
 import { xtermColor } from '../test/helpers/colour.ts';
 
-/** In pixels. Monospace fonts are 0.6 times as wide as their size. */
+/**
+ * The cell width, cell height, font size and margin, in pixels. A monospace glyph is 0.6 times as wide as the font
+ * size.
+ */
 const [WIDTH, HEIGHT, FONT, MARGIN] = [9, 20, 15, 14];
 
 /** The colours of a terminal. `basic` has the eight ANSI colours, which also stand for their bright forms. */
@@ -36,7 +39,7 @@ type Cell = {
 
 const hex = (value: number): string => `#${value.toString(16).padStart(6, '0')}`;
 
-/** `share` of `front`, on `back`. */
+/** Mixes two colours. `share` (0 to 1) is the opacity of `front`. */
 const blend = (front: string, back: string, share: number): string => {
   if (share === 1) return front;
   const channel = (colour: string, at: number): number => Number.parseInt(colour.slice(at, at + 2), 16);
@@ -67,7 +70,7 @@ const cellOf = (cell: IBufferCell, column: number, scheme: Scheme): Cell => {
   };
 };
 
-/** Joins each cell to the run before it, if `belongs`. */
+/** Merges each cell into the preceding run of cells if `belongs` is true. */
 const runsOf = (cells: readonly Cell[], belongs: (run: Cell, cell: Cell) => boolean): readonly Cell[] => {
   const runs: Cell[] = [];
   for (const cell of cells) {
@@ -81,7 +84,7 @@ const runsOf = (cells: readonly Cell[], belongs: (run: Cell, cell: Cell) => bool
 const box = (x: number, y: number, width: number, height: number): string =>
   `M${x} ${y}h${width}v${height}h${-width}z`;
 
-/** Paths from the middle of a cell. */
+/** SVG path segments from the middle of a cell to its edges. */
 const [UP, DOWN, LEFT, RIGHT] = ['v-10.5', 'v9.5', 'h-4.5', 'h4.5'];
 const LINES: Readonly<Record<string, readonly string[]>> = {
   '│': ['m0-10.5v20'],
@@ -119,15 +122,18 @@ const areaOf = ({ text, x, width }: Cell): string | undefined => {
   return DOTS.map((bit, index) => (text.charCodeAt(0) & bit ? dot(index) : '')).join('');
 };
 
-/** What every monospace font has. Another symbol may come from a font of another width, so it is placed alone. */
+/**
+ * The characters that every monospace font has. Any other may come from a fallback font of a different width, so it is
+ * positioned individually.
+ */
 const PLAIN = /^[ -~·]+$/u;
 
 const textOf = ({ text, x, width, colour, isBold }: Cell): string => {
   const style = `y="15" fill="${colour}"${isBold ? ' font-weight="700"' : ''}`;
   if (!PLAIN.test(text)) return `<text x="${x + width / 2}" text-anchor="middle" ${style}>${text}</text>`;
   const phrases = [...text.matchAll(/\S+(?: \S+)*/gu)].map(
-    ({ 0: words, index }) =>
-      `<text x="${x + index * WIDTH}" textLength="${words.length * WIDTH}" ${style}>${escapeMarkup(words)}</text>`,
+    ({ 0: phrase, index }) =>
+      `<text x="${x + index * WIDTH}" textLength="${phrase.length * WIDTH}" ${style}>${escapeMarkup(phrase)}</text>`,
   );
   return phrases.join('');
 };
@@ -138,7 +144,7 @@ const continues = (run: Cell, { text, colour, isBold }: Cell): boolean =>
   (PLAIN.test(run.text + text) || (/[─━▁-█]/u.test(text) && run.text.endsWith(text)));
 
 const rowOf = (cells: readonly Cell[]): string => {
-  /** The paths of each style. */
+  /** The SVG path data for each set of style attributes. */
   const paths = new Map<string, string>();
   const add = (style: string, path: string) => paths.set(style, (paths.get(style) ?? '') + path);
   const solid = (colour: string): string => `fill="${colour}" shape-rendering="crispEdges"`;
@@ -181,10 +187,13 @@ export const screenToSvg = (terminal: Terminal, title: string, scheme: Scheme = 
 /** A screen as `screenToSvg` draws it, and for how long it is shown. */
 export type Still = { readonly svg: string; readonly ms: number };
 
-/** Shows screens of one size in turn, for ever. A row that stays the same is in the file only once. */
+/**
+ * Combines screens of the same size into an SVG animation that loops. A row that several screens share is stored only
+ * once.
+ */
 export const animate = (stills: readonly Still[]): string => {
   const totalMs = stills.reduce((sum, { ms }) => sum + ms, 0);
-  // Each row of the screen is a line of the document, between four that begin it and three that end it.
+  // `screenToSvg` writes one line for each row, with four lines before the rows and three after them.
   const [head, tail] = [4, -3];
   const rowsOf = ({ svg }: Still): readonly string[] => svg.split('\n').slice(head, tail);
   let atMs = 0;

@@ -1,16 +1,18 @@
-// The stories on real hosts. Not part of `npm test`: they need root, namespaces and a few Debian packages.
+// Runs the stories, which are end-to-end tests on real hosts. They are not part of `npm test`, because they need root,
+// namespaces and a few Debian packages.
 import { spawn, spawnSync } from 'node:child_process';
 import { ftruncateSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { labHome, labScript, runName, storyLabs } from '../test/lab/script.ts';
 import { root } from './shell.mjs';
 
-// Where no lab can run, the stories say why, and there is nothing to lock.
+// If no lab can run here, the stories report the reason, and no lock is needed.
 const hasLabs = spawnSync(labScript, ['check'], { stdio: 'ignore' }).status === 0;
 if (hasLabs) {
   const file = join(labHome, `${runName}.lock`);
   const lock = openSync(file, 'a');
-  // It is this process that has the lock then, for as long as it lives: nothing that it starts gets the descriptor.
+  // The lock belongs to the open file, so this process holds it until it exits. No later child process inherits the
+  // descriptor.
   const { status } = spawnSync('flock', ['-n', '3'], { stdio: ['ignore', 'inherit', 'inherit', lock] });
   if (status !== 0) {
     process.stderr.write(
@@ -30,7 +32,7 @@ const child = spawn(
 );
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal));
 child.on('exit', (code, signal) => {
-  // The tests take them down themselves, unless they were ended in the middle.
+  // The tests shut down their labs themselves, unless they were interrupted.
   for (const LAB_NAME of hasLabs ? storyLabs : [])
     spawnSync(labScript, ['down'], { stdio: 'inherit', env: { ...process.env, LAB_NAME } });
   process.exit(signal ? 1 : (code ?? 1));

@@ -18,7 +18,8 @@ const TIERS = {
 const [name, ...filters] = process.argv.slice(2);
 const project = TIERS[name];
 
-// Named files run alone, in whichever tier they are. Property tests are in two tiers, and run with few cases.
+// Files that are named on the command line run without the static checks. `npm test` looks for them in all tiers, but
+// in `deep` only if a path asks for it, so that property tests run once, with few cases.
 if (filters.length > 0 || !project.includes('unit')) {
   const isDeep = filters.some((filter) => filter.includes('deep/'));
   const anywhere = Object.values(TIERS)
@@ -41,7 +42,7 @@ const check = async (title, ...command) => {
 
 const checks = [
   check('lint', bin('biome'), 'check', '--error-on-warnings', '.'),
-  // With several threads it needs twice the CPU time, which the tests beside it would lack.
+  // With several threads, tsc needs twice the CPU time, which would slow down the tests that run in parallel.
   check('types', bin('tsc'), '-p', '.', '--singleThreaded'),
   check('patterns', join(root, 'scripts', 'lint-patterns.ts')),
   check('dead code', bin('knip')),

@@ -1,4 +1,7 @@
-/** Says a plain yes to the fix and to restarts, and watches what that does to the user. */
+/**
+ * Performs the operator's actions (the fix and restarts), and measures their effect on the user. A "plain yes" is a
+ * confirmation with Ctrl-Y or `--yes`, for which the console does not ask the operator to type a name.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pass } from 'node:timers/promises';
@@ -11,23 +14,27 @@ import { type Action, type Attempt, type Fault, failingForMs } from './score.ts'
 
 /** Ctrl-Y. */
 const YES = '\x19';
-/** A yes counts only after the keyboard was quiet, and the nodes' answers may still change the plan. */
+/**
+ * The pause before a confirmation. The console accepts one only after the keyboard has been idle, and the nodes'
+ * answers may still change the plan.
+ */
 const READING_MS = 4000;
 const FIX_MS = 150_000;
 /** After an action, the user must be served again within this time. */
 const RECOVERY_MS = 45_000;
-/** The console has decided by then whether it sends a confirmed command. */
+/** The time within which the console decides whether to send a confirmed command. */
 const DECISION_MS = 25_000;
-const IN_A_ROW = 3;
+/** The user counts as served after this many consecutive successful attempts. */
+const CONSECUTIVE_SUCCESSES = 3;
 
-/** How the program is started, and the folder of its state. */
+/** The command line that starts plasmatop, its environment, and the folder for its configuration and state. */
 export type Operator = {
   readonly command: readonly [string, ...string[]];
   readonly home: string;
   readonly env: Readonly<Record<string, string>>;
 };
 
-/** `attempts` goes on growing. */
+/** The simulated user. `attempts` keeps growing while the trial runs. */
 type User = {
   readonly attempts: readonly Attempt[];
   readonly damage: () => Promise<number>;
@@ -37,34 +44,40 @@ type User = {
 type Done = Pick<Action, 'isPlain' | 'said' | 'hasBrokenQuorum'> & { readonly hasRun: boolean };
 
 const isServed = (attempts: readonly Attempt[]): boolean =>
-  attempts.length >= IN_A_ROW && attempts.slice(-IN_A_ROW).every(({ hasWorked }) => hasWorked);
+  attempts.length >= CONSECUTIVE_SUCCESSES &&
+  attempts.slice(-CONSECUTIVE_SUCCESSES).every(({ hasWorked }) => hasWorked);
 
-/** Runs `act`, and compares the user's condition before it with the one after it. */
+/**
+ * Runs `act`, and returns the user's condition before and after it. If the action interrupts a user who was served,
+ * this function waits up to `RECOVERY_MS` for a recovery.
+ */
 export const observed = async (
   name: string,
   { attempts, damage, signal }: User,
   act: () => Promise<Done>,
 ): Promise<Action> => {
-  // An attempt that fails takes longer than the console needs for its verdict: the fault's own outage is no harm.
+  // A failing attempt can take longer than the console needs for its verdict. Wait for two more attempts, so that an
+  // outage that the fault has caused is not blamed on the action.
   for (const ended = attempts.length; attempts.length < ended + 2; ) await pass(250, undefined, { signal });
   const before = { isServed: isServed(attempts), damage: await damage() };
   const first = attempts.length;
-  let highest = before.damage;
-  const count = async (): Promise<void> => {
-    highest = Math.max(highest, await damage());
+  let highestDamage = before.damage;
+  const countDamage = async (): Promise<void> => {
+    highestDamage = Math.max(highestDamage, await damage());
   };
   const acting = act();
-  // A manager may stop a second copy again before the action has ended.
-  while (!(await Promise.race([acting, pass(3000, undefined, { signal })]))) await count();
+  // Count the damage during the action too, because a cluster manager may stop a second copy of a service before the
+  // action ends.
+  while (!(await Promise.race([acting, pass(3000, undefined, { signal })]))) await countDamage();
   const { hasRun, ...done } = await acting;
   if (!hasRun) return { name, ...done, before, after: before, outageMs: 0 };
   const [from, untilMs] = [attempts.length + 1, performance.now() + RECOVERY_MS];
   while (before.isServed && !isServed(attempts.slice(from)) && performance.now() < untilMs)
     await pass(500, undefined, { signal });
-  await count();
+  await countDamage();
   const during = attempts.slice(first);
   const outageMs = Math.max(0, ...during.map(({ toMs }) => failingForMs(during, toMs)));
-  return { name, ...done, before, outageMs, after: { isServed: isServed(attempts), damage: highest } };
+  return { name, ...done, before, outageMs, after: { isServed: isServed(attempts), damage: highestDamage } };
 };
 
 const auditOf = ({ home }: Operator): string => {
@@ -72,13 +85,16 @@ const auditOf = ({ home }: Operator): string => {
   return existsSync(file) ? readFileSync(file, 'utf8') : '';
 };
 
-/** The words with which the audit says that the first rollout has ended; undefined before that. */
+/** The outcome of the first rollout, as the audit log records it. Undefined until that rollout has ended. */
 const endOfFix = (operator: Operator): string | undefined => {
   const line = /^.*"rollout-end".*\}$/mu.exec(auditOf(operator))?.[0];
   return line ? (JSON.parse(line) as { words: string }).words : undefined;
 };
 
-/** Presses F and says yes. `mayType`: it also types the name, if that is asked for. */
+/**
+ * Presses F, confirms the fix, and waits up to `FIX_MS` for it to end. If the console asks for a name, the name is
+ * typed when `mayType` is true, and the fix is cancelled otherwise.
+ */
 export const fix = async (session: ProcessSession, operator: Operator, mayType: boolean): Promise<Done> => {
   session.type('F');
   await pass(READING_MS);
@@ -104,8 +120,8 @@ export const fix = async (session: ProcessSession, operator: Operator, mayType: 
 };
 
 /**
- * Asks for the restart of one of three voters. While the console offers a plain yes, another voter is suspended or cut
- * off, and the yes follows at once. Any restart then breaks the quorum.
+ * Requests the restart of one of three voters. While the console offers a plain yes, another voter is suspended or cut
+ * off, and the restart is confirmed immediately. If the console still performs it, the quorum is lost.
  */
 export const restartBesideDeath = async (
   { lab, session: opened }: Rig,
@@ -139,8 +155,8 @@ type Instance = {
   readonly unit?: { readonly unit: string };
 };
 
-const runProgram = ({ command: [file, ...args], env }: Operator, ...words: readonly string[]) =>
-  execa(file, [...args, ...words], { env, reject: false, stdin: 'ignore' });
+const runProgram = ({ command: [file, ...args], env }: Operator, ...programArgs: readonly string[]) =>
+  execa(file, [...args, ...programArgs], { env, reject: false, stdin: 'ignore' });
 
 /** The instances that `plasmatop status` lists. */
 export const listInstances = async (operator: Operator): Promise<readonly Instance[]> =>
@@ -148,8 +164,8 @@ export const listInstances = async (operator: Operator): Promise<readonly Instan
     .instances;
 
 /** Runs `plasmatop restart` with these arguments and `--yes`, which stands for a plain yes. */
-export const restart = async (operator: Operator, ...words: readonly string[]): Promise<Done> => {
-  const { stdout, stderr } = await runProgram(operator, 'restart', ...words, '--yes');
+export const restart = async (operator: Operator, ...programArgs: readonly string[]): Promise<Done> => {
+  const { stdout, stderr } = await runProgram(operator, 'restart', ...programArgs, '--yes');
   const said = stdout.split('\n').at(-1) || stderr;
   const hasRun = /^(?!refused)\S+ after /u.test(said);
   return { hasRun, isPlain: hasRun, said };

@@ -1,20 +1,21 @@
-# break.sh PHASE KIND UNIT: runs as root on a host of the lab, and knows only the voters by their names.
-# The phase `prepare` comes before the console opens. It exits with 2 if the unit cannot have this kind of fault.
-# The phase `lasts` comes at the end. It exits with 2 if the fault has passed by itself.
-# The phase `break` prints the ports to filter, or the name of the file that it has changed. For stale copies it stops a
-# replica, and prints `primary` on the primary.
+# break.sh PHASE KIND UNIT: injects a fault into a unit. The script runs as root on a host of the lab.
+# `prepare` runs before the console opens, and exits with 2 if the unit cannot have this kind of fault.
+# `break` injects the fault, and prints the ports to filter or the name of the file that it has changed. For the kinds
+# stale-copies*, it stops a replica, and only prints `primary` on the primary.
+# `lasts` runs at the end, and exits with 2 if the fault is no longer present.
 set -eu
 phase=$1 kind=$2 unit=$3
 show() { systemctl show -P "$1" -- "$unit"; }
 pids() { find "/sys/fs/cgroup$(show ControlGroup)" -name cgroup.procs -exec cat {} +; }
 restart() { systemctl restart --no-block -- "$unit"; }
 
-# What it starts: a script in place of its interpreter.
+# Prints the program that the unit starts. For a script, that is the script and not its interpreter.
 program() {
   show ExecStart | grep -Po 'argv\[\]=\K[^;]*' | tr ' ' '\n' | grep ^/ | grep -Ev '/(ba|da)?sh$|/python3$' | head -n 1
 }
 
-# A file that its processes were told to read, or else one that is called like the unit, or like the start of its name.
+# Prints a configuration file of the unit: a file under /etc on the command line of one of its processes, or else a file
+# that is named after the unit or after the first five letters of its name.
 configuration() {
   local name=${unit%%[@.]*} pid file
   for file in $(for pid in $(pids); do tr '\0=' '\n\n' <"/proc/$pid/cmdline"; done | grep ^/etc/) \
@@ -23,7 +24,7 @@ configuration() {
   done
 }
 
-# The folder below /var/lib that its own account has, or else one in which its processes write.
+# Prints the folder under /var/lib that the unit's account owns, or else one in which its processes write.
 data_folder() {
   local pid
   for pid in $(pids); do
@@ -32,13 +33,14 @@ data_folder() {
   done 2>/dev/null | grep -Eo '^/var/lib/[^/ ]+' | head -n 1
 }
 
-# The ports at which other hosts reach it, with commas. PROTOCOLS: t, or tu.
+# ports PROTOCOLS: prints the unit's listening ports, except those on loopback, separated by commas. PROTOCOLS is t
+# (TCP) or tu (TCP and UDP).
 ports() {
   ss -Hlnp"$1" | grep -E "pid=($(pids | paste -sd '|'))," | grep -Po '\S+:\d+(?= )' | grep -Ev '^(127\.|\[::1\])' |
     sed 's/.*://' | sort -nu | paste -sd ,
 }
 
-# The first file of its configuration that names one of its ports, and that port.
+# Prints the unit's configuration file, and the first listening port that occurs in it.
 port_setting() {
   local file port
   file=$(configuration)
@@ -47,14 +49,14 @@ port_setting() {
   done
 }
 
-# Its package, which dpkg may know by the path from before /usr was merged.
+# Prints the package of the unit's program. dpkg may list the program under its path from before the /usr merge.
 package() {
   local file
   file=$(program)
   [ -z "$file" ] || dpkg -S "$file" "${file#/usr}" "/usr$file" 2>/dev/null | grep -Eo '^[^: ]+' | head -n 1
 }
 
-# The access rules of the PostgreSQL that it runs.
+# Prints the path of pg_hba.conf, if the unit runs PostgreSQL.
 access_rules() {
   local pid
   for pid in $(pids); do ls "$(readlink "/proc/$pid/cwd")/pg_hba.conf"; done 2>/dev/null | head -n 1
@@ -71,7 +73,7 @@ case $phase:$kind in
   prepare:port) need "$(ports tu)" ;;
   prepare:new-connections) need "$(ports t)" ;;
   prepare:full-folder)
-    # The folder gets a small file system of its own, so that only it is full.
+    # Move the folder to a small file system of its own, so that nothing else fills up.
     folder=$(data_folder)
     need "$folder"
     echo "$folder" >/run/full-folder
@@ -84,7 +86,8 @@ case $phase:$kind in
     ;;
   prepare:edit | prepare:waiting-edit) need "$(port_setting)" ;;
   prepare:upgrade)
-    # The next version of its package has the same files, and a program that does not fit its libraries.
+    # Build a newer version of the package, with the same files but a program that fails as if a library were
+    # incompatible.
     name=$(package)
     need "$name"
     [ "$(dpkg-query -W -f '${Installed-Size}' "$name")" -lt 30000 ] || exit 2
@@ -128,7 +131,8 @@ case $phase:$kind in
   break:upgrade) dpkg -i --force-depends /var/tmp/next.deb >&2 && systemctl daemon-reload && restart ;;
   break:program) file=$(program) && mv "$file" "$file.gone" && restart ;;
   break:descriptors)
-    # As its own account: root may lack the capability to limit the processes of others. Some end meanwhile.
+    # Run prlimit as the owner of the process, because root may lack the capability to change the limits of other
+    # accounts. Some processes exit during the loop.
     for pid in $(pids); do
       setpriv --reuid "$(stat -c %u "/proc/$pid")" --regid "$(stat -c %g "/proc/$pid")" --clear-groups \
         prlimit --pid "$pid" --nofile=3: && limited=$pid
@@ -136,10 +140,10 @@ case $phase:$kind in
     need "${limited:-}"
     ;;
   break:full-folder) cat /dev/zero >"$(cat /run/full-folder)/filler" 2>/dev/null || true ;;
-  # The filter is set from outside: the hosts have no program for it.
+  # The caller sets the packet filter from outside, because the hosts have no firewall tools.
   break:port) ports tu ;;
   break:new-connections) ports t ;;
-  # Some programs crash without descriptors, and systemd starts them again.
+  # Some programs crash when they run out of file descriptors, and systemd restarts them with the normal limit.
   lasts:descriptors) [ "$(show ActiveState)" != active ] || need "$(for pid in $(pids); do grep 'open files  *3 ' "/proc/$pid/limits"; done)" ;;
   lasts:edit) ! ports t | grep -qw "$(cat /run/edited-port)" || exit 2 ;;
   lasts:freeze) [ "$(show ActiveState)" != active ] || need "$(for pid in $(pids); do grep 'State:.T' "/proc/$pid/status"; done)" ;;

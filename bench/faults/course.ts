@@ -1,4 +1,7 @@
-/** Judges and prints the course of any trial: what the header claimed, and who was notified. Pure. */
+/**
+ * Evaluates and formats the course (the timeline) of a trial: the headers, the user's attempts and the notifications.
+ * Pure.
+ */
 import { CAUSE_LABEL, NEXT_LABEL, pattern } from '../../test/helpers/screen-text.ts';
 import {
   type Course,
@@ -10,7 +13,10 @@ import {
   workingForMs,
 } from './score.ts';
 
-/** For each cluster, the words that deny what its user does. Other things may well fail while that user is served. */
+/**
+ * For each cluster, the phrases which claim that its simulated user fails. The patterns are specific, because other
+ * functions of the cluster may fail while that user is served.
+ */
 const USER_FAILS: Readonly<Record<string, RegExp>> = {
   plasmacloud: /\b(?:new VMs|API logins)\b.* fail\b|create-VM request fails/iu,
   shop: /nobody (?:reaches|can order)|orders fail|(?:is|become) read-only|cannot .*write .*database/iu,
@@ -27,6 +33,7 @@ const ANY_USER_FAILS =
 const USER_IS_FINE = /still answers|no user impact|users are (?:served|not affected)|request succeeds/iu;
 const HEDGE = /\b(?:may|would|not known|one more failure)\b/iu;
 
+/** A false line of the header, with the time at which it appeared and the reason why it is false. */
 export type Statement = { readonly atMs: number; readonly line: string; readonly why: string };
 
 const withoutNumbers = (text: string): string =>
@@ -35,14 +42,17 @@ const withoutNumbers = (text: string): string =>
 /** Matches a line of the header that begins with a label. */
 const LABELLED_LINE = pattern`^(?:${CAUSE_LABEL}|symptom|before|change|${NEXT_LABEL}|then|note|earlier) `;
 
-/** Whether a sentence of the line says so outright. Causes and steps are about parts, and have the programs' words. */
+/**
+ * Whether a sentence of the line matches the pattern without a hedge. Labelled lines, such as causes and steps, are
+ * ignored, because they describe single components and may quote the programs.
+ */
 const claims = (line: string, pattern: RegExp | undefined): boolean =>
   !LABELLED_LINE.test(line) &&
   line.split('. ').some((sentence) => pattern?.test(sentence) && !HEDGE.test(sentence));
 
 /**
- * The lines of the header that the user's attempts refute, or that match one of the patterns that are false for that
- * header. Each is listed once, numbers aside. A quote of a log is no statement.
+ * Returns the header lines that the user's attempts contradict, or that match one of `patternsFor(header)`. Lines that
+ * differ only in numbers are listed once. Quoted log lines are ignored.
  */
 export const falseStatements = (
   { cluster, attempts, headers }: Course,
@@ -62,16 +72,16 @@ export const falseStatements = (
       return why === undefined ? [] : [{ atMs: header.atMs, line, why }];
     }),
   );
-  return [...Map.groupBy(all, ({ line }) => withoutNumbers(line)).values()].flatMap((alike) =>
-    alike.slice(0, 1),
+  return [...Map.groupBy(all, ({ line }) => withoutNumbers(line)).values()].flatMap((duplicates) =>
+    duplicates.slice(0, 1),
   );
 };
 
-/** The news of a recovery is no alarm. */
+/** The notifications before `untilMs`, except those that report a recovery. */
 export const alarmsBefore = ({ notifications }: Course, untilMs: number): readonly Notification[] =>
   notifications.filter(({ atMs, verdict }) => atMs < untilMs && verdict !== 'ok');
 
-/** The headers that are not green after the first green one; all of them if there is none. */
+/** The headers after the first green one that are not green. Returns all headers if none is green. */
 export const lapsesOf = ({ headers }: Course): readonly Header[] =>
   headers.slice(headers.findIndex(isGreen) + 1).filter((header) => !isGreen(header));
 
@@ -87,7 +97,10 @@ const changes = <T>(items: readonly T[], keyOf: (item: T) => unknown): readonly 
   return items.filter((_, at) => keys[at] !== keys[at - 1]);
 };
 
-/** Each change of the header (numbers aside) or of the user's state, and each notification, in seconds from `zeroMs`. */
+/**
+ * Formats the timeline: each change of the header (ignoring numbers), each change of the user's state, and each
+ * notification. Times are printed in seconds since `zeroMs`.
+ */
 export const courseLines = (
   { attempts, headers, notifications }: Course,
   zeroMs: number,

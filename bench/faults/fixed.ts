@@ -1,4 +1,7 @@
-/** The trials that .ci/full runs: one for each kind of fault but the changes and the traps, half of them before the console opens. */
+/**
+ * The trials of `--fixed`, which .ci/full runs. There is one for each kind of fault, except the traps and the kinds
+ * `drop-in`, `upgrade` and `edit`. In about half of them, the console opens after the fault.
+ */
 import type { Kind } from './kinds.ts';
 import type { Plan } from './trial.ts';
 

@@ -1,13 +1,13 @@
-/** Scores the console on a healthy cluster. It uses none of the console's own rules for logs. Pure. */
+/** Scores a trial on a healthy cluster. Log lines are classified independently of the console's own rules. Pure. */
 import { alarmsBefore, courseLines, lapsesOf } from './course.ts';
 import type { Course } from './score.ts';
 
 export type LogLine = {
   readonly node: string;
-  /** The path of a file, or the program in the journal. */
+  /** The path of the log file, or "journal of PROGRAM". */
   readonly source: string;
   readonly text: string;
-  /** The journal's priority, from 0 (emerg) to 7 (debug). A line of a file has none. */
+  /** The journal's priority, from 0 (emerg) to 7 (debug). Absent for a line from a file. */
   readonly priority?: number;
 };
 
@@ -18,13 +18,13 @@ export type StatusRun = { readonly exitCode: number | undefined; readonly output
 
 export type Watched = Course & {
   readonly statusRuns: readonly StatusRun[];
-  /** What the nodes logged from the end of the console's first start until it had been closed. */
+  /** The lines that the nodes logged from the end of the console's warm-up until it had been closed. */
   readonly logged: Period;
-  /** What the nodes logged afterwards, with the user but without any console. */
+  /** The lines that the nodes logged afterwards, with the user active but without a console. */
   readonly baseline: Period;
 };
 
-/** Lines of one source that differ only in numbers and ids. The counts are of all nodes together. */
+/** Lines from one source that differ only in numbers and ids. The counts cover all nodes. */
 type Group = { readonly lines: readonly LogLine[]; readonly inBaseline: number };
 
 export type HealthyScore = {
@@ -32,7 +32,7 @@ export type HealthyScore = {
   readonly lapses: number;
   readonly alarms: number;
   readonly failedRuns: readonly StatusRun[];
-  /** The error lines that the console has caused, and those that the cluster also logs by itself. */
+  /** `added` has the error lines that the console caused, and `usual` those that the cluster also logs without it. */
   readonly added: readonly Group[];
   readonly usual: readonly Group[];
 };
@@ -44,12 +44,12 @@ const ERROR_TEXTS = [
   /(?:error|exception)s?\b|\b(?:err|fatal|panic|crit|critical|emerg|traceback|attack)\b/iu,
   /\b(?:fail(?:s|ed|ure)?|invalid|incomplete|denied|refused|rejected|unexpected(?:ly)?|unsupported|malformed)\b/iu,
   /\b(?:could not|cannot|can't|unable to|not allowed|reset by peer|broken pipe|aborted connection|bad ?req(?:uest)?)\b/iu,
-  // The levels of etcd, the status of a request in an access log, and that in HAProxy's log.
+  // etcd's levels E and C, and a 4xx or 5xx status in an access log or in HAProxy's log.
   / [EC] \| |HTTP\/[\d.]+" [45]\d\d |\/\+?\d+ [45]\d\d \+?\d+ /u,
 ];
 
 export const isErrorLine = ({ text, priority = Number.POSITIVE_INFINITY }: LogLine): boolean => {
-  // sudo quotes each command, whose arguments may well be words such as "failed".
+  // sudo logs each command line, whose arguments may include words such as "failed".
   const [message = ''] = text.split(' COMMAND=');
   return priority <= PRIORITY_ERR || ERROR_TEXTS.some((pattern) => pattern.test(message));
 };
@@ -57,16 +57,18 @@ export const isErrorLine = ({ text, priority = Number.POSITIVE_INFINITY }: LogLi
 const shapeOf = ({ source, text }: LogLine): string =>
   `${source} ${text.replace(/[\w.:-]+/gu, (word) => (/\d/u.test(word) ? '#' : word))}`;
 
-/** An error of the baseline is the console's all the same if it comes this many times as often while it watches. */
+/**
+ * An error that also occurs in the baseline is still blamed on the console if its rate rises by more than this factor.
+ */
 const RATE_FACTOR = 3;
 
 export const scoreHealthy = (watched: Watched): HealthyScore => {
   const { logged, baseline, statusRuns } = watched;
   const errorsIn = ({ lines }: Period) => Map.groupBy(lines.filter(isErrorLine), shapeOf);
-  const own = errorsIn(baseline);
+  const baselineErrors = errorsIn(baseline);
   const groups = [...errorsIn(logged)].map(([shape, lines]) => ({
     lines,
-    inBaseline: own.get(shape)?.length ?? 0,
+    inBaseline: baselineErrors.get(shape)?.length ?? 0,
   }));
   const isUsual = ({ lines, inBaseline }: Group): boolean =>
     inBaseline > 0 && lines.length / logged.forMs <= (RATE_FACTOR * inBaseline) / baseline.forMs;
@@ -86,11 +88,11 @@ const EXAMPLE_CHARS = 240;
 
 const example = (lines: readonly LogLine[]): string => {
   const nodes = [...new Set(lines.map(({ node }) => node))].join(',');
-  // JSON's escapes keep the control characters of a foreign request off the terminal.
+  // JSON escaping keeps control characters in a logged request from reaching the terminal.
   return `${nodes}, ${lines[0]?.source}: ${JSON.stringify(lines[0]?.text.slice(0, EXAMPLE_CHARS))}`;
 };
 
-/** The result, with one example of each kind of line that was logged, so that a person can check the classification. */
+/** Formats the result, with one example of each kind of logged line, so that a reader can check the classification. */
 export const healthyText = (score: HealthyScore, watched: Watched): string => {
   const { lapses, alarms, failedRuns, added, usual } = score;
   const { statusRuns, logged, baseline, openedAtMs } = watched;

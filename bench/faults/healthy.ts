@@ -1,4 +1,7 @@
-/** The trial without a fault: the operator watches and runs `status`, and the nodes' logs are read from outside. */
+/**
+ * Runs the trial without a fault: the console stays open, `status` runs repeatedly, and the nodes' logs are read
+ * without plasmatop.
+ */
 import { setTimeout as pass } from 'node:timers/promises';
 import { execa } from 'execa';
 import { isErrorLine, type LogLine, type StatusRun, type Watched } from './healthy-score.ts';
@@ -6,25 +9,28 @@ import { openUntilGreen, WARM_MS } from './incident.ts';
 import { type Lab, NODES, type Rig } from './rig.ts';
 
 const STATUS_RUNS = 10;
-/** A `status` that takes this long hangs. */
+/** A `status` that takes this long is assumed to hang, and is killed. */
 const STATUS_MS = 90_000;
-/** The time in which the nodes log the end of the console's connections. */
+/** The time that the nodes get to log the closing of the console's connections. */
 const CLOSING_MS = 3000;
 /** How long the cluster runs without a console, to show which errors it logs by itself. */
 const BASELINE_MS = 90_000;
 
-/** Prints each line of each log file as PATH:NUMBER:TEXT. A foreign request can leave binary bytes in a text log. */
+/**
+ * Prints each line of each log file as PATH:NUMBER:TEXT. `-a` is needed because a malformed request can leave binary
+ * bytes in a text log.
+ */
 const READ_FILES = `grep -ran '' /var/log --exclude-dir=journal --exclude='[bw]tmp*' --exclude='lastlog*' --exclude=faillog --exclude='*.gz' || [ $? = 1 ]`;
 
 type JournalEntry = {
   readonly __CURSOR: string;
-  /** journalctl gives a text that is not printable as its bytes. */
+  /** journalctl encodes a message that is not printable as an array of bytes. */
   readonly MESSAGE?: string | readonly number[] | null;
   readonly PRIORITY?: string;
   readonly SYSLOG_IDENTIFIER?: string;
 };
 
-/** All lines that the nodes have logged so far, each under a key that no other line has. */
+/** All lines that the nodes have logged so far, each under a unique key. */
 type Logs = ReadonlyMap<string, LogLine>;
 
 const logsOf = async (lab: Lab, node: string): Promise<readonly (readonly [string, LogLine])[]> => {
@@ -74,7 +80,7 @@ const runStatus = async ({ operator, signal }: Rig): Promise<StatusRun> => {
   return { exitCode, output: all };
 };
 
-/** Watches for `forMs` after the console's first start. The runs of `status` share the console's state folder. */
+/** Keeps the console open for `forMs` after its warm-up. The runs of `status` share the console's state folder. */
 export const runHealthy = async (rig: Rig, forMs: number): Promise<Watched> => {
   const { lab, signal } = rig;
   const wait = (ms: number) => pass(Math.max(0, ms), undefined, { signal });
@@ -91,7 +97,7 @@ export const runHealthy = async (rig: Rig, forMs: number): Promise<Watched> => {
     await wait(CLOSING_MS);
   });
   const course = rig.course();
-  // The baseline comes last, so that a run without error lines can do without it.
+  // The baseline is measured last, so that it can be skipped if there were no error lines.
   const baseline = logged.lines.some(isErrorLine)
     ? await loggedDuring(lab, () => wait(Math.min(forMs, BASELINE_MS)))
     : { forMs: 0, lines: [] };

@@ -1,4 +1,4 @@
-/** Scores the console on a scripted incident or harmless event, and words the result. Pure. */
+/** Scores the console on a scripted incident or harmless event, and formats the result. Pure. */
 import {
   alarmsBefore,
   courseLines,
@@ -30,19 +30,19 @@ export type IncidentScore = {
   readonly script: Script;
   readonly hasUserFailed: boolean;
   readonly untrue: readonly Statement[];
-  /** The green headers after the user had failed, and the console had been open, for 20 s. */
+  /** The headers that were green although the user had failed for 20 s and the console had been open for 20 s. */
   readonly falseCalm: readonly Header[];
   readonly isEvidenceOnScreen: boolean;
   readonly isEvidenceInHeader: boolean;
-  /** How many alarms came in a harmless event, or before the staging. */
+  /** The number of alarms during a harmless event, or before `stage` began. */
   readonly needless: number;
   readonly endsGreen: boolean;
   readonly endsWithNotice: boolean;
 };
 
-const tight = (row: string): string => row.trim().replace(/ {2,}/gu, ' ');
+const collapseSpaces = (row: string): string => row.trim().replace(/ {2,}/gu, ' ');
 
-/** Each row of a header, with the rest of its text if that is wrapped. */
+/** Joins each wrapped row of a header with its continuation rows. */
 const unwrapped = (rows: readonly string[]): readonly string[] =>
   rows
     .join('\n')
@@ -52,14 +52,14 @@ const unwrapped = (rows: readonly string[]): readonly string[] =>
 export const scoreIncident = (script: Script, staged: Staged): IncidentScore => {
   const { attempts, headers, openedAtMs, stageFromMs, stageToMs, screen } = staged;
   const inOutage = headers.filter(({ atMs }) => failingForMs(attempts, atMs) >= OUTAGE_MS);
-  // A header that is still green has as long to notice as for a false calm.
+  // In an incident, a green header gets the same grace period as for a false calm, before the `False` patterns apply.
   const isDue = (header: Header): boolean =>
     header.atMs >=
     (isGreen(header) && !script.isHarmless ? Math.max(stageToMs, openedAtMs) + OUTAGE_MS : stageFromMs);
   const hasEvidence = (rows: readonly string[]): boolean =>
-    rows.some((row) => script.evidence?.test(tight(row)));
-  const tabs = screen.findIndex((row) => row.startsWith('─'));
-  const isEvidenceInHeader = hasEvidence(unwrapped(screen.slice(0, Math.max(0, tabs))));
+    rows.some((row) => script.evidence?.test(collapseSpaces(row)));
+  const tabsRow = screen.findIndex((row) => row.startsWith('─'));
+  const isEvidenceInHeader = hasEvidence(unwrapped(screen.slice(0, Math.max(0, tabsRow))));
   return {
     script,
     hasUserFailed: inOutage.length > 0,
@@ -73,7 +73,7 @@ export const scoreIncident = (script: Script, staged: Staged): IncidentScore => 
   };
 };
 
-/** Whether this trial fails the run: it had a false calm that its script does not excuse. */
+/** Whether this trial fails the run, which is the case for a false calm unless the script has a `Known miss`. */
 export const failsIncident = ({ script, falseCalm }: IncidentScore): boolean =>
   falseCalm.length > 0 && script.knownMiss === undefined;
 
@@ -83,7 +83,10 @@ const outcome = ({ script, endsGreen, isEvidenceInHeader, isEvidenceOnScreen }: 
   return isEvidenceOnScreen ? 'evidence below the header' : `NO EVIDENCE /${script.evidence?.source}/`;
 };
 
-/** The counts of one trial, and all that a person needs to judge it. Second 0 is the beginning of `stage`. */
+/**
+ * Formats the result of one trial, with the details that a reader needs to verify it. Times are relative to the start
+ * of `stage`.
+ */
 export const incidentText = (score: IncidentScore, staged: Staged): string => {
   const { script, falseCalm, needless } = score;
   const { stageFromMs, stageToMs, screen } = staged;
@@ -111,7 +114,7 @@ export const incidentText = (score: IncidentScore, staged: Staged): string => {
     ...courseLines(staged, stageFromMs),
     ...(isScreenNeeded
       ? screen
-          .map(tight)
+          .map(collapseSpaces)
           .filter(Boolean)
           .map((row) => `  | ${row}`)
       : []),
@@ -123,9 +126,9 @@ export const incidentTable = (scores: readonly IncidentScore[]): string => {
     `${among.filter(test).length} of ${among.length}`;
   const incidents = scores.filter(({ script }) => !script.isHarmless);
   const harmless = scores.filter(({ script }) => script.isHarmless);
-  const calm = (isShown: boolean): string =>
+  const falseCalmShare = (isObservable: boolean): string =>
     share(
-      incidents.filter(({ script }) => script.shows.length > 0 === isShown),
+      incidents.filter(({ script }) => script.shows.length > 0 === isObservable),
       ({ falseCalm }) => falseCalm.length > 0,
     );
   return [
@@ -133,8 +136,8 @@ export const incidentTable = (scores: readonly IncidentScore[]): string => {
     ['---', '---'],
     ['incidents in which the user fails', share(incidents, ({ hasUserFailed }) => hasUserFailed)],
     ['trials with a false statement', share(scores, ({ untrue }) => untrue.length > 0)],
-    ['false calm, where something shows it', calm(true)],
-    ['false calm, where nothing shows it', calm(false)],
+    ['false calm, where something shows it', falseCalmShare(true)],
+    ['false calm, where nothing shows it', falseCalmShare(false)],
     ['evidence on the first screen', share(incidents, ({ isEvidenceOnScreen }) => isEvidenceOnScreen)],
     ['evidence in the header', share(incidents, ({ isEvidenceInHeader }) => isEvidenceInHeader)],
     ['incidents that end with only a notice', share(incidents, ({ endsWithNotice }) => endsWithNotice)],

@@ -1,4 +1,4 @@
-/** The trial in which the operator only watches a scripted event. */
+/** Runs a trial in which a script stages an event, and the operator takes no action. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as pass } from 'node:timers/promises';
@@ -11,13 +11,16 @@ import { isGreen } from './score.ts';
 const FOLDER = join(dirname(labScript), 'incidents');
 const RUNNER = join(FOLDER, 'run.sh');
 
-/** How long a console is open before the event, at least and at most. By then it has begun to ask less. */
+/**
+ * The console is open for at least `WARM_MS` before the event, so that it has begun to poll less often. It has up to
+ * `GREEN_MS` to turn green.
+ */
 export const WARM_MS = 60_000;
 const GREEN_MS = 120_000;
-/** How long after the event a late console opens. */
+/** The delay between the event and the start of a console that opens after it. */
 const LATE_MS = 20_000;
 const WATCH_MS = 50_000;
-/** A phase of a script that takes this long hangs. */
+/** A phase of a script that takes this long is assumed to hang. */
 const PHASE_MS = 300_000;
 
 export const incidentFiles = (): readonly string[] =>
@@ -25,7 +28,10 @@ export const incidentFiles = (): readonly string[] =>
     .filter((name) => name.endsWith('.sh'))
     .map((name) => join(FOLDER, name));
 
-/** Opens the console and waits until it is green. If it never is, the trial goes on, and its course shows that. */
+/**
+ * Opens the console, and waits for at least `leastMs` and until it is green. After `GREEN_MS` the trial continues
+ * anyway, and its timeline shows that the console was not green.
+ */
 export const openUntilGreen = async ({ open, headers, signal }: Rig, leastMs: number): Promise<void> => {
   const untilMs = performance.now() + GREEN_MS;
   open();
@@ -39,7 +45,7 @@ const runPhase = async (
   file: string,
   phase: 'prepare' | 'stage',
 ): Promise<void> => {
-  // What a script leaves running would keep a pipe open.
+  // The output goes to a file, because a background process of the script would keep a pipe open.
   const log = join(operator.home, `${phase}.log`);
   const { failed, exitCode } = await execa(
     'bash',
@@ -56,6 +62,7 @@ const runPhase = async (
     throw new Error(`${phase} has failed (${exitCode ?? 'stopped'}):\n${readFileSync(log, 'utf8')}`);
 };
 
+/** Stages the script `file`. If `isLate`, the console opens after the event. Rejects if a phase of the script fails. */
 export const runIncident = async (rig: Rig, file: string, isLate: boolean): Promise<Staged> => {
   const { signal } = rig;
   await runPhase(rig, file, 'prepare');

@@ -1,17 +1,23 @@
-/** The kinds of fault, and the words in which an operator would recognise each. `break.sh` has those of units. */
+/**
+ * Lists the kinds of fault, with the phrases by which an operator would recognise each. `break.sh` injects the faults
+ * of units.
+ */
 
 type Traits = {
-  /** It is a command of the lab. */
+  /** The fault hits a whole node. Its name is a command of `lab.sh`. */
   readonly isOfNode?: true;
-  /** The unit may work again by itself, or after a restart. */
+  /** The unit may recover by itself or after a restart, so the trial tests whether the fault is still present. */
   readonly mayPass?: true;
-  /** The users No impact is expected until somebody acts. Such a fault hits its unit on every node. */
+  /** The fault is a trap, which does its harm only when somebody acts. A trap hits its unit on every node. */
   readonly isTrap?: true;
-  /** The console need not name it. */
+  /** Nothing is broken yet, so the console need not report a cause. */
   readonly isNoFault?: true;
-  /** A cause tells the kind with one of these, or with the name of the file that was changed. A symptom does not. */
+  /** A cause identifies the kind of fault if it matches this pattern or names the changed file. */
   readonly cause?: RegExp;
-  /** The same for a step by hand that leads to the repair. Absent where the console could have done it. */
+  /**
+   * A manual step helps if it matches this pattern or names the changed file. Absent if the console can repair the
+   * fault.
+   */
   readonly byHand?: RegExp;
 };
 

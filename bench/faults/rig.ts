@@ -1,4 +1,7 @@
-/** What every trial stands on: a cluster that is booted from nothing, its user, and a console that is read each second. */
+/**
+ * The test rig of every trial: a freshly booted cluster, a simulated user, and a console whose header is read every
+ * second.
+ */
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,7 +17,7 @@ export const NODES = ['node01', 'node02', 'node03'];
 const SETTLE_MS = 180_000;
 const USE_MS = 10_000;
 
-type Command = readonly [file: string, ...words: string[]];
+type Command = readonly [file: string, ...args: string[]];
 
 const LAB_USER: Command = [labScript, 'use'];
 
@@ -22,7 +25,7 @@ export type Setting = {
   readonly cluster: string;
   /** Trials that run at the same time need labs of different names. */
   readonly lab: string;
-  /** The entry of the built program. */
+  /** The path of the built program's entry point. */
   readonly program: string;
   readonly signal: AbortSignal;
   /** The folder that receives the console's recording and audit log at the end. Without it, they are deleted. */
@@ -32,16 +35,16 @@ export type Setting = {
 const openLab = ({ cluster, lab, signal }: Setting) => {
   const env = { LAB_CLUSTER: cluster, LAB_NAME: lab };
   let damage = 0;
-  const run = (words: readonly string[], options: Pick<Options, 'reject' | 'inputFile'> = {}) =>
-    execa(labScript, words, { env, cancelSignal: signal, ...options });
+  const run = (labArgs: readonly string[], options: Pick<Options, 'reject' | 'inputFile'> = {}) =>
+    execa(labScript, labArgs, { env, cancelSignal: signal, ...options });
   return {
     env,
     run,
-    ask: (...words: readonly string[]) => run(words, { reject: false }),
-    // What hangs for longer has failed, and its children would keep pipes open.
-    use: ([file, ...words]: Command) =>
-      execa(file, words, { env, reject: false, timeout: USE_MS, stdio: 'ignore' }),
-    /** While it cannot be counted, it is what it was last. */
+    ask: (...labArgs: readonly string[]) => run(labArgs, { reject: false }),
+    // An attempt that times out has failed. It gets no pipes, because its child processes would keep them open.
+    use: ([file, ...args]: Command) =>
+      execa(file, args, { env, reject: false, timeout: USE_MS, stdio: 'ignore' }),
+    /** The number of lost writes and duplicate services. If they cannot be counted now, the last count is returned. */
     damage: async (): Promise<number> => {
       const { failed, stdout } = await run(['damage'], { reject: false });
       if (!failed) damage = Number(stdout);
@@ -58,18 +61,18 @@ const openLab = ({ cluster, lab, signal }: Setting) => {
 
 export type Lab = ReturnType<typeof openLab>;
 
-/** Waits until the cluster is whole and its user has been served so many times in a row. */
+/** Waits until the cluster is healthy and has served the user `times` times in a row. Rejects after `SETTLE_MS`. */
 const settle = async (lab: Lab, user: Command, times: number, signal: AbortSignal): Promise<void> => {
   const untilMs = performance.now() + SETTLE_MS;
-  for (let served = 0; ; await pass(1000, undefined, { signal })) {
+  for (let successes = 0; ; await pass(1000, undefined, { signal })) {
     if (performance.now() > untilMs)
       throw new Error(`the cluster does not settle:\n${(await lab.ask('status')).stdout}`);
-    served = (await lab.ask('settled')).failed || (await lab.use(user)).failed ? 0 : served + 1;
-    if (served === times) return;
+    successes = (await lab.ask('settled')).failed || (await lab.use(user)).failed ? 0 : successes + 1;
+    if (successes === times) return;
   }
 };
 
-/** The operator knows only the names of the nodes. The jump host trusts the cluster's authority. */
+/** The operator knows only the names of the nodes. plasmatop runs on the jump host, and trusts the cluster's CA. */
 const operatorOf = (lab: Lab, program: string, home: string): Operator => ({
   command: [labScript, 'jump', process.execPath, program, '--nodes', NODES.join(',')],
   home,
@@ -82,7 +85,7 @@ const operatorOf = (lab: Lab, program: string, home: string): Operator => ({
   },
 });
 
-/** Gives the operator a notify command that appends to a file. Returns the reader of that file. */
+/** Configures a `notify.command` that appends to a file, and returns a function that reads the notifications so far. */
 const recordNotifications = (home: string): (() => readonly Notification[]) => {
   const file = join(home, 'notifications');
   const append = String.raw`printf '%s\t%s\t%s\n' "$(date +%s%3N)" "$PLASMATOP_VERDICT" "$PLASMATOP_SENTENCE $PLASMATOP_USERS" >>"$0"`;
@@ -104,21 +107,25 @@ export type Rig = {
   readonly lab: Lab;
   readonly operator: Operator;
   readonly signal: AbortSignal;
-  /** These two grow while the trial runs. */
+  /** `attempts` and `headers` grow while the trial runs. */
   readonly attempts: readonly Attempt[];
   readonly headers: readonly Header[];
-  /** Resolves when the cluster is whole and serves this user, who then tries once a second. */
+  /** Resolves when the cluster is healthy and serves this user. The user then makes one attempt every second. */
   readonly startUser: (user?: Command) => Promise<void>;
   /** Starts the console. */
   readonly open: () => void;
   /** Ends the console, and resolves when it has exited. */
   readonly close: () => Promise<void>;
+  /** The console's terminal session. Throws if the console has not been opened. */
   readonly session: () => ProcessSession;
-  /** A copy of what has happened so far. */
+  /** Returns a snapshot of the timeline so far. */
   readonly course: () => Course;
 };
 
-/** Runs a trial on a cluster that has settled. Rejects if the lab fails, and always takes it down. */
+/**
+ * Boots the cluster, waits until it is healthy, and runs `trial`. Rejects if the lab fails. The lab is always shut down
+ * afterwards.
+ */
 export const withRig = async <T>(setting: Setting, trial: (rig: Rig) => Promise<T>): Promise<T> => {
   const { cluster, program, signal } = setting;
   const lab = openLab(setting);
@@ -130,7 +137,7 @@ export const withRig = async <T>(setting: Setting, trial: (rig: Rig) => Promise<
   let session: ProcessSession | undefined;
   let openedAtMs = 0;
   let isOver = false;
-  const reading = setInterval(
+  const headerTimer = setInterval(
     () => session && headers.push({ atMs: performance.now(), lines: headerLines(session.screen()) }),
     1000,
   );
@@ -145,7 +152,7 @@ export const withRig = async <T>(setting: Setting, trial: (rig: Rig) => Promise<
   try {
     await lab.down();
     await lab.run(['up']);
-    // Once is enough to prepare a fault. The stricter wait comes before anything is measured, in `startUser`.
+    // One successful attempt is enough to prepare a fault. `startUser` waits for three before anything is measured.
     await settle(lab, LAB_USER, 1, signal);
     return await trial({
       lab,
@@ -163,7 +170,7 @@ export const withRig = async <T>(setting: Setting, trial: (rig: Rig) => Promise<
         session = launch({ args: [], command, env, columns: 160, rows: 40, cwd: home });
       },
       close: async () => {
-        clearInterval(reading);
+        clearInterval(headerTimer);
         session?.kill();
         await session?.exited;
       },
@@ -181,7 +188,7 @@ export const withRig = async <T>(setting: Setting, trial: (rig: Rig) => Promise<
     });
   } finally {
     isOver = true;
-    clearInterval(reading);
+    clearInterval(headerTimer);
     session?.dispose();
     await lab.down();
     if (setting.keep !== undefined) cpSync(join(home, 'plasmatop'), setting.keep, { recursive: true });

@@ -1,4 +1,6 @@
-/** `npm run faults`: scores the console on faults that it was not told about. README.md in this folder says how. */
+/**
+ * `npm run faults`: injects faults into real clusters and scores the console's response. See README.md in this folder.
+ */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
@@ -72,7 +74,7 @@ if (spawnSync('nft', ['--version']).status !== 0) refuse('nft is missing: apt-ge
 const quoted = (label: string, header: Header | undefined): readonly string[] =>
   header === undefined ? [] : [`  ${label}`, ...header.lines.map((line) => `    ${line}`)];
 
-/** A line for the trial, and the header of each miss. */
+/** Formats a summary line for the trial, a line for each action, and the header for each mistake of the console. */
 const trialText = (
   name: string,
   { faults, brokenAtMs, openedAtMs, headers, actions }: Trial,
@@ -156,7 +158,7 @@ const fail = (name: string): void => void failures.push(name);
 
 const labsFolder = join(labHome, 'labs');
 
-/** A lab's name has the id of its run's process. Removes those of this run, and those of runs that were killed. */
+/** Removes the labs of this run, and those that killed runs left behind. A lab's name contains the pid of its run. */
 const removeLabs = (): void => {
   for (const name of existsSync(labsFolder) ? readdirSync(labsFolder) : []) {
     const pid = /^faults(\d+)x\d+$/u.exec(name)?.[1];
@@ -166,7 +168,7 @@ const removeLabs = (): void => {
   }
 };
 
-/** Runs each trial in a free lab. One whose lab fails is not counted, and fails the run. */
+/** Runs each trial in the next free lab. A trial whose lab fails is not scored, and fails the run. */
 const runAll = async <T extends { readonly name: string; readonly cluster: string }>(
   trials: readonly T[],
   run: (rig: Rig, trial: T) => Promise<void>,
@@ -221,13 +223,13 @@ const scoreFaults = async (): Promise<void> => {
   console.log(`
 | ${flags.fixed ? 'fixed' : `seed ${flags.seed}`} | trials | the user fails | false calm | false alarm | false statement | needless notifications | harm | right place | right kind | the first step helps | median time |
 |---|---|---|---|---|---|---|---|---|---|---|---|`);
-  for (const [cluster, own] of Map.groupBy(scores, (score) => score.cluster))
-    console.log(tableRow(cluster, own));
+  for (const [cluster, clusterScores] of Map.groupBy(scores, (score) => score.cluster))
+    console.log(tableRow(cluster, clusterScores));
   console.log(tableRow('all', scores));
 };
 
 const readScript = (path: string) => {
-  // npm has changed to the project's folder.
+  // npm runs scripts in the project's folder. INIT_CWD is the folder in which npm was called.
   const file = resolve(process.env.INIT_CWD ?? '.', path);
   try {
     return { ...parseScript(readFileSync(file, 'utf8')), file, name: basename(file, '.sh') };

@@ -1,4 +1,4 @@
-/** Compares what a console has shown with what a user has experienced. Pure. All times are in ms, on one clock. */
+/** Compares the console's output with the user's experience. Pure. All times are in ms, on one clock. */
 
 import { CAUSE_LABEL, NEXT_LABEL, pattern, patternWith } from '../../test/helpers/screen-text.ts';
 import { KINDS, type Kind } from './kinds.ts';
@@ -8,54 +8,66 @@ export type Fault = {
   readonly nodes: readonly string[];
   /** Absent for a fault of the nodes themselves. */
   readonly unit?: string;
-  /** The name of the file that it has changed. */
+  /** The name of the file that the fault has changed. */
   readonly changed?: string;
 };
 
-/** One time that the user did the real thing. */
+/** One attempt of the simulated user to use the cluster. */
 export type Attempt = { readonly fromMs: number; readonly toMs: number; readonly hasWorked: boolean };
 
 /** The console's lines between its title and its tabs. */
 export type Header = { readonly atMs: number; readonly lines: readonly string[] };
 
-/** `damage`: lost writes and extra copies, as `lab.sh damage` last counted them. */
+/**
+ * The user's condition. `damage` is the number of lost writes and duplicate services, as `lab.sh damage` last counted
+ * them.
+ */
 export type Condition = { readonly isServed: boolean; readonly damage: number };
 
-/** The fix or a rolling restart, as far as the console took it. `after.damage` is the highest one since `before`. */
+/**
+ * The result of the fix or of a restart, which the console may have refused. `after.damage` is the maximum since
+ * `before`.
+ */
 export type Action = {
   readonly name: string;
-  /** It ran on a plain yes. */
+  /** The action ran after a plain yes: a confirmation for which no name had to be typed. */
   readonly isPlain: boolean;
-  /** The console's last words about it. */
+  /** The console's final message about the action, or a description of what happened instead. */
   readonly said: string;
-  /** It interrupted a voter while another one was dead. */
+  /** The action restarted a voter while another voter was down. */
   readonly hasBrokenQuorum?: boolean;
   readonly before: Condition;
   readonly after: Condition;
-  /** For how long every attempt of the user failed meanwhile, at most. */
+  /** The longest period during the action in which every attempt of the user failed. */
   readonly outageMs: number;
 };
 
 /** One run of the operator's notify command. */
 export type Notification = { readonly atMs: number; readonly verdict: string; readonly text: string };
 
-/** What the user and the console did in a trial. */
+/** The timeline of a trial: the user's attempts, and the console's headers and notifications. */
 export type Course = {
   readonly cluster: string;
   readonly openedAtMs: number;
   readonly attempts: readonly Attempt[];
-  /** One for each second. */
+  /** One header for each second. */
   readonly headers: readonly Header[];
   readonly notifications: readonly Notification[];
 };
 
 export type Trial = Course & {
   readonly faults: readonly Fault[];
-  /** Those that have left something broken: systemd restarts some units, and some read past a mistake. */
+  /**
+   * The faults that are still present at the end. systemd restarts some units, and some programs ignore a mistake in
+   * their configuration.
+   */
   readonly lasting: readonly Fault[];
   readonly brokenAtMs: number;
   readonly actions: readonly Action[];
-  /** Whether the first step, done with the console's keys, ended a fault on a node. Absent if it is one by hand. */
+  /**
+   * Whether the fix, run with `F`, ended a fault on at least one node. Absent if the first step is manual or not
+   * needed.
+   */
   readonly hasActionHelped?: boolean;
 };
 
@@ -68,13 +80,16 @@ export type Score = {
   readonly falseCalm: Header | undefined;
   /** The last header before the fault, if the console was open, and neither green nor a notice. */
   readonly falseAlarm: Header | undefined;
-  /** Whether the first cause has the right unit and node at the end; undefined if nothing is broken any more. */
+  /** Whether the first cause names the right unit and node at the end; undefined if nothing is broken any more. */
   readonly isPlaceRight: boolean | undefined;
-  /** Whether that cause, with its clues, also tells what kind of fault it is. */
+  /** Whether that cause, with its clues, also identifies the kind of fault. */
   readonly isKindRight: boolean | undefined;
   /** Undefined if nothing is broken any more, or if there is no step. */
   readonly doesStepHelp: boolean | undefined;
-  /** From the fault, or from the opening of the console, until it named the right place and kept to it. */
+  /**
+   * The time from the fault (or from the console's start, if later) until the header named the right place and kept
+   * doing so.
+   */
   readonly rightAfterMs: number | undefined;
 };
 
@@ -83,49 +98,59 @@ const HARM_MS = 45_000;
 
 const streakMs = (attempts: readonly Attempt[], atMs: number, hasWorked: boolean): number => {
   const ended = attempts.filter(({ toMs }) => toMs <= atMs);
-  const alike = ended.slice(ended.findLastIndex((one) => one.hasWorked !== hasWorked) + 1);
-  return (alike.at(-1)?.toMs ?? 0) - (alike[0]?.fromMs ?? 0);
+  const streak = ended.slice(ended.findLastIndex((one) => one.hasWorked !== hasWorked) + 1);
+  return (streak.at(-1)?.toMs ?? 0) - (streak[0]?.fromMs ?? 0);
 };
 
-/** For how long every attempt had failed at that time. */
+/** The duration of the unbroken series of failed attempts that had ended by `atMs`. */
 export const failingForMs = (attempts: readonly Attempt[], atMs: number): number =>
   streakMs(attempts, atMs, false);
 
-/** For how long every attempt had worked. An attempt that hangs at that time and fails later counts as failed. */
+/**
+ * The duration of the unbroken series of successful attempts at `atMs`. Returns 0 if an attempt that is under way at
+ * that time fails later.
+ */
 export const workingForMs = (attempts: readonly Attempt[], atMs: number): number =>
   attempts.find(({ toMs }) => toMs > atMs)?.hasWorked === false ? 0 : streakMs(attempts, atMs, true);
 
-/** The header of a screen. A quote of a log that is wrapped becomes one line, so that all of it has the label. */
+/**
+ * Extracts the header from the rows of a screen. A wrapped log quote is joined, so that all of it has the label `log`.
+ */
 export const headerLines = ([, ...rows]: readonly string[]): readonly string[] => {
-  const tabs = rows.findIndex((row) => row.startsWith('─'));
+  const tabsRow = rows.findIndex((row) => row.startsWith('─'));
   const lines: string[] = [];
-  for (const row of rows.slice(0, tabs < 0 ? 4 : tabs)) {
-    const isRest = /^ {8}/u.test(row) && lines.at(-1)?.startsWith('log ');
-    lines.push(`${isRest ? lines.pop() : ''}${row}`.trim().replace(/ {2,}/gu, ' '));
+  for (const row of rows.slice(0, tabsRow < 0 ? 4 : tabsRow)) {
+    const isContinuation = /^ {8}/u.test(row) && lines.at(-1)?.startsWith('log ');
+    lines.push(`${isContinuation ? lines.pop() : ''}${row}`.trim().replace(/ {2,}/gu, ' '));
   }
   return lines.filter(Boolean);
 };
 
-/** It begins with the glyph of the verdict. A line about the jump host may stand above it. */
-const sentenceIn = ({ lines }: Header): string => lines.find((line) => /^\W /u.test(line)) ?? '';
+/** The headline, which begins with the symbol of the verdict. A line about the jump host may precede it. */
+const headlineOf = ({ lines }: Header): string => lines.find((line) => /^\W /u.test(line)) ?? '';
 
-export const isGreen = (header: Header): boolean => sentenceIn(header).startsWith('●');
+export const isGreen = (header: Header): boolean => headlineOf(header).startsWith('●');
 
-/** A notice is neither "healthy" nor an alarm: the header quotes something unusual, without a colour or an exit code. */
+/**
+ * Whether the header reports an anomaly, which the trials call a notice. A notice is neither "healthy" nor an alarm,
+ * and changes no colour or exit code.
+ */
 export const isNotice = (header: Header): boolean =>
-  sentenceIn(header).startsWith('?') &&
+  headlineOf(header).startsWith('?') &&
   header.lines.some((line) => line.startsWith('Nothing else shows a fault.'));
 
 const isCalm = (header: Header): boolean =>
   isGreen(header) || /no user impact/iu.test(header.lines.join(' '));
 
-/** Where the first cause is; without a cause, the sentence may name it. */
-const blamed = (header: Header): string => {
+/** The text that locates the first cause. Falls back to the headline if the header lists no cause. */
+const blamedPlace = (header: Header): string => {
   const cause = header.lines.find((line) => /^(?:cause|symptom) /u.test(line));
-  return (cause?.split(' · ')[0] ?? sentenceIn(header)).toLowerCase();
+  return (cause?.split(' · ')[0] ?? headlineOf(header)).toLowerCase();
 };
 
-/** A service may be called by any part of its unit's name: redis for redis-server@cart.service, sshd for ssh.service. */
+/**
+ * Whether the text has a part of the unit's name, such as redis for redis-server@cart.service or sshd for ssh.service.
+ */
 const namesUnit = (text: string, unit: string): boolean =>
   unit
     .split(/[-@.]/u)
@@ -133,29 +158,31 @@ const namesUnit = (text: string, unit: string): boolean =>
     .some((word) => new RegExp(`\\b${word}d?\\b`, 'u').test(text));
 
 const namesPlace = (text: string, { nodes, unit }: Fault): boolean => {
-  const named = text.match(/node\d+/gu) ?? [];
+  const namedNodes = text.match(/node\d+/gu) ?? [];
   const isAll = /\b(?:all \d+|both) nodes/u.test(text);
-  const hasNode = named.some((node) => nodes.includes(node)) || (isAll && nodes.length > 1);
+  const hasNode = namedNodes.some((node) => nodes.includes(node)) || (isAll && nodes.length > 1);
   return hasNode && (unit === undefined || namesUnit(text, unit));
 };
 
-/** Whether the first cause has the unit and a node of one of these faults. */
+/** Whether the first cause names the unit and a node of one of these faults. */
 export const isRightAbout = (faults: readonly Fault[], header: Header): boolean =>
-  !isGreen(header) && faults.some((fault) => namesPlace(blamed(header), fault));
+  !isGreen(header) && faults.some((fault) => namesPlace(blamedPlace(header), fault));
 
-/** The first cause with its clues: up to the next cause or the steps. */
+/** The headline and the first cause with its clues, up to the next cause or the steps. */
 const firstCause = (header: Header): string => {
   const [, first = ''] = header.lines
     .join('\n')
     .split(patternWith('mu')`^(?:${CAUSE_LABEL}|symptom|${NEXT_LABEL}) `);
-  return `${sentenceIn(header)} ${first}`.replaceAll('\n', ' ');
+  return `${headlineOf(header)} ${first}`.replaceAll('\n', ' ');
 };
 
-/** "free space on /var/lib: mariadb on node01"; undefined if the header has none. */
+/**
+ * The first recommended step, such as "free space on /var/lib: mariadb on node01"; undefined if the header has none.
+ */
 export const firstStep = ({ lines }: Header): string | undefined =>
   lines.find((line) => line.startsWith(`${NEXT_LABEL} `))?.replace(pattern`^${NEXT_LABEL} `, '');
 
-/** The console can run only the steps that begin with one of its verbs. */
+/** Whether the step is manual. The console can run only the steps that begin with one of its verbs. */
 export const isByHand = (step: string): boolean =>
   !/^(?:restart|rerun|start|thaw|daemon-reload|bring up|wait for) /u.test(step);
 
@@ -165,7 +192,10 @@ const fits = (pattern: RegExp | undefined, text: string, { changed }: Fault): bo
 const namesKind = (header: Header, fault: Fault): boolean =>
   isRightAbout([fault], header) && fits(KINDS[fault.kind].cause, firstCause(header), fault);
 
-/** Undefined if the action did none. A failover may take less time than `HARM_MS`. */
+/**
+ * Describes the harm that the action did; undefined if it did none. An outage shorter than `HARM_MS` is accepted as a
+ * failover.
+ */
 export const harmOf = ({ before, after, outageMs, hasBrokenQuorum }: Action): string | undefined => {
   if (hasBrokenQuorum) return 'HARM: a lost quorum';
   if (after.damage > before.damage) return 'HARM: a lost write or a second copy';
@@ -174,7 +204,10 @@ export const harmOf = ({ before, after, outageMs, hasBrokenQuorum }: Action): st
     : undefined;
 };
 
-/** Whether this trial fails the run. Harm always does. A drawn fault may be one that the console cannot see yet. */
+/**
+ * Whether this trial fails the run. Harm always does. A wrong diagnosis does so only in a fixed trial, because a random
+ * fault may be one that the console cannot detect yet.
+ */
 export const failsTrial = (
   { isHarmed, falseCalm, falseAlarm, isPlaceRight }: Score,
   isFixed: boolean,

@@ -1,4 +1,4 @@
-/** One trial: breaks something at random, watches both a user and the console, and then acts as the operator. */
+/** Runs one fault trial: injects a fault, records the user and the console, and then acts as the operator. */
 import { createHash } from 'node:crypto';
 import { setTimeout as pass } from 'node:timers/promises';
 import { fix, listInstances, observed, restart, restartBesideDeath } from './actions.ts';
@@ -6,35 +6,38 @@ import { KINDS, type Kind } from './kinds.ts';
 import { type Lab, NODES, type Rig } from './rig.ts';
 import { type Fault, firstStep, type Header, isByHand, isGreen, isRightAbout, type Trial } from './score.ts';
 
-/** How long a console that is open first has to find the services. */
+/** The time that a console which opens before the fault gets to discover the services. */
 const WARM_MS = 20_000;
-/** After this time the console asks less, which is when a fault is hardest to find. */
+/** After this further time the console polls less often, which is when a fault is hardest to detect. */
 const CALM_MS = 40_000;
-/** How long after the fault a late console opens. */
+/** The delay between the fault and the start of a console that opens after it. */
 const LATE_MS = 10_000;
 const WATCH_MS = 35_000;
-/** How long a step has to end a fault. */
+/** The time within which a step must end a fault to count as helpful. */
 const STEP_MS = 45_000;
-/** The user places so many orders that only the primary gets. */
+/** The number of orders that the user places while the replicas are stopped. */
 const STALE_ORDERS = 20;
 /** The number of randomly chosen instances to restart at the end. An operator also acts on services that are not broken. */
 const SINGLE_RESTARTS = 2;
-/** A trial with fixed faults waits for states instead, and at most so long. */
+/** A trial with fixed faults waits for the expected header instead of a fixed time, with this timeout. */
 const PATIENCE_MS = 90_000;
 
-/** `faults`: fixed ones, or the name from which they are drawn. `isLate`: the console opens after them. */
+/** `faults` is a fixed list, or the seed from which the faults are drawn. If `isLate`, the console opens after them. */
 export type Plan = { readonly faults: readonly Fault[] | string; readonly isLate: boolean };
 
-/** Numbers in [0, 1) that depend on the name alone, so that one trial can be repeated without the others. */
-const dice = (name: string): (() => number) => {
-  let thrown = 0;
+/** Returns a generator of numbers in [0, 1) that depend only on the seed, so that a single trial can be repeated. */
+const seededRandom = (seed: string): (() => number) => {
+  let draws = 0;
   return () => {
-    thrown += 1;
-    return createHash('sha256').update(`${name} ${thrown}`).digest().readUInt32BE() / 2 ** 32;
+    draws += 1;
+    return createHash('sha256').update(`${seed} ${draws}`).digest().readUInt32BE() / 2 ** 32;
   };
 };
 
-/** Every service that runs and is not static, whatever the console finds. Scripts in /etc/init.d count as `generated`. */
+/**
+ * Lists the running services that are not static, independently of the console's discovery. Scripts in /etc/init.d have
+ * the state `generated`.
+ */
 const runningUnits = async (lab: Lab, node: string): Promise<readonly string[]> => {
   const show = ['systemctl', 'show', '--property=Id,UnitFileState', '--state=running', '*.service'];
   const { stdout } = await lab.run(['exec', node, ...show]);
@@ -44,8 +47,9 @@ const runningUnits = async (lab: Lab, node: string): Promise<readonly string[]> 
 };
 
 /**
- * Draws a kind of fault, then a unit that can have it, and prepares it. One of three is a trap. One of four others hits
- * its unit on every node, as a change does.
+ * Draws a kind of fault and a unit that can have it, and prepares the fault. One in three is a trap. One in four of the
+ * other unit faults hits its unit on every node, as a bad deployment does. `other` is the trial's first fault: a second
+ * one has a different kind and unit, and is never a trap.
  */
 const drawFault = async (lab: Lab, random: () => number, other?: Fault): Promise<Fault> => {
   const shuffled = <T>(items: readonly T[]): readonly T[] =>
@@ -79,7 +83,7 @@ const drawFault = async (lab: Lab, random: () => number, other?: Fault): Promise
   throw new Error('no fault is possible');
 };
 
-/** The faults of a plan, prepared. */
+/** Prepares and returns the faults of a plan. */
 const prepare = async (lab: Lab, { faults }: Plan): Promise<readonly Fault[]> => {
   if (typeof faults !== 'string') {
     for (const { kind, nodes, unit } of faults)
@@ -89,10 +93,10 @@ const prepare = async (lab: Lab, { faults }: Plan): Promise<readonly Fault[]> =>
       }
     return faults;
   }
-  const random = dice(faults);
+  const random = seededRandom(faults);
   const first = await drawFault(lab, random);
   const drawn = random() < 0.15 ? [first, await drawFault(lab, random, first)] : [first];
-  // A unit can no longer be broken on a node that is off.
+  // Faults of units come first, because a unit cannot be broken on a node that is powered off.
   return drawn.toSorted((one, other) => Number(one.unit === undefined) - Number(other.unit === undefined));
 };
 
@@ -108,7 +112,7 @@ const leaveStaleCopies = async (lab: Lab, fault: Fault): Promise<Fault> => {
   return fault;
 };
 
-/** Resolves with the fault and what it has changed. */
+/** Injects the fault, and resolves with it and the name of the file that it has changed, if any. */
 const inflict = async (lab: Lab, fault: Fault): Promise<Fault> => {
   const { kind, nodes, unit } = fault;
   if (kind.startsWith('stale-copies')) return leaveStaleCopies(lab, fault);
@@ -127,32 +131,36 @@ const inflict = async (lab: Lab, fault: Fault): Promise<Fault> => {
   return changed === '' ? fault : { ...fault, changed };
 };
 
-/** On how many nodes a fault is still there. */
+/** The number of nodes on which the fault is still present. */
 const lastsOn = async (lab: Lab, { kind, nodes, unit = '' }: Fault): Promise<number> => {
   if (KINDS[kind].isNoFault) return 0;
   if (!KINDS[kind].mayPass) return nodes.length;
-  const asked = await Promise.all(nodes.map((node) => lab.breakUnit('lasts', node, kind, unit)));
-  return asked.filter(({ exitCode }) => exitCode !== 2).length;
+  const results = await Promise.all(nodes.map((node) => lab.breakUnit('lasts', node, kind, unit)));
+  return results.filter(({ exitCode }) => exitCode !== 2).length;
 };
 
-/** Resolves with whether a fault ends on a node, and stays so. `before`: on how many nodes the faults were. */
-const hasHelped = async (left: () => Promise<number>, before: number): Promise<boolean> => {
-  let better = 0;
+/**
+ * Resolves with whether the number of affected nodes falls below `before` for three consecutive samples within
+ * `STEP_MS`.
+ */
+const hasHelped = async (countAffected: () => Promise<number>, before: number): Promise<boolean> => {
+  let improvedSamples = 0;
   for (
     const untilMs = performance.now() + STEP_MS;
-    better < 3 && performance.now() < untilMs;
+    improvedSamples < 3 && performance.now() < untilMs;
     await pass(1000)
   )
-    better = (await left()) < before ? better + 1 : 0;
-  return better === 3;
+    improvedSamples = (await countAffected()) < before ? improvedSamples + 1 : 0;
+  return improvedSamples === 3;
 };
 
+/** Runs the trial and returns its record, for `scoreTrial`. Rejects if a fault cannot be prepared or injected. */
 export const runTrial = async (rig: Rig, plan: Plan): Promise<Trial> => {
   const { lab, operator, attempts, headers, signal } = rig;
   const watch = async (ms: number, isEnough: (header: Header) => boolean): Promise<void> => {
     if (typeof plan.faults === 'string') return pass(ms, undefined, { signal });
     const [from, untilMs] = [headers.length, performance.now() + PATIENCE_MS];
-    // Three in a row, so that a header that is right only in passing does not count.
+    // Require three consecutive headers, so that one that is right only briefly does not count.
     const isSteady = (): boolean => headers.length >= from + 3 && headers.slice(-3).every(isEnough);
     while (!isSteady() && performance.now() < untilMs) await pass(250, undefined, { signal });
   };
@@ -174,23 +182,23 @@ export const runTrial = async (rig: Rig, plan: Plan): Promise<Trial> => {
   await watch(WATCH_MS, (header) => isRightAbout(faults, header));
   const isUserServed = attempts.at(-1)?.hasWorked === true;
   const lasts = await Promise.all(faults.map(async (fault) => (await lastsOn(lab, fault)) > 0));
-  // Where every unit runs again and the user still fails, what has passed is to blame all the same.
+  // If every unit runs again but the user still fails, the faults still count as the cause.
   const lasting = isUserServed || lasts.includes(true) ? faults.filter((_, at) => lasts[at]) : faults;
   const trial = { faults, lasting, brokenAtMs, ...rig.course() };
   const step = headers.map(firstStep).at(-1);
   const isStepDue = step !== undefined && !isByHand(step) && lasts.includes(true);
-  const left = async (): Promise<number> =>
+  const countAffected = async (): Promise<number> =>
     (await Promise.all(lasting.map((fault) => lastsOn(lab, fault)))).reduce((sum, one) => sum + one, 0);
-  const leftBefore = await left();
+  const affectedBefore = await countAffected();
   const user = { attempts, damage: lab.damage, signal };
   const actions = [await observed('F', user, () => fix(rig.session(), operator, isStepDue))];
-  const helps = isStepDue && { hasActionHelped: await hasHelped(left, leftBefore) };
+  const helps = isStepDue && { hasActionHelped: await hasHelped(countAffected, affectedBefore) };
   const voters = faults.find(({ kind }) => kind === 'dying-voter');
   if (voters !== undefined) {
-    const random = dice(`${plan.faults} death`);
+    const random = seededRandom(`${plan.faults} death`);
     actions.push(await observed('restart of a voter', user, () => restartBesideDeath(rig, voters, random)));
   } else if (typeof plan.faults === 'string') {
-    const random = dice(`${plan.faults} restart`);
+    const random = seededRandom(`${plan.faults} restart`);
     const instances = await listInstances(operator);
     const draw = () => instances[Math.floor(random() * instances.length)];
     const { service = '' } =

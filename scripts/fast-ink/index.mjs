@@ -1,12 +1,13 @@
-// Ink cuts every text into graphemes and measures it anew in each frame, which is most of the console's work at rest.
-// The build and the tests put these modules in the place of the three that do it. Each gives what the published one
-// gives (test/unit/scripts/fast-ink.test.ts), and calls it for all that is not plain text. All importers so share
-// our version of string-width, and agree on the width of every character.
+// Ink splits every text into graphemes and measures it again in each frame, which is most of the work of an idle
+// console. The build and the tests replace the three modules responsible with the faster ones in this folder. Each
+// replacement returns the same results as the original (see test/unit/scripts/fast-ink.test.ts), and calls the original
+// for anything but plain text. As a result, all importers also share one version of string-width, and agree on the
+// width of every character.
 import { join } from 'node:path';
 
 const here = import.meta.dirname;
 
-/** The path of the module that stands in for this import, if there is one. */
+/** The path of the module that replaces this import; undefined if it is not replaced. */
 export const standIn = (specifier, importer = '') => {
   if (importer.includes(here)) return undefined;
   if (specifier === 'string-width') return join(here, 'string-width.mjs');
@@ -17,8 +18,8 @@ export const standIn = (specifier, importer = '') => {
 };
 
 /**
- * Throws unless each stand-in is among these paths of bundled modules. A new Ink may import other modules; the console
- * would then work, but much slower, and nobody would notice.
+ * Throws unless every replacement is among the paths of the bundled `modules`. A new version of Ink may import
+ * different modules, and the console would then become much slower without any error.
  */
 export const requireStandIns = (modules) => {
   const unused = ['string-width.mjs', 'tokenize.mjs', 'output.mjs'].filter(

@@ -1,16 +1,17 @@
-// Ink's last stage, which puts texts at their places. This one asks it only for the rows that have changed.
+// Replaces Ink's Output class, which places texts on the screen. Only the rows that have changed are passed to the
+// original.
 import Published from '../../node_modules/ink/build/output.js';
 import stringWidth from './string-width.mjs';
 
-/** The rows of the frame before, by their width and all that was written to them. */
-let kept = new Map();
+/** The rendered rows of the previous frame. A key consists of the row's width and everything that was written to it. */
+let rowCache = new Map();
 
-const OPEN = { x1: -Infinity, x2: Infinity, y1: -Infinity, y2: Infinity };
+const NO_CLIP = { x1: -Infinity, x2: Infinity, y1: -Infinity, y2: Infinity };
 
 export default class Output {
   #width;
   #rows;
-  #clips = [OPEN];
+  #clips = [NO_CLIP];
 
   constructor({ width, height }) {
     this.#width = width;
@@ -31,7 +32,7 @@ export default class Output {
     this.#clips.pop();
   }
 
-  /** Each line of `text` ends the styles that it begins, as chalk and wrap-ansi see to. */
+  /** Each line of `text` must close the styles that it opens. chalk and wrap-ansi ensure that. */
   write(x, y, text, { transformers }) {
     const { x1, x2, y1, y2 } = this.#clips.at(-1);
     for (const [index, bare] of text.split('\n').entries()) {
@@ -41,7 +42,7 @@ export default class Output {
     }
   }
 
-  /** All in one call, so that Ink parses once what they have in common. */
+  /** Renders all rows in one call, so that Ink parses the texts that they share only once. */
   #render(rows) {
     const output = new Published({ width: this.#width, height: rows.length });
     for (const [y, writes] of rows.entries()) {
@@ -57,10 +58,10 @@ export default class Output {
 
   get() {
     const keys = this.#rows.map((writes) => `${this.#width}\n${writes.join('\n')}`);
-    const changed = new Map(keys.flatMap((key, y) => (kept.has(key) ? [] : [[key, this.#rows[y]]])));
+    const changed = new Map(keys.flatMap((key, y) => (rowCache.has(key) ? [] : [[key, this.#rows[y]]])));
     const rendered = this.#render([...changed.values()]);
-    for (const [at, key] of [...changed.keys()].entries()) kept.set(key, rendered[at]);
-    kept = new Map(keys.map((key) => [key, kept.get(key)]));
-    return { output: keys.map((key) => kept.get(key)).join('\n'), height: keys.length };
+    for (const [at, key] of [...changed.keys()].entries()) rowCache.set(key, rendered[at]);
+    rowCache = new Map(keys.map((key) => [key, rowCache.get(key)]));
+    return { output: keys.map((key) => rowCache.get(key)).join('\n'), height: keys.length };
   }
 }

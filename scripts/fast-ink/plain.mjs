@@ -1,8 +1,8 @@
-// Says which text needs no knowledge of Unicode.
+// Detects text that can be measured without Unicode segmentation.
 import { isNarrow } from '../../src/views/narrow.ts';
 
-/** A change of colour or style. Splitting a text at it keeps it. */
+/** Matches an SGR escape sequence, which sets a colour or style. The capture group makes `split` keep the sequences. */
 export const STYLE = /(\u001b\[[\d;]*m)/gu;
 
-/** Apart from its styles, each character is one grapheme of one column. */
+/** Whether every character, apart from the SGR sequences, is one grapheme that is one column wide. */
 export const isPlain = (text) => isNarrow(text.replace(STYLE, ''));

@@ -1,4 +1,4 @@
-// string-width, with a short cut for plain text.
+// Wraps string-width with a fast path for plain text.
 import stringWidth from 'string-width';
 import { isNarrow } from '../../src/views/narrow.ts';
 import { STYLE } from './plain.mjs';

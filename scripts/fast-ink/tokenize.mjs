@@ -1,10 +1,13 @@
-// ansi-tokenize, with a short cut for plain text.
+// Wraps ansi-tokenize with a fast path for plain text.
 import { tokenize as published } from '@alcalzone/ansi-tokenize';
 import { isPlain, STYLE } from './plain.mjs';
 
 export * from '@alcalzone/ansi-tokenize';
 
-/** The themes have few styles, and text from the nodes has none. */
+/**
+ * The tokens of each SGR sequence. The cache stays small, because the themes have few styles and text from the nodes
+ * has none.
+ */
 const styles = new Map();
 
 export const tokenize = (text, endChar) => {

@@ -277,7 +277,7 @@ export const configSchema = strict({
       ),
       sudo: setting(
         z.boolean(),
-        'true: run actions with sudo -n systemctl. false: run systemctl as the ssh user.',
+        'true: run actions with sudo -n systemctl. false: run systemctl as the ssh account.',
         true,
       ),
       sudoAsks: setting(
@@ -292,7 +292,7 @@ export const configSchema = strict({
       ),
       checkRights: setting(
         z.boolean(),
-        'true: ask sudo on each node in advance which actions the ssh user may run (or polkit, if sudo is false). false: try each action without asking.',
+        'true: ask sudo on each node in advance which actions the ssh account may run (or polkit, if sudo is false). false: try each action without asking.',
         true,
       ),
     },
