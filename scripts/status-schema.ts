@@ -1,6 +1,7 @@
 /** The shape of `plasmatop status --json`, version 1, as a schema that documents and tests it. */
 
 import { z } from 'zod';
+import { GRADES } from '../src/diagnose/clues/clues.ts';
 import { DETECTORS } from '../src/diagnose/detectors/list.ts';
 import { VERBS } from '../src/model/actions/verbs.ts';
 
@@ -111,7 +112,7 @@ const cause = z.strictObject({
   clues: z
     .array(
       z.strictObject({
-        label: z.enum(['log', 'change', 'before', 'odd', 'maybe', 'warning']),
+        label: z.enum(Object.keys(GRADES)),
         grade: z.enum(['seen', 'inferred', 'guessed']),
         text: z.string(),
       }),

@@ -26,7 +26,7 @@ import { differencesOf } from './differences.ts';
 /** `grade` says how certain the link to the cause is. `text` is an observation, except under the label `guess`. */
 export type Clue = { readonly label: keyof typeof GRADES; readonly grade: Grade; readonly text: string };
 
-const GRADES = {
+export const GRADES = {
   log: 'seen',
   status: 'seen',
   change: 'inferred',

@@ -107,7 +107,7 @@ export const EVERYWHERE_KEYS = [
     kind: 'move',
     scopes: CLUSTER_VIEWS,
     title: 'earlier change',
-    help: 'Show the past: the moment before the last change, or before the selected event. Press again to go back one more change. In the palette, @03:10 goes to that time.',
+    help: 'Show the past: the moment before the last change, or before the selected event. Press again for the change before that. In the palette, @03:10 goes to that time.',
     footer: 'past',
     enabled: needsRecording,
     run: (state) => {
