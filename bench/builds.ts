@@ -37,7 +37,9 @@ export const both = <T, R>([ours, theirs]: Pair<T>, read: (one: T) => R): Pair<R
  */
 export const commandOf = (folder: string): Command => {
   if (!existsSync(join(folder, 'dist', 'cli.js'))) throw new Error(`${folder} is not built: npm run build`);
-  return [process.execPath, join(folder, 'bin', 'plasmatop.js')];
+  // Older revisions had a Node of their own among their packages, and ran on that one.
+  const ownNode = join(folder, 'node_modules', 'node', 'bin', 'node');
+  return [existsSync(ownNode) ? ownNode : process.execPath, join(folder, 'bin', 'plasmatop.js')];
 };
 
 /**

@@ -12,10 +12,10 @@ import { systemClock } from './lib/clock.ts';
 declare const PLASMATOP_VERSION: string;
 
 /**
- * These flags make V8 collect garbage earlier, which saves a third of the console's memory with 50 nodes. V8 reads them
+ * These flags make V8 collect garbage earlier and on one thread, which saves memory with many nodes. V8 reads them
  * at each collection, so they can be set after its start. A command in a pipe keeps the defaults, which are faster.
  */
-const V8_FLAGS = '--semi-space-growth-factor=1 --heap-growing-percent=60 --no-parallel-scavenge';
+const V8_FLAGS = '--heap-growing-percent=60 --no-parallel-scavenge';
 if (process.stdout.isTTY) setFlagsFromString(V8_FLAGS);
 // This must follow the flags, because Node keeps a cache for each set of them. Its default folder is in /tmp, where
 // another user could leave compiled code for us to run.
