@@ -80,9 +80,11 @@ describe.skipIf(toolOrSkip('haproxy'))('the backends of HAProxy', () => {
   let stop = async (): Promise<void> => undefined;
 
   beforeAll(async () => {
-    const [dead = 0, ...ports] = await Promise.all(Array.from({ length: 5 }, freePort));
-    [site = 0, page = 0, locked = 0, passing = 0] = ports;
+    // The database listens first, or it could be given one of the free ports.
     await once(database.listen(0, '127.0.0.1'), 'listening');
+    [site = 0, page = 0, locked = 0, passing = 0] = await Promise.all(Array.from({ length: 4 }, freePort));
+    // A free port may be taken by another test at any time, but the kernel never hands out this one.
+    const dead = 1;
     const file = join(directory, 'haproxy.cfg');
     writeFileSync(
       file,
