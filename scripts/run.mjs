@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildIfStale, install, toolEnv } from './setup.mjs';
+import { buildIfStale, setUp, toolEnv } from './setup.mjs';
 import { fail, root } from './shell.mjs';
 
 const BIN = 'node_modules/.bin';
@@ -27,10 +27,11 @@ const [name, ...args] = process.argv.slice(2);
 if (name !== 'build' && !Object.hasOwn(TASKS, name))
   fail(`there is no task "${name}"`, `The tasks are: build, ${Object.keys(TASKS).join(', ')}`);
 
-const node = install();
-if (name === 'build') rmSync(join(root, 'dist'), { recursive: true, force: true });
-// Formatting must also work on sources that do not build.
-if (name !== 'format') buildIfStale(node);
+const node = setUp((node) => {
+  if (name === 'build') rmSync(join(root, 'dist'), { recursive: true, force: true });
+  // Formatting must also work on sources that do not build.
+  if (name !== 'format') buildIfStale(node);
+});
 if (name === 'build') process.exit(0);
 
 const [script, ...firstArgs] = TASKS[name];

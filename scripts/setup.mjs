@@ -5,7 +5,7 @@ import { lstatSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { installNode, isUsable } from './fetch-node.mjs';
-import { fail, hasContent, root, run, runNpm } from './shell.mjs';
+import { fail, hasContent, root, run, runNpm, withLock } from './shell.mjs';
 
 const at = (...parts) => join(root, ...parts);
 
@@ -55,7 +55,7 @@ export const buildIfStale = (node = process.execPath) => {
 };
 
 /** Installs Node, if the user's is too old, and the packages. Returns the path of the Node to use. Exits at a failure. */
-export const install = () => {
+const install = () => {
   // This script may itself run on a fetched Node, through the link below. npm runs on the user's own.
   const candidates = [process.env.npm_node_execpath, process.execPath];
   const ownNode = candidates.find((path) => path && !path.startsWith(`${root}/`) && isUsable(path));
@@ -71,4 +71,15 @@ export const install = () => {
   return node;
 };
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) buildIfStale(install());
+/**
+ * Installs what is missing, and then calls `build` with the path of the Node to use, which it also returns. The lock lets
+ * a new user start the demo and the tests in two terminals at once.
+ */
+export const setUp = (build = buildIfStale) =>
+  withLock(() => {
+    const node = install();
+    build(node);
+    return node;
+  });
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) setUp();

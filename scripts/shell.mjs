@@ -1,6 +1,6 @@
 // Helpers that all scripts share. They must run on Node 20 before any package is installed.
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -32,3 +32,23 @@ export const fail = (problem, remedy) => {
 
 /** Whether a file exists, and holds exactly this text. */
 export const hasContent = (file, text) => existsSync(file) && readFileSync(file, 'utf8') === text;
+
+/**
+ * Runs the synchronous `work` while no other process sets up this checkout, and returns its result. Calls must not be
+ * nested. Where `flock` is missing or the file system has no locks, the work runs without one.
+ */
+export const withLock = (work) => {
+  // flock locks the descriptor that it shares with us, so the kernel releases the lock however this process ends.
+  const descriptor = openSync(root, 'r');
+  const flock = (...flags) =>
+    spawnSync('flock', [...flags, '3'], { stdio: ['ignore', 'ignore', 'ignore', descriptor] }).status;
+  if (flock('-n') === 1) {
+    process.stderr.write('Waiting for another set-up in this checkout\n');
+    flock();
+  }
+  try {
+    return work();
+  } finally {
+    closeSync(descriptor);
+  }
+};
