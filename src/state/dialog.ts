@@ -47,15 +47,17 @@ export const replanned = (
 ): Dialog | undefined => {
   const { dialog } = state.ui;
   if (dialog?.kind !== 'confirm' || dialog.plan !== of) return dialog;
-  const { why: _why, ...rest } = dialog;
-  const isPossible = plan.refusals.length === 0;
+  const { why, ...rest } = dialog;
+  // Details that the nodes send just after the dialog has opened are not reported as a change.
+  const wasRead = dialog.seen !== undefined || Boolean(why?.text);
+  const update = dialog.plan.refusals.length > 0 ? 'allowed' : 'changed';
   return {
     ...rest,
     plan,
     typed: '',
     page: 0,
     ...whyOf(state, plan.refusals),
-    ...(isPossible && dialog.plan.refusals.length > 0 ? { wasRefused: true } : {}),
+    ...(update === 'allowed' || wasRead ? { update } : {}),
   };
 };
 

@@ -83,8 +83,8 @@ export type ActionDialog = Confirmation & {
   readonly chosen?: string;
   /** Recent actions of others on the same targets, as sentences. */
   readonly recent?: readonly string[];
-  /** The plan was refused at first, and became possible while the dialog was open. */
-  readonly wasRefused?: true;
+  /** What happened while the dialog was open: a refused plan became possible, or a plan that was read has changed. */
+  readonly update?: 'allowed' | 'changed';
   /** The page shown when the dialog has more lines than fit. Any integer; it wraps around at the last page. */
   readonly page?: number;
   /** The dialog shows all commands and explanations, not the summary. */

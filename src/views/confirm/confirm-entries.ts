@@ -30,7 +30,7 @@ import { alongEntries } from './confirm-along.ts';
 import { commandEntries, type Detail, type Entry, listed, plainWhen } from './entry.ts';
 import { orderEntries, paceEntries } from './rollout-entries.ts';
 
-type PlanDialog = Pick<ActionDialog, 'plan' | 'chosen' | 'recent' | 'wasRefused'>;
+type PlanDialog = Pick<ActionDialog, 'plan' | 'chosen' | 'recent' | 'update'>;
 
 /** A service with more units than this gives only their number, because the names would fill a small screen. */
 const UNITS_NAMED_MAX = 3;
@@ -152,10 +152,19 @@ const usersEntries = (plan: Pick<Plan, 'users' | 'risk' | 'quorum'>, cluster: Cl
   return plainWhen('users', isSure ? 'No impact is expected.' : 'No further impact is expected.');
 };
 
-/** Why the plan may not run, or that a refused plan may run by now. */
-const mayRunEntries = ({ plan, wasRefused }: PlanDialog): readonly Entry[] =>
-  wasRefused === true && plan.refusals.length === 0
-    ? [{ label: 'allowed', text: 'The reason for the refusal is gone.', tone: 'ok' }]
+const UPDATES = {
+  allowed: { label: 'allowed', text: 'The reason for the refusal is gone.', tone: 'ok' },
+  changed: {
+    label: 'updated',
+    text: 'The plan has changed since you opened it. Read it again.',
+    tone: 'flag',
+  },
+} as const;
+
+/** Why the plan may not run, or else what has happened to it while the dialog was open. */
+const mayRunEntries = ({ plan, update }: PlanDialog): readonly Entry[] =>
+  update !== undefined && plan.refusals.length === 0
+    ? [UPDATES[update]]
     : listed('refused', plan.refusals, 'down');
 
 /** Names a start limit that a command of the plans clears. It is no warning, so it stands after votes and users. */

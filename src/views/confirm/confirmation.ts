@@ -142,9 +142,11 @@ export const dialogEntries = (state: AppState, dialog: Dialog, detail: Detail): 
 const wrapEntry = ({ label, text, tone }: Entry, columns: number): readonly Entry[] =>
   listed(label, wrap(text, columns), tone);
 
+const WARNING_LABELS = ['', 'refused', 'allowed', 'updated', 'users', 'hazard', 'quorum'];
+
 /** The index after the refusals, the impact on users, the hazards and the votes, with which every confirmation begins. */
 const warningsEnd = (entries: readonly Entry[]): number =>
-  entries.findIndex(({ label }) => !['', 'refused', 'allowed', 'users', 'hazard', 'quorum'].includes(label));
+  entries.findIndex(({ label }) => !WARNING_LABELS.includes(label));
 
 /** Moves the commands directly below the refusals, the impact on users, the hazards and the votes. */
 const commandsEarly = (entries: readonly Entry[]): readonly Entry[] => {

@@ -6,6 +6,7 @@ import type { LinkState } from '../../../src/model/observation.ts';
 import { planOf } from '../../../src/state/dialog.ts';
 import { press } from '../../../src/state/keys/resolve.ts';
 import type { AppStore } from '../../../src/state/store.ts';
+import { dialogEntries } from '../../../src/views/confirm/confirmation.ts';
 import { askedPlan, withPlanner } from '../../helpers/planner.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 import { waitFor } from '../../helpers/wait-for.ts';
@@ -45,7 +46,7 @@ it.each([
 
   link(store, { state: 'up', sinceMs: 0 });
   await waitFor(() => expect(refusalsIn(store)).toEqual([]));
-  expect(store.getState().ui.dialog).toMatchObject({ typed: '', wasRefused: true });
+  expect(store.getState().ui.dialog).toMatchObject({ typed: '', update: 'allowed' });
   expect(effects.filter(({ kind }) => kind.startsWith('run'))).toEqual([]);
 
   // A plan that may run stays as it was shown.
@@ -55,7 +56,10 @@ it.each([
   expect(store.getState().ui.dialog).toBe(dialog);
 });
 
-it('asks for the name once the settings of the unit turn out to be a hazard', async () => {
+it.each([
+  ['', false],
+  [', and says so if the first plan was read', true],
+])('asks for the name once the settings of the unit turn out to be a hazard%s', async (_, isRead) => {
   const store = sampleStore('healthy');
   withPlanner(store);
   const planning = () => ({ cluster: store.getState().cluster, sudo: true });
@@ -63,11 +67,15 @@ it('asks for the name once the settings of the unit turn out to be a hazard', as
   for (const key of ['l', 'l', 'r']) press(store, [key]);
   const { target, unit, typed } = askedPlan(store);
   expect(typed).toBeUndefined();
+  if (isRead) store.dispatch({ kind: 'quiet' });
 
   const answer = [{ unit, load: 'loaded', isActive: true, values: new Map([['FailureAction', ['reboot']]]) }];
   const observations = [{ kind: 'unitSettings', node: target.node, answer } as const];
   store.dispatch({ kind: 'observed', observations, nowMs: store.getState().nowMs });
   await waitFor(() => expect(askedPlan(store).risk).toEqual({ kind: 'hazard' }));
+  const state = store.getState();
+  const [first] = state.ui.dialog ? dialogEntries(state, state.ui.dialog, 'brief') : [];
+  expect(first?.text.includes('The plan has changed')).toBe(isRead);
 });
 
 it('plans again when a standby turns out to be the primary while the confirmation is open', async () => {
