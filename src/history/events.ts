@@ -150,6 +150,16 @@ const withoutRepeats = (
 };
 
 /**
+ * True if `event` only repeats the last event of the cluster in `earlier` (newest first). That happens when new checks
+ * are discovered: the cluster is unknown until they answer, which is no event, and then it is as it was before.
+ */
+export const isRepetition = (event: ClusterEvent, earlier: readonly ClusterEvent[]): boolean => {
+  if (event.subject.kind !== 'cluster' || event.from !== 'unknown') return false;
+  const last = earlier.find(({ subject }) => subject.kind === 'cluster');
+  return last?.to === event.to && last.reason === event.reason;
+};
+
+/**
  * Lists the changes from one cluster state to the next, numbered from `nextSeq`, newest last: nodes that become
  * unreachable or come back, instances, quorums, the cluster. A node that is unreachable, or that
  * answers only over ssh, is one event and not one per service. The first result of a healthy instance is no event.

@@ -5,7 +5,7 @@ import { withFleet } from '../diagnose/fleet/headline.ts';
 import { judge } from '../diagnose/judge.ts';
 import { carriedFacts, observe } from '../facts/fold-facts.ts';
 import { lagOf, pausedMsOf } from '../facts/own-lag.ts';
-import { diffEvents } from '../history/events.ts';
+import { diffEvents, isRepetition } from '../history/events.ts';
 import { targetName } from '../model/actions/action-name.ts';
 import { singlePlanOf, withAction, withRollout } from '../model/actions/rollouts.ts';
 import { pick } from '../model/pick.ts';
@@ -36,7 +36,8 @@ const evaluate = (state: AppState): AppState => {
   const { topology, inventory, options, facts, nowMs } = state;
   const judged = judge({ topology, inventory, facts, options, nowMs, previous: state.cluster });
   const cluster = state.fleet === undefined ? judged : withFleet(judged, state.fleet, nowMs);
-  const added = diffEvents(state.cluster, cluster, (state.events[0]?.seq ?? 0) + 1);
+  const changes = diffEvents(state.cluster, cluster, (state.events[0]?.seq ?? 0) + 1);
+  const added = changes.filter((event) => !isRepetition(event, state.events));
   const notice = runOutNotice(state.cluster, cluster);
   return withStory(state, {
     ...(notice === undefined ? state : withNotice(state, notice, 'info')),

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { diffEvents } from '../../../src/history/events.ts';
+import { diffEvents, isRepetition } from '../../../src/history/events.ts';
 import { targetName } from '../../../src/model/actions/action-name.ts';
 import type { ClusterEvent } from '../../../src/model/cluster.ts';
 import type { CheckTarget } from '../../../src/model/inventory.ts';
@@ -47,6 +47,16 @@ describe('cluster events', () => {
 
   test('are empty while new checks have no answer yet', () => {
     expect(said(between(healthy(), worldOf(3)))).toEqual([]);
+  });
+
+  test('do not repeat that the cluster is healthy once the new checks have answered', () => {
+    const events = between(worldOf(3), healthy());
+    const repeated = (earlier: readonly ClusterEvent[]) =>
+      said(events.filter((event) => isRepetition(event, earlier)));
+    expect(repeated(events)).toEqual([`cluster unknown → ok: ${healthySentence(9, 3)}`]);
+    expect(repeated([])).toEqual([]);
+    const outage = between(healthy(), rounds(healthy(), 3, unreachable));
+    expect(repeated([...outage, ...events])).toEqual([]);
   });
 
   test('say nothing of an instance before each of its checks was answered', () => {
