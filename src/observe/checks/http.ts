@@ -202,8 +202,6 @@ export const createHttpProbe = (
           callback(null, socket);
         });
       },
-      // This option does not prevent HTTP/2 here: it configures undici's own connector, which `connect` replaces.
-      allowH2: false,
       keepAliveTimeout: KEEP_ALIVE_MS,
       keepAliveTimeoutThreshold: KEEP_ALIVE_MARGIN_MS,
       // The probe's own deadline replaces these timeouts, which slowly arriving bytes would extend.
