@@ -100,9 +100,9 @@ const measureBusy = async (): Promise<{ readonly rows: readonly Row[]; readonly 
     isHealthy: found.length === 0 && detectionSeconds <= 15,
     rows: [
       { what: `false alarms in ${minutes} min beside ${burners} busy loops`, value: `${found.length}` },
-      { what: 'a service that stops is named after', value: `${detectionSeconds.toFixed(1)} s` },
+      { what: 'time to report a stopped service', value: `${detectionSeconds.toFixed(1)} s` },
       {
-        what: 'pace that the console told',
+        what: 'reported check interval',
         value:
           intervals.length === 0 ? 'as configured' : `every ${Math.max(...intervals.map(Number))} s at most`,
       },
@@ -129,5 +129,5 @@ const measureIdle = async (): Promise<{ readonly rows: readonly Row[]; readonly 
 const busy = minutes === 0 ? undefined : await measureBusy();
 if (busy) process.stdout.write(`${table('A healthy cluster from a busy host', busy.rows)}\n`);
 const quiet = await measureIdle();
-process.stdout.write(`${table('200 healthy nodes from a host left alone', quiet.rows)}\n`);
+process.stdout.write(`${table('200 healthy nodes from an idle host', quiet.rows)}\n`);
 process.exit(busy?.isHealthy !== false && quiet.isHealthy ? 0 : 1);

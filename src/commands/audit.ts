@@ -45,7 +45,7 @@ export const auditLines = (
       formatDateTime(entry.atMs, offsetMinutes(entry.atMs)),
       userWord(entry),
       `${(entry.targets ? undefined : entry.own) ?? entry.verb} ${entry.target}`,
-      entry.end?.durationMs === undefined ? '-' : formatTook(entry.end.durationMs),
+      entry.end?.durationMs === undefined ? '-' : `${formatTook(entry.end.durationMs)} in total`,
       sanitiseLine(outcomeText(entry), Number.POSITIVE_INFINITY),
     ]),
   );

@@ -87,14 +87,14 @@ export const lagOfPoll = (tookMs: number, lateMs: number): OwnLag | undefined =>
     ? undefined
     : { slackMs: lateMs, stretch: 1, isOwnWork: false, tookMs };
 
-/** "This host is too busy: each node is checked every 6 s."; undefined while there is nothing to report. */
+/** "Local host is too busy: each node is checked every 6 s."; undefined while there is nothing to report. */
 export const lagText = (lag: OwnLag | undefined, nodes: number): string | undefined => {
   if (lag?.tookMs !== undefined) {
-    return `This host is too busy: one poll of ${plural(nodes, 'node')} took ${formatAge(lag.tookMs)}.`;
+    return `Local host is too busy: one poll of ${plural(nodes, 'node')} took ${formatAge(lag.tookMs)}.`;
   }
   if (lag?.everyMs === undefined) return undefined;
   const every = formatSpan(lag.everyMs);
   return lag.isOwnWork
     ? `This console is too slow for ${plural(nodes, 'node')}: it checks each every ${every}.`
-    : `This host is too busy: each node is checked every ${every}.`;
+    : `Local host is too busy: each node is checked every ${every}.`;
 };

@@ -93,6 +93,13 @@ export const fold = (state: AppState, isOpen: boolean): AppState => {
   return selectId(state, parentOf(row.id) ?? above);
 };
 
+/** False on a row of the tree that has nothing below it, or is already unfolded. */
+export const canUnfold = (state: AppState): boolean => {
+  if (selectedUnit(state) !== undefined) return true;
+  const selected = selectedRow(state);
+  return treeRowsOf(state).some(({ id, foldable, folded }) => id === selected && foldable && folded);
+};
+
 /**
  * Moves the cell cursor of the nodes view: first comes the node itself, then its services in the topology's order. A
  * group has no cells: it unfolds and folds, as in the tree.

@@ -112,19 +112,19 @@ testShots([
     situation: 'healthy',
     keys: [...DOWN_TO_NODE02, ...palette('what if')],
     hasSnapshot: true,
-    shows: ['Safe: quorum stays 2 of 3, no user impact.', 'On node02 6 units stop', 'unaffected plasmavmc'],
+    shows: ['Safe: quorum stays 2 of 3, no user impact.', '6 units stop on node02', 'unaffected plasmavmc'],
   },
   {
     name: 'what-if-service',
     situation: 'healthy',
     keys: [...palette('what if')],
-    shows: ['What if chainfire stopped everywhere?', '6 units stop per node'],
+    shows: ['What if chainfire stopped everywhere?', '6 units per node stop on all 3 nodes'],
   },
   {
     name: 'what-if-node',
     situation: 'healthy',
     keys: ['2', 'j', ...palette('what if')],
-    shows: ['What if node02 stopped? harm', 'On node02 13 units stop'],
+    shows: ['What if node02 stopped? harm', '13 units stop on node02'],
   },
   {
     name: 'what-if-harm',
@@ -139,6 +139,6 @@ testShots([
     situation: 'node-lost',
     keys: ['g', 'l', 'j', ...palette('what if')],
     theme: ASCII,
-    shows: ['6 units stop, in this order'],
+    shows: ['6 units stop on node01, in this order'],
   },
 ]);

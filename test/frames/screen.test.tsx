@@ -219,7 +219,7 @@ describe('the warning that this host is too busy', () => {
     store.dispatch({ kind: 'tick', nowMs: NOW_MS, load });
     const screen = await openScreen(store, columns, rows);
     const head = screen.lines().slice(0, 7).join('\n');
-    expect(head).toContain('This host is too busy');
+    expect(head).toContain('Local host is too busy');
     expect(head).toContain(loss);
     screen.close();
   });

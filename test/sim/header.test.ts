@@ -38,12 +38,12 @@ it('says first that this host is too busy, blames no node for it, and still repo
   };
   await starve(20);
   expect(screen.text()).toMatch(
-    pattern`This host is too busy .*\n.*${healthySentence(9, 3)}\n.*each node is checked every \d+ s\.`,
+    pattern`Local host is too busy .*\n.*${healthySentence(9, 3)}\n.*each node is checked every \d+ s\.`,
   );
   world.request('node02', 'stop', 'novanet.service');
   await starve(15);
   expect(screen.text()).toMatch(
-    patternWith('su')`This host is too busy.*${downOn('NovaNET', 'node02', 'stopped')}`,
+    patternWith('su')`Local host is too busy.*${downOn('NovaNET', 'node02', 'stopped')}`,
   );
   const faults = (await screen.press('4'))
     .split('\n')

@@ -48,6 +48,7 @@ it('keeps its next step in a crash loop, and tells the fix in one sentence', asy
   const fix = await watchHeader(simulation, { seconds: 180, until: HEALTHY });
   expect(fix.sentences).toEqual([
     "Fixing Chainfire's quorum: step of , : of about :.",
+    "Fixing Chainfire's quorum: step of , : (expected :).",
     withoutNumbers(healthySentence(9, 3)),
   ]);
   expect(fix.texts.filter((text) => /F fix|cause/u.test(text))).toEqual([]);

@@ -11,7 +11,7 @@ import { type ClusterNode, instanceId } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import { logLinesOn } from '../../model/lookup.ts';
 import type { LogLine, NodeUnits, UnitFacts } from '../../model/observation.ts';
-import { formatElapsed, formatTook, plural } from '../../model/text/durations.ts';
+import { formatProgress, formatTook, plural } from '../../model/text/durations.ts';
 import { isStep, stepByName } from '../../model/topology/graph.ts';
 import { topologyOn } from '../../model/topology/same-unit.ts';
 import { hasSeveralUnits, hasUnit } from '../../model/topology/service-units.ts';
@@ -146,10 +146,6 @@ const stateOf = (reading: UnitReading, startingMs: number | undefined): BootStat
   }
 };
 
-/** "0:07 of about 0:15", or only "0:07" without an expected time. */
-const progressText = (elapsedMs: number, expectedMs: number | undefined): string =>
-  `${formatElapsed(elapsedMs)}${expectedMs === undefined ? '' : ` of about ${formatElapsed(expectedMs)}`}`;
-
 const doneText = (unit: UnitFacts, isBootStart: boolean, elapsedMs: number | undefined): string => {
   const restarts = unit.restarts ?? 0;
   const took = elapsedMs === undefined ? '' : `took ${formatTook(elapsedMs)}`;
@@ -187,7 +183,7 @@ const entryTextOf = (
     case 'starting':
     case 'late': {
       if (elapsedMs === undefined) return entryText(state, '');
-      const progress = progressText(elapsedMs, definition.startMs);
+      const progress = formatProgress(elapsedMs, definition.startMs);
       return entryText(`${state} ${progress}`, progress);
     }
     case 'left-behind': {

@@ -55,7 +55,7 @@ export const INSTANCE_ROWS: ReasonRows<InstanceReason> = {
       `${down} of ${total} units down: ${unitLabel(first.unit)} ${format.text(first.because)}`,
     cell: ({ down, total }) => `${total - down}/${total} up`,
   },
-  unchecked: { text: 'no health check', cell: 'no data' },
+  unchecked: { text: 'no data from systemd', cell: 'no data' },
   retired: { text: ({ how }) => how, cell: ({ how }) => (how === 'removed' ? how : 'disabled') },
   standby: { text: 'standby', cell: 'standby' },
   duplicate: { text: ({ nodes }) => `runs on ${listNodes(nodes)} at once`, cell: 'twice' },

@@ -8,7 +8,7 @@ import { unitLabel } from '../../model/actions/action-name.ts';
 import { LOAD_FAULTS, loadFault } from '../../model/load-faults.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import type { ReasonOf, StartProgress, UnitNoteKind, UnitReason, Waiting } from '../../model/reason.ts';
-import { formatAge, formatElapsed, plural } from '../../model/text/durations.ts';
+import { formatAge, formatElapsed, formatProgress, plural } from '../../model/text/durations.ts';
 import { exitedWithError, isUp } from '../../model/unit.ts';
 import { joined, type ReasonRows } from './row.ts';
 import { resultText } from './unit-end.ts';
@@ -34,8 +34,7 @@ export const restartWarning = (unit: UnitFacts | undefined): string | undefined 
 };
 
 /** "0:07 of about 0:10". */
-const startText = ({ elapsedMs, expectedMs }: StartProgress): string =>
-  `${formatElapsed(elapsedMs)} of about ${formatElapsed(expectedMs)}`;
+const startText = ({ elapsedMs, expectedMs }: StartProgress): string => formatProgress(elapsedMs, expectedMs);
 
 /** Describes a failing unit: "failed, exit 3, 5 restarts". Without `withState`, the word "failed" is left out. */
 export const failedText = (

@@ -34,6 +34,15 @@ export const formatElapsed = (ms: number): string => {
 /** How long something took, to the nearest second: `0:14`. */
 export const formatTook = (ms: number): string => formatElapsed(Math.round(ms / SECOND) * SECOND);
 
+/** An elapsed time with the expected one, if known: `0:07 of about 0:15`, and beyond it `0:40 (expected 0:15)`. */
+export const formatProgress = (elapsedMs: number, expectedMs = 0): string => {
+  const [elapsed, expected] = [formatElapsed(elapsedMs), formatTook(expectedMs)];
+  if (expectedMs === 0) return elapsed;
+  return elapsedMs < expectedMs + SECOND
+    ? `${elapsed} of about ${expected}`
+    : `${elapsed} (expected ${expected})`;
+};
+
 /** A latency: `<1 ms`, `4 ms`, `812 ms`, `1.4 s`. */
 export const formatLatency = (ms: number): string => {
   if (ms < 0.5) return '<1 ms';

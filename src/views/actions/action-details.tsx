@@ -9,7 +9,7 @@ import type { Action } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { singleActionOf } from '../../model/actions/rollouts.ts';
 import type { Rollout, RolloutStep, StepRole } from '../../model/rollout.ts';
-import { formatClock, formatElapsed, formatTook } from '../../model/text/durations.ts';
+import { formatClock, formatProgress } from '../../model/text/durations.ts';
 import { selectedRollout } from '../../state/rows.ts';
 import { type AppState, shown } from '../../state/state.ts';
 import { logTone } from '../log-words.ts';
@@ -98,10 +98,7 @@ const StepState = ({ step }: { readonly step: RolloutStep }) => {
       {step.state === 'running' && action !== undefined && (
         <>
           <Spacer />
-          <Cell marginRight={1}>
-            {formatElapsed(state.nowMs - action.startedAtMs)}
-            {expectedMs > 0 && ` of about ${formatTook(expectedMs)}`}
-          </Cell>
+          <Cell marginRight={1}>{formatProgress(state.nowMs - action.startedAtMs, expectedMs)}</Cell>
         </>
       )}
     </>

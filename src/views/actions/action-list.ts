@@ -3,7 +3,7 @@
 import { endedStepCount, rolloutName, rolloutText } from '../../act/plan/rollout-text.ts';
 import { singleActionOf } from '../../model/actions/rollouts.ts';
 import type { Rollout } from '../../model/rollout.ts';
-import { formatElapsed } from '../../model/text/durations.ts';
+import { formatProgress } from '../../model/text/durations.ts';
 import { openRollouts } from '../../state/actions.ts';
 import { selectedRollout } from '../../state/rows.ts';
 import type { AppState } from '../../state/state.ts';
@@ -15,8 +15,7 @@ const progressText = (rollout: Rollout, nowMs: number): string => {
   const single = singleActionOf(rollout);
   if (state === 'done' || single?.phase === 'waiting') return '';
   if (single === undefined) return `${endedStepCount(rollout)} of ${steps.length} finished`;
-  const expected = plan.expectedMs === 0 ? '' : ` of about ${formatElapsed(plan.expectedMs)}`;
-  return `${formatElapsed(nowMs - startedAtMs)}${expected}`;
+  return formatProgress(nowMs - startedAtMs, plan.expectedMs);
 };
 
 /** `words` says what the rollout does now or how it ended, and `tone` is the colour of that text. */

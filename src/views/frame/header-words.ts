@@ -49,7 +49,7 @@ const flagsOf = (state: AppState): readonly TonedText[] => {
   const { headline, insecure } = shown(state).cluster;
   const isPast = state.mode.source === 'past';
   const flags: TonedText[] = [];
-  // The flag is only the first clause, such as "This host is too busy". The summary has the whole text.
+  // The flag is only the first clause, such as "Local host is too busy". The summary has the whole text.
   const hostProblem = headline.here?.split(/[:,]/u)[0];
   if (hostProblem !== undefined) flags.push([hostProblem, 'flag']);
   if (state.held !== undefined)

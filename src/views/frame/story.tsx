@@ -15,7 +15,7 @@ import { singlePlanOf } from '../../model/actions/rollouts.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import type { Rollout, RolloutPlan, RolloutStep } from '../../model/rollout.ts';
-import { formatElapsed, plural } from '../../model/text/durations.ts';
+import { formatElapsed, formatProgress, plural } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { serviceByUnit, serviceTitle } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
@@ -143,11 +143,10 @@ const Acting = ({ rollout }: { readonly rollout: Rollout }) => {
     ? `${verbs[displayedVerb(single)].doing} ${targetPhrase(single.target)}`
     : rolloutDoing(topology, plan);
   const step = steps.length > 1 ? `step ${currentStepNumber(rollout)} of ${steps.length}, ` : '';
-  const expected = plan.expectedMs > 0 ? ` of about ${formatElapsed(plan.expectedMs)}` : '';
   return (
     <>
       <Progress verdict="starting" share={Math.min(0.95, elapsedMs / (plan.expectedMs || Infinity))}>
-        {`${asSentence(doing)}: ${step}${formatElapsed(elapsedMs)}${expected}.`}
+        {`${asSentence(doing)}: ${step}${formatProgress(elapsedMs, plan.expectedMs)}.`}
       </Progress>
       <Users />
       <Region marginLeft={3}>{!single && <Steps steps={steps} />}</Region>

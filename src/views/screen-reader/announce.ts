@@ -4,7 +4,7 @@ import { rolloutName, rolloutText } from '../../act/plan/rollout-text.ts';
 import { rowLine } from '../../logs/text.ts';
 import { actionName } from '../../model/actions/action-name.ts';
 import { actionsOf, singlePlanOf } from '../../model/actions/rollouts.ts';
-import type { ClusterEvent, Verdict } from '../../model/cluster.ts';
+import type { ClusterEvent } from '../../model/cluster.ts';
 import { formatDateTime, sentenceList } from '../../model/text/durations.ts';
 import { isNewConfirmation } from '../../state/keys/resolve.ts';
 import { logRows } from '../../state/logs/state.ts';
@@ -12,13 +12,13 @@ import { eventSubject, rowIds, selectedRow } from '../../state/rows.ts';
 import { type AppState, topFrame } from '../../state/state.ts';
 import { configStatusText } from '../config-words.ts';
 import { typedText } from '../frame/footer-words.ts';
+import { WORST_FIRST } from '../verdict-words.ts';
 import { sayDialog, sayPalette, sayRow, sayView, sayYesKey } from './say-view.tsx';
 import { screenReaderLine } from './theme.ts';
 
 /** More changes at once are only counted. */
 const CHANGES_MAX = 8;
 const LOG_LINES_MAX = 12;
-const WORST_FIRST: readonly Verdict[] = ['down', 'late', 'blocked', 'degraded', 'unknown', 'starting', 'ok'];
 
 /** A first result of "ok" is not announced, and neither is an event of the whole cluster. */
 const isWorthALine = ({ from, to, subject }: ClusterEvent): boolean =>

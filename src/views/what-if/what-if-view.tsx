@@ -42,10 +42,11 @@ const STOP_COLUMNS: Columns<StoppedUnit> = [
   { tone: 'faint', cell: stopNote },
 ];
 
-/** "On all 3 nodes 4 units stop per node, in this order" */
+/** "4 units stop on node02, in this order", "4 units per node stop on all 3 nodes, in this order" */
 const titleText = (units: number, nodes: readonly string[], total: number): string => {
-  const what = `${plural(units, 'unit stops', 'units stop')}${nodes.length > 1 ? ' per node' : ''}`;
-  return `On ${onNodes(nodes, total)} ${what}${units === 1 ? '' : ', in this order'}`;
+  const what = `${plural(units, 'unit')}${nodes.length > 1 ? ' per node' : ''}`;
+  const where = onNodes(nodes, total);
+  return units === 1 ? `${what} stops on ${where}` : `${what} stop on ${where}, in this order`;
 };
 
 /** A section for each group of nodes on which the same happens. */

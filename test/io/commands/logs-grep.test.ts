@@ -23,7 +23,7 @@ it.each([
   ['its own lines only', entry({ _SYSTEMD_UNIT: 'a.scope' }), HINT, 0, ['a.scope'], /whole journal/u],
   ['no PCRE2', '', 'Compiled without pattern matching support\n', 1, [], /cannot search/u],
   ['no end', entry({ _SYSTEMD_UNIT: 'a.scope' }), '', 124, ['a.scope'], /ended after 20 s/u],
-  ['a filter', '', 'only looking is allowed here\n', 126, [], /command filter/u],
+  ['a filter', '', 'only read-only commands are allowed\n', 126, [], /command filter/u],
 ])('a node that answers with %s', async (_, stdout, stderr, code, units, said) => {
   const server = await startSshServer({
     exec: (command, channel) =>

@@ -10,7 +10,7 @@ describe('a console on a jump host that is too busy', () => {
     const session = await desk({ env: { PLASMATOP_TEST_NO_STRETCH: '0' } }).openHealthy();
     const feed = starve(session.pid);
     onTestFinished(feed);
-    const busy = /This host is too busy: each node is checked every \d+ s/;
+    const busy = /Local host is too busy: each node is checked every \d+ s/;
     await session.until((text) => busy.test(text) && healthy.test(text));
     await onHost('node02', 'systemctl', 'stop', 'novanet');
     await session.until(pattern`${downOn('NovaNET', 'node02', 'stopped')}`);

@@ -54,7 +54,7 @@ test('a calm header is false only after the user has failed for 20 s on end', ()
 test('"no user impact" is calm, and so is green below a line about the jump host', () => {
   const fails = () => true;
   expect(scored({ shows: () => causedBy('x', 'No user impact yet.'), fails }).falseCalm).toBeDefined();
-  expect(scored({ shows: () => ['This host is too busy.', ...GREEN], fails })).toMatchObject({
+  expect(scored({ shows: () => ['Local host is too busy.', ...GREEN], fails })).toMatchObject({
     falseCalm: { atMs: 21_000 },
     falseAlarm: undefined,
   });

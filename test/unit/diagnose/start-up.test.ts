@@ -104,7 +104,7 @@ describe('a service that has just started', () => {
     });
     expect(chainUp(world, { ...starting, inactiveExitMs: 979_000 })).toMatchObject({
       verdict: 'late',
-      reason: saying('0:21 of about 0:10'),
+      reason: saying('0:21 (expected 0:10)'),
     });
   });
 
@@ -112,7 +112,7 @@ describe('a service that has just started', () => {
     const world = rounds(healthy(), 2, silentOn(CHAIN));
     expect(chainUp(world, activeFor(2000, 10_000))).toMatchObject({
       verdict: 'starting',
-      reason: saying('0:12 of about 0:10, refused'),
+      reason: saying('0:12 (expected 0:10), refused'),
       word: '0:12',
     });
     expect(chainUp(world, activeFor(11_000, 10_000))).toMatchObject({

@@ -49,7 +49,7 @@ describe('the lag of this console', () => {
     );
     expect(judged(slow).verdict).toBe('ok');
     const lag = lagAfter([{ lateShare: 0.9, lateMs: 25_000 }], slow.facts);
-    expect(lagText(lag, 3)).toBe('This host is too busy: each node is checked every 9 s.');
+    expect(lagText(lag, 3)).toBe('Local host is too busy: each node is checked every 9 s.');
   });
 
   it('blames the console, not the host, when the console uses a whole core', () => {
@@ -60,6 +60,8 @@ describe('the lag of this console', () => {
   it('is reported for a single poll only when it made the poll long', () => {
     expect(lagOfPoll(9000, 1000)).toBeUndefined();
     expect(lagOfPoll(1000, 900)).toBeUndefined();
-    expect(lagText(lagOfPoll(12_000, 9000), 3)).toBe('This host is too busy: one poll of 3 nodes took 12 s.');
+    expect(lagText(lagOfPoll(12_000, 9000), 3)).toBe(
+      'Local host is too busy: one poll of 3 nodes took 12 s.',
+    );
   });
 });

@@ -274,7 +274,7 @@ describe('time in which this process could not run', () => {
     store.dispatch({ kind: 'tick', nowMs: NOW_MS, load: lost });
     expect(store.getState().cluster.headline).toEqual({
       ...before,
-      here: 'This host is too busy: each node is checked every 6 s.',
+      here: 'Local host is too busy: each node is checked every 6 s.',
     });
     store.dispatch({
       kind: 'tick',

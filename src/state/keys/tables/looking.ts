@@ -3,7 +3,7 @@
 import { UNIT_SORTS } from '../../../model/unit-list.ts';
 import { isUnfolded, matrixRows } from '../../boot.ts';
 import { withDialog } from '../../dialog.ts';
-import { fold, moveColumn, sortByNext } from '../../move.ts';
+import { canUnfold, fold, moveColumn, sortByNext } from '../../move.ts';
 import { atNextProblem } from '../../next-problem.ts';
 import { push, replaceTop, withEffect, withTop, withUi } from '../../outcome.ts';
 import { placeToRead, showRemotePage } from '../../remote-page.ts';
@@ -124,7 +124,7 @@ export const LOOKING_KEYS = [
     scopes: ['tree', 'units'],
     title: 'unfold',
     help: 'Show the nodes of the selected service. Press again to go to its first node.',
-    footer: (state) => !isOneHost(state),
+    footer: (state) => !isOneHost(state) && canUnfold(state),
     run: (state) => fold(state, true),
   },
   {

@@ -26,7 +26,8 @@ const sharedMemory = (): string => {
 const nodeWith = async (shm: string | undefined): Promise<SshServer> => {
   const server = await startSshServer({
     exec: (command, channel) => {
-      if (shm === undefined && command !== 'true') answer(channel, 126, '', 'only looking is allowed here');
+      if (shm === undefined && command !== 'true')
+        answer(channel, 126, '', 'only read-only commands are allowed');
       else realShell(command.replaceAll('/dev/shm', shm ?? ''), channel);
     },
   });

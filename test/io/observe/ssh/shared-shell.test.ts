@@ -76,7 +76,7 @@ it('a shared line keeps only maxBytes of an answer, but reads it to its end', as
 
 it('a shared line runs in single sessions if the node refuses the shared one, tried once', async () => {
   const { server, run } = await connect((command, channel) => {
-    if (command.startsWith('sh ')) answer(channel, 126, '', 'only looking is allowed here\n');
+    if (command.startsWith('sh ')) answer(channel, 126, '', 'only read-only commands are allowed\n');
     else realShell(command, channel);
   });
   for (let time = 0; time < 3; time += 1)

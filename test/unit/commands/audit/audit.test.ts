@@ -127,9 +127,9 @@ describe('the audit output', () => {
 
   it('has one text line per action', () => {
     expect(auditLines(entries, () => 60)).toEqual([
-      '2026-11-23 10:01:00  ops            restart chainfire@node02  0:06  recovered in 6 s (reason: it leaks)',
-      '2026-11-23 10:02:00  alice as root  bring-up node02           -     no result recorded',
-      '2026-11-23 10:04:00  ops            restart chainfire@node02  1:06  failed: exit 1: no',
+      '2026-11-23 10:01:00  ops            restart chainfire@node02  0:06 in total  recovered in 6 s (reason: it leaks)',
+      '2026-11-23 10:02:00  alice as root  bring-up node02           -              no result recorded',
+      '2026-11-23 10:04:00  ops            restart chainfire@node02  1:06 in total  failed: exit 1: no',
     ]);
   });
 

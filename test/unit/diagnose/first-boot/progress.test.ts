@@ -90,8 +90,8 @@ describe('a first boot', () => {
     const snapshot = firstBoot(1);
     const at = (seconds: number) =>
       entryOf(progressOf({ ...snapshot, monotonicMs: 1_340_798 + seconds * 1000 }), 'chainfire');
-    expect(at(19.9)).toMatchObject({ state: 'starting', words: 'starting 0:19 of about 0:10' });
-    expect(at(20.1)).toMatchObject({ state: 'late', words: 'late 0:20 of about 0:10' });
+    expect(at(19.9)).toMatchObject({ state: 'starting', words: 'starting 0:19 (expected 0:10)' });
+    expect(at(20.1)).toMatchObject({ state: 'late', words: 'late 0:20 (expected 0:10)' });
     // A unit over its documented time counts as 1 s. Then follow flaredb 15, plasmavmc 10, k8shost 15.
     expect(progressOf({ ...snapshot, monotonicMs: 1_360_000 }).etaMs).toBe(41_000);
   });

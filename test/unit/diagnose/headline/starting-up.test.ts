@@ -131,7 +131,7 @@ describe('dependent services during start-up', () => {
     expect(state.headline).toEqual({
       verdict: 'late',
       sentence: 'Chainfire is late on node01: 18 of 27 instances ready.',
-      cause: 'chainfire on node01 · 0:21 of about 0:10',
+      cause: 'chainfire on node01 · 0:21 (expected 0:10)',
     });
   });
 
@@ -258,7 +258,7 @@ describe('the headline during start-up', () => {
       verdict: 'late',
       sentence: 'Chainfire is late on node02 and node03: 0 of 27 instances ready.',
       users: 'Chainfire has no quorum yet: 0 of 3 votes, 2 needed.',
-      cause: 'chainfire on node02 · 0:25 of about 0:10',
+      cause: 'chainfire on node02 · 0:25 (expected 0:10)',
     });
   });
 });

@@ -416,11 +416,11 @@ describe('a silent instance', () => {
     ]);
     expect(instance(later(world, 13_000), VMC)).toMatchObject({
       verdict: 'starting',
-      reason: saying('0:20 of about 0:10'),
+      reason: saying('0:20 (expected 0:10)'),
     });
     expect(instance(later(world, 14_000), VMC)).toMatchObject({
       verdict: 'late',
-      reason: saying('0:21 of about 0:10'),
+      reason: saying('0:21 (expected 0:10)'),
     });
   });
 
@@ -593,7 +593,7 @@ describe('a silent instance', () => {
         reason: saying('0:02 of about 0:05'),
         word: '0:02',
       });
-      expect(up(990_000)).toMatchObject({ verdict: 'starting', reason: saying('0:10 of about 0:05') });
+      expect(up(990_000)).toMatchObject({ verdict: 'starting', reason: saying('0:10 (expected 0:05)') });
       expect(up(989_000)).toMatchObject({ verdict: 'down', reason: saying('refused') });
     },
   );

@@ -7,6 +7,7 @@ import {
   formatDateTime,
   formatElapsed,
   formatLatency,
+  formatProgress,
   plural,
   sentenceList,
 } from '../../../../src/model/text/durations.ts';
@@ -29,6 +30,15 @@ describe('formatting', () => {
     [3_723_000, '1:02:03'],
     [-1, '0:00'],
   ])('shows an elapsed time of %d ms as %s', (ms, text) => expect(formatElapsed(ms)).toBe(text));
+
+  it.each([
+    [7000, undefined, '0:07'],
+    [7000, 30_000, '0:07 of about 0:30'],
+    [30_999, 30_000, '0:30 of about 0:30'],
+    [60_000, 30_000, '1:00 (expected 0:30)'],
+  ])('shows %d ms of an expected %s as %s', (ms, expectedMs, text) =>
+    expect(formatProgress(ms, expectedMs)).toBe(text),
+  );
 
   it.each([
     [0.2, '<1 ms'],

@@ -20,7 +20,7 @@ it('returns the parts by name, without what login scripts print', () => {
 });
 
 it.each([
-  ['only looking is allowed here\n', 'not-run'],
+  ['only read-only commands are allowed\n', 'not-run'],
   ['plasmatop:kernel\n6.1\nplasmatop:files\na', 'cut-off'],
   ['plasmatop:kernel\nplasmatop:end\nplasmatop:files\nplasmatop:end\n', 'cut-off'],
 ])('takes %j for %s', (stdout, status) => {
