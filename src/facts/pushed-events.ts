@@ -1,5 +1,6 @@
 /** Merges the events that a node pushes between two snapshots: unit changes, job ends, log lines and feed states. */
 
+import { withInvocations } from '../logs/runs.ts';
 import type { PushedEvents } from '../model/cluster.ts';
 import type { LogLine, LogObservation, NodeUnits, Observation, UnitFacts } from '../model/observation.ts';
 import { endOf, hasFailed, isActivating, isRecurring, unitIn } from '../model/unit.ts';
@@ -90,7 +91,8 @@ const withLines = (
     const kept = next.get(unit) ?? [];
     // The feed may repeat lines that a backlog has brought a moment before.
     const fresh = all.slice(all.findLastIndex((line) => isIn(kept, line)) + 1);
-    next.set(unit, (isBacklog ? withBacklog(kept, all) : [...kept, ...fresh]).slice(-LOG_LINES_KEPT));
+    const merged = isBacklog ? withBacklog(kept, all) : [...kept, ...fresh];
+    next.set(unit, withInvocations(merged).slice(-LOG_LINES_KEPT));
   }
   return next;
 };

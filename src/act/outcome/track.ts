@@ -1,6 +1,7 @@
 /** Watches an action after its command was sent, until its units reach the goal of its verb or the time is up. */
 
 import { reportsFailure } from '../../logs/error-line.ts';
+import { withInvocations } from '../../logs/runs.ts';
 import type { ActionOutcome } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
@@ -150,7 +151,8 @@ const errorAtExit = async ({ options, plan, before, signal }: TrackedAction): Pr
   if (!hasRun || hasJob(unit) || link === undefined) return undefined;
   // The journal is queried, because the live feed of log lines may lag.
   const log = await options.inspect?.(link, [unit.id ?? unit.unit], { signal });
-  const last = log?.lines?.find(({ from, invocation }) => from === 'unit' && invocation === unit.invocation);
+  const lines = withInvocations(log?.lines?.toReversed() ?? []);
+  const last = lines.findLast(({ from, invocation }) => from === 'unit' && invocation === unit.invocation);
   return last !== undefined && reportsFailure(last) ? last.text : undefined;
 };
 

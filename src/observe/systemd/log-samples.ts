@@ -6,6 +6,7 @@ import { LOG_LINES_KEPT } from '../../facts/pushed-events.ts';
 import { recordable } from '../../logs/file-lines.ts';
 import type { JournalRecord } from '../../logs/journal-record.ts';
 import { type AgedLine, sampleOf, withFileLines, workedAgoMs } from '../../logs/new-lines.ts';
+import { withInvocations } from '../../logs/runs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { hasSubject, instanceSubject } from '../../model/finding.ts';
 import type { LogSample } from '../../model/log.ts';
@@ -28,11 +29,14 @@ export const agedLinesOf = (
   records: readonly JournalRecord[],
   { unit, id = unit }: Pick<UnitFacts, 'unit' | 'id'>,
   { bootId, monotonicMs }: Pick<NodeUnits, 'bootId' | 'monotonicMs'>,
-): readonly AgedLine[] =>
-  entriesOf(records.toReversed(), new Set([id])).map(({ line, boot, monotonicUs = 0 }) => {
+): readonly AgedLine[] => {
+  const entries = entriesOf(records.toReversed(), new Set([id]));
+  return withInvocations(entries.map(({ line }) => line)).map((line, at) => {
+    const { boot, monotonicUs = 0 } = entries[at] ?? {};
     const isThisBoot = monotonicMs !== undefined && boot === bootId?.replaceAll('-', '');
     return { line: { ...line, unit }, agoMs: isThisBoot ? monotonicMs - monotonicUs / 1000 : Infinity };
   });
+};
 
 /** The node's units that have a fault, with their causes, and then the healthy peers of faulty units elsewhere. */
 const unitsToSample = (cluster: Cluster, node: string, snapshot: NodeUnits) => {

@@ -17,11 +17,15 @@ import { READ_LOG, restartStep } from '../../helpers/screen-text.ts';
 import { judged, looked, rounds, seen, silentOn, unit, type World, worldOf } from '../diagnose/world.ts';
 
 /** As if iam had logged it just now. */
-const journal = (name: string, id = `${name}.service`): readonly AgedLine[] => {
+const journal = (
+  name: string,
+  id = `${name}.service`,
+  edit = (text: string) => text,
+): readonly AgedLine[] => {
   const text = readFileSync(new URL(`../../fixtures/journals/${name}.jsonl`, import.meta.url), 'utf8');
   const newest = JSON.parse(text.slice(0, text.indexOf('\n')));
   const now = { bootId: newest._BOOT_ID, monotonicMs: newest.__MONOTONIC_TIMESTAMP / 1000 };
-  return agedLinesOf(parseRecords(text), { unit: 'iam.service', id }, now);
+  return agedLinesOf(parseRecords(edit(text)), { unit: 'iam.service', id }, now);
 };
 
 const told = (
@@ -45,6 +49,22 @@ const FAILED = { active: 'failed', sub: 'failed', result: 'exit-code', inactiveE
 const logOf = (world: World) => judged(world).causes[0]?.log;
 
 describe('a unit that fails at its start', () => {
+  test('gets its own line although the process had exited before journald could look up its invocation', () => {
+    const withoutIds = (text: string) => text.replaceAll('_SYSTEMD_INVOCATION_ID', 'OTHER');
+    const read = journal('nginx', 'nginx.service', withoutIds);
+    const run = read.at(-1)?.line.invocation;
+    const failed = down({ ...FAILED, invocation: run });
+    const sampled = seen(failed, [told(failed, 'node02', read, { agoMs: undefined, run })]);
+    expect(logOf(sampled)).toContain('unexpected "{"');
+
+    // The feed may deliver each line on its own.
+    const batches = read.map(({ line }): Observation => {
+      const lines = [line.from === 'unit' ? { ...line, invocation: undefined } : line];
+      return { kind: 'log', node: 'node02', lines, dropped: 0 };
+    });
+    expect(logOf(seen(failed, batches))).toContain('unexpected "{"');
+  });
+
   test.each([
     [
       'nginx',

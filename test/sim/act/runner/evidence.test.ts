@@ -111,20 +111,26 @@ it('continues a rollout after an unverified reload, and does not call it a succe
   expect(cluster.audit().filter(({ phase }) => phase === 'outcome')).toMatchObject(Array(3).fill(unverified));
 });
 
-it('names a step of a fix whose effect could not be verified', async () => {
-  const opened = await openSimulated({ scenario: 'join-failure', speed: 10 });
-  const { screen, wires, clock, audit } = opened;
-  await untilUnit(opened, 'node03', 'flaredb-cluster-join', 'failed');
-  await screen.until(/F fix/u);
-  wires.rewrite = (out, { line }) =>
-    /journalctl.*flaredb-cluster-join/u.test(line)
-      ? out.replace(/"MESSAGE":"[^"]*"/gu, '"MESSAGE":"ERROR: the request failed"')
-      : out;
-  await screen.press('F');
-  await sayYes(screen);
-  await clock.until(() => expect(audit().at(-1)).toMatchObject({ phase: 'rollout-end' }), 300_000);
-  expect(audit().at(-1)?.words).toMatch(/node03: exited with 0, but its last log line is an error/u);
-});
+// journald omits the invocation of a process that exits at once.
+it.each(['_SYSTEMD_INVOCATION_ID', 'OTHER'])(
+  'names a step of a fix whose effect could not be verified (%s)',
+  async (field) => {
+    const opened = await openSimulated({ scenario: 'join-failure', speed: 10 });
+    const { screen, wires, clock, audit } = opened;
+    await untilUnit(opened, 'node03', 'flaredb-cluster-join', 'failed');
+    await screen.until(/F fix/u);
+    wires.rewrite = (out, { line }) =>
+      /journalctl.*flaredb-cluster-join/u.test(line)
+        ? out
+            .replace(/"MESSAGE":"[^"]*"/gu, '"MESSAGE":"ERROR: the request failed"')
+            .replaceAll('_SYSTEMD_INVOCATION_ID', field)
+        : out;
+    await screen.press('F');
+    await sayYes(screen);
+    await clock.until(() => expect(audit().at(-1)).toMatchObject({ phase: 'rollout-end' }), 300_000);
+    expect(audit().at(-1)?.words).toMatch(/node03: exited with 0, but its last log line is an error/u);
+  },
+);
 
 it.each([
   [{ active: 'inactive', sub: 'dead', result: 'success' }, 'succeeded', /^done in /u],
