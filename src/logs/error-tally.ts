@@ -68,6 +68,10 @@ export const countLine = (tally: Tally, line: LogLine): void => {
   series.delete(rarest?.name ?? '');
 };
 
+/** When the latest error was logged; -Infinity if there was none. */
+export const lastErrorMs = ({ series }: Tally): number =>
+  Math.max(...[...series.values()].map(({ bins }) => bins.at(-1)?.toMs ?? -Infinity));
+
 /**
  * Whether an error, or with `withOrdinary` any line, has occurred several times lately. Then its past is worth reading.
  */

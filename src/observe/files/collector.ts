@@ -1,6 +1,6 @@
 /** Collects what the services of a node write to their log files, and the requests that a proxy logs to the journal. */
 
-import { countLine, type Tally } from '../../logs/error-tally.ts';
+import { countLine, lastErrorMs, type Tally } from '../../logs/error-tally.ts';
 import { fileEntries } from '../../logs/file-lines.ts';
 import { createEchoFilter } from '../../logs/own-requests.ts';
 import {
@@ -46,8 +46,8 @@ type State = HintCache & {
   readonly histories: Map<UnitName, RequestHistory>;
   /** The log families (see `familyOf`) in which a request has been counted. */
   readonly counted: Set<string>;
-  /** Whether any log has had a request within the last `IDLE_MS`. */
-  hasRequests?: boolean;
+  /** Whether any log has had a request or an error within the last `IDLE_MS`. */
+  isActive?: boolean;
   /** When the logs were last read, monotonic ms. */
   readAtMs?: number;
   /** By path: why the requests of an access log were not all counted at its last reading. */
@@ -162,8 +162,8 @@ export const logFilesCollector = defineCollector({
   name: 'traffic',
   sees: { subject: 'log files', hides: 'faults' },
   everyMs: INTERVAL_MS,
-  // Real requests are the best evidence of health, so they are always counted at full speed.
-  maySlowDown: ({ hasRequests }) => !hasRequests,
+  // Real requests are the best evidence of health, and an error may be the first of many, so both are read at full speed.
+  maySlowDown: ({ isActive }) => !isActive,
   isDue: (_, before) => before === undefined,
   isRoutine: () => true,
   feeds: 'logErrors',
@@ -214,7 +214,9 @@ export const logFilesCollector = defineCollector({
     for (const source of state.limits.keys())
       if (!units.includes(source) && !files.some(({ path }) => path === source)) state.limits.delete(source);
     const isBusy = ({ recent }: RequestHistory) => clock.now() - (recent.at(-1)?.atMs ?? 0) < IDLE_MS;
-    state.hasRequests = [...state.histories.values()].some(isBusy);
+    const hasError = (tally: Tally) => listing.nowMs - lastErrorMs(tally) < IDLE_MS;
+    state.isActive =
+      [...state.histories.values()].some(isBusy) || [...run.fileTallies.values()].some(hasError);
     const isIdle = files.length + state.histories.size === 0 && !listing.ownerless;
     state.idle = isIdle ? { units: unitList, atMs: clock.monotonic() } : undefined;
     shell.cannotSee(unreadable(files));

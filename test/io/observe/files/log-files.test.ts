@@ -161,6 +161,17 @@ test.each([
   ]);
 });
 
+test.each([
+  ['an error just now', false, 1, ERROR],
+  ['an error ten minutes ago', true, 600, ERROR],
+  ['an ordinary line', true, 1, '[info] order sent'],
+])('after %s, the logs of a quiet node may be read less often: %s', async (_, maySlowDown, agoS, text) => {
+  const state = logFilesCollector.newState?.() as never;
+  const { shell } = fakeNode({ '/var/log/iam.log': logged(agoS, text) });
+  await collectorOn({ ...logFilesCollector, newState: () => state }, {})({ shell, units: ['iam.service'] });
+  expect(logFilesCollector.maySlowDown?.(state, undefined)).toBe(maySlowDown);
+});
+
 test('does not call an error new that the rotated file has, too', async () => {
   const node = fakeNode({ '/var/log/iam.log.1': every(150, 30, ERROR) });
   node.append('/var/log/iam.log', every(30, 0, ERROR));
