@@ -62,6 +62,14 @@ const shapeOf = ({ source, text }: LogLine): string =>
  */
 const RATE_FACTOR = 3;
 
+/**
+ * The site's visitors have addresses that the console never uses, and cause 4xx responses at random. Some of those are
+ * too rare to occur in every baseline.
+ */
+const isVisitorsMistake = ({ text }: LogLine): boolean =>
+  /\b198\.51\.100\.\d/u.test(text) &&
+  /(?:"|\/\+?\d+) 4\d\d \+?\d|\(2: No such file or directory\)/u.test(text);
+
 export const scoreHealthy = (watched: Watched): HealthyScore => {
   const { logged, baseline, statusRuns } = watched;
   const errorsIn = ({ lines }: Period) => Map.groupBy(lines.filter(isErrorLine), shapeOf);
@@ -71,7 +79,8 @@ export const scoreHealthy = (watched: Watched): HealthyScore => {
     inBaseline: baselineErrors.get(shape)?.length ?? 0,
   }));
   const isUsual = ({ lines, inBaseline }: Group): boolean =>
-    inBaseline > 0 && lines.length / logged.forMs <= (RATE_FACTOR * inBaseline) / baseline.forMs;
+    lines.every(isVisitorsMistake) ||
+    (inBaseline > 0 && lines.length / logged.forMs <= (RATE_FACTOR * inBaseline) / baseline.forMs);
   return {
     lapses: lapsesOf(watched).length,
     alarms: alarmsBefore(watched, Number.POSITIVE_INFINITY).length,
