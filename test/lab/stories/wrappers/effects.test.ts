@@ -150,6 +150,7 @@ it('quotes the error of cloud-init, and offers no rerun that would run nothing',
   );
   expect((await act(desk(), 'restart', `setup@${NODE}`, '--confirm', 'setup')).end).toMatchObject({
     outcome: 'unverified',
-    words: expect.stringContaining('Connection refused'),
+    // The wrapper is `echo | nc`. If nc has already exited when echo writes, then echo's error comes last.
+    words: expect.stringMatching(/Connection refused|echo: I\/O error/u),
   });
 });
