@@ -16,17 +16,17 @@ const EXPECTED: readonly (readonly [service: string, Failure, headline: string, 
   // ✗ Total cluster failure, all services lose config, new VMs cannot start. Existing VMs run. FlareDB and IAM need it.
   ['chainfire', 'one node', 'Chainfire is down on node02: failed, exit 3.', 'No user impact yet. One more failure loses the Chainfire or FlareDB quorum.'],
   ['chainfire', 'all nodes', 'Chainfire has lost its quorum: 0 of 3 votes, 2 needed.', 'New VMs, API logins, metrics, new networks and new volumes fail. Running VMs are not affected.'],
-  ['chainfire', 'endpoint only', 'Chainfire fails on all 3 nodes: 503 status unhealthy.', 'New VMs fail. Running VMs are not affected.'],
+  ['chainfire', 'endpoint only', 'Chainfire fails on all 3 nodes: 503 status unhealthy.', 'New VMs, new networks and new volumes fail. Running VMs are not affected.'],
 
   // ✗ Metrics not collected, IAM auth fails, new VMs blocked. Existing VMs continue.
   ['flaredb', 'one node', 'FlareDB is down on node02: failed, exit 3.', 'No user impact yet. One more FlareDB failure loses the quorum.'],
   ['flaredb', 'all nodes', 'FlareDB has lost its quorum: 0 of 3 votes, 2 needed.', 'New VMs, API logins, metrics, new networks and new volumes fail. Running VMs are not affected.'],
   ['flaredb', 'endpoint only', 'FlareDB fails on all 3 nodes: 503 status unhealthy.', 'New VMs, API logins, metrics, new networks and new volumes fail. Running VMs are not affected.'],
 
-  // ✗ New API requests fail. Existing sessions stay valid, internal services are unaffected.
+  // ✗ New API requests fail, so nothing can be created. Existing sessions stay valid, internal services are unaffected.
   ['iam', 'one node', 'IAM is down on node02: failed, exit 3.', 'No user impact: IAM works on 2 of 3 nodes.'],
-  ['iam', 'all nodes', 'IAM is down on all 3 nodes: failed, exit 3.', 'New VMs and API logins fail. Running VMs are not affected.'],
-  ['iam', 'endpoint only', 'IAM fails on all 3 nodes: 503 status unhealthy.', 'New VMs and API logins fail. Running VMs are not affected.'],
+  ['iam', 'all nodes', 'IAM is down on all 3 nodes: failed, exit 3.', 'New VMs, API logins, new networks and new volumes fail. Running VMs are not affected.'],
+  ['iam', 'endpoint only', 'IAM fails on all 3 nodes: 503 status unhealthy.', 'New VMs, API logins, new networks and new volumes fail. Running VMs are not affected.'],
 
   // ✗ Cannot create or delete VMs. ⚠ VM monitoring stops. ✓ Existing VMs unaffected.
   ['plasmavmc', 'one node', 'PlasmaVMC is down on node02: failed, exit 3.', 'No user impact: PlasmaVMC works on 2 of 3 nodes.'],

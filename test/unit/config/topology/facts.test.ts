@@ -190,7 +190,7 @@ describe('the comparison of the topology with the document', () => {
       found.version,
     ]);
 
-  /** Headings and frames of the document, which contain no facts. */
+  /** Headings, frames and legends of the document, which contain no facts about the cluster. */
   const HEADINGS = [
     /^#|^```|^v( +v)*$|^\*\*Document End\*\*$/u,
     /^│ PlasmaCloud Service Dependency Graph │$|^│ \(systemd unit dependencies\) │$/u,
@@ -200,6 +200,7 @@ describe('the comparison of the topology with the document', () => {
     /^│ Failure Impact Matrix │$|^Service Fails │ Impact │ Mitigation$/u,
     /^│ Health Check Endpoint Reference │$|^Service │ Endpoint │ Expected Response$/u,
     /^│ First-Boot Automation Services │$/u,
+    /^Legend:$|^(?:Requires|Wants): \w+ dependency |^After: Ordering |^[✗⚠✓] (?:Complete|Partial|No impact) /u,
   ];
 
   deepTest('notices a change of any word in the document', () => {
