@@ -32,7 +32,7 @@ export type HealthyScore = {
   readonly lapses: number;
   readonly alarms: number;
   readonly failedRuns: readonly StatusRun[];
-  /** `added` has the error lines that the console caused, and `usual` those that the cluster also logs without it. */
+  /** `added` has the error lines that the console caused, and `usual` those that the cluster logs by itself. */
   readonly added: readonly Group[];
   readonly usual: readonly Group[];
 };
@@ -63,12 +63,12 @@ const shapeOf = ({ source, text }: LogLine): string =>
 const RATE_FACTOR = 3;
 
 /**
- * The site's visitors have addresses that the console never uses, and cause 4xx responses at random. Some of those are
- * too rare to occur in every baseline.
+ * The site's visitors have addresses that the console never uses, and mistype passwords and request missing files at
+ * random. The resulting 401s, 404s and lines in nginx's error log are too rare to occur in every baseline.
  */
 const isVisitorsMistake = ({ text }: LogLine): boolean =>
   /\b198\.51\.100\.\d/u.test(text) &&
-  /(?:"|\/\+?\d+) 4\d\d \+?\d|\(2: No such file or directory\)/u.test(text);
+  /(?:"|\/\+?\d+) 40[14] \+?\d|\(2: No such file or directory\)/u.test(text);
 
 export const scoreHealthy = (watched: Watched): HealthyScore => {
   const { logged, baseline, statusRuns } = watched;

@@ -1,7 +1,7 @@
 /** Merges the events that a node pushes between two snapshots: unit changes, job ends, log lines and feed states. */
 
-import { withInvocations } from '../logs/runs.ts';
 import type { PushedEvents } from '../model/cluster.ts';
+import { withInvocations } from '../model/invocations.ts';
 import type { LogLine, LogObservation, NodeUnits, Observation, UnitFacts } from '../model/observation.ts';
 import { endOf, hasFailed, isActivating, isRecurring, unitIn } from '../model/unit.ts';
 import { withCrashes } from './crash-series.ts';

@@ -16,18 +16,6 @@ import {
 } from '../model/unit.ts';
 import { WARNING } from './model.ts';
 
-/**
- * Gives each line without an invocation that of the line before it. journald omits the invocation if a process exits
- * before its line is read, which often happens to the only error of a failed start. `lines`: one unit's, oldest first.
- */
-export const withInvocations = (lines: readonly LogLine[]): readonly LogLine[] => {
-  let invocation: string | undefined;
-  return lines.map((line) => {
-    invocation = line.invocation ?? invocation;
-    return line.from === 'unit' && line.invocation !== invocation ? { ...line, invocation } : line;
-  });
-};
-
 /** A run at least this long counts as a successful start. */
 const WORKED_MS = 60_000;
 

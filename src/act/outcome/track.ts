@@ -1,10 +1,10 @@
 /** Watches an action after its command was sent, until its units reach the goal of its verb or the time is up. */
 
 import { reportsFailure } from '../../logs/error-line.ts';
-import { withInvocations } from '../../logs/runs.ts';
 import type { ActionOutcome } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
+import { withInvocations } from '../../model/invocations.ts';
 import { formatAge, sentenceList } from '../../model/text/durations.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { hasJob, isDownForGood } from '../../model/unit.ts';

@@ -47,7 +47,7 @@ type State = HintCache & {
   /** The log families (see `familyOf`) in which a request has been counted. */
   readonly counted: Set<string>;
   /** Whether any log has had a request or an error within the last `IDLE_MS`. */
-  isActive?: boolean;
+  needsFullSpeed?: boolean;
   /** When the logs were last read, monotonic ms. */
   readAtMs?: number;
   /** By path: why the requests of an access log were not all counted at its last reading. */
@@ -162,8 +162,8 @@ export const logFilesCollector = defineCollector({
   name: 'traffic',
   sees: { subject: 'log files', hides: 'faults' },
   everyMs: INTERVAL_MS,
-  // Real requests are the best evidence of health, and an error may be the first of many, so both are read at full speed.
-  maySlowDown: ({ isActive }) => !isActive,
+  // Real requests are the best evidence of health, and an error may be the first of many.
+  maySlowDown: ({ needsFullSpeed }) => !needsFullSpeed,
   isDue: (_, before) => before === undefined,
   isRoutine: () => true,
   feeds: 'logErrors',
@@ -215,7 +215,7 @@ export const logFilesCollector = defineCollector({
       if (!units.includes(source) && !files.some(({ path }) => path === source)) state.limits.delete(source);
     const isBusy = ({ recent }: RequestHistory) => clock.now() - (recent.at(-1)?.atMs ?? 0) < IDLE_MS;
     const hasError = (tally: Tally) => listing.nowMs - lastErrorMs(tally) < IDLE_MS;
-    state.isActive =
+    state.needsFullSpeed =
       [...state.histories.values()].some(isBusy) || [...run.fileTallies.values()].some(hasError);
     const isIdle = files.length + state.histories.size === 0 && !listing.ownerless;
     state.idle = isIdle ? { units: unitList, atMs: clock.monotonic() } : undefined;

@@ -64,10 +64,10 @@ test('an error of the baseline counts if the console makes it much more frequent
   expect([20, 100].map((count) => fails(watched(resets(count), resets(2))))).toEqual([false, true]);
 });
 
-test("a visitor's rare 4xx does not fail the run, but a visitor's 5xx and the console's own 4xx do", () => {
+test("a visitor's mistake does not fail the run, but a visitor who gives up and the console's own 401 do", () => {
   const request = (client: string, status: number) =>
     line(`${client} - - "POST /login HTTP/1.1" ${status} 116`);
-  const requests = [request('198.51.100.7', 401), request('198.51.100.7', 502), request('10.77.0.1', 401)];
+  const requests = [request('198.51.100.7', 401), request('198.51.100.7', 499), request('10.77.0.1', 401)];
   expect(requests.map((one) => fails(watched([one])))).toEqual([false, true, true]);
 });
 
