@@ -202,7 +202,7 @@ export const pollOnce = async (
     await Promise.all([passing, ...nodes.map((one) => pollNode(one, passing))]);
     const maintenance = await readMaintenance(config, clock.now(), context.onFault);
     unjudged.push(...maintenance);
-    const { causes, facts } = judgeNow();
+    const { causes, facts, instances } = judgeNow();
     if (causes.length > 0) context.onTrouble?.();
     const answering = nodes.filter(({ node }) => facts.units.has(node.name));
     // Which units are unhealthy is known only after a first judgement.
@@ -211,6 +211,14 @@ export const pollOnce = async (
       if (snapshot !== undefined) unjudged.push({ kind: 'units', node: node.name, snapshot });
     });
     await Promise.all([secondPoll, ...memoryReads]);
+    // A stalled replica shows only between two judgements, and the first may already have included the second poll.
+    const lagging = [...instances.values()].flatMap(({ service, replica }) => (replica?.owes ? service : []));
+    if (lagging.length > 0) {
+      await pause(AGAIN_MS, stopped);
+      await pollChecks(
+        targets.filter(({ id, service }) => lagging.includes(service) && results.get(id)?.at(-1)?.ok),
+      );
+    }
     const second = judgeNow();
     const sampleNodes = nodesToDiagnose([...second.causes, ...second.warnings], second);
     const troubled = answering.filter(

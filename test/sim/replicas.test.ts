@@ -1,0 +1,52 @@
+/** Tests that `plasmatop status` finds disconnected replicas in the recorded answers of a real Patroni. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, vi } from 'vitest';
+import { pause } from '../../src/lib/pause.ts';
+import { known, recordedResult } from '../helpers/known.ts';
+import { simulate } from './harness/simulated.ts';
+
+/** With this delay of each ssh command, all checks have been polled twice before systemd answers. */
+const SSH_DELAY_MS = 400;
+
+const statusOf = async (recording: string) => {
+  const { clock, network, directory, configure, run } = simulate();
+  const { quorum, checks } = known('patroni');
+  const services = [{ name: 'db', unit: 'iam.service', quorum, checks: checks.slice(0, 1) }];
+  writeFileSync(join(directory, 'db.yaml'), JSON.stringify({ name: 'db', services }), { mode: 0o600 });
+  configure({ topology: 'db.yaml', nodes: ['node01', 'node02', 'node03'] });
+
+  vi.spyOn(network, 'createProber').mockReturnValue({
+    probe: async ({ node, spec }) => {
+      const role = node === 'node03' ? 'primary' : 'replica';
+      return { ...(await recordedResult(spec, `patroni-${recording}-${role}`)), atMs: clock.now() };
+    },
+    close: async () => {},
+  });
+  const { createLinks } = network;
+  vi.spyOn(network, 'createLinks').mockImplementation((options) => {
+    const links = createLinks(options);
+    for (const link of options.nodes.flatMap(({ name }) => links.link(name) ?? [])) {
+      const { runLine } = link;
+      vi.spyOn(link, 'runLine').mockImplementation(async (...given) => {
+        await pause(SSH_DELAY_MS, new AbortController().signal);
+        return runLine(...given);
+      });
+    }
+    return links;
+  });
+  return run('status');
+};
+
+it.each(['unfed', 'unfed-idle'])(
+  'finds disconnected replicas although ssh is slower than the checks: %s',
+  async (recording) => {
+    const { stdout, exitCode } = await statusOf(recording);
+    expect(stdout).toContain('replica lacks writes of node03');
+    expect(exitCode).toBe(1);
+  },
+);
+
+it('is healthy while the replicas stream', async () => {
+  expect(await statusOf('three')).toMatchObject({ exitCode: 0 });
+});
