@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { healthyPattern } from '../../../helpers/screen-text.ts';
-import { bareDesk, lab, nodes, sh } from '../../hosts.ts';
+import { bareDesk, lab, nodes, sh, statusSays } from '../../hosts.ts';
 
 const healthy = healthyPattern({ nodes: 3 });
 
@@ -17,7 +17,8 @@ it('measures a page that fails on one node, also afterwards, and sees it recover
   const failing =
     /\d+ % of requests fail since \d\d:\d\d(?: or earlier)?: \/product returns 500 \(nginx on node02\)/u;
   await session.until(failing);
-  expect((await desk.status()).headline.sentence).toMatch(failing);
+  // `status` divides the log into other intervals than the console, so it may need a few more failures as evidence.
+  await statusSays(desk, failing);
   await sh('node02', `cp ${page}.good ${page}`);
   await session.until(healthy);
 });
