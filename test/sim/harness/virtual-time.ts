@@ -1,5 +1,6 @@
 /** Virtual time for one test. Timers fire only when the test lets time pass, and real I/O takes no virtual time. */
 import { setImmediate as turn } from 'node:timers/promises';
+import { Gunzip } from 'node:zlib';
 import { vi } from 'vitest';
 import { type Clock, systemClock } from '../../../src/lib/clock.ts';
 
@@ -36,11 +37,25 @@ const isImporting = (): boolean => {
   return state.resolvingModules.size > 0 || modules.some(({ promise, evaluated }) => promise && !evaluated);
 };
 
+/** Node does not list zlib's work among its active resources, so the streams with a chunk in progress are noted here. */
+const unpacking = new Set<Gunzip>();
+const { _transform: unpack } = Gunzip.prototype;
+Gunzip.prototype._transform = function (this: Gunzip, chunk, encoding, done) {
+  unpacking.add(this);
+  unpack.call(this, chunk, encoding, (error) => {
+    unpacking.delete(this);
+    done(error);
+  });
+};
+
+/** A stream that has failed never finishes its chunk. */
+const isUnpacking = (): boolean => [...unpacking].some(({ closed }) => !closed);
+
 const settle = async (): Promise<void> => {
   for (;;) {
     await turn();
     if (isImporting()) await vi.dynamicImportSettled();
-    else if (!process.getActiveResourcesInfo().some((name) => REAL_WORK.test(name))) return;
+    else if (!isUnpacking() && !process.getActiveResourcesInfo().some((name) => REAL_WORK.test(name))) return;
   }
 };
 
