@@ -4,6 +4,7 @@ import { chooseVerb } from '../../act/plan/choose-verb.ts';
 import { foreignActionsSentence, riskWords } from '../../act/plan/risk.ts';
 import type { App } from '../../app/app.ts';
 import { asksRights } from '../../app/polling.ts';
+import { isLagUndecided } from '../../diagnose/health/replication.ts';
 import type { Action, ActionOutcome } from '../../model/action.ts';
 import { targetWord } from '../../model/actions/action-name.ts';
 import { actionsOf } from '../../model/actions/rollouts.ts';
@@ -84,7 +85,7 @@ const waitForPlanData = async (
   if (verb === 'thaw') await untilState(store, has('processStats'), ANSWER_MS, context);
   // A second poll is needed to show whether a replica keeps up with a busy primary.
   const isCompared = ({ cluster }: AppState): boolean =>
-    ![...cluster.instances.values()].some(({ replica }) => replica?.standing === 'new' && replica.owes);
+    ![...cluster.instances.values()].some(({ replica }) => isLagUndecided(replica));
   await untilState(store, isCompared, 3 * config().poll.intervalMs, context);
   return undefined;
 };

@@ -33,6 +33,10 @@ const progressOf = ({ checks }: JudgedInstance, facts: ClusterFacts): Progress |
     return positions.length === 0 ? [] : { position: Math.max(...positions), atMs: last.atMs, replicas };
   })[0];
 
+/** Whether only another poll can show if this replica keeps up with its leader. */
+export const isLagUndecided = (replica: ReplicaState | undefined): boolean =>
+  replica?.standing === 'new' && replica.owes !== undefined;
+
 /** The standing of a replica without evidence: `new` until it was judged once, and `unproved` afterwards. */
 const unproved = (before: ReplicaState | undefined): ReplicaState['standing'] =>
   before === undefined || before.standing === 'new' ? 'new' : 'unproved';
@@ -40,10 +44,10 @@ const unproved = (before: ReplicaState | undefined): ReplicaState['standing'] =>
 /**
  * Judges one replica. `before.owes` is the leader's position that the replica had yet to reach at the previous
  * judgement, with the replica's own position at that time in `from`. `areAllConnected` is false if the leader reports
- * fewer connected replicas than there are followers.
+ * fewer connected replicas than there are followers. `isRepeated`: the previous judgement saw the same answer.
  */
 const judgeReplica = (
-  replica: Progress,
+  replica: Progress & { readonly isRepeated: boolean },
   leader: Progress,
   areAllConnected: boolean,
   before: ReplicaState | undefined,
@@ -66,7 +70,8 @@ const judgeReplica = (
   // A command that polls briefly cannot wait for BEHIND_MS. It relies on two signs instead: the replica's position does
   // not move, and the leader lacks a connection. A replica with all data may have connected since the leader's poll.
   const seemsDisconnected = !areAllConnected && (replica.position < owes.position || leader.atMs > owes.atMs);
-  const isStalled = standing === 'new' && seemsDisconnected && lagMs > 0 && replica.position === owes.from;
+  const hasNotMoved = !replica.isRepeated && lagMs > 0 && replica.position === owes.from;
+  const isStalled = standing === 'new' && seemsDisconnected && hasNotMoved;
   if (standing === 'behind' || lagMs >= BEHIND_MS || isStalled) return { standing: 'behind', owes };
   return { standing: standing === 'current' && lagMs < CURRENT_MS ? ifOnTime : unproved(before), owes };
 };
@@ -93,8 +98,9 @@ export const withReplicaStates = (
     if (member === leader) return { ...member, replica: { standing: 'unproved' } };
     const progress = member.raft === 'follower' ? progressOf(member, facts) : undefined;
     const isComparable = progress !== undefined && leaderProgress !== undefined;
+    const isRepeated = previous !== undefined && progressOf(member, previous.facts)?.atMs === progress?.atMs;
     const lag = isComparable
-      ? judgeReplica(progress, leaderProgress, areAllConnected, before)
+      ? judgeReplica({ ...progress, isRepeated }, leaderProgress, areAllConnected, before)
       : { standing: unproved(before) };
     const missesWrites = lag.standing === 'behind' || member.verdict === 'down' || member.unreachable;
     const hasCaughtUp =

@@ -92,6 +92,18 @@ describe('a replica of a busy primary', () => {
       expect([verdicts(world), plan(world).typed]).toEqual(['ok ok ok', undefined]);
   });
 
+  it('does not count as stalled because one answer is judged twice', () => {
+    // The primary feeds node02, which feeds node03. Both answer a moment after the primary.
+    const cascade = writing(
+      { node02: (position) => position - 300, node03: (position) => position - 300 },
+      1,
+    );
+    const answers: Answers = (target, atMs) => cascade(target, target.node === 'node01' ? atMs - 3 : atMs);
+    const world = looked(round(fresh(), answers), 'node01', [unit('db')]);
+    expect(verdicts(world)).toBe('ok ok ok');
+    expect(verdicts(round(world, answers))).toBe('ok ok ok');
+  });
+
   it('stays a fault while it is always a minute late', () => {
     const answers = writing({ node02: (position) => position - 60_000 });
     for (
