@@ -4,6 +4,7 @@ import { judgeOptionsOf, probeOptionsOf } from '../config/judge-options.ts';
 import type { Config } from '../config/types.ts';
 import { nodesToDiagnose } from '../diagnose/clues/clues.ts';
 import { slowLimitMs, tookTooLong } from '../diagnose/health/check-verdict.ts';
+import { isLagUndecided } from '../diagnose/health/replication.ts';
 import { judge } from '../diagnose/judge.ts';
 import { emptyFacts, failureOf, observe } from '../facts/fold-facts.ts';
 import { lagOfPoll } from '../facts/own-lag.ts';
@@ -151,20 +152,31 @@ export const pollOnce = async (
   const collect = ({ node, collectors }: NodeCollector, isWanted: (collector: Schedule) => boolean) =>
     poller.pollNow(collectors.filter(isWanted).map(({ name }) => taskId(node.name, name)));
 
+  const resultsOf = ({ id }: CheckTarget) => results.get(id) ?? [];
+  const hasPassed = (target: CheckTarget) => resultsOf(target).some(({ ok }) => ok);
+  const fallOf = ({ spec }: CheckTarget) => spec.fall ?? config.poll.fall;
+
+  /** Polls after a pause. A check that fails after it has passed is repeated until it passes or counts as failed. */
+  const pollAgain = async (some: readonly CheckTarget[], polls = 1): Promise<void> => {
+    await pause(AGAIN_MS, stopped);
+    await pollChecks(some);
+    const unconfirmed = some.filter(
+      (one) => hasPassed(one) && !resultsOf(one).at(-1)?.ok && polls < fallOf(one),
+    );
+    if (unconfirmed.length > 0 && !stopped.aborted) await pollAgain(unconfirmed, polls + 1);
+  };
+
   /** Resolves with one check that has passed for each node that has one. */
   const confirmChecks = async (): Promise<ReadonlyMap<NodeName, CheckTarget>> => {
-    const resultsOf = ({ id }: CheckTarget) => results.get(id) ?? [];
     let unconfirmed = targets;
     for (let polls = 1; unconfirmed.length > 0 && !stopped.aborted; polls += 1) {
       await pollChecks(unconfirmed);
-      unconfirmed = unconfirmed.filter((one) => {
-        const { fall = config.poll.fall } = one.spec;
-        return polls < 2 * fall && !isConfirmed(one, resultsOf(one), fall);
-      });
+      unconfirmed = unconfirmed.filter(
+        (one) => polls < 2 * fallOf(one) && !isConfirmed(one, resultsOf(one), fallOf(one)),
+      );
       if (unconfirmed.length > 0) await pause(AGAIN_MS, stopped);
     }
-    const passed = targets.filter((one) => resultsOf(one).some(({ ok }) => ok));
-    return new Map(passed.map((target) => [target.node, target]));
+    return new Map(targets.filter(hasPassed).map((target) => [target.node, target]));
   };
 
   const pollNode = async (host: NodeCollector, passing: ReturnType<typeof confirmChecks>): Promise<void> => {
@@ -195,14 +207,13 @@ export const pollOnce = async (
     // The members of a quorum are never polled at the same moment: a second poll settles who leads, and whether two do.
     const quorate = new Set(topology.services.flatMap(({ name, quorum }) => (quorum ? [name] : [])));
     const secondPoll = passing.then(async (passed) => {
-      await pause(AGAIN_MS, stopped);
       // A timeout is blamed on the service only if its node, or another one, has answered since.
-      await pollChecks(targets.filter((one) => quorate.has(one.service) || passed.get(one.node) === one));
+      await pollAgain(targets.filter((one) => quorate.has(one.service) || passed.get(one.node) === one));
     });
     await Promise.all([passing, ...nodes.map((one) => pollNode(one, passing))]);
     const maintenance = await readMaintenance(config, clock.now(), context.onFault);
     unjudged.push(...maintenance);
-    const { causes, facts, instances } = judgeNow();
+    const { causes, facts } = judgeNow();
     if (causes.length > 0) context.onTrouble?.();
     const answering = nodes.filter(({ node }) => facts.units.has(node.name));
     // Which units are unhealthy is known only after a first judgement.
@@ -211,15 +222,16 @@ export const pollOnce = async (
       if (snapshot !== undefined) unjudged.push({ kind: 'units', node: node.name, snapshot });
     });
     await Promise.all([secondPoll, ...memoryReads]);
-    // A stalled replica shows only between two judgements, and the first may already have included the second poll.
-    const lagging = [...instances.values()].flatMap(({ service, replica }) => (replica?.owes ? service : []));
-    if (lagging.length > 0) {
-      await pause(AGAIN_MS, stopped);
-      await pollChecks(
-        targets.filter(({ id, service }) => lagging.includes(service) && results.get(id)?.at(-1)?.ok),
+    let second = judgeNow();
+    // A stalled replica shows only between two judgements with different answers. If ssh was slow, the first judgement
+    // has already included the second poll, so a third poll is needed.
+    const undecided = [...second.instances.values()].filter(({ replica }) => isLagUndecided(replica));
+    if (undecided.length > 0) {
+      await pollAgain(
+        targets.filter((one) => hasPassed(one) && undecided.some(({ service }) => service === one.service)),
       );
+      second = judgeNow();
     }
-    const second = judgeNow();
     const sampleNodes = nodesToDiagnose([...second.causes, ...second.warnings], second);
     const troubled = answering.filter(
       ({ node }) => sampleNodes.has(node.name) || facts.units.get(node.name)?.units.some(isFailing),

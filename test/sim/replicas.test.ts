@@ -8,18 +8,24 @@ import { simulate } from './harness/simulated.ts';
 
 /** With this delay of each ssh command, all checks have been polled twice before systemd answers. */
 const SSH_DELAY_MS = 400;
+const LOST = { kind: 'timeout', detail: 'no answer' } as const;
 
-const statusOf = async (recording: string) => {
+/** `isLost` selects the polls of the primary, counted from 1, that get no answer. */
+const statusOf = async (recording: string, isLost = (_poll: number) => false) => {
   const { clock, network, directory, configure, run } = simulate();
   const { quorum, checks } = known('patroni');
   const services = [{ name: 'db', unit: 'iam.service', quorum, checks: checks.slice(0, 1) }];
   writeFileSync(join(directory, 'db.yaml'), JSON.stringify({ name: 'db', services }), { mode: 0o600 });
   configure({ topology: 'db.yaml', nodes: ['node01', 'node02', 'node03'] });
 
+  let polls = 0;
   vi.spyOn(network, 'createProber').mockReturnValue({
     probe: async ({ node, spec }) => {
       const role = node === 'node03' ? 'primary' : 'replica';
-      return { ...(await recordedResult(spec, `patroni-${recording}-${role}`)), atMs: clock.now() };
+      const result = { ...(await recordedResult(spec, `patroni-${recording}-${role}`)), atMs: clock.now() };
+      if (role === 'primary') polls += 1;
+      if (role === 'replica' || !isLost(polls)) return result;
+      return { ok: false, atMs: result.atMs, phases: result.phases, failure: LOST };
     },
     close: async () => {},
   });
@@ -47,6 +53,19 @@ it.each(['unfed', 'unfed-idle'])(
   },
 );
 
+it.each([2, 3])('finds disconnected replicas although poll %i of the primary is lost', async (lost) => {
+  const { stdout, exitCode } = await statusOf('unfed', (poll) => poll === lost);
+  expect(stdout).toContain('replica lacks writes of node03');
+  expect(exitCode).toBe(1);
+});
+
+it('finds a primary that stops answering after its first poll', async () => {
+  const { stdout, exitCode } = await statusOf('three', (poll) => poll > 1);
+  expect(stdout).toContain('db is down on node03: timeout');
+  expect(exitCode).toBe(1);
+});
+
 it('is healthy while the replicas stream', async () => {
   expect(await statusOf('three')).toMatchObject({ exitCode: 0 });
+  expect(await statusOf('three', (poll) => poll === 2)).toMatchObject({ exitCode: 0 });
 });

@@ -28,7 +28,10 @@ import {
 } from './follow.ts';
 import { loggedMsOf, type Range, type RangeContent } from './read-ranges.ts';
 
-/** The polling interval for a journal without requests, and for a node without log files, ms. */
+/**
+ * Logs without a request or an error for this long count as idle, ms. It is also the polling interval for a journal
+ * without requests, and for a node without log files.
+ */
 const IDLE_MS = 60_000;
 const JOURNAL_PAST_S = 900;
 const TOO_MANY = {
