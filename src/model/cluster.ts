@@ -123,6 +123,11 @@ export type InstanceState = {
   readonly unmet?: UnitName;
   /** Set if the instance is degraded only because the members of its group contradict each other. */
   readonly split?: SplitKind;
+  /**
+   * Set if the instance passes its checks, and is degraded only by a finding. With a `fault`, such as failing requests,
+   * it does not do its work properly. With a `warning`, it is not known to fail.
+   */
+  readonly degradedBy?: 'fault' | 'warning';
   /** When this verdict began. */
   readonly sinceMs: number;
   /** When the instance was first seen down; failed attempts to start do not reset this. */
@@ -309,7 +314,10 @@ export type ClusterHealth = ObservedCluster & {
   readonly insecure: boolean;
 };
 
-/** All that is known of a cluster at one moment, as `judge` returns it. `lookup.ts` answers questions about it. */
+/**
+ * All that is known of a cluster at one moment, as `judge` returns it. The states of its instances and services include
+ * the findings. `lookup.ts` answers questions about it.
+ */
 export type Cluster = ClusterHealth & {
   /** Every problem, the most important first. All fields below are derived from this list. */
   readonly findings: readonly Finding[];
@@ -320,8 +328,11 @@ export type Cluster = ClusterHealth & {
   readonly causes: readonly Finding[];
   /** The problems that no failing instance shows: warnings, and users' requests that fail. */
   readonly warnings: readonly Finding[];
-  /** The states for rows and counts, in which an instance with a warning is degraded. Plans never read them. */
-  readonly rows: Pick<ClusterHealth, 'instances' | 'services' | 'levels' | 'counts'>;
+  /**
+   * The health as the checks and systemd alone show it; absent if the findings add nothing to that. Only a later
+   * judgement may read it, through `assessmentOf`.
+   */
+  readonly assessment?: ClusterHealth;
   /** The faults of the last minutes, by which the next judgement recognises one that recurs. */
   readonly series: readonly FaultSeries[];
 };

@@ -22,6 +22,9 @@ type WithInstances = Pick<ClusterHealth, 'instances'>;
 /** One service on one node. */
 type Place = { readonly service: ServiceName; readonly node: NodeName };
 
+/** The input for the next judgement, which must not take the findings of this one for results of checks. */
+export const assessmentOf = (cluster: Cluster): ClusterHealth => cluster.assessment ?? cluster;
+
 export const nodeByName = ({ nodes }: Pick<Inventory, 'nodes'>, name: NodeName): ClusterNode | undefined =>
   nodes.find((node) => node.name === name);
 

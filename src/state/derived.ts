@@ -2,6 +2,7 @@
 
 import { plannedSteps } from '../act/plan/steps.ts';
 import { headlineClues } from '../diagnose/clues/clues.ts';
+import { failingRequests, failingRequestsText } from '../diagnose/detectors/traffic.ts';
 import { capabilityWord } from '../diagnose/impact/capabilities.ts';
 import { requestPath } from '../diagnose/impact/request-path.ts';
 import type { NextStep } from '../diagnose/steps/proposal.ts';
@@ -30,20 +31,18 @@ export const shownCluster = (state: AppState): Cluster => shown(state).cluster;
 
 export const firstCluesOf = oncePer(shownCluster, (state) => headlineClues(shownCluster(state)));
 
-/** The cluster with the verdicts for rows and counts, in which an instance with a warning is degraded. */
-export const listedCluster = oncePer(shownCluster, (state) => ({
-  ...shownCluster(state),
-  ...shownCluster(state).rows,
-}));
-
 export const requestPathOf = oncePer(shownCluster, (state) => requestPath(shownCluster(state)));
 
 /** "New VMs lost; Metrics lost. A create-VM request dies at …", to paste into a message. */
 export const impactText = (state: AppState): string => {
-  const affected = shown(state)
-    .cluster.capabilities.filter((capability) => capability.state !== 'works')
-    .map((capability) => `${capability.title} ${capabilityWord(capability.state)}`);
-  const summary = affected.length === 0 ? 'No loss is seen.' : `${affected.join('; ')}.`;
+  const cluster = shownCluster(state);
+  const losses = [
+    ...failingRequests(cluster).map((failing) => failingRequestsText(failing, cluster)),
+    ...cluster.capabilities
+      .filter((capability) => capability.state !== 'works')
+      .map((capability) => `${capability.title} ${capabilityWord(capability.state)}`),
+  ];
+  const summary = losses.length === 0 ? 'No loss is seen.' : `${losses.join('; ')}.`;
   return `${summary} ${requestPathOf(state).sentence}`.trim();
 };
 

@@ -16,7 +16,7 @@ import { listNodes } from '../model/text/name-lists.ts';
 import { serviceByName, stepByName } from '../model/topology/graph.ts';
 import { isQueued, openRollouts, queueRowsOf, rolloutRowId } from './actions.ts';
 import { bootRowIds, holderRow } from './boot.ts';
-import { listedCluster, nextStepId, nextStepsOf, oncePer, oncePerState } from './derived.ts';
+import { nextStepId, nextStepsOf, oncePer, oncePerState, shownCluster } from './derived.ts';
 import { hostFigures, instanceFiguresOf, sortedBy } from './figures.ts';
 import { groupNodes, type NodeGroup } from './node-groups.ts';
 import { locate } from './selection.ts';
@@ -62,7 +62,7 @@ export const treeRowsOf = oncePerState((state): readonly TreeRow[] => {
   if (state.fleet !== undefined) return [];
   const { anchor, sort } = treeFrame(state.ui);
   const rows = treeRows({
-    cluster: listedCluster(state),
+    cluster: shownCluster(state),
     mode: sort === undefined ? state.ui.treeMode : 'instances',
     unfolded: state.ui.unfolded,
     kept: anchor?.id,

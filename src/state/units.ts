@@ -9,7 +9,7 @@ import { serviceAt } from '../model/topology/same-unit.ts';
 import { byUnitName, unitNames, unitsThere } from '../model/topology/service-units.ts';
 import { hasFailed, hasProcesses, isInactive, isLoaded, isRunning } from '../model/unit.ts';
 import type { ListedUnit, UnitLists, UnitSort } from '../model/unit-list.ts';
-import { listedCluster, oncePer, shownCluster } from './derived.ts';
+import { oncePer, shownCluster } from './derived.ts';
 import type { AppState, ResourceId } from './state.ts';
 import { targetOf, unitSubject } from './subjects.ts';
 import { filterOf } from './tree/filter.ts';
@@ -54,7 +54,7 @@ const WEIGHTS: Readonly<Record<UnitSort, (listed: ListedUnit) => number | undefi
 
 /** The watched units of each connected node. Their state is newer than the unit list, and is known without it. */
 const watchedOf = oncePer(shownCluster, (state) => {
-  const cluster = listedCluster(state);
+  const cluster = shownCluster(state);
   const cause = leadingCause(cluster);
   const byUnit = Map.groupBy(cluster.instances.values(), ({ node, unit }) => `${node} ${unit?.unit}`);
   const connected = state.inventory.nodes.filter(({ name }) => isLinkUp(cluster, name));

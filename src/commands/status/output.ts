@@ -166,12 +166,11 @@ export const statusText = (cluster: Cluster, zone: TimeZone = 0): string => {
   const nodes = inventory.nodes.length <= 12 ? inventory.nodes : [];
   const rows = [['SERVICE', 'STATE', 'REASON', ...nodes.map(({ name }) => name)]];
   const folded = new Set(topology.services.filter(isFolded).map(({ name }) => name));
-  const listed = cluster.rows;
-  for (const service of listed.services.values()) {
+  for (const service of cluster.services.values()) {
     if (service.verdict === 'ok' && folded.has(service.name)) continue;
     folded.delete(service.name);
     const cells = nodes.map((node) => {
-      const instance = listed.instances.get(`${service.name}@${node.name}`);
+      const instance = cluster.instances.get(`${service.name}@${node.name}`);
       return isStandby(instance) ? (instance?.word ?? '') : (instance?.verdict ?? '-');
     });
     rows.push([service.name, service.verdict, reasonText(service.reason) || '-', ...cells]);

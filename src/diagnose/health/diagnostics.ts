@@ -30,9 +30,10 @@ export const SSH_PORT = 22;
 export const failingChecks = ({ checks }: InstanceState, { facts }: ClusterHealth): readonly CheckFacts[] =>
   checks.flatMap(({ id, verdict }) => (verdict === 'ok' ? [] : (facts.checks.get(id) ?? [])));
 
-/** The instance's unit is failing, or is up while the instance is not healthy. */
-export const needsDiagnostics = ({ verdict, unit }: InstanceState): boolean =>
+/** The instance's unit is failing, or is up while its checks or its processes show a fault. */
+export const needsDiagnostics = ({ verdict, unit, degradedBy }: InstanceState): boolean =>
   unit !== undefined &&
+  degradedBy === undefined &&
   (isFailing(unit) || (isUp(unit) && ['down', 'degraded', 'blocked'].includes(verdict)));
 
 /** The diagnostics of the instance's present fault; undefined if they are of another run, or too old. */

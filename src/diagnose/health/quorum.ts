@@ -30,7 +30,7 @@ export type Member = Pick<
   | 'unit'
   | 'mayBeSteppingDown'
 > &
-  Partial<Pick<JudgedInstance, 'checks'>>;
+  Partial<Pick<JudgedInstance, 'checks' | 'degradedBy'>>;
 
 /** The votes that a group of `expected` members needs: a majority. */
 export const votesNeeded = (expected: number): number => Math.floor(expected / 2) + 1;
@@ -306,8 +306,10 @@ export const isWorking = ({
   verdict,
   reason,
   checks,
-}: Pick<Member, 'verdict' | 'reason' | 'checks'>): boolean =>
+  degradedBy,
+}: Pick<Member, 'verdict' | 'reason' | 'checks' | 'degradedBy'>): boolean =>
   verdict === 'ok' ||
+  degradedBy !== undefined ||
   (verdict === 'degraded' &&
     FAULTS_OUTSIDE_CHECKS.includes(reason?.kind) &&
     checks?.every((check) => check.verdict === 'ok') === true) ||

@@ -59,6 +59,7 @@ type Member = InstanceState & { readonly unreachable: boolean };
 /** The instance answers all checks, perhaps slowly, and is degraded for another reason, such as its unit. */
 export const isDegradedButAnswering = (member: InstanceState): boolean =>
   member.verdict === 'degraded' &&
+  member.degradedBy !== 'fault' &&
   member.checks.every((check) => check.verdict === 'ok' || check.reason?.kind === 'slow');
 
 const isSlow = (member: Member): boolean =>
@@ -67,6 +68,12 @@ const isSlow = (member: Member): boolean =>
 /** A dependency blocks the instance, but some of its checks pass, as with a proxy that has lost one backend. */
 const isPartlyBlocked = ({ verdict, checks }: InstanceState): boolean =>
   verdict === 'blocked' && checks.some((check) => check.verdict === 'ok');
+
+/** How well the instance does its work for callers, which a mere warning does not change. */
+const workingVerdict = (instance: InstanceState): InstanceState['verdict'] => {
+  if (isPartlyBlocked(instance)) return 'degraded';
+  return instance.degradedBy === 'warning' ? 'ok' : ownVerdict(instance);
+};
 
 const isUnavailable = (member: Member): boolean =>
   member.verdict === 'down' || member.verdict === 'blocked' || member.unreachable;
@@ -215,7 +222,7 @@ const serviceImpactOf = (
     ...instance,
     // When members disagree about the leader, each side goes on working. That is a risk of the group, not a fault of
     // this member.
-    verdict: isPartlyBlocked(instance) ? 'degraded' : ownVerdict(instance),
+    verdict: workingVerdict(instance),
     unreachable: isOutOfReach(all, instance.node),
   }));
   const unavailable = members.filter(

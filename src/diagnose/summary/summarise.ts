@@ -1,20 +1,17 @@
 /**
- * Derives everything that sums up a cluster from its ranked findings: the verdict, the order of the causes, the states of
- * the rows and the headline. This is the only place that decides why the header has its colour. Pure.
+ * Derives everything that sums up a cluster from its ranked findings: the verdict, the order of the causes and the
+ * headline. This is the only place that decides why the header has its colour. Pure.
  */
 
-import type { Cluster, ClusterHealth, LevelState, Verdict } from '../../model/cluster.ts';
+import type { Cluster, ClusterHealth, Verdict } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
 import { causesOf, instanceSubject, subjectName } from '../../model/finding.ts';
-import { instancesAmong } from '../../model/lookup.ts';
 import { maintenanceFor } from '../../model/maintenance.ts';
-import { pick } from '../../model/pick.ts';
 import { share } from '../../model/share.ts';
 import { detectorOf } from '../detectors/list.ts';
-import { countVerdicts, worst } from '../health/rollup.ts';
+import { worst } from '../health/rollup.ts';
 import { likelyRoot } from '../link/likely-root.ts';
 import { isFault } from '../rank.ts';
-import { reasonCell } from '../reasons/text.ts';
 import { nextSeries } from './episodes.ts';
 import { headlineTexts } from './headline.ts';
 
@@ -63,27 +60,6 @@ const orderCauses = (findings: readonly Finding[], cluster: ClusterHealth): read
   ];
 };
 
-/** The states for rows and counts: an instance with a warning is degraded, and so are its service and its level. */
-const rowsOf = (warnings: readonly Finding[], cluster: ClusterHealth): Cluster['rows'] => {
-  const warned = warnings.flatMap(({ role, subjects, reason }) =>
-    instancesAmong(cluster, role === 'anomaly' ? [] : subjects).map((instance) => ({ instance, reason })),
-  );
-  if (warned.length === 0) return pick(cluster, 'instances', 'services', 'levels', 'counts');
-  const [instances, services] = [new Map(cluster.instances), new Map(cluster.services)];
-  for (const { instance, reason } of warned) {
-    const service = services.get(instance.service);
-    // The most severe warning comes first, and gives the instance and its service the same reason.
-    if (instances.get(instance.id) !== cluster.instances.get(instance.id)) continue;
-    instances.set(instance.id, { ...instance, verdict: 'degraded', reason, word: reasonCell(reason) });
-    if (service?.verdict === 'ok') services.set(service.name, { ...service, verdict: 'degraded', reason });
-  }
-  const levels = cluster.levels.map((level): LevelState => {
-    const isWarned = level.services.some((name) => services.get(name)?.verdict === 'degraded');
-    return level.verdict === 'ok' && isWarned ? { ...level, verdict: 'degraded' } : level;
-  });
-  return { instances, services, levels, counts: countVerdicts(instances.values()) };
-};
-
 /** Derives a cluster's summary from its ranked findings. Parts that equal those of `previous` are reused. */
 export const summarise = (
   ranked: readonly Finding[],
@@ -111,7 +87,6 @@ export const summarise = (
     headline: share(previous?.headline, headline),
     causes: share(previous?.causes, causes),
     warnings: share(previous?.warnings, warnings),
-    rows: rowsOf([...causes.filter(({ reason }) => reason?.kind === 'warning'), ...warnings], cluster),
     series: share(previous?.series, nextSeries(previous?.series ?? [], causes, cluster)),
   };
 };

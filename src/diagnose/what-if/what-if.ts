@@ -7,7 +7,7 @@
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { CapabilityState, Cluster, ClusterHealth, QuorumState } from '../../model/cluster.ts';
 import { type ClusterNode, type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
-import { instancesOf, isOutOfReach, unitOn } from '../../model/lookup.ts';
+import { assessmentOf, instancesOf, isOutOfReach, unitOn } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import {
   type Dependency,
@@ -37,6 +37,7 @@ import { servesNobody } from '../health/rollup.ts';
 import { ownVerdict } from '../health/split.ts';
 import { judgeEffects } from '../impact/capabilities.ts';
 import { hasNoUserImpact } from '../impact/evidence.ts';
+import { withFindings } from '../summary/with-findings.ts';
 import { type Stopped, withServiceLost, withStopped } from './hypothesis.ts';
 import type {
   CapabilityChange,
@@ -120,13 +121,20 @@ const failingWithout = (
 /** Evaluates the cluster after the stop, propagating each lost service to its dependents until nothing changes. */
 const healthAfterStop = (cluster: Cluster, stopped: Stopped): ClusterHealth => {
   const { topology, inventory, options, atMs: nowMs } = cluster;
-  const input = { topology, inventory, options, nowMs, previous: cluster, isHypothetical: true } as const;
+  const input = {
+    topology,
+    inventory,
+    options,
+    nowMs,
+    previous: assessmentOf(cluster),
+    isHypothetical: true,
+  } as const;
   const propagated = new Set(lostServices(cluster));
   let during = assessHealth({ ...input, facts: withStopped(cluster, stopped) });
   for (;;) {
     const lost = lostServices(during);
     const [nextLost] = [...lost].filter((name) => !propagated.has(name));
-    if (nextLost === undefined) return during;
+    if (nextLost === undefined) return withFindings(during, cluster.findings);
     propagated.add(nextLost);
     const facts = withServiceLost(during, nextLost, failingWithout(nextLost, during, lost));
     if (facts !== during.facts) during = assessHealth({ ...input, facts });

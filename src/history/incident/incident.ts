@@ -4,11 +4,13 @@
  * same time. A report is rendered from it. Pure.
  */
 
+import { failingRequests } from '../../diagnose/detectors/traffic.ts';
 import { presentEffects } from '../../diagnose/impact/user-impact.ts';
 import { ourTimeAt } from '../../facts/node-clock.ts';
 import type { Change, Changes } from '../../model/change.ts';
 import type { CapabilityState, Cluster, ServiceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import { serviceTitle } from '../../model/topology/graph.ts';
 import { type Act, isCommandOf } from './acts.ts';
 import {
   type Fault,
@@ -23,7 +25,11 @@ import { type ClusterStatus, statusOf, worstStatus } from './status.ts';
 import { createTracker, enclosingPeriod, type Period, type TrackedPeriod, totalMs } from './tracker.ts';
 
 /** The state of a capability. With `isEffect`, the title is a sentence from the topology: "PostgreSQL is read-only". */
-export type Loss = Pick<CapabilityState, 'title' | 'state' | 'isGuess'> & { readonly isEffect: boolean };
+export type Loss = Pick<CapabilityState, 'title' | 'state' | 'isGuess'> & {
+  readonly isEffect: boolean;
+  /** The loss was counted in an access log, and not derived from the topology. */
+  readonly isMeasured?: true;
+};
 
 type HeadlineSample = Pick<ClusterStatus, 'verdict' | 'sentence'>;
 type ServiceSample = Pick<ServiceState, 'name' | 'verdict'>;
@@ -82,6 +88,15 @@ const recoveryOf = (
   return restarts.every(({ isAutomatic }) => isAutomatic) ? 'automatic-restart' : 'start';
 };
 
+/** The services whose real requests fail. */
+const requestLosses = (cluster: Cluster): readonly Loss[] =>
+  failingRequests(cluster).map(({ service }) => ({
+    title: `Requests to ${serviceTitle(cluster.topology, service)}`,
+    state: 'degraded',
+    isEffect: false,
+    isMeasured: true,
+  }));
+
 /** Call `add` with each state of the cluster, oldest first, and then `finish`. */
 export const createIncident = () => {
   const trackers = {
@@ -119,7 +134,7 @@ export const createIncident = () => {
     trackers.statuses.update(atMs, [statusOf(cluster)]);
     trackers.headlines.update(atMs, [{ verdict, sentence: headline.sentence }]);
     trackers.services.update(atMs, services);
-    trackers.losses.update(atMs, lossesIn(cluster));
+    trackers.losses.update(atMs, [...requestLosses(cluster), ...lossesIn(cluster)]);
     trackers.findings.update(atMs, findings);
     for (const [node, changes] of facts.changes) changesByNode.set(node, changes);
     for (const [node, { bootId }] of facts.units) if (!firstBootIds.has(node)) firstBootIds.set(node, bootId);

@@ -14,12 +14,14 @@ import type {
   CheckFacts,
   Cluster,
   ClusterFacts,
+  ClusterHealth,
   InstanceState,
   NodeState,
   PushedEvents,
   ServiceState,
 } from '../../model/cluster.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
+import { assessmentOf } from '../../model/lookup.ts';
 import type { LogLine, NodeUnits, Observation, ProbeResult } from '../../model/observation.ts';
 import { pick } from '../../model/pick.ts';
 import type { Rollout } from '../../model/rollout.ts';
@@ -47,7 +49,7 @@ const ofNode = (state: NodeState) => ({
 });
 
 /** Picks the fields of a judgement that the next judgement reads. */
-const memoryOf = ({ instances, services, nodes, series }: Cluster) =>
+const memoryOf = ({ instances, services, nodes }: ClusterHealth, series: Cluster['series']) =>
   ({
     instances: [...instances.values()].map(ofInstance),
     services: [...services.values()].map(ofService),
@@ -194,7 +196,7 @@ export const beginFile = (state: Recorded) => {
   });
   const written = new Map(actions.map((action) => [action.id, action]));
   const writtenRollouts = new Map(rollouts.map((one) => [one.id, one]));
-  let memory = memoryOf(cluster);
+  let memory = memoryOf(assessmentOf(cluster), cluster.series);
   let { lag } = options;
 
   const pack = (observations: readonly Observation[], atMs: number, isInOrder: boolean) => {
@@ -267,7 +269,7 @@ export const beginFile = (state: Recorded) => {
         const hasLag = after.options.lag !== lag;
         lag = after.options.lag;
         const previousMemory = memory;
-        memory = memoryOf(after.cluster);
+        memory = memoryOf(assessmentOf(after.cluster), after.cluster.series);
         const memoryDelta = deltaOf(previousMemory, memory);
         const isInOrder = wasSetBack(before.facts, observations);
         const { results, snapshots, others } = pack(observations, after.nowMs, isInOrder);

@@ -12,7 +12,7 @@ import { withClusterFlags } from '../../model/text/shell-quote.ts';
 import { type Dependency, dependenciesOf, dependentsOf, serviceByName } from '../../model/topology/graph.ts';
 import { hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
-import { listedCluster } from '../../state/derived.ts';
+import { shownCluster } from '../../state/derived.ts';
 import { whatIfOf } from '../../state/what-if.ts';
 import { Field, Section, useIsPreview } from '../parts/page.tsx';
 import { stateText } from '../tree/tree-words.ts';
@@ -22,7 +22,7 @@ type Props = { readonly service: Service };
 
 export const DependsSection = ({ service }: Props) => {
   const topology = useSelector((state) => state.topology);
-  const { services } = useSelector(listedCluster);
+  const { services } = useSelector(shownCluster);
   const rowOf = ({ service: name, by }: Dependency): VerdictRow => {
     const { verdict = 'unknown', reason } = services.get(name) ?? {};
     return {

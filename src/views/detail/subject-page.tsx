@@ -11,7 +11,7 @@ import { refOf } from '../../model/resource-ref.ts';
 import { formatAge, formatClock } from '../../model/text/durations.ts';
 import { serviceByName, stepByName } from '../../model/topology/graph.ts';
 import { bootOf } from '../../state/boot.ts';
-import { listedCluster } from '../../state/derived.ts';
+import { shownCluster } from '../../state/derived.ts';
 import { fleetRowsOf, instanceOfSubject, selectedSubject } from '../../state/rows.ts';
 import { type AppState, isOneHost, isThisHost, type ResourceId, shown } from '../../state/state.ts';
 import { CURVE_SPAN, Curves, hostCharts } from '../curves.tsx';
@@ -95,7 +95,7 @@ const InstancePage = ({ instance }: { readonly instance: InstanceState }) => {
 };
 
 const ServicePage = ({ service }: { readonly service: ServiceState }) => {
-  const { instances } = useSelector(listedCluster);
+  const { instances } = useSelector(shownCluster);
   const topology = useSelector((state) => state.topology);
   const spec = serviceByName(topology, service.name);
   const level = !useSelector(isOneHost) && topology.levels.find(({ number }) => number === spec?.level);
@@ -125,7 +125,7 @@ const ServicePage = ({ service }: { readonly service: ServiceState }) => {
 };
 
 const LevelPage = ({ level }: { readonly level: LevelState }) => {
-  const { services } = useSelector(listedCluster);
+  const { services } = useSelector(shownCluster);
   const spec = useSelector(({ topology }) => topology.levels.find(({ number }) => number === level.number));
   const rows = level.services
     .flatMap((name) => services.get(name) ?? [])
@@ -196,7 +196,7 @@ const UnwatchedPage = ({ node }: { readonly node: string }) => (
 /** The page of any subject, or a note if the subject no longer exists. */
 export const SubjectPage = ({ id }: { readonly id: ResourceId | undefined }) => {
   const state = useAppState();
-  const cluster = listedCluster(state);
+  const cluster = shownCluster(state);
   const ref = refOf(id);
   const instance = instanceOfSubject({ ...shown(state), cluster }, id);
   if (instance) return <InstancePage instance={instance} />;

@@ -9,7 +9,7 @@ import { useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import { hasOnlyAnomaly } from '../../model/finding.ts';
-import { listedCluster } from '../../state/derived.ts';
+import { shownCluster } from '../../state/derived.ts';
 import { type AppState, isOneHost, shown } from '../../state/state.ts';
 import { storyOf, toldState } from '../../state/story.ts';
 import { Area, Bar, Row, Stack } from '../parts/boxes.tsx';
@@ -32,7 +32,7 @@ const Time = () =>
 const Title = () => {
   const { columns } = useViewport();
   const { bannerColumns, texts } = useDerived((state) => titleOf(state, columns));
-  const counts = useDerived((state) => listedCluster(state).counts);
+  const counts = useDerived((state) => shownCluster(state).counts);
   return (
     <Row paddingX={1} columnGap={TITLE_GAP}>
       {/* Parts that do not fit wrap into a second row, which is hidden. */}

@@ -3,7 +3,7 @@
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { listedCluster } from '../../state/derived.ts';
+import { shownCluster } from '../../state/derived.ts';
 import { type GroupRow, nodeRowsOf, selectedGroup, selectedSubject } from '../../state/rows.ts';
 import { nodeRowId } from '../../state/subjects.ts';
 import { PagePane } from '../detail/subject-page.tsx';
@@ -22,7 +22,7 @@ const GroupCells = ({ group: { name, verdict, words, nodes, isFolded } }: { read
   const { glyph, symbols } = useTheme();
   const { columns } = useViewport();
   const marks = useSelector(({ ui }) => ui.marks);
-  const { instances } = useSelector(listedCluster);
+  const { instances } = useSelector(shownCluster);
   const marked = new Set([...marks].map((id) => instances.get(id)?.node));
   return (
     <Row gap={1} flexGrow={1} flexBasis={0}>

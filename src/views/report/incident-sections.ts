@@ -64,7 +64,8 @@ const summarySection = (incident: Incident, clock: Clock): readonly Block[] => {
   ];
 };
 
-const lossText = ({ state, isEffect, isGuess }: Loss): string => {
+const lossText = ({ state, isEffect, isGuess, isMeasured }: Loss): string => {
+  if (isMeasured) return 'some failed or were slow';
   if (isEffect) return isGuess ? 'may have occurred' : 'occurred';
   return state === 'lost' ? 'did not work' : 'was degraded';
 };

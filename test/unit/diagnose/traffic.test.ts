@@ -68,7 +68,7 @@ describe('failing requests', () => {
       verdict: 'down',
       sentence: '48 % of requests fail since 20:53: /checkout returns 502 (web on node02).',
     });
-    expect(cluster.rows.instances.get('web@node02')?.verdict).toBe('degraded');
+    expect(cluster.instances.get('web@node02')?.verdict).toBe('degraded');
     expect(cluster.headline.remedy).toContain('web on node02');
   });
 
@@ -270,9 +270,9 @@ describe('an accept queue', () => {
 
   it('gives its row and the row of the service the same reason, also if requests fail there', () => {
     const errors = traffic('node02', { unit: 'app.service', failedShare: 0.1, failures: [failure()] });
-    const { rows } = judgedWith([queue, errors, waits('node02', {})]);
-    expect(rows.instances.get('app@node02')?.reason).toMatchObject({ kind: 'warning' });
-    expect(rows.instances.get('app@node02')?.reason).toEqual(rows.services.get('app')?.reason);
+    const cluster = judgedWith([queue, errors, waits('node02', {})]);
+    expect(cluster.instances.get('app@node02')?.reason).toMatchObject({ kind: 'warning' });
+    expect(cluster.instances.get('app@node02')?.reason).toEqual(cluster.services.get('app')?.reason);
   });
 
   it('is followed from node to node', () => {

@@ -208,7 +208,7 @@ describe('an endpoint that answers while its unit is stopped', () => {
     const state = judged(stoppedAt(healthy(), 900_000, 1_000_000));
     expect(state.warnings).toMatchObject([{ kind: 'stray-process', subjects: [named('fiberlb@node02')] }]);
     expect([state.verdict, state.headline.verdict]).toEqual(['ok', 'degraded']);
-    expect(state.rows.instances.get('fiberlb@node02')?.verdict).toBe('degraded');
+    expect(state.instances.get('fiberlb@node02')?.verdict).toBe('degraded');
   });
 
   test.each(['auto-restart', 'start'])('is a warning while the unit keeps failing to start (%s)', (sub) => {

@@ -1,0 +1,85 @@
+/**
+ * Adds the findings to the states of the instances. An instance may pass all its checks while its users' requests fail.
+ * It has only one state all the same, which the tree, the plans, the forecasts and the reports read. Pure.
+ */
+
+import type { ClusterHealth, InstanceState, LevelState, ServiceState } from '../../model/cluster.ts';
+import type { Finding } from '../../model/finding.ts';
+import { instancesAmong } from '../../model/lookup.ts';
+import { share, shareMap } from '../../model/share.ts';
+import { countVerdicts } from '../health/rollup.ts';
+import { judgeCapabilities } from '../impact/capabilities.ts';
+import { reasonCell } from '../reasons/text.ts';
+
+/** Whether the finding is a problem of its subjects that their health checks do not show. */
+const degradesSubjects = ({ role, verdict, reason, isUnexplained }: Finding): boolean => {
+  if (role === 'cause') return reason?.kind === 'warning';
+  return role === 'warning' ? verdict === 'degraded' : role === 'symptom' && isUnexplained === true;
+};
+
+/** When a finding has made the state degraded: now, unless it already was in the previous judgement. */
+const degradedSince = (
+  before: Pick<ServiceState, 'verdict' | 'sinceMs'> | undefined,
+  nowMs: number,
+): number => (before?.verdict === 'degraded' ? before.sinceMs : nowMs);
+
+/** Returns the healthy instances that a finding degrades. Of several findings, a fault counts before a warning. */
+const degradedInstances = (
+  health: ClusterHealth,
+  findings: readonly Finding[],
+  previous: ClusterHealth | undefined,
+): readonly InstanceState[] => {
+  const degraded = new Map<string, InstanceState>();
+  const { warning = [], fault = [] } = Object.groupBy(findings.filter(degradesSubjects), ({ role }) =>
+    role === 'warning' ? 'warning' : 'fault',
+  );
+  for (const { role, subjects, reason } of [...fault, ...warning]) {
+    for (const instance of instancesAmong(health, subjects)) {
+      if (instance.verdict !== 'ok' || degraded.has(instance.id)) continue;
+      degraded.set(instance.id, {
+        ...instance,
+        verdict: 'degraded',
+        degradedBy: role === 'warning' ? 'warning' : 'fault',
+        reason,
+        word: reasonCell(reason),
+        sinceMs: degradedSince(previous?.instances.get(instance.id), health.atMs),
+      });
+    }
+  }
+  return [...degraded.values()];
+};
+
+/**
+ * Returns the health in which each instance that is the subject of a finding is at least degraded, and so are its
+ * service and its level. Returns the same object if no finding adds anything. `findings` are ranked. Parts that equal
+ * those of `previous` are reused.
+ */
+export const withFindings = (
+  health: ClusterHealth,
+  findings: readonly Finding[],
+  previous?: ClusterHealth,
+): ClusterHealth => {
+  const degraded = degradedInstances(health, findings, previous);
+  if (degraded.length === 0) return health;
+  const instances = new Map(health.instances);
+  const services = new Map(health.services);
+  for (const instance of degraded) {
+    instances.set(instance.id, share(previous?.instances.get(instance.id), instance));
+    const service = services.get(instance.service);
+    if (service?.verdict !== 'ok') continue;
+    const sinceMs = degradedSince(previous?.services.get(service.name), health.atMs);
+    services.set(service.name, { ...service, verdict: 'degraded', reason: instance.reason, sinceMs });
+  }
+  const levels = health.levels.map((level): LevelState => {
+    const isDegraded = level.services.some((name) => services.get(name)?.verdict === 'degraded');
+    return level.verdict === 'ok' && isDegraded ? { ...level, verdict: 'degraded' } : level;
+  });
+  return {
+    ...health,
+    instances,
+    services: shareMap(previous?.services, services),
+    levels: share(previous?.levels, levels),
+    counts: share(previous?.counts, countVerdicts(instances.values())),
+    capabilities: share(previous?.capabilities, judgeCapabilities({ ...health, services, instances })),
+  };
+};
