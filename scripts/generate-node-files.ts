@@ -17,6 +17,7 @@ import { type Command, marker } from '../src/observe/systemd/parts.ts';
 import { PROCESSES_COMMAND, processStatsParts } from '../src/observe/systemd/process-stats.ts';
 import { pm2LogParts } from '../src/observe/systemd/programs.ts';
 import { OUTGOING_COMMAND, QUEUES_COMMAND } from '../src/observe/systemd/queues.ts';
+import { SHUTDOWN_PARTS } from '../src/observe/systemd/shutdown.ts';
 import { LISTENING_COMMAND } from '../src/observe/systemd/sockets.ts';
 import { FILES_COMMAND, RSS_COMMAND } from '../src/observe/systemd/unit-list.ts';
 import { ACCOUNTS_PARTS } from '../src/observe/systemd/user-units.ts';
@@ -45,7 +46,7 @@ const filterPlaceholders = (): Placeholders => {
   const readLine = remoteCommand(readArgv);
   // The filter hashes the line up to the quote that closes the script.
   const hashedText = readLine.slice(0, readLine.lastIndexOf("'"));
-  const { addresses, connecting, logins } = processStatsParts([]);
+  const { addresses, connecting, logins, client } = processStatsParts([]);
   // Without folders, the commands that search folders end with `--`.
   const searchesFolders = (command: Command): boolean => command.at(-1) === '--';
   const hints = hintCommands([]);
@@ -66,8 +67,10 @@ const filterPlaceholders = (): Placeholders => {
       OUTGOING_COMMAND,
       ...connecting,
       ...logins,
+      ...client,
       ...addresses,
     ),
+    shutdown: allow(...SHUTDOWN_PARTS.inhibitors, ...SHUTDOWN_PARTS.files, ...SHUTDOWN_PARTS.locks),
     accounts: allow(...Object.values(ACCOUNTS_PARTS).flat()),
     changes: allowLines(CHANGES_COMMAND, RPM_COMMAND),
   };

@@ -43,6 +43,7 @@ export const reconsider = (store: AppStore, plan: (request: PlanRequest) => Roll
     const hasChanged =
       state.facts.conditions !== before.facts.conditions ||
       state.facts.manifest !== before.facts.manifest ||
+      state.facts.shutdown !== before.facts.shutdown ||
       state.facts.unitSettings !== before.facts.unitSettings ||
       (openPlan(state) !== undefined && hazardInputsOf(state) !== hazardInputsOf(before)) ||
       (isRefused && (state.cluster !== before.cluster || state.rollouts !== before.rollouts));

@@ -163,7 +163,10 @@ export const createSession = ({
 
   const collectFor = async (trigger: 'plan' | 'send', plans: readonly Plan[]): Promise<void> => {
     const byNode = [...Map.groupBy(plans, ({ target }) => target.node)];
-    await Promise.all(byNode.map(([node, here]) => tasks.collect(node, trigger, { plans: here })));
+    const isConfirmed = trigger === 'send';
+    await Promise.all(
+      byNode.map(([node, here]) => tasks.collect(node, trigger, { plans: here, isConfirmed })),
+    );
     inbox.flush();
   };
   const askObstacles = (plans: readonly Plan[]): Promise<void> => {

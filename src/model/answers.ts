@@ -15,6 +15,7 @@ const always = (): boolean => true;
 export const REPLACES: { readonly [Name in AnswerName]: (answer: NodeAnswers[Name]) => boolean } = {
   relations: always,
   unitSettings: always,
+  shutdown: always,
   // A failed query does not erase rights that are already known.
   rights: ({ by }) => by !== 'unknown',
   starts: always,

@@ -17,6 +17,7 @@ import { maintenanceSchema } from './maintenance-schema.ts';
 import { manifestSchema } from './manifest.ts';
 import { processStatsSchema } from './process-stats.ts';
 import { checkIdSchema, mapOf, type Shape } from './schema.ts';
+import { shutdownSchema } from './shutdown.ts';
 import { queuesSchema, trafficSchema, waitsSchema } from './traffic.ts';
 
 export type { LinkState, SshFailure, SshFailureKind } from './link.ts';
@@ -416,6 +417,8 @@ export const nodeAnswersSchema = z.object({
   relations: z.array(relationsSchema),
   /** Read when an action is planned on the node. A unit that is missing could not be read. */
   unitSettings: z.array(unitSettingsSchema),
+  /** Read when a reboot of the node is planned, and again before its command is sent. */
+  shutdown: shutdownSchema,
   rights: rightsSchema,
   /** When units were started, by our clock, as far as it counts towards a start limit that a plan cannot clear. */
   starts: mapOf(z.string(), z.array(number)),

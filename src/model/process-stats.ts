@@ -25,6 +25,8 @@ export const processStatsSchema = z.object({
   processes: z.array(processFaultSchema),
   /** The node's own IP addresses. */
   addresses: z.array(z.string()),
+  /** The IP address from which the node sees the console's ssh connection come. */
+  sshClient: z.string().optional(),
   /** The endpoints to which the node's programs try to connect, and get neither an answer nor a refusal. */
   unanswered: z.array(endpointSchema),
   /** The TCP round trip of the node's ssh connections, in whole half seconds; absent below half a second. */

@@ -32,12 +32,13 @@ type FixRequest = { readonly verb: 'fix' };
 
 export type PlanRequest = ActionRequest | RolloutRequest | FixRequest;
 
-export const roleSchema = z.enum(['down', 'alone', 'follower', 'leader', 'plain']);
+export const roleSchema = z.enum(['down', 'alone', 'follower', 'leader', 'plain', 'jump-host', 'own-host']);
 /**
- * The role of a target in its Raft group.
+ * The role that decides a target's place in the order, usually its role in a Raft group.
  * - `down`: already down, or cut off from its group, so restarting it costs no vote.
  * - `alone`: of several leaders, the one that counts the fewest members, because the others have left it.
  * - `plain`: no member of a group, or its role is unknown.
+ * - `jump-host`, `own-host`: a node that reboots, and through which the console connects, or on which it runs.
  */
 export type StepRole = Shape<typeof roleSchema>;
 

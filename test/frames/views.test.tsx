@@ -196,7 +196,7 @@ testShots([
       'step 2 of 3',
       'node02 ● recovered in 12 s',
       'node03 ◌ active, not healthy yet',
-      'node01 · leader, so it is last',
+      'node01 · leader, so it follows the others',
     ],
   },
   {

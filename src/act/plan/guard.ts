@@ -10,7 +10,7 @@ import { actionName, pendingText, targetPhrase } from '../../model/actions/actio
 import { rightsRefusals } from '../../model/actions/permissions.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import { CLOUD_INIT_REMEDY, isCloudInit } from '../../model/cloud-init.ts';
-import { type ClusterNode, type NodeName, THIS_HOST } from '../../model/inventory.ts';
+import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import { isConnected, isSystemdSilent } from '../../model/lookup.ts';
 import type { LinkState, NodeRights } from '../../model/observation.ts';
@@ -184,8 +184,6 @@ export const refusalsFor = (input: GuardInput): string[] => {
   const invalid = [...unknownTargetRefusal(topology, target, known), ...kindRefusal(input)];
   if (invalid.length > 0) return invalid;
   if (known.ssh === undefined) return [`ssh to ${node} is not configured`];
-  if (input.own?.reboots && known.ssh === THIS_HOST)
-    return [`the console runs on ${node} and would end with it: reboot it from another host`];
 
   const state = cluster.nodes.get(node);
   const link: LinkState = state?.link ?? { state: 'none' };

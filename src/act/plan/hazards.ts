@@ -19,6 +19,7 @@ import { PEER_PORT, type Service, type UnitName } from '../../model/topology.ts'
 import { isDownForGood, isUp } from '../../model/unit.ts';
 import { type ActionContext, type AffectedUnits, startedBy } from './affected-units.ts';
 import { managedHazards } from './managed.ts';
+import { shutdownHazards } from './shutdown.ts';
 import { sideEffectsOf } from './side-effects.ts';
 
 /** An action with the units that it affects, and the actions that have not ended yet. */
@@ -181,6 +182,7 @@ const FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
   (input) => sideEffectsOf(input, input).hazards,
   probableGroupHazards,
   untriedFileHazards,
+  ({ cluster, target, own }) => (own?.reboots ? shutdownHazards(cluster, target.node) : []),
 ];
 
 /** Returns one sentence for each hazard; empty if the action is proved to do no more than its plan says. */

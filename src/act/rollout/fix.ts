@@ -75,7 +75,7 @@ const planFix = (input: Planning): RolloutPlan => {
     stages.push(
       stage.map((plan) => ({
         plan: withRestoredVotes(cluster.topology, plan, earlier),
-        role: roleOf(cluster, plan.target),
+        role: roleOf(cluster, plan),
         stage: stages.length + 1,
       })),
     );

@@ -7,15 +7,17 @@
 import { isAsync } from '../../diagnose/health/quorum.ts';
 import { loneLeader } from '../../diagnose/steps/alternatives.ts';
 import { isAwaitedLeader } from '../../diagnose/steps/promotion.ts';
-import type { ActionTarget, Plan } from '../../model/action.ts';
+import type { Plan } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { instanceAt, unitOn } from '../../model/lookup.ts';
 import type { StepRole } from '../../model/rollout.ts';
+import { sentenceList } from '../../model/text/durations.ts';
 import { serviceAt } from '../../model/topology/same-unit.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { isUp } from '../../model/unit.ts';
 import { peerPortOf } from '../plan/hazards.ts';
+import { hostRoleOf } from '../plan/shutdown.ts';
 
 const RANK: Readonly<Record<StepRole, number>> = {
   down: 0,
@@ -23,10 +25,17 @@ const RANK: Readonly<Record<StepRole, number>> = {
   follower: 2,
   plain: 2,
   leader: 3,
+  // If one of these does not come back, the console can run no further step.
+  'jump-host': 4,
+  'own-host': 5,
 };
 
-/** Returns the target's present role in its quorum group. */
-export const roleOf = (cluster: Cluster, target: ActionTarget): StepRole => {
+type Step = Pick<Plan, 'target' | 'own'>;
+
+/** Returns the present role of the step's target. */
+export const roleOf = (cluster: Cluster, { target, own }: Step): StepRole => {
+  const hostRole = own?.reboots && hostRoleOf(cluster, target.node);
+  if (hostRole) return hostRole;
   if (target.kind === 'step') return 'plain';
   if (target.kind === 'node') {
     // Everything on the node restarts with it, so one leader there is enough.
@@ -53,11 +62,13 @@ export const roleOf = (cluster: Cluster, target: ActionTarget): StepRole => {
 export const inOrder = <T>(
   cluster: Cluster,
   items: readonly T[],
-  targetOf: (item: T) => ActionTarget,
+  stepOf: (item: T) => Step,
 ): readonly T[] => {
-  const rankOf = (target: ActionTarget): number =>
-    target.kind === 'instance' && isAwaitedLeader(cluster, target) ? -1 : RANK[roleOf(cluster, target)];
-  const ranks = new Map(items.map((item) => [item, rankOf(targetOf(item))]));
+  const rankOf = (step: Step): number =>
+    step.target.kind === 'instance' && isAwaitedLeader(cluster, step.target)
+      ? -1
+      : RANK[roleOf(cluster, step)];
+  const ranks = new Map(items.map((item) => [item, rankOf(stepOf(item))]));
   return items.toSorted((a, b) => (ranks.get(a) ?? 0) - (ranks.get(b) ?? 0));
 };
 
@@ -65,12 +76,16 @@ export const inOrder = <T>(
 export const orderSummary = (roles: readonly StepRole[]): string => {
   if (roles.length < 2) return '';
   const isMixed = new Set(roles).size > 1;
+  const leaders = roles.filter((role) => role === 'leader').length > 1 ? 'leaders' : 'the leader';
+  const last = [
+    ...(roles.includes('leader') ? [leaders] : []),
+    ...(roles.includes('jump-host') ? ['the jump host'] : []),
+    ...(roles.includes('own-host') ? ['this host'] : []),
+  ];
   const rules = [
     ...(isMixed && roles.includes('down') ? ['what is already down first'] : []),
     ...(isMixed && roles.includes('alone') ? ['the isolated leader before the others'] : []),
-    ...(roles.includes('leader')
-      ? [roles.filter((role) => role === 'leader').length > 1 ? 'leaders last' : 'the leader last']
-      : []),
+    ...(last.length > 0 ? [`${sentenceList(last)} last`] : []),
   ];
   return rules.join(', ');
 };

@@ -131,7 +131,7 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
   const independent = inOrder(
     cluster,
     targets.map((target) => planStep(target, [])),
-    ({ target }) => target,
+    (plan) => plan,
   );
   const standsBy = (target: ActionTarget): boolean =>
     target.kind === 'instance' && isStandby(instanceAt(cluster, target));
@@ -160,7 +160,7 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
         others.length === 0 && projected === cluster ? one : planStep(one.target, others, projected);
       parallel.push({
         plan: withRestoredVotes(cluster.topology, planned, earlier),
-        role: roleOf(cluster, one.target),
+        role: roleOf(cluster, one),
       });
     }
     batches.push(withSharedRisk(parallel));

@@ -46,8 +46,8 @@ const waitingSteps = (cluster: Cluster, { plan, steps }: Rollout): readonly Roll
   if (plan.verb === 'fix')
     return plan.steps.flatMap((one) => waiting.filter((step) => isStepOf(step, one.plan)));
   if (steps.some(isRunning) || (steps.length - waiting.length) % plan.batch !== 0) return waiting;
-  const withRoles = waiting.map((step) => ({ ...step, role: roleOf(cluster, step.plan.target) }));
-  return plan.gated ? inOrder(cluster, withRoles, (step) => step.plan.target) : withRoles;
+  const withRoles = waiting.map((step) => ({ ...step, role: roleOf(cluster, step.plan) }));
+  return plan.gated ? inOrder(cluster, withRoles, (step) => step.plan) : withRoles;
 };
 
 /** Returns the steps that may begin now. systemd has one job queue, so a node gets one action at a time. */

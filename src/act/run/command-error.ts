@@ -8,18 +8,33 @@ import { sanitiseMessage } from '../../model/text/sanitise.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { touchedUnits } from '../plan/turn.ts';
 
+const INHIBITED = 'wait for the work that `systemd-inhibit --list` shows there, or end it';
+const NO_RIGHTS = 'set ssh.sudo: true, or allow it with polkit';
+
+/** systemd 257 denies a reboot even to root while an inhibitor blocks it, and does not say why. */
+const denialRemedy = ({ own, commands }: Plan): string => {
+  if (!own?.reboots) return NO_RIGHTS;
+  const inhibited = `an inhibitor may block the shutdown: ${INHIBITED}`;
+  return commands[0]?.[0] === 'sudo' ? inhibited : `${NO_RIGHTS}; if it is allowed, ${inhibited}`;
+};
+
 /** Known error messages of systemctl and sudo, each with its remedy for the unit that it mentions. */
-const REMEDIES: readonly (readonly [errorPattern: RegExp, remedy: (unit: UnitName) => string])[] = [
-  [/sudo.{0,200}not found/u, () => 'install sudo there, or set ssh.sudo: false'],
-  [NEEDS_TTY, () => ttyRule()],
-  [/Access denied|Interactive authentication required/u, () => 'set ssh.sudo: true, or allow it with polkit'],
-  [/Unit .{1,300} not (?:found|loaded)/u, () => 'check the unit name in the topology'],
-  [/Unit .{1,300} is masked/u, (unit) => `systemctl unmask ${unit} first`],
-  [/Job \d+ does not exist/u, () => 'it has ended by itself'],
-  // `reset-failed` has run before, unless the account has no right to it.
-  [/attempted too often/u, (unit) => `systemctl reset-failed ${unit} first, which docs/rights.md allows`],
-  [/^(?:Job for .* failed|A dependency job for .* failed)/u, (unit) => `read its log: journalctl -u ${unit}`],
-];
+const REMEDIES: readonly (readonly [errorPattern: RegExp, remedy: (unit: UnitName, plan: Plan) => string])[] =
+  [
+    [/sudo.{0,200}not found/u, () => 'install sudo there, or set ssh.sudo: false'],
+    [NEEDS_TTY, () => ttyRule()],
+    [/Access denied|Interactive authentication required/u, (_, plan) => denialRemedy(plan)],
+    [/Operation inhibited by|block inhibitor/u, () => INHIBITED],
+    [/Unit .{1,300} not (?:found|loaded)/u, () => 'check the unit name in the topology'],
+    [/Unit .{1,300} is masked/u, (unit) => `systemctl unmask ${unit} first`],
+    [/Job \d+ does not exist/u, () => 'it has ended by itself'],
+    // `reset-failed` has run before, unless the account has no right to it.
+    [/attempted too often/u, (unit) => `systemctl reset-failed ${unit} first, which docs/rights.md allows`],
+    [
+      /^(?:Job for .* failed|A dependency job for .* failed)/u,
+      (unit) => `read its log: journalctl -u ${unit}`,
+    ],
+  ];
 
 /** Returns the unit that the line mentions. Only names from the plan are used, never text from the node. */
 const mentionedUnit = (plan: Plan, line: string): UnitName =>
@@ -54,6 +69,7 @@ export const failureSummary = (
       ? `; ${plural(plan.takesAlong.length, 'unit')} that require it may stay stopped`
       : '';
   const refused = command.slice(command.indexOf('systemctl') + 1);
-  const remedy = recognised && (remedyFor?.(mentionedUnit(plan, line)) ?? ruleFor(refused, systemctlPath));
+  const remedy =
+    recognised && (remedyFor?.(mentionedUnit(plan, line), plan) ?? ruleFor(refused, systemctlPath));
   return `${withRemedy(`exit ${exitCode}: ${line}`, remedy)}${dependants}`;
 };

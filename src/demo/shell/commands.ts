@@ -55,6 +55,7 @@ const PROC: Readonly<Record<string, string>> = {
   '/proc/pressure/memory': 'some avg10=0.00 avg60=0.00 avg300=0.00 total=0\n',
   '/proc/pressure/io': 'some avg10=0.05 avg60=0.02 avg300=0.01 total=7312044\n',
   '/proc/sys/kernel/osrelease': '6.1.0-28-amd64\n',
+  '/proc/locks': '',
   '/proc/vmstat': 'oom_kill 0\n',
   '/proc/self/mountinfo': '22 1 254:1 / / rw,relatime shared:1 - ext4 /dev/vda1 rw\n',
 };
@@ -201,8 +202,11 @@ const pkcheck: Command = (shell) => {
   return failed("Authorization requires authentication and -u wasn't passed.\n", 2);
 };
 
-/** `busctl list`, with only the name that the console looks for. */
-const busctl: Command = (shell) => done(polkitOf(shell) === 'absent' ? '' : 'org.freedesktop.PolicyKit1\n');
+/** `busctl list`, with only the name that the console looks for, and logind's empty list of inhibitors. */
+const busctl: Command = (shell, args) => {
+  if (args.includes('ListInhibitors')) return done('a(ssssuu) 0\n');
+  return done(polkitOf(shell) === 'absent' ? '' : 'org.freedesktop.PolicyKit1\n');
+};
 
 /** `systemd-analyze condition --unit=UNIT`; its text goes to stderr. */
 const analyze: Command = (shell, [, option = '']) => {
@@ -250,7 +254,8 @@ const COMMANDS: ReadonlyMap<string, Command> = new Map<string, Command>([
   ['timeout', (shell, args) => runCommand(shell, args.slice(3))],
   ['pgrep', () => done('', 1)],
   // The simulation has no addresses, mounts or resolver, so these commands print nothing.
-  ...['ip', 'stat', 'getent', 'bash', 'findmnt'].map((name): [string, Command] => [name, () => done('')]),
+  ...['ip', 'printenv', 'getent', 'bash', 'findmnt'].map((name): [string, Command] => [name, () => done('')]),
+  ['stat', (_, args) => done(args.includes('/proc/locks') ? '/proc/locks,22,4026532020\n' : '')],
   ['ps', ps],
   ['date', date],
   ['ln', ln],

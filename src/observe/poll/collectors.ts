@@ -15,6 +15,7 @@ import { queuesCollector, waitsCollector } from '../systemd/queues.ts';
 import { relationsCollector } from '../systemd/relations.ts';
 import { restartsCollector } from '../systemd/restarts.ts';
 import { rightsCollector } from '../systemd/rights.ts';
+import { shutdownCollector } from '../systemd/shutdown.ts';
 import { startsCollector, sudoLogCollector } from '../systemd/sudo-log.ts';
 import { titlesCollector } from '../systemd/titles.ts';
 import { unitHistoryCollector } from '../systemd/unit-changes.ts';
@@ -26,6 +27,7 @@ export const COLLECTORS: readonly Collector[] = [
   relationsCollector,
   unitSettingsCollector,
   conditionsCollector,
+  shutdownCollector,
   startsCollector,
   restartsCollector,
   hostCollector,

@@ -120,7 +120,8 @@ export const createNodeCollector = (
       const shell = shellOn(ownLink, { ...limits, signal }, sees && ((found) => reports.push(found)));
       const watched = watchedUnits(topology, node, snapshot);
       const run = { ...shared, ...request, shell, snapshot, units: watched, cluster: cluster() };
-      const answer = link.state().state === 'up' ? await read(run, state) : undefined;
+      const answer =
+        link.state().state === 'up' || collector.runsDisconnected ? await read(run, state) : undefined;
       if (answer === undefined && collector.isSignOfLife) takenMs = Number.NEGATIVE_INFINITY;
       // A run that sends no command keeps the blind spots of the run before.
       if (sees && reports.length > 0) {

@@ -44,6 +44,8 @@ export type Trigger =
 export type CollectRequest = {
   /** The planned actions on this node. */
   readonly plans?: readonly Plan[];
+  /** The operator has confirmed the plans, and their commands are about to be sent. */
+  readonly isConfirmed?: boolean;
   /** How far back the journal is read, ms. */
   readonly withinMs?: number;
   /** The maximum length of the list of all units. */
@@ -121,6 +123,8 @@ export type Collector<Name extends string = string, State = unknown, Answer = un
   readonly againWhile?: (cluster: Cluster, node: ClusterNode) => boolean;
   /** A trigger with plans runs the collector only for the plans that this accepts. */
   readonly isNeededBy?: (plan: Plan) => boolean;
+  /** The collector also runs while ssh is down, because its answer says that the node could not be read. */
+  readonly runsDisconnected?: true;
   /** The longest time that the caller of a trigger waits for the answer, ms. */
   readonly maxWaitMs?: number;
   /** The name of a collector that reports data which this one reads. It runs before this one's first answer is used. */

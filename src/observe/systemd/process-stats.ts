@@ -47,7 +47,14 @@ export const processStatsParts = (pids: readonly number[]) => ({
   addresses: [['ip', '-o', 'addr', 'show', 'scope', 'global']],
   connecting: [['ss', '-H', '-n', '-o', '-t', 'state', 'syn-sent']],
   logins: [['ss', '-H', '-n', '-i', '-t', 'state', 'established', 'sport', ':22']],
+  client: [['printenv', 'SSH_CONNECTION']],
 });
+
+/** Parses `CLIENT PORT SERVER PORT`. A loopback address is the end of a tunnel, and identifies no host. */
+const sshClientIn = ([line = '']: Lines): string | undefined => {
+  const [address = ''] = line.split(/[ %]/u, 1);
+  return isIP(address) === 0 || address.startsWith('127.') || address === '::1' ? undefined : address;
+};
 
 /** The kernel's count of retransmitted SYN packets; undefined if it is not reported. */
 const retriesIn = (lines: readonly string[]): string | undefined => {
@@ -152,7 +159,10 @@ type State = {
   /** For the host of each suspect, whether a connection to its sshd timed out, too. */
   readonly silentHosts: Map<string, boolean>;
   /** The last listing of the sockets, if it showed nothing wrong. */
-  listed?: Pick<ProcessStats, 'addresses'> & { readonly atMs: number; readonly retries: string };
+  listed?: Pick<ProcessStats, 'addresses' | 'sshClient'> & {
+    readonly atMs: number;
+    readonly retries: string;
+  };
   /** The oldest process of each unit, which stands in for a missing main process during these invocations. */
   oldest?: { readonly invocations: string; readonly pids: ReadonlyMap<string, number> };
 };
@@ -246,6 +256,7 @@ export const processStatsCollector = defineCollector({
         return {
           processes: processFaults(shell, parts.processes, mains),
           addresses: listed.addresses,
+          sshClient: listed.sshClient,
           unanswered: [],
         };
     }
@@ -259,13 +270,20 @@ export const processStatsCollector = defineCollector({
       for (const address of addresses) clusterAddresses.add(address);
     const unanswered = await findUnanswered(run, state, parts.connecting, nowMs);
     if (unanswered === undefined) return undefined;
+    const sshClient = sshClientIn(parts.client);
     const [retries, slow] = [retriesIn(parts.processes), roundTripIn(parts.logins)];
     if (
       retries !== undefined &&
       state.waiting.length + unanswered.length === 0 &&
       slow.roundTripMs === undefined
     )
-      state.listed = { atMs: nowMs, retries, addresses };
-    return { processes: processFaults(shell, parts.processes, mains), addresses, unanswered, ...slow };
+      state.listed = { atMs: nowMs, retries, addresses, sshClient };
+    return {
+      processes: processFaults(shell, parts.processes, mains),
+      addresses,
+      sshClient,
+      unanswered,
+      ...slow,
+    };
   },
 });

@@ -73,8 +73,10 @@ const WAITING: Readonly<Record<StepRole, string>> = {
   down: 'down',
   alone: 'isolated leader',
   follower: 'follower',
-  leader: 'leader, so it is last',
+  leader: 'leader, so it follows the others',
   plain: '',
+  'jump-host': 'jump host, so it follows the others',
+  'own-host': 'this host, so it is last',
 };
 
 type RolloutProps = { readonly rollout: Rollout };

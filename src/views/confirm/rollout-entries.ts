@@ -5,12 +5,18 @@ import { stepLabel } from '../../act/plan/rollout-text.ts';
 import { plannedSteps } from '../../act/plan/steps.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { PlannedStep, RolloutPlan } from '../../model/rollout.ts';
+import type { PlannedStep, RolloutPlan, StepRole } from '../../model/rollout.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { listNames } from '../../model/text/name-lists.ts';
 import type { Topology } from '../../model/topology.ts';
 import { stepText } from '../frame/story.tsx';
 import { type Detail, type Entry, listed, NAMED_MAX, plainWhen, tookText, unitsText } from './entry.ts';
+
+const ROLE_LABELS: Partial<Record<StepRole, string>> = {
+  alone: 'isolated leader',
+  'jump-host': 'jump host',
+  'own-host': 'this host',
+};
 
 /** "1. node02 (follower)  2. node01 (leader)"; targets that run side by side share a number. */
 const orderText = (plan: RolloutPlan): string => {
@@ -19,7 +25,7 @@ const orderText = (plan: RolloutPlan): string => {
   const numberedStep = ({ plan: { target }, role }: PlannedStep, index: number): string => {
     const number = gated ? `${Math.floor(index / batch) + 1}. ` : '';
     const hasRole = role !== 'plain';
-    return `${number}${stepLabel(plan, target)}${hasRole ? ` (${role === 'alone' ? 'isolated leader' : role})` : ''}`;
+    return `${number}${stepLabel(plan, target)}${hasRole ? ` (${ROLE_LABELS[role] ?? role})` : ''}`;
   };
   const more = steps.length - named.length;
   const all = [...named.map(numberedStep), ...(more > 0 ? [`${more} more`] : [])];

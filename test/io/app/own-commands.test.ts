@@ -114,7 +114,9 @@ it('fail with the exit code, and a reboot fails if the node has no new boot', as
     commands: [['timeout', '-k', '2', '0.3', 'x']],
   });
   server.handle((_command, channel) => answer(channel, 0));
-  const action = await runner.execute({ ...plan, own: { ...own, reboots: true } });
+  const action = await runner.execute(
+    planOf({ verb: 'run', own: { ...own, reboots: true }, target: plan.target }),
+  );
   expect(action).toMatchObject({
     outcome: 'timeout',
     words: expect.stringContaining('not back with a new boot'),
@@ -131,7 +133,7 @@ const OWN = {
   timeoutMs: 20_000,
 };
 
-it('reboot no host of the console, and count what stays down or is not known', () => {
+it('warn before they reboot the console’s host, and count what stays down or is not known', () => {
   const { cluster: healthy } = sampleStore('healthy').getState();
   const reboot = (change: Partial<ClusterNode>, cluster = healthy) => {
     const nodes = cluster.inventory.nodes.map((node) => ({ ...node, ...change }));
@@ -141,7 +143,7 @@ it('reboot no host of the console, and count what stays down or is not known', (
       sudo: true,
     });
   };
-  expect(reboot({ ssh: THIS_HOST }).refusals[0]).toContain('the console runs on node02');
+  expect(reboot({ ssh: THIS_HOST }).hazards?.join()).toContain('the console runs on node02');
   expect(reboot({ services: [] }).risk).toEqual({ kind: 'system' });
   expect(reboot({}).quorum[0]?.after).toBe(3);
   const disabled = withUnits(healthy, 'node02', () => ({ unitFile: 'disabled' }));

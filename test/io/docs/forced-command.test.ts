@@ -36,6 +36,7 @@ import { OUTGOING_COMMAND, QUEUES_COMMAND } from '../../../src/observe/systemd/q
 import { catCommand, statusCommand } from '../../../src/observe/systemd/read-file.ts';
 import { relationsCollector } from '../../../src/observe/systemd/relations.ts';
 import { shellOn } from '../../../src/observe/systemd/shell.ts';
+import { SHUTDOWN_PARTS } from '../../../src/observe/systemd/shutdown.ts';
 import { accountsCommand } from '../../../src/observe/systemd/sudo-log.ts';
 import { snapshotCommand } from '../../../src/observe/systemd/systemd.ts';
 import { titlesCommand } from '../../../src/observe/systemd/titles.ts';
@@ -174,6 +175,7 @@ describe('the forced command', () => {
       partsLine(processStatsParts([process.pid])),
       /State:[\s\S]*open files[\s\S]*fd:\d[\s\S]*ran ss/,
     ],
+    ['the work that a reboot would interrupt', partsLine(SHUTDOWN_PARTS), /\/proc\/locks,\d/],
     ['the accounts that linger', partsLine(ACCOUNTS_PARTS), /ran id -un/],
     ['its log files', remoteCommand(listCommand(['/var/log'], '3')), /^/],
     ['the settings that name them', partsLine({ all: hintCommands(['/etc/nginx']) }), /plasmatop:end/],

@@ -18,6 +18,9 @@ export const options: JudgeOptions = {
   certificateWarnMs: 0,
 };
 
+/** The answer of a node on which a shutdown would interrupt nothing but the services. */
+export const IDLE_NODE = { inhibitors: [], packageManagers: [], jobs: [], isOwnHost: false } as const;
+
 export const inventoryOf = (nodes: number, services?: readonly string[]): Inventory => ({
   cluster: 'test',
   nodes: Array.from({ length: nodes }, (_, index) => ({

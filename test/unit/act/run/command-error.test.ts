@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { failureSummary } from '../../../../src/act/run/command-error.ts';
+import { REBOOT } from '../../../../src/model/actions/own-command.ts';
 import { planRestart } from '../../../helpers/plan-restart.ts';
 import { healthyWorld, inventoryOf } from '../world.ts';
 
@@ -97,4 +98,14 @@ describe('the text of a failed command', () => {
   it('says so when there was no error message', () => {
     expect(failed('fiberlb@node02', 3, '')).toBe('exit 3: no error message');
   });
+});
+
+it.each([
+  ['sudo -n systemctl reboot', 'Access denied', /denied – an inhibitor may block the shutdown/u],
+  ['systemctl reboot', 'Access denied', /set ssh.sudo.*an inhibitor may block/u],
+  ['systemctl reboot', 'Operation denied due to active block inhibitor', /– wait for the work/u],
+])('points to inhibitors when "%s" fails with "%s"', (line, error, remedy) => {
+  const command = line.split(' ');
+  const plan = { ...planOf('fiberlb@node01'), own: REBOOT, commands: [command] };
+  expect(failureSummary(plan, command, 1, `Call to Reboot failed: ${error}`)).toMatch(remedy);
 });

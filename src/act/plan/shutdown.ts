@@ -1,0 +1,68 @@
+/**
+ * Finds what the shutdown of a node interrupts apart from its services: work in progress, the console itself, and the
+ * console's connections to other nodes. Pure.
+ */
+
+import { unitLabel } from '../../model/actions/action-name.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import { type NodeName, THIS_HOST } from '../../model/inventory.ts';
+import { nodeByName } from '../../model/lookup.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+
+/**
+ * Whether another node sees our ssh connection come from this one. Unlike ssh_config, this evidence holds for any
+ * ProxyCommand, and for a jump host that is known by another name.
+ */
+const isJumpHost = ({ facts, inventory }: Cluster, node: NodeName): boolean => {
+  const own = [nodeByName(inventory, node)?.address, ...(facts.processStats.get(node)?.addresses ?? [])];
+  return [...facts.processStats].some(
+    ([other, { sshClient, addresses }]) =>
+      // An address that both nodes have, such as that of Docker's bridge, identifies neither.
+      other !== node && sshClient !== undefined && own.includes(sshClient) && !addresses.includes(sshClient),
+  );
+};
+
+/** Returns how the console depends on the node; undefined if it keeps working while the node is down. */
+export const hostRoleOf = (cluster: Cluster, node: NodeName): 'own-host' | 'jump-host' | undefined => {
+  if (nodeByName(cluster.inventory, node)?.ssh === THIS_HOST || cluster.facts.shutdown.get(node)?.isOwnHost)
+    return 'own-host';
+  return isJumpHost(cluster, node) ? 'jump-host' : undefined;
+};
+
+const consoleHazards = (cluster: Cluster, node: NodeName): readonly string[] => {
+  const role = hostRoleOf(cluster, node);
+  if (role === undefined) return [];
+  return role === 'own-host'
+    ? [`the console runs on ${node} and would end with it, so it cannot check that the node comes back`]
+    : [`${node} is the jump host for other nodes, which ssh cannot reach while it is down`];
+};
+
+const workHazards = (cluster: Cluster, node: NodeName): readonly string[] => {
+  const facts = cluster.facts.shutdown.get(node);
+  if (facts === undefined) return [`${node} has not been checked for running work yet`];
+  const { inhibitors, packageManagers, jobs } = facts;
+  const unread = [
+    ...(inhibitors ? [] : ['shutdown inhibitors']),
+    ...(packageManagers ? [] : ['package locks']),
+    ...(jobs ? [] : ['running jobs']),
+  ];
+  return [
+    ...(packageManagers ?? []).map(
+      (name) => `${name} is at work on ${node}, and may leave packages half installed`,
+    ),
+    ...(inhibitors ?? []).map(
+      ({ who, why }) => `"${who}" inhibits the shutdown of ${node}${why && ` (${why})`}`,
+    ),
+    ...(jobs ?? []).map((unit) => `the job ${unitLabel(unit)} is running on ${node}, and would be killed`),
+    ...(unread.length === 0 ? [] : [`the ${sentenceList(unread)} of ${node} could not be read`]),
+  ];
+};
+
+/**
+ * Returns one sentence for each hazard of shutting the node down; empty only if the node was read and is idle. Each
+ * piece of work has its own sentence, so that the end of one does not make the others look new.
+ */
+export const shutdownHazards = (cluster: Cluster, node: NodeName): readonly string[] => [
+  ...consoleHazards(cluster, node),
+  ...workHazards(cluster, node),
+];
