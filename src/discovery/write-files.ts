@@ -130,12 +130,20 @@ const titleOf = ({ known, unit, group }: DraftService, { services }: Draft): str
   return knownSoftware(unit.unit) === known ? known.title : undefined;
 };
 
+/** Returns the peer ports on which most members listen. A member that lacks one must not hide that they are a group. */
+const usualPeerPorts = ({ ports, peerPorts }: DraftService): readonly number[] =>
+  peerPorts.filter(
+    (port) => 2 * [...ports.values()].filter((open) => open.includes(port)).length > ports.size,
+  );
+
 /** Returns the service's stable TCP ports, as the topology lists them. */
 const portsOf = (service: DraftService) =>
-  lastingPorts(service.ports, modelNode(service) ?? '').map((port) => ({
-    port,
-    name: service.peerPorts.includes(port) && !service.areAlone ? PEER_PORT : 'open',
-  }));
+  [...new Set([...lastingPorts(service.ports, modelNode(service) ?? ''), ...usualPeerPorts(service)])].map(
+    (port) => ({
+      port,
+      name: service.peerPorts.includes(port) && !service.areAlone ? PEER_PORT : 'open',
+    }),
+  );
 
 /** A stage of cloud-init fails with the unit that does its work. */
 const minorNeeds = ({ unit, nodes }: MinorUnit, all: readonly MinorUnit[]): object => {

@@ -1,6 +1,8 @@
 /** An action as data: what would run, which units it affects, why it may be refused, and how it ended. */
+
 import * as z from 'zod';
 import { ACTION_OUTCOMES, ALL_VERBS, type Verb } from './actions/verbs.ts';
+import { assessedChangeSchema } from './planned-change.ts';
 import { mapOf, type Shape, targetSchema } from './schema.ts';
 
 export type { Verb };
@@ -72,7 +74,16 @@ export type PendingJob = Shape<typeof pendingJobSchema>;
 export const riskSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.enum(['capability', 'last-instance']), titles: z.array(z.string()) }),
   z.object({
-    kind: z.enum(['split', 'quorum', 'unknown-votes', 'system', 'stays-down', 'may-stay-down', 'hazard']),
+    kind: z.enum([
+      'split',
+      'quorum',
+      'unknown-votes',
+      'system',
+      'stays-down',
+      'may-stay-down',
+      'hazard',
+      'unproved',
+    ]),
   }),
 ]);
 /**
@@ -86,6 +97,7 @@ export const riskSchema = z.discriminatedUnion('kind', [
  * - `stays-down`: nothing is lost yet, but redundancy is reduced, and the units do not start again by themselves.
  * - `may-stay-down`: the same, unless the unit has `Restart=`.
  * - `hazard`: none of these, but the plan has `hazards`.
+ * - `unproved`: no harm is predicted, but one of the plan's `changes` has no reason to count as safe.
  */
 export type Risk = Shape<typeof riskSchema>;
 
@@ -110,6 +122,8 @@ export const planSchema = z.object({
   unit: z.string(),
   /** The units that the commands name: the instance's, the step's, those of a node, or the target that it boots to. */
   units,
+  /** Everything that the action changes, and why that is safe or not. Older recordings lack this list. */
+  changes: z.array(assessedChangeSchema).default([]),
   /** The commands that run on the node in order, each as an unquoted argv: ['sudo', '-n', 'systemctl', …]. */
   commands: z.array(z.array(z.string())),
   /** The same commands as the operator could type them: `ssh node02 -- sudo -n systemctl restart …`. */

@@ -365,6 +365,8 @@ const unitSettingsSchema = z.object({
   load: z.string(),
   /** The unit was neither inactive nor failed when it was read. */
   isActive: z.boolean(),
+  /** systemd skipped the unit's last start, because a `Condition…=` was not met. */
+  wasSkipped: z.literal(true).optional(),
   /** The values of each property in `propagation.ts` that is set, by property name. */
   values: mapOf(z.string(), units),
   /** Read only for the units in `WORKLOAD_SCOPES`: the scopes of the containers or machines that run. */

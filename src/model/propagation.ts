@@ -4,6 +4,7 @@
  */
 
 import type { Verb } from './action.ts';
+import { verbs } from './actions/verbs.ts';
 import type { UnitSettings } from './observation.ts';
 import type { UnitName } from './topology.ts';
 import { isLoaded } from './unit.ts';
@@ -12,19 +13,10 @@ import { isLoaded } from './unit.ts';
 export const JOB_TYPES = ['start', 'restart', 'stop', 'kill', 'reload'] as const;
 export type JobType = (typeof JOB_TYPES)[number];
 
-/** The job that systemd runs for a verb. */
-export const JOB_OF: Readonly<Partial<Record<Verb, JobType>>> = {
-  start: 'start',
-  'bring-up': 'start',
-  restart: 'restart',
-  rerun: 'restart',
-  stop: 'stop',
-  kill: 'kill',
-  reload: 'reload',
-};
+export const isJobType = (kind: string): kind is JobType => JOB_TYPES.some((type) => type === kind);
 
 /** Whether a plan with this verb depends on the settings of its units. */
-export const needsSettings = (verb: Verb): boolean => verb in JOB_OF;
+export const needsSettings = (verb: Verb): boolean => isJobType(verbs[verb].change);
 
 type Dependency = {
   /** The setting in a unit file, which may be that of the other unit. */
@@ -54,6 +46,7 @@ export const DEPENDENCIES = {
   ConflictedBy: { setting: 'Conflicts', passes: EXCLUDES },
   // These pass no job on, but it matters whether the other unit runs.
   Requisite: { setting: 'Requisite', passes: {} },
+  WantedBy: { setting: 'Wants', passes: {} },
   UpheldBy: { setting: 'Upholds', passes: {} },
   TriggeredBy: { setting: 'TriggeredBy', passes: {} },
 } as const satisfies Readonly<Record<string, Dependency>>;
@@ -82,6 +75,13 @@ export type SettingName = keyof typeof DEPENDENCIES | (typeof UNIT_SETTINGS)[num
 export const valuesOf = (unit: UnitSettings | undefined, name: SettingName): readonly string[] =>
   unit?.values.get(name) ?? [];
 
+export const isOneshot = (unit: UnitSettings | undefined): boolean =>
+  valuesOf(unit, 'Type').includes('oneshot');
+
+/** The targets of systemd.special(7) that set up the operating system. They pull in many units, but no application. */
+const SYSTEM_TARGET =
+  /^(?:basic|getty|paths|sockets|swap|timers|(?:local|remote)-fs(?:-pre)?|network(?:-online|-pre)?|nss-(?:user-)?lookup|time-(?:set|sync))\.target$/u;
+
 export type UnitJob = {
   readonly unit: UnitName;
   readonly type: JobType;
@@ -98,7 +98,7 @@ type Propagation = {
 
 /**
  * Returns the jobs that systemd adds to `named`. Like systemd, this propagates a stop through inactive units, and a
- * start through active ones. A start is not followed through an active target, which would cover the whole boot.
+ * start through active ones. A start is not followed through the active targets of the operating system.
  */
 export const propagate = (
   named: readonly UnitJob[],
@@ -117,7 +117,7 @@ export const propagate = (
         if (other === undefined || visited.has(`${type} ${unit}`)) continue;
         const changes = type === 'start' ? !other.isActive && isLoaded(other) : other.isActive;
         const passesOn =
-          type === 'start' ? !unit.endsWith('.target') : type === 'stop' && passes !== EXCLUDES;
+          type === 'start' ? !SYSTEM_TARGET.test(unit) : type === 'stop' && passes !== EXCLUDES;
         const next = { unit, type, from: { unit: job.unit, setting } };
         if (changes) jobs.push(next);
         if (changes || passesOn) visited.set(`${type} ${unit}`, next);

@@ -104,6 +104,13 @@ export const loadFaultOf = ({
 export const isEnabled = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean =>
   unitFile?.startsWith('enabled') === true;
 
+/** Whether only links in `/run` enable the unit. Either `systemctl enable --runtime` or a generator has made them. */
+export const isEnabledUntilReboot = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean =>
+  unitFile === 'enabled-runtime';
+
+/** Whether the unit was created at run time, as by `systemd-run`. */
+export const isTransient = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean => unitFile === 'transient';
+
 /** Whether the unit is permanently enabled or disabled, as opposed to static, generated, masked and so on. */
 export const isChosenAtBoot = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean =>
   unitFile === 'enabled' || unitFile === 'disabled';

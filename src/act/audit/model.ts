@@ -5,8 +5,10 @@
  */
 
 import type { ActionOutcome, ActionTarget, Plan, QuorumForecast, Verb } from '../../model/action.ts';
+import { verbs } from '../../model/actions/verbs.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
 import { nodeByName } from '../../model/lookup.ts';
+import { unproved } from '../../model/planned-change.ts';
 import { partsOf } from '../../model/resource-ref.ts';
 import { stepByName } from '../../model/topology/graph.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
@@ -246,6 +248,13 @@ export const recordedPlan = (recorded: Recorded, verb: Verb, topology: Topology)
     target: recordedTarget(recorded, topology),
     unit: units[0] ?? '',
     units,
+    changes: [...units, ...takesAlong].map((unit) => ({
+      kind: verbs[verb].change,
+      node: recorded.node,
+      unit,
+      origin: units.includes(unit) ? 'named' : 'topology',
+      ...unproved('only its record is known'),
+    })),
     commands,
     commandLines,
     takesAlong,

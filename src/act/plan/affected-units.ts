@@ -49,11 +49,11 @@ export type ActionContext = ActionRequest & {
 
 /** Returns the newest systemd state of a unit; for a service of several units, that of the one deciding its health. */
 export const newestFacts = (
-  { cluster, topology, target, snapshot }: ActionContext,
+  { cluster, topology, known, snapshot }: Pick<ActionContext, 'cluster' | 'topology' | 'known' | 'snapshot'>,
   name: UnitName,
 ): UnitFacts | undefined => {
   const service = serviceByUnit(topology, name)?.name ?? '';
-  return unitIn(snapshot, name) ?? instanceAt(cluster, { service, node: target.node })?.unit;
+  return unitIn(snapshot, name) ?? instanceAt(cluster, { service, node: known?.name ?? '' })?.unit;
 };
 
 export type AffectedUnits = Pick<

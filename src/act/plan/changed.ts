@@ -6,10 +6,12 @@
 import { skippedText } from '../../diagnose/steps/start-warnings.ts';
 import type { Plan } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
-import { verbs } from '../../model/actions/verbs.ts';
+import { interruptedUnits } from '../../model/planned-change.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import type { UnitName } from '../../model/topology.ts';
+import { unprovedTexts } from './change-text.ts';
 import { foreignActionsSentence, isHigherRisk, riskWords } from './risk.ts';
+import { isPassive } from './unit-names.ts';
 
 /** Objects to a higher risk, and to actions of other consoles that the operator was not shown. */
 const concurrencyText = (current: Plan, confirmed: Plan, nowMs: number): readonly string[] => {
@@ -21,6 +23,8 @@ const concurrencyText = (current: Plan, confirmed: Plan, nowMs: number): readonl
   if (relevant.length > 0)
     return [`${foreignActionsSentence(relevant, worse, nowMs)}: wait until it ends, or check the plan again`];
   if (worse === undefined) return [];
+  if (worse.kind === 'unproved')
+    return unprovedTexts([current]).map((text) => `${text}: check the plan again`);
   const restartingNodes = current.quorum.find(({ breaks }) => breaks)?.away ?? [];
   const why =
     restartingNodes.length === 0
@@ -49,8 +53,7 @@ const newlySkipped = (current: Plan, confirmed: Plan): readonly string[] =>
 
 /** Returns one sentence for each objection; empty if the confirmation still holds. */
 export const changedSince = (confirmed: Plan, current: Plan, nowMs: number): readonly string[] => {
-  // The commands that run are those that were shown, so a start does not reach units that have gone down since.
-  const stops = verbs[confirmed.verb].interrupts ? [...current.units, ...current.takesAlong] : [];
+  const stops = interruptedUnits(current.changes).filter((unit) => !isPassive(unit));
   const hazards = (current.hazards ?? []).filter((hazard) => !confirmed.hazards?.includes(hazard));
   const newWarnings = [
     ...newlySkipped(current, confirmed),
@@ -59,7 +62,8 @@ export const changedSince = (confirmed: Plan, current: Plan, nowMs: number): rea
   return [
     // A new warning also raises the risk, which need not be reported twice.
     ...(newWarnings.length > 0 ? newWarnings : concurrencyText(current, confirmed, nowMs)),
-    ...additionalUnits('stop', stops, [...confirmed.units, ...confirmed.takesAlong]),
+    ...additionalUnits('stop', stops, [...interruptedUnits(confirmed.changes), ...confirmed.takesAlong]),
+    // The commands that run are those that were shown, so a start does not name units that have gone down since.
     ...additionalUnits('start', current.starts, [...confirmed.units, ...confirmed.starts]),
   ];
 };

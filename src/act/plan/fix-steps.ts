@@ -6,10 +6,10 @@ import { actionName, targetName, unitLabel } from '../../model/actions/action-na
 import type { Cluster } from '../../model/cluster.ts';
 import { type Finding, subjectName } from '../../model/finding.ts';
 import { maintenanceFor, maintenanceOnUnit } from '../../model/maintenance.ts';
+import { changesOfKind, type PlannedChange } from '../../model/planned-change.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
 import { ownerOfUnit, serviceByUnit } from '../../model/topology/graph.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
-import { startedBy } from './affected-units.ts';
 import { hazardsOf } from './hazards.ts';
 import { actionsFor, askGuard, plannedSteps } from './steps.ts';
 
@@ -18,11 +18,8 @@ export const consideredSteps = (cluster: Cluster): readonly NextStep[] =>
   plannedSteps(cluster).filter((step) => !step.lastResort && actionsFor(cluster, step).length > 0);
 
 /** Whether the plan would start a unit that is down for maintenance. */
-const undoesMaintenance = (
-  cluster: Cluster,
-  { target: { node }, starts }: Pick<Plan, 'target' | 'starts'>,
-): boolean =>
-  starts.some((unit) => {
+const undoesMaintenance = (cluster: Cluster, changes: readonly PlannedChange[]): boolean =>
+  changesOfKind(changes, 'start').some(({ node, unit }) => {
     const service = serviceByUnit(cluster.topology, unit)?.name;
     return (
       maintenanceOnUnit(cluster, node, unit) ??
@@ -33,15 +30,16 @@ const undoesMaintenance = (
 /** Why the fix leaves an action to the operator although the guard allows it; undefined if it is proved safe. */
 export const whyUnproved = (
   cluster: Cluster,
-  plan: Pick<Plan, 'target' | 'starts' | 'hazards'>,
+  plan: Pick<Plan, 'hazards'> & { readonly changes: readonly PlannedChange[] },
 ): string | undefined =>
-  undoesMaintenance(cluster, plan) ? 'it would start a unit that is down for maintenance' : plan.hazards?.[0];
+  undoesMaintenance(cluster, plan.changes)
+    ? 'it would start a unit that is down for maintenance'
+    : plan.hazards?.[0];
 
 /** `whyUnproved` for an action that has no plan yet. */
 export const whyUnprovedNow = (cluster: Cluster, action: ActionRequest): string | undefined => {
-  const { context, affected } = askGuard(cluster, action);
-  const input = { ...context, ...affected };
-  return whyUnproved(cluster, { ...action, starts: startedBy(input), hazards: hazardsOf(input) });
+  const { changeSet } = askGuard(cluster, action);
+  return whyUnproved(cluster, { changes: changeSet.changes, hazards: hazardsOf(changeSet) });
 };
 
 /** Returns true if the fix has a step to run, or else why its first step is left out; undefined without any step. */

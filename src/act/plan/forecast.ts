@@ -6,6 +6,7 @@
 
 import { isRefusing } from '../../diagnose/health/check-verdict.ts';
 import { votesNeeded, withRoles } from '../../diagnose/health/quorum.ts';
+import { canTakeOver } from '../../diagnose/health/serving.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { isWorse, judgeEffects } from '../../diagnose/impact/capabilities.ts';
 import {
@@ -18,7 +19,6 @@ import type { CapabilityChange, Consequences } from '../../diagnose/what-if/mode
 import { isWorsened, newEffects, unknownImpactText } from '../../diagnose/what-if/sentence.ts';
 import { forecastStop, isOut, type StoppedUnitsByNode } from '../../diagnose/what-if/what-if.ts';
 import type { Action, Plan, QuorumForecast, Risk } from '../../model/action.ts';
-import { type VerbSpec, verbs } from '../../model/actions/verbs.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
 import type {
   CapabilityState,
@@ -27,9 +27,15 @@ import type {
   InstanceState,
   QuorumState,
 } from '../../model/cluster.ts';
-import { instanceId, type NodeName } from '../../model/inventory.ts';
+import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
 import { hasUnseenPeers, membersOf, unreadNodes } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
+import {
+  changedUnits,
+  changesOfKind,
+  interruptedUnits,
+  type PlannedChange,
+} from '../../model/planned-change.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
@@ -38,7 +44,7 @@ import { hasSeveralUnits, hasUnit, unitNames } from '../../model/topology/servic
 import type { CheckSpec, Service, ServiceName, UnitName } from '../../model/topology.ts';
 import { freshPoll, isActivating, isOutOfService, isRunning, isStopping, unitIn } from '../../model/unit.ts';
 import { isVoter, isVoting, leadsOrFollows } from '../../model/votes.ts';
-import { bothRisks } from './risk.ts';
+import { highestOf } from './risk.ts';
 
 /** The situation in which an action on `node` is forecast. */
 export type ForecastScope = {
@@ -47,11 +53,15 @@ export type ForecastScope = {
   readonly running: readonly Action[];
   /** Plans that will have stopped units on this node by then. */
   readonly stoppedBefore: readonly Plan[];
+  /** Instances that earlier steps of the same rollout start or restart. The step is refused if they do not recover. */
+  readonly repairedBefore: ReadonlySet<InstanceId>;
   readonly node: NodeName;
 };
 
-const interruptedUnits = (plan: Plan): readonly UnitName[] =>
-  verbs[plan.verb].interrupts ? [...plan.units, ...plan.takesAlong] : [];
+/** What happens to the units of one forecast. */
+type Transition = 'start' | 'restart' | 'stop' | 'kill';
+
+const leavesDown = (transition: Transition): boolean => transition === 'stop' || transition === 'kill';
 
 /** Returns the unfinished actions on other nodes. Polls may not show their effect yet, so their units count as down. */
 const actionsElsewhere = ({ running, node }: ForecastScope): readonly Action[] =>
@@ -84,7 +94,8 @@ const downElsewhere = (scope: ForecastScope, units: readonly UnitName[]): Stoppe
   const add = (node: NodeName, names: readonly UnitName[]): void => {
     if (names.length > 0) unitsByNode.set(node, [...(unitsByNode.get(node) ?? []), ...names]);
   };
-  for (const action of actionsElsewhere(scope)) add(action.plan.target.node, interruptedUnits(action.plan));
+  for (const action of actionsElsewhere(scope))
+    add(action.plan.target.node, interruptedUnits(action.plan.changes));
   for (const [node, snapshot] of scope.cluster.facts.units) {
     const fresh = node === scope.node ? undefined : freshPoll(snapshot, scope.cluster.atMs);
     const changing = (fresh?.units ?? []).filter(isChanging).map(({ unit }) => unit);
@@ -96,8 +107,15 @@ const downElsewhere = (scope: ForecastScope, units: readonly UnitName[]): Stoppe
 
 /** Returns all units that are down while the action interrupts `units`, by node. */
 const downDuring = (scope: ForecastScope, units: readonly UnitName[]): StoppedUnitsByNode => {
-  const stopped = scope.stoppedBefore.flatMap(interruptedUnits);
+  const stopped = scope.stoppedBefore.flatMap(({ changes }) => interruptedUnits(changes));
   return new Map([...downElsewhere(scope, units), [scope.node, [...units, ...stopped]]]);
+};
+
+/** Returns a test of whether an instance is down while the action interrupts `units` on its own node. */
+export const downMeanwhile = (scope: ForecastScope, units: readonly UnitName[]) => {
+  const down = downDuring(scope, units);
+  return (service: Service, node: NodeName): boolean =>
+    isOut(scope.cluster, service, node, down.get(node) ?? []);
 };
 
 const membersWithRoles = (cluster: ClusterHealth, service: Service): readonly InstanceState[] =>
@@ -110,7 +128,7 @@ const countedMembers = (cluster: Cluster, service: Service): readonly InstanceSt
 };
 
 /** Whether the group has the vote of this node's member now; undefined without data. */
-const holdsVote = (cluster: Cluster, service: Service, node: NodeName): boolean | undefined => {
+export const holdsVote = (cluster: Cluster, service: Service, node: NodeName): boolean | undefined => {
   const members = membersWithRoles(cluster, service);
   const own = members.find((member) => member.node === node);
   const quorum = cluster.services.get(service.name)?.quorum;
@@ -184,7 +202,7 @@ export const doubtAbout = (
 const quorumForecast = (
   scope: ForecastScope,
   service: Service,
-  spec: VerbSpec,
+  transition: Transition,
   consequences: Consequences,
 ): QuorumForecast[] => {
   const known = scope.cluster.services.get(service.name)?.quorum;
@@ -198,7 +216,8 @@ const quorumForecast = (
   // A unit that is started has a vote afterwards, but not yet during the action.
   const own = scope.cluster.instances.get(instanceId(service.name, scope.node));
   const gains =
-    (own === undefined || isVoter(own)) && (spec.interrupts ? !spec.leavesDown : hasVote !== true);
+    (own === undefined || isVoter(own)) &&
+    (transition !== 'start' ? !leavesDown(transition) : hasVote !== true);
   const after = gains ? Math.min(expected, during + 1) : during;
   const away = [...downElsewhere(scope, unitNames(service))].flatMap(([node, units]) =>
     isOut(scope.cluster, service, node, units) && counted.some((member) => member.node === node)
@@ -206,7 +225,9 @@ const quorumForecast = (
       : [],
   );
   const doubt =
-    spec.interrupts && hasVote !== false ? doubtAbout(scope.cluster, service, known, remaining) : undefined;
+    transition !== 'start' && hasVote !== false
+      ? doubtAbout(scope.cluster, service, known, remaining)
+      : undefined;
   return [
     {
       service: service.name,
@@ -215,7 +236,7 @@ const quorumForecast = (
       now,
       during,
       after,
-      breaks: (spec.interrupts ? during : after) < needed,
+      breaks: (transition !== 'start' ? during : after) < needed,
       ...(away.length === 0 ? {} : { away }),
       ...(doubt !== undefined && { doubt }),
     },
@@ -230,12 +251,12 @@ const isReduced = ({ before, during }: CapabilityChange): boolean =>
 
 /** Returns the states during the action, in which those that are no worse than now count as working. */
 const newlyWorse = (
-  spec: VerbSpec,
+  transition: Transition,
   changes: readonly CapabilityChange[],
   during: readonly CapabilityState[],
 ): readonly CapabilityState[] => {
   // After a restart the redundancy returns; after a stop it does not, so only then does its loss count.
-  const isWorsening = spec.leavesDown ? isReduced : isWorsened;
+  const isWorsening = leavesDown(transition) ? isReduced : isWorsened;
   const worse = new Set(changes.filter(isWorsening).map(({ id }) => id));
   return during.map((state) =>
     worse.has(state.id) ? state : { ...state, state: 'works', because: [], causes: [] },
@@ -243,11 +264,11 @@ const newlyWorse = (
 };
 
 /** Returns the user impact in sentences: the lost capabilities first, then the topology's other effects. */
-const userImpactOf = (spec: VerbSpec, consequences: Consequences): readonly string[] => {
+const userImpactOf = (transition: Transition, consequences: Consequences): readonly string[] => {
   const { during, unreachable } = consequences;
   const { topology } = during;
-  const capabilities = newlyWorse(spec, consequences.capabilities, during.capabilities);
-  const effects = newlyWorse(spec, consequences.effects, judgeEffects(during));
+  const capabilities = newlyWorse(transition, consequences.capabilities, during.capabilities);
+  const effects = newlyWorse(transition, consequences.effects, judgeEffects(during));
   const sentences = newEffects(consequences);
   const isNoticed = sentences.length > 0 || consequences.capabilities.some(isWorsened);
   // While users lose something, it does not matter what one more failure would do.
@@ -265,28 +286,22 @@ const userImpactOf = (spec: VerbSpec, consequences: Consequences): readonly stri
 const isNewlyLost = ({ before, during }: CapabilityChange): boolean =>
   during === 'lost' && before !== 'lost' && before !== 'starting';
 
-const hasWorkingInstance = (cluster: ClusterHealth, service: ServiceName): boolean =>
-  membersOf(cluster, service).some(
-    (instance) => instance.verdict === 'ok' || (instance.verdict === 'degraded' && !isRefusing(instance)),
-  );
+const mayServe = (instance: InstanceState): boolean =>
+  instance.verdict === 'ok' || (instance.verdict === 'degraded' && !isRefusing(instance));
 
-/**
- * Returns the services that have a working instance now, and none during the action. A restart is not reported here if
- * the topology describes what users lose by it.
- */
+/** Returns the services that lose their last healthy instance, or the last one that serves at all. */
 const lastInstances = (
-  { cluster }: ForecastScope,
-  spec: VerbSpec,
-  { touched, gone, during }: Consequences,
+  { cluster, repairedBefore }: ForecastScope,
+  { touched, during }: Consequences,
 ): readonly ServiceName[] =>
   touched.filter((name) => {
     const { standing = 'held' } = cluster.services.get(name)?.quorum ?? {};
-    if (standing !== 'held' || !hasWorkingInstance(cluster, name) || hasWorkingInstance(during, name))
-      return false;
-    const impact = serviceByName(cluster.topology, name)?.impact ?? [];
-    // Instances that start or give no data keep a loss out of the forecast for users, but may never work.
-    const mayBeHidden = !gone.includes(name) && impact.some(({ severity }) => severity === 'lost');
-    return spec.leavesDown || impact.length === 0 || mayBeHidden;
+    const members = membersOf(cluster, name);
+    const isRepairedFirst = members.some((one) => repairedBefore.has(one.id) && !canTakeOver(one));
+    if (standing !== 'held' || isRepairedFirst) return false;
+    return [canTakeOver, mayServe].some(
+      (works) => members.some(works) && !membersOf(during, name).some(works),
+    );
   });
 
 /** Whether the unit is part of the operating system, such as sshd, and is not known to be down. */
@@ -297,10 +312,10 @@ const isLiveSystemUnit = ({ cluster, node }: ForecastScope, unit: UnitName): boo
   return system && !unit.endsWith('.timer') && (facts === undefined || !isOutOfService(facts));
 };
 
-/** Returns the highest risk of the action; undefined if a plain yes is enough to confirm it. */
+/** Returns the highest risk that the forecast shows; undefined if it shows none. */
 const riskOf = (
   scope: ForecastScope,
-  spec: VerbSpec,
+  transition: Transition,
   quorum: readonly QuorumForecast[],
   consequences: Consequences,
   units: readonly UnitName[],
@@ -323,57 +338,68 @@ const riskOf = (
   ];
   if (titles.length > 0) return { kind: 'capability', titles };
   if (units.some((unit) => isLiveSystemUnit(scope, unit))) return { kind: 'system' };
-  const last = lastInstances(scope, spec, consequences);
+  const last = lastInstances(scope, consequences);
   if (last.length > 0) return { kind: 'last-instance', titles: last };
-  if (!spec.leavesDown) return undefined;
+  if (!leavesDown(transition)) return undefined;
   const losingVotes = quorum.filter(({ now, during }) => during < now);
   if (losingVotes.some(({ breaks }) => breaks)) return { kind: 'quorum' };
   return losingVotes.length > 0 || [...capabilities, ...effects].some(isReduced)
-    ? { kind: spec === verbs.kill ? 'may-stay-down' : 'stays-down' }
+    ? { kind: transition === 'kill' ? 'may-stay-down' : 'stays-down' }
     : undefined;
 };
 
 /** Forecasts votes, user impact and risk while `units` are down on the node or, for a start, once they are up. */
-export const forecastCosts = (
+const forecastCosts = (
   scope: ForecastScope,
-  spec: VerbSpec,
+  transition: Transition,
   units: readonly UnitName[],
 ): ActionCosts => {
   if (units.length === 0) return { quorum: [], users: [] };
-  const consequences = forecastStop(scope.cluster, downDuring(scope, spec.interrupts ? units : []));
+  const consequences = forecastStop(scope.cluster, downDuring(scope, transition !== 'start' ? units : []));
   const { cluster, node } = scope;
   const affected = topologyAt(cluster, node).services.filter((one) =>
     units.some((unit) => hasUnit(one, unit)),
   );
   const partlyWatched = affected.filter(({ name }) => hasUnseenPeers(cluster, name));
   const quorum = affected.flatMap((one) =>
-    partlyWatched.includes(one) ? [] : quorumForecast(scope, one, spec, consequences),
+    partlyWatched.includes(one) ? [] : quorumForecast(scope, one, transition, consequences),
   );
-  if (!spec.interrupts) return { quorum, users: [] };
+  if (transition === 'start') return { quorum, users: [] };
   const names = partlyWatched.flatMap(({ name }) =>
     membersOf(cluster, name).some(({ unit }) => !unit || !isOutOfService(unit)) ? name : [],
   );
   if (names.length === 0)
     return {
       quorum,
-      users: userImpactOf(spec, consequences),
-      risk: riskOf(scope, spec, quorum, consequences, units),
+      users: userImpactOf(transition, consequences),
+      risk: riskOf(scope, transition, quorum, consequences, units),
     };
   const rest = units.filter((unit) => !partlyWatched.some((one) => hasUnit(one, unit)));
   const doubt = `Not known: no other member of ${sentenceList(names, 'or')} is watched.`;
   return {
     quorum,
-    users: [doubt, ...forecastCosts(scope, spec, rest).users],
+    users: [doubt, ...forecastCosts(scope, transition, rest).users],
     risk: { kind: 'unknown-votes' },
   };
 };
 
 /** Adds to the costs of an action those of the units that it leaves stopped. */
-export const withStopped = (costs: ActionCosts, stopped: ActionCosts): ActionCosts => {
-  const risks = [costs.risk, stopped.risk].flatMap((risk) => risk ?? []);
-  return {
-    quorum: [...new Map([...costs.quorum, ...stopped.quorum].map((one) => [one.service, one])).values()],
-    users: [...new Set([...costs.users, ...stopped.users])],
-    risk: risks.length === 0 ? undefined : risks.reduce(bothRisks),
-  };
+const withStopped = (costs: ActionCosts, stopped: ActionCosts): ActionCosts => ({
+  quorum: [...new Map([...costs.quorum, ...stopped.quorum].map((one) => [one.service, one])).values()],
+  users: [...new Set([...costs.users, ...stopped.users])],
+  risk: highestOf([costs.risk, stopped.risk]),
+});
+
+/** Forecasts the votes, the user impact and the risk of the changes on the scope's node. */
+export const forecastChanges = (scope: ForecastScope, changes: readonly PlannedChange[]): ActionCosts => {
+  const restarts = changesOfKind(changes, 'restart');
+  const starts = changesOfKind(changes, 'start');
+  // The votes that a start brings back are forecast only if the operator has asked for that start.
+  const isRequestedStart = starts.some(({ origin, unit }) => origin === 'named' && !unit.endsWith('.target'));
+  const costs = isRequestedStart
+    ? forecastCosts(scope, 'start', changedUnits(starts))
+    : forecastCosts(scope, 'restart', changedUnits(restarts));
+  const ends = [...changesOfKind(changes, 'stop', 'kill'), ...restarts.filter(({ staysDown }) => staysDown)];
+  const transition = ends.some(({ kind }) => kind === 'kill') ? 'kill' : 'stop';
+  return withStopped(costs, forecastCosts(scope, transition, changedUnits(ends)));
 };

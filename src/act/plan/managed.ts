@@ -6,25 +6,25 @@
 
 import { placerOf } from '../../diagnose/steps/placed.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
-import { verbs } from '../../model/actions/verbs.ts';
 import { membersOf } from '../../model/lookup.ts';
 import { MANAGER_NAMES, MANAGERS, runsManager } from '../../model/managers.ts';
 import type { UnitFacts } from '../../model/observation.ts';
+import { changesOfKind, interruptedUnits, type UnitChange } from '../../model/planned-change.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import { isArmed, isDisabled, isDownForGood, isInactive, isStatic, isUp } from '../../model/unit.ts';
-import { type ActionContext, type AffectedUnits, newestFacts, startedBy } from './affected-units.ts';
-
-type ManagedInput = ActionContext & AffectedUnits;
+import { newestFacts } from './affected-units.ts';
+import type { ChangeSet } from './changes.ts';
 
 const unitHazard = (
-  { cluster, topology, target, verb, own }: ManagedInput,
+  { cluster, topology, node }: ChangeSet,
+  { kind, origin }: UnitChange,
   unit: UnitFacts,
 ): readonly string[] => {
   const name = unitLabel(unit.unit);
   const isDown = isDownForGood(unit);
   // A user-defined command is not known to start what is down.
-  if (isDown && (own !== undefined || !verbs[verb].needsHealth)) return [];
-  const placer = placerOf(cluster, target.node, unit);
+  if (isDown && (origin === 'custom-command' || kind === 'stop' || kind === 'kill')) return [];
+  const placer = placerOf(cluster, node, unit);
   if (placer !== undefined) {
     const whoDecides = `${placer.manager} ${placer.isGuess ? 'may decide' : 'decides'} where ${name} runs`;
     return [
@@ -32,13 +32,17 @@ const unitHazard = (
     ];
   }
   // The boot does not start a static unit by itself, so somebody may have chosen its node.
-  const isStandby = isInactive(unit) && isStatic(unit) && unit.triggers === undefined && verb === 'restart';
+  const isStandby =
+    isInactive(unit) &&
+    isStatic(unit) &&
+    unit.triggers === undefined &&
+    kind === 'restart' &&
+    origin === 'named';
   const peers = membersOf(cluster, serviceByUnit(topology, unit.unit)?.name ?? '');
   if (isStandby && peers.some((peer) => isUp(peer.unit)))
-    return [`${name} is stopped on ${target.node}, and runs elsewhere: it may be meant to run once`];
+    return [`${name} is stopped on ${node}, and runs elsewhere: it may be meant to run once`];
   if (!isDisabled(unit) || unit.triggers?.some(isArmed)) return [];
-  if (isDown)
-    return [`${name} is disabled on ${target.node}: it may be meant to stay down, or to run elsewhere`];
+  if (isDown) return [`${name} is disabled on ${node}: it may be meant to stay down, or to run elsewhere`];
   const { placed } = cluster.services.get(serviceByUnit(topology, unit.unit)?.name ?? '') ?? {};
   return placed?.isSingle
     ? [`something else decides where ${name} runs: it may start a second copy meanwhile`]
@@ -49,28 +53,26 @@ const unitHazard = (
  * Warns if the action stops a cluster manager, which takes down all its resources on the node, including those without
  * a unit.
  */
-const managerHazards = ({ cluster, snapshot, target, units, takesAlong }: ManagedInput): readonly string[] =>
+const managerHazards = ({ cluster, snapshot, node, changes }: ChangeSet): readonly string[] =>
   MANAGER_NAMES.flatMap((name) => {
     const { units: own, restsOn = [], dropIn } = MANAGERS[name];
     const placed = (snapshot?.units ?? []).filter(
-      (unit) => !isDownForGood(unit) && placerOf(cluster, target.node, unit)?.manager === name,
+      (unit) => !isDownForGood(unit) && placerOf(cluster, node, unit)?.manager === name,
     );
     const stopsAnyOf = (names: readonly string[]) =>
-      [...units, ...takesAlong].some((unit) => names.includes(unit));
+      interruptedUnits(changes).some((unit) => names.includes(unit));
     const runs = runsManager(snapshot, name) ?? (stopsAnyOf(own) || placed.length > 0);
     // Keepalived mostly moves nothing but an address, and that is its purpose.
     if (!runs || !stopsAnyOf([...own, ...restsOn]) || (dropIn === undefined && placed.length === 0))
       return [];
-    return [`${name} stops or moves what it runs on ${target.node}`];
+    return [`${name} stops or moves what it runs on ${node}`];
   });
 
 /** Returns one sentence for each hazard that the action has because of a cluster manager or a disabled unit. */
-export const managedHazards = (input: ManagedInput): readonly string[] => {
-  const { verb, units, takesAlong } = input;
-  const { interrupts, needsHealth } = verbs[verb];
-  if (!interrupts && !needsHealth) return [];
-  const all = [...units, ...takesAlong, ...startedBy(input)].flatMap(
-    (unit) => newestFacts(input, unit) ?? [],
-  );
-  return [...all.flatMap((unit) => unitHazard(input, unit)), ...(interrupts ? managerHazards(input) : [])];
-};
+export const managedHazards = (input: ChangeSet): readonly string[] => [
+  ...changesOfKind(input.changes, 'start', 'restart', 'stop', 'kill').flatMap((change) => {
+    const unit = newestFacts(input, change.unit);
+    return unit === undefined ? [] : unitHazard(input, change, unit);
+  }),
+  ...managerHazards(input),
+];

@@ -1,27 +1,32 @@
 /**
  * Plans one action, which is one verb on one target, before the operator is asked to confirm it. The plan is plain
- * data: the commands, the affected units, the forecast for quorums and users, the hazards, and any reasons for a
+ * data: the commands, the planned changes, the forecast for quorums and users, the hazards, and any reasons for a
  * refusal. Pure.
  */
 
-import { staysDownFor } from '../../diagnose/steps/start-warnings.ts';
 import type { Action, ActionRequest, ForeignAction, Plan, Skipped } from '../../model/action.ts';
 import { targetWord } from '../../model/actions/action-name.ts';
 import { isBuiltInReboot, ownCommandWords } from '../../model/actions/own-command.ts';
 import { clearable, isRoot } from '../../model/actions/permissions.ts';
 import { RESUME, SUDO_WORDS, verbCommands, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
+import type { InstanceId } from '../../model/inventory.ts';
 import { nodeByName } from '../../model/lookup.ts';
+import { changedUnits, interruptedUnits, startedUnits } from '../../model/planned-change.ts';
 import { type SshLineSettings, sshCommandLine } from '../../model/text/shell-quote.ts';
 import { expectedMs, serviceByUnit } from '../../model/topology/graph.ts';
-import { isSameService, topologyOn } from '../../model/topology/same-unit.ts';
+import { instancesWith, isSameService, topologyOn } from '../../model/topology/same-unit.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isDisabled, isRunnableJob } from '../../model/unit.ts';
+import { isRunnableJob } from '../../model/unit.ts';
 import { type ActionContext, affectedUnitsOf, newestFacts } from './affected-units.ts';
-import { type ForecastScope, forecastCosts, withStopped } from './forecast.ts';
+import type { ChangeSet } from './changes.ts';
+import { changeSetOf, withUnitsToVerify } from './changes.ts';
+import { type ForecastScope, forecastChanges } from './forecast.ts';
 import { refusalsFor } from './guard.ts';
-import { HAZARD, hazardsOf } from './hazards.ts';
+import { hazardsOf } from './hazards.ts';
+import { highestOf, residualRisk } from './risk.ts';
+import { assessChanges } from './safety.ts';
 import { sideEffectsOf } from './side-effects.ts';
 import { touchedUnits, turnOf } from './turn.ts';
 
@@ -36,6 +41,8 @@ export type PlanInput = ActionRequest & {
   readonly running?: readonly Action[];
   /** Plans that will have stopped units on the same node by then; none by default. */
   readonly stoppedBefore?: readonly Plan[];
+  /** Earlier steps of the same rollout, which must have succeeded by then; none by default. */
+  readonly doneBefore?: readonly Plan[];
 };
 
 /**
@@ -85,12 +92,10 @@ export const guardedAction = (request: PlanInput) => {
   const topology = topologyOn(cluster.topology, known);
   const snapshot = cluster.facts.units.get(node);
   const context: ActionContext = { verb, target, own, cluster, topology, known, snapshot };
-  const {
-    affected,
-    stops,
-    effects,
-    refusals: systemdRefusals,
-  } = sideEffectsOf(context, affectedUnitsOf(context));
+  const byTopology = affectedUnitsOf(context);
+  const changeSet = changeSetOf(context, byTopology);
+  const affected = withUnitsToVerify(context, byTopology, changeSet);
+  const { effects, refusals: systemdRefusals } = sideEffectsOf(changeSet);
   const { units } = affected;
   const allUnits = touchedUnits(affected);
   const startingUnits = spec.needsHealth ? allUnits : [];
@@ -120,46 +125,50 @@ export const guardedAction = (request: PlanInput) => {
     ...refusalsFor({ ...context, ...affected, commands, rights, running }),
     ...systemdRefusals,
   ];
-  return { context, affected, stops, effects, allUnits, startingUnits, mode, commands, refusals };
+  return { context, affected, changeSet, effects, allUnits, startingUnits, mode, commands, refusals };
+};
+
+/** Returns the instances on other nodes that earlier steps start or restart. */
+const repairedInstances = ({ cluster, target, doneBefore = [] }: PlanInput): ReadonlySet<InstanceId> =>
+  new Set(
+    doneBefore
+      .filter((plan) => plan.target.node !== target.node && plan.own === undefined)
+      .flatMap((plan) => instancesWith(cluster, plan.target.node, startedUnits(plan.changes)))
+      .map(({ id }) => id),
+  );
+
+/** Forecasts and assesses the changes while the `running` actions are under way. */
+const assess = (request: PlanInput, changeSet: ChangeSet, running: readonly Action[]) => {
+  const { cluster, target, stoppedBefore = [] } = request;
+  const repairedBefore = repairedInstances(request);
+  const scope: ForecastScope = { cluster, node: target.node, running, stoppedBefore, repairedBefore };
+  const costs = forecastChanges(scope, changeSet.changes);
+  const changes = assessChanges({ ...changeSet, ...scope, quorum: costs.quorum });
+  return { ...costs, changes, risk: costs.risk ?? residualRisk({ target, changes }) };
 };
 
 /** Plans one action. The action may run only if the plan's `refusals` are empty. */
 export const planAction = (request: PlanInput): Plan => {
-  const { cluster, verb, target, ssh, stoppedBefore = [] } = request;
+  const { verb, target, ssh } = request;
   const { node } = target;
   const spec = verbs[verb];
-  const { context, affected, stops, effects, allUnits, startingUnits, mode, commands, refusals } =
+  const { context, affected, changeSet, effects, allUnits, startingUnits, mode, commands, refusals } =
     guardedAction(request);
   const { known, topology } = context;
-  const { units, takesAlong, starts } = affected;
+  const { units } = affected;
   const skips = spec.needsHealth ? skippedIn(request, units, allUnits) : [];
-
-  const forecastUnits = spec.interrupts
-    ? [...units, ...takesAlong]
-    : spec.pullsIn
-      ? [...units, ...starts]
-      : [];
-  const reboots = request.own?.reboots === true;
-  const staysDown = (unit: UnitName): boolean =>
-    staysDownFor(cluster, node, unit) !== undefined ||
-    (reboots && isDisabled(newestFacts(context, unit) ?? {}));
-  const { costs, behind } = turnOf(request, { verb, target, ...affected }, (concurrent) => {
-    // The purpose of a node without known services is not known, so its reboot counts as a risk.
-    if (reboots && forecastUnits.length === 0) return { quorum: [], users: [], risk: { kind: 'system' } };
-    const scope: ForecastScope = { cluster, stoppedBefore, node, running: concurrent };
-    const costs = forecastCosts(scope, spec, forecastUnits);
-    // Units that systemd would not start again are forecast as if they were stopped.
-    const failing = spec.needsHealth ? forecastUnits.filter(staysDown) : [];
-    const stopped = spec.interrupts ? [...skips.map(({ unit }) => unit), ...failing] : [];
-    const asStop = { ...spec, interrupts: true, leavesDown: true } as const;
-    return withStopped(costs, forecastCosts(scope, asStop, [...stopped, ...stops]));
-  });
+  const { costs, behind } = turnOf(request, { verb, target, ...affected }, (running) =>
+    assess(request, changeSet, running),
+  );
   const first = newestFacts(context, units[0] ?? '');
-  const hazards = hazardsOf({ ...context, ...affected, running: request.running });
-  const beside = foreignActionsOf(request, spec.interrupts === true, allUnits);
-  // Another console's action on this node requires the typed name, which is the only way to overrule its note.
-  const isUnproved = hazards.length > 0 || beside.some((other) => other.target.node === node);
-  const { risk = isUnproved ? HAZARD : undefined, ...rest } = costs;
+  const hazards = hazardsOf({ ...changeSet, running: request.running });
+  const beside = foreignActionsOf(
+    request,
+    interruptedUnits(changeSet.changes).length > 0,
+    changedUnits(changeSet.changes),
+  );
+  const { risk: forecastRisk, ...rest } = costs;
+  const risk = highestOf([forecastRisk, residualRisk({ ...costs, target, hazards, beside })]);
 
   return {
     verb,

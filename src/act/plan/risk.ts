@@ -40,6 +40,23 @@ const RISKS: Readonly<Record<Risk['kind'], (titles: readonly string[]) => RiskWo
   'stays-down': () => ({ would: 'reduce redundancy', sentence: 'It does not start again by itself.' }),
   'may-stay-down': () => ({ would: 'reduce redundancy', sentence: 'It may not start again by itself.' }),
   hazard: () => ({ would: 'have a hazard', sentence: 'This is not known to be safe.' }),
+  unproved: () => ({
+    would: 'make a change that is not known to be safe',
+    sentence: 'This is not known to be safe.',
+  }),
+};
+
+/** Returns the risk of a plan for which no loss is forecast. Only undefined allows a plain yes. */
+export const residualRisk = ({
+  target,
+  changes,
+  hazards = [],
+  beside = [],
+}: Pick<Plan, 'target' | 'changes' | 'hazards' | 'beside'>): Risk | undefined => {
+  // Another console's action on this node requires the typed name, which is the only way to overrule its note.
+  if (hazards.length > 0 || beside.some((other) => other.target.node === target.node))
+    return { kind: 'hazard' };
+  return changes.every(({ isSafe }) => isSafe) ? undefined : { kind: 'unproved' };
 };
 
 export const riskWords = (risk: Risk): RiskWords => RISKS[risk.kind](titlesOf(risk));
@@ -62,11 +79,17 @@ export const isHigherRisk = (risk: Risk | undefined, than: Risk | undefined): bo
   (riskRank(risk) === riskRank(than) && titlesOf(risk).some((title) => !titlesOf(than).includes(title)));
 
 /** Returns the higher of two risks. If they are of one kind, their lists of what is lost are merged. */
-export const bothRisks = (one: Risk, other: Risk): Risk => {
+const bothRisks = (one: Risk, other: Risk): Risk => {
   if (riskRank(one) !== riskRank(other)) return riskRank(one) < riskRank(other) ? one : other;
   return 'titles' in one
     ? { kind: one.kind, titles: [...new Set([...one.titles, ...titlesOf(other)])] }
     : one;
+};
+
+/** Returns the highest of the risks; undefined if there is none. */
+export const highestOf = (risks: readonly (Risk | undefined)[]): Risk | undefined => {
+  const [first, ...others] = risks.filter((risk) => risk !== undefined);
+  return first && others.reduce(bothRisks, first);
 };
 
 /** "alice on jump2 has been restarting chainfire@node01 for 12 s". */

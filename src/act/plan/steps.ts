@@ -62,10 +62,8 @@ export const askGuard = (cluster: Cluster, action: ActionRequest) =>
   guardedAction({ ...action, cluster, sudo: cluster.facts.rights.get(action.target.node)?.by === 'sudo' });
 
 /** The reason why the console will not run the action as a step; undefined if there is none. */
-const objectionTo = ({ context, affected, refusals }: ReturnType<typeof askGuard>): string | undefined =>
-  refusals[0] ??
-  managedHazards({ ...context, ...affected })[0] ??
-  promotionHazards({ ...context, ...affected })[0];
+const objectionTo = ({ changeSet, refusals }: ReturnType<typeof askGuard>): string | undefined =>
+  refusals[0] ?? managedHazards(changeSet)[0] ?? promotionHazards(changeSet)[0];
 
 /** The reasons for which steps would be refused, by step id. Each step is judged as if those before it had worked. */
 const refusalsOf = (cluster: Cluster, steps: readonly NextStep[]): ReadonlyMap<string, string> => {

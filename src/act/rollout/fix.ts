@@ -56,7 +56,12 @@ const safePlans = (input: Planning): { readonly plans: readonly Plan[] } & Pick<
       action.verb === 'bring-up'
         ? withUnits(current, node, ({ unit }) => stoppedByReruns.includes(unit) && STOPPED)
         : current;
-    const plan = planAction({ ...input, ...action, cluster: whenUp(projected, action, startedEarlier) });
+    const plan = planAction({
+      ...input,
+      ...action,
+      cluster: whenUp(projected, action, startedEarlier),
+      doneBefore: [...plans.values()],
+    });
     if (!isNeeded && plan.refusals.length > 0) continue;
     const why = plan.refusals[0] ?? whyUnproved(input.cluster, plan);
     if (why === undefined) plans.set(name, plan);

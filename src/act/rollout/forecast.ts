@@ -9,8 +9,7 @@ import type { PlannedStep } from '../../model/rollout.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
-import { HAZARD } from '../plan/hazards.ts';
-import { bothRisks, isHigherRisk, riskRank } from '../plan/risk.ts';
+import { highestOf, isHigherRisk, residualRisk, riskRank } from '../plan/risk.ts';
 
 /** Returns the quorum groups in which a step restores a vote that is missing now. */
 const restoredGroups = (topology: Topology, { plan, role }: PlannedStep): readonly ServiceName[] =>
@@ -37,16 +36,6 @@ const withMoreVotes = (forecast: QuorumForecast, votes: number): QuorumForecast 
  * not type a name for it. Should the votes not come back, the step is refused when its turn comes.
  */
 export const withRestoredVotes = (topology: Topology, plan: Plan, earlier: readonly PlannedStep[]): Plan => {
-  const { typed: _, risk, ...fields } = plan;
-  // No restored vote removes a hazard.
-  const withoutRisk = plan.hazards === undefined ? fields : { ...plan, risk: HAZARD };
-  const isRepaired = (service: ServiceName): boolean =>
-    earlier.some(
-      ({ role, plan: { target } }) =>
-        role === 'down' && target.kind === 'instance' && target.service === service,
-    );
-  if (risk?.kind === 'last-instance' && plan.skips === undefined && risk.titles.every(isRepaired))
-    return withoutRisk;
   const restored = earlier.flatMap((step) => restoredGroups(topology, step));
   if (restored.length === 0) return plan;
   const quorum = plan.quorum.map((forecast) =>
@@ -57,7 +46,10 @@ export const withRestoredVotes = (topology: Topology, plan: Plan, earlier: reado
   if (!broke || plan.skips !== undefined || quorum.some(({ breaks }) => breaks)) return { ...plan, quorum };
   if (quorum.some(({ doubt }) => doubt !== undefined))
     return { ...plan, quorum, users: [], risk: { kind: 'unknown-votes' } };
-  return { ...withoutRisk, quorum, users: [] };
+  const { typed, risk: _, ...fields } = plan;
+  // No restored vote removes a hazard, or proves another change safe.
+  const risk = residualRisk(plan);
+  return { ...fields, quorum, users: [], ...(risk && { risk, typed }) };
 };
 
 /** Gives all parallel steps the highest risk among them, because each runs while the others are down. */
@@ -73,12 +65,7 @@ export const highestRisk = (plans: readonly Plan[]): Pick<Plan, 'typed' | 'risk'
   const [worst] = plans
     .filter(({ typed }) => typed !== undefined)
     .toSorted((a, b) => riskRank(a.risk) - riskRank(b.risk));
-  const risks = plans.flatMap(({ risk }) => risk ?? []);
-  const [first, ...others] = worst?.risk === undefined ? [] : risks;
-  return {
-    ...(worst?.typed === undefined ? {} : { typed: worst.typed }),
-    ...(first === undefined ? {} : { risk: others.reduce(bothRisks, first) }),
-  };
+  return worst === undefined ? {} : { typed: worst.typed, risk: highestOf(plans.map(({ risk }) => risk)) };
 };
 
 /** Returns the votes that an action adds or removes for good, without those that other actions take away meanwhile. */

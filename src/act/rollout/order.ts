@@ -4,19 +4,19 @@
  * different nodes. Pure.
  */
 
-import { isAsync } from '../../diagnose/health/quorum.ts';
+import { isAsync, peerPortOf } from '../../diagnose/health/quorum.ts';
+import { canTakeOver } from '../../diagnose/health/serving.ts';
 import { loneLeader } from '../../diagnose/steps/alternatives.ts';
 import { isAwaitedLeader } from '../../diagnose/steps/promotion.ts';
-import type { Plan } from '../../model/action.ts';
-import { verbs } from '../../model/actions/verbs.ts';
+import type { ActionTarget, Plan } from '../../model/action.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { instanceAt, unitOn } from '../../model/lookup.ts';
+import { instanceAt, instancesAmong, unitOn } from '../../model/lookup.ts';
+import { interruptedUnits } from '../../model/planned-change.ts';
 import type { StepRole } from '../../model/rollout.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { serviceAt } from '../../model/topology/same-unit.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { isUp } from '../../model/unit.ts';
-import { peerPortOf } from '../plan/hazards.ts';
 import { hostRoleOf } from '../plan/shutdown.ts';
 
 const RANK: Readonly<Record<StepRole, number>> = {
@@ -55,9 +55,12 @@ export const roleOf = (cluster: Cluster, { target, own }: Step): StepRole => {
   return instance?.verdict === 'down' || instance?.verdict === 'late' ? 'down' : 'plain';
 };
 
+const isHealthyTarget = (cluster: Cluster, target: ActionTarget): boolean =>
+  instancesAmong(cluster, [target]).every(canTakeOver);
+
 /**
  * Sorts items by the present role of their targets. The last primary of a group that has none now comes first, because
- * its replicas may have older data. Items of equal rank keep their order.
+ * its replicas may have older data. Within a role, faulty instances come before the healthy ones, which serve meanwhile.
  */
 export const inOrder = <T>(
   cluster: Cluster,
@@ -69,7 +72,8 @@ export const inOrder = <T>(
       ? -1
       : RANK[roleOf(cluster, step)];
   const ranks = new Map(items.map((item) => [item, rankOf(stepOf(item))]));
-  return items.toSorted((a, b) => (ranks.get(a) ?? 0) - (ranks.get(b) ?? 0));
+  const healthRank = (item: T): number => Number(isHealthyTarget(cluster, stepOf(item).target));
+  return items.toSorted((a, b) => (ranks.get(a) ?? 0) - (ranks.get(b) ?? 0) || healthRank(a) - healthRank(b));
 };
 
 /** Explains the order, as in "what is already down first, the leader last"; empty if the order does not matter. */
@@ -91,9 +95,8 @@ export const orderSummary = (roles: readonly StepRole[]): string => {
 };
 
 /** Whether the plan stops no running unit, and so has nothing to lose. */
-export const isHarmless = (cluster: Cluster, { verb, target, units, takesAlong }: Plan): boolean =>
-  !verbs[verb].interrupts ||
-  ![...units, ...takesAlong].some((unit) => isUp(unitOn(cluster, target.node, unit)));
+export const isHarmless = (cluster: Cluster, { target, changes }: Plan): boolean =>
+  !interruptedUnits(changes).some((unit) => isUp(unitOn(cluster, target.node, unit)));
 
 /** Returns the known or probable groups of which the plan starts a member, and whose members may start together. */
 const groupsOf = (cluster: Cluster, { target, units, starts }: Plan): readonly ServiceName[] =>

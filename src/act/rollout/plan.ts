@@ -114,14 +114,19 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
     return { ...request, ...totalsOf([]), leftOut: [], quorum: [], why: '', gated, refusals: [refusal] };
   }
 
-  const planStep = (target: ActionTarget, parallel: readonly Plan[], projected = cluster): Plan => {
+  const planStep = (
+    target: ActionTarget,
+    parallel: readonly Plan[],
+    doneBefore: readonly Plan[] = [],
+  ): Plan => {
     const isElsewhere = (other: Plan): boolean => other.target.node !== target.node;
     const others = parallel.filter(isElsewhere).map(asRunning);
     // Targets on one node run in sequence, so only units that stay down are still missing when the next one runs.
     const stoppedBefore = leavesDown ? parallel.filter((other) => !isElsewhere(other)) : [];
     return planAction({
       ...input,
-      cluster: projected,
+      cluster: doneBefore.reduce(afterStarts, cluster),
+      doneBefore,
       verb,
       target,
       running: [...running, ...others],
@@ -152,12 +157,13 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
   const batches: (readonly PlannedStep[])[] = [];
   for (let from = 0; from < kept.length; from += size) {
     const earlier = batches.flat();
-    const projected = earlier.map((step) => step.plan).reduce(afterStarts, cluster);
+    const doneBefore = earlier.map((step) => step.plan);
     const parallel: PlannedStep[] = [];
     for (const one of kept.slice(from, from + size)) {
       const others = parallel.map((step) => step.plan);
+      // Earlier steps can only remove a risk, so a step that runs alone and has none need not be planned again.
       const planned =
-        others.length === 0 && projected === cluster ? one : planStep(one.target, others, projected);
+        others.length === 0 && one.risk === undefined ? one : planStep(one.target, others, doneBefore);
       parallel.push({
         plan: withRestoredVotes(cluster.topology, planned, earlier),
         role: roleOf(cluster, one),

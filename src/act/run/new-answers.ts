@@ -7,15 +7,14 @@
 import { isAsync } from '../../diagnose/health/quorum.ts';
 import { judge } from '../../diagnose/judge.ts';
 import type { Plan } from '../../model/action.ts';
-import { verbs } from '../../model/actions/verbs.ts';
 import type { CheckFacts, Cluster, InstanceState } from '../../model/cluster.ts';
 import { instancesOf, isLinkUp, isOutOfReach, unitOn } from '../../model/lookup.ts';
+import { changedUnits, interruptedUnits } from '../../model/planned-change.ts';
 import { shortList } from '../../model/text/durations.ts';
 import { closure, dependenciesOf, dependentsOf } from '../../model/topology/graph.ts';
 import { instancesWith } from '../../model/topology/same-unit.ts';
 import { isOutOfService } from '../../model/unit.ts';
 import { awaitFacts } from '../outcome/await-facts.ts';
-import { touchedUnits } from '../plan/turn.ts';
 import type { RunnerOptions } from './runner-options.ts';
 
 /** How long the members have to answer. Time in which this process was stalled does not count. */
@@ -23,9 +22,8 @@ const ANSWER_TIMEOUT_MS = 15_000;
 const NAMED_MAX = 3;
 
 /** Whether the plan stops or restarts a unit that is not known to be down already. */
-const mayInterrupt = (cluster: Cluster, { verb, target, units, takesAlong }: Plan): boolean =>
-  verbs[verb].interrupts === true &&
-  [...units, ...takesAlong].some((name) => {
+const mayInterrupt = (cluster: Cluster, { target, changes }: Plan): boolean =>
+  interruptedUnits(changes).some((name) => {
     const unit = unitOn(cluster, target.node, name);
     return unit === undefined || !isOutOfService(unit);
   });
@@ -36,7 +34,7 @@ const mayInterrupt = (cluster: Cluster, { verb, target, units, takesAlong }: Pla
  */
 const reliedOn = (cluster: Cluster, plan: Plan): readonly InstanceState[] => {
   const { topology } = cluster;
-  const affected = instancesWith(cluster, plan.target.node, touchedUnits(plan));
+  const affected = instancesWith(cluster, plan.target.node, changedUnits(plan.changes));
   const names = affected.map(({ service }) => service);
   const related = (name: string): readonly string[] =>
     [...dependenciesOf(topology, name), ...dependentsOf(topology, name)].map(({ service }) => service);

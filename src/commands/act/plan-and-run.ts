@@ -4,13 +4,14 @@ import { chooseVerb } from '../../act/plan/choose-verb.ts';
 import { foreignActionsSentence, riskWords } from '../../act/plan/risk.ts';
 import type { App } from '../../app/app.ts';
 import { asksRights } from '../../app/polling.ts';
+import { peerPortOf } from '../../diagnose/health/quorum.ts';
 import { isLagUndecided } from '../../diagnose/health/replication.ts';
 import type { Action, ActionOutcome } from '../../model/action.ts';
 import { targetWord } from '../../model/actions/action-name.ts';
 import { actionsOf } from '../../model/actions/rollouts.ts';
 import type { Verb } from '../../model/actions/verbs.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { sshFailureOf } from '../../model/lookup.ts';
+import { membersOf, sshFailureOf } from '../../model/lookup.ts';
 import type { Rollout, RolloutPlan } from '../../model/rollout.ts';
 import { plural, sentenceList } from '../../model/text/durations.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
@@ -77,12 +78,19 @@ const waitForPlanData = async (
     return missingText(store.getState());
   // The plan can object to missing rights only once they are known, even if all other data came earlier.
   const has =
-    (answer: 'rights' | 'processStats') =>
+    (answer: 'rights' | 'processStats', nodes = needed) =>
     ({ facts }: AppState): boolean =>
-      needed.every((node) => facts.links.get(node)?.state !== 'up' || facts[answer].has(node));
+      nodes.every((node) => facts.links.get(node)?.state !== 'up' || facts[answer].has(node));
   if (asksRights(config())) await untilState(store, has('rights'), ANSWER_MS, context);
   // Only the process stats show a suspended process.
   if (verb === 'thaw') await untilState(store, has('processStats'), ANSWER_MS, context);
+  // They also have the addresses at which the peer port of a group is tested.
+  const { topology, cluster } = store.getState();
+  const peers = topology.services
+    .filter(peerPortOf)
+    .flatMap(({ name }) => membersOf(cluster, name))
+    .map(({ node }) => node);
+  if (peers.length > 0) await untilState(store, has('processStats', peers), ANSWER_MS, context);
   // A second poll is needed to show whether a replica keeps up with a busy primary.
   const isCompared = ({ cluster }: AppState): boolean =>
     ![...cluster.instances.values()].some(({ replica }) => isLagUndecided(replica));

@@ -9,7 +9,7 @@ import { namedFault, suffersForPeer } from '../../facts/answer.ts';
 import type { BodyField } from '../../model/checks/check-kind.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { QuorumFault, QuorumState } from '../../model/cluster.ts';
-import type { Service } from '../../model/topology.ts';
+import { PEER_PORT, type Service } from '../../model/topology.ts';
 import { isVoter, isVoting, leadsOrFollows, votesAmong } from '../../model/votes.ts';
 import type { JudgedInstance } from './judge-instance.ts';
 import { BOOT_MS, isBooting } from './power.ts';
@@ -153,6 +153,16 @@ export const hasFieldOf = ({ checks }: Service, wanted: BodyField['role']): bool
   checks.some((check) => fieldsOf(check).some(({ role }) => role === wanted));
 
 export const reportsRoles = (service: Service): boolean => hasFieldOf(service, 'raft');
+
+/**
+ * Returns the peer port of a service that is only guessed to be a group; undefined for other services, and for a group
+ * whose votes are known. If members report no roles, a majority of them may still be too few: not all of them may vote,
+ * or have the same data.
+ */
+export const peerPortOf = (service: Service): number | undefined =>
+  service.quorum?.votes === undefined && !(service.quorum && reportsRoles(service))
+    ? service.ports.find(({ name }) => name === PEER_PORT)?.port
+    : undefined;
 
 /** True if an external tool chooses the leader, as for a database with one writer, which fails without a leader. */
 const isSingleWriter = (service: Service): boolean =>

@@ -6,6 +6,7 @@
 import { ourTimeAt } from '../../facts/node-clock.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { hasUnseenPeers, membersOf, unreadNodes } from '../../model/lookup.ts';
+import { type Safety, safe, unproved } from '../../model/planned-change.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { dependentsOf, serviceByName } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
@@ -27,6 +28,12 @@ const isRunningOrUnseen = ({ unit }: InstanceState): boolean => unit === undefin
 
 const lastAnswerMs = ({ facts }: Cluster, { checks }: InstanceState): number =>
   Math.max(0, ...checks.map(({ id }) => facts.checks.get(id)?.lastAnswer?.atMs ?? 0));
+
+/** The role in which a member that is silent now was last seen; undefined if it was never seen in one. */
+const lastRoleOf = ({ facts }: Cluster, { checks, fixedRole }: InstanceState): InstanceState['raft'] => {
+  if (fixedRole !== undefined) return fixedRole === 'primary' ? 'leader' : 'follower';
+  return lastRole(checks.flatMap(({ id }) => facts.checks.get(id) ?? []));
+};
 
 /** The member may have run unobserved after the last answer of `leader`, and may have accepted writes as primary. */
 const mayHaveLedSince = (cluster: Cluster, leader: InstanceState, member: InstanceState): boolean => {
@@ -50,10 +57,12 @@ const mayLackDataOf = (
 ): boolean => {
   const stoppedMs = unitTimeMs(cluster, own, 'activeExitMs') ?? lastAnswerMs(cluster, own);
   if ((unitTimeMs(cluster, leader, 'activeEnterMs') ?? -Infinity) <= stoppedMs) return false;
-  const wasReplica =
-    lastRole(own.checks.flatMap(({ id }) => cluster.facts.checks.get(id) ?? [])) === 'follower';
   // An elected primary keeps its data over a restart, so it lacks only what was written while it was down.
-  return !isElected || (!wasReplica && (unitTimeMs(cluster, leader, 'activeExitMs') ?? 0) <= stoppedMs);
+  return (
+    !isElected ||
+    (lastRoleOf(cluster, own) !== 'follower' &&
+      (unitTimeMs(cluster, leader, 'activeExitMs') ?? 0) <= stoppedMs)
+  );
 };
 
 /** A hint for an operator who must choose the first member; empty unless one of them clearly stopped last. */
@@ -67,42 +76,97 @@ const stoppedLastHint = (cluster: Cluster, members: readonly InstanceState[]): s
   return isClear && rest.length > 0 ? ` (a guess: ${last?.node}, which stopped last)` : '';
 };
 
-/** Describes the data that the member's group may lose. Undefined if it has already joined, or nothing can be lost. */
-const ownGroupHazard = (cluster: Cluster, own: InstanceState): string | undefined => {
-  const { service: name, node } = own;
-  const service = serviceByName(cluster.topology, name);
-  const takesPart = isRunningOrUnseen(own) && (own.raft !== undefined || own.verdict === 'ok');
-  if (service === undefined || !isAsync(service) || takesPart) return undefined;
-  const others = membersOf(cluster, name).filter((member) => member.node !== node);
-  const hasUnseen = hasUnseenPeers(cluster, name) || unreadNodes(cluster).length > 0;
-  // A standby with a fixed role neither takes over nor discards its copy when its primary starts.
-  if (!hasUnseen && others.every(({ fixedRole }) => fixedRole === 'standby')) return undefined;
+/** A member that is about to start, and the rest of its group. */
+type Joining = {
+  readonly cluster: Cluster;
+  readonly member: InstanceState;
+  readonly others: readonly InstanceState[];
+  /** An election compares the members' data. Without one, a replica copies whatever its primary has after a restart. */
+  readonly isElected: boolean;
+  /** The group may have members that are not watched. */
+  readonly hasUnseen: boolean;
+};
 
-  // An election compares the members' data. Without one, a replica copies whatever its primary has after a restart.
-  const isElected = service.quorum !== undefined;
-  const { lastLeader, quorum } = cluster.services.get(name) ?? {};
-  const overwritten = (replicas: readonly InstanceState[]): string =>
-    `${name} on ${node} may start with less data than its replica on ${sentenceList(replicas.map((one) => one.node))}, or with none, and the replica may then discard its own copy`;
-  const replicasWithoutPrimary = others.filter(({ raft }) => raft === 'candidate');
-  if (!isElected && replicasWithoutPrimary.length > 0) return overwritten(replicasWithoutPrimary);
+const overwrites = ({ service, node }: InstanceState, replicas: readonly InstanceState[]): Safety =>
+  unproved(
+    `${service} on ${node} may start with less data than its replica on ${sentenceList(replicas.map((one) => one.node))}, or with none, and the replica may then discard its own copy`,
+  );
 
-  const leaders = others.filter((member) => member.raft === 'leader' && isRunningOrUnseen(member));
-  if (leaders.length > 0) {
-    const stale = leaders.find((leader) => mayLackDataOf(cluster, leader, own, isElected));
-    if (stale !== undefined)
-      return `the primary of ${name} on ${stale.node} started after ${node} had stopped, and may have less data: ${node} may then discard its own copy`;
-    const loss = `a replica of ${name} took over without the latest writes of ${node}, which discards them when it rejoins`;
-    return own.replica?.hasDiverged ? loss : undefined;
+/** Whether the member and the `leaders` were seen as primaries side by side, as independent databases are. */
+const isIndependentOf = ({ cluster, member }: Joining, leaders: readonly InstanceState[]): boolean =>
+  lastRoleOf(cluster, member) === 'leader' &&
+  leaders.every(({ raftSinceMs = Infinity }) => raftSinceMs < lastAnswerMs(cluster, member));
+
+const safetyBesidePrimary = (joining: Joining, leaders: readonly InstanceState[]): Safety => {
+  const { cluster, member, isElected } = joining;
+  const { service, node } = member;
+  const primaries = sentenceList(leaders.map((one) => one.node));
+  const role = lastRoleOf(cluster, member);
+  // Without an election, nothing tells a former primary that it has been replaced.
+  if (!isElected && role !== 'follower' && role !== 'candidate') {
+    if (isIndependentOf(joining, leaders)) return safe('it is a database of its own');
+    return unproved(
+      `${service} on ${node} ${role === 'leader' ? 'was a primary, and' : 'is not known to be a replica, and'} may start as a second primary beside ${primaries}: writes would be split between them`,
+    );
   }
+  const stale = leaders.find((leader) => mayLackDataOf(cluster, leader, member, isElected));
+  if (stale !== undefined)
+    return unproved(
+      `the primary of ${service} on ${stale.node} started after ${node} had stopped, and may have less data: ${node} may then discard its own copy`,
+    );
+  return member.replica?.hasDiverged
+    ? unproved(
+        `a replica of ${service} took over without the latest writes of ${node}, which discards them when it rejoins`,
+      )
+    : safe(`it follows the primary on ${primaries}`);
+};
+
+const safetyWithoutPrimary = ({ cluster, member, others, isElected, hasUnseen }: Joining): Safety => {
+  const { service, node } = member;
+  const { lastLeader, quorum } = cluster.services.get(service) ?? {};
   // The last primary cannot lead without the votes of others, but it takes part in their election.
-  const isCandidate = others.some((member) => member.node === lastLeader && member.raft !== undefined);
-  if (isCandidate && (quorum?.needed ?? 1) > 1) return undefined;
+  const isCandidate = others.some((one) => one.node === lastLeader && one.raft !== undefined);
+  if (isCandidate && (quorum?.needed ?? 1) > 1) return safe('the last primary takes part in the election');
   if (lastLeader !== undefined && lastLeader !== node)
-    return `${lastLeader} was the last primary of ${name}: if ${node} takes over, the writes that only ${lastLeader} has are lost`;
-  if (lastLeader === node && others.length > 0 && !isElected) return overwritten(others);
-  if (lastLeader === node && !hasUnseen && !others.some((one) => mayHaveLedSince(cluster, own, one)))
-    return undefined;
-  return `the last primary of ${name} is not known${stoppedLastHint(cluster, [own, ...others])}: if ${node} takes over with an older copy, the newer writes are lost`;
+    return unproved(
+      `${lastLeader} was the last primary of ${service}: if ${node} takes over, the writes that only ${lastLeader} has are lost`,
+    );
+  if (lastLeader === node && others.length > 0 && !isElected) return overwrites(member, others);
+  if (lastLeader === node && !hasUnseen && !others.some((one) => mayHaveLedSince(cluster, member, one)))
+    return safe('it was the last primary');
+  return unproved(
+    `the last primary of ${service} is not known${stoppedLastHint(cluster, [member, ...others])}: if ${node} takes over with an older copy, the newer writes are lost`,
+  );
+};
+
+/** A standby with a fixed role neither takes over nor discards its copy, but an operator may have promoted it. */
+const safetyBesideStandbys = ({ cluster, member, others }: Joining): Safety => {
+  const unseen = others.find((one) => mayHaveLedSince(cluster, member, one));
+  if (unseen !== undefined && member.fixedRole !== 'standby')
+    return unproved(
+      `the standby of ${member.service} on ${unseen.node} may have been promoted unobserved: ${member.node} would then be a second primary`,
+    );
+  return safe(others.length === 0 ? 'it has the only copy of its data' : 'all other members are standbys');
+};
+
+/** Decides whether the member's start can lose data of its own group. */
+const ownGroupSafety = (cluster: Cluster, member: InstanceState): Safety => {
+  const service = serviceByName(cluster.topology, member.service);
+  if (service === undefined || !isAsync(service))
+    return safe('it belongs on this node, and is not known to replicate asynchronously');
+  const passesChecks = member.verdict === 'ok' || member.degradedBy !== undefined;
+  if (isRunningOrUnseen(member) && (member.raft !== undefined || passesChecks))
+    return safe('it is part of its group already');
+  const others = membersOf(cluster, service.name).filter(({ node }) => node !== member.node);
+  const hasUnseen = hasUnseenPeers(cluster, service.name) || unreadNodes(cluster).length > 0;
+  const joining = { cluster, member, others, hasUnseen, isElected: service.quorum !== undefined };
+  if (!hasUnseen && others.every(({ fixedRole }) => fixedRole === 'standby'))
+    return safetyBesideStandbys(joining);
+  const replicasWithoutPrimary = others.filter(({ raft }) => raft === 'candidate');
+  if (!joining.isElected && replicasWithoutPrimary.length > 0)
+    return overwrites(member, replicasWithoutPrimary);
+  const leaders = others.filter((one) => one.raft === 'leader' && isRunningOrUnseen(one));
+  return leaders.length > 0 ? safetyBesidePrimary(joining, leaders) : safetyWithoutPrimary(joining);
 };
 
 /** Starting a service that holds a group's leader lock, such as etcd, may let a stale replica be promoted. */
@@ -117,16 +181,37 @@ const electionHazard = (cluster: Cluster, store: ServiceName): string | undefine
   return undefined;
 };
 
-/** Describes the data that may be lost if `own` starts now; undefined if none. The text is stable between polls. */
-export const promotionHazard = (cluster: Cluster, own: InstanceState): string | undefined =>
-  ownGroupHazard(cluster, own) ?? electionHazard(cluster, own.service);
+/** Says why a start of the member loses no data, or else which data it may lose. The text is stable between polls. */
+export const startSafety = (cluster: Cluster, member: InstanceState): Safety => {
+  const ofGroup = ownGroupSafety(cluster, member);
+  const hazard = ofGroup.isSafe ? electionHazard(cluster, member.service) : undefined;
+  return hazard === undefined ? ofGroup : unproved(hazard);
+};
+
+/** Describes the data that may be lost if the member starts now; undefined if none. */
+export const promotionHazard = (cluster: Cluster, member: InstanceState): string | undefined => {
+  const { isSafe, reason } = startSafety(cluster, member);
+  return isSafe ? undefined : reason;
+};
+
+/** Warns that a frozen primary has missed the election of its successor, and accepts writes until it learns of it. */
+export const thawHazard = (cluster: Cluster, member: InstanceState): string | undefined => {
+  const service = serviceByName(cluster.topology, member.service);
+  if (service?.quorum === undefined || !isAsync(service) || lastRoleOf(cluster, member) === 'follower')
+    return undefined;
+  const primary = membersOf(cluster, service.name).find((one) => one !== member && one.raft === 'leader');
+  return (
+    primary &&
+    `${service.name} on ${member.node} may resume as a second primary beside ${primary.node}: writes would be split between them`
+  );
+};
 
 /**
  * Forecasts the cluster after these instances have started, with each former primary among them leading again. Later
  * steps of the same plan are evaluated against the result. Returns the same object if none was a primary.
  */
 export const withLeadersBack = (cluster: Cluster, started: readonly InstanceState[]): Cluster => {
-  const back = started.filter((one) => isAwaitedLeader(cluster, one) && !promotionHazard(cluster, one));
+  const back = started.filter((one) => isAwaitedLeader(cluster, one) && startSafety(cluster, one).isSafe);
   if (back.length === 0) return cluster;
   const instances = new Map(cluster.instances);
   for (const one of back) instances.set(one.id, { ...one, raft: 'leader', unit: undefined });

@@ -2,7 +2,9 @@
  * Defines each verb: its systemctl command, its targets, its effects and its names. Its end condition is in
  * act/outcome/goals.ts, whose table the compiler checks against this one.
  */
+
 import type { AccountSystemd } from '../observation.ts';
+import type { UnitChange } from '../planned-change.ts';
 import { systemdName } from '../topology/service-units.ts';
 import type { UnitName } from '../topology.ts';
 
@@ -12,6 +14,8 @@ export type VerbSpec = {
   readonly onNode: 'services' | 'units' | 'boot-target';
   /** The state of a unit in which the verb applies; absent if that is not decided by one state. */
   readonly fits?: 'down' | 'up' | 'failed' | 'reloadable' | 'known' | 'alive' | 'frozen';
+  /** What happens to the units that the command names. The safety checks see this, and not the verb. */
+  readonly change: UnitChange['kind'];
   /** The systemctl command, without its units. */
   readonly systemctl: readonly string[];
   /** Begins the title of an action: "Restart" chainfire on node02. */
@@ -46,6 +50,7 @@ const specs = {
   restart: {
     targets: ['instance', 'node'],
     onNode: 'services',
+    change: 'restart',
     systemctl: ['restart'],
     title: 'Restart',
     doing: 'restarting',
@@ -58,6 +63,7 @@ const specs = {
     targets: ['instance', 'step', 'node'],
     onNode: 'services',
     fits: 'down',
+    change: 'start',
     systemctl: ['start'],
     title: 'Start',
     doing: 'starting',
@@ -70,6 +76,7 @@ const specs = {
     targets: ['instance', 'node'],
     onNode: 'services',
     fits: 'up',
+    change: 'stop',
     systemctl: ['stop'],
     title: 'Stop',
     doing: 'stopping',
@@ -82,6 +89,7 @@ const specs = {
     targets: ['instance', 'step', 'node'],
     onNode: 'units',
     fits: 'failed',
+    change: 'reset-failed',
     systemctl: ['reset-failed'],
     title: 'Clear the failed state of',
     doing: 'resetting',
@@ -91,6 +99,7 @@ const specs = {
     targets: ['instance'],
     onNode: 'services',
     fits: 'reloadable',
+    change: 'reload',
     systemctl: ['reload'],
     title: 'Reload',
     doing: 'reloading',
@@ -102,6 +111,7 @@ const specs = {
     targets: ['instance', 'node'],
     onNode: 'units',
     fits: 'known',
+    change: 'daemon-reload',
     systemctl: ['daemon-reload'],
     title: 'Daemon-reload for',
     doing: 'reading the unit files of',
@@ -114,6 +124,7 @@ const specs = {
     targets: ['instance'],
     onNode: 'services',
     fits: 'alive',
+    change: 'kill',
     systemctl: ['kill', '-s', 'KILL'],
     title: 'Kill',
     doing: 'killing',
@@ -127,6 +138,7 @@ const specs = {
     targets: ['instance'],
     onNode: 'services',
     fits: 'frozen',
+    change: 'thaw',
     systemctl: ['thaw'],
     title: 'Thaw',
     doing: 'thawing',
@@ -137,6 +149,7 @@ const specs = {
   rerun: {
     targets: ['instance', 'step'],
     onNode: 'boot-target',
+    change: 'restart',
     systemctl: ['restart', '--no-block'],
     title: 'Rerun',
     doing: 'rerunning',
@@ -149,6 +162,7 @@ const specs = {
   run: {
     targets: ['instance', 'node'],
     onNode: 'services',
+    change: 'restart',
     systemctl: [],
     title: 'Run a command for',
     doing: 'running a command for',
@@ -161,6 +175,7 @@ const specs = {
   'bring-up': {
     targets: ['node'],
     onNode: 'boot-target',
+    change: 'start',
     systemctl: ['start', '--no-block'],
     title: 'Bring up',
     doing: 'bringing up',

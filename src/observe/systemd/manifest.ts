@@ -6,6 +6,7 @@
 import type { Clock } from '../../lib/clock.ts';
 import { instanceAt } from '../../model/lookup.ts';
 import type { Manifest, ManifestPart, UnitManifest } from '../../model/manifest.ts';
+import { changesOfKind } from '../../model/planned-change.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { killedAfter } from '../../model/text/shell-quote.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
@@ -256,7 +257,9 @@ export const manifestCollector = defineCollector({
   sees: { subject: 'the files of units' },
   // No signal reports a changed or deleted file, so the manifest is read again before a restart.
   dueAt: ['fault', 'reload', 'plan', 'send'],
-  isNeededBy: ({ verb, takesAlong }) => verb === 'restart' || (verb === 'rerun' && takesAlong.length > 0),
+  isNeededBy: ({ verb, changes }) =>
+    // The unit that a rerun names does not run, so no file can be newer than its process.
+    changesOfKind(changes, 'restart', 'reload').some(({ origin }) => verb !== 'rerun' || origin !== 'named'),
   maxWaitMs: 10_000,
   againWhile: (cluster, { name: node }) =>
     cluster.topology.services.some(

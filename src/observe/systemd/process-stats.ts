@@ -2,15 +2,19 @@
  * Collects kernel data that systemd lacks: whether the main process of a unit is suspended or out of file descriptors,
  * and whether the node's outgoing connections get an answer. No command needs rights.
  */
+
 import { isIP } from 'node:net';
 import { SSH_PORT } from '../../diagnose/health/diagnostics.ts';
 import type { Connection, LimitUse } from '../../model/diagnostics.ts';
+import type { InstanceId } from '../../model/inventory.ts';
 import type { UnitFacts } from '../../model/observation.ts';
+import { interruptedUnits } from '../../model/planned-change.ts';
 import type { Endpoint, ProcessFault, ProcessStats } from '../../model/process-stats.ts';
 import { portsOf } from '../../model/topology/graph.ts';
 import { hasProcesses } from '../../model/unit.ts';
 import { type CollectorRun, defineCollector } from './collector.ts';
 import { type Lines, linesOf } from './parts.ts';
+import { closedPeerPorts, pathOf, peersOf } from './peer-ports.ts';
 import type { NodeShell } from './shell.ts';
 import { parseSocketTable } from './sockets.ts';
 
@@ -147,8 +151,6 @@ const roundTripIn = (lines: readonly string[]): Pick<ProcessStats, 'roundTripMs'
   return steps === 0 ? {} : { roundTripMs: steps * ROUND_TRIP_STEP_MS };
 };
 
-const pathOf = ({ host, port }: Endpoint): string => `${host}/${port}`;
-
 type State = {
   /** The kernel has retransmitted a SYN packet since the sockets were last listed. */
   hasRetried?: boolean;
@@ -158,6 +160,8 @@ type State = {
   readonly suspects: Map<string, Endpoint & { readonly wantedMs: number }>;
   /** For the host of each suspect, whether a connection to its sshd timed out, too. */
   readonly silentHosts: Map<string, boolean>;
+  /** The members of this node's groups whose peer port was closed in the last run. */
+  closedPeers: readonly InstanceId[];
   /** The last listing of the sockets, if it showed nothing wrong. */
   listed?: Pick<ProcessStats, 'addresses' | 'sshClient'> & {
     readonly atMs: number;
@@ -226,6 +230,57 @@ const findUnanswered = async (
   }));
 };
 
+const readStats = async (run: CollectorRun, state: State): Promise<ProcessStats | undefined> => {
+  const { shell, snapshot, cluster, addresses: clusterAddresses } = run;
+  if (snapshot === undefined) return undefined;
+  const nowMs = run.clock.monotonic();
+  const mains = await mainProcesses(shell, snapshot.units, state);
+  const asked = processStatsParts([...mains.keys()]);
+  // An address from which another node gets no answer may have moved here.
+  const hasUnanswered = [...(cluster?.facts.processStats.values() ?? [])].some(
+    (one) => one.unanswered.length > 0,
+  );
+  // The sockets are listed again only for a reason: the kernel has counted a retry, or the answer was slow.
+  const { listed } = state;
+  if (listed !== undefined && !hasUnanswered && nowMs - listed.atMs < SOCKETS_MS) {
+    const { status, parts, ran } = await shell.parts({ processes: asked.processes }, { isShared: true });
+    if (status !== 'complete') return undefined;
+    state.hasRetried = retriesIn(parts.processes) !== listed.retries;
+    if (ran.durationMs < ROUND_TRIP_STEP_MS && !state.hasRetried)
+      return {
+        processes: processFaults(shell, parts.processes, mains),
+        addresses: listed.addresses,
+        sshClient: listed.sshClient,
+        unanswered: [],
+      };
+  }
+  state.listed = undefined;
+  const { status, parts } = await shell.parts(asked, { isShared: true });
+  if (status !== 'complete') return undefined;
+  const addresses = pairsIn(parts.addresses, /^\d+: \S+ +inet6? ([\da-f.:]+)/u)
+    .slice(0, ADDRESSES_KEPT)
+    .map(([address]) => address);
+  if (clusterAddresses && clusterAddresses.size < ADDRESSES_KNOWN)
+    for (const address of addresses) clusterAddresses.add(address);
+  const unanswered = await findUnanswered(run, state, parts.connecting, nowMs);
+  if (unanswered === undefined) return undefined;
+  const sshClient = sshClientIn(parts.client);
+  const [retries, slow] = [retriesIn(parts.processes), roundTripIn(parts.logins)];
+  if (
+    retries !== undefined &&
+    state.waiting.length + unanswered.length === 0 &&
+    slow.roundTripMs === undefined
+  )
+    state.listed = { atMs: nowMs, retries, addresses, sshClient };
+  return {
+    processes: processFaults(shell, parts.processes, mains),
+    addresses,
+    sshClient,
+    unanswered,
+    ...slow,
+  };
+};
+
 export const processStatsCollector = defineCollector({
   name: 'processStats',
   sees: { subject: 'processes and connections', hides: 'faults' },
@@ -233,57 +288,19 @@ export const processStatsCollector = defineCollector({
   everyMs: 4000,
   maySlowDown: ({ waiting, suspects, hasRetried }) => !hasRetried && waiting.length + suspects.size === 0,
   isSignOfLife: true,
+  dueAt: ['plan', 'send'],
+  isNeededBy: ({ changes }) => interruptedUnits(changes).length > 0,
   isDue: (_, before) => before === undefined,
   limits: { timeoutMs: TIMEOUT_MS },
-  newState: (): State => ({ waiting: [], suspects: new Map(), silentHosts: new Map() }),
+  newState: (): State => ({ waiting: [], suspects: new Map(), silentHosts: new Map(), closedPeers: [] }),
   read: async (run, state) => {
-    const { shell, snapshot, cluster, addresses: clusterAddresses } = run;
-    if (snapshot === undefined) return undefined;
-    const nowMs = run.clock.monotonic();
-    const mains = await mainProcesses(shell, snapshot.units, state);
-    const asked = processStatsParts([...mains.keys()]);
-    // An address from which another node gets no answer may have moved here.
-    const hasUnanswered = [...(cluster?.facts.processStats.values() ?? [])].some(
-      (one) => one.unanswered.length > 0,
-    );
-    // The sockets are listed again only for a reason: the kernel has counted a retry, or the answer was slow.
-    const { listed } = state;
-    if (listed !== undefined && !hasUnanswered && nowMs - listed.atMs < SOCKETS_MS) {
-      const { status, parts, ran } = await shell.parts({ processes: asked.processes }, { isShared: true });
-      if (status !== 'complete') return undefined;
-      state.hasRetried = retriesIn(parts.processes) !== listed.retries;
-      if (ran.durationMs < ROUND_TRIP_STEP_MS && !state.hasRetried)
-        return {
-          processes: processFaults(shell, parts.processes, mains),
-          addresses: listed.addresses,
-          sshClient: listed.sshClient,
-          unanswered: [],
-        };
-    }
-    state.listed = undefined;
-    const { status, parts } = await shell.parts(asked, { isShared: true });
-    if (status !== 'complete') return undefined;
-    const addresses = pairsIn(parts.addresses, /^\d+: \S+ +inet6? ([\da-f.:]+)/u)
-      .slice(0, ADDRESSES_KEPT)
-      .map(([address]) => address);
-    if (clusterAddresses && clusterAddresses.size < ADDRESSES_KNOWN)
-      for (const address of addresses) clusterAddresses.add(address);
-    const unanswered = await findUnanswered(run, state, parts.connecting, nowMs);
-    if (unanswered === undefined) return undefined;
-    const sshClient = sshClientIn(parts.client);
-    const [retries, slow] = [retriesIn(parts.processes), roundTripIn(parts.logins)];
-    if (
-      retries !== undefined &&
-      state.waiting.length + unanswered.length === 0 &&
-      slow.roundTripMs === undefined
-    )
-      state.listed = { atMs: nowMs, retries, addresses, sshClient };
-    return {
-      processes: processFaults(shell, parts.processes, mains),
-      addresses,
-      sshClient,
-      unanswered,
-      ...slow,
-    };
+    const { cluster, shell, plans = [] } = run;
+    const stats = await readStats(run, state);
+    if (stats === undefined || cluster === undefined) return stats;
+    const peers = [...state.closedPeers, ...peersOf(cluster, plans)];
+    const closed = await closedPeerPorts(cluster, peers, (paths) => tryEndpoints(shell, paths));
+    if (closed === undefined) return undefined;
+    state.closedPeers = [...closed.keys()];
+    return { ...stats, unanswered: [...stats.unanswered, ...closed.values()] };
   },
 });

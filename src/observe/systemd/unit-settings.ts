@@ -42,7 +42,10 @@ const lastValues = (_: unknown, lines: readonly string[]) => valuesIn(lines.at(-
 
 const SETTINGS = [...Object.keys(DEPENDENCIES), ...UNIT_SETTINGS];
 const PROPERTIES = Object.fromEntries(
-  ['LoadState', 'ActiveState', ...SETTINGS].map((name) => [name, [name, lastValues] as const]),
+  ['LoadState', 'ActiveState', 'ConditionResult', 'ConditionTimestampMonotonic', ...SETTINGS].map((name) => [
+    name,
+    [name, lastValues] as const,
+  ]),
 );
 
 const readSettings = async ({ shell, snapshot }: SettingsRun, units: readonly UnitName[]) => {
@@ -57,7 +60,10 @@ const readSettings = async ({ shell, snapshot }: SettingsRun, units: readonly Un
       return list.length === 0 ? [] : [[name, qualified] as const];
     });
     const isActive = !isInactive({ active }) && !hasFailed({ active });
-    return { unit, load, isActive, values: new Map(values) };
+    // systemd also prints `ConditionResult=no` for a unit that it has never tried to start.
+    const wasSkipped =
+      fields.ConditionResult?.[0] !== 'yes' && Number(fields.ConditionTimestampMonotonic?.[0]) > 0;
+    return { unit, load, isActive, ...(wasSkipped && { wasSkipped }), values: new Map(values) };
   });
 };
 
@@ -103,7 +109,7 @@ export const unitSettingsCollector = defineCollector({
     const { node, units, cluster, plans = [] } = run;
     const before = cluster?.facts.unitSettings.get(node.name);
     if (before === undefined && plans.length === 0) return undefined;
-    const roots = [...units, ...plans.flatMap((plan) => (plan.verb === 'bring-up' ? plan.units : []))];
+    const roots = [...units, ...plans.flatMap((plan) => plan.units)];
     const settings = await askUnitSettings(run, roots);
     // An empty answer lets a plan know that the settings could not be read.
     return settings.length === 0 && plans.length === 0 ? undefined : settings;

@@ -3,6 +3,7 @@
  * and the commands. The console and the command line show the same lines.
  */
 
+import { safeTexts, unprovedTexts } from '../../act/plan/change-text.ts';
 import { untriedFiles } from '../../act/plan/hazards.ts';
 import { foreignActionTexts } from '../../act/plan/risk.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
@@ -200,10 +201,10 @@ const delayEntries = (plan: Plan, facts: ClusterFacts): readonly Entry[] => {
 
 /** "/etc/haproxy/haproxy.cfg is newer than the running process on node01, node02"; usually undefined. */
 const untriedText = (plans: readonly Plan[], cluster: Cluster): string | undefined => {
-  const affected = plans.filter((plan) => untriedFiles(cluster, plan).length > 0);
+  const affected = plans.filter((plan) => untriedFiles(cluster, plan.changes).length > 0);
   const nodes = listNodes([...new Set(affected.map(({ target }) => target.node))]);
   const [first, ...others] = new Set(
-    affected.flatMap((plan) => untriedFiles(cluster, plan).flatMap(({ paths }) => paths)),
+    affected.flatMap((plan) => untriedFiles(cluster, plan.changes).flatMap(({ paths }) => paths)),
   );
   const files =
     others.length === 0 ? `${first} is` : `${first} and ${plural(others.length, 'other file')} are`;
@@ -227,6 +228,7 @@ export const entriesOf = (dialog: PlanDialog, state: AppState, detail: Detail): 
     ...mayRunEntries(dialog),
     ...(!single || verbs[single.verb].interrupts ? usersEntries(plan, cluster) : []),
     ...listed('hazard', [...new Set(plans.flatMap(({ hazards = [] }) => hazards))], 'flag'),
+    ...listed('not proved', unprovedTexts(plans.filter(({ risk }) => risk?.kind === 'unproved')), 'flag'),
     ...quorumEntries(plan.quorum, cluster),
     ...(single ? unitsEntry(single, state) : []),
     ...skipEntries(plans),
@@ -242,6 +244,9 @@ export const entriesOf = (dialog: PlanDialog, state: AppState, detail: Detail): 
     ...(single ? leftDownEntries(single) : paceEntries(plan, detail)),
     ...(single && (!isBrief || chosen !== undefined) ? [nowEntry(single, chosen, state)] : []),
     ...(single || !isBrief ? clearedLimitEntries(plans, facts) : []),
+    ...(isBrief || plan.risk || plan.refusals.length > 0
+      ? []
+      : listed('why safe', safeTexts(plans), 'plain')),
     ...commandEntries(plan, detail),
   ];
 };

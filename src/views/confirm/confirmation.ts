@@ -142,7 +142,7 @@ export const dialogEntries = (state: AppState, dialog: Dialog, detail: Detail): 
 const wrapEntry = ({ label, text, tone }: Entry, columns: number): readonly Entry[] =>
   listed(label, wrap(text, columns), tone);
 
-const WARNING_LABELS = ['', 'refused', 'allowed', 'updated', 'users', 'hazard', 'quorum'];
+const WARNING_LABELS = ['', 'refused', 'allowed', 'updated', 'users', 'hazard', 'not proved', 'quorum'];
 
 /** The index after the refusals, the impact on users, the hazards and the votes, with which every confirmation begins. */
 const warningsEnd = (entries: readonly Entry[]): number =>

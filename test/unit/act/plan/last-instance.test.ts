@@ -66,8 +66,8 @@ describe('the last working instance', () => {
     expect(plan('restart', 'web', cluster({}, { web: starting }))).toMatchObject({ typed: 'web' });
   });
 
-  it('is restarted with a yes if the topology says that users can do without it', () => {
-    expect(plan('restart', 'cache', cluster({}))).not.toHaveProperty('typed');
+  it('needs its name even if the topology says that users can do without it', () => {
+    expect(plan('restart', 'cache', cluster({}))).toMatchObject({ risk: { kind: 'last-instance' } });
     expect(plan('stop', 'cache', cluster({}))).toMatchObject({ risk: { kind: 'last-instance' } });
   });
 

@@ -34,6 +34,16 @@ describe('the plan of a restart', () => {
       target: instanceTarget('fiberlb@node02'),
       unit: 'fiberlb.service',
       units: ['fiberlb.service'],
+      changes: [
+        {
+          kind: 'restart',
+          node: 'node02',
+          unit: 'fiberlb.service',
+          origin: 'named',
+          isSafe: true,
+          reason: 'a healthy instance remains on node01',
+        },
+      ],
       commands: [
         ['sudo', '-n', 'systemctl', 'reset-failed', '--', 'fiberlb.service'],
         ['sudo', '-n', 'systemctl', 'restart', '--', 'fiberlb.service'],

@@ -1,0 +1,165 @@
+/**
+ * Translates an action into its list of planned changes. The verb matters only up to here: the hazards, the forecast
+ * and the safety rules get the list, and so treat a start alike whether a command, a dependency or a boot causes it.
+ * Pure.
+ */
+
+import { reasonText } from '../../diagnose/reasons/text.ts';
+import { staysDownFor } from '../../diagnose/steps/start-warnings.ts';
+import type { OwnCommand } from '../../model/action.ts';
+import { isBuiltInReboot } from '../../model/actions/own-command.ts';
+import { verbs } from '../../model/actions/verbs.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { isSystemdSilent } from '../../model/lookup.ts';
+import type { UnitSettings } from '../../model/observation.ts';
+import {
+  changedUnits,
+  changesOfKind,
+  type PlannedChange,
+  type UnitChange,
+} from '../../model/planned-change.ts';
+import { isJobType, propagate } from '../../model/propagation.ts';
+import { serviceByUnit } from '../../model/topology/graph.ts';
+import type { UnitName } from '../../model/topology.ts';
+import { asWatched, isDownForGood, isOnCall, unitIn } from '../../model/unit.ts';
+import { type ActionContext, type AffectedUnits, startedBy } from './affected-units.ts';
+import { rebootChanges } from './reboot.ts';
+import { unitList } from './unit-names.ts';
+
+/** What is known about the node on which an action runs. */
+export type NodeFacts = Pick<ActionContext, 'cluster' | 'topology' | 'known' | 'snapshot'> & {
+  readonly node: NodeName;
+  /**
+   * The settings of the node's units. They are undefined until a plan is first shown, and are always read before a
+   * command is sent. A unit whose settings could not be read is missing from the map.
+   */
+  readonly settings: ReadonlyMap<UnitName, UnitSettings> | undefined;
+};
+
+/** The input of all safety checks. It deliberately has neither the verb nor the target of the action. */
+export type ChangeSet = NodeFacts & { readonly changes: readonly PlannedChange[] };
+
+/** Returns the settings by the names under which the units are polled, with their state from the newer snapshot. */
+const currentSettings = ({ cluster, target, snapshot, verb }: ActionContext): NodeFacts['settings'] => {
+  const read = cluster.facts.unitSettings.get(target.node);
+  // Without D-Bus, the settings cannot be read, and a bring-up is the action that starts D-Bus again.
+  const startsBus = verb === 'bring-up' && isSystemdSilent(cluster.facts.links.get(target.node));
+  if (read === undefined || startsBus) return undefined;
+  const watchedName = (unit: string): UnitName => asWatched(snapshot, { unit }).unit;
+  // A restart does not follow `PropagatesStopTo=` in systemd 252. It does in 257.
+  const keepsOthers =
+    verbs[verb].change === 'restart' && Number.parseInt(snapshot?.systemdVersion ?? '', 10) <= 252;
+  return new Map(
+    read
+      .filter(({ unit }) => watchedName(unit) === unit)
+      .map((one) => {
+        const facts = unitIn(snapshot, one.unit);
+        const isActive = facts === undefined ? one.isActive : !isDownForGood(facts) && !isOnCall(facts);
+        const values = new Map([...one.values].map(([name, items]) => [name, items.map(watchedName)]));
+        if (keepsOthers) values.delete('PropagatesStopTo');
+        return [one.unit, { ...one, isActive, values }];
+      }),
+  );
+};
+
+/** Returns the changes that follow from the command and the topology. */
+const topologyChanges = (context: ActionContext, affected: AffectedUnits): readonly UnitChange[] => {
+  const { change } = verbs[context.verb];
+  const changesOf = (units: readonly UnitName[], kind: UnitChange['kind'], origin: UnitChange['origin']) =>
+    [...new Set(units)].map((unit): UnitChange => ({ kind, node: context.target.node, unit, origin }));
+  return [
+    ...changesOf(affected.units, change, 'named'),
+    ...changesOf(affected.takesAlong, change === 'kill' ? 'stop' : change, 'topology'),
+    ...changesOf(startedBy({ ...context, ...affected }), 'start', 'topology'),
+  ];
+};
+
+/** Adds the jobs that systemd would derive from the units' settings, and an unknown change for unreadable units. */
+const withSystemdJobs = (
+  { node, settings }: NodeFacts,
+  expected: readonly UnitChange[],
+  roots: readonly UnitName[],
+  type: UnitChange['kind'],
+): readonly PlannedChange[] => {
+  if (settings === undefined || !isJobType(type)) return expected;
+  const { jobs, unread } = propagate(
+    roots.map((unit) => ({ unit, type })),
+    (unit) => settings.get(unit),
+  );
+  const added = jobs
+    .filter((job) => !expected.some(({ unit, kind }) => unit === job.unit && kind === job.type))
+    .map(({ unit, type: kind, from }): UnitChange => ({ kind, node, unit, origin: 'systemd', from }));
+  const description = `the settings of ${unitList(unread)} could not be read`;
+  return [
+    ...expected,
+    ...added,
+    ...(unread.length === 0 ? [] : [{ kind: 'unknown', node, description } as const]),
+  ];
+};
+
+const systemctlChanges = (
+  context: ActionContext,
+  affected: AffectedUnits,
+  facts: NodeFacts,
+): readonly PlannedChange[] => {
+  // The settings of the boot target are read only for a bring-up, so they are missing until its plan is shown.
+  const roots =
+    context.verb === 'bring-up'
+      ? [...affected.starts, ...affected.units.filter((unit) => facts.settings?.has(unit))]
+      : affected.units;
+  return withSystemdJobs(facts, topologyChanges(context, affected), roots, verbs[context.verb].change);
+};
+
+/** A user-defined command may do anything. For the forecast, it counts as a reboot or as a restart of its services. */
+const commandChanges = (
+  command: OwnCommand,
+  { units, takesAlong }: AffectedUnits,
+  facts: NodeFacts,
+): readonly PlannedChange[] => {
+  if (isBuiltInReboot(command)) return rebootChanges(facts);
+  const { node } = facts;
+  const assumed = command.reboots
+    ? rebootChanges(facts)
+    : [...units, ...takesAlong].map(
+        (unit): UnitChange => ({ kind: 'restart', node, unit, origin: 'custom-command' }),
+      );
+  const description = `${command.name} is a custom command, whose effect is not predicted`;
+  return [{ kind: 'unknown', node, description }, ...assumed];
+};
+
+/** Marks the restart of a unit whose next start would be skipped, or is expected to fail. */
+const withStartObstacle = ({ cluster, topology, node }: NodeFacts, change: PlannedChange): PlannedChange => {
+  if (change.kind !== 'restart' || change.staysDown !== undefined) return change;
+  // The condition of a first-boot step usually says that its work is done.
+  const isMeantToRun = change.origin === 'named' || serviceByUnit(topology, change.unit) !== undefined;
+  const condition = isMeantToRun && cluster.facts.conditions.get(node)?.get(change.unit);
+  if (condition) return { ...change, staysDown: `${condition} is not met` };
+  const failure = staysDownFor(cluster, node, change.unit);
+  return failure === undefined ? change : { ...change, staysDown: `it ${reasonText(failure)}` };
+};
+
+/** Returns everything that the action changes. `affected` has the units that the topology ties to it. */
+export const changeSetOf = (context: ActionContext, affected: AffectedUnits): ChangeSet => {
+  const { cluster, topology, known, snapshot, target, own } = context;
+  const facts = { cluster, topology, known, snapshot, node: target.node, settings: currentSettings(context) };
+  const changes = own ? commandChanges(own, affected, facts) : systemctlChanges(context, affected, facts);
+  return { ...facts, changes: changes.map((change) => withStartObstacle(facts, change)) };
+};
+
+/** Adds the polled units that systemd changes in the same way as the named ones, so that their result is verified too. */
+export const withUnitsToVerify = (
+  { verb }: ActionContext,
+  affected: AffectedUnits,
+  { changes, snapshot, topology }: ChangeSet,
+): AffectedUnits => {
+  const polled = (kind: UnitChange['kind']): readonly UnitName[] =>
+    changedUnits(changesOfKind(changes, kind).filter(({ origin }) => origin === 'systemd')).filter(
+      (unit) => unitIn(snapshot, unit) !== undefined && !affected.units.includes(unit),
+    );
+  const started = verb === 'start' ? polled('start').filter((unit) => serviceByUnit(topology, unit)) : [];
+  return {
+    ...affected,
+    takesAlong: [...affected.takesAlong, ...polled(verbs[verb].leavesDown ? 'stop' : 'restart')],
+    starts: [...affected.starts, ...started],
+  };
+};

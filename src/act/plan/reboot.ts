@@ -1,0 +1,69 @@
+/** Lists the changes of a reboot: the services that restart, those that do not come back, and those that start. Pure. */
+
+import { missesBoot } from '../../diagnose/health/placed.ts';
+import { fileObstacle } from '../../diagnose/health/units-to-start.ts';
+import type { UnitFacts } from '../../model/observation.ts';
+import type { PlannedChange, UnitChange } from '../../model/planned-change.ts';
+import { valuesOf } from '../../model/propagation.ts';
+import { serviceByUnit, watchedUnits } from '../../model/topology/graph.ts';
+import type { UnitName } from '../../model/topology.ts';
+import {
+  hasMaskedFile,
+  isDisabled,
+  isDownForGood,
+  isEnabledUntilReboot,
+  isOnCall,
+  isRecurring,
+  isStatic,
+  isTransient,
+  unitIn,
+} from '../../model/unit.ts';
+import type { NodeFacts } from './changes.ts';
+
+/** Returns the units that pull in this one and are not disabled themselves. */
+const pulledInBy = ({ settings, snapshot }: NodeFacts, unit: UnitName): readonly UnitName[] =>
+  (['WantedBy', 'RequiredBy', 'BoundBy', 'UpheldBy'] as const)
+    .flatMap((name) => valuesOf(settings?.get(unit), name))
+    .filter((other) => !isDisabled(unitIn(snapshot, other) ?? {}));
+
+/** Returns why the next boot would not start the unit; undefined if it would. */
+const bootObstacle = (facts: NodeFacts, unit: UnitFacts): string | undefined => {
+  const fileProblem = hasMaskedFile(unit) ? 'is masked' : fileObstacle(unit);
+  if (fileProblem !== undefined) return `it ${fileProblem}`;
+  if (isTransient(unit)) return 'it is a transient unit';
+  if (unit.triggers !== undefined) return undefined;
+  const parents = pulledInBy(facts, unit.unit);
+  // A generator links a unit to its parent service at every boot, as for Debian's PostgreSQL, and systemd reports that
+  // as enabled until the reboot, too.
+  if (isEnabledUntilReboot(unit) && parents.every((parent) => parent.endsWith('.target')))
+    return 'it is enabled only until then';
+  if (parents.length > 0) return undefined;
+  if (missesBoot(facts.cluster.facts, facts.node, unit)) return 'it is disabled';
+  return isStatic(unit) && facts.settings !== undefined ? 'no other unit starts it' : undefined;
+};
+
+/** Returns what the reboot does to one watched unit; undefined if that needs no entry beside the node's own. */
+const unitChange = (facts: NodeFacts, name: UnitName): UnitChange | undefined => {
+  const service = serviceByUnit(facts.topology, name);
+  if (service === undefined || service.job) return undefined;
+  const change = { kind: 'restart', node: facts.node, unit: name, origin: 'reboot' } as const;
+  const unit = unitIn(facts.snapshot, name);
+  if (unit === undefined) return change;
+  if (isRecurring(unit)) return undefined;
+  const staysDown = bootObstacle(facts, unit);
+  if (isDownForGood(unit) || isOnCall(unit)) {
+    // A unit that is enabled in any way may start, even if its return could not be relied on.
+    const mayStart = staysDown === undefined || isEnabledUntilReboot(unit);
+    return mayStart && !service.system ? { ...change, kind: 'start' } : undefined;
+  }
+  // The operating system's units serve only their own node, and many are started on demand or by generators.
+  if (service.system && (staysDown === undefined || !isDisabled(unit))) return undefined;
+  return staysDown === undefined ? change : { ...change, staysDown };
+};
+
+/** Returns the changes of a reboot of the node, beginning with the node itself. */
+export const rebootChanges = (facts: NodeFacts): readonly PlannedChange[] => {
+  const { topology, known, snapshot, node } = facts;
+  const units = known === undefined ? [] : watchedUnits(topology, known, snapshot);
+  return [{ kind: 'node-down', node }, ...units.flatMap((unit) => unitChange(facts, unit) ?? [])];
+};

@@ -1,0 +1,174 @@
+/**
+ * Looks for a positive reason why each planned change is safe, such as a healthy peer or a quorum that holds. A change
+ * that no rule covers is not safe, and the operator must then type the target's name. A reason is necessary but not
+ * sufficient for a plain yes: the plan must also be free of hazards and of forecast losses. Pure.
+ */
+
+import { isAsync } from '../../diagnose/health/quorum.ts';
+import { canTakeOver, doesNoWork } from '../../diagnose/health/serving.ts';
+import { startSafety } from '../../diagnose/steps/promotion.ts';
+import type { QuorumForecast } from '../../model/action.ts';
+import type { InstanceState } from '../../model/cluster.ts';
+import { instanceSubject } from '../../model/finding.ts';
+import { instanceAt, membersOf } from '../../model/lookup.ts';
+import { maintenanceFor } from '../../model/maintenance.ts';
+import {
+  type AssessedChange,
+  changedUnits,
+  interruptedUnits,
+  type PlannedChange,
+  type Safety,
+  safe,
+  type UnitChange,
+  unproved,
+} from '../../model/planned-change.ts';
+import { isOneshot } from '../../model/propagation.ts';
+import { serviceByUnit, stepByName } from '../../model/topology/graph.ts';
+import type { Service, UnitName } from '../../model/topology.ts';
+import { isActivating, isFailing, isInactive, isRecurring, isUp, unitIn } from '../../model/unit.ts';
+import type { ChangeSet } from './changes.ts';
+import { downMeanwhile, type ForecastScope, holdsVote } from './forecast.ts';
+import { isPassive } from './unit-names.ts';
+
+/** The changes, the other actions that run meanwhile, and the votes that are forecast for that time. */
+type SafetyInput = ChangeSet & ForecastScope & { readonly quorum: readonly QuorumForecast[] };
+
+/** The instance of a watched service that a change applies to. */
+type Member = { readonly service: Service; readonly instance: InstanceState };
+
+const NOT_WATCHED = unproved('it is not watched, so its purpose is not known');
+const NO_PROCESS = safe('it runs no process');
+const NOTHING_CHANGES = safe('no process starts or stops');
+const BOOT_STEP = safe('it is a boot step, which systemd runs whenever it is needed');
+
+const memberOf = ({ cluster, topology, node }: ChangeSet, unit: UnitName): Member | undefined => {
+  const service = serviceByUnit(topology, unit);
+  const instance = service && instanceAt(cluster, { service: service.name, node });
+  return instance && { service, instance };
+};
+
+/** Returns the instances that neither this action nor a concurrent one takes down. */
+const remainingMembers = (input: SafetyInput, { service }: Member): readonly InstanceState[] => {
+  const isDown = downMeanwhile(input, interruptedUnits(input.changes));
+  return membersOf(input.cluster, service.name).filter(({ node }) => !isDown(service, node));
+};
+
+const quorumSafety = (input: SafetyInput, member: Member): Safety => {
+  const { cluster, node, repairedBefore } = input;
+  const forecast = input.quorum.find(({ service }) => service === member.service.name);
+  if (forecast === undefined) return unproved('the other members of its group are not watched');
+  if (holdsVote(cluster, member.service, node) === false) return safe('it adds no vote to a quorum now');
+  if (forecast.doubt !== undefined) return unproved(forecast.doubt);
+  if (forecast.during >= forecast.needed) return safe('the quorum holds without it');
+  const restored = remainingMembers(input, member).filter(
+    (one) => repairedBefore.has(one.id) && holdsVote(cluster, member.service, one.node) === false,
+  );
+  return forecast.during + restored.length >= forecast.needed
+    ? safe('the quorum holds once the earlier steps have succeeded')
+    : unproved('the quorum does not hold without it');
+};
+
+/** A healthy peer is not enough for a database, because that peer may be read-only or hold other data. */
+const replicationSafety = (input: SafetyInput, member: Member): Safety => {
+  const { service, instance } = member;
+  const others = remainingMembers(input, member).filter(({ node }) => node !== input.node);
+  const isElected = service.quorum !== undefined;
+  if (instance.raft === 'leader') {
+    if (!isElected) return unproved('it is a primary, and no replica is known to take over by itself');
+    const successor = others.find((one) => canTakeOver(one) && one.replica?.standing === 'current');
+    return successor
+      ? safe(`an up-to-date replica on ${successor.node} can take over`)
+      : unproved('it is the primary, and no healthy replica is known to be up to date');
+  }
+  const isReplica = isElected || instance.raft !== undefined || instance.replica?.standing === 'behind';
+  if (!isReplica) return unproved('it may be a primary');
+  const primary = others.find((one) => one.raft === 'leader' && !doesNoWork(one));
+  return primary
+    ? safe(`it is a replica, and the primary on ${primary.node} keeps running`)
+    : unproved('it is a replica, and no primary is known to work meanwhile');
+};
+
+const peerSafety = (input: SafetyInput, member: Member): Safety => {
+  const isInMaintenance = (one: InstanceState): boolean =>
+    maintenanceFor(input.cluster, instanceSubject(one)) !== undefined;
+  // A peer in maintenance may be drained, or go down at any moment.
+  const peers = remainingMembers(input, member).filter(
+    (one) => !isInMaintenance(one) || isInMaintenance(member.instance),
+  );
+  const healthy = peers.find(canTakeOver);
+  if (healthy !== undefined) return safe(`a healthy instance remains on ${healthy.node}`);
+  const repaired = peers.find(({ id }) => input.repairedBefore.has(id));
+  return repaired
+    ? safe(`the instance on ${repaired.node} is repaired first`)
+    : unproved('no other instance is known to be healthy and in service');
+};
+
+/** Decides whether the service can do without this member, whose unit may be running. */
+const redundancySafety = (input: SafetyInput, member: Member): Safety => {
+  const { service, instance } = member;
+  const votes = service.quorum && quorumSafety(input, member);
+  if (votes?.isSafe === false) return votes;
+  if (doesNoWork(instance)) return safe('it serves no requests now');
+  if (isAsync(service)) return replicationSafety(input, member);
+  return votes ?? peerSafety(input, member);
+};
+
+const interruptionSafety = (input: SafetyInput, { unit: name, staysDown }: UnitChange): Safety => {
+  const unit = unitIn(input.snapshot, name);
+  const member = memberOf(input, name);
+  if (unit && (isInactive(unit) || (isFailing(unit) && !isUp(unit)))) return safe('it is not running');
+  if (staysDown !== undefined) return unproved(`it would not start again, because ${staysDown}`);
+  const isStep = stepByName(input.topology, name) !== undefined;
+  const isJob = isStep || member?.service.job === true || (unit !== undefined && isRecurring(unit));
+  if (isJob && (isActivating(unit) || (!isStep && unit?.mainPid !== undefined)))
+    return unproved('it is a job that has not finished');
+  if (isStep) return BOOT_STEP;
+  if (isPassive(name) && (member === undefined || name.endsWith('.timer'))) return NO_PROCESS;
+  return member === undefined ? NOT_WATCHED : redundancySafety(input, member);
+};
+
+const unitStartSafety = (input: SafetyInput, { unit }: UnitChange): Safety => {
+  const { cluster, topology, settings, changes } = input;
+  const member = memberOf(input, unit);
+  if (member !== undefined) return startSafety(cluster, member.instance);
+  if (stepByName(topology, unit) !== undefined) return BOOT_STEP;
+  if (isPassive(unit)) return NO_PROCESS;
+  if (isOneshot(settings?.get(unit))) return safe('it is a one-shot unit, which runs at every such start');
+  if (settings?.get(unit)?.wasSkipped) return safe('systemd skipped its last start because of a condition');
+  const startsBootTarget = changedUnits(changes).includes(topology.firstBoot.ready.unit);
+  return startsBootTarget ? safe('every boot starts it') : NOT_WATCHED;
+};
+
+const restartSafety = (input: SafetyInput, change: UnitChange): Safety => {
+  const start = unitStartSafety(input, change);
+  return start.isSafe ? interruptionSafety(input, change) : start;
+};
+
+/** The compiler demands a case for every kind of change. */
+const safetyOf = (input: SafetyInput, change: PlannedChange): Safety => {
+  switch (change.kind) {
+    case 'start':
+    case 'thaw':
+      return unitStartSafety(input, change);
+    case 'restart':
+      return restartSafety(input, change);
+    case 'stop':
+    case 'kill':
+      return interruptionSafety(input, change);
+    case 'reload':
+      return memberOf(input, change.unit) ? safe('a reload does not stop it') : NOT_WATCHED;
+    case 'reset-failed':
+    case 'daemon-reload':
+      return NOTHING_CHANGES;
+    case 'node-down':
+      return changedUnits(input.changes).length > 0
+        ? safe('each of its watched services is checked')
+        : unproved('no service is watched on it, so its purpose is not known');
+    case 'unknown':
+      return unproved(change.description);
+  }
+};
+
+/** Returns the changes, each with the reason why it is safe, or with the evidence that is missing. */
+export const assessChanges = (input: SafetyInput): readonly AssessedChange[] =>
+  input.changes.map((change) => ({ ...change, ...safetyOf(input, change) }));

@@ -1,0 +1,18 @@
+/** Reads and lists the names of units for the safety checks. */
+
+import { unitLabel } from '../../model/actions/action-name.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import type { UnitName } from '../../model/topology.ts';
+
+/** A sentence names at most this many units, because a node may report any number of them. */
+export const NAMED_MAX = 8;
+
+/** Returns "a, b and c", which ends in "others" if there are too many units. */
+export const unitList = (units: readonly UnitName[]): string =>
+  sentenceList([
+    ...units.slice(0, NAMED_MAX).map(unitLabel),
+    ...(units.length > NAMED_MAX ? ['others'] : []),
+  ]);
+
+/** Whether the unit is of a type that runs no process, so that nothing is lost when it stops. */
+export const isPassive = (unit: UnitName): boolean => /\.(?:target|socket|timer|path)$/u.test(unit);
