@@ -128,7 +128,7 @@ export type InstanceState = {
    * it does not do its work properly. With a `warning`, it is not known to fail.
    */
   readonly degradedBy?: 'fault' | 'warning';
-  /** When this verdict began. */
+  /** When this verdict began. An instance that is healthy again after a finding has the time of its checks' verdict. */
   readonly sinceMs: number;
   /** When the instance was first seen down; failed attempts to start do not reset this. */
   readonly downSinceMs?: number;

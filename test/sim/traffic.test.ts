@@ -25,6 +25,25 @@ it('measures the failing requests, also in `status`, and sees them succeed after
   await screen.until(HEALTHY);
 });
 
+it('shows the instance whose requests fail as degraded to `r`, `:copy`, `status` and the report', async () => {
+  const cluster = simulate({ scenario: 'failing-requests' });
+  const screen = await cluster.open();
+  await screen.until(/❯.*fiberlb.*degraded/u);
+  expect(await screen.press(...palette('copy'))).toMatch(/copied: fiberlb.* degraded/u);
+  await screen.press('r');
+  expect(await screen.until(READY_FOR_YES)).toContain('Restart fiberlb on node02?');
+
+  const { services, instances } = JSON.parse((await cluster.run('status', '--json')).stdout);
+  const isDegraded = ({ verdict }: { verdict: string }) => verdict === 'degraded';
+  expect(services.filter(isDegraded)).toMatchObject([{ name: 'fiberlb' }]);
+  expect(instances.filter(isDegraded)).toMatchObject([{ service: 'fiberlb', node: 'node02' }]);
+
+  await cluster.clock.advance(30_000);
+  const { stdout } = await cluster.run('report');
+  expect(stdout).toMatch(/Requests to FiberLB.*some failed or were slow/u);
+  expect(stdout).not.toContain('No loss was detected');
+});
+
 it('stops a rollout when requests begin to fail after its first step', async () => {
   const cluster = simulate({ hasRoutine: true });
   const { world } = cluster;

@@ -10,7 +10,7 @@ import { missingUnit } from '../../diagnose/steps/obstacles.ts';
 import { whySkipped } from '../../diagnose/steps/start-warnings.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { instanceAt } from '../../model/lookup.ts';
+import { instanceAt, passesChecks } from '../../model/lookup.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { stepByName } from '../../model/topology/graph.ts';
 import type { ServiceName, Topology, UnitName } from '../../model/topology.ts';
@@ -105,7 +105,8 @@ export const healthStatus = (
   if (polledAtMs < sinceMs) return pending('unknown', 'no health check since the command');
   const { verdict, reason } = instance;
   const outcome = verdict === 'unknown' ? 'unknown' : 'not-healthy';
-  if (ownVerdict(instance) !== 'ok') {
+  // Failing requests may have another cause than the action, so `withRequests` compares them with those before it.
+  if (ownVerdict(instance) !== 'ok' && !passesChecks(instance)) {
     const detail = [verdict, reasonText(reason)].filter(Boolean).join(', ');
     return { ...pending(outcome, detail), stage: `${verdict} ${reason?.kind}` };
   }

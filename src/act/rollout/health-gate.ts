@@ -12,7 +12,7 @@ import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { CheckFacts, Cluster, InstanceState, QuorumState } from '../../model/cluster.ts';
 import { type Finding, stepSubject, subjectName } from '../../model/finding.ts';
 import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
-import { isLinkUp, membersOf } from '../../model/lookup.ts';
+import { isLinkUp, membersOf, passesChecks } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { votesAmong } from '../../model/votes.ts';
@@ -29,6 +29,7 @@ export type Baseline = {
   readonly knownProblems: ReadonlySet<string>;
   /** The real requests that failed before the rollout. */
   readonly failedShares: FailedShares;
+  /** The instances that passed their checks. Findings, such as failing requests, are compared separately. */
   readonly healthy: ReadonlySet<InstanceId>;
   /** The replicas that were seen to be current. */
   readonly current: ReadonlySet<InstanceId>;
@@ -73,9 +74,7 @@ export const baselineOf = (
     ]);
     return [[name, { voters, held: quorum.standing === 'held' || known?.held === true }] as const];
   });
-  const healthy = [...cluster.instances.values()]
-    .filter(({ verdict }) => verdict === 'ok')
-    .map(({ id }) => id);
+  const healthy = [...cluster.instances.values()].filter(passesChecks).map(({ id }) => id);
   const isRepaired = ({ service, node }: InstanceState): boolean =>
     repaired.some(
       (target) => target.node === node && (target.kind !== 'instance' || target.service === service),
@@ -184,7 +183,7 @@ export const whyGateIsClosed = (
     if (objection !== undefined) return objection;
   }
   const unhealthy = [...cluster.instances.values()].find(
-    ({ id, node, verdict }) => verdict !== 'ok' && touched.has(node) && baseline.healthy.has(id),
+    (one) => !passesChecks(one) && touched.has(one.node) && baseline.healthy.has(one.id),
   );
   if (unhealthy !== undefined) {
     const text = reasonText(unhealthy.reason);

@@ -8,7 +8,7 @@ import { isAsync } from '../../diagnose/health/quorum.ts';
 import { judge } from '../../diagnose/judge.ts';
 import type { Plan } from '../../model/action.ts';
 import type { CheckFacts, Cluster, InstanceState } from '../../model/cluster.ts';
-import { instancesOf, isLinkUp, isOutOfReach, unitOn } from '../../model/lookup.ts';
+import { instancesOf, isLinkUp, isOutOfReach, passesChecks, unitOn } from '../../model/lookup.ts';
 import { changedUnits, interruptedUnits } from '../../model/planned-change.ts';
 import { shortList } from '../../model/text/durations.ts';
 import { closure, dependenciesOf, dependentsOf } from '../../model/topology/graph.ts';
@@ -71,7 +71,7 @@ const unconfirmedSince = (cluster: Cluster, instance: InstanceState, sinceMs: nu
   });
   const { node } = instance;
   const canAsk = isLinkUp(cluster, node) && !isOutOfReach(cluster, node);
-  const restsOnSystemd = instance.checks.length === 0 && instance.verdict === 'ok';
+  const restsOnSystemd = instance.checks.length === 0 && passesChecks(instance);
   const hasOldSnapshot = (canAsk || restsOnSystemd) && isOld(facts.units.get(node));
   const isPending = (canAsk && hasOldSnapshot) || checks.some(({ last }) => isOld(last));
   return hasOldSnapshot || checks.length > 0 ? { instance, checks, hasOldSnapshot, isPending } : [];

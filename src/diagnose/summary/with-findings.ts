@@ -3,11 +3,11 @@
  * It has only one state all the same, which the tree, the plans, the forecasts and the reports read. Pure.
  */
 
-import type { ClusterHealth, InstanceState, LevelState, ServiceState } from '../../model/cluster.ts';
+import type { ClusterHealth, InstanceState, LevelState } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
 import { instancesAmong } from '../../model/lookup.ts';
 import { share, shareMap } from '../../model/share.ts';
-import { countVerdicts } from '../health/rollup.ts';
+import { countVerdicts, isWorse } from '../health/rollup.ts';
 import { judgeCapabilities } from '../impact/capabilities.ts';
 import { reasonCell } from '../reasons/text.ts';
 
@@ -17,23 +17,13 @@ const degradesSubjects = ({ role, verdict, reason, isUnexplained }: Finding): bo
   return role === 'warning' ? verdict === 'degraded' : role === 'symptom' && isUnexplained === true;
 };
 
-/** When a finding has made the state degraded: now, unless it already was in the previous judgement. */
-const degradedSince = (
-  before: Pick<ServiceState, 'verdict' | 'sinceMs'> | undefined,
-  nowMs: number,
-): number => (before?.verdict === 'degraded' ? before.sinceMs : nowMs);
-
 /** Returns the healthy instances that a finding degrades. Of several findings, a fault counts before a warning. */
-const degradedInstances = (
-  health: ClusterHealth,
-  findings: readonly Finding[],
-  previous: ClusterHealth | undefined,
-): readonly InstanceState[] => {
+const degradedInstances = (health: ClusterHealth, findings: readonly Finding[]): readonly InstanceState[] => {
   const degraded = new Map<string, InstanceState>();
   const { warning = [], fault = [] } = Object.groupBy(findings.filter(degradesSubjects), ({ role }) =>
     role === 'warning' ? 'warning' : 'fault',
   );
-  for (const { role, subjects, reason } of [...fault, ...warning]) {
+  for (const { role, subjects, reason, sinceMs } of [...fault, ...warning]) {
     for (const instance of instancesAmong(health, subjects)) {
       if (instance.verdict !== 'ok' || degraded.has(instance.id)) continue;
       degraded.set(instance.id, {
@@ -42,7 +32,7 @@ const degradedInstances = (
         degradedBy: role === 'warning' ? 'warning' : 'fault',
         reason,
         word: reasonCell(reason),
-        sinceMs: degradedSince(previous?.instances.get(instance.id), health.atMs),
+        sinceMs,
       });
     }
   }
@@ -59,24 +49,24 @@ export const withFindings = (
   findings: readonly Finding[],
   previous?: ClusterHealth,
 ): ClusterHealth => {
-  const degraded = degradedInstances(health, findings, previous);
+  const degraded = degradedInstances(health, findings);
   if (degraded.length === 0) return health;
   const instances = new Map(health.instances);
   const services = new Map(health.services);
   for (const instance of degraded) {
-    instances.set(instance.id, share(previous?.instances.get(instance.id), instance));
+    instances.set(instance.id, instance);
     const service = services.get(instance.service);
     if (service?.verdict !== 'ok') continue;
-    const sinceMs = degradedSince(previous?.services.get(service.name), health.atMs);
-    services.set(service.name, { ...service, verdict: 'degraded', reason: instance.reason, sinceMs });
+    const { reason, sinceMs } = instance;
+    services.set(service.name, { ...service, verdict: 'degraded', reason, sinceMs });
   }
   const levels = health.levels.map((level): LevelState => {
     const isDegraded = level.services.some((name) => services.get(name)?.verdict === 'degraded');
-    return level.verdict === 'ok' && isDegraded ? { ...level, verdict: 'degraded' } : level;
+    return isDegraded && isWorse('degraded', level.verdict) ? { ...level, verdict: 'degraded' } : level;
   });
   return {
     ...health,
-    instances,
+    instances: shareMap(previous?.instances, instances),
     services: shareMap(previous?.services, services),
     levels: share(previous?.levels, levels),
     counts: share(previous?.counts, countVerdicts(instances.values())),

@@ -75,7 +75,7 @@ export type CapabilityChange = Pick<CapabilityState, 'id' | 'title' | 'because' 
  * - `unseen`: the node is unreachable.
  * - `safe`: no service, quorum or capability is lost.
  * - `risk`: no loss for users is forecast, but a service fails, or a quorum is already lost or in doubt.
- * - `harm`: users lose something, or a quorum breaks.
+ * - `harm`: users lose something, a quorum breaks, or only failing instances of a service remain.
  */
 export type StopSeverity = 'nothing' | 'unseen' | 'safe' | 'risk' | 'harm';
 

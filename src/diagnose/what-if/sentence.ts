@@ -53,6 +53,17 @@ const uncertainQuorums = ({ quorums }: StopEffects): readonly QuorumChange[] =>
 const alreadyLostQuorums = ({ quorums }: StopEffects): readonly QuorumChange[] =>
   quorums.filter(({ was, becomes }) => was === 'lost' && becomes === 'lost');
 
+const works = ({ verdict, degradedBy }: InstanceState): boolean =>
+  verdict === 'ok' || (verdict === 'degraded' && degradedBy !== 'fault');
+
+/** The remaining instances of each affected service of which only instances with a fault remain. */
+const faultyRemainders = ({ touched, during }: StopEffects): readonly (readonly InstanceState[])[] =>
+  touched
+    .map((service) => membersOf(during, service))
+    .filter((members) => !members.some(works))
+    .map((members) => members.filter(({ degradedBy }) => degradedBy === 'fault'))
+    .filter((faulty) => faulty.length > 0);
+
 export const severityOf = (forecast: StopEffects): StopSeverity => {
   const { stop, cascades, unreachable } = forecast;
   if (cascades.length === 0) {
@@ -60,6 +71,7 @@ export const severityOf = (forecast: StopEffects): StopSeverity => {
   }
   if ([...forecast.capabilities, ...forecast.effects].some(isWorsened) || brokenQuorums(forecast).length > 0)
     return 'harm';
+  if (faultyRemainders(forecast).length > 0) return 'harm';
   const isDoubtful =
     uncertainQuorums(forecast).length + alreadyLostQuorums(forecast).length + forecast.gone.length > 0;
   return isDoubtful ? 'risk' : 'safe';
@@ -86,8 +98,6 @@ const usersText = (topology: Topology, forecast: StopEffects): readonly string[]
 
 const votesText = ({ during, expected }: QuorumChange): string => `${during} of ${expected}`;
 
-const works = ({ verdict }: InstanceState): boolean => verdict === 'ok' || verdict === 'degraded';
-
 /** Describes the remaining votes or, without a quorum, the remaining instances. */
 const remainingText = (topology: Topology, { quorums, stop, during }: StopEffects): string => {
   const [first, ...others] = quorums;
@@ -109,6 +119,11 @@ const harmText = (topology: Topology, forecast: StopEffects): string => {
   const users = usersText(topology, forecast).join(' ') || noImpactText(topology, forecast);
   if (quorum !== undefined)
     return `Breaks ${serviceTitle(topology, quorum.service)}'s quorum: ${votesText(quorum)}. ${users}`;
+  const [faulty] = faultyRemainders(forecast);
+  if (faulty?.[0] !== undefined && forecast.gone.length === 0) {
+    const nodes = sentenceList(faulty.map(({ node }) => node));
+    return `${serviceTitle(topology, faulty[0].service)} would be left only on ${nodes}, where it fails. ${users}`;
+  }
   const isHeld = forecast.quorums.length > 0 && forecast.quorums.every(({ becomes }) => becomes === 'held');
   const votes = isHeld ? ` ${asSentence(remainingText(topology, forecast))}.` : '';
   return `${forecast.gone.length === 0 ? '' : `${lostServicesText(topology, forecast)} `}${users}${votes}`;

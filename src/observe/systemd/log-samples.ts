@@ -10,7 +10,7 @@ import type { Cluster } from '../../model/cluster.ts';
 import { hasSubject, instanceSubject } from '../../model/finding.ts';
 import { withInvocations } from '../../model/invocations.ts';
 import type { LogSample } from '../../model/log.ts';
-import { instanceAt } from '../../model/lookup.ts';
+import { instanceAt, passesChecks } from '../../model/lookup.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { APART_MS } from '../../model/series.ts';
 import { asWatched, isFailing, isLooping, realNames, unitIn } from '../../model/unit.ts';
@@ -49,7 +49,7 @@ const unitsToSample = (cluster: Cluster, node: string, snapshot: NodeUnits) => {
       const unit = instance?.unit && unitIn(snapshot, instance.unit.unit);
       if (instance === undefined || unit === undefined) return [];
       const cause = causes.find((one) => hasSubject(one, instanceSubject(instance)));
-      return cause !== undefined || instance.verdict === 'ok' ? [{ unit, cause }] : [];
+      return cause !== undefined || passesChecks(instance) ? [{ unit, cause }] : [];
     })
     .toSorted((one, other) => Number(one.cause === undefined) - Number(other.cause === undefined))
     .slice(0, MAX_SAMPLED_UNITS);

@@ -10,7 +10,7 @@ import { targetName } from '../../../src/model/actions/action-name.ts';
 import type { Blocker, Cluster, Verdict } from '../../../src/model/cluster.ts';
 import { subjectName } from '../../../src/model/finding.ts';
 import { instanceId } from '../../../src/model/inventory.ts';
-import { causeOf } from '../../../src/model/lookup.ts';
+import { assessmentOf, causeOf } from '../../../src/model/lookup.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import { watchedUnits } from '../../../src/model/topology/graph.ts';
 import { isCrashing, isUp } from '../../../src/model/unit.ts';
@@ -78,7 +78,7 @@ describe('verdicts', () => {
 
   test('stay ok while all checks pass, unless the unit is being stopped, keeps crashing or runs twice', () => {
     always((state) => {
-      for (const instance of state.instances.values()) {
+      for (const instance of assessmentOf(state).instances.values()) {
         const isGreen = instance.checks.every((check) => check.verdict === 'ok');
         const { unit, reason } = instance;
         const isSoonDown = reason?.kind === 'stopping' || (unit !== undefined && isCrashing(unit));
@@ -191,7 +191,7 @@ describe('root causes', () => {
       expect(new Set(echoes).size, 'an echo twice').toBe(echoes.length);
       expect(new Set(state.causes.map(({ id }) => id)).size).toBe(state.causes.length);
       for (const id of echoes) expect(subjects).not.toContain(id);
-      for (const instance of state.instances.values()) {
+      for (const instance of assessmentOf(state).instances.values()) {
         const { id, service, verdict } = instance;
         const cause = causeOf(state, instance);
         if (!FAILING.includes(verdict)) continue;
@@ -321,7 +321,7 @@ describe('the roll-up', () => {
   test('is ok only if everything below is ok', () => {
     always((state) => {
       const services = [...state.services.values()].filter((service) => service.instances.length > 0);
-      if (state.verdict === 'ok') {
+      if (state.headline.verdict === 'ok') {
         expect(services.every((service) => service.verdict === 'ok')).toBe(true);
         expect([...state.instances.values()].every((instance) => instance.verdict === 'ok')).toBe(true);
       }
@@ -334,7 +334,7 @@ describe('the roll-up', () => {
           .filter((service) => level.services.includes(service.name))
           .map((service) => service.verdict);
         expect(level.verdict).toBe(worst(verdicts));
-        if (verdicts.length > 0 && level.verdict !== 'blocked')
+        if (verdicts.length > 0 && level.verdict !== 'blocked' && state.warnings.length === 0)
           expect(isWorse(level.verdict, state.verdict)).toBe(false);
       }
     });
@@ -507,8 +507,8 @@ describe('a new judgement', () => {
       fc.property(histories, (history) => {
         for (const world of reported(history, judged)) {
           const state = judged(world);
-          for (const [id, instance] of state.instances) {
-            const before = world.previous?.instances.get(id);
+          for (const [id, instance] of assessmentOf(state).instances) {
+            const before = world.previous && assessmentOf(world.previous).instances.get(id);
             const isSame = before?.verdict === instance.verdict;
             expect(instance.sinceMs).toBe(isSame ? before?.sinceMs : world.nowMs);
           }

@@ -8,14 +8,28 @@ import {
   worseRequests,
 } from '../../../src/act/outcome/requests.ts';
 import { hasOutageEnded } from '../../../src/act/rollout/fix.ts';
+import { baselineOf, whyGateIsClosed } from '../../../src/act/rollout/health-gate.ts';
 import { nextSteps } from '../../../src/diagnose/next-steps.ts';
+import { whatIf } from '../../../src/diagnose/what-if/what-if.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { subjectName } from '../../../src/model/finding.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import type { RolloutStep } from '../../../src/model/rollout.ts';
 import type { PeerWait, RequestFailure, UnitTraffic } from '../../../src/model/traffic.ts';
 import { topologyOf } from './shop.ts';
-import { type Answers, fail, judged, looked, rounds, START, seen, sick, unit, worldOf } from './world.ts';
+import {
+  type Answers,
+  fail,
+  judged,
+  looked,
+  rounds,
+  START,
+  seen,
+  sick,
+  silentOn,
+  unit,
+  worldOf,
+} from './world.ts';
 
 const SERVICES = ['database', 'pooler', 'app', 'web', 'proxy'];
 const NODES = ['node01', 'node02'];
@@ -70,6 +84,25 @@ describe('failing requests', () => {
     });
     expect(cluster.instances.get('web@node02')?.verdict).toBe('degraded');
     expect(cluster.headline.remedy).toContain('web on node02');
+  });
+
+  const onNode02 = [traffic('node01', {}), traffic('node02', { failedShare: 0.6, failures: [failure()] })];
+
+  it('make the stop of the only working instance harmful, but not that of the failing one', () => {
+    const stopOn = (node: string) => whatIf(judgedWith(onNode02), { kind: 'instance', service: 'web', node });
+    expect(stopOn('node01')).toMatchObject({
+      severity: 'harm',
+      isHarmless: false,
+      sentence: expect.stringContaining('web would be left only on node02, where it fails.'),
+    });
+    expect(stopOn('node02').severity).toBe('safe');
+  });
+
+  it('do not hide from a rollout that the instance has stopped answering', () => {
+    const after = judgedWith(onNode02, silentOn('web@node02'));
+    expect(whyGateIsClosed(baselineOf(judgedWith(onNode02)), after, 0, new Set(['node02']), [])).toMatch(
+      /^waiting for web on node02: down/u,
+    );
   });
 
   it('may have begun before the part of the log that was read', () => {

@@ -50,7 +50,8 @@ describe('a unit that systemd cannot start', () => {
       reason: saying(reason),
     });
     expect(withUnit(healthy(), { load, active: 'active' })).toMatchObject({
-      verdict: 'ok',
+      verdict: 'degraded',
+      degradedBy: 'warning',
       reason: saying(yet),
     });
     expect(loadFault(unit('plasmavmc', { load }))?.advice('plasmavmc.service')).toMatch(advice);

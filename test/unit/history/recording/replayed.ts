@@ -45,7 +45,15 @@ export const recorded = (
 export const linesOf = (file: string): readonly string[] => file.split('\n').filter((line) => line !== '');
 
 /** The judgement without latencies, which are recorded only roughly. */
-export const judgementOf = ({ atMs, facts, instances, services, nodes, ...cluster }: Cluster) => ({
+export const judgementOf = ({
+  atMs,
+  facts,
+  assessment,
+  instances,
+  services,
+  nodes,
+  ...cluster
+}: Cluster) => ({
   ...cluster,
   atMs,
   services: [...services.values()],
