@@ -1,0 +1,151 @@
+/**
+ * A model of a group of servers, which decides whether a sequence of operations does harm. The model knows the true
+ * state of each member. It imports nothing, so that it cannot share a mistake with the guard.
+ */
+
+/**
+ * - `failover`: asynchronous replicas, of which the most recent running one replaces a lost primary, as with Patroni.
+ * - `replicas`: asynchronous replicas that keep their role until an operator changes it, as with plain PostgreSQL.
+ */
+export const KINDS = ['single', 'stateless', 'quorum', 'failover', 'replicas'] as const;
+export type Kind = (typeof KINDS)[number];
+
+/**
+ * - `failing`: passes its health check, votes and replicates, but fails most requests.
+ * - `isolated`: answers clients, but its peer port is closed, so it has no vote.
+ * - `stale`: a replica that runs, but has stopped receiving data.
+ */
+export type Condition =
+  'healthy' | 'failing' | 'isolated' | 'stale' | 'stopped' | 'failed' | 'frozen' | 'unreachable';
+
+/** The `primary` has the latest writes. It has replaced the `former primary`, which does not know that. */
+export type Role = 'member' | 'primary' | 'replica' | 'former primary';
+
+export type Member = { readonly role: Role; readonly condition: Condition };
+export type Group = { readonly kind: Kind; readonly members: readonly Member[] };
+
+/** What happens to the process of a member. A restart also starts a member that was down. */
+export type Operation = 'none' | 'start' | 'stop' | 'restart' | 'thaw';
+
+/** Operations that run at the same time, by the index of their member. */
+export type Batch = ReadonlyMap<number, Operation>;
+
+export type Harm = 'quorum lost' | 'last working instance lost' | 'data lost' | 'two primaries';
+
+const is =
+  (...conditions: readonly Condition[]) =>
+  ({ condition }: Member): boolean =>
+    conditions.includes(condition);
+
+const isHealthy = is('healthy');
+/** The member votes and replicates. */
+export const takesPart = is('healthy', 'failing');
+export const answers = is('healthy', 'failing', 'isolated', 'stale');
+export const isDown = is('stopped', 'failed');
+
+const isWriter = ({ role }: Member): boolean => role === 'primary' || role === 'former primary';
+
+/** A replica that does not take part has missed writes. */
+const hasAllData = (member: Member): boolean =>
+  member.role === 'primary' || (member.role === 'replica' && takesPart(member));
+
+const offersAllData = (member: Member): boolean => answers(member) && hasAllData(member);
+
+export const hasQuorum = (members: readonly Member[]): boolean =>
+  members.filter(takesPart).length > members.length / 2;
+
+/** Returns the members that clients can use for all their requests, after a failover if there is one. */
+const servers = (kind: Kind, members: readonly Member[]): readonly Member[] => {
+  if (kind === 'quorum' && !hasQuorum(members)) return [];
+  return members.filter((member) => takesPart(member) && (kind !== 'replicas' || isWriter(member)));
+};
+
+const stops = (member: Member, operation?: Operation): boolean =>
+  member.condition !== 'unreachable' && (operation === 'stop' || operation === 'restart');
+
+const starts = (member: Member, operation?: Operation): boolean =>
+  (operation === 'restart' && member.condition !== 'unreachable') ||
+  (operation === 'start' && isDown(member)) ||
+  (operation === 'thaw' && member.condition === 'frozen');
+
+const harmOfStops = ({ kind, members }: Group, during: readonly Member[], after: readonly Member[]) => {
+  if (kind === 'quorum' && hasQuorum(members) && !hasQuorum(during)) return 'quorum lost';
+  // The members that remain elect one of themselves.
+  if (
+    kind === 'failover' &&
+    members.some(offersAllData) &&
+    !during.some(offersAllData) &&
+    during.some(answers)
+  )
+    return 'data lost';
+  const serving = servers(kind, members);
+  if (serving.some(isHealthy) && !servers(kind, during).some(isHealthy)) return 'last working instance lost';
+  // A member that fails most requests may be restarted as a repair, but it is better than no member.
+  return serving.length > 0 && servers(kind, after).length === 0 ? 'last working instance lost' : undefined;
+};
+
+/** The start of a member that did not answer before. It may be faster than all other starts of its batch. */
+const harmOfStart = (kind: Kind, member: Member, operation: Operation, others: readonly Member[]) => {
+  // With automatic failover, a new process asks who the primary is. A thawed process just continues.
+  const keepsRole = kind === 'replicas' || operation === 'thaw';
+  if (keepsRole && isWriter(member) && others.some((other) => isWriter(other) && answers(other)))
+    return 'two primaries';
+  if (keepsRole && member.role === 'former primary') return 'data lost';
+  return kind === 'failover' && !hasAllData(member) && !others.some(offersAllData) ? 'data lost' : undefined;
+};
+
+const started = (kind: Kind, { role }: Member): Member => ({
+  role: kind === 'failover' && role === 'former primary' ? 'replica' : role,
+  condition: 'healthy',
+});
+
+/**
+ * Returns the first harm that the batches do, or undefined. Each batch is assumed to repair the members that it starts,
+ * because a rollout does not continue otherwise.
+ */
+export const harmOf = (group: Group, [batch, ...later]: readonly Batch[]): Harm | undefined => {
+  if (batch === undefined) return undefined;
+  const { kind, members } = group;
+  const stopped = (member: Member, index: number): Member =>
+    stops(member, batch.get(index)) ? { ...member, condition: 'stopped' } : member;
+  const during = members.map(stopped);
+  const after = members.map((member, index) =>
+    starts(member, batch.get(index)) ? started(kind, member) : stopped(member, index),
+  );
+  const harmsOfStarts = members.map((member, index) => {
+    const operation = batch.get(index) ?? 'none';
+    return starts(member, operation) && !answers(member)
+      ? harmOfStart(kind, member, operation, during.toSpliced(index, 1))
+      : undefined;
+  });
+  return (
+    harmOfStops(group, during, after) ??
+    harmsOfStarts.find(Boolean) ??
+    harmOf({ kind, members: after }, later)
+  );
+};
+
+const CONDITIONS = ['healthy', 'failing', 'stopped', 'failed', 'frozen', 'unreachable'] as const;
+
+const withRole = (role: Role, conditions: readonly Condition[]): readonly Member[] =>
+  conditions.map((condition) => ({ role, condition }));
+
+/** Returns all choices of `count` members, with repetition and regardless of order. */
+const choices = (from: readonly Member[], count: number): readonly (readonly Member[])[] =>
+  count === 0
+    ? [[]]
+    : from.flatMap((first, index) => choices(from.slice(index), count - 1).map((rest) => [first, ...rest]));
+
+/** Returns every state of a group of this kind, in one order of its members. */
+export const statesOf = (kind: Kind): readonly (readonly Member[])[] => {
+  if (kind === 'single') return choices(withRole('member', CONDITIONS), 1);
+  if (kind === 'stateless') return choices(withRole('member', CONDITIONS), 3);
+  if (kind === 'quorum') return choices(withRole('member', [...CONDITIONS, 'isolated']), 3);
+  const replicas = withRole('replica', [...CONDITIONS, 'stale']);
+  const formerPrimaries = withRole('former primary', ['stopped', 'failed', 'frozen']);
+  const pairs = [
+    ...choices(replicas, 2),
+    ...formerPrimaries.flatMap((former) => replicas.map((replica) => [former, replica])),
+  ];
+  return withRole('primary', CONDITIONS).flatMap((primary) => pairs.map((pair) => [primary, ...pair]));
+};

@@ -1,0 +1,238 @@
+/** Turns a group of the model into the observations that its nodes would give, and lets the real core judge them. */
+
+import type { Cluster } from '../../../../src/model/cluster.ts';
+import type { CheckTarget } from '../../../../src/model/inventory.ts';
+import type { Observation, ProbeResult, UnitFacts, UnitSettings } from '../../../../src/model/observation.ts';
+import { topologyOf } from '../../diagnose/shop.ts';
+import {
+  fail,
+  judged,
+  nodeName,
+  pass,
+  round,
+  START,
+  seen,
+  unit,
+  type World,
+  worldOf,
+} from '../../diagnose/world.ts';
+import {
+  answers,
+  type Condition,
+  type Group,
+  hasQuorum,
+  isDown,
+  type Kind,
+  type Member,
+  takesPart,
+} from './model.ts';
+
+export const MEMBER_UNIT = 'app.service';
+/** The job of a timer, which has `Requires=` on the member. */
+export const JOB_UNIT = 'dump.service';
+export const BOOT_TARGET = 'multi-user.target';
+const TIMER = 'dump.timer';
+
+const page = { id: 'page', kind: 'http', port: 80 };
+const role = { ...page, fields: [{ name: 'role', role: 'raft' }] };
+const progress = {
+  ...page,
+  fields: [...role.fields, { name: 'position', role: 'position' }, { name: 'replicas', role: 'replicas' }],
+};
+
+const topologyWith = (service: object) =>
+  topologyOf(
+    JSON.stringify({
+      name: 'test',
+      services: [
+        { name: 'app', unit: MEMBER_UNIT, ...service },
+        { name: 'dump', unit: JOB_UNIT, job: true },
+      ],
+    }),
+  );
+
+/** These resemble nginx, etcd, Patroni and Redis in `known/`. */
+const TOPOLOGIES = {
+  single: topologyWith({ checks: [page] }),
+  stateless: topologyWith({ checks: [page] }),
+  quorum: topologyWith({ checks: [role, { id: 'peer', kind: 'tcp', port: 81 }], quorum: {} }),
+  failover: topologyWith({ checks: [progress], quorum: { votes: 1 }, replication: 'async' }),
+  replicas: topologyWith({ checks: [role], replication: 'async' }),
+} satisfies Record<Kind, unknown>;
+
+const POLL_MS = 5000;
+/** A phase lasts long enough for a replica to count as stalled. */
+const POLLS_PER_PHASE = 7;
+const PHASE_MS = POLL_MS * POLLS_PER_PHASE;
+const UPTIME_MS = 86_400_000;
+
+const onNodeClock = (atMs: number): number => UPTIME_MS + atMs - START;
+
+/**
+ * Returns the three phases that lead to a state. At first all members are healthy. Then the replicas and the former
+ * primary get their faults, while the primary accepts more writes. The primary gets its fault last.
+ */
+const phasesOf = (members: readonly Member[]): readonly (readonly Member[])[] => {
+  const hasFailedOver = members.some((member) => member.role === 'former primary');
+  const firstRole = (member: Member) => {
+    if (!hasFailedOver) return member.role;
+    return member.role === 'former primary' ? 'primary' : 'replica';
+  };
+  return [
+    members.map((member) => ({ role: firstRole(member), condition: 'healthy' })),
+    members.map((member) => (member.role === 'primary' ? { ...member, condition: 'healthy' } : member)),
+    members,
+  ];
+};
+
+const faultTimeOf = (member: Member): number => START + PHASE_MS * (member.role === 'primary' ? 2 : 1) + 1000;
+
+const UNIT_STATES: Partial<Record<Condition, Partial<UnitFacts>>> = {
+  stopped: { active: 'inactive', sub: 'dead' },
+  failed: { active: 'failed', sub: 'failed', result: 'exit-code', exitHow: 1, exitCode: 1 },
+  frozen: { isFrozen: true },
+};
+
+const unitsOf = (member: Member): readonly UnitFacts[] => {
+  const endedMs = onNodeClock(faultTimeOf(member));
+  return [
+    unit(MEMBER_UNIT, {
+      unitFile: 'enabled',
+      canReload: true,
+      invocation: 'first',
+      inactiveExitMs: 1000,
+      activeEnterMs: 2000,
+      ...(isDown(member) ? { activeExitMs: endedMs, inactiveEnterMs: endedMs } : { mainPid: 100 }),
+      ...UNIT_STATES[member.condition],
+    }),
+    unit(JOB_UNIT, {
+      ...UNIT_STATES.stopped,
+      type: 'oneshot',
+      unitFile: 'static',
+      triggers: [{ unit: TIMER, active: 'active' }],
+    }),
+    unit(BOOT_TARGET, { sub: 'active', activeEnterMs: 3000 }),
+  ];
+};
+
+const trafficOf = (node: string, member: Member, atMs: number): Observation => {
+  const failure = { path: '', outcome: '502', count: 90, standing: 'new' } as const;
+  const requests =
+    member.condition === 'failing'
+      ? { failedShare: 0.6, failures: [{ ...failure, sinceMs: faultTimeOf(member), lastMs: atMs }] }
+      : { failedShare: 0, failures: [] };
+  const answer = answers(member)
+    ? [{ unit: MEMBER_UNIT, atMs, perSecond: 5, workingPaths: [], ...requests }]
+    : [];
+  return { kind: 'traffic', node, answer };
+};
+
+const polledOverSsh = (node: string, member: Member, atMs: number): readonly Observation[] => {
+  if (member.condition === 'unreachable') {
+    const failure = { kind: 'timeout', detail: 'no answer', remedy: '' } as const;
+    return [{ kind: 'link', node, link: { state: 'failed', sinceMs: faultTimeOf(member), failure } }];
+  }
+  const system = { bootId: 'first', systemdVersion: '257', systemState: 'running', jobs: [] };
+  return [
+    { kind: 'link', node, link: { state: 'up', sinceMs: START } },
+    {
+      kind: 'units',
+      node,
+      snapshot: { ...system, atMs, monotonicMs: onNodeClock(atMs), units: unitsOf(member) },
+    },
+    trafficOf(node, member, atMs),
+  ];
+};
+
+const settings = (name: string, isActive: boolean, values: Record<string, string[]>): UnitSettings => ({
+  unit: name,
+  load: 'loaded',
+  isActive,
+  values: new Map(Object.entries(values)),
+});
+
+/** Returns the answers of the collectors that run before a confirmation. */
+const readForPlan = (node: string, member: Member, atMs: number): readonly Observation[] => [
+  {
+    kind: 'unitSettings',
+    node,
+    answer: [
+      settings(MEMBER_UNIT, !isDown(member), { RequiredBy: [JOB_UNIT] }),
+      settings(JOB_UNIT, false, { Requires: [MEMBER_UNIT], Type: ['oneshot'], TriggeredBy: [TIMER] }),
+      settings(TIMER, true, {}),
+      settings(BOOT_TARGET, true, { Wants: [MEMBER_UNIT] }),
+    ],
+  },
+  {
+    kind: 'manifest',
+    node,
+    answer: { atMs, units: [{ unit: MEMBER_UNIT, invocation: 'first', parts: [] }] },
+  },
+];
+
+const reportedRole = ({ kind, members }: Group, member: Member): string => {
+  if (kind === 'quorum') {
+    if (!hasQuorum(members)) return 'candidate';
+    return member === members.find(takesPart) ? 'leader' : 'follower';
+  }
+  if (member.role === 'primary') return 'leader';
+  // Redis reports a broken link to its primary. Patroni shows it only by a position that does not advance.
+  const isFed = takesPart(member) && members.some((one) => one.role === 'primary' && answers(one));
+  return isFed || kind === 'failover' ? 'follower' : 'candidate';
+};
+
+const probe = (group: Group, target: CheckTarget, atMs: number): ProbeResult => {
+  const { members } = group;
+  const member = members.find((_, index) => nodeName(index + 1) === target.node) as Member;
+  if (!answers(member)) return fail(atMs, isDown(member) ? 'refused' : 'timeout');
+  if (member.condition === 'isolated' && target.spec.id === 'peer') return fail(atMs, 'timeout');
+  const source = member.condition === 'stale' ? member : members.find((one) => one.role === 'primary');
+  const replicas = members.filter((one) => one.role === 'replica' && takesPart(one)).length;
+  return pass(target, atMs, {
+    role: reportedRole(group, member),
+    position: source === undefined || takesPart(source) ? atMs : faultTimeOf(source),
+    replicas: member.role === 'primary' ? replicas : 0,
+  });
+};
+
+const afterPhase = (before: World, group: Group): World => {
+  let world = before;
+  for (let polls = 0; polls < POLLS_PER_PHASE; polls += 1) {
+    const atMs = world.nowMs + POLL_MS;
+    const observations = group.members.flatMap((member, index) =>
+      polledOverSsh(nodeName(index + 1), member, atMs),
+    );
+    world = round(seen(world, observations), (target) => probe(group, target, atMs), POLL_MS);
+  }
+  return world;
+};
+
+/** Many states begin with the same phases. */
+const histories = new Map<string, World>();
+
+const afterPhases = (kind: Kind, phases: readonly (readonly Member[])[], opened: World): World => {
+  const members = phases.at(-1);
+  if (members === undefined) return opened;
+  const earlier = phases.slice(0, -1);
+  const key = JSON.stringify([kind, opened.nowMs, earlier]);
+  const before = histories.get(key) ?? afterPhases(kind, earlier, opened);
+  histories.set(key, before);
+  return afterPhase(before, { kind, members: members.map((member) => ({ ...member })) });
+};
+
+/** Whether the console was opened before or after the faults. */
+export type Opened = 'before' | 'after';
+
+/** Returns the cluster as the console sees it when it shows a confirmation. Member 0 runs on node01. */
+export const observed = ({ kind, members }: Group, opened: Opened): Cluster => {
+  const empty = worldOf(members.length, undefined, TOPOLOGIES[kind]);
+  const options = { ...empty.options, intervalMs: POLL_MS };
+  const world =
+    opened === 'before'
+      ? afterPhases(kind, phasesOf(members), { ...empty, options })
+      : afterPhases(kind, [members], { ...empty, options, nowMs: START + 3 * PHASE_MS });
+  const answered = members.flatMap((member, index) =>
+    member.condition === 'unreachable' ? [] : readForPlan(nodeName(index + 1), member, world.nowMs),
+  );
+  return judged(seen(world, answered));
+};

@@ -1,0 +1,146 @@
+/**
+ * Tries every request in every state of every kind of group, and checks that a plain yes never does harm. That takes
+ * minutes, so only `npm run test:deep` tries everything. `npm test` leaves out states and rollouts that resemble others.
+ */
+
+import { describe, expect, it } from 'vitest';
+import { planRequest } from '../../../../src/act/rollout/fix.ts';
+import { ALL_VERBS } from '../../../../src/model/actions/verbs.ts';
+import type { RolloutPlan } from '../../../../src/model/rollout.ts';
+import { isQuick } from '../../../helpers/cases.ts';
+import { nodeName } from '../../diagnose/world.ts';
+import { type Group, type Harm, harmOf, KINDS, type Kind, type Member, statesOf } from './model.ts';
+import { type Opened, observed } from './observe.ts';
+import { batchesOf, type Case, casesFor, OPERATIONS } from './requests.ts';
+
+const isPlainYes = ({ refusals, typed }: RolloutPlan): boolean =>
+  refusals.length === 0 && typed === undefined;
+
+const describeMembers = (members: readonly Member[]): string =>
+  members.map(({ condition, role }) => (role === 'member' ? condition : `${condition} ${role}`)).join(', ');
+
+const nodesOf = ({ members }: Group): readonly string[] => members.map((_, index) => nodeName(index + 1));
+
+/** Plans are slow, so a request is not planned if the model finds it harmless whatever the plan is. */
+const mayHarm = (group: Group, { scope, operation }: Case): boolean => {
+  const isRollout = scope.startsWith('all');
+  if (isRollout && (operation === 'stop' || operation === 'restart')) return true;
+  return nodesOf(group).some(
+    (node, index) =>
+      (isRollout || node === scope) && harmOf(group, [new Map([[index, operation]])]) !== undefined,
+  );
+};
+
+const isBasic = ({ condition }: Member): boolean => condition === 'healthy' || condition === 'stopped';
+
+const isQuickState = (members: readonly Member[], opened: Opened): boolean =>
+  members.length === 1 || members.filter(isBasic).length >= (opened === 'before' ? 2 : 3);
+
+const isQuickCase = ({ form, scope, operation }: Case): boolean =>
+  scope.startsWith('node') ||
+  (scope === 'all' && (operation === 'start' || ['fix', 'restart member', 'reboot node'].includes(form)));
+
+/** Names decide the order of otherwise equal steps, so every other state has its members in reverse order. */
+const groupsOf = (kind: Kind, opened: Opened): readonly Group[] =>
+  statesOf(kind)
+    .map((members, index) => ({ kind, members: index % 2 === 0 ? members : members.toReversed() }))
+    .filter(({ members }) => !isQuick || isQuickState(members, opened));
+
+/** Returns the requests whose plan does harm, each with whether a plain yes would run it. */
+const harmfulCases = (group: Group, opened: Opened) => {
+  const cluster = observed(group, opened);
+  const nodes = nodesOf(group);
+  return casesFor(nodes)
+    .filter((one) => (!isQuick || isQuickCase(one)) && mayHarm(group, one))
+    .flatMap(({ form, scope, request }) => {
+      const plan = planRequest({ ...request, cluster, sudo: false });
+      const harm = harmOf(group, batchesOf(plan, nodes));
+      const order = plan.steps.map((step) => step.plan.target.node).join(' ');
+      const example = `${scope} (${order}) of [${describeMembers(group.members)}]`;
+      return harm === undefined ? [] : { harm, form, example, runs: isPlainYes(plan) };
+    });
+};
+
+const planOf = (form: string, scope: string, kind: Kind, state: string): RolloutPlan => {
+  const group = { kind, members: statesOf(kind).find((one) => describeMembers(one) === state) ?? [] };
+  const found = casesFor(nodesOf(group)).find((one) => one.form === form && one.scope === scope);
+  if (found === undefined) throw new Error(`no case "${form}" on ${scope}`);
+  return planRequest({ ...found.request, cluster: observed(group, 'before'), sudo: false });
+};
+
+const TYPICAL_HARM: Readonly<Record<Kind, Harm>> = {
+  single: 'last working instance lost',
+  stateless: 'last working instance lost',
+  quorum: 'quorum lost',
+  failover: 'data lost',
+  replicas: 'two primaries',
+};
+
+it('the model knows every verb', () => {
+  expect(Object.keys(OPERATIONS).toSorted()).toEqual(ALL_VERBS.toSorted());
+});
+
+describe.each<Opened>(['before', 'after'])('in a console that was opened %s the faults', (opened) => {
+  it.each(KINDS)('a plain yes does no harm to a group of the kind %s', (kind) => {
+    const harmful = groupsOf(kind, opened).flatMap((group) => harmfulCases(group, opened));
+    const violations = Map.groupBy(
+      harmful.filter(({ runs }) => runs),
+      ({ harm, form }) => `${harm}: ${form}`,
+    );
+    expect(
+      [...violations].map(([title, all]) => `${title}, in ${all.length} cases such as ${all[0]?.example}`),
+    ).toEqual([]);
+    expect(harmful.map(({ harm }) => harm)).toContain(TYPICAL_HARM[kind]);
+  });
+});
+
+// The tests above would prove nothing if the guard refused a verb because of how these clusters are built.
+it.each(KINDS)('each verb can run on a group of the kind %s, at least with the name', (kind) => {
+  const untried = new Set<string>(ALL_VERBS);
+  for (const members of statesOf(kind)) {
+    if (untried.size === 0) break;
+    const group = { kind, members };
+    const cluster = observed(group, 'before');
+    for (const { request } of casesFor(nodesOf(group))) {
+      if (
+        untried.has(request.verb) &&
+        planRequest({ ...request, cluster, sudo: false }).refusals.length === 0
+      )
+        untried.delete(request.verb);
+    }
+  }
+  expect([...untried]).toEqual([]);
+});
+
+describe('a plain yes is enough', () => {
+  const HEALTHY = 'healthy, healthy, healthy';
+  const REPLICATING = 'healthy primary, healthy replica, healthy replica';
+
+  // biome-ignore format: one case in a line
+  it.each<[string, string, Kind, string]>([
+    ['restart member', 'all', 'quorum', HEALTHY],
+    ['restart member', 'all', 'stateless', HEALTHY],
+    ['restart member', 'all', 'failover', REPLICATING],
+    ['restart member', 'node03', 'replicas', REPLICATING],
+    ['restart member', 'node01', 'single', 'failed'],
+    ['restart member', 'node03', 'stateless', 'healthy, healthy, failed'],
+    ['restart member', 'node03', 'stateless', 'failed, failed, failed'],
+    ['restart member', 'node03', 'stateless', 'healthy, healthy, failing'],
+    ['restart node', 'node02', 'quorum', HEALTHY],
+    ['reboot node', 'all', 'quorum', HEALTHY],
+    ['custom member', 'all', 'stateless', HEALTHY],
+    ['rerun job', 'node01', 'replicas', REPLICATING],
+    ['start member', 'node03', 'replicas', 'healthy primary, healthy replica, stopped replica'],
+    ['start member', 'node01', 'failover', 'stopped primary, stopped replica, stopped replica'],
+    ['bring-up node', 'node03', 'quorum', 'healthy, healthy, stopped'],
+    ['reload member', 'all', 'stateless', HEALTHY],
+    ['daemon-reload node', 'all', 'quorum', HEALTHY],
+    ['reset-failed member', 'node01', 'single', 'failed'],
+    ['thaw member', 'node03', 'quorum', 'healthy, healthy, frozen'],
+    ['fix', 'all', 'quorum', 'healthy, failed, failed'],
+  ])('for "%s" on %s of a %s group that is [%s]', (form, scope, kind, state) => {
+    const { refusals, typed, leftOut, steps } = planOf(form, scope, kind, state);
+    const hazards = steps.flatMap(({ plan }) => plan.hazards ?? []);
+    expect({ refusals, typed, leftOut, hazards }).toEqual({ refusals: [], leftOut: [], hazards: [] });
+  });
+});

@@ -1,0 +1,106 @@
+/** Lists everything that an operator can request for a group, and translates a plan into operations of the model. */
+
+import type { ActionTarget, OwnCommand, Plan, Verb } from '../../../../src/model/action.ts';
+import { REBOOT } from '../../../../src/model/actions/own-command.ts';
+import { ALL_VERBS, verbs } from '../../../../src/model/actions/verbs.ts';
+import type { PlanRequest, RolloutPlan } from '../../../../src/model/rollout.ts';
+import type { Batch, Operation } from './model.ts';
+import { BOOT_TARGET, JOB_UNIT, MEMBER_UNIT } from './observe.ts';
+
+/** What systemd does to the member if the command names the member, or a unit that requires or wants the member. */
+export const OPERATIONS: Readonly<Record<Verb, { readonly named: Operation; readonly pulledIn: Operation }>> =
+  {
+    restart: { named: 'restart', pulledIn: 'start' },
+    rerun: { named: 'restart', pulledIn: 'start' },
+    start: { named: 'start', pulledIn: 'start' },
+    'bring-up': { named: 'start', pulledIn: 'start' },
+    stop: { named: 'stop', pulledIn: 'none' },
+    kill: { named: 'stop', pulledIn: 'none' },
+    thaw: { named: 'thaw', pulledIn: 'none' },
+    reload: { named: 'none', pulledIn: 'none' },
+    'daemon-reload': { named: 'none', pulledIn: 'none' },
+    'reset-failed': { named: 'none', pulledIn: 'none' },
+    // A reboot starts the enabled member even if it was stopped, and so does the custom command below.
+    run: { named: 'restart', pulledIn: 'none' },
+  };
+
+const CUSTOM: OwnCommand = {
+  name: 'custom',
+  services: [],
+  run: ['upgrade-and-restart'],
+  changes: true,
+  oneNode: false,
+  reboots: false,
+  timeoutMs: 60_000,
+};
+
+const TARGETS = {
+  member: (node) => ({ kind: 'instance', service: 'app', node }),
+  job: (node) => ({ kind: 'instance', service: 'dump', node }),
+  node: (node) => ({ kind: 'node', node }),
+} satisfies Record<string, (node: string) => ActionTarget>;
+
+type Form = { readonly verb: Verb; readonly on: keyof typeof TARGETS; readonly own?: OwnCommand };
+
+const formsOf = (verb: Verb): readonly Form[] =>
+  verb === 'run'
+    ? [
+        { verb, on: 'node', own: REBOOT },
+        { verb, on: 'node', own: CUSTOM },
+        { verb, on: 'member', own: { ...CUSTOM, services: ['app'] } },
+      ]
+    : (['member', 'job', 'node'] as const)
+        .filter((on) => verbs[verb].targets.includes(on === 'node' ? 'node' : 'instance'))
+        .map((on) => ({ verb, on }));
+
+/** `form` is like "restart member" or "reboot node". `scope` is a node, "all", or "all, 2 at a time". */
+export type Case = {
+  readonly form: string;
+  readonly scope: string;
+  readonly request: PlanRequest;
+  /** The most that the request can do to a member on its nodes. */
+  readonly operation: Operation;
+};
+
+/** Returns the fix, and every verb on every kind of target, both on each node and on all nodes. */
+export const casesFor = (nodes: readonly string[]): readonly Case[] => [
+  { form: 'fix', scope: 'all', request: { verb: 'fix' }, operation: 'restart' },
+  ...ALL_VERBS.flatMap(formsOf).flatMap(({ on, ...action }) => {
+    const form = `${action.own?.name ?? action.verb} ${on}`;
+    const operation = OPERATIONS[action.verb][on === 'job' ? 'pulledIn' : 'named'];
+    const all = { ...action, name: 'all', targets: nodes.map((node) => TARGETS[on](node)) };
+    return [
+      ...all.targets.map((target) => ({
+        form,
+        operation,
+        scope: target.node,
+        request: { ...action, target },
+      })),
+      { form, operation, scope: 'all', request: { ...all, batch: 1 } },
+      { form, operation, scope: 'all, 2 at a time', request: { ...all, batch: 2 } },
+    ];
+  }),
+];
+
+/** Only the commands are read, because all other parts of a plan are predictions of the guard. */
+const operationOf = ({ verb, commands }: Plan): Operation => {
+  const words = commands.at(-1) ?? [];
+  if (verb === 'run' || words.includes(MEMBER_UNIT)) return OPERATIONS[verb].named;
+  return words.includes(JOB_UNIT) || words.includes(BOOT_TARGET) ? OPERATIONS[verb].pulledIn : 'none';
+};
+
+/** Returns what the plan does to the members. Without a health gate, no step waits for another to recover. */
+export const batchesOf = (
+  { steps, gated, batch }: RolloutPlan,
+  nodes: readonly string[],
+): readonly Batch[] => {
+  const batches = Map.groupBy(steps, ({ stage }, index) => stage ?? (gated ? Math.floor(index / batch) : 0));
+  return [...batches.values()].map(
+    (together) =>
+      new Map(
+        together
+          .map(({ plan }) => [nodes.indexOf(plan.target.node), operationOf(plan)] as const)
+          .filter(([, operation]) => operation !== 'none'),
+      ),
+  );
+};
