@@ -215,7 +215,7 @@ const replicationText = (software: KnownSoftware): string | undefined => {
   );
   const lag = hasPositions
     ? "plasmatop compares each replica's position with the primary's, and a replica is degraded after 20 seconds of lag."
-    : "plasmatop cannot measure the lag, so you must type the service's name to restart a primary that has replicas.";
+    : "plasmatop cannot measure the lag, so you must type the service's name to restart a working primary.";
   return `Treated as [asynchronous](topology.md#replicas)${except}. ${lag}`;
 };
 

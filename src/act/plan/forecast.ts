@@ -165,6 +165,10 @@ const isUnhealthyFollower = (service: Service, { raft, checks }: InstanceState):
       service.checks.some((spec) => spec.id === name && fieldsOf(spec).some(({ role }) => role === 'raft')),
   );
 
+/** Whether one of the member's checks gets no response. That may be the port on which it votes. */
+const hasSilentPort = ({ checks }: InstanceState): boolean =>
+  checks.some(({ verdict }) => verdict === 'failing');
+
 /**
  * Returns why the `remaining` members may be too few although they seem to be enough, for example because an
  * unreachable node may be a member too. Undefined if they are enough even in the worst case.
@@ -178,7 +182,7 @@ export const doubtAbout = (
   const needsMajority = service.quorum?.votes === undefined;
   if (needsMajority && !service.checks.some(reportsHealth)) return 'no check reports the voting members';
   const unhealthy = remaining
-    .filter((member) => isUnhealthyFollower(service, member))
+    .filter((member) => isUnhealthyFollower(service, member) || hasSilentPort(member))
     .map(({ node }) => node);
   const certainVotes = remaining.length - unhealthy.length;
   if (unhealthy.length > 0 && certainVotes < needed)

@@ -7,12 +7,12 @@ import { causeText } from '../../diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { isAwaitedLeader } from '../../diagnose/steps/promotion.ts';
 import { isAnswer, readAnswer } from '../../facts/answer.ts';
-import type { ActionTarget } from '../../model/action.ts';
+import type { ActionTarget, Plan } from '../../model/action.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { CheckFacts, Cluster, InstanceState, QuorumState } from '../../model/cluster.ts';
 import { type Finding, stepSubject, subjectName } from '../../model/finding.ts';
 import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
-import { isLinkUp, membersOf, passesChecks } from '../../model/lookup.ts';
+import { instancesAmong, isLinkUp, membersOf, passesChecks } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { votesAmong } from '../../model/votes.ts';
@@ -217,4 +217,18 @@ export const whyGateIsClosed = (
   const unreachable = next.filter((node) => !isLinkUp(cluster, node));
   if (unreachable.length > 0) return `waiting for ssh to ${sentenceList(unreachable)}`;
   return awaitsRequests(cluster, sinceMs) ? 'waiting for the access logs to show the result' : undefined;
+};
+
+/**
+ * Returns what the `due` steps wait for while a `finished` target still has its fault, such as failing requests. Their
+ * plain yes may rest on that repair. Undefined if there is no such target, or if the operator has accepted a risk.
+ */
+export const unrepairedObjection = (
+  cluster: Cluster,
+  finished: readonly ActionTarget[],
+  due: readonly Plan[],
+): string | undefined => {
+  const faulty = instancesAmong(cluster, finished).find(({ degradedBy }) => degradedBy === 'fault');
+  if (faulty === undefined || due.every(({ typed }) => typed !== undefined)) return undefined;
+  return `waiting for ${faulty.service} on ${faulty.node}: ${reasonText(faulty.reason)}`;
 };

@@ -17,7 +17,7 @@ import { RECOVERING, stepLabel } from '../plan/rollout-text.ts';
 import type { ExecuteOptions, Runner } from '../run/run.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
 import { dueFixStep, fixBaseline, hasOutageEnded, isRecovering } from './fix.ts';
-import { type Baseline, baselineOf, whyGateIsClosed } from './health-gate.ts';
+import { type Baseline, baselineOf, unrepairedObjection, whyGateIsClosed } from './health-gate.ts';
 import { inOrder, isHarmless, roleOf } from './order.ts';
 import { doneSummary, notFixedText, passedOverText, stoppedSummary } from './summary.ts';
 
@@ -145,7 +145,10 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
       ? { ...baseline, quorums: new Map(), healthy: new Set(), primaries: [] }
       : baseline;
     const nextNodes = due.map(({ target }) => target.node);
-    return whyGateIsClosed(wanted, cluster, sinceMs, touchedNodes(), nextNodes);
+    return (
+      whyGateIsClosed(wanted, cluster, sinceMs, touchedNodes(), nextNodes) ??
+      (isSafe ? undefined : unrepairedObjection(cluster, finished, due))
+    );
   };
 
   /**

@@ -5,7 +5,7 @@
 
 import { ourTimeAt } from '../../facts/node-clock.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
-import { hasUnseenPeers, membersOf, unreadNodes } from '../../model/lookup.ts';
+import { hasUnseenPeers, membersOf, passesChecks, unreadNodes } from '../../model/lookup.ts';
 import { type Safety, safe, unproved } from '../../model/planned-change.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { dependentsOf, serviceByName } from '../../model/topology/graph.ts';
@@ -154,8 +154,7 @@ const ownGroupSafety = (cluster: Cluster, member: InstanceState): Safety => {
   const service = serviceByName(cluster.topology, member.service);
   if (service === undefined || !isAsync(service))
     return safe('it belongs on this node, and is not known to replicate asynchronously');
-  const passesChecks = member.verdict === 'ok' || member.degradedBy !== undefined;
-  if (isRunningOrUnseen(member) && (member.raft !== undefined || passesChecks))
+  if (isRunningOrUnseen(member) && (member.raft !== undefined || passesChecks(member)))
     return safe('it is part of its group already');
   const others = membersOf(cluster, service.name).filter(({ node }) => node !== member.node);
   const hasUnseen = hasUnseenPeers(cluster, service.name) || unreadNodes(cluster).length > 0;

@@ -66,6 +66,23 @@ it('starts no stale replica while the primary has no power, also from a console 
   for (const node of replicas) expect(await shown(node, PATRONI, 'ActiveState')).toBe('inactive');
 });
 
+it("needs the name to run a timer's job that would start a stale replica through Requires=", async () => {
+  const script = `cd /etc/systemd/system
+    printf '[Unit]\\nRequires=${PATRONI}.service\\n[Service]\\nType=oneshot\\nExecStart=true\\n' >dump.service
+    printf '[Timer]\\nOnCalendar=*-07-01\\n[Install]\\nWantedBy=timers.target\\n' >dump.timer
+    systemctl daemon-reload; systemctl enable -q --now dump.timer`;
+  await Promise.all(nodes.map((node) => sh(node, script)));
+  const { at, session, leader, replicas } = await withStaleReplicas();
+  await onHost(leader, 'systemctl', 'stop', PATRONI);
+  await session.until(new RegExp(`${NEXT_LABEL}  .* patroni on ${leader} `, 'u'));
+  await session.press('3', '/', ...'dump.timer', 'enter');
+  await session.until(/dump\.timer +next/u);
+  await session.press('r');
+  expect(plain(await session.until(/Type dump/u))).toContain(`${leader} was the last primary of patroni`);
+  expect(at.audit()).toEqual([]);
+  for (const node of replicas) expect(await shown(node, PATRONI, 'ActiveState')).toBe('inactive');
+});
+
 it('needs the name to start the former primary after a replica took over without its writes', async () => {
   const session = await bareDesk().open(160, 40);
   await session.until((text) => healthy.test(text) && /patroni .*3 of 3 votes/iu.test(text));

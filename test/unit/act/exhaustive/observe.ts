@@ -163,6 +163,7 @@ const readForPlan = (node: string, member: Member, atMs: number): readonly Obser
       settings(BOOT_TARGET, true, { Wants: [MEMBER_UNIT] }),
     ],
   },
+  { kind: 'shutdown', node, answer: { inhibitors: [], packageManagers: [], jobs: [], isOwnHost: false } },
   {
     kind: 'manifest',
     node,

@@ -128,7 +128,6 @@ describe('a plain yes is enough', () => {
     ['restart member', 'node03', 'stateless', 'healthy, healthy, failing'],
     ['restart node', 'node02', 'quorum', HEALTHY],
     ['reboot node', 'all', 'quorum', HEALTHY],
-    ['custom member', 'all', 'stateless', HEALTHY],
     ['rerun job', 'node01', 'replicas', REPLICATING],
     ['start member', 'node03', 'replicas', 'healthy primary, healthy replica, stopped replica'],
     ['start member', 'node01', 'failover', 'stopped primary, stopped replica, stopped replica'],

@@ -1,0 +1,191 @@
+/** Tests that every kind of action yields the complete list of its changes. */
+import { describe, expect, it } from 'vitest';
+import type { Plan, Verb } from '../../../../src/model/action.ts';
+import { REBOOT } from '../../../../src/model/actions/own-command.ts';
+import type { Observation, UnitFacts } from '../../../../src/model/observation.ts';
+import { FAILED, planOn, type Setup, STOPPED, settingsOf, smallCluster } from './small-cluster.ts';
+
+const listOf = ({ changes }: Plan): readonly string[] =>
+  changes.map((change) =>
+    'unit' in change ? `${change.kind} ${change.unit} ${change.origin}` : change.kind,
+  );
+
+describe('a systemctl command', () => {
+  const services = { db: {}, app: { wants: ['db.service'] }, web: { requires: ['app.service'] } };
+  const units = { 'db@node01': STOPPED };
+
+  it.each<[Verb, string[]]>([
+    ['restart', ['restart app.service named', 'restart web.service topology', 'start db.service topology']],
+    ['stop', ['stop app.service named', 'stop web.service topology']],
+    ['kill', ['kill app.service named', 'stop web.service topology']],
+    ['reload', ['reload app.service named']],
+    ['daemon-reload', ['daemon-reload app.service named']],
+  ])('lists each unit of a %s once, although both the topology and systemd know it', (verb, expected) => {
+    const settings = [settingsOf('app.service', { Wants: ['db.service'], RequiredBy: ['web.service'] })];
+    expect(listOf(planOn(smallCluster({ services, units, settings }), verb))).toEqual(expected);
+  });
+
+  it.each([
+    ['storage.target', ['start db.service systemd']],
+    ['network-online.target', []],
+  ])('follows a start through the active %s to %j', (target, expected) => {
+    const settings = [
+      settingsOf('app.service', { Wants: [target] }),
+      settingsOf(target, { Wants: ['db.service'] }),
+    ];
+    const plan = planOn(smallCluster({ services: { app: {}, db: {} }, units, settings }), 'restart');
+    expect(listOf(plan).slice(1)).toEqual(expected);
+    expect(plan.starts).toEqual([]);
+  });
+
+  it('verifies the watched services that a start pulls in', () => {
+    const settings = [
+      settingsOf('app.service', { Wants: ['db.service', 'other.service'] }),
+      settingsOf('other.service', {}, { isActive: false }),
+    ];
+    const cluster = smallCluster({
+      services: { app: {}, db: {} },
+      units: { ...units, 'app@node01': STOPPED },
+      settings,
+    });
+    expect(planOn(cluster, 'start')).toMatchObject({ starts: ['db.service'], takesAlong: [] });
+  });
+
+  it('lists the failed unit that the boot target starts again', () => {
+    const settings = [settingsOf('multi-user.target', { Wants: ['app.service', 'db.service'] })];
+    const cluster = smallCluster({
+      services: { app: {}, db: {} },
+      units: { 'app@node01': STOPPED, 'db@node01': FAILED },
+      settings,
+    });
+    expect(listOf(planOn(cluster, 'bring-up', 'node01'))).toEqual([
+      'start multi-user.target named',
+      'start app.service topology',
+      'start db.service systemd',
+    ]);
+  });
+
+  it('has a hazard if a failure would start a watched service', () => {
+    const settings = [settingsOf('app.service', { OnFailure: ['mail.service', 'db.service'] })];
+    expect(planOn(smallCluster({ services: { app: {}, db: {} }, settings }), 'restart').hazards).toEqual([
+      expect.stringContaining('OnFailure='),
+    ]);
+  });
+});
+
+it.each([
+  [false, ['unknown', 'restart app.service custom-command']],
+  [true, ['unknown', 'node-down', 'restart app.service reboot']],
+])('a custom command with reboots: %s is an unknown change, and needs the name', (reboots, expected) => {
+  const own = { ...REBOOT, name: 'deploy', run: ['deploy'], reboots };
+  const plan = planOn(smallCluster(), 'run', 'node01', { own });
+  expect(listOf(plan)).toEqual(expected);
+  expect(plan.changes[0]?.isSafe).toBe(false);
+  expect(plan).toMatchObject({
+    typed: 'node01',
+    hazards: [expect.stringContaining('deploy is a custom command')],
+  });
+});
+
+const CHANGED_FILE: Observation = {
+  kind: 'manifest',
+  node: 'node01',
+  answer: {
+    atMs: 0,
+    units: [
+      {
+        unit: 'app.service',
+        invocation: 'first',
+        parts: [{ path: '/etc/app', role: 'configuration', isNewer: true }],
+      },
+    ],
+  },
+};
+
+it.each<[string, Setup, boolean]>([
+  ['the only instance', { nodes: 1 }, true],
+  ['one of two instances', {}, false],
+  ['one of two voters', { services: { app: { quorum: {} } } }, true],
+  ['one of three voters', { services: { app: { quorum: {} } }, nodes: 3 }, false],
+])('decides whether a reload of %s with a changed file is a hazard', (_, setup, isHazard) => {
+  expect(planOn(smallCluster({ ...setup, observations: [CHANGED_FILE] }), 'reload').hazards).toEqual(
+    isHazard ? [expect.stringContaining('would reload with changed files')] : undefined,
+  );
+});
+
+describe('a reboot', () => {
+  const reboot = (setup: Setup): Plan => planOn(smallCluster(setup), 'run', 'node01', { own: REBOOT });
+  const rebootWith = (facts: Partial<UnitFacts>, WantedBy: readonly string[] = []): Plan =>
+    reboot({ units: { 'app@node01': facts }, settings: [settingsOf('app.service', { WantedBy })] });
+
+  it.each<[Partial<UnitFacts>, string[], string]>([
+    [{ unitFile: 'disabled' }, [], 'it is disabled'],
+    [{ unitFile: 'masked' }, [], 'it is masked'],
+    [{ load: 'bad-setting' }, [], 'it has a broken unit file'],
+    [{ unitFile: 'transient' }, [], 'it is a transient unit'],
+    [{ unitFile: 'enabled-runtime' }, ['multi-user.target'], 'it is enabled only until then'],
+    [{ unitFile: 'static' }, [], 'no other unit starts it'],
+  ])('names a service with %j as one that may not come back', (facts, parents, why) => {
+    const { hazards, typed } = rebootWith(facts, parents);
+    expect(hazards).toContain(`app on node01 may not come back after the reboot: ${why}`);
+    expect(typed).toBe('node01');
+  });
+
+  it.each<[Partial<UnitFacts>, string[]]>([
+    [{}, []],
+    [{ unitFile: 'enabled-runtime' }, ['postgresql.service', 'multi-user.target']],
+    [{ unitFile: 'static' }, ['site.target']],
+    [{ unitFile: 'static', triggers: [{ unit: 'app.socket' }] }, []],
+  ])('needs a plain yes for a redundant service with %j that %j pull in', (facts, parents) => {
+    const plan = rebootWith(facts, parents);
+    expect(listOf(plan)).toEqual(['node-down', 'restart app.service reboot']);
+    expect(plan.typed).toBeUndefined();
+  });
+
+  it('does not rely on a disabled unit to start another one', () => {
+    const { hazards } = reboot({
+      services: { app: {}, web: {} },
+      units: { 'app@node01': { unitFile: 'static' }, 'web@node01': { unitFile: 'disabled' } },
+      settings: [settingsOf('app.service', { RequiredBy: ['web.service'] })],
+    });
+    expect(hazards).toContainEqual(expect.stringContaining('no other unit starts it'));
+  });
+
+  it.each<[Partial<UnitFacts>, string[]]>([
+    [STOPPED, ['start app.service reboot']],
+    [{ ...STOPPED, triggers: [{ unit: 'app.socket' }] }, ['start app.service reboot']],
+    [{ ...FAILED, unitFile: 'enabled-runtime' }, ['start app.service reboot']],
+    [{ ...STOPPED, unitFile: 'disabled' }, []],
+    [{ ...STOPPED, type: 'oneshot', triggers: [{ unit: 'app.timer' }] }, []],
+  ])('lists a unit that is down with %j as %j', (facts, expected) => {
+    expect(listOf(rebootWith(facts)).slice(1)).toEqual(expected);
+  });
+
+  it.each<[object, Partial<UnitFacts>, boolean]>([
+    [{ job: true }, {}, false],
+    [{ system: true }, {}, false],
+    [{ system: true }, STOPPED, false],
+    [{ system: true }, { unitFile: 'static' }, false],
+    [{ system: true }, { unitFile: 'disabled', triggers: [{ unit: 'other.socket' }] }, false],
+    [{ system: true }, { unitFile: 'disabled' }, true],
+  ])('lists a unit of %j with %j only if it would stay down', (other, facts, isListed) => {
+    const plan = reboot({ services: { app: {}, other }, units: { 'other@node01': facts } });
+    expect(listOf(plan).slice(2)).toEqual(isListed ? ['restart other.service reboot'] : []);
+  });
+
+  it('needs the name for a node without a watched service', () => {
+    expect(reboot({ services: { ssh: { system: true } } }).risk).toEqual({ kind: 'unproved' });
+  });
+
+  it('checks changed files as a restart does', () => {
+    expect(reboot({ nodes: 1, observations: [CHANGED_FILE] }).hazards).toEqual([
+      expect.stringContaining('would start with changed files'),
+    ]);
+  });
+
+  it('is not refused for a unit that refuses a manual stop', () => {
+    const settings = [settingsOf('app.service', { RefuseManualStop: ['yes'], FailureAction: ['reboot'] })];
+    const { refusals, typed } = reboot({ settings });
+    expect({ refusals, typed }).toEqual({ refusals: [] });
+  });
+});

@@ -1,0 +1,209 @@
+/** Tests the positive reasons that a plain yes needs. */
+import { describe, expect, it } from 'vitest';
+import { safeTexts, unprovedTexts } from '../../../../src/act/plan/change-text.ts';
+import { changedSince } from '../../../../src/act/plan/changed.ts';
+import { unrepairedObjection } from '../../../../src/act/rollout/health-gate.ts';
+import { planRollout } from '../../../../src/act/rollout/plan.ts';
+import type { Plan, Verb } from '../../../../src/model/action.ts';
+import type { Cluster } from '../../../../src/model/cluster.ts';
+import type { Observation, UnitSettings } from '../../../../src/model/observation.ts';
+import { silentOn } from '../../diagnose/world.ts';
+import type { Condition, Kind, Role } from '../exhaustive/model.ts';
+import { observed } from '../exhaustive/observe.ts';
+import { FAILED, planOn, type Setup, STOPPED, settingsOf, smallCluster } from './small-cluster.ts';
+
+const verdictsOf = ({ changes }: Plan): readonly string[] =>
+  changes.map(({ isSafe, reason }) => `${isSafe ? 'safe' : 'unproved'}: ${reason}`);
+
+/** Builds a group from a text such as "healthy primary, stopped replica". */
+const groupOf = (kind: Kind, state: string): Cluster => {
+  const members = state.split(', ').map((text) => {
+    const [condition, ...role] = text.split(' ');
+    return { condition: condition as Condition, role: (role.join(' ') || 'member') as Role };
+  });
+  return observed({ kind, members }, 'before');
+};
+
+describe('the first member of a group', () => {
+  // biome-ignore format: one case in a line
+  it.each<[Verb, Kind, string, string]>([
+    ['restart', 'stateless', 'healthy, failing, healthy', 'safe: a healthy instance remains on node03'],
+    ['restart', 'stateless', 'healthy, failing, unreachable', 'unproved: no other instance is known'],
+    ['restart', 'stateless', 'failing, failing, stopped', 'unproved: no other instance is known'],
+    ['restart', 'single', 'failed', 'safe: it is not running'],
+    ['restart', 'single', 'stopped', 'safe: it is not running'],
+    ['kill', 'single', 'frozen', 'safe: it serves no requests now'],
+    ['restart', 'quorum', 'healthy, healthy, healthy', 'safe: the quorum holds without it'],
+    ['restart', 'quorum', 'healthy, healthy, stopped', 'unproved: the quorum does not hold'],
+    ['restart', 'quorum', 'healthy, healthy, isolated', 'unproved: node03 may not vote'],
+    ['restart', 'quorum', 'healthy, stopped, stopped', 'safe: '],
+    ['restart', 'failover', 'healthy primary, failing replica, healthy replica', 'safe: an up-to-date replica on node03'],
+    ['restart', 'failover', 'healthy primary, failing replica, stopped replica', 'unproved: it is the primary'],
+    ['restart', 'failover', 'stale replica, healthy replica, healthy primary', 'safe: it is a replica, and the primary on node03'],
+    ['restart', 'replicas', 'healthy primary, healthy replica, healthy replica', 'unproved: it is a primary'],
+    ['stop', 'replicas', 'healthy replica, healthy replica, healthy primary', 'safe: it is a replica, and the primary on node03'],
+    ['stop', 'replicas', 'healthy replica, healthy replica, stopped primary', 'unproved: it is a replica, and no primary'],
+    ['start', 'replicas', 'stopped replica, healthy primary, healthy replica', 'safe: it follows the primary on node02'],
+    ['restart', 'replicas', 'stopped former primary, healthy primary, healthy replica', 'unproved: app on node01 was a primary'],
+    ['reload', 'single', 'healthy', 'safe: a reload does not stop it'],
+    ['reset-failed', 'single', 'failed', 'safe: no process starts or stops'],
+  ])('gets a %s in a %s group of [%s]: %s', (verb, kind, state, expected) => {
+    const plan = planOn(groupOf(kind, state), verb);
+    expect(verdictsOf(plan)[0]).toContain(expected);
+    if (expected.startsWith('unproved')) expect(plan.typed).toBe('app');
+  });
+
+  it('is not thawed on a plain yes after another member has replaced it as the primary', () => {
+    const hazards = (state: string) =>
+      planOn(groupOf('failover', `${state}, healthy primary, healthy replica`), 'thaw').hazards;
+    expect(hazards('frozen former primary')).toContainEqual(
+      expect.stringContaining('second primary beside node02'),
+    );
+    expect(hazards('frozen replica')).toBeUndefined();
+  });
+});
+
+describe('a unit that is not watched', () => {
+  const DOWN = { isActive: false };
+  const planWith = (verb: Verb, setting: string, other: UnitSettings): Plan =>
+    planOn(smallCluster({ settings: [settingsOf('app.service', { [setting]: [other.unit] }), other] }), verb);
+
+  it.each<[Verb, string, UnitSettings, boolean]>([
+    ['restart', 'ConsistsOf', settingsOf('a.service'), false],
+    ['restart', 'ConsistsOf', settingsOf('a.service', { Type: ['oneshot'] }), false],
+    ['restart', 'ConsistsOf', settingsOf('a.socket'), true],
+    ['restart', 'Wants', settingsOf('a.service', {}, DOWN), false],
+    ['restart', 'Wants', settingsOf('a.mount', {}, DOWN), false],
+    ['restart', 'Wants', settingsOf('a.service', { Type: ['oneshot'] }, DOWN), true],
+    ['restart', 'Wants', settingsOf('a.service', {}, { ...DOWN, wasSkipped: true }), true],
+    ['restart', 'Wants', settingsOf('a.target', {}, DOWN), true],
+    ['reload', 'PropagatesReloadTo', settingsOf('a.service'), false],
+  ])('needs a reason when a %s reaches it through %s (case %#)', (verb, setting, other, isSafe) => {
+    const plan = planWith(verb, setting, other);
+    expect(plan.changes.map((change) => change.isSafe)).toEqual([true, isSafe]);
+    expect(plan.risk).toEqual(isSafe ? undefined : { kind: 'unproved' });
+  });
+
+  it('may be started by the boot target', () => {
+    const settings = [
+      settingsOf('multi-user.target', { Wants: ['a.service'] }),
+      settingsOf('a.service', {}, DOWN),
+    ];
+    const plan = planOn(smallCluster({ settings, units: { 'app@node01': STOPPED } }), 'bring-up', 'node01');
+    expect(verdictsOf(plan)).toContain('safe: every boot starts it');
+    expect(plan.typed).toBeUndefined();
+  });
+
+  it('is named in the confirmation, and ends a plain yes that was given without it', () => {
+    const plan = planWith('restart', 'Wants', settingsOf('a.service', {}, DOWN));
+    const text = 'start of a on node01: it is not watched, so its purpose is not known';
+    expect(unprovedTexts([plan])).toEqual([text]);
+    expect(safeTexts([plan])).toEqual(['restart of app on node01: a healthy instance remains on node02']);
+    expect(changedSince(planOn(smallCluster(), 'restart'), plan, 0)).toEqual([
+      `${text}: check the plan again`,
+    ]);
+  });
+});
+
+describe('the restart of a watched service', () => {
+  const maintenance = (node: string): Observation => ({
+    kind: 'maintenance',
+    node,
+    answer: [{ target: { kind: 'node', node }, by: 'alice', untilMs: Infinity }],
+  });
+  const port = { checks: [{ id: 'port', kind: 'tcp', port: 80 }] };
+  const running = { active: 'activating', sub: 'start', type: 'oneshot' };
+  const unmet = new Map([['app.service', 'ConditionPathExists=/a']]);
+
+  it.each<[string, Setup, string]>([
+    [
+      'its only peer is in maintenance',
+      { observations: [maintenance('node02')] },
+      'unproved: no other instance',
+    ],
+    [
+      'both are in maintenance',
+      { observations: ['node01', 'node02'].map(maintenance) },
+      'safe: a healthy instance',
+    ],
+    [
+      'it hangs',
+      { services: { app: port }, units: { 'app@node02': FAILED }, answers: silentOn('app@node01') },
+      'safe: it serves no',
+    ],
+    [
+      'it is a database without roles',
+      { services: { app: { replication: 'async' } } },
+      'unproved: it may be a primary',
+    ],
+    [
+      'its peers are not watched',
+      { services: { app: { quorum: {} } }, nodes: 1 },
+      'unproved: the other members',
+    ],
+    ['it is a timer', { services: { app: { unit: 'app.timer' } }, nodes: 1 }, 'safe: it runs no process'],
+    [
+      'it is the only socket',
+      { services: { app: { unit: 'app.socket' } }, nodes: 1 },
+      'unproved: no other instance',
+    ],
+    [
+      'it is the running job of a timer',
+      { units: { 'app@node01': { ...running, triggers: [{ unit: 'app.timer' }] } } },
+      'unproved: it is a job',
+    ],
+    [
+      'it is a job with a process',
+      { services: { app: { job: true } }, units: { 'app@node01': { mainPid: 7 } } },
+      'unproved: it is a job',
+    ],
+    [
+      'its condition is not met',
+      { observations: [{ kind: 'conditions', node: 'node01', asked: ['app.service'], unmet }] },
+      'unproved: it would not start again',
+    ],
+  ])('is assessed if %s', (_, setup, expected) => {
+    expect(verdictsOf(planOn(smallCluster(setup), 'restart'))).toEqual([expect.stringContaining(expected)]);
+  });
+});
+
+describe('a rolling restart of a group with a faulty member', () => {
+  const targets = ['node01', 'node02', 'node03'].map(
+    (node) => ({ kind: 'instance', service: 'app', node }) as const,
+  );
+  const rollout = (cluster: Cluster, count: number) =>
+    planRollout({
+      cluster,
+      verb: 'restart',
+      targets: targets.slice(0, count),
+      name: 'app',
+      batch: 1,
+      sudo: false,
+    });
+
+  it('begins with the member whose requests fail, and continues only when it is repaired', () => {
+    const cluster = groupOf('stateless', 'healthy, failing, stopped');
+    const { steps, typed } = rollout(cluster, 2);
+    const [first, second] = steps.map(({ plan }) => plan) as [Plan, Plan];
+    expect([typed, first.target.node, verdictsOf(second)]).toEqual([
+      undefined,
+      'node02',
+      ['safe: the instance on node02 is repaired first'],
+    ]);
+    expect(changedSince(second, planOn(cluster, 'restart'), 0)).toHaveLength(1);
+    expect(unrepairedObjection(cluster, [first.target], [second])).toContain('waiting for app on node02');
+    expect(unrepairedObjection(cluster, [first.target], [{ ...second, typed: 'app' }])).toBeUndefined();
+    expect(unrepairedObjection(cluster, [second.target], [first])).toBeUndefined();
+  });
+
+  it('counts a vote that an earlier step restores', () => {
+    const { steps, typed } = rollout(groupOf('quorum', 'healthy, healthy, failed'), 3);
+    expect(typed).toBeUndefined();
+    expect(steps.flatMap(({ plan }) => verdictsOf(plan))[1]).toContain('safe: the quorum holds once');
+  });
+
+  it('gains no vote by restarting a member that has one', () => {
+    const { steps } = rollout(groupOf('quorum', 'healthy, healthy, failed'), 2);
+    expect(steps.map(({ plan }) => plan.changes[0]?.isSafe)).toEqual([false, false]);
+  });
+});

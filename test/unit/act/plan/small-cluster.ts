@@ -1,0 +1,82 @@
+/** Builds a small cluster from a few services and unit states, through the real diagnosis. */
+
+import { type PlanInput, planAction } from '../../../../src/act/plan/plan.ts';
+import type { Plan, Verb } from '../../../../src/model/action.ts';
+import type { Cluster } from '../../../../src/model/cluster.ts';
+import type { Observation, UnitFacts, UnitSettings } from '../../../../src/model/observation.ts';
+import { topologyOf } from '../../diagnose/shop.ts';
+import { type Answers, judged, nodeName, rounds, START, seen, unit, worldOf } from '../../diagnose/world.ts';
+
+export const STOPPED = { active: 'inactive', sub: 'dead', inactiveEnterMs: 1 } as const;
+export const FAILED = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 } as const;
+
+/** The settings of a unit, by the names that `systemctl show` prints. */
+export const settingsOf = (
+  name: string,
+  values: Readonly<Record<string, readonly string[]>> = {},
+  facts: Partial<UnitSettings> = {},
+): UnitSettings => ({
+  unit: name,
+  load: 'loaded',
+  isActive: true,
+  values: new Map(Object.entries(values)),
+  ...facts,
+});
+
+export type Setup = {
+  /** The fields of each service in a topology file, by its name. There is one service `app` by default. */
+  readonly services?: Readonly<Record<string, object>>;
+  /** Two by default. */
+  readonly nodes?: number;
+  /** By instance, such as `app@node01`. All other units run and are enabled. */
+  readonly units?: Readonly<Record<string, Partial<UnitFacts>>>;
+  /** The settings on every node. The services' units have none unless they are listed. */
+  readonly settings?: readonly UnitSettings[];
+  readonly answers?: Answers;
+  readonly observations?: readonly Observation[];
+};
+
+export const smallCluster = (setup: Setup = {}): Cluster => {
+  const { services = { app: {} }, nodes = 2, units = {}, settings = [], answers, observations = [] } = setup;
+  const list = Object.entries(services).map(([name, fields]) => ({
+    name,
+    unit: `${name}.service`,
+    ...fields,
+  }));
+  const topology = topologyOf(JSON.stringify({ name: 'small', services: list }));
+  let world = rounds(rounds(worldOf(nodes, undefined, topology), 1), 3, answers);
+  for (let index = 1; index <= nodes; index += 1) {
+    const node = nodeName(index);
+    const facts = list.map((one) =>
+      unit(one.name, {
+        unit: one.unit,
+        unitFile: 'enabled',
+        invocation: 'first',
+        canReload: true,
+        ...units[`${one.name}@${node}`],
+      }),
+    );
+    world = seen(world, [
+      { kind: 'units', node, snapshot: { atMs: world.nowMs, bootId: 'first', units: facts } },
+      { kind: 'link', node, link: { state: 'up', sinceMs: START } },
+      { kind: 'unitSettings', node, answer: [...list.map((one) => settingsOf(one.unit)), ...settings] },
+      { kind: 'shutdown', node, answer: { inhibitors: [], packageManagers: [], jobs: [], isOwnHost: false } },
+    ]);
+  }
+  return judged(seen(world, observations));
+};
+
+/** Plans the verb for a target such as `app@node01` or `node01`. */
+export const planOn = (
+  cluster: Cluster,
+  verb: Verb,
+  name = 'app@node01',
+  more: Partial<PlanInput> = {},
+): Plan => {
+  const [first = '', node] = name.split('@');
+  const target =
+    node === undefined
+      ? ({ kind: 'node', node: first } as const)
+      : ({ kind: 'instance', service: first, node } as const);
+  return planAction({ cluster, verb, target, sudo: false, ...more });
+};
