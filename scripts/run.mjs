@@ -14,6 +14,7 @@ const TASKS = {
   test: ['scripts/test.mjs'],
   lab: ['scripts/lab.mjs'],
   'test:lab': ['scripts/test-lab.mjs'],
+  'test:mutation': ['test/mutation/run.mjs'],
   'test:release': [`${BIN}/vitest`, 'run', '--config', 'test/release/vitest.config.ts'],
   bench: ['bench/run.ts'],
   faults: ['bench/faults/run.ts'],

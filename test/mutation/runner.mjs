@@ -1,0 +1,108 @@
+// A Stryker test runner that loads the tests once. Stryker's own runner for vitest loads all modules again for each
+// mutant, which takes seconds, whereas most of these tests take milliseconds.
+import { globSync, readFileSync } from 'node:fs';
+import fc from 'fast-check';
+import { collect } from './collect.mjs';
+
+/** The exhaustive test is left out, because it would run for each surviving mutant. */
+const testFiles = () => [
+  ...globSync('test/unit/act/{plan,rollout}/**/*.test.ts').toSorted(),
+  ...globSync('test/unit/{diagnose,act/run}/**/*.test.ts')
+    .filter((file) => /src\/act\/(?:plan|rollout)\//u.test(readFileSync(file, 'utf8')))
+    .toSorted(),
+];
+
+/** Unit tests do no I/O and never sleep, so a test hangs if the process is idle for this long. */
+const MAX_IDLE_MS = 1000;
+
+/** The instrumented code reads the active mutant from this object, and writes its coverage to it. */
+globalThis.__stryker__ ??= {};
+const stryker = globalThis.__stryker__;
+
+/** Runs a test, and returns why it has failed, or undefined. */
+const failureOf = async (test) => {
+  const { promise: crashed, reject } = Promise.withResolvers();
+  const began = performance.eventLoopUtilization();
+  const watchdog = setInterval(() => {
+    if (performance.eventLoopUtilization(began).idle > MAX_IDLE_MS) reject(new Error('the test hangs'));
+  }, 250);
+  process.on('uncaughtException', reject).on('unhandledRejection', reject);
+  try {
+    await Promise.race([test.run(), crashed]);
+    return undefined;
+  } catch (error) {
+    return String(error);
+  } finally {
+    clearInterval(watchdog);
+    process.off('uncaughtException', reject).off('unhandledRejection', reject);
+  }
+};
+
+class Runner {
+  tests = [];
+  /** The duration of each test's last pass, ms. */
+  durations = new Map();
+  /** The tests that have killed a mutant, the latest first. One test often kills neighbouring mutants. */
+  killers = [];
+
+  /** With `ignoreStatic`, no mutant needs a reload. Stryker would start a new process for many if this were false. */
+  capabilities() {
+    return { reloadEnvironment: true };
+  }
+
+  async init() {
+    this.tests = await collect(['test/helpers/cases.ts', ...testFiles()]);
+    fc.configureGlobal({ ...fc.readConfigureGlobal(), endOnFailure: true });
+  }
+
+  async run(test) {
+    const beganMs = performance.now();
+    const failure = await failureOf(test);
+    if (failure === undefined) this.durations.set(test, performance.now() - beganMs);
+    return failure;
+  }
+
+  async dryRun() {
+    const results = [];
+    for (const test of this.tests) {
+      const { id, name, fileName } = test;
+      stryker.currentTestId = id;
+      const failureMessage = await this.run(test);
+      // These are the values of Stryker's TestStatus.
+      const status = failureMessage === undefined ? 0 : 1;
+      results.push({
+        id,
+        name,
+        fileName,
+        status,
+        failureMessage,
+        timeSpentMs: this.durations.get(test) ?? 0,
+      });
+    }
+    stryker.currentTestId = undefined;
+    return { status: 'complete', tests: results, mutantCoverage: stryker.mutantCoverage };
+  }
+
+  /** Returns the tests, beginning with those that are fast or have killed recently. */
+  ordered(ids) {
+    const cost = (test) =>
+      (this.durations.get(test) ?? 10) * (this.killers.indexOf(test) + 1 || this.tests.length);
+    return ids.map((id) => this.tests[id]).toSorted((one, other) => cost(one) - cost(other));
+  }
+
+  async mutantRun({ activeMutant, testFilter, hitLimit }) {
+    Object.assign(stryker, { activeMutant: activeMutant.id, hitCount: 0, hitLimit });
+    for (const [index, test] of this.ordered(testFilter).entries()) {
+      const failureMessage = await this.run(test);
+      if (failureMessage === undefined) continue;
+      stryker.activeMutant = undefined;
+      // An earlier mutant may have damaged shared state. After an error, Stryker tries again in a new process.
+      if ((await this.run(test)) !== undefined) throw new Error(`${test.name} also fails without the mutant`);
+      this.killers = [...new Set([test, ...this.killers])];
+      return { status: 'killed', killedBy: [test.id], failureMessage, nrOfTests: index + 1 };
+    }
+    return { status: 'survived', nrOfTests: testFilter.length };
+  }
+}
+
+export const strykerPlugins = [{ kind: 'TestRunner', name: 'in-process', injectableClass: Runner }];
