@@ -1,7 +1,7 @@
 # One host with programs whose exit code says little, because a wrapper or a signal stands between systemd and their
-# work: HAProxy, nginx, Apache, cloud-init, Docker, podman, supervisord and PostgreSQL. All are disabled, and each story
-# starts those that it needs.
-packages=haproxy,nginx,apache2,cloud-init,docker.io,docker-cli,podman,crun,supervisor,postgresql,busybox-static,curl
+# work: HAProxy, nginx, Apache, Caddy, cloud-init, Docker, podman, supervisord, PostgreSQL and Pgpool-II. All are
+# disabled, and each story starts those that it needs.
+packages=haproxy,nginx,apache2,cloud-init,docker.io,docker-cli,podman,crun,supervisor,postgresql,pgpool2,caddy,busybox-static,curl
 hosts=1
 # Docker and podman run containers within the host, which is a container itself.
 capabilities=all
@@ -16,8 +16,8 @@ services_of() { echo ssh; }
 
 build_cluster() {
   SYSTEMCTL_SKIP_SYSV=1 chroot "$1" systemctl disable -q haproxy nginx apache2 docker.service docker.socket containerd \
-    supervisor postgresql podman.service podman.socket podman-auto-update.service podman-auto-update.timer \
-    podman-restart podman-clean-transient 2>/dev/null
+    supervisor postgresql pgpool2 caddy podman.service podman.socket podman-auto-update.service \
+    podman-auto-update.timer podman-restart podman-clean-transient 2>/dev/null
   touch "$1/etc/cloud/cloud-init.disabled"
   mkdir -p "$1/etc/docker"
   echo '{"storage-driver": "vfs", "ip-forward": false, "iptables": false, "ip-masq": false}' >"$1/etc/docker/daemon.json"
