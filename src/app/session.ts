@@ -339,6 +339,11 @@ export const createSession = ({
         inventory,
         clock,
         onAction: (action) => store.dispatch({ kind: 'action', action }),
+        onInterrupted: async (rollout) => {
+          // The plan for the rest must know whether the last step is still open.
+          if (rollout !== undefined) await others?.readAudit();
+          store.dispatch({ kind: 'loaded', data: { interrupted: rollout } });
+        },
         self,
       });
     },

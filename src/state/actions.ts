@@ -27,6 +27,7 @@ export const ownRunningRollouts = ({ rollouts }: AppState): readonly Rollout[] =
 /** Acknowledges the result of every ended rollout. Returns the same state if all are acknowledged already. */
 export const noteEnds = (state: AppState): AppState => {
   const ended = state.rollouts.filter(hasEnded).map(({ id }) => id);
+  if (state.interrupted !== undefined) ended.push(state.interrupted.id);
   if (ended.every((id) => state.ui.noted.has(id))) return state;
   return withUi(state, { noted: new Set(ended) });
 };

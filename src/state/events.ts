@@ -33,6 +33,7 @@ type LoadedField =
   | 'earlier'
   | 'earlierActs'
   | 'manualActs'
+  | 'interrupted'
   | 'unitLists'
   | 'unitLog'
   | 'activities'

@@ -48,6 +48,7 @@ export const pastOf = (state: AppState): AppState => ({
   config: undefined,
   held: undefined,
   earlier: undefined,
+  interrupted: undefined,
   now: presentOf(state),
   ui: { ...state.ui, marks: new Set(), notice: undefined },
 });

@@ -1,11 +1,17 @@
 /** Handles rollouts on the screen: the targets that a key would cover, and rollouts that run or have ended. */
 
+import { type InterruptedRollout, serviceLeft } from '../act/audit/interrupted.ts';
+import { isOffered } from '../act/plan/eligibility.ts';
 import { rolloutName } from '../act/plan/rollout-text.ts';
-import type { ActionRequest, ActionTarget, Verb } from '../model/action.ts';
+import type { ActionRequest, ActionTarget, Plan, Verb } from '../model/action.ts';
 import { targetWord } from '../model/actions/action-name.ts';
 import { hasEnded, singleActionOf, singlePlanOf } from '../model/actions/rollouts.ts';
 import { verbs } from '../model/actions/verbs.ts';
+import { partsOf } from '../model/resource-ref.ts';
 import type { Rollout, RolloutRequest } from '../model/rollout.ts';
+import { plural } from '../model/text/durations.ts';
+import { serviceByName, stepByName } from '../model/topology/graph.ts';
+import { unitIn } from '../model/unit.ts';
 import { ownRunningRollouts } from './actions.ts';
 import { type Change, withEffect, withUi } from './outcome.ts';
 import { markedTargets, resolveTarget } from './resolve-target.ts';
@@ -26,6 +32,41 @@ export const requestFor = (state: AppState, verb: Verb): ActionRequest | Rollout
 /** Returns the marked targets. A rerun and a bring-up ignore marks, and apply to the selected row only. */
 export const markedFor = (state: AppState, verb: Verb): readonly ActionTarget[] =>
   verb === 'restart' || verbs[verb].fits !== undefined ? markedTargets(state) : [];
+
+/** Returns the request for a reload in place of the restart in the open confirmation, if all its units can reload. */
+export const reloadInstead = ({ ui: { dialog }, facts }: AppState): RolloutRequest | undefined => {
+  if (dialog?.kind !== 'confirm' || dialog.plan.verb !== 'restart') return undefined;
+  const plans = dialog.plan.steps.map(({ plan }) => plan);
+  const canReload = ({ target, units }: Plan): boolean =>
+    target.kind === 'instance' &&
+    units.every((unit) => isOffered('reload', unitIn(facts.units.get(target.node), unit)));
+  if (plans.length === 0 || !plans.every(canReload)) return undefined;
+  const { targets, name, batch } = dialog.plan;
+  return { verb: 'reload', targets, name, batch };
+};
+
+/** Returns the interrupted rollout, until the operator has dismissed the line about it. */
+export const unreadInterrupted = ({ interrupted, ui }: AppState): InterruptedRollout | undefined =>
+  interrupted === undefined || ui.noted.has(interrupted.id) ? undefined : interrupted;
+
+/** Returns the request for the remaining targets of the interrupted rollout, or why there is none. */
+export const restOfInterrupted = ({ interrupted, topology }: AppState): RolloutRequest | string => {
+  if (interrupted === undefined) return 'no rollout was interrupted';
+  const { verb, batch, left } = interrupted;
+  const targets: ActionTarget[] = [];
+  for (const target of left) {
+    const { name, node } = partsOf(target);
+    if (node === '') targets.push({ kind: 'node', node: name });
+    else if (serviceByName(topology, name) !== undefined)
+      targets.push({ kind: 'instance', service: name, node });
+    else if (stepByName(topology, name) !== undefined) targets.push({ kind: 'step', step: name, node });
+    else return `${name} has not been found on the nodes`;
+  }
+  const service = serviceLeft(interrupted);
+  const name =
+    service === undefined ? plural(left.length, 'target') : `${service} on ${plural(left.length, 'node')}`;
+  return { verb, targets, name, batch };
+};
 
 /** Returns the selected or newest rollout that can be paused. Undefined in a log, where the key pauses the log. */
 export const runningRollout = (state: AppState): Rollout | undefined => {

@@ -1,5 +1,6 @@
 /** Defines the application state: facts, the verdicts from them, events, actions, and the user interface. */
 
+import type { InterruptedRollout } from '../act/audit/interrupted.ts';
 import type { FleetReport } from '../diagnose/fleet/headline.ts';
 import type { Act } from '../history/incident/acts.ts';
 import type { OverTrouble } from '../history/incident/troubled-times.ts';
@@ -219,6 +220,8 @@ export type AppState = Shown & {
   readonly options: JudgeOptions;
   /** Every action and rollout, newest first. A single action is a rollout of one. */
   readonly rollouts: readonly Rollout[];
+  /** A rollout whose console ended before it did, according to the audit. */
+  readonly interrupted?: InterruptedRollout;
   /** The previous judgement, which the header keeps showing while a change may be transient. */
   readonly steadied?: Cluster;
   /** Set while the logs view is open. */

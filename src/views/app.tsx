@@ -10,7 +10,7 @@ import { Confirm } from './confirm/confirm.tsx';
 import { CurrentView } from './current-view.tsx';
 import { Footer } from './frame/footer.tsx';
 import { Header, TinyScreen } from './frame/header.tsx';
-import { StatusLines } from './frame/status-lines.tsx';
+import { InterruptedRollout, StatusLines } from './frame/status-lines.tsx';
 import { Tabs } from './frame/tabs.tsx';
 import { Palette } from './palette/palette.tsx';
 import { Region, Stack } from './parts/boxes.tsx';
@@ -87,6 +87,7 @@ const Screen = ({ headerRows }: { readonly headerRows: number }) => (
   <>
     <Part name="header" rows={headerRows}>
       <Header rows={headerRows} />
+      <InterruptedRollout />
     </Part>
     <Part name="tabs">
       <Tabs />

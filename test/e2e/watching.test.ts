@@ -95,7 +95,7 @@ describe('the console', () => {
     await expect.poll(() => sshClientsOf(session.pid)).toEqual([]);
   });
 
-  it('that is killed in a rollout leaves a recording that holds the rollout', async () => {
+  it('that is killed in a rollout leaves a recording, and the next console offers to continue', async () => {
     const cluster = await ownCluster();
     const home = newStateHome();
     const env = { XDG_STATE_HOME: home };
@@ -113,6 +113,9 @@ describe('the console', () => {
     first.kill('SIGKILL');
     await first.exited;
     expect(await recorded()).toHaveLength(1);
+    await cluster
+      .open([], env)
+      .until(/restart chainfire on 3 nodes was interrupted: .* left\. Type :continue/u);
   });
 
   it('lets ssh ask about an unknown host key before the screen opens: a signal ends it, no goes on, yes connects', async () => {

@@ -1,8 +1,8 @@
-/** Tests actions that meet an obstacle: missing rights, an unmet condition, a lost connection. */
+/** Tests actions that meet an obstacle: missing rights, an unmet condition, a lost connection, the console's end. */
 
 import { expect, it } from 'vitest';
 import { palette } from '../helpers/keys.ts';
-import { HEALTHY, READY_FOR_YES } from '../helpers/screen-text.ts';
+import { ARE_HEALTHY, HEALTHY, patternWith, READY_FOR_YES, restartTitle } from '../helpers/screen-text.ts';
 import { openSimulated, simulate } from './harness/simulated.ts';
 
 const SIZE = { columns: 100, rows: 30 };
@@ -89,4 +89,41 @@ it('a connection that is lost during a restart does not lose its result', async 
   wires.cut.clear();
   await screen.until('although the ssh connection was lost');
   expect(audit()).toMatchObject([{ phase: 'intent' }, { phase: 'outcome', outcome: 'succeeded' }]);
+});
+
+/** Closes a console after the first step of a rolling restart, and opens another one. */
+const afterInterruption = async () => {
+  const { screen, open, audit, onNode } = await openSimulated(SIZE);
+  const restarted = () => audit().flatMap(({ phase, node }) => (phase === 'intent' ? [node] : []));
+  await screen.press('/', 'fiberlb', 'enter', 'g', 'r');
+  await screen.until(patternWith('su')`${restartTitle('fiberlb', '3 nodes')}.*${READY_FOR_YES}`);
+  await screen.press('ctrl-y');
+  await screen.until('working on node01');
+  await screen.press('p');
+  await screen.until('paused; node02 next');
+  await screen.stop();
+  const next = await open([], SIZE);
+  await next.until(
+    patternWith(
+      'su',
+    )`${ARE_HEALTHY}.*restart fiberlb on 3 nodes was interrupted: node02 and node03 left\. Type :continue rollout`,
+  );
+  return { next, restarted, onNode };
+};
+
+it('a continued rollout needs the name if it has become dangerous', async () => {
+  const { next, onNode } = await afterInterruption();
+  for (const node of ['node01', 'node02']) await onNode(node, 'sudo systemctl stop fiberlb');
+  await next.until(/FiberLB is down/u);
+  await next.press(...palette('continue rollout'));
+  await next.until('Type fiberlb to continue');
+});
+
+it('the next console continues an interrupted rollout with its remaining targets', async () => {
+  const { next, restarted } = await afterInterruption();
+  await next.press(...palette('continue rollout'));
+  await next.until(patternWith('su')`${restartTitle('fiberlb', '2 nodes')}.*${READY_FOR_YES}`);
+  await next.press('ctrl-y');
+  expect(await next.until(/\d done in/u)).not.toContain('interrupted');
+  expect(restarted()).toEqual(['node01', 'node02', 'node03']);
 });

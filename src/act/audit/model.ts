@@ -76,6 +76,8 @@ export type RolloutRecord =
       readonly outcome: 'done' | 'stopped';
       readonly words: string;
       readonly durationMs: number;
+      /** The rollout stopped only because its console ended. */
+      readonly left?: true;
     });
 
 /** A shell on a node: who opened it, where, with which command and for how long. Its input is not recorded. */
@@ -166,7 +168,7 @@ export type AuditEnd = {
 export type RecordIdentity = Readonly<{ clusterId?: string; isNamed?: boolean; nodeId?: string }>;
 
 /** Returns "node03" for both "chainfire@node03" and "node03". */
-const nodeOfTarget = (target: string): NodeName => partsOf(target).node || target;
+export const nodeOfTarget = (target: string): NodeName => partsOf(target).node || target;
 
 /** Parses the target that a record names. A name that is not a first-boot step counts as a service. */
 export const recordedTarget = (

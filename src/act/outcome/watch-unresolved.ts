@@ -4,9 +4,11 @@
  */
 
 import { stat } from 'node:fs/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { isRunning } from '../../lib/process-alive.ts';
 import type { Action } from '../../model/action.ts';
 import { ACTION_OUTCOMES, isVerb } from '../../model/actions/verbs.ts';
+import { type InterruptedRollout, interruptedRollout } from '../audit/interrupted.ts';
 import {
   type AuditEntry,
   isOfCluster,
@@ -20,6 +22,8 @@ import type { RunnerOptions } from '../run/runner-options.ts';
 
 export type UnresolvedOptions = Pick<RunnerOptions, 'topology' | 'inventory' | 'clock' | 'onAction'> & {
   readonly file: string;
+  /** Receives the newest rollout whose console ended before it did, after the first read and after each change. */
+  readonly onInterrupted?: (rollout: InterruptedRollout | undefined) => Promise<void>;
   /** This process, whose own actions are watched by its runner. */
   readonly self: Writer;
 };
@@ -58,6 +62,7 @@ export const watchUnresolved = (options: UnresolvedOptions) => {
   let fileVersion: string | undefined;
   let isClosed = false;
   let isReading = false;
+  let lastInterrupted: InterruptedRollout | undefined | 'unread' = 'unread';
   /** The last reported text of each action, by id. */
   const reported = new Map<string, string>();
 
@@ -80,7 +85,13 @@ export const watchUnresolved = (options: UnresolvedOptions) => {
       fileVersion = version;
       entries = (await readRecentAudit(file)).entries;
     }
-    if (!isClosed) entries.forEach(report);
+    if (isClosed) return;
+    entries.forEach(report);
+    const hasExited = ({ host, pid, start }: Writer): boolean => host === self.host && !isRunning(pid, start);
+    const interrupted = interruptedRollout(entries, inventory, clock.now(), hasExited);
+    if (isDeepStrictEqual(interrupted, lastInterrupted)) return;
+    lastInterrupted = interrupted;
+    await options.onInterrupted?.(interrupted);
   };
 
   /** Skips a turn while the previous read is unfinished, however slow the disk is. */

@@ -25,6 +25,8 @@ export const createRollouts = (options: RolloutsOptions) => {
   const { runner, clock, audit } = options;
   const schedulers = new Map<string, Scheduler>();
   const unsettled = new Set<Promise<Rollout>>();
+  /** The ids of the rollouts that end only because this console does. A later console offers to continue them. */
+  const interrupted = new Set<string>();
   let count = 0;
 
   const runAudited = async (scheduler: Scheduler, request: ExecuteOptions): Promise<Rollout> => {
@@ -53,6 +55,7 @@ export const createRollouts = (options: RolloutsOptions) => {
       outcome: ended.state === 'done' ? 'done' : 'stopped',
       words: ended.words,
       durationMs: Math.round(clock.monotonic() - begunMs),
+      ...(interrupted.has(id) && { left: true }),
     });
     if (end.ok) return ended;
     return scheduler.close({
@@ -89,9 +92,12 @@ export const createRollouts = (options: RolloutsOptions) => {
     },
     /** Returns the unfinished rollouts that have a scheduler. */
     running: (): readonly Rollout[] => [...schedulers.values()].map((scheduler) => scheduler.current()),
-    /** Aborts those rollouts. Resolves when their running steps have ended. */
+    /** Aborts those rollouts, and records them as interrupted. Resolves when their running steps have ended. */
     close: async () => {
-      for (const scheduler of schedulers.values()) scheduler.steer('abort');
+      for (const [id, scheduler] of schedulers) {
+        if (scheduler.current().asked !== 'abort') interrupted.add(id);
+        scheduler.steer('abort');
+      }
       await Promise.all(unsettled);
     },
   };

@@ -1,18 +1,28 @@
 /** Chooses the keys that the footer lists, and finds the text of the open input. Pure. */
 
+import { interruptedText, leftText } from '../../act/audit/interrupted.ts';
 import { isRefused } from '../../state/dialog.ts';
 import {
   availability,
   type Binding,
   bindingLabel,
   type Command,
+  keyLabel,
   liveBindings,
   titleOf,
 } from '../../state/keys/bindings.ts';
 import { isOwnKey } from '../../state/own-commands.ts';
-import { runningRollout } from '../../state/rollouts.ts';
+import { runningRollout, unreadInterrupted } from '../../state/rollouts.ts';
 import type { AppState } from '../../state/state.ts';
 import { width } from '../text.ts';
+
+/** Names the interrupted rollout, its remaining targets and the command that continues it; undefined if there is none. */
+export const interruptedSentence = (state: AppState): string | undefined => {
+  const rollout = unreadInterrupted(state);
+  if (rollout === undefined) return undefined;
+  const key = state.mode.readOnly ? undefined : keyLabel(state, 'continue-rollout');
+  return `${interruptedText(rollout)}: ${leftText(rollout)}.${key === undefined ? '' : ` Type ${key}`}`;
+};
 
 /** The text of the open input; undefined if none is open. */
 export const typedText = ({ logs, ui: { filter } }: AppState): string | undefined => {

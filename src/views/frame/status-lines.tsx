@@ -14,6 +14,7 @@ import { KeyHint } from '../parts/key-hint.tsx';
 import { Glyph } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
 import { width } from '../text.ts';
+import { interruptedSentence } from './footer-words.ts';
 
 /** Columns of the glyph and of the rule's ends. */
 const MARGINS = 7;
@@ -61,6 +62,19 @@ export const ActionStatus = () => {
         </Paragraph>
       )}
     </Stack>
+  );
+};
+
+/** Offers to continue an interrupted rollout, except while a confirmation needs the rows. */
+export const InterruptedRollout = () => {
+  const sentence = useSelector((state) =>
+    state.ui.dialog === undefined ? interruptedSentence(state) : undefined,
+  );
+  if (sentence === undefined) return null;
+  return (
+    <Paragraph tone="flag" paddingX={1} maxHeight={3} flexShrink={0} overflow="hidden">
+      {sentence}
+    </Paragraph>
   );
 };
 

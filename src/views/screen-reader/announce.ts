@@ -11,7 +11,7 @@ import { logRows } from '../../state/logs/state.ts';
 import { eventSubject, rowIds, selectedRow } from '../../state/rows.ts';
 import { type AppState, topFrame } from '../../state/state.ts';
 import { configStatusText } from '../config-words.ts';
-import { typedText } from '../frame/footer-words.ts';
+import { interruptedSentence, typedText } from '../frame/footer-words.ts';
 import { WORST_FIRST } from '../verdict-words.ts';
 import { sayDialog, sayPalette, sayRow, sayView, sayYesKey } from './say-view.tsx';
 import { screenReaderLine } from './theme.ts';
@@ -80,6 +80,13 @@ const clusterChanges = (before: AppState, after: AppState): readonly string[] =>
 
 const configChanges = (before: AppState, { config }: AppState): readonly string[] =>
   config === undefined || config === before.config ? [] : [screenReaderLine(configStatusText(config))];
+
+const interruptedChanges = (before: AppState, after: AppState): readonly string[] => {
+  const sentence = interruptedSentence(after);
+  return sentence === undefined || sentence === interruptedSentence(before)
+    ? []
+    : [screenReaderLine(sentence)];
+};
 
 const actionChanges = (before: AppState, after: AppState): readonly string[] => [
   ...actionsOf(after.rollouts).flatMap((action) => {
@@ -187,6 +194,7 @@ export const announce = (before: AppState, after: AppState): readonly string[] =
     ...(isTyped ? [`typed: ${typed}`] : []),
     ...(notice !== undefined && notice !== before.ui.notice ? [screenReaderLine(notice.text)] : []),
     ...(isIgnoring(after) && !isIgnoring(before) ? ['Typing is ignored until you pause.'] : []),
+    ...interruptedChanges(before, after),
     ...configChanges(before, after),
     ...logChanges(before, after),
     ...actionChanges(before, after),

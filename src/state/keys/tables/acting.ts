@@ -11,7 +11,7 @@ import { maintenanceDialog } from '../../maintenance.ts';
 import { type Change, withPlanRequest } from '../../outcome.ts';
 import { ownTargets, runOwn } from '../../own-commands.ts';
 import { rowVerb } from '../../resolve-target.ts';
-import { requestFor, runningRollout } from '../../rollouts.ts';
+import { requestFor, restOfInterrupted, runningRollout } from '../../rollouts.ts';
 import { selectedSubject } from '../../rows.ts';
 import type { AppState } from '../../state.ts';
 import { jobRequest, mayRunJob } from '../../unit-commands.ts';
@@ -152,5 +152,15 @@ export const SELDOM_KEYS = [
     help: 'Begin maintenance on the selected node or service, or acknowledge its failure: it sends no notifications for an hour, or for the time that you type. If it is in maintenance, end that. Asks first.',
     risk: true,
     ...acting(maintenanceDialog, withDialog),
+  },
+  {
+    chords: [],
+    command: 'continue-rollout',
+    scopes: ['view'],
+    title: 'continue rollout',
+    help: 'Run the remaining steps of a rollout that was interrupted because its console closed. Asks first.',
+    risk: true,
+    when: ({ interrupted }) => interrupted !== undefined,
+    ...acting(restOfInterrupted, withPlanRequest),
   },
 ] as const satisfies readonly KeyRow[];

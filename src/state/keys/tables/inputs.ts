@@ -10,9 +10,10 @@ import {
   turnDialog,
   withDialog,
 } from '../../dialog.ts';
-import { withUi } from '../../outcome.ts';
+import { withPlanRequest, withUi } from '../../outcome.ts';
+import { reloadInstead } from '../../rollouts.ts';
 import { editText } from '../../text-input.ts';
-import type { KeyRow } from '../binding.ts';
+import { acting, type KeyRow } from '../binding.ts';
 import { textIsNoYes } from '../conditions.ts';
 
 export const DIALOG_KEYS = [
@@ -88,6 +89,21 @@ export const DIALOG_KEYS = [
     footer: ({ ui: { dialog } }) => dialog?.kind === 'confirm',
     titleNow: ({ ui: { dialog } }) => dialog?.kind === 'confirm' && dialog.isInFull && 'summary',
     run: (state) => withDialog(state, toggleInFull(state.ui.dialog)),
+  },
+  {
+    // A letter would be part of the name that a dangerous restart asks for.
+    chords: ['ctrl-e'],
+    command: 'reload-instead',
+    scopes: ['confirm', 'confirm-typed'],
+    title: 'reload instead',
+    help: 'Replace this restart with a reload, if its units support one. Asks first.',
+    risk: true,
+    footer: true,
+    when: (state) => reloadInstead(state) !== undefined,
+    ...acting(
+      (state) => reloadInstead(state) ?? 'this action cannot be replaced with a reload',
+      (state, request) => withPlanRequest(withDialog(state), request),
+    ),
   },
   {
     chords: ['down', 'pagedown'],

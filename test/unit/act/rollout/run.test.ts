@@ -244,7 +244,7 @@ describe('a running rollout', () => {
     await until(cluster, ({ state }) => state === 'paused');
     await cluster.rollouts.close();
     expect(await done).toMatchObject({ state: 'stopped' });
-    expect(cluster.records.at(-1)).toMatchObject({ phase: 'rollout-end', outcome: 'stopped' });
+    expect(cluster.records.at(-1)).toMatchObject({ phase: 'rollout-end', left: true });
 
     const last = rolling({
       nodes: 3,

@@ -19,15 +19,26 @@ const consoleWith = (change: (node: string) => Partial<UnitFacts>) => {
   return { store, ...mount(store) };
 };
 
-test(':reload asks to reload one node after the other', () => {
-  const { press } = consoleWith(() => ({ canReload: true }));
-  const frame = press(...palette('reload'));
-  expect(frame).toMatch(/Reload chainfire on 3 nodes.*stops at the\W+first failure.*systemctl reload/su);
-});
+const CTRL_E = '\u0005';
+
+test.each([[[...palette('reload')]], [['r', CTRL_E]]])(
+  '%j asks to reload one node after the other',
+  (keys) => {
+    const { press } = consoleWith(() => ({ canReload: true }));
+    const frame = press(...keys);
+    expect(frame).toMatch(/Reload chainfire on 3 nodes.*stops at the\W+first failure.*systemctl reload/su);
+  },
+);
 
 test('the palette reloads a service that is not selected on all its nodes', () => {
   const { press } = consoleWith(() => ({ canReload: true }));
   expect(press(':', ...'reload flaredb', '\r')).toContain('Reload flaredb on 3 nodes');
+});
+
+test('a restart offers a reload only if all its units have one', () => {
+  expect(consoleWith(() => ({ canReload: true })).press('r')).toContain('Ctrl-E reload instead');
+  const { press } = consoleWith((node) => ({ canReload: node !== 'node02' }));
+  expect(press('r', CTRL_E)).toMatch(/Restart chainfire(?!.*reload instead)/su);
 });
 
 test('a kill costs a vote', () => {

@@ -1,0 +1,86 @@
+/**
+ * Finds in the audit log a rollout (one verb over several targets) that was interrupted because its console ended, so that
+ * the next console can offer to continue with the remaining targets. Pure.
+ */
+
+import { verbPhrase } from '../../model/actions/action-name.ts';
+import { endedWell, isVerb, type Verb } from '../../model/actions/verbs.ts';
+import type { Inventory } from '../../model/inventory.ts';
+import { partsOf } from '../../model/resource-ref.ts';
+import { shortList } from '../../model/text/durations.ts';
+import { type AuditEntry, isOfCluster, nodeOfTarget, type Writer } from './model.ts';
+
+export type InterruptedRollout = {
+  readonly id: string;
+  readonly verb: Verb;
+  /** The description of all its targets, such as "chainfire on 3 nodes". */
+  readonly name: string;
+  readonly batch: number;
+  /** The targets that are not known to be done, in the planned order, such as "chainfire@node03" or "node02". */
+  readonly left: readonly string[];
+};
+
+/** An older rollout is not offered, because the cluster may have changed too much since. */
+const MAX_AGE_MS = 24 * 3_600_000;
+
+/**
+ * Whether the target needs no continuation: its step or a later action has worked, or an unfinished later rollout has
+ * it.
+ */
+const isSettled = (rollout: AuditEntry, target: string, entries: readonly AuditEntry[]): boolean =>
+  entries.some(
+    (entry) =>
+      entry.id !== rollout.id &&
+      entry.verb === rollout.verb &&
+      entry.atMs >= rollout.atMs &&
+      (entry.targets === undefined
+        ? entry.target === target && endedWell(entry.end?.outcome)
+        : entry.targets.includes(target) && (entry.end?.left ?? true)),
+  );
+
+/**
+ * Returns the newest rollout that was interrupted; undefined if there is none. `entries` are oldest first. `isGone` tells
+ * whether the process that wrote a record has ended. A rollout that failed, or that the operator ended, has reported
+ * its result and does not count.
+ */
+export const interruptedRollout = (
+  entries: readonly AuditEntry[],
+  inventory: Inventory,
+  nowMs: number,
+  isGone: (writer: Writer) => boolean,
+): InterruptedRollout | undefined => {
+  const recent = entries.filter((entry) => isOfCluster(entry, inventory) && nowMs - entry.atMs < MAX_AGE_MS);
+  for (const entry of recent.toReversed()) {
+    const { id, verb, target: name, targets, batch = 1, writer, end } = entry;
+    // A user-defined command comes from the configuration alone, never from the audit.
+    if (targets === undefined || !isVerb(verb) || verb === 'run') continue;
+    if (!(end?.left ?? (writer !== undefined && isGone(writer)))) continue;
+    const left = targets.filter((target) => !isSettled(entry, target, recent));
+    // A node may have been removed, or be left out of this console.
+    const areNodesKnown = left.every((target) =>
+      inventory.nodes.some((node) => node.name === nodeOfTarget(target)),
+    );
+    if (left.length > 0 && areNodesKnown) return { id, verb, name, batch, left };
+  }
+  return undefined;
+};
+
+const NAMED_MAX = 3;
+
+/** Returns the service of all remaining targets; undefined if they belong to several services, or are whole nodes. */
+export const serviceLeft = ({ left }: InterruptedRollout): string | undefined => {
+  const [name, ...others] = new Set(
+    left.map((target) => (target.includes('@') ? partsOf(target).name : undefined)),
+  );
+  return others.length === 0 ? name : undefined;
+};
+
+/** "node02 and node03 left". */
+export const leftText = (rollout: InterruptedRollout): string => {
+  const names = serviceLeft(rollout) === undefined ? rollout.left : rollout.left.map(nodeOfTarget);
+  return `${shortList(names, NAMED_MAX)} left`;
+};
+
+/** "restart chainfire on 3 nodes was interrupted". */
+export const interruptedText = ({ verb, name }: InterruptedRollout): string =>
+  `${verbPhrase(verb)} ${name} was interrupted`;
