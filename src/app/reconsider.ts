@@ -1,57 +1,52 @@
-/**
- * Plans an action again while its confirmation is open: a refused action may become possible, and the conditions and
- * settings of its units arrive later.
- */
+/** Plans an action again while its confirmation is open, so that the confirmation always shows the present plan. */
 import { isDeepStrictEqual } from 'node:util';
+import type { CancelTimer, Clock } from '../lib/clock.ts';
 import type { PlanRequest, RolloutPlan } from '../model/rollout.ts';
 import { planOf } from '../state/dialog.ts';
 import type { AppState } from '../state/state.ts';
 import type { AppStore } from '../state/store.ts';
 
+/** The shortest pause between two plans, ms. */
+const MIN_PAUSE_MS = 250;
+/** The pause is at least this many times as long as planning took, which limits its share of the CPU. */
+const PAUSE_FACTOR = 10;
+
 const openPlan = ({ ui: { dialog } }: AppState): RolloutPlan | undefined => dialog && planOf(dialog);
 
-/** The parts of a plan whose change requires a new confirmation. */
-const confirmedPartsOf = ({ refusals, steps }: RolloutPlan): unknown => [
-  refusals,
-  steps.map(({ plan: { skips, hazards, effects } }) => [skips, hazards, effects]),
-];
-
-/** The parts of the cluster on which hazards depend, besides the data that was collected for the plan. */
-const hazardInputsOf = ({ cluster }: AppState): string =>
-  [
-    cluster.oldMs === undefined,
-    ...[...cluster.instances.values()].flatMap(({ replica, raft, fixedRole }) => [
-      replica?.standing,
-      raft,
-      fixedRole,
-    ]),
-  ].join();
-
 /** Watches the store until the returned function is called. */
-export const reconsider = (store: AppStore, plan: (request: PlanRequest) => RolloutPlan): (() => void) => {
-  let next: NodeJS.Immediate | undefined;
+export const reconsider = (
+  store: AppStore,
+  plan: (request: PlanRequest) => RolloutPlan,
+  clock: Pick<Clock, 'after' | 'served'>,
+): (() => void) => {
+  let cancel: CancelTimer | undefined;
+  let notBeforeMs = 0;
   const check = (): void => {
-    next = undefined;
+    cancel = undefined;
     const of = openPlan(store.getState());
     if (of === undefined) return;
-    const fresh = plan(of.verb === 'fix' ? { verb: 'fix' } : { ...of, verb: of.verb });
-    if (!isDeepStrictEqual(confirmedPartsOf(fresh), confirmedPartsOf(of)))
-      store.dispatch({ kind: 'replanned', of, plan: fresh });
+    const begunMs = clock.served();
+    const { verb, own, targets, name, batch } = of;
+    const fresh = plan(verb === 'fix' ? { verb } : { verb, own, targets, name, batch });
+    const endedMs = clock.served();
+    notBeforeMs = endedMs + Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (endedMs - begunMs));
+    if (!isDeepStrictEqual(fresh, of)) store.dispatch({ kind: 'replanned', of, plan: fresh });
   };
   const unsubscribe = store.subscribe((state, before) => {
-    const isRefused = (openPlan(state)?.refusals.length ?? 0) > 0;
-    const hasChanged =
-      state.facts.conditions !== before.facts.conditions ||
-      state.facts.manifest !== before.facts.manifest ||
-      state.facts.shutdown !== before.facts.shutdown ||
-      state.facts.unitSettings !== before.facts.unitSettings ||
-      (openPlan(state) !== undefined && hazardInputsOf(state) !== hazardInputsOf(before)) ||
-      (isRefused && (state.cluster !== before.cluster || state.rollouts !== before.rollouts));
-    // Deferred until the present event is processed, because it may change more of the state.
-    if (hasChanged) next ??= setImmediate(check);
+    if (openPlan(state) === undefined) return;
+    if (before.ui.dialog?.awaitsNodes && !state.ui.dialog?.awaitsNodes) {
+      // The answers of the nodes must be in the plan before a yes is offered, or they would count as a change.
+      cancel?.();
+      cancel = clock.after(0, check);
+    } else if (
+      state.cluster !== before.cluster ||
+      state.facts !== before.facts ||
+      state.rollouts !== before.rollouts
+    )
+      cancel ??= clock.after(Math.max(0, notBeforeMs - clock.served()), check);
   });
   return () => {
     unsubscribe();
-    clearImmediate(next);
+    cancel?.();
   };
 };

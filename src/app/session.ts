@@ -245,7 +245,7 @@ export const createSession = ({
       running: [...(runner?.running() ?? []), ...(others?.open() ?? [])],
       rollouts: rollouts?.running(),
     });
-  const stopReconsidering = reconsider(store, plan);
+  const stopReconsidering = reconsider(store, plan, clock);
 
   let unresolved: UnresolvedWatch | undefined;
   const recent = createRecent({

@@ -1,5 +1,6 @@
 /** Handles the open confirmation: what it asks for, the text typed into it, and the effect of the answer. */
 
+import { coversPlan } from '../act/plan/consent.ts';
 import type { RolloutPlan } from '../model/rollout.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 import { maintenanceRequest } from './maintenance.ts';
@@ -8,13 +9,15 @@ import type { AppState, Dialog, Ui, Why } from './state.ts';
 
 const TYPED_MAX = 80;
 const REASON_MAX = 200;
+const TOO_FAST = 'too fast: read the confirmation first';
 
 /** Control characters and invisible characters: neither an audit line nor a search text may contain them. */
 export const UNSEEN = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu;
 
-/** A dialog asks for a reason first if one is required, then for the name if one must be typed, otherwise for a yes. */
-export const awaitedInput = (dialog: Dialog): 'reason' | 'typed' | 'yes' => {
+/** A dialog asks for these in turn, as far as it needs them: a reason, the review of a change, the name, and a yes. */
+export const awaitedInput = (dialog: Dialog): 'reason' | 'review' | 'typed' | 'yes' => {
   if (dialog.why?.given === false) return 'reason';
+  if (dialog.kind === 'confirm' && dialog.update === 'changed') return 'review';
   const plan = planOf(dialog);
   // A refused plan can only be closed, by any key that says no.
   return plan?.typed === undefined || plan.refusals.length > 0 ? 'yes' : 'typed';
@@ -27,8 +30,9 @@ export const planOf = (dialog: Dialog): RolloutPlan | undefined =>
 export const isRefused = ({ ui: { dialog } }: AppState): boolean =>
   dialog !== undefined && (planOf(dialog)?.refusals.length ?? 0) > 0;
 
-/** Returns the identity of the confirmation. A new plan in the same dialog is a new confirmation. */
-export const askedOf = (dialog: Dialog): unknown => planOf(dialog) ?? dialog.kind;
+/** Returns the identity of the confirmation. A plan that asks for something else is a new confirmation. */
+export const askedOf = (dialog: Dialog): unknown =>
+  dialog.kind === 'confirm' ? (dialog.asked ?? dialog.plan) : dialog.kind;
 
 /** True once the keyboard was quiet while this confirmation was shown, so that a yes is meant for it. */
 const isSeen = (dialog: Dialog): boolean => dialog.seen === askedOf(dialog);
@@ -38,8 +42,8 @@ export const whyOf = ({ mode }: AppState, refusals: readonly string[] = []): { r
   mode.needsReason === true && refusals.length === 0 ? { why: { text: '', given: false } } : {};
 
 /**
- * Replaces the plan in the dialog by its new version. This is a new confirmation: text typed before, or being typed
- * now, does not answer it.
+ * Replaces the plan in the dialog by its new version. If that goes beyond the plan that the operator has read, no yes
+ * counts until the change is acknowledged. A delay would not do, because the operator may have looked away.
  */
 export const replanned = (
   state: AppState,
@@ -47,18 +51,42 @@ export const replanned = (
 ): Dialog | undefined => {
   const { dialog } = state.ui;
   if (dialog?.kind !== 'confirm' || dialog.plan !== of) return dialog;
-  const { why, ...rest } = dialog;
-  // Details that the nodes send just after the dialog has opened are not reported as a change.
-  const wasRead = dialog.seen !== undefined || Boolean(why?.text);
-  const update = dialog.plan.refusals.length > 0 ? 'allowed' : 'changed';
+  const wasRefused = of.refusals.length > 0;
+  const isAllowed = plan.refusals.length === 0;
+  // The details that the nodes send just after the dialog has opened arrive before a yes is offered.
+  const wasRead = !wasRefused && (isSeen(dialog) || (!dialog.awaitsNodes && Boolean(dialog.why?.text)));
+  const read = dialog.read ?? (wasRead ? of : undefined);
+  const hasChanged = isAllowed && read !== undefined && !coversPlan(read, plan);
+  const isSameQuestion =
+    of.refusals.join() === plan.refusals.join() &&
+    of.typed === plan.typed &&
+    hasChanged === (dialog.update === 'changed') &&
+    coversPlan(of, plan);
+  if (isSameQuestion) return { ...dialog, plan, read, asked: dialog.asked ?? of };
+  const why = isAllowed ? (dialog.why ?? whyOf(state).why) : undefined;
+  const allowed = isAllowed && wasRefused ? 'allowed' : undefined;
   return {
-    ...rest,
+    ...dialog,
     plan,
+    read,
+    asked: plan,
+    why,
     typed: '',
     page: 0,
-    ...whyOf(state, plan.refusals),
-    ...(update === 'allowed' || wasRead ? { update } : {}),
+    update: hasChanged ? 'changed' : allowed,
   };
+};
+
+/** True if the changed plan has been on the screen, otherwise why the change cannot be acknowledged yet. */
+export const mayAcknowledge = ({ ui: { dialog } }: AppState): true | string =>
+  (dialog !== undefined && isSeen(dialog)) || TOO_FAST;
+
+/** Makes the changed plan the one that a yes refers to. */
+export const acknowledgeChange = (state: AppState): AppState => {
+  const { dialog } = state.ui;
+  return dialog?.kind === 'confirm'
+    ? withDialog(state, { ...dialog, read: dialog.plan, update: undefined })
+    : state;
 };
 
 /** True once a reason is typed, otherwise why the dialog cannot go on. */
@@ -114,10 +142,11 @@ export const isAnswerable = ({ dialog, unreadable }: Pick<Ui, 'dialog' | 'unread
     const { plan, typed } = dialog;
     const [refusal] = plan.refusals;
     if (refusal !== undefined) return `refused: ${refusal}`;
+    if (dialog.update === 'changed') return 'The plan has changed. Read it again, and press enter.';
     if (plan.typed !== undefined && plan.typed !== typed) return `type ${plan.typed} to go on`;
   }
   if (unreadable !== undefined) return unreadable;
-  return isSeen(dialog) ? true : 'too fast: read the confirmation first';
+  return isSeen(dialog) || TOO_FAST;
 };
 
 /** Runs what the dialog shows, once everything that it asks for is given. */

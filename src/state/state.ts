@@ -76,15 +76,19 @@ type Confirmation = {
   readonly awaitsNodes?: boolean;
 };
 
-/** Holds the plan as it was shown: rows may change while the dialog is open, the plan does not. */
+/** Holds the plan as it is shown. A yes runs this plan, whichever row is selected by then. */
 export type ActionDialog = Confirmation & {
   readonly kind: 'confirm';
   readonly plan: RolloutPlan;
+  /** The version of the plan that the operator has read or acknowledged; absent until such a version is replaced. */
+  readonly read?: RolloutPlan;
+  /** The version with which the present confirmation began; by default `plan`. */
+  readonly asked?: RolloutPlan;
   /** Why this instance is the target although it was not the selected row: "the only one of 3 that is down". */
   readonly chosen?: string;
   /** Recent actions of others on the same targets, as sentences. */
   readonly recent?: readonly string[];
-  /** What happened while the dialog was open: a refused plan became possible, or a plan that was read has changed. */
+  /** `allowed`: a refused plan became possible. `changed`: the plan goes beyond `read`, and accepts no yes. */
   readonly update?: 'allowed' | 'changed';
   /** The page shown when the dialog has more lines than fit. Any integer; it wraps around at the last page. */
   readonly page?: number;

@@ -11,6 +11,7 @@ export const INPUT_SCOPES = [
   'confirm',
   'confirm-typed',
   'confirm-reason',
+  'confirm-changed',
 ] as const;
 
 /** Where a key works. `view` means every view. */

@@ -66,7 +66,12 @@ export const withKeyLabels = (state: WithMode, text: string, ascii = false): str
     BINDINGS.some(({ command }) => command === name) ? (keyLabel(state, name, ascii) ?? name) : mark,
   );
 
-const SCOPES = { reason: 'confirm-reason', typed: 'confirm-typed', yes: 'confirm' } as const;
+const SCOPES = {
+  reason: 'confirm-reason',
+  review: 'confirm-changed',
+  typed: 'confirm-typed',
+  yes: 'confirm',
+} as const;
 
 /** The scopes that are active now, nearest first. An open input or dialog hides the view beneath it. */
 export const liveScopes = (state: AppState): readonly Scope[] => {

@@ -1,6 +1,6 @@
 /** Resolves a chord to its meaning in the current state. No other code decides this. */
 
-import { awaitedInput, planOf } from '../dialog.ts';
+import { askedOf, awaitedInput } from '../dialog.ts';
 import type { AppEvent } from '../events.ts';
 import type { AppState, Dialog } from '../state.ts';
 import { availability, bindingsOf, type Command, liveScopes, withKeyLabels } from './bindings.ts';
@@ -97,7 +97,7 @@ const eventOf = (state: AppState, chord: Chord, resolution: Resolution): AppEven
 /** True if a new confirmation has opened. Keys that were typed before it appeared must not answer it. */
 export const isNewConfirmation = (now: Dialog | undefined, before: Dialog | undefined): boolean =>
   now !== undefined &&
-  (before === undefined || planOf(now) !== planOf(before) || awaitedInput(now) !== awaitedInput(before));
+  (before === undefined || askedOf(now) !== askedOf(before) || awaitedInput(now) !== awaitedInput(before));
 
 type Target = { readonly getState: () => AppState; readonly dispatch: (event: AppEvent) => void };
 

@@ -157,7 +157,7 @@ const UPDATES = {
   allowed: { label: 'allowed', text: 'The reason for the refusal is gone.', tone: 'ok' },
   changed: {
     label: 'updated',
-    text: 'The plan has changed since you opened it. Read it again.',
+    text: 'The plan has changed. Read it again, and press enter.',
     tone: 'flag',
   },
 } as const;

@@ -58,7 +58,7 @@ export const promptFor = (dialog: Dialog, columns: number): Prompt => {
   if (dialog.kind !== 'confirm') return { kind: 'yes-or-no' };
   const { refusals, typed: name, risk } = dialog.plan;
   if (refusals.length > 0) return { kind: 'refused' };
-  if (name === undefined) return { kind: 'yes-or-no' };
+  if (name === undefined || awaitedInput(dialog) === 'review') return { kind: 'yes-or-no' };
   const instruction = `Type ${name} to continue:`;
   const sentence = risk === undefined ? '' : riskWords(risk).sentence;
   // The caret needs a column, too.

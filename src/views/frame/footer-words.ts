@@ -64,6 +64,7 @@ const offered = (state: AppState): readonly Binding[] =>
 /** Why the key for yes does not work yet. */
 const waitText = ({ ui: { dialog, unreadable } }: AppState): string => {
   if (dialog?.awaitsNodes) return 'waits: checking the nodes …';
+  if (dialog?.kind === 'confirm' && dialog.update === 'changed') return 'after enter';
   if (dialog?.kind === 'confirm' && dialog.typed !== (dialog.plan.typed ?? '')) return 'after the name';
   return unreadable === undefined ? 'in a moment' : 'after the last page';
 };

@@ -51,9 +51,7 @@ const startApp = async (readOnly: boolean) => {
 };
 
 /** The commands that lead from the home view to each scope. All of them only read. */
-const WAY: Readonly<
-  Record<Exclude<Scope, 'confirm' | 'confirm-typed' | 'confirm-reason'>, readonly Command[]>
-> = {
+const WAY: Readonly<Record<Exclude<Scope, `confirm${string}`>, readonly Command[]>> = {
   view: [],
   tree: [],
   nodes: ['view-nodes'],
@@ -106,7 +104,12 @@ const goHome = ({ store }: App): void => {
 const goTo = (app: App, scope: Scope, row: number, verb: Verb): void => {
   const { store } = app;
   goHome(app);
-  if (scope === 'confirm' || scope === 'confirm-typed' || scope === 'confirm-reason') {
+  if (
+    scope === 'confirm' ||
+    scope === 'confirm-typed' ||
+    scope === 'confirm-reason' ||
+    scope === 'confirm-changed'
+  ) {
     // No key opens a dialog in read-only mode. It is opened here directly, to test the policy behind the keys, too.
     const plan = { ...app.plan({ verb, target: TARGETS[verb] }), refusals: [] };
     const { typed = 'x', ...untyped } = plan;
@@ -114,6 +117,8 @@ const goTo = (app: App, scope: Scope, row: number, verb: Verb): void => {
     if (scope === 'confirm-reason') return;
     store.dispatch({ kind: 'text', text: 'trial' });
     store.dispatch({ kind: 'command', command: 'give-reason' });
+    if (scope === 'confirm-changed')
+      store.dispatch({ kind: 'replanned', of: untyped, plan: { ...untyped, typed } });
     return;
   }
   store.dispatch({ kind: 'command', command: 'move-first' });

@@ -1,8 +1,10 @@
-/** Tests that a refused dialog updates when its action becomes possible. Earlier keys do not confirm it. */
+/** Tests that an open confirmation follows the cluster, and that earlier keys do not confirm a changed plan. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { planRequest } from '../../../src/act/rollout/fix.ts';
 import { reconsider } from '../../../src/app/reconsider.ts';
+import { systemClock } from '../../../src/lib/clock.ts';
 import type { LinkState } from '../../../src/model/observation.ts';
+import type { RolloutPlan } from '../../../src/model/rollout.ts';
 import { planOf } from '../../../src/state/dialog.ts';
 import { press } from '../../../src/state/keys/resolve.ts';
 import type { AppStore } from '../../../src/state/store.ts';
@@ -33,7 +35,7 @@ it.each([
     const { topology, inventory, cluster, facts, options } = store.getState();
     return { topology, inventory, cluster, facts, options, sudo: true };
   };
-  onTestFinished(reconsider(store, (request) => planRequest({ ...request, ...planning() })));
+  onTestFinished(reconsider(store, (request) => planRequest({ ...request, ...planning() }), systemClock));
   link(store, { state: 'failed', sinceMs: 0, failure: REFUSED });
   for (const key of [...way, 'r']) press(store, [key]);
   expect(refusalsIn(store)?.join()).toContain('Connection refused');
@@ -49,11 +51,8 @@ it.each([
   expect(store.getState().ui.dialog).toMatchObject({ typed: '', update: 'allowed' });
   expect(effects.filter(({ kind }) => kind.startsWith('run'))).toEqual([]);
 
-  // A plan that may run stays as it was shown.
-  const { dialog } = store.getState().ui;
   link(store, { state: 'failed', sinceMs: 0, failure: REFUSED });
-  await new Promise(setImmediate);
-  expect(store.getState().ui.dialog).toBe(dialog);
+  await waitFor(() => expect(refusalsIn(store)?.join()).toContain('Connection refused'));
 });
 
 it.each([
@@ -63,7 +62,7 @@ it.each([
   const store = sampleStore('healthy');
   withPlanner(store);
   const planning = () => ({ cluster: store.getState().cluster, sudo: true });
-  onTestFinished(reconsider(store, (request) => planRequest({ ...request, ...planning() })));
+  onTestFinished(reconsider(store, (request) => planRequest({ ...request, ...planning() }), systemClock));
   for (const key of ['l', 'l', 'r']) press(store, [key]);
   const { target, unit, typed } = askedPlan(store);
   expect(typed).toBeUndefined();
@@ -78,23 +77,77 @@ it.each([
   expect(first?.text.includes('The plan has changed')).toBe(isRead);
 });
 
-it('plans again when a standby turns out to be the primary while the confirmation is open', async () => {
+/** Opens the confirmation of a restart on three nodes. `replace` puts a variant of the first plan into it. */
+const confirming = () => {
   const store = sampleStore('healthy');
-  withPlanner(store);
-  for (const key of ['l', 'l', 'r']) press(store, [key]);
-  const state = store.getState();
-  const withRole = (fixedRole: 'primary' | 'standby') => {
-    const instances = new Map([...state.cluster.instances].map(([id, one]) => [id, { ...one, fixedRole }]));
-    return { ...state, cluster: { ...state.cluster, instances } };
+  const effects = withPlanner(store);
+  for (const key of ['l', 'r']) press(store, [key]);
+  const shown = () => (store.getState().ui.dialog as { plan: RolloutPlan }).plan;
+  const first = shown();
+  return {
+    store,
+    first,
+    quiet: () => store.dispatch({ kind: 'quiet' }),
+    replace: (change: Partial<RolloutPlan>) =>
+      store.dispatch({ kind: 'replanned', of: shown(), plan: { ...first, typed: undefined, ...change } }),
+    /** Presses the keys and then the key for yes. Returns whether a plan has run. */
+    runsAfter: (...keys: readonly string[]): boolean => {
+      for (const key of [...keys, 'ctrl-y']) press(store, [key]);
+      return effects.some(({ kind }) => kind === 'run-plan');
+    },
   };
-  const plan = vi.fn((request) => planRequest({ ...request, cluster: state.cluster, sudo: true }));
-  const subscribe = vi.spyOn(store, 'subscribe');
-  onTestFinished(reconsider(store, plan));
-  const [listener] = subscribe.mock.lastCall ?? [];
-  const plansAfter = async (role: 'primary' | 'standby') => {
-    listener?.(withRole(role), withRole('standby'));
-    await new Promise(setImmediate);
-    return plan.mock.calls.length;
+};
+
+it('pauses after a slow plan, except for the first answers of the nodes', () => {
+  const { store, first } = confirming();
+  let nowMs = 0;
+  const after = vi.fn((_ms: number, _then: () => void) => () => {});
+  const slowPlan = (): RolloutPlan => {
+    nowMs += 100;
+    return first;
   };
-  expect([await plansAfter('standby'), await plansAfter('primary')]).toEqual([0, 1]);
+  onTestFinished(reconsider(store, slowPlan, { after, served: () => nowMs }));
+  link(store, { state: 'up', sinceMs: 1 });
+  after.mock.lastCall?.[1]();
+  for (const sinceMs of [2, 3, 4]) link(store, { state: 'up', sinceMs });
+  for (const awaitsNodes of [true, false]) store.dispatch({ kind: 'plan-asked', awaitsNodes });
+  expect(after.mock.calls.map(([ms]) => ms)).toEqual([0, 1000, 0]);
+});
+
+it('needs no acknowledgement for a change before a yes was offered', () => {
+  const { quiet, replace, runsAfter } = confirming();
+  replace({ gated: false });
+  quiet();
+  expect(runsAfter()).toBe(true);
+});
+
+it('keeps the typed name and the yes when only a detail changes', () => {
+  const { quiet, replace, runsAfter } = confirming();
+  replace({ typed: 'db' });
+  quiet();
+  expect(runsAfter('d')).toBe(false);
+  replace({ typed: 'db', expectedMs: 1 });
+  expect(runsAfter('b')).toBe(true);
+});
+
+it('accepts neither the name nor an early enter for a changed plan', () => {
+  const { quiet, replace, runsAfter } = confirming();
+  replace({ typed: 'db' });
+  quiet();
+  replace({ typed: 'db', gated: false });
+  expect(runsAfter('enter')).toBe(false);
+  quiet();
+  expect([runsAfter('d', 'b'), runsAfter('enter'), runsAfter('d', 'b')]).toEqual([false, false, true]);
+});
+
+it.each([
+  [false, { gated: false }],
+  [true, {}],
+])('compares with the plan that was read, across changes and refusals (runs: %s)', (runs, last) => {
+  const { quiet, replace, runsAfter } = confirming();
+  for (const change of [{}, { gated: false }, { gated: false, refusals: ['no ssh'] }, last, last]) {
+    replace(change);
+    quiet();
+  }
+  expect(runsAfter()).toBe(runs);
 });

@@ -1,10 +1,12 @@
 /** The keys of confirmations, of the palette and of text inputs. They are the same on every console. */
 
 import {
+  acknowledgeChange,
   confirm,
   giveReason,
   isAnswerable,
   isRefused,
+  mayAcknowledge,
   reasonGiven,
   toggleInFull,
   turnDialog,
@@ -30,6 +32,16 @@ export const DIALOG_KEYS = [
     run: giveReason,
   },
   {
+    chords: ['enter'],
+    command: 'acknowledge-change',
+    scopes: ['confirm-changed'],
+    title: 'use the new plan',
+    help: 'Acknowledge that the plan has changed. Nothing runs until you confirm it.',
+    footer: true,
+    enabled: mayAcknowledge,
+    run: acknowledgeChange,
+  },
+  {
     chords: ['esc', 'n', 'enter', 'q'],
     command: 'cancel',
     scopes: ['confirm'],
@@ -42,7 +54,7 @@ export const DIALOG_KEYS = [
   {
     chords: ['esc'],
     command: 'cancel',
-    scopes: ['confirm-typed', 'confirm-reason'],
+    scopes: ['confirm-typed', 'confirm-reason', 'confirm-changed'],
     title: 'no',
     help: 'Close the dialog; nothing runs.',
     footer: true,
@@ -52,7 +64,7 @@ export const DIALOG_KEYS = [
     // No typed text contains this key: if the `/` before "recovery" is lost, its letters must not restart anything.
     chords: ['ctrl-y'],
     command: 'confirm',
-    scopes: ['confirm', 'confirm-typed'],
+    scopes: ['confirm', 'confirm-typed', 'confirm-changed'],
     title: 'yes, run it',
     help: 'Run what the dialog shows. If it asks for a name, type the name first. Wait a moment after the confirmation appears: a key pressed too early does not count.',
     risk: true,
@@ -83,7 +95,7 @@ export const DIALOG_KEYS = [
   {
     chords: ['tab'],
     command: 'dialog-full',
-    scopes: ['confirm', 'confirm-typed', 'confirm-reason'],
+    scopes: ['confirm', 'confirm-typed', 'confirm-reason', 'confirm-changed'],
     title: 'all commands',
     help: 'Show every command in full, as you could type it here, and the explanations; or the summary again.',
     footer: ({ ui: { dialog } }) => dialog?.kind === 'confirm',
@@ -108,7 +120,7 @@ export const DIALOG_KEYS = [
   {
     chords: ['down', 'pagedown'],
     command: 'dialog-more',
-    scopes: ['confirm', 'confirm-typed', 'confirm-reason'],
+    scopes: ['confirm', 'confirm-typed', 'confirm-reason', 'confirm-changed'],
     title: 'scroll down',
     help: 'Scroll down, if the dialog is longer than the screen.',
     run: (state) => turnDialog(state, 1),
@@ -116,7 +128,7 @@ export const DIALOG_KEYS = [
   {
     chords: ['up', 'pageup'],
     command: 'dialog-less',
-    scopes: ['confirm', 'confirm-typed', 'confirm-reason'],
+    scopes: ['confirm', 'confirm-typed', 'confirm-reason', 'confirm-changed'],
     title: 'scroll up',
     help: 'Scroll up.',
     run: (state) => turnDialog(state, -1),
