@@ -191,7 +191,7 @@ export const actionSchema = z.object({
   startedAtMs: number,
   endedAtMs: maybe,
   outcome: outcomeSchema.optional(),
-  /** The command has returned and left systemd no job; only the recovery is still tracked. */
+  /** The command has returned and left systemd no job, except that of a timer; only the result is still tracked. */
   hasReturned: z.literal(true).optional(),
   /** The action has ended, and nothing was sent to the node. */
   isUnsent: z.literal(true).optional(),

@@ -36,6 +36,8 @@ export type SentAction = {
   readonly before: NodeUnits | undefined;
   /** Undefined if the command is known to have exited with 0. */
   readonly lost: LostResult | undefined;
+  /** The job of a timer succeeds only by ending, because the next one must not run beside it. */
+  readonly awaitsJobEnd?: boolean;
 };
 
 /** The data on which a goal is evaluated. */
@@ -53,6 +55,8 @@ export type UnitStatus = {
   readonly outcome: ActionOutcome;
   /** True if waiting longer would not change the outcome. */
   readonly isFinal: boolean;
+  /** True while the unit does work that may take any time. The timeout begins after that work. */
+  readonly suspendsTimeout?: boolean;
   /** The state of the unit for the operator, such as "queued by systemd". */
   readonly detail: string;
   /** `detail` without the parts that change with every poll; absent if it has none. */

@@ -101,9 +101,12 @@ const runGoal = (action: SentAction): Goal => {
     if (unit === undefined) return NO_DATA;
     const hasStarted = isNewRun(unit, previous);
     const run = runStatus(action, unit, hasStarted);
-    // The job of a timer, such as a backup, may take hours. Having started is a success when the time is up.
+    // The job of a timer, such as a backup, may take hours. Unless its end is awaited, having started is a success.
     if (hasStarted && (plan.isJob || isRecurring(unit)) && run.outcome !== 'failed' && isWorking(unit))
-      return pending('succeeded', run.isFinal ? 'running' : run.detail);
+      return {
+        ...pending('succeeded', run.isFinal ? 'running' : run.detail),
+        suspendsTimeout: action.awaitsJobEnd,
+      };
     if (hasStarted && plan.isJob && isInactive(unit) && !hasJob(unit) && hasSucceeded(unit)) return REACHED;
     if (run.outcome !== 'failed') return run;
     if (!hasStarted) {

@@ -59,7 +59,7 @@ export const awaitGoal = async (action: TrackedAction, goal: Goal): Promise<Acti
   const { node } = plan.target;
   const { stableMs, timeoutMs } = goal;
   // `served` does not count the time in which this process was suspended and could see nothing.
-  const startedMs = clock.served();
+  let startedMs = clock.served();
   // A reboot is expected to cut the connection, and its goal requires a new boot id as evidence.
   let hasEvidence = lost === undefined || plan.own?.reboots === true;
   /** Set while all units have reached the goal: since when, and the time of the polls that first showed it. */
@@ -92,6 +92,8 @@ export const awaitGoal = async (action: TrackedAction, goal: Goal): Promise<Acti
       stableMs !== undefined && hasNoData
         ? NO_DATA_FACTOR * timeoutMs
         : timeoutMs + (streak === undefined ? 0 : GRACE_FACTOR * (stableMs ?? 0));
+    const isOpenEnded = statuses.some(({ suspendsTimeout }) => suspendsTimeout);
+    if (isOpenEnded) startedMs = clock.served();
     const isLate = clock.served() - startedMs >= limitMs;
 
     if (streak !== undefined && stableMs !== undefined) {
@@ -119,7 +121,7 @@ export const awaitGoal = async (action: TrackedAction, goal: Goal): Promise<Acti
       [...lostNote, ...count, ...(first ? [statusText(goal, [first])] : [])].join('; '),
       `${first?.name} ${first?.stage ?? first?.detail}`,
     );
-    return undefined;
+    return isOpenEnded ? IDLE : undefined;
   });
   return end === 'cancelled' ? ABANDONED : end;
 };

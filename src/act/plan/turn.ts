@@ -40,8 +40,9 @@ export const turnOf = <C extends { readonly risk?: Risk }>(
   plan: UnitsOfPlan,
   costs: (running: readonly Action[]) => C,
 ): { readonly costs: C; readonly behind: readonly Action[] } => {
+  // The job of a timer may take hours, so a repair or a stop of the job must not wait for it.
   const overlapping = running.filter(
-    (action) => isIdleAction(action) && isShared(cluster, action.plan, plan),
+    (action) => isIdleAction(action) && !action.plan.isJob && isShared(cluster, action.plan, plan),
   );
   // If two actions ran on the same node at once, their effects could not be distinguished.
   const onSameNode = overlapping.filter((action) => action.plan.target.node === plan.target.node);

@@ -75,15 +75,21 @@ const unique = (targets: readonly ActionTarget[]): readonly ActionTarget[] => [
   ...new Map(targets.map((target) => [targetName(target), target])).values(),
 ];
 
-/** Returns a refusal if an unfinished rollout has a target on one of the same nodes. */
+/**
+ * Returns a refusal if an unfinished rollout has a target on one of the same nodes. A rollout of timer jobs may take
+ * hours, so it reserves only its own targets.
+ */
 export const conflictingRollout = (
   targets: readonly ActionTarget[],
   rollouts: readonly Rollout[],
 ): readonly string[] => {
   const nodes = new Set(targets.map(({ node }) => node));
-  const other = rollouts.find(
-    (rollout) => !hasEnded(rollout) && rollout.plan.targets.some(({ node }) => nodes.has(node)),
-  );
+  const names = new Set(targets.map(targetName));
+  const overlaps = ({ plan }: Rollout): boolean =>
+    plan.steps.every((step) => step.plan.isJob)
+      ? plan.targets.some((target) => names.has(targetName(target)))
+      : plan.targets.some(({ node }) => nodes.has(node));
+  const other = rollouts.find((rollout) => !hasEnded(rollout) && overlaps(rollout));
   return other === undefined ? [] : [`${rolloutName(other.plan)} is still running`];
 };
 

@@ -76,6 +76,8 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   let rollout = initial;
   /** Aborted when a step ends or the operator intervenes, so that the current wait starts over. */
   let interruption = new AbortController();
+  /** Aborted with the rollout, which then does not wait for the end of a timer's job. */
+  const jobWatch = new AbortController();
   let baseline = isFix ? fixBaseline(options.cluster(), plan) : baselineOf(options.cluster());
   /** The wall time at which the last step ended; undefined before that. The gate counts only later polls. */
   let lastEndMs: number | undefined;
@@ -118,7 +120,8 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
       steps: [...begun, ...starting, ...waiting.toSpliced(index, 1)],
     });
     const part = { rollout: rollout.id, step: begun.length + 1, of: rollout.steps.length };
-    const action = await options.runner.execute(step, { ...request, part });
+    const awaitsJobEnd = step.isJob && plan.gated && !isFix ? jobWatch.signal : undefined;
+    const action = await options.runner.execute(step, { ...request, part, awaitsJobEnd });
     lastEndMs = clock.now();
     if (endedWell(action.outcome)) {
       finished = [...finished, step.target];
@@ -128,7 +131,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
       hasFailedNode = true;
       for (const later of rollout.steps.filter(isWaiting))
         if (later.plan.target.node === step.target.node) changeStep(later.plan, { state: 'skipped' });
-    } else hasFatalFailure ||= !isSafe || action.outcome === 'cancelled';
+    } else if (!awaitsJobEnd?.aborted) hasFatalFailure ||= !isSafe || action.outcome === 'cancelled';
     interruption.abort();
     changeStep(step, { state: 'ended', action });
   };
@@ -219,6 +222,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
       interruption.abort();
       if (how !== 'resume') change({ asked: how });
       else if (rollout.asked === 'pause') change({ asked: undefined, state: 'running', words: '' });
+      if (how === 'abort') jobWatch.abort();
     },
     /** Runs the rollout, and resolves with its final state. Never rejects. */
     run: async (): Promise<Rollout> => {

@@ -34,6 +34,8 @@ export type ExecuteOptions = {
   readonly part?: RolloutPart;
   /** The operator has typed the target's name, which overrules the notes that other consoles leave on the nodes. */
   readonly hasTypedName?: boolean;
+  /** If set, the job of a timer is watched until it ends, however long that takes, or until this signal aborts. */
+  readonly awaitsJobEnd?: AbortSignal;
 };
 
 export type Runner = ReturnType<typeof createRunner>;
@@ -189,7 +191,9 @@ export const createRunner = (options: RunnerOptions) => {
     });
     if ('outcome' in result) return result;
     const { lost, lastLine } = result;
-    const hasReturned = lost === undefined && !isHandedOver(plan.verb) && !plan.own?.reboots;
+    const { awaitsJobEnd } = execution.request;
+    // The job of a timer runs beside other work, just as when its timer starts it.
+    const hasReturned = lost === undefined && (plan.isJob || !isHandedOver(plan.verb)) && !plan.own?.reboots;
     const onProgress = (words: string, stage = words): void =>
       update(execution, { phase: 'watching', words, stage, ...(hasReturned && { hasReturned }) });
     const tracked = await track({
@@ -200,7 +204,8 @@ export const createRunner = (options: RunnerOptions) => {
       sentAtMs: sent.monotonicMs,
       // A command that did not return may have taken effect at any time since it was sent.
       sinceMs: lost === undefined || plan.own ? clock.now() : Math.min(sent.wallMs, clock.now()),
-      signal,
+      signal: awaitsJobEnd ? AbortSignal.any([signal, awaitsJobEnd]) : signal,
+      awaitsJobEnd: awaitsJobEnd !== undefined,
       onProgress,
       onRuns: (runs) => update(execution, { runs }),
     });

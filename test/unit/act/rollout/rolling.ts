@@ -4,6 +4,7 @@ import type { AuditRecord } from '../../../../src/act/audit/model.ts';
 import type { AuditResult } from '../../../../src/act/audit-file/audit.ts';
 import { planRollout } from '../../../../src/act/rollout/plan.ts';
 import { createRollouts, type Rollouts } from '../../../../src/act/rollout/run.ts';
+import type { ExecuteOptions } from '../../../../src/act/run/run.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { Action, ActionOutcome, Plan } from '../../../../src/model/action.ts';
 import { instanceId, type NodeName } from '../../../../src/model/inventory.ts';
@@ -40,7 +41,7 @@ export type RollingOptions = {
   /** How the restart of a member ends; `succeeded` by default. */
   readonly outcome?: (node: NodeName) => ActionOutcome;
   /** Called before each restart. */
-  readonly onRestart?: (node: NodeName) => void;
+  readonly onRestart?: (node: NodeName, request?: ExecuteOptions) => void;
   /** Called before each poll, except the first two. */
   readonly onLook?: (cluster: Rolling) => void;
   readonly refuses?: readonly string[];
@@ -124,7 +125,7 @@ export const rolling = ({
       cancel: () => {},
       execute: async (plan, request) => {
         const { node } = plan.target;
-        onRestart(node);
+        onRestart(node, request);
         restarted.push(node);
         down.add(node);
         look();
