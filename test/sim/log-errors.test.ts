@@ -176,3 +176,47 @@ it('quotes an error as a note if the journal has no time before it', async () =>
     stdout: expect.stringContaining('iam@node02, too short a log to compare · sorry'),
   });
 });
+
+/** Restarts `server` on node01, and calls `during` while it starts. Resolves with the audited result. */
+const restartWith = async (simulation: Simulation, server: string, during: () => void) => {
+  const { clock, world, run, audit } = simulation;
+  const stop = clock.every(200, () => {
+    if (world.node('node01')?.manager?.unit(`${server}.service`)?.active === 'active') return;
+    stop();
+    during();
+  });
+  await run('restart', `${server}@node01`, '--confirm', server);
+  return audit().at(-1);
+};
+
+it.each([
+  [600, 'not-healthy', /^restarted, but flaredb on node02 keeps logging a new error: sorry/u],
+  [25, 'succeeded', /^recovered/u],
+])(
+  'ends a restart after which another service logs errors for %i s as %s',
+  async (seconds, outcome, words) => {
+    const simulation = simulate();
+    const end = await restartWith(simulation, 'fiberlb', () =>
+      onTestFinished(simulation.clock.after(seconds * 1000, logAgainAndAgain(simulation, 'flaredb', FULL))),
+    );
+    expect(end).toMatchObject({ outcome, words: expect.stringMatching(words) });
+  },
+);
+
+it('does not blame a restart for errors that began before it', async () => {
+  const simulation = simulate();
+  logAgainAndAgain(simulation, 'flaredb', FULL);
+  await simulation.clock.advance(5000);
+  expect(await restartWith(simulation, 'fiberlb', () => {})).toMatchObject({ outcome: 'succeeded' });
+});
+
+it.each([
+  ['iam', 'not-healthy'],
+  ['flashdns', 'succeeded'],
+])('ends a restart of %s after which plasmavmc hangs as %s', async (server, outcome) => {
+  const simulation = simulate();
+  const end = await restartWith(simulation, server, () =>
+    simulation.world.inject({ kind: 'slow', node: 'node02', service: 'plasmavmc', delayMs: 60_000 }),
+  );
+  expect(end).toMatchObject({ outcome });
+});

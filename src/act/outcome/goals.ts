@@ -10,6 +10,7 @@ import {
   hasFailed,
   hasJob,
   hasPassedOn,
+  hasTimedOut,
   isDownForGood,
   isFailing,
   isInactive,
@@ -24,6 +25,10 @@ import { factsIn, failureText, isNewRun } from './unit-status.ts';
 
 const hasStopped = (unit: UnitFacts): boolean => isDownForGood(unit) || isOnCall(unit) || isMissing(unit);
 
+/** Whether systemd ended the unit after `TimeoutStopSec=`, as it does with a server that still has an open request. */
+const wasForcedToStop = (unit: UnitFacts | undefined, before: UnitFacts | undefined): boolean =>
+  unit !== undefined && hasFailed(unit) && hasTimedOut(unit) && !hasFailed(before);
+
 /** Requires that the named units, and those that systemd stops with them, are down without having failed. */
 const stopGoal = ({ options, plan, before, lost }: SentAction): Goal => ({
   units: [...plan.units, ...plan.takesAlong],
@@ -32,8 +37,9 @@ const stopGoal = ({ options, plan, before, lost }: SentAction): Goal => ({
     // A dependant need not exist on this node.
     if (unit === undefined) return snapshot === undefined || plan.units.includes(name) ? NO_DATA : REACHED;
     const previous = factsIn(before, name);
-    const hasObeyed = hasPassedOn('SIGTERM', unit) || hasPassedOn('SIGKILL', unit);
-    if (hasFailed(unit) && !hasFailed(previous) && !hasJob(unit) && !hasObeyed)
+    const isExpected =
+      hasPassedOn('SIGTERM', unit) || hasPassedOn('SIGKILL', unit) || wasForcedToStop(unit, previous);
+    if (hasFailed(unit) && !hasFailed(previous) && !hasJob(unit) && !isExpected)
       return failed(`stopped, but ${failureText(unit)}`);
     if (hasStopped(unit)) return REACHED;
     // The new run of a unit that keeps crashing may have begun before the command.
@@ -44,10 +50,15 @@ const stopGoal = ({ options, plan, before, lost }: SentAction): Goal => ({
   },
   showsEffect: (now, previous) => now.active !== previous?.active,
   timeoutMs: commandTimeoutMs(options, plan),
-  conclude: (tookMs) => {
+  conclude: (tookMs, { snapshot }) => {
     const dependants = unitsSummary(options.topology, plan.takesAlong);
     const also = dependants === '' ? '' : `; ${dependants} stopped with it`;
-    return succeeded(`stopped in ${durationText(tookMs)}${also}`);
+    const forced = [...plan.units, ...plan.takesAlong].filter((name) =>
+      wasForcedToStop(factsIn(snapshot, name), factsIn(before, name)),
+    );
+    const late =
+      forced.length === 0 ? '' : `; ${sentenceList(forced.map(unitLabel))} reached systemd's stop timeout`;
+    return succeeded(`stopped in ${durationText(tookMs)}${also}${late}`);
   },
 });
 

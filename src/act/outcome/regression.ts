@@ -20,6 +20,7 @@ import { isUp } from '../../model/unit.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 import type { Inspection } from '../../observe/systemd/inspect.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
+import { withClients } from './clients.ts';
 import { ABANDONED, type ActionEnd } from './goal.ts';
 import { withRequests } from './requests.ts';
 
@@ -185,5 +186,9 @@ export const beginComparison = async (
     }
   };
   const judgeByRequests = withRequests(options, signal);
-  return async (success, onProgress) => judgeByRequests(await compare(success, onProgress), onProgress);
+  const judgeByClients = withClients(options, plan, signal);
+  return async (success, onProgress) => {
+    const compared = await compare(success, onProgress);
+    return judgeByClients(await judgeByRequests(compared, onProgress), onProgress);
+  };
 };

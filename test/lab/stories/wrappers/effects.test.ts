@@ -154,3 +154,34 @@ it('quotes the error of cloud-init, and offers no rerun that would run nothing',
     words: expect.stringMatching(/Connection refused|echo: I\/O error/u),
   });
 });
+
+it('begins a maintenance after a stop that an open request delays until its timeout', async () => {
+  await holdPort();
+  await put('/etc/caddy/Caddyfile', ':80 {', 'reverse_proxy /slow 127.0.0.1:8090', '}');
+  await sh(NODE, 'systemctl enable --now caddy; systemd-run --slice=user -G curl -s 127.0.0.1/slow');
+  await expect.poll(() => sh(NODE, 'ss -Htp dport :8090')).toContain('caddy');
+  const at = desk();
+  const { end } = await act(at, 'stop', `caddy@${NODE}`, '--confirm', 'caddy');
+  expect(await shown(NODE, 'caddy', 'Result')).toBe('timeout');
+  expect(end).toMatchObject({ outcome: 'succeeded', exitCode: 0 });
+  const { stdout } = await at.run('status');
+  expect(stdout).toContain('maintenance until');
+  expect(stdout).not.toMatch(/plasmatop (?:restart|start|rerun) caddy/u);
+});
+
+it('reports no success for a restart of PostgreSQL after which Pgpool-II rejects every query', async () => {
+  const query = 'psql -h 127.0.0.1 -p 5433 -U postgres -Atc "select 1"';
+  await sh(
+    NODE,
+    `sed -i 's/scram-sha-256$/trust/' /etc/postgresql/17/main/pg_hba.conf
+    printf '%s\\n' "backend_hostname0='127.0.0.1'" backend_port0=5432 backend_weight0=1 num_init_children=8 \\
+      port=5433 "sr_check_user='postgres'" >>/etc/pgpool2/pgpool.conf
+    systemctl enable --now postgresql postgresql@17-main; systemctl enable --now pgpool2`,
+  );
+  await expect.poll(() => sh(NODE, query)).toBe('1');
+  const at = desk();
+  await sh(NODE, `systemd-run --slice=user sh -c 'while sleep .1; do ${query} >/dev/null 2>&1; done'`);
+  const { end } = await act(at, 'restart', `postgresql@${NODE}`, '--confirm', 'postgresql');
+  expect(await sh(NODE, `${query} || echo rejected`)).toContain('rejected');
+  expect(end).toMatchObject({ outcome: 'not-healthy', words: expect.stringContaining('pgpool2') });
+});

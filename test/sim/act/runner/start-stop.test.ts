@@ -42,15 +42,18 @@ describe('a stop', () => {
     ]);
   });
 
-  it('reports a unit that failed while it stopped', async () => {
+  it.each([
+    ['timeout', 'succeeded', /; iam reached systemd's stop timeout$/u],
+    ['core-dump', 'failed', /^iam: stopped, but failed/u],
+  ])('judges a unit that stops with Result=%s as %s', async (result, outcome, words) => {
     const { server, runner, planOf, poller } = await bench();
     server.handle((_command, reply) => {
-      poller.units = { [IAM]: { ...FAILED, result: 'timeout' }, [SETUP]: DEAD };
+      poller.units = { [IAM]: { ...FAILED, result }, [SETUP]: DEAD };
       reply(0);
     });
     expect(await runner.execute(planOf(on('stop', 'iam')))).toMatchObject({
-      outcome: 'failed',
-      words: expect.stringMatching(/^iam: .*timed out$/),
+      outcome,
+      words: expect.stringMatching(words),
     });
   });
 

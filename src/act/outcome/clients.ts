@@ -1,0 +1,115 @@
+/**
+ * Judges a restart or a reload by the other services. A client may give up on a server that was briefly away, and keep
+ * failing although that server is healthy again.
+ */
+
+import { logErrorsOf } from '../../diagnose/detectors/log-errors.ts';
+import { pause } from '../../lib/pause.ts';
+import { skewMsOf } from '../../logs/align-clocks.ts';
+import { SILENCE } from '../../logs/episodes.ts';
+import { messageOf, reportsFailure } from '../../logs/error-line.ts';
+import { templateOf } from '../../logs/new-lines.ts';
+import type { Plan } from '../../model/action.ts';
+import { endedWell, verbs } from '../../model/actions/verbs.ts';
+import type { Cluster, InstanceState } from '../../model/cluster.ts';
+import { instanceSubject } from '../../model/finding.ts';
+import { maintenanceFor } from '../../model/maintenance.ts';
+import type { LogLine } from '../../model/observation.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { allDependencies, isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
+import { instancesWith } from '../../model/topology/same-unit.ts';
+import { isIdle } from '../../model/unit.ts';
+import type { RunnerOptions } from '../run/runner-options.ts';
+import { ABANDONED, type ActionEnd } from './goal.ts';
+import { healthStatus } from './unit-status.ts';
+
+/** The time that a failing client gets to reconnect, ms. */
+const RECONNECT_MS = 60_000;
+/** A failure that continues becomes a verdict or a repeating error within this time, ms. */
+const DETECT_MS = 25_000;
+/** The error that is allowed for when a node's time is converted to our clock, ms. */
+const CLOCK_ERROR_MS = 2000;
+const QUOTE_CHARS = 120;
+
+/** An instance as it was before the action. */
+type Client = InstanceState & { readonly isKnownDependant: boolean };
+
+/** Returns the instances of other services that work. All count, because many dependencies are not known. */
+const possibleClients = (cluster: Cluster, { target, units, takesAlong }: Plan): readonly Client[] => {
+  const { topology } = cluster;
+  const servers = instancesWith(cluster, target.node, [...units, ...takesAlong]).map(
+    ({ service }) => service,
+  );
+  const withErrors = new Set(
+    logErrorsOf(cluster).flatMap(({ isNew, instance }) => (isNew ? instance?.id : [])),
+  );
+  return [...cluster.instances.values()]
+    .filter(({ id, verdict }) => verdict === 'ok' && !withErrors.has(id))
+    .filter(({ service }) => !servers.includes(service) && !isSystemOrJob(serviceByName(topology, service)))
+    .map((one) => ({
+      ...one,
+      isKnownDependant: allDependencies(topology, one.service).some((name) => servers.includes(name)),
+    }));
+};
+
+/** Describes how the client fails now; undefined if it does not, or if somebody has stopped it. */
+const failureOf = (before: Cluster, cluster: Cluster, client: Client): string | undefined => {
+  const name = `${client.service} on ${client.node}`;
+  const error = logErrorsOf(cluster).find(
+    ({ isNew, instance, sinceMs }) =>
+      isNew && instance?.id === client.id && sinceMs >= before.atMs - CLOCK_ERROR_MS,
+  );
+  if (error !== undefined)
+    return `${name} keeps logging a new error: ${sanitiseLine(messageOf(error.text), QUOTE_CHARS)}`;
+  const { verdict, unit } = cluster.instances.get(client.id) ?? {};
+  if (!client.isKnownDependant || (verdict !== 'down' && verdict !== 'degraded')) return undefined;
+  const isDeliberate = (unit && isIdle(unit)) || maintenanceFor(cluster, instanceSubject(client));
+  return isDeliberate ? undefined : `${name}, which depends on it, is now ${verdict}`;
+};
+
+const linesOf = ({ facts }: Cluster, { node, unit }: Client): readonly LogLine[] =>
+  facts.pushed.get(node)?.logs.get(unit?.unit ?? '') ?? [];
+
+/** Whether the client has just logged an error that was not among its last lines `before` the action. */
+const hasRecentError = (before: Cluster, cluster: Cluster, client: Client): boolean => {
+  const { pushed, units } = cluster.facts;
+  const nowMs = cluster.atMs + skewMsOf(pushed.get(client.node)?.wall, units.get(client.node));
+  const errors = linesOf(cluster, client).filter(
+    (line) => nowMs - line.atMs < SILENCE.minMs && reportsFailure(line),
+  );
+  if (errors.length === 0) return false;
+  const known = new Set(linesOf(before, client).map(({ text }) => templateOf(text)));
+  return errors.some(({ text }) => !known.has(templateOf(text)));
+};
+
+/**
+ * Notes which other services work before an action. The returned function turns a success into `not-healthy` if one of
+ * them keeps failing afterwards. That function polls the known dependants, and waits while a service seems to fail.
+ */
+export const withClients = (
+  { cluster, clock, pollNow }: Pick<RunnerOptions, 'cluster' | 'clock' | 'pollNow'>,
+  plan: Plan,
+  signal: AbortSignal,
+) => {
+  const before = cluster();
+  const clients = possibleClients(before, plan);
+  return async (end: ActionEnd, onProgress: (message: string) => void): Promise<ActionEnd> => {
+    if (!endedWell(end.outcome)) return end;
+    const endedMs = clock.now();
+    const lacksAnswer = ({ isKnownDependant, service, node }: Client): boolean =>
+      isKnownDependant && healthStatus(cluster(), service, node, endedMs).outcome !== 'succeeded';
+    for (const begunMs = clock.served(); !signal.aborted; await pause(1000, signal)) {
+      const waitedMs = clock.served() - begunMs;
+      const [failure] = clients.flatMap((client) => failureOf(before, cluster(), client) ?? []);
+      if (failure !== undefined && waitedMs >= RECONNECT_MS)
+        return { outcome: 'not-healthy', message: `${verbs[plan.verb].did}, but ${failure}` };
+      const isUndecided =
+        waitedMs < DETECT_MS &&
+        clients.some((client) => lacksAnswer(client) || hasRecentError(before, cluster(), client));
+      if (failure === undefined && !isUndecided) return end;
+      for (const node of new Set(clients.filter(lacksAnswer).map((client) => client.node))) pollNow(node);
+      onProgress('healthy, checking the other services');
+    }
+    return ABANDONED;
+  };
+};
