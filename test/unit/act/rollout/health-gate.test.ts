@@ -3,7 +3,9 @@ import { type Baseline, baselineOf, whyGateIsClosed } from '../../../../src/act/
 import { subjectName } from '../../../../src/model/finding.ts';
 import type { InstanceId } from '../../../../src/model/inventory.ts';
 import type { Observation, UnitFacts } from '../../../../src/model/observation.ts';
+import { pass } from '../../diagnose/world.ts';
 import { healthyWorld, inventoryOf, topology, type World } from '../world.ts';
+import { FAILED, failingUntil, type ThreeServices, targetOf, threeServices } from './three-services.ts';
 
 const NOW = 1_800_000_000_000;
 const NODES = ['node01', 'node02', 'node03'] as const;
@@ -183,5 +185,51 @@ describe('the gate between two batches', () => {
     world.link(NOW, 'node03', { state: 'connecting', sinceMs: NOW });
     expect(sight(world, baseline, NOW, NODES)).toEqual('waiting for ssh to node03');
     expect(sight(world, baseline, NOW, ['node02'])).toBeUndefined();
+  });
+});
+
+describe('the gate, while every check passes,', () => {
+  const objection = ({ cluster }: ThreeServices, baseline: Baseline, sinceMs = 0) =>
+    whyGateIsClosed(baseline, cluster(), sinceMs, new Set(), []);
+
+  it('waits for requests that fail far more often than before the rollout', () => {
+    const world = threeServices();
+    world.readLog(failingUntil(world.now()));
+    const baseline = baselineOf(world.cluster());
+    expect(objection(world, baseline)).toBeUndefined();
+    world.readLog({ ...failingUntil(world.now()), failedShare: 1 });
+    expect(objection(world, baselineOf(world.cluster(), baseline))).toMatch(
+      /^waiting for requests to succeed/u,
+    );
+  });
+
+  it('waits until the access logs have been read after the batch', () => {
+    const world = threeServices();
+    world.readLog({});
+    expect(objection(world, baselineOf(world.cluster()), world.now())).toMatch(
+      /^waiting for the access logs/u,
+    );
+  });
+
+  it('waits for a leader of a group that had one', () => {
+    const world = threeServices();
+    const baseline = baselineOf(world.cluster());
+    world.poll({}, (target, atMs) => pass(target, atMs, { role: 'candidate' }));
+    expect(objection(world, baselineOf(world.cluster(), baseline))).toMatch(/db has no (?:leader|quorum)$/u);
+  });
+});
+
+describe('the baseline after a batch', () => {
+  it('keeps the votes, the quorum and the healthy instances from before', () => {
+    const { cluster, poll } = threeServices();
+    const before = baselineOf(cluster());
+    poll({ 'db@node02': FAILED, 'db@node03': FAILED });
+    expect(baselineOf(cluster(), before)).toEqual(before);
+  });
+
+  it('expects no vote from the repair of another service', () => {
+    const { cluster } = threeServices({ 'db@node02': FAILED, 'db@node03': FAILED });
+    const { quorums } = baselineOf(cluster(), baselineOf(cluster()), [targetOf('web@node02')]);
+    expect([...quorums]).toEqual([['db', { voters: new Set(['node01']), held: false }]]);
   });
 });

@@ -1,0 +1,214 @@
+/** Tests which steps a fix has, which of them is due, and when the outage is over. */
+import { describe, expect, it } from 'vitest';
+import {
+  dueFixStep,
+  fixBaseline,
+  hasOutageEnded,
+  isRecovering,
+  whyNotNow,
+} from '../../../../src/act/rollout/fix.ts';
+import type { Plan } from '../../../../src/model/action.ts';
+import { targetName } from '../../../../src/model/actions/action-name.ts';
+import type { RolloutPlan } from '../../../../src/model/rollout.ts';
+import { fail, START } from '../../diagnose/world.ts';
+import {
+  FAILED,
+  type Faults,
+  failingUntil,
+  RETRYING,
+  rolloutAt,
+  STARTING,
+  STOPPED,
+  targetOf,
+  threeServices,
+} from './three-services.ts';
+
+const WEB: Faults = { 'web@node02': FAILED, 'web@node03': FAILED };
+const QUORUM: Faults = {
+  'db@node02': FAILED,
+  'db@node03': FAILED,
+  'app@node02': STOPPED,
+  'app@node03': STOPPED,
+};
+const QUEUED = { ...STOPPED, job: 4 };
+
+const nameOf = (plan: Plan | undefined) => plan && `${plan.verb} ${targetName(plan.target)}`;
+const stepsOf = ({ steps }: RolloutPlan) => steps.map(({ stage, plan }) => `${stage} ${nameOf(plan)}`);
+
+describe('the plan of a fix', () => {
+  it('starts the members of a quorum together, and then their dependants', () => {
+    const fix = threeServices(QUORUM).fix();
+    expect(stepsOf(fix)).toEqual([
+      '1 rerun db@node02',
+      '1 rerun db@node03',
+      '2 bring-up node02',
+      '3 bring-up node03',
+    ]);
+    expect(fix).toMatchObject({
+      gated: true,
+      targets: ['db@node02', 'db@node03', 'node02', 'node03'].map(targetOf),
+      quorum: [{ service: 'db', now: 1, during: 1, after: 3 }],
+      leftOut: [],
+      refusals: [],
+    });
+  });
+
+  it('has no bring-up for a service without dependants', () => {
+    const fix = threeServices(WEB).fix();
+    expect([stepsOf(fix), fix.leftOut]).toEqual([['1 rerun web@node02', '2 rerun web@node03'], []]);
+  });
+
+  it('brings up a queued dependant, which the rerun may stop', () => {
+    const fix = threeServices({ 'db@node02': RETRYING, 'app@node02': QUEUED, 'web@node03': FAILED }).fix();
+    const bringUps = fix.steps.map(({ plan }) => plan).filter(({ verb }) => verb === 'bring-up');
+    expect(bringUps).toMatchObject([{ target: { node: 'node02' }, starts: ['app.service'] }]);
+  });
+
+  it('is refused for a healthy cluster', () => {
+    expect(threeServices().fix()).toMatchObject({ steps: [], refusals: ['no automatic fix is available'] });
+  });
+
+  it('leaves out a restart that is only a guess', () => {
+    expect(threeServices({ 'web@node02': {} }).fix()).toMatchObject({
+      leftOut: [{ target: targetOf('web@node02'), why: 'a restart is not certain to help' }],
+      refusals: ['no step is proved safe'],
+    });
+  });
+
+  it('leaves out a step with a hazard, and the bring-up that would follow it', () => {
+    const { observe, fix } = threeServices({ 'db@node02': FAILED, 'web@node03': FAILED });
+    observe([{ kind: 'unitSettings', node: 'node02', answer: [] }]);
+    expect(stepsOf(fix())).toEqual(['1 rerun web@node03']);
+    expect(fix().leftOut).toEqual([
+      { target: targetOf('db@node02'), why: expect.stringContaining('settings') },
+    ]);
+  });
+
+  it('expects problems of failing services and of the units that it starts, and of nothing else', () => {
+    const { cluster, fix } = threeServices(QUORUM);
+    const known = [...fixBaseline(cluster(), fix()).knownProblems];
+    expect(known).toEqual(expect.arrayContaining(['db', 'db@node02']));
+    expect([...fixBaseline(threeServices().cluster(), fix()).knownProblems]).toEqual([
+      'app@node02',
+      'app@node03',
+    ]);
+  });
+});
+
+describe('a confirmed step of a fix', () => {
+  it.each<[string | undefined, Faults]>([
+    [undefined, WEB],
+    ['no longer needed', {}],
+    ['not needed at present', { 'web@node03': FAILED }],
+    ['not needed at present', { 'app@node02': FAILED }],
+    ['web on node02 has not failed: use restart instead', { 'web@node02': STOPPED }],
+  ])('has the objection "%s" with the faults %j', (why, faults) => {
+    const { cluster, fix, poll } = threeServices(WEB);
+    const first = fix().steps[0]?.plan as Plan;
+    poll(faults);
+    expect(whyNotNow(cluster(), first)).toBe(why);
+  });
+
+  it('names its own refusal, and not that of another step', () => {
+    const { cluster, fix, poll, observe } = threeServices(WEB);
+    const { steps } = fix();
+    poll({ 'web@node03': FAILED });
+    observe([{ kind: 'rights', node: 'node03', answer: { by: 'account', atMs: START, privilege: 'none' } }]);
+    expect(steps.map(({ plan }) => whyNotNow(cluster(), plan))).toEqual([
+      'not needed at present',
+      expect.stringContaining('node03'),
+    ]);
+  });
+
+  it('runs beside a step of its stage only, on another node, and if it stops nothing', () => {
+    const { cluster, fix, poll } = threeServices(QUORUM);
+    const { steps } = rolloutAt(fix());
+    const due = (waiting: number, ...running: number[]) =>
+      nameOf(
+        dueFixStep(
+          cluster(),
+          steps.slice(waiting, waiting + 1),
+          steps.filter((_, at) => running.includes(at)),
+        ),
+      );
+    expect(due(1, 0)).toBe('rerun db@node03');
+    expect([due(1, 2), due(1, 1), due(1, 0, 2)]).toEqual([undefined, undefined, undefined]);
+
+    poll({ 'db@node02': FAILED, 'db@node03': FAILED });
+    const together = rolloutAt(fix()).steps.map((step) => ({ ...step, stage: 1 }));
+    expect(dueFixStep(cluster(), together.slice(1, 2), together.slice(0, 1))).toBeUndefined();
+    expect(nameOf(dueFixStep(cluster(), together.slice(1, 2), []))).toBe('rerun db@node03');
+  });
+
+  it.each<[string, Faults, string[]]>([
+    ['queued', { 'app@node02': QUEUED }, ['app.service']],
+    ['stopped', { 'app@node02': STOPPED }, []],
+    ['running', {}, []],
+  ])('covers a stopped dependant only if that is queued by now: %s', (_, app, takesAlong) => {
+    const { cluster, fix, poll } = threeServices({ 'db@node02': RETRYING, 'app@node02': STOPPED });
+    const { steps } = rolloutAt(fix());
+    poll({ 'db@node02': RETRYING, ...app });
+    expect(dueFixStep(cluster(), steps, [])).toMatchObject({ verb: 'rerun', takesAlong });
+  });
+
+  it('brings up only the units that are still down', () => {
+    const { cluster, fix, poll } = threeServices({
+      'db@node02': STOPPED,
+      'app@node02': STOPPED,
+      'web@node02': STOPPED,
+    });
+    const steps = rolloutAt(fix()).steps.filter(({ plan }) => plan.verb === 'bring-up');
+    poll({ 'app@node03': STOPPED });
+    expect(dueFixStep(cluster(), steps, [])).toBeUndefined();
+    poll({ 'app@node02': STOPPED });
+    expect(dueFixStep(cluster(), steps, [])).toMatchObject({ starts: ['app.service'] });
+  });
+});
+
+describe('the outage', () => {
+  it.each<[Faults, boolean, boolean]>([
+    [{}, true, false],
+    [{ 'web@node02': FAILED }, false, false],
+    [{ 'web@node02': STARTING }, false, true],
+  ])('with the faults %j has ended: %s, and is recovering: %s', (faults, hasEnded, recovers) => {
+    const cluster = threeServices(faults).cluster();
+    expect([hasOutageEnded(cluster, []), isRecovering(cluster)]).toEqual([hasEnded, recovers]);
+  });
+
+  it('has not ended while the answers are old, or the cluster as a whole is down', () => {
+    const cluster = threeServices().cluster();
+    expect(hasOutageEnded({ ...cluster, oldMs: 30_000 }, [])).toBe(false);
+    expect(hasOutageEnded({ ...cluster, verdict: 'down' }, [])).toBe(false);
+  });
+
+  it('has not ended while requests fail', () => {
+    const { cluster, readLog, now } = threeServices();
+    readLog(failingUntil(now()));
+    expect(hasOutageEnded(cluster(), [])).toBe(false);
+  });
+
+  it('has not ended while a node is unreachable', () => {
+    const { cluster, losePower } = threeServices();
+    losePower('node03');
+    expect(hasOutageEnded(cluster(), [])).toBe(false);
+  });
+
+  it.each([
+    [['app@node02'], false],
+    [['db@node02', 'web@node02'], false],
+    [['node02'], false],
+    [['web@node02'], true],
+  ])('has ended after steps on %j, although app logs no more requests: %s', (targets, hasEnded) => {
+    const { cluster, readLog, plan } = threeServices();
+    readLog({ unit: 'app.service', perSecond: 0, silence: { sinceMs: START, perSecond: 5 } });
+    expect(hasOutageEnded(cluster(), rolloutAt(plan('restart', targets)).steps)).toBe(hasEnded);
+  });
+
+  it('has not ended while a degraded instance still has a step of the fix', () => {
+    const { cluster, poll, plan } = threeServices();
+    const endsAfter = (...targets: string[]) =>
+      hasOutageEnded(cluster(), rolloutAt(plan('restart', targets)).steps);
+    poll({}, ({ instance }, atMs) => (instance === 'web@node02' ? fail(atMs, 'body') : undefined));
+    expect([endsAfter('web@node01'), endsAfter('web@node01', 'web@node02')]).toEqual([true, false]);
+  });
+});

@@ -1,0 +1,312 @@
+/** Tests when the steps of a rollout begin. Each test ends the steps and polls the cluster by hand. */
+import { describe, expect, it } from 'vitest';
+import type { AuditRecord } from '../../../../src/act/audit/model.ts';
+import { RECOVERING } from '../../../../src/act/plan/rollout-text.ts';
+import { createRollouts } from '../../../../src/act/rollout/run.ts';
+import { systemClock } from '../../../../src/lib/clock.ts';
+import type { ActionOutcome } from '../../../../src/model/action.ts';
+import { targetName } from '../../../../src/model/actions/action-name.ts';
+import { REBOOT } from '../../../../src/model/actions/own-command.ts';
+import type { Rollout, RolloutPlan } from '../../../../src/model/rollout.ts';
+import {
+  endedAction,
+  FAILED,
+  type Faults,
+  failingUntil,
+  STARTING,
+  STOPPED,
+  type ThreeServices,
+  threeServices,
+} from './three-services.ts';
+
+const WEBS = ['web@node01', 'web@node02', 'web@node03'];
+const TWO_FAILED: Faults = { 'web@node02': FAILED, 'web@node03': FAILED };
+const ONE_FAILED: Faults = { 'web@node03': FAILED };
+
+const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+
+const begin = async (world: ThreeServices, plan: RolloutPlan, { canAudit = true, refused = '' } = {}) => {
+  const running = new Map<string, (outcome: ActionOutcome) => void>();
+  const listeners = new Set<() => void>();
+  const reports: Rollout[] = [];
+  const records: AuditRecord[] = [];
+  const cancelled: string[] = [];
+  const polled = new Set<string>();
+  let waitedMs = 0;
+  const elapsed = (): number => world.now() + waitedMs;
+  const rollouts = createRollouts({
+    clusterName: 'test',
+    cluster: world.cluster,
+    subscribe: (listener) => {
+      listeners.add(listener);
+      return () => listeners.delete(listener);
+    },
+    pollNow: (node) => void polled.add(node),
+    // A step ends just after the last poll, so the gate needs another one.
+    clock: {
+      ...systemClock,
+      now: () => world.now() + 1,
+      monotonic: world.now,
+      served: elapsed,
+      every: () => () => {},
+    },
+    audit: {
+      write: async (record) => {
+        records.push(record);
+        return canAudit ? { ok: true } : { ok: false, problem: 'the disk is full', remedy: 'free space' };
+      },
+    },
+    onRollout: (rollout) => reports.push(rollout),
+    runner: {
+      objections: ({ target }) => (targetName(target) === refused ? ['refused'] : []),
+      cancel: (id) => void cancelled.push(id),
+      execute: (step) =>
+        new Promise((resolve) =>
+          running.set(targetName(step.target), (outcome) => resolve(endedAction(step, outcome))),
+        ),
+    },
+  });
+  const wait = (ms: number): Promise<void> => {
+    waitedMs += ms;
+    for (const listener of [...listeners]) listener();
+    return settle();
+  };
+  void rollouts.execute(plan);
+  await settle();
+  return {
+    rollouts,
+    reports,
+    records,
+    cancelled,
+    polled,
+    wait,
+    running: () => [...running.keys()],
+    status: () => `${reports.at(-1)?.state}: ${reports.at(-1)?.words}`,
+    poll: (faults?: Faults) => {
+      world.poll(faults);
+      return wait(0);
+    },
+    end: (target: string, outcome: ActionOutcome = 'succeeded') => {
+      expect([...running.keys()]).toContain(target);
+      running.get(target)?.(outcome);
+      running.delete(target);
+      return settle();
+    },
+    steer: (how: 'pause' | 'resume' | 'abort') => {
+      rollouts.steer(reports.at(-1)?.id ?? 'action', how);
+      return settle();
+    },
+  };
+};
+
+const beginFix = (faults: Faults) => {
+  const world = threeServices(faults);
+  return begin(world, world.fix());
+};
+
+const beginRestart = (targets = WEBS, batch = 1) => {
+  const world = threeServices();
+  return begin(world, world.plan('restart', targets, batch));
+};
+
+describe('a fix', () => {
+  it('begins a step that stops nothing without another poll, and ends when nothing is down', async () => {
+    const fix = await beginFix(TWO_FAILED);
+    expect(fix.running()).toEqual(['web@node02']);
+    await fix.end('web@node02');
+    await fix.end('web@node03');
+    expect(fix.status()).toBe(`gate: ${RECOVERING}`);
+    await fix.poll();
+    expect(fix.status()).toBe('done: 2 steps done in 0:04; nothing is down');
+    expect(fix.records.at(-1)).toMatchObject({ outcome: 'done', durationMs: 4000 });
+    expect(fix.rollouts.running()).toEqual([]);
+  });
+
+  it('starts the members of a quorum together', async () => {
+    const fix = await beginFix({
+      'db@node02': FAILED,
+      'db@node03': FAILED,
+      'app@node02': STOPPED,
+      'app@node03': STOPPED,
+    });
+    expect(fix.running()).toEqual(['db@node02', 'db@node03']);
+  });
+
+  it('waits for the vote of a repaired member before a step that stops a running unit', async () => {
+    const fix = await beginFix({ 'db@node02': FAILED, 'db@node03': FAILED });
+    await fix.end('db@node02');
+    expect(fix.status()).toMatch(/^gate: waiting for 2 of 3 votes/u);
+    await fix.poll({ 'db@node03': FAILED });
+    expect(fix.running()).toEqual(['db@node03']);
+  });
+
+  it.each<[string, Faults, ActionOutcome, RegExp]>([
+    ['continues after a failed step that stopped nothing', TWO_FAILED, 'failed', /^running/u],
+    ['stops after a cancelled step', TWO_FAILED, 'cancelled', /^stopped: stopped after a failure/u],
+    [
+      'stops after a failed step that stopped a unit',
+      { 'db@node02': FAILED },
+      'failed',
+      /^stopped: stopped after a failure/u,
+    ],
+  ])('%s', async (_, faults, outcome, status) => {
+    const fix = await beginFix(faults);
+    await fix.end(fix.running()[0] ?? '', outcome);
+    expect(fix.status()).toMatch(status);
+  });
+
+  it('skips a step that is not needed, and treats the return of its fault as a new problem', async () => {
+    const world = threeServices(TWO_FAILED);
+    const plan = world.fix();
+    world.poll(ONE_FAILED);
+    const fix = await begin(world, plan, { refused: 'web@node02' });
+    expect(fix.status()).toMatch(/^running: skipped \w+ web@node02 \(not needed at present\)$/u);
+    await fix.poll({ 'web@node02': FAILED });
+    await fix.end('web@node03');
+    expect(fix.status()).toMatch(/^gate: .*node02.*new problem/u);
+  });
+
+  it('gives up 15 s after its last step if nothing recovers', async () => {
+    const fix = await beginFix(ONE_FAILED);
+    await fix.end('web@node03');
+    const { length } = fix.reports;
+    await fix.wait(14_999);
+    expect(fix.reports).toHaveLength(length);
+    await fix.wait(1);
+    expect(fix.status()).toMatch(/^stopped: not fixed: web on node03, /u);
+    expect(fix.records.at(-1)).toMatchObject({ outcome: 'stopped' });
+  });
+
+  it('waits for a starting unit, but no longer than a gate does', async () => {
+    const fix = await beginFix(ONE_FAILED);
+    await fix.poll({ 'web@node03': STARTING });
+    await fix.end('web@node03');
+    await fix.wait(119_999);
+    expect(fix.status()).toBe(`gate: ${RECOVERING}`);
+    await fix.wait(1);
+    expect(fix.status()).toMatch(/^stopped: not fixed/u);
+  });
+
+  it('can be paused after its last step', async () => {
+    const fix = await beginFix(ONE_FAILED);
+    await fix.steer('pause');
+    await fix.end('web@node03');
+    expect(fix.status()).toBe('paused: paused');
+  });
+});
+
+describe('a rolling restart', () => {
+  it('begins a batch only after the whole batch before it, and a new poll of all voters', async () => {
+    const rollout = await beginRestart(WEBS, 2);
+    await rollout.end('web@node01');
+    await rollout.poll();
+    expect(rollout.running()).toEqual(['web@node02']);
+    await rollout.end('web@node02');
+    expect(rollout.running()).toEqual([]);
+    await rollout.poll();
+    expect(rollout.running()).toEqual(['web@node03']);
+  });
+
+  it('polls the voters at the gate, even if they are no targets', async () => {
+    const rollout = await beginRestart(WEBS.slice(0, 2));
+    await rollout.end('web@node01');
+    expect([...rollout.polled]).toEqual(['node01', 'node02', 'node03']);
+  });
+
+  it('waits for a starting unit only on the nodes that it has touched', async () => {
+    const rollout = await beginRestart();
+    await rollout.end('web@node01');
+    await rollout.poll({ 'app@node01': STARTING });
+    expect(rollout.status()).toMatch(/^gate: waiting for app on node01: starting/u);
+    await rollout.poll({ 'app@node03': STARTING });
+    expect(rollout.running()).toEqual(['web@node02']);
+  });
+
+  it('does not continue while the restarted instance still fails requests', async () => {
+    const world = threeServices();
+    world.readLog({ ...failingUntil(world.now() + 9000), atMs: world.now() + 9000 });
+    const rollout = await begin(world, world.plan('restart', WEBS));
+    await rollout.end('web@node01');
+    await rollout.poll();
+    expect(rollout.status()).toMatch(/^gate: waiting for web on node01: /u);
+  });
+
+  it('stops when the gate has been closed for its whole time', async () => {
+    const rollout = await beginRestart();
+    await rollout.end('web@node01');
+    await rollout.wait(119_999);
+    expect(rollout.status()).toMatch(/^gate/u);
+    await rollout.wait(1);
+    expect(rollout.status()).toMatch(/^stopped: stopped after 2 min/u);
+  });
+
+  it('stops after a failure even if the failed step stopped nothing', async () => {
+    const world = threeServices(ONE_FAILED);
+    const rollout = await begin(world, world.plan('restart', WEBS));
+    await rollout.end('web@node03', 'failed');
+    expect(rollout.status()).toMatch(/^stopped: stopped after a failure/u);
+  });
+
+  it('cannot be paused or resumed after an abort', async () => {
+    const rollout = await beginRestart();
+    for (const how of ['abort', 'pause', 'resume'] as const) await rollout.steer(how);
+    await rollout.end('web@node01');
+    expect(rollout.status()).toMatch(/^stopped: aborted/u);
+    expect(rollout.cancelled).toEqual([]);
+  });
+
+  it('ignores a resume without a pause', async () => {
+    const rollout = await beginRestart();
+    await rollout.end('web@node01');
+    const { length } = rollout.reports;
+    await rollout.steer('resume');
+    expect(rollout.reports).toHaveLength(length);
+  });
+});
+
+describe('a rollout without gates', () => {
+  const beginStop = () => {
+    const world = threeServices();
+    return begin(world, world.plan('stop', ['app@node01', 'web@node01', 'app@node02', 'web@node02']));
+  };
+
+  it.each<[ActionOutcome, string[]]>([
+    ['succeeded', ['web@node01', 'web@node02']],
+    ['failed', ['web@node02']],
+    ['cancelled', []],
+  ])('continues after a step on node01 that has %s with %j', async (outcome, next) => {
+    const rollout = await beginStop();
+    await rollout.end('app@node01', outcome);
+    await rollout.end('app@node02');
+    expect(rollout.running()).toEqual(next);
+    for (const target of next) await rollout.end(target);
+    expect(rollout.status()).toMatch(outcome === 'succeeded' ? /^done: 4 of 4/u : /^stopped/u);
+  });
+});
+
+describe('a confirmed plan', () => {
+  it('does not run without its audit record', async () => {
+    const world = threeServices();
+    const rollout = await begin(world, { ...world.plan('restart', WEBS), own: REBOOT }, { canAudit: false });
+    expect(rollout.records).toMatchObject([{ phase: 'rollout-begin', own: 'reboot' }]);
+    expect([rollout.status(), rollout.running()]).toEqual([
+      'stopped: nothing ran: the disk is full – free space',
+      [],
+    ]);
+  });
+
+  it('does not run without steps', async () => {
+    const world = threeServices();
+    expect((await begin(world, { ...world.fix(), refusals: [] })).status()).toBe(
+      'stopped: nothing ran: no targets',
+    );
+  });
+
+  it('with one step is cancelled by an abort, but not by a pause', async () => {
+    const rollout = await beginRestart(['web@node01']);
+    await rollout.steer('pause');
+    expect(rollout.cancelled).toEqual([]);
+    await rollout.steer('abort');
+    expect(rollout.cancelled).toEqual(['action']);
+  });
+});

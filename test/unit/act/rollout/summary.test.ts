@@ -1,0 +1,114 @@
+/** Tests the texts that describe a rollout while it runs and when it has ended. */
+import { describe, expect, it } from 'vitest';
+import {
+  currentStepNumber,
+  RECOVERING,
+  rolloutName,
+  rolloutText,
+  rolloutTitle,
+  stepLabel,
+} from '../../../../src/act/plan/rollout-text.ts';
+import {
+  doneSummary,
+  notFixedText,
+  passedOverText,
+  stoppedSummary,
+} from '../../../../src/act/rollout/summary.ts';
+import { REBOOT } from '../../../../src/model/actions/own-command.ts';
+import type { Rollout, RolloutPlan } from '../../../../src/model/rollout.ts';
+import { FAILED, rolloutAt, targetOf, threeServices } from './three-services.ts';
+
+const WEBS = [1, 2, 3, 4, 5, 6].map((number) => `web@node0${number}`);
+const TWO_FAILED = { 'web@node02': FAILED, 'web@node03': FAILED };
+
+const six = threeServices({}, 6);
+const restart = six.plan('restart', WEBS);
+
+describe('the name of a rollout', () => {
+  const ofJobs = (plan: RolloutPlan): RolloutPlan => ({
+    ...plan,
+    steps: plan.steps.map((step) => ({ ...step, plan: { ...step.plan, isJob: true } })),
+  });
+
+  it('begins with its verb', () => {
+    expect(rolloutName(restart)).toBe('restart the marked');
+    expect(rolloutName(ofJobs(restart))).toBe('run the marked');
+    expect(rolloutName(ofJobs(threeServices(TWO_FAILED).fix()))).toBe('fix the cluster');
+    expect(rolloutName({ ...restart, verb: 'run', own: REBOOT, name: 'reboot all' })).toBe('reboot all');
+  });
+
+  it('counts the targets only if some but not all are left out', () => {
+    expect(rolloutTitle(restart)).toBe('Restart the marked');
+    expect(rolloutTitle({ ...restart, steps: [] })).toBe('Restart the marked');
+    const resets = threeServices(TWO_FAILED).plan('reset-failed', ['node01', 'node02', 'node03']);
+    expect(rolloutTitle(resets)).toMatch(/ 2 of 3 targets$/u);
+  });
+
+  it('names the service of a step only if there are several', () => {
+    const web = targetOf('web@node01');
+    const join = { kind: 'step', step: 'join', node: 'node01' } as const;
+    expect(stepLabel(restart, web)).toBe('node01');
+    expect(stepLabel({ ...restart, targets: [web, targetOf('db@node01')] }, web)).toBe('web@node01');
+    expect(stepLabel({ ...restart, targets: [join] }, join)).toBe('join@node01');
+  });
+});
+
+describe('the progress of a rollout', () => {
+  it.each<[string, number, Parameters<typeof rolloutAt>[1][], Partial<Rollout>]>([
+    ['starting', 1, [], {}],
+    ['working on node02', 2, ['failed', 'running'], {}],
+    ['working on node01, node02, node03', 1, ['running', 'running', 'running'], {}],
+    ['working on 4 steps', 1, ['running', 'running', 'running', 'running'], {}],
+    ['working on node01, then pausing', 1, ['running'], { asked: 'pause' }],
+    ['working on node01, then stopping; a remark', 1, ['running'], { asked: 'abort', words: 'a remark' }],
+    ['node03 is next, waiting', 2, ['succeeded', 'succeeded'], { state: 'gate', words: 'waiting' }],
+    [RECOVERING, 1, ['succeeded'], { state: 'gate', words: RECOVERING }],
+    ['paused', 1, ['succeeded'], { state: 'paused', words: 'paused' }],
+  ])('is "%s" at step %d', (text, number, progress, more) => {
+    const rollout = { ...rolloutAt(restart, ...progress), ...more };
+    expect([rolloutText(rollout), currentStepNumber(rollout)]).toEqual([text, number]);
+  });
+
+  it('names a step of a fix that has not helped', () => {
+    const fix = threeServices({ 'web@node02': FAILED, 'web@node03': { isFrozen: true } }).fix();
+    expect(rolloutText(rolloutAt(fix, 'failed', 'running'))).toBe(
+      'thaw web@node03 did not help; working on restart web@node02',
+    );
+    expect(rolloutText(rolloutAt(fix, 'succeeded', 'running'))).toBe('working on restart web@node02');
+  });
+
+  it('is that of the action if there is only one', () => {
+    const plan = six.plan('restart', ['web@node01']);
+    expect(rolloutText({ ...rolloutAt(plan, 'refused'), words: 'no ssh' })).toBe('refused: no ssh');
+    expect(rolloutText({ ...rolloutAt(plan, 'failed'), words: 'exit 1' })).toBe('exit 1');
+  });
+});
+
+describe('the summary of a rollout', () => {
+  it('lists at most four names and four failures', () => {
+    const summary = (rollout: Rollout): string => stoppedSummary('aborted', rollout, six.cluster());
+    expect(summary(rolloutAt(restart, 'succeeded', 'unverified'))).toBe(
+      'aborted; done node01, node02; node02: unverified; not started node03, node04, node05, node06',
+    );
+    expect(summary(rolloutAt(restart))).toMatch(/^aborted; none done; not started node01, .* and \d \w+$/u);
+    expect(summary(rolloutAt(restart, ...WEBS.map(() => 'failed' as const))).match(/failed/gu)).toHaveLength(
+      4,
+    );
+  });
+
+  it('explains the steps that a fix has not run, but not the targets that another rollout has left out', () => {
+    const { cluster, fix, poll } = threeServices(TWO_FAILED);
+    const leftOut = [{ target: targetOf('app@node01'), why: 'no ssh' }];
+    const rollout = rolloutAt({ ...fix(), leftOut }, 'succeeded');
+    expect(passedOverText(rollout, rollout.steps, cluster())).toBe('');
+    poll();
+    expect(stoppedSummary('aborted', rollout, cluster())).toBe(
+      'aborted; done restart web@node02; not started restart web@node03 (no longer needed); left out app@node01 (no ssh)',
+    );
+    expect(doneSummary(rolloutAt({ ...restart, leftOut }), six.cluster(), 1000)).not.toContain('left out');
+  });
+
+  it('admits that the reason for an unfinished fix is not known', () => {
+    expect(notFixedText(six.cluster())).toBe('not fixed: something is still down');
+  });
+});

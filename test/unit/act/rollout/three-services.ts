@@ -1,0 +1,147 @@
+/** A small cluster whose faults a test sets directly. It is much faster to judge than the built-in topology. */
+
+import { planRequest } from '../../../../src/act/rollout/fix.ts';
+import type { Action, ActionOutcome, ActionTarget, Plan, Verb } from '../../../../src/model/action.ts';
+import type { Observation, UnitFacts } from '../../../../src/model/observation.ts';
+import type { Rollout, RolloutPlan, RolloutStep } from '../../../../src/model/rollout.ts';
+import type { UnitTraffic } from '../../../../src/model/traffic.ts';
+import { topologyOf } from '../../diagnose/shop.ts';
+import {
+  type Answers,
+  fail,
+  judged,
+  pass,
+  round,
+  rounds,
+  START,
+  seen,
+  unit,
+  worldOf,
+} from '../../diagnose/world.ts';
+
+const topology = topologyOf(`
+name: small
+services:
+  - { name: db, unit: db.service, quorum: {}, checks: [{ id: role, kind: http, port: 1, fields: [{ name: role, role: raft }] }] }
+  - { name: app, unit: app.service, requires: [db.service], after: [db.service], checks: [{ id: port, kind: tcp, port: 2 }] }
+  - { name: web, unit: web.service, checks: [{ id: port, kind: tcp, port: 3 }] }
+`);
+
+export const FAILED = { active: 'failed', sub: 'failed', result: 'exit-code', exitHow: 1, exitCode: 1 };
+export const STOPPED = { active: 'inactive', sub: 'dead', inactiveEnterMs: 999_000 };
+export const STARTING = { active: 'activating', sub: 'start', inactiveExitMs: 1_000_000 };
+export const RETRYING = { ...FAILED, active: 'activating', sub: 'auto-restart', restarts: 3 };
+
+/** The units that do not simply run, by instance. Their checks fail. */
+export type Faults = Readonly<Record<string, Partial<UnitFacts>>>;
+
+/** Parses "web@node01" or "node01". */
+export const targetOf = (name: string): ActionTarget => {
+  const [service = '', node] = name.split('@');
+  return node === undefined ? { kind: 'node', node: name } : { kind: 'instance', service, node };
+};
+
+/** Every node runs `db`, which has a quorum, `app`, which requires it, and `web`, which is independent. */
+export const threeServices = (initial: Faults = {}, nodes = 3) => {
+  let world = worldOf(nodes, undefined, topology);
+  const names = world.inventory.nodes.map(({ name }) => name);
+  const observe = (observations: readonly Observation[]): void => {
+    world = seen(world, observations);
+    world = { ...world, previous: judged(world) };
+  };
+  const snapshotOf = (node: string, faults: Faults): Observation => {
+    const units = topology.services.map(({ name }) =>
+      unit(name, { unitFile: 'enabled', activeEnterMs: 1000, ...faults[`${name}@${node}`] }),
+    );
+    const snapshot = {
+      atMs: world.nowMs,
+      monotonicMs: 1_000_000 + world.nowMs - START,
+      bootId: 'first',
+      units,
+    };
+    return { kind: 'units', node, snapshot };
+  };
+  /** Replaces all faults, and polls twice in 4 s. */
+  const poll = (faults: Faults = {}, answers?: Answers): void => {
+    const leader = names.find((node) => faults[`db@${node}`] === undefined);
+    const usual: Answers = (target, atMs) =>
+      faults[target.instance]
+        ? fail(atMs, 'refused')
+        : pass(target, atMs, { role: target.node === leader ? 'leader' : 'follower' });
+    for (let polls = 0; polls < 2; polls += 1) {
+      world = seen(
+        world,
+        names.map((node) => snapshotOf(node, faults)),
+      );
+      world = round(world, (target, atMs) => answers?.(target, atMs) ?? usual(target, atMs));
+    }
+  };
+  world = seen(
+    world,
+    names.map((node) => ({ kind: 'link', node, link: { state: 'up', sinceMs: START } })),
+  );
+  poll(initial);
+  const cluster = () => world.previous ?? judged(world);
+  return {
+    cluster,
+    poll,
+    observe,
+    losePower: (node: string): void => {
+      const failure = { kind: 'timeout', detail: 'no answer', remedy: '' } as const;
+      world = seen(world, [{ kind: 'link', node, link: { state: 'failed', sinceMs: world.nowMs, failure } }]);
+      world = rounds(world, 5, (target, atMs) => (target.node === node ? fail(atMs, 'timeout') : undefined));
+    },
+    now: () => world.nowMs,
+    /** Reads the access log of a unit on node01. */
+    readLog: (traffic: Partial<UnitTraffic>): void => {
+      const usual = { unit: 'web.service', atMs: world.nowMs, perSecond: 5, failedShare: 0 };
+      observe([
+        {
+          kind: 'traffic',
+          node: 'node01',
+          answer: [{ ...usual, failures: [], workingPaths: [], ...traffic }],
+        },
+      ]);
+    },
+    fix: () => planRequest({ verb: 'fix', cluster: cluster(), sudo: false }),
+    plan: (verb: Verb, targets: readonly string[], batch = 1) =>
+      planRequest({
+        verb,
+        targets: targets.map(targetOf),
+        name: 'the marked',
+        batch,
+        cluster: cluster(),
+        sudo: false,
+      }),
+  };
+};
+
+export type ThreeServices = ReturnType<typeof threeServices>;
+
+/** An access log in which a fifth of the requests have failed until `lastMs`. */
+export const failingUntil = (lastMs: number): Partial<UnitTraffic> => ({
+  failedShare: 0.2,
+  failures: [{ path: '/pay', outcome: '502', count: 20, sinceMs: START, lastMs, standing: 'new' }],
+});
+
+export const endedAction = (plan: Plan, outcome: ActionOutcome): Action => ({
+  id: 'action',
+  plan,
+  phase: 'done',
+  startedAtMs: START,
+  outcome,
+  words: outcome,
+});
+
+/** Returns a rollout whose first steps are running or have these outcomes. All other steps wait. */
+export const rolloutAt = (
+  plan: RolloutPlan,
+  ...progress: readonly (ActionOutcome | 'running')[]
+): Rollout => {
+  const steps = plan.steps.map((step, index): RolloutStep => {
+    const state = progress[index];
+    if (state === undefined || state === 'running') return { ...step, state: state ?? 'waiting' };
+    return { ...step, state: 'ended', action: endedAction(step.plan, state) };
+  });
+  return { id: 'rollout', plan, steps, state: 'running', startedAtMs: START, words: '' };
+};

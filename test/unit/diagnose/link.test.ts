@@ -1,0 +1,62 @@
+/** Tests which faults are merged into one cause, and which fault explains another. */
+import { expect, it } from 'vitest';
+import { subjectName } from '../../../src/model/finding.ts';
+import { topologyOf } from './shop.ts';
+import { fail, judged, looked, rounds, seen, sick, unit, worldOf } from './world.ts';
+
+const worldWith = (nodes: number, ...services: readonly { name: string; [key: string]: unknown }[]) => {
+  const withUnits = services.map((service) => ({ ...service, unit: `${service.name}.service` }));
+  return rounds(
+    worldOf(nodes, undefined, topologyOf(JSON.stringify({ name: 'test', services: withUnits }))),
+    6,
+  );
+};
+
+const failedAgo = (name: string, ms: number) =>
+  unit(name, {
+    active: 'failed',
+    sub: 'failed',
+    result: 'exit-code',
+    exitCode: 1,
+    inactiveEnterMs: 1_000_000 - ms,
+    stateChangeMs: 1_000_000 - ms,
+  });
+
+it.each([
+  [2000, 1],
+  [600_000, 2],
+])('two services that fail alike on one node, %d ms apart, are %d causes', (apartMs, count) => {
+  const world = worldWith(1, { name: 'mail' }, { name: 'web' });
+  const units = [failedAgo('mail', 1000), failedAgo('web', 1000 + apartMs)];
+  expect(judged(looked(world, 'node01', units)).causes).toHaveLength(count);
+});
+
+it.each([
+  [{}, 1],
+  [{ job: true }, 0],
+  [{ system: true }, 0],
+])('failing requests beside a failed unit with %j have %d causes', (kind, count) => {
+  const units = [failedAgo('other', 1000), unit('web')];
+  const world = looked(worldWith(1, { name: 'other', ...kind }, { name: 'web' }), 'node01', units);
+  const atMs = world.nowMs;
+  const failures = [
+    { path: '', outcome: '502', count: 20, sinceMs: atMs, lastMs: atMs, standing: 'new' } as const,
+  ];
+  const answer = [{ unit: 'web.service', atMs, perSecond: 5, failedShare: 0.9, failures, workingPaths: [] }];
+  const { findings } = judged(
+    seen(world, [
+      { kind: 'link', node: 'node01', link: { state: 'up', sinceMs: atMs } },
+      { kind: 'traffic', node: 'node01', answer },
+    ]),
+  );
+  expect(findings.find((one) => one.kind === 'failing-requests')?.causedBy).toHaveLength(count);
+});
+
+it('one silent member of three does not explain why the other two have no quorum', () => {
+  const checks = [{ id: 'role', kind: 'http', port: 80, fields: [{ name: 'role', role: 'raft' }] }];
+  const world = rounds(worldWith(3, { name: 'db', quorum: {}, checks }), 10, ({ node }, atMs) =>
+    node === 'node03' ? fail(atMs, 'refused') : sick(atMs, {}),
+  );
+  const blamed = judged(world).causes.flatMap(({ subjects }) => subjects.map(subjectName));
+  expect(blamed.toSorted()).toEqual(['db@node01', 'db@node02', 'db@node03']);
+});
