@@ -177,11 +177,11 @@ it('quotes an error as a note if the journal has no time before it', async () =>
   });
 });
 
-/** Restarts `server` on node01, and calls `during` while it starts. Resolves with the audited result. */
+/** Restarts `server` on node01, and calls `during` just after the command. Resolves with the audited result. */
 const restartWith = async (simulation: Simulation, server: string, during: () => void) => {
-  const { clock, world, run, audit } = simulation;
+  const { clock, wires, run, audit } = simulation;
   const stop = clock.every(200, () => {
-    if (world.node('node01')?.manager?.unit(`${server}.service`)?.active === 'active') return;
+    if (!wires.sent.some(({ line }) => line.startsWith(`sudo -n systemctl restart -- ${server}`))) return;
     stop();
     during();
   });
