@@ -67,12 +67,13 @@ it('starts no stale replica while the primary has no power, also from a console 
 });
 
 it("needs the name to run a timer's job that would start a stale replica through Requires=", async () => {
-  const script = `cd /etc/systemd/system
+  // Discovery ignores a timer that is not enabled, so only systemd knows what its job requires.
+  const script = `cd /run/systemd/system
     printf '[Unit]\\nRequires=${PATRONI}.service\\n[Service]\\nType=oneshot\\nExecStart=true\\n' >dump.service
-    printf '[Timer]\\nOnCalendar=*-07-01\\n[Install]\\nWantedBy=timers.target\\n' >dump.timer
-    systemctl daemon-reload; systemctl enable -q --now dump.timer`;
-  await Promise.all(nodes.map((node) => sh(node, script)));
+    printf '[Timer]\\nOnCalendar=*-07-01\\n' >dump.timer
+    systemctl daemon-reload; systemctl start dump.timer`;
   const { at, session, leader, replicas } = await withStaleReplicas();
+  await sh(replicas[0] as Node, script);
   await onHost(leader, 'systemctl', 'stop', PATRONI);
   await session.until(new RegExp(`${NEXT_LABEL}  .* patroni on ${leader} `, 'u'));
   await session.press('3', '/', ...'dump.timer', 'enter');
