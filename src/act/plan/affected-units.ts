@@ -8,10 +8,10 @@ import { deadUnits, fileObstacle } from '../../diagnose/health/units-to-start.ts
 import type { ActionRequest, LeftDown, PendingJob, Plan, Verb } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { ClusterNode } from '../../model/inventory.ts';
+import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import { instanceAt, isSystemdSilent } from '../../model/lookup.ts';
-import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
+import type { NodeUnits, UnitFacts, UnitSettings } from '../../model/observation.ts';
 import {
   closure,
   mainServices,
@@ -45,6 +45,16 @@ export type ActionContext = ActionRequest & {
   readonly known: ClusterNode | undefined;
   /** The newest systemd snapshot of that node. */
   readonly snapshot: NodeUnits | undefined;
+};
+
+/** What is known about the node on which an action runs. */
+export type NodeFacts = Pick<ActionContext, 'cluster' | 'topology' | 'known' | 'snapshot'> & {
+  readonly node: NodeName;
+  /**
+   * The settings of the node's units. They are undefined until a plan is first shown, and are always read before a
+   * command is sent. A unit whose settings could not be read is missing from the map.
+   */
+  readonly settings: ReadonlyMap<UnitName, UnitSettings> | undefined;
 };
 
 /** Returns the newest systemd state of a unit; for a service of several units, that of the one deciding its health. */

@@ -9,9 +9,7 @@ import { staysDownFor } from '../../diagnose/steps/start-warnings.ts';
 import type { OwnCommand } from '../../model/action.ts';
 import { isBuiltInReboot } from '../../model/actions/own-command.ts';
 import { verbs } from '../../model/actions/verbs.ts';
-import type { NodeName } from '../../model/inventory.ts';
 import { isSystemdSilent } from '../../model/lookup.ts';
-import type { UnitSettings } from '../../model/observation.ts';
 import {
   changedUnits,
   changesOfKind,
@@ -22,19 +20,9 @@ import { isJobType, propagate } from '../../model/propagation.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { asWatched, isDownForGood, isOnCall, unitIn } from '../../model/unit.ts';
-import { type ActionContext, type AffectedUnits, startedBy } from './affected-units.ts';
+import { type ActionContext, type AffectedUnits, type NodeFacts, startedBy } from './affected-units.ts';
 import { rebootChanges } from './reboot.ts';
 import { unitList } from './unit-names.ts';
-
-/** What is known about the node on which an action runs. */
-export type NodeFacts = Pick<ActionContext, 'cluster' | 'topology' | 'known' | 'snapshot'> & {
-  readonly node: NodeName;
-  /**
-   * The settings of the node's units. They are undefined until a plan is first shown, and are always read before a
-   * command is sent. A unit whose settings could not be read is missing from the map.
-   */
-  readonly settings: ReadonlyMap<UnitName, UnitSettings> | undefined;
-};
 
 /** The input of all safety checks. It deliberately has neither the verb nor the target of the action. */
 export type ChangeSet = NodeFacts & { readonly changes: readonly PlannedChange[] };

@@ -18,7 +18,7 @@ import {
   isTransient,
   unitIn,
 } from '../../model/unit.ts';
-import type { NodeFacts } from './changes.ts';
+import type { NodeFacts } from './affected-units.ts';
 
 /** Returns the units that pull in this one and are not disabled themselves. */
 const pulledInBy = ({ settings, snapshot }: NodeFacts, unit: UnitName): readonly UnitName[] =>

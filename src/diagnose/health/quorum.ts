@@ -152,7 +152,7 @@ export const newestLeader = (members: readonly Member[]): Member | undefined =>
 export const hasFieldOf = ({ checks }: Service, wanted: BodyField['role']): boolean =>
   checks.some((check) => fieldsOf(check).some(({ role }) => role === wanted));
 
-export const reportsRoles = (service: Service): boolean => hasFieldOf(service, 'raft');
+const reportsRoles = (service: Service): boolean => hasFieldOf(service, 'raft');
 
 /**
  * Returns the peer port of a service that is only guessed to be a group; undefined for other services, and for a group
