@@ -1,8 +1,9 @@
-/** Reads from the audit log what the consoles have done, so that their restarts are not taken for a fault. */
+/** Reads from the audit log what the consoles have done, so that their restarts and reboots are not taken for a fault. */
 
 import { isOfCluster } from '../act/audit/model.ts';
 import { readAuditSince } from '../act/audit-file/read.ts';
 import type { Config } from '../config/types.ts';
+import { REBOOT } from '../model/actions/own-command.ts';
 import type { CollectorContext } from '../observe/systemd/collector.ts';
 
 /** An action without a recorded outcome is assumed to last this long, ms. */
@@ -10,12 +11,13 @@ const LONGEST_ACTION_MS = 120_000;
 
 /** If the audit log cannot be read, no action is known, and every restart counts. */
 export const ownActionsIn =
-  ({ audit, inventory }: Config): NonNullable<CollectorContext['ownActions']> =>
+  ({ audit, inventory, commands = [] }: Config): NonNullable<CollectorContext['ownActions']> =>
   async (node, sinceMs) =>
     (await readAuditSince(audit.file, sinceMs - LONGEST_ACTION_MS)).entries
       .filter((entry) => entry.node === node && isOfCluster(entry, inventory))
-      .map(({ units, takesAlong, starts, atMs, end }) => ({
+      .map(({ units, takesAlong, starts, own, atMs, end }) => ({
         units: [...units, ...takesAlong, ...starts],
+        isReboot: [...commands, REBOOT].find(({ name }) => name === own)?.reboots === true,
         fromMs: atMs,
         toMs: atMs + (end?.durationMs ?? LONGEST_ACTION_MS),
       }));

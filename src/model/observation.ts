@@ -424,8 +424,12 @@ export const nodeAnswersSchema = z.object({
   rights: rightsSchema,
   /** When units were started, by our clock, as far as it counts towards a start limit that a plan cannot clear. */
   starts: mapOf(z.string(), z.array(number)),
-  /** The latest series of restarts of each unit, and of `BOOTS`, by our clock. */
-  restarts: z.object({ bootId: z.string().optional(), series: mapOf(z.string(), restartSeriesSchema) }),
+  /** The latest series of restarts of each unit, and of `BOOTS`, and when this boot was first seen, by our clock. */
+  restarts: z.object({
+    bootId: z.string().optional(),
+    bootSeenMs: maybe,
+    series: mapOf(z.string(), restartSeriesSchema),
+  }),
   logSamples: z.array(logSampleSchema),
   logErrors: logErrorsSchema,
   traffic: trafficSchema,

@@ -1,6 +1,14 @@
 /** What operators do every day notifies nobody, unless it takes too long, gets worse or repeats. */
+
 import { expect, it } from 'vitest';
-import { downSentence, HEALTHY, LOST_QUORUM, unreachableNode } from '../helpers/screen-text.ts';
+import { palette } from '../helpers/keys.ts';
+import {
+  downSentence,
+  HEALTHY,
+  LOST_QUORUM,
+  READY_FOR_YES,
+  unreachableNode,
+} from '../helpers/screen-text.ts';
 import { openSimulated, simulate } from './harness/simulated.ts';
 
 const UNIT = 'fiberlb.service';
@@ -76,6 +84,29 @@ it('takes one reboot for none, and four for one lasting fault, which status sees
   await screen.until(sentence);
   expect(alerts()).toEqual([sentence]);
   expect(await run('status')).toMatchObject({ exitCode: 1, stdout: expect.stringContaining(sentence) });
+});
+
+it('does not count the reboots that a console has requested, but counts those that follow', async () => {
+  const { world, clock, open, run, audit } = simulate();
+  const screen = await open([], { columns: 100, rows: 24 });
+  await screen.until(HEALTHY);
+  await screen.press('2', 'down');
+  for (let reboots = 0; reboots < 3; reboots += 1) {
+    await screen.press('2', ...palette('reboot'));
+    expect(await screen.until(READY_FOR_YES)).toContain('Reboot node02');
+    await screen.press('ctrl-y');
+    await clock.advance(70_000);
+  }
+  expect(audit().filter(({ outcome }) => outcome === 'succeeded')).toHaveLength(3);
+  expect(screen.text()).not.toContain('fails repeatedly');
+  expect(await run('status')).toMatchObject({ exitCode: 0 });
+
+  for (let reboots = 0; reboots < 3; reboots += 1) {
+    world.reboot('node02');
+    await clock.advance(60_000);
+  }
+  await screen.until('node02 fails repeatedly: it reboots.');
+  expect(JSON.parse((await run('status', '--json')).stdout).causes).toMatchObject([{ rhythm: { count: 3 } }]);
 });
 
 it('counts restarts by hand from the third on, until they end, and not what they take along', async () => {

@@ -69,6 +69,7 @@ export type Collected = Observation | { readonly kind: 'view'; readonly data: Vi
 /** An action that a console has run, with the units that it affected and its duration by our clock, ms. */
 export type OwnAction = {
   readonly units: readonly UnitName[];
+  readonly isReboot: boolean;
   readonly fromMs: number;
   readonly toMs: number;
 };

@@ -1,5 +1,5 @@
 /**
- * Counts the boots of a node, and the restarts of its units that no console has requested. Restarts after a crash are
+ * Counts the boots of a node and the restarts of its units that no console has requested. Restarts after a crash are
  * left out too, because systemd counts those itself.
  */
 
@@ -27,9 +27,9 @@ const LEAD_MS = 10_000;
 /** The times in a journal and in the audit log may differ by this much, ms. */
 const SLACK_MS = 2000;
 
-/** Returns the last series in `times` (oldest first): those after the last gap of more than `apartMs`. */
-const latestSeries = (times: readonly number[], apartMs: number): readonly number[] =>
-  times.slice(times.findLastIndex((ms, index) => ms - (times[index - 1] ?? -Infinity) > apartMs));
+/** Returns the last series in `times` (oldest first): those after the last gap of more than `APART_MS`. */
+const latestSeries = (times: readonly number[]): readonly number[] =>
+  times.slice(times.findLastIndex((ms, index) => ms - (times[index - 1] ?? -Infinity) > APART_MS));
 
 const recurrenceOf = (times: readonly number[]): Recurrence => ({
   count: times.length,
@@ -37,7 +37,7 @@ const recurrenceOf = (times: readonly number[]): Recurrence => ({
   lastMs: times.at(-1) ?? 0,
 });
 
-/** When each unit was restarted, and when the node booted (`BOOTS`): oldest first, by our clock, ms. */
+/** When each unit was restarted, and when the node booted: oldest first, by our clock, ms. */
 const readRestarts = async (
   shell: NodeShell,
   units: readonly UnitName[],
@@ -52,7 +52,8 @@ const readRestarts = async (
   const newestMs =
     monotonicMs === undefined ? Math.min(atMs, atUs / 1000) : atMs - monotonicMs + newestUs / 1000;
   const aheadMs = atUs / 1000 - newestMs;
-  const times = new Map([BOOTS, ...units].map((key): [string, number[]] => [key, []]));
+  const times = new Map(units.map((key): [string, number[]] => [key, []]));
+  const bootTimes: number[] = [];
   /** The units whose next start is automatic, after a boot or a crash, and so does not count as a restart. */
   let expected = new Set<string>();
   for (const [index, { line, boot, monotonicUs = 0 }] of [...entries.entries()].toReversed()) {
@@ -61,13 +62,13 @@ const readRestarts = async (
     );
     const isEarly = monotonicUs / 1000 < BOOT_MS;
     if (boot !== entries[index + 1]?.boot && (line.unit === JOURNALD || isEarly)) {
-      times.get(BOOTS)?.push(ourMs);
+      bootTimes.push(ourMs);
       expected = new Set(units);
     }
     if (!line.text.startsWith('Started ')) expected.add(line.unit);
     else if (!expected.delete(line.unit) && !isEarly) times.get(line.unit)?.push(ourMs);
   }
-  return { times, aheadMs };
+  return { times, bootTimes, aheadMs };
 };
 
 /**
@@ -91,6 +92,41 @@ const startedBefore = async (
 const isDuring = (ms: number, { fromMs, toMs }: OwnAction): boolean =>
   ms > fromMs - SLACK_MS && ms < toMs + SLACK_MS;
 
+/** Whether a console asked for the boot at `ms`. A request explains only one boot, so that a boot loop still counts. */
+const isRequestedBoot = (actions: readonly OwnAction[], ms: number, previousBootMs = 0): boolean =>
+  actions.some(
+    ({ isReboot, fromMs }) =>
+      isReboot && fromMs > Math.max(previousBootMs, ms - BOOTS_APART_MS) && fromMs < ms + SLACK_MS,
+  );
+
+/** Adds a boot to the series, or begins a new series with it. */
+const withBoot = (boots: Recurrence | undefined, atMs: number): Recurrence =>
+  boots === undefined || atMs - boots.lastMs > BOOTS_APART_MS
+    ? recurrenceOf([atMs])
+    : { ...boots, count: boots.count + 1, lastMs: atMs };
+
+/**
+ * Counts the boots that no console has requested. The journal may be unreadable or volatile, so it only supplies those
+ * from before the first reading, and the later ones are counted as they are observed.
+ */
+const countBoots = async (
+  { atMs, bootId }: NodeUnits,
+  known: { readonly bootId?: string; readonly bootSeenMs?: number; readonly boots?: Recurrence },
+  inJournal: readonly number[],
+  actionsSince: (ms: number) => Promise<readonly OwnAction[]>,
+) => {
+  const { boots, bootSeenMs = atMs } = known;
+  if (known.bootSeenMs !== undefined && known.bootId !== bootId) {
+    const isRequested = isRequestedBoot(await actionsSince(atMs - BOOTS_APART_MS), atMs, bootSeenMs);
+    return { bootSeenMs: atMs, boots: isRequested ? boots : withBoot(boots, atMs) };
+  }
+  const [firstMs] = inJournal;
+  if (boots !== undefined || firstMs === undefined) return { bootSeenMs, boots };
+  const actions = await actionsSince(firstMs - BOOTS_APART_MS);
+  const unrequested = inJournal.filter((ms, index) => !isRequestedBoot(actions, ms, inJournal[index - 1]));
+  return { bootSeenMs, boots: unrequested.reduce<Recurrence | undefined>(withBoot, undefined) };
+};
+
 export const restartsCollector = defineCollector({
   name: 'restarts',
   sees: { subject: 'earlier restarts' },
@@ -101,26 +137,27 @@ export const restartsCollector = defineCollector({
     }),
   read: async ({ shell, node, snapshot, cluster, clock, ownActions }) => {
     if (snapshot === undefined) return undefined;
-    const { atMs, bootId, monotonicMs } = snapshot;
+    const { bootId, monotonicMs } = snapshot;
     const uptimeMs = monotonicMs ?? Math.max(...snapshot.units.map(({ stateChangeMs = 0 }) => stateChangeMs));
     const recent = snapshot.units.filter(
       ({ activeEnterMs = -Infinity }) => uptimeMs - activeEnterMs < APART_MS,
     );
-    const { times, aheadMs } = await readRestarts(
+    const { times, bootTimes, aheadMs } = await readRestarts(
       shell,
       recent.map(({ id, unit }) => id ?? unit),
       snapshot,
     );
 
+    const actionsSince = async (ms: number) => (await ownActions?.(node.name, ms)) ?? [];
     const series = new Map<string, RestartSeries>();
     for (const [key, all] of times) {
       const { unit } = asWatched(snapshot, { unit: key });
-      const mayRecur = key !== BOOTS && all.length >= EPISODES_TO_RECUR;
-      const consoleActions = (mayRecur && (await ownActions?.(node.name, all[0] ?? 0))) || [];
+      const mayRecur = all.length >= EPISODES_TO_RECUR;
+      const consoleActions = mayRecur ? await actionsSince(all[0] ?? 0) : [];
       const unrequested = all.filter(
         (ms) => !consoleActions.some((action) => action.units.includes(unit) && isDuring(ms, action)),
       );
-      const latest = latestSeries(unrequested, key === BOOTS ? BOOTS_APART_MS : APART_MS);
+      const latest = latestSeries(unrequested);
       const last = latest.slice(-EPISODES_TO_RECUR);
       const after =
         mayRecur && last.length === EPISODES_TO_RECUR
@@ -134,13 +171,10 @@ export const restartsCollector = defineCollector({
       if (latest.length > 0) series.set(unit, { ...recurrenceOf(latest), ...(after && { after }) });
     }
 
-    // The journal may be unreadable or volatile, so the boots that the console has observed are counted, too.
     const known = cluster?.facts.restarts.get(node.name);
-    const boots = known?.series.get(BOOTS);
-    if (known !== undefined && known.bootId !== bootId) {
-      const isApart = boots === undefined || atMs - boots.lastMs > BOOTS_APART_MS;
-      series.set(BOOTS, isApart ? recurrenceOf([atMs]) : { ...boots, count: boots.count + 1, lastMs: atMs });
-    } else if (boots !== undefined) series.set(BOOTS, boots);
-    return { bootId, series };
+    const before = { ...known, boots: known?.series.get(BOOTS) };
+    const { boots, bootSeenMs } = await countBoots(snapshot, before, bootTimes, actionsSince);
+    if (boots !== undefined) series.set(BOOTS, boots);
+    return { bootId, bootSeenMs, series };
   },
 });
