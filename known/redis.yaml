@@ -56,12 +56,23 @@ checks:
   - id: state
     kind: line
     port: 6379
-    fields: [*loading, *disk, *memory, *limit, *replicas, *paused, *link, *role]
+    fields: &standalone
+      - *loading
+      - *disk
+      - *memory
+      - *limit
+      - *replicas
+      - *paused
+      - *link
+      - *role
+      # A promoted replica keeps the id of its former primary as its second id.
+      - { name: master_replid, role: replication-id }
+      - { name: master_replid2, role: replication-id }
     send: [PING, INFO]
   - id: state
     kind: line
     port: 6379
-    fields: [*loading, *disk, *memory, *limit, *replicas, *paused, *link, *role]
+    fields: *standalone
     # For a user that may do nothing else, and so needs no password. The server then accepts any.
     send: [AUTH plasmatop -, PING, INFO]
     # The user may ask PING, too.

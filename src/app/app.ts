@@ -10,6 +10,7 @@ import { type AskPassword, createSudoPassword } from '../act/run/sudo-password.t
 import { judgeOptionsOf } from '../config/judge-options.ts';
 import type { LoadedConfig } from '../config/load.ts';
 import { type MoreUnit, withUnit } from '../config/more-units.ts';
+import { saveServiceHistory } from '../config/service-history.ts';
 import type { Config } from '../config/types.ts';
 import { stayingNodes } from '../facts/fold-facts.ts';
 import { type CancelTimer, type Clock, localZone } from '../lib/clock.ts';
@@ -116,6 +117,9 @@ export const createApp = (options: AppOptions): App => {
     nowMs: clock.now(),
     timeZone: localZone(clock.now()),
   });
+  store.subscribe((state, before) =>
+    saveServiceHistory(config, state.cluster.services, before.cluster.services),
+  );
 
   // The state does not change before start(), so that whoever subscribes until then misses nothing.
   const load = options.ignoresOwnLoad ? undefined : createLoadMeter(clock, () => session.behindMs());

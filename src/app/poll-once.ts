@@ -1,6 +1,7 @@
 /** Polls the cluster once for a one-shot command such as `status`, with the tasks that the console repeats (polling.ts). */
 
 import { judgeOptionsOf, probeOptionsOf } from '../config/judge-options.ts';
+import { saveServiceHistory } from '../config/service-history.ts';
 import type { Config } from '../config/types.ts';
 import { nodesToDiagnose } from '../diagnose/clues/clues.ts';
 import { slowLimitMs, tookTooLong } from '../diagnose/health/check-verdict.ts';
@@ -236,6 +237,7 @@ export const pollOnce = async (
     const troubled = answering.filter(
       ({ node }) => sampleNodes.has(node.name) || facts.units.get(node.name)?.units.some(isFailing),
     );
+    saveServiceHistory(config, second.services);
     if (troubled.length === 0) return second;
     await Promise.all(troubled.map((one) => collect(one, (each) => isAboutFault(each) || reportsLogs(each))));
     return judgeNow();

@@ -2,6 +2,7 @@
 
 import type { JudgeOptions } from '../model/cluster.ts';
 import type { TimeZone } from '../model/text/time-zone.ts';
+import { readServiceHistory } from './service-history.ts';
 import type { Config } from './types.ts';
 
 /**
@@ -14,6 +15,7 @@ const CERTIFICATE_WARN_MS = 14 * 86_400_000;
 export const judgeOptionsOf = (config: Config, timeZone?: TimeZone): JudgeOptions => ({
   ...config.poll,
   ...(timeZone !== undefined && { timeZone }),
+  history: readServiceHistory(config),
   firstPollMs: FIRST_POLL_MS,
   certificateWarnMs: CERTIFICATE_WARN_MS,
   ...(config.ignoredUnits.length > 0 && { ignoredUnits: config.ignoredUnits }),

@@ -315,6 +315,7 @@ const assemble = (
       hours: recordHours || DEFAULT_RECORD_HOURS,
       directory: join(statePath(options, 'recordings'), identified.id),
       nodeIds,
+      historyFile: join(statePath(options, 'clusters'), `${identified.id}.history`),
     },
     // A flag can switch read-only mode on, but not off.
     readOnly: options.readOnly || written.readOnly,

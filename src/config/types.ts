@@ -68,6 +68,8 @@ export type Config = {
     readonly directory: string;
     /** The ids of all nodes of the cluster, even if only some are watched, and its configured name; see identity.ts. */
     readonly nodeIds: readonly string[];
+    /** See service-history.ts. The file is written even if recording is off. */
+    readonly historyFile: string;
   };
   readonly readOnly: boolean;
   readonly audit: Block<'audit', 'file', { file: string }>;

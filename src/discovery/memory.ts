@@ -11,7 +11,7 @@ import { isUnitPattern } from '../config/topology/names.ts';
 import { checkSchema, type WrittenCheck } from '../config/topology/schema.ts';
 import { MANAGER_NAMES, MANAGERS } from '../model/managers.ts';
 import { systemdName } from '../model/topology/service-units.ts';
-import { isRunning } from '../model/unit.ts';
+import { isInactive, isRunning } from '../model/unit.ts';
 import type { ChosenCheck } from './choose-checks.ts';
 import { withEarlierPorts } from './doors.ts';
 import type { DraftService } from './draft.ts';
@@ -72,6 +72,21 @@ const isHarmless = (check: WrittenCheck, { known }: DraftService): boolean => {
 };
 
 /**
+ * Returns true if the service ran on the node, and has left no trace there. systemd does not list a disabled unit after
+ * a reboot. The diagnosis decides whether the service was lost or retired.
+ */
+const hasVanishedFrom = (
+  { nodes, draft, wasRunning }: DiscoveryResult,
+  old: Remembered,
+  node: string,
+): boolean =>
+  wasRunning?.(old, node) === true &&
+  !draft.minor?.some(({ name, unit }) => name === old.name || unit.unit === old.unit) &&
+  nodes.some(
+    (one) => one.node === node && one.units.every((here) => here.unit !== old.unit || isInactive(here)),
+  );
+
+/**
  * Returns true if a remembered service may exist on the node without being found: the node does not answer, the unit is
  * enabled but skipped or finished, or its cluster manager has stopped it, so that systemd has unloaded it.
  */
@@ -91,13 +106,16 @@ const isHiddenOn = (
       ),
   );
 
+const isExpectedOn = (found: DiscoveryResult, old: Remembered, node: string): boolean =>
+  isHiddenOn(found, old, node) || hasVanishedFrom(found, old, node);
+
 /** Returns placeholders, still without nodes, for the remembered services that were not found but may be hidden. */
 const hidden = (found: DiscoveryResult, before: Iterable<Remembered>): readonly DraftService[] =>
   [...before].flatMap((old) => {
     const { id, name, unit, program, description, manager, nodes } = old;
     const placeholder = placeholderUnit(unit, description);
     const isFound = found.draft.services.some((one) => one.name === name || one.unit.unit === unit);
-    if (placeholder === undefined || isFound || !nodes.some(({ node }) => isHiddenOn(found, old, node)))
+    if (placeholder === undefined || isFound || !nodes.some(({ node }) => isExpectedOn(found, old, node)))
       return [];
     const empty = { ports: new Map(), localPorts: [], needs: new Map(), peerPorts: [], isApart: false };
     const known = knownSoftware(unit, program);
@@ -120,7 +138,7 @@ const withPorts = (found: DiscoveryResult, service: DraftService, old: Remembere
   const unseen = old.nodes.filter(({ node }) =>
     service.ports.has(node)
       ? !runsOn(found, service, node) || hasNoListener(found, service)
-      : isHiddenOn(found, old, node),
+      : isExpectedOn(found, old, node),
   );
   // The checks are chosen on the first node, so nodes with current data come first.
   const now = [...service.ports].filter(([name]) => !unseen.some(({ node }) => node === name));

@@ -24,6 +24,11 @@ export type DiscoveryResult = {
   readonly checks: ReadonlyMap<string, readonly ChosenCheck[]>;
   readonly nodes: readonly NodeFindings[];
   readonly ports?: readonly SeenPort[];
+  /** Whether the service ran on the node when it was last observed there, and is still meant to be watched. */
+  readonly wasRunning?: (
+    service: { readonly name: string; readonly unit: string },
+    node: NodeName,
+  ) => boolean;
   /** The nodes that have not answered yet, and whose services are therefore unknown. */
   readonly silent: readonly { readonly name: NodeName; readonly address: string }[];
 };

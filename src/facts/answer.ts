@@ -159,9 +159,10 @@ const readFields = (
       case 'cluster-size':
         if (typeof value === 'number') clusterSize = value;
         break;
-      // Only a comparison with the other members gives these two a meaning: see health/judge-services.ts.
+      // Only a comparison with the other members gives these a meaning: see health/judge-services.ts.
       case 'position':
       case 'replicas':
+      case 'replication-id':
       case 'info':
         break;
       default:

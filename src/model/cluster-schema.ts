@@ -4,6 +4,7 @@ import { logLineSchema } from './log.ts';
 import { MANAGER_NAMES } from './managers.ts';
 import { failureKindSchema, feedSchema, jobEndSchema, wallSchema } from './observation.ts';
 import { mapOf, type Shape } from './schema.ts';
+import { serviceHistorySchema } from './service-history.ts';
 
 const nodes = z.array(z.string());
 const number = z.number();
@@ -130,6 +131,20 @@ export const placedSchema = z.object({
 /** The placement of a service whose node is chosen by a cluster manager or an operator. */
 export type Placed = Shape<typeof placedSchema>;
 
+export const primariesSchema = z.object({
+  /** The members that are primaries now, and since when exactly these are. */
+  nodes,
+  sinceMs: number,
+  /** The members that are known to hold copies of the same data. */
+  group: nodes,
+  /** The primaries that belong to the same group; empty unless there are several. */
+  rivals: nodes,
+  /** The rivals have been primaries for longer than a failover explains. */
+  isSplit: z.boolean(),
+});
+/** The primaries of a service that replicates without a quorum. */
+export type Primaries = Shape<typeof primariesSchema>;
+
 const scheduleSchema = z.object({
   /** Failures in a row until a check counts as failing. */
   fall: number,
@@ -151,6 +166,8 @@ export const optionsSchema = scheduleSchema.extend({
   timeZone: z.union([z.string(), number]).optional(),
   /** For the commands in sentences: see `withClusterFlags`. */
   clusterFlags: z.string().optional(),
+  /** The observations of earlier processes, from which the first judgement of each service continues. */
+  history: z.array(serviceHistorySchema).optional(),
   /** Absent while this process keeps up with its polls. */
   lag: lagSchema.optional(),
 });

@@ -10,6 +10,7 @@ import type {
   ClockReading,
   JudgeOptions,
   Placed,
+  Primaries,
   PushedEvents,
   QuorumState,
   RaftRole,
@@ -23,6 +24,7 @@ import type { CheckId, CheckTarget, InstanceId, Inventory, NodeName } from './in
 import type { LinkState, NodeUnits, ProbeResult, UnitFacts, UnmetConditions } from './observation.ts';
 import type { PowerTransition, Reason } from './reason.ts';
 import type { FaultSeries } from './series.ts';
+import type { LastRun } from './service-history.ts';
 import type { CapabilityId, ServiceName, Severity, Topology, UnitName } from './topology.ts';
 
 export type * from './cluster-schema.ts';
@@ -183,6 +185,9 @@ export type ServiceState = {
    * In a group with asynchronous replicas: the node that was seen as the primary most recently, also if it is down now.
    */
   readonly lastLeader?: NodeName;
+  readonly primaries?: Primaries;
+  /** Set only for a discovered service. */
+  readonly lastRuns?: readonly LastRun[];
   readonly placed?: Placed;
   readonly sinceMs: number;
 };

@@ -232,7 +232,7 @@ export type InstanceReason =
   /** The instance fails because its dependency `by` fails. `isGuess`: that dependency was only inferred. */
   | { readonly kind: 'blocked'; readonly by?: ServiceName; readonly isGuess?: true }
   | { readonly kind: 'no-quorum'; readonly votes: number; readonly expected: number }
-  | { readonly kind: 'two-leaders'; readonly nodes: readonly NodeName[] }
+  | { readonly kind: 'two-leaders'; readonly nodes: readonly NodeName[]; readonly arePrimaries?: true }
   /** These members report another group size than the rest; `sizes` holds what each member reports. */
   | {
       readonly kind: 'odd-size';

@@ -40,9 +40,20 @@ export const fieldBlock = ({ text, shortName, fieldName, block }: ValueSchemas) 
      * - `cluster-size`: the number of members that this one sees, or a JSONPath that finds each of them.
      * - `position`: the position in the replication log; of several such fields, the highest counts.
      * - `replicas`: how many replicas a leader feeds, or a JSONPath that finds each of them; none if it is absent.
+     * - `replication-id`: identifies the history of the data; primaries that share an id belong to one group.
      * - `info`: shown, not judged.
      */
-    role: z.enum(['status', 'fault', 'link', 'raft', 'cluster-size', 'position', 'replicas', 'info']),
+    role: z.enum([
+      'status',
+      'fault',
+      'link',
+      'raft',
+      'cluster-size',
+      'position',
+      'replicas',
+      'replication-id',
+      'info',
+    ]),
     equals: text.exactOptional(),
     oneOf: z.array(text).nonempty().exactOptional(),
     /** For `status`: the meaning of any other value, in plain words: "its last snapshot failed". */

@@ -97,13 +97,16 @@ const waitMsOf = (cause: Finding | undefined, cluster: Cluster, { reboots }: Ale
   return new Set([...unreachable, ...stopped]).size > 1 ? SETTLES_MS : change.downMs;
 };
 
-/** Finds an unreported cause as severe as the current grade that began at least a minute after the last alert. */
+/**
+ * Finds an unreported cause as severe as the current grade that began at least a minute after the last alert. Two
+ * leaders are never part of an earlier fault: they often result from its repair, and lose data while all seems to work.
+ */
 const newCause = ({ grade, atMs }: AlertState, causes: readonly Finding[]): Finding | undefined =>
   causes.find(
-    ({ id, verdict, causesOutage, sinceMs }) =>
+    ({ id, verdict, variant, causesOutage, sinceMs }) =>
       (GRADES[verdict] === grade || (causesOutage && grade === 'down')) &&
       !atMs.has(id) &&
-      sinceMs - Math.max(...atMs.values()) >= REPEAT_MS,
+      (variant === 'two-leaders' || sinceMs - Math.max(...atMs.values()) >= REPEAT_MS),
   );
 
 /** Returns the report times to keep. After a recovery, only those that still suppress a repeat are kept. */

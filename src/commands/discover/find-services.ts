@@ -1,10 +1,12 @@
 /** Reads the services of nodes that no file describes, for the console and for single commands. */
+
 import { rmSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import type { App } from '../../app/app.ts';
 import { keepIdentity } from '../../config/identity.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { statePath } from '../../config/paths.ts';
+import { readServiceHistory } from '../../config/service-history.ts';
 import { builtinTopology } from '../../config/topology/builtin.ts';
 import type { Config } from '../../config/types.ts';
 import { type Discovered, describe, isAsking, NOTHING_YET } from '../../discovery/describe.ts';
@@ -17,6 +19,7 @@ import { tryRead } from '../../lib/try-read.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { pick } from '../../model/pick.ts';
 import { plural } from '../../model/text/durations.ts';
+import { unitSet } from '../../model/topology/service-units.ts';
 import { createProber, type Prober } from '../../observe/checks/prober.ts';
 import type { KnownRoutes } from '../../observe/checks/routes.ts';
 import type { Links } from '../../observe/ssh/control.ts';
@@ -91,7 +94,11 @@ async function* findServices(
 /** Adds the services and dependencies that earlier runs saw, and saves the result for later runs. */
 const withRemembered = (found: DiscoveryResult, config: Config, context: CommandContext): DiscoveryResult => {
   keepIdentity(config);
-  return remember(found, context, context.clock.now(), config.inventory.id);
+  const runs = new Map(readServiceHistory(config).map(({ name, lastRuns }) => [name, lastRuns]));
+  const ignored = unitSet(config.ignoredUnits);
+  const wasRunning: DiscoveryResult['wasRunning'] = ({ name, unit }, node) =>
+    !ignored.has(unit) && runs.get(name)?.some((run) => run.node === node) === true;
+  return remember({ ...found, wasRunning }, context, context.clock.now(), config.inventory.id);
 };
 
 /** Resolves with the result of the last round; undefined when no node could be asked. */

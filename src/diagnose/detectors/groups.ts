@@ -7,11 +7,13 @@ import type { Cluster, ClusterHealth, InstanceState, ServiceState } from '../../
 import type { Finding } from '../../model/finding.ts';
 import { instanceSubject, serviceSubject } from '../../model/finding.ts';
 import { instanceAt, instancesAmong, membersOf } from '../../model/lookup.ts';
+import { sentenceList } from '../../model/text/durations.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import { isVoting } from '../../model/votes.ts';
 import { concurrentLeadersOf, splitIn } from '../health/split.ts';
+import { concurrentLeadersSentence } from '../reasons/group-text.ts';
 import { reasonText } from '../reasons/text.ts';
-import { CUT_FIRST, findCut, LONE_LEADER, loneLeader } from '../steps/alternatives.ts';
+import { CUT_FIRST, LONE_LEADER, loneLeader, splitRemedy } from '../steps/alternatives.ts';
 import type { Proposal } from '../steps/proposal.ts';
 import { manualStep, tryRestart } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
@@ -32,11 +34,22 @@ const disputes = (cluster: ClusterHealth): readonly Detection[] =>
       coversUnexplained: members,
       variant: kind,
       priority: 'degraded',
-      summary: degradedText(service, cluster),
       // One leader is no fault, so the problem began with the election of the second.
       ...(kind === 'two-leaders'
-        ? { why: 'each claims to be the leader', sinceMs: secondMs }
-        : { reason: { kind: 'odd-size', nodes, sizes }, sinceMs: firstMs }),
+        ? {
+            summary: concurrentLeadersSentence(
+              serviceTitle(cluster.topology, service.name),
+              nodes,
+              service.primaries?.isSplit,
+            ),
+            why: `each claims to be the ${service.primaries ? 'primary' : 'leader'}`,
+            sinceMs: service.primaries?.sinceMs ?? secondMs,
+          }
+        : {
+            summary: degradedText(service, cluster),
+            reason: { kind: 'odd-size', nodes, sizes },
+            sinceMs: firstMs,
+          }),
     };
   });
 
@@ -47,7 +60,8 @@ const disputes = (cluster: ClusterHealth): readonly Detection[] =>
  */
 const disputeSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] => {
   const [service = ''] = cause.services;
-  const nodes = concurrentLeadersOf(cluster.services.get(service) ?? {});
+  const group = cluster.services.get(service) ?? {};
+  const nodes = concurrentLeadersOf(group);
   if (nodes.length === 0) {
     const smallestFirst = instancesAmong(cluster, cause.subjects).toSorted(
       (a, b) => (a.clusterSize ?? 0) - (b.clusterSize ?? 0) || (a.raftSinceMs ?? 0) - (b.raftSinceMs ?? 0),
@@ -57,7 +71,7 @@ const disputeSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] => 
   const leaders = nodes.flatMap((node) => instanceAt(cluster, { service, node }) ?? []);
   const lone = loneLeader(service, cluster);
   return [
-    { ...manualStep({ ...cause, nodes }, cluster, findCut(nodes), leaders), why: CUT_FIRST },
+    { ...manualStep({ ...cause, nodes }, cluster, splitRemedy(group), leaders), why: CUT_FIRST },
     ...tryRestart(cause, cluster, lone ? [lone] : []).map((step) => ({
       ...step,
       why: LONE_LEADER,
@@ -66,8 +80,22 @@ const disputeSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] => 
   ];
 };
 
+/** Several primaries raise no alarm while a failover may explain them, but they are not healthy either. */
+const recentRivals = ({ services, topology }: ClusterHealth): readonly Detection[] =>
+  [...services.values()].flatMap(({ name, primaries }): Detection | [] => {
+    if (primaries === undefined || primaries.isSplit || primaries.rivals.length === 0) return [];
+    const { rivals, sinceMs } = primaries;
+    return {
+      subjects: rivals.map((node) => instanceSubject({ service: name, node })),
+      summary: `${serviceTitle(topology, name)} may be failing over: ${sentenceList(rivals)} claim to be the primary.`,
+      impact: 'It is not known yet whether that lasts.',
+      sinceMs,
+    };
+  });
+
 export const GROUP_DETECTORS: readonly Detector[] = [
   { kind: 'split', isGroupFault: true, isCandidate: true, detect: disputes, steps: disputeSteps },
+  { kind: 'failover', role: 'anomaly', detect: recentRivals },
   {
     // This is the fallback cause for a service that fails while none of its members is at fault.
     kind: 'no-leader',

@@ -17,7 +17,7 @@ import { isVoter, isVoting } from '../../model/votes.ts';
 import { isNotServing, isPrimaryLost, isRefusing, reportsRefusal } from '../health/check-verdict.ts';
 import { frontFailingEverywhere, hasHangingPages } from '../health/front-checks.ts';
 import { concurrentLeadersOf } from '../health/split.ts';
-import { leadersLabel } from '../reasons/group-text.ts';
+import { concurrentLeadersSentence } from '../reasons/group-text.ts';
 import { commonReason, reasonText, shortText, soleCheckReason, steadyReason } from '../reasons/text.ts';
 import type { Detection, Detector, Template } from './detector.ts';
 import { doRequestsWork } from './requests.ts';
@@ -46,9 +46,9 @@ const quorumLost = (title: string, members: readonly InstanceState[], quorum: Qu
   };
 };
 
-const twoLeaders = (title: string, nodes: readonly NodeName[]): Description => ({
+const twoLeaders = (title: string, nodes: readonly NodeName[], { primaries }: ServiceState): Description => ({
   priority: 'split-brain',
-  summary: `${title} has ${leadersLabel(nodes)}: ${sentenceList(nodes)}.`,
+  summary: concurrentLeadersSentence(title, nodes, primaries?.isSplit),
   impact: `Nothing has stopped, but the ${nodes.length === 2 ? 'two ' : ''}sides may accept different changes.`,
 });
 
@@ -119,7 +119,7 @@ const describe = (service: ServiceState, cluster: ClusterHealth): Description =>
   // An outage counts as degraded while the configured user requests succeed. Two leaders lose data even then.
   const severity = leaders.length === 0 && doRequestsWork(cluster) ? 'degraded' : 'down';
   if (quorum?.standing === 'lost') return { verdict: severity, ...quorumLost(title, members, quorum) };
-  if (leaders.length > 0) return { verdict: severity, ...twoLeaders(title, leaders) };
+  if (leaders.length > 0) return { verdict: severity, ...twoLeaders(title, leaders, service) };
   const loss = primaryLost(title, members, cluster) ?? noMemberServes(service, title, members);
   return { verdict: severity, priority: 'service-down', ...loss };
 };

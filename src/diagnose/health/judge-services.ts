@@ -27,10 +27,12 @@ import { isNotServing } from './check-verdict.ts';
 import { frontFailingEverywhere } from './front-checks.ts';
 import type { JudgeInput, NodeContext } from './judge-input.ts';
 import type { JudgedInstance } from './judge-instance.ts';
+import { lastRunsOf } from './last-runs.ts';
 import { withNextStart } from './next-start.ts';
 import { ourSideFaultsOf, withOurSideFault } from './our-side.ts';
 import { placedOf, withPlacement, withRetired } from './placed.ts';
 import { hasBootGrace } from './power.ts';
+import { judgePrimaries } from './primaries.ts';
 import { isAsync, judgeQuorum, newestLeader } from './quorum.ts';
 import { withReplicaStates } from './replication.ts';
 import { judgeService } from './rollup.ts';
@@ -125,7 +127,8 @@ const judgeServiceAndMembers = (
   });
 
   const active = voters.length === 0 ? members : members.filter((member) => !isStandby(member));
-  const combined = judgeService(active, quorum, hasGrace);
+  const primaries = judgePrimaries(input, service, voters);
+  const combined = judgeService(active, quorum, hasGrace, primaries);
   // The service is down if a page or load balancer in front of it fails everywhere, even if other checks pass.
   const failingFront = combined.verdict === 'degraded' ? frontFailingEverywhere(active) : undefined;
   const { blockedBy, partlyBlockedBy } = combined;
@@ -154,6 +157,8 @@ const judgeServiceAndMembers = (
     instances: servicePlacements.ids,
     quorum,
     ...(lastLeader !== undefined && { lastLeader }),
+    primaries,
+    lastRuns: lastRunsOf(input, service, standalone, placed),
     ...(placed && { placed }),
     sinceMs: before?.verdict === verdict ? before.sinceMs : nowMs,
   };

@@ -28,6 +28,7 @@ import { reasonCell } from '../reasons/text.ts';
 import { isNotServing } from './check-verdict.ts';
 import type { JudgeInput } from './judge-input.ts';
 import type { JudgedInstance } from './judge-instance.ts';
+import { earlierRuns, ranUntilShutdown } from './last-runs.ts';
 
 /** Nodes are polled at different moments, so a service that moves may seem to run twice for this long, ms. */
 const OVERLAP_MS = 5000;
@@ -63,15 +64,27 @@ const runTogether = (facts: ClusterFacts, copies: readonly Copy[]): boolean => {
 const isControlled = (facts: ClusterFacts, { node, unit: { manager } }: Copy): boolean =>
   manager !== undefined && runsManager(facts.units.get(node), manager) !== false;
 
+/** The nodes that ran the service side by side before it was first judged as placed, unless a manager chooses them. */
+const earlierCopies = (
+  input: JudgeInput,
+  service: Service,
+  instances: readonly JudgedInstance[],
+): readonly NodeName[] => {
+  const ranOn = new Set(earlierRuns(input, service).map(({ node }) => node));
+  const nodes = instances.flatMap(({ node }) => (ranOn.has(node) ? node : []));
+  return nodes.length > 1 && instances.every(({ unit }) => unit?.manager === undefined) ? nodes : [];
+};
+
 /**
  * The nodes on which a placed service belongs now; undefined for a service that is started at boot. `isSingle` is set
  * once the service is known to run on one node only, and `copies` while it runs on too many.
  */
 export const placedOf = (
-  { facts, previous, nowMs }: JudgeInput,
+  input: JudgeInput,
   service: Service,
   instances: readonly JudgedInstance[],
 ): Placed | undefined => {
+  const { facts, previous, nowMs } = input;
   const before = previous?.services.get(service.name)?.placed;
   const mayBePlaced = instances.some(({ unit }) => unit && (unit.manager !== undefined || isDisabled(unit)));
   if (
@@ -97,7 +110,7 @@ export const placedOf = (
   const isRetiring = instances.some(({ id }) => previous?.instances.get(id)?.reason?.kind === 'retired');
   if (manager === undefined && (!isNeverStartedAtBoot || isRetiring)) return undefined;
 
-  const { nodes: previousNodes = [], isSingle = false } = before ?? {};
+  const { nodes: previousNodes = earlierCopies(input, service, instances), isSingle = false } = before ?? {};
   const unchanged: Placed = { manager: manager ?? before?.manager, nodes: previousNodes, isSingle };
   const nodes = running.map(({ node }) => node);
   const [first, ...others] = running;
@@ -169,17 +182,19 @@ export const withPlacement = (
  * the instances of all services.
  */
 export const withRetired = (
-  { topology, facts }: JudgeInput,
+  input: JudgeInput,
   service: Service,
   placed: Placed | undefined,
   members: readonly JudgedInstance[],
   all: readonly JudgedInstance[],
 ): readonly JudgedInstance[] => {
+  const { topology, facts } = input;
   if (!topology.isFound || placed?.manager || placed?.isSingle) return members;
   const retirementOf = ({ node, verdict, wasNeverEnabled }: JudgedInstance) => {
     const unit = verdict === 'ok' ? undefined : unitOn({ facts }, node, service.unit);
     if (unit === undefined || !isDownForGood(unit)) return undefined;
     if (isMissing(unit)) return 'removed';
+    if (ranUntilShutdown(input, service, node)) return undefined;
     if (wasNeverEnabled && service.checks.length > 0) return undefined;
     const isManaged = placed !== undefined && managerOn(facts.units.get(node)) !== undefined;
     return isIdle(unit) && missesBoot(facts, node, unit) && !isManaged ? 'stopped and disabled' : undefined;

@@ -4,7 +4,14 @@
  * failing dependency explains the failure, and `late` that a start takes longer than expected.
  */
 
-import type { Blocker, ClusterHealth, QuorumState, ServiceState, Verdict } from '../../model/cluster.ts';
+import type {
+  Blocker,
+  ClusterHealth,
+  Primaries,
+  QuorumState,
+  ServiceState,
+  Verdict,
+} from '../../model/cluster.ts';
 import { isOutOfReach, membersOf } from '../../model/lookup.ts';
 import { note, type Reason } from '../../model/reason.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
@@ -13,7 +20,7 @@ import { reasonText } from '../reasons/text.ts';
 import { type Instance, isNoneServing, isPrimaryLost, isRefusing } from './check-verdict.ts';
 import type { JudgedInstance } from './judge-instance.ts';
 import { isBooting } from './power.ts';
-import { concurrentLeadersOf } from './split.ts';
+import { twoLeadersReason } from './split.ts';
 
 /**
  * Worst first. `late` is worse than `blocked` because it is a cause. `blocked` is worse than `starting` because it does
@@ -184,11 +191,6 @@ const withQuorum = (
 ): ServiceVerdict => {
   const { votes, expected, needed, leader } = quorum;
   const tally = `${votes} of ${expected} votes`;
-  const concurrentLeaders = concurrentLeadersOf({ quorum });
-  // Two leaders are a fault, whatever the other members answer. Without a quorum neither of them can do any work.
-  if (concurrentLeaders.length > 0 && quorum.standing !== 'lost') {
-    return { verdict: 'down', reason: { kind: 'two-leaders', nodes: concurrentLeaders } };
-  }
   switch (quorum.standing) {
     case 'lost': {
       // An unknown member is ignored until it has been polled again, or the verdict would flicker.
@@ -234,7 +236,11 @@ export const judgeService = (
   members: readonly Member[],
   quorum: QuorumState | undefined,
   hasGrace = false,
+  primaries?: Primaries,
 ): ServiceVerdict => {
+  const twoLeaders = twoLeadersReason({ quorum, primaries });
+  // Two leaders are a fault, whatever the other members answer. After a lost quorum neither of them can do any work.
+  if (twoLeaders !== undefined && quorum?.standing !== 'lost') return { verdict: 'down', reason: twoLeaders };
   const combined = combineInstances(members, hasGrace);
   return quorum === undefined ? combined : withQuorum(members, quorum, combined);
 };

@@ -1,5 +1,5 @@
 /**
- * Finds a split in a Raft or similar group: members that are each healthy, but contradict each other. Either several
+ * Finds a split in a replicated group: members that are each healthy, but contradict each other. Either several
  * claim to be the leader, or they report different sizes of the group. The members in doubt are displayed as degraded,
  * while the vote count and their dependents use their own verdict. Pure.
  */
@@ -16,9 +16,20 @@ import { reasonCell } from '../reasons/text.ts';
  */
 export type Split = { readonly kind: SplitKind; readonly nodes: readonly NodeName[]; readonly sizes: Sizes };
 
-/** The nodes that claim to lead at the same time; empty unless there are several. */
-export const concurrentLeadersOf = ({ quorum }: Pick<ServiceState, 'quorum'>): readonly NodeName[] =>
-  quorum?.faults.flatMap((fault) => (fault.kind === 'two-leaders' ? fault.nodes : [])) ?? [];
+type Group = Pick<ServiceState, 'quorum' | 'primaries'>;
+
+/** The nodes that claim to lead one group at the same time; empty unless there are several. */
+export const concurrentLeadersOf = ({ quorum, primaries }: Group): readonly NodeName[] =>
+  primaries?.isSplit
+    ? primaries.rivals
+    : (quorum?.faults.flatMap((fault) => (fault.kind === 'two-leaders' ? fault.nodes : [])) ?? []);
+
+/** The reason of a service with several leaders, and of these leaders; undefined for any other service. */
+export const twoLeadersReason = (group: Group): Reason | undefined => {
+  const nodes = concurrentLeadersOf(group);
+  if (nodes.length === 0) return undefined;
+  return { kind: 'two-leaders', nodes, ...(group.primaries && { arePrimaries: true }) };
+};
 
 /** The nodes that report another size than the largest group of nodes; all nodes when no group is the largest. */
 const minorityNodes = (sizes: Sizes): readonly NodeName[] => {
@@ -28,8 +39,8 @@ const minorityNodes = (sizes: Sizes): readonly NodeName[] => {
   return minority.flat().map(([node]) => node);
 };
 
-/** Finds the service's split; undefined if its members agree, or if it has no quorum. */
-export const splitIn = (service: Pick<ServiceState, 'verdict' | 'quorum'>): Split | undefined => {
+/** Finds the service's split; undefined if its members agree. */
+export const splitIn = (service: Group & Pick<ServiceState, 'verdict'>): Split | undefined => {
   const { verdict, quorum } = service;
   // Two leaders are a split, whatever the other members answer.
   const concurrentLeaders = concurrentLeadersOf(service);
@@ -49,7 +60,7 @@ export const stillSplit = (service: ServiceState | undefined): string => {
   const split = service && splitIn(service);
   if (split === undefined) return '';
   return split.kind === 'two-leaders'
-    ? `${leadersLabel(split.nodes)} still: ${split.nodes.join(', ')}`
+    ? `${leadersLabel(split.nodes, service?.primaries?.isSplit)} still: ${split.nodes.join(', ')}`
     : `sizes still differ: ${distinctSizes(split.sizes.values()).slice(0, SIZES_SHOWN).join(', ')}`;
 };
 
@@ -68,8 +79,7 @@ export const withSplit = <T extends MemberState>(
   const { kind, nodes, sizes } = split;
   return members.map((member): T => {
     if (member.verdict !== 'ok' || !nodes.includes(member.node)) return member;
-    const reason: Reason =
-      kind === 'two-leaders' ? { kind, nodes } : { kind: 'odd-size', nodes: [member.node], sizes };
+    const reason: Reason = twoLeadersReason(service) ?? { kind: 'odd-size', nodes: [member.node], sizes };
     return { ...member, verdict: 'degraded', word: reasonCell(reason), reason, split: kind };
   });
 };

@@ -203,6 +203,8 @@ const standingOf = (topology: Topology, state: ServiceState, members: readonly M
   const { quorum } = state;
   if (isFunctionLost(members, quorum)) return { kind: 'lost', text: lostText(topology, state, members) };
   const byInstances = instancesImpact(members);
+  if (state.primaries?.isSplit)
+    return { kind: 'at-risk', text: reasonText(state.reason), risk: { kind: 'split' } };
   if (quorum === undefined) return byInstances;
   const byQuorum = raftImpact(members.filter(isVoter), quorum) ?? WORKS;
   // With a quorum, the votes measure the redundancy, so `at-risk` by instances is ignored. A worse result still counts.

@@ -43,17 +43,17 @@ export const awaitsOthers = (instance: InstanceState, cluster: ClusterHealth): b
 /** The members whose failure keeps a service from working; empty if none can be named. */
 const culpritsOf = (cluster: ClusterHealth, service: ServiceName): readonly InstanceState[] => {
   const members = membersOf(cluster, service);
-  const { quorum } = cluster.services.get(service) ?? {};
+  const { quorum, primaries } = cluster.services.get(service) ?? {};
+  const leaders = concurrentLeadersOf({ quorum, primaries });
+  // A group that has lost its quorum serves nobody, whoever claims to lead it.
+  if (leaders.length > 0 && quorum?.standing !== 'lost')
+    return members.filter(({ node }) => leaders.includes(node));
   if (quorum === undefined) {
     const unavailable = members.filter(
       ({ verdict, node }) => verdict === 'down' || verdict === 'blocked' || isOutOfReach(cluster, node),
     );
     return unavailable.length > 0 ? unavailable : members.filter(isUnhealthy);
   }
-  const leaders = concurrentLeadersOf({ quorum });
-  // A group without a quorum serves nobody, whoever claims to lead it.
-  if (leaders.length > 0 && quorum.standing !== 'lost')
-    return members.filter(({ node }) => leaders.includes(node));
   const voters = members.filter(isVoter);
   const notVoting = voters.filter((member) => givesNoVote(member, cluster));
   // A member that only reports the lack of a quorum is not to blame if the silent members explain that lack.

@@ -12,13 +12,20 @@ export type Sizes = ReadonlyMap<NodeName, number>;
 /** At most this many different sizes are listed. */
 export const SIZES_SHOWN = 3;
 
-/** "two leaders", "3 leaders". */
-export const leadersLabel = ({ length }: readonly NodeName[]): string =>
-  `${length === 2 ? 'two' : length} leaders`;
+/** "two leaders", "3 primaries". */
+export const leadersLabel = ({ length }: readonly NodeName[], arePrimaries = false): string =>
+  `${length === 2 ? 'two' : length} ${arePrimaries ? 'primaries' : 'leaders'}`;
 
 /** "two leaders: node01, node03". */
-export const concurrentLeadersText = (nodes: readonly NodeName[]): string =>
-  `${leadersLabel(nodes)}: ${nodes.join(', ')}`;
+export const concurrentLeadersText = (nodes: readonly NodeName[], arePrimaries = false): string =>
+  `${leadersLabel(nodes, arePrimaries)}: ${nodes.join(', ')}`;
+
+/** "PostgreSQL has two primaries: node02 and node03." */
+export const concurrentLeadersSentence = (
+  title: string,
+  nodes: readonly NodeName[],
+  arePrimaries = false,
+): string => `${title} has ${leadersLabel(nodes, arePrimaries)}: ${sentenceList(nodes)}.`;
 
 /** The different sizes, largest first. */
 export const distinctSizes = (sizes: Iterable<number>): readonly number[] =>

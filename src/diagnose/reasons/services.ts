@@ -96,9 +96,9 @@ export const INSTANCE_ROWS: ReasonRows<InstanceReason> = {
   },
   'no-quorum': { text: ({ votes, expected }) => `no quorum: ${votes} of ${expected}`, cell: '' },
   'two-leaders': {
-    text: ({ nodes }) => concurrentLeadersText(nodes),
-    short: ({ nodes }) => leadersLabel(nodes),
-    cell: 'leader',
+    text: ({ nodes, arePrimaries }) => concurrentLeadersText(nodes, arePrimaries),
+    short: ({ nodes, arePrimaries }) => leadersLabel(nodes, arePrimaries),
+    cell: ({ arePrimaries }) => (arePrimaries ? 'primary' : 'leader'),
   },
   'odd-size': {
     text: ({ nodes, sizes }) => sizeText(nodes, sizes),

@@ -6,7 +6,7 @@
 import type { Obstacle } from '../../logs/known-errors.ts';
 import type { Plan } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
-import type { Blocker, Cluster, InstanceState } from '../../model/cluster.ts';
+import type { Blocker, Cluster, InstanceState, ServiceState } from '../../model/cluster.ts';
 import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
 import { instanceAt, membersOf } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
@@ -37,11 +37,15 @@ const lastBlocker = (cluster: Cluster, blocker: Blocker): Blocker => {
 /** The reason that is displayed for restarting the `loneLeader`. */
 export const LONE_LEADER = 'this leader has the smallest group';
 
-/** "find the network fault between node01 and node03". */
-export const findCut = (concurrentLeaders: readonly NodeName[]): string =>
-  `find the network fault between ${sentenceList(concurrentLeaders)}`;
+/** The manual step for a service with several leaders. Without an election, only a person can choose between them. */
+export const splitRemedy = (service: Pick<ServiceState, 'quorum' | 'primaries'>): string => {
+  const nodes = sentenceList(concurrentLeadersOf(service));
+  return service.primaries === undefined
+    ? `find the network fault between ${nodes}`
+    : `compare the data on ${nodes}, and keep only one primary`;
+};
 
-/** The reason that is displayed for finding a network partition before any restart. */
+/** The reason that is displayed for taking that step before any restart. */
 export const CUT_FIRST = 'changes on one side may be lost';
 
 /**
@@ -90,8 +94,8 @@ const findSafer = (plan: Plan, cluster: Cluster): Suggestion | undefined => {
   if ((instance?.certificateNotAfterMs ?? cluster.atMs + 1) <= cluster.atMs) {
     return { text: `put a new certificate on ${target.node} first: a restart alone does not help` };
   }
-  const concurrentLeaders = concurrentLeadersOf(cluster.services.get(target.service) ?? {});
-  if (concurrentLeaders.length > 0) return { text: `${findCut(concurrentLeaders)} first: ${CUT_FIRST}` };
+  const group = cluster.services.get(target.service) ?? {};
+  if (concurrentLeadersOf(group).length > 0) return { text: `${splitRemedy(group)} first: ${CUT_FIRST}` };
   if (instance?.verdict === 'unknown' && ourSideFaultOf(instance.reason) !== undefined) {
     return {
       text: `check this host first: ${target.service} may be healthy (${reasonText(instance.reason)})`,

@@ -92,8 +92,9 @@ const overwrites = ({ service, node }: InstanceState, replicas: readonly Instanc
     `${service} on ${node} may start with less data than its replica on ${sentenceList(replicas.map((one) => one.node))}, or with none, and the replica may then discard its own copy`,
   );
 
-/** Whether the member and the `leaders` were seen as primaries side by side, as independent databases are. */
+/** Whether the member and the `leaders` were seen as primaries side by side, and it is in no replication group. */
 const isIndependentOf = ({ cluster, member }: Joining, leaders: readonly InstanceState[]): boolean =>
+  !cluster.services.get(member.service)?.primaries?.group.includes(member.node) &&
   lastRoleOf(cluster, member) === 'leader' &&
   leaders.every(({ raftSinceMs = Infinity }) => raftSinceMs < lastAnswerMs(cluster, member));
 

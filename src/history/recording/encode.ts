@@ -40,7 +40,7 @@ const ofInstance = (state: InstanceState) => ({
 
 const ofService = (state: ServiceState) => ({
   ...pick(state, 'name', 'verdict', 'sinceMs', 'quorum', 'lastLeader'),
-  ...pick(state, 'placed', 'lacks', 'blockedBy', 'recovers'),
+  ...pick(state, 'primaries', 'lastRuns', 'placed', 'lacks', 'blockedBy', 'recovers'),
 });
 
 const ofNode = (state: NodeState) => ({

@@ -33,6 +33,7 @@ const fieldText = (spec: BodyField, answer: Answer | undefined): readonly string
   const value = valuesOf(answer)?.[spec.name];
   // A JSONPath without its root and its filters: `$.xlog.location` is xlog.location.
   const name = spec.name.replace(/^\$\./u, '').split('[?')[0];
+  if (spec.role === 'replication-id') return [];
   if (spec.role === 'fault') return hasFault(spec, valuesOf(answer) ?? {}) ? [`${name} ${value}`] : [];
   const wanted = spec.equals ?? spec.oneOf?.join(' or ');
   if (value === undefined) return wanted === undefined ? [] : [`${name} – (expected ${wanted})`];

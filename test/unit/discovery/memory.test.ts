@@ -91,6 +91,17 @@ it('forgets a service that was removed', () => {
   expect(run(found(removed, ['node03'])).service('etcd')).toBeUndefined();
 });
 
+it('keeps a service that systemd no longer lists, if it ran when it was last observed', () => {
+  const unloaded = (text: string) =>
+    without('etcd.service', text).replace('Id=etcd.service', 'Id=etcd.scope');
+  const { nodes, service } = seenOnce().run({
+    ...found(unloaded),
+    wasRunning: (_, node) => node === 'node03',
+  });
+  expect(nodes.filter(({ services }) => services?.includes('etcd'))).toMatchObject([{ name: 'node03' }]);
+  expect(service('etcd')?.checks).toEqual([{ id: 'port', kind: 'tcp', port: 2379 }]);
+});
+
 it('sends nothing that only the file says', () => {
   const { run, file } = seenOnce();
   writeFileSync(

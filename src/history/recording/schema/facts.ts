@@ -6,6 +6,7 @@ import {
   blockerSchema,
   clockReadingSchema,
   placedSchema,
+  primariesSchema,
   pushedSchema,
   quorumSchema,
   raftRoleSchema,
@@ -24,6 +25,7 @@ import {
 } from '../../../model/observation.ts';
 import { roleSchema, rolloutPlanSchema, rolloutStateSchema } from '../../../model/rollout.ts';
 import { instanceIdSchema, mapOf, targetSchema } from '../../../model/schema.ts';
+import { lastRunSchema } from '../../../model/service-history.ts';
 
 const nodes = z.array(z.string());
 const number = z.number();
@@ -98,6 +100,8 @@ export const memorySchema = z.object({
       name: z.string(),
       quorum: quorumSchema.optional(),
       lastLeader: z.string().optional(),
+      primaries: primariesSchema.optional(),
+      lastRuns: z.array(lastRunSchema).optional(),
       placed: placedSchema.optional(),
       lacks: z.string().optional(),
       blockedBy: blockerSchema.optional(),

@@ -184,6 +184,13 @@ describe('the start of a member', () => {
       'node01',
       undefined,
     ],
+    [
+      'one of two primaries of the same group',
+      'fixed',
+      [...Array.from({ length: 8 }, () => WELL), ['leader', 'follower', 'leader'], ALONE],
+      'node01',
+      /second primary/u,
+    ],
     ['a member whose role is never reported', 'silent', [WELL, ALONE], 'node01', NOT_KNOWN],
     [
       'the old primary, after a stale replica took over',

@@ -1,6 +1,6 @@
 /** What somebody has taken off a node, or has always restarted, is no fault. */
-import { expect, test } from 'vitest';
-import type { UnitFacts } from '../../../../src/model/observation.ts';
+import { describe, expect, test } from 'vitest';
+import type { NodeUnits, UnitFacts } from '../../../../src/model/observation.ts';
 import { healthySentence } from '../../../helpers/screen-text.ts';
 import { topologyOf } from '../shop.ts';
 import { judged, looked, rounds, seen, silentOn, unit, type World, worldOf } from '../world.ts';
@@ -85,4 +85,56 @@ test('a server that was never enabled is missed when it ends', () => {
   const others = ['vote', 'ssh', 'cache'].map((name) => unit(name));
   const ended = looked(running, 'node03', [unit('web', DISABLED), ...others]);
   expect(judged(rounds(ended, 3, silentOn('web@node03'))).verdict).toBe('degraded');
+});
+
+describe('a disabled service that is stopped after a reboot', () => {
+  const RUNNING = { unitFile: 'disabled' };
+  const fresh = (nodes = 1) => worldOf(nodes, ['cache'], { ...written, isFound: true });
+  const poll = (
+    world: World,
+    bootId: string,
+    facts: Partial<UnitFacts>,
+    more: Partial<NodeUnits> = {},
+    node = 'node01',
+  ) => {
+    const snapshot = {
+      atMs: world.nowMs,
+      bootId,
+      systemState: 'running',
+      units: [unit('cache', facts)],
+      ...more,
+    };
+    return rounds(seen(world, [{ kind: 'units', node, snapshot }]), 1);
+  };
+  const verdictOf = (world: World) => judged(world).instances.get('cache@node01')?.verdict;
+  const running = poll(fresh(), 'first', RUNNING);
+
+  test.each([
+    ['its stop was not observed', running],
+    ['it stopped during the shutdown', poll(running, 'first', DISABLED, { systemState: 'stopping' })],
+    [
+      'only a signal reported its stop',
+      poll(running, 'first', DISABLED, { pushedMs: new Map([['cache.service', running.nowMs]]) }),
+    ],
+  ])('is down if %s', (_, world) => {
+    expect(verdictOf(poll(world, 'second', DISABLED))).toBe('down');
+  });
+
+  test('is down after a soft reboot', () => {
+    expect(verdictOf(poll(running, 'first', DISABLED, { softReboots: 1 }))).toBe('down');
+  });
+
+  test('is retired if it was stopped before, or is removed afterwards', () => {
+    expect(verdictOf(poll(poll(running, 'first', DISABLED), 'second', DISABLED))).toBe('ok');
+    expect(verdictOf(poll(poll(running, 'second', DISABLED), 'second', PURGED))).toBe('ok');
+  });
+
+  test.each([
+    ['down if both nodes ran it', ['node01', 'node02'], 'down'],
+    ['a standby if it has moved to the other node', ['node01'], 'ok'],
+  ])('is, by the saved history, %s', (_, nodes, verdict) => {
+    const history = [{ name: 'cache', lastRuns: nodes.map((node) => ({ node, boot: 'first' })) }];
+    const world = { ...fresh(2), options: { ...fresh().options, history } };
+    expect(verdictOf(poll(poll(world, 'first', RUNNING, {}, 'node02'), 'second', DISABLED))).toBe(verdict);
+  });
 });

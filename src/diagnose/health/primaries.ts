@@ -1,0 +1,101 @@
+/**
+ * Finds several primaries in one replication group that has no quorum, as after a manual failover. Independent
+ * databases and shards have several primaries too, so there must be evidence that the members belong together: one was
+ * seen as a replica of the other, or they report the same replication id. Pure.
+ */
+
+import { fieldsOf, valuesOf } from '../../model/checks/kinds.ts';
+import type { ClusterFacts, Primaries } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { share } from '../../model/share.ts';
+import type { Service } from '../../model/topology.ts';
+import { isDownForGood } from '../../model/unit.ts';
+import type { JudgeInput } from './judge-input.ts';
+import type { JudgedInstance } from './judge-instance.ts';
+import { hasBootGrace } from './power.ts';
+import { isAsync } from './quorum.ts';
+
+/** An automatic failover may take this long to turn the former primary into a replica, ms. */
+const FAILOVER_MS = 30_000;
+/** Without automatic failover, two primaries can only seem to overlap because they are polled in turn, ms. */
+const POLL_OVERLAP_MS = 5000;
+
+const nodesOf = (members: readonly JudgedInstance[]): readonly NodeName[] => members.map(({ node }) => node);
+
+/** The ids of the replication histories that the member continues. An id of zeros stands for none. */
+const replicationIdsOf = ({ checks }: JudgedInstance, facts: ClusterFacts): readonly string[] =>
+  checks
+    .flatMap(({ id }) => facts.checks.get(id) ?? [])
+    .flatMap(({ target, lastAnswer }) =>
+      fieldsOf(target.spec)
+        .filter(({ role }) => role === 'replication-id')
+        .map(({ name }) => String(valuesOf(lastAnswer?.answer)?.[name] ?? '')),
+    )
+    .filter((id) => /[^0]/u.test(id));
+
+/** The primaries that belong to the same group; empty if each has a group of its own. */
+const rivalsAmong = (
+  primaries: readonly JudgedInstance[],
+  group: readonly NodeName[],
+  facts: ClusterFacts,
+): readonly JudgedInstance[] => {
+  const byId = Map.groupBy(
+    primaries.flatMap((member) =>
+      [...new Set(replicationIdsOf(member, facts))].map((id) => ({ id, member })),
+    ),
+    ({ id }) => id,
+  );
+  const candidates = [
+    primaries.filter(({ node }) => group.includes(node)),
+    ...[...byId.values()].map((sharing) => sharing.map(({ member }) => member)),
+  ];
+  return candidates.find(({ length }) => length > 1) ?? [];
+};
+
+/** The only primary and its connected replicas; empty if the replicas may follow another member. */
+const replicatingMembers = (members: readonly JudgedInstance[]): readonly JudgedInstance[] => {
+  const areRolesKnown = members.every(
+    ({ raft, unit }) => raft !== undefined || (unit && isDownForGood(unit)),
+  );
+  const hasOnePrimary = members.filter(({ raft }) => raft === 'leader').length === 1;
+  return areRolesKnown && hasOnePrimary
+    ? members.filter(({ raft }) => raft === 'leader' || raft === 'follower')
+    : [];
+};
+
+/** Adds members that belong together to the group, or replaces the group if none of them is in it. */
+const withMembers = (group: readonly NodeName[], together: readonly NodeName[]): readonly NodeName[] => {
+  if (together.length < 2) return group;
+  return together.some((node) => group.includes(node)) ? [...new Set([...group, ...together])] : together;
+};
+
+/** Judges the primaries of a service; undefined unless it replicates asynchronously and has no quorum. */
+export const judgePrimaries = (
+  { topology, facts, options, nowMs, previous }: JudgeInput,
+  service: Service,
+  members: readonly JudgedInstance[],
+): Primaries | undefined => {
+  if (service.quorum !== undefined || !isAsync(service)) return undefined;
+  const before = previous?.services.get(service.name)?.primaries;
+  const group = (before ?? options.history?.find(({ name }) => name === service.name))?.group ?? [];
+  const primaries = members.filter(({ raft }) => raft === 'leader');
+  const nodes = share(before?.nodes, nodesOf(primaries));
+  // The clock may have been set back.
+  const sinceMs = before?.nodes === nodes ? Math.min(before.sinceMs, nowMs) : nowMs;
+  // A command that polls only once cannot wait, and reports what it sees.
+  const hasLasted = (ms: number): boolean => !hasBootGrace(options) || nowMs - sinceMs >= ms;
+
+  const rivals = rivalsAmong(primaries, group, facts);
+  const graceMs = rivals.every(({ fixedRole }) => fixedRole) ? POLL_OVERLAP_MS : FAILOVER_MS;
+  const isSplit = rivals.length > 0 && (before?.isSplit === true || hasLasted(graceMs));
+  // While one of two groups changes its primary, its replicas seem to follow the primary of the other group.
+  const isSettled = topology.unreadNodes === undefined && (members.length === 2 || hasLasted(FAILOVER_MS));
+  const replicating = isSettled ? replicatingMembers(members) : [];
+  return {
+    nodes,
+    sinceMs,
+    group: withMembers(group, nodesOf(isSplit ? rivals : replicating)),
+    rivals: nodesOf(rivals),
+    isSplit,
+  };
+};

@@ -1,0 +1,40 @@
+/** Tests a manual failover of plain PostgreSQL, after which the former primary is started again. */
+
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { palette } from '../../../helpers/keys.ts';
+import { healthyPattern } from '../../../helpers/screen-text.ts';
+import { configDesk, nodes, onHost, ownDirectory, plain, shown } from '../../hosts.ts';
+
+const UNIT = 'postgresql@15-main';
+const SPLIT = 'PostgreSQL has two primaries: node02 and node03.';
+
+it('does not start the former primary on a plain yes, and reports two primaries as an outage', async () => {
+  const alerts = join(ownDirectory(), 'alerts');
+  const command = ['/bin/sh', '-c', `echo "$PLASMATOP_VERDICT $PLASMATOP_SENTENCE" >>${alerts}`];
+  const desk = configDesk(`nodes: [${nodes}]\ntopology: found\nnotify: ${JSON.stringify({ command })}`);
+  const session = await desk.open(200, 40);
+  await session.until(healthyPattern({ nodes: 3 }));
+
+  await onHost('node03', 'systemctl', 'stop', UNIT);
+  await session.until(/has lost its primary on node03/u);
+  await onHost('node02', 'pg_ctlcluster', '15', 'main', 'promote');
+  await session.until(/PostgreSQL is down on node03/u);
+  await session.press('F');
+  await session.until(/needs your decision: postgresql on node03 was a primary/u);
+  await session.press('esc', ...palette('start postgresql node03'));
+  expect(plain(await session.until(/Type postgresql/u))).toContain('second primary beside node02');
+  await session.press('esc');
+  expect(await desk.run('start', 'postgresql@node03', '--yes')).toMatchObject({ exitCode: 77 });
+  expect(await shown('node03', UNIT, 'ActiveState')).toBe('inactive');
+
+  await onHost('node03', 'systemctl', 'start', UNIT);
+  await session.until((text) => text.includes(SPLIT));
+  await session.until((text) => text.includes('keep only one primary') && !text.includes('F fix'));
+  await expect.poll(() => readFileSync(alerts, 'utf8')).toContain(`down ${SPLIT}`);
+  expect(await desk.run('status')).toMatchObject({ exitCode: 2, stdout: expect.stringContaining(SPLIT) });
+  await (await desk.open(200, 40)).until((text) => text.includes(SPLIT));
+  expect(await desk.run('stop', 'postgresql@node02', '--yes')).toMatchObject({ exitCode: 77 });
+  expect(desk.audit()).toEqual([]);
+});
