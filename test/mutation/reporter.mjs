@@ -10,6 +10,11 @@ const codeAt = (lines, { start, end }) =>
 const onMutationTestReportReady = ({ files }) => {
   for (const [file, { source, mutants }] of Object.entries(files)) {
     const lines = source.split('\n');
+    // Stryker leaves these mutants out of the score, which would then be too high.
+    for (const { location, statusReason } of mutants.filter(({ status }) => status === 'RuntimeError')) {
+      process.exitCode = 1;
+      process.stdout.write(`${file}:${location.start.line} was not tested: ${statusReason.split('\n')[0]}\n`);
+    }
     const survivors = mutants
       .filter(({ status }) => status === 'Survived' || status === 'NoCoverage')
       .toSorted((one, other) => one.location.start.line - other.location.start.line);

@@ -15,6 +15,11 @@ const testFiles = () => [
 /** Unit tests do no I/O and never sleep, so a test hangs if the process is idle for this long. */
 const MAX_IDLE_MS = 1000;
 
+/** A mutant counts as a survivor once its tests have used this much CPU time. A limit can only lower the score. */
+const MUTANT_MS = Number(process.env.MUTANT_MS ?? Number.POSITIVE_INFINITY);
+
+const cpuMs = () => process.cpuUsage().user / 1000;
+
 /** The instrumented code reads the active mutant from this object, and writes its coverage to it. */
 globalThis.__stryker__ ??= {};
 const stryker = globalThis.__stryker__;
@@ -40,7 +45,7 @@ const failureOf = async (test) => {
 
 class Runner {
   tests = [];
-  /** The duration of each test's last pass, ms. */
+  /** The CPU time of each test's last pass, ms. */
   durations = new Map();
   /** The tests that have killed a mutant, the latest first. One test often kills neighbouring mutants. */
   killers = [];
@@ -56,9 +61,9 @@ class Runner {
   }
 
   async run(test) {
-    const beganMs = performance.now();
+    const beganMs = cpuMs();
     const failure = await failureOf(test);
-    if (failure === undefined) this.durations.set(test, performance.now() - beganMs);
+    if (failure === undefined) this.durations.set(test, cpuMs() - beganMs);
     return failure;
   }
 
@@ -67,6 +72,7 @@ class Runner {
     for (const test of this.tests) {
       const { id, name, fileName } = test;
       stryker.currentTestId = id;
+      const beganMs = performance.now();
       const failureMessage = await this.run(test);
       // These are the values of Stryker's TestStatus.
       const status = failureMessage === undefined ? 0 : 1;
@@ -76,7 +82,7 @@ class Runner {
         fileName,
         status,
         failureMessage,
-        timeSpentMs: this.durations.get(test) ?? 0,
+        timeSpentMs: performance.now() - beganMs,
       });
     }
     stryker.currentTestId = undefined;
@@ -92,7 +98,9 @@ class Runner {
 
   async mutantRun({ activeMutant, testFilter, hitLimit }) {
     Object.assign(stryker, { activeMutant: activeMutant.id, hitCount: 0, hitLimit });
+    const untilMs = cpuMs() + MUTANT_MS;
     for (const [index, test] of this.ordered(testFilter).entries()) {
+      if (cpuMs() > untilMs) return { status: 'survived', nrOfTests: index };
       const failureMessage = await this.run(test);
       if (failureMessage === undefined) continue;
       stryker.activeMutant = undefined;

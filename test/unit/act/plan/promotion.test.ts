@@ -37,7 +37,7 @@ const NODES = ['node01', 'node02', 'node03'];
  * Lets the three members go through these phases, each for 20 s. The console opens at the first one. A fourth state is
  * that of the store which the group needs.
  */
-const clusterAfter = (program: keyof typeof PROGRAMS, ...phases: readonly (readonly State[])[]): World => {
+const simulate = (program: keyof typeof PROGRAMS, ...phases: readonly (readonly State[])[]): World => {
   const store = { name: 'store', unit: 'store.service', checks: [{ id: 'port', kind: 'tcp', port: 81 }] };
   const services = [
     { name: 'db', unit: 'db.service', ...PROGRAMS[program] },
@@ -89,6 +89,16 @@ const clusterAfter = (program: keyof typeof PROGRAMS, ...phases: readonly (reado
       });
     }
   }
+  return world;
+};
+
+const worlds = new Map<string, World>();
+
+/** Caches `simulate`, which takes most of the time when the mutation tests repeat a test. */
+const clusterAfter: typeof simulate = (...history) => {
+  const key = JSON.stringify(history);
+  const world = worlds.get(key) ?? simulate(...history);
+  worlds.set(key, world);
   return world;
 };
 

@@ -29,6 +29,7 @@ describe('a rolling restart', () => {
   });
 
   it('checks who leads before each step', async () => {
+    const moves: string[] = [];
     const cluster = rolling({
       nodes: 3,
       // The first restart moves the leadership to the member that would be next.
@@ -43,7 +44,6 @@ describe('a rolling restart', () => {
     const last = ended.steps[2];
     expect(last).toMatchObject({ role: 'leader' });
   });
-  const moves: string[] = [];
 
   it('stops at the first member that does not recover, and lists the steps done and not started', async () => {
     const cluster = rolling({
