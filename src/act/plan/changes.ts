@@ -85,11 +85,19 @@ const withSystemdJobs = (
   ];
 };
 
+/** A daemon-reload applies the changed files of all units on the node, whichever unit it was meant for. */
+const otherChangedUnits = ({ snapshot, node }: NodeFacts, { units }: AffectedUnits): readonly UnitChange[] =>
+  (snapshot?.units ?? [])
+    .filter(({ unit, needsReload }) => needsReload && !units.includes(unit))
+    .map(({ unit }) => ({ kind: 'daemon-reload', node, unit, origin: 'systemd' }));
+
 const systemctlChanges = (
   context: ActionContext,
   affected: AffectedUnits,
   facts: NodeFacts,
 ): readonly PlannedChange[] => {
+  if (context.verb === 'daemon-reload')
+    return [...topologyChanges(context, affected), ...otherChangedUnits(facts, affected)];
   // The settings of the boot target are read only for a bring-up, so they are missing until its plan is shown.
   const roots =
     context.verb === 'bring-up'

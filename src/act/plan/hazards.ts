@@ -129,17 +129,17 @@ const lostLockHazards = (input: HazardInput): readonly string[] => {
   });
 };
 
-/** Returns the running units that restart or reload, each with the files that changed since its process started. */
+/** Returns the running units that restart, each with the files that changed since its process started. */
 export const untriedFiles = (
   cluster: Cluster,
   changes: readonly PlannedChange[],
-): readonly { readonly unit: UnitName; readonly paths: readonly string[]; readonly isReload: boolean }[] =>
-  changesOfKind(changes, 'restart', 'reload').flatMap(({ kind, node, unit }) => {
+): readonly { readonly unit: UnitName; readonly paths: readonly string[] }[] =>
+  changesOfKind(changes, 'restart').flatMap(({ node, unit }) => {
     const manifest = cluster.facts.manifest.get(node)?.units.find((one) => one.unit === unit);
     const now = unitOn(cluster, node, unit);
     if (manifest === undefined || !isUp(now) || now?.invocation !== manifest.invocation) return [];
     const paths = manifest.parts.flatMap(({ path, isNewer }) => (isNewer ? path : []));
-    return paths.length > 0 ? { unit, paths, isReload: kind === 'reload' } : [];
+    return paths.length > 0 ? { unit, paths } : [];
   });
 
 /** Whether something on the node needs this node's own instance of the service. */
@@ -159,12 +159,12 @@ const isNeededOnNode = ({ topology, known, changes }: ChangeSet, service: Servic
 };
 
 /**
- * Warns of a restart or a reload with changed files, which may end the service, unless enough other instances work and
+ * Warns of a restart with changed files, which may fail, unless enough other instances work and
  * nothing on the node needs this one.
  */
 const untriedFileHazards = (input: ChangeSet): readonly string[] => {
   const { cluster, topology, node, changes } = input;
-  return untriedFiles(cluster, changes).flatMap(({ unit, isReload }) => {
+  return untriedFiles(cluster, changes).flatMap(({ unit }) => {
     const service = serviceByUnit(topology, unit);
     if (service === undefined) return [];
     const working = membersOf(cluster, service.name).filter(canTakeOver);
@@ -173,7 +173,7 @@ const untriedFileHazards = (input: ChangeSet): readonly string[] => {
     const needed = cluster.services.get(service.name)?.quorum?.needed ?? 1;
     return working.length > needed && !isNeededOnNode(input, service)
       ? []
-      : `${unitLabel(unit)} on ${node} would ${isReload ? 'reload' : 'start'} with changed files, and no other instance takes over if that fails`;
+      : `${unitLabel(unit)} on ${node} would start with changed files, and no other instance takes over if that fails`;
   });
 };
 

@@ -25,9 +25,9 @@ import {
 import { isOneshot } from '../../model/propagation.ts';
 import { serviceByUnit, stepByName } from '../../model/topology/graph.ts';
 import type { Service, UnitName } from '../../model/topology.ts';
-import { isActivating, isFailing, isInactive, isRecurring, isUp, unitIn } from '../../model/unit.ts';
+import { isActivating, isArmed, isFailing, isInactive, isRecurring, isUp, unitIn } from '../../model/unit.ts';
 import type { ChangeSet } from './changes.ts';
-import { downMeanwhile, type ForecastScope, holdsVote } from './forecast.ts';
+import { downMeanwhile, type ForecastScope, forecastChanges, holdsVote } from './forecast.ts';
 import { isPassive } from './unit-names.ts';
 
 /** The changes, the other actions that run meanwhile, and the votes that are forecast for that time. */
@@ -144,6 +144,38 @@ const restartSafety = (input: SafetyInput, change: UnitChange): Safety => {
   return start.isSafe ? interruptionSafety(input, change) : start;
 };
 
+const asRestart = <T extends PlannedChange>(change: T): T =>
+  change.kind === 'reload' || change.kind === 'daemon-reload' ? { ...change, kind: 'restart' } : change;
+
+/**
+ * A new configuration may end a service, or discard settings that were made at run time. Applying one is therefore safe
+ * only if the service could do without the instance, and without the peers that get it at the same time.
+ */
+const reconfigurationSafety = (input: SafetyInput, change: UnitChange): Safety => {
+  const running = input.running.map((action) => ({
+    ...action,
+    plan: { ...action.plan, changes: action.plan.changes.map(asRestart) },
+  }));
+  const ifBroken = { ...input, running, changes: input.changes.map(asRestart) };
+  const { quorum } = forecastChanges(ifBroken, [asRestart(change)]);
+  const safety = interruptionSafety({ ...ifBroken, quorum }, change);
+  return safety.isSafe ? safety : unproved(`its new configuration may not work, and ${safety.reason}`);
+};
+
+/** The default of `StartLimitIntervalSec=`. So short a limit ends by itself before anybody could reset it. */
+const DEFAULT_START_LIMIT_MS = 10_000;
+
+/** A reset also clears the start limit, which may be all that keeps a timer from running a broken job again. */
+const resetSafety = ({ cluster, snapshot, node }: SafetyInput, { unit }: UnitChange): Safety => {
+  const trigger = unitIn(snapshot, unit)?.triggers?.find(isArmed);
+  const relations = cluster.facts.relations.get(node)?.find((one) => one.unit === unit);
+  const mayBeHeldBack =
+    relations === undefined || (relations.startLimit?.withinMs ?? 0) > DEFAULT_START_LIMIT_MS;
+  return trigger && mayBeHeldBack
+    ? unproved(`its start limit may be all that keeps ${trigger.unit} from starting it again`)
+    : NOTHING_CHANGES;
+};
+
 /** The compiler demands a case for every kind of change. */
 const safetyOf = (input: SafetyInput, change: PlannedChange): Safety => {
   switch (change.kind) {
@@ -156,10 +188,13 @@ const safetyOf = (input: SafetyInput, change: PlannedChange): Safety => {
     case 'kill':
       return interruptionSafety(input, change);
     case 'reload':
-      return memberOf(input, change.unit) ? safe('a reload does not stop it') : NOT_WATCHED;
-    case 'reset-failed':
+      return reconfigurationSafety(input, change);
     case 'daemon-reload':
-      return NOTHING_CHANGES;
+      return unitIn(input.snapshot, change.unit)?.needsReload
+        ? reconfigurationSafety(input, change)
+        : NOTHING_CHANGES;
+    case 'reset-failed':
+      return resetSafety(input, change);
     case 'node-down':
       return changedUnits(input.changes).length > 0
         ? safe('each of its watched services is checked')

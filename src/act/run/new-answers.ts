@@ -9,7 +9,7 @@ import { judge } from '../../diagnose/judge.ts';
 import type { Plan } from '../../model/action.ts';
 import type { CheckFacts, Cluster, InstanceState } from '../../model/cluster.ts';
 import { instancesOf, isLinkUp, isOutOfReach, passesChecks, unitOn } from '../../model/lookup.ts';
-import { changedUnits, interruptedUnits } from '../../model/planned-change.ts';
+import { changedUnits, changesOfKind, interruptedUnits } from '../../model/planned-change.ts';
 import { shortList } from '../../model/text/durations.ts';
 import { closure, dependenciesOf, dependentsOf } from '../../model/topology/graph.ts';
 import { instancesWith } from '../../model/topology/same-unit.ts';
@@ -21,9 +21,9 @@ import type { RunnerOptions } from './runner-options.ts';
 const ANSWER_TIMEOUT_MS = 15_000;
 const NAMED_MAX = 3;
 
-/** Whether the plan stops or restarts a unit that is not known to be down already. */
+/** Whether the plan stops, restarts or reloads a unit that is not known to be down already. */
 const mayInterrupt = (cluster: Cluster, { target, changes }: Plan): boolean =>
-  interruptedUnits(changes).some((name) => {
+  [...interruptedUnits(changes), ...changedUnits(changesOfKind(changes, 'reload'))].some((name) => {
     const unit = unitOn(cluster, target.node, name);
     return unit === undefined || !isOutOfService(unit);
   });

@@ -259,7 +259,7 @@ export const manifestCollector = defineCollector({
   dueAt: ['fault', 'reload', 'plan', 'send'],
   isNeededBy: ({ verb, changes }) =>
     // The unit that a rerun names does not run, so no file can be newer than its process.
-    changesOfKind(changes, 'restart', 'reload').some(({ origin }) => verb !== 'rerun' || origin !== 'named'),
+    changesOfKind(changes, 'restart').some(({ origin }) => verb !== 'rerun' || origin !== 'named'),
   maxWaitMs: 10_000,
   againWhile: (cluster, { name: node }) =>
     cluster.topology.services.some(

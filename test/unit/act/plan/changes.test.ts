@@ -107,9 +107,9 @@ it.each<[string, Setup, boolean]>([
   ['one of two instances', {}, false],
   ['one of two voters', { services: { app: { quorum: {} } } }, true],
   ['one of three voters', { services: { app: { quorum: {} } }, nodes: 3 }, false],
-])('decides whether a reload of %s with a changed file is a hazard', (_, setup, isHazard) => {
-  expect(planOn(smallCluster({ ...setup, observations: [CHANGED_FILE] }), 'reload').hazards).toEqual(
-    isHazard ? [expect.stringContaining('would reload with changed files')] : undefined,
+])('decides whether a restart of %s with a changed file is a hazard', (_, setup, isHazard) => {
+  expect(planOn(smallCluster({ ...setup, observations: [CHANGED_FILE] }), 'restart').hazards).toEqual(
+    isHazard ? [expect.stringContaining('would start with changed files')] : undefined,
   );
 });
 

@@ -45,7 +45,10 @@ describe('the first member of a group', () => {
     ['stop', 'replicas', 'healthy replica, healthy replica, stopped primary', 'unproved: it is a replica, and no primary'],
     ['start', 'replicas', 'stopped replica, healthy primary, healthy replica', 'safe: it follows the primary on node02'],
     ['restart', 'replicas', 'stopped former primary, healthy primary, healthy replica', 'unproved: app on node01 was a primary'],
-    ['reload', 'single', 'healthy', 'safe: a reload does not stop it'],
+    ['reload', 'single', 'healthy', 'unproved: its new configuration may not work, and no other'],
+    ['reload', 'quorum', 'healthy, healthy, healthy', 'safe: the quorum holds'],
+    ['reload', 'quorum', 'healthy, healthy, stopped', 'unproved: its new configuration may not work, and the quorum'],
+    ['daemon-reload', 'single', 'healthy', 'safe: no process starts or stops'],
     ['reset-failed', 'single', 'failed', 'safe: no process starts or stops'],
   ])('gets a %s in a %s group of [%s]: %s', (verb, kind, state, expected) => {
     const plan = planOn(groupOf(kind, state), verb);
@@ -207,3 +210,48 @@ describe('a rolling restart of a group with a faulty member', () => {
     expect(steps.map(({ plan }) => plan.changes[0]?.isSafe)).toEqual([false, false]);
   });
 });
+
+describe('a daemon-reload', () => {
+  const services = { app: {}, cache: {}, other: {} };
+  const units = { 'cache@node01': { needsReload: true }, 'cache@node02': { needsReload: true } };
+
+  it('needs the name if it applies a changed file to the only instance of another service', () => {
+    const { changes, typed } = planOn(smallCluster({ services, units, nodes: 1 }), 'daemon-reload');
+    expect(changes).toMatchObject([
+      { unit: 'app.service', isSafe: true },
+      { unit: 'cache.service', isSafe: false },
+    ]);
+    expect(typed).toBe('app');
+  });
+
+  it('relies on no peer that gets the changed file at the same time', () => {
+    const cluster = smallCluster({ services, units });
+    const targets = ['node01', 'node02'].map((node) => ({ kind: 'node', node }) as const);
+    expect(planOn(cluster, 'daemon-reload', 'cache@node01').changes).toMatchObject([{ isSafe: true }]);
+    expect(
+      planRollout({ cluster, verb: 'daemon-reload', targets, name: 'all', batch: 1, sudo: false }).risk,
+    ).toEqual({ kind: 'unproved' });
+  });
+});
+
+it.each([
+  ['active', 86_400_000, 'app'],
+  ['active', 10_000, undefined],
+  ['inactive', 86_400_000, undefined],
+])(
+  'a reset of a job with an %s timer and a start limit of %i ms needs the name: %s',
+  (active, withinMs, typed) => {
+    const relations = {
+      unit: 'app.service',
+      requires: [],
+      wants: [],
+      bindsTo: [],
+      startLimit: { starts: 2, withinMs },
+    };
+    const cluster = smallCluster({
+      units: { 'app@node01': { ...FAILED, triggers: [{ unit: 'app.timer', active }] } },
+      observations: [{ kind: 'relations', node: 'node01', answer: [relations] }],
+    });
+    expect(planOn(cluster, 'reset-failed').typed).toBe(typed);
+  },
+);
