@@ -30,4 +30,4 @@ checks:
     interval: 5s
 impact:
   - severity: lost
-    text: Its address may lead to no node
+    text: Its address is no longer kept on a working node

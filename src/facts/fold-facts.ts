@@ -186,7 +186,8 @@ const withSuspended = (
   return { ...snapshot, units };
 };
 
-const claimsIn = (result: ProbeResult | undefined): readonly string[] =>
+/** Returns the lines such as `holds 10.0.0.5`, with which a command claims something that only one node may have. */
+export const claimsIn = (result: ProbeResult | undefined): readonly string[] =>
   result?.answer?.kind === 'text'
     ? result.answer.body.split('\n').filter((line) => line.startsWith('holds '))
     : [];

@@ -17,6 +17,7 @@ import { stoppedProgramLines } from '../detectors/inside.ts';
 import { detectorOf } from '../detectors/list.ts';
 import type { NodeError } from '../detectors/log-errors.ts';
 import { logErrorsOf } from '../detectors/log-errors.ts';
+import { leftoverClaims } from '../detectors/warnings.ts';
 import { isFault } from '../rank.ts';
 import { isAgeUnknown } from '../reasons/cause-text.ts';
 import { peersWarning } from '../steps/start-warnings.ts';
@@ -74,6 +75,7 @@ export const cluesOf = (cause: Finding, cluster: Cluster): readonly Clue[] => {
   const errors = mayBeEffect(cause) ? logErrorsOf(cluster).filter(isClue) : [];
   const [first, second, third] = errorTexts(errors, cluster);
   const clues = [
+    ['warning', instancesAmong(cluster, cause.subjects).flatMap((one) => leftoverClaims(one, cluster))[0]],
     ['log', first],
     ['change', lastChangeText(cause, cluster)],
     ['status', statusTextOf(cause, cluster)],

@@ -4,6 +4,7 @@
  */
 
 import { certificateNames } from '../../facts/answer.ts';
+import { claimsIn } from '../../facts/fold-facts.ts';
 import { nodeTimeAt, UNCERTAIN_MS } from '../../facts/node-clock.ts';
 import { lagText } from '../../facts/own-lag.ts';
 import { messageOf } from '../../logs/error-line.ts';
@@ -73,18 +74,32 @@ const deadSshd = ({ nodes, options }: ClusterHealth): Partial<Detection> | undef
 /** Within this many ms after a port has closed, its check has failed. */
 const NOTICED_MS = 5000;
 
-/** Whether a check has passed after the unit went down. An earlier pass proves nothing. */
-const hasAnsweredSince = (
+/** Whether an answer from `answeredMs` came after the unit went down. An earlier answer proves nothing. */
+const isAfterStop = (
+  answeredMs: number,
   instance: InstanceState,
   unit: UnitFacts,
   { facts, atMs, options }: ClusterHealth,
 ): boolean => {
   const { node, checks, sinceMs } = instance;
-  const passedMs = Math.max(...checks.map(({ id }) => facts.checks.get(id)?.lastOk?.atMs ?? -Infinity));
   const stoppedMs = unit.stateChangeMs ?? unit.inactiveEnterMs;
   // systemd forgets the times of a stopped unit to which nothing refers.
   if (!stoppedMs) return checks.length > 0 && (atMs - sinceMs > NOTICED_MS || !hasBootGrace(options));
-  return (nodeTimeAt(facts.clocks.get(node) ?? [], passedMs) ?? -Infinity) > stoppedMs + UNCERTAIN_MS;
+  return (nodeTimeAt(facts.clocks.get(node) ?? [], answeredMs) ?? -Infinity) > stoppedMs + UNCERTAIN_MS;
+};
+
+const lastPassMs = ({ checks }: InstanceState, { facts }: ClusterHealth): number =>
+  Math.max(...checks.map(({ id }) => facts.checks.get(id)?.lastOk?.atMs ?? -Infinity));
+
+/** Warns of what a node still holds although the unit that manages it is down, such as a virtual IP address. */
+export const leftoverClaims = (instance: InstanceState, cluster: ClusterHealth): readonly string[] => {
+  const { node, unit, checks } = instance;
+  if (unit === undefined || !isDownForGood(unit)) return [];
+  return checks.flatMap(({ id }) => {
+    const last = cluster.facts.checks.get(id)?.last;
+    const claims = last && isAfterStop(last.atMs, instance, unit, cluster) ? claimsIn(last) : [];
+    return claims.map((claim) => `${node} still ${claim}, so a node that takes over has it too`);
+  });
 };
 
 /** Makes a warning detector from a rule about one healthy instance. `whyOf` returns no text if all is well. */
@@ -117,7 +132,7 @@ export const WARNING_DETECTORS: readonly Detector[] = [
     'stray-process',
     (instance, unit, cluster) =>
       isDownForGood(unit) &&
-      hasAnsweredSince(instance, unit, cluster) &&
+      isAfterStop(lastPassMs(instance, cluster), instance, unit, cluster) &&
       `answers, but its unit ${hasFailed(unit) ? 'has failed' : 'is stopped'}: another process holds its port`,
   ),
   instanceWarningDetector(

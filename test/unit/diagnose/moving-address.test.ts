@@ -1,5 +1,6 @@
 /** The lines are what the shipped command printed beside Keepalived 2.2.7. */
 import { expect, it } from 'vitest';
+import { headlineClues } from '../../../src/diagnose/clues/clues.ts';
 import { readCommand } from '../../../src/observe/checks/command.ts';
 import { known } from '../../helpers/known.ts';
 import { topologyOf } from './shop.ts';
@@ -59,4 +60,21 @@ it.each([
 it('takes a handover between two polls for no failure', () => {
   const { facts } = round(after([THERE, HERE]), printing([HERE, THERE]));
   expect([...facts.checks.values()].map(({ failuresInRow }) => failuresInRow)).toEqual([0, 0]);
+});
+
+it('warns that a node still holds the address, but only on an answer from after the failure', () => {
+  const failed = unit('vrrp', {
+    active: 'failed',
+    sub: 'failed',
+    result: 'exit-code',
+    stateChangeMs: 1_000_000,
+  });
+  const world = looked(after([HERE, THERE]), 'node01', [failed]);
+  const clues = (now: World) =>
+    headlineClues(judged(now))
+      .map(({ text }) => text)
+      .join();
+  expect(clues(world)).not.toContain('still holds');
+  expect(clues(round(world, printing([THERE, HERE])))).not.toContain('still holds');
+  expect(clues(round(world, printing([HERE, THERE])))).toContain('node01 still holds 10.9.0.100');
 });
