@@ -199,21 +199,23 @@ const delayEntries = (plan: Plan, facts: ClusterFacts): readonly Entry[] => {
   ];
 };
 
-/** "/etc/haproxy/haproxy.cfg is newer than the running process on node01, node02"; usually undefined. */
-const untriedText = (plans: readonly Plan[], cluster: Cluster): string | undefined => {
-  const affected = plans.filter((plan) => untriedFiles(cluster, plan.changes).length > 0);
-  const nodes = listNodes([...new Set(affected.map(({ target }) => target.node))]);
-  const [first, ...others] = new Set(
-    affected.flatMap((plan) => untriedFiles(cluster, plan.changes).flatMap(({ paths }) => paths)),
+/** Returns a line for each unit, such as "/etc/haproxy/haproxy.cfg is newer than the running process on node01". */
+const untriedTexts = (plans: readonly Plan[], cluster: Cluster): readonly string[] => {
+  const all = plans.flatMap(({ changes, target: { node } }) =>
+    untriedFiles(cluster, changes).map((files) => ({ ...files, node })),
   );
-  const files =
-    others.length === 0 ? `${first} is` : `${first} and ${plural(others.length, 'other file')} are`;
-  return first && `${files} newer than the running process on ${nodes}`;
+  const lines = [...Map.groupBy(all, ({ unit }) => unit).values()].map((same) => {
+    const [first, ...others] = new Set(same.flatMap(({ paths }) => paths));
+    const files =
+      others.length === 0 ? `${first} is` : `${first} and ${plural(others.length, 'other file')} are`;
+    return `${files} newer than the running process on ${listNodes([...new Set(same.map(({ node }) => node))])}`;
+  });
+  return [...new Set(lines)];
 };
 
 export const warningEntries = (plans: readonly Plan[], cluster: Cluster): readonly Entry[] => [
   ...plainWhen('warning', startWarning(plans, cluster), 'flag'),
-  ...plainWhen('changed', untriedText(plans, cluster), 'degraded'),
+  ...listed('changed', untriedTexts(plans, cluster), 'degraded'),
 ];
 
 /** Returns the entries, the most important first, and the commands last. */
