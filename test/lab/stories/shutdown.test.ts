@@ -1,0 +1,168 @@
+/** Reboots hosts that have running work, that are a jump host, or on which the console itself runs. */
+import { writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { execa } from 'execa';
+import { expect, it, onTestFinished } from 'vitest';
+import { sayYes } from '../../e2e/answer.ts';
+import { launch, type ProcessSession, program } from '../../e2e/driver.ts';
+import { palette } from '../../helpers/keys.ts';
+import { READY_FOR_YES } from '../../helpers/screen-text.ts';
+import {
+  configDesk,
+  type Desk,
+  type Node,
+  nodes,
+  onHost,
+  plain,
+  sh,
+  sshConfig,
+  untilConnected,
+} from '../hosts.ts';
+import { HANG_MS, labDirectory, labScript, ownLab } from '../script.ts';
+
+const CONFIG = `topology: topology.yaml\nnodes: [${nodes.join(', ')}]`;
+const TOPOLOGY = JSON.stringify({ name: 'web', services: [{ name: 'web', unit: 'web.service' }] });
+
+/** Starts one redundant service on all hosts, and allows their reboot. */
+const prepareHosts = () =>
+  Promise.all(
+    nodes.map((node) =>
+      sh(
+        node,
+        `echo 'ops ALL=(root) NOPASSWD: /usr/bin/systemctl reboot' >/etc/sudoers.d/reboot
+        printf '%s\\n' [Service] 'ExecStart=sleep infinity' [Install] WantedBy=multi-user.target >/etc/systemd/system/web.service
+        systemctl enable --now web`,
+      ),
+    ),
+  );
+
+const openConsole = async (routes = '') => {
+  await prepareHosts();
+  const at = configDesk(CONFIG, { 'topology.yaml': TOPOLOGY, ssh_config: `${routes}\n${sshConfig()}` });
+  const screen = await at.open(160, 50);
+  await untilConnected(screen);
+  return { at, screen };
+};
+
+/** Opens the confirmation, and returns its text once all nodes have answered. */
+const planReboot = async (screen: ProcessSession): Promise<string> => {
+  await screen.press(...palette('reboot all'));
+  return plain(
+    await screen.until(
+      (text) => text.includes('Reboot 3 nodes') && !text.includes('not been checked'),
+      HANG_MS,
+    ),
+  );
+};
+
+const rebooted = (at: Desk) => at.audit().flatMap(({ node, phase }) => (phase === 'intent' ? [node] : []));
+
+const untilEnded = (at: Desk) =>
+  expect.poll(() => at.audit().find(({ phase }) => phase === 'rollout-end')).toBeDefined();
+
+/** Installs a package whose script never ends. dpkg runs in no job, as it does in somebody's shell. */
+const beginUpgrade = async (node: Node): Promise<void> => {
+  await sh(
+    node,
+    `mkdir -p /run/slow/DEBIAN; cd /run/slow/DEBIAN
+    printf '%s\\n' 'Package: slow' 'Version: 1' 'Architecture: all' 'Maintainer: nobody' 'Description: slow' >control
+    printf '%s\\n' '#!/bin/sh' 'touch /run/installing; sleep 900' >postinst; chmod 755 . postinst
+    dpkg-deb -b /run/slow /run/slow.deb; setsid -f dpkg -i /run/slow.deb >/dev/null 2>&1`,
+  );
+  await expect.poll(() => onHost(node, 'ls', '/run/installing')).not.toBe('');
+};
+
+it('names an inhibitor, the job of a timer, a job started by hand and dpkg', async () => {
+  const { screen } = await openConsole();
+  await sh(
+    'node01',
+    `cd /etc/systemd/system
+    printf '%s\\n' [Service] Type=oneshot 'ExecStart=systemd-inhibit --what=sleep:shutdown --who=backup --why="für morgen" sleep 900' >archive.service
+    printf '%s\\n' [Service] 'ExecStart=systemd-inhibit --what=shutdown --mode=delay --who=patient sleep 900' >report.service
+    printf '%s\\n' [Timer] OnCalendar=yearly >report.timer
+    systemctl start --no-block archive report.timer report`,
+  );
+  await expect.poll(() => sh('node01', 'systemd-inhibit --list')).toContain('2 inhibitors');
+  await sh('node02', 'systemd-run --unit migration sleep 900');
+  await beginUpgrade('node03');
+
+  const text = await planReboot(screen);
+  expect(text).toContain('"backup" inhibits the shutdown of node01 (für morgen)');
+  expect(text).toContain('the job archive is running on node01');
+  expect(text).toContain('the job report is running on node01');
+  expect(text).toContain('the job migration is running on node02');
+  expect(text).toContain('dpkg is at work on node03');
+  expect(text).toMatch(/type node01/iu);
+  expect(text).not.toMatch(/patient|could not be read|at work on node0[12]/u);
+});
+
+it('reboots an idle node without logind on a plain yes, and stops at an upgrade that began later', async () => {
+  await sh('node01', 'systemctl mask --now systemd-logind dbus-org.freedesktop.login1.service');
+  const { at, screen } = await openConsole();
+  await planReboot(screen);
+  await screen.until((text) => text.includes(READY_FOR_YES) && !text.includes('hazard'));
+  await beginUpgrade('node02');
+  await sayYes(screen);
+  await untilEnded(at);
+  await screen.until(/dpkg is at work on node02/u);
+  expect(rebooted(at)).toEqual(['node01']);
+  expect(await onHost('node02', 'pgrep', '-c', '-x', 'dpkg')).toBe('1');
+});
+
+it('reboots the jump host last, and reaches the other nodes again', async () => {
+  const { at, screen } = await openConsole('Host node02\n ProxyJump node01');
+  const text = await planReboot(screen);
+  expect(text).toContain('node01 is the jump host');
+  expect(text).toContain('3. node01 (jump host)');
+  await screen.press(...'node01');
+  await sayYes(screen);
+  for (const count of [2, 3]) await expect.poll(() => rebooted(at).length).toBeGreaterThanOrEqual(count);
+  await untilEnded(at);
+  expect(rebooted(at)).toEqual(['node02', 'node03', 'node01']);
+  expect(at.audit().at(-1)).toMatchObject({ outcome: 'done' });
+});
+
+/** Copies the console, Node with its libraries and the ssh key to a host. Returns the command that starts it there. */
+const installConsole = async (node: Node): Promise<readonly string[]> => {
+  const root = join(labDirectory(), 'nodes', node, 'merged');
+  const libraries = (await execa('ldd', [process.execPath])).stdout.match(/\/\S+/gu) ?? [];
+  const loader = libraries
+    .find((path) => path.includes('/ld-'))
+    ?.split('/')
+    .at(-1);
+  const files = ['bin', 'dist', 'known', 'package.json'].map((name) => join(dirname(program), '..', name));
+  const keys = ['keys', 'known_hosts'].map((name) => join(labDirectory(), name));
+  await execa('cp', ['-rL', ...libraries, ...files, ...keys, join(root, 'opt')]);
+  await execa('cp', [process.execPath, join(root, 'opt/node')]);
+  writeFileSync(join(root, 'opt/ssh_config'), sshConfig().replaceAll(labDirectory(), '/opt'));
+  writeFileSync(join(root, 'opt/topology.yaml'), TOPOLOGY);
+  writeFileSync(join(root, 'opt/plasmatop.yaml'), `${CONFIG}\nssh: { config: ssh_config }`);
+  return [
+    `/opt/${loader}`,
+    '--library-path',
+    '/opt',
+    '/opt/node',
+    '/opt/bin/plasmatop.js',
+    '--config',
+    '/opt/plasmatop.yaml',
+  ];
+};
+
+it('recognises its own host behind ssh, although all hosts share a kernel', async () => {
+  await prepareHosts();
+  const variables = ['HOME=/root', 'LANG=C.UTF-8', 'TERM=xterm', 'PLASMATOP_TEST_ACK_KEYS=1'];
+  const command = [labScript, 'exec', 'node01', ...variables, ...(await installConsole('node01'))] as const;
+  const screen = launch({ args: [], command, columns: 160, rows: 50, env: ownLab() });
+  onTestFinished(async () => {
+    // A signal would reach only the shell that has entered the host.
+    screen.hangUp();
+    await screen.exited;
+    screen.dispose();
+  });
+  await screen.until(/healthy/u, HANG_MS);
+  await untilConnected(screen);
+  const text = await planReboot(screen);
+  expect(text.match(/the console runs on \w+/gu)).toEqual(['the console runs on node01']);
+  expect(text).toContain('3. node01 (this host)');
+  expect(text).toMatch(/type node01/iu);
+});

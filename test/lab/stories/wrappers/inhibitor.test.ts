@@ -1,0 +1,26 @@
+/** Reboots a host whose systemd, since version 257, makes even root obey an inhibitor. */
+import { expect, it } from 'vitest';
+import { sayYes } from '../../../e2e/answer.ts';
+import { palette } from '../../../helpers/keys.ts';
+import { servicesDesk, sh } from '../../hosts.ts';
+
+it('names the inhibitor, and does not blame sudo when systemd refuses the reboot', async () => {
+  await sh(
+    'node01',
+    `echo 'ops ALL=(root) NOPASSWD: /usr/bin/systemctl reboot' >/etc/sudoers.d/reboot
+    systemctl enable --now nginx
+    systemd-run systemd-inhibit --what=shutdown --who=backup --why='copies the database' sleep 900`,
+  );
+  await expect.poll(() => sh('node01', 'systemd-inhibit --list')).toContain('backup');
+  const at = servicesDesk('node01', [{ name: 'nginx', unit: 'nginx.service' }]);
+  const screen = await at.open(160, 50);
+  await screen.until(/healthy/u);
+  await screen.press('2', ...palette('reboot'));
+  await screen.until(/"backup" inhibits the shutdown of node01 \(copies the database\)/u);
+  await screen.press(...'node01');
+  await sayYes(screen);
+  const outcome = () => at.audit().find(({ phase }) => phase === 'outcome');
+  await expect.poll(outcome).toMatchObject({ outcome: 'failed' });
+  expect(outcome()?.words).toContain('systemd-inhibit --list');
+  expect(outcome()?.words).not.toContain('ssh.sudo');
+});
