@@ -19,6 +19,7 @@ import { pm2LogParts } from '../src/observe/systemd/programs.ts';
 import { OUTGOING_COMMAND, QUEUES_COMMAND } from '../src/observe/systemd/queues.ts';
 import { SHUTDOWN_PARTS } from '../src/observe/systemd/shutdown.ts';
 import { LISTENING_COMMAND } from '../src/observe/systemd/sockets.ts';
+import { CONTENTS_PARTS } from '../src/observe/systemd/unit-contents.ts';
 import { FILES_COMMAND, RSS_COMMAND } from '../src/observe/systemd/unit-list.ts';
 import { ACCOUNTS_PARTS } from '../src/observe/systemd/user-units.ts';
 
@@ -59,7 +60,7 @@ const filterPlaceholders = (): Placeholders => {
     localTime: allow(...pm2LogParts('').now),
     host: allowLines(hostCommand([], false)),
     hangingMounts: allow(...Object.values(LOOK_PARTS).flat()),
-    processes: allow(RSS_COMMAND, PROCESSES_COMMAND, LIST_PROCESSES),
+    processes: allow(RSS_COMMAND, PROCESSES_COMMAND, LIST_PROCESSES, ...CONTENTS_PARTS.processes),
     network: allow(
       ...LISTENERS_PARTS.begin,
       LISTENING_COMMAND,
@@ -70,7 +71,12 @@ const filterPlaceholders = (): Placeholders => {
       ...client,
       ...addresses,
     ),
-    shutdown: allow(...SHUTDOWN_PARTS.inhibitors, ...SHUTDOWN_PARTS.files, ...SHUTDOWN_PARTS.locks),
+    shutdown: allow(
+      ...SHUTDOWN_PARTS.inhibitors,
+      ...SHUTDOWN_PARTS.files,
+      ...SHUTDOWN_PARTS.locks,
+      ...SHUTDOWN_PARTS.memory,
+    ),
     accounts: allow(...Object.values(ACCOUNTS_PARTS).flat()),
     changes: allowLines(CHANGES_COMMAND, RPM_COMMAND),
   };

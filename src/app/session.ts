@@ -6,6 +6,7 @@
 import { personOf } from '../act/audit/model.ts';
 import { currentOperator, openAudit, thisProcess } from '../act/audit-file/audit.ts';
 import { type UnresolvedWatch, watchUnresolved } from '../act/outcome/watch-unresolved.ts';
+import { nodesToCompare } from '../act/plan/unit-contents.ts';
 import { planRequest } from '../act/rollout/fix.ts';
 import { createRollouts } from '../act/rollout/run.ts';
 import { createOthers } from '../act/run/others.ts';
@@ -164,9 +165,14 @@ export const createSession = ({
   const collectFor = async (trigger: 'plan' | 'send', plans: readonly Plan[]): Promise<void> => {
     const byNode = [...Map.groupBy(plans, ({ target }) => target.node)];
     const isConfirmed = trigger === 'send';
-    await Promise.all(
-      byNode.map(([node, here]) => tasks.collect(node, trigger, { plans: here, isConfirmed })),
+    const peers = nodesToCompare(
+      cluster(),
+      plans.flatMap(({ changes }) => changes),
     );
+    await Promise.all([
+      ...byNode.map(([node, here]) => tasks.collect(node, trigger, { plans: here, isConfirmed })),
+      ...[...peers].map((node) => tasks.collect(node, 'peer-action', { plans })),
+    ]);
     inbox.flush();
   };
   const askObstacles = (plans: readonly Plan[]): Promise<void> => {

@@ -16,6 +16,7 @@ export const REPLACES: { readonly [Name in AnswerName]: (answer: NodeAnswers[Nam
   relations: always,
   unitSettings: always,
   shutdown: always,
+  unitContents: always,
   // A failed query does not erase rights that are already known.
   rights: ({ by }) => by !== 'unknown',
   starts: always,
@@ -40,3 +41,7 @@ export const ANSWER_NAMES = Object.keys(REPLACES) as readonly AnswerName[];
 /** Builds all maps with `make`, which must return values of the type that belongs to each name. */
 export const mapAnswers = (make: (name: AnswerName) => ReadonlyMap<NodeName, unknown>): LatestAnswers =>
   Object.fromEntries(ANSWER_NAMES.map((name) => [name, make(name)])) as LatestAnswers;
+
+/** Whether the node was asked for the contents of its units, and did not answer. */
+export const isFailedReading = (answer: NodeAnswers['unitContents'] | undefined): boolean =>
+  answer !== undefined && answer.units === undefined;

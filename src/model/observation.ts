@@ -19,6 +19,7 @@ import { processStatsSchema } from './process-stats.ts';
 import { checkIdSchema, mapOf, type Shape } from './schema.ts';
 import { shutdownSchema } from './shutdown.ts';
 import { queuesSchema, trafficSchema, waitsSchema } from './traffic.ts';
+import { unitContentsSchema } from './unit-contents.ts';
 
 export type { LinkState, SshFailure, SshFailureKind } from './link.ts';
 
@@ -421,6 +422,7 @@ export const nodeAnswersSchema = z.object({
   unitSettings: z.array(unitSettingsSchema),
   /** Read when a reboot of the node is planned, and again before its command is sent. */
   shutdown: shutdownSchema,
+  unitContents: unitContentsSchema,
   rights: rightsSchema,
   /** When units were started, by our clock, as far as it counts towards a start limit that a plan cannot clear. */
   starts: mapOf(z.string(), z.array(number)),

@@ -16,6 +16,13 @@ export type JobType = (typeof JOB_TYPES)[number];
 export const isJobType = (kind: string): kind is JobType => JOB_TYPES.some((type) => type === kind);
 
 /** Whether a plan with this verb depends on the settings of its units. */
+/** The entries of `RuntimeDirectory=` that systemd deletes when the unit is interrupted by a job of this type. */
+export const removedDirectories = (unit: UnitSettings | undefined, type: string): readonly string[] => {
+  const [preserve] = valuesOf(unit, 'RuntimeDirectoryPreserve');
+  const isKept = preserve === 'yes' || (preserve === 'restart' && type === 'restart');
+  return unit?.isActive && !isKept ? valuesOf(unit, 'RuntimeDirectory') : [];
+};
+
 export const needsSettings = (verb: Verb): boolean => isJobType(verbs[verb].change);
 
 type Dependency = {
@@ -66,6 +73,7 @@ export const UNIT_SETTINGS = [
   'RefuseManualStop',
   'RuntimeDirectory',
   'RuntimeDirectoryPreserve',
+  'KillMode',
   'Type',
 ] as const;
 

@@ -9,6 +9,8 @@ export const shutdownSchema = z.object({
   packageManagers: z.array(z.string()).optional(),
   /** The running units that a boot does not resume: oneshots, the jobs of timers, and transient units. */
   jobs: z.array(z.string()).optional(),
+  /** The folders in a tmpfs that seem to hold a service's files. */
+  memoryFolders: z.array(z.string()).optional(),
   /** The console itself runs on the node. */
   isOwnHost: z.boolean(),
 });

@@ -29,6 +29,7 @@ import type { ChangeSet } from './changes.ts';
 import { managedHazards } from './managed.ts';
 import { shutdownHazards } from './shutdown.ts';
 import { sideEffectsOf } from './side-effects.ts';
+import { contentHazards } from './unit-contents.ts';
 
 /** The planned changes, and the actions that have not ended yet. */
 type HazardInput = ChangeSet & { readonly running?: readonly Action[] };
@@ -197,6 +198,7 @@ const FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
   lostLockHazards,
   managedHazards,
   (input) => sideEffectsOf(input).hazards,
+  contentHazards,
   probableGroupHazards,
   untriedFileHazards,
   lostInRebootHazards,

@@ -40,7 +40,7 @@ const consoleHazards = (cluster: Cluster, node: NodeName): readonly string[] => 
 const workHazards = (cluster: Cluster, node: NodeName): readonly string[] => {
   const facts = cluster.facts.shutdown.get(node);
   if (facts === undefined) return [`${node} has not been checked for running work yet`];
-  const { inhibitors, packageManagers, jobs } = facts;
+  const { inhibitors, packageManagers, jobs, memoryFolders = [] } = facts;
   const unread = [
     ...(inhibitors ? [] : ['shutdown inhibitors']),
     ...(packageManagers ? [] : ['package locks']),
@@ -54,6 +54,7 @@ const workHazards = (cluster: Cluster, node: NodeName): readonly string[] => {
       ({ who, why }) => `"${who}" inhibits the shutdown of ${node}${why && ` (${why})`}`,
     ),
     ...(jobs ?? []).map((unit) => `the job ${unitLabel(unit)} is running on ${node}, and would be killed`),
+    ...memoryFolders.map((path) => `the files in ${path} on ${node} are only in memory, and would be erased`),
     ...(unread.length === 0 ? [] : [`the ${sentenceList(unread)} of ${node} could not be read`]),
   ];
 };

@@ -6,7 +6,13 @@
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { UnitSettings } from '../../model/observation.ts';
 import { changedUnits, changesOfKind, type UnitChange } from '../../model/planned-change.ts';
-import { isOneshot, JOB_TYPES, type SettingName, valuesOf } from '../../model/propagation.ts';
+import {
+  isOneshot,
+  JOB_TYPES,
+  removedDirectories,
+  type SettingName,
+  valuesOf,
+} from '../../model/propagation.ts';
 import { mainServices } from '../../model/topology/graph.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
@@ -123,11 +129,9 @@ const unneeded: Rule = (units, context) =>
       `${unitLabel(unit)} stops too, unless another unit needs it (StopWhenUnneeded=)`,
     ]);
 
-const sharedDirectory: Rule = (directories, context) => {
+const sharedDirectory: Rule = (_, context) => {
   const { name, job, settings, all } = context;
-  const [preserve] = valuesOf(settings, 'RuntimeDirectoryPreserve');
-  if (!settings?.isActive || preserve === 'yes' || (preserve === 'restart' && job.kind === 'restart'))
-    return [];
+  const directories = removedDirectories(settings, job.kind);
   return stillRunning(context, [...all.keys()])
     .filter((unit) => !hasJobOfType(context, unit, 'restart'))
     .filter((unit) => valuesOf(all.get(unit), 'RuntimeDirectory').some((one) => directories.includes(one)))

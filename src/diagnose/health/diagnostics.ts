@@ -77,7 +77,9 @@ export const mayLackPartner = (instance: InstanceState): boolean =>
       (reason?.kind === 'no-answer' && reason.failure === 'timeout'),
   );
 
-const isLoopback = ({ address = '' }: Socket): boolean => address.startsWith('127.') || address === '::1';
+/** Whether only the socket's own node can connect to it. */
+export const isLoopback = ({ address = '' }: Socket): boolean =>
+  address.startsWith('127.') || address === '::1';
 
 const socketsAt = (unitDiagnostics: UnitDiagnostics | undefined, port: number): readonly Socket[] =>
   unitDiagnostics?.sockets?.filter((one) => one.port === port) ?? [];

@@ -19,6 +19,7 @@ import { shutdownCollector } from '../systemd/shutdown.ts';
 import { startsCollector, sudoLogCollector } from '../systemd/sudo-log.ts';
 import { titlesCollector } from '../systemd/titles.ts';
 import { unitHistoryCollector } from '../systemd/unit-changes.ts';
+import { unitContentsCollector } from '../systemd/unit-contents.ts';
 import { unitListCollector } from '../systemd/unit-list.ts';
 import { unitSettingsCollector } from '../systemd/unit-settings.ts';
 import { accountsCollector } from '../systemd/user-units.ts';
@@ -28,6 +29,7 @@ export const COLLECTORS: readonly Collector[] = [
   unitSettingsCollector,
   conditionsCollector,
   shutdownCollector,
+  unitContentsCollector,
   startsCollector,
   restartsCollector,
   hostCollector,

@@ -24,6 +24,7 @@ import type { SignalFeed } from './signal-feed.ts';
  * - `new-units`: a pattern matches a unit that the node did not have before.
  * - `fault`: a new fault concerns the node or a peer. One-shot commands run these collectors only at a fault.
  * - `plan`, `send`, `failed-action`: an action is planned, is about to be sent, or has failed.
+ * - `peer-action`: an action on another node is planned or about to be sent, and relies on this node to take over.
  * - `events`, `units-view`: the operator looks at the events, or the list of all units is due.
  * - `past`, `manual-actions`: a view needs the history of the units, or the commands that people ran with sudo.
  */
@@ -36,13 +37,14 @@ export type Trigger =
   | 'fault'
   | 'plan'
   | 'send'
+  | 'peer-action'
   | 'events'
   | 'units-view'
   | 'past'
   | 'manual-actions';
 
 export type CollectRequest = {
-  /** The planned actions on this node. */
+  /** The planned actions on this node, or for `peer-action` on other nodes. */
   readonly plans?: readonly Plan[];
   /** The operator has confirmed the plans, and their commands are about to be sent. */
   readonly isConfirmed?: boolean;

@@ -1,6 +1,6 @@
 /**
- * Collects what a shutdown of a node would interrupt: inhibitor locks, package managers, running jobs, and the console
- * itself. No rights are needed.
+ * Collects what a shutdown of a node would interrupt: inhibitor locks, package managers, running jobs, files in
+ * memory, and the console itself. No rights are needed.
  */
 import { readFileSync, statSync } from 'node:fs';
 import { pause } from '../../lib/pause.ts';
@@ -17,6 +17,7 @@ import type { NodeShell } from './shell.ts';
 /** A node with more running units than this counts as not read. */
 const MAX_UNITS = 1000;
 const MAX_INHIBITORS = 20;
+const MAX_FOLDERS = 20;
 const TEXT_CHARS = 80;
 /** Many timers start jobs of a few seconds, which should not stop a rollout. New work gets this long to end, ms. */
 const SHORT_WORK_MS = 10_000;
@@ -42,6 +43,11 @@ export const SHUTDOWN_PARTS = {
   inhibitors: [killedAfter(4, 'busctl', '--auto-start=no', 'call', ...LOGIND, 'ListInhibitors')],
   files: [['stat', '-L', '-c', '%n,%d,%i', LOCKS, PID_NAMESPACE, ...Object.values(PACKAGE_LOCKS).flat()]],
   locks: [['cat', LOCKS]],
+  memory: [
+    // A folder in a tmpfs has 40 bytes and 20 for each entry, which shows even if the account may not open it.
+    'find /dev/shm/ -mindepth 1 -maxdepth 1 -type d -size +40c'.split(' '),
+    killedAfter(2, 'df', '--output=used,target', '-k', '-t', 'tmpfs'),
+  ],
   units: [['systemctl', 'list-units', '--all', '--full', '--plain', '--no-legend', '--no-pager']],
 };
 
@@ -95,6 +101,29 @@ const packageManagersIn = (lines: Lines, files: ReadonlyMap<string, FileId>): re
     paths.some((path) => isLocked(files.get(path))) ? name : [],
   );
 };
+
+/** A smaller tmpfs usually holds secrets or metadata, which are written at every start. */
+const LEAST_USED_KIB = 1024;
+/** Nobody expects the files in these places to last. */
+const TEMPORARY_MOUNT = /^\/(?:$|(?:dev|run|sys|var\/log)(?:\/|$))/u;
+/** A name with a process ID, as in `qb-712-730-9-x1YzAb`, is of no use to a later process. */
+const TEMPORARY_NAME = /cache|tmp|\btemp\b|-\d{3,7}-\d{3}/iu;
+
+/**
+ * Parses the part `memory`. Files directly in /dev/shm do not count, because shm_open(3) creates the segments of
+ * shared memory there. It cannot create folders.
+ */
+export const memoryFoldersIn = (lines: Lines): readonly string[] =>
+  lines
+    .flatMap((line) => {
+      if (line.startsWith('/dev/shm/')) return line;
+      const [, usedKib, mount = ''] = /^ *(\d+) (\/.*)/u.exec(line) ?? [];
+      return Number(usedKib) >= LEAST_USED_KIB && !TEMPORARY_MOUNT.test(mount) ? mount : [];
+    })
+    .filter((path) => !TEMPORARY_NAME.test(path))
+    .toSorted()
+    .slice(0, MAX_FOLDERS)
+    .map((path) => sanitiseMessage(path, TEXT_CHARS));
 
 const UNIT_ROW = /^[●* ]{0,2}([\w:.@\\-]{1,255}\.(?:service|scope)) +\S+ +\S+ +(\S+)/u;
 const WITHOUT_PROCESSES = /^(?:dead|failed|exited|auto-restart)/u;
@@ -154,6 +183,7 @@ const readOnce = async ({ shell, snapshot }: CollectorRun): Promise<ShutdownFact
   return {
     inhibitors: inhibitorsIn(parts.inhibitors) ?? (lacksLogind ? [] : undefined),
     packageManagers: hasReadLocks ? packageManagersIn(parts.locks, files) : undefined,
+    memoryFolders: memoryFoldersIn(parts.memory),
     jobs: running && (await readJobs(shell, running)),
     isOwnHost,
   };

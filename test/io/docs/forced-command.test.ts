@@ -41,6 +41,7 @@ import { accountsCommand } from '../../../src/observe/systemd/sudo-log.ts';
 import { snapshotCommand } from '../../../src/observe/systemd/systemd.ts';
 import { titlesCommand } from '../../../src/observe/systemd/titles.ts';
 import { changesQuery } from '../../../src/observe/systemd/unit-changes.ts';
+import { CONTENTS_PARTS } from '../../../src/observe/systemd/unit-contents.ts';
 import { FILES_COMMAND, RSS_COMMAND, UNIT_LIST_PARTS } from '../../../src/observe/systemd/unit-list.ts';
 import { ACCOUNTS_PARTS } from '../../../src/observe/systemd/user-units.ts';
 import { collectorOn } from '../../helpers/collector.ts';
@@ -175,6 +176,7 @@ describe('the forced command', () => {
       partsLine(processStatsParts([process.pid])),
       /State:[\s\S]*open files[\s\S]*fd:\d[\s\S]*ran ss/,
     ],
+    ['the programs and sockets of units', partsLine(CONTENTS_PARTS), /ran ps/],
     ['the work that a reboot would interrupt', partsLine(SHUTDOWN_PARTS), /\/proc\/locks,\d/],
     ['the accounts that linger', partsLine(ACCOUNTS_PARTS), /ran id -un/],
     ['its log files', remoteCommand(listCommand(['/var/log'], '3')), /^/],

@@ -52,6 +52,10 @@ describe('running work', () => {
     [{ packageManagers: ['dpkg'] }, 'dpkg is at work on node02, and may leave packages half installed'],
     [{ inhibitors: [{ who: 'borg', why: 'copies' }] }, '"borg" inhibits the shutdown of node02 (copies)'],
     [{ inhibitors: [{ who: 'borg', why: '' }] }, '"borg" inhibits the shutdown of node02'],
+    [
+      { memoryFolders: ['/srv/in'] },
+      'the files in /srv/in on node02 are only in memory, and would be erased',
+    ],
     [{ jobs: undefined }, 'the running jobs of node02 could not be read'],
     [{ inhibitors: undefined }, 'the shutdown inhibitors of node02 could not be read'],
     [{ packageManagers: undefined }, 'the package locks of node02 could not be read'],

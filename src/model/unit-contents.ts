@@ -1,0 +1,22 @@
+/** The programs and sockets of a node's running units, which their unit files do not reveal. */
+import * as z from 'zod';
+import type { Shape } from './schema.ts';
+
+const unitSchema = z.object({
+  unit: z.string(),
+  /** The InvocationID of the run that was read. */
+  invocation: z.string().optional(),
+  /** The names of its processes, each once. */
+  programs: z.array(z.string()),
+  /** Those of `programs` that have no parent in the unit, and are not its main process. */
+  detached: z.array(z.string()),
+  /** It listens on a TCP port at an address other than loopback. */
+  listensOnNetwork: z.boolean(),
+  /** The paths of the listening Unix sockets that are named after it. */
+  sockets: z.array(z.string()),
+});
+/** All texts are sanitised. */
+export type UnitContents = Shape<typeof unitSchema>;
+
+/** `units` is absent if the node did not answer. */
+export const unitContentsSchema = z.object({ units: z.array(unitSchema).optional() });

@@ -1,0 +1,98 @@
+/**
+ * Collects the programs and listening sockets of the running units, before an action interrupts one of them or relies
+ * on it as a peer. No rights are needed.
+ */
+import { isLoopback } from '../../diagnose/health/diagnostics.ts';
+import { isFailedReading } from '../../model/answers.ts';
+import type { UnitFacts } from '../../model/observation.ts';
+import { interruptedUnits } from '../../model/planned-change.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { hasProcesses } from '../../model/unit.ts';
+import type { UnitContents } from '../../model/unit-contents.ts';
+import { ownerByName } from '../files/owner.ts';
+import { defineCollector } from './collector.ts';
+import type { Lines } from './parts.ts';
+import { QUEUES_COMMAND } from './queues.ts';
+import { socketsIn } from './sockets.ts';
+import { isPlainPath } from './unit-files.ts';
+
+/** A younger process is probably a short task in the background, such as the delivery of one mail. */
+const LASTING_SECONDS = 5;
+const NAME_CHARS = 40;
+const MAX_NAMES = 50;
+const MAX_SOCKETS = 1000;
+
+/** The commands of one reading. Command lines are not read, because they may hold secrets. */
+export const CONTENTS_PARTS = {
+  processes: [['ps', '-e', '-ww', '-o', 'pid,ppid,etimes,unit:100,comm']],
+  sockets: [QUEUES_COMMAND],
+};
+
+const processesIn = (lines: Lines) =>
+  lines.flatMap((line) => {
+    const [start, pid, parent, seconds, unit] = /^ *(\d+) +(\d+) +(\d+) (\S+) +/u.exec(line) ?? [];
+    if (start === undefined) return [];
+    const name = sanitiseLine(line.slice(start.length).trimEnd(), NAME_CHARS);
+    return { pid: Number(pid), parent: Number(parent), seconds: Number(seconds), unit, name };
+  });
+
+const socketPathsIn = (lines: Lines): readonly string[] =>
+  lines
+    .map((line) => /^u_\w+ +LISTEN +\d+ +\d+ +(?:\/var)?(\/run\/\S+)/u.exec(line)?.[1] ?? '')
+    .filter(isPlainPath)
+    .slice(0, MAX_SOCKETS);
+
+/** Returns no unit if the name fits several equally well, as it does the instances of a template. */
+const soleOwner = (path: string, units: readonly string[]): string | undefined => {
+  const owner = ownerByName(path, units);
+  return owner === ownerByName(path, units.toReversed()) ? owner : undefined;
+};
+
+const distinctNames = (processes: readonly { readonly name: string }[]): readonly string[] =>
+  [...new Set(processes.map(({ name }) => name))].slice(0, MAX_NAMES);
+
+/** Parses the output of `CONTENTS_PARTS` for those of the units that have processes. */
+export const parseContents = (
+  parts: Readonly<Record<keyof typeof CONTENTS_PARTS, Lines>>,
+  units: readonly UnitFacts[],
+): readonly UnitContents[] => {
+  const running = units.filter(hasProcesses);
+  const names = running.map(({ unit }) => unit);
+  const processes = Map.groupBy(processesIn(parts.processes), ({ unit }) => unit);
+  const sockets = Map.groupBy(socketPathsIn(parts.sockets), (path) => soleOwner(path, names));
+  const listening = socketsIn(parts.sockets.filter((line) => line.startsWith('tcp')))
+    .filter((socket) => !isLoopback(socket))
+    // systemd holds the socket of a service that it starts on demand.
+    .map(({ unit }) => unit?.replace(/\.socket$/u, '.service'));
+  return running.map(({ unit, id = unit, invocation, mainPid }) => {
+    const own = processes.get(id) ?? [];
+    const pids = new Set(own.map(({ pid }) => pid));
+    const detached = own.filter(
+      ({ pid, parent, seconds }) => pid !== mainPid && !pids.has(parent) && seconds >= LASTING_SECONDS,
+    );
+    return {
+      unit,
+      invocation,
+      programs: distinctNames(own),
+      detached: distinctNames(detached),
+      listensOnNetwork: listening.includes(id),
+      sockets: sockets.get(unit) ?? [],
+    };
+  });
+};
+
+/** Answers even if the node does not, so that an earlier answer never outlasts a failed reading. */
+export const unitContentsCollector = defineCollector({
+  name: 'unitContents',
+  dueAt: ['plan', 'send', 'peer-action'],
+  isNeededBy: ({ changes }) => interruptedUnits(changes).length > 0,
+  // The automatic fix skips the actions on a node that could not be read, so it would never ask again.
+  againWhile: ({ facts }, { name }) => isFailedReading(facts.unitContents.get(name)),
+  limits: { maxBytes: 8 * 1024 ** 2 },
+  read: async ({ shell, snapshot, cluster, node, plans = [] }) => {
+    const isWanted = plans.length > 0 || isFailedReading(cluster?.facts.unitContents.get(node.name));
+    if (!isWanted || snapshot === undefined) return undefined;
+    const { status, parts } = await shell.parts(CONTENTS_PARTS);
+    return status === 'complete' ? { units: parseContents(parts, snapshot.units) } : {};
+  },
+});

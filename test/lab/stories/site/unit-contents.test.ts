@@ -1,0 +1,18 @@
+/** Tests on real PHP-FPM pools that the peers' nodes are read, so that a difference between the instances shows. */
+import { expect, it } from 'vitest';
+import { configDesk, plain, sh } from '../../hosts.ts';
+
+it('needs the name to restart the only PHP-FPM that other hosts can reach', async () => {
+  const operator = configDesk('nodes: [node01, node02]\ntopology: ./php.yaml', {
+    'php.yaml': 'name: web\nservices: [{ name: php, unit: php8.2-fpm.service }]',
+  });
+  const healthy = await operator.run('restart', 'php@node01', '--dry-run');
+  expect(plain(healthy.stdout)).toContain('why safe');
+  expect(plain(healthy.stdout)).not.toContain('its peers');
+
+  const pool = '[remote]\\nuser = www-data\\nlisten = 9000\\npm = static\\npm.max_children = 1\\n';
+  await sh('node01', `printf '${pool}' >/etc/php/8.2/fpm/pool.d/remote.conf; systemctl restart php8.2-fpm`);
+  const { exitCode, stdout } = await operator.run('restart', 'php@node01', '--yes');
+  expect(plain(stdout)).toContain('accepts connections from other hosts');
+  expect({ exitCode, audit: operator.audit() }).toEqual({ exitCode: 77, audit: [] });
+});
