@@ -104,11 +104,12 @@ it('fixes a stopped service although the answers were too old when the fix was a
   await screen.until(HEALTHY);
 });
 
-it('sends the command although the answers became too old between the plan and the yes', async () => {
+it('sends the command although the answers became too old just after the yes', async () => {
   const opened = await openSimulated();
   await askToRestart(opened, 'chainfire node02');
+  await opened.screen.press('ctrl-y');
   await opened.clock.starve(30_000);
   expect(opened.screen.text()).toContain('stale');
-  await opened.screen.press('ctrl-y');
+  expect(restarts(opened)).toEqual([]);
   await opened.clock.until(() => expect(restarts(opened)).toEqual(['node02']));
 });
