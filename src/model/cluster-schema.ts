@@ -139,6 +139,8 @@ export const primariesSchema = z.object({
   group: nodes,
   /** The primaries that belong to the same group; empty unless there are several. */
   rivals: nodes,
+  /** The last run in which each member was a primary, until that member has started as a replica. */
+  primaryRuns: z.array(z.object({ node: z.string(), invocation: z.string().optional() })),
   /** The rivals have been primaries for longer than a failover explains. */
   isSplit: z.boolean(),
 });

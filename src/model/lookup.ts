@@ -124,6 +124,10 @@ export const instancesOn = (cluster: ClusterHealth, node: NodeName): readonly In
     (service) => instanceAt(cluster, { service, node }) ?? [],
   ) ?? [];
 
+/** The instances that an action on the target is about: all those of a node, one, or none for a first-boot step. */
+export const instancesOfTarget = (cluster: ClusterHealth, target: Subject): readonly InstanceState[] =>
+  target.kind === 'node' ? instancesOn(cluster, target.node) : instancesAmong(cluster, [target]);
+
 /** Whether the instance fails, by itself or because of a dependency. */
 export const isUnhealthy = ({ verdict }: InstanceState): boolean =>
   verdict === 'down' || verdict === 'degraded' || verdict === 'late' || verdict === 'blocked';

@@ -15,7 +15,6 @@ export type JobType = (typeof JOB_TYPES)[number];
 
 export const isJobType = (kind: string): kind is JobType => JOB_TYPES.some((type) => type === kind);
 
-/** Whether a plan with this verb depends on the settings of its units. */
 /** The entries of `RuntimeDirectory=` that systemd deletes when the unit is interrupted by a job of this type. */
 export const removedDirectories = (unit: UnitSettings | undefined, type: string): readonly string[] => {
   const [preserve] = valuesOf(unit, 'RuntimeDirectoryPreserve');
@@ -23,6 +22,7 @@ export const removedDirectories = (unit: UnitSettings | undefined, type: string)
   return unit?.isActive && !isKept ? valuesOf(unit, 'RuntimeDirectory') : [];
 };
 
+/** Whether a plan with this verb depends on the settings of its units. */
 export const needsSettings = (verb: Verb): boolean => isJobType(verbs[verb].change);
 
 type Dependency = {
@@ -75,6 +75,7 @@ export const UNIT_SETTINGS = [
   'RuntimeDirectoryPreserve',
   'KillMode',
   'Type',
+  'RemainAfterExit',
 ] as const;
 
 export type SettingName = keyof typeof DEPENDENCIES | (typeof UNIT_SETTINGS)[number];

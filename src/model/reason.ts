@@ -252,6 +252,8 @@ export type TextReason = {
   readonly short?: string;
   /** A word or two for a table cell. Default: empty. */
   readonly label?: string;
+  /** For a warning: the instance is known to fail at its work, however low the finding ranks. */
+  readonly isFailing?: boolean;
 };
 
 /** Makes a reason that is only displayed. */

@@ -34,7 +34,7 @@ const QUOTE_CHARS = 120;
 /** An instance as it was before the action. */
 type Client = InstanceState & { readonly isKnownDependant: boolean };
 
-/** Returns the instances of other services that work. All count, because many dependencies are not known. */
+/** Returns the working dependants, and the node's other services, whose use of a local socket may not be known. */
 const possibleClients = (cluster: Cluster, { target, units, takesAlong }: Plan): readonly Client[] => {
   const { topology } = cluster;
   const servers = instancesWith(cluster, target.node, [...units, ...takesAlong]).map(
@@ -49,7 +49,8 @@ const possibleClients = (cluster: Cluster, { target, units, takesAlong }: Plan):
     .map((one) => ({
       ...one,
       isKnownDependant: allDependencies(topology, one.service).some((name) => servers.includes(name)),
-    }));
+    }))
+    .filter(({ isKnownDependant, node }) => isKnownDependant || node === target.node);
 };
 
 /** Describes how the client fails now; undefined if it does not, or if somebody has stopped it. */

@@ -6,7 +6,7 @@
 import { skippedText } from '../../diagnose/steps/start-warnings.ts';
 import type { Plan } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
-import { interruptedUnits } from '../../model/planned-change.ts';
+import { changedUnits, interruptedUnits } from '../../model/planned-change.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { unprovedTexts } from './change-text.ts';
@@ -51,6 +51,16 @@ const newlySkipped = (current: Plan, confirmed: Plan): readonly string[] =>
     .filter(({ unit }) => !confirmed.skips?.some((known) => known.unit === unit))
     .map((skipped) => `${skippedText(current, skipped)}: check the plan again`);
 
+/** Objects to changes that are no longer safe, if the operator has accepted only a risk that has nothing to do with them. */
+const newlyUnproved = (current: Plan, confirmed: Plan): readonly string[] => {
+  const accepted = confirmed.risk?.kind;
+  if ((accepted !== 'hazard' && accepted !== 'system') || isHigherRisk(current.risk, confirmed.risk))
+    return [];
+  const known = changedUnits(confirmed.changes.filter(({ isSafe }) => !isSafe));
+  const changes = current.changes.filter((change) => 'unit' in change && !known.includes(change.unit));
+  return unprovedTexts([{ ...current, changes }]).map((text) => `${text}: check the plan again`);
+};
+
 /** Returns one sentence for each objection; empty if the confirmation still holds. */
 export const changedSince = (confirmed: Plan, current: Plan, nowMs: number): readonly string[] => {
   const stops = interruptedUnits(current.changes).filter((unit) => !isPassive(unit));
@@ -62,6 +72,7 @@ export const changedSince = (confirmed: Plan, current: Plan, nowMs: number): rea
   return [
     // A new warning also raises the risk, which need not be reported twice.
     ...(newWarnings.length > 0 ? newWarnings : concurrencyText(current, confirmed, nowMs)),
+    ...newlyUnproved(current, confirmed),
     ...additionalUnits('stop', stops, [...interruptedUnits(confirmed.changes), ...confirmed.takesAlong]),
     // The commands that run are those that were shown, so a start does not name units that have gone down since.
     ...additionalUnits('start', current.starts, [...confirmed.units, ...confirmed.starts]),

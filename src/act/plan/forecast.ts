@@ -39,7 +39,7 @@ import {
 import { sentenceList } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
-import { isSameService, serviceAt, topologyAt } from '../../model/topology/same-unit.ts';
+import { instancesWith, isSameService, serviceAt, topologyAt } from '../../model/topology/same-unit.ts';
 import { hasSeveralUnits, hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { CheckSpec, Service, ServiceName, UnitName } from '../../model/topology.ts';
 import { freshPoll, isActivating, isOutOfService, isRunning, isStopping, unitIn } from '../../model/unit.ts';
@@ -326,7 +326,11 @@ const riskOf = (
 ): Risk | undefined => {
   const { capabilities, effects } = consequences;
   const { services } = scope.cluster;
-  if (quorum.some(({ service }) => concurrentLeadersOf(services.get(service) ?? {}).length > 0))
+  if (
+    instancesWith(scope.cluster, scope.node, units).some(
+      ({ service }) => concurrentLeadersOf(services.get(service) ?? {}).length > 0,
+    )
+  )
     return { kind: 'split' };
   // A member without a vote takes none away: restarting it is how a lost quorum is repaired.
   const takesVote = (name: ServiceName): boolean => {

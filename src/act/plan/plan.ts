@@ -132,7 +132,7 @@ export const guardedAction = (request: PlanInput) => {
 const repairedInstances = ({ cluster, target, doneBefore = [] }: PlanInput): ReadonlySet<InstanceId> =>
   new Set(
     doneBefore
-      .filter((plan) => plan.target.node !== target.node && plan.own === undefined)
+      .filter((plan) => plan.target.node !== target.node)
       .flatMap((plan) => instancesWith(cluster, plan.target.node, startedUnits(plan.changes)))
       .map(({ id }) => id),
   );

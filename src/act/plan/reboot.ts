@@ -1,6 +1,5 @@
 /** Lists the changes of a reboot: the services that restart, those that do not come back, and those that start. Pure. */
 
-import { missesBoot } from '../../diagnose/health/placed.ts';
 import { fileObstacle } from '../../diagnose/health/units-to-start.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import type { PlannedChange, UnitChange } from '../../model/planned-change.ts';
@@ -11,6 +10,7 @@ import {
   hasMaskedFile,
   isDisabled,
   isDownForGood,
+  isEnabled,
   isEnabledUntilReboot,
   isOnCall,
   isRecurring,
@@ -20,11 +20,17 @@ import {
 } from '../../model/unit.ts';
 import type { NodeFacts } from './affected-units.ts';
 
-/** Returns the units that pull in this one and are not disabled themselves. */
-const pulledInBy = ({ settings, snapshot }: NodeFacts, unit: UnitName): readonly UnitName[] =>
+/** Whether a boot is expected to start a unit that pulls in others. A job that waits for its timer does not count. */
+const startsAtBoot = ({ settings, snapshot }: NodeFacts, name: UnitName): boolean => {
+  const unit = unitIn(snapshot, name) ?? {};
+  return isEnabled(unit) || (!isDisabled(unit) && settings?.get(name)?.isActive !== false);
+};
+
+/** Returns the units that pull in this one at a boot. */
+const pulledInBy = (facts: NodeFacts, unit: UnitName): readonly UnitName[] =>
   (['WantedBy', 'RequiredBy', 'BoundBy', 'UpheldBy'] as const)
-    .flatMap((name) => valuesOf(settings?.get(unit), name))
-    .filter((other) => !isDisabled(unitIn(snapshot, other) ?? {}));
+    .flatMap((name) => valuesOf(facts.settings?.get(unit), name))
+    .filter((parent) => startsAtBoot(facts, parent));
 
 /** Returns why the next boot would not start the unit; undefined if it would. */
 const bootObstacle = (facts: NodeFacts, unit: UnitFacts): string | undefined => {
@@ -38,7 +44,7 @@ const bootObstacle = (facts: NodeFacts, unit: UnitFacts): string | undefined => 
   if (isEnabledUntilReboot(unit) && parents.every((parent) => parent.endsWith('.target')))
     return 'it is enabled only until then';
   if (parents.length > 0) return undefined;
-  if (missesBoot(facts.cluster.facts, facts.node, unit)) return 'it is disabled';
+  if (isDisabled(unit)) return 'it is disabled';
   return isStatic(unit) && facts.settings !== undefined ? 'no other unit starts it' : undefined;
 };
 

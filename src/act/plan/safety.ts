@@ -22,7 +22,7 @@ import {
   type UnitChange,
   unproved,
 } from '../../model/planned-change.ts';
-import { isOneshot } from '../../model/propagation.ts';
+import { isOneshot, valuesOf } from '../../model/propagation.ts';
 import { serviceByUnit, stepByName } from '../../model/topology/graph.ts';
 import type { Service, UnitName } from '../../model/topology.ts';
 import { isActivating, isArmed, isFailing, isInactive, isRecurring, isUp, unitIn } from '../../model/unit.ts';
@@ -108,7 +108,9 @@ const redundancySafety = (input: SafetyInput, member: Member): Safety => {
   const { service, instance } = member;
   const votes = service.quorum && quorumSafety(input, member);
   if (votes?.isSafe === false) return votes;
-  if (doesNoWork(instance)) return safe('it serves no requests now');
+  // A primary that rejects writes, for example with a full disk, may have data that exists only in its memory.
+  const isPrimary = isAsync(service) && instance.raft === 'leader';
+  if (doesNoWork(instance) && !isPrimary) return safe('it serves no requests now');
   if (isAsync(service)) return replicationSafety(input, member);
   return votes ?? peerSafety(input, member);
 };
@@ -133,7 +135,9 @@ const unitStartSafety = (input: SafetyInput, { unit }: UnitChange): Safety => {
   if (member !== undefined) return startSafety(cluster, member.instance);
   if (stepByName(topology, unit) !== undefined) return BOOT_STEP;
   if (isPassive(unit)) return NO_PROCESS;
-  if (isOneshot(settings?.get(unit))) return safe('it is a one-shot unit, which runs at every such start');
+  // A one-shot unit that remains active often stands for something that keeps running, such as containers.
+  if (isOneshot(settings?.get(unit)) && valuesOf(settings?.get(unit), 'RemainAfterExit').length === 0)
+    return safe('it is a one-shot unit, which runs at every such start');
   if (settings?.get(unit)?.wasSkipped) return safe('systemd skipped its last start because of a condition');
   const startsBootTarget = changedUnits(changes).includes(topology.firstBoot.ready.unit);
   return startsBootTarget ? safe('every boot starts it') : NOT_WATCHED;
@@ -157,7 +161,9 @@ const reconfigurationSafety = (input: SafetyInput, change: UnitChange): Safety =
     plan: { ...action.plan, changes: action.plan.changes.map(asRestart) },
   }));
   const ifBroken = { ...input, running, changes: input.changes.map(asRestart) };
-  const { quorum } = forecastChanges(ifBroken, [asRestart(change)]);
+  // A forecast evaluates the whole cluster, so it is made only if votes matter.
+  const hasVotes = memberOf(input, change.unit)?.service.quorum !== undefined;
+  const quorum = hasVotes ? forecastChanges(ifBroken, [asRestart(change)]).quorum : [];
   const safety = interruptionSafety({ ...ifBroken, quorum }, change);
   return safety.isSafe ? safety : unproved(`its new configuration may not work, and ${safety.reason}`);
 };

@@ -14,6 +14,7 @@ import type { PlannedStep, PlanRequest, RolloutPlan, RolloutStep } from '../../m
 import { allDependencies, serviceByUnit } from '../../model/topology/graph.ts';
 import { isUp } from '../../model/unit.ts';
 import { failedSharesOf } from '../outcome/requests.ts';
+import { unprovedTexts } from '../plan/change-text.ts';
 import { consideredSteps, unconsidered, whyUnproved, whyUnprovedNow } from '../plan/fix-steps.ts';
 import { afterStarts } from '../plan/hazards.ts';
 import { planAction } from '../plan/plan.ts';
@@ -63,7 +64,8 @@ const safePlans = (input: Planning): { readonly plans: readonly Plan[] } & Pick<
       doneBefore: [...plans.values()],
     });
     if (!isNeeded && plan.refusals.length > 0) continue;
-    const why = plan.refusals[0] ?? whyUnproved(input.cluster, plan);
+    const [unproved] = plan.risk?.kind === 'unproved' ? unprovedTexts([plan]) : [];
+    const why = plan.refusals[0] ?? whyUnproved(input.cluster, plan) ?? unproved;
     if (why === undefined) plans.set(name, plan);
     else leftOut.set(name, { target: action.target, why });
   }

@@ -3,6 +3,7 @@
  * healthy as in a baseline, which is recorded at the start and raised after every successful step. Pure.
  */
 
+import { canTakeOver } from '../../diagnose/health/serving.ts';
 import { causeText } from '../../diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { isAwaitedLeader } from '../../diagnose/steps/promotion.ts';
@@ -12,8 +13,10 @@ import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { CheckFacts, Cluster, InstanceState, QuorumState } from '../../model/cluster.ts';
 import { type Finding, stepSubject, subjectName } from '../../model/finding.ts';
 import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
-import { instancesAmong, isLinkUp, membersOf, passesChecks } from '../../model/lookup.ts';
+import { instancesOfTarget, isLinkUp, membersOf, passesChecks } from '../../model/lookup.ts';
+import { interruptedUnits } from '../../model/planned-change.ts';
 import { sentenceList } from '../../model/text/durations.ts';
+import { instancesWith } from '../../model/topology/same-unit.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { votesAmong } from '../../model/votes.ts';
 import { awaitsRequests, type FailedShares, failedSharesOf, worseRequests } from '../outcome/requests.ts';
@@ -221,14 +224,22 @@ export const whyGateIsClosed = (
 
 /**
  * Returns what the `due` steps wait for while a `finished` target still has its fault, such as failing requests. Their
- * plain yes may rest on that repair. Undefined if there is no such target, or if the operator has accepted a risk.
+ * plain yes may rest on that repair. Undefined if another instance is healthy, or if the operator has accepted a risk.
  */
 export const unrepairedObjection = (
   cluster: Cluster,
   finished: readonly ActionTarget[],
   due: readonly Plan[],
 ): string | undefined => {
-  const faulty = instancesAmong(cluster, finished).find(({ degradedBy }) => degradedBy === 'fault');
+  const interrupted = due.flatMap(({ target, changes }) =>
+    instancesWith(cluster, target.node, interruptedUnits(changes)),
+  );
+  const isNeeded = ({ service }: InstanceState): boolean =>
+    interrupted.some((one) => one.service === service) &&
+    !membersOf(cluster, service).some((one) => canTakeOver(one) && !interrupted.includes(one));
+  const faulty = finished
+    .flatMap((target) => instancesOfTarget(cluster, target))
+    .find((one) => one.degradedBy === 'fault' && isNeeded(one));
   if (faulty === undefined || due.every(({ typed }) => typed !== undefined)) return undefined;
   return `waiting for ${faulty.service} on ${faulty.node}: ${reasonText(faulty.reason)}`;
 };

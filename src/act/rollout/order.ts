@@ -10,7 +10,7 @@ import { loneLeader } from '../../diagnose/steps/alternatives.ts';
 import { isAwaitedLeader } from '../../diagnose/steps/promotion.ts';
 import type { ActionTarget, Plan } from '../../model/action.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { instanceAt, instancesAmong, unitOn } from '../../model/lookup.ts';
+import { instanceAt, instancesOfTarget, unitOn } from '../../model/lookup.ts';
 import { interruptedUnits } from '../../model/planned-change.ts';
 import type { StepRole } from '../../model/rollout.ts';
 import { sentenceList } from '../../model/text/durations.ts';
@@ -39,7 +39,9 @@ export const roleOf = (cluster: Cluster, { target, own }: Step): StepRole => {
   if (target.kind === 'step') return 'plain';
   if (target.kind === 'node') {
     // Everything on the node restarts with it, so one leader there is enough.
-    const leads = [...cluster.services.values()].some(({ quorum }) => quorum?.leader === target.node);
+    const leads = [...cluster.services.values()].some(
+      ({ quorum, primaries }) => quorum?.leader === target.node || primaries?.nodes.includes(target.node),
+    );
     return leads ? 'leader' : 'plain';
   }
   const instance = instanceAt(cluster, target);
@@ -56,7 +58,7 @@ export const roleOf = (cluster: Cluster, { target, own }: Step): StepRole => {
 };
 
 const isHealthyTarget = (cluster: Cluster, target: ActionTarget): boolean =>
-  instancesAmong(cluster, [target]).every(canTakeOver);
+  instancesOfTarget(cluster, target).every(canTakeOver);
 
 /**
  * Sorts items by the present role of their targets. The last primary of a group that has none now comes first, because

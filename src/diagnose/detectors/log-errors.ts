@@ -131,7 +131,7 @@ export const logErrors: Detector = {
         subjects: firstPerNode.map(subjectOf),
         services: [service],
         what: service,
-        reason: { kind: 'warning', text: 'new errors in its log', label: 'errors' },
+        reason: { kind: 'warning', text: 'new errors in its log', label: 'errors', isFailing: isConfirmed },
         summary: ({ place }) =>
           byService.size === 1 || isConfirmed
             ? `${title} logs new errors on ${place}${isConfirmed ? signal : ''}.`

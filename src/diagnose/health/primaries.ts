@@ -9,7 +9,7 @@ import type { ClusterFacts, Primaries } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { share } from '../../model/share.ts';
 import type { Service } from '../../model/topology.ts';
-import { isDownForGood } from '../../model/unit.ts';
+import { isDownForGood, isUp } from '../../model/unit.ts';
 import type { JudgeInput } from './judge-input.ts';
 import type { JudgedInstance } from './judge-instance.ts';
 import { hasBootGrace } from './power.ts';
@@ -69,6 +69,17 @@ const withMembers = (group: readonly NodeName[], together: readonly NodeName[]):
   return together.some((node) => group.includes(node)) ? [...new Set([...group, ...together])] : together;
 };
 
+const primaryRunsOf = (
+  members: readonly JudgedInstance[],
+  before: Primaries | undefined,
+): Primaries['primaryRuns'] =>
+  members.flatMap(({ node, raft, unit }) => {
+    if (raft === 'leader') return { node, invocation: unit?.invocation };
+    const run = before?.primaryRuns.find((one) => one.node === node);
+    const hasStartedAsReplica = raft === 'follower' && isUp(unit) && unit?.invocation !== run?.invocation;
+    return run === undefined || hasStartedAsReplica ? [] : run;
+  });
+
 /** Judges the primaries of a service; undefined unless it replicates asynchronously and has no quorum. */
 export const judgePrimaries = (
   { topology, facts, options, nowMs, previous }: JudgeInput,
@@ -96,6 +107,7 @@ export const judgePrimaries = (
     sinceMs,
     group: withMembers(group, nodesOf(isSplit ? rivals : replicating)),
     rivals: nodesOf(rivals),
+    primaryRuns: share(before?.primaryRuns, primaryRunsOf(members, before)),
     isSplit,
   };
 };

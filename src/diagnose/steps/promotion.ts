@@ -150,11 +150,21 @@ const safetyBesideStandbys = ({ cluster, member, others }: Joining): Safety => {
   return safe(others.length === 0 ? 'it has the only copy of its data' : 'all other members are standbys');
 };
 
+/** Whether a former primary follows another one only because of a command, such as `REPLICAOF` in Redis. */
+const wasDemotedAtRunTime = (cluster: Cluster, member: InstanceState): boolean =>
+  lastRoleOf(cluster, member) === 'follower' &&
+  cluster.services.get(member.service)?.primaries?.primaryRuns.some(({ node }) => node === member.node) ===
+    true;
+
 /** Decides whether the member's start can lose data of its own group. */
 const ownGroupSafety = (cluster: Cluster, member: InstanceState): Safety => {
   const service = serviceByName(cluster.topology, member.service);
   if (service === undefined || !isAsync(service))
     return safe('it belongs on this node, and is not known to replicate asynchronously');
+  if (wasDemotedAtRunTime(cluster, member))
+    return unproved(
+      `${service.name} on ${member.node} became a replica only at run time: unless that was saved, it starts as a second primary`,
+    );
   if (isRunningOrUnseen(member) && (member.raft !== undefined || passesChecks(member)))
     return safe('it is part of its group already');
   const others = membersOf(cluster, service.name).filter(({ node }) => node !== member.node);

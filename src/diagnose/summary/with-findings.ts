@@ -17,19 +17,20 @@ const degradesSubjects = ({ role, verdict, reason, isUnexplained }: Finding): bo
   return role === 'warning' ? verdict === 'degraded' : role === 'symptom' && isUnexplained === true;
 };
 
+const severityOf = ({ role, reason }: Pick<Finding, 'role' | 'reason'>): 'fault' | 'warning' =>
+  role !== 'warning' || (reason?.kind === 'warning' && reason.isFailing) ? 'fault' : 'warning';
+
 /** Returns the healthy instances that a finding degrades. Of several findings, a fault counts before a warning. */
 const degradedInstances = (health: ClusterHealth, findings: readonly Finding[]): readonly InstanceState[] => {
   const degraded = new Map<string, InstanceState>();
-  const { warning = [], fault = [] } = Object.groupBy(findings.filter(degradesSubjects), ({ role }) =>
-    role === 'warning' ? 'warning' : 'fault',
-  );
+  const { warning = [], fault = [] } = Object.groupBy(findings.filter(degradesSubjects), severityOf);
   for (const { role, subjects, reason, sinceMs } of [...fault, ...warning]) {
     for (const instance of instancesAmong(health, subjects)) {
       if (instance.verdict !== 'ok' || degraded.has(instance.id)) continue;
       degraded.set(instance.id, {
         ...instance,
         verdict: 'degraded',
-        degradedBy: role === 'warning' ? 'warning' : 'fault',
+        degradedBy: severityOf({ role, reason }),
         reason,
         word: reasonCell(reason),
         sinceMs,

@@ -70,3 +70,14 @@ test('a new line that is no error is a clue only if it began with the fault', ()
   expect(quotedIn(errors)).toEqual(['worker']);
   expect(judgedWith(errors, []).findings).toEqual([]);
 });
+
+test.each([
+  [true, 'fault'],
+  [false, 'warning'],
+])(
+  'beside another fault, an error that has replaced the usual lines (%s) is a %s of its instance',
+  (hasReplacedUsual, expected) => {
+    const cluster = judgedWith([error('worker', 'ERROR: no queue', { hasReplacedUsual })]);
+    expect(cluster.instances.get('worker@node01')?.degradedBy).toBe(expected);
+  },
+);

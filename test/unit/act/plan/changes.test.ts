@@ -142,6 +142,17 @@ describe('a reboot', () => {
     expect(plan.typed).toBeUndefined();
   });
 
+  it('does not rely on a job to start a disabled service', () => {
+    const { hazards } = reboot({
+      units: { 'app@node01': { unitFile: 'disabled' } },
+      settings: [
+        settingsOf('app.service', { RequiredBy: ['backup.service'] }),
+        settingsOf('backup.service', {}, { isActive: false }),
+      ],
+    });
+    expect(hazards).toContainEqual(expect.stringContaining('after the reboot: it is disabled'));
+  });
+
   it('does not rely on a disabled unit to start another one', () => {
     const { hazards } = reboot({
       services: { app: {}, web: {} },

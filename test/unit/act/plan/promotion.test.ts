@@ -59,7 +59,7 @@ const simulate = (program: keyof typeof PROGRAMS, ...phases: readonly (readonly 
       activeExitMs: onNodeMs(),
       inactiveEnterMs: onNodeMs(),
     };
-    const started = { active: 'active', sub: 'running', activeEnterMs: onNodeMs() };
+    const started = { active: 'active', sub: 'running', activeEnterMs: onNodeMs(), invocation: `${sinceMs}` };
     const hasChanged = (state === 'stopped') === (before.active === 'active');
     const now =
       state === 'rebooted'
@@ -178,6 +178,27 @@ describe('the start of a member', () => {
       [WELL, STOPPED],
       'node03',
       /less data than its replica on node01 and node02/u,
+    ],
+    [
+      'the old primary, after a manual failover',
+      'fixed',
+      [WELL, TAKEN_OVER],
+      'node03',
+      /was a primary, and may start as a second primary beside node01/u,
+    ],
+    [
+      'the old primary, after a command made it a replica',
+      'fixed',
+      [WELL, ['leader', 'follower', 'follower'], TAKEN_OVER],
+      'node03',
+      /became a replica only at run time/u,
+    ],
+    [
+      'the old primary, after it has started as a replica',
+      'fixed',
+      [WELL, TAKEN_OVER, ['leader', 'follower', 'follower'], TAKEN_OVER],
+      'node03',
+      undefined,
     ],
     ['a replica whose primary ran on', 'fixed', [WELL, ALONE], 'node01', undefined],
     [

@@ -1,13 +1,16 @@
 /** Tests the positive reasons that a plain yes needs. */
+
 import { describe, expect, it } from 'vitest';
 import { safeTexts, unprovedTexts } from '../../../../src/act/plan/change-text.ts';
 import { changedSince } from '../../../../src/act/plan/changed.ts';
+import { planRequest } from '../../../../src/act/rollout/fix.ts';
 import { unrepairedObjection } from '../../../../src/act/rollout/health-gate.ts';
 import { planRollout } from '../../../../src/act/rollout/plan.ts';
 import type { Plan, Verb } from '../../../../src/model/action.ts';
+import { REBOOT } from '../../../../src/model/actions/own-command.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { Observation, UnitSettings } from '../../../../src/model/observation.ts';
-import { silentOn } from '../../diagnose/world.ts';
+import { pass, silentOn } from '../../diagnose/world.ts';
 import type { Condition, Kind, Role } from '../exhaustive/model.ts';
 import { observed } from '../exhaustive/observe.ts';
 import { FAILED, planOn, type Setup, STOPPED, settingsOf, smallCluster } from './small-cluster.ts';
@@ -76,6 +79,12 @@ describe('a unit that is not watched', () => {
     ['restart', 'ConsistsOf', settingsOf('a.service', { Type: ['oneshot'] }), false],
     ['restart', 'ConsistsOf', settingsOf('a.socket'), true],
     ['restart', 'Wants', settingsOf('a.service', {}, DOWN), false],
+    [
+      'restart',
+      'Wants',
+      settingsOf('a.service', { Type: ['oneshot'], RemainAfterExit: ['yes'] }, DOWN),
+      false,
+    ],
     ['restart', 'Wants', settingsOf('a.mount', {}, DOWN), false],
     ['restart', 'Wants', settingsOf('a.service', { Type: ['oneshot'] }, DOWN), true],
     ['restart', 'Wants', settingsOf('a.service', {}, { ...DOWN, wasSkipped: true }), true],
@@ -85,6 +94,20 @@ describe('a unit that is not watched', () => {
     const plan = planWith(verb, setting, other);
     expect(plan.changes.map((change) => change.isSafe)).toEqual([true, isSafe]);
     expect(plan.risk).toEqual(isSafe ? undefined : { kind: 'unproved' });
+  });
+
+  it('is left out of the fix, whose other steps still need only a plain yes', () => {
+    const cluster = smallCluster({
+      services: { app: {}, web: {} },
+      units: { 'app@node01': FAILED, 'web@node01': FAILED },
+      settings: [settingsOf('app.service', { Wants: ['a.service'] }), settingsOf('a.service', {}, DOWN)],
+    });
+    const { typed, targets, leftOut } = planRequest({ verb: 'fix', cluster, sudo: false });
+    expect({ typed, targets, leftOut }).toMatchObject({
+      typed: undefined,
+      targets: [{ service: 'web' }],
+      leftOut: [{ why: expect.stringContaining('start of a on node01') }],
+    });
   });
 
   it('may be started by the boot target', () => {
@@ -114,6 +137,31 @@ describe('the restart of a watched service', () => {
     node,
     answer: [{ target: { kind: 'node', node }, by: 'alice', untilMs: Infinity }],
   });
+
+  it('is refused if it loses its peer after the operator has accepted an unrelated hazard', () => {
+    const settings = [settingsOf('app.service', { FailureAction: ['reboot'] })];
+    const confirmed = planOn(smallCluster({ settings }), 'restart');
+    const current = planOn(smallCluster({ settings, observations: [maintenance('node02')] }), 'restart');
+    expect(changedSince(confirmed, current, 0)).toEqual([expect.stringContaining('no other instance')]);
+    expect(changedSince(current, current, 0)).toEqual([]);
+  });
+
+  it('needs the name for a primary that rejects writes, but still has its data', () => {
+    const fields = [
+      { name: 'role', role: 'raft' },
+      { name: 'disk', role: 'fault', equals: 'full', means: 'cannot save', refuses: true },
+    ];
+    const cluster = smallCluster({
+      nodes: 1,
+      services: { app: { checks: [{ id: 'state', kind: 'http', port: 80, fields }] } },
+      answers: (target, atMs) => pass(target, atMs, { role: 'leader', disk: 'full' }),
+    });
+    expect(cluster.instances.get('app@node01')?.verdict).toBe('degraded');
+    expect(verdictsOf(planOn(cluster, 'restart'))).toEqual([
+      expect.stringContaining('unproved: it is a primary'),
+    ]);
+  });
+
   const port = { checks: [{ id: 'port', kind: 'tcp', port: 80 }] };
   const running = { active: 'activating', sub: 'start', type: 'oneshot' };
   const unmet = new Map([['app.service', 'ConditionPathExists=/a']]);
@@ -197,6 +245,26 @@ describe('a rolling restart of a group with a faulty member', () => {
     expect(unrepairedObjection(cluster, [first.target], [second])).toContain('waiting for app on node02');
     expect(unrepairedObjection(cluster, [first.target], [{ ...second, typed: 'app' }])).toBeUndefined();
     expect(unrepairedObjection(cluster, [second.target], [first])).toBeUndefined();
+  });
+
+  it('does not wait for a repair that no step needs', () => {
+    const cluster = groupOf('stateless', 'healthy, failing, healthy');
+    expect(unrepairedObjection(cluster, targets.slice(1, 2), [planOn(cluster, 'restart')])).toBeUndefined();
+  });
+
+  it('reboots the node with the faulty member first, and that of the primary last', () => {
+    const cluster = groupOf('replicas', 'healthy primary, healthy replica, failing replica');
+    const nodes = targets.map(({ node }) => ({ kind: 'node', node }) as const);
+    const { steps } = planRollout({
+      cluster,
+      verb: 'run',
+      own: REBOOT,
+      targets: nodes,
+      name: 'all',
+      batch: 1,
+      sudo: false,
+    });
+    expect(steps.map(({ plan }) => plan.target.node)).toEqual(['node03', 'node02', 'node01']);
   });
 
   it('counts a vote that an earlier step restores', () => {
