@@ -1,7 +1,8 @@
 /** Tests the rolling reboot on a real etcd. */
 import { expect, it } from 'vitest';
+import { sayYes } from '../../../e2e/answer.ts';
 import { palette } from '../../../helpers/keys.ts';
-import { bareDesk, confirm, type Node, nodes, onHost, sh, untilConnected } from '../../hosts.ts';
+import { bareDesk, type Node, nodes, onHost, plain, sh, untilConnected } from '../../hosts.ts';
 
 /** When etcd began to stop before the reboot, and when it was ready after it, by the host's journal, in seconds. */
 const downtimeOn = async (node: Node): Promise<readonly number[]> => {
@@ -22,7 +23,15 @@ it('reboots the three members of etcd in turn, each after the one before it is b
   await screen.until(/▸ etcd +● ok, leader/);
 
   await untilConnected(screen);
-  const confirmation = await confirm(screen, palette('reboot all'), 'Reboot 3 nodes');
+  await screen.press(...palette('reboot all'));
+  // The only Redis runs on node03. Apart from that, the idle hosts have nothing to warn of.
+  const confirmation = plain(
+    await screen.until(
+      (text) => /last instance of redis.*Type node03/su.test(text) && !/hazard|not been checked/u.test(text),
+    ),
+  );
+  await screen.press(...'node03');
+  await sayYes(screen);
   expect(confirmation).toMatch(/etcd.*: 3 votes now, 2 meanwhile/);
   const end = () => at.audit().find(({ phase }) => phase === 'rollout-end');
   const outcomes = () => at.audit().filter(({ phase }) => phase === 'outcome').length;
@@ -39,4 +48,25 @@ it('reboots the three members of etcd in turn, each after the one before it is b
   for (const node of order) times.push(...(await downtimeOn(node)));
   expect(times).not.toContain(Number.NaN);
   expect(times).toEqual([...new Set(times)].toSorted((a, b) => a - b));
+});
+
+it('names each service that may not come back from a reboot', async () => {
+  const screen = await bareDesk().open(180, 70);
+  await screen.until(/▸ etcd +● ok, leader/);
+  await untilConnected(screen);
+  await sh('node03', 'echo no-such-setting 1 >>/etc/redis/redis-cart.conf');
+  for (const node of ['node01', 'node02'] as const)
+    await sh(node, 'echo no-such-setting >>/etc/haproxy/haproxy.cfg; systemctl disable nginx');
+  await sh('node01', 'systemctl disable etcd; systemctl enable --runtime etcd');
+
+  await screen.press(...palette('reboot all'));
+  const warnings = [
+    /haproxy\.cfg is newer than the running process/u,
+    /redis\S* on node03 would start with changed files/u,
+    /nginx on node01 may not come back after the reboot: it is disabled/u,
+    /nginx on node02 may not come back after the reboot: it is disabled/u,
+    /etcd on node01 may not come back after the reboot: it is enabled only until then/u,
+    /Type \S+ to continue/u,
+  ];
+  await expect.poll(() => warnings.filter((warning) => !warning.test(plain(screen.text())))).toEqual([]);
 });
