@@ -1,5 +1,6 @@
 // A Stryker test runner that loads the tests once. Stryker's own runner for vitest loads all modules again for each
 // mutant, which takes seconds, whereas most of these tests take milliseconds.
+import { createHook } from 'node:async_hooks';
 import { globSync, readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { collect } from './collect.mjs';
@@ -24,12 +25,29 @@ const cpuMs = () => process.cpuUsage().user / 1000;
 globalThis.__stryker__ ??= {};
 const stryker = globalThis.__stryker__;
 
-/** Runs a test, and returns why it has failed, or undefined. */
-const failureOf = async (test) => {
+/** Returns a function that cancels all timers set from now on. A failed test may leave its rollout running. */
+const trackTimers = () => {
+  const timers = [];
+  const hook = createHook({
+    trackPromises: false,
+    init: (_id, type, _trigger, resource) => {
+      if (type === 'Timeout' || type === 'Immediate') timers.push(resource);
+    },
+  }).enable();
+  return () => {
+    hook.disable();
+    for (const timer of timers) if (timer.hasRef()) timer[Symbol.dispose]();
+  };
+};
+
+/** Runs a test, and returns why it has failed, or undefined. A test that still waits at `untilCpuMs` hangs. */
+const failureOf = async (test, untilCpuMs) => {
+  const cancelTimers = trackTimers();
   const { promise: crashed, reject } = Promise.withResolvers();
   const began = performance.eventLoopUtilization();
-  const watchdog = setInterval(() => {
-    if (performance.eventLoopUtilization(began).idle > MAX_IDLE_MS) reject(new Error('the test hangs'));
+  setInterval(() => {
+    if (performance.eventLoopUtilization(began).idle > MAX_IDLE_MS || cpuMs() > untilCpuMs)
+      reject(new Error('the test hangs'));
   }, 250);
   process.on('uncaughtException', reject).on('unhandledRejection', reject);
   try {
@@ -38,7 +56,7 @@ const failureOf = async (test) => {
   } catch (error) {
     return String(error);
   } finally {
-    clearInterval(watchdog);
+    cancelTimers();
     process.off('uncaughtException', reject).off('unhandledRejection', reject);
   }
 };
@@ -62,7 +80,7 @@ class Runner {
 
   async run(test) {
     const beganMs = cpuMs();
-    const failure = await failureOf(test);
+    const failure = await failureOf(test, beganMs + 1500 + 10 * (this.durations.get(test) ?? 500));
     if (failure === undefined) this.durations.set(test, cpuMs() - beganMs);
     return failure;
   }
