@@ -67,7 +67,7 @@ const inhibitorsIn = ([line = '']: Lines): ShutdownFacts['inhibitors'] => {
   const locks = [...line.slice(heading.length).matchAll(INHIBITOR)];
   if (locks.length !== Number(count)) return undefined;
   return locks
-    .filter(([, what = '', , , mode]) => what.split(':').includes('shutdown') && mode !== 'delay')
+    .filter(([, operations = '', , , mode]) => operations.split(':').includes('shutdown') && mode !== 'delay')
     .slice(0, MAX_INHIBITORS)
     .map(([, , who = '', why = '']) => ({ who: busText(who), why: busText(why) }));
 };

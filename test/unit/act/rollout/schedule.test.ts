@@ -222,12 +222,12 @@ describe('a rolling restart', () => {
     expect(rollout.running()).toEqual(['web@node02']);
   });
 
-  it('does not continue while the restarted instance still fails requests', async () => {
-    const world = threeServices();
+  it('spares the last healthy instance while the restarted one still fails requests', async () => {
+    const world = threeServices({ 'web@node03': FAILED });
     world.readLog({ ...failingUntil(world.now() + 9000), atMs: world.now() + 9000 });
-    const rollout = await begin(world, world.plan('restart', WEBS));
+    const rollout = await begin(world, world.plan('restart', WEBS.slice(0, 2)));
     await rollout.end('web@node01');
-    await rollout.poll();
+    await rollout.poll({ 'web@node03': FAILED });
     expect(rollout.status()).toMatch(/^gate: waiting for web on node01: /u);
   });
 

@@ -27,7 +27,7 @@ const jobSummary = (text: string): readonly string[] | undefined =>
 describe('recorded answers', () => {
   it('are all in the manifest', () => {
     const files = readdirSync(directory).filter((name) => name.endsWith('.out'));
-    expect(files.filter((name) => !/journal|clock|unit-list/u.test(name)).toSorted()).toEqual(
+    expect(files.filter((name) => !/journal|clock|unit-list|unit-contents/u.test(name)).toSorted()).toEqual(
       Object.keys(manifest).toSorted(),
     );
   });

@@ -13,6 +13,7 @@ const IDLE = {
   inhibitors: 'a(ssssuu) 0',
   files: `${PROC}\n/var/lib/dpkg/lock,65025,1311`,
   locks: '',
+  memory: '',
   units: 'systemd-logind.service loaded active running User Login Management',
   properties: 'Type=simple\nTransient=no',
   stderr: '',
@@ -83,7 +84,7 @@ it.each<[string, Partial<typeof IDLE>, object]>([
   ],
   ['a unit that cannot be shown', { properties: '' }, { jobs: undefined }],
 ])('reads %s', async (_, answer, facts) => {
-  expect(await read(answer)).toEqual({ ...IDLE_NODE, ...facts });
+  expect(await read(answer)).toEqual({ ...IDLE_NODE, memoryFolders: [], ...facts });
 });
 
 const BOOT_ID = '/proc/sys/kernel/random/boot_id';
