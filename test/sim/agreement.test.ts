@@ -25,13 +25,12 @@ const storyOf = (cluster: Cluster) => {
       fields
         .map((field) => row[field] ?? '')
         .join(' | ')
-        .replace(/[\d.]+ m?s\b/gu, 'N s'),
+        .replace(/[\d.]+ m?s\b/gu, 'N s')
+        // The share of failing requests is measured, and differs a little from one moment to the next.
+        .replace(/\d+ % (of|errors)/u, '# % $1'),
     );
   return {
-    // The share of failing requests is measured, and differs a little from one moment to the next.
-    headline: lines([json.headline], 'verdict', 'sentence', 'users').map((line) =>
-      line.replace(/\d+ % of/u, '# % of'),
-    ),
+    headline: lines([json.headline], 'verdict', 'sentence', 'users'),
     instances: lines(json.instances, 'id', 'verdict', 'reason'),
     causes: lines(json.causes, 'where', 'why'),
     logged: cluster.headline.causes?.map(({ log }) => log),

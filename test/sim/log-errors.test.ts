@@ -177,27 +177,32 @@ it('quotes an error as a note if the journal has no time before it', async () =>
   });
 });
 
-/** Restarts `server` on node01, and calls `during` just after the command. Resolves with the audited result. */
-const restartWith = async (simulation: Simulation, server: string, during: () => void) => {
+/** Restarts `server` on a node, and calls `during` just after the command. Resolves with the audited result. */
+const restartWith = async (simulation: Simulation, server: string, during: () => void, node = 'node01') => {
   const { clock, wires, run, audit } = simulation;
   const stop = clock.every(200, () => {
     if (!wires.sent.some(({ line }) => line.startsWith(`sudo -n systemctl restart -- ${server}`))) return;
     stop();
     during();
   });
-  await run('restart', `${server}@node01`, '--confirm', server);
+  await run('restart', `${server}@${node}`, '--confirm', server);
   return audit().at(-1);
 };
 
 it.each([
-  [600, 'not-healthy', /^restarted, but flaredb on node02 keeps logging a new error: sorry/u],
-  [25, 'succeeded', /^recovered/u],
+  ['node02', 600, 'not-healthy', /^restarted, but flaredb on node02 keeps logging a new error: sorry/u],
+  ['node01', 600, 'succeeded', /^recovered/u],
+  ['node02', 25, 'succeeded', /^recovered/u],
 ])(
-  'ends a restart after which another service logs errors for %i s as %s',
-  async (seconds, outcome, words) => {
+  'ends a restart on %s after which an unrelated service on node02 logs errors for %i s as %s',
+  async (node, seconds, outcome, words) => {
     const simulation = simulate();
-    const end = await restartWith(simulation, 'fiberlb', () =>
-      onTestFinished(simulation.clock.after(seconds * 1000, logAgainAndAgain(simulation, 'flaredb', FULL))),
+    const end = await restartWith(
+      simulation,
+      'fiberlb',
+      () =>
+        onTestFinished(simulation.clock.after(seconds * 1000, logAgainAndAgain(simulation, 'flaredb', FULL))),
+      node,
     );
     expect(end).toMatchObject({ outcome, words: expect.stringMatching(words) });
   },

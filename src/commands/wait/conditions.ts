@@ -102,7 +102,7 @@ const bootConditions = (cluster: Cluster, { nodes, only }: WaitGoal): readonly C
 
 const instanceCondition = (cluster: Cluster, service: ServiceName, node: NodeName): Condition => {
   const id = instanceId(service, node);
-  const { verdict = 'unknown', reason, unit: unitFacts } = cluster.instances.get(id) ?? {};
+  const { verdict = 'unknown', degradedBy, reason, unit: unitFacts } = cluster.instances.get(id) ?? {};
   const { unit, checks = [] } = serviceByName(cluster.topology, service) ?? {};
   const isStable =
     !isStopping(unitFacts) &&
@@ -116,7 +116,8 @@ const instanceCondition = (cluster: Cluster, service: ServiceName, node: NodeNam
     unit,
     state,
     words: reasonText(reason),
-    isMet: state === 'ok',
+    // A warning, such as a certificate that expires next week, must not hold up a script.
+    isMet: isStable && (verdict === 'ok' || degradedBy === 'warning'),
   };
 };
 

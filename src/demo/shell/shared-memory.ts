@@ -29,7 +29,7 @@ export const find = (shell: Shell, args: readonly string[]): Reply => {
   // No search is needed, because the simulated systemd reports changed unit files itself.
   if (args.includes('-cnewer')) return done('');
   // The simulated /dev/shm has no folders.
-  if (valueAfter('-type') === 'd') return done('');
+  if (args[0] === `${PLACE}/` && valueAfter('-type') === 'd') return done('');
   if (args.includes('-ctime')) {
     const files = [...shell.manager.written];
     return done(files.map(([path, atMs]) => `${(shell.wallMs(atMs) / 1000).toFixed(9)} ${path}\n`).join(''));
