@@ -1,0 +1,80 @@
+/** Tests the command of a plan, and the units that it names. */
+
+import { expect, it } from 'vitest';
+import { withUnits } from '../../../../src/act/plan/steps.ts';
+import type { Plan } from '../../../../src/model/action.ts';
+import { REBOOT } from '../../../../src/model/actions/own-command.ts';
+import { unmetCondition } from './situations.ts';
+import { FAILED, planOn, STOPPED, smallCluster } from './small-cluster.ts';
+
+const commandOf = ({ commands }: Plan) => commands.at(-1)?.join(' ');
+
+it('uses sudo for a reboot, but does not add it to a custom command', () => {
+  const cluster = smallCluster({ services: { app: {}, web: {}, db: {} } });
+  const own = { ...REBOOT, name: 'flush', run: ['flush'], reboots: false, services: ['app', 'db'] };
+  const custom = planOn(cluster, 'run', 'app@node01', { own, sudo: true, sudoAsks: true });
+  expect(custom).toMatchObject({ own, units: ['app.service', 'db.service'], leftDown: [] });
+  expect(custom.commandLines).toEqual([expect.stringContaining('flush')]);
+  expect(custom.commandLines[0]).not.toContain('sudo');
+  expect(commandOf(planOn(cluster, 'run', 'node01', { own: REBOOT, sudo: true }))).toMatch(
+    /^sudo -n systemctl .*reboot/u,
+  );
+});
+
+it('shows a command line with a terminal if sudo asks for a password', () => {
+  const plan = planOn(smallCluster(), 'stop', 'app@node01', { sudo: true, sudoAsks: true });
+  expect(plan.commandLines).toEqual(['ssh -t node01 -- sudo systemctl stop -- app.service']);
+});
+
+it.each([
+  [{ isFrozen: true }, 'thaw'],
+  [{ isSuspended: true }, 'CONT'],
+  [{ isSuspended: true, isFrozen: true }, 'thaw'],
+] as const)('resumes a unit with %j by %s, and still stops it by stop', (facts, word) => {
+  const cluster = withUnits(smallCluster(), 'node01', () => facts);
+  expect(commandOf(planOn(cluster, 'thaw'))).toContain(word);
+  expect(commandOf(planOn(cluster, 'stop'))).toContain(' stop ');
+});
+
+it('treats only the rerun of a unit with a timer as a job', () => {
+  const job = { ...FAILED, type: 'oneshot', triggers: [{ unit: 'app.timer' }] };
+  const cluster = smallCluster({ units: { 'app@node01': job, 'app@node02': FAILED } });
+  expect(planOn(cluster, 'rerun').isJob).toBe(true);
+  expect(planOn(cluster, 'reset-failed').isJob).toBeUndefined();
+  expect(planOn(cluster, 'rerun', 'app@node02').isJob).toBeUndefined();
+});
+
+it('reports an unmet condition of a dependant at a restart, but not at a stop', () => {
+  const services = { app: {}, web: { requires: ['app.service'] } };
+  const cluster = smallCluster({ services, observations: [unmetCondition('web.service')] });
+  expect(planOn(cluster, 'restart')).toMatchObject({
+    skips: [{ unit: 'web.service', condition: 'ConditionPathExists=/a' }],
+    changes: [{ isSafe: true }, { isSafe: false }],
+  });
+  expect(planOn(cluster, 'stop').skips).toBeUndefined();
+  expect(planOn(cluster, 'stop').changes).toMatchObject([{ isSafe: true }, { isSafe: true }]);
+});
+
+it('leaves system services running when all services of a node stop', () => {
+  const cluster = smallCluster({ services: { app: {}, ssh: { system: true } } });
+  expect(planOn(cluster, 'stop', 'node01').units).toEqual(['app.service']);
+});
+
+it('restarts a disabled service with its node only if it runs', () => {
+  const units = {
+    'app@node01': { unitFile: 'disabled' },
+    'web@node01': { ...STOPPED, unitFile: 'disabled' },
+  };
+  expect(planOn(smallCluster({ services: { app: {}, web: {} }, units }), 'restart', 'node01')).toMatchObject({
+    units: ['app.service'],
+    leftDown: [{ unit: 'web.service', why: 'is disabled' }],
+  });
+});
+
+it('neither restarts a dependant that waits for its socket, nor reports it as stopped', () => {
+  const cluster = smallCluster({
+    services: { app: {}, web: { requires: ['app.service'] } },
+    units: { 'web@node01': { ...STOPPED, triggers: [{ unit: 'web.socket' }] } },
+  });
+  expect(planOn(cluster, 'restart')).toMatchObject({ takesAlong: [], leavesStopped: [] });
+});

@@ -1,0 +1,84 @@
+/** Tests the guard's refusals for units that systemd cannot act on, and for missing data. */
+
+import { describe, expect, it } from 'vitest';
+import type { Verb } from '../../../../src/model/action.ts';
+import { REBOOT } from '../../../../src/model/actions/own-command.ts';
+import type { LinkState, UnitFacts } from '../../../../src/model/observation.ts';
+import { FAILED, planOn, type Setup, STOPPED, smallCluster } from './small-cluster.ts';
+
+const FLUSH = { ...REBOOT, name: 'flush', run: ['flush'], reboots: false, services: ['app'] };
+const only = (text: string | undefined) => (text === undefined ? [] : [expect.stringContaining(text)]);
+
+// biome-ignore format: one case in a line
+it.each<[Verb, string, Partial<UnitFacts>, string | undefined]>([
+  ['restart', 'app', { load: 'no-manager' }, 'loginctl enable-linger'],
+  ['restart', 'app', { load: 'bad-setting' }, 'app.service on node01: unit file has a bad setting'],
+  ['restart', 'db', { load: 'masked' }, 'db.service on node01: unit is masked'],
+  ['restart', 'db', { isFrozen: true }, undefined],
+  ['stop', 'web', { isFrozen: true }, 'web.service on node01: unit is frozen'],
+  ['stop', 'web', { load: 'error' }, undefined],
+  ['stop', 'db', { load: 'masked' }, undefined],
+  ['thaw', 'app', { isFrozen: true }, undefined],
+  ['daemon-reload', 'app', { load: 'masked' }, undefined],
+  ['restart', 'app', { ...STOPPED, job: 7 }, 'wait until it ends'],
+  ['stop', 'app', { ...STOPPED, job: 7 }, undefined],
+  ['restart', 'web', { ...STOPPED, job: 7 }, undefined],
+  ['restart', 'app', { active: 'activating', sub: 'start', job: 7 }, undefined],
+  ['restart', 'app', { ...FAILED, ...STOPPED, restarts: 3, job: 7 }, undefined],
+])('a %s of app while %s has %j is refused with: %s', (verb, name, facts, refusal) => {
+  const services = { db: {}, app: { requires: ['db.service'] }, web: { requires: ['app.service'] } };
+  const cluster = smallCluster({ services, units: { [`${name}@node01`]: facts } });
+  expect(planOn(cluster, verb).refusals).toEqual(only(refusal));
+});
+
+it('refuses to restart cloud-init, but not to stop it', () => {
+  const cluster = smallCluster({ services: { app: { unit: 'cloud-final.service' } } });
+  expect(planOn(cluster, 'restart').refusals).toEqual(only('does not rerun the failed module'));
+  expect(planOn(cluster, 'stop').refusals).toEqual([]);
+});
+
+it('refuses a verb for the wrong kind of target', () => {
+  expect(planOn(smallCluster(), 'bring-up').refusals).toEqual(only('bring-up works on a whole node'));
+  expect(planOn(smallCluster(), 'kill', 'node01').refusals).toEqual(only('kill works on one service'));
+});
+
+describe('a node without a snapshot', () => {
+  const unread = (setup?: Setup) => {
+    const cluster = smallCluster(setup);
+    return { ...cluster, facts: { ...cluster.facts, units: new Map() } };
+  };
+  const NO_DATA = ['no data from systemd on node01 yet'];
+
+  it.each<[Verb, string, string[]]>([
+    ['restart', 'app@node01', []],
+    ['restart', 'node01', NO_DATA],
+    ['stop', 'app@node01', NO_DATA],
+    ['bring-up', 'node01', NO_DATA],
+    ['daemon-reload', 'app@node01', NO_DATA],
+  ])('answers a %s of %s with %j', (verb, target, refusals) => {
+    expect(planOn(unread(), verb, target).refusals).toEqual(refusals);
+  });
+
+  it.each([REBOOT, FLUSH])('refuses $name, whose result could not be verified', (own) => {
+    expect(planOn(unread(), 'run', 'node01', { own }).refusals).toEqual(NO_DATA);
+  });
+
+  it.each([
+    ['no-systemd', undefined, 'no data from systemd on node01'],
+    ['timeout', 'no ssh to node01', 'no ssh to node01'],
+  ] as const)('can be brought up after the failure %s only if ssh works', (kind, bringUp, restart) => {
+    const link: LinkState = {
+      state: 'failed',
+      sinceMs: 0,
+      failure: { kind, detail: 'no answer', remedy: '' },
+    };
+    const cluster = unread({ observations: [{ kind: 'link', node: 'node01', link }] });
+    const refusalsOf = (verb: Verb) => planOn(cluster, verb, 'node01').refusals.slice(-1);
+    expect([refusalsOf('bring-up'), refusalsOf('restart')]).toEqual([only(bringUp), only(restart)]);
+  });
+});
+
+it('allows a custom command for a masked unit, because it may be the remedy', () => {
+  const cluster = smallCluster({ units: { 'app@node01': { load: 'masked' } } });
+  expect(planOn(cluster, 'run', 'app@node01', { own: FLUSH }).refusals).toEqual([]);
+});

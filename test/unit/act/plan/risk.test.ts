@@ -1,0 +1,36 @@
+import { expect, it } from 'vitest';
+import { highestOf, isHigherRisk, riskWords } from '../../../../src/act/plan/risk.ts';
+import type { Risk } from '../../../../src/model/action.ts';
+
+it.each<[Risk, RegExp]>([
+  [{ kind: 'split' }, /changes/u],
+  [{ kind: 'quorum' }, /break.* quorum/u],
+  [{ kind: 'unknown-votes' }, /(risk|may break) .*quorum/u],
+  [{ kind: 'capability', titles: ['Orders', 'Search'] }, /orders and search fail/u],
+  [{ kind: 'system' }, /system/u],
+  [{ kind: 'last-instance', titles: ['web'] }, /last .*instance of web/u],
+  [{ kind: 'stays-down' }, /redundancy|does not start/u],
+  [{ kind: 'may-stay-down' }, /redundancy|may not start/u],
+  [{ kind: 'hazard' }, /hazard|not known to be safe/u],
+  [{ kind: 'unproved' }, /not known to be safe/u],
+])('both the confirmation and the refusal say what is at stake in %j', (risk, stake) => {
+  expect(riskWords(risk)).toEqual({
+    would: expect.stringMatching(stake),
+    sentence: expect.stringMatching(stake),
+  });
+});
+
+it.each<[Risk, Risk, boolean]>([
+  [{ kind: 'split' }, { kind: 'quorum' }, false],
+  [{ kind: 'quorum' }, { kind: 'split' }, false],
+  [{ kind: 'split' }, { kind: 'hazard' }, true],
+  [{ kind: 'quorum' }, { kind: 'quorum' }, true],
+  [{ kind: 'quorum' }, { kind: 'capability', titles: ['Orders'] }, true],
+])('the confirmation of %j covers %j: %s', (confirmed, risk, isCovered) => {
+  expect(isHigherRisk(risk, confirmed)).toBe(!isCovered);
+});
+
+it('finds the highest risk in any order', () => {
+  const risks = [{ kind: 'hazard' }, undefined, { kind: 'quorum' }] as const;
+  expect([highestOf(risks), highestOf(risks.toReversed())]).toEqual([{ kind: 'quorum' }, { kind: 'quorum' }]);
+});

@@ -1,0 +1,42 @@
+/** Tests the projections against which later repair steps are checked. */
+
+import { expect, it } from 'vitest';
+import { actionsFor, askGuard, betweenTries, plannedSteps, whenUp } from '../../../../src/act/plan/steps.ts';
+import type { UnitFacts } from '../../../../src/model/observation.ts';
+import { RETRYING, STARTING, targetOf } from '../rollout/three-services.ts';
+import { maintenanceOf } from './situations.ts';
+import { FAILED, type Setup, smallCluster } from './small-cluster.ts';
+
+const rerun = { verb: 'rerun', target: targetOf('app@node01') } as const;
+
+it.each<[string, Partial<UnitFacts>, number]>([
+  ['a repeated start to fail', { ...RETRYING, sub: 'start' }, 0],
+  ['nothing of a first start', STARTING, 1],
+])('expects %s', (_, facts, refusals) => {
+  const cluster = smallCluster({ units: { 'app@node01': facts } });
+  expect(askGuard(cluster, rerun).refusals).toHaveLength(1);
+  expect(askGuard(betweenTries(cluster, 'node01'), rerun).refusals).toHaveLength(refusals);
+});
+
+it('counts only the started units of the same node as healthy for a rerun', () => {
+  const cluster = smallCluster({
+    services: { app: {}, db: {} },
+    units: { 'app@node01': FAILED, 'db@node01': FAILED, 'db@node02': FAILED },
+  });
+  const { instances } = whenUp(cluster, rerun, ['db.service']);
+  const healthy = [...instances.values()].filter(({ verdict }) => verdict === 'ok').map(({ id }) => id);
+  expect(healthy.toSorted()).toEqual(['app@node02', 'db@node01']);
+});
+
+// biome-ignore format: one case in a line
+it.each<[string, Setup, boolean]>([
+  ['is in a restart loop', { units: { 'app@node01': RETRYING } }, true],
+  ['has failed for good', { units: { 'app@node01': FAILED } }, false],
+  ['runs', {}, false],
+  ['is in maintenance', { units: { 'app@node01': RETRYING }, observations: [maintenanceOf('node01')] }, false],
+  ['belongs to Pacemaker', { units: { 'app@node01': { ...RETRYING, manager: 'Pacemaker' } } }, false],
+])('decides whether a manual step becomes a rerun if its unit %s', (_, setup, isRerun) => {
+  const steps = plannedSteps(smallCluster({ units: { 'app@node01': FAILED } }));
+  const actions = steps.map((step) => actionsFor(smallCluster(setup), { ...step, action: undefined, about: rerun.target }));
+  expect(actions).toEqual([isRerun ? [rerun] : []]);
+});
