@@ -19,6 +19,9 @@ const MAX_IDLE_MS = 1000;
 /** A mutant counts as a survivor once its tests have used this much CPU time. A limit can only lower the score. */
 const MUTANT_MS = Number(process.env.MUTANT_MS ?? Number.POSITIVE_INFINITY);
 
+/** A test of the mutated file is tried as early as the test at this place among the recent killers. */
+const OWN_TEST_RANK = 5;
+
 const cpuMs = () => process.cpuUsage().user / 1000;
 
 /** The instrumented code reads the active mutant from this object, and writes its coverage to it. */
@@ -107,17 +110,22 @@ class Runner {
     return { status: 'complete', tests: results, mutantCoverage: stryker.mutantCoverage };
   }
 
-  /** Returns the tests, beginning with those that are fast or have killed recently. */
-  ordered(ids) {
-    const cost = (test) =>
-      (this.durations.get(test) ?? 10) * (this.killers.indexOf(test) + 1 || this.tests.length);
+  /** Returns the tests, beginning with those that are fast, have killed recently, or are named after the mutated file. */
+  ordered(ids, mutatedFile) {
+    const ownTests = mutatedFile.replace(/^.*src\/(.*)\.ts$/u, 'test/unit/$1.test.ts');
+    const rank = (test) =>
+      Math.min(
+        this.killers.indexOf(test) + 1 || this.tests.length,
+        test.fileName === ownTests ? OWN_TEST_RANK : Infinity,
+      );
+    const cost = (test) => (this.durations.get(test) ?? 10) * rank(test);
     return ids.map((id) => this.tests[id]).toSorted((one, other) => cost(one) - cost(other));
   }
 
   async mutantRun({ activeMutant, testFilter, hitLimit }) {
     Object.assign(stryker, { activeMutant: activeMutant.id, hitCount: 0, hitLimit });
     const untilMs = cpuMs() + MUTANT_MS;
-    for (const [index, test] of this.ordered(testFilter).entries()) {
+    for (const [index, test] of this.ordered(testFilter, activeMutant.fileName).entries()) {
       if (cpuMs() > untilMs) return { status: 'survived', nrOfTests: index };
       const failureMessage = await this.run(test);
       if (failureMessage === undefined) continue;

@@ -9,23 +9,14 @@ import { planRollout } from '../../../../src/act/rollout/plan.ts';
 import type { Plan, Verb } from '../../../../src/model/action.ts';
 import { REBOOT } from '../../../../src/model/actions/own-command.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
-import type { Observation, UnitSettings } from '../../../../src/model/observation.ts';
+import type { UnitSettings } from '../../../../src/model/observation.ts';
 import { pass, silentOn } from '../../diagnose/world.ts';
-import type { Condition, Kind, Role } from '../exhaustive/model.ts';
-import { observed } from '../exhaustive/observe.ts';
+import type { Kind } from '../exhaustive/model.ts';
+import { groupOf, maintenanceOf } from './situations.ts';
 import { FAILED, planOn, type Setup, STOPPED, settingsOf, smallCluster } from './small-cluster.ts';
 
 const verdictsOf = ({ changes }: Plan): readonly string[] =>
   changes.map(({ isSafe, reason }) => `${isSafe ? 'safe' : 'unproved'}: ${reason}`);
-
-/** Builds a group from a text such as "healthy primary, stopped replica". */
-const groupOf = (kind: Kind, state: string): Cluster => {
-  const members = state.split(', ').map((text) => {
-    const [condition, ...role] = text.split(' ');
-    return { condition: condition as Condition, role: (role.join(' ') || 'member') as Role };
-  });
-  return observed({ kind, members }, 'before');
-};
 
 describe('the first member of a group', () => {
   // biome-ignore format: one case in a line
@@ -132,16 +123,10 @@ describe('a unit that is not watched', () => {
 });
 
 describe('the restart of a watched service', () => {
-  const maintenance = (node: string): Observation => ({
-    kind: 'maintenance',
-    node,
-    answer: [{ target: { kind: 'node', node }, by: 'alice', untilMs: Infinity }],
-  });
-
   it('is refused if it loses its peer after the operator has accepted an unrelated hazard', () => {
     const settings = [settingsOf('app.service', { FailureAction: ['reboot'] })];
     const confirmed = planOn(smallCluster({ settings }), 'restart');
-    const current = planOn(smallCluster({ settings, observations: [maintenance('node02')] }), 'restart');
+    const current = planOn(smallCluster({ settings, observations: [maintenanceOf('node02')] }), 'restart');
     expect(changedSince(confirmed, current, 0)).toEqual([expect.stringContaining('no other instance')]);
     expect(changedSince(current, current, 0)).toEqual([]);
   });
@@ -169,12 +154,12 @@ describe('the restart of a watched service', () => {
   it.each<[string, Setup, string]>([
     [
       'its only peer is in maintenance',
-      { observations: [maintenance('node02')] },
+      { observations: [maintenanceOf('node02')] },
       'unproved: no other instance',
     ],
     [
       'both are in maintenance',
-      { observations: ['node01', 'node02'].map(maintenance) },
+      { observations: ['node01', 'node02'].map(maintenanceOf) },
       'safe: a healthy instance',
     ],
     [
