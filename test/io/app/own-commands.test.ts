@@ -144,7 +144,7 @@ it('warn before they reboot the console’s host, and count what stays down or i
     });
   };
   expect(reboot({ ssh: THIS_HOST }).hazards?.join()).toContain('the console runs on node02');
-  expect(reboot({ services: [] }).risk).toEqual({ kind: 'system' });
+  expect(reboot({ services: [] }).changes[1]).toMatchObject({ kind: 'node-down', isSafe: false });
   expect(reboot({}).quorum[0]?.after).toBe(3);
   const disabled = withUnits(healthy, 'node02', () => ({ unitFile: 'disabled' }));
   expect(reboot({}, disabled).quorum[0]?.after).toBe(2);
