@@ -35,7 +35,7 @@ const RISKS: Readonly<Record<Risk['kind'], (titles: readonly string[]) => RiskWo
   }),
   'last-instance': (titles) => ({
     would: `stop the last working instance of ${titlesText(titles)}`,
-    sentence: `This stops the last instance of ${titlesText(titles)}.`,
+    sentence: `This stops the last working instance of ${titlesText(titles)}.`,
   }),
   'stays-down': () => ({ would: 'reduce redundancy', sentence: 'It does not start again by itself.' }),
   'may-stay-down': () => ({ would: 'reduce redundancy', sentence: 'It may not start again by itself.' }),

@@ -55,7 +55,7 @@ describe('the last working instance', () => {
     const { typed, risk } = plan(verb, 'own', cluster({}));
     expect([typed, risk && riskWords(risk).sentence]).toEqual([
       'own',
-      'This stops the last instance of own.',
+      'This stops the last working instance of own.',
     ]);
     expect(plan(verb, 'own', cluster({}, { own: failed }))).toMatchObject({ typed: 'own' });
     expect(plan(verb, 'own', cluster({}, {}))).not.toHaveProperty('typed');
