@@ -166,7 +166,7 @@ const isUnhealthyFollower = (service: Service, { raft, checks }: InstanceState):
   );
 
 /** Whether one of the member's checks gets no response. That may be the port on which it votes. */
-const hasSilentPort = ({ checks }: InstanceState): boolean =>
+export const hasSilentPort = ({ checks }: InstanceState): boolean =>
   checks.some(({ verdict }) => verdict === 'failing');
 
 /**

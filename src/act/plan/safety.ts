@@ -26,8 +26,9 @@ import { isOneshot, valuesOf } from '../../model/propagation.ts';
 import { serviceByUnit, stepByName } from '../../model/topology/graph.ts';
 import type { Service, UnitName } from '../../model/topology.ts';
 import { isActivating, isArmed, isFailing, isInactive, isRecurring, isUp, unitIn } from '../../model/unit.ts';
+import { isVoting } from '../../model/votes.ts';
 import type { ChangeSet } from './changes.ts';
-import { downMeanwhile, type ForecastScope, forecastChanges, holdsVote } from './forecast.ts';
+import { downMeanwhile, type ForecastScope, forecastChanges, hasSilentPort, holdsVote } from './forecast.ts';
 import { isPassive } from './unit-names.ts';
 
 /** The changes, the other actions that run meanwhile, and the votes that are forecast for that time. */
@@ -53,11 +54,24 @@ const remainingMembers = (input: SafetyInput, { service }: Member): readonly Ins
   return membersOf(input.cluster, service.name).filter(({ node }) => !isDown(service, node));
 };
 
+/** A member that waits for a quorum has no vote to lose now, but earlier steps may have formed one with it by its turn. */
+const votelessSafety = (input: SafetyInput, member: Member, needed: number): Safety => {
+  const remaining = remainingMembers(input, member);
+  const isRepaired = ({ id }: InstanceState): boolean => input.repairedBefore.has(id);
+  const mayVote = (one: InstanceState): boolean => isRepaired(one) || (isVoting(one) && !hasSilentPort(one));
+  const mayBeNeeded =
+    mayVote(member.instance) && remaining.some(isRepaired) && remaining.filter(mayVote).length < needed;
+  return mayBeNeeded
+    ? unproved('the quorum that the earlier steps restore may need its vote')
+    : safe('it adds no vote to a quorum now');
+};
+
 const quorumSafety = (input: SafetyInput, member: Member): Safety => {
   const { cluster, node, repairedBefore } = input;
   const forecast = input.quorum.find(({ service }) => service === member.service.name);
   if (forecast === undefined) return unproved('the other members of its group are not watched');
-  if (holdsVote(cluster, member.service, node) === false) return safe('it adds no vote to a quorum now');
+  if (holdsVote(cluster, member.service, node) === false)
+    return votelessSafety(input, member, forecast.needed);
   if (forecast.doubt !== undefined) return unproved(forecast.doubt);
   if (forecast.during >= forecast.needed) return safe('the quorum holds without it');
   const restored = remainingMembers(input, member).filter(

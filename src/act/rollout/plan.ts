@@ -167,9 +167,10 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
     const parallel: PlannedStep[] = [];
     for (const one of kept.slice(from, from + size)) {
       const others = parallel.map((step) => step.plan);
-      // Earlier steps can only remove a risk, so a step that runs alone and has none need not be planned again.
-      const planned =
-        others.length === 0 && one.risk === undefined ? one : planStep(one.target, others, doneBefore);
+      // Earlier steps matter only if they remove a risk or restore a quorum.
+      const isIndependent =
+        others.length === 0 && one.risk === undefined && !one.quorum.some(({ breaks }) => breaks);
+      const planned = isIndependent ? one : planStep(one.target, others, doneBefore);
       parallel.push({
         plan: withRestoredVotes(cluster.topology, planned, earlier),
         role: roleOf(cluster, one),

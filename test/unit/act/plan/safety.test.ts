@@ -258,6 +258,13 @@ describe('a rolling restart of a group with a faulty member', () => {
     expect(steps.flatMap(({ plan }) => verdictsOf(plan))[1]).toContain('safe: the quorum holds once');
   });
 
+  it.each([
+    ['failing, stopped, isolated', 'app'],
+    ['healthy, stopped, stopped', undefined],
+  ])('of [%s] needs the name if it would break the quorum that it has just restored', (state, typed) => {
+    expect(rollout(groupOf('quorum', state), 3).typed).toBe(typed);
+  });
+
   it('gains no vote by restarting a member that has one', () => {
     const { steps } = rollout(groupOf('quorum', 'healthy, healthy, failed'), 2);
     expect(steps.map(({ plan }) => plan.changes[0]?.isSafe)).toEqual([false, false]);
