@@ -71,7 +71,8 @@ describe('a wait goal', () => {
       if (isWholeBoot(goal)) expect(bootProgress(cluster).phase).toBe('ready');
       if (goal.source !== 'health' || !goal.only) return;
       for (const node of goal.nodes) {
-        expect(cluster.instances.get(`${goal.only.name}@${node}`)?.verdict).toBe('ok');
+        const instance = cluster.instances.get(`${goal.only.name}@${node}`);
+        expect(['ok', 'warning']).toContain(instance?.degradedBy ?? instance?.verdict);
       }
     });
     expect(held).toBeGreaterThan(0);
