@@ -29,6 +29,8 @@ usage: npm run lab -- COMMAND
   check                      say why no lab can run here, if so
   fetch                      the packages that hosts are made of, if they are missing; up does so, too
   up [N]                     build what is missing and boot N hosts (3), first boot from nothing
+  prepare [N]                like up, but the hosts stay powered off; boot each with: on NODE
+  root NODE                  print the folder of the host's file system, which can be changed while it is off
   down                       power everything off and take it away; the packages stay in \$LAB_DIR
   status                     what systemd says of each host, and its link
   settled                    fail unless every host has booted and the cluster is whole
@@ -73,6 +75,8 @@ case $command in
   check) why_not ;;
   fetch) fetch ;;
   up) fetch && alone "$lab/lock" _up "${1:-${hosts:-3}}" ;;
+  prepare) fetch && alone "$lab/lock" _prepare "${1:-${hosts:-3}}" ;;
+  root) root_of "${1:?which host?}" ;;
   down) [ ! -d "$lab" ] || alone "$lab/lock" _down ;;
   status) status ;;
   settled) settled ;;
@@ -104,6 +108,7 @@ case $command in
   _kernel_off) kernel_off "$1" ;;
   _fetch) build_packages ;;
   _up) up "$1" ;;
+  _prepare) prepare "$1" ;;
   _down) down ;;
   _off)
     power_off "$1"

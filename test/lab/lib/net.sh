@@ -45,6 +45,16 @@ link_state() {
   within labsw bridge -d link show dev "p-$1" 2>/dev/null | sed -n 's/.* state \([a-z]*\).*/\1/p' | head -n 1
 }
 
+# The bridge enables a new port up to a second after its link came up, which would undo an earlier cut.
+await_carrier() {
+  local i
+  for i in $(seq 100); do
+    ! within labsw ip -o link show "p-$1" | grep -q 'state UP' || return 0
+    sleep .1
+  done
+  die "the link of $1 does not come up"
+}
+
 # drop: packets are lost, but the carrier stays. link: the cable is unplugged.
 cut_link() {
   case $2 in
