@@ -23,8 +23,8 @@ export type ChosenCheck = {
   readonly isOff?: true;
   /** The answer shows a version whose members need a majority. */
   readonly isVoter?: true;
-  /** No member has answered in time, so it is the program's usual check and may not fit. */
-  readonly isGuess?: true;
+  /** The check has not passed yet, so it may not fit. It is chosen again until it does, and is not saved. */
+  readonly isProvisional?: true;
   /** The port listens on all addresses, and answers neither this host nor other nodes. */
   readonly isClosed?: true;
 };
@@ -54,6 +54,9 @@ const pageOf = ({ answer }: ProbeResult) => (answer?.kind === 'http' ? answer : 
 
 /** Returns the HTTP status, or 0 if there was no HTTP response. */
 export const statusOf = (result: ProbeResult): number => pageOf(result)?.status ?? 0;
+
+/** A TLS port answers plain HTTP with 400, and a server may log each such request, so it is never chosen as a check. */
+export const isBadRequest = (result: ProbeResult): boolean => statusOf(result) === 400;
 
 const protocolOf = ({ kind }: WrittenCheck): string => (/^(?:http|grpc)/u.test(kind) ? 'web' : kind);
 
@@ -123,8 +126,8 @@ const knownCheck = async (
         const mayMove = isFrontPage(checkSchema.parse(check));
         if (port === check.port || (mayMove && (await isWebServer(variant, ask)))) return [variant];
       }
-      // A port for TLS answers a plain request with 400. After any other status, the scheme was the right one.
-      if (!identifiesProgram(variant, result) && [0, 400].includes(statusOf(result))) continue;
+      // After any other status, the scheme was the right one.
+      if (isBadRequest(result) || (!identifiesProgram(variant, result) && statusOf(result) === 0)) continue;
       if (!identifiesProgram(variant, result) || (await isBlank(variant, result, ask))) break;
       if (known?.logsMissingPages && [403, 404].includes(statusOf(result))) break;
       if (!isRedirecting(result)) return [variant];
@@ -260,7 +263,7 @@ const usualChecks = ({ known, ports, localPorts }: DraftService, node: NodeName)
   const way = localPorts.includes(port) ? { host: LOOPBACK } : {};
   const source = `its usual check; ${node} gave no answer in time`;
   const isVoter = voting !== undefined && Boolean(known?.votesIf?.equals);
-  return [{ check: { ...check, port, ...way }, source, isGuess: true, ...(isVoter && { isVoter }) }];
+  return [{ check: { ...check, port, ...way }, source, isProvisional: true, ...(isVoter && { isVoter }) }];
 };
 
 /** MariaDB and MySQL block a host that connects often without logging in, so they get only login checks. */
@@ -324,14 +327,14 @@ export const chooseChecks = async (
   const { node } = asked;
   /** The ports that timed out even when probed from their own node, or after they had accepted the connection. */
   const timedOutPorts = new Set<number>();
-  const hanging = new Set<string>();
+  const lastResults = new Map<string, ProbeResult>();
   const requestOf = ({ id, kind, port }: WrittenCheck): string => `${id} ${kind} ${port}`;
   let hasResponded = false;
   const probe: Ask = async (check) => {
     const result = await prober.probe(targetOf(name, asked, check), signal);
     const hasReachedNode = result.fromNode !== undefined || result.phases.connectMs !== undefined;
     if (hasReachedNode && isTimeout(result)) timedOutPorts.add(check.port);
-    hanging[isTimeout(result) ? 'add' : 'delete'](requestOf(check));
+    lastResults.set(requestOf(check), result);
     hasResponded ||= check.kind !== 'tcp' && !isTimeout(result);
     return result;
   };
@@ -379,7 +382,7 @@ export const chooseChecks = async (
   const dropped = [...timedOutPorts.difference(routes)].map((port): ChosenCheck => {
     const way = localPorts.includes(port) && { host: LOOPBACK };
     const check = { id: `port-${port}`, kind: 'tcp', port, ...way } as const;
-    return { check, source: `${node} listens there, but accepts no connection`, isGuess: true };
+    return { check, source: `${node} listens there, but accepts no connection`, isProvisional: true };
   });
 
   const found: WrittenCheck[] = [];
@@ -404,10 +407,10 @@ export const chooseChecks = async (
     if (found.length === 0 && speaksHttp) found.push(...(await healthPage(port, ask)));
   if (found.length > 0) {
     const answered = chosen(found, `answers on ${node}`).map(async (one): Promise<ChosenCheck> => {
-      if (hanging.has(requestOf(one.check))) return { ...one, source: `hangs on ${node}`, isGuess: true };
-      // While PostgreSQL rejects all clients, it is unknown whether it would accept this login.
-      if (one.check.kind === 'postgresql' && !(await ask(one.check)).ok) return { ...one, isGuess: true };
-      return (await isVoter(one.check, known, ask)) ? { ...one, isVoter: true } : one;
+      const result = lastResults.get(requestOf(one.check));
+      if (result && isTimeout(result)) return { ...one, source: `hangs on ${node}`, isProvisional: true };
+      const votes = await isVoter(one.check, known, ask);
+      return { ...one, ...(votes && { isVoter: true }), ...(result?.ok === false && { isProvisional: true }) };
     });
     return [...(await Promise.all(answered)), ...dropped, ...off];
   }
@@ -466,11 +469,11 @@ export const chooseAmong = async (
   // Timeouts are normal on a load balancer's ports, so they do not mean that it hangs.
   const choose = (member: AskedNode) =>
     (known?.balances ? chooseChecks : unlessHanging)(service, member, prober, signal);
-  /** How many of the checks are guessed, or go over ssh to a port that listens for everybody. */
+  /** How many of the checks are provisional, or go over ssh to a port that listens for everybody. */
   const doubts = (chosen: readonly ChosenCheck[] | undefined): number =>
     chosen === undefined || chosen.length === 0
       ? Number.MAX_SAFE_INTEGER
-      : chosen.filter(({ check, isGuess }) => isGuess || (check.host && !localPorts.includes(check.port)))
+      : chosen.filter(({ check, isProvisional }) => isProvisional || (check.host && !localPorts.includes(check.port)))
           .length;
   const first = await choose(model);
   const more = doubts(first) === 0 ? [] : await Promise.all(others.map(choose));

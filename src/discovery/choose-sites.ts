@@ -6,7 +6,7 @@
 import type { WrittenCheck } from '../config/topology/schema.ts';
 import { certificateNames } from '../facts/answer.ts';
 import type { ProbeResult } from '../model/observation.ts';
-import { type Ask, type AskedNode, type ChosenCheck, statusOf, WAYS } from './choose-checks.ts';
+import { type Ask, type AskedNode, type ChosenCheck, isBadRequest, statusOf, WAYS } from './choose-checks.ts';
 import { configurationOn, isSiteName } from './configuration.ts';
 import type { DraftService, NodeFindings } from './draft.ts';
 import type { Site } from './node-answers.ts';
@@ -55,14 +55,15 @@ const chooseSite = async ({ port, isTls, ...site }: Site, { known, localPorts }:
   const tried = names.slice(0, NAMES_TRIED).map((name) => request({ ...common, id: name, site: name }, ask));
   const all = await Promise.all(tried);
   // A certificate may also list names that the server does not serve.
-  const fits = (result: ProbeResult) => (certificate ? result.ok : failureOf(result) !== 'tls-name');
+  const fits = (result: ProbeResult) => (certificate ? result.ok && !isBadRequest(result) : failureOf(result) !== 'tls-name');
   const best = all.find(({ result }) => fits(result)) ?? all[0];
   if (best === undefined) return undefined;
   const { check, result } = best;
   const status = statusOf(result);
   // The check is chosen again after the fault, which may hide an unknown authority or a page that refuses us.
-  if (/^(?:timeout|tls-expired|tls-name)$/u.test(failureOf(result))) return { check, isGuess: true } as const;
-  if (status >= 500 || (result.ok && !(known?.logsMissingPages && status > 401))) return { check };
+  if (status >= 500 || /^(?:timeout|tls-expired|tls-name)$/u.test(failureOf(result)))
+    return { check, isProvisional: true } as const;
+  if (result.ok && !isBadRequest(result) && !(known?.logsMissingPages && status > 401)) return { check };
   // A page that refuses the console is not requested again, but its certificate is still watched.
   const authority = check.anyAuthority && { anyAuthority: true };
   const certificateOnly = { ...handshake, id: check.id, site: check.id, ...authority };

@@ -9,7 +9,7 @@ import { formatProblems } from '../model/problem.ts';
 import type { Topology } from '../model/topology.ts';
 import { doorsOf } from './doors.ts';
 import type { NodeFindings } from './draft.ts';
-import { isCandidate, isNotable } from './intent.ts';
+import { isCandidate, isNotable, mayBeStep } from './intent.ts';
 import { type DiscoveryResult, gapsIn, modelNode, nodeEntries, topologyText } from './write-files.ts';
 
 export type Discovered = { readonly topology: Topology; readonly nodes: readonly NodeEntry[] };
@@ -80,7 +80,7 @@ export const withoutOddNodes = (
 ): DiscoveryResult => {
   const excluded = new Map<NodeName, string>();
   for (const { node, units } of nodes)
-    if (units.filter((unit) => isCandidate(unit) || isNotable(unit)).length > SERVICES_MAX)
+    if (units.filter((unit) => isCandidate(unit) || isNotable(unit) || mayBeStep(unit)).length > SERVICES_MAX)
       excluded.set(node, `it has more than ${SERVICES_MAX}`);
   const attempt = (some: readonly NodeFindings[]) =>
     tryRead(() => {

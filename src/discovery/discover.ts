@@ -36,6 +36,7 @@ import {
   userUnitsLine,
 } from './node-answers.ts';
 import type { skipRejected } from './rejections.ts';
+import { failedSteps, isBooting, isSettled } from './settling.ts';
 import { type DiscoveryResult, modelNode, portsInstead } from './write-files.ts';
 
 type Place = Pick<ClusterNode, 'name' | 'address' | 'via'>;
@@ -76,7 +77,9 @@ const REFUSED_POLLS = 30;
 const SEARCHES_PER_QUIET_NODE = 6;
 
 /** Selects the parts of a result that change the topology. The number of connections does not. */
-const shapeOf = ({ draft: { services, minor = [] }, checks, silent }: DiscoveryResult) => [
+const shapeOf = ({ draft: { services, steps = [], minor = [] }, checks, silent, nodes }: DiscoveryResult) => [
+  nodes.some(isBooting),
+  steps.map(({ name, nodes, service }) => [name, nodes, service]),
   minor.map(({ name, nodes }) => [name, nodes]),
   silent,
   [...checks],
@@ -245,8 +248,8 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
       prober.probe(target, signal),
     );
     const chosen = [...ofPorts, ...(await chooseCommands(service, model, ofPorts, prober, signal))];
-    // Guesses do not replace earlier checks, because the service may have stopped or begun to hang just now.
-    const isSure = chosen.some(({ isGuess }) => !isGuess);
+    // Provisional checks do not replace earlier ones, because the service may have stopped or begun to fail just now.
+    const isSure = chosen.some(({ isProvisional }) => !isProvisional);
     if (isSure || (checks.get(name) ?? []).length === 0) checks.set(name, chosen);
   };
   /** Every port that has been seen listening since the start. Each is probed once. */
@@ -277,11 +280,28 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
   /** By node: the units and ports of its last answer (`now`), and those of them that were already examined (`seen`). */
   const running = new Map<NodeName, Readonly<Record<'now' | 'seen', ReadonlySet<string>>>>();
   let hasChanges = false;
+  /** Replaces the findings of a node, instead of adding to them. They stay if the node does not answer. */
+  const readAgain = async ({ node, address }: NodeFindings): Promise<void> => {
+    if ((await askUnits({ name: node, address })) === undefined) return;
+    running.delete(node);
+    hasChanges = true;
+    for (const unit of memberships.keys()) groupUnknown.delete(`${node} ${unit}`);
+    for (const [name, chosen] of checks) if (chosen.length === 0) chosenFor.delete(name);
+  };
+  /** Discards what was learned during a boot or an outage. The checks stay until others are chosen. */
+  const startOver = async (): Promise<void> => {
+    await Promise.all(present().map(readAgain));
+    for (const learned of [chosenFor, groupUnknown, seenPorts]) learned.clear();
+    counted = new Set();
+  };
   /** Reads a node's units and sockets again if a new unit or port has appeared in two polls in a row. */
   const pollNode = async (findings: NodeFindings): Promise<void> => {
     const { node } = findings;
+    if (isBooting(findings)) return readAgain(findings);
     const now = await answerOf(node, runningLine, parseRunning);
     if (now === undefined) return;
+    // A failed boot continues once its step is rerun.
+    if (failedSteps(findings).some((step) => !now.has(runningUnit(step)))) return readAgain(findings);
     const before = running.get(node);
     const lasting = now.intersection(before?.now ?? new Set());
     const seen = now.intersection(before?.seen ?? new Set());
@@ -316,7 +336,8 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
       const isRefused =
         chosen.some(({ isOff, check }) => isOff || check.kind === 'tcp') &&
         chosen.every(({ isOff, check }) => isOff || ['command', 'tcp'].includes(check.kind));
-      if (!(isRefused && polls % REFUSED_POLLS === 0) && !chosen.some(({ isGuess }) => isGuess)) continue;
+      const isDue = (isRefused && polls % REFUSED_POLLS === 0) || chosen.some((one) => one.isProvisional);
+      if (!isDue) continue;
       chosenFor.delete(name);
       hasChanges = true;
     }
@@ -351,6 +372,8 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
   // The units give most of the topology; probing the ports takes a few seconds more.
   yield last;
   let end = rounds;
+  /** False if the search began during a boot or an outage, until it has been repeated on the recovered cluster. */
+  let hasSettled: boolean | undefined;
   for (let round = 1; !signal.aborted; round += 1) {
     if (round % CLOSED_ROUNDS === 0) askUnplacedAgain();
     const drafted = new Set(answered.keys());
@@ -360,7 +383,8 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
     // The members of one service may turn out to belong to several groups, which have no checks yet.
     const found = currentResult();
     await Promise.all(found.draft.services.map(choose));
-    const ports = await notePorts({ ...found, checks });
+    // A port that is open only during the boot must not be missed afterwards.
+    const ports = found.nodes.some(isBooting) ? [] : await notePorts({ ...found, checks });
     const now = { ...found, ports, checks: withOddOneOut(found.draft.services, checks) };
     if (!isDeepStrictEqual([shapeOf(last), doorsOf(last)], [shapeOf(now), doorsOf(now)])) {
       last = now;
@@ -369,6 +393,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
       if (hasChanges) end = round + rounds;
     }
     hasChanges = false;
+    hasSettled ??= isSettled(now);
     if (round < end) {
       if (round > 1) await pause(BETWEEN_ROUNDS_MS, signal);
       askMissingAgain();
@@ -377,7 +402,13 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
       continue;
     }
     if (watchMs === undefined) return;
-    names = new Map(now.draft.services.map(({ id, name }) => [id, name]));
+    if (!hasSettled && isSettled(now)) {
+      hasSettled = true;
+      await startOver();
+      end = round + rounds;
+      continue;
+    }
+    if (!now.nodes.some(isBooting)) names = new Map(now.draft.services.map(({ id, name }) => [id, name]));
     for (const findings of withinCluster([...answered.values()])) answered.set(findings.node, findings);
     counted = countedWays(answered.values());
     await waitForChanges(watchMs, drafted);

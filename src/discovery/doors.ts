@@ -3,13 +3,13 @@
 import { baseName } from '../config/topology/known.ts';
 import { checkSchema } from '../config/topology/schema.ts';
 import { SSH_PORT } from '../diagnose/health/diagnostics.ts';
-import { hostPort, isFrontPage } from '../model/checks/kinds.ts';
+import { BELOW_500, hostPort, isFrontPage } from '../model/checks/kinds.ts';
 import { doorTarget } from '../model/inventory.ts';
 import { MANAGERS } from '../model/managers.ts';
 import { isUserUnit, systemdName } from '../model/topology/service-units.ts';
 import { DOOR_SCHEDULE, type Door } from '../model/topology.ts';
 import type { Prober } from '../observe/checks/prober.ts';
-import { FIRST_CHANGING_PORT, lastingPorts, MARIADB_PORT, NO_WEB_PORTS } from './choose-checks.ts';
+import { FIRST_CHANGING_PORT, isBadRequest, lastingPorts, MARIADB_PORT, NO_WEB_PORTS } from './choose-checks.ts';
 import { type DraftService, isAnyAddress, isLoopback, placesOf } from './draft.ts';
 import { type Ends, openPort, type SeenPort } from './node-answers.ts';
 import { checksUsedOn, type DiscoveryResult, portsInstead } from './write-files.ts';
@@ -20,8 +20,6 @@ export const portKey = ({ sort, node, host, port }: SeenPort): string =>
 const MANAGER_UNITS = Object.values(MANAGERS).flatMap(({ units }) => units);
 /** The limit for one node, which may list thousands of ports. */
 const PORTS_MAX = 256;
-/** The statuses that a working server may give an anonymous client. 400 is absent: a TLS port always returns it. */
-const SERVED = [200, 204, 301, 302, 303, 307, 308, 401, 403, 404, 405, 429];
 
 /** `tries` lists the kinds of check to try. It includes `http` only if the port may speak HTTP. */
 type Candidate = SeenPort & { readonly tries: readonly ('http' | 'tcp')[] };
@@ -73,7 +71,7 @@ const doorOf = ({ node, unit, host, port, sort, isCalled, asked }: SeenPort): Do
   const { kind, isFromNode } = asked ?? { kind: 'tcp', isFromNode: isLoopback(host) };
   const owner = `${MANAGER_UNITS.includes(unit) ? 'run by' : 'of'} ${baseName(systemdName(unit))}`;
   const id = hostPort(host, port);
-  const asks = kind === 'tcp' ? { kind } : { kind, path: '/', status: SERVED, fields: [] };
+  const asks = kind === 'tcp' ? { kind } : { kind, path: '/', status: BELOW_500, fields: [] };
   return {
     title: `${sort === 'moving' ? id : `port ${port}`} ${owner}`,
     // `fall` is high because moving an address to another node takes some seconds.
@@ -90,10 +88,11 @@ export const tryPort = async ({ tries, ...port }: Candidate, prober: Prober, sig
   for (const isFromNode of isLoopback(port.host) ? [true] : [false, true])
     for (const kind of tries) {
       const tried: SeenPort = { ...port, asked: { kind, isFromNode } };
-      const { ok, phases, answer } = await prober.probe(doorTarget(doorOf(tried)), signal);
+      const result = await prober.probe(doorTarget(doorOf(tried)), signal);
+      const { phases, answer } = result;
       // The console may have been opened during the outage.
       const isOutage = port.isCalled && answer?.kind === 'http' && [502, 503, 504].includes(answer.status);
-      if (ok || isOutage) return tried;
+      if ((result.ok && !isBadRequest(result)) || isOutage) return tried;
       if (phases.connectMs !== undefined && kind === tries.at(-1)) return port;
     }
   return port;

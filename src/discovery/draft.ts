@@ -6,7 +6,8 @@ import { systemdName } from '../model/topology/service-units.ts';
 import { isInactive, isRunning } from '../model/unit.ts';
 import type { HostPort } from '../observe/systemd/sockets.ts';
 import { type Groups, groupUnits, hasGroups, renamed, withoutGroup } from './group-units.ts';
-import { isCandidate, isDaemon, isManual, isNotable, isOwn, isSystemDaemon, isWritten } from './intent.ts';
+import { isCandidate, isDaemon, isManual, isNotable, isOwn, isPulledInDaemon, isSystemDaemon, isWritten } from './intent.ts';
+import { type DraftStep, stepsIn, withRelationsOf } from './steps.ts';
 import type { FoundSockets, FoundUnit, Listener } from './node-answers.ts';
 
 export type NodeFindings = {
@@ -63,6 +64,7 @@ export type MinorUnit = {
 
 export type Draft = {
   readonly services: readonly DraftService[];
+  readonly steps?: readonly DraftStep[];
   readonly minor?: readonly MinorUnit[];
   /** The facts that could not be discovered, each with the reason. */
   readonly gaps: readonly string[];
@@ -336,12 +338,17 @@ const localPortsOf = (listeners: readonly Listener[]): readonly number[] => {
 /** The names of services by their ids. */
 export type Names = ReadonlyMap<string, string>;
 
-const minorUnits = (found: readonly NodeFindings[], services: Names): readonly MinorUnit[] => {
+/** Names further units. The units in `named` keep their names. */
+const namesBeside = (named: Names, units: readonly string[]): Names =>
+  namesOf([...named.keys(), ...units], named, () => undefined);
+
+/** `named` holds the services and the steps. */
+const minorUnits = (found: readonly NodeFindings[], named: Names): readonly MinorUnit[] => {
   const all = found.flatMap(({ node, units }) =>
-    units.filter((unit) => isNotable(unit) && !services.has(unit.unit)).map((unit) => ({ node, unit })),
+    units.filter((unit) => isNotable(unit) && !named.has(unit.unit)).map((unit) => ({ node, unit })),
   );
   const byUnit = Map.groupBy(all, ({ unit }) => unit.unit);
-  const names = namesOf([...services.keys(), ...byUnit.keys()], services, () => undefined);
+  const names = namesBeside(named, [...byUnit.keys()]);
   return [...byUnit]
     .flatMap(([id, places]) =>
       places.slice(0, 1).map(({ unit }) => ({
@@ -356,7 +363,7 @@ const minorUnits = (found: readonly NodeFindings[], services: Names): readonly M
 };
 
 /**
- * Drafts the services: units that are enabled, listen on a port, run known software, or were installed by an
+ * Drafts the services: units that the boot starts, that listen on a port, run known software, or were installed by an
  * administrator. `given` holds the names that earlier drafts assigned, which are kept.
  */
 export const draftOf = (
@@ -376,7 +383,7 @@ export const draftOf = (
       // Without a unit file, nothing shows whether the unit was enabled or who installed it.
       const isMeant = (isOwn(unit) && !isManual(unit)) || unit.runsWithoutFile;
       const isWanted =
-        isDaemon(unit) || listening.has(unit.unit) || isMeant || unit.manager || softwareOf(unit);
+        isDaemon(unit) || isPulledInDaemon(unit) || listening.has(unit.unit) || isMeant || unit.manager || softwareOf(unit);
       // The description and the start time are taken from a node on which it runs.
       const isBetter = !units.has(unit.unit) || isInactive(units.get(unit.unit)) || unit.manager;
       if (isWanted && isBetter) units.set(unit.unit, unit);
@@ -404,6 +411,7 @@ export const draftOf = (
     });
     const named = (others: Iterable<string>, isMeant: (pair: string) => boolean): readonly string[] =>
       [...others].flatMap((other) => (isMeant(`${id} ${other}`) ? (names.get(other) ?? []) : []));
+    const copies = found.flatMap((one) => one.units.filter((other) => other.unit === id));
     const group = labelOf(id);
     const all = groups.get(id);
     const areAlone = all !== undefined && !hasGroups(all);
@@ -411,7 +419,7 @@ export const draftOf = (
     return {
       id,
       name: names.get(id) ?? id,
-      unit: { ...unit, unit: withoutGroup(id) },
+      unit: { ...withRelationsOf(unit, copies), unit: withoutGroup(id) },
       known,
       ...(group !== undefined && { group }),
       ...(isUnplaced && { isUnplaced }),
@@ -425,9 +433,12 @@ export const draftOf = (
       isApart: isApart(id, found, traffic),
     };
   });
+  services.sort((a, b) => a.name.localeCompare(b.name));
+  const steps = stepsIn(answers, services, (stepUnits) => namesBeside(names, stepUnits));
   return {
-    services: services.toSorted((a, b) => a.name.localeCompare(b.name)),
-    minor: minorUnits(found, names),
+    services,
+    steps,
+    minor: minorUnits(found, new Map([...names, ...steps.map(({ unit, name }) => [unit.unit, name] as const)])),
     gaps: gapsOf(found),
   };
 };

@@ -1,6 +1,8 @@
-/** Classifies a unit as a service, a part of the operating system, or a job. Pure. */
+/** Classifies a unit as a service, a set-up step, a part of the operating system, or a job. Pure. */
 
 import { baseName, knownSoftware } from '../config/topology/known.ts';
+import { isSystemTarget } from '../model/propagation.ts';
+import { closure } from '../model/topology/graph.ts';
 import { isUserUnit } from '../model/topology/service-units.ts';
 import {
   hasBrokenFile,
@@ -67,28 +69,72 @@ const isServer = (unit: FoundUnit): boolean =>
 const startsAtBoot = (unit: FoundUnit): boolean =>
   isEnabled(unit) && (unit.isUnwanted !== true || isWritten(unit) || isKnown(unit));
 
+const BOOT_TARGET = 'multi-user.target';
+
+const isService = ({ unit }: FoundUnit): boolean => unit.endsWith('.service');
+
+/**
+ * Returns the services among a node's units, with `isPulledIn` set on those that its boot starts. Dependencies are not
+ * followed through the units of the operating system, whose helpers are no services of the cluster.
+ */
+export const withPulledIn = (units: readonly FoundUnit[]): readonly FoundUnit[] => {
+  const byName = new Map(units.map((unit) => [unit.unit, unit]));
+  const isRoot = (unit: FoundUnit): boolean =>
+    unit.wantedBy.includes(BOOT_TARGET) || (isService(unit) && isDaemon(unit) && startsAtBoot(unit));
+  const pulledInBy = (unit: FoundUnit): readonly FoundUnit[] =>
+    isOfSystem(unit) || isSystemTarget(unit.unit) || unit.isSkipped
+      ? []
+      : [...unit.requires, ...unit.wants].flatMap((name) => byName.get(name) ?? []);
+  const pulledIn = new Set(closure(units.filter(isRoot), pulledInBy));
+  return units.filter(isService).map((unit) => (pulledIn.has(unit) ? { ...unit, isPulledIn: true } : unit));
+};
+
+/** Returns true if the unit is not enabled itself, but an enabled one starts it and it is meant to keep running. */
+export const isPulledInDaemon = (unit: FoundUnit): boolean =>
+  unit.isPulledIn === true && unit.type !== 'oneshot' && !isOfSystem(unit);
+
 /** The unit runs, or should: during an incident, a unit that is down belongs to the cluster, too. */
 const runsHere = (unit: FoundUnit): boolean =>
   !isInactive(unit) ||
   unit.triggers.length > 0 ||
-  ((!unit.isDone || isServer(unit)) && (startsAtBoot(unit) || unit.hasRun));
+  ((!unit.isDone || isServer(unit)) && (startsAtBoot(unit) || isPulledInDaemon(unit) || unit.hasRun));
 
 /** systemd starts such a unit for each connection to a socket with `Accept=yes`. */
 const isOfConnection = ({ unit }: FoundUnit): boolean => /@\d+-\d/u.test(unit);
 
-/** The unit has a unit file, or had one when it started, and its conditions say that it has work here. */
-const isInstalled = (unit: FoundUnit): boolean =>
-  unit.unit.endsWith('.service') &&
+/** The unit has a unit file, or had one when it started. */
+const hasUnitFile = (unit: FoundUnit): boolean =>
+  isService(unit) &&
   (isLoaded(unit) || hasBrokenFile(unit) || unit.runsWithoutFile === true) &&
   !unit.isTransient &&
-  !unit.isSkipped &&
   !isOfConnection(unit);
+
+/** The unit has a unit file, and its conditions say that it has work here. */
+const isInstalled = (unit: FoundUnit): boolean => hasUnitFile(unit) && !unit.isSkipped;
+
+/** A one-shot unit that stands for something that keeps running, such as containers, or for a group of units. */
+const isWrapper = (unit: FoundUnit): boolean =>
+  unit.remains &&
+  (unit.hasSomethingToStop === true || unit.program === 'true' || knownSoftware(unit.unit)?.isNew === true);
+
+/**
+ * Returns true for a one-shot unit that the boot runs to set something up. A skipped one counts too, because its
+ * condition usually says that an earlier boot has done its work.
+ */
+export const mayBeStep = (unit: FoundUnit): boolean =>
+  unit.type === 'oneshot' &&
+  unit.triggers.length === 0 &&
+  (unit.isPulledIn === true || (unit.remains && !unit.isUnwanted)) &&
+  hasUnitFile(unit) &&
+  !isWrapper(unit) &&
+  !isUserUnit(unit.unit) &&
+  !isOfSystem(unit);
 
 /** A one-shot unit has health to watch only if a trigger repeats it, or if it represents a process that it started. */
 const isWatchable = (unit: FoundUnit): boolean =>
   unit.type !== 'oneshot' ||
   unit.triggers.length > 0 ||
-  (unit.remains && (isWritten(unit) || knownSoftware(unit.unit)?.isNew === true));
+  (unit.remains && !mayBeStep(unit) && (isWritten(unit) || knownSoftware(unit.unit)?.isNew === true));
 
 /** True if the unit may be a service of the cluster. */
 export const isCandidate = (unit: FoundUnit): boolean =>

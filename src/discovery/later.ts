@@ -6,7 +6,7 @@
 import { isUserUnit } from '../model/topology/service-units.ts';
 import { hasFailed, isRunning } from '../model/unit.ts';
 import { type NodeFindings, placesOf } from './draft.ts';
-import { isCandidate, isNotable } from './intent.ts';
+import { isCandidate, isNotable, mayBeStep } from './intent.ts';
 import { type Ends, type FoundUnit, type Listener, openPort, runningUnit } from './node-answers.ts';
 
 const withListeners = (
@@ -36,7 +36,7 @@ export const withLater = (
   for (const unit of unitsNow) {
     const isLasting = isUserUnit(unit.unit) || lasting.has(runningUnit(unit));
     // Logins and commands of `systemd-run` get a new unit each, and are no services.
-    const isWanted = units.has(unit.unit) || isCandidate(unit) || isNotable(unit);
+    const isWanted = units.has(unit.unit) || isCandidate(unit) || isNotable(unit) || mayBeStep(unit);
     if (isLasting && isWanted && !isSettled(units.get(unit.unit))) units.set(unit.unit, unit);
     const [kept, { configuration }] = [units.get(unit.unit), unit];
     if (kept && configuration) units.set(unit.unit, { ...kept, configuration });

@@ -6,11 +6,12 @@ import { NO_OTHERS, readSafeText, saveState } from '../config/safe-file.ts';
 import { tryRead } from '../lib/try-read.ts';
 import { describe, isAsking } from './describe.ts';
 import { memorySchema, withMemory } from './memory.ts';
+import { isBooting } from './settling.ts';
 import type { DiscoveryResult } from './write-files.ts';
 
 const MAX_KIB = 16 * 1024;
 
-/** Completes a result from earlier runs, and saves the merged result once all checks have been chosen. */
+/** Completes a result from earlier runs, and saves the merged result once all checks are chosen and no node boots. */
 export const remember = (
   now: DiscoveryResult,
   environment: Environment,
@@ -27,6 +28,7 @@ export const remember = (
     return both;
   });
   const { found, memory } = recalled.ok ? recalled.value : withMemory(now, undefined, nowMs);
-  if (!isAsking(now) && memory.services.length > 0 && !('fault' in read)) saveState(file, memory);
+  const isComplete = !isAsking(now) && !now.nodes.some(isBooting);
+  if (isComplete && memory.services.length > 0 && !('fault' in read)) saveState(file, memory);
   return found;
 };

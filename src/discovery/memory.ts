@@ -167,6 +167,14 @@ const withChecks = (now: readonly ChosenCheck[], service: DraftService, checks: 
   return [...kept, ...added.map((one) => ({ ...one, source: 'it answered earlier' }))];
 };
 
+/** A provisional check is not saved. The check with its id that passed in an earlier run is kept instead. */
+const checksToSave = (now: readonly ChosenCheck[], earlier: Remembered['checks'], service: DraftService) =>
+  now
+    .filter(({ isOff }) => !isOff)
+    .flatMap((one) => (one.isProvisional ? earlier.filter(({ check }) => check.id === one.check.id) : one))
+    .filter(({ check }) => isHarmless(check, service))
+    .map(({ check, isVoter }) => ({ check, isVoter }));
+
 /** Returns the discovery result completed from `memory`, and the memory for the next run. */
 export const withMemory = (
   found: DiscoveryResult,
@@ -233,10 +241,7 @@ export const withMemory = (
           ...added,
           ...unseen.filter((one) => unwatched.some((other) => other.id === one.id)),
         ],
-        checks: (checks.get(name) ?? [])
-          .filter(({ check, isOff }) => !isOff && isHarmless(check, service))
-          .filter(({ check, isGuess }) => !isGuess || (check.kind !== 'postgresql' && !check.site))
-          .map(({ check, isVoter }) => ({ check, isVoter })),
+        checks: checksToSave(checks.get(name) ?? [], old?.checks ?? [], service),
       },
     ];
   });

@@ -15,6 +15,7 @@ import { isUnitName } from '../model/topology/unit-name.ts';
 import { marker, parseParts, partsLine } from '../observe/systemd/parts.ts';
 import { blocksIn, type Properties, pairsIn } from '../observe/systemd/properties.ts';
 import { type HostPort, parseSocketTable, type SocketRow } from '../observe/systemd/sockets.ts';
+import { withPulledIn } from './intent.ts';
 
 /** One block of a web server's configuration on one port. `address` is absent if the block listens on all addresses. */
 export type Site = {
@@ -63,6 +64,14 @@ export type FoundUnit = {
   readonly isOnDemand?: true;
   /** No unit requires or wants this unit, except possibly graphical.target. */
   readonly isUnwanted?: true;
+  /** The units that want or require this one. */
+  readonly wantedBy: readonly string[];
+  /** The boot starts the unit, directly or through others. `withPulledIn` sets this. */
+  readonly isPulledIn?: true;
+  /** systemd has a queued or running job for the unit. */
+  readonly hasJob?: true;
+  /** The unit has `ExecStop=`, or is active and has processes. */
+  readonly hasSomethingToStop?: true;
   /** The source from which a generator made that file: the description of a container, a script of `/etc/init.d`. */
   readonly source: string;
   /** The name of the program that it starts: `etcd`. */
@@ -110,11 +119,13 @@ const PROPERTIES = [
   ...['InactiveExitTimestampMonotonic', 'ActiveEnterTimestampMonotonic', 'ExecMainCode', 'ExecMainStatus'],
   ...['ExecMainStartTimestampMonotonic', 'ExecMainExitTimestampMonotonic', 'SourcePath', 'RemainAfterExit'],
   ...['ExecStart', 'User', 'After', 'WantedBy', 'RequiredBy', 'ActiveExitTimestampMonotonic', 'DropInPaths'],
+  ...['ExecStop', 'Job'],
 ];
 
 /**
  * Lists who owns the folders in which services keep data, and the services that systemd has loaded: those that run,
- * failed or should start at boot. Without `--all`, a pattern matches no inactive unit.
+ * failed or should start at boot. The targets show which of them the boot pulls in. Without `--all`, a pattern matches
+ * no inactive unit.
  */
 const UNITS_PARTS = {
   owners: [
@@ -126,7 +137,7 @@ const UNITS_PARTS = {
     // Some programs switch to their account themselves, without `User=`.
     ['ps', '-e', '-o', 'user:32,unit:256'],
   ],
-  units: [['systemctl', 'show', '--all', '-p', PROPERTIES.join(','), '--', '*.service']],
+  units: [['systemctl', 'show', '--all', '-p', PROPERTIES.join(','), '--', '*.service', '*.target']],
 };
 export const unitsLine = partsLine(UNITS_PARTS);
 
@@ -274,6 +285,7 @@ const unitOf = (
   if (!isUnitName(unit)) return undefined;
   const [beganUs, readyUs] = [timeUs(properties, 'InactiveExit'), timeUs(properties, 'ActiveEnter')];
   const tookMs = (readyUs - beganUs) / 1000;
+  const hasProcesses = get('ActiveState') === 'active' && accounts?.has(unit) === true;
   return {
     unit,
     description: get('Description'),
@@ -291,6 +303,9 @@ const unitOf = (
     ...(get('Type') === 'dbus' && get('WantedBy') === '' && { isOnDemand: true }),
     ...(['', 'graphical.target'].includes(properties.get('WantedBy') ?? 'untold') &&
       !get('RequiredBy') && { isUnwanted: true }),
+    wantedBy: [...namesIn(properties.get('WantedBy')), ...namesIn(properties.get('RequiredBy'))],
+    ...(Number.parseInt(get('Job'), 10) > 0 && { hasJob: true }),
+    ...((get('ExecStop') !== '' || hasProcesses) && { hasSomethingToStop: true }),
     source: get('SourcePath'),
     program: /^\{ path=\S*\/([^\s/;]+) ;/u.exec(get('ExecStart'))?.[1] ?? '',
     dataFolder: folderOf(get('User') || (accounts?.get(unit) ?? ''), owners),
@@ -310,7 +325,7 @@ export const placeholderUnit = (unit: string, description: string): FoundUnit | 
   return found && { ...found, unit };
 };
 
-/** The units of one node; undefined when the answer was cut off. */
+/** The services of one node; undefined when the answer was cut off. */
 export const parseUnits = (text: string): readonly FoundUnit[] | undefined => {
   // The output for user units has no `owners` part, so only `units` must be complete.
   const { status, parts } = parseParts(text, { units: UNITS_PARTS.units });
@@ -323,7 +338,8 @@ export const parseUnits = (text: string): readonly FoundUnit[] | undefined => {
   // Every systemd has units: without any, it did not answer.
   if (units.length === 0) return undefined;
   const journal = units.find(({ unit }) => unit === 'systemd-journald.service');
-  return journal?.file.startsWith('/etc/') ? units.map((unit) => ({ ...unit, areAllInEtc: true })) : units;
+  const areAllInEtc = journal?.file.startsWith('/etc/') === true;
+  return withPulledIn(areAllInEtc ? units.map((unit) => ({ ...unit, areAllInEtc })) : units);
 };
 
 /** Where an account keeps its unit files, and where systemd puts those that it makes of descriptions of containers. */

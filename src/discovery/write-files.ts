@@ -8,7 +8,7 @@ import { CLOUD_INIT_MAIN, isCloudInit } from '../model/cloud-init.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { MANAGERS } from '../model/managers.ts';
 import { plural } from '../model/text/durations.ts';
-import { closure, dataFolder, isDispensable } from '../model/topology/graph.ts';
+import { dataFolder, isDispensable } from '../model/topology/graph.ts';
 import { isUserUnit, systemdName } from '../model/topology/service-units.ts';
 import { PEER_PORT } from '../model/topology.ts';
 import { isRunning } from '../model/unit.ts';
@@ -17,6 +17,8 @@ import type { Draft, DraftService, MinorUnit, NodeFindings } from './draft.ts';
 import { isCandidate } from './intent.ts';
 import { type FoundNeed, needsIn } from './needs.ts';
 import type { SeenPort } from './node-answers.ts';
+import type { DraftStep } from './steps.ts';
+import { bootChain, relationsIn, type UnitRelations } from './unit-relations.ts';
 
 export type DiscoveryResult = {
   readonly draft: Draft;
@@ -74,32 +76,13 @@ const losses = (service: DraftService, { services }: Draft): NonNullable<KnownSo
   return cutOff.length === 0 ? own : [...new Set(cutOff)].map((text) => ({ severity: 'lost', text }));
 };
 
-type UnitRelations = { readonly requires: readonly string[]; readonly wants: readonly string[] };
-
-const NO_RELATIONS: UnitRelations = { requires: [], wants: [] };
-
-/** Collects Requires= and Wants= between the services, without cycles: systemd accepts them, a topology does not. */
-const systemdRelations = ({ services, minor = [] }: Draft): ReadonlyMap<string, UnitRelations> => {
-  const all = [...services, ...minor.filter(({ isJob }) => !isJob)];
-  const kept = new Map<string, UnitRelations>(all.map(({ unit }) => [unit.unit, NO_RELATIONS]));
-  const below = (unit: string): readonly string[] => Object.values(kept.get(unit) ?? {}).flat();
-  for (const by of ['requires', 'wants'] as const) {
-    for (const { unit } of services) {
-      for (const name of unit[by]) {
-        const own = kept.get(unit.unit);
-        if (own === undefined || !kept.has(name) || below(unit.unit).includes(name)) continue;
-        if (!closure([name], below).includes(unit.unit))
-          kept.set(unit.unit, { ...own, [by]: [...own[by], name] });
-      }
-    }
-  }
-  return kept;
-};
-
 const line = (key: string, value: unknown, source?: string): readonly string[] =>
   value === undefined || (Array.isArray(value) && value.length === 0)
     ? []
     : [`${key}: ${inlineYaml(value)}${source === undefined ? '' : ` # ${source}`}`];
+
+const asListItem = (rows: readonly string[]): readonly string[] =>
+  rows.map((row, index) => `${index === 0 ? '  - ' : '    '}${row}`);
 
 const quorumLines = (
   { known, ports, peerPorts, isApart, isUnplaced, areAlone }: DraftService,
@@ -171,7 +154,7 @@ const UNTESTED = 'plasmatop was never tested against this program, so it may mis
 
 const serviceLines = (
   service: DraftService,
-  { requires, wants }: UnitRelations,
+  { requires, wants, after }: UnitRelations,
   needs: readonly FoundNeed[],
   { draft, checks }: DiscoveryResult,
 ): readonly string[] => {
@@ -199,6 +182,7 @@ const serviceLines = (
     ...line('data', data, 'it belongs to the account of the unit'),
     ...line('requires', requires.map(systemdName), 'systemd stops and restarts both together'),
     ...line('wants', wants.map(systemdName), 'systemd starts both together'),
+    ...line('after', after.map(systemdName)),
     ...line(
       'needs',
       needs.map(({ need }) => (need.guess || need.sameNode ? need : need.service)),
@@ -231,7 +215,33 @@ const serviceLines = (
         ]
       : ['impact:', ...impact.map((row) => `  - ${inlineYaml({ ...row, guess: true })}`)]),
   ];
-  return rows.map((row, index) => `${index === 0 ? '  - ' : '    '}${row}`);
+  return asListItem(rows);
+};
+
+const stepLines = ({ name, unit, nodes, service }: DraftStep, relations: UnitRelations): readonly string[] =>
+  asListItem([
+    ...line('name', name),
+    ...line('title', unit.description || name),
+    ...line('unit', unit.unit),
+    ...line('service', service),
+    ...line('nodes', nodes),
+    ...line('start', tookText(unit), 'its last run took so long'),
+    ...line('remainAfterExit', unit.remains ? undefined : false),
+    ...line('requires', relations.requires),
+    ...line('wants', relations.wants),
+    ...line('after', relations.after),
+  ]);
+
+const firstBootLines = (draft: Draft, relationsOf: (unit: string) => UnitRelations): readonly string[] => {
+  const { steps = [] } = draft;
+  if (steps.length === 0) return [];
+  const rows = [
+    ...line('chain', bootChain(draft, relationsOf)),
+    ...line('ready', { unit: 'multi-user.target', title: 'Ready' }),
+    'steps:',
+    ...steps.flatMap((step) => stepLines(step, relationsOf(step.unit.unit))),
+  ];
+  return ['firstBoot:', ...rows.map((row) => `  ${row}`)];
 };
 
 /** Returns the YAML text of the topology, for a cluster with this `name`. */
@@ -244,13 +254,13 @@ export const topologyText = (found: DiscoveryResult, name: string): string => {
     '# To name what users do: capabilities: [{ id: login, title: Logins }], and capabilities: [login] inside an impact.',
     'services:',
   ];
-  const relations = systemdRelations(draft);
-  const relationsOf = ({ unit }: DraftService): UnitRelations => relations.get(unit.unit) ?? NO_RELATIONS;
-  const needs = needsIn(draft, nodes, (service) => relationsOf(service).requires);
+  const relationsOf = relationsIn(draft);
+  const needs = needsIn(draft, nodes, ({ unit }) => relationsOf(unit.unit).requires);
   const services = draft.services.flatMap((service) =>
-    serviceLines(service, relationsOf(service), needs.get(service.name) ?? [], found),
+    serviceLines(service, relationsOf(service.unit.unit), needs.get(service.name) ?? [], found),
   );
-  return `${[...head, ...services, ...(draft.minor ?? []).map((one, _, all) => minorLine(one, minorNeeds(one, all)))].join('\n')}\n`;
+  const minor = (draft.minor ?? []).map((one, _, all) => minorLine(one, minorNeeds(one, all)));
+  return `${[...head, ...services, ...minor, ...firstBootLines(draft, relationsOf)].join('\n')}\n`;
 };
 
 /** The checks of a service that are not off, and apply to this node. */

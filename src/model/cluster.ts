@@ -82,6 +82,7 @@ export type LeftBehind = { readonly after: UnitName };
  * A first-boot step (a one-shot unit that sets a service up) that should be done on its node, and is not.
  * - `failed`: the step failed, or keeps failing.
  * - `left-behind`: see `LeftBehind`.
+ * - `late`: the step has been running for a long time, and may hang.
  * - `held`: a unit that the step requires is down, so the step is not a cause itself.
  */
 export type StepState = {
@@ -89,7 +90,7 @@ export type StepState = {
   readonly unit: UnitName;
   /** The service that the step sets up, or whose group it joins. */
   readonly service?: ServiceName;
-  readonly state: 'failed' | 'left-behind' | 'held';
+  readonly state: 'failed' | 'late' | 'left-behind' | 'held';
   readonly reason: Reason;
   /** The unit after which the step was left behind, or which holds it. */
   readonly by?: UnitName;

@@ -13,6 +13,7 @@ import { type Finding, type Subject, subjectName } from './finding.ts';
 import { type ClusterNode, type Inventory, instanceId, type NodeName } from './inventory.ts';
 import type { LinkState, LogLine, SshFailure, UnitFacts } from './observation.ts';
 import { serviceByName, stepByName } from './topology/graph.ts';
+import { hasUnit } from './topology/service-units.ts';
 import type { ServiceName, UnitName } from './topology.ts';
 import { unitIn } from './unit.ts';
 
@@ -70,12 +71,16 @@ export const stepOn = (
 
 /** Whether a step's failure is only a symptom: the step cannot succeed while the service that it sets up is down. */
 export const isSymptomStep = (
-  cluster: WithInstances,
+  cluster: Pick<ClusterHealth, 'instances' | 'topology'>,
   node: NodeName,
-  { service = '' }: StepState,
+  { service = '', unit }: StepState,
 ): boolean => {
-  const verdict = instanceAt(cluster, { service, node })?.verdict;
-  return verdict === 'down' || verdict === 'blocked';
+  const { verdict, unmet } = instanceAt(cluster, { service, node }) ?? {};
+  if (unmet !== undefined || (verdict !== 'down' && verdict !== 'blocked')) return false;
+  // A step that runs before its service cannot fail for want of it.
+  const step = stepByName(cluster.topology, unit);
+  const prepared = serviceByName(cluster.topology, service);
+  return [...(step?.after ?? []), ...(step?.requires ?? [])].some((name) => prepared && hasUnit(prepared, name));
 };
 
 /** Whether the instance runs, but no check on its node is answered in time. */

@@ -89,7 +89,9 @@ export const isOneshot = (unit: UnitSettings | undefined): boolean =>
 
 /** The targets of systemd.special(7) that set up the operating system. They pull in many units, but no application. */
 const SYSTEM_TARGET =
-  /^(?:basic|getty|paths|sockets|swap|timers|(?:local|remote)-fs(?:-pre)?|network(?:-online|-pre)?|nss-(?:user-)?lookup|time-(?:set|sync))\.target$/u;
+  /^(?:basic|getty|paths|sockets|swap|sysinit|timers|(?:local|remote)-fs(?:-pre)?|network(?:-online|-pre)?|nss-(?:user-)?lookup|time-(?:set|sync))\.target$/u;
+
+export const isSystemTarget = (unit: UnitName): boolean => SYSTEM_TARGET.test(unit);
 
 export type UnitJob = {
   readonly unit: UnitName;
@@ -126,7 +128,7 @@ export const propagate = (
         if (other === undefined || visited.has(`${type} ${unit}`)) continue;
         const changes = type === 'start' ? !other.isActive && isLoaded(other) : other.isActive;
         const passesOn =
-          type === 'start' ? !SYSTEM_TARGET.test(unit) : type === 'stop' && passes !== EXCLUDES;
+          type === 'start' ? !isSystemTarget(unit) : type === 'stop' && passes !== EXCLUDES;
         const next = { unit, type, from: { unit: job.unit, setting } };
         if (changes) jobs.push(next);
         if (changes || passesOn) visited.set(`${type} ${unit}`, next);

@@ -168,9 +168,11 @@ export const stepKeys = (values: ValueSchemas) => ({
   ...dependencyKeys(values),
   before: z.array(values.unitName).default([]),
   /** The tasks of the step, in the documented words. */
-  does: z.array(values.text),
+  does: z.array(values.text).default([]),
   /** The service whose cluster the step joins or sets up. */
   service: values.shortName.exactOptional(),
+  /** The nodes on which the step runs. The default is those of its service or, without a service, all nodes. */
+  nodes: z.array(values.text).min(1).exactOptional(),
   remainAfterExit: z.boolean().default(true),
 });
 

@@ -5,6 +5,7 @@
 
 import { touchedUnits } from '../act/plan/turn.ts';
 import { detectorOf } from '../diagnose/detectors/list.ts';
+import { BOOT_MAX_MS } from '../diagnose/health/cluster-boot.ts';
 import type { Plan } from '../model/action.ts';
 import { singleActionOf } from '../model/actions/rollouts.ts';
 import { verbs } from '../model/actions/verbs.ts';
@@ -25,8 +26,6 @@ const SETTLE_MS = 3000;
 const HICCUP_MS = 15_000;
 /** A node that was off when the boot began may take this long to appear. */
 const POWER_ON_MS = 60_000;
-/** A boot counts as over after this time, because one hanging job can keep systemd "starting" for ever. */
-const BOOT_MAX_MS = 900_000;
 
 const faultsOf = ({ causes }: Cluster): readonly Finding[] =>
   causes.filter(({ verdict, inMaintenance }) => verdict !== 'starting' && !inMaintenance);
@@ -120,7 +119,8 @@ const isBootStory = (state: AppState): boolean => {
     }
     const isHiccup = cause.verdict !== 'down' && nowMs - cause.sinceMs < HICCUP_MS;
     return (
-      cause.verdict === 'late' ||
+      // A step that is late may hang, so the header shows it with its log instead of the progress.
+      (cause.verdict === 'late' && cause.subjects.every(({ kind }) => kind !== 'step')) ||
       (!!isTransient && phase === 'booting' && (isHiccup || !hasWorked(cluster, cause)))
     );
   };

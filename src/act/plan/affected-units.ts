@@ -17,6 +17,7 @@ import {
   mainServices,
   ownerOfUnit,
   requiredBy,
+  runsOn,
   serviceByName,
   serviceByUnit,
   stepByName,
@@ -79,14 +80,12 @@ const awaitsTrigger = (unit: UnitFacts | undefined): boolean => unit !== undefin
 const watchedOnNode = ({ topology, known, snapshot }: ActionContext): readonly UnitName[] =>
   known === undefined ? [] : watchedUnits(topology, known, snapshot);
 
-/** Leaves out the units of services that the node does not run. */
-const installedOnNode = ({ topology, known }: ActionContext, names: readonly UnitName[]): UnitName[] => {
-  const services = known?.services ?? [];
-  return names.filter((name) => {
-    const service = serviceByUnit(topology, name)?.name ?? stepByName(topology, name)?.service;
-    return service === undefined || services.includes(service);
+/** Leaves out the units of services and steps that the node does not run. */
+const installedOnNode = ({ topology, known }: ActionContext, names: readonly UnitName[]): UnitName[] =>
+  names.filter((name) => {
+    const owner = ownerOfUnit(topology, name);
+    return owner === undefined || (known !== undefined && runsOn(owner, known));
   });
-};
 
 /** Returns why systemd would not start the unit at boot either; undefined if it would. */
 const startObstacle = (unit: UnitFacts): string | undefined =>

@@ -12,10 +12,10 @@ import { verbs } from '../../model/actions/verbs.ts';
 import { CLOUD_INIT_REMEDY, isCloudInit } from '../../model/cloud-init.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
-import { isConnected, isSystemdSilent } from '../../model/lookup.ts';
+import { isConnected, isSystemdSilent, stepOn } from '../../model/lookup.ts';
 import type { LinkState, NodeRights } from '../../model/observation.ts';
 import type { LoadFaultKind } from '../../model/reason.ts';
-import { closure, requirementsOf, serviceByName, stepByName } from '../../model/topology/graph.ts';
+import { closure, requirementsOf, runsOn, serviceByName, stepByName } from '../../model/topology/graph.ts';
 import { isPattern } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import { isFailing, isInactive, isMasked, isMissing, isUnloaded, lacksManager } from '../../model/unit.ts';
@@ -64,7 +64,9 @@ const verbRefusals = (input: GuardInput): string[] => {
     return answer === true ? [] : [answer];
   }
   const facts = newestFacts(input, units[0] ?? '');
-  const answer = facts === undefined || eligibility(input, facts);
+  // A step that may hang can be ended by a new run. That is never proved safe, so it needs the name.
+  const mayHang = verb === 'rerun' && stepOn(input.cluster, target.node, units[0] ?? '')?.state === 'late';
+  const answer = facts === undefined || mayHang || eligibility(input, facts);
   if (answer !== true) return [answer];
   return verb === 'rerun' && facts !== undefined ? unmetRequirements(input) : [];
 };
@@ -94,9 +96,7 @@ const unknownTargetRefusal = (topology: Topology, target: ActionTarget, known: C
         : [`${target.service} does not run on ${known.name}`];
     case 'step': {
       const step = stepByName(topology, target.step);
-      const isThere =
-        step !== undefined && (step.service === undefined || known.services.includes(step.service));
-      return isThere ? [] : [`${target.step} is not a first-boot step of ${known.name}`];
+      return step !== undefined && runsOn(step, known) ? [] : [`${target.step} is not a first-boot step of ${known.name}`];
     }
   }
 };

@@ -7,11 +7,13 @@
 import type { Action, ActionRequest, ForeignAction, Plan, Skipped } from '../../model/action.ts';
 import { targetWord } from '../../model/actions/action-name.ts';
 import { isBuiltInReboot, ownCommandWords } from '../../model/actions/own-command.ts';
-import { clearable, isRoot } from '../../model/actions/permissions.ts';
+import { clearable, isLimitedToNamedUnits, isRoot } from '../../model/actions/permissions.ts';
 import { RESUME, SUDO_WORDS, verbCommands, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { InstanceId } from '../../model/inventory.ts';
-import { nodeByName } from '../../model/lookup.ts';
+import { isSystemdSilent, nodeByName } from '../../model/lookup.ts';
+import type { NodeRights } from '../../model/observation.ts';
+import { valuesOf } from '../../model/propagation.ts';
 import { changedUnits, interruptedUnits, startedUnits } from '../../model/planned-change.ts';
 import { type SshLineSettings, sshCommandLine } from '../../model/text/shell-quote.ts';
 import { expectedMs, serviceByUnit } from '../../model/topology/graph.ts';
@@ -19,7 +21,7 @@ import { instancesWith, isSameService, topologyOn } from '../../model/topology/s
 import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isRunnableJob } from '../../model/unit.ts';
-import { type ActionContext, affectedUnitsOf, newestFacts } from './affected-units.ts';
+import { type ActionContext, type AffectedUnits, affectedUnitsOf, newestFacts } from './affected-units.ts';
 import type { ChangeSet } from './changes.ts';
 import { changeSetOf, withUnitsToVerify } from './changes.ts';
 import { type ForecastScope, forecastChanges } from './forecast.ts';
@@ -83,6 +85,24 @@ const skippedIn = (
     return condition !== undefined && isRelevant ? [{ unit, condition }] : [];
   });
 
+/**
+ * Returns the units that the commands name. A bring-up names each unit beside the boot target, because a start of the
+ * target does not reach the units behind one that is already active.
+ */
+const commandUnits = (
+  { verb, cluster, target }: ActionContext,
+  { units, starts }: AffectedUnits,
+  { settings }: ChangeSet,
+  rights: NodeRights | undefined,
+) => {
+  // While systemd does not answer, it is not known which of the units exist.
+  if (verb !== 'bring-up' || isSystemdSilent(cluster.facts.links.get(target.node))) return { names: units };
+  const startable = starts.filter((unit) => valuesOf(settings?.get(unit), 'RefuseManualStart').length === 0);
+  return isLimitedToNamedUnits(rights, verb)
+    ? { names: units, separately: clearable(rights, startable).flat() }
+    : { names: [...units, ...startable] };
+};
+
 /** Returns the cheap part of a plan, which needs no forecast: the units, the commands, and the refusals. */
 export const guardedAction = (request: PlanInput) => {
   const { cluster, verb, target, own, sudo, running = [] } = request;
@@ -116,7 +136,7 @@ export const guardedAction = (request: PlanInput) => {
   const commands = own
     ? [isSystemctl ? [...SUDO_WORDS[mode], ...own.run] : ownCommandWords(own)]
     : verbCommands(isResumed ? RESUME : spec, {
-        names: units,
+        ...commandUnits(context, affected, changeSet, rights),
         cleared: clearable(rights, startLimited),
         sudo: mode,
         account,

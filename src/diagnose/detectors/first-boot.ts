@@ -1,27 +1,35 @@
 /**
- * Detects two causes in the chain of units that a node starts at boot. A first-boot step, such as the one-shot unit
- * that joins a cluster, may have failed. Or units were left behind: systemd stopped them together with a unit that they
+ * Detects the causes in the chain of units that a node starts at boot. A first-boot step, such as the one-shot unit
+ * that joins a cluster, may have failed or may hang. Or units were left behind: systemd stopped them together with a unit that they
  * require, and did not start them again when that unit came back.
  */
 
+import { templateOf } from '../../logs/new-lines.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
-import type { ClusterHealth, NodeState, StepState } from '../../model/cluster.ts';
-import { instanceSubject, stepSubject, subjectWord } from '../../model/finding.ts';
+import type { Cluster, ClusterHealth, NodeState, StepState } from '../../model/cluster.ts';
+import { type Finding, instanceSubject, stepSubject, subjectWord } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt, isSymptomStep } from '../../model/lookup.ts';
 import { type Group, groupsOf, unanimous } from '../../model/pick.ts';
 import { plural } from '../../model/text/durations.ts';
 import { listNames } from '../../model/text/name-lists.ts';
 import { closure, serviceByName } from '../../model/topology/graph.ts';
-import type { UnitName } from '../../model/topology.ts';
+import type { Service, UnitName } from '../../model/topology.ts';
 import { isIdle } from '../../model/unit.ts';
 import { joined } from '../reasons/row.ts';
 import { reasonText } from '../reasons/text.ts';
+import { actionStep, type Proposal } from '../steps/proposal.ts';
 import type { Detection, Detector, Template } from './detector.ts';
 import { suspectInstances } from './detector.ts';
 import { readFailureLog, rerunFailed } from './units.ts';
 
 type StepOnNode = { readonly step: StepState; readonly node: NodeName };
+
+/** Says what follows from the step's problem, if no instance shows it: "and iam-initial-setup waits for it". */
+const effectText = (waiting: readonly StepState[], service: Service | undefined, cluster: ClusterHealth): string => {
+  if (waiting[0]) return `and ${waiting[0].name} waits for it`;
+  return service && cluster.services.get(service.name)?.verdict === 'ok' ? `but ${service.title} is healthy` : '';
+};
 
 const describeFailure = (failures: Group<StepOnNode>, cluster: ClusterHealth): Detection => {
   const [{ step, node }] = failures;
@@ -42,30 +50,55 @@ const describeFailure = (failures: Group<StepOnNode>, cluster: ClusterHealth): D
     const summary: Template = ({ place }) => `${lacks} on ${place}: ${step.name} ${failure}.`;
     return { ...common, priority: 'not-joined', summary };
   }
-  const isHealthy = service !== undefined && cluster.services.get(service.name)?.verdict === 'ok';
-  const effect = waiting[0]
-    ? `and ${waiting[0].name} waits for it`
-    : isHealthy
-      ? `but ${service.title} is healthy`
-      : '';
+  const effect = effectText(waiting, service, cluster);
   const summary: Template = ({ place }) => `${step.name} on ${place} ${joined(failure, effect)}.`;
   return { ...common, priority: 'minor', summary };
+};
+
+/** The steps in this state that are no symptom of their service. Those that log the same error form one group. */
+const stepsIn = (cluster: ClusterHealth, state: StepState['state']): readonly Group<StepOnNode>[] => {
+  const found = [...cluster.nodes.values()].flatMap(({ name: node, steps }) =>
+    steps.filter((step) => step.state === state && !isSymptomStep(cluster, node, step)).map((step) => ({ step, node })),
+  );
+  return groupsOf(found, ({ step, node }) => {
+    const { log = '' } = readFailureLog(stepSubject(step, node), cluster);
+    return `${step.unit} ${templateOf(log)}`;
+  });
 };
 
 /** Reports one cause for each failed step, on however many nodes. A step whose service is down is only a symptom. */
 export const failedStep: Detector = {
   kind: 'step',
   hasUnitsDown: true,
-  detect: (cluster) => {
-    const failures = [...cluster.nodes.values()].flatMap(({ name: node, steps }) =>
-      steps
-        .filter((step) => step.state === 'failed' && !isSymptomStep(cluster, node, step))
-        .map((step) => ({ step, node })),
-    );
-    return groupsOf(failures, ({ step }) => step.unit).map((same) => describeFailure(same, cluster));
-  },
+  detect: (cluster) => stepsIn(cluster, 'failed').map((same) => describeFailure(same, cluster)),
   inspect: readFailureLog,
   steps: rerunFailed,
+};
+
+const describeLateness = (late: Group<StepOnNode>): Detection => {
+  const [{ step }] = late;
+  return {
+    subjects: late.map((one) => stepSubject(one.step, one.node)),
+    reason: step.reason,
+    verdict: 'late',
+    priority: 'minor',
+    summary: ({ place }) => `${step.name} on ${place} has not finished, and may hang.`,
+  };
+};
+
+/** A new run ends the present one, which may still be working, so only the operator can decide on it. */
+const rerunIfHanging = (cause: Finding, cluster: Cluster): readonly Proposal[] =>
+  cause.subjects.flatMap((subject) => {
+    const rerun = actionStep(cause, cluster, 'rerun', subject);
+    return rerun === undefined ? [] : { ...rerun, lastResort: true };
+  });
+
+/** Reports the steps that have been running for a long time. Such a step may hang, or wait for a peer. */
+export const lateStep: Detector = {
+  kind: 'late-step',
+  detect: (cluster) => stepsIn(cluster, 'late').map(describeLateness),
+  inspect: readFailureLog,
+  steps: rerunIfHanging,
 };
 
 /** The instances and steps that were left behind on a node, and those that are down only because of them. */

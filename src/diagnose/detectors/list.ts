@@ -5,7 +5,7 @@ import { certificate } from './certificate.ts';
 import type { Detector } from './detector.ts';
 import { DIAGNOSTIC_DETECTORS } from './diagnosed.ts';
 import { disk } from './disk.ts';
-import { failedStep, leftBehind } from './first-boot.ts';
+import { failedStep, lateStep, leftBehind } from './first-boot.ts';
 import { GROUP_DETECTORS } from './groups.ts';
 import { INSIDE_DETECTORS } from './inside.ts';
 import { localFault } from './local-faults.ts';
@@ -37,6 +37,7 @@ export const DETECTORS: readonly Detector[] = [
   certificate,
   leftBehind,
   failedStep,
+  lateStep,
   ...GROUP_DETECTORS,
   stalledService,
   ...INSIDE_DETECTORS,

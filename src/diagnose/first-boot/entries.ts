@@ -12,7 +12,7 @@ import { loadFault } from '../../model/load-faults.ts';
 import { logLinesOn } from '../../model/lookup.ts';
 import type { LogLine, NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { formatProgress, formatTook, plural } from '../../model/text/durations.ts';
-import { isStep, stepByName } from '../../model/topology/graph.ts';
+import { isStep, runsOn, stepByName } from '../../model/topology/graph.ts';
 import { topologyOn } from '../../model/topology/same-unit.ts';
 import { hasSeveralUnits, hasUnit } from '../../model/topology/service-units.ts';
 import {
@@ -36,6 +36,7 @@ import {
   phaseOf,
   skippedBy,
 } from '../../model/unit.ts';
+import { stepLimitMs } from '../health/failed-steps.ts';
 import { failureOf } from '../health/unit-verdict.ts';
 import { reasonText } from '../reasons/text.ts';
 import { failedText } from '../reasons/units.ts';
@@ -66,24 +67,22 @@ export type RawNodeBoot = {
   readonly begunMs: number | undefined;
 };
 
-/** The units of a node's boot: the documented chain in its order, then the other services. */
+/** The units of a node's boot: the documented chain in its order, then the other services and steps. */
 const bootUnits = (topology: Topology, node: ClusterNode): BootUnit[] => {
-  const { chain, ready } = topology.firstBoot;
+  const { chain, steps, ready } = topology.firstBoot;
   const here = topology.services.filter((service) => node.services.includes(service.name));
   const service = (unit: UnitName): Service | undefined => here.find((other) => hasUnit(other, unit));
   const chained = chain.flatMap((unit): BootUnit[] => {
     if (unit === ready.unit) return [];
     const step = stepByName(topology, unit);
-    if (step !== undefined) {
-      const runsHere = step.service === undefined || node.services.includes(step.service);
-      return runsHere ? [{ unit, name: step.name, inChain: true, definition: step }] : [];
-    }
+    if (step !== undefined)
+      return runsOn(step, node) ? [{ unit, name: step.name, inChain: true, definition: step }] : [];
     const definition = service(unit);
     if (definition !== undefined) return [{ unit, name: definition.name, inChain: true, definition }];
     const isTarget = unit.endsWith('.target');
     return isTarget ? [{ unit, name: unit.replace(/\.target$/u, ''), inChain: true }] : [];
   });
-  const outsideChain = here
+  const outsideChain = [...here, ...steps.filter((step) => runsOn(step, node))]
     .filter((other) => !chain.some((unit) => hasUnit(other, unit)))
     .map((definition) => ({ unit: definition.unit, name: definition.name, inChain: false, definition }));
   return [...chained, { unit: ready.unit, name: 'ready', inChain: true }, ...outsideChain];
@@ -135,7 +134,9 @@ const stateOf = (reading: UnitReading, startingMs: number | undefined): BootStat
     case 'reloading':
       return 'done';
     case 'starting':
-      return (startingMs ?? 0) > 2 * (startMs ?? Infinity) ? 'late' : 'starting';
+      return (startingMs ?? 0) > (isStep(definition) ? stepLimitMs(definition) : 2 * definition.startMs)
+        ? 'late'
+        : 'starting';
     case 'inactive':
     case 'stopping':
       if (hasStartJob(unit, snapshot)) return 'waiting';

@@ -180,7 +180,7 @@ export const blockerOf = (
 };
 
 /** Members find each other, elect a leader and are noticed by their clients within this time after their start. */
-const REJOIN_MS = 30_000;
+export const REJOIN_MS = 30_000;
 
 /** How long a service may take to notice that it can work again, ms. */
 export const rejoinMs = (service: Pick<Service, 'startMs'> | undefined): number =>

@@ -1,7 +1,7 @@
 /**
  * Finds a node's failed systemd units, and its first-boot steps that have a problem. A step is a one-shot unit that
- * sets a service up or joins it to its group. A step may have `failed`, be `held` by a required unit that is down, or
- * be `left-behind`: its requirements are up again, but nothing starts it. Pure.
+ * sets a service up or joins it to its group. A step may have `failed`, be `late`, be `held` by a required unit that is
+ * down, or be `left-behind`: its requirements are up again, but nothing starts it. Pure.
  */
 
 import type { StepState } from '../../model/cluster.ts';
@@ -10,7 +10,7 @@ import { checkedContainer, type Program } from '../../model/inside.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { unitSet } from '../../model/topology/service-units.ts';
-import type { ServiceName, Step, Topology, UnitName } from '../../model/topology.ts';
+import type { Service, ServiceName, Step, Topology, UnitName } from '../../model/topology.ts';
 import {
   elapsedOnNode,
   endOf,
@@ -28,11 +28,27 @@ import {
   unitIn,
 } from '../../model/unit.ts';
 import type { FailedUnits } from './judge-input.ts';
-import { inactiveReasonOf } from './unit-verdict.ts';
+import { inactiveReasonOf, wholeSeconds } from './unit-verdict.ts';
 
 type StepProblem = Pick<StepState, 'state' | 'reason' | 'by'>;
 
-const judgeStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits): StepProblem | undefined => {
+/** A step may wait this long for its peers, even if it is usually quick, ms. */
+const STEP_MIN_MS = 60_000;
+
+/** Returns how long a step may run before it counts as late, ms. */
+export const stepLimitMs = ({ startMs = 0 }: Step): number => Math.max(STEP_MIN_MS, 2 * startMs);
+
+const judgeIdleStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits): StepProblem | undefined => {
+  const inactive = inactiveReasonOf(unit, step.requires, snapshot);
+  if (inactive.kind === 'held')
+    return { state: 'held', reason: { kind: 'stopped', how: 'stopped' }, by: inactive.by };
+  if (inactive.kind === 'stopped' || !isBootOver(snapshot)) return undefined;
+  // A step that has never run was dropped together with a unit that it requires, which somebody has started since.
+  const by = inactive.kind === 'never' ? step.requires.find((name) => isUp(unitIn(snapshot, name))) : inactive.after;
+  return by === undefined ? undefined : { state: 'left-behind', reason: { kind: 'left-behind', of: 'step' }, by };
+};
+
+const judgeStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits, nowMs: number): StepProblem | undefined => {
   // Steps are removed from a node that no longer needs them.
   if (isRemoved(unit)) return undefined;
   const fault = loadFault(unit);
@@ -51,13 +67,10 @@ const judgeStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits): StepProble
       reason: { kind: 'step-failed', final: true, end: { result: 'assert' }, tries: 1 },
     };
   }
-  if (!isIdle(unit) || isDisabled(unit) || isStartDone(unit)) return undefined;
-  const inactive = inactiveReasonOf(unit, step.requires, snapshot);
-  if (inactive.kind === 'held')
-    return { state: 'held', reason: { kind: 'stopped', how: 'stopped' }, by: inactive.by };
-  return inactive.kind === 'left-behind' && isBootOver(snapshot)
-    ? { state: 'left-behind', reason: { kind: 'left-behind', of: 'step' }, by: inactive.after }
-    : undefined;
+  const runningMs = phaseOf(unit) === 'starting' ? (elapsedOnNode(snapshot, unit.inactiveExitMs, nowMs) ?? 0) : 0;
+  if (runningMs > stepLimitMs(step))
+    return { state: 'late', reason: { kind: 'step-late', elapsedMs: wholeSeconds(runningMs) } };
+  return !isIdle(unit) || isDisabled(unit) || isStartDone(unit) ? undefined : judgeIdleStep(step, unit, snapshot);
 };
 
 /** The node's steps that have a problem, in topology order. `before` is the result of the previous judgement. */
@@ -70,7 +83,7 @@ export const stepsOf = (
   topology.firstBoot.steps.flatMap((step): StepState | [] => {
     const { name, unit, service } = step;
     const facts = unitIn(snapshot, unit);
-    const found = snapshot && facts && judgeStep(step, facts, snapshot);
+    const found = snapshot && facts && judgeStep(step, facts, snapshot, nowMs);
     if (found === undefined) return [];
     const known = before.find((other) => other.unit === unit && other.state === found.state);
     return { name, unit, service, ...found, sinceMs: known?.sinceMs ?? nowMs };
@@ -78,8 +91,6 @@ export const stepsOf = (
 
 /** How long a member may take to notice that its step has succeeded, ms. */
 const NOTICE_MS = 10_000;
-/** After a step has run for this long, its service no longer counts as starting, ms. */
-const STEP_MAX_MS = 60_000;
 
 /** The services whose first-boot step runs on this node, or has succeeded a moment ago. */
 export const joiningServices = (
@@ -87,14 +98,14 @@ export const joiningServices = (
   snapshot: NodeUnits | undefined,
   nowMs: number,
 ): readonly ServiceName[] =>
-  topology.firstBoot.steps.flatMap(({ unit: name, service }) => {
-    const unit = unitIn(snapshot, name);
+  topology.firstBoot.steps.flatMap((step) => {
+    const { service } = step;
+    const unit = unitIn(snapshot, step.unit);
     if (service === undefined || snapshot === undefined || unit === undefined) return [];
     const isRunning = phaseOf(unit) === 'starting';
     if (!isRunning && !isUp(unit) && !isStartDone(unit)) return [];
-    const changedMs = isRunning ? unit.inactiveExitMs : (unit.activeEnterMs ?? unit.inactiveEnterMs);
-    const agoMs = elapsedOnNode(snapshot, changedMs, nowMs) ?? Infinity;
-    return agoMs < (isRunning ? STEP_MAX_MS : NOTICE_MS) ? [service] : [];
+    const agoMs = elapsedOnNode(snapshot, unit.activeEnterMs ?? unit.inactiveEnterMs, nowMs) ?? Infinity;
+    return isRunning || agoMs < NOTICE_MS ? [service] : [];
   });
 
 /** The step has a problem of its own; it is not merely held by another unit. */
@@ -103,6 +114,10 @@ export const isStepCause = ({ state }: StepState): boolean => state !== 'held';
 /** The first step of a service that has a problem of its own. */
 export const faultyStep = (steps: readonly StepState[], service: string): StepState | undefined =>
   steps.find((step) => step.service === service && isStepCause(step));
+
+/** The first step that must finish before the service can start, and has failed or is held. */
+export const blockingStep = (steps: readonly StepState[], { after, requires }: Service): StepState | undefined =>
+  steps.find(({ unit, state }) => (state === 'failed' || state === 'held') && [...requires, ...after].includes(unit));
 
 /** The first step of a service that is held by another step. A step that a stopped service holds has run before. */
 export const heldStep = (steps: readonly StepState[], service: string): StepState | undefined =>

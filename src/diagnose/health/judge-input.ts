@@ -76,6 +76,8 @@ export type NodeContext = {
   readonly steps: readonly StepState[];
   /** The node's services that a first-boot step is joining or setting up, or has just done so. */
   readonly joining: readonly ServiceName[];
+  /** A first-boot step runs on the node, and will become late with time alone. */
+  readonly hasRunningStep: boolean;
 };
 
 export type InstanceInput = {

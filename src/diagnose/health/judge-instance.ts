@@ -24,7 +24,6 @@ import {
   isFailing,
   isIdle,
   isInactive,
-  isLooping,
   isOnCall,
   isOutOfService,
   isRecurring,
@@ -36,13 +35,14 @@ import {
 import { isVotelessRole } from '../../model/votes.ts';
 import { reasonCell, reasonText } from '../reasons/text.ts';
 import { type JudgedCheck, judgeCheck } from './check-verdict.ts';
-import { faultyStep, heldStep } from './failed-steps.ts';
+import { faultyStep } from './failed-steps.ts';
 import { readingOf, withInnerFault } from './inside.ts';
 import { type InstanceInput, type InstanceVerdict, joinChecks, plainVerdict } from './judge-input.ts';
 import { oldAnswerMs } from './old-answers.ts';
 import { judgeProcess, withProcessStats } from './process-stats.ts';
 import { isUnreachable } from './reachability.ts';
 import { awaitingFirstPoll, judgeIfStarting, provenStart } from './startup-grace.ts';
+import { withStepFault } from './step-faults.ts';
 import { contradiction, judgeUnit, stopping } from './unit-verdict.ts';
 
 const asSilenced = ({ state }: JudgedCheck): JudgedCheck => ({
@@ -204,33 +204,6 @@ const okLabel = (
   if (job && !isOnCall(unit)) return 'idle';
   // The job's timer may not have elapsed since the boot.
   return isRecurring(unit) && unit.inactiveEnterMs ? 'done' : 'on call';
-};
-
-/**
- * Blames a degraded instance on its first-boot step, the one-shot unit that sets it up or joins it to its group, if
- * that step is not done. While the step runs, and for a moment afterwards, the instance counts as starting.
- */
-const withStepFault = (
-  input: InstanceInput,
-  judged: InstanceVerdict,
-  unit: UnitFacts | undefined,
-): InstanceVerdict => {
-  if (judged.verdict !== 'degraded' || !judged.mayBeSymptom || !unit || !isUp(unit)) return judged;
-  const { steps, joining } = input.nodeContext;
-  const lacks = input.service.quorum === undefined ? 'setup' : 'join';
-  const step = faultyStep(steps, input.service.name) ?? heldStep(steps, input.service.name);
-  if (step === undefined) {
-    if (!joining.includes(input.service.name) || isLooping(unit)) return judged;
-    const reason = { kind: 'starting', because: judged.reason } as const;
-    return { ...judged, verdict: 'starting', reason, hasTimeToStart: true };
-  }
-  const holder = steps.find((other) => other.unit === step.by);
-  const because: Reason =
-    step.state === 'held'
-      ? { kind: 'waiting', ...(step.by === undefined ? {} : { unit: holder?.name ?? step.by }) }
-      : step.reason;
-  const reason: Reason = { kind: 'unmet-step', lacks, step: { name: step.name, because } };
-  return { ...judged, reason, unmet: step.unit };
 };
 
 /**

@@ -24,6 +24,7 @@ import {
   type VerdictsSoFar,
 } from './blocked.ts';
 import { isNotServing } from './check-verdict.ts';
+import { withBootGrace } from './cluster-boot.ts';
 import { frontFailingEverywhere } from './front-checks.ts';
 import type { JudgeInput, NodeContext } from './judge-input.ts';
 import type { JudgedInstance } from './judge-instance.ts';
@@ -183,10 +184,11 @@ export const judgeServices = (
     instances: standalone,
     contexts,
   });
-  const instances = standalone.map((instance, index) => {
+  const observable = standalone.map((instance, index) => {
     const fault = faults.get(index);
     return fault === undefined ? instance : withOurSideFault(instance, fault);
   });
+  const instances = withBootGrace(input, contexts, observable);
   const serviceLastWorkedMs = (name: ServiceName): number => {
     const down = placementsIn(placements, name).places.flatMap(({ index }) => {
       const instance = instances[index];

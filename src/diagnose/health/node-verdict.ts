@@ -10,7 +10,7 @@ import { loadFault } from '../../model/load-faults.ts';
 import { note } from '../../model/reason.ts';
 import { plural } from '../../model/text/durations.ts';
 import type { Placements } from '../../model/topology/placements.ts';
-import { freshPoll, isUp } from '../../model/unit.ts';
+import { freshPoll, isActivating, isUp, unitIn } from '../../model/unit.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { joined } from '../reasons/row.ts';
 import { POWER } from '../reasons/services.ts';
@@ -116,6 +116,7 @@ export const contextJudge = (
       steps:
         power === undefined ? stepsOf(topology, freshPoll(snapshot, nowMs), before?.steps ?? [], nowMs) : [],
       joining: joiningServices(topology, snapshot, nowMs),
+      hasRunningStep: topology.firstBoot.steps.some(({ unit }) => isActivating(unitIn(snapshot, unit))),
     };
   };
 };

@@ -77,7 +77,8 @@ export const inactiveReasonOf = (
   const missing = required.find((other) => !isUp(other) && !isStartDone(other) && !isOnCall(other));
   if (missing !== undefined) return { kind: 'held', by: missing.unit };
   const [latest] = required
-    .filter((other) => !isStartDone(other) && wasStoppedBy(unit, other))
+    // A finished step stops nothing, but systemd has dropped the unit's start if the step failed at first.
+    .filter((other) => (!isStartDone(other) || !unit.inactiveEnterMs) && wasStoppedBy(unit, other))
     .toSorted((a, b) => presentStart(b) - presentStart(a));
   if (latest !== undefined) return { kind: 'left-behind', after: latest.unit };
   return (unit.inactiveEnterMs ?? 0) === 0 ? { kind: 'never' } : { kind: 'stopped' };
@@ -96,7 +97,7 @@ const waitsFor = (service: Service, snapshot: NodeUnits): Waiting => {
 const down = (reason: Reason): InstanceVerdict => ({ ...plainVerdict('down', reason), mayBeSymptom: true });
 
 /** Rounds down to the precision that is displayed, so that equal texts come from equal reasons. */
-const wholeSeconds = (ms: number): number => Math.floor(ms / 1000) * 1000;
+export const wholeSeconds = (ms: number): number => Math.floor(ms / 1000) * 1000;
 
 const startOf = ({ startMs }: Service, elapsedMs: number | undefined): { readonly start?: StartProgress } =>
   elapsedMs === undefined ? {} : { start: { elapsedMs: wholeSeconds(elapsedMs), expectedMs: startMs } };

@@ -76,8 +76,9 @@ const entries = new WeakMap<ClusterHealth, CacheEntry>();
 
 /** True when the context stays the same until its node has new facts, whatever the time. */
 const isIndependentOfTime = (context: NodeContext): boolean => {
-  const { answers, awaitsFirstPoll, power, isUndecided, steps, joining } = context;
-  return answers && !awaitsFirstPoll && !power && !isUndecided && steps.length + joining.length === 0;
+  const { answers, awaitsFirstPoll, power, isUndecided, steps, joining, hasRunningStep } = context;
+  const hasNoSteps = !hasRunningStep && steps.length + joining.length === 0;
+  return answers && !awaitsFirstPoll && !power && !isUndecided && hasNoSteps;
 };
 
 /**

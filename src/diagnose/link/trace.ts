@@ -8,6 +8,7 @@ import type { ClusterHealth, InstanceState, QuorumState } from '../../model/clus
 import { stepSubject, subjectName, subjectWord } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt, isOutOfReach, isUnhealthy, membersOf, stepOn } from '../../model/lookup.ts';
+import { serviceAt } from '../../model/topology/same-unit.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
 import { isVoter, leadsOrFollows } from '../../model/votes.ts';
 import type { Detection, Detector } from '../detectors/detector.ts';
@@ -124,14 +125,15 @@ export const createTracer = (causes: readonly Detected[], cluster: ClusterHealth
     return lacks === undefined ? bySubject.get(service) : causeOfService(lacks);
   };
 
-  /** Follows a first-boot step that waits for another one. `visited` ends a cycle. */
+  /** Follows a first-boot step that waits for another step, or for a service. `visited` ends a cycle. */
   const causeOfStep = (
     node: NodeName,
     unit: UnitName,
     visited: readonly UnitName[],
   ): Detected | undefined => {
     const step = stepOn(cluster, node, unit);
-    if (step === undefined || visited.includes(unit)) return undefined;
+    if (visited.includes(unit)) return undefined;
+    if (step === undefined) return causeAt(serviceAt(cluster, node, unit)?.name ?? '', node);
     if (step.state === 'held') return causeOfStep(node, step.by ?? '', [...visited, unit]);
     return bySubject.get(subjectName(stepSubject(step, node))) ?? causeAt(step.service ?? '', node);
   };

@@ -100,6 +100,15 @@ export const UNIT_ROWS: ReasonRows<UnitReason> = {
       joined(final ? 'failed' : 'fails', resultText(end), tries > 1 ? plural(tries, 'try', 'tries') : ''),
     cell: 'failed',
   },
+  'step-late': {
+    text: ({ elapsedMs }) => `still running after ${formatElapsed(elapsedMs)}`,
+    short: 'has not finished',
+    cell: 'late',
+  },
+  'awaits-boot': {
+    text: ({ because }, format) => joined('waits for the rest of the boot', format.text(because)),
+    cell: 'waiting',
+  },
   unusable: {
     text: ({ load }) => `${LOAD_FAULTS[load].words}: ${LOAD_FAULTS[load].remedy}`,
     short: ({ load }) => LOAD_FAULTS[load].words,

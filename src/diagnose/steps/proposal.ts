@@ -76,6 +76,9 @@ export const byPosition = (a: StartPosition, b: StartPosition): number =>
 export const earliest = (positions: readonly StartPosition[]): StartPosition =>
   positions.toSorted(byPosition)[0] ?? atService(Infinity);
 
+const latest = (positions: readonly StartPosition[]): StartPosition =>
+  positions.toSorted(byPosition).at(-1) ?? atService(0);
+
 /** The position of a step that must come before all of `steps`. */
 export const before = (steps: readonly Proposal[], phase: 'undo' | 'prepare' = 'prepare'): StartPosition => ({
   ...earliest(steps.map(({ position }) => position)),
@@ -95,22 +98,23 @@ export type Proposal = Omit<NextStep, 'regains'> & {
 export const proposedUnit = (cluster: Cluster, { action }: Proposal): UnitName | undefined =>
   action && subjectUnitName(cluster, action.target);
 
-/** The position of a unit in the start order: services in the topology's order, each step after its dependencies. */
+/** The position of a unit in the start order: services in the topology's order, but each unit after the steps that it waits for, and each step after its services. */
 export const startPosition = (
   cluster: Cluster,
   unit: UnitName,
   node: NodeName,
   seen: readonly UnitName[] = [],
 ): StartPosition => {
+  const { topology } = cluster;
   const service = serviceAt(cluster, node, unit);
-  if (service !== undefined) return atService(cluster.topology.services.indexOf(service));
-  const step = stepByName(cluster.topology, unit);
-  if (step === undefined || seen.includes(unit)) return atService(0);
-  const needs = [...step.requires, ...step.after].map((name) =>
-    startPosition(cluster, name, node, [...seen, unit]),
-  );
-  const last = needs.toSorted(byPosition).at(-1) ?? atService(0);
-  return { ...last, depth: last.depth + 1 };
+  const owner = service ?? stepByName(topology, unit);
+  if (owner === undefined || seen.includes(unit)) return atService(0);
+  const afterPredecessors = [...new Set([...owner.requires, ...owner.after])]
+    .filter((name) => service === undefined || stepByName(topology, name) !== undefined)
+    .map((name) => startPosition(cluster, name, node, [...seen, unit]))
+    .map((position) => ({ ...position, depth: position.depth + 1 }));
+  const own = service ? atService(topology.services.indexOf(service)) : { ...atService(0), depth: 1 };
+  return latest([own, ...afterPredecessors]);
 };
 
 /** An action on an instance or a first-boot step; undefined for other subjects. */

@@ -59,6 +59,10 @@ export const clearable = (
   return units.filter((unit) => may(unit) === true).map((unit) => [unit]);
 };
 
+/** Whether sudo allows the verb only on certain units. Its rules may then not match a command that names several. */
+export const isLimitedToNamedUnits = (rights: NodeRights | undefined, verb: Verb): boolean =>
+  rights?.by === 'sudo' && mayRun(rights, rightsCommand(verb, ANY_UNIT)) === false;
+
 /** Returns the advice that would let the account act with sudo. */
 export const sudoRemedy = (node: NodeName, rights: SudoRights): string => {
   if (rights.program === 'missing') return `sudo is not installed on ${node}: install it, or log in as root`;

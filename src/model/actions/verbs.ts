@@ -240,6 +240,8 @@ type CommandScope = {
   readonly names: readonly UnitName[];
   /** The units whose start limit is cleared first, one group for each command. */
   readonly cleared: readonly (readonly UnitName[])[];
+  /** Further units that get the verb first, each in a command of its own. */
+  readonly separately?: readonly UnitName[];
   readonly sudo: SudoMode;
   /** Present for units of the account's own systemd, which needs no sudo. */
   readonly account?: AccountSystemd;
@@ -261,7 +263,7 @@ const systemctlPrefix = ({ sudo, account }: Pick<CommandScope, 'sudo' | 'account
  */
 export const verbCommands = (
   { systemctl, namesNothing }: VerbSpec,
-  { names, cleared, ...access }: CommandScope,
+  { names, cleared, separately = [], ...access }: CommandScope,
 ): readonly (readonly string[])[] => {
   // `systemctl reset-failed` without a unit would reset every unit of the node.
   if (names.length === 0) return [];
@@ -269,6 +271,7 @@ export const verbCommands = (
   if (namesNothing) return [[...prefix, ...systemctl]];
   return [
     ...cleared.map((group) => [...prefix, 'reset-failed', '--', ...group.map(systemdName)]),
+    ...separately.map((unit) => [...prefix, ...systemctl, '--', systemdName(unit)]),
     [...prefix, ...systemctl, '--', ...names.map(systemdName)],
   ];
 };

@@ -52,6 +52,16 @@ const healthyValues = ({ text, fields }: BodyRules, member: Member): TextAnswer 
 
 const wholeText = ({ body }: TextAnswer): string => body.replace(/\s+/gu, ' ').trim();
 
+const STATUS_CLASSES = ['2xx', '3xx', '4xx'] as const;
+type ExpectedStatus = number | (typeof STATUS_CLASSES)[number];
+
+/** Any of these statuses shows that a web server works, whether or not it has the requested page. */
+export const BELOW_500: readonly ExpectedStatus[] = STATUS_CLASSES;
+
+/** Whether the HTTP status is listed, by itself or by its class. */
+export const acceptsStatus = (check: { readonly status: readonly ExpectedStatus[] }, status: number): boolean =>
+  check.status.some((expected) => expected === status || expected === `${Math.floor(status / 100)}xx`);
+
 /** Checks the answer of an HTTP or HTTPS endpoint: its status, its text, or values in JSON or in Prometheus metrics. */
 const http = checkKind({
   names: ['http', 'https'],
@@ -59,6 +69,7 @@ const http = checkKind({
     urlPath,
     oneOrMore,
     integer,
+    choice,
     flag,
     text,
     regularExpression,
@@ -66,10 +77,10 @@ const http = checkKind({
     fields,
   }: SettingSchemas) => ({
     path: urlPath.default('/'),
-    /** The status codes of a healthy service. */
-    status: oneOrMore(integer.min(100).max(599), [
+    /** The status codes of a healthy service, or whole classes of them. */
+    status: oneOrMore(integer.min(100).max(599).or(choice(STATUS_CLASSES)), [
       'is not an HTTP status',
-      'write it like 200, or several as [200, 429]',
+      'write it like 200 or 2xx, or several as [200, 429]',
     ]).default([200]),
     json: flag.exactOptional(),
     text: text.exactOptional(),
@@ -88,14 +99,15 @@ const http = checkKind({
   protocol: 'tcp',
   request: ({ kind, path, site }, host, port) =>
     `${kind}://${hostPort(host, port)}${path}${site ? ` as ${site}` : ''}`,
-  healthyAnswer: ({ status: [status = 200], text, samples, fields }, member): HttpAnswer => {
+  healthyAnswer: ({ status: [expected = 200], text, samples, fields }, member): HttpAnswer => {
+    const status = Number(String(expected).replace('xx', '00'));
     if (samples !== undefined) return { kind: 'http', status, body: `${samples.name} ${samples.equals}` };
     if (text !== undefined) return { kind: 'http', status, body: text };
     const json = healthyFields(fields, member);
     return { kind: 'http', status, body: JSON.stringify(json), json };
   },
   answerText: ({ status, body }) => `${status} ${body.replace(/\s+/gu, ' ')}`.trim(),
-  errorCode: ({ status }, check) => (check.status.includes(status) ? undefined : String(status)),
+  errorCode: ({ status }, check) => (acceptsStatus(check, status) ? undefined : String(status)),
 });
 
 /** Checks over UDP that a DNS server returns an A record, or the expected error code. */
@@ -317,7 +329,7 @@ export const appliesTo = ({ nodes }: Pick<AnyCheck, 'nodes'>, node: string) => n
 
 /** Whether the check requests the front page of a web server or proxy, and accepts any page, even a 404. */
 export const isFrontPage = (check: AnyCheck): boolean =>
-  isHttp(check) && check.path === '/' && check.status.includes(404);
+  isHttp(check) && check.path === '/' && acceptsStatus(check, 404);
 
 export const fieldsOf = (check: AnyCheck): readonly BodyField[] => ('fields' in check ? check.fields : []);
 

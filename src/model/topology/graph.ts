@@ -83,6 +83,12 @@ export const ownerOfUnit = (topology: Topology, unit: UnitName): Service | Step 
 
 export const isStep = (owner: Service | Step): owner is Step => 'remainAfterExit' in owner;
 
+/** Whether the node runs this service or first-boot step. */
+export const runsOn = (owner: Service | Step, node: Pick<ClusterNode, 'name' | 'services'>): boolean => {
+  if (!isStep(owner)) return node.services.includes(owner.name);
+  return owner.nodes?.includes(node.name) ?? (owner.service === undefined || node.services.includes(owner.service));
+};
+
 /** The proper name of a service; an unknown name stays as it is. */
 export const serviceTitle = (topology: Topology, name: ServiceName): string =>
   serviceByName(topology, name)?.title ?? name;
@@ -274,12 +280,9 @@ export const watchedUnits = (
   node: ClusterNode,
   snapshot?: Pick<NodeUnits, 'units'>,
 ): readonly UnitName[] => {
-  const names = [
-    ...topology.services.filter((service) => node.services.includes(service.name)).flatMap(unitNames),
-    ...topology.firstBoot.steps
-      .filter((step) => step.service === undefined || node.services.includes(step.service))
-      .map((step) => step.unit),
-  ];
+  const names = [...topology.services, ...topology.firstBoot.steps]
+    .filter((owner) => runsOn(owner, node))
+    .flatMap(unitNames);
   return snapshot === undefined ? names : unitsThere(names, snapshot);
 };
 

@@ -3,16 +3,12 @@
 import type { ActionTarget } from '../action.ts';
 import type { Inventory, NodeName } from '../inventory.ts';
 import type { Service, Step, Topology, UnitName } from '../topology.ts';
-import { isStep, serviceByName, stepByName, watchedUnits } from './graph.ts';
+import { isStep, runsOn, serviceByName, stepByName, watchedUnits } from './graph.ts';
 import { unitNames } from './service-units.ts';
 
-/** Returns the nodes that run a service or step, in the inventory's order. A step without a service runs on all. */
-export const nodesRunning = (inventory: Inventory, owner: Service | Step): readonly NodeName[] => {
-  const service = isStep(owner) ? owner.service : owner.name;
-  return inventory.nodes
-    .filter(({ services }) => service === undefined || services.includes(service))
-    .map(({ name }) => name);
-};
+/** Returns the nodes that run a service or step, in the inventory's order. */
+export const nodesRunning = (inventory: Inventory, owner: Service | Step): readonly NodeName[] =>
+  inventory.nodes.filter((node) => runsOn(owner, node)).map(({ name }) => name);
 
 export const targetOn = (owner: Service | Step, node: NodeName): ActionTarget =>
   isStep(owner) ? { kind: 'step', step: owner.name, node } : { kind: 'instance', service: owner.name, node };

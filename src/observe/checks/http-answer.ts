@@ -3,7 +3,7 @@
 import { isUtf8 } from 'node:buffer';
 import { query } from 'jsonpath-rfc9535';
 import type { BodyRules, JsonScalar, SamplesRule } from '../../model/checks/check-kind.ts';
-import type { Check, HttpAnswer } from '../../model/checks/kinds.ts';
+import { acceptsStatus, type Check, type HttpAnswer } from '../../model/checks/kinds.ts';
 import { isJsonObject, parseJson } from '../../model/json.ts';
 import { shortList } from '../../model/text/durations.ts';
 import { sanitiseLine, sanitiseMessage, sanitiseOutput } from '../../model/text/sanitise.ts';
@@ -251,7 +251,7 @@ export const readReply = (
       ? probeFailure('body', `compressed with ${excerpt(encoding)}, which was not asked for`)
       : bodyFailure(spec, text, value, values));
   // A wrong status is more useful than any fault of the body.
-  const isExpected = spec.status.includes(reply.status);
+  const isExpected = acceptsStatus(spec, reply.status);
   const isPage = !isMetrics && spec.samples === undefined && reply.broken === undefined;
   const { verdict, quote } = isPage ? readStatusWords(bodyText, value) : {};
   // A site's front page is not a health page, and an expected error status naturally comes with an error text.

@@ -9,7 +9,7 @@ import { gunzipSync } from 'node:zlib';
 import { Client, type Dispatcher } from 'undici';
 import { codeOf } from '../../lib/error-code.ts';
 import { SHORT_BYTES } from '../../lib/try-read.ts';
-import { type Check, hostPort } from '../../model/checks/kinds.ts';
+import { acceptsStatus, type Check, hostPort } from '../../model/checks/kinds.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { Phases, ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
 import { DOOR, type OwnSchedule } from '../../model/topology.ts';
@@ -155,7 +155,7 @@ const REDIRECTS_MAX = 3;
  */
 const movedTo = (target: CheckTarget, spec: ExchangeSpec, from: string, head: Head): string | undefined => {
   const { status, location } = head;
-  if (spec.kind === 'grpc' || !REDIRECTS.has(status) || spec.status.includes(status)) return undefined;
+  if (spec.kind === 'grpc' || !REDIRECTS.has(status) || acceptsStatus(spec, status)) return undefined;
   const here = URL.parse(`${originOf(target)}${from}`);
   const there = here && location !== undefined ? URL.parse(location, here.href) : null;
   if (!there || there.origin !== here?.origin) return undefined;

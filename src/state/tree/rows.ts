@@ -18,7 +18,9 @@ import {
   type DependencyNode,
   dependencyForest,
   isFolded,
+  stepByName,
 } from '../../model/topology/graph.ts';
+import { nodesRunning } from '../../model/topology/targets.ts';
 import { type Service, type Step, SYSTEM_LEVEL } from '../../model/topology.ts';
 import { type Filter, filterOf } from './filter.ts';
 
@@ -92,19 +94,28 @@ const instanceRows = ({ service, visibleInstances }: Candidate): TreeRow[] =>
     instance,
   }));
 
-/** Returns the branch of a service, with its failed steps and, when it is unfolded, its instances. */
+/** Returns a row for each step of the service, on each node that runs the step. */
+const stepRowsOf = ({ name }: Service, { topology, inventory, nodes }: Cluster): readonly StepRow[] =>
+  topology.firstBoot.steps
+    .filter(({ service }) => service === name)
+    .flatMap((step) => nodesRunning(inventory, step).map((node) => stepRow(step, node, nodes.get(node)?.steps)));
+
+/** Returns the branch of a service, with its failed steps and, when it is unfolded, its instances and other steps. */
 const serviceBranch = (
   candidate: Candidate,
-  { unfolded, steps }: Layout,
+  { unfolded, steps, cluster }: Layout,
   dependency: Pick<ServiceRow, 'edge' | 'also'>,
 ): Branch => {
   const { service, state, instances, visibleInstances, opened } = candidate;
   const id = `service:${service.name}`;
   const foldable = visibleInstances.length > 0 && !opened;
   const folded = foldable && !unfolded.has(id);
+  const failedSteps = steps.filter(({ step }) => step.service === service.name);
+  const otherSteps = folded || opened ? [] : stepRowsOf(service, cluster);
   const below = [
-    ...steps.filter(({ step }) => step.service === service.name),
+    ...failedSteps,
     ...(folded ? [] : instanceRows(candidate)),
+    ...otherSteps.filter((row) => !failedSteps.some((failed) => failed.id === row.id)),
   ];
   return {
     row: { kind: 'service', id, ...PLAIN_ROOT, foldable, folded, service, state, instances, ...dependency },
@@ -243,21 +254,31 @@ const nodeRows = ({ cluster, filter, kept }: TreeInput): TreeRow[] => {
 
 type StepRow = Extract<TreeRow, { readonly kind: 'step' }>;
 
+/** `problems` are the node's steps that have a problem. */
+const stepRow = (step: Step, node: NodeName, problems: readonly StepState[] = []): StepRow => {
+  const state = problems.find(({ unit }) => unit === step.unit);
+  return { kind: 'step', id: `step:${step.name}@${node}`, ...PLAIN_ROOT, step, node, state };
+};
+
 /** Returns rows for steps that are a cause or wait for one. A step that only stopped with its service gets none. */
-const stepRows = ({ cluster, filter, kept }: TreeInput): StepRow[] => {
+const stepRows = ({ cluster, filter, kept: selected, unfolded, mode }: TreeInput): StepRow[] => {
+  // A step below an unfolded service has its row there, and must not move when the cursor reaches it.
+  const { service } = stepByName(cluster.topology, /^step:([^@]*)/u.exec(selected ?? '')?.[1] ?? '') ?? {};
+  const hasRow = mode !== 'instances' && filter === '' && unfolded.has(`service:${service}`);
+  const kept = hasRow ? undefined : selected;
   const causes = cluster.causes.filter(({ subjects }) => subjects.every((one) => 'step' in one));
   if (causes.length === 0 && !kept?.startsWith('step:')) return [];
   const matches = filterOf(filter);
   return cluster.topology.firstBoot.steps.flatMap((step) =>
     [...cluster.nodes.values()]
       .flatMap(({ name: node, steps }): StepRow[] => {
-        const id = `step:${step.name}@${node}`;
-        const state = steps.find(({ unit }) => unit === step.unit);
+        const row = stepRow(step, node, steps);
+        const { id, state } = row;
         const isListed = steps
           .filter((one) => one === state || one.unit === state?.by)
           .some((one) => causes.some((cause) => hasSubject(cause, stepSubject(one, node))));
         const isShown = (isListed || id === kept) && (matches?.(`${step.name}@${node}`) ?? true);
-        return isShown ? [{ kind: 'step', id, ...PLAIN_ROOT, step, node, state }] : [];
+        return isShown ? [row] : [];
       })
       .filter(({ id }, index) => index < NODE_ROWS_MAX || id === kept),
   );

@@ -59,6 +59,7 @@ const stepFaultItems = (step: StepState, unit: UnitFacts): readonly string[] => 
       const result = exitText(unit) || reasonText(step.reason);
       return restarts > 0 ? [result, plural(restarts, 'restart')] : [result];
     }
+    case 'late':
     case 'left-behind':
       return [reasonText(step.reason)];
     case 'held':

@@ -107,7 +107,8 @@ export const stepStatus = (
 ): { readonly verdict: Verdict; readonly words: string } => {
   if (state?.state === 'held') return { verdict: 'blocked', words: `waits for ${unitLabel(state.by ?? '')}` };
   const log = cluster.causes.find((cause) => hasSubject(cause, stepSubject(step, node)))?.log;
-  if (state !== undefined) return { verdict: 'down', words: log ? messageOf(log) : reasonText(state.reason) };
+  const verdict = state?.state === 'late' ? 'late' : 'down';
+  if (state !== undefined) return { verdict, words: log ? messageOf(log) : reasonText(state.reason) };
   const unit = cluster.nodes.get(node)?.reachable ? unitOn(cluster, node, step.unit) : undefined;
   if (unit && (isUp(unit) || isStartDone(unit))) return { verdict: 'ok', words: 'done' };
   if (unit && phaseOf(unit) === 'starting') return { verdict: 'starting', words: 'running' };

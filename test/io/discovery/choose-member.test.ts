@@ -83,7 +83,7 @@ it('asks another member if the first one hangs', async () => {
 
 it('does not take open ports for health if all members hang', async () => {
   const { chosen } = await choose(etcd, HANGS, HANGS, HANGS);
-  expect(chosen).toMatchObject([{ check: { id: 'metrics', kind: 'http' }, isGuess: true }]);
+  expect(chosen).toMatchObject([{ check: { id: 'metrics', kind: 'http' }, isProvisional: true }]);
 });
 
 it.each(['nginx', 'postgresql', 'mariadb', 'haproxy'])(
@@ -91,7 +91,7 @@ it.each(['nginx', 'postgresql', 'mariadb', 'haproxy'])(
   async (name) => {
     const software = known(name);
     const { chosen } = await choose(software, HANGS);
-    expect(chosen).toMatchObject([{ check: { kind: software.checks[0]?.kind }, isGuess: true }]);
+    expect(chosen).toMatchObject([{ check: { kind: software.checks[0]?.kind }, isProvisional: true }]);
   },
 );
 

@@ -173,7 +173,7 @@ it('keeps the check on the port whose pages hang, although another port answers'
   const [pages, statistics] = [await hangingServer(() => true), await serve(() => 503)];
   const service = { ...nginxOn(pages, statistics), known: known('haproxy') };
   const [web] = await chooseDuringHang(service, (port, id) => port === pages && id.includes('#http'));
-  expect(web).toMatchObject({ check: { id: 'web', kind: 'http', port: pages }, isGuess: true });
+  expect(web).toMatchObject({ check: { id: 'web', kind: 'http', port: pages }, isProvisional: true });
 });
 
 it('does not take a port that ignores HTTP for a site that hangs', async () => {
@@ -188,5 +188,5 @@ it('does not take a port that ignores HTTP for a site that hangs', async () => {
 it('keeps the health page of an unknown program while it hangs', async () => {
   const service = { ...nginxOn(await hangingServer((path) => path === '/health')), known: undefined };
   const chosen = await chooseDuringHang(service, (_, id) => id.endsWith('/health'));
-  expect(chosen).toMatchObject([{ check: { path: '/health' }, isGuess: true }]);
+  expect(chosen).toMatchObject([{ check: { path: '/health' }, isProvisional: true }]);
 });

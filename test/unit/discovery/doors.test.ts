@@ -75,9 +75,9 @@ it('asks at an added address only where something moves it', () => {
 });
 
 it('keeps a login that was answered, in place of a bare connection', () => {
-  const asking = (kind: 'tcp' | 'postgresql', isGuess?: true) =>
+  const asking = (kind: 'tcp' | 'postgresql', isProvisional?: true) =>
     found(shop(), {
-      patroni: [{ check: { id: 'clients', kind, port: 5432, fall: 6 }, source: '', isGuess }],
+      patroni: [{ check: { id: 'clients', kind, port: 5432, fall: 6 }, source: '', isProvisional }],
     });
   const kinds = (first: ReturnType<typeof found>) =>
     after(first, asking('tcp'))

@@ -120,7 +120,7 @@ export const memorySchema = z.object({
         z.object({
           name: z.string(),
           unit: z.string(),
-          state: z.enum(['failed', 'left-behind', 'held']),
+          state: z.enum(['failed', 'late', 'left-behind', 'held']),
           sinceMs: number,
         }),
       ),

@@ -1,0 +1,73 @@
+/**
+ * Keeps the boot of a cluster from raising an alarm. Its nodes boot side by side, so a running service fails its checks
+ * until those that it calls have started, as a load balancer does without its backends. Such an instance is waiting.
+ * No dependency has to be known for this, because none can be observed before the first connection. Pure.
+ */
+
+import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
+import type { ServiceName } from '../../model/topology.ts';
+import { elapsedOnNode, freshPoll, hasJob, isLooping, isRecurring, isUp } from '../../model/unit.ts';
+import { reasonCell } from '../reasons/text.ts';
+import { REJOIN_MS, showsOwnFault } from './blocked.ts';
+import type { JudgeInput, NodeContext } from './judge-input.ts';
+import type { JudgedInstance } from './judge-instance.ts';
+
+/** A boot counts as over after this time, because one hanging job can keep systemd "starting" for ever, ms. */
+export const BOOT_MAX_MS = 900_000;
+
+const isStartingFirstTime = (unit: UnitFacts): boolean =>
+  hasJob(unit) && unit.activeEnterMs === undefined && !isRecurring(unit);
+
+/**
+ * The console has seen a unit of the node come up for the first time, so recently that its clients may not have noticed.
+ * A unit that came up before the console started does not count: the failing instance may have worked since then.
+ */
+const hasJustBooted = (snapshot: NodeUnits, { facts, nowMs }: JudgeInput): boolean =>
+  snapshot.units.some((unit) => {
+    const agoMs = elapsedOnNode(snapshot, unit.activeEnterMs, nowMs) ?? Infinity;
+    return agoMs < Math.min(REJOIN_MS, nowMs - facts.startedAtMs) && !unit.activeExitMs && !isRecurring(unit);
+  });
+
+/** Whether some node boots or has just booted, or has a unit that a failed step keeps from its first start. */
+const isBootUnfinished = (input: JudgeInput, instances: readonly JudgedInstance[]): boolean =>
+  instances.some(({ unmet, unit }) => unmet !== undefined && !isUp(unit)) ||
+  [...input.facts.units.values()].some((latest) => {
+    const snapshot = freshPoll(latest, input.nowMs);
+    return snapshot !== undefined && (snapshot.units.some(isStartingFirstTime) || hasJustBooted(snapshot, input));
+  });
+
+/** The unit has started recently and runs without crashing, and only its checks fail. */
+const failsOnlyChecks = (instance: JudgedInstance): boolean => {
+  const { verdict, unit, upMs = Infinity, unmet, checks } = instance;
+  return (
+    (verdict === 'degraded' || verdict === 'down') &&
+    unit !== undefined &&
+    isUp(unit) &&
+    !isLooping(unit) &&
+    upMs < BOOT_MAX_MS &&
+    unmet === undefined &&
+    !showsOwnFault(instance) &&
+    checks.every(({ reason }) => reason?.kind !== 'certificate')
+  );
+};
+
+const asWaiting = (instance: JudgedInstance): JudgedInstance => {
+  const reason = { kind: 'awaits-boot', because: instance.reason } as const;
+  return { ...instance, verdict: 'starting', reason, word: reasonCell(reason), hasTimeToStart: true, overdue: false };
+};
+
+/**
+ * Gives the verdict `starting` to the instances that have never passed their checks, as long as the boot is unfinished.
+ * An instance that has worked waits only while a step adds a member to its group, which may cost the quorum briefly.
+ */
+export const withBootGrace = (
+  input: JudgeInput,
+  contexts: readonly NodeContext[],
+  instances: readonly JudgedInstance[],
+): readonly JudgedInstance[] => {
+  const joining = new Set<ServiceName>(contexts.flatMap((context) => context.joining));
+  const mayWait = (instance: JudgedInstance): boolean =>
+    failsOnlyChecks(instance) && (instance.provenMs === undefined || joining.has(instance.service));
+  if (input.isHypothetical || !instances.some(mayWait) || !isBootUnfinished(input, instances)) return instances;
+  return instances.map((instance) => (mayWait(instance) ? asWaiting(instance) : instance));
+};

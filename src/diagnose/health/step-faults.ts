@@ -1,0 +1,57 @@
+/**
+ * Explains a failing instance (one service on one node) by a first-boot step: the one-shot unit that must run before
+ * the service starts, or that joins the running service to its group. Pure.
+ */
+
+import type { StepState } from '../../model/cluster.ts';
+import type { UnitFacts } from '../../model/observation.ts';
+import type { Reason } from '../../model/reason.ts';
+import { hasFailedToStart, isIdle, isLooping, isUp } from '../../model/unit.ts';
+import { blockingStep, faultyStep, heldStep } from './failed-steps.ts';
+import type { InstanceInput, InstanceVerdict } from './judge-input.ts';
+
+const withUnmetStep = (
+  { service, nodeContext }: InstanceInput,
+  judged: InstanceVerdict,
+  step: StepState,
+): InstanceVerdict => {
+  const holder = nodeContext.steps.find((other) => other.unit === step.by);
+  const because: Reason =
+    step.state === 'held'
+      ? { kind: 'waiting', ...(step.by === undefined ? {} : { unit: holder?.name ?? step.by }) }
+      : step.reason;
+  const lacks = service.quorum !== undefined && step.service === service.name ? 'join' : 'setup';
+  return { ...judged, reason: { kind: 'unmet-step', lacks, step: { name: step.name, because } }, unmet: step.unit };
+};
+
+/** The unit has not worked in this boot. One that somebody stopped later is not explained by an old failure of a step. */
+const hasNeverWorked = (unit: UnitFacts): boolean =>
+  (isIdle(unit) && unit.activeEnterMs === undefined) || hasFailedToStart(unit);
+
+/** The checks of a running unit fail, which they do until its step has finished. */
+const withUnfinishedStep = (input: InstanceInput, judged: InstanceVerdict, unit: UnitFacts): InstanceVerdict => {
+  const { steps, joining } = input.nodeContext;
+  const { name } = input.service;
+  const step = faultyStep(steps, name) ?? heldStep(steps, name);
+  // A step may close the ports of its service, as RabbitMQ's does for a join, and leave them closed when it fails.
+  const mayExplain = judged.verdict === 'degraded' || step?.state === 'failed' || step?.state === 'late';
+  if (step !== undefined) return mayExplain ? withUnmetStep(input, judged, step) : judged;
+  if (!joining.includes(name) || isLooping(unit)) return judged;
+  return { ...judged, verdict: 'starting', reason: { kind: 'starting', because: judged.reason }, hasTimeToStart: true };
+};
+
+/**
+ * Blames a failing instance on a step that is not done. While a step of the service runs, and for a moment afterwards,
+ * the instance counts as starting.
+ */
+export const withStepFault = (
+  input: InstanceInput,
+  judged: InstanceVerdict,
+  unit: UnitFacts | undefined,
+): InstanceVerdict => {
+  const isFailing = judged.verdict === 'degraded' || judged.verdict === 'down';
+  if (!isFailing || !judged.mayBeSymptom || unit === undefined) return judged;
+  if (isUp(unit) && !hasFailedToStart(unit)) return withUnfinishedStep(input, judged, unit);
+  const step = hasNeverWorked(unit) ? blockingStep(input.nodeContext.steps, input.service) : undefined;
+  return step === undefined ? judged : withUnmetStep(input, judged, step);
+};

@@ -1,0 +1,30 @@
+/**
+ * Decides whether discovery has seen a cluster in its usual state. What it learns during a boot or an outage is
+ * provisional: ports and connections are missing, and others exist only for a moment. Pure.
+ */
+
+import { hasFailed, isRunning } from '../model/unit.ts';
+import type { NodeFindings } from './draft.ts';
+import { isCandidate, isDaemon, isPulledInDaemon, mayBeStep } from './intent.ts';
+import type { FoundUnit } from './node-answers.ts';
+import type { DiscoveryResult } from './write-files.ts';
+
+/** Returns true while a service or a step of the node is queued or starting, and has not been up in this boot. */
+export const isBooting = ({ units }: Pick<NodeFindings, 'units'>): boolean =>
+  units.some((unit) => unit.hasJob && unit.isPulledIn && !unit.hasRun && (isCandidate(unit) || mayBeStep(unit)));
+
+/** Returns the node's steps that had failed when its units were last read. */
+export const failedSteps = ({ units }: NodeFindings): readonly FoundUnit[] =>
+  units.filter((unit) => mayBeStep(unit) && hasFailed(unit));
+
+/** The unit is meant to run all the time. */
+const shouldRun = (unit: FoundUnit): boolean =>
+  isCandidate(unit) && unit.triggers.length === 0 && (isDaemon(unit) || isPulledInDaemon(unit));
+
+/** Returns true if every node has answered, every service is up, no step has failed, and every check has passed once. */
+export const isSettled = ({ nodes, silent, checks }: DiscoveryResult): boolean =>
+  silent.length === 0 &&
+  !nodes.some(isBooting) &&
+  nodes.every((node) => failedSteps(node).length === 0) &&
+  nodes.every(({ units }) => units.filter(shouldRun).every(isRunning)) &&
+  [...checks.values()].flat().every(({ isProvisional }) => !isProvisional);

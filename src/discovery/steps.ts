@@ -1,0 +1,108 @@
+/** Finds the set-up steps of a cluster, and the service that each of them prepares. Pure. */
+
+import type { NodeName } from '../model/inventory.ts';
+import { groupsOf } from '../model/pick.ts';
+import { sortByScores } from '../model/sort-by-scores.ts';
+import { closure } from '../model/topology/graph.ts';
+import { fits } from '../model/topology/service-units.ts';
+import { isWritten, mayBeStep } from './intent.ts';
+import type { FoundUnit } from './node-answers.ts';
+
+/** A one-shot unit that the boot runs to set a service up, or to join it to its group. */
+export type DraftStep = {
+  readonly name: string;
+  /** The unit, with the dependencies that it has on any of its nodes. */
+  readonly unit: FoundUnit;
+  readonly nodes: readonly NodeName[];
+  /** The name of the service that the step prepares; absent if nothing ties it to one. */
+  readonly service?: string;
+};
+
+type NodeUnits = { readonly node: NodeName; readonly units: readonly FoundUnit[] };
+type Service = {
+  readonly name: string;
+  readonly unit: FoundUnit;
+  readonly ports: ReadonlyMap<NodeName, unknown>;
+};
+
+const RELATIONS = ['requires', 'wants', 'after'] as const;
+type Relation = (typeof RELATIONS)[number];
+
+/** Returns `unit` with the dependencies of all its `copies`. A join step, for example, may be absent on the first node. */
+export const withRelationsOf = (unit: FoundUnit, copies: readonly FoundUnit[]): FoundUnit => {
+  const all = (relation: Relation) => [...new Set(copies.flatMap((copy) => copy[relation]))].toSorted();
+  return { ...unit, requires: all('requires'), wants: all('wants'), after: all('after') };
+};
+
+const refersTo = (from: FoundUnit, to: FoundUnit, relations: readonly Relation[]): boolean =>
+  relations.some((relation) => from[relation].some((name) => fits(to.unit, name)));
+
+const areRelated = (one: FoundUnit, other: FoundUnit, relations: readonly Relation[] = RELATIONS): boolean =>
+  refersTo(one, other, relations) || refersTo(other, one, relations);
+
+/**
+ * Packages bring many one-shot units that have nothing to do with the cluster. Such a unit is a step only if it pulls
+ * in a service, or a service pulls it in.
+ */
+const belongsToCluster = (unit: FoundUnit, services: readonly Service[]): boolean =>
+  isWritten(unit) || services.some((service) => areRelated(unit, service.unit, ['requires', 'wants']));
+
+const wordsOf = ({ unit }: FoundUnit): readonly string[] => unit.replace(/\.service$/u, '').split(/[-_.@]/u);
+
+/** Counts the words with which both unit names begin: 1 for `rabbitmq-join` and `rabbitmq-server`. */
+const commonWords = (one: FoundUnit, other: FoundUnit): number => {
+  const others = wordsOf(other);
+  const firstDifferent = wordsOf(one).findIndex((word, index) => word !== others[index]);
+  return firstDifferent === -1 ? wordsOf(one).length : firstDifferent;
+};
+
+/**
+ * Chooses the service that a step prepares. Dependencies alone cannot decide that: a migration requires the database
+ * and prepares the application, while a join requires the service that it prepares. So a similar name counts first.
+ */
+const preparedService = (
+  { unit, nodes }: DraftStep,
+  steps: readonly DraftStep[],
+  services: readonly Service[],
+): Service | undefined => {
+  const following = closure([unit], (one) =>
+    steps.flatMap((other) => (refersTo(other.unit, one, ['after']) ? other.unit : [])),
+  );
+  const evidenceFor = (service: Service): readonly number[] => [
+    commonWords(unit, service.unit),
+    Number(refersTo(service.unit, unit, ['requires', 'wants'])),
+    Number(refersTo(service.unit, unit, ['after'])),
+    Number(refersTo(unit, service.unit, ['requires']) && following.length === 1),
+    Number(following.some((step) => refersTo(service.unit, step, RELATIONS))),
+    Number(areRelated(unit, service.unit)),
+  ];
+  const candidates = services.filter(
+    (service) => nodes.some((node) => service.ports.has(node)) && evidenceFor(service).some(Boolean),
+  );
+  return sortByScores(candidates, evidenceFor)[0];
+};
+
+/** Returns the steps, sorted by unit name. `namesFor` gives each of their units a name that no service has. */
+export const stepsIn = (
+  found: readonly NodeUnits[],
+  services: readonly Service[],
+  namesFor: (units: readonly string[]) => ReadonlyMap<string, string>,
+): readonly DraftStep[] => {
+  const isService = ({ unit }: FoundUnit): boolean => services.some((one) => fits(one.unit.unit, unit));
+  const places = found.flatMap(({ node, units }) =>
+    units.filter((unit) => mayBeStep(unit) && !isService(unit)).map((unit) => ({ node, unit })),
+  );
+  const merged = groupsOf(places, ({ unit }) => unit.unit)
+    .map((same) => ({
+      unit: withRelationsOf(same[0].unit, same.map(({ unit }) => unit)),
+      nodes: same.map(({ node }) => node),
+    }))
+    .filter(({ unit }) => belongsToCluster(unit, services))
+    .toSorted((a, b) => a.unit.unit.localeCompare(b.unit.unit));
+  const names = namesFor(merged.map(({ unit }) => unit.unit));
+  const steps = merged.map((step) => ({ ...step, name: names.get(step.unit.unit) ?? step.unit.unit }));
+  return steps.map((step) => {
+    const service = preparedService(step, steps, services)?.name;
+    return service === undefined ? step : { ...step, service };
+  });
+};
