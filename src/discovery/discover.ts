@@ -86,6 +86,7 @@ const shapeOf = ({ draft: { services, steps = [], minor = [] }, checks, silent, 
   services.map(({ name, unit, ports, needs, sameNodeNeeds, mayCall, isApart }) => [
     name,
     unit.active,
+    unit.after,
     [...ports],
     [...needs.keys()].toSorted(),
     sameNodeNeeds?.toSorted(),

@@ -7,6 +7,7 @@ import { isUserUnit } from '../model/topology/service-units.ts';
 import {
   hasBrokenFile,
   hasFailed,
+  isDisabled,
   isEnabled,
   isGenerated,
   isInactive,
@@ -73,20 +74,29 @@ const BOOT_TARGET = 'multi-user.target';
 
 const isService = ({ unit }: FoundUnit): boolean => unit.endsWith('.service');
 
-/**
- * Returns the services among a node's units, with `isPulledIn` set on those that its boot starts. Dependencies are not
- * followed through the units of the operating system, whose helpers are no services of the cluster.
- */
-export const withPulledIn = (units: readonly FoundUnit[]): readonly FoundUnit[] => {
-  const byName = new Map(units.map((unit) => [unit.unit, unit]));
+/** Dependencies are not followed through the units of the operating system, whose helpers are no services. */
+const pulledInAtBoot = (byName: ReadonlyMap<string, FoundUnit>): ReadonlySet<FoundUnit> => {
   const isRoot = (unit: FoundUnit): boolean =>
     unit.wantedBy.includes(BOOT_TARGET) || (isService(unit) && isDaemon(unit) && startsAtBoot(unit));
   const pulledInBy = (unit: FoundUnit): readonly FoundUnit[] =>
     isOfSystem(unit) || isSystemTarget(unit.unit) || unit.isSkipped
       ? []
       : [...unit.requires, ...unit.wants].flatMap((name) => byName.get(name) ?? []);
-  const pulledIn = new Set(closure(units.filter(isRoot), pulledInBy));
-  return units.filter(isService).map((unit) => (pulledIn.has(unit) ? { ...unit, isPulledIn: true } : unit));
+  return new Set(closure([...byName.values()].filter(isRoot), pulledInBy));
+};
+
+/** Returns the services among a node's units, each with what the other units show about how it is started. */
+export const servicesAmong = (units: readonly FoundUnit[]): readonly FoundUnit[] => {
+  const byName = new Map(units.map((unit) => [unit.unit, unit]));
+  const pulledIn = pulledInAtBoot(byName);
+  // systemd also loads a disabled socket and its service, if any other unit merely mentions them.
+  const isUnused = (socket: FoundUnit | undefined): boolean =>
+    socket !== undefined && isDisabled(socket) && isInactive(socket) && !socket.hasRun && !pulledIn.has(socket);
+  return units.filter(isService).map((unit) => ({
+    ...unit,
+    triggers: unit.triggers.filter((name) => !isUnused(byName.get(name))),
+    ...(pulledIn.has(unit) && { isPulledIn: true }),
+  }));
 };
 
 /** Returns true if the unit is not enabled itself, but an enabled one starts it and it is meant to keep running. */

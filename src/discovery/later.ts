@@ -8,6 +8,7 @@ import { hasFailed, isRunning } from '../model/unit.ts';
 import { type NodeFindings, placesOf } from './draft.ts';
 import { isCandidate, isNotable, mayBeStep } from './intent.ts';
 import { type Ends, type FoundUnit, type Listener, openPort, runningUnit } from './node-answers.ts';
+import { withRelationsOf } from './steps.ts';
 
 const withListeners = (
   before: readonly Listener[],
@@ -39,7 +40,8 @@ export const withLater = (
     const isWanted = units.has(unit.unit) || isCandidate(unit) || isNotable(unit) || mayBeStep(unit);
     if (isLasting && isWanted && !isSettled(units.get(unit.unit))) units.set(unit.unit, unit);
     const [kept, { configuration }] = [units.get(unit.unit), unit];
-    if (kept && configuration) units.set(unit.unit, { ...kept, configuration });
+    // A running unit gains dependencies when systemd loads a unit that names it.
+    if (kept) units.set(unit.unit, { ...withRelationsOf(kept, [kept, unit]), ...(configuration && { configuration }) });
   }
   const found = { ...before, units: [...units.values()] };
   const { sockets } = before;

@@ -240,7 +240,7 @@ export const withMemory = (
           ...seen.map((one) => ({ id: one.id, isHere: sameNodeNeeds.includes(one.name), seenMs: nowMs })),
           ...added,
           ...unseen.filter((one) => unwatched.some((other) => other.id === one.id)),
-        ],
+        ].toSorted((a, b) => a.id.localeCompare(b.id)),
         checks: checksToSave(checks.get(name) ?? [], old?.checks ?? [], service),
       },
     ];

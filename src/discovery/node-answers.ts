@@ -15,7 +15,7 @@ import { isUnitName } from '../model/topology/unit-name.ts';
 import { marker, parseParts, partsLine } from '../observe/systemd/parts.ts';
 import { blocksIn, type Properties, pairsIn } from '../observe/systemd/properties.ts';
 import { type HostPort, parseSocketTable, type SocketRow } from '../observe/systemd/sockets.ts';
-import { withPulledIn } from './intent.ts';
+import { servicesAmong } from './intent.ts';
 
 /** One block of a web server's configuration on one port. `address` is absent if the block listens on all addresses. */
 export type Site = {
@@ -66,7 +66,7 @@ export type FoundUnit = {
   readonly isUnwanted?: true;
   /** The units that want or require this one. */
   readonly wantedBy: readonly string[];
-  /** The boot starts the unit, directly or through others. `withPulledIn` sets this. */
+  /** The boot starts the unit, directly or through others. `servicesAmong` sets this. */
   readonly isPulledIn?: true;
   /** systemd has a queued or running job for the unit. */
   readonly hasJob?: true;
@@ -124,7 +124,7 @@ const PROPERTIES = [
 
 /**
  * Lists who owns the folders in which services keep data, and the services that systemd has loaded: those that run,
- * failed or should start at boot. The targets show which of them the boot pulls in. Without `--all`, a pattern matches
+ * failed or should start at boot. The targets and sockets show which of them are started. Without `--all`, a pattern matches
  * no inactive unit.
  */
 const UNITS_PARTS = {
@@ -137,7 +137,7 @@ const UNITS_PARTS = {
     // Some programs switch to their account themselves, without `User=`.
     ['ps', '-e', '-o', 'user:32,unit:256'],
   ],
-  units: [['systemctl', 'show', '--all', '-p', PROPERTIES.join(','), '--', '*.service', '*.target']],
+  units: [['systemctl', 'show', '--all', '-p', PROPERTIES.join(','), '--', '*.service', '*.target', '*.socket']],
 };
 export const unitsLine = partsLine(UNITS_PARTS);
 
@@ -339,7 +339,7 @@ export const parseUnits = (text: string): readonly FoundUnit[] | undefined => {
   if (units.length === 0) return undefined;
   const journal = units.find(({ unit }) => unit === 'systemd-journald.service');
   const areAllInEtc = journal?.file.startsWith('/etc/') === true;
-  return withPulledIn(areAllInEtc ? units.map((unit) => ({ ...unit, areAllInEtc })) : units);
+  return servicesAmong(areAllInEtc ? units.map((unit) => ({ ...unit, areAllInEtc })) : units);
 };
 
 /** Where an account keeps its unit files, and where systemd puts those that it makes of descriptions of containers. */

@@ -1,14 +1,14 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
-import { HANG_MS, stories, storyLabs } from './script.ts';
+import { HANG_MS, stories, storyLabs, watchesFirstBoot } from './script.ts';
 
 /** Runs the stories on real hosts: one at a time within a file, and as many files at a time as there are labs. */
 export default defineConfig({
   test: {
     root: fileURLToPath(new URL('../../', import.meta.url)),
-    include: [stories],
+    include: [watchesFirstBoot ? 'test/lab/first-boot/*.test.ts' : stories],
     globalSetup: ['test/helpers/build.ts', 'test/lab/set-up.ts'],
-    setupFiles: ['test/lab/restore.ts'],
+    setupFiles: watchesFirstBoot ? [] : ['test/lab/restore.ts'],
     tags: [{ name: 'gate', description: 'runs in .ci/run; all others run in .ci/full' }],
     maxWorkers: storyLabs.length,
     // A wait runs out before its story does, because only the error of the wait names what was missing.

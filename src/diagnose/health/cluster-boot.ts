@@ -51,6 +51,16 @@ const failsOnlyChecks = (instance: JudgedInstance): boolean => {
   );
 };
 
+/** A load balancer takes its servers for healthy until it has checked them, so a pass this early proves nothing, ms. */
+const FIRST_CHECKS_MS = 5000;
+
+/** One of the failing checks has passed in the present run of the unit. */
+const hasWorked = ({ checks, upMs = 0 }: JudgedInstance, { facts, nowMs }: JudgeInput): boolean =>
+  checks.some(({ id, verdict }) => {
+    const passedAtMs = facts.checks.get(id)?.lastOk?.atMs ?? Number.NEGATIVE_INFINITY;
+    return verdict !== 'ok' && passedAtMs > nowMs - upMs + FIRST_CHECKS_MS;
+  });
+
 const asWaiting = (instance: JudgedInstance): JudgedInstance => {
   const reason = { kind: 'awaits-boot', because: instance.reason } as const;
   return { ...instance, verdict: 'starting', reason, word: reasonCell(reason), hasTimeToStart: true, overdue: false };
@@ -67,7 +77,7 @@ export const withBootGrace = (
 ): readonly JudgedInstance[] => {
   const joining = new Set<ServiceName>(contexts.flatMap((context) => context.joining));
   const mayWait = (instance: JudgedInstance): boolean =>
-    failsOnlyChecks(instance) && (instance.provenMs === undefined || joining.has(instance.service));
+    failsOnlyChecks(instance) && (!hasWorked(instance, input) || joining.has(instance.service));
   if (input.isHypothetical || !instances.some(mayWait) || !isBootUnfinished(input, instances)) return instances;
   return instances.map((instance) => (mayWait(instance) ? asWaiting(instance) : instance));
 };

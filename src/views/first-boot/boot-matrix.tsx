@@ -23,8 +23,12 @@ const namesOf = (entries: readonly BootEntry[]): readonly string[] => [
   ...new Set(entries.map(({ name }) => name)),
 ];
 
-/** A column for each link of the chain, and one for all other services. "iam-initial-setup" is headed "setup". */
-const matrixColumns = (state: AppState): readonly MatrixColumn[] => {
+/**
+ * Returns two sets of columns, the wider one first. Both end with a column for all services outside the chain. The first
+ * has a column for each link of the chain, where "iam-initial-setup" is headed "setup". In the second, the steps share
+ * the column of the service that they prepare.
+ */
+const columnChoices = (state: AppState): readonly [readonly MatrixColumn[], readonly MatrixColumn[]] => {
   const { steps, chain } = state.topology.firstBoot;
   const entries = bootOf(state)
     .nodes.flatMap((node) => node.entries)
@@ -36,12 +40,13 @@ const matrixColumns = (state: AppState): readonly MatrixColumn[] => {
       .toSorted((a, b) => chain.indexOf(a.unit) - chain.indexOf(b.unit)),
   );
   const others = namesOf(entries.filter(({ inChain }) => !inChain));
+  const last = others.length === 0 ? [] : [{ heading: links.length === 0 ? 'services' : 'others', names: others }];
+  const stepOf = (name: string) => steps.find((step) => step.name === name);
+  const headingOf = (name: string): string => (stepOf(name) ? name.slice(name.lastIndexOf('-') + 1) : name);
+  const byService = Map.groupBy(links, (name) => stepOf(name)?.service ?? name);
   return [
-    ...links.map((name) => ({
-      heading: steps.some((step) => step.name === name) ? name.slice(name.lastIndexOf('-') + 1) : name,
-      names: [name],
-    })),
-    ...(others.length === 0 ? [] : [{ heading: links.length === 0 ? 'services' : 'others', names: others }]),
+    [...links.map((name) => ({ heading: headingOf(name), names: [name] })), ...last],
+    [...[...byService].map(([owner, names]) => ({ heading: headingOf(owner), names })), ...last],
   ];
 };
 
@@ -137,12 +142,12 @@ export const BootMatrix = () => {
   const viewport = useViewport();
   const { symbols } = useTheme();
   const rows = matrixRows(state);
-  const columns = matrixColumns(state);
   const nameWidth = Math.min(NAME_COLUMNS, Math.max(0, ...rows.map((row) => width(rowName(row))))) + 1;
-  const neededColumns = columns.reduce(
-    (sum, column) => sum + headedWidth(column) + 1,
-    nameWidth + SPARE_COLUMNS,
-  );
+  const widthOf = (all: readonly MatrixColumn[]): number =>
+    all.reduce((sum, column) => sum + headedWidth(column) + 1, nameWidth + SPARE_COLUMNS);
+  const [byLink, byService] = columnChoices(state);
+  const columns = widthOf(byLink) <= viewport.columns ? byLink : byService;
+  const neededColumns = widthOf(columns);
   const hasHeadings = neededColumns <= viewport.columns;
   const gap = neededColumns + columns.length + NOTE_COLUMNS <= viewport.columns ? 2 : 1;
   const minRows = Math.min(rows.length, KEPT_ROWS, Math.max(1, viewport.rows - OTHER_ROWS));

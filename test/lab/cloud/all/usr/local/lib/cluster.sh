@@ -3,14 +3,14 @@ set -euo pipefail
 . /etc/cluster/settings
 . /etc/cluster/secrets
 
-# retry DESCRIPTION COMMAND…: repeats the command until it succeeds, for up to WAIT_SECONDS.
+# retry LIMIT DESCRIPTION COMMAND…: repeats the command until it succeeds, for up to LIMIT seconds.
 retry() {
-  local description=$1 deadline=$((SECONDS + WAIT_SECONDS))
-  shift
+  local limit=$1 description=$2 deadline=$((SECONDS + $1))
+  shift 2
   echo "Waiting for $description"
   until "$@"; do
     if [ $SECONDS -ge $deadline ]; then
-      echo "Gave up waiting for $description after $WAIT_SECONDS seconds" >&2
+      echo "Gave up waiting for $description after $limit seconds" >&2
       return 1
     fi
     sleep 2

@@ -1,0 +1,46 @@
+/** Opens consoles that know only the names of the nodes, and reads what they have learned from their state folders. */
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { memorySchema } from '../../../src/discovery/memory.ts';
+import type { Moment } from '../../../src/history/recording/moment.ts';
+import { openRecording } from '../../../src/history/recording/reader.ts';
+import type { ProcessSession } from '../../e2e/driver.ts';
+import { bareDesk, ownDirectory } from '../hosts.ts';
+
+export type WatchingConsole = {
+  readonly session: ProcessSession;
+  /** Yields each moment that the console has recorded so far. */
+  readonly moments: () => AsyncGenerator<Moment, void>;
+  /** Returns the topology on the screen and the one in the saved state, without the times at which they were seen. */
+  readonly learned: () => Promise<unknown>;
+};
+
+const withoutTimes = (value: unknown): unknown =>
+  JSON.parse(JSON.stringify(value, (key, item) => (key === 'seenMs' ? undefined : item)));
+
+const sortedByText = <T>(items: readonly T[]): readonly T[] =>
+  items.toSorted((a, b) => JSON.stringify(a).localeCompare(JSON.stringify(b)));
+
+/** Opens a console with an empty state folder. */
+export const openWithNodeNames = async (): Promise<WatchingConsole> => {
+  const directory = ownDirectory();
+  const session = await bareDesk(undefined, directory).open(120, 40);
+  const filesLike = (pattern: string) => globSync(join(directory, 'plasmatop', pattern));
+  const recording = () => openRecording(filesLike('recordings/*/*.gz'));
+  return {
+    session,
+    moments: async function* () {
+      yield* (await recording()).moments();
+    },
+    learned: async () => {
+      const { topology, inventory } = (await (await recording()).at(Date.now())) ?? {};
+      const [file = ''] = filesLike('clusters/*.json');
+      const { services, ports = [] } = memorySchema.parse(JSON.parse(readFileSync(file, 'utf8')));
+      return withoutTimes({
+        topology: { ...topology, doors: sortedByText(topology?.doors ?? []) },
+        nodes: inventory?.nodes.map(({ name, services, ports }) => ({ name, services, ports: [...ports] })),
+        saved: { services, ports: sortedByText(ports) },
+      });
+    },
+  };
+};
