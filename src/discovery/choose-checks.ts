@@ -410,7 +410,11 @@ export const chooseChecks = async (
       const result = lastResults.get(requestOf(one.check));
       if (result && isTimeout(result)) return { ...one, source: `hangs on ${node}`, isProvisional: true };
       const votes = await isVoter(one.check, known, ask);
-      return { ...one, ...(votes && { isVoter: true }), ...(result?.ok === false && { isProvisional: true }) };
+      return {
+        ...one,
+        ...(votes && { isVoter: true }),
+        ...(result?.ok === false && { isProvisional: true }),
+      };
     });
     return [...(await Promise.all(answered)), ...dropped, ...off];
   }
@@ -473,8 +477,9 @@ export const chooseAmong = async (
   const doubts = (chosen: readonly ChosenCheck[] | undefined): number =>
     chosen === undefined || chosen.length === 0
       ? Number.MAX_SAFE_INTEGER
-      : chosen.filter(({ check, isProvisional }) => isProvisional || (check.host && !localPorts.includes(check.port)))
-          .length;
+      : chosen.filter(
+          ({ check, isProvisional }) => isProvisional || (check.host && !localPorts.includes(check.port)),
+        ).length;
   const first = await choose(model);
   const more = doubts(first) === 0 ? [] : await Promise.all(others.map(choose));
   const best = more.reduce((one, other) => (doubts(other) < doubts(one) ? other : one), first);

@@ -55,7 +55,8 @@ const chooseSite = async ({ port, isTls, ...site }: Site, { known, localPorts }:
   const tried = names.slice(0, NAMES_TRIED).map((name) => request({ ...common, id: name, site: name }, ask));
   const all = await Promise.all(tried);
   // A certificate may also list names that the server does not serve.
-  const fits = (result: ProbeResult) => (certificate ? result.ok && !isBadRequest(result) : failureOf(result) !== 'tls-name');
+  const fits = (result: ProbeResult) =>
+    certificate ? result.ok && !isBadRequest(result) : failureOf(result) !== 'tls-name';
   const best = all.find(({ result }) => fits(result)) ?? all[0];
   if (best === undefined) return undefined;
   const { check, result } = best;

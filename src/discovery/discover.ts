@@ -282,8 +282,14 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
   const running = new Map<NodeName, Readonly<Record<'now' | 'seen', ReadonlySet<string>>>>();
   let hasChanges = false;
   /** Replaces the findings of a node, instead of adding to them. They stay if the node does not answer. */
-  const readAgain = async ({ node, address }: NodeFindings): Promise<void> => {
-    if ((await askUnits({ name: node, address })) === undefined) return;
+  const readAgain = async (before: NodeFindings): Promise<void> => {
+    const { node, address } = before;
+    const now = await askUnits({ name: node, address });
+    if (now === undefined) return;
+    // After the boot, a new unit may be a short job. Later polls add it if it lasts.
+    const known = new Set(before.units.map(({ unit }) => unit));
+    if (!isBooting(before))
+      answered.set(node, { ...now, units: now.units.filter(({ unit }) => known.has(unit)) });
     running.delete(node);
     hasChanges = true;
     for (const unit of memberships.keys()) groupUnknown.delete(`${node} ${unit}`);

@@ -9,7 +9,13 @@ import { MANAGERS } from '../model/managers.ts';
 import { isUserUnit, systemdName } from '../model/topology/service-units.ts';
 import { DOOR_SCHEDULE, type Door } from '../model/topology.ts';
 import type { Prober } from '../observe/checks/prober.ts';
-import { FIRST_CHANGING_PORT, isBadRequest, lastingPorts, MARIADB_PORT, NO_WEB_PORTS } from './choose-checks.ts';
+import {
+  FIRST_CHANGING_PORT,
+  isBadRequest,
+  lastingPorts,
+  MARIADB_PORT,
+  NO_WEB_PORTS,
+} from './choose-checks.ts';
 import { type DraftService, isAnyAddress, isLoopback, placesOf } from './draft.ts';
 import { type Ends, openPort, type SeenPort } from './node-answers.ts';
 import { checksUsedOn, type DiscoveryResult, portsInstead } from './write-files.ts';

@@ -6,9 +6,18 @@ import { systemdName } from '../model/topology/service-units.ts';
 import { isInactive, isRunning } from '../model/unit.ts';
 import type { HostPort } from '../observe/systemd/sockets.ts';
 import { type Groups, groupUnits, hasGroups, renamed, withoutGroup } from './group-units.ts';
-import { isCandidate, isDaemon, isManual, isNotable, isOwn, isPulledInDaemon, isSystemDaemon, isWritten } from './intent.ts';
-import { type DraftStep, stepsIn, withRelationsOf } from './steps.ts';
+import {
+  isCandidate,
+  isDaemon,
+  isManual,
+  isNotable,
+  isOwn,
+  isPulledInDaemon,
+  isSystemDaemon,
+  isWritten,
+} from './intent.ts';
 import type { FoundSockets, FoundUnit, Listener } from './node-answers.ts';
+import { type DraftStep, stepsIn, withRelationsOf } from './steps.ts';
 
 export type NodeFindings = {
   readonly node: NodeName;
@@ -383,7 +392,12 @@ export const draftOf = (
       // Without a unit file, nothing shows whether the unit was enabled or who installed it.
       const isMeant = (isOwn(unit) && !isManual(unit)) || unit.runsWithoutFile;
       const isWanted =
-        isDaemon(unit) || isPulledInDaemon(unit) || listening.has(unit.unit) || isMeant || unit.manager || softwareOf(unit);
+        isDaemon(unit) ||
+        isPulledInDaemon(unit) ||
+        listening.has(unit.unit) ||
+        isMeant ||
+        unit.manager ||
+        softwareOf(unit);
       // The description and the start time are taken from a node on which it runs.
       const isBetter = !units.has(unit.unit) || isInactive(units.get(unit.unit)) || unit.manager;
       if (isWanted && isBetter) units.set(unit.unit, unit);
@@ -438,7 +452,10 @@ export const draftOf = (
   return {
     services,
     steps,
-    minor: minorUnits(found, new Map([...names, ...steps.map(({ unit, name }) => [unit.unit, name] as const)])),
+    minor: minorUnits(
+      found,
+      new Map([...names, ...steps.map(({ unit, name }) => [unit.unit, name] as const)]),
+    ),
     gaps: gapsOf(found),
   };
 };

@@ -91,7 +91,11 @@ export const servicesAmong = (units: readonly FoundUnit[]): readonly FoundUnit[]
   const pulledIn = pulledInAtBoot(byName);
   // systemd also loads a disabled socket and its service, if any other unit merely mentions them.
   const isUnused = (socket: FoundUnit | undefined): boolean =>
-    socket !== undefined && isDisabled(socket) && isInactive(socket) && !socket.hasRun && !pulledIn.has(socket);
+    socket !== undefined &&
+    isDisabled(socket) &&
+    isInactive(socket) &&
+    !socket.hasRun &&
+    !pulledIn.has(socket);
   return units.filter(isService).map((unit) => ({
     ...unit,
     triggers: unit.triggers.filter((name) => !isUnused(byName.get(name))),

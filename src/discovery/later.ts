@@ -41,7 +41,11 @@ export const withLater = (
     if (isLasting && isWanted && !isSettled(units.get(unit.unit))) units.set(unit.unit, unit);
     const [kept, { configuration }] = [units.get(unit.unit), unit];
     // A running unit gains dependencies when systemd loads a unit that names it.
-    if (kept) units.set(unit.unit, { ...withRelationsOf(kept, [kept, unit]), ...(configuration && { configuration }) });
+    if (kept)
+      units.set(unit.unit, {
+        ...withRelationsOf(kept, [kept, unit]),
+        ...(configuration && { configuration }),
+      });
   }
   const found = { ...before, units: [...units.values()] };
   const { sockets } = before;

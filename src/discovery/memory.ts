@@ -235,7 +235,7 @@ export const withMemory = (
         nodes: [
           ...[...ports].map(([node, own]) => ({ node, ports: own, seenMs: seenMs(node) })),
           ...elsewhere(id),
-        ],
+        ].toSorted((a, b) => a.node.localeCompare(b.node)),
         needs: [
           ...seen.map((one) => ({ id: one.id, isHere: sameNodeNeeds.includes(one.name), seenMs: nowMs })),
           ...added,

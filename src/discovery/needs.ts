@@ -35,7 +35,9 @@ const fromKnownSoftware: Source = (service, all) =>
 
 const fromConnections: Source = ({ needs, sameNodeNeeds }) =>
   // The order in which the connections were seen is left to chance.
-  [...needs].toSorted(([a], [b]) => a.localeCompare(b)).map(([name, count]) => found(name, `connections seen: ${count}`, sameNodeNeeds?.includes(name)));
+  [...needs]
+    .toSorted(([a], [b]) => a.localeCompare(b))
+    .map(([name, count]) => found(name, `connections seen: ${count}`, sameNodeNeeds?.includes(name)));
 
 /**
  * Guesses the service that listens on a Unix socket. Only root can ask the kernel, but sockets and their folders are

@@ -137,7 +137,9 @@ const UNITS_PARTS = {
     // Some programs switch to their account themselves, without `User=`.
     ['ps', '-e', '-o', 'user:32,unit:256'],
   ],
-  units: [['systemctl', 'show', '--all', '-p', PROPERTIES.join(','), '--', '*.service', '*.target', '*.socket']],
+  units: [
+    ['systemctl', 'show', '--all', '-p', PROPERTIES.join(','), '--', '*.service', '*.target', '*.socket'],
+  ],
 };
 export const unitsLine = partsLine(UNITS_PARTS);
 

@@ -11,7 +11,9 @@ import type { DiscoveryResult } from './write-files.ts';
 
 /** Returns true while a service or a step of the node is queued or starting, and has not been up in this boot. */
 export const isBooting = ({ units }: Pick<NodeFindings, 'units'>): boolean =>
-  units.some((unit) => unit.hasJob && unit.isPulledIn && !unit.hasRun && (isCandidate(unit) || mayBeStep(unit)));
+  units.some(
+    (unit) => unit.hasJob && unit.isPulledIn && !unit.hasRun && (isCandidate(unit) || mayBeStep(unit)),
+  );
 
 /** Returns the node's steps that had failed when its units were last read. */
 export const failedSteps = ({ units }: NodeFindings): readonly FoundUnit[] =>

@@ -94,7 +94,10 @@ export const stepsIn = (
   );
   const merged = groupsOf(places, ({ unit }) => unit.unit)
     .map((same) => ({
-      unit: withRelationsOf(same[0].unit, same.map(({ unit }) => unit)),
+      unit: withRelationsOf(
+        same[0].unit,
+        same.map(({ unit }) => unit),
+      ),
       nodes: same.map(({ node }) => node),
     }))
     .filter(({ unit }) => belongsToCluster(unit, services))

@@ -24,19 +24,29 @@ const withoutCycles = (edges: readonly Edge[]): readonly Edge[] => {
  * Returns a lookup of Requires=, Wants= and After= between the watched units. systemd accepts cycles and a topology
  * does not, so of two units that require each other, only the one that starts later keeps its dependency.
  */
-export const relationsIn = ({ services, steps = [], minor = [] }: Draft): ((unit: UnitName) => UnitRelations) => {
+export const relationsIn = ({
+  services,
+  steps = [],
+  minor = [],
+}: Draft): ((unit: UnitName) => UnitRelations) => {
   const sources = [...services, ...steps].map(({ unit }) => unit);
   const started = new Set(sources.map(({ unit }) => unit));
   const watched = started.union(new Set(minor.flatMap(({ unit, isJob }) => (isJob ? [] : unit.unit))));
   const edgesOf = (by: Edge['by'], among: ReadonlySet<UnitName>): readonly Edge[] =>
     sources.flatMap((unit) => unit[by].flatMap((to) => (among.has(to) ? { from: unit.unit, to, by } : [])));
   const ordering = withoutCycles(edgesOf('after', started));
-  const isOrdered = ({ from, to }: Edge): boolean => ordering.some((one) => one.from === from && one.to === to);
+  const isOrdered = ({ from, to }: Edge): boolean =>
+    ordering.some((one) => one.from === from && one.to === to);
   const requirements = edgesOf('requires', watched);
-  const pulling = withoutCycles([...requirements.filter(isOrdered), ...requirements, ...edgesOf('wants', watched)]);
+  const pulling = withoutCycles([
+    ...requirements.filter(isOrdered),
+    ...requirements,
+    ...edgesOf('wants', watched),
+  ]);
   const byUnit = Map.groupBy([...ordering, ...pulling], ({ from }) => from);
   return (unit) => {
-    const targets = (wanted: Edge['by']) => (byUnit.get(unit) ?? []).flatMap(({ to, by }) => (by === wanted ? to : []));
+    const targets = (wanted: Edge['by']) =>
+      (byUnit.get(unit) ?? []).flatMap(({ to, by }) => (by === wanted ? to : []));
     return { requires: targets('requires'), wants: targets('wants'), after: targets('after') };
   };
 };
@@ -49,7 +59,9 @@ export const bootChain = (
   const stepsOf = (service: string | undefined) => steps.filter((step) => step.service === service);
   const prepared = services.filter(({ name, unit }) => stepsOf(name).length > 0 && !isPattern(unit.unit));
   const members = new Set(
-    [...prepared.flatMap((service) => [service, ...stepsOf(service.name)]), ...steps].map(({ unit }) => unit.unit),
+    [...prepared.flatMap((service) => [service, ...stepsOf(service.name)]), ...steps].map(
+      ({ unit }) => unit.unit,
+    ),
   );
   const visited = new Set<UnitName>();
   const withPredecessors = (unit: UnitName): readonly UnitName[] => {

@@ -80,7 +80,9 @@ export const isSymptomStep = (
   // A step that runs before its service cannot fail for want of it.
   const step = stepByName(cluster.topology, unit);
   const prepared = serviceByName(cluster.topology, service);
-  return [...(step?.after ?? []), ...(step?.requires ?? [])].some((name) => prepared && hasUnit(prepared, name));
+  return [...(step?.after ?? []), ...(step?.requires ?? [])].some(
+    (name) => prepared && hasUnit(prepared, name),
+  );
 };
 
 /** Whether the instance runs, but no check on its node is answered in time. */

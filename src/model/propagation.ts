@@ -127,8 +127,7 @@ export const propagate = (
         if (other === undefined) unread.add(unit);
         if (other === undefined || visited.has(`${type} ${unit}`)) continue;
         const changes = type === 'start' ? !other.isActive && isLoaded(other) : other.isActive;
-        const passesOn =
-          type === 'start' ? !isSystemTarget(unit) : type === 'stop' && passes !== EXCLUDES;
+        const passesOn = type === 'start' ? !isSystemTarget(unit) : type === 'stop' && passes !== EXCLUDES;
         const next = { unit, type, from: { unit: job.unit, setting } };
         if (changes) jobs.push(next);
         if (changes || passesOn) visited.set(`${type} ${unit}`, next);

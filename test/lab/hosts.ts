@@ -144,8 +144,9 @@ export const desk = ({ as = 'ops', poll = '', sudoAsks = false, env }: DeskOptio
 export const bareDesk = (
   flags: readonly string[] = ['--nodes', nodes.join(',')],
   directory = ownDirectory(),
+  moreEnv: Readonly<Record<string, string>> = {},
 ): Desk => {
-  const env = { XDG_CONFIG_HOME: directory, XDG_STATE_HOME: directory };
+  const env = { XDG_CONFIG_HOME: directory, XDG_STATE_HOME: directory, ...moreEnv };
   return deskWith(flags, join(directory, 'plasmatop', 'audit.jsonl'), env);
 };
 

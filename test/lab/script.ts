@@ -13,7 +13,7 @@ const cluster = process.env.LAB_CLUSTER || 'plasmacloud';
 const common = process.env.LAB_SUITE === 'trixie' ? '{,trixie/}' : '';
 export const stories = `test/lab/stories/${cluster === 'plasmacloud' ? common : `${cluster}/`}*.test.ts`;
 
-/** With LAB_FIRST_BOOT=1, only the story that watches a good first boot runs. It fits every cluster of three hosts. */
+/** With LAB_FIRST_BOOT=1, the stories that begin before the hosts are powered on run instead. */
 export const watchesFirstBoot = process.env.LAB_FIRST_BOOT === '1';
 
 /** The labs of a run are named after this and numbered. Runs with different names can go side by side. */

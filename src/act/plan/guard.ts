@@ -96,7 +96,9 @@ const unknownTargetRefusal = (topology: Topology, target: ActionTarget, known: C
         : [`${target.service} does not run on ${known.name}`];
     case 'step': {
       const step = stepByName(topology, target.step);
-      return step !== undefined && runsOn(step, known) ? [] : [`${target.step} is not a first-boot step of ${known.name}`];
+      return step !== undefined && runsOn(step, known)
+        ? []
+        : [`${target.step} is not a first-boot step of ${known.name}`];
     }
   }
 };

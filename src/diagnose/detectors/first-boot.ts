@@ -26,9 +26,15 @@ import { readFailureLog, rerunFailed } from './units.ts';
 type StepOnNode = { readonly step: StepState; readonly node: NodeName };
 
 /** Says what follows from the step's problem, if no instance shows it: "and iam-initial-setup waits for it". */
-const effectText = (waiting: readonly StepState[], service: Service | undefined, cluster: ClusterHealth): string => {
+const effectText = (
+  waiting: readonly StepState[],
+  service: Service | undefined,
+  cluster: ClusterHealth,
+): string => {
   if (waiting[0]) return `and ${waiting[0].name} waits for it`;
-  return service && cluster.services.get(service.name)?.verdict === 'ok' ? `but ${service.title} is healthy` : '';
+  return service && cluster.services.get(service.name)?.verdict === 'ok'
+    ? `but ${service.title} is healthy`
+    : '';
 };
 
 const describeFailure = (failures: Group<StepOnNode>, cluster: ClusterHealth): Detection => {
@@ -58,7 +64,9 @@ const describeFailure = (failures: Group<StepOnNode>, cluster: ClusterHealth): D
 /** The steps in this state that are no symptom of their service. Those that log the same error form one group. */
 const stepsIn = (cluster: ClusterHealth, state: StepState['state']): readonly Group<StepOnNode>[] => {
   const found = [...cluster.nodes.values()].flatMap(({ name: node, steps }) =>
-    steps.filter((step) => step.state === state && !isSymptomStep(cluster, node, step)).map((step) => ({ step, node })),
+    steps
+      .filter((step) => step.state === state && !isSymptomStep(cluster, node, step))
+      .map((step) => ({ step, node })),
   );
   return groupsOf(found, ({ step, node }) => {
     const { log = '' } = readFailureLog(stepSubject(step, node), cluster);

@@ -33,7 +33,9 @@ const isBootUnfinished = (input: JudgeInput, instances: readonly JudgedInstance[
   instances.some(({ unmet, unit }) => unmet !== undefined && !isUp(unit)) ||
   [...input.facts.units.values()].some((latest) => {
     const snapshot = freshPoll(latest, input.nowMs);
-    return snapshot !== undefined && (snapshot.units.some(isStartingFirstTime) || hasJustBooted(snapshot, input));
+    return (
+      snapshot !== undefined && (snapshot.units.some(isStartingFirstTime) || hasJustBooted(snapshot, input))
+    );
   });
 
 /** The unit has started recently and runs without crashing, and only its checks fail. */
@@ -63,7 +65,14 @@ const hasWorked = ({ checks, upMs = 0 }: JudgedInstance, { facts, nowMs }: Judge
 
 const asWaiting = (instance: JudgedInstance): JudgedInstance => {
   const reason = { kind: 'awaits-boot', because: instance.reason } as const;
-  return { ...instance, verdict: 'starting', reason, word: reasonCell(reason), hasTimeToStart: true, overdue: false };
+  return {
+    ...instance,
+    verdict: 'starting',
+    reason,
+    word: reasonCell(reason),
+    hasTimeToStart: true,
+    overdue: false,
+  };
 };
 
 /**
@@ -78,6 +87,7 @@ export const withBootGrace = (
   const joining = new Set<ServiceName>(contexts.flatMap((context) => context.joining));
   const mayWait = (instance: JudgedInstance): boolean =>
     failsOnlyChecks(instance) && (!hasWorked(instance, input) || joining.has(instance.service));
-  if (input.isHypothetical || !instances.some(mayWait) || !isBootUnfinished(input, instances)) return instances;
+  if (input.isHypothetical || !instances.some(mayWait) || !isBootUnfinished(input, instances))
+    return instances;
   return instances.map((instance) => (mayWait(instance) ? asWaiting(instance) : instance));
 };

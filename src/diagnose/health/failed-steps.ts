@@ -44,11 +44,19 @@ const judgeIdleStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits): StepPr
     return { state: 'held', reason: { kind: 'stopped', how: 'stopped' }, by: inactive.by };
   if (inactive.kind === 'stopped' || !isBootOver(snapshot)) return undefined;
   // A step that has never run was dropped together with a unit that it requires, which somebody has started since.
-  const by = inactive.kind === 'never' ? step.requires.find((name) => isUp(unitIn(snapshot, name))) : inactive.after;
-  return by === undefined ? undefined : { state: 'left-behind', reason: { kind: 'left-behind', of: 'step' }, by };
+  const by =
+    inactive.kind === 'never' ? step.requires.find((name) => isUp(unitIn(snapshot, name))) : inactive.after;
+  return by === undefined
+    ? undefined
+    : { state: 'left-behind', reason: { kind: 'left-behind', of: 'step' }, by };
 };
 
-const judgeStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits, nowMs: number): StepProblem | undefined => {
+const judgeStep = (
+  step: Step,
+  unit: UnitFacts,
+  snapshot: NodeUnits,
+  nowMs: number,
+): StepProblem | undefined => {
   // Steps are removed from a node that no longer needs them.
   if (isRemoved(unit)) return undefined;
   const fault = loadFault(unit);
@@ -67,10 +75,13 @@ const judgeStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits, nowMs: numb
       reason: { kind: 'step-failed', final: true, end: { result: 'assert' }, tries: 1 },
     };
   }
-  const runningMs = phaseOf(unit) === 'starting' ? (elapsedOnNode(snapshot, unit.inactiveExitMs, nowMs) ?? 0) : 0;
+  const runningMs =
+    phaseOf(unit) === 'starting' ? (elapsedOnNode(snapshot, unit.inactiveExitMs, nowMs) ?? 0) : 0;
   if (runningMs > stepLimitMs(step))
     return { state: 'late', reason: { kind: 'step-late', elapsedMs: wholeSeconds(runningMs) } };
-  return !isIdle(unit) || isDisabled(unit) || isStartDone(unit) ? undefined : judgeIdleStep(step, unit, snapshot);
+  return !isIdle(unit) || isDisabled(unit) || isStartDone(unit)
+    ? undefined
+    : judgeIdleStep(step, unit, snapshot);
 };
 
 /** The node's steps that have a problem, in topology order. `before` is the result of the previous judgement. */
@@ -116,8 +127,13 @@ export const faultyStep = (steps: readonly StepState[], service: string): StepSt
   steps.find((step) => step.service === service && isStepCause(step));
 
 /** The first step that must finish before the service can start, and has failed or is held. */
-export const blockingStep = (steps: readonly StepState[], { after, requires }: Service): StepState | undefined =>
-  steps.find(({ unit, state }) => (state === 'failed' || state === 'held') && [...requires, ...after].includes(unit));
+export const blockingStep = (
+  steps: readonly StepState[],
+  { after, requires }: Service,
+): StepState | undefined =>
+  steps.find(
+    ({ unit, state }) => (state === 'failed' || state === 'held') && [...requires, ...after].includes(unit),
+  );
 
 /** The first step of a service that is held by another step. A step that a stopped service holds has run before. */
 export const heldStep = (steps: readonly StepState[], service: string): StepState | undefined =>

@@ -21,7 +21,11 @@ const withUnmetStep = (
       ? { kind: 'waiting', ...(step.by === undefined ? {} : { unit: holder?.name ?? step.by }) }
       : step.reason;
   const lacks = service.quorum !== undefined && step.service === service.name ? 'join' : 'setup';
-  return { ...judged, reason: { kind: 'unmet-step', lacks, step: { name: step.name, because } }, unmet: step.unit };
+  return {
+    ...judged,
+    reason: { kind: 'unmet-step', lacks, step: { name: step.name, because } },
+    unmet: step.unit,
+  };
 };
 
 /** The unit has not worked in this boot. One that somebody stopped later is not explained by an old failure of a step. */
@@ -29,7 +33,11 @@ const hasNeverWorked = (unit: UnitFacts): boolean =>
   (isIdle(unit) && unit.activeEnterMs === undefined) || hasFailedToStart(unit);
 
 /** The checks of a running unit fail, which they do until its step has finished. */
-const withUnfinishedStep = (input: InstanceInput, judged: InstanceVerdict, unit: UnitFacts): InstanceVerdict => {
+const withUnfinishedStep = (
+  input: InstanceInput,
+  judged: InstanceVerdict,
+  unit: UnitFacts,
+): InstanceVerdict => {
   const { steps, joining } = input.nodeContext;
   const { name } = input.service;
   const step = faultyStep(steps, name) ?? heldStep(steps, name);
@@ -37,7 +45,12 @@ const withUnfinishedStep = (input: InstanceInput, judged: InstanceVerdict, unit:
   const mayExplain = judged.verdict === 'degraded' || step?.state === 'failed' || step?.state === 'late';
   if (step !== undefined) return mayExplain ? withUnmetStep(input, judged, step) : judged;
   if (!joining.includes(name) || isLooping(unit)) return judged;
-  return { ...judged, verdict: 'starting', reason: { kind: 'starting', because: judged.reason }, hasTimeToStart: true };
+  return {
+    ...judged,
+    verdict: 'starting',
+    reason: { kind: 'starting', because: judged.reason },
+    hasTimeToStart: true,
+  };
 };
 
 /**

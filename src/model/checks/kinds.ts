@@ -59,7 +59,10 @@ type ExpectedStatus = number | (typeof STATUS_CLASSES)[number];
 export const BELOW_500: readonly ExpectedStatus[] = STATUS_CLASSES;
 
 /** Whether the HTTP status is listed, by itself or by its class. */
-export const acceptsStatus = (check: { readonly status: readonly ExpectedStatus[] }, status: number): boolean =>
+export const acceptsStatus = (
+  check: { readonly status: readonly ExpectedStatus[] },
+  status: number,
+): boolean =>
   check.status.some((expected) => expected === status || expected === `${Math.floor(status / 100)}xx`);
 
 /** Checks the answer of an HTTP or HTTPS endpoint: its status, its text, or values in JSON or in Prometheus metrics. */

@@ -86,7 +86,9 @@ export const isStep = (owner: Service | Step): owner is Step => 'remainAfterExit
 /** Whether the node runs this service or first-boot step. */
 export const runsOn = (owner: Service | Step, node: Pick<ClusterNode, 'name' | 'services'>): boolean => {
   if (!isStep(owner)) return node.services.includes(owner.name);
-  return owner.nodes?.includes(node.name) ?? (owner.service === undefined || node.services.includes(owner.service));
+  return (
+    owner.nodes?.includes(node.name) ?? (owner.service === undefined || node.services.includes(owner.service))
+  );
 };
 
 /** The proper name of a service; an unknown name stays as it is. */

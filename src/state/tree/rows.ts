@@ -98,7 +98,9 @@ const instanceRows = ({ service, visibleInstances }: Candidate): TreeRow[] =>
 const stepRowsOf = ({ name }: Service, { topology, inventory, nodes }: Cluster): readonly StepRow[] =>
   topology.firstBoot.steps
     .filter(({ service }) => service === name)
-    .flatMap((step) => nodesRunning(inventory, step).map((node) => stepRow(step, node, nodes.get(node)?.steps)));
+    .flatMap((step) =>
+      nodesRunning(inventory, step).map((node) => stepRow(step, node, nodes.get(node)?.steps)),
+    );
 
 /** Returns the branch of a service, with its failed steps and, when it is unfolded, its instances and other steps. */
 const serviceBranch = (

@@ -40,7 +40,8 @@ const columnChoices = (state: AppState): readonly [readonly MatrixColumn[], read
       .toSorted((a, b) => chain.indexOf(a.unit) - chain.indexOf(b.unit)),
   );
   const others = namesOf(entries.filter(({ inChain }) => !inChain));
-  const last = others.length === 0 ? [] : [{ heading: links.length === 0 ? 'services' : 'others', names: others }];
+  const last =
+    others.length === 0 ? [] : [{ heading: links.length === 0 ? 'services' : 'others', names: others }];
   const stepOf = (name: string) => steps.find((step) => step.name === name);
   const headingOf = (name: string): string => (stepOf(name) ? name.slice(name.lastIndexOf('-') + 1) : name);
   const byService = Map.groupBy(links, (name) => stepOf(name)?.service ?? name);

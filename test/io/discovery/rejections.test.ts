@@ -151,7 +151,7 @@ it('does not send HTTP or TLS again to a program with another protocol', async (
 
 it.each([
   ['postgresql-no-password', 'tcp', 0],
-  ['postgresql-full', 'postgresql', 2],
+  ['postgresql-full', 'postgresql', 1],
 ])('after the answer %s, chooses %s and makes %d logins at the next start', async (name, kind, logins) => {
   const { port, requests } = await recording((socket) => socket.end(recorded(name)));
   const { start } = watching('postgresql.service', [port]);

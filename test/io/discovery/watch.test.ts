@@ -9,9 +9,16 @@ import { createProber, type Prober } from '../../../src/observe/checks/prober.ts
 import type { Link } from '../../../src/observe/ssh/types.ts';
 import { createServers } from '../../helpers/servers.ts';
 import { createTestCa } from '../../helpers/tls.ts';
+import { chooseFor } from '../../unit/discovery/choose-for.ts';
 import { serve } from './serve.ts';
 
-type Unit = { readonly name: string; readonly active: string; readonly port?: number };
+/** `properties` are further lines of `systemctl show`. */
+type Unit = {
+  readonly name: string;
+  readonly active: string;
+  readonly port?: number;
+  readonly properties?: readonly string[];
+};
 
 /** The port of a service with a health page. */
 const serveHealth = (): Promise<number> => serve((path) => (path === '/health' ? 200 : 404));
@@ -28,10 +35,10 @@ const nodeWith = (units: (question: string) => readonly Unit[]): Link => {
       return ['plasmatop:units', ...lines, 'plasmatop:open', ...open, 'plasmatop:end'].join('\n');
     }
     if (question.includes('plasmatop:units')) {
-      const shown = now.map(({ name, active }) =>
+      const shown = now.map(({ name, active, properties = [] }) =>
         [
           ...[`Id=${name}.service`, 'LoadState=loaded', `ActiveState=${active}`, 'Type=notify'],
-          ...['UnitFileState=enabled', `FragmentPath=/etc/systemd/system/${name}.service`, ''],
+          ...['UnitFileState=enabled', `FragmentPath=/etc/systemd/system/${name}.service`, ...properties, ''],
         ].join('\n'),
       );
       return ['plasmatop:units', ...shown, 'plasmatop:end'].join('\n');
@@ -229,4 +236,75 @@ it('asks a node that does not answer once at a time', async () => {
   for await (const { silent } of search) expect(silent).toHaveLength(1);
   expect(asked).toBeGreaterThan(2);
   expect(most).toBe(1);
+});
+
+/** Watches a node until the test ends. The returned function resolves with the first result that `isWanted` accepts. */
+const watch = (units: () => readonly Unit[]) => {
+  const link = nodeWith(units);
+  const prober = createProber({
+    tls: { insecure: false },
+    timeoutMs: 5000,
+    clock: systemClock,
+    random: Math.random,
+  });
+  const end = new AbortController();
+  onTestFinished(async () => {
+    end.abort();
+    await prober.close();
+  });
+  const search = discover({
+    nodes: () => [{ name: 'a', address: '127.0.0.1' }],
+    ...{ link: () => link, prober, signal: end.signal, rounds: 1, watchMs: 5 },
+  });
+  return async (isWanted: (found: DiscoveryResult) => unknown): Promise<DiscoveryResult> => {
+    for (;;) {
+      const { value } = await search.next();
+      if (value === undefined) throw new Error('the search has ended');
+      if (isWanted(value)) return value;
+    }
+  };
+};
+
+it('chooses a check again if it was chosen from a failing response', async () => {
+  let isReady = false;
+  const port = await serve((path) => {
+    if (path === '/health') return isReady ? 404 : 503;
+    return isReady && path === '/healthz' ? 200 : 404;
+  });
+  const until = watch(() => [{ name: 'api', active: 'active', port }]);
+  const early = await until(({ checks }) => checks.has('api'));
+  expect(early.checks.get('api')).toMatchObject([{ check: { path: '/health' }, isProvisional: true }]);
+  isReady = true;
+  const late = await until(({ checks }) => !checks.get('api')?.[0]?.isProvisional);
+  expect(late.checks.get('api')).toMatchObject([{ check: { path: '/healthz' } }]);
+});
+
+it('accepts any front page below 500 from a load balancer, and never chooses one that answers 400', async () => {
+  const checkOf = async (status: number) => {
+    const [chosen] = await chooseFor('haproxy.service', await serve(() => status));
+    return [chosen?.check.kind, chosen?.isProvisional];
+  };
+  expect(await checkOf(300)).toEqual(['http', undefined]);
+  expect(await checkOf(418)).toEqual(['http', undefined]);
+  expect(await checkOf(503)).toEqual(['http', true]);
+  expect(await checkOf(400)).toEqual(['tcp', undefined]);
+});
+
+it('forgets what existed only during the boot', async () => {
+  const properties = ['WantedBy=multi-user.target'];
+  let hasHealthPage = false;
+  const port = await serve((path) => (hasHealthPage && path === '/health' ? 200 : 404));
+  const api: Unit = { name: 'api', active: 'active', port, properties };
+  let units: readonly Unit[] = [
+    api,
+    { name: 'installer', active: 'active', port: await serveHealth(), properties },
+    { name: 'migrate', active: 'activating', properties: [...properties, 'Type=oneshot', 'Job=7'] },
+  ];
+  const until = watch(() => units);
+  await until(({ checks }) => checks.get('api')?.[0]?.check.kind === 'tcp');
+  hasHealthPage = true;
+  units = [api, { name: 'migrate', active: 'active', properties: [...properties, 'Type=oneshot'] }];
+  const { draft, ports = [] } = await until(({ checks }) => checks.get('api')?.[0]?.check.kind === 'http');
+  expect(draft.services.map(({ name }) => name)).toEqual(['api']);
+  expect(ports.filter(({ unit }) => unit !== 'api.service')).toEqual([]);
 });

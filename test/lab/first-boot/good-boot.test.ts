@@ -3,16 +3,14 @@ import { expect, inject, it, vi } from 'vitest';
 import type { Moment } from '../../../src/history/recording/moment.ts';
 import { HEALTHY } from '../../helpers/screen-text.ts';
 import { lab, nodes } from '../hosts.ts';
-import { HANG_MS } from '../script.ts';
-import { openWithNodeNames, type WatchingConsole } from './watching.ts';
-
-/** A boot consists of many starts, each of which may take as long as a command. */
-const BOOT = { timeout: Number(process.env.X ?? 3) * HANG_MS, interval: 2000 };
+import { BOOT, openWithNodeNames, type WatchingConsole } from './watching.ts';
 
 /** Describes what is red at this moment: the header, or the row of a service or of an instance. */
 const redAt = ({ cluster }: Moment): readonly string[] => [
   ...(['down', 'blocked'].includes(cluster.headline.verdict) ? [cluster.headline.sentence] : []),
-  ...[...cluster.services.values()].flatMap(({ name, verdict }) => (verdict === 'down' ? `${name} is down` : [])),
+  ...[...cluster.services.values()].flatMap(({ name, verdict }) =>
+    verdict === 'down' ? `${name} is down` : [],
+  ),
   ...[...cluster.instances.values()].flatMap(({ id, verdict, word }) =>
     verdict === 'down' ? `${id} is down: ${word}` : [],
   ),
@@ -25,7 +23,9 @@ const redTextsOf = async ({ moments }: WatchingConsole): Promise<readonly string
   return [...new Set(recorded.flatMap(redAt))];
 };
 
-it('is never red, ends green, and learns the same topology as a fresh discovery', { timeout: 3 * BOOT.timeout }, async ({ skip }) => {
+it('is never red, ends green, and learns the same topology as a fresh discovery', {
+  timeout: 3 * BOOT.timeout,
+}, async ({ skip }) => {
   skip(inject('whyNoLab') !== '', inject('whyNoLab'));
   await lab('down');
   await lab('prepare');

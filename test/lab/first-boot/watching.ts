@@ -6,6 +6,10 @@ import type { Moment } from '../../../src/history/recording/moment.ts';
 import { openRecording } from '../../../src/history/recording/reader.ts';
 import type { ProcessSession } from '../../e2e/driver.ts';
 import { bareDesk, ownDirectory } from '../hosts.ts';
+import { HANG_MS, labDirectory } from '../script.ts';
+
+/** The options for awaiting a boot. It consists of many starts, each of which may take as long as a command. */
+export const BOOT = { timeout: Number(process.env.X ?? 3) * HANG_MS, interval: 2000 };
 
 export type WatchingConsole = {
   readonly session: ProcessSession;
@@ -21,10 +25,11 @@ const withoutTimes = (value: unknown): unknown =>
 const sortedByText = <T>(items: readonly T[]): readonly T[] =>
   items.toSorted((a, b) => JSON.stringify(a).localeCompare(JSON.stringify(b)));
 
-/** Opens a console with an empty state folder. */
+/** Opens a console with an empty state folder, on a host that trusts the lab's certificate authority. */
 export const openWithNodeNames = async (): Promise<WatchingConsole> => {
   const directory = ownDirectory();
-  const session = await bareDesk(undefined, directory).open(120, 40);
+  const env = { NODE_EXTRA_CA_CERTS: join(labDirectory(), 'pki', 'ca.crt') };
+  const session = await bareDesk(undefined, directory, env).open(120, 40);
   const filesLike = (pattern: string) => globSync(join(directory, 'plasmatop', pattern));
   const recording = () => openRecording(filesLike('recordings/*/*.gz'));
   return {
@@ -34,12 +39,12 @@ export const openWithNodeNames = async (): Promise<WatchingConsole> => {
     },
     learned: async () => {
       const { topology, inventory } = (await (await recording()).at(Date.now())) ?? {};
-      const [file = ''] = filesLike('clusters/*.json');
-      const { services, ports = [] } = memorySchema.parse(JSON.parse(readFileSync(file, 'utf8')));
+      // Nothing is saved for PlasmaCloud, whose topology is built in.
+      const saved = filesLike('clusters/*.json').map((file) => memorySchema.parse(JSON.parse(readFileSync(file, 'utf8'))));
       return withoutTimes({
         topology: { ...topology, doors: sortedByText(topology?.doors ?? []) },
         nodes: inventory?.nodes.map(({ name, services, ports }) => ({ name, services, ports: [...ports] })),
-        saved: { services, ports: sortedByText(ports) },
+        saved: saved.map(({ services, ports = [] }) => ({ services, ports: sortedByText(ports) })),
       });
     },
   };

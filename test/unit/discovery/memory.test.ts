@@ -168,3 +168,32 @@ it('keeps clusters apart by their ids', () => {
   const { run } = seenOnce();
   expect(run(found(stopped('etcd.service')), 0, 'other').service('etcd')?.checks).toEqual([]);
 });
+
+it('does not save a check that has never passed, and keeps the earlier one instead', () => {
+  const healthy = found();
+  const check = { id: 'port', kind: 'tcp', port: 9 } as const;
+  const failing = {
+    ...healthy,
+    checks: new Map([['etcd', [{ check, source: '', isProvisional: true } as const]]]),
+  };
+  const savedPorts = (before?: Memory) =>
+    withMemory(failing, before, 0)
+      .memory.services.find(({ name }) => name === 'etcd')
+      ?.checks.map((one) => one.check.port);
+  expect(savedPorts()).toEqual([]);
+  expect(savedPorts(withMemory(healthy, undefined, 0).memory)).toEqual([2379]);
+});
+
+it('saves nothing while a node boots', () => {
+  const { run, file } = seenOnce();
+  const before = readFileSync(file, 'utf8');
+  const queued =
+    'Id=app.service LoadState=loaded ActiveState=inactive UnitFileState=enabled WantedBy=multi-user.target Job=7';
+  run(
+    found((text) =>
+      text.replace('\nId=etcd.service', `\n${queued.replaceAll(' ', '\n')}\n\nId=etcd.service`),
+    ),
+    DAY_MS,
+  );
+  expect(readFileSync(file, 'utf8')).toBe(before);
+});

@@ -3,51 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { lastingPorts } from '../../../src/discovery/choose-checks.ts';
 import { describe as describeCluster } from '../../../src/discovery/describe.ts';
 import { draftOf, type NodeFindings } from '../../../src/discovery/draft.ts';
-import { connectionsLine, parseSockets, parseUnits } from '../../../src/discovery/node-answers.ts';
+import { connectionsLine } from '../../../src/discovery/node-answers.ts';
 import { configurationText, type DiscoveryResult, nodeEntries } from '../../../src/discovery/write-files.ts';
-
-type Properties = Readonly<Record<string, string | number>>;
-
-const unitsText = (units: Readonly<Record<string, Properties>>): string =>
-  [
-    'plasmatop:units',
-    ...Object.entries(units).flatMap(([name, own]) => [
-      ...Object.entries({
-        Id: `${name}.service`,
-        LoadState: 'loaded',
-        ActiveState: 'active',
-        Type: 'simple',
-        UnitFileState: 'enabled',
-        FragmentPath: `/etc/systemd/system/${name}.service`,
-        ...own,
-      }).map(([key, value]) => `${key}=${value}`),
-      '',
-    ]),
-    'plasmatop:end',
-  ].join('\n');
-
-const listens = (unit: string, ...ports: readonly number[]): readonly string[] =>
-  ports.map((port) => `tcp LISTEN 0 9 0.0.0.0:${port} 0.0.0.0:* cgroup:/system.slice/${unit}.service`);
-
-/** The node with this number: its units, its listeners, and the connections that it has closed, and those still open. */
-const host = (
-  number: number,
-  units: Readonly<Record<string, Properties>>,
-  listeners: readonly string[] = [],
-  closed: readonly string[] = [],
-  open: readonly string[] = [],
-): NodeFindings => ({
-  node: `node0${number}`,
-  address: `10.0.0.${number}`,
-  units: parseUnits(unitsText(units)) ?? [],
-  sockets: parseSockets(
-    [
-      ...['plasmatop:addresses', `2: eth0 inet 10.0.0.${number}/24`, 'plasmatop:open', 'plasmatop:listeners'],
-      ...listeners,
-      ...['plasmatop:connections', ...open, 'plasmatop:closed', ...closed, 'plasmatop:end'],
-    ].join('\n'),
-  ),
-});
+import { host, listens, type Properties } from './host.ts';
 
 const namesOn = (...nodes: readonly NodeFindings[]) => draftOf(nodes).services.map(({ name }) => name);
 
@@ -92,17 +50,9 @@ describe('a unit that has ended', () => {
     ).toEqual(['failed', 'killed', 'later']);
   });
 
-  it('is one if it was to run once and to stay active', () => {
-    const once = { Type: 'oneshot', RemainAfterExit: 'yes' };
-    const failed = { ...once, ActiveState: 'failed' };
-    expect(
-      namesOn(host(1, { migrate: failed, script: { ...failed, RemainAfterExit: 'no' }, setup: once })),
-    ).toEqual(['migrate', 'setup']);
-  });
-
   it('is one if somebody stopped it soon after its start, or if it stands for containers', () => {
     const stopped = { ...ended, ActiveExitTimestampMonotonic: 5.9e6 };
-    const stack = { ...ended, Type: 'oneshot', RemainAfterExit: 'yes' };
+    const stack = { ...ended, Type: 'oneshot', RemainAfterExit: 'yes', ExecStop: '{ path=/bin/docker ; }' };
     expect(namesOn(host(1, { stack, stopped }))).toEqual(['stack', 'stopped']);
   });
 

@@ -1,0 +1,38 @@
+/** Boots the cloud with a mistake, corrects it, and finishes the boot from the keyboard. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, inject, it } from 'vitest';
+import { sayYes } from '../../e2e/answer.ts';
+import { HEALTHY } from '../../helpers/screen-text.ts';
+import { lab, nodes, plain, sh } from '../hosts.ts';
+import { BOOT, openWithNodeNames } from './watching.ts';
+
+const SETTINGS = '/etc/cluster/settings';
+
+describe.runIf(process.env.LAB_CLUSTER === 'cloud')('a first boot with a wrong join address', () => {
+  it('shows the error of the step, and is finished by the fix', { timeout: 3 * BOOT.timeout }, async ({
+    skip,
+  }) => {
+    skip(inject('whyNoLab') !== '', inject('whyNoLab'));
+    await lab('down');
+    await lab('prepare');
+    const file = join(await lab('root', 'node03'), SETTINGS);
+    const settings = readFileSync(file, 'utf8');
+    writeFileSync(file, `${settings.replace('node01:2379', 'node01:2397')}ETCD_WAIT_SECONDS=5\n`);
+    const { session } = await openWithNodeNames();
+    for (const node of nodes) await lab('on', node);
+
+    await session.until((text) => /cause etcd-join on node03 · failed, exit 1: .*refused/u.test(plain(text)));
+    await expect
+      .poll(() => Promise.all(nodes.map((node) => sh(node, 'systemctl list-jobs -q'))), BOOT)
+      .toEqual(['', '', '']);
+    await sh('node03', `sed -i 's/node01:2397/node01:2379/; /^ETCD_WAIT_SECONDS=5$/d' ${SETTINGS}`);
+    await session.until(/F fix/u);
+    await session.press('F');
+    await session.until((text) => /rerun etcd-join on node03.*start etcd on node03/u.test(plain(text)));
+    await sayYes(session);
+
+    await expect.poll(() => lab('settled'), BOOT).toBe('');
+    await session.until(HEALTHY);
+  });
+});

@@ -1,0 +1,46 @@
+/** Builds the answers of a node by hand. A unit is a running, enabled service in /etc unless its properties differ. */
+import type { NodeFindings } from '../../../src/discovery/draft.ts';
+import { parseSockets, parseUnits } from '../../../src/discovery/node-answers.ts';
+
+export type Properties = Readonly<Record<string, string | number>>;
+
+export const unitsText = (units: Readonly<Record<string, Properties>>): string =>
+  [
+    'plasmatop:units',
+    ...Object.entries(units).flatMap(([name, own]) => [
+      ...Object.entries({
+        Id: `${name}.service`,
+        LoadState: 'loaded',
+        ActiveState: 'active',
+        Type: 'simple',
+        UnitFileState: 'enabled',
+        FragmentPath: `/etc/systemd/system/${name}.service`,
+        ...own,
+      }).map(([key, value]) => `${key}=${value}`),
+      '',
+    ]),
+    'plasmatop:end',
+  ].join('\n');
+
+export const listens = (unit: string, ...ports: readonly number[]): readonly string[] =>
+  ports.map((port) => `tcp LISTEN 0 9 0.0.0.0:${port} 0.0.0.0:* cgroup:/system.slice/${unit}.service`);
+
+/** The node with this number: its units, its listeners, and the connections that it has closed, and those still open. */
+export const host = (
+  number: number,
+  units: Readonly<Record<string, Properties>>,
+  listeners: readonly string[] = [],
+  closed: readonly string[] = [],
+  open: readonly string[] = [],
+): NodeFindings => ({
+  node: `node0${number}`,
+  address: `10.0.0.${number}`,
+  units: parseUnits(unitsText(units)) ?? [],
+  sockets: parseSockets(
+    [
+      ...['plasmatop:addresses', `2: eth0 inet 10.0.0.${number}/24`, 'plasmatop:open', 'plasmatop:listeners'],
+      ...listeners,
+      ...['plasmatop:connections', ...open, 'plasmatop:closed', ...closed, 'plasmatop:end'],
+    ].join('\n'),
+  ),
+});

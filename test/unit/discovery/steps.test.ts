@@ -1,0 +1,110 @@
+/** Discovery of the set-up steps of a cluster, and of the units that its boot pulls in. */
+import { describe, expect, it } from 'vitest';
+import { describe as describeCluster } from '../../../src/discovery/describe.ts';
+import { draftOf, type NodeFindings } from '../../../src/discovery/draft.ts';
+import { parseUnits } from '../../../src/discovery/node-answers.ts';
+import { host, type Properties, unitsText } from './host.ts';
+
+const topologyOf = (...nodes: readonly NodeFindings[]) =>
+  describeCluster({ draft: draftOf(nodes), nodes, checks: new Map(), silent: [] }).topology;
+const servicesOf = (...nodes: readonly NodeFindings[]) =>
+  topologyOf(...nodes).services.map(({ name }) => name);
+const stepsOf = (...nodes: readonly NodeFindings[]) =>
+  topologyOf(...nodes).firstBoot.steps.map(
+    ({ name, service, nodes }) => `${name} for ${service} on ${nodes}`,
+  );
+
+const AT_BOOT = { WantedBy: 'multi-user.target' };
+const STEP = { Type: 'oneshot', RemainAfterExit: 'yes', ...AT_BOOT };
+const PACKAGED = { FragmentPath: '/lib/systemd/system/packaged.service' };
+const requiring = (...names: readonly string[]): Properties => {
+  const units = names.map((name) => `${name}.service`).join(' ');
+  return { Requires: units, After: units };
+};
+
+describe('a set-up step', () => {
+  const first = host(1, {
+    db: AT_BOOT,
+    app: { ...AT_BOOT, ...requiring('migrate') },
+    migrate: { ...STEP, ...requiring('db') },
+  });
+  const second = host(2, { db: { ...AT_BOOT, ...requiring('add-member') }, 'add-member': STEP });
+
+  it('is no service, adds no level, and belongs to the service that requires it', () => {
+    const { services, levels } = topologyOf(first, second);
+    expect([services.map(({ name }) => name), levels.length]).toEqual([['app', 'db'], 1]);
+    expect(stepsOf(first, second)).toEqual(['add-member for db on node02', 'migrate for app on node01']);
+  });
+
+  it('has its place in the boot, even if the first node lacks it', () => {
+    expect(topologyOf(first, second).firstBoot.chain).toEqual(
+      ['add-member', 'db', 'migrate', 'app'].map((name) => `${name}.service`),
+    );
+  });
+
+  it('belongs to the service with a similar name rather than to the one that it requires', () => {
+    const units = { db: AT_BOOT, 'shop-api': AT_BOOT, 'shop-schema': { ...STEP, ...requiring('db') } };
+    expect(stepsOf(host(1, units))).toEqual(['shop-schema for shop-api on node01']);
+  });
+
+  it.each<[string, Properties]>([
+    ['queued', { ActiveState: 'inactive', Job: 12 }],
+    ['running', { ActiveState: 'activating', Job: 12 }],
+    ['failed', { ActiveState: 'failed' }],
+    [
+      'over and inactive',
+      { ActiveState: 'inactive', RemainAfterExit: 'no', ExecMainCode: 1, ExecMainStatus: 0 },
+    ],
+    ['skipped', { ActiveState: 'inactive', ConditionResult: 'no', ConditionTimestampMonotonic: 5e6 }],
+  ])('is found in the same way when it is %s', (_, state) => {
+    const node = host(1, { db: AT_BOOT, join: { ...STEP, ...requiring('db'), ...state } });
+    expect([servicesOf(node), stepsOf(node)]).toEqual([['db'], ['join for db on node01']]);
+  });
+
+  it('may come from a package, if it is tied to a service', () => {
+    const packaged = { ...STEP, ...PACKAGED };
+    const units = { app: { ...AT_BOOT, ...requiring('schema') }, schema: packaged, keymap: packaged };
+    expect(stepsOf(host(1, units))).toEqual(['schema for app on node01']);
+  });
+
+  it('may require the service that requires it', () => {
+    const units = { db: { ...AT_BOOT, Requires: 'join.service' }, join: { ...STEP, ...requiring('db') } };
+    const { services, firstBoot } = topologyOf(host(1, units));
+    expect([services[0]?.requires, firstBoot.steps[0]?.requires]).toEqual([[], ['db.service']]);
+  });
+
+  it('is a service instead if it has left processes running', () => {
+    const text = `plasmatop:owners\nroot legacy.service\n${unitsText({ legacy: STEP })}`;
+    const node = { ...host(1, {}), units: parseUnits(text) ?? [] };
+    expect([servicesOf(node), stepsOf(node)]).toEqual([['legacy'], []]);
+  });
+});
+
+describe('a static unit without a port', () => {
+  const worker = { ...PACKAGED, UnitFileState: 'static', ActiveState: 'inactive' };
+  const umbrella = { ...PACKAGED, ...STEP, ExecStart: '{ path=/bin/true ; }', Wants: 'worker.service' };
+
+  it('is a service if an enabled unit pulls it in, even while it is stopped everywhere', () => {
+    const node = host(1, { umbrella, worker });
+    expect([servicesOf(node), stepsOf(node)]).toEqual([['worker'], []]);
+  });
+
+  it('is a service if an enabled target pulls it in', () => {
+    const jobs = { Id: 'jobs.target', ...AT_BOOT, Wants: 'worker.service' };
+    expect(servicesOf(host(1, { jobs, worker }))).toEqual(['worker']);
+  });
+
+  it('is no service if only a disabled unit or the operating system pulls it in', () => {
+    const disabled = { ...umbrella, UnitFileState: 'disabled', WantedBy: '', ActiveState: 'inactive' };
+    expect(servicesOf(host(1, { disabled, worker }))).toEqual([]);
+    expect(servicesOf(host(1, { networking: umbrella, worker }))).toEqual([]);
+  });
+});
+
+it('ignores the service of a disabled socket that systemd has merely loaded', () => {
+  const idle = { ActiveState: 'inactive', UnitFileState: 'disabled' };
+  const withSocket = (state: Properties) =>
+    host(1, { mapper: { ...idle, TriggeredBy: 'mapper.socket' }, socket: { Id: 'mapper.socket', ...state } });
+  expect(servicesOf(withSocket(idle))).toEqual([]);
+  expect(servicesOf(withSocket({ ActiveState: 'inactive' }))).toEqual(['mapper']);
+});
