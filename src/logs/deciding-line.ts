@@ -1,21 +1,132 @@
-/** Chooses the one line of a unit's log that best explains its fault. Pure. */
+/** Chooses the one log record that best explains a fault. Every quotation of a failure comes from here. Pure. */
 
+import type { Cluster } from '../model/cluster.ts';
+import type { NodeName } from '../model/inventory.ts';
+import { unitOn } from '../model/lookup.ts';
 import type { LogLine, UnitFacts } from '../model/observation.ts';
-import { exitedWithError } from '../model/unit.ts';
-import { isAboutRequest, isError, mayExplain, withoutLead } from './error-line.ts';
-import { knownLine } from './known-errors.ts';
-import { failedRun, gaveUp, lastWords } from './runs.ts';
+import { sortByScores } from '../model/sort-by-scores.ts';
+import type { UnitName } from '../model/topology.ts';
+import { exitedWithError, hasTimedOut, isActivating, isInRestartDelay } from '../model/unit.ts';
+import { blamesPeer, isAboutRequest, isError, levelOf, mayExplain, statesReason } from './error-line.ts';
+import { isTolerated, knownRecord } from './known-errors.ts';
+import { hasErrorField, hasFields, messageOf } from './message.ts';
+import { ERROR, WARNING } from './model.ts';
+import { newLinesOn, templateOf } from './new-lines.ts';
+import { type LogRecord, recordsOf } from './records.ts';
+import { failedRun, gaveUp, hasWorked, lastWords, recordsOfFailure } from './runs.ts';
+
+/** Words that say only that something has failed, ends or is tried again, and the small words between them. */
+const OUTCOME_WORD =
+  /^(?:errors?|fatal|fail\w*|abort\w*|exit\w*|terminat\w*|killed|giv\w+|gave|retr\w+|tr(?:y|ies|ying)|attempts?|again|still|times|sleep\w*|seconds?|status|code|command|could|cannot|can|unable|after|with|\w{1,3})$/iu;
+/** A script reports on its retry loop. */
+const RETRY_LOOP = /\b(?:giving up|gave up|retry(?:ing)?|trying again|attempts?|tries|retries)\b/iu;
+/** A detail after a colon, an error code, a quoted name or a path. A program's own name before a colon is none. */
+const DETAIL = / .*: \S|\(\d+\)|["'`]\S+["'`]|\s\/\w/u;
+
+/** 0: the message says only that something has failed. 1: it says what has failed. 2: it also gives a reason or detail. */
+const specificityOf = ({ text, isTrace }: LogRecord): number => {
+  const message = messageOf(text);
+  if (isTrace || statesReason(message) || (hasFields(text) && levelOf(text) === ERROR)) return 2;
+  const words = templateOf(message).split(' ');
+  if (RETRY_LOOP.test(message) || words.every((word) => word === '' || OUTCOME_WORD.test(word))) return 0;
+  return DETAIL.test(message) ? 2 : 1;
+};
+
+/** The classes of records, the best explanation last. */
+const RANK = {
+  none: 0,
+  warning: 1,
+  vagueError: 2,
+  warningWithReason: 3,
+  error: 4,
+  /** A client library logs the error of a call as a warning, and its program then reports only a timeout. */
+  warningWithError: 5,
+  specificError: 6,
+};
+
+const rankOf = (record: LogRecord): number => {
+  const { text, priority, isTrace } = record;
+  const hasReason = statesReason(messageOf(text));
+  const level = priority <= ERROR ? ERROR : levelOf(text);
+  if (!isError(record) && !isTrace && !(hasReason && level === undefined)) return RANK.none;
+  // A tool's error on stderr has no level, so only a stated level makes a line a warning.
+  if ((level ?? ERROR) > ERROR) {
+    if (level === WARNING && hasErrorField(text)) return RANK.warningWithError;
+    return hasReason ? RANK.warningWithReason : RANK.warning;
+  }
+  if (isTolerated(record.lines[0]?.text ?? text)) return RANK.warning;
+  return [RANK.vagueError, RANK.error, RANK.specificError][specificityOf(record)] ?? RANK.none;
+};
+
+type Candidate = { readonly record: LogRecord; readonly rank: number; readonly template: string };
+
+const candidateOf = (record: LogRecord): Candidate => ({
+  record,
+  rank: rankOf(record),
+  template: templateOf(messageOf(record.text)),
+});
+
+/** Lines that are closer than this belong to one attempt, because a retry loop pauses for longer, ms. */
+const PAUSE_MS = 500;
+
+/** Whether the program retried after this error, got past it, and later met a new error that is as specific. */
+const isOvercome = ({ record, rank, template }: Candidate, all: readonly Candidate[]): boolean => {
+  const same = all.filter((other) => other.template === template);
+  if (same.length === 1 && !blamesPeer(record)) return false;
+  const untilMs = (same.at(-1)?.record.atMs ?? 0) + PAUSE_MS;
+  const known = new Set(all.flatMap((other) => (other.record.atMs < untilMs ? other.template : [])));
+  return all.some(
+    (other) => other.rank >= Math.min(rank, RANK.warningWithError) && !known.has(other.template),
+  );
+};
+
+/** The best error; undefined if there is none. Among equals the first wins, because the later ones follow from it. */
+const bestError = (records: readonly LogRecord[]): Candidate | undefined => {
+  const known = knownRecord(records);
+  if (known !== undefined) return { ...candidateOf(known), rank: RANK.specificError };
+  const errors = records.map(candidateOf).filter(({ rank }) => rank > RANK.none);
+  return sortByScores(errors, (error) => [
+    error.rank >= RANK.error,
+    !isOvercome(error, errors),
+    error.rank === RANK.specificError && !isAboutRequest(error.record.text),
+    error.rank,
+  ])[0];
+};
+
+/** The message of the record that best explains a fault; undefined if none reads like an error. Oldest first. */
+export const bestErrorMessage = (records: readonly LogRecord[]): string | undefined => {
+  const best = bestError(records);
+  return best && messageOf(best.record.text);
+};
 
 /**
- * The message of a known error, or else of the first error, from which the later ones follow. `lines`: oldest first.
+ * The record that shows where a run stands or has ended: the error of its last attempt, or else its last record that
+ * says more than "retrying". Earlier errors do not count, because the run has got past them.
  */
-export const mostRelevantLine = (lines: readonly LogLine[]): string | undefined => {
-  const errors = lines.filter(isError);
-  const found = knownLine(lines) ?? errors.find(({ text }) => !isAboutRequest(text)) ?? errors[0];
-  if (found === undefined) return undefined;
-  // A program may print the location of an error on a line of its own, after the message.
-  const message = found.text.startsWith('in ') ? lines[lines.indexOf(found) - 1] : undefined;
-  return withoutLead(message === undefined ? found.text : `${message.text} ${found.text}`);
+const lastUsefulRecord = (records: readonly LogRecord[]): LogRecord | undefined => {
+  const useful = records.filter((record) => specificityOf(record) > 0).map(candidateOf);
+  const last = useful.at(-1);
+  if (last === undefined) return records.at(-1);
+  const previous = useful.slice(0, -1).findLastIndex(({ template }) => template === last.template);
+  const attempt = useful
+    .filter(({ record }, at) => (previous === -1 ? last.record.atMs - record.atMs < PAUSE_MS : at > previous))
+    .map(({ record }) => record);
+  const error = bestError(attempt);
+  return error !== undefined && error.rank >= RANK.warningWithReason ? error.record : last.record;
+};
+
+/** The record that explains why a run has exited. `isCompared` is described at `errorLine`. */
+const recordOfExit = (unit: UnitFacts, lines: readonly LogLine[], isCompared: boolean) => {
+  const last = lastWords(unit, lines).filter(({ invocation }) => invocation !== undefined);
+  const best = bestError(last);
+  if (best !== undefined && best.rank >= RANK.error) return best.record;
+  // A server that fails to start may log many lines while it shuts down.
+  const ofRun = hasWorked(unit) ? [] : recordsOfFailure(unit, lines);
+  const earlier = bestError(ofRun.filter(({ text, invocation }) => invocation && levelOf(text) === ERROR));
+  if (earlier !== undefined && earlier.rank >= RANK.error) return earlier.record;
+  // A script ends at the command that has failed, however that command words its error.
+  if (unit.type === 'oneshot') return lastUsefulRecord(last);
+  return best?.record ?? (isCompared ? last.findLast(mayExplain) : undefined);
 };
 
 /** At a daemon-reload, systemd forgets the exit status of control processes, but the journal still has it. */
@@ -31,13 +142,45 @@ const controlProcessExit = (unit: UnitFacts, lines: readonly LogLine[]): string 
   return status && `a helper command of the unit ended with exit ${status}`;
 };
 
+/** The records of a start that is still going on, or that systemd has ended at its timeout; otherwise empty. */
+const recordsOfHang = (unit: UnitFacts, lines: readonly LogLine[]): readonly LogRecord[] => {
+  if (isActivating(unit) && !isInRestartDelay(unit))
+    return recordsOf(
+      lines.filter(({ from, invocation }) => from === 'unit' && invocation === unit.invocation),
+    );
+  return hasTimedOut(unit) && !hasWorked(unit) ? recordsOfFailure(unit, lines) : [];
+};
+
 /**
- * The message that best explains a failed run; undefined if there is none, or if the run was killed. `isCompared` means
- * that the unit's usual lines were removed, so that the last warning counts even if it does not read like an error.
+ * The message that best explains a failed run, or a start that hangs. Undefined if there is none, or if the run was
+ * killed for another reason than its start timeout. `lines` are oldest first. `isCompared` means that the unit's usual
+ * lines were removed, so that the last warning counts even if it does not read like an error.
  */
 export const errorLine = (unit: UnitFacts, lines: readonly LogLine[], isCompared = false) => {
-  if (!gaveUp(unit, lines)) return undefined;
-  const ofRun = lastWords(unit, lines).filter(({ invocation }) => invocation !== undefined);
-  const warning = isCompared ? ofRun.findLast(mayExplain) : undefined;
-  return mostRelevantLine(ofRun) ?? (warning && withoutLead(warning.text)) ?? controlProcessExit(unit, lines);
+  const hasExited = gaveUp(unit, lines);
+  const record = hasExited
+    ? recordOfExit(unit, lines, isCompared)
+    : lastUsefulRecord(recordsOfHang(unit, lines));
+  if (record !== undefined) return messageOf(record.text);
+  return hasExited ? controlProcessExit(unit, lines) : undefined;
+};
+
+/**
+ * The record to show for a unit in any state: the one that explains its failure, or else the last useful one of its
+ * newest run. Undefined if the unit's processes have logged nothing in that run.
+ */
+export const recordToShow = (
+  unit: UnitFacts | undefined,
+  lines: readonly LogLine[],
+): LogRecord | undefined => {
+  const newest = lines.findLast(({ invocation }) => invocation !== undefined)?.invocation;
+  const ofRun = lines.filter(({ from, invocation }) => from === 'unit' && (!newest || invocation === newest));
+  const exit = unit && gaveUp(unit, lines) ? recordOfExit(unit, lines, false) : undefined;
+  return exit ?? lastUsefulRecord(recordsOf(ofRun));
+};
+
+/** The message of `recordToShow` for a unit on a node, among the lines that the unit does not usually log. */
+export const messageOn = (cluster: Cluster, node: NodeName, unit: UnitName): string | undefined => {
+  const record = recordToShow(unitOn(cluster, node, unit), newLinesOn(cluster.facts, node, unit).lines);
+  return record && messageOf(record.text);
 };

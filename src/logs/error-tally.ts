@@ -6,10 +6,12 @@
 import type { RepeatingError } from '../model/log.ts';
 import type { LogLine } from '../model/observation.ts';
 import { addEvents, type Bin, type Coverage, countOf, SILENCE, unusualEpisode } from './episodes.ts';
-import { ACCESS_STATUS, isBelowError, levelOf, messageOf, reportsFailure } from './error-line.ts';
+import { ACCESS_STATUS, levelOf, reportsFailure } from './error-line.ts';
 import { recordable } from './file-lines.ts';
+import { messageOf } from './message.ts';
 import { WARNING } from './model.ts';
 import { templateOf } from './new-lines.ts';
+import { recordsOf } from './records.ts';
 
 /** The line that represents a group, its whole template, and when a line with that template was last logged. */
 type Quote = { readonly line: LogLine; readonly template: string; readonly lastMs: number };
@@ -53,9 +55,8 @@ const addToGroup = (series: Series, group: string, line: LogLine, template: stri
   series.set(group, { bins, quote: nextQuote(quote, line, template) });
 };
 
-/** Adds a line of the unit to its tally. Lines must come oldest first. */
-export const countLine = (tally: Tally, line: LogLine): void => {
-  if (line.from !== 'unit' || isBelowError(line.text)) return;
+const countRecord = (tally: Tally, line: LogLine): void => {
+  if (line.from !== 'unit') return;
   const isFailure = reportsFailure(line);
   const series = isFailure ? tally.series : tally.ordinary;
   const template = !isFailure && ACCESS_STATUS.test(line.text) ? REQUESTS : templateOf(messageOf(line.text));
@@ -66,6 +67,11 @@ export const countLine = (tally: Tally, line: LogLine): void => {
   const totals = [...series].map(([name, { bins }]) => ({ name, total: countOf(bins) }));
   const [rarest] = totals.slice(0, -PROTECTED_GROUPS).toSorted((one, other) => one.total - other.total);
   series.delete(rarest?.name ?? '');
+};
+
+/** Adds the records of these lines to the unit's tally, so that a stack trace counts once. Lines come oldest first. */
+export const countLines = (tally: Tally, lines: readonly LogLine[]): void => {
+  for (const { lines: _, ...record } of recordsOf(lines)) countRecord(tally, record);
 };
 
 /** When the latest error was logged; -Infinity if there was none. */

@@ -4,7 +4,7 @@ import type { LogLine } from '../model/observation.ts';
 import { sanitiseLine, sanitiseMessage } from '../model/text/sanitise.ts';
 import type { UnitName } from '../model/topology.ts';
 import { levelOf } from './error-line.ts';
-import { INFO, type LogEntry } from './model.ts';
+import { INFO, type LogEntry, TEXT_CHARS } from './model.ts';
 
 /** `writtenMs`: the last write, on the node's wall clock. `zone`: the node's offset from UTC, such as `+0100`. */
 export type LineOrigin = Readonly<{ path: string; unit: UnitName; writtenMs: number; zone: string }>;
@@ -65,7 +65,7 @@ export const recordable = (line: LogLine): LogLine => {
         .replace(QUERY, '***')
         .replace(LITERAL, (literal) => (STATEMENT.test(line.text) ? '***' : literal))
         .replace(ADDRESS, masked),
-      300,
+      TEXT_CHARS,
     ),
   };
 };

@@ -1,7 +1,9 @@
 /** Recognises logged errors that a restart does not fix, such as a full disk, and names the remedy for each. Pure. */
 import type { Guess } from '../model/finding.ts';
 import type { LogLine } from '../model/observation.ts';
-import { isAboutRequest, isBelowError, isErrorText, withoutLead } from './error-line.ts';
+import { isAboutRequest, isErrorText } from './error-line.ts';
+import { messageOf } from './message.ts';
+import type { LogRecord } from './records.ts';
 
 /** The reason why a start would fail again. */
 export type Obstacle = {
@@ -170,28 +172,25 @@ const firstFor = ({ first, onFile, file }: ErrorPattern, text: string): string =
   return path === undefined ? first : (onFile?.(path.replace(/\.$/u, ''), line) ?? first);
 };
 
-/** The last line of a Python traceback names the error. The source line precedes it, from 3.11 on with a `^` line. */
-const TRACEBACK_END = /^\w+Error: /u;
-const PLACE_MARK = /^[\s~^]+$/u;
-
 /** Matches errors that the program tolerates: "no such file or directory, using defaults". */
 const TOLERATED =
   /\b(?:ignor(?:ed|ing)|skipp(?:ed|ing)|continuing|falling back|reverting|using (?:the )?defaults?)\b/iu;
 
+export const isTolerated = (text: string): boolean => TOLERATED.test(text);
+
 /** Quotations and paths, which a client may choose. A quotation may contain quotes, so it ends only at the last one. */
 const CLIENT_TEXT = /(?<!message: |\w)(["'])(?:.{0,2000}…$|.{0,2000}\1|.*)|(?<!\w)\/[^\s:]*/gu;
 
-/** The known error that a line reports. `before` has the lines before it. */
-const patternIn = (line: LogLine, before: readonly LogLine[]): ErrorPattern | undefined => {
-  const { text } = line;
-  if (TOLERATED.test(text) || isBelowError(text) || isAboutRequest(text)) return undefined;
-  const message = withoutLead(text);
+/** The known error that a record reports. */
+const patternIn = (record: LogRecord): ErrorPattern | undefined => {
+  const { text, source } = record;
+  if (isTolerated(text) || isAboutRequest(text)) return undefined;
+  const message = messageOf(text);
   const masked = message.replace(CLIENT_TEXT, (part) => '\0'.repeat(part.length));
-  const place = TRACEBACK_END.test(text) ? before.findLast((one) => !PLACE_MARK.test(one.text)) : undefined;
-  const context = place === undefined ? text : `${place.text} ${text}`;
+  const context = source === undefined ? text : `${source} ${text}`;
   return ERROR_PATTERNS.find(
     ({ pattern, about, isFrom }) =>
-      (isFrom?.(line) ?? true) &&
+      (isFrom?.(record) ?? true) &&
       [...message.matchAll(new RegExp(pattern, `g${pattern.flags}`))].some(
         ({ index }) => masked[index] !== '\0',
       ) &&
@@ -205,36 +204,38 @@ const CONSEQUENCE =
 
 /** Whether the text is an error with a reason of its own. */
 const isOwnError = (text: string): boolean =>
-  isErrorText(text) && !CONSEQUENCE.test(text) && !TOLERATED.test(text);
+  isErrorText(text) && !CONSEQUENCE.test(text) && !isTolerated(text);
 
 /**
- * The newest known error, and the first line that reports it, if possible with a file. Undefined if the program went on
- * and failed for another reason.
+ * The newest known error, and the first record that reports it, if possible with a file. Undefined if the program went
+ * on and failed for another reason.
  */
 const findPattern = (
-  lines: readonly LogLine[],
-): { readonly match: ErrorPattern; readonly line: LogLine } | undefined => {
-  const matches = lines.map((line, at) => patternIn(line, lines.slice(0, at)));
+  records: readonly LogRecord[],
+): { readonly match: ErrorPattern; readonly record: LogRecord } | undefined => {
+  const matches = records.map(patternIn);
   const last = matches.findLastIndex((match) => match !== undefined);
   const match = matches[last];
   if (match === undefined) return undefined;
-  if (!match.isFinal && lines.slice(last + 1).some(({ text }) => isOwnError(text))) return undefined;
-  const matching = lines.filter((_, at) => matches[at] === match);
-  const line = matching.find(({ text }) => firstFor(match, text) !== match.first) ?? matching[0];
-  return line && { match, line };
+  if (!match.isFinal && records.slice(last + 1).some(({ text }) => isOwnError(text))) return undefined;
+  const matching = records.filter((_, at) => matches[at] === match);
+  const record = matching.find(({ text }) => firstFor(match, text) !== match.first) ?? matching[0];
+  return record && { match, record };
 };
 
-/** The line that reports the newest known error. `lines` are oldest first, here and below. */
-export const knownLine = (lines: readonly LogLine[]): LogLine | undefined => findPattern(lines)?.line;
+/** The record that reports the newest known error. `records` are oldest first, here and below. */
+export const knownRecord = (records: readonly LogRecord[]): LogRecord | undefined =>
+  findPattern(records)?.record;
 
 /** The error after which a program has ended, though it may have exited with success. */
-export const finalError = (lines: readonly LogLine[]): Obstacle | undefined => {
-  const { match } = findPattern(lines) ?? {};
+export const finalError = (records: readonly LogRecord[]): Obstacle | undefined => {
+  const { match } = findPattern(records) ?? {};
   return match?.isFinal && match;
 };
 
 /** Whether the newest known error is a shortage on the node, and not a fault of the unit's files. */
-export const blamesNode = (lines: readonly LogLine[]): boolean => findPattern(lines)?.match.isOfNode === true;
+export const blamesNode = (records: readonly LogRecord[]): boolean =>
+  findPattern(records)?.match.isOfNode === true;
 
 /**
  * Returns the newest known error with its remedy; undefined if there is none. The result is only a `Guess`, unless the
@@ -242,14 +243,14 @@ export const blamesNode = (lines: readonly LogLine[]): boolean => findPattern(li
  * started, so a client may have written the line. `ask` names the node facts that could confirm the error.
  */
 export const knownError = (
-  lines: readonly LogLine[],
+  records: readonly LogRecord[],
   hadClients = false,
 ): ((Obstacle | Guess) & Pick<ErrorPattern, 'ask'>) | undefined => {
-  const { match, line } = findPattern(lines) ?? {};
-  if (match === undefined || line === undefined) return undefined;
+  const { match, record } = findPattern(records) ?? {};
+  if (match === undefined || record === undefined) return undefined;
   const { why, ask } = match;
-  const first = firstFor(match, line.text);
-  return (first === match.first || hadClients) && line.from === 'unit' && !match.isFinal
+  const first = firstFor(match, record.text);
+  return (first === match.first || hadClients) && record.from === 'unit' && !match.isFinal
     ? { maybe: `${why}: ${first}`, ask }
     : { why, first, ask };
 };

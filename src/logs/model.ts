@@ -10,6 +10,9 @@ export const ERROR = 3;
 export const WARNING = 4;
 export const INFO = 6;
 
+/** The maximum length of a line's text in the facts. A time, a logger and request ids may take 250 characters. */
+export const TEXT_CHARS = 500;
+
 /** A journal entry with the times that place it among those of other nodes. */
 export type LogEntry = {
   readonly line: LogLine;

@@ -7,9 +7,10 @@ import type { LogSample } from '../model/log.ts';
 import type { LogLine } from '../model/observation.ts';
 import type { UnitName } from '../model/topology.ts';
 import { mayExplain, severityOf } from './error-line.ts';
-import { knownLine } from './known-errors.ts';
+import { knownRecord } from './known-errors.ts';
 import { ERROR, WARNING } from './model.ts';
 import { createEchoFilter } from './own-requests.ts';
+import { filterRecords, type LogRecord, recordsOf, withShortTraces } from './records.ts';
 
 /** Matches the words that vary between lines: numbers, ids, addresses and the parts of dates. */
 const VARIES =
@@ -32,8 +33,8 @@ const hashOf = ({ text }: LogLine): string => {
 };
 
 /** A known error is never usual, because a unit that has survived it before may fail from it this time. */
-const isNew = (line: LogLine, usual: ReadonlySet<string> | undefined): boolean =>
-  !usual?.has(hashOf(line)) || knownLine([line]) !== undefined;
+const isNew = (record: LogRecord, usual: ReadonlySet<string> | undefined): boolean =>
+  !usual?.has(hashOf(record)) || knownRecord([record]) !== undefined;
 
 /** A program may log errors for this long before it exits. A fault of unknown age is searched for this far back. */
 const LEAD_UP_MS = 300_000;
@@ -82,11 +83,14 @@ export const sampleOf = (
   const healthy = log
     .filter((one) => isBefore(one) && one.line.atMs < (untilMs.get(one.line.invocation) ?? 0))
     .map(({ line }) => line);
-  const usual = new Set(healthy.filter(({ from }) => from === 'unit').map(hashOf));
+  const usual = new Set(recordsOf(healthy.filter(({ from }) => from === 'unit')).map(hashOf));
   if (onset === undefined) return { usual: [...usual], lines: [] };
   const recent = log.filter(({ agoMs }) => agoMs <= (onset.agoMs ?? LEAD_UP_MS) + EARLY_MS);
   const others = createEchoFilter()(recent.map(({ line }) => line));
-  const lines = others.filter((line) => line.from === 'systemd' || (mayExplain(line) && isNew(line, usual)));
+  const lines = filterRecords(
+    withShortTraces(others),
+    (record) => record.from === 'systemd' || (mayExplain(record) && isNew(record, usual)),
+  );
   return { ...(healthy.length > 0 && { usual: [...usual] }), lines: lines.slice(-LOG_LINES_KEPT) };
 };
 
@@ -115,7 +119,7 @@ const usualOf = (facts: LogFacts, unit: UnitName): ReadonlySet<string> | undefin
 export type NewLines = { readonly lines: readonly LogLine[]; readonly isCompared: boolean };
 
 const withoutUsual = (lines: readonly LogLine[], usual: ReadonlySet<string> | undefined): NewLines => ({
-  lines: lines.filter((line) => line.from === 'systemd' || isNew(line, usual)),
+  lines: filterRecords(lines, (record) => record.from === 'systemd' || isNew(record, usual)),
   isCompared: usual !== undefined,
 });
 
@@ -129,7 +133,7 @@ const withoutStartLines = (lines: readonly LogLine[]): readonly LogLine[] => {
     const failure = run.find(({ from, priority }) => from === 'systemd' && priority <= WARNING);
     return at >= 0 && (failure?.atMs ?? Infinity) - (run[at]?.atMs ?? 0) > STARTED_MS ? run.slice(0, at) : [];
   });
-  return atStart.length === 0 ? lines : withoutUsual(lines, new Set(atStart.map(hashOf))).lines;
+  return atStart.length === 0 ? lines : withoutUsual(lines, new Set(recordsOf(atStart).map(hashOf))).lines;
 };
 
 /** The newest lines of a unit without the usual ones, from the feed and from the unit's sample. */
@@ -143,19 +147,19 @@ export const newLinesOn = (facts: LogFacts, node: NodeName, unit: UnitName): New
 };
 
 /**
- * The new lines of a unit that still runs, around the beginning of its fault at `sinceMs`. If its usual lines are
+ * The new records of a unit that still runs, around the beginning of its fault at `sinceMs`. If its usual lines are
  * unknown, they count only if they all are one and the same error, because any of several might be usual.
  */
-export const newLinesAt = (
+export const newRecordsAt = (
   facts: LogFacts,
   node: NodeName,
   unit: UnitName,
   sinceMs: number,
-): readonly LogLine[] => {
+): readonly LogRecord[] => {
   const sample = sampleOn(facts, node, unit);
   if (sample === undefined || sample.atMs < sinceMs) return [];
   const { lines, isCompared } = withoutUsual(sample.lines, usualOf(facts, unit));
-  const own = lines.filter(({ from }) => from === 'unit');
+  const own = recordsOf(lines).filter(({ from }) => from === 'unit');
   const isOneError = new Set(own.map(hashOf)).size === 1 && own.every((line) => severityOf(line) <= ERROR);
   return isCompared || isOneError ? own : [];
 };

@@ -15,6 +15,7 @@ import {
   isInRestartDelay,
 } from '../model/unit.ts';
 import { WARNING } from './model.ts';
+import { type LogRecord, recordsOf } from './records.ts';
 
 /** A run at least this long counts as a successful start. */
 const WORKED_MS = 60_000;
@@ -74,30 +75,31 @@ export const gaveUp = (unit: UnitFacts, lines: readonly LogLine[]): boolean => {
 const GENERIC_FAILURE = /Failed with result|Failed to start|Failed to (?:run|spawn) '/u;
 
 /**
- * The lines of the failed run that may explain its failure: those of its processes, and systemd's if the program was
+ * The records of the failed run that may explain its failure: those of its processes, and systemd's if the program was
  * never executed. Otherwise systemd's lines add nothing to the unit's state.
  */
-const linesOfFailure = (unit: UnitFacts, lines: readonly LogLine[]): readonly LogLine[] => {
+export const recordsOfFailure = (unit: UnitFacts, lines: readonly LogLine[]): readonly LogRecord[] => {
   const failed = failedRun(unit, lines);
-  return lines.filter(
+  const ofRun = lines.filter(
     ({ from, invocation, text }) =>
       (failed === undefined || invocation === failed) &&
       (from === 'unit' || (failedBeforeProgram(unit) && !GENERIC_FAILURE.test(text))),
   );
+  return recordsOf(ofRun);
 };
 
-/** A process logs its fatal error shortly before it exits, though a long trace may follow the error. */
-const LAST_LINES = 8;
+/** A process logs its fatal error shortly before it exits. */
+const LAST_RECORDS = 8;
 const LAST_MS = 1000;
 /** In a long run, only errors this recent count: older ones are usually about clients, including our checks. */
 const RECENT_MS = 30_000;
 
-/** The last lines of the failed run. Old lines count after a timeout, because a hung unit is killed much later. */
-export const lastWords = (unit: UnitFacts, lines: readonly LogLine[]): readonly LogLine[] => {
-  const all = linesOfFailure(unit, lines);
+/** The last records of the failed run. Old records count after a timeout, because a hung unit is killed much later. */
+export const lastWords = (unit: UnitFacts, lines: readonly LogLine[]): readonly LogRecord[] => {
+  const all = recordsOfFailure(unit, lines);
   const last = all.at(-1);
   const tail = all.filter(
-    ({ atMs }, at) => at >= all.length - LAST_LINES || atMs > (last?.atMs ?? 0) - LAST_MS,
+    ({ atMs }, at) => at >= all.length - LAST_RECORDS || atMs > (last?.atMs ?? 0) - LAST_MS,
   );
   const end = lines.find(
     ({ from, invocation, text }) =>
@@ -117,10 +119,6 @@ export const runLog = (facts: ClusterFacts, node: NodeName, runs: Runs): readonl
     .flatMap(([unit, run]) => (logs?.get(unit) ?? []).filter((line) => line.invocation === run))
     .toSorted((one, other) => one.atMs - other.atMs);
 };
-
-/** The last line that the run's own processes logged; undefined when none is stored. */
-export const lastMessages = (facts: ClusterFacts, node: NodeName, runs: Runs): string | undefined =>
-  runLog(facts, node, runs).findLast((line) => line.from === 'unit')?.text;
 
 export const isJournalLive = (facts: ClusterFacts, node: NodeName): boolean =>
   facts.pushed.get(node)?.feeds.journal?.state === 'live';

@@ -7,8 +7,10 @@ import { logErrorsOf } from '../../diagnose/detectors/log-errors.ts';
 import { pause } from '../../lib/pause.ts';
 import { skewMsOf } from '../../logs/align-clocks.ts';
 import { SILENCE } from '../../logs/episodes.ts';
-import { messageOf, reportsFailure } from '../../logs/error-line.ts';
+import { reportsFailure } from '../../logs/error-line.ts';
+import { messageOf } from '../../logs/message.ts';
 import { templateOf } from '../../logs/new-lines.ts';
+import { recordsOf } from '../../logs/records.ts';
 import type { Plan } from '../../model/action.ts';
 import { endedWell, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
@@ -75,11 +77,11 @@ const linesOf = ({ facts }: Cluster, { node, unit }: Client): readonly LogLine[]
 const hasRecentError = (before: Cluster, cluster: Cluster, client: Client): boolean => {
   const { pushed, units } = cluster.facts;
   const nowMs = cluster.atMs + skewMsOf(pushed.get(client.node)?.wall, units.get(client.node));
-  const errors = linesOf(cluster, client).filter(
+  const errors = recordsOf(linesOf(cluster, client)).filter(
     (line) => nowMs - line.atMs < SILENCE.minMs && reportsFailure(line),
   );
   if (errors.length === 0) return false;
-  const known = new Set(linesOf(before, client).map(({ text }) => templateOf(text)));
+  const known = new Set(recordsOf(linesOf(before, client)).map(({ text }) => templateOf(text)));
   return errors.some(({ text }) => !known.has(templateOf(text)));
 };
 

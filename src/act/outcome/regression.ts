@@ -4,9 +4,10 @@
  */
 
 import { pause } from '../../lib/pause.ts';
-import { mostRelevantLine } from '../../logs/deciding-line.ts';
+import { bestErrorMessage } from '../../logs/deciding-line.ts';
 import { isAboutRequest, isError, isErrorText, reportsFailure } from '../../logs/error-line.ts';
 import { templateOf } from '../../logs/new-lines.ts';
+import { type LogRecord, recordsOf } from '../../logs/records.ts';
 import type { Plan, Verb } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -49,16 +50,20 @@ const lostSockets = (
 const socketText = ({ protocol, address, port }: Socket): string =>
   `${address === undefined ? 'port ' : `${address}:`}${port}${protocol === 'udp' ? '/udp' : ''}`;
 
-/** Returns the error lines of `after` that resemble no line of `before`. Both lists are newest first. */
-const newErrors = (before: readonly LogLine[], after: readonly LogLine[]): readonly LogLine[] => {
-  const knownTemplates = new Set(before.map(({ text }) => templateOf(text)));
+/** The templates of the records in these lines, which are newest first. */
+const templatesOf = (lines: readonly LogLine[] = []): ReadonlySet<string> =>
+  new Set(recordsOf(lines.toReversed()).map(({ text }) => templateOf(text)));
+
+/** Returns the errors of `after` that resemble no record of `before`, oldest first. Both lists are newest first. */
+const newErrors = (before: readonly LogLine[], after: readonly LogLine[]): readonly LogRecord[] => {
+  const knownTemplates = templatesOf(before);
   const sinceMs = before[0]?.atMs ?? 0;
-  return after.filter(
-    (line) =>
-      line.from === 'unit' &&
-      line.atMs > sinceMs &&
-      isError(line) &&
-      !knownTemplates.has(templateOf(line.text)),
+  return recordsOf(after.toReversed()).filter(
+    (record) =>
+      record.from === 'unit' &&
+      record.atMs > sinceMs &&
+      isError(record) &&
+      !knownTemplates.has(templateOf(record.text)),
   );
 };
 
@@ -79,12 +84,12 @@ export const regressionOf = (
     return { message: `it no longer listens on ${ports}`, isSettled: false };
   }
   const errors = newErrors(before.lines ?? now.lines ?? [], now.lines ?? []);
-  const earlierTemplates = new Set(earlier?.lines?.map(({ text }) => templateOf(text)));
+  const earlierTemplates = templatesOf(earlier?.lines);
   const earlierAtMs = earlier?.lines?.[0]?.atMs ?? 0;
   const lasting = errors.filter(
     ({ text, atMs }) => atMs > earlierAtMs && (!earlier || earlierTemplates.has(templateOf(text))),
   );
-  const line = mostRelevantLine(lasting);
+  const line = bestErrorMessage(lasting);
   return line === undefined
     ? undefined
     : {
@@ -116,10 +121,11 @@ const reloadEvidence = (mainPid: number, before: Inspection, now: Inspection): A
   if (old.size > 0 && added.length > 0 && isReplaced)
     return { outcome: 'succeeded', message: 'reloaded: it has new workers, and is healthy' };
   const errors = newErrors(before.lines ?? now.lines ?? [], now.lines ?? []);
-  const line = errors.find(
-    (one) => reportsFailure(one) && !isAboutRequest(one.text) && reportsFailedReload(one.text),
+  const message = bestErrorMessage(
+    errors.filter((one) => reportsFailure(one) && !isAboutRequest(one.text) && reportsFailedReload(one.text)),
   );
-  return line && { outcome: 'failed', message: `logged after the reload: ${sanitiseLine(line.text, 200)}` };
+  if (message === undefined) return undefined;
+  return { outcome: 'failed', message: `logged after the reload: ${sanitiseLine(message, 200)}` };
 };
 
 /** Counts the quorum leaders among the instances that the plan restarts. */

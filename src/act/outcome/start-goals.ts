@@ -3,7 +3,9 @@
  * checks for a while; a one-shot unit must finish a new run.
  */
 
-import { isJournalLive, lastMessages } from '../../logs/runs.ts';
+import { recordToShow } from '../../logs/deciding-line.ts';
+import { messageOf } from '../../logs/message.ts';
+import { isJournalLive, runLog } from '../../logs/runs.ts';
 import { unitLabel, unitsSummary } from '../../model/actions/action-name.ts';
 import { isHandedOver } from '../../model/actions/verbs.ts';
 import { isLinkUp } from '../../model/lookup.ts';
@@ -115,8 +117,8 @@ const runGoal = (action: SentAction): Goal => {
       const detail = 'it has not failed again, and systemd no longer lists its run';
       return isHandedOver(plan.verb) ? { outcome: 'unknown', isFinal: true, detail } : REACHED;
     }
-    const lastLog = lastMessages(cluster.facts, node, new Map([[name, unit.invocation ?? '']]));
-    if (lastLog !== undefined) return failed(`${run.detail}; last log: ${lastLog}`);
+    const record = recordToShow(unit, runLog(cluster.facts, node, new Map([[name, unit.invocation ?? '']])));
+    if (record !== undefined) return failed(`${run.detail}; last log: ${messageOf(record.text)}`);
     failedAtMs ??= options.clock.monotonic();
     const isLogDue = options.clock.monotonic() - failedAtMs < LOG_DELAY_MS;
     return isLogDue && isJournalLive(cluster.facts, node) ? pending('failed', run.detail) : run;

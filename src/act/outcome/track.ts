@@ -1,6 +1,8 @@
 /** Watches an action after its command was sent, until its units reach the goal of its verb or the time is up. */
 
 import { reportsFailure } from '../../logs/error-line.ts';
+import { messageOf } from '../../logs/message.ts';
+import { recordsOf } from '../../logs/records.ts';
 import type { ActionOutcome } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
@@ -141,7 +143,7 @@ const stillStoppedText = ({ options, plan, sinceMs }: TrackedAction): string => 
 };
 
 /**
- * A wrapper script may exit with 0 although its work has failed. Resolves with its last log line if that is an error.
+ * A wrapper script may exit with 0 although its work has failed. Resolves with its last message if that is an error.
  */
 const errorAtExit = async ({ options, plan, before, signal }: TrackedAction): Promise<string | undefined> => {
   const unit = factsIn(options.cluster().facts.units.get(plan.target.node), plan.unit);
@@ -154,8 +156,10 @@ const errorAtExit = async ({ options, plan, before, signal }: TrackedAction): Pr
   // The journal is queried, because the live feed of log lines may lag.
   const log = await options.inspect?.(link, [unit.id ?? unit.unit], { signal });
   const lines = withInvocations(log?.lines?.toReversed() ?? []);
-  const last = lines.findLast(({ from, invocation }) => from === 'unit' && invocation === unit.invocation);
-  return last !== undefined && reportsFailure(last) ? last.text : undefined;
+  const last = recordsOf(lines).findLast(
+    ({ from, invocation }) => from === 'unit' && invocation === unit.invocation,
+  );
+  return last !== undefined && reportsFailure(last) ? messageOf(last.text) : undefined;
 };
 
 /** Resolves with the verified result of the action, or as `cancelled` when the signal aborts. Never rejects. */

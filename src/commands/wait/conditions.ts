@@ -3,6 +3,7 @@
  * reached when all conditions are met. docs/scripts.md lists the states, which are part of the JSON output. Pure.
  */
 
+import { entryLog } from '../../diagnose/first-boot/entry-log.ts';
 import type { BootEntry, BootState, NodeBoot } from '../../diagnose/first-boot/model.ts';
 import { bootProgress } from '../../diagnose/first-boot/progress.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
@@ -16,7 +17,7 @@ import { formatAge, formatTook, plural } from '../../model/text/durations.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
 import { isStopping } from '../../model/unit.ts';
-import { currentSnapshot, failureKindOf } from './failure.ts';
+import { currentSnapshot, failureKindOf, withLog } from './failure.ts';
 import { isWholeBoot, type WaitGoal } from './goal.ts';
 
 type NodeContact = 'unseen' | 'seen' | 'lost' | 'reachable' | 'unreachable';
@@ -57,7 +58,10 @@ const unitCondition = (cluster: Cluster, node: NodeName, entry: BootEntry): Cond
     node,
     ...pick(entry, 'name', 'unit', 'elapsedMs', 'expectedMs'),
     state: willRetry ? 'failing' : state,
-    words: isBootDone && endMs !== undefined ? `after ${formatTook(endMs)}` : detail,
+    words:
+      isBootDone && endMs !== undefined
+        ? `after ${formatTook(endMs)}`
+        : withLog(detail, entryLog(cluster, node, entry)),
     isMet: state === 'done',
     restarts: failedUnit?.restarts,
   };

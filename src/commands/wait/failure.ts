@@ -6,6 +6,7 @@
 import { failureOf } from '../../diagnose/health/unit-verdict.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { failedText } from '../../diagnose/reasons/units.ts';
+import { messageOn } from '../../logs/deciding-line.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
@@ -71,6 +72,10 @@ export const failureKindOf = (unit: UnitFacts): FinalFailure['kind'] | undefined
   return hasFailed(unit) ? 'failed' : 'left-behind';
 };
 
+/** Adds a quotation from the unit's log to the description of its state. */
+export const withLog = (words: string, log: string | undefined): string =>
+  log === undefined ? words : `${words}, log "${log}"`;
+
 const failureText = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): string => {
   const by = skippedBy(unit);
   const obstacle = loadFault(unit)?.words ?? (by && reasonText({ kind: 'skipped', by }));
@@ -123,7 +128,8 @@ const sightingFor = (
     // A wait for health goes on while a service is stopped, because an operator may start it again.
     if (kind === 'left-behind' && (goal.source === 'health' || isStartInProgress(topology, name, snapshot)))
       continue;
-    const words = failureText(unit, snapshot, cluster.atMs);
+    const log = kind === 'failed' ? messageOn(cluster, node, name) : undefined;
+    const words = withLog(failureText(unit, snapshot, cluster.atMs), log);
     return {
       failure: { node, unit: name, name: ownerOfUnit(topology, name)?.name ?? name, kind, words },
       fingerprint: [node, snapshot.bootId, name, kind, unit.stateChangeMs, unit.invocation].join(' '),

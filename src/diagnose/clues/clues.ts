@@ -4,7 +4,8 @@
  * asked for such details. Pure.
  */
 
-import { blamesPeer, messageOf } from '../../logs/error-line.ts';
+import { blamesPeer } from '../../logs/error-line.ts';
+import { messageOf } from '../../logs/message.ts';
 import { templateOf } from '../../logs/new-lines.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Finding, Grade } from '../../model/finding.ts';
@@ -62,17 +63,28 @@ const statusTextOf = (cause: Finding, cluster: Cluster): string | undefined => {
   return found && `${found.service} on ${found.node}: ${found.unit?.statusText}`;
 };
 
-/** A new line that is no error is a clue only if it began at most this long before the fault. */
-const LEAD_MS = 30_000;
+/** A repeating line is a clue only if it began at most this long before the fault, ms. An error may lead up to it. */
+const LEAD_MS = { ordinary: 30_000, error: 300_000 };
+
+/** Whether the line is recent enough to be about the fault. If the fault's age is unknown, only an error may be. */
+const isAboutFault = (
+  { isNew, isOrdinary, sinceMs }: NodeError,
+  cause: Finding,
+  { facts }: Cluster,
+): boolean => {
+  if (isAgeUnknown(cause, facts)) return isNew;
+  const earlierMs = cause.changed.fromMs - sinceMs;
+  return isNew ? earlierMs < LEAD_MS.error : isOrdinary === true && earlierMs < LEAD_MS.ordinary;
+};
 
 const mayBeEffect = (cause: Finding): boolean =>
   detectorOf(cause).isTransient === true || cause.isUnexplained === true;
 
 /** Returns the clues, most relevant first. If the cause may be an effect, other units' errors and starts count, too. */
 export const cluesOf = (cause: Finding, cluster: Cluster): readonly Clue[] => {
-  const fromMs = isAgeUnknown(cause, cluster.facts) ? 0 : cause.changed.fromMs - LEAD_MS;
-  const isClue = ({ isNew, isOrdinary, sinceMs }: NodeError) => isNew || (isOrdinary && sinceMs > fromMs);
-  const errors = mayBeEffect(cause) ? logErrorsOf(cluster).filter(isClue) : [];
+  const errors = mayBeEffect(cause)
+    ? logErrorsOf(cluster).filter((line) => isAboutFault(line, cause, cluster))
+    : [];
   const [first, second, third] = errorTexts(errors, cluster);
   const clues = [
     ['warning', instancesAmong(cluster, cause.subjects).flatMap((one) => leftoverClaims(one, cluster))[0]],
@@ -95,8 +107,9 @@ export const headlineClues = (cluster: Cluster): readonly Clue[] => {
   const leading = leadingCause(cluster);
   const first = leading?.inMaintenance ? undefined : (leading ?? cluster.warnings.find(mayBeEffect));
   const clues = first === undefined ? [] : cluesOf(first, cluster);
+  const isRecent = (error: NodeError): boolean => first === undefined || isAboutFault(error, first, cluster);
   const others = logErrorsOf(cluster).filter(
-    (one) => one.isNew && (!one.instance || isUp(one.instance.unit)) && !blamesPeer(one),
+    (one) => one.isNew && isRecent(one) && (!one.instance || isUp(one.instance.unit)) && !blamesPeer(one),
   );
   const [text] = clues.some(({ label }) => label === 'log') ? [] : errorTexts(others, cluster);
   return text === undefined ? clues : [...clues, { label: 'log', grade: GRADES.log, text }];

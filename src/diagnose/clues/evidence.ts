@@ -3,7 +3,7 @@
  * waits for, and the cause last. Pure.
  */
 
-import { WARNING } from '../../logs/model.ts';
+import { messageOn } from '../../logs/deciding-line.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Cluster, InstanceState, StepState } from '../../model/cluster.ts';
 import type { Evidence, Finding, FindingId } from '../../model/finding.ts';
@@ -16,7 +16,7 @@ import {
 } from '../../model/finding.ts';
 import type { InstanceId, NodeName } from '../../model/inventory.ts';
 import { instanceId } from '../../model/inventory.ts';
-import { causeOf, instancesAmong, logLinesOn, stepOn, subjectStep, unitNameAt } from '../../model/lookup.ts';
+import { causeOf, instancesAmong, stepOn, subjectStep, unitNameAt } from '../../model/lookup.ts';
 import { plural } from '../../model/text/durations.ts';
 import { closure } from '../../model/topology/graph.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
@@ -24,14 +24,9 @@ import { isIdle } from '../../model/unit.ts';
 import { causeText } from '../reasons/cause-text.ts';
 import { reasonText } from '../reasons/text.ts';
 
-/** Quotes one line of the newest run: the unit's own last warning, else any last warning, else the last line. */
 const lastLog = (cluster: Cluster, node: NodeName, unit: UnitName = ''): string => {
-  const lines = logLinesOn(cluster, node, unit);
-  const newest = lines.findLast(({ invocation }) => invocation !== undefined)?.invocation;
-  const newestRun = lines.filter(({ invocation }) => newest === undefined || invocation === newest);
-  const warnings = newestRun.filter(({ priority }) => priority <= WARNING);
-  const logLine = warnings.findLast(({ from }) => from === 'unit') ?? warnings.at(-1) ?? newestRun.at(-1);
-  return logLine === undefined ? '' : `, last log: ${logLine.text}`;
+  const message = messageOn(cluster, node, unit);
+  return message === undefined ? '' : `, last log: ${message}`;
 };
 
 /** Describes the instance's own symptom, whatever the cause is. */
@@ -56,7 +51,7 @@ const stepLink = (cluster: Cluster, step: StepState, node: NodeName, cause?: Fin
   return { subject: stepSubject(step, node), words: `${reasonText(step.reason)}${behind}${log}`, cause };
 };
 
-/** The link for a cause. If the cause is a single instance or step, the link quotes its last log line. */
+/** The link for a cause. If the cause is a single instance or step, the link quotes its log. */
 const causeLink = (cluster: Cluster, cause: Finding): Evidence => {
   const [subject] = cause.subjects.length === 1 ? cause.subjects : [];
   const [instance] = instancesAmong(cluster, subject ? [subject] : []);

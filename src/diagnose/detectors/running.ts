@@ -4,8 +4,8 @@
  */
 
 import { namedFault } from '../../facts/answer.ts';
-import { mostRelevantLine } from '../../logs/deciding-line.ts';
-import { newLinesAt } from '../../logs/new-lines.ts';
+import { bestErrorMessage } from '../../logs/deciding-line.ts';
+import { newRecordsAt } from '../../logs/new-lines.ts';
 import { targetPhrase } from '../../model/actions/action-name.ts';
 import type { Cluster, ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
@@ -23,12 +23,17 @@ import { actionStep, instancesText, manualStep, manualStepOn, tryRestart } from 
 import type { Detector } from './detector.ts';
 import { instanceDetector, suspectInstances } from './detector.ts';
 
-/** The most relevant new line that the instance has logged since it became unhealthy. */
+/** The most relevant new error that the instance has logged since it became unhealthy. */
 export const readRunningLog: NonNullable<Detector['inspect']> = (subject, cluster) => {
   const [instance] = instancesAmong(cluster, [subject]);
   if (instance === undefined) return {};
-  const lines = newLinesAt(cluster.facts, instance.node, instance.unit?.unit ?? '', unhealthySince(instance));
-  return { log: mostRelevantLine(lines) };
+  const records = newRecordsAt(
+    cluster.facts,
+    instance.node,
+    instance.unit?.unit ?? '',
+    unhealthySince(instance),
+  );
+  return { log: bestErrorMessage(records) };
 };
 
 /** The remedy for a known fault, which takes the place of a restart; undefined if there is none. */

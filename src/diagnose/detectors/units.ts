@@ -76,13 +76,13 @@ export const rerunFailed = (cause: Finding, cluster: Cluster): readonly Proposal
     ),
   );
 
-/** Reads the error with which the subject's unit exited, and its meaning if the error is a known one. */
+/** Reads the error with which the subject's unit exited or hangs, and its meaning if the error is a known one. */
 export const readFailureLog: NonNullable<Detector['inspect']> = (subject, cluster) => {
   const unit = subjectUnit(cluster, subject);
   if (unit === undefined || subject.kind === 'service') return {};
   const { lines, isCompared } = newLinesOn(cluster.facts, subject.node, unit.unit);
-  if (!gaveUp(unit, lines)) return {};
   const log = errorLine(unit, lines, isCompared);
+  if (!gaveUp(unit, lines)) return { log };
   // The state of a full disk is more precise than "no space left on device".
   if (instancesAmong(cluster, [subject])[0]?.reason?.kind === 'host') return { log };
   const { hosts } = cluster.facts;
@@ -123,6 +123,7 @@ export const UNIT_DETECTORS: readonly Detector[] = [
         why: 'more than twice its usual start time',
         advice: ({ instances }) => `${READ_LOG} ${instances}`,
       },
+    inspect: readFailureLog,
   }),
   {
     // Another service fails because an instance is still starting or a quorum is forming. The only step is to wait.

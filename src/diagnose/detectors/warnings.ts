@@ -7,7 +7,7 @@ import { certificateNames } from '../../facts/answer.ts';
 import { claimsIn } from '../../facts/fold-facts.ts';
 import { nodeTimeAt, UNCERTAIN_MS } from '../../facts/node-clock.ts';
 import { lagText } from '../../facts/own-lag.ts';
-import { messageOf } from '../../logs/error-line.ts';
+import { messageOf } from '../../logs/message.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';

@@ -8,6 +8,7 @@ import { DEFAULT_SLOW_MS } from '../../diagnose/health/check-verdict.ts';
 import { readAnswer } from '../../facts/answer.ts';
 import { isRestartMessage } from '../../facts/crash-series.ts';
 import { mayExplain } from '../../logs/error-line.ts';
+import { filterRecords } from '../../logs/records.ts';
 import type { Action } from '../../model/action.ts';
 import { actionsOf, singlePlanOf } from '../../model/actions/rollouts.ts';
 import type {
@@ -89,7 +90,7 @@ const checkOf = ({ target, history, ...facts }: CheckFacts) => {
 
 /** Drops ordinary log lines: they are numerous, do not explain failures, and may contain private data. */
 const relevant = (lines: readonly LogLine[]): readonly LogLine[] =>
-  lines.filter((line) => mayExplain(line) || isRestartMessage(line));
+  filterRecords(lines, (record) => record.isTrace || mayExplain(record) || isRestartMessage(record));
 
 const pushedOf = (events: PushedEvents) => ({
   ...events,

@@ -1,6 +1,6 @@
 /** Collects what the services of a node write to their log files, and the requests that a proxy logs to the journal. */
 
-import { countLine, lastErrorMs, type Tally } from '../../logs/error-tally.ts';
+import { countLines, lastErrorMs, type Tally } from '../../logs/error-tally.ts';
 import { fileEntries } from '../../logs/file-lines.ts';
 import { createEchoFilter } from '../../logs/own-requests.ts';
 import {
@@ -157,7 +157,7 @@ const countText = (
     const tally: Tally = fileTallies.get(log) ?? { series: new Map(), ordinary: new Map() };
     const past = { fromMs: tally.past?.fromMs ?? fromMs, unread: [...(tally.past?.unread ?? []), ...unread] };
     fileTallies.set(log, { ...tally, past });
-    for (const line of createEchoFilter()([...head, ...tail])) countLine(tally, line);
+    countLines(tally, createEchoFilter()([...head, ...tail]));
   }
 };
 

@@ -3,7 +3,8 @@
 import { isAboutRequest, levelOf } from '../../logs/error-line.ts';
 import { recordable } from '../../logs/file-lines.ts';
 import { type JournalRecord, numberOf, parseRecord } from '../../logs/journal-record.ts';
-import { INFO, type LogEntry } from '../../logs/model.ts';
+import { INFO, type LogEntry, TEXT_CHARS } from '../../logs/model.ts';
+import { exceptionIn } from '../../logs/records.ts';
 import type { LogLine } from '../../model/observation.ts';
 import { sanitiseLine, sanitiseMessage } from '../../model/text/sanitise.ts';
 import { type UnitSet, userUnit } from '../../model/topology/service-units.ts';
@@ -36,8 +37,7 @@ export type JournalEntry = LogEntry & {
   readonly job?: { readonly id: number; readonly result: string };
 };
 
-/** The maximum length of a line's text: `TEXT_CHARS` in the facts, `VIEW_CHARS` in the log view. */
-const TEXT_CHARS = 300;
+/** The maximum length of a line's text in the log view. */
 export const VIEW_CHARS = 2000;
 const WORD_CHARS = 64;
 const CURSOR_CHARS = 256;
@@ -114,7 +114,9 @@ export const entryOf = (
 ): JournalEntry | undefined => {
   const { fields, atMs, ...time } = record;
   const owner = ownerOf(fields, units);
-  const text = owner && sanitiseMessage(textOf(fields.MESSAGE)?.replace(COLOUR, '') ?? '', textChars);
+  const whole = (owner && textOf(fields.MESSAGE)?.replace(COLOUR, '')) ?? '';
+  // An entry may hold a whole stack trace, whose exception the cut would remove.
+  const text = sanitiseMessage((textChars !== VIEW_CHARS && exceptionIn(whole)) || whole, textChars);
   if (!owner || !text) return undefined;
   const { unit, from } = owner;
   const invocation = owner.invocation && sanitiseLine(owner.invocation, WORD_CHARS);

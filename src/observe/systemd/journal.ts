@@ -1,5 +1,7 @@
 /** Builds the commands of journalctl, recognises its refusals, and follows a node's journal. */
+
 import { wallReading } from '../../logs/align-clocks.ts';
+import { withShortTraces } from '../../logs/records.ts';
 import type { LinkState, NodeUnits } from '../../model/observation.ts';
 import { isUserUnit, systemdName, unitSet } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
@@ -265,7 +267,7 @@ export const journalFeed = (options: JournalOptions): Feed => {
     const { entries, dropped } = intake.drain();
     if (entries.length === 0 && dropped === 0) return;
     budget = { lines: Math.max(0, linesLeft() - entries.length), atMs: clock.monotonic() };
-    const lines = entries.map(({ line }) => asWatched(aliases, line));
+    const lines = withShortTraces(entries.map(({ line }) => asWatched(aliases, line)));
     observe({ kind: 'log', node, lines, dropped, wall: wallReading(entries) });
     const nowMs = clock.now();
     for (const { line, job } of entries) {

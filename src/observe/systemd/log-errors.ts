@@ -6,7 +6,7 @@
 import { needsAnyClue } from '../../diagnose/clues/clues.ts';
 import { skewMsOf, wallReading } from '../../logs/align-clocks.ts';
 import { PAST_MS, type Span } from '../../logs/episodes.ts';
-import { countLine, mayRepeat, repeatingErrors, type Tally } from '../../logs/error-tally.ts';
+import { countLines, mayRepeat, repeatingErrors, type Tally } from '../../logs/error-tally.ts';
 import { createEchoFilter } from '../../logs/own-requests.ts';
 import type { LogLine, WallReading } from '../../model/observation.ts';
 import { foreignUnits, serviceByUnit } from '../../model/topology/graph.ts';
@@ -71,7 +71,7 @@ type State = {
 /** Replaces the tally of a service with a new one that counts these lines. */
 const startTally = (state: State, key: UnitName, lines: readonly LogLine[], past?: Tally['past']) => {
   const tally = { series: new Map(), ordinary: new Map(), past, queriedUntilMs: lines.at(-1)?.atMs ?? 0 };
-  for (const line of state.withoutEchoes(lines)) countLine(tally, line);
+  countLines(tally, state.withoutEchoes(lines));
   state.tallies.set(key, tally);
   return tally;
 };
@@ -126,11 +126,14 @@ export const logErrorsCollector = defineCollector({
     for (const batch of batches) {
       state.wall = batch.wall ?? state.wall;
       if (batch.dropped > 0) state.floodMs = clock.monotonic();
-      for (const line of state.withoutEchoes(batch.lines)) {
-        const [unit = line.unit] = realNames(snapshot, [line.unit]);
+      for (const [name, lines] of Map.groupBy(state.withoutEchoes(batch.lines), ({ unit }) => unit)) {
+        const [unit = name] = realNames(snapshot, [name]);
         if (!units.includes(unit)) continue;
         const tally = state.tallies.get(keyOf(unit)) ?? startTally(state, keyOf(unit), []);
-        if (line.atMs > tally.queriedUntilMs) countLine(tally, line);
+        countLines(
+          tally,
+          lines.filter(({ atMs }) => atMs > tally.queriedUntilMs),
+        );
       }
     }
 

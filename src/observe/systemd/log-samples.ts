@@ -6,6 +6,7 @@ import { LOG_LINES_KEPT } from '../../facts/pushed-events.ts';
 import { recordable } from '../../logs/file-lines.ts';
 import type { JournalRecord } from '../../logs/journal-record.ts';
 import { type AgedLine, sampleOf, withFileLines, workedAgoMs } from '../../logs/new-lines.ts';
+import { withShortTraces } from '../../logs/records.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { hasSubject, instanceSubject } from '../../model/finding.ts';
 import { withInvocations } from '../../model/invocations.ts';
@@ -23,6 +24,8 @@ import { unhealthyUnits } from './unit-details.ts';
 
 const MAX_SAMPLED_UNITS = 8;
 const SAMPLE = { withinMs: 7 * 86_400_000, lines: 300 };
+/** The backlog reads this many more lines than are kept, because a message may precede a long stack trace. */
+const TRACE_LINES = 400;
 
 /** The lines of a unit with their ages at the time of the snapshot, oldest first. `records` are newest first. */
 export const agedLinesOf = (
@@ -128,13 +131,15 @@ export const backlogCollector = defineCollector({
     const units = [...wanted.difference(alreadyRead)];
     if (units.length === 0) return undefined;
     for (const unit of units) alreadyRead.add(unit);
-    const lines = LOG_LINES_KEPT * units.length;
+    const lines = LOG_LINES_KEPT * units.length + TRACE_LINES;
     const onTrouble: JournalQuery['onTrouble'] = (_, hasAnswered) => {
       if (!hasAnswered) for (const unit of units) alreadyRead.delete(unit);
     };
     const query = (some: readonly string[]) =>
       queryJournal(shell, { units: some, lines, boot: 0, sudo, onTrouble });
     const found = (await newestOfEach(query, units, lines))?.map(({ line }) => asWatched(snapshot, line));
-    return found && { kind: 'log', node: node.name, lines: found, dropped: 0, isBacklog: true };
+    return (
+      found && { kind: 'log', node: node.name, lines: withShortTraces(found), dropped: 0, isBacklog: true }
+    );
   },
 });

@@ -3,9 +3,14 @@
 import type { BootProgress, NodeBoot } from '../../diagnose/first-boot/model.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
+import { recordToShow } from '../../logs/deciding-line.ts';
+import { severityOf } from '../../logs/error-line.ts';
+import { messageOf } from '../../logs/message.ts';
+import { recordsOf } from '../../logs/records.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Verdict } from '../../model/cluster.ts';
-import type { LogLine } from '../../model/observation.ts';
+import { unitOn } from '../../model/lookup.ts';
+import type { LogLine, UnitFacts } from '../../model/observation.ts';
 import { formatAge, formatElapsed, formatTook, plural, sentenceList } from '../../model/text/durations.ts';
 import { bootLines, bootOf, unfoldedBoot } from '../../state/boot.ts';
 import { selectedRow } from '../../state/rows.ts';
@@ -128,13 +133,21 @@ const Overview = () => {
   );
 };
 
-/** Returns the last lines, always with the unit's own last line of this run, which says more than systemd's. */
-const lastLines = (lines: readonly LogLine[], rows: number): readonly LogLine[] => {
-  const last = lines.slice(-rows);
-  const own = lines.findLast(
-    ({ from, invocation }) => from === 'unit' && invocation === lines.at(-1)?.invocation,
+/** Returns the messages of the last records, always with the one that explains the unit's state. */
+const lastMessages = (
+  unit: UnitFacts | undefined,
+  lines: readonly LogLine[],
+  rows: number,
+): readonly LogLine[] => {
+  const last = recordsOf(lines).slice(-rows);
+  const deciding = recordToShow(unit, lines);
+  const isShown =
+    deciding === undefined || last.some(({ atMs, text }) => atMs === deciding.atMs && text === deciding.text);
+  return (isShown ? last : [deciding, ...last.slice(1)]).map((record) =>
+    record.from === 'unit'
+      ? { ...record, text: messageOf(record.text), priority: severityOf(record) }
+      : record,
   );
-  return own === undefined || last.includes(own) ? last : [own, ...last.slice(1)];
 };
 
 /** Follows the step under the cursor, or else the one that holds up the node. It fills its viewport. */
@@ -146,7 +159,8 @@ const BootLog = ({ boot }: { readonly boot: NodeBoot }) => {
   if (entry === undefined || entry.unit.endsWith('.target')) return null;
   const skewMs = logSkewMs(state, boot.node);
   const source = skewMs === 0 ? '' : `its clock is ${skewText(skewMs)}`;
-  const lines = lastLines(logOf(state, boot.node, entry.unit), rows);
+  const unit = unitOn(shown(state).cluster, boot.node, entry.unit);
+  const lines = lastMessages(unit, logOf(state, boot.node, entry.unit), rows);
   return (
     <Field label="log" labelWidth={4}>
       {lines.length === 0 ? (

@@ -3,6 +3,7 @@
 import { Box } from 'ink';
 import type { PropsWithChildren } from 'react';
 import { currentStepNumber } from '../../act/plan/rollout-text.ts';
+import { entryLog } from '../../diagnose/first-boot/entry-log.ts';
 import { asSentence } from '../../diagnose/impact/user-impact.ts';
 import { startText } from '../../diagnose/steps/proposal.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
@@ -73,13 +74,17 @@ const Users = () => {
 
 const Boot = () => {
   const { nodes, done, total, etaMs, heldBy } = useSelector(bootOf);
-  const { headline } = useCluster();
+  const cluster = useCluster();
+  const { headline } = cluster;
   const isWhole = useSelector((state) => shown(state).bootSinceMs !== undefined);
   const names = nodes.flatMap(({ node, seen, over }) => (isWhole || (seen && !over) ? node : []));
   const bootingNodes = names.length > 1 ? plural(names.length, 'node') : listNodes(names);
   const left =
     etaMs === undefined && done < total ? 'time left not known' : `about ${formatElapsed(etaMs ?? 0)} left`;
   const isOnTime = ['ok', 'starting', 'unknown'].includes(headline.verdict);
+  const holder = nodes.find(({ node }) => node === heldBy?.node);
+  const log = holder?.at && entryLog(cluster, holder.node, holder.at);
+  const note = log === undefined ? !isOnTime && headline.cause : `Log of ${holder?.at?.name}: ${log}`;
   return (
     <>
       <Progress verdict={isOnTime ? 'starting' : 'late'} share={done / total}>
@@ -87,7 +92,7 @@ const Boot = () => {
       </Progress>
       <Line>{heldBy && <Label>Waiting for {heldBy.words}</Label>}</Line>
       <Quorums paddingLeft={3} />
-      <Line>{!isOnTime && <Label tone="late">{headline.cause}</Label>}</Line>
+      <Line>{note && <Label tone={isOnTime ? 'plain' : 'late'}>{note}</Label>}</Line>
     </>
   );
 };

@@ -2,7 +2,6 @@
 
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { Theme, Tone } from '../../hooks/screen/theme.ts';
-import { messageOf } from '../../logs/error-line.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { fieldsOf, valuesOf } from '../../model/checks/kinds.ts';
 import type {
@@ -108,7 +107,7 @@ export const stepStatus = (
   if (state?.state === 'held') return { verdict: 'blocked', words: `waits for ${unitLabel(state.by ?? '')}` };
   const log = cluster.causes.find((cause) => hasSubject(cause, stepSubject(step, node)))?.log;
   const verdict = state?.state === 'late' ? 'late' : 'down';
-  if (state !== undefined) return { verdict, words: log ? messageOf(log) : reasonText(state.reason) };
+  if (state !== undefined) return { verdict, words: log ?? reasonText(state.reason) };
   const unit = cluster.nodes.get(node)?.reachable ? unitOn(cluster, node, step.unit) : undefined;
   if (unit && (isUp(unit) || isStartDone(unit))) return { verdict: 'ok', words: 'done' };
   if (unit && phaseOf(unit) === 'starting') return { verdict: 'starting', words: 'running' };

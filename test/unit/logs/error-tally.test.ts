@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Span } from '../../../src/logs/episodes.ts';
-import { countLine, repeatingErrors, type Tally } from '../../../src/logs/error-tally.ts';
+import { countLines, repeatingErrors, type Tally } from '../../../src/logs/error-tally.ts';
 
 const [MINUTE, HOUR, NOW] = [60, 3600, 200_000];
 const FULL = 'FATAL: sorry, too many clients already';
@@ -22,7 +22,7 @@ const tallyOf = (
 ): Tally => {
   const tally = { series: new Map(), ordinary: new Map(), past: { fromMs: (NOW - knownS) * 1000, unread } };
   for (const line of lines.toSorted((one, other) => one.atMs - other.atMs))
-    countLine(tally, { unit: 'db.service', priority: 6, from: 'unit', ...line });
+    countLines(tally, [{ unit: 'db.service', priority: 6, from: 'unit', ...line }]);
   return tally;
 };
 const errorsOf = (...given: Parameters<typeof tallyOf>) => repeatingErrors(tallyOf(...given), NOW * 1000);

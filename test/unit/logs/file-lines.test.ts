@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { appendBatches, EMPTY_LOG } from '../../../src/logs/buffer.ts';
-import { messageOf } from '../../../src/logs/error-line.ts';
 import { fileEntries, recordable } from '../../../src/logs/file-lines.ts';
+import { messageOf } from '../../../src/logs/message.ts';
 
 const AT = Date.parse('2026-12-09T18:01:02Z');
 const FILE = { path: '/var/log/a.log', unit: 'a.service', writtenMs: AT + 100_000, zone: '+0100' };

@@ -2,7 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { knownFailure, obstacleOf } from '../../../src/diagnose/steps/obstacles.ts';
 import { errorLine } from '../../../src/logs/deciding-line.ts';
-import { ERROR_PATTERNS, knownLine } from '../../../src/logs/known-errors.ts';
+import { ERROR_PATTERNS, knownRecord } from '../../../src/logs/known-errors.ts';
+import { recordsOf } from '../../../src/logs/records.ts';
 import type { LogLine } from '../../../src/model/observation.ts';
 import { READ_LOG } from '../../helpers/screen-text.ts';
 import { unit } from '../diagnose/world.ts';
@@ -11,6 +12,8 @@ const line = (text: string, name = 'db.service', from: LogLine['from'] = 'unit')
   ...{ unit: name, atMs: 0, priority: 6, invocation: 'a' },
   ...{ text, from },
 });
+
+const knownLine = (lines: readonly LogLine[]) => knownRecord(recordsOf(lines));
 
 const REMOVED = 'the member has been permanently removed from the cluster';
 const MESSAGES = [

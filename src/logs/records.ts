@@ -1,0 +1,247 @@
+/**
+ * Groups log lines into records. A stack trace or a report of several lines is one record, also if every line repeats
+ * the time, process id, level and logger. The lines have lost their indentation, so their words decide. Pure.
+ */
+
+import type { LogLine } from '../model/observation.ts';
+import { isError, isErrorText, levelOf, statesReason } from './error-line.ts';
+import { withoutPrefix } from './message.ts';
+import { INFO, TEXT_CHARS } from './model.ts';
+
+/**
+ * The fields are those of the line that has the message: the exception of a trace, the finding of a report, or else the
+ * first line. `messageOf(text)` is the text to quote. The priority is at least as bad as the level of the first line.
+ */
+export type LogRecord = LogLine & {
+  /** All lines of the record, oldest first. */
+  readonly lines: readonly LogLine[];
+  readonly isTrace: boolean;
+  /** The source line that has raised a Python exception. */
+  readonly source?: string;
+};
+
+/** The kinds of lines that a text alone identifies. The first pattern that matches the text after its prefix wins. */
+const PATTERNS = [
+  ['traceback', /^(?:\+ Exception Group )?Traceback \(most recent call last\):$/u],
+  ['python-frame', /^File "[^"]*", line \d/u],
+  ['chain', /^(?:During handling of the above|The above exception was the direct cause)/u],
+  ['caret', /^[~^][\s~^]*$/u],
+  // Java, Node.js, Ruby, PHP, Go and Erlang.
+  ['frame', /^at \S.*(?:[)\]]|:\d+)(?: \{)?$|^\.\.\. \d+ (?:more|common frames)|^from \S+:\d+:in /u],
+  ['frame', /^(?:PHP )?Stack ?trace\b.{0,20}:$|^#\d+ \S|^thrown in \//iu],
+  ['frame', /^goroutine \d+ .*\]:$|^\S+\.go:\d+(?: \+0x\w+)?$|^created by \S+\.|^\[signal SIG/u],
+  ['frame', /^(?:\(\w+ [\w.-]+\) )?\S+\.(?:exs?|erl):\d+: |^in (?:function|call from) +\w+:/u],
+  // PostgreSQL's details, SQLAlchemy's, and the properties that Node.js prints below an error.
+  ['detail', /^(?:STATEMENT|DETAIL|HINT|CONTEXT): {2}|^LINE \d+: |^\[SQL: |^\(Background on this error/u],
+  ['detail', /^(?!error)[a-z]\w*: (?:'[^']*'|-?\d+),?$|^Emitted '|^Suppressed: |^Node\.js v\d|^[\]}]+,?$/u],
+  ['location', /^in "[^"]*", line \d/u],
+  ['underline', /^(?:={3,}|-{3,})$/u],
+  ['item', /^\* /u],
+  ['heading', /^[^:]{1,80}:$|^[A-Z][A-Z ]{3,30}$/u],
+  ['question', /\?$/u],
+] as const;
+
+/** `empty`: the line has only a prefix. `cause`: Java's "Caused by". `source`: any other line within a traceback. */
+type Kind = (typeof PATTERNS)[number][0] | 'empty' | 'cause' | 'exception' | 'source' | 'text';
+
+/** A line, its text after the prefix, and its kind. */
+type Part = { readonly line: LogLine; readonly body: string; readonly kind: Kind };
+
+/** An exception that can be recognised outside of a traceback. */
+const EXCEPTION = /^(?:[\w$]+\.)*[\w$]*(?:Error|Exception)(?: \[\w+\])?(?:: |$)/u;
+/** The last line of a Python traceback, whose class may have any name. */
+const PYTHON_EXCEPTION = /^(?:(?:\w+\.)*[A-Z]\w*(?:: |$)|\w+(?:\.\w+)+: )/u;
+/** A function in a trace of Go: `main.(*Server).start(0xc000012345)`. */
+const GO_CALL = /^[\w./*()[\]-]+\([^()]*\)$/u;
+
+const kindOf = ({ text, from }: LogLine, body: string): Kind => {
+  if (from === 'systemd') return 'text';
+  if (body === '') return 'empty';
+  if (text.slice(0, -body.length).includes('Caused by:')) return 'cause';
+  if (EXCEPTION.test(body) || EXCEPTION.test(text)) return 'exception';
+  return PATTERNS.find(([, pattern]) => pattern.test(body))?.[0] ?? 'text';
+};
+
+/** The kept lines of a failing unit are grouped again at each evaluation. */
+const parts = new WeakMap<LogLine, Part>();
+
+const partOf = (line: LogLine): Part => {
+  const known = parts.get(line);
+  if (known !== undefined) return known;
+  const body = withoutPrefix(line.text);
+  const part = { line, body, kind: kindOf(line, body) };
+  parts.set(line, part);
+  return part;
+};
+
+/** The lines of one record follow each other within this time, ms. */
+const GAP_MS = 1000;
+/** Python quotes at most this many source lines for a frame. The limit keeps a broken traceback from hiding errors. */
+const SOURCE_LINES = 10;
+
+/** These lines mean nothing without the line that they belong to. */
+const FRAMES: readonly Kind[] = ['traceback', 'python-frame', 'chain', 'caret', 'frame', 'source'];
+const DEPENDENT: readonly Kind[] = [...FRAMES, 'detail', 'location', 'underline', 'empty'];
+
+/** Whether a Python traceback has begun, and its exception is still to come. */
+const awaitsException = (group: readonly Part[]): boolean => {
+  const last = group.slice(-SOURCE_LINES).findLast(({ kind }) => kind !== 'source' && kind !== 'caret');
+  return last?.kind === 'traceback' || last?.kind === 'python-frame';
+};
+
+/** The kind of a line within a Python traceback. */
+const inTraceback = (part: Part): Part => {
+  if (['python-frame', 'caret', 'exception'].includes(part.kind)) return part;
+  return { ...part, kind: PYTHON_EXCEPTION.test(part.body) ? 'exception' : 'source' };
+};
+
+/** Whether a line that could also stand alone continues the record. */
+const continuesError = ([first, ...rest]: readonly [Part, ...Part[]], { kind, line }: Part): boolean => {
+  const last = rest.findLast((part) => part.kind !== 'empty') ?? first;
+  const isBelowError = first.kind === 'item' || isError(first.line);
+  switch (kind) {
+    case 'traceback':
+      return last.kind === 'chain' || (isBelowError && !rest.some((part) => FRAMES.includes(part.kind)));
+    case 'exception':
+      // Node.js prints the source line and a caret first. A Java program logs its own words first.
+      return (
+        last.kind === 'caret' ||
+        (rest.length === 0 && first.kind === 'text' && isBelowError && levelOf(line.text) === undefined)
+      );
+    case 'item':
+    case 'heading':
+    case 'question':
+      return isBelowError || last.kind === 'heading' || last.kind === 'item';
+    default:
+      return last.kind === 'underline' && rest.at(-2)?.kind === 'heading';
+  }
+};
+
+/** The line as a further part of the record; undefined if it begins a new one. */
+const continuation = (group: readonly [Part, ...Part[]], part: Part): Part | undefined => {
+  const { line: before, kind: kindBefore } = group.at(-1) ?? group[0];
+  const { line, kind, body } = part;
+  const isSameRun = !line.invocation || !before.invocation || line.invocation === before.invocation;
+  if (line.from !== 'unit' || !isSameRun || Math.abs(line.atMs - before.atMs) > GAP_MS) return undefined;
+  if (awaitsException(group)) return inTraceback(part);
+  if (kindBefore === 'frame' && GO_CALL.test(body)) return { ...part, kind: 'frame' };
+  // A line of only "Error:" begins a record, and the next line has its message.
+  if (kind === 'empty' && /^error:?$/iu.test(line.text)) return undefined;
+  if (group.length === 1 && /^error:?$/iu.test(before.text))
+    return { ...part, kind: kind === 'text' ? 'exception' : kind };
+  const isDependent = kind === 'cause' || (kind !== 'traceback' && DEPENDENT.includes(kind));
+  return isDependent || continuesError(group, part) ? part : undefined;
+};
+
+/** The lines in groups, ordered by their first lines. The lines of several units or files may be interleaved. */
+const groupLines = (lines: readonly LogLine[]): readonly (readonly Part[])[] => {
+  const groups: Part[][] = [];
+  const open = new Map<string, [Part, ...Part[]]>();
+  for (const part of lines.map(partOf)) {
+    const writer = `${part.line.from} ${part.line.file ?? part.line.unit}`;
+    const group = open.get(writer);
+    const next = group && continuation(group, part);
+    if (next !== undefined) group?.push(next);
+    else {
+      const fresh: [Part] = [part];
+      groups.push(fresh);
+      open.set(writer, fresh);
+    }
+  }
+  return groups;
+};
+
+/** The last exception that gives a reason. Python prints the root cause first and Java last, and wrappers give none. */
+const exceptionOf = (group: readonly Part[]): Part | undefined => {
+  const exceptions = group.filter(({ kind }) => kind === 'exception' || kind === 'cause');
+  return (
+    exceptions.findLast(({ body }) => statesReason(body)) ??
+    exceptions.findLast(({ body }) => body.includes(' ')) ??
+    exceptions.at(-1)
+  );
+};
+
+/** The first error in a report's underlined section, with the next item. Earlier lists only name possible reasons. */
+const findingOf = (group: readonly Part[]): Part | undefined => {
+  const start = group.findIndex(({ kind }) => kind === 'underline');
+  const at = group.findIndex(
+    ({ kind, body }, index) => index > start && kind === 'item' && (isErrorText(body) || statesReason(body)),
+  );
+  const [item, next] = group.slice(at);
+  if (start === -1 || at === -1 || item === undefined) return undefined;
+  const heading = group.slice(start, at).findLast(({ kind }) => kind === 'heading')?.body ?? '';
+  const items = next?.kind === 'item' ? [item, next] : [item];
+  const text = `${heading} ${items.map(({ body }) => body.slice(2)).join('; ')}`.trim();
+  return { ...item, line: { ...item.line, text } };
+};
+
+/** The part that has the message; undefined if the group is only the rest of a record whose beginning is missing. */
+const messagePart = (group: readonly Part[]): Part | undefined => {
+  const [first, second] = group;
+  // The lines may begin at a source line in the middle of a traceback.
+  const isSource = second?.kind === 'caret' || second?.kind === 'python-frame';
+  const head = first === undefined || isSource || DEPENDENT.includes(first.kind) ? undefined : first;
+  return findingOf(group) ?? exceptionOf(group) ?? head;
+};
+
+const recordOf = (group: readonly Part[]): LogRecord | undefined => {
+  const message = messagePart(group);
+  if (message === undefined) return undefined;
+  const lines = group.map(({ line }) => line);
+  if (group.length === 1) return { ...message.line, lines, isTrace: false };
+  const at = group.indexOf(message);
+  const next = group[at + 1];
+  const before = group.slice(0, Math.max(0, at)).findLast(({ kind }) => kind !== 'caret');
+  const { priority, text } = lines[0] ?? message.line;
+  return {
+    ...message.line,
+    // A parser may print the location of an error on a line of its own.
+    text: next?.kind === 'location' ? `${message.line.text} ${next.body}` : message.line.text,
+    priority: Math.min(message.line.priority, priority, levelOf(text) ?? priority),
+    lines,
+    isTrace: group.some(({ kind }) => FRAMES.includes(kind)),
+    source: before?.kind === 'source' || before?.kind === 'text' ? before.body : undefined,
+  };
+};
+
+/** The records of these lines. Both are oldest first. Frames whose message is not among the lines give no record. */
+export const recordsOf = (lines: readonly LogLine[]): readonly LogRecord[] =>
+  groupLines(lines).flatMap((group) => recordOf(group) ?? []);
+
+/** The line with the exception, if the text has several lines that hold a stack trace; otherwise undefined. */
+export const exceptionIn = (text: string): string | undefined => {
+  if (!text.includes('\n')) return undefined;
+  const entry = { unit: '', atMs: 0, priority: INFO, from: 'unit' } as const;
+  const lines = text.split('\n').map((line) => ({ ...entry, text: line.trim().slice(0, TEXT_CHARS) }));
+  return recordsOf(lines).find(({ isTrace }) => isTrace)?.text;
+};
+
+/** Filters lines by whole records, so that the remaining lines give the same records again. */
+export const filterRecords = (
+  lines: readonly LogLine[],
+  isKept: (record: LogRecord) => boolean,
+): readonly LogLine[] => {
+  const kept = new Set(recordsOf(lines).flatMap((record) => (isKept(record) ? record.lines : [])));
+  return lines.filter((line) => kept.has(line));
+};
+
+/** A long trace keeps this many lines at each end. */
+const END_LINES = 8;
+
+/**
+ * Leaves out the frames in the middle of long stack traces. Few lines of a unit are kept, and the frames would displace
+ * the message. The log view reads the journal itself, and shows all frames.
+ */
+export const withShortTraces = (lines: readonly LogLine[]): readonly LogLine[] => {
+  const omitted = new Set<LogLine>();
+  for (const group of groupLines(lines)) {
+    // The frame before a line that stays is kept, so that the line is recognised again.
+    let isFrameNeeded = true;
+    for (const { line, kind } of group.slice(END_LINES, -END_LINES).toReversed()) {
+      const isFrame = ['python-frame', 'frame', 'source', 'caret'].includes(kind);
+      if (isFrame && !isFrameNeeded) omitted.add(line);
+      isFrameNeeded = !isFrame || (isFrameNeeded && (kind === 'source' || kind === 'caret'));
+    }
+  }
+  return omitted.size === 0 ? lines : lines.filter((line) => !omitted.has(line));
+};

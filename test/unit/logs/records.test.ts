@@ -1,0 +1,209 @@
+/** The fixtures are the output of real programs, most of them from Debian 12. */
+
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { LOG_LINES_KEPT } from '../../../src/facts/pushed-events.ts';
+import { errorLine, recordToShow } from '../../../src/logs/deciding-line.ts';
+import { mayExplain } from '../../../src/logs/error-line.ts';
+import { countLines } from '../../../src/logs/error-tally.ts';
+import { messageOf } from '../../../src/logs/message.ts';
+import { filterRecords, recordsOf, withShortTraces } from '../../../src/logs/records.ts';
+import type { LogLine, UnitFacts } from '../../../src/model/observation.ts';
+import { parseJournalLine } from '../../../src/observe/systemd/journal-line.ts';
+import { unit } from '../diagnose/world.ts';
+
+const output = (name: string): string =>
+  readFileSync(new URL(`../../fixtures/logs/${name}.txt`, import.meta.url), 'utf8');
+
+const entry = (message: string, atMs = 0): readonly LogLine[] => {
+  const fields = {
+    MESSAGE: message,
+    PRIORITY: '6',
+    __REALTIME_TIMESTAMP: `${atMs * 1000}`,
+    _SYSTEMD_UNIT: 'join.service',
+    _SYSTEMD_INVOCATION_ID: 'a',
+  };
+  const line = parseJournalLine(JSON.stringify(fields), new Set(['join.service']))?.line;
+  return line === undefined ? [] : [line];
+};
+
+/** The lines as the journal delivers them. Each text is written two seconds after the one before. */
+const logged = (...texts: readonly string[]): readonly LogLine[] =>
+  texts.flatMap((text, at) => text.split('\n').flatMap((line) => entry(line, 2000 * at)));
+
+/** The lines that remain in the facts. */
+const kept = (lines: readonly LogLine[]) => withShortTraces(lines).slice(-LOG_LINES_KEPT);
+
+const step = (facts: Partial<UnitFacts> = {}): UnitFacts =>
+  unit('join', {
+    type: 'oneshot',
+    active: 'failed',
+    sub: 'failed',
+    result: 'exit-code',
+    exitCode: 1,
+    invocation: 'a',
+    ...facts,
+  });
+
+const QUOTES = [
+  ['python-prefixed', "RuntimeError: Access denied for user 'app'"],
+  ['python-chained', 'URLError: <urlopen error [Errno 111] Connection refused>'],
+  ['keystone', `OperationalError: (1045, "Access denied for user 'keystone'@'localhost' (using password: `],
+  ['java', 'ConnectException: Connection refused'],
+  ['node', "ENOENT: no such file or directory, open '/etc/app/secret.key'"],
+  ['php', 'RuntimeException: the table users is missing in /tmp/m.php:1'],
+  ['psql', 'psql: error: connection to server at "127.0.0.1", port 9 failed: Connection refused'],
+  ['curl', 'curl: (7) Failed to connect to 127.0.0.1 port 9'],
+  ['redis-cli', 'NOAUTH Authentication required.'],
+  ['mariadb-client', "1045 (28000): Access denied for user 'app'@'localhost'"],
+  ['mariadb', "Can't start server: Bind on TCP/IP port. Got error: 98: Address already in use"],
+  ['etcdctl-exists', 'etcdserver: Peer URLs already exists'],
+  [
+    'etcdctl',
+    'retrying of unary invoker failed: latest balancer error: all SubConns are in TransientFailure (127.0.0.1:9)',
+  ],
+  ['etcd-join', 'etcdmain: cannot fetch cluster info from peer urls'],
+  [
+    'rabbitmqctl-cookie',
+    'hare@node01: TCP connection succeeded but Erlang distribution failed; suggestion: check if the Erlang cookie',
+  ],
+  ['rabbitmqctl-name', 'rabbit@node09: unable to connect to epmd (port 4369) on node09: nxdomain'],
+  ['rabbitmqctl-running', "this command requires the 'rabbit' app to be stopped on the target node."],
+] as const;
+
+describe.each(QUOTES)('the output of %s', (name, quote) => {
+  const text = output(name);
+  const quoteOf = (facts: UnitFacts, lines: readonly LogLine[]) =>
+    errorLine(facts, kept(lines))?.slice(0, quote.length);
+  const attempts = [27, 28, 29].map((count) => `${text}attempt ${count} failed, retrying`);
+
+  it('is quoted with its error', () => {
+    expect(quoteOf(step(), logged(text))).toBe(quote);
+  });
+
+  it.each(['giving up after 30 tries', 'failed', 'ERROR: could not join the cluster'])(
+    'is quoted instead of the last words of a retry loop: %s',
+    (last) => {
+      expect(quoteOf(step(), logged(...attempts, last))).toBe(quote);
+    },
+  );
+
+  it('is quoted instead of the error of a wait that has ended', () => {
+    const waits = Array.from({ length: 3 }, () => 'nc: connect to node01 port 22: Connection refused');
+    expect(quoteOf(step(), logged(...waits, text))).toBe(quote);
+  });
+
+  it('is quoted while the retry loop hangs, and after its start timeout', () => {
+    const running = step({ active: 'activating', sub: 'start', result: 'success' });
+    expect(quoteOf(running, logged(...attempts))).toBe(quote);
+    expect(quoteOf(step({ result: 'timeout' }), logged(...attempts, 'Terminated'))).toBe(quote);
+  });
+});
+
+describe('a stack trace', () => {
+  it.each(['python-prefixed', 'python-chained', 'java', 'php'])('is one record: %s', (name) => {
+    const records = recordsOf(logged(output(name)));
+    expect(records.filter(mayExplain)).toMatchObject([{ isTrace: true }]);
+    expect(records.length).toBeLessThanOrEqual(2);
+  });
+
+  it('is quoted with its exception, wherever the kept lines begin', () => {
+    const lines = logged(output('python-prefixed'));
+    const quotes = lines.slice(0, -1).map((_, at) => errorLine(step(), lines.slice(at)));
+    expect(new Set(quotes)).toEqual(new Set(["RuntimeError: Access denied for user 'app'"]));
+  });
+
+  it('does not displace a message that precedes its frames', () => {
+    const frames = 'at com.example.Join.run(Join.java:12)\n'.repeat(200);
+    const lines = logged(`java.sql.SQLException: no suitable driver\n${frames}`);
+    expect(errorLine(step(), kept(lines))).toBe('SQLException: no suitable driver');
+  });
+
+  it('gives the same record after the ordinary lines have been removed', () => {
+    const lines = filterRecords(logged(output('python-chained')), mayExplain);
+    expect(recordsOf(lines)).toMatchObject([{ text: expect.stringContaining('URLError'), isTrace: true }]);
+  });
+
+  it('keeps its exception when it is one journal entry', () => {
+    expect(errorLine(step(), entry(output('python-chained')))).toContain('Connection refused');
+  });
+
+  it('counts as one error', () => {
+    const tally = { series: new Map(), ordinary: new Map() };
+    countLines(tally, logged(output('python-prefixed')));
+    expect([...tally.series.keys()]).toEqual(['*', 'RuntimeError Access denied for user app']);
+  });
+
+  it('of Go is quoted with its panic', () => {
+    const panic = [
+      'panic: runtime error: index out of range [3] with length 3',
+      'goroutine 1 [running]:',
+      'main.(*Store).failIfMissing(0xc000012345)',
+      '\t/src/store.go:12 +0x1d',
+      'main.main()',
+      '\t/src/main.go:7 +0x2a',
+    ];
+    const records = recordsOf(logged(panic.join('\n')));
+    expect(records.map(({ text }) => messageOf(text))).toEqual([
+      'runtime error: index out of range [3] with length 3',
+    ]);
+  });
+
+  it('ends at a pause, and is not continued by another unit', () => {
+    const begun = 'Traceback (most recent call last):\n  File "/opt/a.py", line 1, in <module>';
+    expect(recordsOf(logged(begun, 'disk is full'))).toMatchObject([{ text: 'disk is full' }]);
+    const other = entry('disk is full').map((line) => ({ ...line, unit: 'db.service' }));
+    expect(recordsOf([...logged(begun), ...other])).toMatchObject([{ text: 'disk is full' }]);
+  });
+});
+
+describe('the choice of a record', () => {
+  const server = step({ type: 'notify' });
+
+  it('prefers an error to a warning of the start, however many lines follow', () => {
+    const notes = Array.from({ length: 12 }, () => '[Warning] could not flush a buffer');
+    const lines = logged(
+      '[Warning] failed to open the plugin: not found',
+      '[ERROR] InnoDB is damaged',
+      ...notes,
+    );
+    expect(errorLine(server, lines)).toBe('InnoDB is damaged');
+  });
+
+  it('takes the last words of a script that reports no error', () => {
+    expect(errorLine(step(), logged('checking', 'node02 has no licence', 'exiting'))).toBe(
+      'node02 has no licence',
+    );
+  });
+
+  it('takes the line at which a step hangs, and not an error that it got past', () => {
+    const lines = logged(output('psql'), output('psql'), 'waiting for the lock on table users');
+    expect(errorLine(step({ result: 'timeout' }), lines)).toBe('waiting for the lock on table users');
+    expect(recordToShow(undefined, lines)?.text).toBe('waiting for the lock on table users');
+  });
+
+  it('takes the line after an "Error:" that stands alone', () => {
+    const lines = logged('Clustering node a with b\nError:\n{:inconsistent_cluster, :b}', 'failed');
+    expect(errorLine(step(), lines)).toBe('{:inconsistent_cluster, :b}');
+  });
+});
+
+const ID = '4f8a1c2e9b7d4e6f8a1c2e9b7d4e6f8a';
+const REQUEST = 'req-4f8a1c2e-9b7d-4e6f-8a1c-2e9b7d4e6f8a';
+
+it.each([
+  `2026-12-31 07:59:16.194 1191 ERROR glance.api.v2.image_data [None ${REQUEST} ${ID} ${ID} - - default default] %`,
+  `1191 WARNING keystone.server.flask.application [${REQUEST} - - - - - -] %`,
+  '2026-12-31T07:59:16.194Z ERROR 7 --- [           main] o.s.boot.SpringApplication               : %',
+  '07:59:16.194 [main] ERROR com.example.Store - %',
+  '2026-12-31 07:59:16,194 - store - ERROR - %',
+  'ERROR:store.disk:%',
+  'E1231 07:59:16.194000       7 store.go:12] %',
+  '7:M 31 Dec 2026 07:59:16.194 # %',
+  '2026-12-31 07:59:16.194000+00:00 [error] <0.230.0> %',
+  `ERROR request_id=${ID} %`,
+  `level=error trace=${ID} msg="%"`,
+])('the message is only the end of %s', (template) => {
+  const message = 'Permission to write the image denied';
+  expect(messageOf(template.replace('%', message))).toBe(message);
+});
