@@ -26,7 +26,8 @@ const DETAIL = / .*: \S|\(\d+\)|["'`]\S+["'`]|\s\/\w/u;
 /** 0: the message says only that something has failed. 1: it says what has failed. 2: it also gives a reason or detail. */
 const specificityOf = ({ text, isTrace }: LogRecord): number => {
   const message = messageOf(text);
-  if (isTrace || statesReason(message) || (hasFields(text) && levelOf(text) === ERROR)) return 2;
+  const isStructuredError = hasErrorField(text) || (hasFields(text) && levelOf(text) === ERROR);
+  if (isTrace || isStructuredError || statesReason(message)) return 2;
   const words = templateOf(message).split(' ');
   if (RETRY_LOOP.test(message) || words.every((word) => word === '' || OUTCOME_WORD.test(word))) return 0;
   return DETAIL.test(message) ? 2 : 1;

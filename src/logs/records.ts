@@ -51,8 +51,8 @@ type Part = { readonly line: LogLine; readonly body: string; readonly kind: Kind
 const EXCEPTION = /^(?:[\w$]+\.)*[\w$]*(?:Error|Exception)(?: \[\w+\])?(?:: |$)/u;
 /** The last line of a Python traceback, whose class may have any name. */
 const PYTHON_EXCEPTION = /^(?:(?:\w+\.)*[A-Z]\w*(?:: |$)|\w+(?:\.\w+)+: )/u;
-/** A function in a trace of Go: `main.(*Server).start(0xc000012345)`. */
-const GO_CALL = /^[\w./*()[\]-]+\([^()]*\)$/u;
+/** A line of source code, or a function in a trace of Go: `main.(*Server).start(0xc000012345)`. */
+const CALL = /^[\w./*()[\]-]+\([^()]*\)$/u;
 
 const kindOf = ({ text, from }: LogLine, body: string): Kind => {
   if (from === 'systemd') return 'text';
@@ -68,7 +68,7 @@ const parts = new WeakMap<LogLine, Part>();
 const partOf = (line: LogLine): Part => {
   const known = parts.get(line);
   if (known !== undefined) return known;
-  const body = withoutPrefix(line.text);
+  const body = withoutPrefix(line.text.trim());
   const part = { line, body, kind: kindOf(line, body) };
   parts.set(line, part);
   return part;
@@ -103,9 +103,10 @@ const continuesError = ([first, ...rest]: readonly [Part, ...Part[]], { kind, li
     case 'traceback':
       return last.kind === 'chain' || (isBelowError && !rest.some((part) => FRAMES.includes(part.kind)));
     case 'exception':
-      // Node.js prints the source line and a caret first. A Java program logs its own words first.
+      // A source line, perhaps with a caret, may come first. A Java program logs its own words first.
       return (
         last.kind === 'caret' ||
+        (rest.length === 0 && CALL.test(first.body)) ||
         (rest.length === 0 && first.kind === 'text' && isBelowError && levelOf(line.text) === undefined)
       );
     case 'item':
@@ -124,7 +125,7 @@ const continuation = (group: readonly [Part, ...Part[]], part: Part): Part | und
   const isSameRun = !line.invocation || !before.invocation || line.invocation === before.invocation;
   if (line.from !== 'unit' || !isSameRun || Math.abs(line.atMs - before.atMs) > GAP_MS) return undefined;
   if (awaitsException(group)) return inTraceback(part);
-  if (kindBefore === 'frame' && GO_CALL.test(body)) return { ...part, kind: 'frame' };
+  if (kindBefore === 'frame' && CALL.test(body)) return { ...part, kind: 'frame' };
   // A line of only "Error:" begins a record, and the next line has its message.
   if (kind === 'empty' && /^error:?$/iu.test(line.text)) return undefined;
   if (group.length === 1 && /^error:?$/iu.test(before.text))

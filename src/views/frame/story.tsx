@@ -27,7 +27,7 @@ import { Region, Row } from '../parts/boxes.tsx';
 import { Glyph } from '../parts/status.tsx';
 import { Cell, Label, Span } from '../parts/text.tsx';
 import { Quorums } from '../quorums.tsx';
-import { width } from '../text.ts';
+import { width, wrapTo } from '../text.ts';
 import { actionVerdict } from '../verdict-words.ts';
 
 /** The sentence has a minimum width, so that the bar does not move when a number gains a digit. */
@@ -81,10 +81,11 @@ const Boot = () => {
   const bootingNodes = names.length > 1 ? plural(names.length, 'node') : listNodes(names);
   const left =
     etaMs === undefined && done < total ? 'time left not known' : `about ${formatElapsed(etaMs ?? 0)} left`;
+  const { columns } = useViewport();
   const isOnTime = ['ok', 'starting', 'unknown'].includes(headline.verdict);
   const holder = nodes.find(({ node }) => node === heldBy?.node);
   const log = holder?.at && entryLog(cluster, holder.node, holder.at);
-  const note = log === undefined ? !isOnTime && headline.cause : `Log of ${holder?.at?.name}: ${log}`;
+  const note = log === undefined ? [isOnTime ? '' : headline.cause] : wrapTo(`Log: ${log}`, columns - 4, 2);
   return (
     <>
       <Progress verdict={isOnTime ? 'starting' : 'late'} share={done / total}>
@@ -92,7 +93,9 @@ const Boot = () => {
       </Progress>
       <Line>{heldBy && <Label>Waiting for {heldBy.words}</Label>}</Line>
       <Quorums paddingLeft={3} />
-      <Line>{note && <Label tone={isOnTime ? 'plain' : 'late'}>{note}</Label>}</Line>
+      {note.map((text) => (
+        <Line key={text ?? ''}>{text && <Label tone={isOnTime ? 'plain' : 'late'}>{text}</Label>}</Line>
+      ))}
     </>
   );
 };

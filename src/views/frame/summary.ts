@@ -78,12 +78,18 @@ const causeText = (
   return dotted(where, [state, log].filter(Boolean).join(': '), details.includes('age') ? since : '');
 };
 
-/** A cause with as many details as fit. */
-const fittedCause = (parts: CauseParts, fits: (text: string) => boolean): string => {
+/** A cause with as many details as fit. `isNamedAbove` lets a long error take the room of the cause's name, too. */
+const fittedCause = (parts: CauseParts, isNamedAbove: boolean, fits: (text: string) => boolean): string => {
   const details = [...DETAILS];
   while (details.length > 0 && !fits(causeText(parts, details))) details.shift();
-  return causeText(parts, details);
+  const text = causeText(parts, details);
+  return isNamedAbove && !fits(text) ? (parts.log ?? text) : text;
 };
+
+/** Whether the cause is a first-boot step, whose name tends to be long, and the sentence shows its name and nodes. */
+const isStepNamedIn = (sentence: string, { id, where }: CauseParts, { causes }: Cluster): boolean =>
+  causes.some((cause) => cause.id === id && cause.kind === 'step') &&
+  where.split(' ').every((word) => sentence.includes(word));
 
 /** Returns the causes outside maintenance. The others are represented by the note on their maintenance. */
 const openCauses = ({ causes, headline }: Cluster): readonly CauseParts[] =>
@@ -180,10 +186,13 @@ export const summaryOf = (state: AppState, columns: number, rows: number): Summa
   for (const cause of causes) extend(cause, causeText(cause.parts, ['age']));
 
   const labelled = (item: Item, text?: string) => ({ label: item.label, lines: linesOf(item, text) });
+  const shownSentence = linesOf(sentence).join(' ');
   const causeNotes = causes.map((cause) =>
     labelled(
       cause,
-      fittedCause(cause.parts, (text) => fits(cause, text)),
+      fittedCause(cause.parts, isStepNamedIn(shownSentence, cause.parts, cluster), (text) =>
+        fits(cause, text),
+      ),
     ),
   );
   // The second sentence lists what still works. Its first words alone would read as further failures.

@@ -86,7 +86,7 @@ describe('a line of journalctl -o json', () => {
     for (const none of ['', '\n', 7, true, {}, [], [{}], [[['deep']]], [300], undefined]) {
       expect(text(none)).toBeUndefined();
     }
-    expect(text('x'.repeat(100_000))).toHaveLength(300);
+    expect(text('x'.repeat(100_000))).toHaveLength(500);
   });
 
   it('needs a valid time, and has one of eight priorities', () => {

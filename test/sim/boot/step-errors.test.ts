@@ -1,0 +1,50 @@
+/** Tests that the real error of a first-boot step reaches the header of a small terminal, and the commands. */
+
+import { readFileSync } from 'node:fs';
+import { expect, it, onTestFinished } from 'vitest';
+import { simulate } from '../harness/simulated.ts';
+
+const [NODE, STEP] = ['node03', 'flaredb-cluster-join.service'];
+const SMALL = { columns: 80, rows: 24 };
+
+/** A first boot in which each run of a step logs the output of a real program, and gives up after `afterMs`. */
+const bootWith = (fixture: string, afterMs: number) => {
+  const simulation = simulate({ scenario: 'first-boot' });
+  const { world, clock, wires } = simulation;
+  const output = readFileSync(new URL(`../../fixtures/logs/${fixture}.txt`, import.meta.url), 'utf8');
+  const line = 'giving up after 30 tries';
+  world.inject({ kind: 'exits', node: NODE, unit: STEP, code: 1, afterMs, line, kills: false });
+  const runs = new Set(['', undefined]);
+  const stop = clock.every(500, () => {
+    wires.runner.sync();
+    const run = world.node(NODE)?.manager?.unit(STEP)?.invocation;
+    if (runs.has(run)) return;
+    runs.add(run);
+    for (const text of output.split('\n')) world.log(NODE, STEP, text);
+  });
+  onTestFinished(stop);
+  return simulation;
+};
+
+/** The header's text, without its line breaks. */
+const headerOf = (screen: string): string =>
+  screen.split('\n').slice(0, 7).join(' ').replaceAll(/\s+/gu, ' ');
+
+it.each([
+  ['keystone', "Access denied for user 'keystone'@'localhost'"],
+  ['rabbitmqctl-cookie', 'Erlang distribution failed; suggestion: check if the Erlang cookie'],
+])('the header, status and wait quote the error of %s', async (fixture, error) => {
+  const { clock, open, run } = bootWith(fixture, 3000);
+  await clock.advance(200_000);
+  const screen = await open([], SMALL);
+  const text = await screen.until(/flaredb-cluster-join on node03 failed.*cause .*(?:Operational|hare@)/su);
+  expect(headerOf(text)).toContain(error);
+  expect((await run('status')).stdout).toContain(error);
+  expect((await run('wait', '--for', 'ready', '--timeout', '20s')).stdout).toContain(error);
+});
+
+it('the header quotes a step that hangs', async () => {
+  const screen = await bootWith('psql', 3_600_000).open([], SMALL);
+  const text = await screen.until(/Waiting for flaredb-cluster-join on node03.*Log: psql/su);
+  expect(headerOf(text)).toContain('port 9 failed: Connection refused');
+});
