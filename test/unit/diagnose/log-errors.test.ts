@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { headlineClues } from '../../../src/diagnose/clues/clues.ts';
 import type { RepeatingError } from '../../../src/model/log.ts';
 import { topologyOf } from './shop.ts';
-import { judged, looked, rounds, START, seen, unit, worldOf } from './world.ts';
+import { judged, looked, rounds, START, seen, silentOn, unit, worldOf } from './world.ts';
 
 const SERVICES = ['web', 'database', 'worker'];
 const site = topologyOf(`
@@ -69,6 +69,28 @@ test('a new line that is no error is a clue only if it began with the fault', ()
   ];
   expect(quotedIn(errors)).toEqual(['worker']);
   expect(judgedWith(errors, []).findings).toEqual([]);
+});
+
+test('an error that began long before the fault is not quoted', () => {
+  const errors = [
+    error('worker', 'ERROR: no queue'),
+    error('database', 'ERROR:  no column', { sinceMs: START - 600_000 }),
+  ];
+  expect(quotedIn(errors)).toEqual(['worker']);
+});
+
+test('a line that is no error is not quoted for a fault of unknown age', () => {
+  const world = rounds(worldOf(1), 8, silentOn('iam@node01'));
+  const ordinary = { isNew: false, isOrdinary: true, sinceMs: START - 600_000 };
+  const errors = [error('flaredb', 'received request', ordinary), error('chainfire', 'ERROR: no lease')];
+  const cluster = judged(
+    seen(world, [
+      { kind: 'link', node: 'node01', link: { state: 'up', sinceMs: START } },
+      { kind: 'logErrors', node: 'node01', answer: { errors } },
+    ]),
+  );
+  const quotes = headlineClues(cluster).filter(({ label }) => label === 'log');
+  expect(quotes).toMatchObject([{ text: expect.stringContaining('no lease') }]);
 });
 
 test.each([
