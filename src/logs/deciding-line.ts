@@ -21,7 +21,7 @@ const OUTCOME_WORD =
 /** A script reports on its retry loop. */
 const RETRY_LOOP = /\b(?:giving up|gave up|retry(?:ing)?|trying again|attempts?|tries|retries)\b/iu;
 /** A detail after a colon, an error code, a quoted name or a path. A program's own name before a colon is none. */
-const DETAIL = / .*: \S|\(\d+\)|["'`]\S+["'`]|\s\/\w/u;
+const DETAIL = / .{0,200}: \S|\(\d+\)|["'`]\S{1,200}["'`]|\s\/\w/u;
 
 /** 0: the message says only that something has failed. 1: it says what has failed. 2: it also gives a reason or detail. */
 const specificityOf = ({ text, isTrace }: LogRecord): number => {

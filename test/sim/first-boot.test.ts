@@ -34,7 +34,7 @@ describe('the console', () => {
     const screen = await simulation.open([], SMALL);
     await screen.until(/FlareDB has not joined on node03/u);
     const press = walk('docs/first-boot.md', screen);
-    await press('5', /flaredb-cluster-join fail\w+, exit 1.*ERROR join refused by leader/su);
+    await press('5', /flaredb-cluster-join fail\w+, exit 1.* log +\S+ +join refused by leader/su);
     await press('n', /❯✖ flaredb-cluster-join/u);
     await press('1', /flaredb .*\n.*cluster-join +✖/u);
     await press('n', /❯\W+cluster-join/u);

@@ -5,7 +5,7 @@
 
 import type { ClusterHealth, InstanceState, ServiceState } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
-import { hasSubject, instanceSubject, type Subject, subjectName, subjectNode } from '../../model/finding.ts';
+import { hasSubject, instanceSubject, subjectName } from '../../model/finding.ts';
 import { explainedBy, instancesAmong, isOutOfReach, isUnhealthy, membersOf } from '../../model/lookup.ts';
 import { maintenanceFor } from '../../model/maintenance.ts';
 import { unanimous } from '../../model/pick.ts';
@@ -49,24 +49,14 @@ const causesOfService = (
   return ownCause ? [ownCause] : members.flatMap((member) => traced.get(member) ?? []);
 };
 
-/** The first of the subjects' differing messages, with its node. */
-const firstWithNode = (
-  subjects: readonly Subject[],
-  logs: readonly (string | undefined)[],
-): string | undefined =>
-  subjects.flatMap((subject, at) =>
-    logs[at] === undefined ? [] : `${subjectNode(subject)}: ${logs[at]}`,
-  )[0];
-
-/** Adds the message that the detector's `inspect` finds, and the obstacle and guess on which all subjects agree. */
+/** Adds the log line, obstacle and guess that the detector's `inspect` finds, where all subjects agree on them. */
 const inspected = (detection: Detected, cluster: ClusterHealth): Detected => {
   const { inspect } = detection.detector;
   if (inspect === undefined) return detection;
   const results = detection.subjects.map((subject) => inspect(subject, cluster));
-  const logs = results.map(({ log }) => log);
   return {
     ...detection,
-    log: commonLine(logs) ?? firstWithNode(detection.subjects, logs),
+    log: commonLine(results.map(({ log }) => log)),
     obstacle: detection.obstacle ?? unanimous(results.map(({ obstacle }) => obstacle)),
     guess: unanimous(results.map(({ guess }) => guess?.maybe)) === undefined ? undefined : results[0]?.guess,
   };

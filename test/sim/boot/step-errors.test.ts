@@ -48,11 +48,3 @@ it('the header quotes a step that hangs', async () => {
   const text = await screen.until(/Waiting for flaredb-cluster-join on node03.*Log: psql/su);
   expect(headerOf(text)).toContain('port 9 failed: Connection refused');
 });
-
-it('a step that fails with different errors on two nodes is quoted from the first', async () => {
-  const { world, clock, run } = bootWith('psql', 3000);
-  const line = 'the token has expired';
-  world.inject({ kind: 'exits', node: 'node02', unit: STEP, code: 1, afterMs: 3000, line, kills: false });
-  await clock.advance(200_000);
-  expect((await run('status')).stdout).toContain(`log: node02: ${line}`);
-});
