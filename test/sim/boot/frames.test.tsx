@@ -129,7 +129,7 @@ const SHOTS: readonly Shot[] = [
     name: 'first-boot-join-fails',
     store: () => bootAt(64_000, { scenario: 'join-failure' }),
     hasSnapshot: true,
-    shows: ['No other unit waits for it', 'ERROR join refused by leader'],
+    shows: ['No other unit waits for it', '14:02:30 join refused by leader'],
   },
   {
     name: 'step-rerun',

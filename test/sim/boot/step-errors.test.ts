@@ -13,7 +13,16 @@ const bootWith = (fixture: string, afterMs: number) => {
   const { world, clock, wires } = simulation;
   const output = readFileSync(new URL(`../../fixtures/logs/${fixture}.txt`, import.meta.url), 'utf8');
   const line = 'giving up after 30 tries';
-  world.inject({ kind: 'exits', node: NODE, unit: STEP, code: 1, afterMs, line, kills: false });
+  world.inject({
+    kind: 'exits',
+    node: NODE,
+    unit: STEP,
+    code: 1,
+    afterMs,
+    line,
+    kills: false,
+    heals: { by: 'reset-failed' },
+  });
   const runs = new Set(['', undefined]);
   const stop = clock.every(500, () => {
     wires.runner.sync();
