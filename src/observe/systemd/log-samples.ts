@@ -113,8 +113,8 @@ const failingUnits = ({ units = [], monotonicMs = 0 }: Partial<NodeUnits> = {}):
     .map(({ unit }) => unit);
 
 /**
- * Reads the last lines of each failing or unhealthy unit, once. A one-shot command has no journal feed, and all units
- * share the backlog of the console's feed, so a unit that logs much may have displaced these lines.
+ * Reads the last lines of each failing, unhealthy or late unit, once. A one-shot command has no journal feed, and all
+ * units share the backlog of the console's feed, so a unit that logs much may have displaced these lines.
  */
 export const backlogCollector = defineCollector({
   name: 'backlog',
@@ -125,8 +125,10 @@ export const backlogCollector = defineCollector({
   newState: () => new Set<string>(),
   read: async ({ shell, node, snapshot, cluster, sudo, isOnce }, alreadyRead) => {
     if (!isOnce && cluster?.facts.pushed.get(node.name)?.feeds.journal?.state !== 'live') return undefined;
+    const steps = cluster?.nodes.get(node.name)?.steps ?? [];
+    const lateSteps = steps.flatMap(({ unit, state }) => (state === 'late' ? unit : []));
     const wanted = new Set(
-      realNames(snapshot, [...failingUnits(snapshot), ...unhealthyUnits(cluster, node.name)]),
+      realNames(snapshot, [...failingUnits(snapshot), ...unhealthyUnits(cluster, node.name), ...lateSteps]),
     );
     const units = [...wanted.difference(alreadyRead)];
     if (units.length === 0) return undefined;
