@@ -9,7 +9,7 @@ import type { ProbeResult } from '../model/observation.ts';
 import { type Ask, type AskedNode, type ChosenCheck, isBadRequest, statusOf, WAYS } from './choose-checks.ts';
 import { configurationOn, isSiteName } from './configuration.ts';
 import type { DraftService, NodeFindings } from './draft.ts';
-import type { Site } from './node-answers.ts';
+import type { Site } from './found-unit.ts';
 
 /** Each site costs a request every few seconds. */
 const SITES_ASKED = 6;

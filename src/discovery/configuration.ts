@@ -11,7 +11,7 @@ import { killedAfter } from '../model/text/shell-quote.ts';
 import { isLoaded } from '../model/unit.ts';
 import { type Lines, numberedParts, parseParts, partsLine } from '../observe/systemd/parts.ts';
 import type { DraftService, NodeFindings } from './draft.ts';
-import type { Configuration, FoundUnit, Site, Upstream } from './node-answers.ts';
+import type { Configuration, FoundUnit, Site, Upstream } from './found-unit.ts';
 
 type Rules = NonNullable<KnownSoftware['configuration']>;
 

@@ -17,11 +17,11 @@ import { configurationQuery } from './configuration.ts';
 import { withoutOddNodes } from './describe.ts';
 import { doorsOf, portKey, portsIn, tryPort } from './doors.ts';
 import { type DraftService, draftOf, type Names, type NodeFindings } from './draft.ts';
+import type { FoundUnit } from './found-unit.ts';
 import { askGroup, type GroupAnswer, groupsIn, withMemberships } from './groups.ts';
 import { countedWays, isCounted, joined, withinCluster, withLater } from './later.ts';
 import {
   connectionsLine,
-  type FoundUnit,
   openPort,
   parseConnections,
   parseRunning,

@@ -5,6 +5,7 @@ import type { NodeName } from '../model/inventory.ts';
 import { systemdName } from '../model/topology/service-units.ts';
 import { isInactive, isRunning } from '../model/unit.ts';
 import type { HostPort } from '../observe/systemd/sockets.ts';
+import type { FoundUnit } from './found-unit.ts';
 import { type Groups, groupUnits, hasGroups, renamed, withoutGroup } from './group-units.ts';
 import {
   isCandidate,
@@ -16,7 +17,7 @@ import {
   isSystemDaemon,
   isWritten,
 } from './intent.ts';
-import type { FoundSockets, FoundUnit, Listener } from './node-answers.ts';
+import type { FoundSockets, Listener } from './node-answers.ts';
 import { type DraftStep, stepsIn, withRelationsOf } from './steps.ts';
 
 export type NodeFindings = {

@@ -3,7 +3,8 @@
 import type { NodeName } from '../model/inventory.ts';
 import type { UnitName } from '../model/topology.ts';
 import { isRunning } from '../model/unit.ts';
-import type { FoundSockets, FoundUnit } from './node-answers.ts';
+import type { FoundUnit } from './found-unit.ts';
+import type { FoundSockets } from './node-answers.ts';
 
 export type Group = {
   /** Stays the same while members come and go. */

@@ -15,7 +15,7 @@ import {
   isRunning,
   isStatic,
 } from '../model/unit.ts';
-import type { FoundUnit } from './node-answers.ts';
+import type { FoundUnit } from './found-unit.ts';
 
 /**
  * The daemons and timer jobs of the operating system, without instance. Only the name distinguishes them from other

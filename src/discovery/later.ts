@@ -6,8 +6,9 @@
 import { isUserUnit } from '../model/topology/service-units.ts';
 import { hasFailed, isRunning } from '../model/unit.ts';
 import { type NodeFindings, placesOf } from './draft.ts';
+import type { FoundUnit } from './found-unit.ts';
 import { isCandidate, isNotable, mayBeStep } from './intent.ts';
-import { type Ends, type FoundUnit, type Listener, openPort, runningUnit } from './node-answers.ts';
+import { type Ends, type Listener, openPort, runningUnit } from './node-answers.ts';
 import { withRelationsOf } from './steps.ts';
 
 const withListeners = (

@@ -7,7 +7,6 @@ import { isIP } from 'node:net';
 import * as z from 'zod';
 import { lineSchema, listenSchema, portSchema } from '../config/topology/fields.ts';
 import { managerByDropIns } from '../model/managers.ts';
-import type { ManagerName } from '../model/observation.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 import { killedAfter, remoteCommand } from '../model/text/shell-quote.ts';
 import { userUnit } from '../model/topology/service-units.ts';
@@ -15,82 +14,8 @@ import { isUnitName } from '../model/topology/unit-name.ts';
 import { marker, parseParts, partsLine } from '../observe/systemd/parts.ts';
 import { blocksIn, type Properties, pairsIn } from '../observe/systemd/properties.ts';
 import { type HostPort, parseSocketTable, type SocketRow } from '../observe/systemd/sockets.ts';
+import type { FoundUnit } from './found-unit.ts';
 import { servicesAmong } from './intent.ts';
-
-/** One block of a web server's configuration on one port. `address` is absent if the block listens on all addresses. */
-export type Site = {
-  readonly names: readonly string[];
-  readonly port: number;
-  readonly isTls: boolean;
-  readonly address?: string;
-};
-
-/** The destination of a proxy: a host, usually with a port, or the path of a Unix socket. */
-export type Upstream = { readonly host?: string; readonly port?: number; readonly path?: string };
-
-export type Configuration = {
-  readonly sites: readonly Site[];
-  readonly upstreams: readonly Upstream[];
-  /** The first file that exists, but that the account may not read. */
-  readonly unreadable?: string;
-};
-
-export type FoundUnit = {
-  readonly unit: string;
-  readonly description: string;
-  readonly type?: string;
-  /** `loaded`, `not-found`, `masked` … */
-  readonly load: string;
-  readonly active: string;
-  /** The `UnitFileState`: `enabled`, `disabled`, `static` … */
-  readonly unitFile: string;
-  /** The cluster manager that has installed a drop-in for the unit. */
-  readonly manager?: ManagerName;
-  /** The unit has run since the host was booted, and may run now. */
-  readonly hasRun: boolean;
-  /** When the unit last became active, in µs since the boot. A restart changes the value. */
-  readonly readyUs?: number;
-  /** The unit stays active after its process has ended, unless that fails. */
-  readonly remains: boolean;
-  /** The process ended by itself, soon and without an error: the unit has done its work, whatever its type is. */
-  readonly isDone: boolean;
-  /** The path of its unit file. */
-  readonly file: string;
-  /** The process still runs, but the unit file was deleted, so systemd reports none of the unit's settings. */
-  readonly runsWithoutFile?: true;
-  /** The files of systemd's own units are in `/etc`, too, as on NixOS. */
-  readonly areAllInEtc?: true;
-  /** The unit is activated by D-Bus and not by a target, so it may exit when it is idle. */
-  readonly isOnDemand?: true;
-  /** No unit requires or wants this unit, except possibly graphical.target. */
-  readonly isUnwanted?: true;
-  /** The units that want or require this one. */
-  readonly wantedBy: readonly string[];
-  /** The boot starts the unit, directly or through others. `servicesAmong` sets this. */
-  readonly isPulledIn?: true;
-  /** systemd has a queued or running job for the unit. */
-  readonly hasJob?: true;
-  /** The unit has `ExecStop=`, or is active and has processes. */
-  readonly hasSomethingToStop?: true;
-  /** The source from which a generator made that file: the description of a container, a script of `/etc/init.d`. */
-  readonly source: string;
-  /** The name of the program that it starts: `etcd`. */
-  readonly program: string;
-  /** The unit's data folder, guessed from the owners of the folders in `/var/lib`. */
-  readonly dataFolder?: string;
-  /** Absent if its configuration files are not known, or were not read. */
-  readonly configuration?: Configuration;
-  readonly isTransient: boolean;
-  /** The timers, sockets and paths that start it. */
-  readonly triggers: readonly string[];
-  /** systemd did not start it, because a `Condition…=` says that it has no work here. */
-  readonly isSkipped: boolean;
-  readonly requires: readonly string[];
-  readonly wants: readonly string[];
-  readonly after: readonly string[];
-  /** How long its last start took, ms; undefined for units that are active at once. */
-  readonly startMs?: number;
-};
 
 export type Listener = HostPort & { readonly unit: string; readonly protocol: 'tcp' | 'udp' };
 /** An open connection of a unit, which may be the client or the server. */

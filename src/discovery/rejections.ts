@@ -12,7 +12,7 @@ import { isJsonObject } from '../model/json.ts';
 import type { ProbeResult } from '../model/observation.ts';
 import { probeFailure } from '../observe/checks/failure.ts';
 import type { Prober } from '../observe/checks/prober.ts';
-import type { FoundUnit } from './node-answers.ts';
+import type { FoundUnit } from './found-unit.ts';
 
 type Probe = Prober['probe'];
 const resultSchema = z.custom<ProbeResult>((one) => isJsonObject(one) && isJsonObject(one.phases));

@@ -5,8 +5,8 @@
 
 import { hasFailed, isRunning } from '../model/unit.ts';
 import type { NodeFindings } from './draft.ts';
+import type { FoundUnit } from './found-unit.ts';
 import { isCandidate, isDaemon, isPulledInDaemon, mayBeStep } from './intent.ts';
-import type { FoundUnit } from './node-answers.ts';
 import type { DiscoveryResult } from './write-files.ts';
 
 /** Returns true while a service or a step of the node is queued or starting, and has not been up in this boot. */

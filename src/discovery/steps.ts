@@ -5,8 +5,8 @@ import { groupsOf } from '../model/pick.ts';
 import { sortByScores } from '../model/sort-by-scores.ts';
 import { closure } from '../model/topology/graph.ts';
 import { fits } from '../model/topology/service-units.ts';
+import type { FoundUnit } from './found-unit.ts';
 import { isWritten, mayBeStep } from './intent.ts';
-import type { FoundUnit } from './node-answers.ts';
 
 /** A one-shot unit that the boot runs to set a service up, or to join it to its group. */
 export type DraftStep = {

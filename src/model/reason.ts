@@ -121,8 +121,8 @@ export type UnitReason =
     }
   /** A first-boot step failed. `final`: systemd will not retry it. `tries` includes the first attempt. */
   | { readonly kind: 'step-failed'; readonly final: boolean; readonly end: UnitEnd; readonly tries: number }
-  /** A first-boot step has not finished after `elapsedMs`. */
-  | { readonly kind: 'step-late'; readonly elapsedMs: number }
+  /** A first-boot step has been running for more than `limitMs`. */
+  | { readonly kind: 'step-late'; readonly limitMs: number }
   /** The unit runs and its checks fail `because` of this, while other parts of the cluster still boot. */
   | { readonly kind: 'awaits-boot'; readonly because?: Reason }
   /** systemd cannot start the unit at all, for example because its file is missing or masked. */

@@ -101,10 +101,13 @@ const rerunIfHanging = (cause: Finding, cluster: Cluster): readonly Proposal[] =
     return rerun === undefined ? [] : { ...rerun, lastResort: true };
   });
 
-/** Reports the steps that have been running for a long time. Such a step may hang, or wait for a peer. */
+const hasFailedStep = ({ nodes }: ClusterHealth): boolean =>
+  [...nodes.values()].some(({ steps }) => steps.some(({ state }) => state === 'failed'));
+
+/** Reports the steps that have been running for a long time, unless they may only be waiting for one that has failed. */
 export const lateStep: Detector = {
   kind: 'late-step',
-  detect: (cluster) => stepsIn(cluster, 'late').map(describeLateness),
+  detect: (cluster) => (hasFailedStep(cluster) ? [] : stepsIn(cluster, 'late').map(describeLateness)),
   inspect: readFailureLog,
   steps: rerunIfHanging,
 };

@@ -28,7 +28,7 @@ import {
   unitIn,
 } from '../../model/unit.ts';
 import type { FailedUnits } from './judge-input.ts';
-import { inactiveReasonOf, wholeSeconds } from './unit-verdict.ts';
+import { inactiveReasonOf } from './unit-verdict.ts';
 
 type StepProblem = Pick<StepState, 'state' | 'reason' | 'by'>;
 
@@ -78,7 +78,7 @@ const judgeStep = (
   const runningMs =
     phaseOf(unit) === 'starting' ? (elapsedOnNode(snapshot, unit.inactiveExitMs, nowMs) ?? 0) : 0;
   if (runningMs > stepLimitMs(step))
-    return { state: 'late', reason: { kind: 'step-late', elapsedMs: wholeSeconds(runningMs) } };
+    return { state: 'late', reason: { kind: 'step-late', limitMs: stepLimitMs(step) } };
   return !isIdle(unit) || isDisabled(unit) || isStartDone(unit)
     ? undefined
     : judgeIdleStep(step, unit, snapshot);

@@ -97,7 +97,7 @@ const waitsFor = (service: Service, snapshot: NodeUnits): Waiting => {
 const down = (reason: Reason): InstanceVerdict => ({ ...plainVerdict('down', reason), mayBeSymptom: true });
 
 /** Rounds down to the precision that is displayed, so that equal texts come from equal reasons. */
-export const wholeSeconds = (ms: number): number => Math.floor(ms / 1000) * 1000;
+const wholeSeconds = (ms: number): number => Math.floor(ms / 1000) * 1000;
 
 const startOf = ({ startMs }: Service, elapsedMs: number | undefined): { readonly start?: StartProgress } =>
   elapsedMs === undefined ? {} : { start: { elapsedMs: wholeSeconds(elapsedMs), expectedMs: startMs } };

@@ -101,7 +101,7 @@ export const UNIT_ROWS: ReasonRows<UnitReason> = {
     cell: 'failed',
   },
   'step-late': {
-    text: ({ elapsedMs }) => `still running after ${formatElapsed(elapsedMs)}`,
+    text: ({ limitMs }) => `running for over ${formatAge(limitMs)}`,
     short: 'has not finished',
     cell: 'late',
   },

@@ -5,7 +5,8 @@ import { expect, it } from 'vitest';
 import { configurationQuery } from '../../../src/discovery/configuration.ts';
 import { describe } from '../../../src/discovery/describe.ts';
 import { draftOf, type NodeFindings } from '../../../src/discovery/draft.ts';
-import { type FoundUnit, placeholderUnit } from '../../../src/discovery/node-answers.ts';
+import type { FoundUnit } from '../../../src/discovery/found-unit.ts';
+import { placeholderUnit } from '../../../src/discovery/node-answers.ts';
 import { known } from '../../helpers/known.ts';
 
 const running = (name: string): FoundUnit => ({

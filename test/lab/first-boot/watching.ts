@@ -40,7 +40,9 @@ export const openWithNodeNames = async (): Promise<WatchingConsole> => {
     learned: async () => {
       const { topology, inventory } = (await (await recording()).at(Date.now())) ?? {};
       // Nothing is saved for PlasmaCloud, whose topology is built in.
-      const saved = filesLike('clusters/*.json').map((file) => memorySchema.parse(JSON.parse(readFileSync(file, 'utf8'))));
+      const saved = filesLike('clusters/*.json').map((file) =>
+        memorySchema.parse(JSON.parse(readFileSync(file, 'utf8'))),
+      );
       return withoutTimes({
         topology: { ...topology, doors: sortedByText(topology?.doors ?? []) },
         nodes: inventory?.nodes.map(({ name, services, ports }) => ({ name, services, ports: [...ports] })),

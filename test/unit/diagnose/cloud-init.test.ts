@@ -4,7 +4,7 @@ import { planAction } from '../../../src/act/plan/plan.ts';
 import { plannedSteps } from '../../../src/act/plan/steps.ts';
 import { describe } from '../../../src/discovery/describe.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
-import type { FoundUnit } from '../../../src/discovery/node-answers.ts';
+import type { FoundUnit } from '../../../src/discovery/found-unit.ts';
 import type { LogLine } from '../../../src/model/observation.ts';
 import { failed } from '../../helpers/worker-pool.ts';
 import { shop } from '../discovery/shop.ts';
