@@ -1,6 +1,7 @@
 /** Lists what changed between two cluster states, one line each, for the events view and the plain output. */
 
 import { concurrentLeadersOf } from '../diagnose/health/split.ts';
+import { asObserved } from '../diagnose/impact/dependants.ts';
 import { causeText } from '../diagnose/reasons/cause-text.ts';
 import { reasonText } from '../diagnose/reasons/text.ts';
 import type { Cluster, ClusterEvent, InstanceState, NodeState, ServiceState } from '../model/cluster.ts';
@@ -37,7 +38,8 @@ const isStaleFromLag = (cluster: Cluster | undefined, instance: InstanceState | 
   cluster?.oldMs !== undefined && instance?.reason?.kind === 'stale';
 
 const instanceChange = (previous: Cluster | undefined, next: Cluster, instance: InstanceState): Change[] => {
-  const before = previous?.instances.get(instance.id);
+  const judgedBefore = previous?.instances.get(instance.id);
+  const before = judgedBefore && asObserved(judgedBefore);
   if (isCoveredByNode(next, instance)) return [];
   const wasCoveredByNode = isCoveredByNode(previous, instance);
   const isTrouble = instance.verdict !== 'ok' && instance.verdict !== 'unknown';
@@ -171,7 +173,8 @@ export const diffEvents = (previous: Cluster | undefined, next: Cluster, nextSeq
     for (const node of next.nodes.values()) changes.push(...nodeChange(previous?.nodes.get(node.name), node));
   }
   if (previous?.instances !== next.instances) {
-    for (const instance of next.instances.values()) changes.push(...instanceChange(previous, next, instance));
+    for (const instance of next.instances.values())
+      changes.push(...instanceChange(previous, next, asObserved(instance)));
   }
   if (previous?.services !== next.services) {
     for (const service of next.services.values()) {

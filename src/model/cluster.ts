@@ -259,6 +259,8 @@ export type CapabilityState = {
   readonly mitigation?: string;
   /** The effect is inferred from the kind of software, and not stated by the topology file. */
   readonly isGuess?: boolean;
+  /** The state follows only from the topology's flow, and no row of its impact matrix states it. */
+  readonly isDerived?: boolean;
 };
 
 /** A cause in parts, so that its line can be fitted to the width of the screen. */

@@ -235,6 +235,8 @@ export type InstanceReason =
   | { readonly kind: 'certificate-ends'; readonly ms: number; readonly hasExpired: boolean }
   /** The instance fails because its dependency `by` fails. `isGuess`: that dependency was only inferred. */
   | { readonly kind: 'blocked'; readonly by?: ServiceName; readonly isGuess?: true }
+  /** The instance passes its checks, but the topology says that it is without `what` while `dependency` is lost. */
+  | { readonly kind: 'lost-with'; readonly what: string; readonly dependency: ServiceName }
   | { readonly kind: 'no-quorum'; readonly votes: number; readonly expected: number }
   | { readonly kind: 'two-leaders'; readonly nodes: readonly NodeName[]; readonly arePrimaries?: true }
   /** These members report another group size than the rest; `sizes` holds what each member reports. */

@@ -92,6 +92,8 @@ export const impactBlock = ({ text, shortName, block }: ValueSchemas) =>
     perNode: flag,
     /** The row is typical of such software, and has not been confirmed for this cluster. */
     guess: flag,
+    /** A noun for what every service that depends on this one is without, even if it keeps running: "configuration". */
+    dependantsLose: text.exactOptional(),
   });
 
 /** Builds the schema of something that makes a failure less severe. */

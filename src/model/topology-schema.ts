@@ -101,6 +101,8 @@ const serviceSchema = z.object({
   checks: z.array(checkSchema),
   /** The rules for the service's process titles, from `known/`. */
   titles: titleRulesBlock(VALUES, text).optional(),
+  /** A row with `isDerived` is not in the topology file: the loader has concluded it from the flow. */
+  impact: z.array(blocks.impactBlock(VALUES).extend({ isDerived: z.boolean().exactOptional() })).default([]),
   mitigations: z.array(blocks.mitigationBlock(VALUES)),
   /** The documented unit file, if there is one: shown as it is, never parsed. */
   excerpt: text.optional(),

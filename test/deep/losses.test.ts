@@ -2,7 +2,7 @@
  * Checks the headline and the line about users when one service fails: on one node, on all nodes, or only at its
  * endpoint, which then answers 503 on every node while systemd reports the unit as active. The expected texts are
  * written by hand from the failure impact matrix of the reference document, never copied from the program's output:
- * ✗ fails, ⚠ is degraded, ✓ is not affected.
+ * ✗ fails, ⚠ is degraded, ✓ is not affected. What follows only from the document's data flow is marked as derived.
  */
 import { describe, expect, test } from 'vitest';
 import { type Incident, startIncident } from '../unit/diagnose/situations/incident.ts';
@@ -35,23 +35,23 @@ const EXPECTED: readonly (readonly [service: string, Failure, headline: string, 
 
   // ✗ Cannot create new networks. ✓ Existing networks work.
   ['novanet', 'one node', 'NovaNET is down on node02: failed, exit 3.', 'No user impact: NovaNET works on 2 of 3 nodes.'],
-  ['novanet', 'all nodes', 'NovaNET is down on all 3 nodes: failed, exit 3.', 'New VMs and new networks fail. Existing connections are not affected.'],
-  ['novanet', 'endpoint only', 'NovaNET fails on all 3 nodes: 503 status unhealthy.', 'New VMs and new networks fail. Existing connections are not affected.'],
+  ['novanet', 'all nodes', 'NovaNET is down on all 3 nodes: failed, exit 3.', 'New VMs (derived) and new networks fail. Existing connections are not affected.'],
+  ['novanet', 'endpoint only', 'NovaNET fails on all 3 nodes: 503 status unhealthy.', 'New VMs (derived) and new networks fail. Existing connections are not affected.'],
 
   // ⚠ DNS resolution fails, new connections affected: caches and fallback DNS still work. ✓ Existing connections work.
   ['flashdns', 'one node', 'FlashDNS is down on node02: failed, exit 3.', 'No user impact: FlashDNS works on 2 of 3 nodes.'],
-  ['flashdns', 'all nodes', 'FlashDNS is down on all 3 nodes: failed, exit 3.', 'New VMs fail. DNS lookups are degraded. Existing connections are not affected.'],
-  ['flashdns', 'endpoint only', 'FlashDNS is degraded on all 3 nodes: 503 Service Unavailable.', 'New VMs and DNS lookups are degraded. Existing connections are not affected.'],
+  ['flashdns', 'all nodes', 'FlashDNS is down on all 3 nodes: failed, exit 3.', 'New VMs (derived) fail. DNS lookups are degraded. Existing connections are not affected.'],
+  ['flashdns', 'endpoint only', 'FlashDNS is degraded on all 3 nodes: 503 Service Unavailable.', 'New VMs (derived) and DNS lookups are degraded. Existing connections are not affected.'],
 
   // ⚠ Load balancing stops, client requests may time out. ✓ Direct API access works.
   ['fiberlb', 'one node', 'FiberLB is down on node02: failed, exit 3.', 'No user impact: FiberLB works on 2 of 3 nodes.'],
-  ['fiberlb', 'all nodes', 'FiberLB is down on all 3 nodes: failed, exit 3.', 'New VMs fail. Load-balanced requests are degraded. Cluster operations are not affected.'],
-  ['fiberlb', 'endpoint only', 'FiberLB fails on all 3 nodes: 503 status unhealthy.', 'New VMs fail. Load-balanced requests are degraded. Cluster operations are not affected.'],
+  ['fiberlb', 'all nodes', 'FiberLB is down on all 3 nodes: failed, exit 3.', 'New VMs (derived) fail. Load-balanced requests are degraded. Cluster operations are not affected.'],
+  ['fiberlb', 'endpoint only', 'FiberLB fails on all 3 nodes: 503 status unhealthy.', 'New VMs (derived) fail. Load-balanced requests are degraded. Cluster operations are not affected.'],
 
   // ✗ New volumes cannot be created. ⚠ Storage I/O may degrade. ✓ Replicas on other nodes.
   ['lightningstor', 'one node', 'LightningStor is down on node02: failed, exit 3.', 'No user impact: LightningStor works on 2 of 3 nodes.'],
-  ['lightningstor', 'all nodes', 'LightningStor is down on all 3 nodes: failed, exit 3.', 'New VMs and new volumes fail. Storage reads and writes are degraded. Running VMs are not affected.'],
-  ['lightningstor', 'endpoint only', 'LightningStor fails on all 3 nodes: 503 status unhealthy.', 'New VMs and new volumes fail. Storage reads and writes are degraded. Running VMs are not affected.'],
+  ['lightningstor', 'all nodes', 'LightningStor is down on all 3 nodes: failed, exit 3.', 'New VMs (derived) and new volumes fail. Storage reads and writes are degraded. Running VMs are not affected.'],
+  ['lightningstor', 'endpoint only', 'LightningStor fails on all 3 nodes: 503 status unhealthy.', 'New VMs (derived) and new volumes fail. Storage reads and writes are degraded. Running VMs are not affected.'],
 
   // ⚠ Pods on the failed node are evicted, capacity is reduced. ✓ The cluster continues.
   ['k8shost', 'one node', 'K8sHost is down on node02: failed, exit 3.', 'Pods are degraded. Cluster operations are not affected.'],

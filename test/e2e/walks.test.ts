@@ -3,7 +3,6 @@ import { readFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import {
   CAUSE_LABEL,
-  CONTROL_PLANE_FAILS,
   lostQuorumSentence,
   noQuorum,
   pattern,
@@ -14,7 +13,7 @@ import { launch } from './driver.ts';
 
 const LOST = patternWith(
   'mu',
-)`^ ✖ ${lostQuorumSentence('Chainfire', 1, 3, 2)}\n {3}${CONTROL_PLANE_FAILS}\n {3}${CAUSE_LABEL} +chainfire on node02, node03 · .*cannot lock`;
+)`^ ✖ ${lostQuorumSentence('Chainfire', 1, 3, 2)}\n {3}100 % of requests fail .*\n {3}${CAUSE_LABEL} +chainfire on node02, node03 · .*cannot lock`;
 const TREE = /SERVICE +STATE/u;
 
 it('README: the first screen and the keys of an outage', async () => {
@@ -37,6 +36,7 @@ it('README: the first screen and the keys of an outage', async () => {
   );
   // systemd has given up on both nodes. From here on, the state stands still.
   await session.until(pattern`${readLogStep('chainfire on node02, node03')}`);
+  await press('n', /❯├─▸ fiberlb/u);
   await press('n', /❯├─▸ chainfire/u);
   await press('enter', /^ Chainfire {2}✖ down/mu);
   await press('esc', TREE);

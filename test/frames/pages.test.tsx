@@ -31,7 +31,7 @@ testShots([
     situation: 'quorum-lost',
     keys: [...DOWN_TO_NODE02, ENTER, 'G'],
     shows: [
-      'dependants ⊘ flaredb (requires) blocked by chainfire',
+      '◐ k8shost (wants) configuration lost',
       'When Chainfire fails everywhere',
       'mitigation Stored data is replicated.',
     ],

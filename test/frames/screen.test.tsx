@@ -259,11 +259,17 @@ describe('drawing', () => {
 });
 
 describe('colour', () => {
+  it('is green, and not bold, for what is healthy', async () => {
+    const screen = await openScreen(sampleStore('healthy'), 120, 40);
+    expect(screen.find('● ok  42 VMs')).toMatchObject({ color: 0x009e73, bold: false });
+    screen.close();
+  });
+
   it('marks the verdicts in every view', async () => {
     const store = sampleStore('quorum-lost');
     withPlanner(store);
     const screen = await openScreen(store, 120, 40);
-    // The outage is a bar from edge to edge, and so is the selected row. What is healthy is green, and not bold.
+    // The outage is a bar from edge to edge, and so is the selected row.
     expect([0, 119].map((column) => screen.cell(1, column).ground)).toEqual([0xaf0000, 0xaf0000]);
     const selected = screen.lines().findIndex((line) => line.startsWith('│❯'));
     expect([1, 74, 77].map((column) => screen.cell(selected, column).ground)).toEqual([
@@ -271,7 +277,7 @@ describe('colour', () => {
       0x3a3a3a,
       undefined,
     ]);
-    expect(screen.find('● ok')).toMatchObject({ color: 0x009e73, bold: false });
+    expect(screen.find('◐ configuration lost').color).toBe(ORANGE);
     expect(screen.find('⊘ blocked').dim).toBe(false);
     await screen.press('j');
     expect(screen.find(`✖ ${NO_QUORUM}`).color).toBe(VERMILLION);

@@ -71,7 +71,7 @@ testShots([
     situation: 'quorum-lost',
     keys: [...palette('group'), 'l'],
     hasSnapshot: true,
-    shows: ['━ requires ┄ wants', '└┄▸ plasmavmc ● ok wants chainfire'],
+    shows: ['━ requires ┄ wants', '└┄▸ plasmavmc ◐ configuration lost'],
   },
   {
     name: 'tree-dependencies-ascii',

@@ -4,6 +4,7 @@
  */
 
 import { logErrorsOf } from '../../diagnose/detectors/log-errors.ts';
+import { asObserved } from '../../diagnose/impact/dependants.ts';
 import { pause } from '../../lib/pause.ts';
 import { skewMsOf } from '../../logs/align-clocks.ts';
 import { SILENCE } from '../../logs/episodes.ts';
@@ -64,7 +65,8 @@ const failureOf = (before: Cluster, cluster: Cluster, client: Client): string | 
   );
   if (error !== undefined)
     return `${name} keeps logging a new error: ${sanitiseLine(messageOf(error.text), QUOTE_CHARS)}`;
-  const { verdict, unit } = cluster.instances.get(client.id) ?? {};
+  const instance = cluster.instances.get(client.id);
+  const { verdict, unit } = (instance && asObserved(instance)) ?? {};
   if (!client.isKnownDependant || (verdict !== 'down' && verdict !== 'degraded')) return undefined;
   const isDeliberate = (unit && isIdle(unit)) || maintenanceFor(cluster, instanceSubject(client));
   return isDeliberate ? undefined : `${name}, which depends on it, is now ${verdict}`;

@@ -7,6 +7,7 @@ import { diagnosticsRows } from '../../diagnose/clues/diagnostics.ts';
 import { longestEvidence } from '../../diagnose/clues/evidence.ts';
 import { unitDiagnosticsOf } from '../../diagnose/health/diagnostics.ts';
 import { capabilityWord } from '../../diagnose/impact/capabilities.ts';
+import { asObserved } from '../../diagnose/impact/dependants.ts';
 import { requestPath } from '../../diagnose/impact/request-path.ts';
 import {
   byService,
@@ -177,6 +178,7 @@ export const statusText = (cluster: Cluster, zone: TimeZone = 0): string => {
   }
   if (folded.size > 0) rows.push(['(system)', 'ok', plural(folded.size, 'unit')]);
   const failing = [...cluster.instances.values()]
+    .map(asObserved)
     .filter(({ verdict }) => verdict !== 'ok' && verdict !== 'blocked' && verdict !== 'unknown')
     .map(({ id, verdict, reason }) => [`  ${id}`, verdict, reasonText(reason)]);
   const links = [...cluster.nodes.values()].flatMap(({ name, link }) =>

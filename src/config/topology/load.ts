@@ -69,7 +69,12 @@ const flowImpact = ({ name, impact }: WrittenService, topology: WrittenTopology)
   topology.capabilities
     .filter(({ flow }) => flow && topology.flow.some(({ to }) => to === name))
     .filter(({ id }) => !impact.some((row) => row.severity === 'lost' && row.capabilities.includes(id)))
-    .map(({ id, title }) => ({ severity: 'lost', text: `${title} fail`, capabilities: [id] }));
+    .map(({ id, title }) => ({
+      severity: 'lost',
+      text: `${title} fail`,
+      capabilities: [id],
+      isDerived: true,
+    }));
 
 /** Fills in the title, the levels, the impact of losing a cache, and the rules for process titles. */
 const complete = (written: WrittenTopology): Topology => {

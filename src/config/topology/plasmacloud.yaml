@@ -1,6 +1,7 @@
 # PlasmaCloud: every service, what it depends on, how its health is asked, what its loss means, and its first boot.
 # Source: "Service Dependencies Diagram", version 1.0, 2025-12-10. Where that document's prose, its pictures and its
-# unit excerpts differ, the unit facts (After, Requires, Wants) win and a comment here says so.
+# unit excerpts differ, the unit facts (After, Requires, Wants, including those in the first-boot picture) win and a
+# comment here says so.
 #
 # Each mitigation is written as a sentence, followed by the document's own words.
 #
@@ -69,7 +70,7 @@ services:
           - { name: cluster_size, role: cluster-size, example: 3 }
     impact:
       - { severity: lost, text: Total cluster failure, capabilities: [control-plane, networks, volumes] }
-      - { severity: lost, text: All services lose config, capabilities: [configuration] }
+      - { severity: lost, text: All services lose config, capabilities: [configuration], dependantsLose: configuration }
       - { severity: lost, text: New VMs cannot start, capabilities: [create-vms] }
     # `when` is ours: the document does not say which of them holds in which situation, the words themselves do.
     mitigations:
@@ -117,8 +118,9 @@ services:
     critical: { value: true, why: IAM and monitoring depend on this }
     unit: flaredb.service
     type: notify
-    # The first-boot picture lets FlareDB wait for chainfire-cluster-join.service; neither its box nor its unit does.
-    after: [network-online.target, chainfire.service]
+    # Only the first-boot picture has the After= on the join; FlareDB's box and its unit excerpt lack it. After= only
+    # orders: FlareDB waits while the join runs, and starts all the same once an attempt of the join has failed.
+    after: [network-online.target, chainfire.service, chainfire-cluster-join.service]
     requires: [chainfire.service]
     # The box lists no Wants; the unit excerpt has this one.
     wants: [network-online.target]
@@ -180,7 +182,8 @@ services:
     critical: { value: true, why: API access requires IAM tokens }
     unit: iam.service
     type: simple
-    after: [flaredb.service]
+    # Only the first-boot picture has the After= on the join; IAM's box lacks it. IAM does not require the join.
+    after: [flaredb.service, flaredb-cluster-join.service]
     requires: [flaredb.service]
     ports:
       - { port: 8080, name: API }
@@ -480,7 +483,7 @@ firstBoot:
       unit: iam-initial-setup.service
       type: oneshot
       service: iam
-      # The picture has flaredb-cluster-join two arrows before it; IAM's own unit does not wait for that step.
+      # The picture has flaredb-cluster-join two arrows before it.
       after: [iam.service, flaredb-cluster-join.service]
       requires: [iam.service]
       remainAfterExit: true

@@ -7,8 +7,13 @@ import { marker } from '../../observe/systemd/parts.ts';
 import { done, type Reply, type Shell } from './reply.ts';
 
 const BYTES_PER_SECOND = 4096;
-/** The average requests per second for each path. */
-const RATES = { '/api/v1/vms': 9, '/api/v1/volumes': 6, '/api/v1/networks': 3, '/api/v1/tokens': 4 };
+/** Each path with its average requests per second, and the capability of the topology that its requests need. */
+const PATHS = [
+  { path: '/api/v1/vms', rate: 9, capability: 'create-vms' },
+  { path: '/api/v1/volumes', rate: 6, capability: 'volumes' },
+  { path: '/api/v1/networks', rate: 3, capability: 'networks' },
+  { path: '/api/v1/tokens', rate: 4, capability: 'authentication' },
+];
 
 /** The node logs requests while its front service is serving, and has no log before that service's first start. */
 const logOf = ({ world, manager }: Shell) => {
@@ -33,10 +38,11 @@ export const listLogs = (shell: Shell): Reply => {
 const countsAt = ({ world, node, manager, wallMs }: Shell, second: number, isDated: boolean): string => {
   const atMs = manager.bootAtMs + second * 1000;
   const time = isDated ? Math.floor(wallMs(atMs) / 5000) * 5 : '-';
-  const rows = Object.entries(RATES).map(([path, rate], index) => {
+  const rows = PATHS.map(({ path, rate, capability }, index) => {
     const count = Math.round(rate * (1 + 0.3 * Math.sin(second / 40 + index)));
     const fails = world.faultsOn(node, 'bad-gateway').some((one) => one.path === path && one.sinceMs <= atMs);
-    return `requests ${time} ${path} ${fails ? 502 : 'ok'} ${count}\n`;
+    const outcome = world.outages.failsAt(capability, atMs) ? 503 : 'ok';
+    return `requests ${time} ${path} ${fails ? 502 : outcome} ${count}\n`;
   });
   return rows.join('');
 };

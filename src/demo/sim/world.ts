@@ -6,9 +6,10 @@
 import { fieldsOf, isHttp, kindOf } from '../../model/checks/kinds.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
-import type { CheckSpec, ServiceName, Topology, UnitName } from '../../model/topology.ts';
+import type { CapabilityId, CheckSpec, ServiceName, Topology, UnitName } from '../../model/topology.ts';
 import type { JobType } from './jobs.ts';
 import { Manager, type RequestReply } from './manager.ts';
+import { Outages } from './outages.ts';
 import { nextStep } from './programs.ts';
 import { Raft } from './raft.ts';
 import {
@@ -71,6 +72,8 @@ export class World {
   nowMs: number;
   /** Increases whenever something may have changed. */
   changes = 0;
+  /** When users lost which capability; recorded only if the scenario has traffic. */
+  readonly outages = new Outages();
   readonly #nodes: ReadonlyMap<NodeName, Node>;
   readonly #rafts: ReadonlyMap<ServiceName, Raft>;
   /** The faults that last until an operator fixes them. */
@@ -328,6 +331,16 @@ export class World {
       for (const { node, line } of raft.update(this.nowMs, live))
         this.#managerOf(node)?.log(this.#unitOf(raft.service), 5, line);
     }
+    if (this.scenario.front !== undefined) this.outages.record(this.#lostCapabilities(), this.nowMs);
+  }
+
+  /** The capabilities that the impact matrix gives as lost, because a service has no healthy instance. */
+  #lostCapabilities(): readonly CapabilityId[] {
+    const nodes = [...this.#nodes.keys()];
+    return this.topology.services
+      .filter(({ name }) => !nodes.some((node) => this.isHealthy(node, name)))
+      .flatMap(({ impact }) => impact)
+      .flatMap(({ severity, capabilities }) => (severity === 'lost' ? capabilities : []));
   }
 
   #applyFault(fault: Fault): void {

@@ -151,6 +151,10 @@ export const judgeCapabilities = (state: ServiceVerdicts): readonly CapabilitySt
       .filter(({ effect, row }) => effect === worstStatus && row.severity !== 'works')
       .map((part) => mitigationInForce(part, id, state))
       .find((text) => text !== undefined);
-    return [{ id, title, state: status, ...causesOf(causes, state), mitigation }];
+    const deciding = causes.filter(({ effect }) => effect === status);
+    const isDerived = deciding.length > 0 && deciding.every(({ row }) => row.isDerived);
+    return [
+      { id, title, state: status, ...causesOf(causes, state), mitigation, ...(isDerived && { isDerived }) },
+    ];
   });
 };

@@ -37,11 +37,14 @@ const inState = (topology: Topology, capabilities: readonly CapabilityState[], w
     capabilities.filter(({ state }) => state === wanted),
   );
 
+const titleOf = ({ title, isDerived }: Pick<CapabilityState, 'title' | 'isDerived'>): string =>
+  `${inSentence(title)}${isDerived ? ' (derived)' : ''}`;
+
 /** "New VMs, pods and metrics fail." `ending` is the verb with its full stop. Empty without capabilities. */
-export const capabilitySentence = (states: readonly { readonly title: string }[], ending: string): string =>
-  states.length === 0
-    ? ''
-    : `${asSentence(sentenceList(states.map(({ title }) => inSentence(title))))} ${ending}`;
+export const capabilitySentence = (
+  states: readonly Pick<CapabilityState, 'title' | 'isDerived'>[],
+  ending: string,
+): string => (states.length === 0 ? '' : `${asSentence(sentenceList(states.map(titleOf)))} ${ending}`);
 
 /**
  * A capability that still works. The impact matrix marks it ✓ for a service that is involved, and nothing else affects
@@ -122,7 +125,8 @@ export const topologyLossText = (
   const [first] = rows;
   const isSingleSentence = rows.every(({ text, severity }) => text === first?.text && severity === 'lost');
   const coversAllLost = lost.every(({ id }) => rows.some((row) => row.capabilities.includes(id)));
-  return first !== undefined && isSingleSentence && coversAllLost ? `${first.text}.` : undefined;
+  const isWritten = first !== undefined && rows.some(({ isDerived }) => !isDerived);
+  return isWritten && isSingleSentence && coversAllLost ? `${first.text}.` : undefined;
 };
 
 /** One sentence per effect. Guessed effects share a last sentence, which begins with "This may mean". */

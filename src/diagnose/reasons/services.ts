@@ -94,6 +94,12 @@ export const INSTANCE_ROWS: ReasonRows<InstanceReason> = {
     text: ({ by, isGuess }) => (by === undefined ? 'blocked' : `${isGuess ? 'maybe ' : ''}by ${by}`),
     cell: 'blocked',
   },
+  'lost-with': {
+    text: ({ what, dependency }) =>
+      `${what} lost, as documented for a loss of ${dependency}; its checks pass`,
+    short: ({ what }) => `${what} lost`,
+    cell: '',
+  },
   'no-quorum': { text: ({ votes, expected }) => `no quorum: ${votes} of ${expected}`, cell: '' },
   'two-leaders': {
     text: ({ nodes, arePrimaries }) => concurrentLeadersText(nodes, arePrimaries),

@@ -9,6 +9,7 @@ import { instancesAmong } from '../../model/lookup.ts';
 import { share, shareMap } from '../../model/share.ts';
 import { countVerdicts, isWorse } from '../health/rollup.ts';
 import { judgeCapabilities } from '../impact/capabilities.ts';
+import { deprivedInstances } from '../impact/dependants.ts';
 import { reasonCell } from '../reasons/text.ts';
 
 /** Whether the finding is a problem of its subjects that their health checks do not show. */
@@ -20,23 +21,31 @@ const degradesSubjects = ({ role, verdict, reason, isUnexplained }: Finding): bo
 const severityOf = ({ role, reason }: Pick<Finding, 'role' | 'reason'>): 'fault' | 'warning' =>
   role !== 'warning' || (reason?.kind === 'warning' && reason.isFailing) ? 'fault' : 'warning';
 
-/** Returns the healthy instances that a finding degrades. Of several findings, a fault counts before a warning. */
+const degradedSubjects = (health: ClusterHealth, finding: Finding): readonly InstanceState[] =>
+  instancesAmong(health, finding.subjects)
+    .filter(({ verdict }) => verdict === 'ok')
+    .map((instance) => ({
+      ...instance,
+      verdict: 'degraded',
+      degradedBy: severityOf(finding),
+      reason: finding.reason,
+      word: reasonCell(finding.reason),
+      sinceMs: finding.sinceMs,
+    }));
+
+/**
+ * Returns the healthy instances that a finding or a lost dependency degrades. A fault counts first, then a lost
+ * dependency, then a warning.
+ */
 const degradedInstances = (health: ClusterHealth, findings: readonly Finding[]): readonly InstanceState[] => {
-  const degraded = new Map<string, InstanceState>();
   const { warning = [], fault = [] } = Object.groupBy(findings.filter(degradesSubjects), severityOf);
-  for (const { role, subjects, reason, sinceMs } of [...fault, ...warning]) {
-    for (const instance of instancesAmong(health, subjects)) {
-      if (instance.verdict !== 'ok' || degraded.has(instance.id)) continue;
-      degraded.set(instance.id, {
-        ...instance,
-        verdict: 'degraded',
-        degradedBy: severityOf({ role, reason }),
-        reason,
-        word: reasonCell(reason),
-        sinceMs,
-      });
-    }
-  }
+  const candidates = [
+    ...fault.flatMap((finding) => degradedSubjects(health, finding)),
+    ...deprivedInstances(health, findings),
+    ...warning.flatMap((finding) => degradedSubjects(health, finding)),
+  ];
+  const degraded = new Map<string, InstanceState>();
+  for (const instance of candidates) if (!degraded.has(instance.id)) degraded.set(instance.id, instance);
   return [...degraded.values()];
 };
 

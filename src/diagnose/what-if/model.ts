@@ -65,7 +65,7 @@ export type Loss = {
   readonly without: ServiceName;
 };
 
-export type CapabilityChange = Pick<CapabilityState, 'id' | 'title' | 'because' | 'isGuess'> & {
+export type CapabilityChange = Pick<CapabilityState, 'id' | 'title' | 'because' | 'isGuess' | 'isDerived'> & {
   readonly before: CapabilityState['state'];
   readonly during: CapabilityState['state'];
 };

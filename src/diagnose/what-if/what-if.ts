@@ -186,9 +186,9 @@ const capabilityChanges = (
   before: readonly CapabilityState[],
   during: readonly CapabilityState[],
 ): readonly CapabilityChange[] =>
-  during.flatMap(({ id, title, state, because, isGuess }, index): CapabilityChange[] => {
+  during.flatMap(({ id, title, state, because, isGuess, isDerived }, index): CapabilityChange[] => {
     const was = before[index]?.state ?? 'works';
-    return was === state ? [] : [{ id, title, before: was, during: state, because, isGuess }];
+    return was === state ? [] : [{ id, title, before: was, during: state, because, isGuess, isDerived }];
   });
 
 /** Forecasts what changes while these units are stopped, from the current facts. */

@@ -304,12 +304,16 @@ export const treeRows = (input: TreeInput): readonly TreeRow[] => {
   return [...nested, ...steps.filter((step) => !nested.some(({ id }) => id === step.id)), ...nodes];
 };
 
+/** A row that is degraded only by the loss of a dependency is a symptom, like a blocked one. */
+const problemVerdict = ({ verdict, reason }: Pick<InstanceState, 'verdict' | 'reason'>): Verdict =>
+  reason?.kind === 'lost-with' ? 'blocked' : verdict;
+
 const rowVerdict = (row: TreeRow): Verdict | undefined => {
   switch (row.kind) {
     case 'service':
-      return row.state.verdict;
+      return problemVerdict(row.state);
     case 'instance':
-      return row.instance.verdict;
+      return problemVerdict(row.instance);
     case 'node':
       return row.node.verdict === 'ok' && row.node.failedUnits?.length ? 'degraded' : row.node.verdict;
     case 'step':

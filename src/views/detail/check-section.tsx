@@ -29,10 +29,13 @@ import { clip } from '../text.ts';
 import { ItemsField, useValueColumns } from './fields.tsx';
 
 const DAY_MS = 86_400_000;
+
+/** A field's name, or its JSONPath without the root and the filters: `$.xlog.location` is xlog.location. */
+export const fieldLabel = ({ name }: BodyField): string => name.replace(/^\$\./u, '').split('[?')[0] ?? name;
+
 const fieldText = (spec: BodyField, answer: Answer | undefined): readonly string[] => {
   const value = valuesOf(answer)?.[spec.name];
-  // A JSONPath without its root and its filters: `$.xlog.location` is xlog.location.
-  const name = spec.name.replace(/^\$\./u, '').split('[?')[0];
+  const name = fieldLabel(spec);
   if (spec.role === 'replication-id') return [];
   if (spec.role === 'fault') return hasFault(spec, valuesOf(answer) ?? {}) ? [`${name} ${value}`] : [];
   const wanted = spec.equals ?? spec.oneOf?.join(' or ');

@@ -1,15 +1,21 @@
-/** The sections of a service's page: dependencies, quorum, instances, and what its loss or its stop would mean. */
+/** The sections of a service's page: dependencies, quorum, instances, and what its stop would mean. */
 
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
-import { capabilityWord } from '../../diagnose/impact/capabilities.ts';
 import { concurrentLeadersText } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { Cascade } from '../../diagnose/what-if/model.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
 import type { InstanceState, QuorumFault, ServiceState } from '../../model/cluster.ts';
 import { formatLatency, plural, sentenceList } from '../../model/text/durations.ts';
 import { withClusterFlags } from '../../model/text/shell-quote.ts';
-import { type Dependency, dependenciesOf, dependentsOf, serviceByName } from '../../model/topology/graph.ts';
+import {
+  type Dependency,
+  dependenciesOf,
+  dependentsOf,
+  predecessorsOf,
+  serviceByName,
+} from '../../model/topology/graph.ts';
 import { hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
 import { shownCluster } from '../../state/derived.ts';
@@ -34,29 +40,17 @@ export const DependsSection = ({ service }: Props) => {
   };
   const needs = dependenciesOf(topology, service.name).map(rowOf);
   const neededBy = dependentsOf(topology, service.name).map(rowOf);
-  if (needs.length + neededBy.length === 0) return null;
+  // The order of the start is static information, for which a preview has no space.
+  const after = useIsPreview() ? [] : predecessorsOf(topology, service.unit);
+  if (needs.length + neededBy.length + after.length === 0) return null;
   return (
     <Section title="Dependencies">
       <Dependencies label="depends on" rows={needs} />
+      <ItemsField label="comes after" items={[...new Set(after)].map(unitLabel)} />
       <Dependencies label="dependants" rows={neededBy} />
     </Section>
   );
 };
-
-/** What a failure would mean for users. It is plain text, because marks and colours show the current state. */
-export const ImpactSection = ({ service: { title, impact, mitigations } }: Props) =>
-  impact.length + mitigations.length > 0 && (
-    <Section title={`When ${title} fails ${impact.some((row) => row.perNode) ? 'on a node' : 'everywhere'}`}>
-      {[...impact.entries()].map(([place, { severity, text, guess }]) => (
-        <Field key={place} label={guess ? 'may mean' : capabilityWord(severity)} labelWidth={10}>
-          {text}
-        </Field>
-      ))}
-      <Field label="mitigation">
-        {mitigations.flatMap(({ text, when }) => (when === 'quorum' ? [] : `${text}.`)).join(' ')}
-      </Field>
-    </Section>
-  );
 
 const faultText = (fault: QuorumFault): string => {
   switch (fault.kind) {
@@ -119,7 +113,9 @@ export const AboutSection = ({ service }: Props) => {
           {text}
         </Field>
       ))}
-      <Field label="critical">{critical.value ? (critical.why ?? 'yes') : 'no'}</Field>
+      <Field label="critical">
+        {critical.value ? ['yes', critical.why].filter(Boolean).join(': ') : 'no'}
+      </Field>
       <Field label="unit">{[...unitNames(service), ...(type ? [`type ${type}`] : [])].join(', ')}</Field>
       <ItemsField
         label="ports"

@@ -20,19 +20,15 @@ import { Pane } from '../parts/panes.tsx';
 import { Status } from '../parts/status.tsx';
 import { Label } from '../parts/text.tsx';
 import { levelName } from '../tree/tree-words.ts';
+import { BootOrderSection } from './boot-order-section.tsx';
 import { CheckSection } from './check-section.tsx';
+import { EndpointsSection } from './endpoints-section.tsx';
 import { ExcerptSection, Note, Title, VerdictTable } from './fields.tsx';
+import { FlowSection, ImpactSections } from './impact-sections.tsx';
 import { InstanceLogs } from './log-section.tsx';
 import { FeedFields, HostSection } from './node-sections.tsx';
 import { ProcessSection } from './process-section.tsx';
-import {
-  AboutSection,
-  DependsSection,
-  ImpactSection,
-  InstanceList,
-  QuorumSection,
-  StopField,
-} from './service-sections.tsx';
+import { AboutSection, DependsSection, InstanceList, QuorumSection, StopField } from './service-sections.tsx';
 import { StepPage } from './step-page.tsx';
 import { LinkTrouble, UnitSection } from './unit-section.tsx';
 import { AskedSection, WhySection } from './why-section.tsx';
@@ -86,7 +82,7 @@ const InstancePage = ({ instance }: { readonly instance: InstanceState }) => {
           <DependsSection service={service} />
           <Background>
             <StopField instance={instance} />
-            <ImpactSection service={service} />
+            <ImpactSections service={service} />
           </Background>
         </>
       )}
@@ -114,7 +110,9 @@ const ServicePage = ({ service }: { readonly service: ServiceState }) => {
           <ProcessSection service={spec} />
           <DependsSection service={spec} />
           <Background>
-            <ImpactSection service={spec} />
+            <EndpointsSection service={spec} />
+            <ImpactSections service={spec} />
+            <FlowSection service={spec} />
             <AboutSection service={spec} />
             <ExcerptSection excerpt={spec.excerpt} />
           </Background>
@@ -181,6 +179,9 @@ const NodePage = ({ node }: { readonly node: NodeState }) => {
       <Section title="Services">
         <InstanceList instances={instances} namedBy="service" />
       </Section>
+      <Background>
+        <BootOrderSection node={name} />
+      </Background>
     </JudgedPage>
   );
 };

@@ -62,11 +62,11 @@ const useColumns = (): Columns<CapabilityState> => {
     {
       title: 'CAUSE',
       width: causeColumns,
-      cell: ({ causes }) =>
-        clipAtClause(
-          causes.map(({ service, words }) => `${titleOf(service)}: ${words}`).join(' · '),
-          causeColumns,
-        ),
+      cell: ({ causes, isDerived }) => {
+        const text = causes.map(({ service, words }) => `${titleOf(service)}: ${words}`).join(' · ');
+        const mark = isDerived ? ' (derived)' : '';
+        return `${clipAtClause(text, Math.max(0, causeColumns - width(mark)))}${mark}`;
+      },
     },
     hasMitigations && {
       title: 'MITIGATION',

@@ -1,6 +1,6 @@
 /** Chooses the words and marks of the tree's rows. Pure. */
 
-import { reasonText } from '../../diagnose/reasons/text.ts';
+import { reasonText, shortText } from '../../diagnose/reasons/text.ts';
 import type { Theme, Tone } from '../../hooks/screen/theme.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { fieldsOf, valuesOf } from '../../model/checks/kinds.ts';
@@ -42,6 +42,7 @@ export const stateText = ({
   if (reason === undefined) return verdict;
   // The header counts the votes of a healthy group.
   if (verdict === 'ok' && quorum?.leader !== undefined) return `ok, leader ${quorum.leader}`;
+  if (reason.kind === 'lost-with') return shortText(reason);
   if (verdict === 'ok' || reason.kind === 'no-quorum') return reasonText(reason);
   return `${verdict.padEnd(WORD_COLUMNS)} ${reasonText(reason)}`;
 };
@@ -69,7 +70,8 @@ const reportedText = ({ service, instances }: ServiceRow, facts: ClusterFacts): 
 /** Returns the text after the state: the service's further dependencies, or else its reported numbers if they fit. */
 export const asideText = (row: ServiceRow, facts: ClusterFacts, columns: number): string => {
   const names = row.also.map((one) => `${isHard(one) ? 'needs' : 'wants'} ${one.service}`).join(', ');
-  if (names !== '') return names;
+  // Less space than this would show little more than the ellipsis.
+  if (names !== '') return columns < width('wants …') ? '' : names;
   const reported = row.state.verdict === 'ok' ? reportedText(row, facts) : '';
   return width(reported) <= columns ? reported : '';
 };

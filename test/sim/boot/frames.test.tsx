@@ -102,7 +102,7 @@ const SHOTS: readonly Shot[] = [
     name: 'first-boot-middle',
     store: () => bootAt(26_000),
     hasSnapshot: true,
-    shows: ['12 of 45 steps done, about 0:32 left.', 'the slowest node', 'took 0:14, expected 0:10'],
+    shows: ['12 of 45 steps done, about 0:34 left.', 'the slowest node', 'took 0:14, expected 0:10'],
   },
   {
     name: 'first-boot-middle-last',
@@ -114,14 +114,14 @@ const SHOTS: readonly Shot[] = [
     name: 'first-boot-middle-ascii',
     store: () => bootAt(26_000),
     theme: ASCII,
-    shows: ['#####==== starting 0:07 of about 0:15'],
+    shows: ['####===== starting 0:06 of about 0:15'],
   },
   {
     name: 'first-boot-end',
     store: () => bootAt(64_000),
     hasSnapshot: true,
     shows: [
-      'Ready after 0:57; node03 was the last node.',
+      'Ready after 0:59; node03 was the last node.',
       'Delayed by chainfire on node03, which took 0:14 instead of 0:10.',
     ],
   },
@@ -129,7 +129,7 @@ const SHOTS: readonly Shot[] = [
     name: 'first-boot-join-fails',
     store: () => bootAt(64_000, { scenario: 'join-failure' }),
     hasSnapshot: true,
-    shows: ['No other unit waits for it', '14:02:30 join refused by leader'],
+    shows: ['No other unit waits for it', '14:02:21 join refused by leader'],
   },
   {
     name: 'step-rerun',
@@ -161,7 +161,7 @@ const SHOTS: readonly Shot[] = [
     store: () => bootAt(4000, { scenario: 'steady' }),
     keys: ['j', ENTER],
     hasSnapshot: true,
-    shows: ['Ready after 0:53, 3 d ago', '❯▾ node02'],
+    shows: ['Ready after 0:55, 3 d ago', '❯▾ node02'],
   },
   {
     name: 'first-boot-many',

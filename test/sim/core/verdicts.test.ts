@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { isRefusing } from '../../../src/diagnose/health/check-verdict.ts';
 import { joiningServices } from '../../../src/diagnose/health/failed-steps.ts';
 import { isWorse, worst } from '../../../src/diagnose/health/rollup.ts';
+import { asObserved } from '../../../src/diagnose/impact/dependants.ts';
 import { causeText } from '../../../src/diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../../src/diagnose/reasons/text.ts';
 import { diffEvents } from '../../../src/history/events.ts';
@@ -442,6 +443,10 @@ test('the cluster is ok, and its headline says so, when all checks pass', () => 
   );
 });
 
+/** The instances without what is only concluded from the loss of a dependency, which follows that service's verdict. */
+const observedInstances = ({ instances }: ReturnType<typeof judged>) =>
+  new Map([...instances].map(([id, instance]) => [id, asObserved(instance)]));
+
 test('verdicts never improve without new data, and all become unknown in the end', () => {
   fc.assert(
     fc.property(
@@ -453,8 +458,9 @@ test('verdicts never improve without new data, and all become unknown in the end
         for (const wait of waits) {
           world = { ...later(world, wait), previous: state };
           const next = judged(world);
-          for (const [id, instance] of next.instances) {
-            const before = state.instances.get(id)?.verdict;
+          const earlier = observedInstances(state);
+          for (const [id, instance] of observedInstances(next)) {
+            const before = earlier.get(id)?.verdict;
             if (before === 'ok') expect(['ok', 'unknown']).toContain(instance.verdict);
             if (before !== 'ok') expect(instance.verdict).not.toBe('ok');
             const isPatient = state.instances.get(id)?.reason?.kind === 'systemd-not-asked';
@@ -532,8 +538,9 @@ describe('events', () => {
               event.subject.kind === 'instance' ? [[targetName(event.subject), event] as const] : [],
             ),
           );
-          for (const [id, instance] of state.instances) {
-            const before = world.previous?.instances.get(id);
+          const earlier = world.previous && observedInstances(world.previous);
+          for (const [id, instance] of observedInstances(state)) {
+            const before = earlier?.get(id);
             const event = told_.get(id);
             if (event !== undefined) {
               expect(event.from).not.toBe(event.to);
@@ -631,8 +638,8 @@ describe('tree rows', () => {
         const order = rows.map((row) => row.id);
         expect(visited).toEqual(order.filter((id) => visited.includes(id)));
         const verdictOf = (row: (typeof rows)[number]): Verdict => {
-          if (row.kind === 'instance') return row.instance.verdict;
-          if (row.kind === 'service') return row.state.verdict;
+          const subject = row.kind === 'instance' ? row.instance : row.kind === 'service' && row.state;
+          if (subject) return subject.reason?.kind === 'lost-with' ? 'blocked' : subject.verdict;
           if (row.kind === 'node') return row.node.verdict;
           return row.kind === 'step' ? 'blocked' : 'ok';
         };

@@ -5,6 +5,7 @@ import { statusSchema } from '../../../scripts/status-schema.ts';
 import { plannedSteps } from '../../../src/act/plan/steps.ts';
 import { statusJson } from '../../../src/commands/status/json.ts';
 import { statusText } from '../../../src/commands/status/output.ts';
+import { asObserved } from '../../../src/diagnose/impact/dependants.ts';
 import { nextSteps } from '../../../src/diagnose/next-steps.ts';
 import type { Finding } from '../../../src/model/finding.ts';
 import { subjectName } from '../../../src/model/finding.ts';
@@ -80,9 +81,9 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, happens, ...expected 
 
   test('has the expected symptoms', () => {
     const subjects = new Set(state.causes.flatMap((cause) => cause.subjects.map(subjectName)));
-    const failing = [...state.instances.values()].filter(({ verdict }) =>
-      ['down', 'degraded', 'late', 'blocked'].includes(verdict),
-    );
+    const failing = [...state.instances.values()]
+      .map(asObserved)
+      .filter(({ verdict }) => ['down', 'degraded', 'late', 'blocked'].includes(verdict));
     const echoes = failing.filter(({ id }) => !subjects.has(id));
     if (expected.echoes !== undefined) {
       expect(echoes.map(({ id }) => id).sort()).toEqual([...expected.echoes].sort());

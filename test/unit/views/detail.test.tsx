@@ -133,7 +133,7 @@ describe('the page of an instance', () => {
       unit.unit === 'iam.service' ? { ...unit, ...facts } : unit,
     );
     expect(text).toMatch(said);
-    expect(page(sampleStore('healthy'), 'iam@node02')).not.toMatch(/ (note|repair|load) /u);
+    expect(page(sampleStore('healthy'), 'iam@node02')).not.toMatch(/^ +(note|repair|load) /mu);
   });
 
   it('shows what stops with the unit, and the remaining votes', () => {

@@ -3,7 +3,7 @@ import type { ReactNode } from 'react';
 import { describe, expect, it } from 'vitest';
 import { createTheme, type Tone } from '../../../src/hooks/screen/theme.ts';
 import type { AppState } from '../../../src/state/state.ts';
-import { ImpactSection } from '../../../src/views/detail/service-sections.tsx';
+import { ImpactSections } from '../../../src/views/detail/impact-sections.tsx';
 import { SubjectPage } from '../../../src/views/detail/subject-page.tsx';
 import { WhatIfView } from '../../../src/views/what-if/what-if-view.tsx';
 import { textOf } from '../../helpers/mount.tsx';
@@ -34,10 +34,10 @@ describe('the colours of failures', () => {
   it('are not in the impact of a service', () => {
     const state = sampleStore('healthy').getState();
     const sections = state.topology.services.map((service) => (
-      <ImpactSection key={service.name} service={service} />
+      <ImpactSections key={service.name} service={service} />
     ));
     const { text, failureTones } = drawn(sections, state);
-    expect(text).toMatch(/When Chainfire fails everywhere\n lost {6}Total cluster failure/u);
+    expect(text).toMatch(/When Chainfire fails everywhere\n lost +Total cluster failure/u);
     expect(failureTones).toEqual([]);
   });
 

@@ -30,8 +30,8 @@ describe('a first boot', () => {
       words: 'waits for chainfire: starting 0:01 of about 0:10',
     });
     expect(progress.heldBy?.words).toBe('chainfire on node01: starting 0:01 of about 0:10');
-    // Remaining seconds: chainfire 8.8, flaredb 15, plasmavmc 10, k8shost 15. iam delays no other unit.
-    expect((progress.etaMs ?? 0) / 1000).toBeCloseTo(48.8, 1);
+    // Remaining seconds: chainfire 8.8, flaredb 15, two joins 1 each, plasmavmc 10, k8shost 15. iam delays no unit.
+    expect((progress.etaMs ?? 0) / 1000).toBeCloseTo(50.8, 1);
   });
 
   test('counts its times from the start of the chain, by the clock of the node', () => {
@@ -83,7 +83,7 @@ describe('a first boot', () => {
     const skipped = { active: 'inactive', sub: 'dead', job: 0, condition: false, conditionMs: 1_350_000 };
     const progress = progressOf(changed(firstBoot(6), 'flaredb.service', skipped));
     expect(entryOf(progress, 'flaredb').state).toBe('left-behind');
-    expect(entryOf(progress, 'plasmavmc').waitsFor).toBeUndefined();
+    expect(entryOf(progress, 'lightningstor').waitsFor).toBeUndefined();
   });
 
   test('is not late before twice the documented time', () => {
@@ -92,8 +92,8 @@ describe('a first boot', () => {
       entryOf(progressOf({ ...snapshot, monotonicMs: 1_340_798 + seconds * 1000 }), 'chainfire');
     expect(at(19.9)).toMatchObject({ state: 'starting', words: 'starting 0:19 (expected 0:10)' });
     expect(at(20.1)).toMatchObject({ state: 'late', words: 'late 0:20 (expected 0:10)' });
-    // A unit over its documented time counts as 1 s. Then follow flaredb 15, plasmavmc 10, k8shost 15.
-    expect(progressOf({ ...snapshot, monotonicMs: 1_360_000 }).etaMs).toBe(41_000);
+    // A unit over its documented time counts as 1 s. Then follow two joins, flaredb 15, plasmavmc 10, k8shost 15.
+    expect(progressOf({ ...snapshot, monotonicMs: 1_360_000 }).etaMs).toBe(43_000);
   });
 
   test('marks the node that is last', () => {

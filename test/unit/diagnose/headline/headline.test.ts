@@ -76,16 +76,17 @@ describe('a lost quorum', () => {
       service.verdict,
       reasonText(service.reason),
     ]);
+    const withoutConfiguration = 'configuration lost, as documented for a loss of chainfire; its checks pass';
     expect(rows).toEqual([
       ['chainfire', 'down', 'no quorum: 1 of 3'],
       ['flaredb', 'blocked', 'by chainfire'],
       ['iam', 'blocked', 'by flaredb'],
-      ['plasmavmc', 'ok', ''],
-      ['novanet', 'ok', ''],
+      ['plasmavmc', 'degraded', withoutConfiguration],
+      ['novanet', 'degraded', withoutConfiguration],
       ['flashdns', 'degraded', '1 check fails'],
-      ['fiberlb', 'ok', ''],
-      ['lightningstor', 'ok', ''],
-      ['k8shost', 'ok', ''],
+      ['fiberlb', 'degraded', withoutConfiguration],
+      ['lightningstor', 'degraded', withoutConfiguration],
+      ['k8shost', 'degraded', withoutConfiguration],
     ]);
     expect(at.levels.map((level) => level.verdict)).toEqual(['down', 'blocked', 'degraded']);
     const cells = ['node01', 'node02', 'node03'].map((node) => at.instances.get(`chainfire@${node}`));
@@ -200,7 +201,7 @@ describe('the headline', () => {
       users: 'New VMs fail. Metrics are degraded. Running VMs are not affected.',
     });
     expect(headline(rounds(healthy(), 2, refusedOn('flashdns', 'node01', 'node02', 'node03'))).users).toBe(
-      'New VMs fail. DNS lookups are degraded. Existing connections are not affected.',
+      'New VMs (derived) fail. DNS lookups are degraded. Existing connections are not affected.',
     );
   });
 

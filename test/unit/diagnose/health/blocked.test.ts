@@ -161,7 +161,18 @@ describe('a lost quorum', () => {
       verdict: 'blocked',
       reason: saying('by flaredb'),
     });
-    expect(judged(world).services.get('plasmavmc')?.verdict).toBe('ok');
+    expect(judged(world).services.get('plasmavmc')).toMatchObject({
+      verdict: 'degraded',
+      reason: { kind: 'lost-with', what: 'configuration', dependency: 'chainfire' },
+    });
+  });
+
+  test('takes no configuration from other services if only this host may be unable to see it', () => {
+    const world = rounds(healthy(), 3, (target, atMs) =>
+      target.node === 'node01' ? undefined : fail(atMs, 'tls-expired'),
+    );
+    expect(judged(world).causes[0]?.priority).toBe('doubtful-outage');
+    expect(of(world, 'plasmavmc@node01').verdict).toBe('ok');
   });
 
   test('blocks a service that reports it as disconnected, even without Requires=', () => {

@@ -775,7 +775,7 @@ const ENDPOINTS: readonly Situation[] = [
     causes: ['unhealthy flashdns@node01 flashdns@node02 flashdns@node03'],
     echoes: [],
     sentence: degradedSentence('FlashDNS', 'all 3 nodes', 'SERVFAIL'),
-    users: /^New VMs and DNS lookups are degraded/u,
+    users: /^New VMs \(derived\) and DNS lookups are degraded/u,
     capabilities: { 'create-vms': 'degraded', dns: 'degraded' },
   },
   {

@@ -66,7 +66,7 @@ describe('the sentence about a stop', () => {
       'a service everywhere',
       well(3),
       { kind: 'service', service: 'novanet' },
-      'No NovaNET would be left. New VMs and new networks would fail.',
+      'No NovaNET would be left. New VMs (derived) and new networks would fail.',
       'harm',
     ],
     [
@@ -167,9 +167,9 @@ describe('the details of a stop', () => {
     const [cascade] = reported(world, on('chainfire', 'node02')).cascades;
     expect(cascade?.stops.map(({ name, from }) => [name, from])).toEqual([
       ['iam-initial-setup', 'coming'],
-      ['chainfire-cluster-join', 'runs'],
       ['iam', 'runs'],
       ['flaredb', 'runs'],
+      ['chainfire-cluster-join', 'runs'],
       ['chainfire', 'runs'],
     ]);
     expect(cascade?.idle).toEqual(['flaredb-cluster-join.service']);
