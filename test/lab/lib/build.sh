@@ -85,7 +85,7 @@ seed() {
   openssl x509 -req -in "$home/csr" -CA "$lab/pki/ca.crt" -CAkey "$lab/pki/ca.key" -CAcreateserial -days 90 \
     -out "$etc/lab/pki/node.crt" \
     -extfile <(echo "$names") 2>/dev/null
-  openssl x509 -req -in "$home/csr" -CA "$lab/pki/ca.crt" -CAkey "$lab/pki/ca.key" -CAcreateserial -days -1 \
+  openssl x509 -req -in "$home/csr" -CA "$lab/pki/ca.crt" -CAkey "$lab/pki/ca.key" -CAcreateserial -days 0 \
     -out "$etc/lab/pki/expired.crt" -extfile <(echo "$names") 2>/dev/null
   cp "$lab/pki/ca.crt" "$etc/lab/pki/"
   echo "$1" >"$etc/hostname"
