@@ -25,6 +25,25 @@ unanswered:
 # one still works: whoever is healthy has the majority.
 votesIf: { check: state, field: role, quorum: { votes: 1 } }
 replication: async
+# Galera forms no cluster by itself once all members have left it.
+bootstrap:
+  onlyIf:
+    field: wsrep_cluster_status
+    peerPort: 4567
+    # A server without Galera also logs a few lines about WSREP, but none of these.
+    log: 'WSREP: (?:Recovered position|Flushing memory map|Shifting |view\(|Failed to establish connection|.{0,80}(?:gcomm|tcp://))'
+  steps:
+    - do: find the most advanced Galera member, to bootstrap it
+      how: >-
+        Galera is down on all members, so a plain start finds no cluster to join. Take the member with the highest seqno in
+        /var/lib/mysql/grastate.dat, which has safe_to_bootstrap: 1. If a seqno is -1, stop all members and compare the
+        positions that mysqld --wsrep-recover prints. A member that hangs in its start ignores the stop, and
+        must then be killed.
+    - do: start only that member with --wsrep-new-cluster
+      how: >-
+        Set safe_to_bootstrap: 1 in its grastate.dat first, if it is 0. Packages have a command for this start, such as
+        galera_new_cluster or mysqld_bootstrap. The other members can be started as soon as this one
+        runs. They lose any writes that it lacks.
 unseen: whether a replica reaches its primary
 impact:
   - severity: lost

@@ -219,6 +219,13 @@ const replicationText = (software: KnownSoftware): string | undefined => {
   return `Treated as [asynchronous](topology.md#replicas)${except}. ${lag}`;
 };
 
+const bootstrapText = ({ bootstrap }: KnownSoftware): string | undefined =>
+  bootstrap &&
+  `The console shows [these steps](topology.md#a-group-that-needs-a-bootstrap) instead of restarts.${bullets(
+    bootstrap.steps.map((step) => `${capitalise(step.do)}. ${step.how}`),
+    '  ',
+  )}`;
+
 const needsText = ({ needs = [] }: KnownSoftware): string | undefined =>
   needs
     .map((need) => {
@@ -248,6 +255,7 @@ const section = (software: KnownSoftware): string => {
     'Process titles': titlesText(software),
     Quorum: quorumText(software),
     Replication: replicationText(software),
+    'Down on all members': bootstrapText(software),
     'Depends on': needsText(software),
     Setup: setupText(software),
     'Cannot see': unseen && `${unseen}.`,

@@ -23,6 +23,7 @@ import { recoversAfter, rejoinMs } from './health/blocked.ts';
 import { isBooting } from './health/power.ts';
 import { deadUnits } from './health/units-to-start.ts';
 import { networkBehind } from './link/likely-root.ts';
+import { withBootstraps } from './steps/bootstrap.ts';
 import { withObstacles } from './steps/obstacles.ts';
 import { orderSteps } from './steps/order.ts';
 import { leftToManagers } from './steps/placed.ts';
@@ -361,7 +362,10 @@ export const nextSteps = (cluster: Cluster, guard?: Guard): readonly NextStep[] 
     const isHere = ({ nodes }: Pick<Finding, 'nodes'>): boolean => nodes.includes(node.name);
     return startsOn(cluster, node, down.filter(isHere), reruns.filter(isHere));
   });
-  const all = leftToManagers(cluster, [...direct, ...awaitedMembers(cluster), ...starts]);
+  const all = withBootstraps(
+    cluster,
+    leftToManagers(cluster, [...direct, ...awaitedMembers(cluster), ...starts]),
+  );
   if (all.length === 0) return [];
   return withLogFirst(guarded(cluster, withSshFirst(cluster, waitingFirst(cluster, all)), guard));
 };

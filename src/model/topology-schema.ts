@@ -4,6 +4,7 @@
  */
 
 import * as z from 'zod';
+import { bootstrapBlock } from './bootstrap.ts';
 import type { SettingSchemas } from './checks/check-kind.ts';
 import { type AnyCheck, CHECK_KINDS } from './checks/kinds.ts';
 import { titleRulesBlock } from './inside.ts';
@@ -103,6 +104,8 @@ const serviceSchema = z.object({
   titles: titleRulesBlock(VALUES, text).optional(),
   /** A row with `isDerived` is not in the topology file: the loader has concluded it from the flow. */
   impact: z.array(blocks.impactBlock(VALUES).extend({ isDerived: z.boolean().exactOptional() })).default([]),
+  /** The procedure for a group that is down on all its members, from `known/`. */
+  bootstrap: bootstrapBlock(VALUES, text).optional(),
   mitigations: z.array(blocks.mitigationBlock(VALUES)),
   /** The documented unit file, if there is one: shown as it is, never parsed. */
   excerpt: text.optional(),

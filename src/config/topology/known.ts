@@ -6,6 +6,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
+import { bootstrapBlock } from '../../model/bootstrap.ts';
 import { titleRulesBlock } from '../../model/inside.ts';
 import { formatProblems, type Problem } from '../../model/problem.ts';
 import { impactBlock, quorumBlock } from '../../model/topology-blocks.ts';
@@ -107,6 +108,8 @@ const knownSchema = strict({
       withRemedy('does not say how to query the group', 'write check and field, or port, path and member'),
     )
     .exactOptional(),
+  /** The manual procedure that replaces the starts of a group's members while all of them are down. */
+  bootstrap: bootstrapBlock(VALUES, SETTINGS.regularExpression).exactOptional(),
   /** The user impact when the software works nowhere, or with `perNode` when it fails on one node. */
   impact: z.array(strict({ severity, text: lineSchema, perNode })).exactOptional(),
   /** The user impact when the software runs without the services that it needs: "PostgreSQL is read-only". */

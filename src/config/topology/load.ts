@@ -76,12 +76,13 @@ const flowImpact = ({ name, impact }: WrittenService, topology: WrittenTopology)
       isDerived: true,
     }));
 
-/** Fills in the title, the levels, the impact of losing a cache, and the rules for process titles. */
+/** Fills in the title, the levels, the impact of losing a cache, the rules for process titles, and the bootstrap. */
 const complete = (written: WrittenTopology): Topology => {
   const levels = levelsOf(written.services);
   const services = written.services.map((service) => ({
     ...service,
     ...(knownSoftware(service.unit)?.titles && { titles: knownSoftware(service.unit)?.titles }),
+    ...(knownSoftware(service.unit)?.bootstrap && { bootstrap: knownSoftware(service.unit)?.bootstrap }),
     level: levels.get(service.name) ?? 1,
     impact: [...completeImpact(service), ...flowImpact(service, written)],
   }));

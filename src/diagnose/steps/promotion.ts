@@ -13,6 +13,7 @@ import type { ServiceName } from '../../model/topology.ts';
 import { isUp } from '../../model/unit.ts';
 import { lastRole } from '../health/judge-instance.ts';
 import { isAsync } from '../health/quorum.ts';
+import { joinSafety } from './bootstrap.ts';
 
 /** A member's last answer may precede its stop by this many poll intervals, including their jitter. */
 const UNSEEN_INTERVALS = 2;
@@ -193,7 +194,7 @@ const electionHazard = (cluster: Cluster, store: ServiceName): string | undefine
 
 /** Says why a start of the member loses no data, or else which data it may lose. The text is stable between polls. */
 export const startSafety = (cluster: Cluster, member: InstanceState): Safety => {
-  const ofGroup = ownGroupSafety(cluster, member);
+  const ofGroup = joinSafety(cluster, member) ?? ownGroupSafety(cluster, member);
   const hazard = ofGroup.isSafe ? electionHazard(cluster, member.service) : undefined;
   return hazard === undefined ? ofGroup : unproved(hazard);
 };

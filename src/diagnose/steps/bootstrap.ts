@@ -1,0 +1,108 @@
+/**
+ * Gives the advice for a group that plain starts cannot form again once it is down on all its members, such as Galera.
+ * The software's own procedure then replaces the starts, until one member runs. Pure.
+ */
+
+import { sampleOn } from '../../logs/new-lines.ts';
+import { fieldsOf } from '../../model/checks/kinds.ts';
+import type { Cluster, InstanceState } from '../../model/cluster.ts';
+import { instanceSubject } from '../../model/finding.ts';
+import { logLinesOn, membersOf } from '../../model/lookup.ts';
+import { type Safety, safe, unproved } from '../../model/planned-change.ts';
+import { serviceByName } from '../../model/topology/graph.ts';
+import { PEER_PORT, type Service } from '../../model/topology.ts';
+import { isUp } from '../../model/unit.ts';
+import { atService, type Proposal } from './proposal.ts';
+
+/** Only the last run that has logged anything counts, because the server may have left its group since an older one. */
+const hasLogged = (cluster: Cluster, { node, unit }: InstanceState, pattern: RegExp): boolean => {
+  if (unit === undefined) return false;
+  const streamed = logLinesOn(cluster, node, unit.unit);
+  const sampled = sampleOn(cluster.facts, node, unit.unit)?.lines ?? [];
+  const lines = [...sampled, ...streamed].filter(({ from }) => from === 'unit');
+  const lastRun = lines.at(-1)?.invocation;
+  return lines.some(({ invocation, text }) => invocation === lastRun && pattern.test(text));
+};
+
+/** Whether the service has a procedure, and evidence shows that its members form the kind of group that needs it. */
+const isBootstrapped = (cluster: Cluster, service: Service): boolean => {
+  const { name, bootstrap, quorum, checks, ports } = service;
+  if (bootstrap === undefined || membersOf(cluster, name).length < 2) return false;
+  if (bootstrap.onlyIf === undefined) return quorum !== undefined;
+  const { field, peerPort, log } = bootstrap.onlyIf;
+  const pattern = log && new RegExp(log, 'u');
+  return (
+    checks.flatMap(fieldsOf).some((one) => one.name === field) ||
+    ports.some((one) => one.name === PEER_PORT && one.port === peerPort) ||
+    membersOf(cluster, name).some((member) => pattern && hasLogged(cluster, member, pattern))
+  );
+};
+
+/** A member whose state is not known may run, and a bootstrap beside it would split the group. */
+const isKnownToBeDown = ({ unit, verdict }: InstanceState): boolean =>
+  unit !== undefined && !isUp(unit) && verdict !== 'unknown';
+
+/** Members that all start together may still find each other, so they get their usual time. */
+const needsBootstrap = (cluster: Cluster, service: Service): boolean => {
+  if (service.bootstrap === undefined) return false;
+  const members = membersOf(cluster, service.name);
+  return (
+    members.every(isKnownToBeDown) &&
+    members.some(({ verdict }) => verdict !== 'starting') &&
+    isBootstrapped(cluster, service)
+  );
+};
+
+/** Decides whether a member of such a group may be started; undefined if the general rules must decide. */
+export const joinSafety = (cluster: Cluster, member: InstanceState): Safety | undefined => {
+  const service = serviceByName(cluster.topology, member.service);
+  if (service?.bootstrap === undefined || isUp(member.unit)) return undefined;
+  if (needsBootstrap(cluster, service))
+    return unproved(`${service.name} is down on all its members, and one of them must be bootstrapped first`);
+  const members = membersOf(cluster, service.name);
+  // Members that report roles have a primary, whose data a start may endanger.
+  const mayJoin = members.some(({ unit }) => isUp(unit)) && members.every(({ raft }) => raft === undefined);
+  return mayJoin && isBootstrapped(cluster, service) ? safe('it joins the members that run') : undefined;
+};
+
+const procedureOf = (cluster: Cluster, service: Service): readonly Proposal[] => {
+  const members = membersOf(cluster, service.name);
+  const cause = cluster.causes.find(
+    ({ services, inMaintenance }) => services.includes(service.name) && !inMaintenance,
+  );
+  const [first] = members;
+  if (cause === undefined || first === undefined) return [];
+  const position = atService(cluster.topology.services.indexOf(service));
+  return (service.bootstrap?.steps ?? []).map((step, index, all) => ({
+    id: `bootstrap ${service.name} ${index + 1}`,
+    cause: cause.id,
+    about: instanceSubject(first),
+    words: step.do,
+    why: step.how,
+    lastResort: false,
+    nodes: members.map(({ node }) => node),
+    ...(index === all.length - 1
+      ? { position, brings: members }
+      : { position: { ...position, phase: 'prepare' }, brings: [] }),
+  }));
+};
+
+/** Whether the procedure replaces the step. The removal of a known obstacle, such as a full disk, is still needed. */
+const isReplaced = (cluster: Cluster, { name }: Service, one: Proposal): boolean => {
+  if (one.position.phase === 'prepare' && !one.isVague) return false;
+  if (one.brings.length > 0) return one.brings.every(({ service }) => service === name);
+  const cause = cluster.causes.find(({ id }) => id === one.cause);
+  return cause?.subjects.every((subject) => 'service' in subject && subject.service === name) === true;
+};
+
+/** Replaces the steps for each group that needs its procedure with the steps of that procedure. */
+export const withBootstraps = (cluster: Cluster, proposals: readonly Proposal[]): readonly Proposal[] =>
+  cluster.topology.services
+    .filter((service) => needsBootstrap(cluster, service))
+    .reduce(
+      (all, service) => [
+        ...all.filter((one) => !isReplaced(cluster, service, one)),
+        ...procedureOf(cluster, service),
+      ],
+      proposals,
+    );

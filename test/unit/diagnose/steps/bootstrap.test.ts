@@ -1,0 +1,125 @@
+/** Tests the advice for MariaDB that is down on all nodes, with the logs of real servers. */
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { planAction } from '../../../../src/act/plan/plan.ts';
+import { plannedSteps } from '../../../../src/act/plan/steps.ts';
+import { fixActions } from '../../../../src/act/rollout/fix.ts';
+import type { UnitFacts } from '../../../../src/model/observation.ts';
+import { known } from '../../../helpers/known.ts';
+import { restartStep } from '../../../helpers/screen-text.ts';
+import { topologyOf } from '../shop.ts';
+import {
+  activeFor,
+  fail,
+  judged,
+  looked,
+  nodeName,
+  rounds,
+  seen,
+  unit,
+  type World,
+  worldOf,
+} from '../world.ts';
+
+const PROCEDURE = known('mariadb').bootstrap?.steps.map((step) => step.do) ?? [];
+
+type Member = Partial<UnitFacts> | undefined;
+const STOPPED = { active: 'inactive', sub: 'dead', inactiveEnterMs: 900_000 };
+const FAILED = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1, exitHow: 1 };
+const startingFor = (ms: number) => ({ active: 'activating', sub: 'start', inactiveExitMs: 1_000_000 - ms });
+const RUNNING = activeFor(60_000);
+
+/** The keys that discovery writes for a running Galera cluster, and for servers that it has never seen running. */
+const SEEN_AS_GALERA = { quorum: { votes: 1 }, checks: known('mariadb').checks.slice(0, 1) };
+const NEVER_SEEN = { replication: 'async' };
+
+/** A cluster whose checks are all refused. An undefined member is one whose systemd has not answered. */
+const outage = (keys: object, members: readonly Member[]): World => {
+  const services = [{ name: 'mariadb', unit: 'mariadb.service', start: '5s', ...keys }];
+  const empty = worldOf(members.length, undefined, topologyOf(JSON.stringify({ name: 'x', services })));
+  const links = empty.inventory.nodes.map(
+    ({ name }) => ({ kind: 'link', node: name, link: { state: 'up', sinceMs: empty.nowMs } }) as const,
+  );
+  return members.reduce<World>(
+    (world, facts, index) => (facts ? looked(world, nodeName(index + 1), [unit('mariadb', facts)]) : world),
+    rounds(seen(empty, links), 8, (_, atMs) => fail(atMs, 'refused')),
+  );
+};
+
+/** Adds a recorded log to the journal of node03, as that of one run. */
+const withLog = (world: World, name: string, invocation = 'a'): World => {
+  const file = new URL(`../../../fixtures/logs/mariadb-10.11.19-${name}.txt`, import.meta.url);
+  const common = {
+    unit: 'mariadb.service',
+    atMs: world.nowMs,
+    priority: 6,
+    from: 'unit',
+    invocation,
+  } as const;
+  const lines = readFileSync(file, 'utf8')
+    .split('\n')
+    .filter(Boolean)
+    .map((text) => ({ ...common, text }));
+  return seen(world, [{ kind: 'log', node: 'node03', lines, dropped: 0 }]);
+};
+
+const stepsOf = (world: World): readonly string[] => plannedSteps(judged(world)).map(({ words }) => words);
+const fixedNodes = (world: World): readonly string[] =>
+  fixActions(judged(world)).map(({ target }) => target.node);
+const ALL_STOPPED = [STOPPED, STOPPED, STOPPED];
+
+describe('a Galera cluster that is down on all members', () => {
+  it.each<[string, readonly Member[]]>([
+    ['are stopped', ALL_STOPPED],
+    ['have failed', [FAILED, FAILED, FAILED]],
+    ['hang in their start', [startingFor(90_000), startingFor(90_000), startingFor(90_000)]],
+    ['are in different states', [startingFor(2000), FAILED, STOPPED]],
+  ])('has only its procedure, and no fix, if they %s', (_, members) => {
+    const world = outage(SEEN_AS_GALERA, members);
+    expect(stepsOf(world)).toEqual(PROCEDURE);
+    expect(stepsOf(world).join()).toContain('galera_new_cluster');
+    expect(fixedNodes(world)).toEqual([]);
+  });
+
+  it.each(['galera-stopped', 'galera-found-no-cluster'])('is recognised by the log %s', (name) => {
+    expect(stepsOf(withLog(outage(NEVER_SEEN, ALL_STOPPED), name))).toEqual(PROCEDURE);
+  });
+
+  it('is recognised by the port on which its members were connected', () => {
+    const ports = [{ port: 4567, name: 'peers' }];
+    expect(stepsOf(outage({ ...NEVER_SEEN, ports }, ALL_STOPPED))).toEqual(PROCEDURE);
+  });
+
+  it('needs the typed name for a plain start', () => {
+    const cluster = judged(outage(SEEN_AS_GALERA, ALL_STOPPED));
+    const target = { kind: 'instance', service: 'mariadb', node: 'node01' } as const;
+    expect(planAction({ cluster, sudo: false, verb: 'start', target })).toMatchObject({
+      typed: 'mariadb',
+      hazards: [expect.stringContaining('must be bootstrapped first')],
+    });
+  });
+});
+
+describe('the procedure is not shown', () => {
+  it('once a member runs, and the fix then starts the others', () => {
+    const world = withLog(outage(NEVER_SEEN, [STOPPED, RUNNING, STOPPED]), 'galera-stopped');
+    expect(stepsOf(world)).toEqual([restartStep('mariadb', 'node01'), restartStep('mariadb', 'node03')]);
+    expect(fixedNodes(world)).toEqual(['node01', 'node03']);
+  });
+
+  it.each<[string, () => World]>([
+    ['for standalone servers', () => withLog(outage(NEVER_SEEN, ALL_STOPPED), 'standalone-stopped')],
+    [
+      'for servers that have left Galera',
+      () => withLog(withLog(outage(NEVER_SEEN, ALL_STOPPED), 'galera-stopped'), 'standalone-stopped', 'b'),
+    ],
+    ['for a single watched member', () => outage(SEEN_AS_GALERA, [STOPPED])],
+    ['while the state of a member is not known', () => outage(SEEN_AS_GALERA, [STOPPED, STOPPED, undefined])],
+    [
+      'while all members have just begun to start',
+      () => outage(SEEN_AS_GALERA, [2000, 2000, 2000].map(startingFor)),
+    ],
+  ])('%s', (_, build) => {
+    expect(stepsOf(build())).not.toContain(PROCEDURE[0]);
+  });
+});
