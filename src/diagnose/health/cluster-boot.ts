@@ -16,27 +16,26 @@ import type { JudgedInstance } from './judge-instance.ts';
 export const BOOT_MAX_MS = 900_000;
 
 const isStartingFirstTime = (unit: UnitFacts): boolean =>
-  hasJob(unit) && unit.activeEnterMs === undefined && !isRecurring(unit);
+  hasJob(unit) && unit.activeEnterMs === undefined;
 
 /**
- * The console has seen a unit of the node come up for the first time, so recently that its clients may not have noticed.
- * A unit that came up before the console started does not count: the failing instance may have worked since then.
+ * The console has seen the unit come up for the first time, so recently that its clients may not have noticed. A unit
+ * that came up before the console started does not count, because a failing instance may have worked since then.
  */
-const hasJustBooted = (snapshot: NodeUnits, { facts, nowMs }: JudgeInput): boolean =>
-  snapshot.units.some((unit) => {
-    const agoMs = elapsedOnNode(snapshot, unit.activeEnterMs, nowMs) ?? Infinity;
-    return agoMs < Math.min(REJOIN_MS, nowMs - facts.startedAtMs) && !unit.activeExitMs && !isRecurring(unit);
-  });
+const hasJustComeUp = (unit: UnitFacts, snapshot: NodeUnits, { facts, nowMs }: JudgeInput): boolean => {
+  const agoMs = elapsedOnNode(snapshot, unit.activeEnterMs, nowMs) ?? Infinity;
+  return agoMs < Math.min(REJOIN_MS, nowMs - facts.startedAtMs) && !unit.activeExitMs;
+};
 
-/** Whether some node boots or has just booted, or has a unit that a failed step keeps from its first start. */
-const isBootUnfinished = (input: JudgeInput, instances: readonly JudgedInstance[]): boolean =>
-  instances.some(({ unmet, unit }) => unmet !== undefined && !isUp(unit)) ||
-  [...input.facts.units.values()].some((latest) => {
-    const snapshot = freshPoll(latest, input.nowMs);
-    return (
-      snapshot !== undefined && (snapshot.units.some(isStartingFirstTime) || hasJustBooted(snapshot, input))
-    );
-  });
+/** Returns the units of all nodes that start for the first time, have just done so, or are kept from it by a step. */
+const bootingUnits = (input: JudgeInput, instances: readonly JudgedInstance[]): readonly UnitFacts[] => [
+  ...instances.flatMap(({ unmet, unit }) => (unmet !== undefined && unit && !isUp(unit) ? unit : [])),
+  ...[...input.facts.units.values()].flatMap((snapshot) =>
+    (freshPoll(snapshot, input.nowMs)?.units ?? []).filter(
+      (unit) => !isRecurring(unit) && (isStartingFirstTime(unit) || hasJustComeUp(unit, snapshot, input)),
+    ),
+  ),
+];
 
 /** The unit has started recently and runs without crashing, and only its checks fail. */
 const failsOnlyChecks = (instance: JudgedInstance): boolean => {
@@ -58,9 +57,9 @@ const FIRST_CHECKS_MS = 5000;
 
 /** One of the failing checks has passed in the present run of the unit. */
 const hasWorked = ({ checks, upMs = 0 }: JudgedInstance, { facts, nowMs }: JudgeInput): boolean =>
-  checks.some(({ id, verdict }) => {
+  checks.some(({ id, verdict, front }) => {
     const passedAtMs = facts.checks.get(id)?.lastOk?.atMs ?? Number.NEGATIVE_INFINITY;
-    return verdict !== 'ok' && passedAtMs > nowMs - upMs + FIRST_CHECKS_MS;
+    return verdict !== 'ok' && passedAtMs > nowMs - upMs + (front ? FIRST_CHECKS_MS : 0);
   });
 
 const asWaiting = (instance: JudgedInstance): JudgedInstance => {
@@ -76,7 +75,7 @@ const asWaiting = (instance: JudgedInstance): JudgedInstance => {
 };
 
 /**
- * Gives the verdict `starting` to the instances that have never passed their checks, as long as the boot is unfinished.
+ * Gives the verdict `starting` to the instances that have never passed their checks, as long as other units boot.
  * An instance that has worked waits only while a step adds a member to its group, which may cost the quorum briefly.
  */
 export const withBootGrace = (
@@ -87,7 +86,9 @@ export const withBootGrace = (
   const joining = new Set<ServiceName>(contexts.flatMap((context) => context.joining));
   const mayWait = (instance: JudgedInstance): boolean =>
     failsOnlyChecks(instance) && (!hasWorked(instance, input) || joining.has(instance.service));
-  if (input.isHypothetical || !instances.some(mayWait) || !isBootUnfinished(input, instances))
-    return instances;
-  return instances.map((instance) => (mayWait(instance) ? asWaiting(instance) : instance));
+  if (input.isHypothetical || !instances.some(mayWait)) return instances;
+  const booting = bootingUnits(input, instances);
+  return instances.map((instance) =>
+    mayWait(instance) && booting.some((unit) => unit !== instance.unit) ? asWaiting(instance) : instance,
+  );
 };

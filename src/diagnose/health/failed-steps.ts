@@ -26,6 +26,7 @@ import {
   phaseOf,
   skippedBy,
   unitIn,
+  wasDropped,
 } from '../../model/unit.ts';
 import type { FailedUnits } from './judge-input.ts';
 import { inactiveReasonOf } from './unit-verdict.ts';
@@ -43,9 +44,9 @@ const judgeIdleStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits): StepPr
   if (inactive.kind === 'held')
     return { state: 'held', reason: { kind: 'stopped', how: 'stopped' }, by: inactive.by };
   if (inactive.kind === 'stopped' || !isBootOver(snapshot)) return undefined;
-  // A step that has never run was dropped together with a unit that it requires, which somebody has started since.
-  const by =
-    inactive.kind === 'never' ? step.requires.find((name) => isUp(unitIn(snapshot, name))) : inactive.after;
+  // systemd has dropped the step together with a unit that it requires, which somebody has started since.
+  const droppedWith = wasDropped(unit) ? step.requires.find((name) => isUp(unitIn(snapshot, name))) : undefined;
+  const by = inactive.kind === 'left-behind' ? inactive.after : droppedWith;
   return by === undefined
     ? undefined
     : { state: 'left-behind', reason: { kind: 'left-behind', of: 'step' }, by };

@@ -32,6 +32,13 @@ const withUnmetStep = (
 const hasNeverWorked = (unit: UnitFacts): boolean =>
   (isIdle(unit) && unit.activeEnterMs === undefined) || hasFailedToStart(unit);
 
+/**
+ * A step may close the ports of its service, as RabbitMQ's does for a join, and leave them closed when it fails. Only a
+ * unit that has reported its readiness is known to have opened them before.
+ */
+const mayHaveClosedPorts = ({ state }: StepState, { type }: UnitFacts): boolean =>
+  (state === 'failed' || state === 'late') && type?.startsWith('notify') === true;
+
 /** The checks of a running unit fail, which they do until its step has finished. */
 const withUnfinishedStep = (
   input: InstanceInput,
@@ -41,8 +48,7 @@ const withUnfinishedStep = (
   const { steps, joining } = input.nodeContext;
   const { name } = input.service;
   const step = faultyStep(steps, name) ?? heldStep(steps, name);
-  // A step may close the ports of its service, as RabbitMQ's does for a join, and leave them closed when it fails.
-  const mayExplain = judged.verdict === 'degraded' || step?.state === 'failed' || step?.state === 'late';
+  const mayExplain = judged.verdict === 'degraded' || (step !== undefined && mayHaveClosedPorts(step, unit));
   if (step !== undefined) return mayExplain ? withUnmetStep(input, judged, step) : judged;
   if (!joining.includes(name) || isLooping(unit)) return judged;
   return {

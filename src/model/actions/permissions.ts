@@ -59,9 +59,9 @@ export const clearable = (
   return units.filter((unit) => may(unit) === true).map((unit) => [unit]);
 };
 
-/** Whether sudo allows the verb only on certain units. Its rules may then not match a command that names several. */
+/** Whether sudo may allow the verb only on certain units. Its rules may then not match a command that names several. */
 export const isLimitedToNamedUnits = (rights: NodeRights | undefined, verb: Verb): boolean =>
-  rights?.by === 'sudo' && mayRun(rights, rightsCommand(verb, ANY_UNIT)) === false;
+  rights?.by === 'sudo' && mayRun(rights, rightsCommand(verb, ANY_UNIT)) !== true;
 
 /** Returns the advice that would let the account act with sudo. */
 export const sudoRemedy = (node: NodeName, rights: SudoRights): string => {

@@ -144,7 +144,7 @@ const flatten = (branches: readonly Branch[], mode: TreeInput['mode'], above?: r
     if (above === undefined) return [row, ...flatten(children, mode, [])];
     const isLast = index === branches.length - 1;
     // Among dependencies, only services are joined by lines, so that an instance does not look like a dependant.
-    const isUnjoined = mode === 'dependencies' && row.kind === 'instance';
+    const isUnjoined = mode === 'dependencies' && row.kind !== 'service';
     const passing = branches.at(-1)?.row.kind === 'service' ? 'line' : 'blank';
     const prefix: readonly Guide[] = [...above, isUnjoined ? passing : isLast ? 'corner' : 'tee'];
     const below = flatten(children, mode, [...above, isLast ? 'blank' : 'line']);

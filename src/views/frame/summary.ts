@@ -86,10 +86,9 @@ const fittedCause = (parts: CauseParts, isNamedAbove: boolean, fits: (text: stri
   return isNamedAbove && !fits(text) ? (parts.log ?? text) : text;
 };
 
-/** Whether the cause is a first-boot step, whose name tends to be long, and the sentence shows its name and nodes. */
-const isStepNamedIn = (sentence: string, { id, where }: CauseParts, { causes }: Cluster): boolean =>
-  causes.some((cause) => cause.id === id && cause.kind === 'step') &&
-  where.split(' ').every((word) => sentence.includes(word));
+/** Whether the cause is a first-boot step, whose name tends to be long, and the headline's sentence is about it. */
+const isStepInHeadline = ({ id }: CauseParts, { findings: [top] }: Cluster): boolean =>
+  top?.id === id && top.subjects.every(({ kind }) => kind === 'step');
 
 /** Returns the causes outside maintenance. The others are represented by the note on their maintenance. */
 const openCauses = ({ causes, headline }: Cluster): readonly CauseParts[] =>

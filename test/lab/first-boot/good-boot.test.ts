@@ -18,7 +18,8 @@ const redAt = ({ cluster }: Moment): readonly string[] => [
 
 /** Describes everything that was ever red on the console. */
 const redTextsOf = async ({ moments }: WatchingConsole): Promise<readonly string[]> => {
-  const recorded = await Array.fromAsync(moments());
+  const recorded: Moment[] = [];
+  for await (const moment of moments()) recorded.push(moment);
   expect(recorded[0]?.facts.units.size, 'the recording begins before any node answers').toBe(0);
   return [...new Set(recorded.flatMap(redAt))];
 };

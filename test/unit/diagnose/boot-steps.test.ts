@@ -155,7 +155,7 @@ it('blames the service that a step requires, and not the step or what waits for 
 });
 
 it('reports a step that has never run although its service is up', () => {
-  expect(causesIn(watched({ 'db-join': IDLE }))).toEqual(['left-behind: db-join on node01']);
+  expect(causesIn(watched({ 'db-join': { ...IDLE, unitFile: 'enabled' } }))).toEqual(['left-behind: db-join on node01']);
 });
 
 describe('a step that keeps running', () => {
@@ -181,12 +181,17 @@ describe('a step that keeps running', () => {
     expect(planRequest({ verb: 'fix', cluster: judged(world), sudo: false }).steps).toEqual([]);
   });
 
+  it('is no cause while another step has failed, for which it may be waiting', () => {
+    const world = watched({ migrate: runningFor(70_000), api: QUEUED, 'db-join': FAILED }, withoutApi);
+    expect(causesIn(world)).toEqual(['step: db-join on node01']);
+  });
+
   it('may close the ports of its service', () => {
     const closed: Answers = ({ service }, atMs) => (service === 'db' ? fail(atMs, 'refused') : undefined);
     expect(instanceIn(watched({ 'db-join': runningFor(5000) }, closed), 'db@node01').verdict).toBe(
       'starting',
     );
-    expect(causesIn(watched({ 'db-join': FAILED }, closed))).toEqual(['step: db-join on node01']);
+    expect(causesIn(watched({ db: { ...UP, type: 'notify' }, 'db-join': FAILED }, closed))).toEqual(['step: db-join on node01']);
   });
 });
 

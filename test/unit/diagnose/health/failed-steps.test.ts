@@ -94,9 +94,13 @@ describe('a member that never joined', () => {
     expect(state.headline).toMatchObject({ verdict: 'starting', isUnexplained: undefined });
   });
 
-  test('is not assumed while its step hangs, waits or has long been done', () => {
+  test('is explained by its step if that hangs', () => {
+    const state = withStep(outsider(), { active: 'activating', sub: 'start', inactiveExitMs: 900_000 });
+    expect(state.causes.map(({ kind, where }) => [kind, where])).toEqual([['late-step', 'flaredb-cluster-join on node03']]);
+  });
+
+  test('is not assumed while its step waits or has long been done', () => {
     for (const facts of [
-      { active: 'activating', sub: 'start', inactiveExitMs: 900_000 },
       { active: 'inactive', sub: 'dead', job: 71 },
       { active: 'active', sub: 'exited' },
     ]) {
