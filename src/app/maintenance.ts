@@ -1,29 +1,11 @@
-/** Reads maintenance from the audit file, and writes changes to it. */
+/** Writes the beginning and the end of maintenance to the audit file. */
 
 import { randomUUID } from 'node:crypto';
-import { maintenanceIn, maintenanceObservations } from '../act/audit/maintenance.ts';
 import type { Audit } from '../act/audit-file/audit.ts';
-import { readAuditSince } from '../act/audit-file/read.ts';
 import { type Policy, policyObjections } from '../act/run/policy.ts';
-import type { Config } from '../config/types.ts';
 import { targetName } from '../model/actions/action-name.ts';
-import type { NodeName } from '../model/inventory.ts';
-import { MAX_MAINTENANCE_MS } from '../model/maintenance.ts';
 import type { MaintenanceRequest } from '../model/maintenance-schema.ts';
-import type { Observation } from '../model/observation.ts';
 import { formatAge } from '../model/text/durations.ts';
-
-/** Reads the maintenance periods from the audit. If it cannot be read, there are none, so no fault is silenced. */
-export const readMaintenance = async (
-  config: Config,
-  nowMs: number,
-  report: (problem: string) => void,
-  known?: Iterable<NodeName>,
-): Promise<readonly Observation[]> => {
-  const { entries, problem } = await readAuditSince(config.audit.file, nowMs - MAX_MAINTENANCE_MS);
-  if (problem !== undefined) report(`maintenance may be missing: ${problem}`);
-  return maintenanceObservations(maintenanceIn(entries, config), nowMs, known);
-};
 
 type Writing = {
   readonly gate: Policy;

@@ -23,7 +23,7 @@ import { type NodeCollector, nodeCollectors } from '../observe/poll/node-collect
 import { createPoller } from '../observe/poll/poller.ts';
 import type { Links } from '../observe/ssh/control.ts';
 import { isAboutFault } from '../observe/systemd/collector.ts';
-import { readMaintenance } from './maintenance.ts';
+import { readAuditFacts } from './audit-facts.ts';
 import { ownActionsIn } from './own-actions.ts';
 import { pollTasks, taskId } from './polling.ts';
 
@@ -212,8 +212,8 @@ export const pollOnce = async (
       await pollAgain(targets.filter((one) => quorate.has(one.service) || passed.get(one.node) === one));
     });
     await Promise.all([passing, ...nodes.map((one) => pollNode(one, passing))]);
-    const maintenance = await readMaintenance(config, clock.now(), context.onFault);
-    unjudged.push(...maintenance);
+    const auditFacts = await readAuditFacts(config, clock.now(), context.onFault);
+    unjudged.push(...auditFacts);
     const { causes, facts } = judgeNow();
     if (causes.length > 0) context.onTrouble?.();
     const answering = nodes.filter(({ node }) => facts.units.has(node.name));

@@ -20,6 +20,7 @@ import type { Config } from '../config/types.ts';
 import type { Clock } from '../lib/clock.ts';
 import { watchFiles } from '../lib/file-watch.ts';
 import type { Action, Plan } from '../model/action.ts';
+import { endedWell } from '../model/actions/verbs.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { unitOn } from '../model/lookup.ts';
 import type { LinkState } from '../model/observation.ts';
@@ -40,7 +41,8 @@ import { createNodeFeeds, type NodeFeeds } from '../observe/systemd/node-feeds.t
 import type { EffectOf } from '../state/effects.ts';
 import { nodesToWake } from '../state/still.ts';
 import type { AppStore } from '../state/store.ts';
-import { readMaintenance, writeMaintenance } from './maintenance.ts';
+import { readAuditFacts } from './audit-facts.ts';
+import { writeMaintenance } from './maintenance.ts';
 import { ownActionsIn } from './own-actions.ts';
 import { asksRights, pollTasks } from './polling.ts';
 import { createRecent } from './recent.ts';
@@ -52,7 +54,7 @@ const PLAN_WAIT_MS = 3000;
 /** How long `stop` waits for the audit to record the running actions, and then for the copies in the system log. */
 const LAST_RECORDS_MS = 1000;
 /** Maintenance must be detected before the fault of a stopped unit is notified, which takes five seconds. */
-const MAINTENANCE_POLL_MS = 1000;
+const AUDIT_POLL_MS = 1000;
 
 export type SessionOptions = {
   readonly config: Config;
@@ -224,6 +226,8 @@ export const createSession = ({
         onAction: (action) => {
           store.dispatch({ kind: 'action', action });
           if (action.outcome === 'failed') tasks.fire(action.plan.target.node, 'failed-action');
+          // Otherwise a step that has failed would be recommended until the next look at the file.
+          if (action.outcome !== undefined && !endedWell(action.outcome)) void observeAudit();
         },
       }),
     );
@@ -274,10 +278,10 @@ export const createSession = ({
     if (latestWait === thisWait) store.dispatch({ kind: 'plan-asked', awaitsNodes: false });
   };
 
-  let stopWatchingMaintenance: (() => void) | undefined;
-  const observeMaintenance = async (): Promise<void> => {
-    const observations = await readMaintenance(config, clock.now(), onTrouble, facts().maintenance.keys());
-    if (stopWatchingMaintenance !== undefined) for (const one of observations) observe(one);
+  let stopWatchingAudit: (() => void) | undefined;
+  const observeAudit = async (): Promise<void> => {
+    const observations = await readAuditFacts(config, clock.now(), onTrouble, facts());
+    if (stopWatchingAudit !== undefined) for (const one of observations) observe(one);
   };
 
   return {
@@ -306,7 +310,7 @@ export const createSession = ({
         cluster: inventory.cluster,
         nowMs: clock.now(),
       });
-      if (text === undefined) await observeMaintenance();
+      if (text === undefined) await observeAudit();
       else onTrouble(text);
     },
     /** Runs the collectors whose data only the events view shows. */
@@ -320,10 +324,10 @@ export const createSession = ({
       });
       poller.start();
       feeds.start();
-      const onChange = () => void observeMaintenance();
-      stopWatchingMaintenance = watchFiles({
+      const onChange = () => void observeAudit();
+      stopWatchingAudit = watchFiles({
         files: () => [config.audit.file],
-        everyMs: MAINTENANCE_POLL_MS,
+        everyMs: AUDIT_POLL_MS,
         onChange,
       });
       onChange();
@@ -356,8 +360,8 @@ export const createSession = ({
     /** Ends polling and the tracking of actions, then calls `also`. Resolves with the actions that had no outcome yet. */
     stop: async (also?: () => Promise<void>): Promise<readonly Action[]> => {
       stopReconsidering();
-      stopWatchingMaintenance?.();
-      stopWatchingMaintenance = undefined;
+      stopWatchingAudit?.();
+      stopWatchingAudit = undefined;
       unresolved?.close();
       recent.close();
       others?.close();

@@ -28,6 +28,7 @@ export const REPLACES: { readonly [Name in AnswerName]: (answer: NodeAnswers[Nam
   waits: always,
   diagnostics: always,
   maintenance: always,
+  failedAttempts: always,
   processStats: always,
   titles: always,
   programs: always,

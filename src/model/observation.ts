@@ -5,6 +5,7 @@
 
 import * as z from 'zod';
 import { answerSchema } from './answer-schema.ts';
+import { failedAttemptSchema } from './attempt-schema.ts';
 import { blindSpotSchema } from './blind-spot.ts';
 import { changesSchema } from './change.ts';
 import { diagnosticsSchema } from './diagnostics.ts';
@@ -440,6 +441,8 @@ export const nodeAnswersSchema = z.object({
   diagnostics: diagnosticsSchema,
   /** This answer comes from the audit file, not from the node. */
   maintenance: z.array(maintenanceSchema),
+  /** This answer also comes from the audit file. */
+  failedAttempts: z.array(failedAttemptSchema),
   processStats: processStatsSchema,
   titles: z.array(titleReadingSchema),
   programs: z.array(programSchema),

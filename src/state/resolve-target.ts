@@ -249,7 +249,9 @@ export const rowVerb = (state: AppState): Verb => {
   const nodes = (ref.kind === 'node' ? [ref] : resolveTarget(state, 'restart').targets).map(
     ({ node }) => node,
   );
-  const next = nextStepsOf(state).find(({ action }) => action && nodes.includes(action.target.node))?.action;
+  const next = nextStepsOf(state)
+    .flatMap(({ action, retry }) => action ?? retry ?? [])
+    .find(({ target }) => nodes.includes(target.node));
   if (ref.kind === 'node') return next && next.target.kind !== 'instance' ? next.verb : 'restart';
   if (areAll(state, (unit) => isOffered('thaw', unit))) return 'thaw';
   if (!areAll(state, (unit) => isOffered('start', unit) && !isFailing(unit))) return 'restart';

@@ -4,19 +4,20 @@
  * Pure.
  */
 
-import type { Inventory } from '../../model/inventory.ts';
-import { nodeByName } from '../../model/lookup.ts';
+import { STARTING_VERBS } from '../../model/actions/verbs.ts';
 import { DEFAULT_MAINTENANCE_MS, MAX_MAINTENANCE_MS } from '../../model/maintenance.ts';
 import type { Maintenance } from '../../model/maintenance-schema.ts';
 import type { AnswerObservation } from '../../model/observation.ts';
-import type { Topology } from '../../model/topology.ts';
-import { type AuditEntry, isOfCluster, personOf, recordedTarget } from './model.ts';
-
-type ClusterDescription = { readonly topology: Topology; readonly inventory: Inventory };
+import {
+  type AuditEntry,
+  type ClusterDescription,
+  isAboutMachineOf,
+  personOf,
+  recordedTarget,
+} from './model.ts';
 
 /** A stop without a recorded end counts as maintenance for this long, because its console may have died. */
 const STOPPING_MS = 300_000;
-const STARTING_VERBS = ['start', 'restart', 'rerun', 'bring-up'];
 
 /** Removes the units that this entry has started from the windows of earlier stops. */
 const endStops = (windows: Map<string, Maintenance>, { target, node, units, starts }: AuditEntry): void => {
@@ -37,12 +38,9 @@ export const maintenanceIn = (
 ): readonly Maintenance[] => {
   const windows = new Map<string, Maintenance>();
   for (const entry of entries) {
-    const { verb, target, targets, user, reason, atMs, before, cause, end } = entry;
-    // Each step of a rollout has its own entry.
-    if (!isOfCluster(entry, inventory) || targets !== undefined) continue;
-    // Maintenance silences faults, so it needs proof that it is about this very machine. An entry without ids has none.
-    const node = nodeByName(inventory, entry.node);
-    if (node !== undefined && node.id !== entry.nodeId) continue;
+    const { verb, target, user, reason, atMs, before, cause, end } = entry;
+    // Maintenance silences faults, so it needs proof that it is about this very machine.
+    if (!isAboutMachineOf(entry, inventory)) continue;
     if (end !== undefined && end.outcome !== 'succeeded') continue;
     if (end !== undefined && STARTING_VERBS.includes(verb)) endStops(windows, entry);
     const isStop = verb === 'stop' && before.size > 0;

@@ -202,6 +202,18 @@ export const isOfCluster = (entry: AuditEntry, inventory: Inventory): boolean =>
   return isSameMachine || entry.clusterId === inventory.id;
 };
 
+export type ClusterDescription = { readonly topology: Topology; readonly inventory: Inventory };
+
+/**
+ * Whether the entry is proved to be about one machine of this cluster. An entry without ids is not, and neither is that
+ * of a whole rollout, whose steps have their own entries.
+ */
+export const isAboutMachineOf = (entry: AuditEntry, inventory: Inventory): boolean => {
+  if (!isOfCluster(entry, inventory) || entry.targets !== undefined) return false;
+  const node = nodeByName(inventory, entry.node);
+  return node === undefined || node.id === entry.nodeId;
+};
+
 /** One action of the audit log: its intent, and its end when one was recorded. All text is sanitised. */
 export type AuditEntry = RecordIdentity & {
   readonly id: string;

@@ -58,7 +58,7 @@ export const hasProvedStep = (cluster: Cluster): true | string | undefined => {
 export const unconsidered = (cluster: Cluster): RolloutPlan['leftOut'] => {
   const considered = new Set(consideredSteps(cluster));
   return plannedSteps(cluster).flatMap((step) => {
-    const target = step.isRefused ? step.about : step.action?.target;
+    const target = step.isRefused ? step.about : (step.action ?? step.retry)?.target;
     if (target === undefined || considered.has(step)) return [];
     return { target, why: step.isRefused ? step.why : 'a restart is not certain to help' };
   });

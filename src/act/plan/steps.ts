@@ -1,7 +1,7 @@
 /**
  * Checks the proposed repair steps against the guard, which refuses actions that would do harm, such as losing a
- * quorum. A refused step stays in the list as a manual one, with the reason. The screen, `status` and the automatic fix
- * all use this list. Pure.
+ * quorum. A refused step stays in the list as a manual one, with the reason, and so does a step that has just failed. The
+ * screen, `status` and the automatic fix all use this list. Pure.
  */
 
 import { nextSteps, RUNNING } from '../../diagnose/next-steps.ts';
@@ -17,6 +17,7 @@ import { hasFailed, isFailing, runsMainCommand } from '../../model/unit.ts';
 import { afterStarts, promotionHazards } from './hazards.ts';
 import { managedHazards } from './managed.ts';
 import { guardedAction } from './plan.ts';
+import { withFailedSteps } from './retries.ts';
 
 /**
  * Returns a copy of the cluster in which some facts about the node's units are changed. Verdicts are not recomputed.
@@ -94,11 +95,16 @@ const refusalsOf = (cluster: Cluster, steps: readonly NextStep[]): ReadonlyMap<s
   return refused;
 };
 
+const planSteps = (cluster: Cluster): readonly NextStep[] => {
+  const steps = nextSteps(cluster, (all) => refusalsOf(cluster, all));
+  return withFailedSteps(cluster, steps, (step) => actionsFor(cluster, step));
+};
+
 const stepsCache = new WeakMap<Cluster, readonly NextStep[]>();
 
 /** The next steps for the cluster, most helpful first. The result is cached for each judgement. */
 export const plannedSteps = (cluster: Cluster): readonly NextStep[] => {
-  const steps = stepsCache.get(cluster) ?? nextSteps(cluster, (all) => refusalsOf(cluster, all));
+  const steps = stepsCache.get(cluster) ?? planSteps(cluster);
   stepsCache.set(cluster, steps);
   return steps;
 };
@@ -109,7 +115,7 @@ export const plannedSteps = (cluster: Cluster): readonly NextStep[] => {
  */
 export const actionsFor = (
   cluster: Cluster,
-  { action, about, nodes }: NextStep,
+  { retry, action = retry, about, nodes }: NextStep,
 ): readonly ActionRequest[] => {
   if (action !== undefined) return [action];
   if (about?.kind !== 'instance') return [];

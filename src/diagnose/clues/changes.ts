@@ -7,7 +7,7 @@ import { ourTimeAt, UNCERTAIN_MS } from '../../facts/node-clock.ts';
 import { sampleOn } from '../../logs/new-lines.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Activation, Change } from '../../model/change.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import { type Finding, subjectNode } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { changesOn, instanceAt, subjectUnitName, unhealthySince, unitOn } from '../../model/lookup.ts';
@@ -135,6 +135,20 @@ const workedBefore = (cause: Finding, cluster: Cluster, place: NodeWithUnits, at
   return units.length === 0 || times.some((ms) => ms < atMs);
 };
 
+/** Returns a test of whether a change names one of the units, or affects their files or packages. */
+export const concernsUnits = (facts: ClusterFacts, node: NodeName, units: readonly UnitName[]) => {
+  const manifest = facts.manifest.get(node)?.units.filter(({ unit }) => units.includes(unit)) ?? [];
+  const paths = manifest.flatMap(({ parts }) => parts.map(({ path }) => path));
+  const isNamed = namesOneOf(units);
+  return (change: Change): boolean => {
+    if (isNamed(change)) return true;
+    if (change.kind === 'package') return manifest.some((unit) => unit.package?.name === change.name);
+    if (change.kind === 'activation') return change.units === undefined;
+    // A program that was moved away is often found under a longer name.
+    return paths.some((path) => subjectText(change).includes(path));
+  };
+};
+
 /** The changes on one node up to `untilMs` that are related to the cause. */
 const relatedChanges = (
   cause: Finding,
@@ -143,16 +157,7 @@ const relatedChanges = (
   untilMs: number,
 ): readonly Change[] => {
   const { facts } = cluster;
-  const manifest = facts.manifest.get(node)?.units.filter(({ unit }) => units.includes(unit)) ?? [];
-  const paths = manifest.flatMap(({ parts }) => parts.map(({ path }) => path));
-  const isNamed = namesOneOf(units);
-  const isOwn = (change: Change): boolean => {
-    if (isNamed(change)) return true;
-    if (change.kind === 'package') return manifest.some((unit) => unit.package?.name === change.name);
-    if (change.kind === 'activation') return change.units === undefined;
-    // A program that was moved away is often found under a longer name.
-    return paths.some((path) => subjectText(change).includes(path));
-  };
+  const isOwn = concernsUnits(facts, node, units);
   // With Type=simple, even a start that fails is active for a moment.
   const isBrief = units.some((unit) => {
     const { activeEnterMs = 0, activeExitMs = 0 } = unitOn(cluster, node, unit) ?? {};

@@ -147,7 +147,7 @@ export const orderSteps = (cluster: Cluster, proposals: readonly Proposal[]): re
   const regainedAt = new Map(
     [...quorums].map(([service, wanted]) => [service, steps.findLastIndex((one) => wanted.includes(one))]),
   );
-  return steps.map(({ position: _position, brings: _brings, isVague: _isVague, ...step }, index) => ({
+  return steps.map(({ position: _position, brings: _brings, ...step }, index) => ({
     ...step,
     regains: [...quorums.keys()].filter((service) => regainedAt.get(service) === index),
   }));

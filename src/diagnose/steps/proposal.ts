@@ -36,6 +36,10 @@ export type NextStep = {
   readonly about?: ActionTarget;
   /** The step is manual only because the console would refuse to run its action. */
   readonly isRefused?: true;
+  /** The step is manual because this action has just failed. The action runs only if the operator asks for it. */
+  readonly retry?: ActionRequest;
+  /** The step only says to read the log. */
+  readonly isVague?: boolean;
   /** The instruction: "restart chainfire on node02", "renew the certificate of node02". */
   readonly words: string;
   /** The reason for the step: "failed, exit 3". */
@@ -90,8 +94,6 @@ export type Proposal = Omit<NextStep, 'regains'> & {
   readonly position: StartPosition;
   /** Instances that the step should bring back. */
   readonly brings: readonly InstanceState[];
-  /** The step only says to read the log. */
-  readonly isVague?: boolean;
 };
 
 /** The unit that the action is about; undefined for a whole node, and for steps that a person does. */

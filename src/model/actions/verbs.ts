@@ -287,5 +287,8 @@ export const ACTION_OUTCOMES = [
   'unknown',
 ] as const;
 
+/** The verbs that start the units of their target. */
+export const STARTING_VERBS: readonly string[] = ['start', 'restart', 'rerun', 'bring-up'];
+
 /** Whether the action ran without visible harm, so that a rollout continues. `unverified`: no effect was proved. */
 export const endedWell = (outcome?: string): boolean => outcome === 'succeeded' || outcome === 'unverified';

@@ -1,6 +1,7 @@
 /** Collects the recent changes of a node from its files, its package logs and its journal. No rights are needed. */
 
 import { namesOneOf } from '../../diagnose/clues/changes.ts';
+import { awaitsCorrection } from '../../diagnose/clues/failed-attempts.ts';
 import { pause } from '../../lib/pause.ts';
 import type { JournalRecord } from '../../logs/journal-record.ts';
 import { parseSudoCalls } from '../../logs/sudo-acts.ts';
@@ -238,6 +239,7 @@ export const changesCollector = defineCollector({
   sees: { subject: 'changes', hides: 'changes' },
   // The node keeps this history itself, so it is read only when somebody needs it.
   dueAt: ['fault', 'boot', 'reload', 'events'],
+  againWhile: (cluster, { name }) => awaitsCorrection(cluster, name),
   priority: 0,
   newState: () => ({
     aheadMs: 0,

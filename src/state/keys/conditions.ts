@@ -79,7 +79,9 @@ export const stopToForecast = (state: AppState): Stop | string => {
 /** Returns the request for the selected next step, or why there is none. A manual step has no request. */
 export const stepRequest = (state: AppState): PlanRequest | string => {
   const step = selectedStep(state);
-  return step === undefined ? 'there are no next steps' : (step.action ?? 'this step must be done manually');
+  return step === undefined
+    ? 'there are no next steps'
+    : (step.action ?? step.retry ?? 'this step must be done manually');
 };
 
 /** Checks that a fix would do something. This uses the live cluster, even while the screen is paused. */

@@ -5,6 +5,7 @@
 
 import { safeTexts, unprovedTexts } from '../../act/plan/change-text.ts';
 import { untriedFiles } from '../../act/plan/hazards.ts';
+import { retryWarning } from '../../act/plan/retries.ts';
 import { foreignActionTexts } from '../../act/plan/risk.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { leadersLabel } from '../../diagnose/reasons/group-text.ts';
@@ -228,6 +229,7 @@ export const entriesOf = (dialog: PlanDialog, state: AppState, detail: Detail): 
   const safer = single ? saferThan(single, cluster) : saferThanAll(plans, cluster);
   return [
     ...mayRunEntries(dialog),
+    ...plainWhen('retry', retryWarning(cluster, plans), 'flag'),
     ...(!single || verbs[single.verb].interrupts ? usersEntries(plan, cluster) : []),
     ...listed('hazard', [...new Set(plans.flatMap(({ hazards = [] }) => hazards))], 'flag'),
     ...listed('not proved', unprovedTexts(plans.filter(({ risk }) => risk?.kind === 'unproved')), 'flag'),

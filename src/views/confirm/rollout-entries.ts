@@ -52,7 +52,7 @@ const fixEntries = (plan: RolloutPlan, cluster: Cluster, detail: Detail): readon
   const unnamed = plan.steps.filter((step) => detail === 'full' || step.plan.verb !== 'bring-up');
   const starts = [...new Set(unnamed.flatMap((step) => step.plan.starts))];
   const [manual, ...others] = plannedSteps(cluster).filter(
-    ({ action, lastResort, isRefused }) => action === undefined && !lastResort && !isRefused,
+    ({ action, retry, lastResort, isRefused }) => !action && !retry && !lastResort && !isRefused,
   );
   const more = others.length === 0 ? '' : `, and ${others.length} more`;
   return [

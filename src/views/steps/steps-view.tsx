@@ -86,7 +86,8 @@ export const NextSteps = () => {
   const state = useSelector(toldState);
   const steps = sureSteps(state).slice(0, rows);
   const all = nextStepsOf(state).length;
-  const textOf = ({ words, action, expectedMs, about, isWait }: NextStep): string => {
+  const textOf = ({ words, why, action, retry, expectedMs, about, isWait }: NextStep): string => {
+    if (retry !== undefined) return `${words}: ${why}`;
     if (action !== undefined) return expectedMs ? `${words} (about ${spanText(expectedMs)})` : words;
     return about || isWait ? words : `${words} (manual)`;
   };
@@ -98,9 +99,11 @@ export const NextSteps = () => {
       </Cell>
       <Label>{textOf(step)}</Label>
       <Spacer />
-      <Box columnGap={2} flexShrink={0}>
+      <Box columnGap={2} flexShrink={0} marginLeft={step.retry ? 1 : 0}>
         {index === 0 && spare >= SPARE_FOR.logs && step.about && <KeyHint command="logs">logs</KeyHint>}
-        {index === 0 && spare >= SPARE_FOR.fix && canFix(state) && <KeyHint command="fix">fix</KeyHint>}
+        {index === 0 && (step.retry || spare >= SPARE_FOR.fix) && canFix(state) && (
+          <KeyHint command="fix">{step.retry ? 'retry' : 'fix'}</KeyHint>
+        )}
         {index === 0 && spare >= SPARE_FOR.hint && all > steps.length && (
           <KeyHint command="next-steps">{`(${all} in all)`}</KeyHint>
         )}
@@ -124,6 +127,10 @@ const StepDetails = ({ step }: { readonly step: NextStep }) => (
     <Field label="why">{step.why}</Field>
     <Field label="note">
       {step.lastResort && 'This step may not help. Try it only if nothing else helps.'}
+    </Field>
+    <Field label="retry">
+      {step.retry &&
+        'No change has been seen since. If you have corrected the error, open this step to try again.'}
     </Field>
     <Field label="restores">{step.regains.map((name) => `the quorum of ${name}`).join(', ')}</Field>
     <Field label="how">{useSelector((state) => howText(state, step))}</Field>

@@ -1,0 +1,52 @@
+/** Derives the recent failed attempts from the audit log, so that all consoles and `status` know the same ones. Pure. */
+
+import { RETRY_AFTER_MS } from '../../diagnose/clues/failed-attempts.ts';
+import { endedWell, STARTING_VERBS } from '../../model/actions/verbs.ts';
+import type { FailedAttempt } from '../../model/attempt-schema.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { AnswerObservation } from '../../model/observation.ts';
+import { type AuditEntry, type ClusterDescription, isAboutMachineOf, recordedTarget } from './model.ts';
+
+/** The other outcomes do not show that the action itself has failed. */
+const FAILED_OUTCOMES = ['failed', 'not-healthy', 'timeout'];
+
+/** A bring-up usually fails because of one unit, so any later success on its node may have removed the reason. */
+const supersedes = (later: AuditEntry, { target, node }: AuditEntry): boolean =>
+  later.target === target || (target === node && later.node === node && endedWell(later.end?.outcome));
+
+/** Returns the last attempt on each target, if it failed within `RETRY_AFTER_MS`. Both lists are oldest first. */
+export const failedAttemptsIn = (
+  entries: readonly AuditEntry[],
+  { topology, inventory }: ClusterDescription,
+  nowMs: number,
+): readonly FailedAttempt[] => {
+  const attempts = entries.filter(
+    (entry) => STARTING_VERBS.includes(entry.verb) && isAboutMachineOf(entry, inventory),
+  );
+  return attempts.flatMap((entry, index): FailedAttempt | [] => {
+    const { atMs, units, starts, before, end } = entry;
+    if (end === undefined || !FAILED_OUTCOMES.includes(end.outcome)) return [];
+    if (nowMs - end.atMs >= RETRY_AFTER_MS) return [];
+    if (attempts.slice(index + 1).some((later) => supersedes(later, entry))) return [];
+    return {
+      target: recordedTarget(entry, topology),
+      beganMs: atMs,
+      endedMs: end.atMs,
+      result: end.words,
+      before: new Map([...units, ...starts].map((unit) => [unit, before.get(unit) ?? ''])),
+    };
+  });
+};
+
+/** Returns one observation for each node with attempts, and for each of the `known` nodes, which had some before. */
+export const failedAttemptObservations = (
+  attempts: readonly FailedAttempt[],
+  known: Iterable<NodeName> = [],
+): readonly AnswerObservation<'failedAttempts'>[] => {
+  const byNode = Map.groupBy(attempts, ({ target }) => target.node);
+  return [...new Set([...byNode.keys(), ...known])].map((node) => ({
+    kind: 'failedAttempts',
+    node,
+    answer: byNode.get(node) ?? [],
+  }));
+};

@@ -1,0 +1,81 @@
+/**
+ * Keeps a step that has just failed from being recommended as if it were new. The step becomes a manual one that points
+ * to the error. The operator may have corrected something that plasmatop cannot see, so a retry stays possible. Pure.
+ */
+
+import { type Failure, repeatedFailure } from '../../diagnose/clues/failed-attempts.ts';
+import type { NextStep } from '../../diagnose/steps/proposal.ts';
+import type { ActionRequest, Plan } from '../../model/action.ts';
+import { displayedVerb, targetName, targetPhrase } from '../../model/actions/action-name.ts';
+import { STARTING_VERBS } from '../../model/actions/verbs.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import { formatAge, plural } from '../../model/text/durations.ts';
+
+const failureOf = (cluster: Cluster, { verb, target }: ActionRequest): Failure | undefined =>
+  STARTING_VERBS.includes(verb) ? repeatedFailure(cluster, target) : undefined;
+
+/** "restart iam on node02 failed 20 s ago". */
+const failedText = (action: ActionRequest, { agoMs }: Failure): string => {
+  const { verb, target } = action;
+  const what =
+    verb === 'bring-up'
+      ? `the start of the units on ${target.node}`
+      : `${displayedVerb(action)} ${targetPhrase(target)}`;
+  return `${what} failed ${formatAge(agoMs)} ago`;
+};
+
+/** The step in place of one whose action has just failed; undefined if it has not. */
+const failedStep = (cluster: Cluster, step: NextStep, retry: ActionRequest): NextStep | undefined => {
+  const failure = failureOf(cluster, retry);
+  if (failure === undefined) return undefined;
+  return {
+    id: `failed ${targetName(retry.target)}`,
+    cause: step.cause,
+    retry,
+    about: retry.target,
+    words: `${failedText(retry, failure)}; correct this first`,
+    why: failure.error,
+    lastResort: step.lastResort,
+    nodes: [retry.target.node],
+    regains: step.regains,
+  };
+};
+
+/**
+ * Replaces each step whose action has just failed. A step that only says to read the log is replaced by the failures of
+ * the actions that the fix runs for it, which `actionsOf` returns, or dropped if other steps state those failures.
+ */
+export const withFailedSteps = (
+  cluster: Cluster,
+  steps: readonly NextStep[],
+  actionsOf: (step: NextStep) => readonly ActionRequest[],
+): readonly NextStep[] => {
+  if (cluster.facts.failedAttempts.size === 0) return steps;
+  const replaced: NextStep[] = [];
+  for (const step of steps) {
+    const actions = step.action || step.isVague ? actionsOf(step) : [];
+    const failed = actions.flatMap((action) => failedStep(cluster, step, action) ?? []);
+    // A bring-up fails together with a unit that it needs, and that unit's step has the error.
+    const isConsequence =
+      step.action?.verb === 'bring-up' && replaced.some(({ retry }) => retry?.target.node === step.nodes[0]);
+    const hasFailed = failed.length > 0 && failed.length === actions.length && !isConsequence;
+    replaced.push(...(hasFailed ? failed : [step]));
+  }
+  const failedTargets = new Set(replaced.flatMap(({ retry }) => (retry ? targetName(retry.target) : [])));
+  const isRedundant = ({ isVague, about, nodes }: NextStep): boolean =>
+    isVague === true &&
+    about !== undefined &&
+    nodes.every((node) => failedTargets.has(targetName({ ...about, node })));
+  return replaced.filter((step) => !isRedundant(step));
+};
+
+/** The warning for a confirmation whose plans repeat failed attempts; undefined if none does. */
+export const retryWarning = (cluster: Cluster, plans: readonly Plan[]): string | undefined => {
+  const [first, ...others] = plans.flatMap((plan) => {
+    const failure = failureOf(cluster, plan);
+    return failure ? { plan, failure } : [];
+  });
+  if (first === undefined) return undefined;
+  const more = others.length === 0 ? '' : `, as did ${plural(others.length, 'other step')}`;
+  return `${failedText(first.plan, first.failure)}${more}, and no change has been seen since: ${first.failure.error}`;
+};
