@@ -296,7 +296,8 @@ const loginChecks = async (
   node: NodeName,
   probe: Ask,
 ): Promise<readonly ChosenCheck[]> => {
-  const open = lastingPorts(ports, node);
+  // A Galera member that waits for its peers listens only on their port, where a login would time out.
+  const open = lastingPorts(ports, node).filter((one) => one !== known.bootstrap?.onlyIf?.peerPort);
   const port = open.find((one) => known.checks.some((check) => check.port === one)) ?? open[0];
   if (port === undefined) return [];
   for (const way of localPorts.includes(port) ? FROM_NODE : WAYS) {
