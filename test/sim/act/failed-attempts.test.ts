@@ -89,7 +89,7 @@ it('sees a correction of the configuration while the console is open', async () 
   await screen.until(FAILED);
   await screen.until(/failed 2 min ago/u, 200_000);
   world.inject({ kind: 'file', node: 'node02', path: '/etc/fiberlb/config.toml' });
-  await screen.until(/next +(?!.*correct this first)\w/u, 60_000);
+  await screen.until(/next +read the log of fiberlb on node02/u, 60_000);
 });
 
 it.each<[string, boolean, (simulation: Simulation) => unknown]>([
