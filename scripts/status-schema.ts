@@ -561,7 +561,7 @@ const nodeState = z.strictObject({
         name: z.string(),
         unit,
         service: service.optional(),
-        state: z.enum(['failed', 'left-behind', 'held']),
+        state: z.enum(['failed', 'late', 'left-behind', 'held']),
         reason: z.string(),
         by: unit.optional(),
         sinceMs: ms,

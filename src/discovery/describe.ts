@@ -47,7 +47,9 @@ const loadText = (text: string): LoadedTopology => {
 
 /** Throws if the result gives no valid topology, which is a bug in plasmatop. */
 export const describe = (found: DiscoveryResult): Discovered => {
-  if (found.draft.services.length === 0)
+  const { services, steps = [], minor = [] } = found.draft;
+  // A failed step may be all that a new host has. A topology needs some service, if only one of the operating system.
+  if (services.length === 0 && (steps.length === 0 || minor.length === 0))
     return { ...NOTHING_YET, nodes: nodeEntries({ ...found, draft: { ...found.draft, minor: [] } }) };
   const loaded = loadText(topologyText(found, UNNAMED));
   if (!loaded.ok)

@@ -15,8 +15,7 @@ import type { JudgedInstance } from './judge-instance.ts';
 /** A boot counts as over after this time, because one hanging job can keep systemd "starting" for ever, ms. */
 export const BOOT_MAX_MS = 900_000;
 
-const isStartingFirstTime = (unit: UnitFacts): boolean =>
-  hasJob(unit) && unit.activeEnterMs === undefined;
+const isStartingFirstTime = (unit: UnitFacts): boolean => hasJob(unit) && unit.activeEnterMs === undefined;
 
 /**
  * The console has seen the unit come up for the first time, so recently that its clients may not have noticed. A unit

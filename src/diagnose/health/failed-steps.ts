@@ -45,7 +45,9 @@ const judgeIdleStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits): StepPr
     return { state: 'held', reason: { kind: 'stopped', how: 'stopped' }, by: inactive.by };
   if (inactive.kind === 'stopped' || !isBootOver(snapshot)) return undefined;
   // systemd has dropped the step together with a unit that it requires, which somebody has started since.
-  const droppedWith = wasDropped(unit) ? step.requires.find((name) => isUp(unitIn(snapshot, name))) : undefined;
+  const droppedWith = wasDropped(unit)
+    ? step.requires.find((name) => isUp(unitIn(snapshot, name)))
+    : undefined;
   const by = inactive.kind === 'left-behind' ? inactive.after : droppedWith;
   return by === undefined
     ? undefined

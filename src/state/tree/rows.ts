@@ -12,7 +12,7 @@ import type {
 } from '../../model/cluster.ts';
 import { type Finding, hasSubject, stepSubject, subjectName } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { instancesOf } from '../../model/lookup.ts';
+import { instancesOf, unitOn } from '../../model/lookup.ts';
 import {
   type Dependency,
   type DependencyNode,
@@ -20,8 +20,8 @@ import {
   isFolded,
   stepByName,
 } from '../../model/topology/graph.ts';
-import { nodesRunning } from '../../model/topology/targets.ts';
 import { type Service, type Step, SYSTEM_LEVEL } from '../../model/topology.ts';
+import { isRemoved } from '../../model/unit.ts';
 import { type Filter, filterOf } from './filter.ts';
 
 /** One column of a tree's guide lines, left to right: `├─`, `└─`, `│`, or nothing. */
@@ -94,12 +94,15 @@ const instanceRows = ({ service, visibleInstances }: Candidate): TreeRow[] =>
     instance,
   }));
 
-/** Returns a row for each step of the service, on each node that runs the step. */
-const stepRowsOf = ({ name }: Service, { topology, inventory, nodes }: Cluster): readonly StepRow[] =>
-  topology.firstBoot.steps
+/** Returns a row for each step of the service, on each node that has the step's unit. */
+const stepRowsOf = ({ name }: Service, cluster: Cluster): readonly StepRow[] =>
+  cluster.topology.firstBoot.steps
     .filter(({ service }) => service === name)
     .flatMap((step) =>
-      nodesRunning(inventory, step).map((node) => stepRow(step, node, nodes.get(node)?.steps)),
+      [...cluster.nodes.values()].flatMap(({ name: node, steps }) => {
+        const unit = unitOn(cluster, node, step.unit);
+        return unit === undefined || isRemoved(unit) ? [] : stepRow(step, node, steps);
+      }),
     );
 
 /** Returns the branch of a service, with its failed steps and, when it is unfolded, its instances and other steps. */
@@ -257,7 +260,7 @@ const nodeRows = ({ cluster, filter, kept }: TreeInput): TreeRow[] => {
 type StepRow = Extract<TreeRow, { readonly kind: 'step' }>;
 
 /** `problems` are the node's steps that have a problem. */
-const stepRow = (step: Step, node: NodeName, problems: readonly StepState[] = []): StepRow => {
+const stepRow = (step: Step, node: NodeName, problems: readonly StepState[]): StepRow => {
   const state = problems.find(({ unit }) => unit === step.unit);
   return { kind: 'step', id: `step:${step.name}@${node}`, ...PLAIN_ROOT, step, node, state };
 };

@@ -53,7 +53,7 @@ export const StepPage = ({ step, node, entry, entries }: Props) => {
       <Field label="state" tone={entry.state === 'done' ? 'plain' : tone}>
         {entry.words}
       </Field>
-      <Field label="took">{timeText(entry)}</Field>
+      <Field label="took">{entry.elapsedMs !== undefined && timeText(entry)}</Field>
       <Background>
         <Field label="name">{`${step.title}, a first-boot step`}</Field>
         <Field label="purpose">{step.does.join('\n')}</Field>

@@ -185,13 +185,10 @@ export const summaryOf = (state: AppState, columns: number, rows: number): Summa
   for (const cause of causes) extend(cause, causeText(cause.parts, ['age']));
 
   const labelled = (item: Item, text?: string) => ({ label: item.label, lines: linesOf(item, text) });
-  const shownSentence = linesOf(sentence).join(' ');
   const causeNotes = causes.map((cause) =>
     labelled(
       cause,
-      fittedCause(cause.parts, isStepNamedIn(shownSentence, cause.parts, cluster), (text) =>
-        fits(cause, text),
-      ),
+      fittedCause(cause.parts, isStepInHeadline(cause.parts, cluster), (text) => fits(cause, text)),
     ),
   );
   // The second sentence lists what still works. Its first words alone would read as further failures.

@@ -9,7 +9,7 @@ import { bareDesk, ownDirectory } from '../hosts.ts';
 import { HANG_MS, labDirectory } from '../script.ts';
 
 /** The options for awaiting a boot. It consists of many starts, each of which may take as long as a command. */
-export const BOOT = { timeout: Number(process.env.X ?? 3) * HANG_MS, interval: 2000 };
+export const BOOT = { timeout: 3 * HANG_MS, interval: 2000 };
 
 export type WatchingConsole = {
   readonly session: ProcessSession;

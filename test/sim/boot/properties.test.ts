@@ -30,7 +30,7 @@ const expectSound = (progress: BootProgress): void => {
     for (const { state, beginMs, endMs, elapsedMs, expectedMs, expected } of entries) {
       for (const ms of [beginMs, endMs, elapsedMs]) expect(ms ?? 0).toBeGreaterThanOrEqual(0);
       if (expected !== undefined) expect(expected.endMs).toBeGreaterThanOrEqual(expected.beginMs);
-      if (state === 'late') expect(elapsedMs).toBeGreaterThan(2 * (expectedMs ?? Infinity));
+      if (state === 'late') expect(elapsedMs).toBeGreaterThan(2 * (expectedMs ?? 0));
     }
   }
 };

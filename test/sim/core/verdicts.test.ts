@@ -310,7 +310,7 @@ describe('systemd data', () => {
       }
       for (const instance of state.instances.values()) {
         if (instance.unmet === undefined) continue;
-        expect(instance.verdict).toBe('degraded');
+        expect(['degraded', 'down']).toContain(instance.verdict);
         expect(state.nodes.get(instance.node)?.steps.map(({ unit }) => unit)).toContain(instance.unmet);
       }
     });

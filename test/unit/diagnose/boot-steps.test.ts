@@ -155,7 +155,9 @@ it('blames the service that a step requires, and not the step or what waits for 
 });
 
 it('reports a step that has never run although its service is up', () => {
-  expect(causesIn(watched({ 'db-join': { ...IDLE, unitFile: 'enabled' } }))).toEqual(['left-behind: db-join on node01']);
+  expect(causesIn(watched({ 'db-join': { ...IDLE, unitFile: 'enabled' } }))).toEqual([
+    'left-behind: db-join on node01',
+  ]);
 });
 
 describe('a step that keeps running', () => {
@@ -191,12 +193,14 @@ describe('a step that keeps running', () => {
     expect(instanceIn(watched({ 'db-join': runningFor(5000) }, closed), 'db@node01').verdict).toBe(
       'starting',
     );
-    expect(causesIn(watched({ db: { ...UP, type: 'notify' }, 'db-join': FAILED }, closed))).toEqual(['step: db-join on node01']);
+    expect(causesIn(watched({ db: { ...UP, type: 'notify' }, 'db-join': FAILED }, closed))).toEqual([
+      'step: db-join on node01',
+    ]);
   });
 });
 
 it('lists the steps below their unfolded service, on the nodes that run them', () => {
-  const cluster = judged(worldOf(2, undefined, topology));
+  const cluster = judged(looked(worldOf(2, undefined, topology), 'node01', [unit('migrate', DONE)]));
   const rows = treeRows({ cluster, mode: 'levels', unfolded: new Set(['service:api']), filter: '' });
   expect(rows.map(({ id }) => id)).toEqual([
     ...['level:1', 'service:api', 'instance:api@node01', 'instance:api@node02', 'step:migrate@node01'],

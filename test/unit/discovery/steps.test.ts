@@ -67,6 +67,11 @@ describe('a set-up step', () => {
     expect(stepsOf(host(1, units))).toEqual(['schema for app on node01']);
   });
 
+  it('is found on a host that has no service yet', () => {
+    const node = host(1, { cron: { ...PACKAGED, ...AT_BOOT }, install: { ...STEP, ActiveState: 'failed' } });
+    expect(topologyOf(node).firstBoot.steps.map(({ name }) => name)).toEqual(['install']);
+  });
+
   it('may require the service that requires it', () => {
     const units = { db: { ...AT_BOOT, Requires: 'join.service' }, join: { ...STEP, ...requiring('db') } };
     const { services, firstBoot } = topologyOf(host(1, units));

@@ -5,12 +5,12 @@ import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { pattern, TWO_LEADERS } from '../../../helpers/screen-text.ts';
 import { type Bench, bench, waitFor } from './bench.ts';
 
-const COMMAND = 'sudo -n systemctl start --no-block -- multi-user.target';
 const bringUp: ActionRequest = { verb: 'bring-up', target: { kind: 'node', node: 'node02' } };
 const JOIN = 'flaredb-cluster-join.service';
 const DEAD: Partial<UnitFacts> = { active: 'inactive', sub: 'dead' };
 const UP: Partial<UnitFacts> = { invocation: 'after' };
 const ALL = ['flaredb.service', 'iam.service', JOIN];
+const COMMAND = `sudo -n systemctl start --no-block -- multi-user.target ${ALL.join(' ')}`;
 const RESET = `sudo -n systemctl reset-failed -- ${ALL.join(' ')}`;
 
 const all = (facts: Partial<UnitFacts>): Record<string, Partial<UnitFacts>> =>
@@ -24,7 +24,7 @@ const halfDead = async (changes: Parameters<typeof bench>[0] = {}): Promise<Benc
 };
 
 describe('the plan of a bring-up', () => {
-  it('clears the start limits and starts the boot target, without a quorum forecast', async () => {
+  it('clears the start limits and starts the boot target and each unit, without a quorum forecast', async () => {
     const { planOf } = await halfDead();
     expect(planOf(bringUp)).toMatchObject({
       unit: 'multi-user.target',
@@ -168,7 +168,7 @@ describe('a bring-up', () => {
     const { server, runner, planOf } = await halfDead();
     server.handle((_command, reply) => reply(1, '', 'sudo: a password is required\n'));
     expect((await runner.execute(planOf(bringUp))).words).toBe(
-      'exit 1: sudo: a password is required – allow it in sudoers: NOPASSWD: /usr/bin/systemctl start --no-block -- multi-user.target',
+      `exit 1: sudo: a password is required – allow it in sudoers: NOPASSWD: /usr/bin/${COMMAND.replace('sudo -n ', '')}`,
     );
   });
 

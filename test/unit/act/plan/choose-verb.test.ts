@@ -107,6 +107,21 @@ describe('the verb that a target needs', () => {
     expect(sent({ ...cluster, facts: { ...cluster.facts, rights } }, 'start', node())).toBe(START);
   });
 
+  it('starts each unit of a node by itself where sudo allows only single units', () => {
+    const cluster = clusterWith({ 'fiberlb.service': DEAD });
+    const may = new Map([
+      ['systemctl start --no-block -- plasmatop-any.service', false],
+      ['systemctl start --no-block -- multi-user.target', true],
+    ]);
+    const rights = new Map([['node02', { by: 'sudo', atMs: NOW, may } as const]]);
+    const limited = { ...cluster, facts: { ...cluster.facts, rights } };
+    const { commands } = planAction({ cluster: limited, sudo: true, verb: 'bring-up', target: node() });
+    expect(commands.slice(-2).map((argv) => argv.slice(3).join(' '))).toEqual([
+      'start --no-block -- fiberlb.service',
+      'start --no-block -- multi-user.target',
+    ]);
+  });
+
   it('says that it clears a start limit, of its own units alone', () => {
     const cluster = clusterWith({ 'fiberlb.service': FAILED, 'iam.service': DEAD });
     const said = (name: string) =>

@@ -96,7 +96,9 @@ describe('a member that never joined', () => {
 
   test('is explained by its step if that hangs', () => {
     const state = withStep(outsider(), { active: 'activating', sub: 'start', inactiveExitMs: 900_000 });
-    expect(state.causes.map(({ kind, where }) => [kind, where])).toEqual([['late-step', 'flaredb-cluster-join on node03']]);
+    expect(state.causes.map(({ kind, where }) => [kind, where])).toEqual([
+      ['late-step', 'flaredb-cluster-join on node03'],
+    ]);
   });
 
   test('is not assumed while its step waits or has long been done', () => {
