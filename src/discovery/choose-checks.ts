@@ -23,8 +23,10 @@ export type ChosenCheck = {
   readonly isOff?: true;
   /** The answer shows a version whose members need a majority. */
   readonly isVoter?: true;
-  /** The check has not passed yet, so it may not fit. It is chosen again until it does, and is not saved. */
+  /** The check has not passed yet, so it may not fit. It is not saved, and is chosen again when its response changes. */
   readonly isProvisional?: true;
+  /** The `summaryOf` the failing response from which a provisional check was chosen; absent if there was none. */
+  readonly response?: string;
   /** The port listens on all addresses, and answers neither this host nor other nodes. */
   readonly isClosed?: true;
 };
@@ -57,6 +59,10 @@ export const statusOf = (result: ProbeResult): number => pageOf(result)?.status 
 
 /** A TLS port answers plain HTTP with 400, and a server may log each such request, so it is never chosen as a check. */
 export const isBadRequest = (result: ProbeResult): boolean => statusOf(result) === 400;
+
+/** Summarises a response, so that a change of its outcome or status shows. */
+export const summaryOf = (result: ProbeResult): string =>
+  `${result.ok ? 'ok' : result.failure.kind} ${statusOf(result)}`;
 
 const protocolOf = ({ kind }: WrittenCheck): string => (/^(?:http|grpc)/u.test(kind) ? 'web' : kind);
 
@@ -258,7 +264,9 @@ const usualChecks = ({ known, ports, localPorts }: DraftService, node: NodeName)
   const asking = known?.checks.filter(({ kind }) => kind !== 'tcp') ?? [];
   const voting = known?.quorum && asking.find((one) => open.includes(one.port) && readsRole(one));
   const check = voting ?? asking.findLast(({ id }) => id === asking[0]?.id);
-  const port = open.find((one) => one === check?.port) ?? open.find((one) => one !== MARIADB_PORT);
+  // A check that must first be enabled, such as that of a plugin, is not expected on any other port.
+  const others = known?.unanswered?.[check?.id ?? ''] && check?.kind === 'http' ? [] : open;
+  const port = open.find((one) => one === check?.port) ?? others.find((one) => one !== MARIADB_PORT);
   if (check === undefined || port === undefined) return [];
   const way = localPorts.includes(port) ? { host: LOOPBACK } : {};
   const source = `its usual check; ${node} gave no answer in time`;
@@ -410,12 +418,8 @@ export const chooseChecks = async (
     const answered = chosen(found, `answers on ${node}`).map(async (one): Promise<ChosenCheck> => {
       const result = lastResults.get(requestOf(one.check));
       if (result && isTimeout(result)) return { ...one, source: `hangs on ${node}`, isProvisional: true };
-      const votes = await isVoter(one.check, known, ask);
-      return {
-        ...one,
-        ...(votes && { isVoter: true }),
-        ...(result?.ok === false && { isProvisional: true }),
-      };
+      const failing = result?.ok === false && ({ isProvisional: true, response: summaryOf(result) } as const);
+      return { ...one, ...failing, ...((await isVoter(one.check, known, ask)) && { isVoter: true }) };
     });
     return [...(await Promise.all(answered)), ...dropped, ...off];
   }

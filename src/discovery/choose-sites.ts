@@ -6,7 +6,15 @@
 import type { WrittenCheck } from '../config/topology/schema.ts';
 import { certificateNames } from '../facts/answer.ts';
 import type { ProbeResult } from '../model/observation.ts';
-import { type Ask, type AskedNode, type ChosenCheck, isBadRequest, statusOf, WAYS } from './choose-checks.ts';
+import {
+  type Ask,
+  type AskedNode,
+  type ChosenCheck,
+  isBadRequest,
+  statusOf,
+  summaryOf,
+  WAYS,
+} from './choose-checks.ts';
 import { configurationOn, isSiteName } from './configuration.ts';
 import type { DraftService, NodeFindings } from './draft.ts';
 import type { Site } from './found-unit.ts';
@@ -63,7 +71,7 @@ const chooseSite = async ({ port, isTls, ...site }: Site, { known, localPorts }:
   const status = statusOf(result);
   // The check is chosen again after the fault, which may hide an unknown authority or a page that refuses us.
   if (status >= 500 || /^(?:timeout|tls-expired|tls-name)$/u.test(failureOf(result)))
-    return { check, isProvisional: true } as const;
+    return { check, isProvisional: true, response: summaryOf(result) } as const;
   if (result.ok && !isBadRequest(result) && !(known?.logsMissingPages && status > 401)) return { check };
   // A page that refuses the console is not requested again, but its certificate is still watched.
   const authority = check.anyAuthority && { anyAuthority: true };

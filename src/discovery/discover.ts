@@ -9,7 +9,7 @@ import type { UnitName } from '../model/topology.ts';
 import { isLoaded } from '../model/unit.ts';
 import type { Prober } from '../observe/checks/prober.ts';
 import type { Link } from '../observe/ssh/types.ts';
-import { type AskedNode, type ChosenCheck, chooseAmong, targetOf } from './choose-checks.ts';
+import { type AskedNode, type ChosenCheck, chooseAmong, summaryOf, targetOf } from './choose-checks.ts';
 import { chooseCommands } from './choose-commands.ts';
 import { chooseSites } from './choose-sites.ts';
 import { markClosed, withOddOneOut } from './closed-ports.ts';
@@ -19,7 +19,7 @@ import { doorsOf, portKey, portsIn, tryPort } from './doors.ts';
 import { type DraftService, draftOf, type Names, type NodeFindings } from './draft.ts';
 import type { FoundUnit } from './found-unit.ts';
 import { askGroup, type GroupAnswer, groupsIn, withMemberships } from './groups.ts';
-import { countedWays, isCounted, joined, withinCluster, withLater } from './later.ts';
+import { asReplacement, countedWays, isCounted, joined, withinCluster, withLater } from './later.ts';
 import {
   connectionsLine,
   openPort,
@@ -249,9 +249,25 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
       prober.probe(target, signal),
     );
     const chosen = [...ofPorts, ...(await chooseCommands(service, model, ofPorts, prober, signal))];
-    // Provisional checks do not replace earlier ones, because the service may have stopped or begun to fail just now.
+    // A provisional choice does not replace a check that has passed, because the service may have begun to fail just now.
+    const earlier = checks.get(name) ?? [];
     const isSure = chosen.some(({ isProvisional }) => !isProvisional);
-    if (isSure || (checks.get(name) ?? []).length === 0) checks.set(name, chosen);
+    const isNoWorse =
+      chosen.length > 0 && earlier.every(({ isProvisional, isOff }) => isProvisional || isOff);
+    if (isSure || isNoWorse || earlier.length === 0) checks.set(name, chosen);
+  };
+  /** Repeats each provisional check once, and has the service's checks chosen again if a response has changed. */
+  const retryProvisional = async (service: DraftService): Promise<void> => {
+    const { name, unit } = service;
+    const hasChanged = async ({ check, response }: ChosenCheck): Promise<boolean> => {
+      const member = membersOf(service).find(({ node }) => node === (check.nodes?.[0] ?? modelNode(service)));
+      if (response === undefined || member === undefined) return true;
+      return summaryOf(await proberFor(unit.unit).probe(targetOf(name, member, check), signal)) !== response;
+    };
+    const provisional = (checks.get(name) ?? []).filter(({ isProvisional }) => isProvisional);
+    if (!(await Promise.all(provisional.map(hasChanged))).includes(true)) return;
+    chosenFor.delete(name);
+    hasChanges = true;
   };
   /** Every port that has been seen listening since the start. Each is probed once. */
   const seenPorts = new Map<string, SeenPort>();
@@ -286,10 +302,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
     const { node, address } = before;
     const now = await askUnits({ name: node, address });
     if (now === undefined) return;
-    // After the boot, a new unit may be a short job. Later polls add it if it lasts.
-    const known = new Set(before.units.map(({ unit }) => unit));
-    if (!isBooting(before))
-      answered.set(node, { ...now, units: now.units.filter(({ unit }) => known.has(unit)) });
+    answered.set(node, asReplacement(before, now, isBooting(before)));
     running.delete(node);
     hasChanges = true;
     for (const unit of memberships.keys()) groupUnknown.delete(`${node} ${unit}`);
@@ -343,8 +356,8 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
       const isRefused =
         chosen.some(({ isOff, check }) => isOff || check.kind === 'tcp') &&
         chosen.every(({ isOff, check }) => isOff || ['command', 'tcp'].includes(check.kind));
-      const isDue = (isRefused && polls % REFUSED_POLLS === 0) || chosen.some((one) => one.isProvisional);
-      if (!isDue) continue;
+      const mayImprove = isRefused || chosen.some(({ isProvisional }) => isProvisional);
+      if (!mayImprove || polls % REFUSED_POLLS !== 0) continue;
       chosenFor.delete(name);
       hasChanges = true;
     }
@@ -365,7 +378,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
         else if (polls % SEARCHES_PER_QUIET_NODE === 0 || !isAsBefore(one.node, 2 * everyMs))
           await pollNode(one);
       });
-      await Promise.all(polling);
+      await Promise.all([...polling, ...last.draft.services.map(retryProvisional)]);
     }
   };
 
@@ -405,7 +418,8 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
       if (round > 1) await pause(BETWEEN_ROUNDS_MS, signal);
       askMissingAgain();
       await Promise.all(present().map((one) => sampleConnections(one, round)));
-      if (watchMs !== undefined && round % CLOSED_ROUNDS === 0) await Promise.all(present().map(pollNode));
+      if (watchMs !== undefined && round % CLOSED_ROUNDS === 0)
+        await Promise.all([...present().map(pollNode), ...now.draft.services.map(retryProvisional)]);
       continue;
     }
     if (watchMs === undefined) return;

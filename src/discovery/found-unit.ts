@@ -53,8 +53,10 @@ export type FoundUnit = {
   readonly wantedBy: readonly string[];
   /** The boot starts the unit, directly or through others. `servicesAmong` sets this. */
   readonly isPulledIn?: true;
-  /** systemd has a queued or running job for the unit. */
-  readonly hasJob?: true;
+  /** The node has booted recently, and the unit is queued or starting for the first time since. */
+  readonly isStartingAtBoot?: true;
+  /** systemd has started, queued or skipped the unit in this boot, or has cancelled it because a requirement failed. */
+  readonly wasRequested?: true;
   /** The unit has `ExecStop=`, or is active and has processes. */
   readonly hasSomethingToStop?: true;
   /** The source from which a generator made that file: the description of a container, a script of `/etc/init.d`. */

@@ -96,8 +96,14 @@ export const servicesAmong = (units: readonly FoundUnit[]): readonly FoundUnit[]
     isInactive(socket) &&
     !socket.hasRun &&
     !pulledIn.has(socket);
+  const requiredBy = ({ requires }: FoundUnit) => requires.flatMap((name) => byName.get(name) ?? []);
+  const wasCancelled = (unit: FoundUnit): boolean =>
+    pulledIn.has(unit) &&
+    !unit.wasRequested &&
+    closure([unit], requiredBy).some((one) => hasFailed(one) && !one.hasRun);
   return units.filter(isService).map((unit) => ({
     ...unit,
+    ...(wasCancelled(unit) && { wasRequested: true }),
     triggers: unit.triggers.filter((name) => !isUnused(byName.get(name))),
     ...(pulledIn.has(unit) && { isPulledIn: true }),
   }));
@@ -126,10 +132,17 @@ const hasUnitFile = (unit: FoundUnit): boolean =>
 /** The unit has a unit file, and its conditions say that it has work here. */
 const isInstalled = (unit: FoundUnit): boolean => hasUnitFile(unit) && !unit.isSkipped;
 
+/** A step stops only together with a service that it requires, so somebody has stopped this unit to end something. */
+const wasStoppedByHand = (unit: FoundUnit): boolean =>
+  unit.hasRun && isInactive(unit) && !unit.requires.some((name) => name.endsWith('.service'));
+
 /** A one-shot unit that stands for something that keeps running, such as containers, or for a group of units. */
 const isWrapper = (unit: FoundUnit): boolean =>
   unit.remains &&
-  (unit.hasSomethingToStop === true || unit.program === 'true' || knownSoftware(unit.unit)?.isNew === true);
+  (unit.hasSomethingToStop === true ||
+    wasStoppedByHand(unit) ||
+    unit.program === 'true' ||
+    knownSoftware(unit.unit)?.isNew === true);
 
 /**
  * Returns true for a one-shot unit that the boot runs to set something up. A skipped one counts too, because its

@@ -28,6 +28,24 @@ const withListeners = (
 const isSettled = (unit: FoundUnit | undefined): boolean =>
   isRunning(unit) || (unit?.type === 'oneshot' && hasFailed(unit));
 
+/** Once its failed requirement has been repaired, nothing shows any more that a unit was cancelled. */
+const withEarlierRequest = (unit: FoundUnit, before: FoundUnit | undefined): FoundUnit =>
+  before?.wasRequested ? { ...unit, wasRequested: true } : unit;
+
+/**
+ * Returns the findings that replace the earlier ones. After the boot, a new unit is left out because it may be a short
+ * job. `withLater` adds it if it lasts.
+ */
+export const asReplacement = (
+  before: NodeFindings,
+  now: NodeFindings,
+  isDuringBoot: boolean,
+): NodeFindings => {
+  const known = new Map(before.units.map((unit) => [unit.unit, unit]));
+  const units = now.units.filter(({ unit }) => isDuringBoot || known.has(unit));
+  return { ...now, units: units.map((unit) => withEarlierRequest(unit, known.get(unit.unit))) };
+};
+
 /** `lasting` holds the units and ports seen in two polls in a row. Others, such as nightly jobs, are ignored. */
 export const withLater = (
   before: NodeFindings,

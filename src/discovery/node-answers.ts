@@ -11,6 +11,7 @@ import { sanitiseLine } from '../model/text/sanitise.ts';
 import { killedAfter, remoteCommand } from '../model/text/shell-quote.ts';
 import { userUnit } from '../model/topology/service-units.ts';
 import { isUnitName } from '../model/topology/unit-name.ts';
+import { BOOT_MAX_MS } from '../model/unit.ts';
 import { marker, parseParts, partsLine } from '../observe/systemd/parts.ts';
 import { blocksIn, type Properties, pairsIn } from '../observe/systemd/properties.ts';
 import { type HostPort, parseSocketTable, type SocketRow } from '../observe/systemd/sockets.ts';
@@ -53,6 +54,7 @@ const PROPERTIES = [
  * no inactive unit.
  */
 const UNITS_PARTS = {
+  uptime: [['cat', '/proc/uptime']],
   owners: [
     [
       // find follows links, and would hang where one leads to a file server that does not answer.
@@ -206,12 +208,14 @@ const unitOf = (
   properties: Properties,
   owners: Owners = new Map(),
   accounts?: ReadonlyMap<string, string>,
+  isBootRecent = false,
 ): FoundUnit | undefined => {
   const get = (key: string): string => sanitiseLine(properties.get(key) ?? '', WORD_CHARS);
   const unit = get('Id');
   if (!isUnitName(unit)) return undefined;
   const [beganUs, readyUs] = [timeUs(properties, 'InactiveExit'), timeUs(properties, 'ActiveEnter')];
   const tookMs = (readyUs - beganUs) / 1000;
+  const hasJob = Number.parseInt(get('Job'), 10) > 0;
   const hasProcesses = get('ActiveState') === 'active' && accounts?.has(unit) === true;
   return {
     unit,
@@ -231,7 +235,8 @@ const unitOf = (
     ...(['', 'graphical.target'].includes(properties.get('WantedBy') ?? 'untold') &&
       !get('RequiredBy') && { isUnwanted: true }),
     wantedBy: [...namesIn(properties.get('WantedBy')), ...namesIn(properties.get('RequiredBy'))],
-    ...(Number.parseInt(get('Job'), 10) > 0 && { hasJob: true }),
+    ...(hasJob && isBootRecent && !(readyUs > 0) && { isStartingAtBoot: true }),
+    ...((hasJob || beganUs > 0 || timeUs(properties, 'Condition') > 0) && { wasRequested: true }),
     ...((get('ExecStop') !== '' || hasProcesses) && { hasSomethingToStop: true }),
     source: get('SourcePath'),
     program: /^\{ path=\S*\/([^\s/;]+) ;/u.exec(get('ExecStart'))?.[1] ?? '',
@@ -252,16 +257,24 @@ export const placeholderUnit = (unit: string, description: string): FoundUnit | 
   return found && { ...found, unit };
 };
 
+/** The time since the first unit started, ms; 0 if unknown. The uptime alone may be that of a container's host. */
+const bootAgeMs = ([uptime = '']: readonly string[], units: readonly Properties[]): number => {
+  const startsUs = units.map((properties) => timeUs(properties, 'InactiveExit')).filter((us) => us > 0);
+  const firstUs = startsUs.reduce((first, us) => Math.min(first, us), Infinity);
+  return Math.max(0, Number.parseFloat(uptime) * 1000 - firstUs / 1000) || 0;
+};
+
 /** The services of one node; undefined when the answer was cut off. */
 export const parseUnits = (text: string): readonly FoundUnit[] | undefined => {
-  // The output for user units has no `owners` part, so only `units` must be complete.
+  // The output for user units has no other part, so only `units` must be complete.
   const { status, parts } = parseParts(text, { units: UNITS_PARTS.units });
   if (status !== 'complete') return undefined;
-  const owned = parseParts(text, UNITS_PARTS).parts.owners;
+  const { uptime } = parseParts(text, UNITS_PARTS).parts;
+  const owned = parseParts(text, { owners: UNITS_PARTS.owners, units: UNITS_PARTS.units }).parts.owners;
   const [owners, accounts] = [ownersIn(owned), accountsIn(owned)];
-  const units = blocksIn(parts.units).flatMap(
-    (block) => unitOf(new Map(pairsIn(block)), owners, accounts) ?? [],
-  );
+  const blocks = blocksIn(parts.units).map((block) => new Map(pairsIn(block)));
+  const isBootRecent = bootAgeMs(uptime, blocks) < BOOT_MAX_MS;
+  const units = blocks.flatMap((block) => unitOf(block, owners, accounts, isBootRecent) ?? []);
   // Every systemd has units: without any, it did not answer.
   if (units.length === 0) return undefined;
   const journal = units.find(({ unit }) => unit === 'systemd-journald.service');

@@ -6,13 +6,14 @@
 import { hasFailed, isRunning } from '../model/unit.ts';
 import type { NodeFindings } from './draft.ts';
 import type { FoundUnit } from './found-unit.ts';
-import { isCandidate, isDaemon, isPulledInDaemon, mayBeStep } from './intent.ts';
+import { isCandidate, isDaemon, isPulledInDaemon, isWritten, mayBeStep } from './intent.ts';
 import type { DiscoveryResult } from './write-files.ts';
 
-/** Returns true while a service or a step of the node is queued or starting, and has not been up in this boot. */
+/** Returns true while a service or a step of the node awaits its first start. A package's step holds up its service. */
 export const isBooting = ({ units }: Pick<NodeFindings, 'units'>): boolean =>
   units.some(
-    (unit) => unit.hasJob && unit.isPulledIn && !unit.hasRun && (isCandidate(unit) || mayBeStep(unit)),
+    (unit) =>
+      unit.isStartingAtBoot && unit.isPulledIn && (isCandidate(unit) || (mayBeStep(unit) && isWritten(unit))),
   );
 
 /** Returns the node's steps that had failed when its units were last read. */

@@ -89,8 +89,11 @@ export const stepsIn = (
   namesFor: (units: readonly string[]) => ReadonlyMap<string, string>,
 ): readonly DraftStep[] => {
   const isService = ({ unit }: FoundUnit): boolean => services.some((one) => fits(one.unit.unit, unit));
+  // A unit that was enabled for the next boot, or for the shutdown, must not be missed now, let alone be run.
   const places = found.flatMap(({ node, units }) =>
-    units.filter((unit) => mayBeStep(unit) && !isService(unit)).map((unit) => ({ node, unit })),
+    units
+      .filter((unit) => mayBeStep(unit) && unit.wasRequested && !isService(unit))
+      .map((unit) => ({ node, unit })),
   );
   const merged = groupsOf(places, ({ unit }) => unit.unit)
     .map((same) => ({

@@ -6,7 +6,7 @@
 import type { LogLine } from '../model/observation.ts';
 import { isError, isErrorText, levelOf, statesReason } from './error-line.ts';
 import { withoutPrefix } from './message.ts';
-import { INFO, TEXT_CHARS } from './model.ts';
+import { ERROR, INFO, TEXT_CHARS } from './model.ts';
 
 /**
  * The fields are those of the line that has the message: the exception of a trace, the finding of a report, or else the
@@ -83,6 +83,10 @@ const SOURCE_LINES = 10;
 const FRAMES: readonly Kind[] = ['traceback', 'python-frame', 'chain', 'caret', 'frame', 'source'];
 const DEPENDENT: readonly Kind[] = [...FRAMES, 'detail', 'location', 'underline', 'empty'];
 
+/** The line reports an error, and may look like a frame or a detail only by chance: "ERROR at least one is needed (see …)". */
+const mayBeOwnError = ({ kind, line }: Part): boolean =>
+  (kind === 'frame' || kind === 'detail') && levelOf(line.text) === ERROR;
+
 /** Whether a Python traceback has begun, and its exception is still to come. */
 const awaitsException = (group: readonly Part[]): boolean => {
   const last = group.slice(-SOURCE_LINES).findLast(({ kind }) => kind !== 'source' && kind !== 'caret');
@@ -130,6 +134,7 @@ const continuation = (group: readonly [Part, ...Part[]], part: Part): Part | und
   if (kind === 'empty' && /^error:?$/iu.test(line.text)) return undefined;
   if (group.length === 1 && /^error:?$/iu.test(before.text))
     return { ...part, kind: kind === 'text' ? 'exception' : kind };
+  if (mayBeOwnError(part) && !isError(group[0].line) && !DEPENDENT.includes(kindBefore)) return undefined;
   const isDependent = kind === 'cause' || (kind !== 'traceback' && DEPENDENT.includes(kind));
   return isDependent || continuesError(group, part) ? part : undefined;
 };
@@ -179,6 +184,7 @@ const findingOf = (group: readonly Part[]): Part | undefined => {
 /** The part that has the message; undefined if the group is only the rest of a record whose beginning is missing. */
 const messagePart = (group: readonly Part[]): Part | undefined => {
   const [first, second] = group;
+  if (first !== undefined && second === undefined && mayBeOwnError(first)) return first;
   // The lines may begin at a source line in the middle of a traceback.
   const isSource = second?.kind === 'caret' || second?.kind === 'python-frame';
   const head = first === undefined || isSource || DEPENDENT.includes(first.kind) ? undefined : first;
@@ -209,12 +215,22 @@ const recordOf = (group: readonly Part[]): LogRecord | undefined => {
 export const recordsOf = (lines: readonly LogLine[]): readonly LogRecord[] =>
   groupLines(lines).flatMap((group) => recordOf(group) ?? []);
 
-/** The line with the exception, if the text has several lines that hold a stack trace; otherwise undefined. */
+/** Only this many lines are read from each end of a text. The exception of a trace is at one of its ends. */
+const READ_LINES = 200;
+
+/**
+ * The line with the exception, if the text has several lines that hold a stack trace; otherwise undefined. It gets the
+ * level of an error if the trace was logged as one.
+ */
 export const exceptionIn = (text: string): string | undefined => {
   if (!text.includes('\n')) return undefined;
   const entry = { unit: '', atMs: 0, priority: INFO, from: 'unit' } as const;
-  const lines = text.split('\n').map((line) => ({ ...entry, text: line.trim().slice(0, TEXT_CHARS) }));
-  return recordsOf(lines).find(({ isTrace }) => isTrace)?.text;
+  const all = text.split('\n');
+  const ends = all.toSpliced(READ_LINES, Math.max(0, all.length - 2 * READ_LINES));
+  const lines = ends.map((line) => ({ ...entry, text: line.trim().slice(0, TEXT_CHARS) }));
+  const trace = recordsOf(lines).find(({ isTrace }) => isTrace);
+  const lacksLevel = trace !== undefined && trace.priority <= ERROR && levelOf(trace.text) === undefined;
+  return lacksLevel ? `ERROR ${trace.text}` : trace?.text;
 };
 
 /** Filters lines by whole records, so that the remaining lines give the same records again. */

@@ -329,6 +329,9 @@ export const isStartDone = (unit: UnitFacts): boolean => {
   return by === undefined ? hasRun(unit) : by === 'condition';
 };
 
+/** A boot counts as over after this time, because one hanging job can keep systemd "starting" for ever, ms. */
+export const BOOT_MAX_MS = 900_000;
+
 const OVER_STATES: ReadonlySet<string> = new Set(['running', 'degraded', 'maintenance', 'stopping']);
 
 /** Whether the boot has finished. If systemd reports no system state, that is when no job is queued any more. */

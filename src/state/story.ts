@@ -5,7 +5,6 @@
 
 import { touchedUnits } from '../act/plan/turn.ts';
 import { detectorOf } from '../diagnose/detectors/list.ts';
-import { BOOT_MAX_MS } from '../diagnose/health/cluster-boot.ts';
 import type { Plan } from '../model/action.ts';
 import { singleActionOf } from '../model/actions/rollouts.ts';
 import { verbs } from '../model/actions/verbs.ts';
@@ -14,7 +13,7 @@ import { type Finding, hasOnlyAnomaly, hasSubject, type Subject, subjectNode } f
 import { instancesAmong, sshFailureOf, subjectStep, subjectUnit, subjectUnitName } from '../model/lookup.ts';
 import type { Rollout } from '../model/rollout.ts';
 import { hardClosure, serviceByUnit } from '../model/topology/graph.ts';
-import { elapsedOnNode, hasFailed, isSystemBooting, isSystemUp } from '../model/unit.ts';
+import { BOOT_MAX_MS, elapsedOnNode, hasFailed, isSystemBooting, isSystemUp } from '../model/unit.ts';
 import { ownRunningRollouts } from './actions.ts';
 import { bootOf } from './boot.ts';
 import { oncePerState } from './derived.ts';

@@ -101,8 +101,9 @@ const rerunIfHanging = (cause: Finding, cluster: Cluster): readonly Proposal[] =
     return rerun === undefined ? [] : { ...rerun, lastResort: true };
   });
 
+/** Whether a step of some service has failed. Steps on other nodes may wait for that service without declaring it. */
 const hasFailedStep = ({ nodes }: ClusterHealth): boolean =>
-  [...nodes.values()].some(({ steps }) => steps.some(({ state }) => state === 'failed'));
+  [...nodes.values()].some(({ steps }) => steps.some(({ state, service }) => state === 'failed' && service));
 
 /** Reports the steps that have been running for a long time, unless they may only be waiting for one that has failed. */
 export const lateStep: Detector = {

@@ -6,14 +6,19 @@
 
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import type { ServiceName } from '../../model/topology.ts';
-import { elapsedOnNode, freshPoll, hasJob, isLooping, isRecurring, isUp } from '../../model/unit.ts';
+import {
+  BOOT_MAX_MS,
+  elapsedOnNode,
+  freshPoll,
+  hasJob,
+  isLooping,
+  isRecurring,
+  isUp,
+} from '../../model/unit.ts';
 import { reasonCell } from '../reasons/text.ts';
 import { REJOIN_MS, showsOwnFault } from './blocked.ts';
 import type { JudgeInput, NodeContext } from './judge-input.ts';
 import type { JudgedInstance } from './judge-instance.ts';
-
-/** A boot counts as over after this time, because one hanging job can keep systemd "starting" for ever, ms. */
-export const BOOT_MAX_MS = 900_000;
 
 const isStartingFirstTime = (unit: UnitFacts): boolean => hasJob(unit) && unit.activeEnterMs === undefined;
 
@@ -36,13 +41,14 @@ const bootingUnits = (input: JudgeInput, instances: readonly JudgedInstance[]): 
   ),
 ];
 
-/** The unit has started recently and runs without crashing, and only its checks fail. */
+/** The unit has recently started for the first time since its node booted, and only its checks fail. */
 const failsOnlyChecks = (instance: JudgedInstance): boolean => {
   const { verdict, unit, upMs = Infinity, unmet, checks } = instance;
   return (
     (verdict === 'degraded' || verdict === 'down') &&
     unit !== undefined &&
     isUp(unit) &&
+    !unit.activeExitMs &&
     !isLooping(unit) &&
     upMs < BOOT_MAX_MS &&
     unmet === undefined &&

@@ -12,6 +12,7 @@ import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { unitSet } from '../../model/topology/service-units.ts';
 import type { Service, ServiceName, Step, Topology, UnitName } from '../../model/topology.ts';
 import {
+  BOOT_MAX_MS,
   elapsedOnNode,
   endOf,
   hasFailed,
@@ -80,7 +81,8 @@ const judgeStep = (
   }
   const runningMs =
     phaseOf(unit) === 'starting' ? (elapsedOnNode(snapshot, unit.inactiveExitMs, nowMs) ?? 0) : 0;
-  if (runningMs > stepLimitMs(step))
+  // A unit that prepares no service, and runs for longer than any boot, is probably meant to keep running.
+  if (runningMs > stepLimitMs(step) && (step.service !== undefined || runningMs < BOOT_MAX_MS))
     return { state: 'late', reason: { kind: 'step-late', limitMs: stepLimitMs(step) } };
   return !isIdle(unit) || isDisabled(unit) || isStartDone(unit)
     ? undefined
@@ -118,8 +120,9 @@ export const joiningServices = (
     if (service === undefined || snapshot === undefined || unit === undefined) return [];
     const isRunning = phaseOf(unit) === 'starting';
     if (!isRunning && !isUp(unit) && !isStartDone(unit)) return [];
-    const agoMs = elapsedOnNode(snapshot, unit.activeEnterMs ?? unit.inactiveEnterMs, nowMs) ?? Infinity;
-    return isRunning || agoMs < NOTICE_MS ? [service] : [];
+    const changedMs = isRunning ? unit.inactiveExitMs : (unit.activeEnterMs ?? unit.inactiveEnterMs);
+    const agoMs = elapsedOnNode(snapshot, changedMs, nowMs) ?? Infinity;
+    return agoMs <= (isRunning ? stepLimitMs(step) : NOTICE_MS) ? [service] : [];
   });
 
 /** The step has a problem of its own; it is not merely held by another unit. */

@@ -3,10 +3,11 @@
  * the service starts, or that joins the running service to its group. Pure.
  */
 
+import { nodeTimeAt } from '../../facts/node-clock.ts';
 import type { StepState } from '../../model/cluster.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
-import { hasFailedToStart, isIdle, isLooping, isUp } from '../../model/unit.ts';
+import { hasFailedToStart, isIdle, isLooping, isUp, unitIn } from '../../model/unit.ts';
 import { blockingStep, faultyStep, heldStep } from './failed-steps.ts';
 import type { InstanceInput, InstanceVerdict } from './judge-input.ts';
 
@@ -36,8 +37,15 @@ const hasNeverWorked = (unit: UnitFacts): boolean =>
  * A step may close the ports of its service, as RabbitMQ's does for a join, and leave them closed when it fails. Only a
  * unit that has reported its readiness is known to have opened them before.
  */
-const mayHaveClosedPorts = ({ state }: StepState, { type }: UnitFacts): boolean =>
-  (state === 'failed' || state === 'late') && type?.startsWith('notify') === true;
+const mayHaveClosedPorts = (input: InstanceInput, step: StepState, { type }: UnitFacts): boolean => {
+  if ((step.state !== 'failed' && step.state !== 'late') || !type?.startsWith('notify')) return false;
+  const endedMs = step.state === 'late' ? undefined : unitIn(input.snapshot, step.unit)?.inactiveEnterMs;
+  return input.checkIds.every((id) => {
+    const { last, lastOk } = input.checks.get(id) ?? {};
+    const hasPassedSince = lastOk && (nodeTimeAt(input.clock, lastOk.atMs) ?? 0) > (endedMs ?? Infinity);
+    return last?.ok === false && last.failure.kind === 'refused' && !hasPassedSince;
+  });
+};
 
 /** The checks of a running unit fail, which they do until its step has finished. */
 const withUnfinishedStep = (
@@ -48,7 +56,8 @@ const withUnfinishedStep = (
   const { steps, joining } = input.nodeContext;
   const { name } = input.service;
   const step = faultyStep(steps, name) ?? heldStep(steps, name);
-  const mayExplain = judged.verdict === 'degraded' || (step !== undefined && mayHaveClosedPorts(step, unit));
+  const mayExplain =
+    judged.verdict === 'degraded' || (step !== undefined && mayHaveClosedPorts(input, step, unit));
   if (step !== undefined) return mayExplain ? withUnmetStep(input, judged, step) : judged;
   if (!joining.includes(name) || isLooping(unit)) return judged;
   return {

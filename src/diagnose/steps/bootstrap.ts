@@ -10,7 +10,7 @@ import { instanceSubject } from '../../model/finding.ts';
 import { logLinesOn, membersOf } from '../../model/lookup.ts';
 import { type Safety, safe, unproved } from '../../model/planned-change.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
-import { PEER_PORT, type Service } from '../../model/topology.ts';
+import type { Service } from '../../model/topology.ts';
 import { isUp } from '../../model/unit.ts';
 import { atService, type Proposal } from './proposal.ts';
 
@@ -24,17 +24,24 @@ const hasLogged = (cluster: Cluster, { node, unit }: InstanceState, pattern: Reg
   return lines.some(({ invocation, text }) => invocation === lastRun && pattern.test(text));
 };
 
-/** Whether the service has a procedure, and evidence shows that its members form the kind of group that needs it. */
-const isBootstrapped = (cluster: Cluster, service: Service): boolean => {
-  const { name, bootstrap, quorum, checks, ports } = service;
+/** Whether the checks or the ports of the service show that its members form the kind of group that needs its procedure. */
+const isProvedGroup = (cluster: Cluster, { name, bootstrap, quorum, checks, ports }: Service): boolean => {
   if (bootstrap === undefined || membersOf(cluster, name).length < 2) return false;
   if (bootstrap.onlyIf === undefined) return quorum !== undefined;
-  const { field, peerPort, log } = bootstrap.onlyIf;
-  const pattern = log && new RegExp(log, 'u');
+  const { field, peerPort } = bootstrap.onlyIf;
   return (
-    checks.flatMap(fieldsOf).some((one) => one.name === field) ||
-    ports.some((one) => one.name === PEER_PORT && one.port === peerPort) ||
-    membersOf(cluster, name).some((member) => pattern && hasLogged(cluster, member, pattern))
+    checks.flatMap(fieldsOf).some((one) => one.name === field) || ports.some(({ port }) => port === peerPort)
+  );
+};
+
+/** A client can put any text into a server's log, so a log may lead to advice, but never proves a start safe. */
+const isLoggedAsGroup = (cluster: Cluster, { name, bootstrap }: Service): boolean => {
+  const members = membersOf(cluster, name);
+  const log = bootstrap?.onlyIf?.log;
+  return (
+    log !== undefined &&
+    members.length > 1 &&
+    members.some((one) => hasLogged(cluster, one, new RegExp(log, 'u')))
   );
 };
 
@@ -49,7 +56,7 @@ const needsBootstrap = (cluster: Cluster, service: Service): boolean => {
   return (
     members.every(isKnownToBeDown) &&
     members.some(({ verdict }) => verdict !== 'starting') &&
-    isBootstrapped(cluster, service)
+    (isProvedGroup(cluster, service) || isLoggedAsGroup(cluster, service))
   );
 };
 
@@ -61,8 +68,9 @@ export const joinSafety = (cluster: Cluster, member: InstanceState): Safety | un
     return unproved(`${service.name} is down on all its members, and one of them must be bootstrapped first`);
   const members = membersOf(cluster, service.name);
   // Members that report roles have a primary, whose data a start may endanger.
-  const mayJoin = members.some(({ unit }) => isUp(unit)) && members.every(({ raft }) => raft === undefined);
-  return mayJoin && isBootstrapped(cluster, service) ? safe('it joins the members that run') : undefined;
+  const mayJoin =
+    members.some(({ verdict }) => verdict === 'ok') && members.every(({ raft }) => raft === undefined);
+  return mayJoin && isProvedGroup(cluster, service) ? safe('it joins the members that run') : undefined;
 };
 
 const procedureOf = (cluster: Cluster, service: Service): readonly Proposal[] => {

@@ -267,15 +267,22 @@ const watch = (units: () => readonly Unit[]) => {
 
 it('chooses a check again if it was chosen from a failing response', async () => {
   let isReady = false;
+  const paths: string[] = [];
   const port = await serve((path) => {
+    paths.push(path);
     if (path === '/health') return isReady ? 404 : 503;
     return isReady && path === '/healthz' ? 200 : 404;
   });
   const until = watch(() => [{ name: 'api', active: 'active', port }]);
   const early = await until(({ checks }) => checks.has('api'));
   expect(early.checks.get('api')).toMatchObject([{ check: { path: '/health' }, isProvisional: true }]);
+  paths.length = 0;
+  const settled = until(({ checks }) => !checks.get('api')?.[0]?.isProvisional);
+  // While the response stays the same, no other page is requested.
+  await expect.poll(() => paths.length).toBeGreaterThan(2);
+  expect(paths.slice(0, 3)).toEqual(['/health', '/health', '/health']);
   isReady = true;
-  const late = await until(({ checks }) => !checks.get('api')?.[0]?.isProvisional);
+  const late = await settled;
   expect(late.checks.get('api')).toMatchObject([{ check: { path: '/healthz' } }]);
 });
 

@@ -22,7 +22,9 @@ describe.runIf(process.env.LAB_CLUSTER === 'cloud')('a first boot with a wrong j
     const { session } = await openWithNodeNames();
     for (const node of nodes) await lab('on', node);
 
-    await session.until((text) => /cause etcd-join on node03 · failed, exit 1: .*node01:2397/u.test(plain(text)));
+    await session.until((text) =>
+      /cause etcd-join on node03 · failed, exit 1: .*node01:2397/u.test(plain(text)),
+    );
     await expect
       .poll(() => Promise.all(nodes.map((node) => sh(node, 'systemctl list-jobs -q'))), BOOT)
       .toEqual(['', '', '']);

@@ -391,7 +391,11 @@ describe('a simulated boot', () => {
     const all = outcomes('join-failure');
     const first = all.findIndex(({ outcome }) => outcome.kind === 'failed');
     expect(all[first]?.outcome).toMatchObject({
-      failure: { node: 'node03', name: 'flaredb-cluster-join', words: 'exit 1, 5 restarts' },
+      failure: {
+        node: 'node03',
+        name: 'flaredb-cluster-join',
+        words: 'exit 1, 5 restarts, log "join refused by leader: 409 member id already in use"',
+      },
     });
     expect(all.slice(0, first).every(({ outcome }) => outcome.kind === 'not-yet')).toBe(true);
     expect(all.slice(first).every(({ outcome }) => outcome.kind === 'failed')).toBe(true);

@@ -103,6 +103,11 @@ describe('a load balancer without backends', () => {
     expect(judged(world).services.get('balancer')?.verdict).toBe('down');
   });
 
+  it('is down if it was restarted, because that is no boot', () => {
+    const world = watched({ ...BOOTING, balancer: { ...UP, activeExitMs: NOW_MS - 121_000 } }, withoutApi);
+    expect(judged(world).services.get('balancer')?.verdict).toBe('down');
+  });
+
   it('gets half a minute to notice the last unit that came up', () => {
     const verdictAfter = (upMs: number) => {
       const booting = [1, 2, 3, 4, 5, 6].reduce(
@@ -154,6 +159,15 @@ it('blames the service that a step requires, and not the step or what waits for 
   expect(causesIn(world)).toEqual(['failed: db on node01']);
 });
 
+it('does not blame a failed step for ports that closed later', () => {
+  const states = {
+    db: { ...UP, type: 'notify' },
+    'db-join': { ...FAILED, inactiveEnterMs: NOW_MS - 100_000 },
+  };
+  const closed: Answers = ({ service }, atMs) => (service === 'db' ? fail(atMs, 'refused') : undefined);
+  expect(causesIn(watched(states, closed, watched(states)))).toEqual(['unhealthy: db on node01']);
+});
+
 it('reports a step that has never run although its service is up', () => {
   expect(causesIn(watched({ 'db-join': { ...IDLE, unitFile: 'enabled' } }))).toEqual([
     'left-behind: db-join on node01',
@@ -186,6 +200,12 @@ describe('a step that keeps running', () => {
   it('is no cause while another step has failed, for which it may be waiting', () => {
     const world = watched({ migrate: runningFor(70_000), api: QUEUED, 'db-join': FAILED }, withoutApi);
     expect(causesIn(world)).toEqual(['step: db-join on node01']);
+  });
+
+  it('does not excuse its service once it is late', () => {
+    const silent: Answers = ({ service }, atMs) => (service === 'db' ? fail(atMs, 'timeout') : undefined);
+    const world = watched({ 'db-join': runningFor(70_000) }, silent, watched({}));
+    expect(instanceIn(world, 'db@node01').verdict).toBe('down');
   });
 
   it('may close the ports of its service', () => {

@@ -2,7 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import { describe as describeCluster } from '../../../src/discovery/describe.ts';
 import { draftOf, type NodeFindings } from '../../../src/discovery/draft.ts';
+import { asReplacement } from '../../../src/discovery/later.ts';
 import { parseUnits } from '../../../src/discovery/node-answers.ts';
+import { isBooting } from '../../../src/discovery/settling.ts';
 import { host, type Properties, unitsText } from './host.ts';
 
 const topologyOf = (...nodes: readonly NodeFindings[]) =>
@@ -15,7 +17,8 @@ const stepsOf = (...nodes: readonly NodeFindings[]) =>
   );
 
 const AT_BOOT = { WantedBy: 'multi-user.target' };
-const STEP = { Type: 'oneshot', RemainAfterExit: 'yes', ...AT_BOOT };
+const STEP = { Type: 'oneshot', RemainAfterExit: 'yes', InactiveExitTimestampMonotonic: 5e6, ...AT_BOOT };
+const NEVER_RUN = { ...STEP, ActiveState: 'inactive', InactiveExitTimestampMonotonic: 0 };
 const PACKAGED = { FragmentPath: '/lib/systemd/system/packaged.service' };
 const requiring = (...names: readonly string[]): Properties => {
   const units = names.map((name) => `${name}.service`).join(' ');
@@ -59,6 +62,32 @@ describe('a set-up step', () => {
   ])('is found in the same way when it is %s', (_, state) => {
     const node = host(1, { db: AT_BOOT, join: { ...STEP, ...requiring('db'), ...state } });
     expect([servicesOf(node), stepsOf(node)]).toEqual([['db'], ['join for db on node01']]);
+  });
+
+  it('is not watched if it was enabled for the next boot or for the shutdown', () => {
+    const node = host(1, {
+      db: AT_BOOT,
+      restore: { ...NEVER_RUN, ...requiring('db') },
+      drain: { ...NEVER_RUN, WantedBy: 'shutdown.target' },
+    });
+    expect([servicesOf(node), stepsOf(node)]).toEqual([['db'], []]);
+  });
+
+  it('is watched if it was cancelled with a failed one, also after that has been repaired', () => {
+    const nodeWith = (ActiveState: string) =>
+      host(1, {
+        db: AT_BOOT,
+        'db-init': { ...STEP, ActiveState },
+        'db-seed': { ...NEVER_RUN, ...requiring('db-init') },
+      });
+    const both = ['db-init for db on node01', 'db-seed for db on node01'];
+    expect(stepsOf(nodeWith('failed'))).toEqual(both);
+    expect(stepsOf(asReplacement(nodeWith('failed'), nodeWith('active'), false))).toEqual(both);
+  });
+
+  it('is a service instead if somebody has stopped it', () => {
+    const legacy = { ...STEP, ActiveState: 'inactive', ActiveEnterTimestampMonotonic: 6e6 };
+    expect(servicesOf(host(1, { legacy }))).toEqual(['legacy']);
   });
 
   it('may come from a package, if it is tied to a service', () => {
@@ -112,4 +141,13 @@ it('ignores the service of a disabled socket that systemd has merely loaded', ()
     host(1, { mapper: { ...idle, TriggeredBy: 'mapper.socket' }, socket: { Id: 'mapper.socket', ...state } });
   expect(servicesOf(withSocket(idle))).toEqual([]);
   expect(servicesOf(withSocket({ ActiveState: 'inactive' }))).toEqual(['mapper']);
+});
+
+it('takes a node for booting only while a unit of the cluster starts, and for at most a quarter of an hour', () => {
+  const running = { ...STEP, ActiveState: 'activating', Job: 9 };
+  const isBootingAfter = (seconds: number, step: Properties) =>
+    isBooting({ units: parseUnits(`plasmatop:uptime\n${seconds}.00 0.00\n${unitsText({ step })}`) ?? [] });
+  expect(isBootingAfter(60, running)).toBe(true);
+  expect(isBootingAfter(1000, running)).toBe(false);
+  expect(isBootingAfter(60, { ...running, ...PACKAGED })).toBe(false);
 });

@@ -207,3 +207,16 @@ it.each([
   const message = 'Permission to write the image denied';
   expect(messageOf(template.replace('%', message))).toBe(message);
 });
+
+it.each(['[error] at capacity, request dropped (queue full)', 'ERROR #1 worker failed to start'])(
+  'keeps an error that looks like a frame of a stack trace: %s',
+  (text) => {
+    expect(recordsOf(logged(`listening on port 80\n${text}`)).map((record) => record.text)).toContain(text);
+  },
+);
+
+it('counts a stack trace that is logged in one message at the level of an error as an error', () => {
+  const trace = output('python-chained').replace(/^.*?(?=Traceback)/su, '');
+  const [line] = entry(`ERROR the request failed\n${trace}`);
+  expect(line?.text).toMatch(/^ERROR .*Connection refused/u);
+});

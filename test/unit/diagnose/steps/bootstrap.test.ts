@@ -32,17 +32,20 @@ const RUNNING = activeFor(60_000);
 /** The keys that discovery writes for a running Galera cluster, and for servers that it has never seen running. */
 const SEEN_AS_GALERA = { quorum: { votes: 1 }, checks: known('mariadb').checks.slice(0, 1) };
 const NEVER_SEEN = { replication: 'async' };
+const SEEN_BY_PORT = { ...NEVER_SEEN, ports: [{ port: 4567, name: 'peers' }] };
 
-/** A cluster whose checks are all refused. An undefined member is one whose systemd has not answered. */
+/** A cluster whose checks are refused, except on members that run. An undefined member is one whose systemd has not answered. */
 const outage = (keys: object, members: readonly Member[]): World => {
   const services = [{ name: 'mariadb', unit: 'mariadb.service', start: '5s', ...keys }];
   const empty = worldOf(members.length, undefined, topologyOf(JSON.stringify({ name: 'x', services })));
   const links = empty.inventory.nodes.map(
     ({ name }) => ({ kind: 'link', node: name, link: { state: 'up', sinceMs: empty.nowMs } }) as const,
   );
+  const runs = (node: string) =>
+    members.some((one, index) => one === RUNNING && nodeName(index + 1) === node);
   return members.reduce<World>(
     (world, facts, index) => (facts ? looked(world, nodeName(index + 1), [unit('mariadb', facts)]) : world),
-    rounds(seen(empty, links), 8, (_, atMs) => fail(atMs, 'refused')),
+    rounds(seen(empty, links), 8, ({ node }, atMs) => (runs(node) ? undefined : fail(atMs, 'refused'))),
   );
 };
 
@@ -86,8 +89,12 @@ describe('a Galera cluster that is down on all members', () => {
   });
 
   it('is recognised by the port on which its members were connected', () => {
-    const ports = [{ port: 4567, name: 'peers' }];
-    expect(stepsOf(outage({ ...NEVER_SEEN, ports }, ALL_STOPPED))).toEqual(PROCEDURE);
+    expect(stepsOf(outage(SEEN_BY_PORT, ALL_STOPPED))).toEqual(PROCEDURE);
+  });
+
+  it('takes no log line as proof that a start is safe, because clients can write to the log', () => {
+    const world = withLog(outage(NEVER_SEEN, [STOPPED, RUNNING, STOPPED]), 'galera-stopped');
+    expect(fixedNodes(world)).toEqual([]);
   });
 
   it('needs the typed name for a plain start', () => {
@@ -102,7 +109,7 @@ describe('a Galera cluster that is down on all members', () => {
 
 describe('the procedure is not shown', () => {
   it('once a member runs, and the fix then starts the others', () => {
-    const world = withLog(outage(NEVER_SEEN, [STOPPED, RUNNING, STOPPED]), 'galera-stopped');
+    const world = outage(SEEN_BY_PORT, [STOPPED, RUNNING, STOPPED]);
     expect(stepsOf(world)).toEqual([restartStep('mariadb', 'node01'), restartStep('mariadb', 'node03')]);
     expect(fixedNodes(world)).toEqual(['node01', 'node03']);
   });
