@@ -43,6 +43,7 @@ export const MARIADB_PORT = 3306;
 /** The registered ports of FTP, ssh, mail, DNS, RPC, LDAP, SMB, NFS, databases and brokers. They never get HTTP. */
 export const NO_WEB_PORTS: ReadonlySet<number> = new Set([
   21, 22, 24, 25, 53, 110, 111, 143, 389, 445, 465, 587, 636, 993, 995, 1883, 2049, 5432, 5672, 6379, 11211,
+  25672,
 ]);
 
 const LOOPBACK = '127.0.0.1';

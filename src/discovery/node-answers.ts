@@ -204,11 +204,14 @@ const accountsIn = (lines: readonly string[]): ReadonlyMap<string, string> => {
   return accounts;
 };
 
+/** When a node was read. `listedUs` is its uptime just before its processes were listed, in microseconds. */
+type ReadAt = { readonly isBootRecent: boolean; readonly listedUs: number };
+
 const unitOf = (
   properties: Properties,
   owners: Owners = new Map(),
   accounts?: ReadonlyMap<string, string>,
-  isBootRecent = false,
+  { isBootRecent, listedUs }: ReadAt = { isBootRecent: false, listedUs: Infinity },
 ): FoundUnit | undefined => {
   const get = (key: string): string => sanitiseLine(properties.get(key) ?? '', WORD_CHARS);
   const unit = get('Id');
@@ -216,7 +219,9 @@ const unitOf = (
   const [beganUs, readyUs] = [timeUs(properties, 'InactiveExit'), timeUs(properties, 'ActiveEnter')];
   const tookMs = (readyUs - beganUs) / 1000;
   const hasJob = Number.parseInt(get('Job'), 10) > 0;
-  const hasProcesses = get('ActiveState') === 'active' && accounts?.has(unit) === true;
+  // A step that has finished since the processes were listed is still in that list.
+  const hasProcesses =
+    get('ActiveState') === 'active' && accounts?.has(unit) === true && !(readyUs > listedUs);
   return {
     unit,
     description: get('Description'),
@@ -258,10 +263,10 @@ export const placeholderUnit = (unit: string, description: string): FoundUnit | 
 };
 
 /** The time since the first unit started, ms; 0 if unknown. The uptime alone may be that of a container's host. */
-const bootAgeMs = ([uptime = '']: readonly string[], units: readonly Properties[]): number => {
+const bootAgeMs = (uptimeUs: number, units: readonly Properties[]): number => {
   const startsUs = units.map((properties) => timeUs(properties, 'InactiveExit')).filter((us) => us > 0);
   const firstUs = startsUs.reduce((first, us) => Math.min(first, us), Infinity);
-  return Math.max(0, Number.parseFloat(uptime) * 1000 - firstUs / 1000) || 0;
+  return Math.max(0, (uptimeUs - firstUs) / 1000) || 0;
 };
 
 /** The services of one node; undefined when the answer was cut off. */
@@ -269,12 +274,14 @@ export const parseUnits = (text: string): readonly FoundUnit[] | undefined => {
   // The output for user units has no other part, so only `units` must be complete.
   const { status, parts } = parseParts(text, { units: UNITS_PARTS.units });
   if (status !== 'complete') return undefined;
-  const { uptime } = parseParts(text, UNITS_PARTS).parts;
+  const uptimeUs = Number.parseFloat(parseParts(text, UNITS_PARTS).parts.uptime[0] ?? '') * 1e6;
   const owned = parseParts(text, { owners: UNITS_PARTS.owners, units: UNITS_PARTS.units }).parts.owners;
   const [owners, accounts] = [ownersIn(owned), accountsIn(owned)];
   const blocks = blocksIn(parts.units).map((block) => new Map(pairsIn(block)));
-  const isBootRecent = bootAgeMs(uptime, blocks) < BOOT_MAX_MS;
-  const units = blocks.flatMap((block) => unitOf(block, owners, accounts, isBootRecent) ?? []);
+  const ageMs = bootAgeMs(uptimeUs, blocks);
+  // Without an age, the uptime is unknown or is not on the clock of the units.
+  const readAt = { isBootRecent: ageMs < BOOT_MAX_MS, listedUs: ageMs > 0 ? uptimeUs : Infinity };
+  const units = blocks.flatMap((block) => unitOf(block, owners, accounts, readAt) ?? []);
   // Every systemd has units: without any, it did not answer.
   if (units.length === 0) return undefined;
   const journal = units.find(({ unit }) => unit === 'systemd-journald.service');

@@ -14,6 +14,8 @@ const TITLES = {
   confirmation: 'The confirmation before a restart',
   outage: 'The console during a lost quorum',
   fix: 'A quorum is lost, the console names the cause, and one key fixes it',
+  'real-boot': 'A real cluster of three nodes boots for the first time',
+  'real-failed-step': 'The database migration has failed on a real cluster',
   'first-boot': 'Three nodes boot for the first time',
   'join-failure': 'A join step has failed on one node',
   'one-host': 'The units of one host',
@@ -88,6 +90,19 @@ it('shows a recorded fault of a real web site', async () => {
   await skip(115_000);
   await screen.until(/requests fail.*waits for a lock/su);
   take('web-site', screen);
+});
+
+it('shows the recorded first boot of a real cluster, whose migration fails', async () => {
+  const recording = resolve('test/fixtures/first-boot');
+  const { screen, skip } = await openScene({ args: ['replay', recording], columns: 110, rows: 30 });
+  await skip(13_000);
+  await screen.press('5');
+  await screen.until(/Booting 3 nodes.*the slowest node/su);
+  take('real-boot', screen);
+  await screen.press('1');
+  await skip(30_000);
+  await screen.until(/keystone-db-sync failed.*Access denied/su);
+  take('real-failed-step', screen);
 });
 
 it('shows one host', async () => {

@@ -32,8 +32,9 @@ const effectText = (
   cluster: ClusterHealth,
 ): string => {
   if (waiting[0]) return `and ${waiting[0].name} waits for it`;
+  // A member that has not joined may pass all its checks, so the service is not called healthy.
   return service && cluster.services.get(service.name)?.verdict === 'ok'
-    ? `but ${service.title} is healthy`
+    ? `but ${service.title} is running`
     : '';
 };
 

@@ -23,6 +23,7 @@ import {
   type UnitName,
 } from '../../model/topology.ts';
 import {
+  BOOT_MAX_MS,
   elapsedOnNode,
   isBootOver,
   isFailing,
@@ -235,6 +236,13 @@ const failedAttemptsOf = ({ unit, log }: UnitReading, begunMs: number) => {
   return completeAttempts.every(({ endMs }) => endMs <= lastRunMs) ? completeAttempts : [];
 };
 
+/** A step that does not remain active becomes inactive by finishing, which is no sign of a restart. */
+const hasFinishedInBoot = ({ unit, definition }: UnitReading, begunMs: number | undefined): boolean =>
+  isStep(definition) &&
+  isInactive(unit) &&
+  isStartDone(unit) &&
+  (sinceBootMs(unit.inactiveExitMs, begunMs) ?? Infinity) < BOOT_MAX_MS;
+
 /** `begunMs` is the start of the boot on the node's clock. */
 const readUnit = (bootUnit: BootUnit, reading: UnitReading, begunMs: number | undefined): RawBootEntry => {
   const { unit, definition, snapshot, nowMs } = reading;
@@ -243,7 +251,10 @@ const readUnit = (bootUnit: BootUnit, reading: UnitReading, begunMs: number | un
   const failedAttempts =
     isStep(definition) && begunMs !== undefined ? failedAttemptsOf(reading, begunMs) : [];
   // The unit's times are those of the boot, unless it was restarted after it had succeeded.
-  const isBootStart = failedAttempts.length > 0 || !(isBootOver(snapshot) && wasDown(unit));
+  const isBootStart =
+    failedAttempts.length > 0 ||
+    hasFinishedInBoot(reading, begunMs) ||
+    !(isBootOver(snapshot) && wasDown(unit));
   // For a unit that is down, the start time belongs to an earlier run, if there was one.
   const isBegun = state !== 'waiting' && state !== 'left-behind' && isBootStart;
   const beginMs = isBegun

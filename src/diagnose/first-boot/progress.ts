@@ -7,11 +7,12 @@
 import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
+import { stepByName } from '../../model/topology/graph.ts';
 import { topologyOn } from '../../model/topology/same-unit.ts';
 import { elapsedOnNode } from '../../model/unit.ts';
 import { readNode } from './entries.ts';
 import { buildEntries, forecastOf } from './forecast.ts';
-import type { BootPhase, BootProgress, Holder, NodeBoot } from './model.ts';
+import type { BootEntry, BootPhase, BootProgress, Holder, NodeBoot } from './model.ts';
 
 /** Nodes that are ready within this time of each other count as equally fast. */
 const SAME_MS = 1000;
@@ -97,6 +98,8 @@ const heldBy = (nodes: readonly NodeBoot[]): Holder | undefined => {
 const etaOf = (nodes: readonly NodeBoot[], cluster: Cluster): number | undefined => {
   const seen = nodes.filter((node) => node.seen);
   if (seen.length === 0 || seen.some((node) => node.remainingMs === undefined)) return undefined;
+  const mayHang = ({ name, state }: BootEntry) => state === 'late' && stepByName(cluster.topology, name);
+  if (seen.some(({ entries }) => entries.some(mayHang))) return undefined;
   const etaMs = Math.max(...seen.map((node) => node.remainingMs ?? 0));
   const unseen = new Set(nodes.flatMap(({ node, seen }) => (seen ? [] : [node])));
   const expectedNodes = cluster.inventory.nodes.filter(

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { planAction } from '../../../src/act/plan/plan.ts';
 import { planRequest } from '../../../src/act/rollout/fix.ts';
 import { loadTopology } from '../../../src/config/topology/load.ts';
+import { bootProgress } from '../../../src/diagnose/first-boot/progress.ts';
 import type { UnitFacts } from '../../../src/model/observation.ts';
 import { treeRows } from '../../../src/state/tree/rows.ts';
 import {
@@ -197,6 +198,12 @@ describe('a step that keeps running', () => {
     expect(planRequest({ verb: 'fix', cluster: judged(world), sudo: false }).steps).toEqual([]);
   });
 
+  it('leaves the end of the boot unknown once it is late', () => {
+    const etaAfter = (ms: number) =>
+      bootProgress(judged(watched({ migrate: runningFor(ms), api: QUEUED }, withoutApi))).etaMs;
+    expect([etaAfter(50_000), etaAfter(70_000)]).toEqual([expect.any(Number), undefined]);
+  });
+
   it('is no cause while another step has failed, for which it may be waiting', () => {
     const world = watched({ migrate: runningFor(70_000), api: QUEUED, 'db-join': FAILED }, withoutApi);
     expect(causesIn(world)).toEqual(['step: db-join on node01']);
@@ -226,4 +233,11 @@ it('lists the steps below their unfolded service, on the nodes that run them', (
     ...['level:1', 'service:api', 'instance:api@node01', 'instance:api@node02', 'step:migrate@node01'],
     ...['service:balancer', 'service:db'],
   ]);
+});
+
+it('gives the time of a step that is inactive after its only run, and does not call it restarted', () => {
+  const ran = { type: 'oneshot', ...IDLE, exitHow: 1, exitCode: 0 };
+  const world = watched({ migrate: { ...ran, inactiveExitMs: 885_000, inactiveEnterMs: 889_000 } });
+  const entries = bootProgress(judged(world)).nodes[0]?.entries;
+  expect(entries?.find(({ name }) => name === 'migrate')?.words).toBe('took 0:04');
 });

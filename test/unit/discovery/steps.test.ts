@@ -112,6 +112,12 @@ describe('a set-up step', () => {
     const node = { ...host(1, {}), units: parseUnits(text) ?? [] };
     expect([servicesOf(node), stepsOf(node)]).toEqual([['legacy'], []]);
   });
+
+  it('is no service if it finishes while the node is being read', () => {
+    const units = unitsText({ migrate: { ...STEP, ActiveEnterTimestampMonotonic: 20_050_000 } });
+    const text = `plasmatop:uptime\n20.00 0.00\nplasmatop:owners\nroot migrate.service\n${units}`;
+    expect(servicesOf({ ...host(1, {}), units: parseUnits(text) ?? [] })).toEqual([]);
+  });
 });
 
 describe('a static unit without a port', () => {

@@ -133,7 +133,7 @@ describe('a failed first-boot step', () => {
     });
     expect(state.headline).toMatchObject({
       verdict: 'degraded',
-      sentence: `iam-initial-setup on node03 ${failedWithExit(1)}, but IAM is healthy.`,
+      sentence: `iam-initial-setup on node03 ${failedWithExit(1)}, but IAM is running.`,
       users: `${NO_USER_IMPACT}.`,
       cause: `iam-initial-setup on node03 · ${failedWithExit(1)}, 6 tries · 20 s ago`,
     });
