@@ -403,7 +403,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
     // The members of one service may turn out to belong to several groups, which have no checks yet.
     const found = currentResult();
     await Promise.all(found.draft.services.map(choose));
-    // A port that is open only during the boot must not be missed afterwards.
+    // A port that is open only during the boot must not be reported as closed afterwards.
     const ports = found.nodes.some(isBooting) ? [] : await notePorts({ ...found, checks });
     const now = { ...found, ports, checks: withOddOneOut(found.draft.services, checks) };
     if (!isDeepStrictEqual([shapeOf(last), doorsOf(last)], [shapeOf(now), doorsOf(now)])) {

@@ -1,4 +1,4 @@
-/** Classifies a unit as a service, a set-up step, a part of the operating system, or a job. Pure. */
+/** Classifies a unit as a service, a boot step, a part of the operating system, or a job. Pure. */
 
 import { baseName, knownSoftware } from '../config/topology/known.ts';
 import { isSystemTarget } from '../model/propagation.ts';

@@ -9,7 +9,10 @@ import type { FoundUnit } from './found-unit.ts';
 import { isCandidate, isDaemon, isPulledInDaemon, isWritten, mayBeStep } from './intent.ts';
 import type { DiscoveryResult } from './write-files.ts';
 
-/** Returns true while a service or a step of the node awaits its first start. A package's step holds up its service. */
+/**
+ * Returns true while a service or a step of the node awaits its first start. A step from a package is ignored, because
+ * its service is queued while it runs.
+ */
 export const isBooting = ({ units }: Pick<NodeFindings, 'units'>): boolean =>
   units.some(
     (unit) =>

@@ -1,4 +1,4 @@
-/** Finds the set-up steps of a cluster, and the service that each of them prepares. Pure. */
+/** Finds the boot steps of a cluster, and the service that each of them prepares. Pure. */
 
 import type { NodeName } from '../model/inventory.ts';
 import { groupsOf } from '../model/pick.ts';
@@ -89,7 +89,7 @@ export const stepsIn = (
   namesFor: (units: readonly string[]) => ReadonlyMap<string, string>,
 ): readonly DraftStep[] => {
   const isService = ({ unit }: FoundUnit): boolean => services.some((one) => fits(one.unit.unit, unit));
-  // A unit that was enabled for the next boot, or for the shutdown, must not be missed now, let alone be run.
+  // A unit that is enabled only for the next boot or for the shutdown is no step. Otherwise the fix would run it.
   const places = found.flatMap(({ node, units }) =>
     units
       .filter((unit) => mayBeStep(unit) && unit.wasRequested && !isService(unit))

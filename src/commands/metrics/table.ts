@@ -200,7 +200,7 @@ export const METRICS = {
   ),
   plasmatop_node_failed_steps: nodes.gauge(
     'First-boot steps of a node that failed, or were not started again after a dependency failed',
-    ({ steps }) => steps.filter(({ state }) => state !== 'held').length,
+    ({ steps }) => steps.filter(({ state }) => state === 'failed' || state === 'left-behind').length,
   ),
   plasmatop_node_host_fault: nodes.flags(
     ['kind'],

@@ -54,7 +54,7 @@ const hasWorkedSince = (cluster: Cluster, attempt: FailedAttempt, units: readonl
 
 type UnitOnNode = { readonly node: NodeName; readonly unit?: UnitFacts | undefined };
 
-/** The peers and dependencies of a unit. Those of a set-up step include the service that it sets up. */
+/** The peers and dependencies of a unit. Those of a boot step include the service that it sets up. */
 const relatedUnits = (cluster: Cluster, node: NodeName, name: UnitName): readonly UnitOnNode[] => {
   const { topology } = cluster;
   const step = stepByName(topology, name);

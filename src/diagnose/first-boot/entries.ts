@@ -237,10 +237,11 @@ const failedAttemptsOf = ({ unit, log }: UnitReading, begunMs: number) => {
 };
 
 /** A step that does not remain active becomes inactive by finishing, which is no sign of a restart. */
-const hasFinishedInBoot = ({ unit, definition }: UnitReading, begunMs: number | undefined): boolean =>
+const hasFinishedInBoot = ({ unit, definition, log }: UnitReading, begunMs: number | undefined): boolean =>
   isStep(definition) &&
   isInactive(unit) &&
   isStartDone(unit) &&
+  new Set(log.flatMap(({ invocation }) => invocation ?? [])).size <= 1 &&
   (sinceBootMs(unit.inactiveExitMs, begunMs) ?? Infinity) < BOOT_MAX_MS;
 
 /** `begunMs` is the start of the boot on the node's clock. */

@@ -85,7 +85,8 @@ const Boot = () => {
   const isOnTime = ['ok', 'starting', 'unknown'].includes(headline.verdict);
   const holder = nodes.find(({ node }) => node === heldBy?.node);
   const log = holder?.at && entryLog(cluster, holder.node, holder.at);
-  const note = log === undefined ? [isOnTime ? '' : headline.cause] : wrapTo(`Log: ${log}`, columns - 4, 2);
+  const cause = isOnTime ? undefined : headline.cause;
+  const logLines = log === undefined ? [] : wrapTo(`Log: ${log}`, columns - 4, cause ? 1 : 2);
   return (
     <>
       <Progress verdict={isOnTime ? 'starting' : 'late'} share={done / total}>
@@ -93,8 +94,11 @@ const Boot = () => {
       </Progress>
       <Line>{heldBy && <Label>Waiting for {heldBy.words}</Label>}</Line>
       <Quorums paddingLeft={3} />
-      {note.map((text) => (
-        <Line key={text ?? ''}>{text && <Label tone={isOnTime ? 'plain' : 'late'}>{text}</Label>}</Line>
+      {(cause || logLines.length === 0) && <Line>{cause && <Label tone="late">{cause}</Label>}</Line>}
+      {logLines.map((text) => (
+        <Line key={text}>
+          <Label>{text}</Label>
+        </Line>
       ))}
     </>
   );

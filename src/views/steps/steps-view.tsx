@@ -130,7 +130,7 @@ const StepDetails = ({ step }: { readonly step: NextStep }) => (
     </Field>
     <Field label="retry">
       {step.retry &&
-        'No change has been seen since. If you have corrected the error, open this step to try again.'}
+        'No change has been seen since the failure. If you have corrected the error, open this step to try again.'}
     </Field>
     <Field label="restores">{step.regains.map((name) => `the quorum of ${name}`).join(', ')}</Field>
     <Field label="how">{useSelector((state) => howText(state, step))}</Field>

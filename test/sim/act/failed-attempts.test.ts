@@ -72,7 +72,7 @@ it('lets the operator finish with the fix after a correction that the console ca
   await screen.until(HEALTHY);
 });
 
-it('treats a set-up step as failed only after an operator has rerun it', async () => {
+it('treats a boot step as failed only after an operator has rerun it', async () => {
   const simulation = simulate({ scenario: 'first-boot' });
   const rerun = 'rerun flaredb-cluster-join on node02';
   await breakUnit(simulation, 'flaredb-cluster-join.service');

@@ -1,7 +1,8 @@
-/** A cluster whose services wait for set-up steps and for each other during their first boot. */
+/** A cluster whose services wait for boot steps and for each other during their first boot. */
 import { describe, expect, it } from 'vitest';
 import { planAction } from '../../../src/act/plan/plan.ts';
 import { planRequest } from '../../../src/act/rollout/fix.ts';
+import { METRICS } from '../../../src/commands/metrics/table.ts';
 import { loadTopology } from '../../../src/config/topology/load.ts';
 import { bootProgress } from '../../../src/diagnose/first-boot/progress.ts';
 import type { UnitFacts } from '../../../src/model/observation.ts';
@@ -198,6 +199,15 @@ describe('a step that keeps running', () => {
     expect(planRequest({ verb: 'fix', cluster: judged(world), sudo: false }).steps).toEqual([]);
   });
 
+  it('is not exported as a failed step', () => {
+    const failedSteps = (migrate: Partial<UnitFacts>) => {
+      const world = watched({ migrate, api: QUEUED }, withoutApi);
+      const scrape = { ...world, cluster: judged(world), buildLabels: {} };
+      return METRICS.plasmatop_node_failed_steps.collect?.(scrape).map(([, value]) => value);
+    };
+    expect([failedSteps(runningFor(70_000)), failedSteps(FAILED)]).toEqual([[0], [1]]);
+  });
+
   it('leaves the end of the boot unknown once it is late', () => {
     const etaAfter = (ms: number) =>
       bootProgress(judged(watched({ migrate: runningFor(ms), api: QUEUED }, withoutApi))).etaMs;
@@ -209,7 +219,7 @@ describe('a step that keeps running', () => {
     expect(causesIn(world)).toEqual(['step: db-join on node01']);
   });
 
-  it('does not excuse its service once it is late', () => {
+  it('no longer hides the failing checks of its service once it is late', () => {
     const silent: Answers = ({ service }, atMs) => (service === 'db' ? fail(atMs, 'timeout') : undefined);
     const world = watched({ 'db-join': runningFor(70_000) }, silent, watched({}));
     expect(instanceIn(world, 'db@node01').verdict).toBe('down');

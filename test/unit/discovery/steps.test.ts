@@ -1,4 +1,4 @@
-/** Discovery of the set-up steps of a cluster, and of the units that its boot pulls in. */
+/** Discovery of the boot steps of a cluster, and of the units that its boot pulls in. */
 import { describe, expect, it } from 'vitest';
 import { describe as describeCluster } from '../../../src/discovery/describe.ts';
 import { draftOf, type NodeFindings } from '../../../src/discovery/draft.ts';
@@ -25,7 +25,7 @@ const requiring = (...names: readonly string[]): Properties => {
   return { Requires: units, After: units };
 };
 
-describe('a set-up step', () => {
+describe('a boot step', () => {
   const first = host(1, {
     db: AT_BOOT,
     app: { ...AT_BOOT, ...requiring('migrate') },
@@ -149,7 +149,7 @@ it('ignores the service of a disabled socket that systemd has merely loaded', ()
   expect(servicesOf(withSocket({ ActiveState: 'inactive' }))).toEqual(['mapper']);
 });
 
-it('takes a node for booting only while a unit of the cluster starts, and for at most a quarter of an hour', () => {
+it('treats a node as booting only while a unit of the cluster starts, and for at most a quarter of an hour', () => {
   const running = { ...STEP, ActiveState: 'activating', Job: 9 };
   const isBootingAfter = (seconds: number, step: Properties) =>
     isBooting({ units: parseUnits(`plasmatop:uptime\n${seconds}.00 0.00\n${unitsText({ step })}`) ?? [] });
