@@ -14,6 +14,8 @@ import {
   isLooping,
   isRecurring,
   isUp,
+  phaseOf,
+  unitIn,
 } from '../../model/unit.ts';
 import { reasonCell } from '../reasons/text.ts';
 import { REJOIN_MS, showsOwnFault } from './blocked.ts';
@@ -67,6 +69,27 @@ const hasWorked = ({ checks, upMs = 0 }: JudgedInstance, { facts, nowMs }: Judge
     return verdict !== 'ok' && passedAtMs > nowMs - upMs + (front ? FIRST_CHECKS_MS : 0);
   });
 
+/**
+ * The unit was stopped cleanly after a step on its node had begun its first run, and the step still runs. A step that
+ * copies the data of a primary, for example, stops the replica until it is done.
+ */
+const isStoppedDuringStep = (
+  { node, verdict, unit }: JudgedInstance,
+  { topology, facts, nowMs }: JudgeInput,
+): boolean => {
+  if (verdict !== 'down' || unit === undefined || !['inactive', 'stopping'].includes(phaseOf(unit)))
+    return false;
+  const snapshot = freshPoll(facts.units.get(node), nowMs);
+  const stoppedMs = Math.max(unit.activeExitMs ?? 0, unit.inactiveEnterMs ?? 0);
+  return topology.firstBoot.steps.some((step) => {
+    const run = unitIn(snapshot, step.unit);
+    if (snapshot === undefined || run === undefined || phaseOf(run) !== 'starting' || run.inactiveEnterMs)
+      return false;
+    const runningMs = elapsedOnNode(snapshot, run.inactiveExitMs, nowMs) ?? Infinity;
+    return runningMs < BOOT_MAX_MS && stoppedMs >= (run.inactiveExitMs ?? Infinity);
+  });
+};
+
 const asWaiting = (instance: JudgedInstance): JudgedInstance => {
   const reason = { kind: 'awaits-boot', because: instance.reason } as const;
   return {
@@ -81,7 +104,8 @@ const asWaiting = (instance: JudgedInstance): JudgedInstance => {
 
 /**
  * Gives the verdict `starting` to the instances that have never passed their checks, as long as other units boot.
- * An instance that has worked waits only while a step adds a member to its group, which may cost the quorum briefly.
+ * An instance that has worked waits only while a step adds a member to its group, which may cost the quorum briefly,
+ * or while a step may have stopped it.
  */
 export const withBootGrace = (
   input: JudgeInput,
@@ -90,7 +114,8 @@ export const withBootGrace = (
 ): readonly JudgedInstance[] => {
   const joining = new Set<ServiceName>(contexts.flatMap((context) => context.joining));
   const mayWait = (instance: JudgedInstance): boolean =>
-    failsOnlyChecks(instance) && (!hasWorked(instance, input) || joining.has(instance.service));
+    isStoppedDuringStep(instance, input) ||
+    (failsOnlyChecks(instance) && (!hasWorked(instance, input) || joining.has(instance.service)));
   if (input.isHypothetical || !instances.some(mayWait)) return instances;
   const booting = bootingUnits(input, instances);
   return instances.map((instance) =>

@@ -46,7 +46,11 @@ export const openWithNodeNames = async (): Promise<WatchingConsole> => {
       return withoutTimes({
         topology: { ...topology, doors: sortedByText(topology?.doors ?? []) },
         nodes: inventory?.nodes.map(({ name, services, ports }) => ({ name, services, ports: [...ports] })),
-        saved: saved.map(({ services, ports = [] }) => ({ services, ports: sortedByText(ports) })),
+        saved: saved.map(({ services, ports = [] }) => ({
+          // Whether a brief connection is sampled is a matter of chance. The topology has the dependencies that result.
+          services: services.map((service) => ({ ...service, needs: undefined })),
+          ports: sortedByText(ports),
+        })),
       });
     },
   };

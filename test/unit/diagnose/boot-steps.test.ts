@@ -251,3 +251,23 @@ it('gives the time of a step that is inactive after its only run, and does not c
   const entries = bootProgress(judged(world)).nodes[0]?.entries;
   expect(entries?.find(({ name }) => name === 'migrate')?.words).toBe('took 0:04');
 });
+
+describe('a service that is stopped while a step runs', () => {
+  const refused: Answers = ({ service }, atMs) => (service === 'db' ? fail(atMs, 'refused') : undefined);
+  const stoppedAt = (ms: number) => ({ ...UP, ...IDLE, activeExitMs: ms, inactiveEnterMs: ms });
+  const verdictOf = (db: Partial<UnitFacts>, step: Partial<UnitFacts>) =>
+    instanceIn(watched({ db, 'db-join': step }, refused, watched({})), 'db@node01').verdict;
+
+  it('waits, because the step may have stopped it to copy data', () => {
+    expect(verdictOf(stoppedAt(NOW_MS - 15_000), runningFor(20_000))).toBe('starting');
+  });
+
+  it.each<[string, Partial<UnitFacts>, Partial<UnitFacts>]>([
+    ['it was stopped before the step began', stoppedAt(NOW_MS - 25_000), runningFor(20_000)],
+    ['it has failed', { ...stoppedAt(NOW_MS - 15_000), ...FAILED, type: 'simple' }, runningFor(20_000)],
+    ['the step is being rerun', stoppedAt(NOW_MS - 15_000), { ...runningFor(20_000), inactiveEnterMs: 1 }],
+    ['the step has finished', stoppedAt(NOW_MS - 15_000), DONE],
+  ])('is down if %s', (_, db, step) => {
+    expect(verdictOf(db, step)).toBe('down');
+  });
+});
