@@ -30,7 +30,7 @@ import { stoppedProgramLines } from './inside.ts';
 import { logErrorsOf } from './log-errors.ts';
 
 /** Failed units that no failing service already reports. */
-const failedUnits = ({ nodes }: ClusterHealth): Partial<Detection> | undefined => {
+const failedUnits = ({ nodes, counts }: ClusterHealth): Partial<Detection> | undefined => {
   const affected = [...nodes.values()].filter((node) => node.failedUnits !== undefined);
   const withNames = affected.filter((node) => node.failedUnits?.length);
   if (affected.length === 0) return undefined;
@@ -49,7 +49,7 @@ const failedUnits = ({ nodes }: ClusterHealth): Partial<Detection> | undefined =
       names.length === 1
         ? `${names[0]} has failed on ${place}.`
         : `${names.length} units have failed on ${place}: ${listNames(names)}.`,
-    impact: 'The watched services work. The impact on users is not known.',
+    impact: `${counts.ok > 0 ? 'The watched services work. ' : ''}The impact on users is not known.`,
   };
 };
 

@@ -49,8 +49,8 @@ const isTakenOver = (
  */
 export const hasNoUserImpact = (state: ClusterHealth, affectedServices?: readonly ServiceName[]): boolean => {
   const { topology, services } = state;
-  // A discovered topology does not say what the cluster's users do.
-  if (topology.isFound) return false;
+  // A discovered topology does not say what the cluster's users do, and an empty one is still to be discovered.
+  if (topology.isFound || topology.services.length === 0) return false;
   if (affectedServices === undefined && [...state.nodes.values()].some(hasNodeLevelFault)) return false;
   const logsErrors = ({ service, node }: InstanceState) =>
     state.facts.logErrors

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { memorySchema } from '../../../src/discovery/memory.ts';
 import type { Moment } from '../../../src/history/recording/moment.ts';
 import { openRecording } from '../../../src/history/recording/reader.ts';
+import type { Service } from '../../../src/model/topology.ts';
 import type { ProcessSession } from '../../e2e/driver.ts';
 import { bareDesk, ownDirectory } from '../hosts.ts';
 import { HANG_MS, labDirectory } from '../script.ts';
@@ -25,6 +26,12 @@ const withoutTimes = (value: unknown): unknown =>
 const sortedByText = <T>(items: readonly T[]): readonly T[] =>
   items.toSorted((a, b) => JSON.stringify(a).localeCompare(JSON.stringify(b)));
 
+/** A brief connection gives a dependency if a sample finds it open, and a possible one if it finds it closed. */
+const withAllNeeds = ({ needs, mayNeed = [], ...service }: Service) => ({
+  ...service,
+  needs: [...needs, ...mayNeed].toSorted(),
+});
+
 /** Opens a console with an empty state folder, on a host that trusts the lab's certificate authority. */
 export const openWithNodeNames = async (): Promise<WatchingConsole> => {
   const directory = ownDirectory();
@@ -44,7 +51,11 @@ export const openWithNodeNames = async (): Promise<WatchingConsole> => {
         memorySchema.parse(JSON.parse(readFileSync(file, 'utf8'))),
       );
       return withoutTimes({
-        topology: { ...topology, doors: sortedByText(topology?.doors ?? []) },
+        topology: {
+          ...topology,
+          services: topology?.services.map(withAllNeeds),
+          doors: sortedByText(topology?.doors ?? []),
+        },
         nodes: inventory?.nodes.map(({ name, services, ports }) => ({ name, services, ports: [...ports] })),
         saved: saved.map(({ services, ports = [] }) => ({
           // Whether a brief connection is sampled is a matter of chance. The topology has the dependencies that result.

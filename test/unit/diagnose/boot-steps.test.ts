@@ -5,6 +5,7 @@ import { planRequest } from '../../../src/act/rollout/fix.ts';
 import { METRICS } from '../../../src/commands/metrics/table.ts';
 import { loadTopology } from '../../../src/config/topology/load.ts';
 import { bootProgress } from '../../../src/diagnose/first-boot/progress.ts';
+import { hasNoUserImpact } from '../../../src/diagnose/impact/evidence.ts';
 import type { UnitFacts } from '../../../src/model/observation.ts';
 import { treeRows } from '../../../src/state/tree/rows.ts';
 import {
@@ -269,5 +270,27 @@ describe('a service that is stopped while a step runs', () => {
     ['the step has finished', stoppedAt(NOW_MS - 15_000), DONE],
   ])('is down if %s', (_, db, step) => {
     expect(verdictOf(db, step)).toBe('down');
+  });
+});
+
+describe('before any service has been discovered', () => {
+  const world = worldOf(1, undefined, {
+    ...topology,
+    services: [],
+    firstBoot: { ...topology.firstBoot, steps: [] },
+  });
+  const empty = seen(world, [{ kind: 'link', node: 'node01', link: { state: 'up', sinceMs: world.nowMs } }]);
+
+  it('does not claim that users are unaffected', () => {
+    expect(hasNoUserImpact(judged(looked(empty, 'node01', [])))).toBe(false);
+  });
+
+  it('does not claim that the services work when a unit has failed', () => {
+    const host = { atMs: world.nowMs, fileSystems: [], failedUnits: ['seed.service'] };
+    const { headline } = judged(seen(looked(empty, 'node01', []), [{ kind: 'host', node: 'node01', host }]));
+    expect([headline.sentence, headline.users]).toEqual([
+      'seed has failed on node01.',
+      'The impact on users is not known.',
+    ]);
   });
 });
