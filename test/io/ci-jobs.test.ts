@@ -31,8 +31,12 @@ it('has jobs for each file of stories', () => {
     expect(file).toMatch(/\.test\.ts$/u);
     const folder = basename(dirname(file));
     if (folder === 'trixie') expectAllParts(file);
-    else expectAllParts(folder === 'stories' ? 'plasmacloud LAB_SUITE=bookworm' : `LAB_CLUSTER=${folder} `);
+    else expectAllParts(folder === 'stories' ? 'plasmacloud LAB_SUITE=bookworm' : `=${folder} LAB_SUITE=`);
   }
+});
+
+it.each(['plasmacloud', 'cloud', 'shop'])('has a job for the first boot of %s', (cluster) => {
+  expect(commands).toContainEqual(expect.stringContaining(`LAB_CLUSTER=${cluster} LAB_FIRST_BOOT=1`));
 });
 
 it('has jobs for each incident script, for the fixed faults, and for each healthy cluster', () => {
