@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
 import { builtinTopology } from '../src/config/topology/builtin.ts';
 import { shippedSoftware } from '../src/config/topology/known.ts';
+import { awkPrograms } from '../src/observe/files/awk-programs.ts';
 import { requireStandIns, standIn } from './fast-ink/index.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -17,7 +18,11 @@ const asJson = (value) => JSON.stringify(JSON.stringify(value));
 /**
  * The YAML files that ship with the program are parsed and validated at build time. A mistake in one fails the build.
  */
-const shipped = { PLASMATOP_KNOWN: asJson(shippedSoftware()), PLASMATOP_TOPOLOGY: asJson(builtinTopology()) };
+const shipped = {
+  PLASMATOP_KNOWN: asJson(shippedSoftware()),
+  PLASMATOP_TOPOLOGY: asJson(builtinTopology()),
+  PLASMATOP_AWK: asJson(awkPrograms()),
+};
 
 /** A plugin that replaces every module whose id matches `name` with `contents`. */
 const replace = (name, contents) => ({
