@@ -7,7 +7,7 @@ import { isIP } from 'node:net';
 import * as z from 'zod';
 import { lineSchema, listenSchema, portSchema } from '../config/topology/fields.ts';
 import { managerByDropIns } from '../model/managers.ts';
-import { sanitiseLine } from '../model/text/sanitise.ts';
+import { sanitiseLine, sanitiseMessage } from '../model/text/sanitise.ts';
 import { killedAfter, remoteCommand } from '../model/text/shell-quote.ts';
 import { userUnit } from '../model/topology/service-units.ts';
 import { isUnitName } from '../model/topology/unit-name.ts';
@@ -224,7 +224,7 @@ const unitOf = (
     get('ActiveState') === 'active' && accounts?.has(unit) === true && !(readyUs > listedUs);
   return {
     unit,
-    description: get('Description'),
+    description: sanitiseMessage(properties.get('Description') ?? '', WORD_CHARS),
     type: get('Type') || undefined,
     load: get('LoadState'),
     active: get('ActiveState'),

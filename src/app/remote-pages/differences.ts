@@ -8,6 +8,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import { isLinkUp, membersOf, unitNameAt, unitOn } from '../../model/lookup.ts';
 import type { ReadLine, RemotePageRequest } from '../../model/remote-page.ts';
 import { allNodes, listNodes } from '../../model/text/name-lists.ts';
+import { sanitiseOutput } from '../../model/text/sanitise.ts';
 import { lowPriority } from '../../observe/ssh/low-priority.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 import { readManifest } from '../../observe/systemd/manifest.ts';
@@ -78,7 +79,8 @@ export const patchLines = (from: Side, to: Side): readonly ReadLine[] => {
       note(`@@ -${oldStart},${oldLines} +${newStart},${newLines} @@`),
       ...lines.map(
         (line): ReadLine => ({
-          text: line.length > LINE_CHARS ? `${line.slice(0, LINE_CHARS)}…` : line,
+          // The lines are redacted after the comparison, so that a changed password still appears as a change.
+          text: line.slice(0, 1) + sanitiseOutput(line.slice(1), LINE_CHARS),
           ...(line.startsWith('+') && { as: 'added' }),
           ...(line.startsWith('-') && { as: 'removed' }),
         }),

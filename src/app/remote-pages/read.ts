@@ -8,6 +8,7 @@ import { instancesOf, isLinkUp } from '../../model/lookup.ts';
 import type { ReadLine, RemotePageKind, RemotePageRequest } from '../../model/remote-page.ts';
 import { plural } from '../../model/text/durations.ts';
 import { allNodes, listNodes, nodeRanges } from '../../model/text/name-lists.ts';
+import { redact } from '../../model/text/redact.ts';
 import { sanitiseBlock } from '../../model/text/sanitise.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
 import { lowPriority } from '../../observe/ssh/low-priority.ts';
@@ -22,6 +23,14 @@ type Reader = (
   link: (node: NodeName) => Link | undefined,
 ) => Promise<readonly ReadLine[]>;
 
+const LINE_CHARS = 2000;
+
+/** Texts are redacted only for display, after they were compared: nodes that differ in a password are not identical. */
+const redactedLines = (text: string, lineChars: number): readonly string[] =>
+  redact(text.trimEnd(), text.length)
+    .split('\n')
+    .map((line) => sanitiseBlock(line, lineChars));
+
 /** Reads the page of a unit that is not watched: the output of `systemctl status`, and its unit file. */
 const readUnit: Reader = async ({ service: unit, node = '' }, _, linkTo) => {
   const link = linkTo(node);
@@ -33,13 +42,12 @@ const readUnit: Reader = async ({ service: unit, node = '' }, _, linkTo) => {
     : [];
   return read.flatMap((one, at) => [
     { text: at === 0 ? `Status on ${node}` : 'Unit file', as: 'heading' } as const,
-    ...('text' in one ? one.text.trimEnd() : one.problem).split('\n').map((text) => ({ text })),
+    ...redactedLines('text' in one ? one.text : one.problem, LINE_CHARS).map((text) => ({ text })),
   ]);
 };
 
 const NODES_MAX = 100;
 const DIFFS_MAX = 12;
-const LINE_CHARS = 2000;
 
 const nodeList = (some: readonly { readonly node: NodeName }[]): string =>
   listNodes(some.map(({ node }) => node));
@@ -86,11 +94,9 @@ const readUnitFile: Reader = async (request, cluster, linkTo) => {
       : [{ text: `On ${nodeList(stale)}, systemd has not read this version yet. Run daemon-reload.` }]),
     ...others.slice(0, DIFFS_MAX).flatMap((other) => patchLines(usual, other)),
     { text: usual.label, as: 'heading' },
-    ...usual.text
-      .trimEnd()
-      .split('\n')
-      .map((line) => (line.length > LINE_CHARS ? `${line.slice(0, LINE_CHARS)}…` : line))
-      .map((text): ReadLine => (text.startsWith('#') ? note(text) : { text })),
+    ...redactedLines(usual.text, LINE_CHARS).map(
+      (text): ReadLine => (text.startsWith('#') ? note(text) : { text }),
+    ),
   ];
 };
 
@@ -130,11 +136,11 @@ const readOutput: Reader = async ({ run }, cluster, linkTo) => {
   const linesPerGroup = Math.max(1, Math.floor(LINES / groups.length) - 2);
   const linesOf = (group: typeof answers): readonly ReadLine[] => {
     const { end = '', text = '' } = group[0] ?? {};
-    const lines = text === '' ? [] : text.split('\n');
+    const lines = text === '' ? [] : redactedLines(text, OUTPUT_CHARS);
     const more = lines.length - linesPerGroup;
     return [
       { text: `${nodeRanges(group.map(({ node }) => node))} (${group.length}): ${end}`, as: 'heading' },
-      ...lines.slice(0, linesPerGroup).map((line) => ({ text: sanitiseBlock(line, OUTPUT_CHARS) })),
+      ...lines.slice(0, linesPerGroup).map((line) => ({ text: line })),
       ...(more > 0 ? [note(`${plural(more, 'more line')} left out.`)] : []),
     ];
   };

@@ -1,40 +1,80 @@
 /**
- * Replaces the credentials in a text from a node with `***`. A credential is recognised by its place, such as a URL or
- * the name before it. Each pattern consumes what it has scanned or has a bounded length, so the time is linear.
+ * Replaces the credentials in a text from a node with `***`. A credential is recognised by its position, by the name
+ * before it, or by its randomness. Each pattern consumes what it has scanned or has a bounded length, so the time is
+ * linear.
  */
+import { redactRandom } from './random-tokens.ts';
+import { redactNamed } from './secret-names.ts';
 
-/** Group 1 is the text before a credential; the rest is the credential. A URL's password may hold a raw `@` or `/`. */
-const BY_POSITION = [
-  /(:\/\/[^\s/:"[]{0,128}:)(?!\d{1,5}[\s/?#,;)'])[^\s"]{1,256}(?=@)/gu,
-  /(:\/\/)[\w-]{20,256}(?=@)/gu,
-  /(\w:)[^\s:"]{1,128}(?=@(?:tcp|unix)\()/gu,
-  /(authorization\\?["']?[:=] ?\[?\\?["']?(?:basic|bearer|token|negotiate) )[^\s"'\\]+/giu,
-  /(\b[Bb]earer )(?=[\w.~+/-]{0,40}\d)[\w.~+/=-]{8,}/gu,
-  /(\bcookie\\?["']?: ?\[?\\?["']?)(?=[\w.-]{1,64}=)[^\n"]+/giu,
-  /(\b(?:password|identified by) E?')(?:[^'\n]|'')+/giu,
-  /(\b(?:mysql|mariadb|sshpass)[\w-]{0,9} (?:[^\s]{1,64} ){0,8}?-p ?)[^\s"'-][^\s"']*/gu,
-  /(\bredis-cli (?:[^\s]{1,64} ){0,8}?-a |--requirepass |\bcurl (?:[^\s]{1,64} ){0,8}?-u ?[\w.@-]{1,64}:)[^\s"']+/gu,
-  /()\beyJ[\w-]{10,}[\w.-]*/gu,
-];
+/**
+ * In each of the `patterns`, group 1 is the text before a credential, and the rest is the credential. They run only on
+ * a text that matches the `hint`, which saves most of the time on ordinary log lines.
+ */
+type Rules = { readonly hint: RegExp; readonly patterns: readonly RegExp[] };
 
-const NAME = 'pass(?:word|wd|phrase)|[_.-]pass|pwd|secret|token|(?:api|access|secret|private)[_-]?key';
-/** A value is quoted (also as JSON inside JSON), or ends at a space or the next pair. The closing quote is optional. */
-const VALUE = String.raw`(\\"|["'])((?:(?!\3)(?:\\.|.))*)|((?:(?![&;,]\w{1,40}=)[^\s"'])+)`;
-const NAMED = new RegExp(
-  String.raw`(--[\w-]{0,40}(?:${NAME})(?= )|${NAME})(\\?["']? ?(?:=>?|:) ?\[?|(?<=--[\w-]{1,60}) )(?:${VALUE})`,
-  'giu',
-);
-const NO_SECRET = /^(?:true|false|null|none|yes|no|ok|up|down|is|must|flag|option|or|and|\**)[.,;)}\]]*$/iu;
-/** Matches prose after a colon, which is not a secret: "invalid token: expired", "secret: permission denied". */
-const PROSE =
-  /(?<=[a-z] |[/(][\w.-]{0,40})(?:[\w-]+: |passwd:)(?:[a-z]{1,15}|\d{1,3}|x509)[.,:;)]*(?![^\s"'])|[\w-]+: ?(?:[a-z']{1,15}:? [a-z]+(?![\w=:])|\/[a-z]{1,9}\/)|PWD=\//iuy;
+const URLS: Rules = {
+  hint: /@/u,
+  patterns: [
+    // A password may hold a raw `@` or `/`. PHP escapes the slashes in JSON.
+    /(:\\?\/\\?\/[^\s/:"[]{0,128}:)(?!\d{1,5}[\s/\\?#,;)'])[^\s"]{1,256}(?=@)/gu,
+    /(:\\?\/\\?\/)[\w-]{20,256}(?=@)/gu,
+    /(\w:)[^\s:"]{1,128}(?=@(?:tcp|unix)\()/gu,
+  ],
+};
 
-const redactNamed = (text: string): string =>
-  text.replace(NAMED, (all, name, separator, quote = '', quoted, bare, at) => {
-    PROSE.lastIndex = at;
-    return PROSE.test(text) || NO_SECRET.test(quoted ?? bare) ? all : `${name}${separator}${quote}***`;
-  });
+const HEADERS: Rules = {
+  hint: /authorization|bearer|cookie/iu,
+  patterns: [
+    /(authorization\\?["']?(?:[:=]| ?=>) ?\[?\\?["']?(?:basic|bearer|token|negotiate|ntlm|api-?key|key|bot|oauth|splunk) )[^\s"'\\]+/giu,
+    // With an unknown scheme or none, the value must differ from the word in "authorization: denied".
+    /(authorization\\?["']?(?:[:=]| ?=>) ?\[?\\?["']?(?:[a-z-]{2,20} )?)(?=[a-z.~+/_-]{0,40}\d)[\w.~+/-]{8}[\w.~+/=:-]*/giu,
+    /(\bAuthorization: )[\w.~+/=-]{8,512}$/gmu,
+    /(\b[Bb]earer )(?=[\w.~+/-]{0,40}\d)[\w.~+/=-]{8,}/gu,
+    /(\bcookie\\?["']?: ?\[?\\?["']?)(?=[\w.-]{1,64}=)[^\n"]+/giu,
+  ],
+};
+
+const COMMANDS: Rules = {
+  hint: / -[apuwPU]| --user|pass:/u,
+  patterns: [
+    /(\b(?:mysql|mariadb|sshpass|mongo|(?:docker|podman) login)[\w-]{0,9} (?:[^\s]{1,64} ){0,8}?-p ?["']?)[^\s"'-][^\s"']*/gu,
+    /(\b(?:redis|valkey)-cli (?:[^\s]{1,64} ){0,8}?-a ["']?)[^\s"']+/gu,
+    /(\bldap[a-z]{3,6} (?:[^\s]{1,64} ){0,8}?-w ["']?)[^\s"']+/gu,
+    /(\b(?:curl|etcdctl) (?:[^\s]{1,64} ){0,8}?(?:-[uU] ?|--user[ =])["']?[\w.@-]{1,64}:)[^\s"']+/gu,
+    /(\bipmitool (?:[^\s]{1,64} ){0,8}?-P ["']?)[^\s"']+/gu,
+    /( -pass(?:in|out)? pass:)[^\s"']+/gu,
+  ],
+};
+
+const SQL: Rules = {
+  hint: /(?:password|by) E?'/iu,
+  patterns: [/(\b(?:password|identified (?:with \w{1,40} )?by) E?')(?:[^'\n]|'')+/giu],
+};
+
+const FORMATS: Rules = {
+  hint: /eyJ|PRIVATE KEY|SECRET-KEY|SetCredential|\$\w{1,8}\$|:AA/u,
+  patterns: [
+    // A JSON Web Token.
+    /()\beyJ[\w-]{10,}[\w.-]*/gu,
+    /(-BEGIN [A-Z\d ]{0,20}PRIVATE KEY(?: BLOCK)?-----(?:\s|\\n)?)(?:(?!-----).)+/gsu,
+    /(AGE-SECRET-KEY-)\w+/gu,
+    /(\bSetCredential=[\w.-]{1,64}:).+/gu,
+    // A password hash of crypt(3).
+    /((?<![\w$])\$(?:[156y]|2[aby]|apr1|argon2id?)\$)[\w./$=,+]{20,}/gu,
+    // A Telegram bot token, which is a part of each URL of its API.
+    /(\d{6}:)AA[\w-]{30,}/gu,
+  ],
+};
+
+const BY_POSITION = [URLS, HEADERS, COMMANDS, SQL, FORMATS];
+
+const applyRules = (text: string, { hint, patterns }: Rules): string =>
+  hint.test(text) ? patterns.reduce((rest, pattern) => rest.replace(pattern, '$1***'), text) : text;
+
+/** Like `redact`, but keeps a random value that has no name. Use it for a value that is compared, such as a leader's ID. */
+export const redactByContext = (text: string, keptChars: number): string =>
+  redactNamed(BY_POSITION.reduce(applyRules, text.slice(0, keptChars + 4096)));
 
 /** Redacts and truncates to `keptChars` + 4096: the `@` that marks a URL's password may lie beyond the caller's cut. */
 export const redact = (text: string, keptChars: number): string =>
-  redactNamed(BY_POSITION.reduce((rest, one) => rest.replace(one, '$1***'), text.slice(0, keptChars + 4096)));
+  redactRandom(redactByContext(text, keptChars));

@@ -6,7 +6,9 @@ import type { BodyRules, JsonScalar, SamplesRule } from '../../model/checks/chec
 import { acceptsStatus, type Check, type HttpAnswer } from '../../model/checks/kinds.ts';
 import { isJsonObject, parseJson } from '../../model/json.ts';
 import { shortList } from '../../model/text/durations.ts';
+import { redactByContext } from '../../model/text/redact.ts';
 import { sanitiseLine, sanitiseMessage, sanitiseOutput } from '../../model/text/sanitise.ts';
+import { isSecretField } from '../../model/text/secret-names.ts';
 import { type ProbeFailure, probeFailure } from './failure.ts';
 import { type Sample, sampleOf, samplesOf, shownSamples } from './metrics-text.ts';
 import { readStatusWords } from './status-words.ts';
@@ -41,8 +43,16 @@ const LINES_NARROWED = 100;
 
 const utf8 = new TextDecoder('utf-8');
 
-const scalar = (value: unknown): JsonScalar | undefined => {
-  if (typeof value === 'string') return sanitiseMessage(value, FIELD_CHARS);
+/** A field that the check names is compared between nodes, so a random ID in it must stay. */
+const wantedText = (text: string): string => sanitiseLine(redactByContext(text, FIELD_CHARS), FIELD_CHARS);
+
+const otherText = (name: string, text: string): string =>
+  isSecretField(name, text) ? '***' : sanitiseMessage(text, FIELD_CHARS);
+
+/** `otherName` is the name of the field, if the check does not ask for it. */
+const scalar = (value: unknown, otherName?: string): JsonScalar | undefined => {
+  if (typeof value === 'string')
+    return otherName === undefined ? wantedText(value) : otherText(otherName, value);
   // 1e999 parses to Infinity, which JSON cannot represent.
   if (typeof value === 'number') return Number.isFinite(value) ? value : String(value);
   return typeof value === 'boolean' || value === null ? value : undefined;
@@ -59,7 +69,7 @@ export const scalarFields = (
   for (const name of [...wanted.filter((one) => Object.hasOwn(value, one)), ...Object.keys(value)]) {
     if (kept === FIELDS_KEPT) break;
     const safeName = sanitiseLine(name, NAME_CHARS);
-    const field = scalar(value[name]);
+    const field = scalar(value[name], wanted.includes(name) ? undefined : safeName);
     if (field === undefined || Object.hasOwn(fields, safeName)) continue;
     fields[safeName] = field;
     kept += 1;
@@ -121,7 +131,7 @@ export const lineValues = (text: string, names: readonly string[]): Readonly<Rec
   return Object.fromEntries(
     names.flatMap((name) => {
       const rest = lines.find((one) => one.startsWith(name) && SEPARATOR.test(one.slice(name.length)));
-      return rest === undefined ? [] : [[name, rest.slice(name.length).replace(SEPARATOR, '').trim()]];
+      return rest === undefined ? [] : [[name, wantedText(rest.slice(name.length).replace(SEPARATOR, ''))]];
     }),
   );
 };
@@ -139,7 +149,7 @@ export const valuesIn = (
   if (value !== undefined) {
     const own = isJsonObject(value) ? scalarFields(value, names) : {};
     const found = paths.flatMap((path) => {
-      const scalars = query(value as Parameters<typeof query>[0], path).map(scalar);
+      const scalars = query(value as Parameters<typeof query>[0], path).map((one) => scalar(one));
       // A program may list its members instead of counting them.
       const isList = sizes.includes(path) && scalars.length > 0 && typeof scalars[0] !== 'number';
       const found = isList ? scalars.length : scalars[0];

@@ -2,10 +2,8 @@
  * Redacts a command from sudo's log, so that it may be shown and recorded. Any argument may be a password, so one is
  * kept only if it is on an allowlist here, or is in a position where the program accepts only a name. Pure.
  */
+import { SYSTEM_FOLDER } from '../../model/text/random-tokens.ts';
 import { isPlainPath } from './unit-files.ts';
-
-/** A token in base64 may begin with a slash, but hardly with one of these. */
-const SYSTEM_FOLDER = /^\/(?:s?bin|boot|dev|etc|home|lib|mnt|nix|opt|proc|root|run|srv|sys|tmp|usr|var)\//u;
 
 const MANAGERS = /^(?:systemctl|apt(?:-get|-mark|itude)?|dpkg|dnf|yum|rpm|zypper|snap|nixos-rebuild)$/u;
 const KILLERS = /^(?:p?kill|killall)$/u;

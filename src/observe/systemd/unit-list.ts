@@ -1,6 +1,6 @@
 /** Collects the list of all units and timers of a node, with their CPU and memory usage. No rights are needed. */
 
-import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { sanitiseLine, sanitiseMessage } from '../../model/text/sanitise.ts';
 import { isUnitName } from '../../model/topology/unit-name.ts';
 import { hasFailed, isInactive, isMissing, isRunning } from '../../model/unit.ts';
 import type { ListedUnit, UnitList } from '../../model/unit-list.ts';
@@ -82,7 +82,8 @@ const parseUnits = (list: Lines, details: Lines): readonly ListedUnit[] => {
       unit: sanitiseLine(name, NAME_CHARS),
       active: sanitiseLine(active, WORD_CHARS),
       sub: sanitiseLine(sub, WORD_CHARS),
-      description: sanitiseLine(fields.description, NAME_CHARS),
+      // systemd-run uses the command line as the description.
+      description: sanitiseMessage(fields.description, NAME_CHARS),
       isWatchable: isUnitName(name),
       sinceMs: kind === 'timer' && !isFailed ? fields.triggeredAtMs : fields.changedAtMs,
       nextMs: nextElapseMs(fields),

@@ -90,6 +90,7 @@ it('fold equal output, clean it, and end what prints or runs without end', async
   expect(await pageOf(['sh', '-c', 'printf "\\033[2J%s" "$0"; exit 3', '$(id)'])).toMatch(
     /node\[01-02\] \(2\): exit 3\s+·\$\(id\)\s+node03 \(1\): no ssh connection/u,
   );
+  expect(await pageOf(['printf', '%s=%s', 'password', 'swordfish'])).toContain('password=***');
   expect(await pageOf(['yes'])).toContain('(2): ended after 64 KiB of output');
   expect(await pageOf(['sleep', '60'], '1s')).toContain('(2): ended after 1 s');
 });

@@ -53,6 +53,11 @@ it('shows the lines that differ, without what a terminal would obey', async () =
   expect(page).toMatch(/--- node01, node03\s+\+\+\+ node02\s+@@ -1,2 \+1,2 @@\s+a\s+-b\s+\+·c/u);
 });
 
+it('shows that a password differs, but not the password', async () => {
+  const page = await pageOf('password=one\n', 'password=two\n', 'password=one\n');
+  expect(page).toMatch(/-password=\*\*\*\s+\+password=\*\*\*/u);
+});
+
 it('says so if nothing differs', async () => {
   expect(await pageOf('a', 'a', 'a')).toContain('The service is identical on all 3 nodes.');
 });

@@ -24,3 +24,17 @@ test.each([
   expect(lines.includes('+Nice=1')).toBe(hasDiff);
   expect(lines.filter((line) => line === 'ExecStart=/bin/iam')).toHaveLength(1);
 });
+
+test.each(['unit-file', 'unit'] as const)('the page of the kind %s shows no password', async (kind) => {
+  const linkTo = (node: string) => {
+    const stdout = `Environment=DB_PASSWORD=MARKER-${node}\nExecStart=/bin/iam --password MARKER5 -password MARKER6\n`;
+    const run = async () => ({ ok: true, exitCode: 0, stdout, stderr: '', truncated: false });
+    return { node, run, spareChannels: () => 1 } as unknown as Link;
+  };
+  const request = { kind, service: 'iam', node: kind === 'unit' ? 'node01' : undefined };
+  const lines = await readPage(request, sampleStore('healthy').getState().cluster, linkTo);
+  const page = lines.map(({ text }) => text).join('\n');
+  expect(page).toContain('\nExecStart=/bin/iam --password *** -password ***');
+  expect(page).not.toContain('MARKER');
+  expect(page.includes('The unit file has 3 versions')).toBe(kind === 'unit-file');
+});

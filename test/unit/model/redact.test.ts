@@ -1,12 +1,52 @@
 /** Credentials are removed where text from a node enters, and ordinary lines stay as they are. */
+import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
+import { systemClock } from '../../../src/lib/clock.ts';
+import { fileEntries } from '../../../src/logs/file-lines.ts';
 import { redact } from '../../../src/model/text/redact.ts';
 import { sanitiseMessage } from '../../../src/model/text/sanitise.ts';
 import { readCommand } from '../../../src/observe/checks/command.ts';
+import { lineValues, scalarFields } from '../../../src/observe/checks/http-answer.ts';
+import { readActivity } from '../../../src/observe/systemd/activity.ts';
 import { parseJournalLine } from '../../../src/observe/systemd/journal-line.ts';
+import type { NodeShell } from '../../../src/observe/systemd/shell.ts';
 import { parseShow } from '../../../src/observe/systemd/show.ts';
+import { askUnitList } from '../../../src/observe/systemd/unit-list.ts';
+import { NAMED_FORMS, UNNAMED_FORMS } from './secret-forms.ts';
 
 const redacted = (text: string): string => sanitiseMessage(text, 2000);
+
+/** 64 bytes that look random, and are the same in each run. */
+const bytesOf = (seed: number): Buffer => createHash('sha512').update(String(seed)).digest();
+const TOKEN = bytesOf(0).toString('base64').replace(/\W/gu, '').slice(0, 32);
+
+it.each([
+  ...NAMED_FORMS.map((form) => [form, 'bluefish'] as const),
+  ...UNNAMED_FORMS.map((form) => [form, TOKEN] as const),
+])('masks the secret in %j', (form, secret) => {
+  const at = form.lastIndexOf('%');
+  const masked = redact(form.slice(0, at) + secret + form.slice(at + 1), 2000);
+  expect(masked).toContain('***');
+  expect(masked).not.toContain(secret.slice(0, 4));
+  expect(masked).not.toContain(secret.slice(-4));
+  expect(form.slice(0, at)).toContain(masked.slice(0, masked.indexOf('***')));
+  expect(redact(masked, 2000)).toBe(masked);
+});
+
+it.each([
+  ['base64url', 32],
+  ['base64', 40],
+  ['base64', 88],
+] as const)('masks at least 97 of 100 tokens in %s with %i characters', (encoding, length) => {
+  const tokens = Array.from({ length: 1000 }, (_, seed) => bytesOf(seed).toString(encoding).slice(0, length));
+  const missed = tokens.filter((token) => redacted(token).length > length / 3);
+  expect(missed.length).toBeLessThanOrEqual(30);
+});
+
+it('masks all lines of a private key', () => {
+  const [begin, end] = ['BEGIN', 'END'].map((word) => `-----${word} EC PRIVATE KEY-----`);
+  expect(redact(`${begin}\n${TOKEN}\nshort==\n${end}\nnext`, 2000)).toBe(`${begin}\n***${end}\nnext`);
+});
 
 it.each([
   ['cannot connect to postgres://billing:%@db/shop', 'MARKER1234'],
@@ -41,6 +81,10 @@ it.each([
   ['Cookie: %', 'session=abc; theme=dark'],
   ["STATEMENT:  ALTER ROLE app PASSWORD '%';", "sword''fish"],
   ['COMMAND=/usr/bin/tool --db-password % run', 'swordfish'],
+  ['Post "https://chat.example/bot1234567890:%/sendMessage": timeout', `AA${'madeUp'.repeat(5)}123`],
+  ['POST https://hooks.example/services/T0123ABCD/B0123ABCD/%/retry failed', TOKEN],
+  ['<user>b</user><password>%</password>', 'sword fish'],
+  ['b:$6$%:19000', 'salt$0123456789abcdefghij'],
   ['cannot verify % now', 'eyJhbGciOiJIUzI1NiJ9.eyJhIjoxfQ.c2ln'],
 ])('removes the credential from %s', (line, secret) => {
   const expected = line.replace('%', '***');
@@ -67,6 +111,28 @@ it.each([
   'GET http://web:8080/users/a@example.org and http://[::1]:80/@me',
   'ssh://git@git.example:22/a@b',
   'Bearer authentication failed',
+  'authorization: denied for user b',
+  'the --bootstrap-password argument is required',
+  'systemctl --no-ask-password restart app',
+  'app --password --verbose',
+  'usage: app <user> <password> [host]',
+  'ExecStart=/bin/app --password $DB_PASSWORD --private-key /etc/ssl/app.key',
+  'DB_PASSWORD_FILE=db.txt TOKEN_TTL=3600 CACHE_KEY=users password_encryption=scram-sha-256',
+  'TokenExpiredError: Signature has expired at token.go:123',
+  'proxy_pass http://app;',
+  'missing fields: ["password", "email"]',
+  // Identifiers that an operator needs.
+  'WSREP: state 6f1c2a9e-3b7d-11ef-9c41-7a5d0e8b2f63:1042, was 6F1C2A9E-3B7D-11EF-9C41-7A5D0E8B2F63',
+  `container ${bytesOf(1).toString('hex', 0, 32)} of member 8e9e05c52164694d`,
+  `Worker${bytesOf(1).toString('hex', 0, 20)} has ended`,
+  '/nix/store/9krlzvny65gdc8s7kpb6lkx8cd02c25b-Python-3.12.4/bin/python3',
+  `cannot open /var/lib/app/${TOKEN}/data.db`,
+  'pod coredns-5d78c9869d-x7k2p on ip-10-0-12-34.eu-west-1.compute.internal',
+  'at org.example.OAuth2AuthorizedClientIdResolverImpl.getX509CertByKeyId(Resolver.java:12)',
+  'Cluster MkU3OEVBNTcwNTJENDM2Qk does not match',
+  '#3 _ZNSt6vectorIiSaIiEE9push_backERKi (libapp.so + 0x1a2b)',
+  `Accepted publickey for ops: ED25519 SHA256:${TOKEN}`,
+  `request_id=${TOKEN} server_uid ${TOKEN} {"traceId":"${TOKEN}"}`,
 ])('leaves "%s" as it is', (line) => {
   expect(redacted(line)).toBe(line);
 });
@@ -90,6 +156,14 @@ it.each([
   "password '",
   'secret="\\',
   'eyJ',
+  'aB3',
+  'aB/',
+  'A',
+  '<password>',
+  'A_SECRET_',
+  'authorization: a',
+  'curl -u ',
+  '-BEGIN PRIVATE KEY-----a',
 ])('gets through a megabyte of %s', (part) => {
   expect(redact(part.repeat(1_000_000 / part.length), Infinity)).not.toBe('');
 });
@@ -119,5 +193,40 @@ describe('a password in a URL', () => {
       answer: { body: clean },
       failure: { detail: clean },
     });
+  });
+});
+
+describe('a secret from a node', () => {
+  const command = '/bin/billing --password MARKER5 -password MARKER6';
+  const clean = '/bin/billing --password *** -password ***';
+
+  it('does not enter with a line of the journal or of a log file', () => {
+    const MESSAGE = String.raw`ERROR postgres://b:MARKER1@db failed: {"dsn":"postgres:\/\/b:MARKER2@db"} [password] => MARKER3 --db.password MARKER4`;
+    const expected = MESSAGE.replace(/MARKER\d/gu, '***');
+    const entry = JSON.stringify({ MESSAGE, _SYSTEMD_UNIT: 'a.service', __REALTIME_TIMESTAMP: '1' });
+    expect(parseJournalLine(entry, new Set(['a.service']))?.line.text).toBe(expected);
+    const file = { path: '/var/log/a.log', unit: 'a.service', writtenMs: 1, zone: '+0000' };
+    expect(fileEntries(file, [MESSAGE])[0]?.line.text).toBe(expected);
+  });
+
+  it('does not enter with the process list', async () => {
+    const run = async () => ({ ok: true, stdout: `7 S 100 a.service - ${command}\n`, stderr: '' });
+    expect(JSON.stringify(await readActivity({ run } as unknown as NodeShell, undefined))).toContain(clean);
+  });
+
+  it('does not enter with the description of a transient unit', async () => {
+    const list = ['run-1.service loaded active running'];
+    const details = ['Id=run-1.service', `Description=${command}`, 'MemoryCurrent=1'];
+    const parts = async () => ({ ran: { ok: true }, parts: { list, details } });
+    const { units } = await askUnitList({ shell: { parts } as unknown as NodeShell, clock: systemClock });
+    expect(units[0]?.description).toBe(clean);
+  });
+
+  it('does not enter with a field of a health check, whose own fields keep their random IDs', () => {
+    const fields = scalarFields({ db_password: 'swordfish', token: 'ok', other: TOKEN, leader: TOKEN }, [
+      'leader',
+    ]);
+    expect({ ...fields }).toEqual({ db_password: '***', token: 'ok', other: '***', leader: TOKEN });
+    expect(lineValues('source: redis://:swordfish@db', ['source'])).toEqual({ source: 'redis://:***@db' });
   });
 });
