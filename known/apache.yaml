@@ -4,12 +4,7 @@ tested: [2.4.71]
 units: [apache2, httpd]
 start: 2s
 logsMissingPages: true
-configuration:
-  files: [/etc/apache2/sites-enabled/*.conf, /etc/apache2/conf-enabled/*.conf, /etc/httpd/conf/httpd.conf, /etc/httpd/conf.d/*.conf]
-  block: '<VirtualHost [^ >]+'
-  listen: '<VirtualHost [^ >]+'
-  name: '^ ?Server(Name|Alias) .+'
-  upstream: '(ProxyPass(Match)?( [^ ]+)?|BalancerMember|SetHandler) "?(proxy:)?(unix:/[A-Za-z0-9_./-]+|[a-z]+://[A-Za-z0-9_.-]+(:[0-9]+)?)'
+configuration: apache
 checks:
   # A page, a redirect or a refusal proves that the server works. The other answers, 500 to 504, mean that it does
   # not reach the program that makes its pages.

@@ -6,12 +6,7 @@ programs: [haproxy]
 start: 2s
 balances: true
 rejectsEmptyRequests: true
-configuration:
-  files: [/etc/haproxy/haproxy.cfg, /etc/haproxy/conf.d/*.cfg]
-  block: '^ ?(frontend|listen|backend) [^ ]+'
-  listen: '^ ?bind .+'
-  name: 'hdr(_dom)?\([Hh]ost\)[^ ]*( -i)?( [A-Za-z0-9][A-Za-z0-9.:-]+)+'
-  upstream: '^ ?server(-template [^ ]+)? [^ ]+ [A-Za-z0-9_./:-]+'
+configuration: haproxy
 checks:
   # A page, a redirect or a refusal proves that the server works. The other answers, 500 to 504, mean that it does
   # not reach the program that makes its pages.

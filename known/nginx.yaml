@@ -5,12 +5,7 @@ units: [nginx]
 programs: [nginx]
 start: 2s
 logsMissingPages: true
-configuration:
-  files: [/etc/nginx/nginx.conf, /etc/nginx/conf.d/*.conf, /etc/nginx/sites-enabled/*]
-  block: '(^| )server ?(\{|$)'
-  listen: '(^| )listen [^;]+'
-  name: '(^| )server_name [^;]+'
-  upstream: '(^| )((proxy|fastcgi|uwsgi|scgi|grpc)_pass|server) ([a-z]+://)?(unix:/[A-Za-z0-9_./-]+|[A-Za-z0-9_.-]+(:[0-9]+)?)'
+configuration: nginx
 checks:
   # A page, a redirect or a refusal proves that the server works. The other answers, 500 to 504, mean that it does
   # not reach the program that makes its pages.

@@ -9,6 +9,11 @@ import { remoteCommand } from '../src/model/text/shell-quote.ts';
 import { hintCommands, listCommand } from '../src/observe/files/finder.ts';
 import { READ_SCRIPT, readCommand } from '../src/observe/files/read-ranges.ts';
 import { LISTENERS_PARTS } from '../src/observe/poll/quiet-ports.ts';
+import {
+  CONFIGURATION_COMMAND_START,
+  configurationCommand,
+  SYNTAXES,
+} from '../src/observe/servers/read-configuration.ts';
 import { LIST_PROCESSES } from '../src/observe/systemd/activity.ts';
 import { LOOK_PARTS } from '../src/observe/systemd/ask-host.ts';
 import { CHANGES_COMMAND, RPM_COMMAND } from '../src/observe/systemd/changes.ts';
@@ -42,6 +47,14 @@ const allow = (...commands: readonly Command[]): readonly string[] =>
 /** The pattern for a command with any further arguments. */
 const withArguments = (command: Command): string => `${literal(`${remoteCommand(command)} `)}*`;
 
+/** The `case` branch for the program of each syntax. The filter hashes the line up to the quote that closes it. */
+const configurationHashes = (): readonly string[] =>
+  SYNTAXES.map((syntax) => {
+    const line = remoteCommand(configurationCommand(syntax, 'any.service'));
+    const hash = createHash('sha256').update(line.slice(0, line.lastIndexOf("'")));
+    return `${hash.digest('hex')}) ;; # ${syntax}`;
+  });
+
 const filterPlaceholders = (): Placeholders => {
   const readArgv = readCommand([]);
   const readLine = remoteCommand(readArgv);
@@ -54,6 +67,8 @@ const filterPlaceholders = (): Placeholders => {
   return {
     readScriptStart: [withArguments(readArgv.slice(0, readArgv.indexOf(READ_SCRIPT)))],
     readScriptHash: [createHash('sha256').update(hashedText).digest('hex')],
+    configurationStart: [withArguments(CONFIGURATION_COMMAND_START)],
+    configurationHashes: configurationHashes(),
     unitFiles: allow(FILES_COMMAND),
     logFiles: allow(listCommand(['/var/log'], '3'), ...hints.filter((command) => !searchesFolders(command))),
     logSettings: hints.filter(searchesFolders).map(withArguments).join(' | \\\n').split('\n'),

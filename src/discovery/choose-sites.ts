@@ -6,6 +6,7 @@
 import type { WrittenCheck } from '../config/topology/schema.ts';
 import { certificateNames } from '../facts/answer.ts';
 import type { ProbeResult } from '../model/observation.ts';
+import type { Site } from '../observe/servers/types.ts';
 import {
   type Ask,
   type AskedNode,
@@ -17,7 +18,6 @@ import {
 } from './choose-checks.ts';
 import { configurationOn, isSiteName } from './configuration.ts';
 import type { DraftService, NodeFindings } from './draft.ts';
-import type { Site } from './found-unit.ts';
 
 /** Each site costs a request every few seconds. */
 const SITES_ASKED = 6;

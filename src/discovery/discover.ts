@@ -9,11 +9,12 @@ import type { UnitName } from '../model/topology.ts';
 import { isLoaded } from '../model/unit.ts';
 import type { Prober } from '../observe/checks/prober.ts';
 import type { Link } from '../observe/ssh/types.ts';
+import { shellOn } from '../observe/systemd/shell.ts';
 import { type AskedNode, type ChosenCheck, chooseAmong, summaryOf, targetOf } from './choose-checks.ts';
 import { chooseCommands } from './choose-commands.ts';
 import { chooseSites } from './choose-sites.ts';
 import { markClosed, withOddOneOut } from './closed-ports.ts';
-import { configurationQuery } from './configuration.ts';
+import { withConfigurations } from './configuration.ts';
 import { withoutOddNodes } from './describe.ts';
 import { doorsOf, portKey, portsIn, tryPort } from './doors.ts';
 import { type DraftService, draftOf, type Names, type NodeFindings } from './draft.ts';
@@ -133,8 +134,9 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
     ]);
     const ignored = unitSet(options.ignored?.() ?? []);
     const watched = units && [...units, ...ofAccount].filter(({ unit }) => !ignored.has(unit));
-    const query = watched && configurationQuery(watched);
-    return (query && (await answerOf(name, query.line, query.parse))) ?? watched;
+    const toNode = link(name);
+    if (watched === undefined || toNode === undefined) return watched;
+    return withConfigurations(shellOn(toNode, { timeoutMs: ANSWER_MS, signal, isShared: true }), watched);
   };
   const socketsOf = (node: NodeName) => answerOf(node, socketsLine, parseSockets);
   const askUnits = async ({ name, address }: Place): Promise<NodeFindings | undefined> => {

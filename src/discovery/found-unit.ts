@@ -1,24 +1,7 @@
 /** Defines what discovery knows about one unit of a node. `node-answers.ts` reads it from `systemctl show`. */
 
 import type { ManagerName } from '../model/observation.ts';
-
-/** One block of a web server's configuration on one port. `address` is absent if the block listens on all addresses. */
-export type Site = {
-  readonly names: readonly string[];
-  readonly port: number;
-  readonly isTls: boolean;
-  readonly address?: string;
-};
-
-/** The destination of a proxy: a host, usually with a port, or the path of a Unix socket. */
-export type Upstream = { readonly host?: string; readonly port?: number; readonly path?: string };
-
-export type Configuration = {
-  readonly sites: readonly Site[];
-  readonly upstreams: readonly Upstream[];
-  /** The first file that exists, but that the account may not read. */
-  readonly unreadable?: string;
-};
+import type { SiteConfiguration } from '../observe/servers/types.ts';
 
 export type FoundUnit = {
   readonly unit: string;
@@ -65,8 +48,8 @@ export type FoundUnit = {
   readonly program: string;
   /** The unit's data folder, guessed from the owners of the folders in `/var/lib`. */
   readonly dataFolder?: string;
-  /** Absent if its configuration files are not known, or were not read. */
-  readonly configuration?: Configuration;
+  /** Absent if the syntax of its configuration is not known, or the configuration was not read. */
+  readonly configuration?: SiteConfiguration;
   readonly isTransient: boolean;
   /** The timers, sockets and paths that start it. */
   readonly triggers: readonly string[];

@@ -170,7 +170,7 @@ const serviceLines = (
       unit.dataFolder === dataFolder(other),
   );
   const data = isShared || unit.dataFolder === dataFolder({ name }) ? undefined : unit.dataFolder;
-  const { unreadable } = unit.configuration ?? {};
+  const [problem] = unit.configuration?.problems ?? [];
   const rows = [
     ...line('name', name),
     ...line('title', titleOf(service, draft)),
@@ -193,7 +193,7 @@ const serviceLines = (
       ...new Set(
         chosen.flatMap(({ isOff, isUntrusted, source }) => (isOff || isUntrusted ? source || [] : [])),
       ),
-      ...(unreadable ? [`its sites may be unknown: let this account read ${unreadable}`] : []),
+      ...(problem ? [`its sites may be unknown: ${problem.remedy}`] : []),
       ...(known?.unseen === undefined ? [] : [known.unseen]),
       ...(known?.isUntested && known.tested === undefined ? [UNTESTED] : []),
     ]),

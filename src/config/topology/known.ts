@@ -52,20 +52,8 @@ const knownSchema = strict({
   logsMissingPages: z.boolean().exactOptional(),
   /** The program runs an application, which may call other services over connections that are too short to be seen. */
   runsApplications: z.boolean().exactOptional(),
-  /**
-   * Where a web server or load balancer names its sites and their upstreams. The patterns are POSIX extended regular
-   * expressions for lines without comments, and with single spaces. Only the text that they match leaves the node.
-   */
-  configuration: strict({
-    files: z.array(SETTINGS.name(/^\/[\w./*-]+$/u, ['is not a plain path', 'write it like /etc/app/*.conf'])),
-    /** The beginning of a site. */
-    block: SETTINGS.regularExpression,
-    /** A directive whose second word is the site's address or port. Without it, the name is read like an https URL. */
-    listen: SETTINGS.regularExpression.exactOptional(),
-    name: SETTINGS.regularExpression,
-    /** A directive whose last word is an address or a Unix socket to which requests are passed. */
-    upstream: SETTINGS.regularExpression,
-  }).exactOptional(),
+  /** The syntax of the configuration in which a web server or load balancer names its sites and their upstreams. */
+  configuration: z.enum(['nginx', 'apache', 'haproxy', 'caddy']).exactOptional(),
   /**
    * `port` is the program's default. Each check that gets the expected response is used, on whichever port the program
    * listens; otherwise its ports only get TCP checks. Of several checks with the same id, the first that works is used.

@@ -1,26 +1,29 @@
-/** Runs the filter for configuration files in a real shell, and concludes the dependencies from its output. */
-import { execFileSync } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
+/** Reads configuration files in a real shell, and concludes the dependencies from them. */
+import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { configurationQuery } from '../../../src/discovery/configuration.ts';
+import { withConfigurations } from '../../../src/discovery/configuration.ts';
 import { describe } from '../../../src/discovery/describe.ts';
 import { draftOf, type NodeFindings } from '../../../src/discovery/draft.ts';
 import type { FoundUnit } from '../../../src/discovery/found-unit.ts';
 import { placeholderUnit } from '../../../src/discovery/node-answers.ts';
-import { known } from '../../helpers/known.ts';
+import { configuredNode, shownUnit } from '../../helpers/configured-node.ts';
 
 const running = (name: string): FoundUnit => ({
   ...(placeholderUnit(`${name}.service`, name) as FoundUnit),
   ...{ load: 'loaded', active: 'active', unitFile: 'enabled', type: 'notify', hasRun: true },
 });
 
-/** Reads the fixture with the name of the unit instead of the files in /etc. */
-const read = (name: string) => {
-  const query = configurationQuery([running(name)]);
-  const file = fileURLToPath(new URL(`../../fixtures/configuration/${name}`, import.meta.url));
-  const line = query?.line.replace(known(name).configuration?.files.join(' ') ?? '', file) ?? '';
-  const output = execFileSync('sh', ['-c', line], { encoding: 'utf8' });
-  return { output, unit: query?.parse(output)[0] as FoundUnit };
+const OPTIONS: Readonly<Record<string, string>> = { nginx: '-c', caddy: 'run --config' };
+
+/** Reads the fixture with the name of the unit. */
+const read = async (name: string) => {
+  const text = readFileSync(new URL(`../../fixtures/configuration/${name}`, import.meta.url), 'utf8');
+  const node = configuredNode(shownUnit(`${name} ${OPTIONS[name] ?? '-f'} ROOT/main`), {
+    main: name === 'nginx' ? `http { ${text} }` : text,
+    'snippets/fastcgi-php.conf': 'fastcgi_param PASSWORD secret;',
+  });
+  const [unit] = await node.withEachAwk((shell) => withConfigurations(shell, [running(name)]));
+  return { output: node.traffic.output, unit: unit as FoundUnit };
 };
 
 const PHP = { path: '/run/php/php8.2-fpm.sock' };
@@ -35,7 +38,7 @@ it.each([
       { names: [], port: 443, isTls: true },
       { names: ['shop.example'], port: 8443, isTls: true },
     ],
-    upstreams: [PHP, { host: '10.77.0.12', port: 8081 }, { host: 'api' }],
+    upstreams: [PHP, { host: '10.77.0.12', port: 8081 }],
   },
   {
     name: 'apache2',
@@ -62,20 +65,42 @@ it.each([
     ],
     upstreams: ['10.77.0.11', '10.77.0.12'].map((host) => ({ host, port: 8080 })),
   },
-])('reads the sites and upstreams of $name, and no secret leaves the node', ({ name, ...expected }) => {
-  const { output, unit } = read(name);
-  expect(unit.configuration).toEqual(expected);
+])('reads the sites and upstreams of $name, and no secret leaves the node', async ({ name, ...expected }) => {
+  const { output, unit } = await read(name);
+  expect(unit.configuration).toEqual({ ...expected, problems: [] });
   expect(output).not.toContain('secret');
 });
 
-it('names a file that the account may not read', () => {
-  const output = 'plasmatop:item0\n%/etc/haproxy/haproxy.cfg\nplasmatop:end\n';
-  const [unit] = configurationQuery([running('haproxy')])?.parse(output) ?? [];
-  expect(unit?.configuration?.unreadable).toBe('/etc/haproxy/haproxy.cfg');
+it('follows the imports of a Caddyfile', async () => {
+  const node = configuredNode(shownUnit('caddy run --config=ROOT/Caddyfile'), {
+    Caddyfile: '(common) {\n respond `\n}\nsecret.example {\n`\n}\nimport sites/*\n',
+    'sites/a':
+      'a.example,\nb.example:8443 {\n import common\n reverse_proxy {\n  to 10.0.0.2:81 # secret\n }\n}\n',
+  });
+  const [unit] = await node.withEachAwk((shell) => withConfigurations(shell, [running('caddy')]));
+  expect(unit?.configuration).toEqual({
+    sites: [
+      { names: ['a.example'], port: 443, isTls: true },
+      { names: ['b.example'], port: 8443, isTls: true },
+    ],
+    upstreams: [{ host: '10.0.0.2', port: 81 }],
+    problems: [],
+  });
 });
 
-it('sends nothing to a node without a web server', () => {
-  expect(configurationQuery([running('postgresql')])).toBeUndefined();
+it('names a file that the account may not read', async () => {
+  const node = configuredNode(shownUnit('haproxy -f ROOT/a.cfg'));
+  node.write('a.cfg', '', 0);
+  const [unit] = await node.withEachAwk((shell) => withConfigurations(shell, [running('haproxy')]));
+  const nodes = [nodeOf(1, [[unit as FoundUnit, 80]])];
+  const { services } = describe({ draft: draftOf(nodes), checks: new Map(), nodes, silent: [] }).topology;
+  expect(services[0]?.unanswered).toContain('its sites may be unknown: let this account read ROOT/a.cfg');
+});
+
+it('sends nothing to a node without a web server', async () => {
+  const node = configuredNode('');
+  await withConfigurations(node.shellWith(), [running('postgresql')]);
+  expect(node.traffic.lines).toEqual([]);
 });
 
 /** A node whose units listen on these ports, and which has closed connections to these ports of node02. */
@@ -98,10 +123,10 @@ const nodeOf = (
   return { node: `node0${index}`, address, units: units.map(([unit]) => unit), sockets };
 };
 
-it('puts callers above what they call, although no connection is open', () => {
+it('puts callers above what they call, although no connection is open', async () => {
   const web: [FoundUnit, number?][] = [
-    [read('haproxy').unit, 443],
-    [read('nginx').unit, 8080],
+    [(await read('haproxy')).unit, 443],
+    [(await read('nginx')).unit, 8080],
     [running('php8.2-fpm')],
     [running('memcached'), 11_211],
   ];

@@ -55,7 +55,7 @@ const chooseFor = async (certificate: Issued, status = 200, configured = names) 
     requests.push(headers);
     response.writeHead(headers.host?.startsWith(`${SITE}:`) ? status : 200).end('page');
   });
-  const configuration = { sites: [{ names: configured, port, isTls: true }], upstreams: [] };
+  const configuration = { sites: [{ names: configured, port, isTls: true }], upstreams: [], problems: [] };
   const nodes = shop().map((one) =>
     one.node === 'node01' ? { ...one, units: one.units.map((unit) => ({ ...unit, configuration })) } : one,
   );
@@ -117,7 +117,7 @@ it('finishes the handshake although it refuses the certificate, so that the serv
 it('sends no plain HTTP to a port that the configuration uses for TLS', async () => {
   const { port, accepted } = await servers.tcp((socket) => socket.destroy());
   const probe = skipRejected(proberWith().probe, '/dev/null/rejected', Date.now, () => undefined);
-  const configuration = { sites: [{ names, port, isTls: true }], upstreams: [] };
+  const configuration = { sites: [{ names, port, isTls: true }], upstreams: [], problems: [] };
   await probe(targetOf('nginx', at, { id: 'web', kind: 'http', port }), signal, {
     ...nginxOn().unit,
     configuration,

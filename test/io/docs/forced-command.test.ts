@@ -4,7 +4,7 @@
  */
 
 import { execFile, execFileSync } from 'node:child_process';
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { release, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -16,6 +16,8 @@ import { remoteCommand } from '../../../src/model/text/shell-quote.ts';
 import { hintCommands, listCommand } from '../../../src/observe/files/finder.ts';
 import { readCommand } from '../../../src/observe/files/read-ranges.ts';
 import { LISTENERS_PARTS } from '../../../src/observe/poll/quiet-ports.ts';
+import { configurationCommand } from '../../../src/observe/servers/read-configuration.ts';
+import { readServers } from '../../../src/observe/servers/read-servers.ts';
 import type { Link } from '../../../src/observe/ssh/types.ts';
 import { unitLinksCommand } from '../../../src/observe/systemd/activations.ts';
 import { LIST_PROCESSES, readActivity } from '../../../src/observe/systemd/activity.ts';
@@ -45,6 +47,7 @@ import { CONTENTS_PARTS } from '../../../src/observe/systemd/unit-contents.ts';
 import { FILES_COMMAND, RSS_COMMAND, UNIT_LIST_PARTS } from '../../../src/observe/systemd/unit-list.ts';
 import { ACCOUNTS_PARTS } from '../../../src/observe/systemd/user-units.ts';
 import { collectorOn } from '../../helpers/collector.ts';
+import { configuredNode, shownUnit, UNIT } from '../../helpers/configured-node.ts';
 
 const filter = fileURLToPath(new URL('../../../share/plasmatop-read-only', import.meta.url));
 const units = builtinTopology().services.map(({ unit }) => unit);
@@ -257,6 +260,24 @@ describe('the forced command', () => {
     const line = counting('/var/log/a.log');
     const others = [line.replace('shift', 'id; shift'), `${line}; id`, `${line}\nid`];
     for (const one of [...others, counting('/etc/hostname'), counting('/var/log/../../etc/hostname')])
+      expect(await sent(one)).toEqual({ code: 126, said: '' });
+  });
+
+  it.each([
+    ['nginx -c', 'http { server { listen 81; } }'],
+    ['httpd -f', 'Listen 81'],
+    ['haproxy -f', 'listen a\nbind :81'],
+  ])('allows reading the configuration of %s', async (command, text) => {
+    const node = configuredNode(shownUnit(`${command} ROOT/main`), { main: text });
+    const servers = await readServers(node.shellWith(undefined, readFileSync(filter, 'utf8')), [UNIT]);
+    expect(servers?.get(UNIT)?.configuration?.sites).toMatchObject([{ port: 81 }]);
+  });
+
+  it('reads a configuration only with a known program, and only for one system unit', async () => {
+    const reading = (unit: string): string => remoteCommand(configurationCommand('nginx', unit));
+    const line = reading(UNIT);
+    const changed = [line.replace('BEGIN {', 'BEGIN { print 1;'), `${line}; id`, `${line}\nid`, `${line} b`];
+    for (const one of [...changed, ...['/etc/hostname', 'user/a.service', '-f', 'a=b', '*'].map(reading)])
       expect(await sent(one)).toEqual({ code: 126, said: '' });
   });
 

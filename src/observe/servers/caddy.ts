@@ -1,0 +1,33 @@
+/** Interprets the directives that `configuration-caddy.awk` prints. Pure. */
+
+import { parseAddress, upstreamsAt } from './addresses.ts';
+import { type Directive, distinct, named } from './directives.ts';
+import type { Interpreted, Site } from './types.ts';
+
+/** Caddy serves a name over TLS, unless its address says `http://` or the port 80. */
+const sitesOf = (words: readonly string[]): readonly Site[] => {
+  const addresses = words.map(parseAddress).map(({ scheme, host, port = scheme === 'http' ? 80 : 443 }) => {
+    const isTls = scheme === 'https' || port === 443 || (scheme !== 'http' && port !== 80 && host !== '');
+    return { host, port, isTls };
+  });
+  return [...Map.groupBy(addresses, ({ port }) => port)].map(([port, same]) => ({
+    names: [...new Set(same.map(({ host }) => host).filter(Boolean))],
+    port,
+    isTls: same.some(({ isTls }) => isTls),
+  }));
+};
+
+/** The logs of Caddy are not read from its configuration, because their format describes itself. */
+export const interpretCaddy = (directives: readonly Directive[]): Interpreted => {
+  const blocks: string[][] = [];
+  for (const { name, args } of directives) {
+    if (name === 'site') blocks.push([]);
+    if (name === 'address') blocks.at(-1)?.push(args[0] ?? '');
+  }
+  return {
+    accessLogs: [],
+    errorLogs: [],
+    sites: distinct(blocks.flatMap(sitesOf)),
+    upstreams: distinct(named(directives, 'pass').flatMap(({ args: [word = ''] }) => upstreamsAt(word))),
+  };
+};

@@ -1,0 +1,209 @@
+/** Interprets the directives that `configuration-haproxy.awk` prints. Pure. */
+
+import type { AccessLogSetting, LogDestination } from '../../model/server-configuration.ts';
+import {
+  boundTo,
+  cleanName,
+  elsewhere,
+  isUsualTlsPort,
+  JOURNAL,
+  OFF,
+  parseAddress,
+  syslogAt,
+  upstreamsAt,
+} from './addresses.ts';
+import { type Directive, distinct, has, lastValue, named } from './directives.ts';
+import type { Backend, BackendServer, Interpreted, Listener, Site } from './types.ts';
+
+const HTTP =
+  '%ci:%cp [%tr] %ft %b/%s %TR/%Tw/%Tc/%Tr/%Ta %ST %B %CC %CS %tsc %ac/%fc/%bc/%sc/%rc %sq/%bq %hr %hs %{+Q}r';
+
+/** The predefined formats, by the middle of the name of their variable, such as HAPROXY_HTTP_LOG_FMT. */
+const FORMATS: Readonly<Record<string, string>> = {
+  HTTP,
+  HTTPS: `${HTTP} %[fc_err]/%[ssl_fc_err,hex]/%[ssl_c_err]/%[ssl_c_ca_err]/%[ssl_fc_is_resumed] %[ssl_fc_sni]/%sslv/%sslc`,
+  HTTP_CLF:
+    '%{+Q}o %{-Q}ci - - [%trg] %r %ST %B "" "" %cp %ms %ft %b %s %TR %Tw %Tc %Tr %Ta %tsc %ac %fc %bc %sc %rc %sq %bq %CC %CS %hrl %hsl',
+  TCP: '%ci:%cp [%t] %ft %b/%s %Tw/%Tc/%Tt %B %ts %ac/%fc/%bc/%sc/%rc %sq/%bq',
+  TCP_CLF:
+    '%{+Q}o %{-Q}ci - - [%T] "TCP " 000 %B "" "" %cp %ms %ft %b %s %Th %Tw %Tc %Tt %U %ts-- %ac %fc %bc %sc %rc %sq %bq "" "" ',
+};
+
+/** The limit for the ports of one range, and for the servers of one template. */
+const RANGE_MAX = 256;
+/** The limit for the directives that a section inherits. */
+const INHERITED_MAX = 200;
+
+/** A section with the directives of its `defaults` before its own. */
+type Proxy = { readonly kind: string; readonly name: string; readonly settings: readonly Directive[] };
+
+/** A section inherits from the `defaults` that it names, or else from the last one before it. */
+const proxiesOf = (sections: readonly Directive[]): readonly Proxy[] => {
+  const defaults = new Map<string, readonly Directive[]>();
+  let latest: readonly Directive[] = [];
+  const proxies: Proxy[] = [];
+  for (const { name: kind, args, children } of named(sections, 'defaults', 'frontend', 'listen', 'backend')) {
+    const [name = '', from] = args;
+    const implicit = kind === 'defaults' ? [] : latest;
+    const settings = [...(from === undefined ? implicit : (defaults.get(from) ?? [])), ...children];
+    if (kind === 'defaults') {
+      latest = settings.slice(-INHERITED_MAX);
+      defaults.set(name, latest);
+    } else if (named(settings, 'disabled', 'enabled').at(-1)?.name !== 'disabled') {
+      proxies.push({ kind, name: cleanName(name), settings });
+    }
+  }
+  return proxies;
+};
+
+const numbersFrom = (first: number, last: number): readonly number[] =>
+  Array.from({ length: Math.min(last - first + 1, RANGE_MAX) }, (_, index) => first + index);
+
+/** The TCP addresses of a listener, with one element for each port of a range. */
+const bindsOf = ({ settings }: Proxy) =>
+  named(settings, 'bind').flatMap(({ args: [word = '', ...options] }) => {
+    const [range = '', last] = /-(\d{1,5})$/u.exec(word) ?? [];
+    const { host, port } = parseAddress(word.slice(0, word.length - range.length));
+    if (port === undefined || word.includes('@')) return [];
+    return numbersFrom(port, Math.min(Number(last ?? port), 65_535)).map((one) => ({
+      host,
+      port: one,
+      options,
+    }));
+  });
+
+/** Turns `server-template web 3 ADDRESS` into the arguments of the servers web1 to web3. */
+const fromTemplate = ([prefix = '', range = '', ...rest]: readonly string[]) => {
+  const [first = 0, last] = range.split('-').map(Number);
+  const numbers = last === undefined ? numbersFrom(1, first) : numbersFrom(first, last);
+  return numbers.map((number) => [`${prefix}${number}`, ...rest]);
+};
+
+const backendOf = ({ name, settings }: Proxy): Backend => {
+  const servers: BackendServer[] = [];
+  let defaultOption: string | undefined;
+  for (const { name: keyword, args } of named(settings, 'default-server', 'server', 'server-template')) {
+    if (keyword === 'default-server') {
+      defaultOption = args.at(-1) ?? defaultOption;
+      continue;
+    }
+    for (const [server = '', word = '', ...options] of keyword === 'server' ? [args] : fromTemplate(args)) {
+      const { host, port, path } = parseAddress(word);
+      const isBackup = (options.at(-1) ?? defaultOption) === 'backup';
+      servers.push({ name: cleanName(server), host: path ?? host, ...(port && { port }), isBackup });
+    }
+  }
+  return { name, servers };
+};
+
+const listenerOf = (proxy: Proxy, backends: ReadonlyMap<string, Backend>): Listener => {
+  const { kind, name, settings } = proxy;
+  const byDefault = lastValue(settings, 'default_backend') ?? (kind === 'listen' ? name : '');
+  const names = [byDefault, ...named(settings, 'use_backend').map(({ args: [word = ''] }) => word)];
+  const matching = [...new Set(names)].flatMap((word) => {
+    const [start = '', computed] = word.split('%');
+    if (computed === undefined) return backends.get(word) ?? [];
+    return [...backends.values()].filter((backend) => backend.name.startsWith(start));
+  });
+  return {
+    name,
+    mode: lastValue(settings, 'mode') === 'http' ? 'http' : 'tcp',
+    ports: [...new Set(bindsOf(proxy).map(({ port }) => port))],
+    // A `listen` section without servers answers by itself, as the statistics page does.
+    backends: [...new Set(matching)].filter(
+      (backend) => backend.name !== name || backend.servers.length > 0 || kind !== 'listen',
+    ),
+  };
+};
+
+/** The last of the directives that set a format wins. HAProxy replaces an HTTP format by the TCP one in TCP mode. */
+const formatOf = ({ settings }: Proxy, { mode }: Listener): string | undefined => {
+  const last = named(settings, 'log-format', 'httplog', 'httpslog', 'tcplog').at(-1);
+  if (last === undefined) return undefined;
+  const [argument = ''] = last.args;
+  if (last.name === 'log-format')
+    return argument.replace(
+      /\$\{HAPROXY_([A-Z_]{1,10})_LOG_FMT\}/gu,
+      (all, name: string) => FORMATS[name] ?? all,
+    );
+  if (last.name === 'tcplog') return argument === 'clf' ? FORMATS.TCP_CLF : FORMATS.TCP;
+  if (mode === 'tcp') return FORMATS.TCP;
+  if (last.name === 'httpslog') return FORMATS.HTTPS;
+  return argument === 'clf' ? FORMATS.HTTP_CLF : HTTP;
+};
+
+const destinationOf = (target: string): LogDestination => {
+  if (/^(?:stdout|stderr|fd@[12])$/u.test(target)) return JOURNAL;
+  const [kind, name] = target.split('@');
+  return name === undefined ? syslogAt(target) : elsewhere(`the ${kind} ${name}`);
+};
+
+const isSet = (settings: readonly Directive[], option: string): boolean =>
+  named(settings, option).at(-1)?.args.length === 0;
+
+/** Requests are logged at the level info, and with `log-separate-errors` the failed ones at the level err. */
+const logsOf = ({ settings }: Proxy, global: readonly Directive[]): readonly AccessLogSetting[] => {
+  const own = named(settings.slice(settings.findLastIndex(({ name }) => name === 'no-log') + 1), 'log');
+  const targets = own.flatMap((log) => (log.args[0] === 'global' ? global : log));
+  const logs = targets.flatMap(({ args: [target = '', ...options] }): AccessLogSetting | [] => {
+    const level = options.find((option) => option !== 'sample') ?? 'debug';
+    const hasAll = level === 'info' || level === 'debug';
+    const hasErrors = isSet(settings, 'log-separate-errors') && ['notice', 'warning', 'err'].includes(level);
+    if (!hasAll && !hasErrors) return [];
+    return {
+      destination: destinationOf(target),
+      ...((options.includes('sample') || has(settings, 'silent')) && { isConditional: true }),
+      ...((!hasAll || isSet(settings, 'dontlog-normal')) && { hasOnlyErrors: true }),
+    };
+  });
+  // A second target for the journal with a higher level adds no request to those of the first.
+  const isComplete = ({ destination, hasOnlyErrors }: AccessLogSetting) =>
+    destination === JOURNAL && !hasOnlyErrors;
+  return logs.some(isComplete) ? logs.filter((log) => log.destination !== JOURNAL || isComplete(log)) : logs;
+};
+
+const accessLogsOf = (
+  proxy: Proxy,
+  listener: Listener,
+  global: readonly Directive[],
+): readonly AccessLogSetting[] => {
+  const [format, site] = [formatOf(proxy, listener), listener.name];
+  const logs = format === undefined ? [] : logsOf(proxy, global).map((log) => ({ ...log, format, site }));
+  const isOnlyStats = has(proxy.settings, 'stats') && listener.backends.length === 0;
+  return logs.length > 0 || listener.mode === 'tcp' || isOnlyStats ? logs : [{ destination: OFF, site }];
+};
+
+const sitesOf = (proxy: Proxy): readonly Site[] => {
+  const words = named(proxy.settings, 'hosts').flatMap(({ args }) => args);
+  const names = [...new Set(words.map((word) => parseAddress(word).host))];
+  return bindsOf(proxy)
+    .filter(({ options }) => !options.includes('accept-proxy'))
+    .map(({ host, port, options }) => ({
+      names,
+      port,
+      isTls: options.includes('ssl') || isUsualTlsPort(port),
+      ...boundTo(host),
+    }));
+};
+
+export const interpretHaproxy = (sections: readonly Directive[]): Interpreted => {
+  const proxies = proxiesOf(sections);
+  const global = named(sections, 'global').flatMap(({ children }) => named(children, 'log'));
+  const pools = proxies.filter(({ kind }) => kind !== 'frontend');
+  const backends = new Map(pools.map((proxy) => [proxy.name, backendOf(proxy)]));
+  const fronts = proxies
+    .filter(({ kind }) => kind !== 'backend')
+    .map((proxy) => ({ proxy, listener: listenerOf(proxy, backends) }));
+  const addresses = pools.flatMap(({ settings }) =>
+    named(settings, 'server', 'server-template').map(
+      ({ name, args }) => args[name === 'server' ? 1 : 2] ?? '',
+    ),
+  );
+  return {
+    accessLogs: distinct(fronts.flatMap(({ proxy, listener }) => accessLogsOf(proxy, listener, global))),
+    errorLogs: [],
+    sites: distinct(fronts.flatMap(({ proxy }) => sitesOf(proxy))),
+    upstreams: distinct(addresses.filter((word) => !word.includes('@')).flatMap(upstreamsAt)),
+    listeners: fronts.map(({ listener }) => listener),
+  };
+};

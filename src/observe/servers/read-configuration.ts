@@ -1,0 +1,73 @@
+/**
+ * Reads the configuration of a web server or load balancer. A configuration holds secrets, so an awk program on the node
+ * follows the includes and prints only the directives on its allow-list. That is why no parser library is used: it
+ * would need the whole files on this host.
+ */
+
+import { SHORT_BYTES, tryRead } from '../../lib/try-read.ts';
+import { killedAfter, remoteCommand } from '../../model/text/shell-quote.ts';
+import type { UnitName } from '../../model/topology.ts';
+import { awkPrograms } from '../files/awk-programs.ts';
+import { type Command, parseParts } from '../systemd/parts.ts';
+import type { NodeShell } from '../systemd/shell.ts';
+import { interpretApache } from './apache.ts';
+import { interpretCaddy } from './caddy.ts';
+import { type Directive, lastValue, parseDirectives, problemOf } from './directives.ts';
+import { interpretHaproxy } from './haproxy.ts';
+import { interpretNginx } from './nginx.ts';
+import type { Interpreted, SiteConfiguration, Syntax } from './types.ts';
+
+const INTERPRETERS: Readonly<Record<Syntax, (directives: readonly Directive[]) => Interpreted>> = {
+  nginx: interpretNginx,
+  apache: interpretApache,
+  haproxy: interpretHaproxy,
+  caddy: interpretCaddy,
+};
+
+export const SYNTAXES = Object.keys(INTERPRETERS) as readonly Syntax[];
+
+const KILL_AFTER_S = 6;
+const ANSWER_BYTES = 2 * 1024 ** 2;
+const NOTHING: Interpreted = { accessLogs: [], errorLogs: [], sites: [], upstreams: [] };
+
+/** The words before the awk program. The filter share/plasmatop-read-only knows each program by its hash. */
+export const CONFIGURATION_COMMAND_START = killedAfter(KILL_AFTER_S, 'env', 'LC_ALL=C', 'awk');
+
+export const configurationCommand = (syntax: Syntax, unit: UnitName): Command => {
+  const programs = awkPrograms();
+  return [
+    ...CONFIGURATION_COMMAND_START,
+    `${programs[`configuration-${syntax}`]} ${programs.configuration}`,
+    unit,
+  ];
+};
+
+type Configuration = Interpreted & SiteConfiguration;
+
+/** Undefined if the program did not run. Output that was cut off is used as far as it goes, and adds a problem. */
+const parseConfiguration = (syntax: Syntax, stdout: string): Configuration | undefined => {
+  const { status, parts } = parseParts(stdout, { configuration: [] });
+  if (status === 'not-run') return undefined;
+  const isCut = status === 'cut-off';
+  const { directives, problems } = parseDirectives(
+    isCut ? parts.configuration.slice(0, -1) : parts.configuration,
+  );
+  const read = tryRead(() => INTERPRETERS[syntax](directives), stdout.length > SHORT_BYTES);
+  const limit = isCut || !read.ok ? [problemOf('limit', lastValue(directives, 'main') ?? syntax)] : [];
+  return { ...(read.ok ? read.value : NOTHING), problems: [...limit, ...problems] };
+};
+
+/**
+ * Reads the configuration of a unit, which need not be running. `configuration` is absent if the node does not answer,
+ * refuses the command or has no awk; `shell` reports the last two as blind spots. Never rejects.
+ */
+export const readConfiguration = async (
+  shell: NodeShell,
+  syntax: Syntax,
+  unit: UnitName,
+): Promise<{ readonly hasAnswered: boolean; readonly configuration?: Configuration }> => {
+  const ran = await shell.run(remoteCommand(configurationCommand(syntax, unit)), { maxBytes: ANSWER_BYTES });
+  return ran.ok
+    ? { hasAnswered: true, configuration: parseConfiguration(syntax, ran.stdout) }
+    : { hasAnswered: false };
+};

@@ -1,0 +1,21 @@
+/** A simulated node answers the question for the programs of its units. */
+import { expect, test } from 'vitest';
+import { readServers } from '../../../../src/observe/servers/read-servers.ts';
+import type { Link } from '../../../../src/observe/ssh/types.ts';
+import { shellOn } from '../../../../src/observe/systemd/shell.ts';
+import { run } from '../shells.ts';
+import { worldOf } from '../worlds.ts';
+
+test('the running units are listed without a blind spot', async () => {
+  const world = worldOf('steady');
+  run(world, 'node01', 'sudo systemctl stop fiberlb');
+  const runLine = async (line: string) => {
+    const { out, err, code } = run(world, 'node01', line);
+    return { ok: true, exitCode: code, stdout: out, stderr: err, truncated: false };
+  };
+  const blindSpots: unknown[] = [];
+  const shell = shellOn({ runLine } as unknown as Link, {}, (found) => blindSpots.push(...found));
+  const servers = await readServers(shell, ['iam.service', 'fiberlb.service']);
+  expect([...(servers?.keys() ?? [])]).toEqual(['iam.service']);
+  expect(blindSpots).toEqual([]);
+});
