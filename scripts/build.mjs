@@ -7,6 +7,7 @@ import { build } from 'rolldown';
 import { builtinTopology } from '../src/config/topology/builtin.ts';
 import { shippedSoftware } from '../src/config/topology/known.ts';
 import { awkPrograms } from '../src/observe/files/awk-programs.ts';
+import { knownLogs } from '../src/observe/files/log-formats.ts';
 import { requireStandIns, standIn } from './fast-ink/index.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -21,6 +22,7 @@ const asJson = (value) => JSON.stringify(JSON.stringify(value));
 const shipped = {
   PLASMATOP_KNOWN: asJson(shippedSoftware()),
   PLASMATOP_TOPOLOGY: asJson(builtinTopology()),
+  PLASMATOP_ACCESS_LOGS: asJson(knownLogs()),
   PLASMATOP_AWK: asJson(awkPrograms()),
 };
 

@@ -6,7 +6,8 @@ import { createHash } from 'node:crypto';
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { RESUME, VERBS, verbs } from '../src/model/actions/verbs.ts';
 import { remoteCommand } from '../src/model/text/shell-quote.ts';
-import { hintCommands, listCommand } from '../src/observe/files/finder.ts';
+import { hintCommands } from '../src/observe/files/finder.ts';
+import { ANY_DAYS, listCommand, NOW_COMMAND, RECENT_DAYS } from '../src/observe/files/listing.ts';
 import { READ_SCRIPT, readCommand } from '../src/observe/files/read-ranges.ts';
 import { LISTENERS_PARTS } from '../src/observe/poll/quiet-ports.ts';
 import {
@@ -47,6 +48,14 @@ const allow = (...commands: readonly Command[]): readonly string[] =>
 /** The pattern for a command with any further arguments. */
 const withArguments = (command: Command): string => `${literal(`${remoteCommand(command)} `)}*`;
 
+/** The pattern for the arguments of `listCommand` after its paths, with any depth and any age. */
+const listingOptions = (): string => {
+  const [, options = ''] = remoteCommand(listCommand([], 0, 0)).split(' -maxdepth 0 ');
+  const [before, after] = options.split('-mtime -0');
+  const withAge = (days: number): string => `[0-9]${literal(` ${before}-mtime -${days}${after}`)}`;
+  return [RECENT_DAYS, ANY_DAYS].map(withAge).join(' | ');
+};
+
 /** The `case` branch for the program of each syntax. The filter hashes the line up to the quote that closes it. */
 const configurationHashes = (): readonly string[] =>
   SYNTAXES.map((syntax) => {
@@ -70,7 +79,8 @@ const filterPlaceholders = (): Placeholders => {
     configurationStart: [withArguments(CONFIGURATION_COMMAND_START)],
     configurationHashes: configurationHashes(),
     unitFiles: allow(FILES_COMMAND),
-    logFiles: allow(listCommand(['/var/log'], '3'), ...hints.filter((command) => !searchesFolders(command))),
+    logListing: [listingOptions()],
+    logFiles: allow(NOW_COMMAND, ...hints.filter((command) => !searchesFolders(command))),
     logSettings: hints.filter(searchesFolders).map(withArguments).join(' | \\\n').split('\n'),
     localTime: allow(...pm2LogParts('').now),
     host: allowLines(hostCommand([], false)),

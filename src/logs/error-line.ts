@@ -31,8 +31,9 @@ const NO_ERRORS =
 const PLACEHOLDER = /[=[<("](?:unknown|undefined)\b(?! \w{1,20}(?:[ ":]|$))|\bunknown\[/giu;
 /** A client disconnected early, as health checks (ours too) do. The last phrase starts such a Python traceback. */
 const HANG_UP = /reset by peer|broken pipe|unexpected eof|during processing of request/iu;
-/** nginx logs an error for each request that it answers with 404. */
-const MISSING_PAGE = /\*\d+ (?:open\(\) )?"[^"]*" (?:failed|is not found) \(2: /u;
+/** nginx logs an error when it refuses a request that any visitor can send: for a missing page, or beyond a limit. */
+const VISITOR_REFUSED =
+  /\*\d+ (?:(?:open\(\) )?"[^"]*" (?:failed|is not found) \(2: |limiting (?:requests|connections)|client (?:sent|intended) )/u;
 /** Captures the first digit of the status in an access log line: common log format, HAProxy's, a table or JSON. */
 export const ACCESS_STATUS =
   / HTTP\/[\d.]{1,3}" (\d)\d\d |\d\/\+?\d{1,9} (\d)\d\d \+?\d|\| (\d)\d\d \||"status": ?([1-5])\d\d\b/u;
@@ -62,7 +63,7 @@ export const levelOf = (text: string): number | undefined =>
 
 /** Whether the unit's own record reports that some of its work has failed. */
 export const reportsFailure = (line: LogLine): boolean => {
-  if (line.from !== 'unit' || MISSING_PAGE.test(line.text)) return false;
+  if (line.from !== 'unit' || VISITOR_REFUSED.test(line.text)) return false;
   const level = levelOf(line.text);
   const status = ACCESS_STATUS.exec(line.text)?.slice(1).join('');
   if (status !== undefined && !(level === ERROR && hasFields(line.text))) return status === '5';

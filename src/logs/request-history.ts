@@ -4,9 +4,16 @@
  */
 
 import type { RequestFailure, UnitTraffic } from '../model/traffic.ts';
+import { isServerError } from './access/outcome.ts';
 
-/** The number of requests for one path with one outcome: `ok`, `slow`, or an HTTP status from 300 on. */
-export type RequestCount = { readonly path: string; readonly outcome: string; readonly count: number };
+/** The number of requests for one path with one outcome. logs/access/outcome.ts lists the outcomes. */
+export type RequestCount = {
+  readonly path: string;
+  readonly outcome: string;
+  readonly count: number;
+  /** Set if a single client has nearly all failures of the path: where other clients were served at that time. */
+  readonly othersServed?: 'same-path' | 'other-paths' | undefined;
+};
 
 type Counts = { good: number; bad: number };
 type Interval = Counts & { readonly atMs: number };
@@ -30,6 +37,8 @@ type Series = {
   readonly counts: 'errors' | 'rejections';
   /** The counts outside of runs. */
   readonly usual: Counts;
+  /** The path has been answered with 2xx. A redirect proves nothing, because many servers redirect every path. */
+  hasWorked?: boolean;
   recent: readonly Interval[];
   run?: Run;
 };
@@ -37,7 +46,14 @@ type Series = {
 export type RequestHistory = {
   readonly series: Map<string, Series>;
   /** The latest intervals with requests, oldest first. */
-  recent: readonly { readonly atMs: number; readonly requests: readonly RequestCount[] }[];
+  recent: readonly {
+    readonly atMs: number;
+    readonly requests: readonly RequestCount[];
+    /** The number of failures that were left out of `requests`, because they concern a single client. */
+    readonly ofSingleClient: number;
+  }[];
+  /** How long after a request its line may appear in the log, ms. A log is not quiet until this time has passed. */
+  delayMs: number;
   /** The first interval that has a date. An undated sample of the past has the time 0. */
   firstMs?: number;
 };
@@ -53,6 +69,8 @@ const LEAST_SHARE = { errors: 0.02, rejections: 0.5 };
 const CONFIRMED = { bad: 5, intervals: 3 };
 /** Without a dated past, this many failures confirm a run, instead of its duration and a comparison of rates. */
 const FAILURES_WITHOUT_PAST = 100;
+/** These statuses judge the content of a request, as for a declined payment. Only very many of them are a fault. */
+const CONTENT_REJECTED = { statuses: ['402', '409', '412', '416', '422'], confirmed: 100 };
 /** A run is over after enough successes that this many failures would have been expected among them. */
 const EXPECTED_FAILURES = 5;
 /** A path has worked before if its earlier successes are less likely than this at the present share of failures. */
@@ -66,10 +84,7 @@ const EXPIRY_MS = { least: 20_000, most: 300_000 };
 /** Traffic has stopped if `requests` expected ones are missing. That is reported from `leastMs` until `mostMs`. */
 const SILENCE = { requests: 40, leastMs: 20_000, mostMs: 900_000 };
 
-export const newRequestHistory = (): RequestHistory => ({ series: new Map(), recent: [] });
-
-/** nginx logs 499 if the client has given up waiting. */
-export const isServerError = (outcome: string): boolean => outcome.startsWith('5') || outcome === '499';
+export const newRequestHistory = (): RequestHistory => ({ series: new Map(), recent: [], delayMs: 0 });
 
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 const total = ({ good, bad }: Counts): number => good + bad;
@@ -100,6 +115,9 @@ const surpriseOf = ({ usual }: Series, run: Run): number => {
   return share > expected ? run.bad * Math.log(share / expected) + ofSuccesses : 0;
 };
 
+const commonestOutcome = ({ outcomes }: Run): string =>
+  [...outcomes].toSorted((one, other) => other[1] - one[1])[0]?.[0] ?? '';
+
 const standingOf = (series: Series, run: Run, firstMs = 0): RequestFailure['standing'] => {
   const { usual, counts, recent } = series;
   const share = badShare(run);
@@ -107,7 +125,9 @@ const standingOf = (series: Series, run: Run, firstMs = 0): RequestFailure['stan
   const isBrief =
     run.badIntervals < CONFIRMED.intervals &&
     (run.goodRateBefore !== undefined || run.bad < FAILURES_WITHOUT_PAST);
-  if (run.bad < CONFIRMED.bad || isBrief || share < thresholdOf(series)) return 'suspected';
+  const { statuses, confirmed } = CONTENT_REJECTED;
+  const leastBad = statuses.includes(commonestOutcome(run)) ? confirmed : CONFIRMED.bad;
+  if (run.bad < leastBad || isBrief || share < thresholdOf(series)) return 'suspected';
   const chanceOfSuccesses = ((run.good + 1) / (total(run) + 1)) ** usual.good;
   if (chanceOfSuccesses >= COINCIDENCE || badShare(usual) >= 0.5)
     return run.sinceMs - firstMs < RATE_WINDOW_MS ? 'always' : 'untried';
@@ -150,16 +170,35 @@ const endRun = (series: Series, run: Run): void => {
   series.run = undefined;
 };
 
-const addToSeries = (series: Series, atMs: number, requests: readonly RequestCount[]): void => {
+const isSuccess = ({ outcome }: RequestCount): boolean => outcome === 'ok' || outcome === 'slow';
+
+/** For server errors, any other answer below 400 shows that the server works. For rejections, only a fast success does. */
+const isGood = ({ counts }: Series, request: RequestCount): boolean =>
+  counts === 'errors' ? isSuccess(request) || request.outcome.startsWith('3') : request.outcome === 'ok';
+
+/** The successful requests per ms before `atMs`; undefined if only an undated sample precedes that time. */
+const goodRateOf = ({ recent }: Series, atMs: number): number | undefined => {
+  const before = recent.filter((one) => atMs - one.atMs <= EXPIRY_MS.most);
+  return recent.at(-1)?.atMs === 0
+    ? undefined
+    : added(before).good / (atMs - (before[0]?.atMs ?? 0) || INTERVAL_MS);
+};
+
+const addToSeries = (
+  series: Series,
+  atMs: number,
+  requests: readonly RequestCount[],
+  delayMs: number,
+): void => {
+  series.hasWorked ||= requests.some(isSuccess);
   const failed = requests.filter(({ outcome }) => isBad(series, outcome));
-  const good = countOf(requests.filter(({ outcome }) => !/^[45]/u.test(outcome) && !isBad(series, outcome)));
+  const good = countOf(requests.filter((request) => isGood(series, request)));
   const interval = { atMs, good, bad: countOf(failed) };
   if (total(interval) === 0) return;
-  if (series.run && hasExpired(series.run, atMs)) endRun(series, series.run);
+  if (series.run && hasExpired(series.run, atMs - delayMs)) endRun(series, series.run);
   const before = series.recent.filter((one) => atMs - one.atMs <= EXPIRY_MS.most);
   if (interval.bad > 0 && badShare(interval) >= thresholdOf(series)) {
-    const isUndated = series.recent.at(-1)?.atMs === 0;
-    const goodRateBefore = isUndated ? undefined : added(before).good / (atMs - (before[0]?.atMs ?? 0));
+    const goodRateBefore = goodRateOf(series, atMs);
     const counts = { good: 0, bad: 0, badIntervals: 0, outcomes: new Map() };
     series.run ??= { ...counts, sinceMs: atMs, lastBadMs: atMs, goodRateBefore };
   }
@@ -179,25 +218,55 @@ const addToSeries = (series: Series, atMs: number, requests: readonly RequestCou
   if (isHabit || hasRecovered(series, run)) endRun(series, run);
 };
 
-const hasEverWorked = ({ series }: RequestHistory, path: string): boolean => {
-  const { usual, run } = series.get(`errors ${path}`) ?? {};
-  return (usual?.good ?? 0) + (run?.good ?? 0) > 0;
+const hasEverWorked = ({ series }: RequestHistory, path: string): boolean =>
+  series.get(`errors ${path}`)?.hasWorked === true;
+
+/** Whether the path has far fewer successes in this interval than it had before. */
+const hasLostSuccesses = (
+  history: RequestHistory,
+  atMs: number,
+  path: string,
+  all: readonly RequestCount[],
+) => {
+  const series = history.series.get(`errors ${path}`);
+  const rateBefore = series && (series.run ? series.run.goodRateBefore : goodRateOf(series, atMs));
+  const successes = all.filter((request) => request.path === path && request.outcome === 'ok');
+  return countOf(successes) < ((rateBefore ?? 0) * INTERVAL_MS) / 2;
+};
+
+/**
+ * Whether these failures are the affair of one client, such as a crawler that exceeds a rate limit. Any visitor can
+ * cause them, so they must not raise an alarm. A proxy is one client too, so server errors still count if they have
+ * replaced the successes of a path.
+ */
+const concernsSingleClient = (
+  history: RequestHistory,
+  atMs: number,
+  request: RequestCount,
+  all: readonly RequestCount[],
+): boolean => {
+  const { path, outcome, othersServed } = request;
+  if (othersServed === undefined) return false;
+  if (outcome.startsWith('4') || !hasEverWorked(history, path)) return true;
+  // nginx answers with 503 when a client exceeds its limit.
+  const mayBeOwnFault = othersServed === 'same-path' || outcome === '503';
+  return mayBeOwnFault && !hasLostSuccesses(history, atMs, path, all);
 };
 
 /** Adds the requests of one interval. Intervals must be added in the order of their times, which are ms. */
-export const addRequests = (
-  history: RequestHistory,
-  atMs: number,
-  requests: readonly RequestCount[],
-): void => {
-  if (requests.length === 0) return;
+export const addRequests = (history: RequestHistory, atMs: number, all: readonly RequestCount[]): void => {
+  if (all.length === 0) return;
+  const { requests = [], single = [] } = Object.groupBy(all, (request) =>
+    concernsSingleClient(history, atMs, request, all) ? 'single' : 'requests',
+  );
+  const ofSingleClient = countOf(single.filter(({ outcome }) => isServerError(outcome)));
   history.firstMs ||= atMs;
-  history.recent = [...history.recent.slice(1 - INTERVALS_KEPT), { atMs, requests }];
+  history.recent = [...history.recent.slice(1 - INTERVALS_KEPT), { atMs, requests, ofSingleClient }];
   const add = (path: string, own: readonly RequestCount[]): void => {
     for (const counts of ['errors', 'rejections'] as const) {
       const key = `${counts} ${path}`;
       const series = history.series.get(key) ?? { path, counts, usual: { good: 0, bad: 0 }, recent: [] };
-      addToSeries(series, atMs, own);
+      addToSeries(series, atMs, own, history.delayMs);
       // The map keeps its keys in the order of their last use, and the least recently used ones are dropped.
       history.series.delete(key);
       history.series.set(key, series);
@@ -205,7 +274,7 @@ export const addRequests = (
   };
   for (const [path, own] of Map.groupBy(requests, (one) => one.path)) {
     // Scanners ask for thousands of paths that have never existed.
-    const isUnknown = own.every(({ outcome }) => outcome.startsWith('4') && !isServerError(outcome));
+    const isUnknown = own.every(({ outcome }) => outcome.startsWith('4'));
     if (!isUnknown || hasEverWorked(history, path)) add(path, own);
   }
   add(
@@ -219,13 +288,12 @@ const failuresOf = (history: RequestHistory, nowMs: number): readonly RequestFai
   [...history.series.values()]
     .flatMap((series): RequestFailure | [] => {
       const { path, run, counts } = series;
-      if (run === undefined || hasExpired(run, nowMs)) return [];
+      if (run === undefined || hasExpired(run, nowMs - history.delayMs)) return [];
       const standing = standingOf(series, run, history.firstMs);
       const isWorthReporting =
         standing === 'suspected'
           ? surpriseOf(series, run) >= SURPRISE.suspected
           : standing === 'new' || counts === 'errors';
-      const [[outcome = ''] = []] = [...run.outcomes].toSorted((one, other) => other[1] - one[1]);
       const times = {
         sinceMs: run.sinceMs,
         lastMs: run.lastBadMs,
@@ -233,7 +301,15 @@ const failuresOf = (history: RequestHistory, nowMs: number): readonly RequestFai
       };
       const isSurprising = run.bad >= CONFIRMED.bad && surpriseOf(series, run) >= SURPRISE.confirmed;
       return isWorthReporting
-        ? { path, outcome, count: Math.round(run.bad), ...times, standing, isSurprising }
+        ? {
+            path,
+            outcome: commonestOutcome(run),
+            count: Math.round(run.bad),
+            ...times,
+            standing,
+            isSurprising,
+            ...(path !== '' && !hasEverWorked(history, path) && { hasNeverWorked: true }),
+          }
         : [];
     })
     .toSorted((one, other) => other.count - one.count)
@@ -255,8 +331,10 @@ const silenceOf = ({ recent, series }: RequestHistory, nowMs: number): UnitTraff
 };
 
 export const trafficOf = (history: RequestHistory, nowMs: number): Omit<UnitTraffic, 'unit'> => {
-  const since = (fromMs: number) =>
-    history.recent.flatMap(({ atMs, requests }) => (atMs > fromMs ? requests : []));
+  // The log says nothing yet about the time after this.
+  const knownUntilMs = Math.max(nowMs - history.delayMs, history.recent.at(-1)?.atMs ?? 0);
+  const intervalsSince = (fromMs: number) => history.recent.filter(({ atMs }) => atMs > fromMs);
+  const since = (fromMs: number) => intervalsSince(fromMs).flatMap(({ requests }) => requests);
   const failures = failuresOf(history, nowMs);
   const faults = failures.filter(({ standing }) => standing === 'new');
   const hasFailed = ({ path, outcome }: RequestCount): boolean =>
@@ -264,10 +342,13 @@ export const trafficOf = (history: RequestHistory, nowMs: number): Omit<UnitTraf
   // The share describes the outage, so the requests before its beginning are left out.
   const onsetMs = faults.length === 0 ? 0 : Math.min(...faults.map(({ sinceMs }) => sinceMs));
   const latest = since(Math.max(onsetMs - 1, (history.recent.at(-1)?.atMs ?? 0) - RATE_WINDOW_MS));
-  const windowMs = Math.min(RATE_WINDOW_MS, nowMs - (history.firstMs ?? 0) + INTERVAL_MS);
-  const perSecond = countOf(since(nowMs - RATE_WINDOW_MS)) / (windowMs / 1000);
+  const windowMs = Math.min(RATE_WINDOW_MS, knownUntilMs - (history.firstMs ?? 0) + INTERVAL_MS);
+  const ofSingleClient = sum(intervalsSince(knownUntilMs - RATE_WINDOW_MS).map((one) => one.ofSingleClient));
+  const windowCount = countOf(since(knownUntilMs - RATE_WINDOW_MS)) + ofSingleClient;
+  const perSecond = windowCount / (windowMs / 1000);
   const working = [...history.series.values()]
-    .filter(({ path, counts, run, usual }) => path && counts === 'errors' && !run && usual.good > usual.bad)
+    .filter(({ path, counts, run, hasWorked }) => path && counts === 'errors' && !run && hasWorked)
+    .filter(({ usual }) => usual.good > usual.bad)
     .toSorted((one, other) => other.usual.good - one.usual.good);
   return {
     atMs: nowMs,
@@ -275,6 +356,7 @@ export const trafficOf = (history: RequestHistory, nowMs: number): Omit<UnitTraf
     failedShare: Number((countOf(latest.filter(hasFailed)) / (countOf(latest) || 1)).toPrecision(2)),
     failures,
     workingPaths: working.slice(0, PATHS_REPORTED).map(({ path }) => path),
-    silence: silenceOf(history, nowMs),
+    silence: silenceOf(history, knownUntilMs),
+    ...(ofSingleClient > 0 && { singleClientShare: Number((ofSingleClient / windowCount).toPrecision(2)) }),
   };
 };

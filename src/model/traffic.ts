@@ -5,7 +5,7 @@ import type { Shape } from './schema.ts';
 const requestFailureSchema = z.object({
   /** The beginning of the path, such as `/checkout` or `/api/orders/*`; empty for all paths together. */
   path: z.string(),
-  /** The most common HTTP status of the failed requests, or `slow`. */
+  /** The most common outcome of the failed requests: an HTTP status, `slow`, `abandoned` or `cut`. */
   outcome: z.string(),
   /** The number of failed requests. */
   count: z.number(),
@@ -24,6 +24,8 @@ const requestFailureSchema = z.object({
   mayBeOlder: z.boolean().optional(),
   /** So many requests have failed that the usual errors cannot explain it. */
   isSurprising: z.boolean().optional(),
+  /** The log has no 2xx for the path, so a visitor may have made it up. */
+  hasNeverWorked: z.boolean().optional(),
 });
 /** Requests for one path that keep failing. */
 export type RequestFailure = Shape<typeof requestFailureSchema>;
@@ -36,6 +38,10 @@ const unitTrafficSchema = z.object({
   perSecond: z.number(),
   /** The share of the latest requests that have failed, from 0 to 1. */
   failedShare: z.number(),
+  /** The share of server errors that only one client got while others were served. `failedShare` leaves them out. */
+  singleClientShare: z.number().optional(),
+  /** Some of the unit's requests are not read or not understood. A blind spot says why. */
+  isIncomplete: z.boolean().optional(),
   failures: z.array(requestFailureSchema),
   /** The most requested paths that succeed. */
   workingPaths: z.array(z.string()),

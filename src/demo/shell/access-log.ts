@@ -29,31 +29,34 @@ export const isLogListing = (args: readonly string[]): boolean => args.includes(
 
 export const listLogs = (shell: Shell): Reply => {
   const log = logOf(shell);
-  return done(
-    log ? `254:1 ${log.bytes} ${shell.wallMs(log.writtenMs) / 1000} +0000 root ${log.path}\nreadable\n` : '',
-  );
+  const record =
+    log && `254:1 ${log.bytes} ${shell.wallMs(log.writtenMs) / 1000} +0000 root adm 640 ${log.path}`;
+  return done(record ? `${record}\0readable\0` : '');
 };
 
 /** Returns the request counts for one second of the node's uptime, in the format of the awk program. */
 const countsAt = ({ world, node, manager, wallMs }: Shell, second: number, isDated: boolean): string => {
   const atMs = manager.bootAtMs + second * 1000;
-  const time = isDated ? Math.floor(wallMs(atMs) / 5000) * 5 : '-';
+  const time = isDated ? Math.floor(wallMs(atMs) / 5000) * 5 : 0;
   const rows = PATHS.map(({ path, rate, capability }, index) => {
     const count = Math.round(rate * (1 + 0.3 * Math.sin(second / 40 + index)));
     const fails = world.faultsOn(node, 'bad-gateway').some((one) => one.path === path && one.sinceMs <= atMs);
-    const outcome = world.outages.failsAt(capability, atMs) ? 503 : 'ok';
-    return `requests ${time} ${path} ${fails ? 502 : outcome} ${count}\n`;
+    const status = world.outages.failsAt(capability, atMs) ? 503 : 200;
+    return `requests ${time} 1 ${path} ${fails ? 502 : status} - - ${count} -\n`;
   });
   return rows.join('');
 };
 
-/** Answers the script of observe/files/read-ranges.ts, which takes five arguments for each range. */
+/** Answers the script of observe/files/read-ranges.ts. `args` are its six arguments for each range. */
 export const readLogs = (shell: Shell, args: readonly string[]): Reply => {
-  const [, from, , bytes, flags, ...rest] = args;
+  const [source = '', from, , bytes, flags, , ...rest] = args;
   if (flags === undefined) return done('');
+  // The simulated services log no request to the journal.
+  const size = source.startsWith('/') ? Number(bytes) : 0;
   const first = Math.floor(Number(from) / BYTES_PER_SECOND);
-  const seconds = Array.from({ length: Number(bytes) / BYTES_PER_SECOND }, (_, at) => first + at);
+  const seconds = Array.from({ length: size / BYTES_PER_SECOND }, (_, at) => first + at);
   const rows = seconds.map((second) => countsAt(shell, second, flags.includes('d'))).join('');
   const others = readLogs(shell, rest);
-  return done(`${marker('range')}\n${rows}read ${bytes} 0\n${others.kind === 'done' ? others.out : ''}`);
+  const summary = `read ${size} 0 ${seconds.length * PATHS.length} 0 0`;
+  return done(`${marker('range')}\n${rows}${summary}\n${others.kind === 'done' ? others.out : ''}`);
 };

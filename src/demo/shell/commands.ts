@@ -262,7 +262,7 @@ const COMMANDS: ReadonlyMap<string, Command> = new Map<string, Command>([
   ['rm', rm],
   ['find', (shell, args) => (isLogListing(args) ? listLogs(shell) : find(shell, args))],
   // `sh -c SCRIPT sh ARGUMENT…` below `timeout`. session.ts runs the other scripts.
-  ['sh', (shell, args) => (args[1] === READ_SCRIPT ? readLogs(shell, args.slice(3)) : failed('', 2))],
+  ['sh', (shell, args) => (args[1] === READ_SCRIPT ? readLogs(shell, args.slice(4)) : failed('', 2))],
   ['echo', (_, args) => done(`${args.join(' ')}\n`)],
   ['sudo', sudo],
   ['reboot', reboot],

@@ -3,7 +3,8 @@
  * evidence of what users notice: it holds even if every health check passes.
  */
 
-import { INTERVAL_MS, isServerError } from '../../logs/request-history.ts';
+import { isServerError } from '../../logs/access/outcome.ts';
+import { INTERVAL_MS } from '../../logs/request-history.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { instanceSubject, UNRELATED_MS } from '../../model/finding.ts';
 import { instanceAt, isLinkUp, membersOf, oncePerCluster } from '../../model/lookup.ts';
@@ -61,8 +62,8 @@ const isOutage = (
   all: readonly UnitTraffic[],
 ): boolean => {
   if (standing === 'suspected' || standing === 'extra') return false;
-  // nginx logs 499 when the client closes the connection, as it does after every long poll.
-  const minShare = outcome === '499' ? 0.9 : OUTAGE_SHARE;
+  // A client closes the connection after every long poll.
+  const minShare = outcome === 'abandoned' ? 0.9 : OUTAGE_SHARE;
   if (standing === 'new' || (standing === 'always' && own.failedShare >= minShare)) return true;
   return all.some((other) => other !== own && other.workingPaths.includes(path));
 };
@@ -92,22 +93,34 @@ export const failingRequests = oncePerCluster((cluster): readonly FailingRequest
 });
 
 /** Whether the outcome means that something has not answered in time. */
-export const isTimeout = ({ outcome }: RequestFailure): boolean => ['499', '504', 'slow'].includes(outcome);
+export const isTimeout = ({ outcome }: RequestFailure): boolean =>
+  ['abandoned', '504', 'slow'].includes(outcome);
 
-/** "/checkout returns 502", "/cart and /checkout time out (499)". */
-const failuresText = (failures: readonly RequestFailure[]): string => {
+/** What one path does and what several do, for the outcomes that are no plain status. */
+const PREDICATES: ReadonlyMap<string, readonly [singular: string, plural: string]> = new Map([
+  ['slow', ['is slow', 'are slow']],
+  ['504', ['times out (504)', 'time out (504)']],
+  ['abandoned', ['times out (clients give up)', 'time out (clients give up)']],
+  ['cut', ['breaks off during the response', 'break off during the response']],
+]);
+
+/**
+ * "/checkout returns 502", "/cart and /checkout time out (504)". Any visitor can put a path into a log, so one that has
+ * never worked is named only in an outage, and only if no other path fails.
+ */
+const failuresText = (failures: readonly RequestFailure[], isOutage = false): string => {
   const ranked = failures.toSorted((one, other) => other.count - one.count);
   const { outcome = '' } = ranked[0] ?? {};
-  const paths = [...new Set(ranked.flatMap(({ path }) => path || []))];
+  const [singular, verb] = PREDICATES.get(outcome) ?? [`returns ${outcome}`, `return ${outcome}`];
+  const proven = ranked.filter(({ path, hasNeverWorked }) => path !== '' && !hasNeverWorked);
+  const paths = [
+    ...new Set((proven.length === 0 && isOutage ? ranked : proven).flatMap(({ path }) => path || [])),
+  ];
+  if (paths.length === 0)
+    return `${ranked.some(({ hasNeverWorked }) => hasNeverWorked) ? 'unfamiliar' : 'several'} paths ${verb}`;
   const more =
     paths.length > MAX_NAMED_PATHS ? ` and ${plural(paths.length - MAX_NAMED_PATHS, 'more path')}` : '';
-  const named = paths.slice(0, MAX_NAMED_PATHS).join(more ? ', ' : ' and ') || 'several paths';
-  const [singular, verb] =
-    outcome === 'slow'
-      ? ['is slow', 'are slow']
-      : ['499', '504'].includes(outcome)
-        ? [`times out (${outcome})`, `time out (${outcome})`]
-        : [`returns ${outcome}`, `return ${outcome}`];
+  const named = paths.slice(0, MAX_NAMED_PATHS).join(more ? ', ' : ' and ');
   return `${named}${more} ${paths.length === 1 ? singular : verb}`;
 };
 
@@ -122,7 +135,7 @@ export const failingRequestsText = (failing: FailingRequests, cluster: ClusterHe
   const where = `${serviceTitle(cluster.topology, service)} on ${onNodes(nodes, cluster.nodes.size)}`;
   const what = `${formatShare(share)} of requests ${isOnlySlow(failing) ? 'are slow' : 'fail'}`;
   const earlier = failures.some(({ mayBeOlder }) => mayBeOlder) ? ' or earlier' : '';
-  return `${what} since ${since}${earlier}: ${failuresText(failures)} (${where})`;
+  return `${what} since ${since}${earlier}: ${failuresText(failures, true)} (${where})`;
 };
 
 /** Says that the service that users call answers its requests; undefined if no access log shows that. */
@@ -133,6 +146,8 @@ export const trafficText = (cluster: ClusterHealth): string | undefined => {
     .toSorted((one, other) => levelOf(other.service) - levelOf(one.service));
   // Requests that hang are not logged, so success is claimed only if no instance has failures or has stopped logging.
   const isDoubtful = instanceTraffic(cluster).some(({ failures, silence }) => failures.length > 0 || silence);
+  if (front?.all.some(({ isIncomplete, singleClientShare }) => isIncomplete || singleClientShare))
+    return undefined;
   if (!front?.perSecond || isDoubtful || failedShareOf(front.all) >= 0.01) return undefined;
   const title = serviceTitle(cluster.topology, front.service);
   return `${title} answers ${formatRate(front.perSecond)} requests a second without server errors.`;
@@ -208,7 +223,7 @@ const describeOtherErrors = (cluster: ClusterHealth): readonly Detection[] =>
       : 'the log shows no earlier success';
     const text = failuresText(errors);
     const subjects = [instanceSubject(instance)];
-    if (failedShare < OUTAGE_SHARE || errors.every(({ outcome }) => outcome === '499'))
+    if (failedShare < OUTAGE_SHARE || errors.every(({ outcome }) => outcome === 'abandoned'))
       return { subjects, summary: `${instance.id}: ${text}, but ${why}` };
     // An overload looks like a vulnerability scanner in the log, so this is an anomaly and raises no alarm.
     const summary = `${formatShare(failedShare)} of requests fail on ${instance.node}: ${text}, but ${why}.`;
@@ -220,6 +235,15 @@ const describeOtherErrors = (cluster: ClusterHealth): readonly Detection[] =>
     };
   });
 
+/** Server errors that one client gets while the others are served, as a crawler does at a rate limit. */
+const describeSingleClient = (cluster: ClusterHealth): readonly Detection[] =>
+  instanceTraffic(cluster).flatMap(({ instance, singleClientShare = 0 }): Detection | [] => {
+    if (singleClientShare < BEGINNING_SHARE) return [];
+    const what = `${formatShare(singleClientShare)} of requests fail`;
+    const summary = `${instance.id}: ${what}, but only those of one client; other clients are served`;
+    return { subjects: [instanceSubject(instance)], summary };
+  });
+
 export const TRAFFIC_DETECTORS: readonly Detector[] = [
   {
     kind: 'failing-requests',
@@ -229,4 +253,5 @@ export const TRAFFIC_DETECTORS: readonly Detector[] = [
   { kind: 'first-errors', role: 'anomaly', detect: describeBeginning },
   { kind: 'no-requests', role: 'anomaly', detect: describeSilence },
   { kind: 'server-errors', role: 'notice', detect: describeOtherErrors },
+  { kind: 'single-client-errors', role: 'notice', detect: describeSingleClient },
 ];

@@ -1,5 +1,6 @@
-/** Collects what the services of a node write to their log files, and the requests that a proxy logs to the journal. */
+/** Collects what the services of a node write to their log files, and the requests that they log to the journal. */
 
+import { arrivalOf, DELAY_MAX_MS } from '../../logs/access/arrival.ts';
 import { countLines, lastErrorMs, type Tally } from '../../logs/error-tally.ts';
 import { fileEntries } from '../../logs/file-lines.ts';
 import { createEchoFilter } from '../../logs/own-requests.ts';
@@ -7,18 +8,26 @@ import {
   addRequests,
   INTERVAL_MS,
   newRequestHistory,
+  type RequestCount,
   type RequestHistory,
   trafficOf,
 } from '../../logs/request-history.ts';
+import type { AccessLogSetting } from '../../model/server-configuration.ts';
+import { serviceByUnit } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { unitIn } from '../../model/unit.ts';
-import type { Blindness } from '../systemd/blind-spots.ts';
 import { type CollectorRun, defineCollector } from '../systemd/collector.ts';
-import { type HintCache, listFiles, logOwners } from './finder.ts';
+import {
+  holdsOnlyErrors,
+  type LogQuality,
+  logBlindSpots,
+  qualityAfter,
+  type RunningServer,
+} from './coverage.ts';
+import { type FoundLogs, type HintCache, type LogOwners, listFiles, logOwners } from './finder.ts';
 import {
   type FileRange,
   familyOf,
-  isAccessLog,
   type LogFile,
   type Offsets,
   offsetsAfter,
@@ -26,125 +35,189 @@ import {
   rangesToRead,
   readContents,
 } from './follow.ts';
-import { loggedMsOf, type Range, type RangeContent } from './read-ranges.ts';
+import { configuredFormats, knownServer, runsApplications } from './log-formats.ts';
+import { namesOf } from './owner.ts';
+import type { Range, RangeContent } from './read-ranges.ts';
 
 /**
  * Logs without a request or an error for this long count as idle, ms. It is also the polling interval for a journal
- * without requests, and for a node without log files.
+ * without requests, for a node without log files, and for the configurations of servers.
  */
 const IDLE_MS = 60_000;
 const JOURNAL_PAST_S = 900;
-const TOO_MANY = {
-  subject: 'some log files',
-  why: 'only the most recently written ones are read',
-  remedy: '',
-};
-
-const NO_OWNER = { why: 'it belongs to no known service', remedy: 'name it under logs: in the topology' };
+/** The share of a log's delay that remains after each reading in which its lines came sooner. */
+const DELAY_FADING = 0.9;
+const TOO_SLOW = { why: 'the node did not read them in time', remedy: 'plasmatop retries automatically' };
 
 type State = HintCache & {
   offsets?: Offsets;
   /** By unit: until when its journal has been read, in seconds on the node's wall clock. */
   readonly journalTimes: Map<UnitName, number>;
   readonly histories: Map<UnitName, RequestHistory>;
-  /** The log families (see `familyOf`) in which a request has been counted. */
-  readonly counted: Set<string>;
+  /** By log: the `familyOf` its files, or the name of a unit for its journal. */
+  readonly qualities: Map<string, LogQuality>;
   /** Whether any log has had a request or an error within the last `IDLE_MS`. */
   needsFullSpeed?: boolean;
   /** When the logs were last read, monotonic ms. */
   readAtMs?: number;
-  /** By path: why the requests of an access log were not all counted at its last reading. */
-  readonly limits: Map<string, Blindness>;
-  /** Set while the node has no logs to read: its units at the time of that result, and the time in monotonic ms. */
+  /** The units that ran when `servers` was read, and that time in monotonic ms. */
+  serversRead?: { readonly running: string; readonly atMs: number };
+  /** Set while the node has no logs to read: its running units at that time, and the time in monotonic ms. */
   idle?: { readonly units: string; readonly atMs: number };
 };
 
 type UnitRange = Range &
-  Pick<FileRange, 'age' | 'skipped'> & { readonly unit: UnitName; readonly file?: LogFile };
+  Pick<FileRange, 'age' | 'skipped'> & {
+    readonly unit: UnitName;
+    readonly file?: LogFile;
+    readonly settings: readonly AccessLogSetting[];
+  };
+type Result = { readonly range: UnitRange; readonly content: RangeContent };
 
-type Timing = { readonly aheadMs: number; readonly isBacklog: boolean };
+const logOf = ({ file, unit }: UnitRange): string => (file ? familyOf(file.path) : unit);
 
-/** A web server or load balancer without log files may log its requests to the journal, as HAProxy does on Debian. */
-const journalRanges = (units: readonly UnitName[], state: State, until: number): readonly UnitRange[] =>
-  units.flatMap((unit): UnitRange | [] => {
-    const last = state.journalTimes.get(unit);
-    const hasRequests = state.histories.has(unit);
-    if (!/^\w[\w.@-]*$/u.test(unit) || (!hasRequests && until - (last ?? 0) < IDLE_MS / 1000)) return [];
-    const range = { unit, source: unit, from: last ?? until - JOURNAL_PAST_S, until, bytes: RANGE_BYTES };
-    return { ...range, age: hasRequests ? 'new' : 'latest', isDated: true, hidesText: true, skipped: 0 };
+const runningServers = (
+  { topology }: CollectorRun,
+  { servers = new Map() }: State,
+): readonly RunningServer[] =>
+  [...servers].flatMap(([unit, { program, configuration }]): RunningServer | [] => {
+    const known = knownServer([program, namesOf(unit)[1] ?? '']);
+    if (known === undefined) return [];
+    const loggers = [...servers].flatMap(([other, server]) =>
+      server.program === known.loggedBy ? other : [],
+    );
+    const title = serviceByUnit(topology, unit)?.title ?? unit;
+    return { unit, title, known, configuration, writers: [unit, ...loggers] };
   });
 
-/**
- * The requests of a range with their times on our clock. `aheadMs`: how far the node's wall clock is ahead of ours.
- * `isBacklog`: the last reading was long ago, so even the new lines are dated by their own times.
- */
-const datedRequests = (
-  range: UnitRange,
-  { requests }: RangeContent,
-  nowMs: number,
-  { aheadMs, isBacklog }: Timing,
+/** Whether the unit's requests are in a file. A file that syslog writes repeats the journal, so only one is read. */
+const isCoveredByFiles = (
+  unit: UnitName,
+  files: readonly LogFile[],
+  state: State,
+  logsToJournal: boolean,
+): boolean =>
+  files.some((file) => {
+    const hasRequests = (state.qualities.get(familyOf(file.path))?.understood ?? 0) > 0;
+    return file.unit === unit && (file.settings.length > 0 ? !logsToJournal : hasRequests);
+  });
+
+/** The range of a unit's journal that is due. Undefined if it is read only now and then, or if files cover it. */
+const journalRange = (unit: UnitName, { files, nowMs }: FoundLogs, state: State): UnitRange | undefined => {
+  const configuration = state.servers?.get(unit)?.configuration;
+  const settings =
+    configuration?.accessLogs.filter(({ destination }) => destination.kind === 'journal') ?? [];
+  if (!/^\w[\w.@-]*$/u.test(unit) || isCoveredByFiles(unit, files, state, settings.length > 0)) {
+    state.qualities.delete(unit);
+    return undefined;
+  }
+  const [last, until] = [state.journalTimes.get(unit), nowMs / 1000];
+  const hasRequests = (state.qualities.get(unit)?.understood ?? 0) > 0;
+  if (!hasRequests && settings.length === 0 && until - (last ?? 0) < IDLE_MS / 1000) return undefined;
+  const written = [...new Set(settings.flatMap(({ format }) => format ?? []))];
+  const formats =
+    configuration && written.flatMap((format) => configuredFormats(configuration.syntax, format));
+  const range = { unit, source: unit, from: last ?? until - JOURNAL_PAST_S, until, bytes: RANGE_BYTES };
+  return {
+    ...range,
+    formats,
+    settings,
+    age: last ? 'new' : 'latest',
+    isDated: true,
+    hidesText: true,
+    skipped: 0,
+  };
+};
+
+/** The units that may log requests to the journal, as HAProxy does on Debian. */
+const journalUnits = (
+  { proxies }: LogOwners,
+  servers: readonly RunningServer[],
+  run: CollectorRun,
+  state: State,
 ) => {
-  const { age, file, bytes, skipped, unit } = range;
-  // The end of a file that grows too fast is a sample of all that was written.
-  const weight = isBacklog ? 1 : 1 + skipped / bytes;
-  return requests.map(({ time, count, ...request }) => {
-    const loggedMs = age === 'latest' || isBacklog ? loggedMsOf(time, file?.zone ?? 'Z') : 0;
-    const thenMs = loggedMs ? Math.min(nowMs, Math.round(loggedMs - aheadMs)) : 0;
-    return { ...request, unit, count: count * weight, atMs: thenMs || (age === 'new' ? nowMs : 0) };
+  const hasPort = (unit: UnitName): boolean => (serviceByUnit(run.topology, unit)?.checks.length ?? 0) > 0;
+  const applications = [...(state.servers ?? [])].flatMap(([unit, { program }]) =>
+    runsApplications(program) && hasPort(unit) ? unit : [],
+  );
+  return [...new Set([...proxies, ...servers.flatMap(({ writers }) => writers), ...applications])];
+};
+
+const noteQuality = ({ qualities }: State, { range, content }: Result): void => {
+  const { unit, file, age, skipped } = range;
+  const { requests, text, textCount, bytes } = content;
+  if (age === 'past') return;
+  const hasSkippedRequests = requests.length > 0 && (skipped > 0 || (!file && bytes > 0.99 * RANGE_BYTES));
+  const isSampled = age === 'new' && (hasSkippedRequests || textCount > text.length);
+  const isUndated =
+    age === 'latest' && requests.length > 0 && requests.every(({ loggedMs }) => loggedMs === 0);
+  qualities.set(
+    logOf(range),
+    qualityAfter(qualities.get(logOf(range)), content, { unit, isSampled, isUndated }),
+  );
+};
+
+/** The times of a reading, ms: on the node's wall clock and on ours, and of the reading before on ours. */
+type ReadingTimes = { readonly nodeNowMs: number; readonly nowMs: number; readonly previousMs: number };
+
+/** The requests of a range with their times on our clock, and how late its lines are. */
+const datedRequests = ({ range, content }: Result, times: ReadingTimes) => {
+  const { age, file, bytes, skipped, settings } = range;
+  const loggedMs = content.requests.map((request) => request.loggedMs);
+  const arrival = arrivalOf({
+    ...times,
+    age,
+    loggedMs,
+    lastLineMs: content.lastLineMs,
+    writtenMs: file?.writtenMs,
   });
+  // The end of a file that grows too fast is a sample of all that was written, unless we have paused.
+  const weight = times.nowMs - times.previousMs > 4 * INTERVAL_MS ? 1 : 1 + skipped / bytes;
+  const requests = content.requests.map(({ path, outcome, count, othersServed, loggedMs }) => {
+    return { path, outcome, othersServed, count: count * weight, atMs: arrival.atMsOf(loggedMs) };
+  });
+  const flushes = settings.map(({ flushMs = 0 }) => (flushMs <= DELAY_MAX_MS ? flushMs : 0));
+  return { requests, delayMs: Math.max(arrival.delayMs, ...flushes) };
 };
 
-/** Returns the reason why a range was not counted in full; undefined if it was. */
-const limitOf = (
-  { source, file, age, skipped }: UnitRange,
-  content: RangeContent,
-  isCounted: boolean,
-): Blindness | undefined => {
-  if (age === 'new' && content.text.length > 0 && content.textCount > content.text.length)
-    return { subject: `some lines in ${source}`, why: 'only a sample of a busy log is read', remedy: '' };
-  if (content.requests.length > 0 && (skipped > 0 || (!file && content.bytes > 0.99 * RANGE_BYTES)))
-    return { subject: `some requests in ${source}`, why: 'only a sample of a busy log is read', remedy: '' };
-  // In a log whose requests are counted, a line of another form is a malformed request.
-  if (!isAccessLog(source) || isCounted || content.textCount === 0) return undefined;
-  const remedy = 'log in the combined format, or as JSON with the fields status and uri';
-  return { subject: `the requests in ${source}`, why: 'its format is not known', remedy };
+const addToHistory = (
+  history: RequestHistory,
+  requests: readonly (RequestCount & { readonly atMs: number })[],
+) => {
+  // Requests within the same few seconds belong to one interval, even if they are from different files.
+  const intervals = Map.groupBy(requests, ({ atMs }) => Math.ceil(atMs / INTERVAL_MS));
+  for (const [, counts] of [...intervals].toSorted(([a], [b]) => a - b))
+    addRequests(history, Math.max(counts[0]?.atMs ?? 0, history.recent.at(-1)?.atMs ?? 0), counts);
 };
 
-/** Combines all unreadable files into one blind spot, so that it fits the header. */
-const unreadable = (files: readonly LogFile[]): Blindness | undefined => {
-  const logs = new Set(files.flatMap(({ path, isReadable }) => (isReadable ? [] : familyOf(path))));
-  const [first, ...others] = [...logs].map((path) => path.replace('/var/log/', '')).toSorted();
-  // Without a count, the header can merge the subjects of several nodes.
-  const subject = others.length === 0 ? first : `${first} and other logs`;
-  const remedy =
-    'add the ssh account to the group adm; if the file is still not readable, see docs/rights.md';
-  return first === undefined ? undefined : { subject, why: 'the account may not read it', remedy };
-};
-
-/** Reads the ranges and counts their requests. Resolves with undefined if the node does not answer. */
-const readRanges = async (run: CollectorRun, state: State, ranges: readonly UnitRange[], timing: Timing) => {
-  const results = await readContents(run.shell, ranges);
-  if (results === undefined) return undefined;
-  const nowMs = run.clock.now();
-  const requests = results.flatMap(({ range, content }) => datedRequests(range, content, nowMs, timing));
-  for (const [unit, unitRequests] of Map.groupBy(requests, (request) => request.unit)) {
+/** Adds the requests of a reading to the histories of their units. */
+const countRequests = (state: State, results: readonly Result[], times: ReadingTimes): void => {
+  const counted = results.filter(
+    ({ range, content }) =>
+      content.requests.length > 0 && !holdsOnlyErrors(range.settings, state.qualities.get(logOf(range))),
+  );
+  for (const [unit, unitResults] of Map.groupBy(counted, ({ range }) => range.unit)) {
+    const dated = unitResults.map((result) => datedRequests(result, times));
     const known = state.histories.get(unit);
     // If our clock was set back, the history would stay in the future.
-    const history = known && (known.recent.at(-1)?.atMs ?? 0) <= nowMs ? known : newRequestHistory();
+    const history = known && (known.recent.at(-1)?.atMs ?? 0) <= times.nowMs ? known : newRequestHistory();
+    history.delayMs = Math.max(
+      Math.floor(history.delayMs * DELAY_FADING),
+      ...dated.map(({ delayMs }) => delayMs),
+    );
     state.histories.set(unit, history);
-    const lastMs = history.recent.at(-1)?.atMs ?? 0;
-    const intervals = Map.groupBy(unitRequests, ({ atMs }) => Math.max(atMs, lastMs));
-    for (const [atMs, counts] of [...intervals].toSorted(([a], [b]) => a - b))
-      addRequests(history, atMs, counts);
+    addToHistory(
+      history,
+      dated.flatMap(({ requests }) => requests),
+    );
   }
-  return results;
 };
 
 /** Adds the lines that are not requests to the tally of their log. The first reading supplies the tally's `past`. */
 const countText = (
   { fileTallies, snapshot }: CollectorRun,
-  { files, nowMs }: { readonly files: readonly LogFile[]; readonly nowMs: number },
-  results: readonly { readonly range: UnitRange; readonly content: RangeContent }[],
+  { files, nowMs }: FoundLogs,
+  results: readonly Result[],
 ): void => {
   for (const file of files.toReversed()) {
     const [log, fileResults] = [familyOf(file.path), results.filter(({ range }) => range.file === file)];
@@ -161,6 +234,45 @@ const countText = (
   }
 };
 
+/**
+ * Reads the new parts of the files, and then the journals of the units whose requests are in no file. Resolves with
+ * undefined if the node does not answer.
+ */
+const readLogs = async (run: CollectorRun, state: State, found: FoundLogs, journals: readonly UnitName[]) => {
+  const fileRanges = rangesToRead(found.files, state.offsets).map((range): UnitRange => {
+    return { ...range, unit: range.file.unit, settings: range.file.settings };
+  });
+  const ofFiles = await readContents(run.shell, fileRanges);
+  if (ofFiles === undefined) return undefined;
+  for (const result of ofFiles) noteQuality(state, result);
+  state.offsets = offsetsAfter(found.files, fileRanges, ofFiles, state.offsets);
+  countText(run, found, ofFiles);
+
+  const journalRanges = journals.flatMap((unit) => journalRange(unit, found, state) ?? []);
+  const ofJournals = (await readContents(run.shell, journalRanges)) ?? [];
+  for (const result of ofJournals) {
+    noteQuality(state, result);
+    state.journalTimes.set(result.range.unit, found.nowMs / 1000);
+  }
+  const logs = new Set([...journals, ...found.files.map(({ path }) => familyOf(path))]);
+  for (const log of state.qualities.keys()) if (!logs.has(log)) state.qualities.delete(log);
+  if (ofFiles.length < fileRanges.length) run.shell.cannotSee(TOO_SLOW);
+  return [...ofFiles, ...ofJournals];
+};
+
+/** Lets `listFiles` read the servers again after a start or stop, and regularly, because a reload changes no state. */
+const expireServers = ({ clock }: CollectorRun, state: State, running: string): void => {
+  const isConfigured = [...(state.servers?.values() ?? [])].some(({ configuration }) => configuration);
+  const isOld = isConfigured && clock.monotonic() - (state.serversRead?.atMs ?? 0) >= IDLE_MS;
+  if (state.serversRead?.running === running && !isOld) return;
+  Object.assign(state, { servers: undefined, serversRead: { running, atMs: clock.monotonic() } });
+};
+
+const isBusy = ({ fileTallies, clock }: CollectorRun, { histories }: State, { nowMs }: FoundLogs): boolean =>
+  [...histories.values()].some(
+    ({ recent, delayMs }) => clock.now() - (recent.at(-1)?.atMs ?? 0) < IDLE_MS + delayMs,
+  ) || [...fileTallies.values()].some((tally) => nowMs - lastErrorMs(tally) < IDLE_MS);
+
 export const logFilesCollector = defineCollector({
   name: 'traffic',
   sees: { subject: 'log files', hides: 'faults' },
@@ -171,61 +283,35 @@ export const logFilesCollector = defineCollector({
   isRoutine: () => true,
   feeds: 'logErrors',
   keepsState: true,
-  newState: (): State => ({
-    journalTimes: new Map(),
-    histories: new Map(),
-    limits: new Map(),
-    counted: new Set(),
-  }),
+  newState: (): State => ({ journalTimes: new Map(), histories: new Map(), qualities: new Map() }),
   read: async (run, state) => {
     const { shell, snapshot, topology, clock } = run;
     if (snapshot === undefined || topology.services.length === 0) return undefined;
     const owners = logOwners(topology, run.units);
-    const { units, proxies } = owners;
-    const unitList = `${units} ${proxies}`;
+    const running = owners.units.filter((unit) => unitIn(snapshot, unit)?.active === 'active').join();
+    const unitList = `${owners.units} ${owners.proxies} ${running}`;
     if (state.idle?.units === unitList && clock.monotonic() - state.idle.atMs < IDLE_MS) return [];
 
-    const listing = await listFiles(shell, owners, state);
-    if (!listing?.nowMs) return listing && [];
-    const [files, nodeSeconds] = [listing.files, listing.nowMs / 1000];
-    const withoutFiles = proxies.filter((unit) => !files.some((file) => file.unit === unit));
-    const isBacklog = clock.monotonic() - (state.readAtMs ?? Infinity) > 4 * INTERVAL_MS;
-    const ranges: readonly UnitRange[] = [
-      ...rangesToRead(files, state.offsets).map((range) => ({
-        ...range,
-        unit: range.file.unit,
-        isDated: range.isDated || (isBacklog && range.age === 'new'),
-      })),
-      ...journalRanges(withoutFiles, state, nodeSeconds),
-    ];
-    const results = await readRanges(run, state, ranges, {
-      aheadMs: nodeSeconds * 1000 - clock.now(),
-      isBacklog,
-    });
+    expireServers(run, state, running);
+    const found = await listFiles(shell, owners, state);
+    if (!found?.nowMs) return found && [];
+    const listedAtMs = clock.now();
+    const servers = runningServers(run, state);
+    const results = await readLogs(run, state, found, journalUnits(owners, servers, run, state));
     if (results === undefined) return undefined;
+    const nowMs = clock.now();
+    const previousMs = nowMs - (clock.monotonic() - (state.readAtMs ?? clock.monotonic()));
+    countRequests(state, results, { nodeNowMs: found.nowMs + nowMs - listedAtMs, nowMs, previousMs });
     state.readAtMs = clock.monotonic();
 
-    countText(run, listing, results);
-    state.offsets = offsetsAfter(files, ranges, results, state.offsets);
-    for (const { range, content } of results) {
-      if (!range.file) state.journalTimes.set(range.unit, nodeSeconds);
-      if (content.requests.length > 0) state.counted.add(familyOf(range.source));
-      const limit = limitOf(range, content, state.counted.has(familyOf(range.source)));
-      if (limit) state.limits.set(range.source, limit);
-      else state.limits.delete(range.source);
-    }
-    for (const source of state.limits.keys())
-      if (!units.includes(source) && !files.some(({ path }) => path === source)) state.limits.delete(source);
-    const isBusy = ({ recent }: RequestHistory) => clock.now() - (recent.at(-1)?.atMs ?? 0) < IDLE_MS;
-    const hasError = (tally: Tally) => listing.nowMs - lastErrorMs(tally) < IDLE_MS;
-    state.needsFullSpeed =
-      [...state.histories.values()].some(isBusy) || [...run.fileTallies.values()].some(hasError);
-    const isIdle = files.length + state.histories.size === 0 && !listing.ownerless;
+    const blindSpots = logBlindSpots({ found, servers, qualities: state.qualities });
+    for (const { unit: _, ...blindSpot } of blindSpots) shell.cannotSee(blindSpot);
+    state.needsFullSpeed = isBusy(run, state, found);
+    const isIdle = found.files.length + state.histories.size + servers.length + blindSpots.length === 0;
     state.idle = isIdle ? { units: unitList, atMs: clock.monotonic() } : undefined;
-    shell.cannotSee(unreadable(files));
-    if (listing.ownerless) shell.cannotSee({ subject: listing.ownerless, ...NO_OWNER });
-    shell.cannotSee(listing.isCut ? TOO_MANY : undefined);
-    for (const limit of state.limits.values()) shell.cannotSee(limit);
-    return [...state.histories].map(([unit, history]) => ({ unit, ...trafficOf(history, clock.now()) }));
+    return [...state.histories].map(([unit, history]) => {
+      const isIncomplete = blindSpots.some((blindSpot) => blindSpot.unit === unit);
+      return { unit, ...trafficOf(history, nowMs), ...(isIncomplete && { isIncomplete }) };
+    });
   },
 });

@@ -1,18 +1,32 @@
-/** Finds the log files of a node's services, which are in /var/log or named by the topology or by a file in /etc. */
+/** Finds the log files of a node's services, which are in /var/log or named by the topology or by a configuration. */
 
 import { isFrontPage } from '../../model/checks/kinds.ts';
+import type { AccessLogSetting, LogSyntax } from '../../model/server-configuration.ts';
 import { killedAfter } from '../../model/text/shell-quote.ts';
 import { isSystemOrJob, serviceByUnit } from '../../model/topology/graph.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
+import { readServers, type Server } from '../servers/read-servers.ts';
+import type { Command } from '../systemd/parts.ts';
 import type { NodeShell } from '../systemd/shell.ts';
 import { isPlainPath } from '../systemd/unit-files.ts';
-import { familyOf, isAccessLog, isCompressed, type LogFile } from './follow.ts';
+import { familyOf, isCompressed, isNamedLikeAccessLog, type LogFile } from './follow.ts';
+import { ANY_DAYS, type ListedFile, type Listing, list, listCommand, RECENT_DAYS } from './listing.ts';
+import { configuredFormats } from './log-formats.ts';
 import { namesOf, ownerByName } from './owner.ts';
 
 /** The units of a node that may have log files, and the paths that the topology names for them. */
 export type LogOwners = Readonly<Record<'units' | 'proxies', readonly UnitName[]> & { given: Hint[] }>;
-/** A clue to a unit's log files: a path, whose last part may have a `*`, or the name of an account. */
+/** A clue to a unit's log files: a path, which may have `*`, or the name of an account. */
 type Hint = { readonly unit: UnitName | undefined; readonly value: string };
+
+/** A path that the topology or a server's configuration names as a log of the unit. */
+export type NamedLog = {
+  readonly unit: UnitName;
+  readonly path: string;
+  readonly by: 'topology' | 'configuration';
+  /** Set if it is an access log. */
+  readonly access?: AccessLogSetting & { readonly syntax: LogSyntax };
+};
 
 export const logOwners = (topology: Topology, all: readonly UnitName[]): LogOwners => {
   const serviceOf = (unit: UnitName) => serviceByUnit(topology, unit);
@@ -21,17 +35,20 @@ export const logOwners = (topology: Topology, all: readonly UnitName[]): LogOwne
   return { units, given, proxies: units.filter((unit) => serviceOf(unit)?.checks.some(isFrontPage)) };
 };
 
-/** The settings with which units and common programs name their log files. */
-const KEYS = 'StandardOutput|StandardError|access_log|error_log|CustomLog|ErrorLog|logfile|stdout_logfile';
+/** The settings with which units and programs name their log files, where the configuration is not parsed. */
+const KEYS =
+  'StandardOutput|StandardError|error_log|ErrorLog|logfile|stdout_logfile|accesslog|logto|logger|output|filePath';
 /** Matches a line of grep: the file, then an account, the value of a setting, or the paths that logrotate rotates. */
 const HINT = new RegExp(
-  String.raw`^([^:]+):(?:\s*user[\s=]+([\w-]+)|(?:\s*(?:php_\w+\[)?(?:${KEYS})\b|(?<=logrotate\.d/.+)(?="?/))(.*))`,
+  String.raw`^([^:]+):(?:\s*user[\s=]+([\w-]+)|(?:\s*(?:php_\w+\[|req-)?(?:${KEYS})\b|(?<=logrotate\.d/.+)(?="?/))(.*))`,
   'iu',
 );
+/** An option in a command line that names a log file, such as `--access-logfile /srv/app/access.log`. */
+const LOG_OPTION = /--[\w.-]{0,20}(?:logfile|logto|filepath)[ =](\/[^\s"]+)/giu;
 /** Paths that are not read: devices, and the files of rsyslog, which repeat the journal. */
 const NO_LOG = /^\/(?:dev|proc)\/|^\/var\/log\/(?:syslog|messages|secure|(?:auth|kern|mail|daemon|user)\.)/u;
 const FILES_MAX = 40;
-const LISTED = /^(\d+:\d+) (\d{1,15}) ([\d.]{1,30}) (\S{1,5}) (\S{1,64}) (\/.*)$/u;
+const STARTS_MAX = 100;
 
 /** A line that names an account may also hold its password, so only lines with nothing but the name are matched. */
 export const hintCommands = (folders: readonly string[]) => [
@@ -40,86 +57,216 @@ export const hintCommands = (folders: readonly string[]) => [
   ['grep', '-rs', '/', '/etc/logrotate.d'],
 ];
 
+const hintsIn = (line: string, units: readonly UnitName[]): readonly Hint[] => {
+  const [, , account, rest = ''] = HINT.exec(line) ?? [];
+  const paths = rest.match(/(?<![^\s"'=:])\/[^\s"';{]+/gu) ?? [];
+  const options = [...line.matchAll(LOG_OPTION)].map(([, path = '']) => path);
+  const unit = ownerByName(line.slice(0, line.indexOf(':')), units);
+  return (account ? [account] : [...paths, ...options]).map((value) => ({ unit, value }));
+};
+
 /** Reads the settings in /etc. A setting belongs to the unit after which its file or folder is named. */
 const readHints = async (shell: NodeShell, { units, proxies }: LogOwners) => {
   const names = [...new Set(units.flatMap(namesOf))].filter((name) => /^\w[\w.-]*$/u.test(name));
   const folders = ['systemd/system', ...names].map((name) => `/etc/${name}`);
   const { parts, ran } = await shell.parts({ all: hintCommands(folders) });
-  const hints = parts.all.slice(0, 2000).flatMap((line): Hint[] => {
-    const [, file = '', account, rest = ''] = HINT.exec(line.slice(0, 500)) ?? [];
-    const values = account ? [account] : (rest.match(/(?<![^\s"=:])\/[^\s";{]+/gu) ?? []);
-    return values.map((value) => ({ unit: ownerByName(file, units), value }));
-  });
+  const hints = parts.all.slice(0, 2000).flatMap((line) => hintsIn(line.slice(0, 500), units));
   // A proxy often shares its account with the application, which is the likelier writer of a file.
   const rankOf = ({ unit = '' }: Hint): number => Number(proxies.includes(unit));
   return ran.ok ? hints.toSorted((one, other) => rankOf(one) - rankOf(other)) : undefined;
 };
 
-/** Finds the unit of a file by, in this order: the topology, its name, a setting, or the `account` that owns it. */
-const ownerOf = (path: string, account: string, hints: readonly Hint[], { units, given }: LogOwners) => {
-  const namesFile = ({ value }: Hint): boolean => {
-    const [start = '', end] = value.split('*');
-    if (end === undefined) return familyOf(path) === familyOf(start);
-    return path.startsWith(start) && familyOf(path).endsWith(end);
-  };
-  const [pathHints, configured] = [hints.filter(namesFile), given.find(namesFile)];
-  if (!isPlainPath(path) || (!configured && NO_LOG.test(path))) return undefined;
-  if (configured || (pathHints.length === 0 && !path.startsWith('/var/log/'))) return configured?.unit;
+/** Whether the file is one that `pattern` names, or a rotated generation of it. A `*` stands for part of a name. */
+export const isNamedBy = (pattern: string, path: string): boolean => {
+  const [start = '', ...parts] = pattern.split('*');
+  if (parts.length === 0) return familyOf(path) === familyOf(start);
+  const end = parts.pop() ?? '';
+  const hasEnd = path.endsWith(end) || familyOf(path).endsWith(end);
+  const isAsDeep = path.split('/').length >= pattern.split('/').length;
+  return path.startsWith(start) && hasEnd && isAsDeep && parts.every((part) => path.includes(part));
+};
+
+const namedLogs = ({ given }: LogOwners, servers: ReadonlyMap<UnitName, Server>): readonly NamedLog[] => [
+  ...given.flatMap(({ unit, value }): NamedLog | [] => (unit ? { unit, path: value, by: 'topology' } : [])),
+  ...[...servers].flatMap(([unit, { configuration }]): readonly NamedLog[] => {
+    if (configuration === undefined) return [];
+    const { syntax, accessLogs, errorLogs } = configuration;
+    const common = { unit, by: 'configuration' } as const;
+    const access = accessLogs.flatMap(({ destination, ...rest }) =>
+      destination.kind === 'file'
+        ? { ...common, path: destination.path, access: { ...rest, destination, syntax } }
+        : [],
+    );
+    return [...access, ...errorLogs.map((path) => ({ ...common, path }))];
+  }),
+];
+
+/** Finds the unit of a file that no configuration names by, in this order: its name, a setting, or its account. */
+const guessOwner = (
+  { path, account }: Pick<ListedFile, 'path' | 'account'>,
+  hints: readonly Hint[],
+  units: readonly UnitName[],
+) => {
+  const pathHints = hints.filter(({ value }) => isNamedBy(value, path));
+  if (NO_LOG.test(path) || (pathHints.length === 0 && !path.startsWith('/var/log/'))) return undefined;
   const accountHints = hints.filter(({ value }) => value === account && account !== 'root');
   return ownerByName(familyOf(path), units) ?? [...pathHints, ...accountHints].find(({ unit }) => unit)?.unit;
 };
 
-/** Lists the regular files written in the last two days. Each readable file is followed by the line `readable`. */
-export const listCommand = (folders: readonly string[], depth: string) =>
-  killedAfter(
-    2,
-    ...['find', '-H', ...folders, '-maxdepth', depth, '-name', 'journal', '-prune', '-o', '-type', 'f'],
-    ...['-mtime', '-2', '-printf', '%D:%i %s %T@ %Tz %u %p\\n', '-readable', '-printf', 'readable\\n'],
-  );
+/** The commands that list these paths and patterns. A path without `*` is listed even if it is old. */
+const commandsFor = (paths: readonly string[], folders: readonly string[]): readonly Command[] => {
+  const starts = [
+    ...paths.filter((path) => !path.includes('*')).map((start) => ({ start, depth: 0 })),
+    ...folders.map((pattern) => {
+      const start = pattern.slice(0, pattern.lastIndexOf('/', `${pattern}*`.indexOf('*')) + 1);
+      // A date in a name may also be a folder for each year and month.
+      return { start, depth: Math.min(4, pattern.slice(start.length).split('/').length) };
+    }),
+  ].filter(({ start }) => isPlainPath(start) && !/^\/(?:dev|proc)\/|\.\./u.test(start));
+  return [...Map.groupBy(starts, ({ depth }) => depth)].map(([depth, same]) => {
+    const unique = [...new Set(same.map(({ start }) => start))].slice(0, STARTS_MAX);
+    return listCommand(unique, depth, depth === 0 ? ANY_DAYS : RECENT_DAYS);
+  });
+};
 
 /** A cache for one node, kept by the caller, so that /etc is searched again only when the node's units change. */
-export type HintCache = { units?: string; hints?: readonly Hint[] | undefined };
+export type HintCache = {
+  units?: string;
+  hints?: readonly Hint[] | undefined;
+  /** The running servers. The caller removes them to have them read again. */
+  servers?: ReadonlyMap<UnitName, Server> | undefined;
+  /** The links in /var/log that lead to the logs of a unit. */
+  links?: readonly string[];
+};
 
-/**
- * Lists a node's log files, the most recently written first. `nowMs` is the node's wall clock, or 0 if it is unknown.
- * `isCut` means that older files were left out. Resolves with undefined if the node does not answer.
- */
-export const listFiles = async (shell: NodeShell, owners: LogOwners, cache: HintCache = {}) => {
-  if (cache.units !== owners.units.join() || !cache.hints) cache.hints = await readHints(shell, owners);
-  cache.units = owners.units.join();
-  const { hints = [] } = cache;
-  const folders = new Set(
-    [...owners.given, ...hints].map(({ value }) => value.slice(0, value.lastIndexOf('/') + 1)),
+const isInVarLog = (path: string): boolean => path.startsWith('/var/log/');
+
+/** Lists /var/log, the links in it, and the named files in it. */
+const listVarLog = async (
+  shell: NodeShell,
+  named: readonly string[],
+  isWanted: (link: string) => boolean,
+  cache: HintCache,
+) => {
+  const listWithLinks = () => {
+    const links = cache.links?.length ? [listCommand(cache.links, 2)] : [];
+    const deep = named.filter((path) => path.split('/').length > 6);
+    return list(shell, [...commandsFor(named, deep), ...links, listCommand(['/var/log'], 3)]);
+  };
+  const first = await listWithLinks();
+  const links = [...new Set(first?.links)]
+    .filter((link) => isPlainPath(link) && isWanted(link))
+    .toSorted()
+    .slice(0, STARTS_MAX);
+  if (first === undefined || links.join() === (cache.links ?? []).join()) return first;
+  cache.links = links;
+  return listWithLinks();
+};
+
+export type FoundLogs = {
+  /** The most recently written first. */
+  readonly files: readonly LogFile[];
+  /** The paths that should be among the files. */
+  readonly named: readonly NamedLog[];
+  /** By path: why it could not be listed, in the words of `find`. */
+  readonly errors: Listing['errors'];
+  /** The paths of log files whose names are not safe to send to the node. Not sanitised. */
+  readonly oddNames: readonly string[];
+  /** The path of an access log that belongs to no unit, e.g. of a web server that a cluster manager starts. */
+  readonly ownerless: string | undefined;
+  /** Older files were left out, or the listing did not end in time. */
+  readonly isCut: boolean;
+  /** The node's wall clock, or 0 if it is unknown. */
+  readonly nowMs: number;
+};
+
+const asLogFile = (file: ListedFile, unit: UnitName, names: readonly NamedLog[]): LogFile => {
+  const settings = names.flatMap(({ access }) => access ?? []);
+  const written = new Map(
+    settings.flatMap(({ syntax, format }) => (format ? [[format, syntax] as const] : [])),
   );
-  const outside = [...folders].filter((one) => isPlainPath(one) && !/^\/(?:var\/log|dev)\//u.test(one));
-  const files = [listCommand(['/var/log'], '3')];
-  const { parts, ran } = await shell.parts({ files, date: [['date', '+%s.%N']] }, { isShared: true });
-  if (!ran.ok) return undefined;
-  // This is a command of its own, because a forced command may allow only /var/log.
-  const command = { files: [listCommand(outside.slice(0, 20), '1')] };
-  const more = outside.length > 0 ? await shell.parts(command, { isShared: true }) : undefined;
-  const errors = `${ran.stderr}\n${more?.ran.ok ? more.ran.stderr : ''}`;
-  // A folder that the account may not open counts as one unreadable file.
-  const deniedFolders = [...errors.matchAll(/^find: \W(\/\S+)\W: Permission denied$/gmu)];
-  const lines = [
-    ...parts.files,
-    ...(more?.parts.files ?? []),
-    ...deniedFolders.map(([, path], at) => `0:${at} 0 0 - - ${path}`),
-  ];
-  const ownerless: string[] = [];
-  const found = lines.flatMap((line, at): LogFile | [] => {
-    const [, id, bytes, written, zone = '', account = '', path = ''] = LISTED.exec(line) ?? [];
-    const unit = id && !isCompressed(path) && ownerOf(path, account, hints, owners);
-    if (unit === undefined && isAccessLog(path) && isPlainPath(path) && bytes !== '0') ownerless.push(path);
-    const file = { path, zone, bytes: Number(bytes), writtenMs: Number(written) * 1000 };
-    return id && unit ? { ...file, id, unit, isReadable: lines[at + 1] === 'readable' } : [];
-  });
-  const newest = found.toSorted((one, other) => other.writtenMs - one.writtenMs).slice(0, FILES_MAX);
+  const isErrorLog = names.some(({ by, access }) => by === 'configuration' && !access);
   return {
-    files: newest,
-    /** The path of an access log that belongs to no unit, e.g. of a web server that a cluster manager starts. */
+    ...file,
+    unit,
+    settings,
+    formats: [...written].flatMap(([format, syntax]) => configuredFormats(syntax, format)),
+    isAccessLog: !isErrorLog && (settings.length > 0 || isNamedLikeAccessLog(file.path)),
+    isGiven: names.some(({ by }) => by === 'topology'),
+  };
+};
+
+/** Assigns the listed files to their units. A file that is reached by several paths is kept once. */
+const assign = (
+  listings: readonly Listing[],
+  named: readonly NamedLog[],
+  hints: readonly Hint[],
+  units: readonly UnitName[],
+) => {
+  const owned = new Map<string, LogFile>();
+  const ownerless: string[] = [];
+  for (const file of listings.flatMap(({ files }) => files).filter(({ path }) => !isCompressed(path))) {
+    const names = named.filter(({ path }) => isNamedBy(path, file.path));
+    const unit = names[0]?.unit ?? guessOwner(file, hints, units);
+    if (unit && (names.length > 0 || !owned.has(file.id))) owned.set(file.id, asLogFile(file, unit, names));
+    else if (!unit && isNamedLikeAccessLog(file.path) && isPlainPath(file.path) && file.bytes > 0)
+      ownerless.push(file.path);
+  }
+  const { plain = [], odd = [] } = Object.groupBy(owned.values(), ({ path }) =>
+    isPlainPath(path) ? 'plain' : 'odd',
+  );
+  const newest = plain.toSorted((one, other) => other.writtenMs - one.writtenMs);
+  const files = newest.filter(({ isGiven }, at) => isGiven || at < FILES_MAX);
+  const isRecent = ({ writtenMs }: LogFile): boolean =>
+    (listings[0]?.nowMs ?? 0) - writtenMs < RECENT_DAYS * 86_400_000;
+  return {
+    files,
+    listed: newest,
+    oddNames: odd.map(({ path }) => path).toSorted(),
     ownerless: ownerless.toSorted()[0],
-    isCut: found.length > FILES_MAX,
-    nowMs: Math.round(Number.parseFloat(parts.date[0] ?? '') * 1000) || 0,
+    isCut: newest.some((file) => !files.includes(file) && isRecent(file)),
+  };
+};
+
+/** Lists a node's log files. Resolves with undefined if the node does not answer. */
+export const listFiles = async (
+  shell: NodeShell,
+  owners: LogOwners,
+  cache: HintCache = {},
+): Promise<FoundLogs | undefined> => {
+  const { units } = owners;
+  if (cache.units !== units.join())
+    Object.assign(cache, { units: units.join(), hints: undefined, servers: undefined });
+  cache.hints ??= await readHints(shell, owners);
+  cache.servers ??= await readServers(shell, units);
+  const { hints = [], servers = new Map() } = cache;
+  const named = namedLogs(owners, servers);
+  const paths = named.map(({ path }) => path);
+  const leadsToLogs = (link: string): boolean =>
+    guessOwner({ path: link, account: '' }, hints, units) !== undefined ||
+    [...paths, ...hints.map(({ value }) => value)].some((path) => `${path}/`.startsWith(`${link}/`));
+  const inside = await listVarLog(shell, paths.filter(isInVarLog), leadsToLogs, cache);
+  if (inside === undefined) return undefined;
+
+  // This is a command of its own, because a forced command may allow only /var/log.
+  const elsewhere = paths.filter((path) => !isInVarLog(path));
+  const hinted = hints.flatMap(({ unit, value }) =>
+    unit && value.startsWith('/') && !isInVarLog(value) ? value : [],
+  );
+  const commands = commandsFor(elsewhere, [...elsewhere, ...hinted]);
+  const listings = [inside, ...((commands.length > 0 && [await list(shell, commands)]) || [])];
+  if (!listings.every((listing) => listing !== undefined)) return undefined;
+  const { listed, isCut, ...assigned } = assign(listings, named, hints, units);
+  return {
+    ...assigned,
+    // A named file that exists but is too old to be among the files is not missing.
+    named: named.filter(
+      ({ path }) =>
+        assigned.files.some((one) => isNamedBy(path, one.path)) ||
+        !listed.some((one) => isNamedBy(path, one.path)),
+    ),
+    errors: new Map(listings.flatMap(({ errors }) => [...errors])),
+    isCut: isCut || listings.some(({ isIncomplete }) => isIncomplete),
+    nowMs: inside.nowMs,
   };
 };

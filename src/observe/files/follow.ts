@@ -3,15 +3,23 @@
  * inode, so it is read to its end after a rotation has renamed it.
  */
 
-import type { LineOrigin } from '../../logs/file-lines.ts';
+import type { AccessLogSetting } from '../../model/server-configuration.ts';
+import type { UnitName } from '../../model/topology.ts';
 import type { NodeShell } from '../systemd/shell.ts';
+import type { ListedFile } from './listing.ts';
+import type { LogFormat } from './log-formats.ts';
 import { parseRanges, type Range, type RangeContent, readCommand } from './read-ranges.ts';
 
-export type LogFile = LineOrigin & {
-  /** The device and the inode. */
-  readonly id: string;
-  readonly bytes: number;
-  readonly isReadable: boolean;
+/** A file of a unit. Its path is safe to send to the node. */
+export type LogFile = ListedFile & {
+  readonly unit: UnitName;
+  /** The settings with which a server's configuration names the file as an access log, and their formats. */
+  readonly settings: readonly AccessLogSetting[];
+  readonly formats: readonly LogFormat[];
+  /** Any line of an access log may identify a client, even if its format is unknown. */
+  readonly isAccessLog: boolean;
+  /** The topology names the file. */
+  readonly isGiven: boolean;
 };
 
 /**
@@ -32,15 +40,29 @@ const READING_BYTES = 4 * 1024 ** 2;
 const SAMPLE_BYTES = 128 * 1024;
 const HEAD_BYTES = 4 * 1024;
 
-const isRotated = (path: string): boolean => /[.-]\d[\d-]{0,20}$/u.test(path);
 export const isCompressed = (path: string): boolean => /\.(?:[gx]z|bz2|zst|lz4|zip)$/u.test(path);
 
-/** Any line of an access log may identify a client, even if its format is unknown. */
-export const isAccessLog = (path: string): boolean => /access/iu.test(path.slice(path.lastIndexOf('/')));
+export const isNamedLikeAccessLog = (path: string): boolean =>
+  /access/iu.test(path.slice(path.lastIndexOf('/')));
 
 /** The path without the date or number of a rotation, which is the same for all generations of a log. */
 export const familyOf = (path: string): string =>
   path.replace(/[._-]?\d{4}-?\d\d-?\d\d[\d_]*|(?:\.\d{1,3})?(?:\.(?:[gx]z|bz2|zst))?$/gu, '');
+
+/**
+ * Whether a file is an earlier generation of its log. Some servers write to a name with a date, so a suffix is not
+ * enough: a later file must exist. `isNew`: the file has appeared since the last reading. It is then the copy that
+ * `copytruncate` is making, if the log also has a file without a suffix.
+ */
+const isRotated = (file: LogFile, files: readonly LogFile[], isNew: boolean): boolean => {
+  const family = familyOf(file.path);
+  const isLater = ({ path, writtenMs }: LogFile): boolean =>
+    writtenMs >= file.writtenMs || (isNew && path === family);
+  return (
+    file.path !== family &&
+    files.some((other) => other !== file && familyOf(other.path) === family && isLater(other))
+  );
+};
 
 /** The byte offset up to which each file has been read, by `LogFile.id`. */
 export type Offsets = ReadonlyMap<string, number | undefined>;
@@ -51,22 +73,30 @@ export const rangesToRead = (files: readonly LogFile[], offsets?: Offsets): read
   const grown = readable.filter(({ id, bytes }) => bytes !== (offsets?.get(id) ?? 0));
   const limit = Math.min(RANGE_BYTES, Math.floor(READING_BYTES / (grown.length || 1)));
   return grown.flatMap((file): readonly FileRange[] => {
-    const common = { file, source: file.path, hidesText: isAccessLog(file.path) };
+    const common = { file, source: file.path, formats: file.formats, hidesText: file.isAccessLog };
     const tail = (age: FileRange['age'], offset: number, maxBytes: number): FileRange => {
       const from = Math.max(offset, file.bytes - maxBytes);
       const skipped = age === 'new' ? from - offset : 0;
-      return { ...common, age, from, bytes: file.bytes - from, skipped, isMidLine: from > offset };
+      return {
+        ...common,
+        age,
+        from,
+        bytes: file.bytes - from,
+        skipped,
+        isMidLine: from > offset,
+        isDated: age !== 'past',
+      };
     };
     const offset = offsets?.get(file.id);
     // A file that has shrunk was truncated by `copytruncate`.
     if (offset !== undefined) return [tail('new', offset > file.bytes ? 0 : offset, limit)];
-    // A rotated file that appears later is the copy that `copytruncate` has made.
-    if (isRotated(file.path)) return offsets ? [] : [tail('past', 0, Math.min(limit, SAMPLE_BYTES))];
-    const latest = { ...tail('latest', 0, limit), isDated: true };
+    if (isRotated(file, files, offsets !== undefined))
+      return offsets ? [] : [tail('past', 0, Math.min(limit, SAMPLE_BYTES))];
+    const latest = tail('latest', 0, limit);
     const head = { ...common, age: 'past', from: 0, bytes: SAMPLE_BYTES, skipped: 0 } as const;
     if (common.hidesText) return latest.from >= SAMPLE_BYTES ? [head, latest] : [latest];
     // Only the last lines of a range are sent, so the first sample of a text log is small.
-    const rest = { ...tail('latest', HEAD_BYTES, limit), isDated: true, isMidLine: true };
+    const rest = { ...tail('latest', HEAD_BYTES, limit), isMidLine: true };
     return file.bytes < 2 * HEAD_BYTES ? [latest] : [{ ...head, bytes: HEAD_BYTES }, rest];
   });
 };
@@ -99,6 +129,6 @@ export const readContents = async <One extends Range>(shell: NodeShell, ranges: 
   const limits = { maxBytes: READING_BYTES, isShared: true };
   const ran = ranges.length === 0 ? undefined : await shell.run(readCommand(ranges), limits);
   if (ran?.ok === false) return undefined;
-  const contents = parseRanges(ran?.stdout ?? '');
+  const contents = parseRanges(ran?.stdout ?? '', ranges);
   return ranges.flatMap((range, at) => (contents[at] ? { range, content: contents[at] } : []));
 };

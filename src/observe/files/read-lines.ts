@@ -33,7 +33,7 @@ export const readFiles = async (shell: NodeShell, owners: LogOwners, ask: Ask, c
   const { files: all, nowMs = 0 } = (await listFiles(shell, owners, cursor)) ?? {};
   const { showsFailures = false } = ask;
   const files = (all ?? []).filter(
-    (file) => file.isReadable && isWanted(ask, file) && (showsFailures || !follow.isAccessLog(file.path)),
+    (file) => file.isReadable && isWanted(ask, file) && (showsFailures || !file.isAccessLog),
   );
   const isEnd = ({ from, bytes, file }: follow.FileRange): boolean => from + bytes === file.bytes;
   const ranges = follow

@@ -1,12 +1,14 @@
 /**
- * Reads parts of log files on a node. An awk program counts the lines that record a request, so that client addresses and
- * query strings never leave the node, and passes on the last of the other lines. It knows the common and combined
- * formats, HAProxy's format and JSON lines, and runs with mawk, gawk and busybox.
+ * Reads parts of logs on a node. The program count-requests.awk counts the lines that record a request, so that client
+ * addresses and query strings never leave the node, and passes on the last of the other lines.
  */
 
+import { classify, type OutcomeRule } from '../../logs/access/outcome.ts';
 import { INTERVAL_MS, type RequestCount } from '../../logs/request-history.ts';
 import { killedAfter } from '../../model/text/shell-quote.ts';
-import { type Command, marker, splitAtMarkers } from '../systemd/parts.ts';
+import { type Command, type Lines, marker, splitAtMarkers } from '../systemd/parts.ts';
+import { asOneLine, awkPrograms } from './awk-programs.ts';
+import { defaultFormats, type LogFormat } from './log-formats.ts';
 
 /** A part of a file, or of the journal of a unit. */
 export type Range = {
@@ -17,6 +19,8 @@ export type Range = {
   readonly until?: number;
   /** The maximum number of bytes to read. */
   readonly bytes: number;
+  /** The formats that the server's configuration gives for this log. They are tried before the default formats. */
+  readonly formats?: readonly LogFormat[] | undefined;
   /** `from` may be in the middle of a line. */
   readonly isMidLine?: boolean;
   /** The requests are counted by the times in their lines. */
@@ -27,137 +31,121 @@ export type Range = {
   readonly showsFailures?: boolean;
 };
 
+export type LoggedRequests = RequestCount & {
+  /** The middle of the interval in which the lines were logged, on the node's wall clock; 0 if it is not known. */
+  readonly loggedMs: number;
+  /** The mean duration; absent if the format has none, or does not say its unit. */
+  readonly meanMs?: number | undefined;
+};
+
 export type RangeContent = {
   /** The size of the complete lines in the range. */
   readonly bytes: number;
   /** The number of lines that record no request, of which `text` has the last ones, not sanitised. */
   readonly textCount: number;
   readonly text: readonly string[];
-  /** `time` is the timestamp as logged, or `-` without `isDated`. `loggedMsOf` parses it. */
-  readonly requests: readonly (RequestCount & { readonly time: string })[];
+  readonly requests: readonly LoggedRequests[];
+  /** The number of request lines that were understood, including those that are not counted, such as health checks. */
+  readonly understood: number;
+  /** The number of request lines whose format or outcome is not known. */
+  readonly unknown: number;
+  /** The rule by which the outcome of some lines is not known, if there is one. */
+  readonly unknownBy?: OutcomeRule | undefined;
+  /** The time of the last line on the node's wall clock, ms; 0 unless that line is a dated request. */
+  readonly lastLineMs: number;
 };
 
-const TEXT_LINES = 200;
-const LINE_CHARS = 2000;
-const PATHS_MAX = 200;
-/** A successful request that takes this long has the outcome `slow`. */
-const SLOW_SECONDS = 5;
-
-/** Each statement ends with a semicolon or a brace, because the lines are joined. A `#` line is a comment. */
-const PROGRAM = String.raw`
-  function found() { return substr($0, RSTART, RLENGTH) }
-  function value(  text) { text = found(); sub(/^[^:=]*[:=] ?"?/, "", text); return text }
-  # Only the first distinctive segment of a path is kept, and not even that if it may be an id.
-  function section(  part, count, at, path) {
-    sub(/^https?:\/\/[^\/]*/, "", target); sub(/[?#;].*/, "", target);
-    count = split(target, part, "/");
-    for (at = 2; at <= count && at < 6; at++) {
-      if (part[at] !~ /^[A-Za-z0-9._-]*$/ || part[at] ~ /[0-9].*[0-9]/ || length(part[at]) > 24) return path "/*";
-      path = path "/" part[at];
-      if (part[at] !~ /^(api|rest|v[0-9]|[a-z][a-z])$/) break;
-    }
-    return at < count && part[at + 1] != "" ? path "/*" : path == "" ? "/" : path;
-  }
-  bytes + length($0) >= limit + 0 { exit }
-  { bytes += length($0) + 1; $0 = substr($0, 1, 8000); status = target = seconds = "" }
-  NR == 1 && flags ~ /m/ { next }
-  # The common and combined formats. Without the size after it, the status might itself be a size.
-  match($0, /"[A-Z]+ [^ "]+ HTTP\/[0-9.]+" [1-5][0-9][0-9] [0-9-]/) {
-    split(found(), word, " "); target = word[2]; status = word[4];
-    if (match($0, / (rt|request_time)="?[0-9.]+/)) seconds = value();
-  }
-  # HAProxy's format, whose timers come before any text of the client.
-  # It has no user agent, so the requests of the console are known by its address.
-  !status && match($0, / [-0-9]+\/[-0-9]+\/[-0-9]+\/[-0-9]+\/[+0-9]+ -?[0-9]+ /) && RSTART < index($0, "\"") {
-    split(found(), word, " "); status = word[2] < 100 ? 499 : word[2];
-    split(word[1], word, "/"); seconds = word[4] / 1000;
-    if (!match($0, /"[A-Z]+ [^ "]+/)) next;
-    split(found(), word, " "); target = word[2];
-    if (index($0, "/<STATS> ") || target == "/" && index($0, " " console ":") + index($0, " 127.0.0.1:")) next;
-  }
-  # JSON lines.
-  !status && match($0, /"(uri|request_uri|path|url|RequestPath|request)": ?"([A-Z]+ )?\/[^ "]*/) {
-    target = value(); sub(/^[A-Z]+ /, "", target);
-    if (match($0, /"(status|statusCode|status_code|DownstreamStatus)": ?"?[1-5][0-9][0-9]/)) status = value();
-    if (match($0, /"(duration|request_time)": ?"?[0-9.]+/)) seconds = value();
-  }
-  !status && flags ~ /h/ && flags ~ /e/ { next }
-  # A line with the date of an access log is a malformed request or a TCP session, and names a client.
-  !status { if (flags ~ /h/ || $0 !~ /\[[0-9][0-9]\/[A-Z][a-z][a-z]\/[0-9]+:/) text[texts++ % ${TEXT_LINES}] = $0; next }
-  # Requests of the console, load balancers and other monitors are not counted.
-  /plasmatop|"OPTIONS / || target ~ /^\/([-_]\/?)?(health|ready|live|ping|metrics|stats)(z|[-_]?check|\.php)?\/?([;?]|$)/ { next }
-  flags ~ /e/ { if (status + 0 >= 500) text[texts++ % ${TEXT_LINES}] = $0; next }
-  {
-    path = section(); time = "-";
-    if (!(path in paths)) { if (pathCount++ < ${PATHS_MAX}) paths[path]; else path = "/*" }
-    if (status + 0 < 300 || status + 0 == 304) status = seconds + 0 >= ${SLOW_SECONDS} ? "slow" : "ok";
-    if (flags ~ /d/ && match($0, /^1[0-9][0-9][0-9]+\.|"ts": ?1[0-9]+|[0-9]+\/[A-Z][a-z][a-z]\/[0-9]+:[0-9:]+|2[0-9-]+T[0-9:]+/)) {
-      time = found(); gsub(/"ts": ?|\./, "", time); sub(/[0-4]$/, "0", time); sub(/[5-9]$/, "5", time);
-      $0 = substr($0, RSTART + RLENGTH, 20); sub(/^\.[0-9]+/, ""); sub(/^ /, "");
-      if (match($0, /^(Z|[+-][0-9][0-9]:?[0-9][0-9])/)) time = time "," found();
-    }
-    requests[time " " path " " status]++;
-  }
-  END {
-    for (key in requests) print "requests", key, requests[key];
-    if (flags !~ /h/ || flags ~ /e/) for (at = texts > ${TEXT_LINES} ? texts - ${TEXT_LINES} : 0; at < texts; at++)
-      print "text", substr(text[at % ${TEXT_LINES}], 1, ${LINE_CHARS});
-    print "read", bytes + 0, texts + 0;
-  }`;
-
-const oneLine = (code: string): string =>
-  code
-    .split('\n')
-    .map((line) => line.trim())
-    .filter((line) => line !== '' && !line.startsWith('#'))
-    .join(' ');
-
-/** Takes five arguments for each range. The filter share/plasmatop-read-only knows this script by its hash. */
-export const READ_SCRIPT = oneLine(`
-  while [ $# -ge 5 ]; do
+/**
+ * Takes the table of layouts, and then six arguments for each range. The filter share/plasmatop-read-only knows this
+ * script by its hash.
+ */
+export const READ_SCRIPT = asOneLine(`
+  table=$1 zone=$(date +%z); shift;
+  while [ $# -ge 6 ]; do
     echo ${marker('range')};
     case $1 in
       /*) dd "if=$1" iflag=skip_bytes,count_bytes "skip=$2" "count=$4" bs=65536 status=none ;;
       *) journalctl -q -r -o short-unix -u "$1" --since "@$2" --until "@$3" | head -c "$4" ;;
-    esac | LC_ALL=C awk -v "limit=$4" -v "flags=$5" -v "console=\${SSH_CLIENT%% *}" '${PROGRAM}';
-    shift 5;
+    esac | LC_ALL=C awk -v "limit=$4" -v "flags=$5" -v "table=$table" -v "layouts=$6" -v "zone=$zone"
+      -v "console=\${SSH_CLIENT%% *}" '${awkPrograms()['count-requests']}';
+    shift 6;
   done`);
 
 const KILL_AFTER_S = 5;
 
-/** The command that reads the ranges. The caller has checked that each source is a plain path or name. */
-export const readCommand = (ranges: readonly Range[]): Command => [
-  ...killedAfter(KILL_AFTER_S, 'sh', '-c', READ_SCRIPT, 'sh'),
-  ...ranges.flatMap(({ source, from, until = 0, bytes, isMidLine, isDated, hidesText, showsFailures }) => {
-    const flags = `_${isMidLine ? 'm' : ''}${isDated ? 'd' : ''}${hidesText ? 'h' : ''}${showsFailures ? 'e' : ''}`;
-    return [source, `${from}`, `${until}`, `${bytes}`, flags];
-  }),
-];
+const formatsOf = ({ formats = [] }: Range): readonly LogFormat[] => [...formats, ...defaultFormats()];
 
-/**
- * The middle of the interval that begins at `1798566580`, `29/Dec/2026:17:49:40,+0100` or `2026-12-29T17:49:40`, in ms;
- * NaN for any other text. `nodeZone`, such as `+0100`, applies to a time without a zone.
- */
-export const loggedMsOf = (text: string, nodeZone: string): number => {
-  const [time = '', zone = nodeZone] = text.split(',');
-  const date = time.includes('/') ? `${time.replace(':', ' ')} ${zone}` : `${time}${zone}`;
-  if (time === '-') return Number.NaN;
-  return (/^\d{10}$/u.test(time) ? Number(time) * 1000 : Date.parse(date)) + INTERVAL_MS / 2;
+const flagsOf = ({ source, isMidLine, isDated, hidesText, showsFailures }: Range): string => {
+  const flags = { m: isMidLine, d: isDated, h: hidesText, e: showsFailures, j: !source.startsWith('/') };
+  return `_${Object.entries(flags)
+    .flatMap(([letter, isSet]) => (isSet ? letter : []))
+    .join('')}`;
 };
 
-const REQUESTS = /^requests (\S{1,40}) (\/[\w./*-]{0,100}) (ok|slow|[345]\d\d) (\d{1,9})$/u;
+/** The command that reads the ranges. The caller has checked that each source is a plain path or name. */
+export const readCommand = (ranges: readonly Range[]): Command => {
+  const table = [...new Set(ranges.flatMap(formatsOf).map(({ layout }) => layout))];
+  const argumentsOf = (range: Range): readonly string[] => {
+    const { source, from, until = 0, bytes } = range;
+    const layouts = formatsOf(range).map(({ layout }) => table.indexOf(layout));
+    return [source, `${from}`, `${until}`, `${bytes}`, flagsOf(range), layouts.join(':')];
+  };
+  const script = killedAfter(KILL_AFTER_S, 'sh', '-c', READ_SCRIPT, 'sh');
+  return [...script, table.join('+') || '-', ...ranges.flatMap(argumentsOf)];
+};
 
-/** Parses the output of `readCommand`, with one element for each range; undefined for a range that was cut off. */
-export const parseRanges = (stdout: string): readonly (RangeContent | undefined)[] =>
-  splitAtMarkers(stdout, ['range'])
-    .slice(1)
-    .map(({ lines }) => {
-      const [, bytes, textCount] = /^read (\d{1,9}) (\d{1,9})$/u.exec(lines.findLast(Boolean) ?? '') ?? [];
-      if (bytes === undefined) return undefined;
-      const requests = lines.flatMap((line) => {
-        const [, time = '', path, outcome = '', count] = REQUESTS.exec(line) ?? [];
-        return path === undefined ? [] : { path, outcome, count: Number(count), time };
-      });
-      const text = lines.flatMap((line) => (line.startsWith('text ') ? line.slice('text '.length) : []));
-      return { bytes: Number(bytes), textCount: Number(textCount), text, requests };
-    });
+const REQUESTS =
+  /^requests (\d{1,10}) (\d{1,4}) (\/[\w./*-]{0,100}) (\d{1,3}) ([\w-]{1,2}) (path|log|-) (\d{1,9}) (\d{1,12}|-)$/u;
+const SUMMARY = /^read (\d{1,9}) (\d{1,9}) (\d{1,9}) (\d{1,9}) (\d{1,10})$/u;
+const OTHERS_SERVED = { path: 'same-path', log: 'other-paths' } as const;
+
+/** Parses one line of counts, and classifies its requests by the rules of their format. */
+const parseCounts = (line: string, formats: readonly LogFormat[]) => {
+  const [, seconds, layout, path, status, flags = '', clients, count, mean] = REQUESTS.exec(line) ?? [];
+  if (path === undefined) return [];
+  const meanMs = mean === '-' ? undefined : Number(mean);
+  const { outcomes = [] } = formats[Number(layout) - 1] ?? {};
+  return {
+    result: classify({ status: Number(status), flags, ms: meanMs }, outcomes),
+    path,
+    count: Number(count),
+    meanMs,
+    loggedMs: Number(seconds) && Number(seconds) * 1000 + INTERVAL_MS / 2,
+    othersServed: clients === 'path' || clients === 'log' ? OTHERS_SERVED[clients] : undefined,
+  };
+};
+
+const parseRange = (lines: Lines, range: Range): RangeContent | undefined => {
+  const [bytes, textCount = 0, parsed = 0, unparsed = 0, lastSeconds = 0] =
+    SUMMARY.exec(lines.findLast(Boolean) ?? '')
+      ?.slice(1)
+      .map(Number) ?? [];
+  if (bytes === undefined) return undefined;
+  const formats = formatsOf(range);
+  const counts = lines.flatMap((line) => parseCounts(line, formats));
+  const unknown = counts.flatMap(({ result, count }) =>
+    result.kind === 'unknown' ? { ...result, count } : [],
+  );
+  const unknownCount = unknown.reduce((sum, { count }) => sum + count, 0);
+  return {
+    bytes,
+    textCount,
+    text: lines.flatMap((line) => (line.startsWith('text ') ? line.slice('text '.length) : [])),
+    requests: counts.flatMap(({ result, ...rest }) =>
+      result.kind === 'counted' ? { ...rest, outcome: result.outcome } : [],
+    ),
+    understood: Math.max(0, parsed - unknownCount),
+    unknown: unparsed + unknownCount,
+    unknownBy: unknown.find(({ rule }) => rule)?.rule,
+    lastLineMs: lastSeconds * 1000,
+  };
+};
+
+/** Parses the output of `readCommand(ranges)`, with one element for each range; undefined for a range that was cut off. */
+export const parseRanges = (
+  stdout: string,
+  ranges: readonly Range[],
+): readonly (RangeContent | undefined)[] => {
+  const [, ...sections] = splitAtMarkers(stdout, ['range']);
+  return ranges.map((range, at) => parseRange(sections[at]?.lines ?? [], range));
+};

@@ -13,7 +13,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { remoteCommand } from '../../../src/model/text/shell-quote.ts';
-import { hintCommands, listCommand } from '../../../src/observe/files/finder.ts';
+import { hintCommands } from '../../../src/observe/files/finder.ts';
+import { ANY_DAYS, listCommand } from '../../../src/observe/files/listing.ts';
 import { readCommand } from '../../../src/observe/files/read-ranges.ts';
 import { LISTENERS_PARTS } from '../../../src/observe/poll/quiet-ports.ts';
 import { configurationCommand } from '../../../src/observe/servers/read-configuration.ts';
@@ -182,7 +183,8 @@ describe('the forced command', () => {
     ['the programs and sockets of units', partsLine(CONTENTS_PARTS), /ran ps/],
     ['the work that a reboot would interrupt', partsLine(SHUTDOWN_PARTS), /\/proc\/locks,\d/],
     ['the accounts that linger', partsLine(ACCOUNTS_PARTS), /ran id -un/],
-    ['its log files', remoteCommand(listCommand(['/var/log'], '3')), /^/],
+    ['its log files', remoteCommand(listCommand(['/var/log'], 3)), /^/],
+    ['a named log file', remoteCommand(listCommand(['/var/log/'], 0, ANY_DAYS)), /^/],
     ['the settings that name them', partsLine({ all: hintCommands(['/etc/nginx']) }), /plasmatop:end/],
     ['the counting of requests', counting('/var/log/none.log'), /plasmatop:range\nread 0 0/],
     ['its accept queues', remoteCommand(QUEUES_COMMAND), /ran ss/],
@@ -254,6 +256,17 @@ describe('the forced command', () => {
       parts: [{ path: at('gone'), role: 'program' }],
       isProgramMissing: true,
     });
+  });
+
+  it('lists files only below /var/log, and only with the known options', async () => {
+    const listing = (...starts: readonly string[]): string => remoteCommand(listCommand(starts, 1));
+    const lines = [
+      listing('/var/log', '/etc'),
+      listing('/var/log/../../etc'),
+      listing('/var/log', '-ls'),
+      `${listing('/var/log')} -ls`,
+    ];
+    for (const line of lines) expect(await sent(line)).toEqual({ code: 126, said: '' });
   });
 
   it('counts requests only with the known script, and only below /var/log', async () => {

@@ -124,7 +124,7 @@ describe('failing requests', () => {
   it.each([
     [{ standing: 'extra' }, 0.8, 'anomaly'],
     [{ standing: 'extra' }, 0.1, 'notice'],
-    [{ standing: 'always', outcome: '499' }, 0.4, 'notice'],
+    [{ standing: 'always', outcome: 'abandoned' }, 0.4, 'notice'],
   ] as const)('that are %j, at a share of %d, have the role %s', (more, failedShare, role) => {
     const { findings } = judgedWith([traffic('node02', { failedShare, failures: [failure(more)] })]);
     expect(findings).toMatchObject([{ kind: 'server-errors', role }]);

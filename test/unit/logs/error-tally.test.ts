@@ -142,6 +142,7 @@ test.each([
 test.each([
   '{"level":30,"msg":"retried 3 failed uploads"}',
   '[error] 58#58: *4 open() "/srv/old.js" failed (2: No such file or directory), client: 192.0.2.7',
+  '[error] 58#58: *9 limiting requests, excess: 5.210 by zone "each", client: 192.0.2.7',
   'INFO the report of ERROR rates was sent',
   '{"request":"GET /search?q=error HTTP/2.0","status":200}',
   "[7] shop@shop STATEMENT:  select * from mails where state = 'failed'",

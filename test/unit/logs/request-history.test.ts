@@ -82,7 +82,7 @@ describe('server errors', () => {
     const alarms = Array.from({ length: 1440 }, (_, turn) => {
       const requests = Array.from({ length: 50 }, (_, at) => ({
         path: `/${at % 10}`,
-        outcome: fails() ? '499' : 'ok',
+        outcome: fails() ? 'abandoned' : 'ok',
         count: 1,
       }));
       addRequests(history, START + turn * INTERVAL_MS, requests);
@@ -101,7 +101,9 @@ describe('server errors', () => {
     const isSurprising = (...phases: readonly Phase[]) =>
       trafficAfter(...phases).failures.some((one) => one.isSurprising);
     expect(isSurprising(HEALTHY, [1, { '/ 502': 10 }])).toBe(true);
-    expect(isSurprising([200, { '/ ok': 19, '/ 499': 1 }], [1, { '/ ok': 8, '/ 499': 5 }])).toBe(false);
+    expect(isSurprising([200, { '/ ok': 19, '/ abandoned': 1 }], [1, { '/ ok': 8, '/ abandoned': 5 }])).toBe(
+      false,
+    );
   });
 
   it('are found at one request in ten', () => {
@@ -136,6 +138,16 @@ describe('rejections', () => {
   it.each(['403', '404', '429', 'slow'])('are new if %s takes the place of the successes', (outcome) => {
     const rejected = { '/ ok': 10, [`/checkout ${outcome}`]: 4 };
     expect(failuresAfter(HEALTHY, [3, rejected])).toEqual([`/checkout ${outcome} new`]);
+  });
+
+  it('are no fault for a few declined payments, but are for very many', () => {
+    const declined = { '/ ok': 10, '/checkout 402': 4 };
+    expect(isNewAfter(HEALTHY, [6, declined])).toBe(false);
+    expect(isNewAfter(HEALTHY, [30, declined])).toBe(true);
+  });
+
+  it('are harmless for a path that has only been redirected before', () => {
+    expect(isNewAfter([12, { ...USUAL, '/go 301': 15 }], [12, { ...USUAL, '/go 404': 15 }])).toBe(false);
   });
 
   it('are harmless if no successes were due, as when a scanner comes at night', () => {

@@ -1,6 +1,6 @@
 /** Runs the real commands for log files on this host, with a temporary folder in place of /var/log and /etc. */
 import { spawnSync } from 'node:child_process';
-import { appendFileSync, mkdirSync, mkdtempSync, renameSync, rmSync, truncateSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, renameSync, rmSync, truncateSync, utimesSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -33,7 +33,9 @@ const fakeNode = (files: Readonly<Record<string, string>>, edit = (out: string) 
       encoding: 'utf8',
       maxBuffer: 2 ** 24,
     });
-    const out = stdout.replaceAll(` ${userInfo().username} ${root}`, ' www-data ').replaceAll(root, '');
+    const out = stdout
+      .replaceAll(new RegExp(`(?<=\\d{4} )${userInfo().username} `, 'gu'), 'www-data ')
+      .replaceAll(root, '');
     return { ok: true, exitCode: status, stdout: edit(out), stderr, truncated: false };
   };
   const link = {
@@ -54,6 +56,7 @@ test('finds files by name, setting, logrotate, account and topology, and no othe
     '/var/log/nginx/error.log': 'nginx.service',
     '/srv/site/visits.txt': 'nginx.service',
     '/srv/out/stdout.txt': 'shop.service',
+    '/srv/option/visits.txt': 'shop.service',
     '/srv/rotated/a.log': 'shop.service',
     '/var/log/larkspur/app.log': 'shop.service',
     '/srv/given/a.log': 'nginx.service',
@@ -68,8 +71,9 @@ test('finds files by name, setting, logrotate, account and topology, and no othe
   const { shell } = fakeNode({
     ...Object.fromEntries([...Object.keys(expected), ...others].map((path) => [path, 'x\n'])),
     '/etc/nginx/nginx.conf':
-      'user www-data;\n\taccess_log /srv/site/visits.txt main;\n# error_log /srv/old/a.log;\n',
-    '/etc/systemd/system/shop.service': 'User=www-data\nExecStart=/bin/shop --user x --env /srv/secret.env\n',
+      'user www-data;\n\terror_log /srv/site/visits.txt;\n# error_log /srv/old/a.log;\n',
+    '/etc/systemd/system/shop.service':
+      'User=www-data\nExecStart=/bin/shop --user x --env /srv/secret.env --access-logfile /srv/option/visits.txt\n',
     '/etc/systemd/system/shop.service.d/log.conf': 'StandardOutput=append:/srv/out/stdout.txt\n',
     '/etc/logrotate.d/shop': '/srv/rotated/*.log {\n  postrotate\n    /srv/secret.env\n  endscript\n}\n',
   });
@@ -130,7 +134,7 @@ test('reads and searches only the end of a file of 5 GB, and searches access log
 });
 
 test('names a file that a search could not read', async () => {
-  const { shell } = fakeNode({ '/var/log/shop.log': 'needle\n' }, (out) => out.replace('readable\n', ''));
+  const { shell } = fakeNode({ '/var/log/shop.log': 'needle\n' }, (out) => out.replace('readable\0', ''));
   expect(await searchFiles(shell, OWNERS, 'needle', ASK)).toMatchObject({ unreadable: '/var/log/shop.log' });
 });
 
@@ -180,7 +184,9 @@ test('does not call an error new that the rotated file has, too', async () => {
 
 test('reports unreadable files as one blind spot with a remedy', async () => {
   const files = { '/var/log/iam/a.log': 'x\n', '/var/log/iam/a.log.1': 'x\n', '/var/log/iam/b.log': 'x\n' };
-  const node = fakeNode(files, (out) => out.replaceAll('readable\n', ''));
+  const node = fakeNode(files, (out) =>
+    out.replaceAll('readable\0', '').replaceAll(/ \S+ 644 /gu, ' adm 640 '),
+  );
   await collect(node);
   expect(node.blind).toMatchObject([
     { subject: 'iam/a.log and other logs', remedy: expect.stringContaining('adm') },
@@ -190,6 +196,7 @@ test('reports unreadable files as one blind spot with a remedy', async () => {
 test('spreads the requests of a gap between two readings over their own times', async () => {
   const request = (agoS: number): string => `x - - ${logged(agoS, '"GET /cart HTTP/1.1" 200 5')}`;
   const node = fakeNode({ '/var/log/iam/access.log': request(700) });
+  utimesSync(`${node.root}/var/log/iam/access.log`, new Date(), new Date(Date.now() - 700_000));
   let gapMs = 600_000;
   const read = collectorOn(
     logFilesCollector,
@@ -209,7 +216,7 @@ test('spreads the requests of a gap between two readings over their own times', 
 test('reports an access log of an unknown format, but not a malformed request in a known one', async () => {
   const line = (rest: string): string => `203.0.113.9 [05/Jan/2026:11:00:07 +0100] ${rest}\n`;
   const node = fakeNode({
-    '/var/log/iam/odd-access.log': line('GET /cart 502 157'),
+    '/var/log/iam/odd-access.log': line('GET /cart 502 157').repeat(3),
     '/var/log/iam/access.log': line('"GET / HTTP/1.1" 200 5') + line('"" 400 0'),
   });
   await collect(node);

@@ -1,44 +1,16 @@
-/** Runs the script that counts requests on real files, with the machine's shell and awk. */
+/** Runs the script that counts requests on real files, under mawk, gawk and busybox. */
 
-import { execFileSync } from 'node:child_process';
-import { appendFileSync, mkdtempSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
-import { remoteCommand } from '../../../../src/model/text/shell-quote.ts';
-import { RANGE_BYTES, rangesToRead } from '../../../../src/observe/files/follow.ts';
-import {
-  loggedMsOf,
-  parseRanges,
-  type Range,
-  readCommand,
-} from '../../../../src/observe/files/read-ranges.ts';
-
-const CONSOLE = '192.0.2.1';
-
-const fileWith = (content: string | Buffer): string => {
-  const folder = mkdtempSync(join(tmpdir(), 'plasmatop-log-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  writeFileSync(join(folder, 'web.log'), content);
-  return join(folder, 'web.log');
-};
-
-const outputOf = (ranges: readonly Range[]): string =>
-  execFileSync('sh', ['-c', remoteCommand(readCommand(ranges))], {
-    encoding: 'utf8',
-    stdio: 'pipe',
-    env: { PATH: process.env.PATH, SSH_CLIENT: `${CONSOLE} 50000 22` },
-  });
-
-const read = (content: string | Buffer, range: Partial<Range> = {}) =>
-  parseRanges(
-    outputOf([{ source: fileWith(content), from: 0, bytes: Buffer.byteLength(content), ...range }]),
-  )[0];
+import { appendFileSync, statSync, truncateSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { type LogFile, RANGE_BYTES, rangesToRead } from '../../../../src/observe/files/follow.ts';
+import { configuredFormats } from '../../../../src/observe/files/log-formats.ts';
+import { parseRanges } from '../../../../src/observe/files/read-ranges.ts';
+import { CONSOLE, fileWith, outputOf, readLog } from '../../../helpers/count-requests.ts';
 
 const combined = (target: string, status: number, rest = '"-" "Mozilla/5.0"'): string =>
   `203.0.113.9 - - [05/Jan/2026:11:00:07 +0100] "GET ${target} HTTP/1.1" ${status} 512 ${rest}\n`;
 const haproxy = (client: string, timers: string, status: number, target: string): string =>
-  `1767607207.123456 web1 haproxy[7]: ${client}:4711 [05/Jan/2026:10:00:07.120] www~ web/web1 ${timers} ${status} 512 - - ---- 1/1/0/0/0 0/0 "GET ${target} HTTP/2.0"\n`;
+  `1767607207.123456 web1 haproxy[7]: ${client}:4711 [05/Jan/2026:05:00:07.120] www~ web/web1 ${timers} ${status} 512 - - ---- 1/1/0/0/0 0/0 "GET ${target} HTTP/2.0"\n`;
 
 describe('the formats of access logs', () => {
   it.each([
@@ -53,10 +25,10 @@ describe('the formats of access logs', () => {
     ['combined with a time', combined('/search', 200, '"-" "curl" rt=7.5'), '/search', 'slow'],
     ['HAProxy', haproxy('203.0.113.9', '0/0/1/2/3', 503, 'https://shop.example/cart'), '/cart', '503'],
     ['HAProxy, slow', haproxy('203.0.113.9', '0/0/1/9000/9001', 200, '/cart'), '/cart', 'slow'],
-    ['HAProxy, aborted', haproxy('203.0.113.9', '0/0/1/-1/9001', -1, '/cart'), '/cart', '499'],
+    ['HAProxy, aborted', haproxy('203.0.113.9', '0/0/1/-1/9001', -1, '/cart'), '/cart', 'abandoned'],
     [
       'Caddy',
-      '{"level":"error","ts":1767607207.5,"request":{"remote_ip":"203.0.113.9","uri":"/pay?x=1"},"duration":0.1,"status":502}\n',
+      '{"level":"error","ts":1767607207.5,"logger":"http.log.access","request":{"remote_ip":"203.0.113.9","uri":"/pay?x=1"},"duration":0.1,"status":502}\n',
       '/pay',
       '502',
     ],
@@ -66,30 +38,124 @@ describe('the formats of access logs', () => {
       '/api/v1/orders/*',
       '404',
     ],
+    [
+      'pairs',
+      'time=2026-01-05T11:00:07+01:00 agent="x status=200 " request="GET /cart?mail=a HTTP/1.1" status=502\n',
+      '/cart',
+      '502',
+    ],
+    [
+      'Envoy',
+      '{"start_time":"2026-01-05T10:00:07.1Z","path":"/cart?mail=a","response_code":503}\n',
+      '/cart',
+      '503',
+    ],
+    [
+      'JSON with a duration of an unknown unit',
+      '{"ts":1767607207123,"path":"/cart","status":200,"duration":41.27}\n',
+      '/cart',
+      'ok',
+    ],
+    [
+      'combined with a number of an unknown meaning',
+      combined('/cart', 200, '"-" "curl" 9.004'),
+      '/cart',
+      'ok',
+    ],
+    [
+      'combined, with a request in the user agent',
+      combined('/cart', 200, String.raw`"-" "\" \"GET /a HTTP/1.1\" 500 1"`),
+      '/cart',
+      'ok',
+    ],
   ])('include %s', (_, line, path, outcome) => {
-    const content = read(line.repeat(2), { isDated: true });
+    const content = readLog(line.repeat(2), { isDated: true });
     expect(content).toMatchObject({ requests: [{ path, outcome, count: 2 }], text: [] });
-    // Each of these lines has its own zone, or none is needed.
-    expect(loggedMsOf(content?.requests[0]?.time ?? '', '-0500')).toBe(
-      Date.parse('2026-01-05T10:00:07.500Z'),
-    );
+    expect(content?.requests[0]?.loggedMs).toBe(Date.parse('2026-01-05T10:00:07.500Z'));
   });
 
   it("do not include the text of a malformed request that resembles HAProxy's format", () => {
     const line = combined('/cart', 400).replace('HTTP/1.1', '0/0/0/0/0 503 x');
-    expect(read(line)).toMatchObject({ requests: [], text: [] });
+    expect(readLog(line)).toMatchObject({ requests: [{ outcome: '400' }], text: [] });
   });
 
   it('do not include a format in which the size follows the request', () => {
     const line = '203.0.113.9 [05/Jan/2026:11:00:07 +0100] 502 "GET /cart HTTP/1.1" 157 "-"\n';
-    expect(read(line, { hidesText: true })).toMatchObject({ requests: [], text: [], textCount: 1 });
+    expect(readLog(line, { hidesText: true })).toMatchObject({ requests: [], text: [], unknown: 1 });
   });
 
   it('do not include an error that quotes a request', () => {
     const error =
       '[error] 7#7: *1 connect() failed, request: "GET /cart HTTP/1.1", upstream: "http://app/cart"';
-    expect(read(`${error}\n`)).toMatchObject({ requests: [], text: [error] });
+    expect(readLog(`${error}\n`)).toMatchObject({ requests: [], text: [error] });
   });
+});
+
+describe('a format from a configuration', () => {
+  const AGENT = 'Mozilla/5.0 (X11; 200 0.001) x';
+  it.each([
+    ['nginx', '$request $status $request_time', 'GET /cart HTTP/1.1 500 9.004', 9004],
+    ['nginx', '$uri $http_user_agent $status $request_time', `/cart ${AGENT} 500 9.004`, 9004],
+    [
+      'nginx',
+      '$host$request_uri|$status|$upstream_response_time',
+      'shop.example/cart?a|500|9.004, 0.001',
+      9004,
+    ],
+    [
+      'nginx',
+      '$upstream_addr $upstream_status $status $uri',
+      '10.0.0.1:80, 10.0.0.2:80 502, 200 500 /cart',
+      undefined,
+    ],
+    ['nginx', '"$request" $body_bytes_sent $status $request_id', '"GET /cart HTTP/1.1" 200 500 ', undefined],
+    [
+      'nginx',
+      '{"agent":"$http_user_agent","s":$status,"u":"$uri"}',
+      String.raw`{"agent":"\",\"s\":200\\","s":500,"u":"/cart"}`,
+      undefined,
+    ],
+    ['apache', String.raw`%s\t%>s\t%U%q\t%Dus`, '200\t500\t/cart?a\t9004000us', 9004],
+    [
+      'apache',
+      '%{%d %b %Y %T}t %T/%{ms}T %>s %r',
+      '05 Jan 2026 10:00:07 9/9004 500 GET /cart HTTP/1.1',
+      9004,
+    ],
+    ['haproxy', '%ci:%cp %ST %hr %hs %Ta %{+Q}r', '2001:db8::1:4711 500 9004 "GET /cart HTTP/1.1"', 9004],
+    [
+      'haproxy',
+      '%ci:%cp %ST %hr %hs %Ta %{+Q}r',
+      `192.0.2.7:4711 500 {${AGENT}} 9004 "GET /cart HTTP/1.1"`,
+      9004,
+    ],
+  ] as const)('gives the status and the duration for %s: %s', (syntax, format, line, meanMs) => {
+    const content = readLog(`${line}\n`, { formats: configuredFormats(syntax, format) });
+    expect(content?.requests).toMatchObject([{ path: '/cart', outcome: '500', meanMs }]);
+  });
+
+  it.each([
+    ['a WebSocket', '101 60.002'],
+    ['a client that left at once', '499 0.050'],
+  ])('counts %s neither as a success nor as a failure', (_, line) => {
+    const formats = configuredFormats('nginx', '$uri $status $request_time');
+    expect(readLog(`/chat ${line}\n`, { formats })).toMatchObject({
+      requests: [],
+      understood: 1,
+      unknown: 0,
+    });
+  });
+});
+
+it('keeps a request of an unknown format on the node, whatever its file is called', () => {
+  const lines = [
+    '203.0.113.9 | 502 | GET /cart?mail=ada@example.org',
+    '{"level":"info","request":{"remote_ip":"203.0.113.9","uri":"/cart?mail=ada@example.org"},"status":0}',
+    'http 2026-01-05T10:00:07Z 203.0.113.9:4711 200 "GET http://shop.example/?mail=ada@example.org HTTP/1.1"',
+  ];
+  const text = `${lines.join('\n')}\n`;
+  expect(outputOf([{ source: fileWith(text), from: 0, bytes: text.length }])).not.toMatch(/203\.0|ada/u);
+  expect(readLog(text)).toMatchObject({ requests: [], unknown: 3 });
 });
 
 it('leaves out the requests of the console and of other monitors', () => {
@@ -101,7 +167,7 @@ it('leaves out the requests of the console and of other monitors', () => {
     haproxy('127.0.0.1', '0/0/0/0/0', 200, '/haproxy?stats;csv').replace('web/web1', 'stats/<STATS>'),
     combined('/health-insurance', 200),
   ];
-  expect(read(lines.join(''))?.requests).toMatchObject([{ path: '/health-insurance', count: 1 }]);
+  expect(readLog(lines.join(''))?.requests).toMatchObject([{ path: '/health-insurance', count: 1 }]);
 });
 
 it('keeps client addresses, query strings and ids on the node', () => {
@@ -111,22 +177,23 @@ it('keeps client addresses, query strings and ids on the node', () => {
     combined('/9f3e21c4', 200),
     '203.0.113.9 - - [05/Jan/2026:10:00:07 +0100] "not a request?token=hush" 400 157 "-" "-"\n',
   ].join('');
-  const output = outputOf([{ source: fileWith(lines), from: 0, bytes: lines.length }]);
+  const ranges = [{ source: fileWith(lines), from: 0, bytes: lines.length }];
+  const output = outputOf(ranges);
   expect(output).not.toMatch(/203\.0|hush|a81f3c|ada|9f3e/u);
   expect(
-    parseRanges(output)[0]
+    parseRanges(output, ranges)[0]
       ?.requests.map(({ path }) => path)
       .toSorted(),
   ).toEqual(['/*', '/reset/*', '/users/*']);
 });
 
 it('counts the lines of an unknown format without passing them on, if asked to', () => {
-  expect(read('203.0.113.9|/cart|500\n', { hidesText: true })).toMatchObject({ text: [], textCount: 1 });
+  expect(readLog('203.0.113.9|/cart|500\n', { hidesText: true })).toMatchObject({ text: [], unknown: 1 });
 });
 
 it('reads only complete lines', () => {
   const line = combined('/cart', 200);
-  expect(read(line.slice(9) + line + line.slice(0, 80), { isMidLine: true })).toMatchObject({
+  expect(readLog(line.slice(9) + line + line.slice(0, 80), { isMidLine: true })).toMatchObject({
     bytes: 2 * line.length - 9,
     requests: [{ count: 1 }],
   });
@@ -136,7 +203,8 @@ it('reads on after binary data, and after a file that has been deleted', () => {
   const junk = Buffer.from(Array.from({ length: 100_000 }, (_, at) => (at * 131) % 256));
   const source = fileWith(Buffer.concat([junk, Buffer.from(`\nplasmatop:range\n${combined('/cart', 500)}`)]));
   const range = { source, from: 0, bytes: statSync(source).size };
-  expect(parseRanges(outputOf([{ ...range, source: `${source}.gone` }, range]))).toMatchObject([
+  const ranges = [{ ...range, source: `${source}.gone` }, range];
+  expect(parseRanges(outputOf(ranges, ['mawk']), ranges)).toMatchObject([
     { bytes: 0, requests: [] },
     { bytes: range.bytes, requests: [{ path: '/cart', outcome: '500' }] },
   ]);
@@ -148,20 +216,12 @@ it('reads a bounded part of a log of 5 GB, with a bounded number of paths', () =
   const name = (at: number): string =>
     at.toString(26).replaceAll(/\d/gu, (digit) => 'qrstuvwxyz'[Number(digit)] ?? '');
   appendFileSync(path, Array.from({ length: 25_000 }, (_, at) => combined(`/page${name(at)}`, 200)).join(''));
-  const file = {
-    id: '1:1',
-    path,
-    unit: 'web.service',
-    bytes: statSync(path).size,
-    writtenMs: 0,
-    zone: '+0000',
-    isReadable: true,
-  };
+  const file = { id: '1:1', path, bytes: statSync(path).size, isReadable: true } as LogFile;
   const ranges = rangesToRead([file], undefined);
-  const output = outputOf(ranges);
+  const output = outputOf(ranges, ['mawk']);
   expect(ranges.reduce((sum, { bytes }) => sum + bytes, 0)).toBeLessThan(2 * RANGE_BYTES);
   expect(output.length).toBeLessThan(20_000);
-  const counted = parseRanges(output)
+  const counted = parseRanges(output, ranges)
     .at(-1)
     ?.requests.reduce((sum, { count }) => sum + count, 0);
   expect(counted).toBeGreaterThan(5000);

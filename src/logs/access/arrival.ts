@@ -1,0 +1,51 @@
+/**
+ * Dates the requests of a reading on our clock. A log has a clock of its own: a server may hold lines in a buffer, date
+ * them by the start of the request, or write them in another time zone. Pure.
+ */
+
+import { INTERVAL_MS } from '../request-history.ts';
+
+/** All times are ms. Those of the log are on the node's wall clock, and 0 where a line has none. */
+export type Reading = {
+  /** `new`: written since the last reading. `latest`: the end of a log at its first reading. `past`: an older sample. */
+  readonly age: 'new' | 'latest' | 'past';
+  /** The times of the requests, and of the last line if that is a request. */
+  readonly loggedMs: readonly number[];
+  readonly lastLineMs: number;
+  /** When the file was last written; absent for the journal, whose times are those of the writing. */
+  readonly writtenMs?: number | undefined;
+  /** The time of this reading on the node's wall clock and on ours, and of the reading before on ours. */
+  readonly nodeNowMs: number;
+  readonly nowMs: number;
+  readonly previousMs: number;
+};
+
+/** New lines that are no older than this are simply dated by their arrival. */
+const FRESH_MS = 3 * INTERVAL_MS;
+/** A longer delay would keep a failure on the screen long after its end. */
+export const DELAY_MAX_MS = 300_000;
+
+/**
+ * Returns the function that converts the time of a line to our clock, where 0 means "at an unknown time in the past",
+ * and how long after its request the oldest line has appeared in the log.
+ */
+export const arrivalOf = (
+  reading: Reading,
+): { readonly atMsOf: (loggedMs: number) => number; readonly delayMs: number } => {
+  const { age, lastLineMs, writtenMs, nodeNowMs, nowMs, previousMs } = reading;
+  // The last line was written with the file, whatever time it shows.
+  const shiftMs = writtenMs && lastLineMs ? writtenMs - lastLineMs : 0;
+  const ourMs = (loggedMs: number): number =>
+    Math.min(nowMs, Math.round(loggedMs + shiftMs + nowMs - nodeNowMs));
+  const oldestMs = reading.loggedMs.reduce(
+    (oldest, one) => (one ? Math.min(oldest, ourMs(one)) : oldest),
+    nowMs,
+  );
+  if (age === 'new' && nowMs - oldestMs <= FRESH_MS) return { atMsOf: () => nowMs, delayMs: 0 };
+  const undatedMs = age === 'new' ? nowMs : 0;
+  const isLate = age === 'new' && previousMs - oldestMs > INTERVAL_MS;
+  return {
+    atMsOf: (loggedMs) => (loggedMs && age !== 'past' ? ourMs(loggedMs) : undatedMs),
+    delayMs: isLate ? Math.min(DELAY_MAX_MS, previousMs - oldestMs + 2 * INTERVAL_MS) : 0,
+  };
+};

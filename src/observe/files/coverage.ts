@@ -1,0 +1,265 @@
+/**
+ * Compares the logs that should be visible on a node with those that are read. Each log that is named, and the requests
+ * of each web server, are either observed or a blind spot with a reason and a remedy. Pure.
+ */
+
+import { hasStatus } from '../../logs/access/layout.ts';
+import { parseFormat } from '../../logs/access/notations.ts';
+import type { OutcomeRule } from '../../logs/access/outcome.ts';
+import type { AccessLogSetting } from '../../model/server-configuration.ts';
+import { formatAge } from '../../model/text/durations.ts';
+import type { UnitName } from '../../model/topology.ts';
+import type { ServerConfiguration } from '../servers/types.ts';
+import type { Blindness } from '../systemd/blind-spots.ts';
+import { isPlainPath } from '../systemd/unit-files.ts';
+import { type FoundLogs, isNamedBy } from './finder.ts';
+import { familyOf, type LogFile } from './follow.ts';
+import type { KnownServer } from './log-formats.ts';
+import type { RangeContent } from './read-ranges.ts';
+
+/** What the latest readings have shown about one log, which is a family of files or the journal of a unit. */
+export type LogQuality = {
+  readonly unit: UnitName;
+  /** The numbers of request lines, in which older readings count less. */
+  readonly understood: number;
+  readonly unknown: number;
+  readonly unknownBy?: OutcomeRule | undefined;
+  /** A successful request has been logged at some time. */
+  readonly hasSuccesses: boolean;
+  /** At the last reading, only a sample of the log was read. */
+  readonly isSampled: boolean;
+  /** The last reading was the first, and its lines had no time. Later lines are dated by their arrival. */
+  readonly isUndated: boolean;
+};
+
+/** The weight of the earlier readings when a new one has request lines. */
+const FADING = 0.5;
+/** Any log has a few malformed lines. From this share and number on, they may hide an outage. */
+const MANY_UNKNOWN = { share: 0.1, lines: 3 };
+/** A server that holds its lines for longer than this may hide an outage, ms. */
+const LONG_BUFFER_MS = 60_000;
+
+/** Adds a reading to the quality of its log. */
+export const qualityAfter = (
+  before: LogQuality | undefined,
+  content: RangeContent,
+  reading: Pick<LogQuality, 'unit' | 'isSampled' | 'isUndated'>,
+): LogQuality => {
+  const weight = content.understood + content.unknown > 0 ? FADING : 1;
+  return {
+    ...reading,
+    understood: (before?.understood ?? 0) * weight + content.understood,
+    unknown: (before?.unknown ?? 0) * weight + content.unknown,
+    unknownBy: content.unknown > 0 ? content.unknownBy : before?.unknownBy,
+    hasSuccesses: before?.hasSuccesses === true || content.requests.some(({ outcome }) => outcome === 'ok'),
+  };
+};
+
+/** Whether the log leaves out the successful requests, so that the share of failures cannot be told from it. */
+export const holdsOnlyErrors = (
+  settings: readonly AccessLogSetting[],
+  quality: LogQuality | undefined,
+): boolean =>
+  settings.length > 0 &&
+  settings.every(
+    ({ hasOnlyErrors, isConditional }) => hasOnlyErrors || (isConditional && !quality?.hasSuccesses),
+  );
+
+/** A web server or load balancer that runs on the node. */
+export type RunningServer = {
+  readonly unit: UnitName;
+  readonly title: string;
+  readonly known: KnownServer;
+  readonly configuration: ServerConfiguration | undefined;
+  /** The units that may write its access log: itself, and a separate logger. */
+  readonly writers: readonly UnitName[];
+};
+
+export type Coverage = {
+  readonly found: FoundLogs;
+  readonly servers: readonly RunningServer[];
+  /** By `familyOf` a path, or by the name of a unit for its journal. */
+  readonly qualities: ReadonlyMap<string, LogQuality>;
+};
+
+/** A blind spot. With `unit`, it hides some requests of that unit. */
+export type LogBlindSpot = Blindness & { readonly unit?: UnitName | undefined };
+
+const USE_KNOWN_FORMAT = 'log in the combined format, or as JSON with the fields status and uri';
+
+/** Names the first of several logs. Without a count, the header can merge the subjects of several nodes. */
+const subjectOf = (paths: readonly string[]): string => {
+  const [first = '', second] = [...new Set(paths.map(familyOf))].toSorted();
+  return `${first.replace('/var/log/', '')}${second === undefined ? '' : ' and other logs'}`;
+};
+
+/** The account is not in the group that may read the file, or it could read it. So that remedy is never redundant. */
+const unreadableFiles = ({ files }: FoundLogs): readonly LogBlindSpot[] =>
+  [
+    ...Map.groupBy(
+      files.filter(({ isReadable }) => !isReadable),
+      ({ readerGroup }) => readerGroup,
+    ),
+  ].map(([group, same]) => ({
+    subject: subjectOf(same.map(({ path }) => path)),
+    why: group ? `only the group ${group} may read it` : 'only its owner may read it',
+    remedy: group
+      ? `add the ssh account to the group ${group}`
+      : 'let the ssh account read it; see docs/rights.md',
+  }));
+
+const whyMissing = (path: string, errors: FoundLogs['errors']): Omit<Blindness, 'subject'> => {
+  if (!isPlainPath(path.replaceAll('*', 'x')))
+    return { why: 'its name has unusual characters', remedy: 'rename it' };
+  const [, error = ''] = [...errors].find(([start]) => path.startsWith(start)) ?? [];
+  if (/denied/iu.test(error))
+    return {
+      why: 'the account may not open its folder',
+      remedy: 'let the ssh account read it; see docs/rights.md',
+    };
+  if (/symbolic links/iu.test(error)) return { why: 'its links form a loop', remedy: 'correct the link' };
+  const remedy = 'check the path; if the configuration has changed, reload the service';
+  return { why: error === '' ? 'no such file was written lately' : error.toLowerCase(), remedy };
+};
+
+/** A folder that the account may not open is listed like an unreadable file. */
+const isInClosedFolder = (path: string, { files }: FoundLogs): boolean =>
+  files.some((folder) => path.startsWith(`${folder.path}/`));
+
+/** The named logs that were not found. A server may create its error log only with the first error. */
+const missingFiles = (found: FoundLogs): readonly LogBlindSpot[] =>
+  found.named
+    .filter(({ by, access }) => by === 'topology' || access)
+    .filter(({ path }) => !found.files.some((file) => isNamedBy(path, file.path)) && !isInClosedFolder(path, found))
+    .map(({ path, unit }) => ({ unit, subject: path, ...whyMissing(path, found.errors) }));
+
+/** What the listing itself has skipped. */
+const skippedFiles = ({ oddNames, ownerless, isCut, errors }: FoundLogs): readonly LogBlindSpot[] => {
+  const loop = [...errors].find(([, error]) => /symbolic links/iu.test(error))?.[0];
+  const candidates: readonly (readonly [subject: string | false | undefined, why: string, remedy: string])[] =
+    [
+      [oddNames.length > 0 && subjectOf(oddNames), 'its name has unusual characters', 'rename it'],
+      [loop, 'its links form a loop', 'correct the link'],
+      [ownerless, 'it belongs to no known service', 'name it under logs: in the topology'],
+      [
+        isCut && 'some log files',
+        'only the most recently written ones are read',
+        'name those that matter under logs: in the topology',
+      ],
+    ];
+  return candidates.flatMap(([subject, why, remedy]) => (subject ? { subject, why, remedy } : []));
+};
+
+const whyNotUnderstood = (quality: LogQuality): Omit<Blindness, 'subject'> | undefined => {
+  const { understood, unknown, unknownBy, isUndated } = quality;
+  const isMany = unknown >= MANY_UNKNOWN.share * (understood + unknown) && unknown >= MANY_UNKNOWN.lines;
+  if (isMany && unknownBy?.why) return { why: unknownBy.why, remedy: unknownBy.remedy ?? '' };
+  if (isMany) return { why: 'their format is not known', remedy: USE_KNOWN_FORMAT };
+  if (isUndated)
+    return {
+      why: 'they have no time in a known format',
+      remedy: 'open the console, which counts new lines as they arrive',
+    };
+  return undefined;
+};
+
+const poorLogs = ({ qualities }: Coverage): readonly LogBlindSpot[] =>
+  [...qualities].flatMap(([source, quality]): LogBlindSpot | [] => {
+    const place = source.startsWith('/') ? source : `the journal of ${source}`;
+    const why = whyNotUnderstood(quality);
+    if (why) return { unit: quality.unit, subject: `the requests in ${place}`, ...why };
+    const sample = {
+      why: 'only a sample of a busy log is read',
+      remedy: 'none is needed; a rare failure may be missed',
+    };
+    return quality.isSampled ? { subject: `some lines in ${place}`, ...sample } : [];
+  });
+
+/** Why the requests to which a setting applies are not counted, as far as the setting itself shows that. */
+const whyNotLogged = (
+  setting: AccessLogSetting,
+  server: RunningServer,
+  file: LogFile | undefined,
+  nowMs: number,
+) => {
+  const { destination, format, flushMs = 0 } = setting;
+  const { remedy } = server.known;
+  if (destination.kind === 'off') return { why: 'they are not logged', remedy };
+  if (destination.kind === 'elsewhere')
+    return { why: `they are logged to ${destination.description}`, remedy };
+  const syntax = server.configuration?.syntax;
+  if (format && syntax && !hasStatus(parseFormat(syntax, format)))
+    return { why: 'their log format has no status', remedy: 'add the status to the log format' };
+  const ageMs = nowMs - (file?.writtenMs ?? nowMs);
+  if (Math.min(flushMs, ageMs) <= LONG_BUFFER_MS) return undefined;
+  const time = flushMs === Infinity ? 'until it is full' : `for ${formatAge(flushMs)}`;
+  return {
+    why: `their lines stay in a buffer ${time}`,
+    remedy: 'set flush=5s in nginx, or BufferedLogs Off in Apache',
+  };
+};
+
+/** The settings for logs of HTTP requests. A TCP listener of a load balancer logs only sessions. */
+const requestLogsOf = ({ accessLogs, listeners = [] }: ServerConfiguration): readonly AccessLogSetting[] =>
+  accessLogs.filter(({ site }) => !listeners.some(({ name, mode }) => name === site && mode === 'tcp'));
+
+const settingProblems = (server: RunningServer, { found, qualities }: Coverage): readonly LogBlindSpot[] => {
+  const { unit, title, configuration } = server;
+  const settings = configuration ? requestLogsOf(configuration) : [];
+  const problems = settings.flatMap((setting) => {
+    const { destination, site } = setting;
+    const file = found.files.find(
+      ({ path }) => destination.kind === 'file' && isNamedBy(destination.path, path),
+    );
+    const hasOnlyErrors = holdsOnlyErrors([setting], qualities.get(file ? familyOf(file.path) : unit));
+    const onlyErrors = {
+      why: 'the log shows no successful request, so the share of failures is unknown',
+      remedy: 'log all requests',
+    };
+    const why = whyNotLogged(setting, server, file, found.nowMs) ?? (hasOnlyErrors ? onlyErrors : undefined);
+    return why ? { site, ...why } : [];
+  });
+  // A second log, such as a copy on another host, hides nothing if the same site also has a good one.
+  const countFor = (
+    all: readonly { readonly site?: string | undefined }[],
+    site: string | undefined,
+  ): number => all.filter((one) => one.site === site).length;
+  return problems
+    .filter(({ site }) => countFor(problems, site) === countFor(settings, site))
+    .map(({ site, ...why }) => ({
+      unit,
+      subject: `the requests of ${title}${site ? ` for ${site}` : ''}`,
+      ...why,
+    }));
+};
+
+/** A server's requests count as observed if some were read, or if its configuration names a log that was listed. */
+const isAccountedFor = ({ writers, configuration }: RunningServer, { found, qualities }: Coverage): boolean =>
+  [...qualities.values()].some(
+    ({ unit, understood, unknown }) => writers.includes(unit) && understood + unknown > 0,
+  ) ||
+  found.files.some(({ unit, settings }) => writers.includes(unit) && settings.length > 0) ||
+  found.named.some(({ unit, path, access }) => access && writers.includes(unit) && isInClosedFolder(path, found)) ||
+  // A load balancer may have only TCP listeners.
+  (configuration !== undefined &&
+    requestLogsOf(configuration).length === 0 &&
+    configuration.problems.length === 0);
+
+const serverProblems = (server: RunningServer, coverage: Coverage, others: readonly LogBlindSpot[]) => {
+  const { unit, title, known, configuration } = server;
+  const files = (configuration?.problems ?? []).map(({ path, ...why }) => ({ subject: path, ...why }));
+  const settings = settingProblems(server, coverage);
+  const isExplained = [...others, ...settings].some((spot) => spot.unit === unit);
+  if (isExplained || isAccountedFor(server, coverage)) return [...files, ...settings];
+  const why = 'no readable access log was found';
+  return [...files, { unit, subject: `the requests of ${title}`, why, remedy: known.remedy }];
+};
+
+/** All blind spots of a node's logs, each once. */
+export const logBlindSpots = (coverage: Coverage): readonly LogBlindSpot[] => {
+  const { found, servers } = coverage;
+  const ofLogs = [...missingFiles(found), ...poorLogs(coverage)];
+  const ofServers = servers.flatMap((server) => serverProblems(server, coverage, ofLogs));
+  const all = [...ofServers, ...ofLogs, ...unreadableFiles(found), ...skippedFiles(found)];
+  return [...new Map(all.map((spot) => [spot.subject, spot])).values()];
+};

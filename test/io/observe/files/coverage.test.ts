@@ -1,0 +1,135 @@
+/** Tests that each log that should be visible is read, or is a blind spot with a true reason. */
+
+import { chmodSync, symlinkSync, utimesSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { combinedLine, loggingNode, nginxWith } from '../../../helpers/logging-node.ts';
+
+const ACCESS_LOG = '/var/log/nginx/access.log';
+
+const blindSpotsOf = async (node: ReturnType<typeof loggingNode>): Promise<readonly string[]> =>
+  (await node.read()).blindSpots.map(({ subject, why }) => `${subject}: ${why}`);
+
+it.each([
+  [
+    'is off',
+    'server_name a.example; access_log off;',
+    'the requests of nginx for a.example: they are not logged',
+  ],
+  [
+    'goes to another host',
+    'access_log syslog:server=192.0.2.9;',
+    'they are logged to the syslog server 192.0.2.9',
+  ],
+  [
+    'goes to a syslog that does not listen',
+    'access_log syslog:server=127.0.0.1;',
+    'no readable access log was found',
+  ],
+  ['does not exist', 'access_log /srv/gone.log;', '/srv/gone.log: no such file or directory'],
+  ['has a space in its name', 'access_log "/srv/a b.log";', '/srv/a b.log: its name has unusual characters'],
+  ['has no status', `access_log ${ACCESS_LOG} bare;`, 'their log format has no status'],
+  ['has only errors', `access_log ${ACCESS_LOG} combined if=$failed;`, 'the share of failures is unknown'],
+])('names an access log that %s', async (_, directive, expected) => {
+  const node = loggingNode(nginxWith(directive, `log_format bare '$remote_addr "$request"';`));
+  if (directive.includes(ACCESS_LOG))
+    node.pass(30, (atMs) => node.write(ACCESS_LOG, combinedLine(atMs, '/cart', 500)));
+  expect(await blindSpotsOf(node)).toEqual([expect.stringContaining(expected)]);
+});
+
+it('has no blind spot for a log that is quiet, or that also has a copy on another host', async () => {
+  const node = loggingNode(nginxWith(`access_log ${ACCESS_LOG}; access_log syslog:server=192.0.2.9;`));
+  node.write(ACCESS_LOG, '');
+  utimesSync(node.root + ACCESS_LOG, 1_700_000_000, 1_700_000_000);
+  expect(await blindSpotsOf(node)).toEqual([]);
+});
+
+it('names a buffer without a time limit once it has held lines for long', async () => {
+  const node = loggingNode(nginxWith(`access_log ${ACCESS_LOG} combined buffer=1m;`));
+  node.pass(1, (atMs) => node.write(ACCESS_LOG, combinedLine(atMs, '/cart', 200)));
+  expect(await blindSpotsOf(node)).toEqual([]);
+  node.pass(90, () => {});
+  expect(await blindSpotsOf(node)).toEqual([expect.stringContaining('stay in a buffer until it is full')]);
+});
+
+it.each([
+  ['file', ACCESS_LOG, 'nginx/access.log: only its owner may read it'],
+  ['folder', '/var/log/nginx', 'nginx: only its owner may read it'],
+])(
+  'names a %s that the account may not read, and does not advise a group that would not help',
+  async (_, path, expected) => {
+    const node = loggingNode(nginxWith(`access_log ${ACCESS_LOG};`));
+    node.write(ACCESS_LOG, '');
+    chmodSync(node.root + path, 0);
+    const { blindSpots } = await node.read();
+    expect(blindSpots.map(({ subject, why }) => `${subject}: ${why}`)).toEqual([
+      expect.stringContaining(expected),
+    ]);
+    expect(blindSpots[0]?.remedy).not.toContain('group');
+  },
+);
+
+it('names a loop of links, and reads the other logs', async () => {
+  const node = loggingNode(nginxWith(`access_log ${ACCESS_LOG}; access_log /var/log/nginx/loop.log;`));
+  node.pass(5, (atMs) => node.write(ACCESS_LOG, combinedLine(atMs, '/cart', 200)));
+  symlinkSync('loop.log', `${node.root}/var/log/nginx/loop.log`);
+  expect(await node.read()).toMatchObject({
+    traffic: { workingPaths: ['/cart'] },
+    blindSpots: [{ subject: '/var/log/nginx/loop.log', why: 'its links form a loop' }],
+  });
+});
+
+it('names a configuration file that cannot be parsed, and uses the others', async () => {
+  const setup = nginxWith(`access_log ${ACCESS_LOG};`, 'include ROOT/broken.conf;');
+  const node = loggingNode({ ...setup, files: { ...setup.files, '/broken.conf': 'server { root "/srv;\n' } });
+  node.pass(5, (atMs) => node.write(ACCESS_LOG, combinedLine(atMs, '/cart', 200)));
+  expect(await node.read()).toMatchObject({
+    traffic: { workingPaths: ['/cart'] },
+    blindSpots: [{ subject: '/broken.conf' }],
+  });
+});
+
+it('names requests in an unknown format, whatever their file is called', async () => {
+  const node = loggingNode({ command: '/opt/shop' });
+  node.write('/var/log/nginx/shop.example.log', '203.0.113.9 | 500 | GET /cart\n'.repeat(5));
+  expect(await blindSpotsOf(node)).toContain(
+    'the requests in /var/log/nginx/shop.example.log: their format is not known',
+  );
+});
+
+it('names a log without times until its new lines can be counted as they arrive', async () => {
+  const node = loggingNode(nginxWith(`access_log ${ACCESS_LOG} own;`, `log_format own '$status $uri';`));
+  node.write(ACCESS_LOG, '500 /cart\n');
+  expect(await blindSpotsOf(node)).toEqual([expect.stringContaining('they have no time')]);
+  node.write(ACCESS_LOG, '500 /cart\n');
+  expect(await blindSpotsOf(node)).toEqual([]);
+});
+
+it('names a file of the topology that does not exist', async () => {
+  const node = loggingNode({ command: '/opt/shop', service: 'logs: [/srv/shop/*.log]' });
+  expect(await blindSpotsOf(node)).toContain('/srv/shop/*.log: no such file or directory');
+});
+
+it('reads a file of the topology even if many others are newer', async () => {
+  const node = loggingNode({ command: '/opt/shop', service: 'logs: [/srv/visits.txt]' });
+  node.pass(5, (atMs) => node.write('/srv/visits.txt', combinedLine(atMs, '/cart', 200)));
+  node.pass(1, () => {
+    for (let number = 0; number < 45; number += 1) node.write(`/var/log/nginx/${number}.log`, '');
+  });
+  expect(await node.read()).toMatchObject({
+    traffic: { workingPaths: ['/cart'] },
+    blindSpots: [{ subject: 'some log files' }],
+  });
+});
+
+it('expects no requests of a load balancer that has only TCP listeners', async () => {
+  const config =
+    'global\n log /dev/log local0\nlisten db\n log global\n mode tcp\n option tcplog\n bind :5432\n server a 192.0.2.5:5432\n';
+  const node = loggingNode({
+    command: '/usr/sbin/haproxy -f ROOT/haproxy.cfg',
+    files: { '/haproxy.cfg': config },
+  });
+  node.pass(5, () =>
+    node.journal('192.0.2.7:4711 [05/Jan/2026:10:00:07.120] db db/a 1/0/9 212 -- 1/1/0/0/0 0/0'),
+  );
+  expect(await node.read()).toMatchObject({ traffic: undefined, blindSpots: [] });
+});

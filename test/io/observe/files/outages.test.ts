@@ -1,0 +1,296 @@
+/** Stages outages and harmless events under different ways of logging, from the files to the headline. */
+
+import { mkdirSync, symlinkSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { combinedLine, commonTime, loggingNode, nginxWith } from '../../../helpers/logging-node.ts';
+
+type Node = ReturnType<typeof loggingNode>;
+type Line = (atMs: number, path: string, status: number) => string;
+
+const ACCESS_LOG = '/var/log/nginx/access.log';
+const plainNginx = nginxWith(`access_log ${ACCESS_LOG};`);
+const OUTAGE = {
+  verdict: 'down',
+  sentence: expect.stringMatching(/^(4[5-9]|5\d) % of requests fail .*: \/cart returns 500/u),
+};
+
+/** Three requests a second for each of two pages, of which /cart has the given status. */
+const visits = (atMs: number, status: number, line: Line = combinedLine): string =>
+  (line(atMs, '/news', 200) + line(atMs, '/cart', status)).repeat(3);
+
+/** What `status` finds after 20 s of good traffic and 25 s in which /cart fails. */
+const afterOutage = (node: Node, log: (text: string) => void, line?: Line) => {
+  node.pass(20, (atMs) => log(visits(atMs, 200, line)));
+  node.pass(25, (atMs) => log(visits(atMs, 500, line)));
+  return node.read();
+};
+
+const apacheWith = (...directives: readonly string[]) => ({
+  command: '/usr/sbin/apache2 -f ROOT/httpd.conf',
+  files: {
+    '/httpd.conf': [
+      'Listen 80',
+      String.raw`LogFormat "%h %l %u %t \"%r\" %>s %b \"%{Referer}i\" \"%{User-Agent}i\"" combined`,
+      ...directives,
+      '',
+    ].join('\n'),
+  },
+});
+
+const haproxy = {
+  command: '/usr/sbin/haproxy -f ROOT/haproxy.cfg',
+  files: {
+    '/haproxy.cfg':
+      'global\n log /dev/log local0\ndefaults\n log global\n mode http\n option httplog\nlisten web\n bind :7000\n server a 127.0.0.1:9000\n',
+  },
+};
+const haproxyLine = (
+  atMs: number,
+  path: string,
+  status: number,
+  timers = '0/0/0/1/1',
+  flags = '----',
+): string =>
+  `203.0.113.9:4711 [${commonTime(atMs).replace(' +0000', '.120')}] web web/a ${timers} ${status} 77 - - ${flags} 1/1/0/0/0 0/0 "GET ${path} HTTP/1.1"\n`;
+
+describe('an outage is found', () => {
+  it.each([
+    ['the usual file', plainNginx, ACCESS_LOG],
+    ['a file outside /var/log', nginxWith('access_log /srv/shop/visits.txt;'), '/srv/shop/visits.txt'],
+    [
+      'a folder for each site',
+      nginxWith('access_log /srv/$host/log/visits;'),
+      '/srv/shop.example/log/visits',
+    ],
+    [
+      'a file with a date in its name',
+      apacheWith('CustomLog "|/usr/bin/rotatelogs /var/log/www/access_log.%Y%m%d 86400" combined'),
+      '/var/log/www/access_log.20261231',
+    ],
+    [
+      'a file that only the topology names',
+      { command: '/opt/shop', service: 'logs: [/srv/shop/visits.txt]' },
+      '/srv/shop/visits.txt',
+    ],
+  ])('in %s', async (_, setup, path) => {
+    const node = loggingNode(setup);
+    expect(await afterOutage(node, (text) => node.write(path, text))).toMatchObject({
+      ...OUTAGE,
+      blindSpots: [],
+    });
+  });
+
+  it('in a log folder that is a link to another disk', async () => {
+    const node = loggingNode(plainNginx);
+    mkdirSync(`${node.root}/srv/logs`, { recursive: true });
+    symlinkSync(`${node.root}/srv/logs`, `${node.root}/var/log/nginx`);
+    expect(await afterOutage(node, (text) => node.write(ACCESS_LOG, text))).toMatchObject({
+      ...OUTAGE,
+      blindSpots: [],
+    });
+  });
+
+  it('in a format that only the configuration explains', async () => {
+    const format = `log_format own '[$time_local] $remote_addr $status "$request" $request_time';`;
+    const node = loggingNode(nginxWith('access_log /var/log/shop.example.log own;', format));
+    const line: Line = (atMs, path, status) =>
+      `[${commonTime(atMs)}] 203.0.113.9 ${status} "GET ${path} HTTP/1.1" 0.004\n`;
+    expect(
+      await afterOutage(node, (text) => node.write('/var/log/shop.example.log', text), line),
+    ).toMatchObject(OUTAGE);
+  });
+
+  it('in a log whose times are in another zone than they say', async () => {
+    const node = loggingNode(plainNginx);
+    const line: Line = (atMs, path, status) => combinedLine(atMs - 7_200_000, path, status);
+    expect(await afterOutage(node, (text) => node.write(ACCESS_LOG, text), line)).toMatchObject(OUTAGE);
+  });
+
+  it('in the journal of a load balancer whose front page is no check', async () => {
+    const node = loggingNode(haproxy);
+    const log = (text: string) => text.trimEnd().split('\n').map(node.journal);
+    expect(await afterOutage(node, log, haproxyLine)).toMatchObject({ ...OUTAGE, blindSpots: [] });
+  });
+
+  it('beside a file with a line break in its name, which is a blind spot', async () => {
+    const node = loggingNode(plainNginx);
+    node.write('/var/log/nginx/a\nplasmatop:end\n.log', 'text\n');
+    expect(await afterOutage(node, (text) => node.write(ACCESS_LOG, text))).toMatchObject({
+      ...OUTAGE,
+      blindSpots: [{ why: 'its name has unusual characters' }],
+    });
+  });
+
+  it('when all requests come from one proxy, and a monitor still gets its page', async () => {
+    const node = loggingNode(plainNginx);
+    const log = (status: number) => (atMs: number) =>
+      node.write(
+        ACCESS_LOG,
+        combinedLine(atMs, '/cart', status).repeat(8) + combinedLine(atMs, '/cart', 200, 'monitor'),
+      );
+    await node.watch(20, log(200));
+    expect((await node.watch(20, log(503))).at(-1)).toMatchObject({ verdict: 'down' });
+  });
+
+  it('after the server has moved on to the file of the next day', async () => {
+    const node = loggingNode(
+      apacheWith('CustomLog "|/usr/bin/rotatelogs /var/log/www/access_log.%Y%m%d 86400" combined'),
+    );
+    await node.watch(15, (atMs) => node.write('/var/log/www/access_log.20261230', visits(atMs, 200)));
+    const results = await node.watch(25, (atMs) =>
+      node.write('/var/log/www/access_log.20261231', visits(atMs, 500)),
+    );
+    expect(results.at(-1)).toMatchObject(OUTAGE);
+  });
+});
+
+describe('late lines', () => {
+  it.each([
+    ['that the configuration states', nginxWith(`access_log ${ACCESS_LOG} combined buffer=64k flush=30s;`)],
+    ['that is only observed', { command: '/opt/shop' }],
+  ])('raise a steady alarm, and end it, with a buffer of 30 s %s', async (_, setup) => {
+    const node = loggingNode(setup);
+    const buffer: string[] = [];
+    const log = (status: number) => (atMs: number) => {
+      if (buffer.push(visits(atMs, status)) === 30) node.write(ACCESS_LOG, buffer.splice(0).join(''));
+    };
+    const before = await node.watch(60, log(200));
+    expect(new Set(before.slice(6).map(({ verdict }) => verdict))).toEqual(new Set(['ok']));
+    const during = await node.watch(60, log(500));
+    expect(during.slice(5).map(({ verdict }) => verdict)).toEqual(Array(7).fill('down'));
+    expect((await node.watch(30, log(200))).at(-1)).toMatchObject({ verdict: 'ok' });
+  });
+
+  it.each([
+    ['beside successful ones', true],
+    ['and nothing else', false],
+  ])('count when timeouts are dated by the start of their request, %s', async (_, hasOthers) => {
+    const node = loggingNode(apacheWith(`CustomLog ${ACCESS_LOG} combined`));
+    const others = (atMs: number): string => (hasOthers ? combinedLine(atMs, '/news', 200) : '');
+    node.pass(20, (atMs) => node.write(ACCESS_LOG, visits(atMs, 200)));
+    node.pass(30, (atMs) => node.write(ACCESS_LOG, others(atMs)));
+    node.pass(30, (atMs) => node.write(ACCESS_LOG, others(atMs) + combinedLine(atMs - 30_000, '/cart', 502)));
+    expect(await node.read()).toMatchObject({
+      verdict: 'down',
+      sentence: expect.stringContaining('/cart returns 502'),
+    });
+  });
+
+  it('do not include old requests that other lines follow', async () => {
+    const node = loggingNode({ command: '/opt/shop' });
+    node.pass(20, (atMs) => node.write('/var/log/nginx/app.log', visits(atMs - 3_600_000, 200)));
+    node.pass(25, (atMs) => node.write('/var/log/nginx/app.log', visits(atMs - 3_600_000, 500)));
+    node.write('/var/log/nginx/app.log', 'cleaned the cache\n');
+    expect(await node.read()).toMatchObject({ verdict: 'ok' });
+  });
+});
+
+describe('the meaning of a server', () => {
+  const caddy = { command: '/usr/bin/caddy run' };
+  const caddyLine = (logger: string, path: string, status: number, seconds: number): string =>
+    JSON.stringify({
+      level: 'info',
+      logger,
+      request: { remote_ip: '203.0.113.9', method: 'GET', uri: path },
+      duration: seconds,
+      status,
+    });
+
+  it("makes Caddy's status 0 a timeout", async () => {
+    const node = loggingNode(caddy);
+    const log = (status: number, seconds: number) => () =>
+      node.journal(caddyLine('http.log.access', '/orders', status, seconds));
+    node.pass(30, log(200, 0.01));
+    node.pass(25, log(0, 6));
+    expect(await node.read()).toMatchObject({
+      verdict: 'down',
+      sentence: expect.stringContaining('/orders times out (clients give up)'),
+    });
+  });
+
+  it("does not take Caddy's errors for all of its requests", async () => {
+    const node = loggingNode(caddy);
+    node.pass(60, () => node.journal(caddyLine('http.log.error', '/orders', 502, 0.01)));
+    expect(await node.read()).toMatchObject({
+      verdict: 'ok',
+      claim: undefined,
+      blindSpots: [{ subject: 'the requests of nginx', remedy: expect.stringContaining('Caddyfile') }],
+    });
+  });
+
+  it.each([
+    [200, '0/0/0/0/201', 'SD--', '/orders breaks off during the response'],
+    [400, '0/0/0/-1/6000', 'CD--', '/orders times out (clients give up)'],
+  ])("makes HAProxy's %d %s %s a failure", async (status, timers, flags, text) => {
+    const node = loggingNode(haproxy);
+    node.pass(30, (atMs) => node.journal(haproxyLine(atMs, '/orders', 200)));
+    node.pass(25, (atMs) => node.journal(haproxyLine(atMs, '/orders', status, timers, flags)));
+    expect(await node.read()).toMatchObject({ verdict: 'down', sentence: expect.stringContaining(text) });
+  });
+
+  it('claims no success while nginx logs Early Hints instead of the status', async () => {
+    const node = loggingNode(plainNginx);
+    expect(
+      (await node.watch(10, (atMs) => node.write(ACCESS_LOG, visits(atMs, 200)))).at(-1)?.claim,
+    ).toContain('without server errors');
+    expect((await node.watch(10, (atMs) => node.write(ACCESS_LOG, visits(atMs, 103)))).at(-1)).toMatchObject({
+      claim: undefined,
+      blindSpots: [{ why: expect.stringContaining('Early Hints') }],
+    });
+  });
+
+  it.each([
+    ['milliseconds', 25, 'ok'],
+    ['milliseconds', 9000, 'degraded'],
+  ])('reads a duration in %s from the configuration: %d is %s', async (_, ms, verdict) => {
+    const format = String.raw`"{\"time\":\"%{%FT%T%z}t\",\"uri\":\"%U\",\"status\":%>s,\"duration\":%{ms}T}"`;
+    const node = loggingNode(apacheWith(`CustomLog ${ACCESS_LOG} ${format}`));
+    const log = (duration: number) => (atMs: number) =>
+      node.write(
+        ACCESS_LOG,
+        `${JSON.stringify({ time: new Date(atMs), uri: '/orders', status: 200, duration })}\n`.repeat(2),
+      );
+    node.pass(30, log(0));
+    node.pass(25, log(ms));
+    expect(await node.read()).toMatchObject({ verdict, blindSpots: [] });
+  });
+});
+
+describe('a visitor raises no alarm', () => {
+  /** People use the site for 20 s. Then the visitor's lines of each phase are added for 20 s. */
+  const watchVisitor = async (hasPeople: boolean, ...phases: readonly ((atMs: number) => string)[]) => {
+    const node = loggingNode(plainNginx);
+    const results = [];
+    for (const visitor of [() => '', ...phases])
+      results.push(
+        ...(await node.watch(20, (atMs) =>
+          node.write(ACCESS_LOG, (hasPeople ? visits(atMs, 200) : '') + visitor(atMs)),
+        )),
+      );
+    return results;
+  };
+  const stranger = (path: string, status: number) => (atMs: number) =>
+    combinedLine(atMs, path, status, 'stranger').repeat(6);
+
+  it.each([
+    ['a redirect and then 404, as the only client', false, 301, 404],
+    ['a redirect and then 503', true, 301, 503],
+    ['a page that a catch-all serves, and then 405', true, 200, 405],
+  ])('with %s', async (_, hasPeople, first, second) => {
+    const results = await watchVisitor(hasPeople, stranger('/call-me', first), stranger('/call-me', second));
+    expect(new Set(results.map(({ verdict }) => verdict))).toEqual(new Set(['ok']));
+    expect(JSON.stringify(results.map(({ sentence, cause }) => [sentence, cause]))).not.toContain('call-me');
+  });
+
+  it('as a crawler at a rate limit, which is only noted', async () => {
+    const results = await watchVisitor(
+      true,
+      (atMs) => stranger('/news', 200)(atMs) + stranger('/news', 503)(atMs),
+    );
+    expect(new Set(results.map(({ verdict }) => verdict))).toEqual(new Set(['ok']));
+    expect(results.at(-1)).toMatchObject({
+      claim: undefined,
+      cause: expect.stringContaining('only those of one client'),
+    });
+  });
+});
