@@ -38,8 +38,8 @@ checks:
     samples: *table
 unanswered:
   backends: >-
-    its backends are unknown without "stats enable" and "stats uri /stats" in a frontend, because only root can
-    read the stats socket. With option http-ignore-probes, put that frontend on port 8404
+    its backends are unknown, because only root can read the stats socket. Remedy: add "stats enable" and "stats uri
+    /stats" to a frontend. With option http-ignore-probes, put that frontend on port 8404
 impact:
   - severity: lost
     text: Nobody reaches the services behind HAProxy

@@ -11,8 +11,11 @@ checks:
   - { id: name, kind: dns, port: 53, query: shop.example, address: 192.0.2.10 }
 unanswered:
   name: >-
-    no real name is asked, so whether its zones are loaded or have expired is unknown: add a dns check for one of your names
-  dns: only its port is checked, because it did not give the expected answer
+    no real name is asked, so whether its zones are loaded or have expired is unknown. Remedy: add a dns check for
+    one of your names in a topology file
+  dns: >-
+    only its port is checked, because it did not give the expected answer. Remedy: allow queries from the host that
+    runs plasmatop
 impact:
   - severity: lost
     text: The names of its domains cannot be looked up

@@ -55,7 +55,9 @@ checks:
   # While it has too many connections, it does not say whether it belongs to a Galera cluster.
   - { id: state, kind: mariadb, port: 3306 }
 unanswered:
-  state: its state is unknown without "create user plasmatop", which needs no password and no rights
+  state: >-
+    its state is unknown, because its check cannot log in. Remedy: run "create user plasmatop", which needs no
+    password and no rights; then run "plasmatop discover"
 # Only members of a Galera cluster have no role. Those that leave in order are no longer counted, so that the last
 # one still works: whoever is healthy has the majority.
 votesIf: { check: state, field: role, quorum: { votes: 1 } }

@@ -8,7 +8,9 @@ checks:
   - { id: mqtt, kind: mqtt, port: 1883 }
   - { id: mqtt, kind: tcp, port: 1883 }
 unanswered:
-  mqtt: only its port is checked, because it did not give the expected answer
+  mqtt: >-
+    only its port is checked, because it did not give the expected answer. Remedy: add a listener for plain MQTT,
+    for example on 127.0.0.1
 impact:
   - severity: lost
     text: Devices cannot send or receive messages

@@ -24,7 +24,9 @@ checks:
       - { name: max_connections, role: info }
       - { name: $.jetstream.meta.cluster_size, role: cluster-size }
 unanswered:
-  health: 'its health is unknown without "http: 8222" in its configuration'
+  health: >-
+    its health is unknown, because its monitoring port does not answer. Remedy: add "http: 8222" to its
+    configuration
 # JetStream needs a majority. A leader that is left alone goes on to call itself healthy for a while.
 votesIf: { check: clients, path: /jsz, field: disabled, quorum: {} }
 impact:

@@ -53,8 +53,8 @@ votesIf:
   quorum: { votes: 2 }
 unanswered:
   clients: >-
-    whether it accepts clients is unknown unless pg_hba.conf asks the user plasmatop for a password; until then,
-    only its port is checked
+    whether it accepts clients is unknown, so only its port is checked. Remedy: let pg_hba.conf ask the user
+    plasmatop for a password; then run "plasmatop discover"
 # The lock waits of PostgreSQL, as in postgresql.yaml. Patroni itself reports the roles and the replication.
 titles:
   program: postgres

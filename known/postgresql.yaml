@@ -10,8 +10,8 @@ checks:
   - { id: clients, kind: tcp, port: 5432 }
 unanswered:
   clients: >-
-    whether it accepts clients is unknown unless pg_hba.conf asks the user plasmatop for a password; until then,
-    only its port is checked
+    whether it accepts clients is unknown, so only its port is checked. Remedy: let pg_hba.conf ask the user
+    plasmatop for a password; then run "plasmatop discover"
 unseen: how far a standby that receives WAL lags behind
 # With update_process_title=off, a standby has no role and nothing is a fault.
 titles:

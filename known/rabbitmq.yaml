@@ -19,7 +19,9 @@ checks:
         equals: '0'
         otherwise: takes no messages, as its disk is nearly full
 unanswered:
-  alarms: its alarms, and whether it needs a quorum, are unknown until you run "rabbitmq-plugins enable rabbitmq_prometheus"
+  alarms: >-
+    its alarms, and whether it needs a quorum, are unknown, because its metrics do not answer. Remedy: run
+    "rabbitmq-plugins enable rabbitmq_prometheus"
 # With Mnesia, one member can do everything. With its successor Khepri, the default of version 4.2, no queue can be
 # declared without a majority. No health check says so.
 votesIf: { check: alarms, field: erlang_mnesia_held_locks, quorum: {} }

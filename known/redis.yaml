@@ -79,8 +79,8 @@ checks:
     matches: PONG|MISCONF|LOADING|MASTERDOWN
 unanswered:
   state: >-
-    its role, and whether it accepts writes, are unknown without "user plasmatop on nopass +ping +info" in its
-    configuration
+    its role, and whether it accepts writes, are unknown, because its check cannot log in. Remedy: add "user
+    plasmatop on nopass +ping +info" to its configuration; then run "plasmatop discover"
 replication: async
 impact:
   - severity: degraded

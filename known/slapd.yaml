@@ -8,7 +8,9 @@ checks:
   # Where only those who have logged in may ask.
   - { id: ldap, kind: tcp, port: 389 }
 unanswered:
-  ldap: only its port is checked, because it did not give the expected answer
+  ldap: >-
+    only its port is checked, because it did not give the expected answer. Remedy: let it listen for plain LDAP, for
+    example on ldap://127.0.0.1
 unseen: whether it accepts writes
 impact:
   - severity: lost

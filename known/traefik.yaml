@@ -30,9 +30,12 @@ checks:
         refuses: true
         remedy: fix its dynamic configuration (its log says why)
 unanswered:
-  routes: whether it has any routes is unknown without its API
+  routes: >-
+    whether it has any routes is unknown, because its API does not answer. Remedy: enable its API
   # Its API calls each server "UP" that it does not check.
-  services: which of its services have no server is unknown without "--metrics.prometheus" and a healthCheck for each
+  services: >-
+    which of its services have no server is unknown. Remedy: start it with "--metrics.prometheus", and give each
+    service a healthCheck
 impact:
   - severity: lost
     text: Nobody reaches the services behind Traefik

@@ -27,6 +27,7 @@ import { SHUTDOWN_PARTS } from '../src/observe/systemd/shutdown.ts';
 import { LISTENING_COMMAND } from '../src/observe/systemd/sockets.ts';
 import { CONTENTS_PARTS } from '../src/observe/systemd/unit-contents.ts';
 import { FILES_COMMAND, RSS_COMMAND } from '../src/observe/systemd/unit-list.ts';
+import { ABANDONED_COMMAND } from '../src/observe/systemd/unused-ports.ts';
 import { ACCOUNTS_PARTS } from '../src/observe/systemd/user-units.ts';
 
 /** The lines that replace each `{{name}}` in a template. */
@@ -90,6 +91,7 @@ const filterPlaceholders = (): Placeholders => {
       ...LISTENERS_PARTS.begin,
       LISTENING_COMMAND,
       QUEUES_COMMAND,
+      ABANDONED_COMMAND,
       OUTGOING_COMMAND,
       ...connecting,
       ...logins,

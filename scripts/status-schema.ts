@@ -388,6 +388,12 @@ const sshFailure = z.strictObject({
     .describe(
       'This field is present if ssh gets no response but the node refuses a connection to another port, which shows that the node is up.',
     ),
+  mayAwaitSignOn: z
+    .literal(true)
+    .optional()
+    .describe(
+      'This field is present if the ProxyCommand timed out before the node answered, so that it may have waited for a sign-on.',
+    ),
   isGoingDown: z
     .literal(true)
     .optional()

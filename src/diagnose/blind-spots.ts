@@ -1,37 +1,92 @@
 /**
- * Describes blind spots to the operator. A blind spot is a subject, such as disks or logs, that the console could not
- * read on a node, for example for lack of permission. Each has a reason and a remedy.
+ * The one list of what should be visible but is not: the subjects that could not be read on a node, such as its logs,
+ * and the checks that cannot run there. Each entry has a reason and a remedy. The console, `status` and `doctor` all show
+ * this list. Pure.
  */
-import type { BlindSpot } from '../model/blind-spot.ts';
+import { type BlindSpot, splitRemedyText } from '../model/blind-spot.ts';
 import type { ClusterFacts } from '../model/cluster.ts';
-import type { NodeName } from '../model/inventory.ts';
+import type { ClusterNode, NodeName } from '../model/inventory.ts';
 import { onNodes } from '../model/text/name-lists.ts';
+import type { Topology } from '../model/topology.ts';
 
-type Facts = Pick<ClusterFacts, 'blindSpots' | 'links'>;
+type Source = {
+  readonly facts: Pick<ClusterFacts, 'blindSpots' | 'links'>;
+  readonly topology: Pick<Topology, 'services'>;
+  readonly inventory: { readonly nodes: readonly Pick<ClusterNode, 'name' | 'services'>[] };
+};
 
-const subjectsOf = (spots: readonly BlindSpot[]): string =>
-  [...new Set(spots.map(({ subject }) => subject))].join(', ');
+/** The header names at most this many subjects in a sentence, and has this many sentences for different nodes. */
+const SUBJECTS_NAMED = 3;
+const NODE_GROUPS_NAMED = 2;
+const DEFAULT_REMEDY = 'add a check for it in the topology file, and remove the line from unanswered';
 
-/** The blind spots of a node. Empty while its ssh connection is down, because that failure is reported by itself. */
-const spotsOn = ({ blindSpots, links }: Facts, node: NodeName): readonly BlindSpot[] =>
-  (links.get(node)?.state === 'up' && blindSpots.get(node)) || [];
+const subjectsOf = (spots: readonly BlindSpot[]): readonly string[] => [
+  ...new Set(spots.map(({ subject }) => subject)),
+];
 
-/** Describes a node's blind spots, one entry per reason: "disks and memory: the node refuses the command". */
-export const blindSpotsOn = (facts: Facts, node: NodeName) =>
-  [...Map.groupBy(spotsOn(facts, node), ({ why }) => why)].map(([why, same]) => ({
-    words: `${subjectsOf(same)}: ${why}`,
-    remedy: same[0]?.remedy ?? '',
-  }));
+/** What the collectors could not read. Empty while the ssh connection is down, which is reported by itself. */
+const unreadOn = ({ facts }: Source, node: NodeName): readonly BlindSpot[] =>
+  (facts.links.get(node)?.state === 'up' && facts.blindSpots.get(node)) || [];
+
+/** The checks that cannot run. The subject of each is the title of its service. */
+const uncheckedOn = ({ topology, inventory }: Source, node: NodeName): readonly BlindSpot[] => {
+  const names = inventory.nodes.find(({ name }) => name === node)?.services ?? [];
+  return topology.services.flatMap(({ name, title, unanswered }) =>
+    ((names.includes(name) && unanswered) || []).map((text): BlindSpot => {
+      const { why, remedy = DEFAULT_REMEDY } = splitRemedyText(text);
+      return { subject: title, why, remedy, hides: 'faults' };
+    }),
+  );
+};
+
+/** Lists all blind spots of a node. */
+export const listBlindSpots = (source: Source, node: NodeName): readonly BlindSpot[] => [
+  ...unreadOn(source, node),
+  ...uncheckedOn(source, node),
+];
 
 /**
- * "Cannot read on node02: errors in the logs (no permission to read the journal)." Only the blind spots that hide the given
- * kind of information count. Undefined if there is none.
+ * Describes a node's blind spots: "disks and memory: the node refuses the command". Subjects share an entry only if both
+ * their reason and their remedy are the same.
  */
-export const blindSpotSentence = (facts: Facts, hides: BlindSpot['hides']): string | undefined => {
-  const hiding = (node: NodeName) => spotsOn(facts, node).filter((spot) => spot.hides === hides);
-  const nodes = [...facts.links.keys()].filter((node) => hiding(node).length > 0);
-  const spots = nodes.flatMap(hiding);
-  const [why, secondReason] = new Set(spots.map((spot) => spot.why));
-  const subjects = `${subjectsOf(spots)}${secondReason === undefined ? ` (${why})` : ''}`;
-  return why && `Cannot read on ${onNodes(nodes, facts.links.size)}: ${subjects}.`;
+export const blindSpotsOn = (source: Source, node: NodeName) =>
+  [...Map.groupBy(listBlindSpots(source, node), ({ why, remedy }) => `${why}\n${remedy}`).values()].flatMap(
+    (same) =>
+      same[0] ? { words: `${subjectsOf(same).join(', ')}: ${same[0].why}`, remedy: same[0].remedy } : [],
+  );
+
+const shortList = (subjects: readonly string[]): string =>
+  subjects.length <= SUBJECTS_NAMED
+    ? subjects.join(', ')
+    : `${subjects.slice(0, SUBJECTS_NAMED - 1).join(', ')} and ${subjects.length - SUBJECTS_NAMED + 1} more`;
+
+/** One sentence for each set of nodes that lack the same subjects. The reason is given if there is only one. */
+const unreadSentences = (source: Source, hides: BlindSpot['hides']): readonly string[] => {
+  const { links } = source.facts;
+  const nodes = [...links.keys()]
+    .map((node) => ({ node, spots: unreadOn(source, node).filter((spot) => spot.hides === hides) }))
+    .filter(({ spots }) => spots.length > 0);
+  const groups = [...Map.groupBy(nodes, ({ spots }) => subjectsOf(spots).join('\n')).values()];
+  const sentences = groups.slice(0, NODE_GROUPS_NAMED).map((group) => {
+    const spots = group.flatMap((one) => one.spots);
+    const [why, secondReason] = new Set(spots.map((spot) => spot.why));
+    const reason = secondReason === undefined && groups.length === 1 ? ` (${why})` : '';
+    const names = group.map(({ node }) => node);
+    return `Cannot read on ${onNodes(names, links.size)}: ${shortList(subjectsOf(spots))}${reason}.`;
+  });
+  const others = groups.slice(NODE_GROUPS_NAMED).flatMap((group) => group.map(({ node }) => node));
+  return others.length === 0
+    ? sentences
+    : [...sentences, `More blind spots on ${onNodes(others, links.size)}.`];
+};
+
+/**
+ * "Cannot read on node02: errors in the logs (no permission to read the journal). Not fully checked: MariaDB." Only the
+ * blind spots that hide the given kind of information count. Undefined if there is none.
+ */
+export const blindSpotSentence = (source: Source, hides: BlindSpot['hides']): string | undefined => {
+  const unchecked = source.inventory.nodes.flatMap(({ name }) => uncheckedOn(source, name));
+  const services = subjectsOf(unchecked.filter((spot) => spot.hides === hides));
+  const checks = services.length === 0 ? [] : [`Not fully checked: ${shortList(services)}.`];
+  return [...unreadSentences(source, hides), ...checks].join(' ') || undefined;
 };

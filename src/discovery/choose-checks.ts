@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { KnownSoftware } from '../config/topology/known.ts';
 import { checkSchema, type WrittenCheck } from '../config/topology/schema.ts';
 import { readAnswer } from '../facts/answer.ts';
-import { HEALTH_PATHS, NO_PAGE, VAGUE_PATHS } from '../logs/own-requests.ts';
+import { HEALTH_PATHS, isFailureStatus, NO_PAGE, VAGUE_PATHS } from '../logs/own-requests.ts';
 import { isFrontPage, isHttp, valuesOf } from '../model/checks/kinds.ts';
 import type { CheckTarget, ClusterNode, NodeName } from '../model/inventory.ts';
 import type { ProbeResult } from '../model/observation.ts';
@@ -29,6 +29,8 @@ export type ChosenCheck = {
   readonly response?: string;
   /** The port listens on all addresses, and answers neither this host nor other nodes. */
   readonly isClosed?: true;
+  /** The program accepts no connections on the port. */
+  readonly isHeld?: true;
 };
 
 /** Matches a body that reports health: a single word, a JSON status, or the health page of Rails. */
@@ -79,9 +81,9 @@ const isBlank = async (check: WrittenCheck, result: ProbeResult, ask: Ask): Prom
   return check.path === undefined && isEmpty(result) && isEmpty(await ask({ ...check, path: NO_PAGE }));
 };
 
-/** A server error still identifies the right endpoint, so that a check is also found during an incident. */
+/** A failing page is still the right one, so that a check is also found during an incident. */
 const isFailing = (result: ProbeResult): boolean =>
-  statusOf(result) >= 500 ||
+  isFailureStatus(statusOf(result)) ||
   (result.answer?.kind === 'text' && !result.ok && result.failure.kind === 'status');
 
 /** The answer has the samples that the check reads, whatever their values are. */
@@ -315,7 +317,7 @@ const loginChecks = async (
     if (found === undefined) continue;
     const { check, isRefused } = found;
     if (isRefused)
-      return [{ check, source: known.unanswered?.[check.id] ?? `${node} refuses it`, isOff: true }];
+      return [{ check, source: known.unanswered?.[check.id] ?? `${node} refuses the login`, isOff: true }];
     const votes = await isVoter(check, known, probe);
     return [{ check, source: `answers on ${node}`, ...(votes && { isVoter: true }) }];
   }
@@ -410,7 +412,7 @@ export const chooseChecks = async (
   // The kernel accepts connections for a program that hangs, so its port would pass.
   const guessed = timedOutPorts.size > 0 && !hasResponded ? usualChecks(service, node) : [];
   if (guessed.length > 0) return guessed;
-  const password = `${node} asks for a password: services.${name}.headers names a file with it`;
+  const password = `${node} asks for a password. Remedy: name a file with it in services.${name}.headers`;
   const off = unansweredChecks(known, found, locked, password);
   const speaksHttp = known?.checks.some(({ kind }) => kind === 'http') ?? true;
   for (const port of portsFor('web'))
@@ -428,7 +430,7 @@ export const chooseChecks = async (
   const connected = chosen(
     ports.map((port) => ({ id: ports.length === 1 ? 'port' : `port-${port}`, kind: 'tcp', port })),
     isUntrusted
-      ? `${node} listens there; tls.ca lacks the CA of its certificate, so its health could not be checked`
+      ? 'its health is unknown, because its certificate has an unknown CA. Remedy: add that CA to tls.ca'
       : `${node} listens there`,
   );
   return [...connected.map((one) => (isUntrusted ? { ...one, isUntrusted } : one)), ...dropped, ...off];

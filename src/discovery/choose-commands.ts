@@ -1,4 +1,5 @@
 /** Finds out which commands of known software a node can run. */
+import { withRemedyText } from '../model/blind-spot.ts';
 import { NO_PORT } from '../model/checks/kinds.ts';
 import type { Prober } from '../observe/checks/prober.ts';
 import { type AskedNode, type ChosenCheck, targetOf } from './choose-checks.ts';
@@ -27,7 +28,10 @@ export const chooseCommands = (
         const result = await prober.probe(targetOf(name, asked, check), signal);
         const { kind, detail = '' } = result.ok ? {} : result.failure;
         const advice = known?.unanswered?.[check.id];
-        const source = (kind === 'status' && advice) || `on ${asked.node}: ${detail}`;
+        const why = `its check ${check.id} cannot run on ${asked.node}: ${detail}`;
+        const source =
+          (kind === 'status' && advice) ||
+          withRemedyText(why, 'install the program there, or let the ssh account run it');
         if (kind === 'not-run' || (kind === 'status' && (advice !== undefined || FORBIDDEN.test(detail))))
           return { check, source, isOff: true };
         return { check, source: `${asked.node} can run it` };

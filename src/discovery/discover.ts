@@ -4,12 +4,15 @@ import { isDeepStrictEqual } from 'node:util';
 import { pause } from '../lib/pause.ts';
 import { SHORT_BYTES, tryRead } from '../lib/try-read.ts';
 import type { ClusterNode, NodeName } from '../model/inventory.ts';
+import { remoteCommand } from '../model/text/shell-quote.ts';
 import { systemdName, unitSet } from '../model/topology/service-units.ts';
 import type { UnitName } from '../model/topology.ts';
 import { isLoaded } from '../model/unit.ts';
 import type { Prober } from '../observe/checks/prober.ts';
 import type { Link } from '../observe/ssh/types.ts';
 import { shellOn } from '../observe/systemd/shell.ts';
+import { linesOf } from '../observe/systemd/parts.ts';
+import { ABANDONED_COMMAND } from '../observe/systemd/unused-ports.ts';
 import { type AskedNode, type ChosenCheck, chooseAmong, summaryOf, targetOf } from './choose-checks.ts';
 import { chooseCommands } from './choose-commands.ts';
 import { chooseSites } from './choose-sites.ts';
@@ -20,6 +23,7 @@ import { doorsOf, portKey, portsIn, tryPort } from './doors.ts';
 import { type DraftService, draftOf, type Names, type NodeFindings } from './draft.ts';
 import type { FoundUnit } from './found-unit.ts';
 import { askGroup, type GroupAnswer, groupsIn, withMemberships } from './groups.ts';
+import { avoidingHeldPorts } from './held-ports.ts';
 import { asReplacement, countedWays, isCounted, joined, withinCluster, withLater } from './later.ts';
 import {
   connectionsLine,
@@ -239,9 +243,12 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
     chosenFor.set(name, ports);
     const prober = proberFor(service.unit.unit);
     const asked = service.known?.hasNoChecks ? { ...service, known: undefined } : service;
+    const chooseWith = (used: Prober) => chooseAmong(asked, model, members, used, signal);
+    const listQueues = (node: NodeName) => answerOf(node, remoteCommand(ABANDONED_COMMAND), linesOf);
     const [sites, others] = await Promise.all([
       chooseSites(service, members, present(), (at, one) => prober.probe(targetOf(name, at, one), signal)),
-      chooseAmong(asked, model, members, prober, signal),
+      // Known software serves its ports, so one that accepts no connections hangs.
+      service.known ? chooseWith(prober) : avoidingHeldPorts(prober, listQueues, chooseWith),
     ]);
     // A check of a site says more than a bare connection to its port.
     const covered = sites.flatMap(({ check, isOff }) => (check.nodes || isOff ? [] : check.port));

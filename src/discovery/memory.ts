@@ -145,8 +145,9 @@ const withPorts = (found: DiscoveryResult, service: DraftService, old: Remembere
   return new Map([...now, ...unseen.map(({ node, ports }) => [node, ports] as const)]);
 };
 
-/** Returns true if a port that used to answer this check now only accepts connections, as a hung program's does. */
+/** Returns true if a port that used to answer this check now looks like that of a hung program. */
 const hasFallenBack = ({ kind, port }: WrittenCheck, now: readonly ChosenCheck[]): boolean => {
+  if (now.some(({ check, isHeld }) => isHeld && check.port === port)) return true;
   const here = now.filter(({ check, isOff }) => check.port === port && !isOff);
   const isPortOnly = here.length > 0 && here.every((one) => one.check.kind === 'tcp' && !one.isUntrusted);
   return isPortOnly && kind !== 'tcp';

@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { NO_OTHERS, readSafeText, saveState } from '../config/safe-file.ts';
 import { knownSoftware } from '../config/topology/known.ts';
 import { tryRead } from '../lib/try-read.ts';
-import { NO_PAGE } from '../logs/own-requests.ts';
+import { isFailureStatus, NO_PAGE } from '../logs/own-requests.ts';
 import type { CheckTarget } from '../model/inventory.ts';
 import { isJsonObject } from '../model/json.ts';
 import type { ProbeResult } from '../model/observation.ts';
@@ -20,20 +20,56 @@ const resultSchema = z.custom<ProbeResult>((one) => isJsonObject(one) && isJsonO
 const fileSchema = z.map(z.string(), z.object({ result: resultSchema, firstMs: z.int(), untilMs: z.int() }));
 /** A service may change without a restart. So a request is repeated after a pause, which grows with each rejection. */
 const PAUSE = { minMs: 15 * 60_000, factor: 4, maxMs: 86_400_000 };
-const NOT_SENT = { ok: false, phases: { totalMs: 0 }, failure: probeFailure('protocol', 'TLS') } as const;
+const NOT_SENT = {
+  ok: false,
+  phases: { totalMs: 0 },
+  failure: probeFailure('protocol', 'the port has another protocol'),
+} as const;
+/** How long an unknown program gets to speak first, as mail servers and some databases do. */
+const GREETING_MS = 200;
 
 /** Server errors, timeouts and overload are temporary faults. So is a dropped connection on a program's usual port. */
 const isRejection = (result: ProbeResult, isUsualPort: boolean): boolean => {
   const { answer } = result;
-  if (answer?.kind === 'http') return Math.floor(answer.status / 100) === 4 && answer.status !== 429;
+  if (answer?.kind === 'http')
+    return answer.status >= 400 && answer.status !== 429 && !isFailureStatus(answer.status);
   const kind = result.ok ? undefined : result.failure.kind;
   if (answer?.kind === 'text') return kind === 'body' && answer.json === undefined;
   return kind === 'no-tls' || kind === 'tls-untrusted' || (kind === 'protocol' && !isUsualPort);
 };
 
+/**
+ * The first request to a port of an unknown program. The request has no headers, because a line-based protocol rejects
+ * each of them, and Redis logs `Host:` as an attack.
+ */
+const protocolTest = (target: CheckTarget): CheckTarget => ({
+  ...target,
+  id: `${target.instance}#${NO_PAGE}`,
+  spec: { id: 'lines', kind: 'line', port: target.port, send: [`GET ${NO_PAGE} HTTP/1.0`, ''], fields: [] },
+  greetingMs: GREETING_MS,
+});
+
+/**
+ * The kinds of request that the result of a `protocolTest` rules out. An answer in words is neither HTTP nor TLS. A port
+ * for TLS answers with a binary alert, or only closes the connection.
+ */
+const ruledOutBy = (result: ProbeResult): readonly string[] => {
+  if (result.answer?.kind !== 'text') return !result.ok && result.failure.kind === 'protocol' ? ['http'] : [];
+  const { body } = result.answer;
+  if (/^HTTP\/|<html/iu.test(body)) return [];
+  return /[a-z]{4}/iu.test(body) ? ['http', 'https'] : ['http'];
+};
+
 /** Sends these lines to the port of a target, and reads until the service closes the connection. */
 const sendLines = (probe: Probe, target: CheckTarget, send: readonly string[], signal: AbortSignal) =>
-  probe({ ...target, spec: { id: 'lines', kind: 'line', port: target.port, send, fields: [] } }, signal);
+  probe(
+    {
+      ...target,
+      spec: { id: 'lines', kind: 'line', port: target.port, send, fields: [] },
+      greetingMs: undefined,
+    },
+    signal,
+  );
 
 /** Sends HTTP only if the port answers an empty connection in HTTP. A TLS port cannot, so 443 and 8443 are exempt. */
 const probeIfHttp = async (probe: Probe, target: CheckTarget, signal: AbortSignal) => {
@@ -59,27 +95,52 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
   const read = readSafeText(file, NO_OTHERS, 16 * 1024);
   const saved = tryRead(() => fileSchema.parse(new Map('text' in read ? JSON.parse(read.text) : [])));
   const rejections: z.infer<typeof fileSchema> = saved.ok ? saved.value : new Map();
-  return async (target: CheckTarget, signal: AbortSignal, unit?: FoundUnit): Promise<ProbeResult> => {
-    // A server logs plain HTTP on a port for TLS as a failed handshake.
-    const isTls = unit?.configuration?.sites.some((site) => site.isTls && site.port === target.port);
-    if (isTls && target.spec.kind === 'http') return { ...NOT_SENT, atMs: now() };
+  const keyOf = (target: CheckTarget, unit: FoundUnit | undefined): string => {
     const request = [target, unit?.unit, unit?.readyUs, settings()];
-    const key = hash('sha256', inspect(request, { depth: null, maxStringLength: null }));
+    return hash('sha256', inspect(request, { depth: null, maxStringLength: null }));
+  };
+  const remembered = (target: CheckTarget, unit: FoundUnit | undefined): ProbeResult | undefined => {
+    const before = rejections.get(keyOf(target, unit));
+    return before && before.firstMs <= now() && now() < before.untilMs ? before.result : undefined;
+  };
+  const send = async (target: CheckTarget, signal: AbortSignal, unit?: FoundUnit): Promise<ProbeResult> => {
+    const earlier = remembered(target, unit);
+    if (earlier !== undefined) return earlier;
+    const key = keyOf(target, unit);
     const before = rejections.get(key);
-    if (before !== undefined && before.firstMs <= now() && now() < before.untilMs) return before.result;
     const known = unit && knownSoftware(unit.unit, unit.program);
     const isUsualPort = known?.checks.some((check) => check.port === target.port) === true;
     const mayBeForeign = known?.rejectsEmptyRequests && target.spec.kind.startsWith('http') && !isUsualPort;
     const result = await (mayBeForeign ? probeIfHttp(probe, target, signal) : probe(target, signal));
-    const isRejected = isRejection(result, isUsualPort) || (await ignoresHttp(probe, target, result, signal));
-    if (signal.aborted || !isRejected) return result;
+    const isIgnored = await ignoresHttp(probe, target, result, signal);
+    const isTestAnswered = target.greetingMs !== undefined && result.ok;
+    if (signal.aborted || !(isIgnored || isTestAnswered || isRejection(result, isUsualPort))) return result;
     const firstMs = Math.min(now(), before?.firstMs ?? Infinity);
-    // Repeated failed logins look like an attack, so a login gets the longest pause at once.
+    // Repeated failed logins look like an attack, and a port keeps its protocol. Both get the longest pause at once.
     const leastMs = result.answer?.kind === 'text' ? PAUSE.maxMs : PAUSE.minMs;
     const pauseMs = Math.min(PAUSE.maxMs, Math.max(leastMs, PAUSE.factor * (now() - firstMs)));
     rejections.set(key, { result, firstMs, untilMs: now() + pauseMs });
     for (const [old, { untilMs }] of rejections) if (now() - untilMs > PAUSE.maxMs) rejections.delete(old);
     saveState(file, [...rejections]);
     return result;
+  };
+  /** Tests the protocol of a port. Returns the result that stands for the request if it must not be sent. */
+  const instead = async (target: CheckTarget, signal: AbortSignal, unit?: FoundUnit) => {
+    const test = protocolTest(target);
+    const { kind } = target.spec;
+    const result = kind === 'http' ? await send(test, signal, unit) : remembered(test, unit);
+    if (result === undefined) return undefined;
+    // The request would time out as well. Only the timeout of a program that ignores HTTP is remembered.
+    if (!result.ok && result.failure.kind === 'timeout' && result.phases.firstByteMs === undefined)
+      return result;
+    return ruledOutBy(result).includes(kind) ? { ...NOT_SENT, atMs: now() } : undefined;
+  };
+  return async (target: CheckTarget, signal: AbortSignal, unit?: FoundUnit): Promise<ProbeResult> => {
+    // A server logs plain HTTP on a port for TLS as a failed handshake.
+    const isTls = unit?.configuration?.sites.some((site) => site.isTls && site.port === target.port);
+    if (isTls && target.spec.kind === 'http') return { ...NOT_SENT, atMs: now() };
+    const known = unit && knownSoftware(unit.unit, unit.program);
+    const isGuess = (known === undefined || known.hasNoChecks) && target.spec.kind.startsWith('http');
+    return (isGuess && (await instead(target, signal, unit))) || send(target, signal, unit);
   };
 };

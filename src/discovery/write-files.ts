@@ -3,6 +3,7 @@
 import type { NodeEntry } from '../config/schema.ts';
 import { type KnownSoftware, knownSoftware } from '../config/topology/known.ts';
 import { inlineYaml } from '../config/topology/source.ts';
+import { withRemedyText } from '../model/blind-spot.ts';
 import { appliesTo } from '../model/checks/kinds.ts';
 import { CLOUD_INIT_MAIN, isCloudInit } from '../model/cloud-init.ts';
 import type { NodeName } from '../model/inventory.ts';
@@ -193,7 +194,9 @@ const serviceLines = (
       ...new Set(
         chosen.flatMap(({ isOff, isUntrusted, source }) => (isOff || isUntrusted ? source || [] : [])),
       ),
-      ...(problem ? [`its sites may be unknown: ${problem.remedy}`] : []),
+      ...(problem ? [withRemedyText('its sites may be unknown', problem.remedy)] : []),
+    ]),
+    ...line('unseen', [
       ...(known?.unseen === undefined ? [] : [known.unseen]),
       ...(known?.isUntested && known.tested === undefined ? [UNTESTED] : []),
     ]),

@@ -34,9 +34,12 @@ const HANG_UP = /reset by peer|broken pipe|unexpected eof|during processing of r
 /** nginx logs an error when it refuses a request that any visitor can send: for a missing page, or beyond a limit. */
 const VISITOR_REFUSED =
   /\*\d+ (?:(?:open\(\) )?"[^"]*" (?:failed|is not found) \(2: |limiting (?:requests|connections)|client (?:sent|intended) )/u;
-/** Captures the first digit of the status in an access log line: common log format, HAProxy's, a table or JSON. */
+/**
+ * Captures the first digit of the status in an access log line: common log format, HAProxy's, a table or JSON.
+ * Caddy logs 0 if it has sent no response.
+ */
 export const ACCESS_STATUS =
-  / HTTP\/[\d.]{1,3}" (\d)\d\d |\d\/\+?\d{1,9} (\d)\d\d \+?\d|\| (\d)\d\d \||"status": ?([1-5])\d\d\b/u;
+  / HTTP\/[\d.]{1,3}" (\d)\d\d |\d\/\+?\d{1,9} (\d)\d\d \+?\d|\| (\d)\d\d \||"status": ?([1-5])\d\d\b|"size": ?\d+, ?"status": ?(0)\b/u;
 /** A request, a login or a query. A client has chosen parts of such a line, often without quotes around them. */
 const REQUEST =
   /\b(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)[ "|]{1,9}\/|\bHTTP\/\d|, client: |#\d+: \*\d+ |\b(?:[Cc]lient|rhost|helo|uri)(?:=|":)|[Uu]ser.?[Aa]gent"?[:=]|\[client |\b(?:for|[Ii]nvalid|[Uu]nknown|authenticating) user |\buser=<|\b(?:[Ll]ogin|[Aa]uthentication) (?:failed|failure)|\b[Ff]ailed (?:login|password)|\b(?:STATEMENT|QUERY|NOQUEUE):/u;

@@ -8,13 +8,24 @@ import { ACCESS_STATUS } from './error-line.ts';
 
 /** The common paths of health pages, the most informative first. A page that only says "alive" hides faults. */
 export const HEALTH_PATHS = [
-  ...['/health', '/actuator/health', '/api/health', '/_cluster/health', '/q/health', '/healthcheck'],
+  ...[
+    '/health',
+    '/actuator/health',
+    '/api/health',
+    '/api/healthz',
+    '/_cluster/health',
+    '/q/health',
+    '/healthcheck',
+  ],
   ...['/_health', '/health/ready', '/-/ready', '/readyz', '/healthz', '/-/healthy', '/ready', '/livez'],
 ];
 /** These paths may be any other page of a program, so they count only if the answer is about health. */
 export const VAGUE_PATHS = ['/up', '/status', '/ping'];
 /** The first path that a search for a health page requests. A program that answers it with 200 accepts any path. */
 export const NO_PAGE = '/no-such-page-of-plasmatop';
+
+/** Whether a page with this status reports a fault of the service. Gitea's health page uses 424, Failed Dependency. */
+export const isFailureStatus = (status: number): boolean => status >= 500 || status === 424;
 
 const CLIENT_ERROR = /(?<=[ ="]|":)40[0-5](?![\w.])/u;
 const SERVER_ERROR = /(?:status|code)"?[=:] ?"?5\d\d\b/iu;
@@ -25,12 +36,35 @@ const OWN_REQUEST = /["']plasmatop["']|"GET \/ HTTP\/1\.1" 4|Not Found: \/$|matc
 const SEARCHED = new RegExp(`(?:${[NO_PAGE, ...HEALTH_PATHS, ...VAGUE_PATHS].join('|')})(?![\\w./-])`, 'u');
 /** A search for a health page begins with `NO_PAGE`, and takes at most this long. */
 const SEARCH_MS = 10_000;
+/** A server with a binary protocol reads "GET " or the start of a TLS handshake as a length, and logs that number. */
+const MISREAD_LENGTH = /\b(?:1195725856|542393671|3692956\d\d|0x47455420)\b/u;
+/** The messages of PostgreSQL, Mosquitto, Go and OpenSSL for a client that starts with another protocol. */
+const WRONG_PROTOCOL =
+  /invalid length of startup packet|<unknown> disconnected due to protocol error|HTTP request to an HTTPS|:http request\b/u;
+/**
+ * Discovery sends a port at most one HTTP request and one TLS handshake in this time, so that further complaints are
+ * about a real client.
+ */
+const COMPLAINTS = { max: 2, withinMs: 15 * 60_000 };
+
+/** Returns a function that tells for consecutive lines whether each is a complaint about discovery's protocol. */
+const createComplaintTest = () => {
+  const series = new Map<string, { readonly lastMs: number; readonly count: number }>();
+  return ({ unit, atMs, text }: LogLine): boolean => {
+    if (!MISREAD_LENGTH.test(text) && !WRONG_PROTOCOL.test(text)) return false;
+    const before = series.get(unit);
+    const count = before && atMs - before.lastMs < COMPLAINTS.withinMs ? before.count + 1 : 1;
+    series.set(unit, { lastMs: atMs, count });
+    return count <= COMPLAINTS.max;
+  };
+};
 
 /**
  * Returns a filter for consecutive batches of one node's lines, oldest first, which remembers when each search began.
  */
 export const createEchoFilter = () => {
   const searchMs = new Map<string, number>();
+  const isComplaint = createComplaintTest();
   const isEcho = ({ unit, atMs, text }: LogLine): boolean => {
     if (text.includes(NO_PAGE)) searchMs.set(unit, atMs);
     const isSearching = Math.abs(atMs - (searchMs.get(unit) ?? -Infinity)) < SEARCH_MS;
@@ -40,7 +74,7 @@ export const createEchoFilter = () => {
     return status === undefined ? CLIENT_ERROR.test(text) || REJECTION.test(text) : status === '4';
   };
   return (lines: readonly LogLine[]): readonly LogLine[] => {
-    const echoes = lines.map((line) => (isEcho(line) ? line : undefined));
+    const echoes = lines.map((line) => (isComplaint(line) || isEcho(line) ? line : undefined));
     return lines.filter(({ unit, atMs, text }, at) => {
       // Some programs log the reason just before the request: "code 404, message File not found".
       const next = echoes.slice(at + 1, at + 4).find((echo) => echo?.unit === unit && echo.atMs - atMs < 100);

@@ -12,3 +12,14 @@ export const blindSpotSchema = z.object({
   hides: z.enum(['faults', 'changes']).optional(),
 });
 export type BlindSpot = Shape<typeof blindSpotSchema>;
+
+const REMEDY_LABEL = '. Remedy: ';
+
+/** Writes a reason and its remedy as one line, as `unanswered` has them in a topology and in known software. */
+export const withRemedyText = (why: string, remedy: string): string => `${why}${REMEDY_LABEL}${remedy}`;
+
+/** The reverse of `withRemedyText`. A line that an operator has written may have no remedy. */
+export const splitRemedyText = (text: string): { readonly why: string; readonly remedy?: string } => {
+  const at = text.indexOf(REMEDY_LABEL);
+  return at < 0 ? { why: text } : { why: text.slice(0, at), remedy: text.slice(at + REMEDY_LABEL.length) };
+};

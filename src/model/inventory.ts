@@ -25,6 +25,11 @@ export type CheckTarget = {
   /** Whether the check connects from this host or, over ssh, from the node. Absent until that has been detected. */
   readonly via?: ClusterNode['via'];
   readonly serverName: string;
+  /**
+   * For a `line` check of a port with an unknown protocol: the lines are sent only if the service does not speak first
+   * within this time, ms. The connection stays open until the service has answered.
+   */
+  readonly greetingMs?: number;
 };
 
 /** The default name of a cluster. */

@@ -42,6 +42,8 @@ const sshFailureSchema = z.object({
   atJump: z.literal(true).optional(),
   /** ssh gets no answer, but the node refuses a connection to another port. */
   isHostUp: z.literal(true).optional(),
+  /** The ProxyCommand timed out before the node answered. It may have opened a browser, and waited for a sign-on. */
+  mayAwaitSignOn: z.literal(true).optional(),
   /** The node refuses logins, because it shuts down within minutes. */
   isGoingDown: z.literal(true).optional(),
 });

@@ -215,6 +215,10 @@ export const needsPerson = (link: LinkState | undefined): boolean =>
   link?.state === 'failed' &&
   ['auth', 'asks', 'agent', 'expired', 'host-key-unknown'].includes(link.failure.kind);
 
+/** Whether `:log in` starts another attempt: the login needs the operator, or its next attempt may be far away. */
+export const canLogInAgain = (link: LinkState | undefined): boolean =>
+  needsPerson(link) || (link?.state === 'failed' && link.failure.mayAwaitSignOn === true);
+
 /** Whether ssh works but systemd does not answer, as in rescue mode, where even D-Bus is stopped. */
 export const isSystemdSilent = (link: LinkState | undefined): boolean =>
   link?.state === 'failed' && link.failure.kind === 'no-systemd';

@@ -151,8 +151,10 @@ export const serviceKeys = (values: ValueSchemas) => {
      * majority.
      */
     replication: z.enum(['async', 'sync']).exactOptional(),
-    /** The facts that are not known about the service, each with the step by which an operator can supply it. */
+    /** The checks that cannot run, each as `REASON. Remedy: STEP`. They are listed as blind spots. */
     unanswered: z.array(text).exactOptional(),
+    /** The faults that no check of the service can find, whatever the operator does. The service's page lists them. */
+    unseen: z.array(text).exactOptional(),
     /** The service belongs to the operating system. */
     system: flag,
     /** The service is a job and need not run: only its failure is a fault. */

@@ -2,6 +2,7 @@
 
 import { useAppState, useSelector } from '../hooks/use-store.ts';
 import { useViewport } from '../hooks/use-viewport.ts';
+import { createEchoFilter } from '../logs/own-requests.ts';
 import { readableText } from '../logs/text.ts';
 import type { InstanceState } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
@@ -56,7 +57,10 @@ type LogSource = Pick<InstanceState, 'id' | 'service' | 'node' | 'unit'>;
 
 type Props = { readonly instances: readonly LogSource[] };
 
-/** Merges the instances' last log lines, oldest first, with times on this host's clock. Explains an empty log. */
+/**
+ * Merges the instances' last log lines, oldest first, with times on this host's clock. Explains an empty log. The
+ * rejections of plasmatop's own requests are left out; the log view has them.
+ */
 export const LogTail = ({ instances }: Props) => {
   const state = useAppState();
   const count = useViewport().rows;
@@ -67,7 +71,7 @@ export const LogTail = ({ instances }: Props) => {
   const lines = instances
     .flatMap((instance) => {
       const skewMs = logSkewMs(state, instance.node);
-      return instanceLog(state, instance)
+      return createEchoFilter()(instanceLog(state, instance))
         .slice(-count)
         .map((line) => ({ ...line, source: instance[sourceKey], atMs: line.atMs - skewMs }));
     })

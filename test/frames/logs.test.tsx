@@ -54,7 +54,7 @@ const withoutRights = (store: AppStore): void =>
     node02: {
       state: 'failed',
       detail: 'no permission to read the journal',
-      remedy: 'add the user to group adm or systemd-journal',
+      remedy: 'add the user to group systemd-journal',
     },
     node03: { state: 'failed', detail: 'Connection timed out', remedy: 'check that the node is up' },
   });

@@ -132,7 +132,7 @@ export const withoutFeeds = (store: AppStore): void => {
   const spot = {
     subject: 'errors in the logs',
     why: 'no permission to read the journal',
-    remedy: 'add the user to group adm or systemd-journal',
+    remedy: 'add the user to group systemd-journal',
     hides: 'faults',
   } as const;
   store.dispatch({

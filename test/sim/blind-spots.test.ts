@@ -1,4 +1,6 @@
 /** Tests that what could not be read is said, through the whole program. The errors are those of the real programs. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { HEALTHY } from '../helpers/screen-text.ts';
 import { simulate } from './harness/simulated.ts';
@@ -62,6 +64,44 @@ it('shows a refused question in the header and on the page of the node, until it
   cluster.wires.intercept = undefined;
   await cluster.clock.advance(60_000);
   expect(screen.text()).not.toMatch(/blind spot|Not seen/u);
+});
+
+/** A cluster whose only service has these settings. */
+const withService = (settings: string) => {
+  const cluster = simulate();
+  const service = `{ name: iam, title: IAM, unit: iam.service, ${settings} }`;
+  writeFileSync(join(cluster.directory, 'own.yaml'), `{ name: own, services: [${service}] }`, {
+    mode: 0o600,
+  });
+  cluster.configure({
+    topology: 'own.yaml',
+    nodes: [{ name: 'node01', address: '127.0.0.1', ssh: 'node01' }],
+  });
+  return cluster;
+};
+
+it('shows a check that cannot run in doctor, in status and in the console', async () => {
+  const [why, remedy] = ['its check cannot log in', 'create the user'];
+  const cluster = withService(`unanswered: ["${why}. Remedy: ${remedy}"]`);
+  expect(await doctorOn(cluster, 'node01')).toMatchObject([
+    { check: 'blind spot', words: `IAM: ${why}`, remedy },
+  ]);
+  expect((await cluster.run('status')).stdout).toContain(`Blind spots\n  node01  IAM: ${why}\n    ${remedy}`);
+  const { nodes } = JSON.parse((await cluster.run('status', '--json')).stdout);
+  expect(nodes[0].blindSpots).toEqual([{ subject: 'IAM', why, remedy }]);
+  const screen = await cluster.open();
+  await screen.until('Not fully checked: IAM.');
+  await screen.press('2', 'enter');
+  await screen.until(/blind spot +IAM: its check cannot log in\s+create the user/u);
+});
+
+it('says in the row of a service that only its port is checked', async () => {
+  const cluster = withService('checks: [{ id: port, kind: tcp, port: 8080 }]');
+  expect((await cluster.run('status')).stdout).toMatch(/^iam +ok +only its port is checked/mu);
+  const screen = await cluster.open();
+  await screen.until('is healthy');
+  await screen.press('1');
+  await screen.until(/iam +. ok, port only/u);
 });
 
 it('names the lingering accounts, but not its own', async () => {

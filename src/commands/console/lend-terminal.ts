@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import type { ChildEnd } from '../../act/run/shell.ts';
 import type { App } from '../../app/app.ts';
 import type { Screen } from '../../app/terminal/render.tsx';
-import { needsPerson } from '../../model/lookup.ts';
+import { canLogInAgain } from '../../model/lookup.ts';
 import type { EffectHandlers } from '../../state/effects.ts';
 import type { Notice } from '../../state/state.ts';
 import type { StateStore } from '../../state/store.ts';
@@ -63,7 +63,7 @@ export const lendingEffects = (
       const onLine = (line: string): void => void stderr.write(`plasmatop: ${line}\n`);
       await lender.lend(async () => links?.logIn({ onLine, signal: stopped }));
       const [refused] = [...(links?.states() ?? [])].flatMap(([node, link]) =>
-        link.state === 'failed' && needsPerson(link) ? [`no login to ${node}: ${link.failure.detail}`] : [],
+        link.state === 'failed' && canLogInAgain(link) ? [`no login to ${node}: ${link.failure.detail}`] : [],
       );
       return refused ? { text: refused, tone: 'bad' } : { text: 'no login is refused now', tone: 'good' };
     }),

@@ -18,7 +18,7 @@ import { type CheckResult, type Section, skipped, worstOf } from './check-result
 import { endpointResult } from './endpoint.ts';
 import { localResults } from './here.ts';
 import { loginResults, nameResult } from './login.ts';
-import { nodeResults } from './node.ts';
+import { blindSpotResults, nodeResults } from './node.ts';
 import { prometheusResults } from './prometheus.ts';
 
 /** A bastion drops connections beyond ten at once, and each node is logged in to twice. */
@@ -50,7 +50,11 @@ const sshResults = async (doctor: Doctor, node: ClusterNode): Promise<readonly C
   const link = links.link(node.name);
   if (!login.isLoggedIn || link === undefined) {
     const isUsed = config.ssh.enabled && node.ssh !== undefined;
-    return [...login.findings, ...(isUsed ? [skipped('the rest', 'cannot be checked without ssh')] : [])];
+    return [
+      ...login.findings,
+      ...(isUsed ? [skipped('the rest', 'cannot be checked without ssh')] : []),
+      ...blindSpotResults(config, node),
+    ];
   }
   const { clock, stopped: signal } = context;
   return [...login.findings, ...(await nodeResults({ node, link, config, clock, signal }))];

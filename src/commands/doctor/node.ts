@@ -148,6 +148,16 @@ const signalsResult = async ({ link, clock, signal }: NodeAccess): Promise<Check
   }
 };
 
+/** Without `facts`, the node was not read, and only the checks that cannot run are listed. */
+export const blindSpotResults = (
+  { topology, inventory }: Config,
+  node: ClusterNode,
+  facts = emptyFacts([], [node], 0),
+): readonly CheckResult[] =>
+  blindSpotsOn({ facts, topology, inventory }, node.name).map(({ words, remedy }) =>
+    warning('blind spot', words, remedy),
+  );
+
 /** Runs the checks one after the other, over one connection. */
 export const nodeResults = async (access: NodeAccess): Promise<readonly CheckResult[]> => {
   const { link, clock, signal, node, config } = access;
@@ -161,7 +171,10 @@ export const nodeResults = async (access: NodeAccess): Promise<readonly CheckRes
   const ms = clock.monotonic() - startedMs;
   if (!polled.ok) {
     const { kind, detail, remedy } = polled.failure;
-    return [failed(kind === 'no-commands' ? 'commands' : 'systemd', detail, remedy, ms)];
+    return [
+      failed(kind === 'no-commands' ? 'commands' : 'systemd', detail, remedy, ms),
+      ...blindSpotResults(config, node),
+    ];
   }
   let facts = emptyFacts([], [node], clock.now());
   const tookMs = new Map<string, number>();
@@ -184,7 +197,7 @@ export const nodeResults = async (access: NodeAccess): Promise<readonly CheckRes
     ...hostResults(facts),
     rightsResult(access, rights, tookMs.get('rights')),
     await journalResult(access),
-    ...blindSpotsOn(facts, node.name).map(({ words, remedy }) => warning('blind spot', words, remedy)),
+    ...blindSpotResults(config, node, facts),
     config.ssh.follow
       ? await signalsResult(access)
       : ok(

@@ -1,6 +1,7 @@
 /** Writes the cluster's state as the JSON of `plasmatop status --json`: see docs/status.schema.json. Pure. */
 
 import { plannedSteps } from '../../act/plan/steps.ts';
+import { listBlindSpots } from '../../diagnose/blind-spots.ts';
 import { cluesOf } from '../../diagnose/clues/clues.ts';
 import { gradeOf } from '../../diagnose/detectors/list.ts';
 import { requestPath } from '../../diagnose/impact/request-path.ts';
@@ -116,7 +117,8 @@ const instanceJson = (instance: InstanceState, cluster: Cluster) => ({
   unit: instance.unit && unitJson(instance.unit),
 });
 
-const nodeJson = (node: NodeState, { facts }: Cluster) => {
+const nodeJson = (node: NodeState, cluster: Cluster) => {
+  const { facts } = cluster;
   const host = facts.hosts.get(node.name)?.now;
   return {
     ...pick(node, 'name', 'verdict', 'reachable', 'sinceMs', 'overdue', 'link', 'hostFaults', 'failedUnits'),
@@ -132,7 +134,7 @@ const nodeJson = (node: NodeState, { facts }: Cluster) => {
       ...pick(host, 'memoryKib', 'swapKib', 'load', 'pressure', 'oomKills', 'clockMs', 'failedUnits'),
     },
     via: checkRouteOf(node.name, facts),
-    blindSpots: facts.blindSpots.get(node.name)?.map((spot) => pick(spot, 'subject', 'why', 'remedy')),
+    blindSpots: listBlindSpots(cluster, node.name).map((spot) => pick(spot, 'subject', 'why', 'remedy')),
   };
 };
 

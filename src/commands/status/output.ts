@@ -27,7 +27,7 @@ import { alignColumns } from '../../model/text/columns.ts';
 import { formatAge, plural } from '../../model/text/durations.ts';
 import { listNodes, onNodes } from '../../model/text/name-lists.ts';
 import type { TimeZone } from '../../model/text/time-zone.ts';
-import { isFolded } from '../../model/topology/graph.ts';
+import { isFolded, isPortOnly, serviceByName } from '../../model/topology/graph.ts';
 import { exitCode } from '../command.ts';
 
 /** A cause may explain thousands of symptoms. Comparing a few is enough to show their kind. */
@@ -136,14 +136,13 @@ const failedUnitLines = ({ nodes }: Cluster): readonly string[] => {
   return rows.length === 0 ? [] : ['', 'Other failed units', ...alignColumns(rows), advice];
 };
 
-const blindSpotLines = ({ facts, nodes }: Cluster): readonly string[] => {
-  const all = [...nodes.keys()].flatMap((node) =>
-    blindSpotsOn(facts, node).map((spot) => ({ node, ...spot })),
+const blindSpotLines = (cluster: Cluster): readonly string[] => {
+  const all = [...cluster.nodes.keys()].flatMap((node) =>
+    blindSpotsOn(cluster, node).map((spot) => ({ node, ...spot })),
   );
-  const lines = [...Map.groupBy(all, ({ words }) => words)].flatMap(([words, same]) => [
-    `  ${listNodes(same.map(({ node }) => node))}  ${words}`,
-    `    ${same[0]?.remedy}`,
-  ]);
+  const lines = [...Map.groupBy(all, ({ words, remedy }) => `${words}\n${remedy}`).values()].flatMap(
+    (same) => [`  ${listNodes(same.map(({ node }) => node))}  ${same[0]?.words}`, `    ${same[0]?.remedy}`],
+  );
   return section('Blind spots', lines);
 };
 
@@ -174,7 +173,12 @@ export const statusText = (cluster: Cluster, zone: TimeZone = 0): string => {
       const instance = cluster.instances.get(`${service.name}@${node.name}`);
       return isStandby(instance) ? (instance?.word ?? '') : (instance?.verdict ?? '-');
     });
-    rows.push([service.name, service.verdict, reasonText(service.reason) || '-', ...cells]);
+    const limit =
+      service.verdict === 'ok' &&
+      isPortOnly(serviceByName(topology, service.name)) &&
+      'only its port is checked';
+    const reason = [reasonText(service.reason), limit].filter(Boolean).join('; ');
+    rows.push([service.name, service.verdict, reason || '-', ...cells]);
   }
   if (folded.size > 0) rows.push(['(system)', 'ok', plural(folded.size, 'unit')]);
   const failing = [...cluster.instances.values()]

@@ -62,7 +62,7 @@ const knownSchema = strict({
    * the ports are probed like those of unknown software.
    */
   checks: z.array(checkSchema).readonly().exactOptional(),
-  /** How an operator makes the program answer a check that it does not answer by default, by the id of the check. */
+  /** By the id of a check that the program may not answer: what is unknown then, as `REASON. Remedy: STEP`. */
   unanswered: z.record(z.string(), lineSchema).exactOptional(),
   /** A fault that its checks are known to miss: "whether it reaches its directory". The service's page says so. */
   unseen: lineSchema.exactOptional(),

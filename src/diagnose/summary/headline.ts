@@ -27,8 +27,10 @@ const depthOf = (services: readonly Service[]): string | undefined => {
   const byCheck = services.filter(({ checks }) => checks.some(({ kind }) => kind !== 'tcp')).length;
   const bySystemd = services.filter(({ checks }) => checks.length === 0).length;
   const ports = services.length - byCheck - bySystemd;
-  const portOnly = services.flatMap(({ title, checks, unanswered }) =>
-    checks.flatMap(({ kind, port }) => (unanswered && checks[1] && kind === 'tcp' ? `${title}:${port}` : [])),
+  const portOnly = services.flatMap(({ title, checks, unanswered, unseen }) =>
+    checks.flatMap(({ kind, port }) =>
+      (unanswered || unseen) && checks[1] && kind === 'tcp' ? `${title}:${port}` : [],
+    ),
   );
   const note = portOnly.length === 0 ? '' : ` Only tested for an open port: ${sentenceList(portOnly)}.`;
   if (byCheck === services.length) return note.trim() || undefined;
@@ -43,7 +45,7 @@ const depthOf = (services: readonly Service[]): string | undefined => {
 const healthyTexts = (cluster: ClusterHealth): HeadlineTexts => {
   const services = watchedServices(cluster);
   const where = plural(cluster.nodes.size, 'node');
-  const limits = [blindSpotSentence(cluster.facts, 'faults'), depthOf(services)].filter(Boolean);
+  const limits = [blindSpotSentence(cluster, 'faults'), depthOf(services)].filter(Boolean);
   return {
     sentence:
       services.length === 1

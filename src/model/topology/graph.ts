@@ -233,6 +233,10 @@ export const dependencyForest = (topology: Topology): DependencyNode[] => {
   return childrenOf(undefined);
 };
 
+/** Whether the service has checks, but they only test that its ports accept connections. */
+export const isPortOnly = (service: Pick<Service, 'checks'> | undefined): boolean =>
+  service !== undefined && service.checks.length > 0 && service.checks.every(({ kind }) => kind === 'tcp');
+
 export const checksOn = ({ checks }: Service, node: string) => checks.filter((one) => appliesTo(one, node));
 
 const targetOf = (node: ClusterNode, service: Service, spec: CheckSpec): CheckTarget => {

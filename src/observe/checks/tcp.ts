@@ -28,10 +28,19 @@ export type ProbeOptions = {
   readonly handshake?: Handshake<Outcome>;
 };
 
-/** Sends the request and collects the answer. */
+/** Sends the request unless the service speaks first. The FIN follows the answer, because web servers abort at a FIN. */
+const sendUnlessGreeted = (socket: Socket, request: Buffer, greetingMs: number, clock: Clock): void => {
+  const cancel = clock.after(greetingMs, () => socket.write(request));
+  socket.on('close', cancel).once('data', () => {
+    cancel();
+    socket.end();
+  });
+};
+
+/** Collects the answer, and sends the follow-up messages. */
 const converse = (
   socket: Socket,
-  { request, replies, isWhole }: Handshake<Outcome>,
+  { replies, isWhole }: Handshake<Outcome>,
   onFirstByte: () => void,
   onOver: (received: Buffer, failure?: ProbeFailure) => void,
 ): void => {
@@ -60,9 +69,6 @@ const converse = (
     .on('close', () =>
       end(received.length === 0 || isWhole !== undefined ? failureOf({ code: 'ECONNRESET' }) : undefined),
     );
-  // Not every protocol has a QUIT command, but every service closes the connection after the client's FIN.
-  if (isWhole === undefined) socket.end(request);
-  else socket.write(request);
 };
 
 /** Runs one TCP check and closes its connection. Rejects only if the configured certificates cannot be used. */
@@ -103,6 +109,11 @@ export const probeTcp = (
         const mayBeSlow = handshake.hasOwnPattern === true || received.length > SHORT_BYTES;
         end(failure ? { failure } : readOrFail(() => handshake.read(received), mayBeSlow));
       });
+      const { request, isWhole } = handshake;
+      if (target.greetingMs !== undefined) sendUnlessGreeted(socket, request, target.greetingMs, clock);
+      // Not every protocol has a QUIT command, but every service closes the connection after the client's FIN.
+      else if (isWhole === undefined) socket.end(request);
+      else socket.write(request);
     });
     const endDeadline = startDeadline(timeoutMs, signal, (why) =>
       end({ failure: overdueFailure(why, connection.stage, timeoutMs, connection.reaching?.refusal()) }),

@@ -17,6 +17,8 @@ export type SshEndpoint = Destination & {
   readonly connectTimeoutMs: number;
   /** The connection uses a ProxyCommand from the operator's ssh_config, which may wait for a browser sign-on. */
   readonly hasTunnel?: boolean;
+  /** The ProxyCommand is a program such as `nc`, which only carries bytes and never asks for a sign-on. */
+  readonly isPlainRelay?: boolean;
   /** The login gets extra time, because this host or a jump host has a tunnel or a long ConnectTimeout. */
   readonly isSlow?: boolean | undefined;
   readonly controlPath: string;

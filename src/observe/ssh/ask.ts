@@ -1,5 +1,5 @@
 /** Lets ssh prompt the operator for a password, a one-time code, a passphrase or the confirmation of a host key. */
-import { needsPerson } from '../../model/lookup.ts';
+import type { LinkState } from '../../model/observation.ts';
 import type { Jump } from './jumps.ts';
 import type { Login, Person } from './login.ts';
 import { waitAtMost } from './wait.ts';
@@ -18,12 +18,14 @@ export type Asked = { readonly name: string; readonly login: Login };
 
 /**
  * Prompts for one host at a time, at most once each, and for a jump host before the nodes behind it. The hosts that
- * prompted least recently go first, so that hosts which always refuse do not starve the others.
+ * prompted least recently go first, so that hosts which always refuse do not starve the others. `isWanted` selects the
+ * logins to try.
  */
 export const askAll = async (
   nodes: readonly Asked[],
   jumpsOf: (login: Login) => readonly Jump[],
   person: Person,
+  isWanted: (state: LinkState) => boolean,
 ): Promise<void> => {
   const { onLine, signal } = person;
   const asked = new Set<Login>();
@@ -31,7 +33,7 @@ export const askAll = async (
     nodes
       .flatMap((node) => {
         const first = [...jumpsOf(node.login), node].find(({ login }) => login.connection() === undefined);
-        return first && !asked.has(first.login) && needsPerson(first.login.state()) ? [first] : [];
+        return first && !asked.has(first.login) && isWanted(first.login.state()) ? [first] : [];
       })
       .toSorted(byTurn);
   let refusals = 0;

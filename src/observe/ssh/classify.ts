@@ -26,6 +26,15 @@ export const noLogin = ({ hasTunnel }: SshEndpoint, ms: number): SshFailure => (
     : 'the node accepts connections but completes no login: check its load and its sshd',
 });
 
+/** The failure for a ProxyCommand that has passed on nothing from the node for `ms`. The reason cannot be known. */
+export const silentTunnel = (ms: number): SshFailure => ({
+  kind: 'timeout',
+  detail: `the ProxyCommand did not connect within ${Math.round(ms / 1000)} s`,
+  remedy:
+    'the node is unreachable, or the ProxyCommand waits for a sign-on or a longer ConnectTimeout; the console retries rarely, so type :log in to try now',
+  mayAwaitSignOn: true,
+});
+
 /** Detects tinyssh from the server version in the debug messages of ssh. */
 export const isTinyssh = (stderr: string): boolean => /^debug1: .{0,99}match: tinyssh/mu.test(stderr);
 
@@ -138,6 +147,7 @@ const isAtJump = (lines: readonly string[], detail: string): boolean =>
 export const atJump = (failure: SshFailure, jump: string): SshFailure => {
   if (failure.atJump === true) return failure;
   const { kind, detail, remedy } = failure;
+  if (failure.mayAwaitSignOn) return { ...failure, detail: `${jump}: ${detail}`, atJump: true };
   const isNetwork = ['refused', 'timeout', 'unreachable', 'dns'].includes(kind);
   return { kind, detail: `${jump}: ${detail}`, remedy: isNetwork ? JUMP_REMEDY : remedy, atJump: true };
 };

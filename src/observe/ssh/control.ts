@@ -6,6 +6,7 @@ import PQueue from 'p-queue';
 import type { Clock } from '../../lib/clock.ts';
 import { makeProcessDirectory } from '../../lib/process-alive.ts';
 import { type Inventory, type NodeName, THIS_HOST } from '../../model/inventory.ts';
+import { canLogInAgain, needsPerson } from '../../model/lookup.ts';
 import type { LinkState, SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { Destination, SshEndpoint } from './argv.ts';
@@ -215,11 +216,12 @@ export const createLinks = ({ nodes, ssh, runtimeDir, clock, onState }: LinksOpt
     await work().finally(() => signal?.removeEventListener('abort', interrupt));
   };
 
-  const ask = (person: Person): Promise<void> =>
+  const ask = (person: Person, isWanted: typeof needsPerson): Promise<void> =>
     askAll(
       [...links].map(([name, { login }]) => ({ name, login })),
       jumps.before,
       person,
+      isWanted,
     );
 
   const states = (): ReadonlyMap<NodeName, LinkState> =>
@@ -237,11 +239,11 @@ export const createLinks = ({ nodes, ssh, runtimeDir, clock, onState }: LinksOpt
         const ready = ({ login }: ManagedLink) =>
           timeoutMs ? waitAtMost(login.ready(), timeoutMs, signal) : login.readyWithin(PREFLIGHT_MS, signal);
         await Promise.all([...links.values()].map(ready));
-        if (interactive) await ask({ onLine: write, signal });
+        if (interactive) await ask({ onLine: write, signal }, needsPerson);
       });
       return states();
     },
-    logIn: (person) => untilAborted(person.signal, () => ask(person)),
+    logIn: (person) => untilAborted(person.signal, () => ask(person, canLogInAgain)),
     testLogin: async (node, signal) => {
       const link = links.get(node);
       const endpoint = (await (link && endpoints.get(link))?.(signal)) ?? NO_MASTER;

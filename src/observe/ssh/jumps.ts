@@ -27,6 +27,10 @@ const lastJump = (jump: string, configFile: string | undefined): Destination | u
   return { target, configFile, user, options };
 };
 
+/** A ProxyCommand that consists of one program that only carries bytes. */
+const PLAIN_RELAY =
+  /^(?:exec )?(?:\/[\w/.-]{0,200}\/)?(?:nc|ncat|netcat|socat|connect|corkscrew|ssh) [^;&|`$]*$/u;
+
 /** An argument that neither ssh nor a shell would expand. */
 const PLAIN = /^[\w@/.~][\w@/.:,=+-]*$/u;
 const TO_THE_HOST = /^(["']?)(?:%h|\[%h\]):%p\1$/u;
@@ -181,7 +185,8 @@ export const createJumps = ({ endpointFor, clock }: JumpsOptions) => {
     const hasTunnel = proxied && hop === undefined;
     const { connectTimeoutMs = Math.max(given.connectTimeoutMs, hasTunnel ? TUNNEL_MS : 0) } = effective.ssh;
     const isSlow = hasTunnel || connectTimeoutMs > given.connectTimeoutMs;
-    const to = { ...given, environment, connectTimeoutMs, hasTunnel, isSlow };
+    const isPlainRelay = PLAIN_RELAY.test(proxyCommand ?? '');
+    const to = { ...given, environment, connectTimeoutMs, hasTunnel, isPlainRelay, isSlow };
     if (hop === undefined) {
       if (proxyCommand === undefined) return to;
       // The ProxyCommand of SSSD never prompts, so it works without the stub.

@@ -103,7 +103,7 @@ export const createLogin = (deps: LoginDeps): Login => {
 
   const fail = (failure: SshFailure): LinkState => {
     const nowMs = clock.monotonic();
-    tries = failedAgain(tries, failure.kind, nowMs);
+    tries = failedAgain(tries, failure, nowMs);
     const delayMs = retryDelayMs(tries, nowMs);
     renewAtMs = delayMs === undefined ? Number.POSITIVE_INFINITY : nowMs + RENEW_AGAIN_MS;
     clearTimeout(retryTimer);

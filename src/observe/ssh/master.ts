@@ -6,7 +6,15 @@ import { tryRead } from '../../lib/try-read.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { APPROVAL_MS, type SshEndpoint, unattendedEnvironment } from './argv.ts';
-import { classifyConnection, isTinyssh, noClient, noLogin, TINYSSH, withJumpReason } from './classify.ts';
+import {
+  classifyConnection,
+  isTinyssh,
+  noClient,
+  noLogin,
+  silentTunnel,
+  TINYSSH,
+  withJumpReason,
+} from './classify.ts';
 import { DETACHED, endSsh, endWithUs, SSH_ENVIRONMENT, STDERR_KEPT_CHARS } from './run.ts';
 import { awaitedApproval, missedSignOn, splitBanner, withBanner } from './said.ts';
 
@@ -140,7 +148,12 @@ export const startMaster = async (options: MasterOptions): Promise<MasterStart> 
   const master = await spawnMaster(options);
   const cancel = (): void => master.kill(cancelled);
   signal.addEventListener('abort', cancel, { once: true });
-  const giveUpAfter = (ms: number) => afterServed(ms, () => master.kill(noLogin(options.endpoint, ms)));
+  const isInTunnel = (): boolean => options.endpoint.hasTunnel === true && !master.hasAnswered();
+  const giveUpAfter = (ms: number) =>
+    afterServed(ms, () => {
+      const mayAwaitSignOn = isInTunnel() && !options.endpoint.isPlainRelay;
+      master.kill(mayAwaitSignOn ? silentTunnel(ms) : noLogin(options.endpoint, ms));
+    });
   let endDeadline = timeoutMs === undefined ? undefined : giveUpAfter(timeoutMs);
   let cancelApprovalCheck: (() => void) | undefined;
   let approvalBanner = '';
@@ -165,8 +178,7 @@ export const startMaster = async (options: MasterOptions): Promise<MasterStart> 
       await Promise.race([sleep(pauseMs), master.ended]);
     }
     const failure = await master.ended;
-    const isInTunnel = options.endpoint.hasTunnel && !master.hasAnswered();
-    return { ok: false, failure: isInTunnel ? missedSignOn(failure, approvalBanner) : failure };
+    return { ok: false, failure: isInTunnel() ? missedSignOn(failure, approvalBanner) : failure };
   } finally {
     endDeadline?.();
     cancelApprovalCheck?.();

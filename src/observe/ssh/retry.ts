@@ -1,5 +1,5 @@
 /** Computes the delay before the next attempt to connect, from the reasons of the last failures. Pure. */
-import type { SshFailureKind } from '../../model/observation.ts';
+import type { SshFailure, SshFailureKind } from '../../model/observation.ts';
 
 const FIRST_RETRY_MS = 1000;
 const SLOWEST_RETRY_MS = 15_000;
@@ -14,6 +14,11 @@ const SLOWEST_BOOT_RETRY_MS = 3000;
  * password is sent, and the four refusals in total stay below the five that fail2ban allows by default.
  */
 const LATE_ACCOUNT_MS = [15_000, 60_000, 300_000];
+/**
+ * The pauses before a ProxyCommand that may wait for a sign-on is started again, because each start may open another
+ * browser tab. They double each time. A host that is down looks the same, so the attempts never end.
+ */
+const TUNNEL_PAUSE_MS = { atStart: 300_000, afterOtherFailure: 60_000, max: 3_600_000 };
 const NETWORK_FAILURES: readonly SshFailureKind[] = ['timeout', 'unreachable', 'refused', 'closed', 'dns'];
 
 /** The failed attempts in a row. */
@@ -30,6 +35,8 @@ export type Tries = {
   readonly wasAway?: boolean;
   /** How many of the failures were refusals of the key. This count is never reset, because a ban looks like a boot. */
   readonly refusals?: number;
+  /** Set if the last attempt may have waited for a sign-on: the pause before the next one, ms. */
+  readonly tunnelPauseMs?: number;
 };
 
 const isRefusedLogin = (kind: SshFailureKind): boolean =>
@@ -43,14 +50,32 @@ const isLasting = (kind: SshFailureKind): boolean =>
   kind === 'config' ||
   kind === 'no-client';
 
-export const failedAgain = (before: Tries | undefined, kind: SshFailureKind, nowMs: number): Tries => {
+/** A tunnel that has connected or reported an error before is more likely to wait for a host that reboots. */
+const nextTunnelPauseMs = (before: Tries | undefined): number => {
+  if (before === undefined) return TUNNEL_PAUSE_MS.atStart;
+  if (before.tunnelPauseMs === undefined) return TUNNEL_PAUSE_MS.afterOtherFailure;
+  return Math.min(TUNNEL_PAUSE_MS.max, 2 * before.tunnelPauseMs);
+};
+
+export const failedAgain = (
+  before: Tries | undefined,
+  { kind, mayAwaitSignOn }: Pick<SshFailure, 'kind' | 'mayAwaitSignOn'>,
+  nowMs: number,
+): Tries => {
   const isNew = before?.kind !== kind;
   const upSinceMs = isNew && kind === 'refused' ? nowMs : before?.upSinceMs;
   // A new kind of failure on a host that is coming up is progress, so the count restarts.
   const count = isNew && upSinceMs !== undefined ? 1 : (before?.count ?? 0) + 1;
   const wasAway = before?.wasAway === true || NETWORK_FAILURES.includes(kind);
   const refusals = (before?.refusals ?? 0) + (kind === 'auth' ? 1 : 0);
-  return { kind, count, upSinceMs, wasAway, refusals };
+  return {
+    kind,
+    count,
+    upSinceMs,
+    wasAway,
+    refusals,
+    ...(mayAwaitSignOn && { tunnelPauseMs: nextTunnelPauseMs(before) }),
+  };
 };
 
 /** Resets the backoff because the host answered a check; undefined if the failure needs a fix first. */
@@ -65,6 +90,7 @@ export const retryDelayMs = (tries: Tries, nowMs: number): number | undefined =>
   const { kind, count, upSinceMs, wasAway, refusals = 0 } = tries;
   const isBooting = upSinceMs !== undefined && nowMs - upSinceMs < BOOT_MS;
   if (isRefusedLogin(kind)) return kind === 'auth' && wasAway ? LATE_ACCOUNT_MS[refusals - 1] : undefined;
+  if (tries.tunnelPauseMs !== undefined) return tries.tunnelPauseMs;
   // An initrd may run tinyssh until the disks are unlocked.
   if (kind === 'unsupported') return BOOT_MS;
   if (isBooting && kind === 'refused') return FIRST_RETRY_MS;

@@ -98,7 +98,8 @@ export const journalctl = (selection: JournalSelection): string[] => {
 
 export const NO_RIGHT = 'no permission to read the journal';
 const TOO_OLD = 'its journalctl is too old';
-const GROUPS = 'add the user to group adm or systemd-journal';
+/** This group owns the journal. The group adm has access only through ACLs, so a member of it may still be refused. */
+const GROUPS = 'add the user to group systemd-journal';
 
 /** The messages on stderr that mean the journal cannot be read. journalctl may still keep running, or exit with 0. */
 const REFUSALS: readonly { regex: RegExp; detail: string; remedy: string }[] = [

@@ -7,6 +7,7 @@ import { isIP } from 'node:net';
 import { isWorthAskingForWaits } from '../../diagnose/detectors/queues.ts';
 import { pause } from '../../lib/pause.ts';
 import { killedAfter } from '../../model/text/shell-quote.ts';
+import { serviceByUnit } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { AcceptQueue, NodeWaits, PeerWait } from '../../model/traffic.ts';
 import { ownerByName } from '../files/owner.ts';
@@ -14,6 +15,7 @@ import { type CollectorRun, defineCollector } from './collector.ts';
 import { type Lines, linesOf } from './parts.ts';
 import { parseSocketTable, socketsIn, unitOfCgroup } from './sockets.ts';
 import { isPlainPath } from './unit-files.ts';
+import { ABANDONED_COMMAND, queueContentOf } from './unused-ports.ts';
 
 export const QUEUES_COMMAND = ['ss', '-H', '-n', '-l', '-t', '-x', '-e'];
 /** Outgoing connections have a local port that the kernel has chosen. A busy server has far more incoming ones. */
@@ -30,11 +32,10 @@ const QUIET_MS = 1000;
 const HANDSHAKE_SEGMENTS = 8;
 const KEPT = 16;
 
+type Queue = Omit<AcceptQueue, 'sinceMs'>;
+
 /** The listening sockets of these units with connections that wait to be accepted. */
-export const parseQueues = (
-  lines: Lines,
-  units: readonly UnitName[],
-): readonly Omit<AcceptQueue, 'sinceMs'>[] => {
+export const parseQueues = (lines: Lines, units: readonly UnitName[]): readonly Queue[] => {
   const tcpQueues = socketsIn(lines.filter((line) => line.startsWith('tcp'))).map(
     ({ unit, port, waiting }) => ({
       // systemd holds the socket of a service that it starts on demand.
@@ -54,6 +55,20 @@ export const parseQueues = (
     .slice(0, KEPT);
 };
 
+/**
+ * Leaves out the queues that hold only discovery's test of a port. A port with a check is expected to accept
+ * connections, so there even plasmatop's own show that the service hangs.
+ */
+const withoutProbes = async (queues: readonly Queue[], { shell, topology, node }: CollectorRun) => {
+  const isUnchecked = ({ unit, socket }: Queue): boolean =>
+    !socket.startsWith('/') &&
+    !serviceByUnit(topology, unit)?.checks.some(({ port }) => `${node.ports.get(port) ?? port}` === socket);
+  const lines = queues.some(isUnchecked) ? await shell.lines(ABANDONED_COMMAND) : undefined;
+  return queues.filter(
+    (queue) => !isUnchecked(queue) || queueContentOf(lines ?? [], Number(queue.socket)) !== 'probes',
+  );
+};
+
 export const queuesCollector = defineCollector({
   name: 'queues',
   sees: { subject: 'accept queues', hides: 'faults' },
@@ -65,13 +80,14 @@ export const queuesCollector = defineCollector({
   keepsState: true,
   /** By socket: since when its queue has never been seen empty. */
   newState: () => new Map<string, number>(),
-  read: async ({ shell, snapshot, clock, isOnce }, since) => {
+  read: async (run, since) => {
+    const { shell, snapshot, clock, isOnce } = run;
     const units = snapshot?.units.map(({ unit }) => unit) ?? [];
     const leastMs = isOnce ? PERSISTENT_MS.once : PERSISTENT_MS.console;
     while (units.length > 0 && !shell.signal.aborted) {
       const lines = await shell.lines(QUEUES_COMMAND);
       const nowMs = clock.now();
-      const queues = parseQueues(lines ?? [], units).map((queue) => ({
+      const queues = (await withoutProbes(parseQueues(lines ?? [], units), run)).map((queue) => ({
         ...queue,
         sinceMs: Math.min(nowMs, since.get(queue.socket) ?? nowMs),
       }));

@@ -19,7 +19,7 @@ export type SocketRow = {
   readonly receiveQueue: number;
   readonly sendQueue: number;
   /** The value of a column such as `uid:33`, which the options `-e`, `-o` and `--cgroup` add. */
-  readonly detail: (name: 'uid' | 'timer' | 'cgroup') => string | undefined;
+  readonly detail: (name: 'uid' | 'ino' | 'timer' | 'cgroup') => string | undefined;
 };
 
 /** Parses `[::1]:53`, `127.0.0.53%lo:53` or `*:80`. An IPv4-mapped IPv6 address is converted to IPv4. */

@@ -42,8 +42,17 @@ const Trouble = ({ label, words, remedy }: Record<'label' | 'words' | 'remedy', 
 /** Shows the node's job queue, failed feeds, blind spots and missing rights. Renders nothing if there are none. */
 export const FeedFields = ({ node: { name, link } }: { readonly node: NodeState }) => {
   const state = useAppState();
-  if (link.state === 'none') return <Note tone="faint">No ssh: no data about units and join steps.</Note>;
   const { facts } = shown(state);
+  const blindSpots = blindSpotsOn({ ...state, facts }, name).map((spot) => (
+    <Trouble key={`${spot.words} ${spot.remedy}`} label="blind spot" {...spot} />
+  ));
+  if (link.state === 'none')
+    return (
+      <>
+        <Note tone="faint">No ssh: no data about units and join steps.</Note>
+        {blindSpots}
+      </>
+    );
   const { feeds, logsDropped = 0 } = facts.pushed.get(name) ?? {};
   const rights = facts.rights.get(name);
   const seconds = Number((state.options.intervalMs / 1000).toFixed(1));
@@ -59,14 +68,12 @@ export const FeedFields = ({ node: { name, link } }: { readonly node: NodeState 
               remedy={feeds.bus.remedy}
             />
           )}
-          {blindSpotsOn(facts, name).map((spot) => (
-            <Trouble key={spot.words} label="blind spot" {...spot} />
-          ))}
           <Field label="rights" tone="degraded">
             {rights && rightsText(rights)}
           </Field>
         </>
       )}
+      {blindSpots}
       <Field label="log" tone="faint">
         {logsDropped > 0 && `${plural(logsDropped, 'line')} dropped: too many at once`}
       </Field>

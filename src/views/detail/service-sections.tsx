@@ -108,7 +108,7 @@ export const AboutSection = ({ service }: Props) => {
         {service.checks.every(({ kind }) => kind === 'tcp') &&
           `no health check: only ${service.checks.length > 0 ? 'its open port' : 'its state in systemd'} is checked`}
       </Field>
-      {service.unanswered?.map((text) => (
+      {[...(service.unanswered ?? []), ...(service.unseen ?? [])].map((text) => (
         <Field key={text} label="not known">
           {text}
         </Field>

@@ -76,7 +76,7 @@ export const EventsView = () => {
   const event = selectedEvent(state);
   const isWatched = selectedRollout(state) !== undefined;
   const startTime = formatClock(shown(state).facts.startedAtMs, state.timeZone);
-  const blindSpot = blindSpotSentence(shown(state).facts, 'changes');
+  const blindSpot = blindSpotSentence({ ...state, facts: shown(state).facts }, 'changes');
   return (
     <>
       {blindSpot && (

@@ -19,7 +19,15 @@ import { Span, type SpanProps, Spans } from '../parts/text.tsx';
 import { clipAtClause, width } from '../text.ts';
 import { instanceCell, shownVerdict } from '../verdict-words.ts';
 import { type NodeCells, type TreeColumns, VERDICT_COLUMNS } from './columns.ts';
-import { asideText, branchText, levelName, nodeGroups, stateText, stepStatus, toneOf } from './tree-words.ts';
+import {
+  asideText,
+  branchText,
+  levelName,
+  nodeGroups,
+  serviceStateText,
+  stepStatus,
+  toneOf,
+} from './tree-words.ts';
 
 type MarkProps = SpanProps & { readonly verdict: Verdict; readonly label?: string };
 
@@ -91,7 +99,7 @@ const UsageCells = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'service
 const Service = ({ row, columns }: RowProps<ServiceRow>) => {
   const { name, state, cells } = columns;
   const { verdict } = row.state;
-  const label = clipAtClause(stateText(row.state), state - 2);
+  const label = clipAtClause(serviceStateText(row), state - 2);
   const marked = Math.min(state, width(label) + 2);
   const aside = useSelector((now) => asideText(row, shown(now).facts, state - width(label) - 4));
   return (

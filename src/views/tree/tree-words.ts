@@ -15,7 +15,7 @@ import type {
 import { hasSubject, stepSubject } from '../../model/finding.ts';
 import { unitOn } from '../../model/lookup.ts';
 import { nodeRanges } from '../../model/text/name-lists.ts';
-import { isHard } from '../../model/topology/graph.ts';
+import { isHard, isPortOnly } from '../../model/topology/graph.ts';
 import { SYSTEM_LEVEL } from '../../model/topology.ts';
 import { isStartDone, isUp, phaseOf } from '../../model/unit.ts';
 import type { ServiceRow, TreeRow } from '../../state/tree/rows.ts';
@@ -46,6 +46,10 @@ export const stateText = ({
   if (verdict === 'ok' || reason.kind === 'no-quorum') return reasonText(reason);
   return `${verdict.padEnd(WORD_COLUMNS)} ${reasonText(reason)}`;
 };
+
+/** The STATE column of a service. An open port is weak evidence of health, so the row says if there is no other. */
+export const serviceStateText = ({ service, state }: ServiceRow): string =>
+  state.verdict === 'ok' && isPortOnly(service) ? `${stateText(state)}, port only` : stateText(state);
 
 /**
  * What the healthy instances report: "42 VMs", or "38–44 VMs/node" if they differ. There is no sum, as nothing says whether

@@ -5,6 +5,7 @@ import { PANES_FROM_ROWS } from '../../hooks/screen/layout.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
+import { createEchoFilter } from '../../logs/own-requests.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import { isLinkUp } from '../../model/lookup.ts';
@@ -89,7 +90,8 @@ const gapsOf = (state: AppState): string => {
 const UnitLog = ({ node, listed }: UnitRow) => {
   const state = useAppState();
   const { lines = [], source } = state.unitLog ?? {};
-  const last = (lines.length > 0 ? lines : logOf(state, node, listed.unit)).slice(-useViewport().rows);
+  const all = lines.length > 0 ? lines : logOf(state, node, listed.unit);
+  const last = createEchoFilter()(all).slice(-useViewport().rows);
   if (last.length > 0) return <LogLines lines={last} />;
   return <Label tone="faint"> {source?.state === 'live' ? 'No lines.' : source?.detail}</Label>;
 };

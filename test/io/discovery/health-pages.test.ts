@@ -75,6 +75,8 @@ it.each<[string, Page, Page, string]>([
     [503, { database: 'failing' }],
     '503 database: failing',
   ],
+  ['/api/healthz', [200, { status: 'pass' }], [503, ''], '503 Service Unavailable'],
+  ['/api/healthz', [200, { status: 'pass' }], [424, ''], '424 Failed Dependency'],
   [
     '/readyz',
     [200, 'ok'],

@@ -95,7 +95,7 @@ it('repeats rejected paths only after growing pauses', async () => {
   const { requestsOf } = await site(() => 404);
   const counts: number[] = [];
   for (const minutes of [0, 1, 14, 16, 60, 81]) counts.push(await requestsOf({ nowMs: minutes * MINUTE_MS }));
-  expect(counts).toEqual([18, 0, 0, 18, 0, 18]);
+  expect(counts).toEqual([20, 0, 0, 19, 0, 19]);
 });
 
 it.each([
@@ -113,9 +113,9 @@ it.each([
 
 it('requests only the health page that it has found, and searches again when the file is damaged', async () => {
   const { requestsOf, file } = await site((path) => (path === '/healthz' ? 200 : 404));
-  expect([await requestsOf(), await requestsOf()]).toEqual([12, 1]);
+  expect([await requestsOf(), await requestsOf()]).toEqual([14, 1]);
   writeFileSync(file, '[["a", {}]]');
-  expect(await requestsOf()).toBe(12);
+  expect(await requestsOf()).toBe(14);
 });
 
 it.each([500, 503, 429])('does not remember a service that answers %d to everything', async (sick) => {
@@ -142,11 +142,29 @@ it.each([
   expect(paths).toContain('/health');
 });
 
-it('does not send HTTP or TLS again to a program with another protocol', async () => {
+it('sends one line without headers, and no TLS, to a program that answers in another protocol', async () => {
   const { port, requests } = await recording((socket) => socket.end('UNKNOWN_COMMAND\r\n'));
   const { start } = watching('queue.service', [port]);
+  expect([await start(), await start({ nowMs: 60 * MINUTE_MS })]).toEqual([['tcp'], ['tcp']]);
+  expect(requests).toEqual(['GET /no-such-page-of-plasmatop HTTP/1.0\r\n\r\n']);
+});
+
+it('sends nothing to a program that speaks first', async () => {
+  const received: Buffer[] = [];
+  const { port } = await servers.tcp((socket) => {
+    socket.on('data', (data: Buffer) => received.push(data)).write('220 mail.example ESMTP\r\n');
+  });
+  expect([await watching('mail.service', [port]).start(), received]).toEqual([['tcp'], []]);
+});
+
+it.each([
+  ['closes the connection', Buffer.of()],
+  ['answers with a TLS alert', Buffer.of(0x15, 3, 3, 0, 2, 2, 0x50)],
+])('tries TLS once, and no more HTTP, if a program %s', async (_, answer) => {
+  const { port, requests } = await recording((socket) => socket.end(answer));
+  const { start } = watching('store.service', [port]);
   expect([await start(), await start()]).toEqual([['tcp'], ['tcp']]);
-  expect(requests).toHaveLength(2);
+  expect(requests.map((request) => request.slice(0, 2))).toEqual(['GE', '\x16\x03']);
 });
 
 it.each([

@@ -46,6 +46,7 @@ import { titlesCommand } from '../../../src/observe/systemd/titles.ts';
 import { changesQuery } from '../../../src/observe/systemd/unit-changes.ts';
 import { CONTENTS_PARTS } from '../../../src/observe/systemd/unit-contents.ts';
 import { FILES_COMMAND, RSS_COMMAND, UNIT_LIST_PARTS } from '../../../src/observe/systemd/unit-list.ts';
+import { ABANDONED_COMMAND } from '../../../src/observe/systemd/unused-ports.ts';
 import { ACCOUNTS_PARTS } from '../../../src/observe/systemd/user-units.ts';
 import { collectorOn } from '../../helpers/collector.ts';
 import { configuredNode, shownUnit, UNIT } from '../../helpers/configured-node.ts';
@@ -187,6 +188,7 @@ describe('the forced command', () => {
     ['a named log file', remoteCommand(listCommand(['/var/log/'], 0, ANY_DAYS)), /^/],
     ['the settings that name them', partsLine({ all: hintCommands(['/etc/nginx']) }), /plasmatop:end/],
     ['the counting of requests', counting('/var/log/none.log'), /plasmatop:range\nread 0 0/],
+    ['the connections in its queues', remoteCommand(ABANDONED_COMMAND), /ran ss/],
     ['its accept queues', remoteCommand(QUEUES_COMMAND), /ran ss/],
     ['its outgoing connections', remoteCommand(OUTGOING_COMMAND), /ran ss/],
     ['the bridge', 'systemd-stdio-bridge', /ran systemd-stdio-bridge/],

@@ -18,6 +18,7 @@ const read = ({ world }: Runner, { node, service, spec }: CheckTarget) => {
     const query = encode({ type: 'query', id: 1, questions: [{ type: spec.type, name: spec.query }] });
     return readDnsAnswer(dnsAnswer(query, spec) ?? Buffer.alloc(0), 1, spec);
   }
+  if (spec.kind === 'tcp') return { answer: { kind: 'tcp' }, failure: undefined } as const;
   if (!isHttp(spec)) throw new Error(`the simulated world has no checks of the kind ${spec.kind}`);
   const { status, body } = world.answer(node, service, spec);
   return exchangeOf(spec).read({ status, statusText: '', body: Buffer.from(body) });

@@ -74,7 +74,8 @@ describe('the operating system and jobs', () => {
     expect(judged(worldWith({})).headline).toEqual({
       verdict: 'ok',
       sentence: healthySentence(8, 1),
-      depth: 'Services checked: 1 by a health check, 1 only by an open port, 6 only by systemd.',
+      depth:
+        'Not fully checked: Slurm controller. Services checked: 1 by a health check, 1 only by an open port, 6 only by systemd.',
     });
     expect(topology.services.find(({ name }) => name === 'slurmctld')?.unanswered).toEqual([off.source]);
     expect(judged(worldWith({}, topologyOf())).headline).toMatchObject({

@@ -133,6 +133,16 @@ it('keeps a health page when only its port answers', () => {
   expect(run(found()).service('etcd')?.checks).toMatchObject([{ kind: 'tcp' }, { kind: 'http' }]);
 });
 
+it('keeps the check of a port that has stopped accepting connections', () => {
+  const check = { id: 'port-2379', kind: 'tcp', port: 2379 } as const;
+  const checks = new Map([['etcd', [{ check, source: 'held', isOff: true, isHeld: true } as const]]]);
+  expect(
+    seenOnce()
+      .run({ ...found(), checks })
+      .service('etcd')?.checks,
+  ).toEqual([{ ...check, id: 'port' }]);
+});
+
 it('keeps an enabled service whose condition is no longer met', () => {
   const nodes = found(stopped('etcd.service')).nodes.map((one) => ({
     ...one,

@@ -21,7 +21,7 @@ const topologyWith = (name: string) => {
 
 const claimsOf = (name: string) => {
   const [service] = topologyWith(name).services;
-  return { impact: service?.impact.map(({ text }) => text), notKnown: service?.unanswered };
+  return { impact: service?.impact.map(({ text }) => text), notKnown: service?.unseen };
 };
 
 const teach = (text: string): void => {

@@ -67,3 +67,14 @@ it('does not quote a search as the cause of a fault', () => {
   const read = lines.map((line) => ({ line, agoMs: 1000 }));
   expect(errorsIn(sampleOf(read, { agoMs: 2000, run: undefined }).lines)).toEqual(['ERROR: disk full']);
 });
+
+it.each([
+  '2026-12-31 10:07:21.994 UTC [15151] LOG:  invalid length of startup packet',
+  '1798711647: Client <unknown> disconnected due to protocol error.',
+  'ERROR: invalid frame size 1195725856',
+])('removes the two complaints that discovery can cause, but not those about a real client: %s', (text) => {
+  const filter = createEchoFilter();
+  expect(filter(linesOf([text, text]))).toEqual([]);
+  expect(filter(linesOf([text], 60_000))).toHaveLength(1);
+  expect(filter(linesOf([text, text], 3_600_000))).toEqual([]);
+});

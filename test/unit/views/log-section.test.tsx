@@ -188,3 +188,13 @@ describe('the section about the ssh data of a node', () => {
     ]);
   });
 });
+
+it("leaves the rejections of plasmatop's own requests out of the log pane", () => {
+  const store = sampleStore('healthy');
+  const texts = ['LOG:  invalid length of startup packet', 'Not Found: /no-such-page-of-plasmatop'];
+  tell(store, log(line(0), ...texts.map((text) => line(1, { text }))));
+  const instances = [...store.getState().cluster.instances.values()].filter(({ id }) => id === ID);
+  expect(linesOf(textOf(<LogTail instances={instances} />, store.getState()))).toEqual([
+    expect.stringContaining('line 0'),
+  ]);
+});

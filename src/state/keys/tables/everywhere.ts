@@ -1,7 +1,7 @@
 /** Keys that work in every view. */
 
 import { verbPhrase } from '../../../model/actions/action-name.ts';
-import { needsPerson } from '../../../model/lookup.ts';
+import { canLogInAgain } from '../../../model/lookup.ts';
 import { pick } from '../../../model/pick.ts';
 import type { Destination } from '../../effects.ts';
 import { startReading, toggleFollow } from '../../logs/reduce.ts';
@@ -30,7 +30,7 @@ export const LOG_IN_KEY: KeyRow<'log-in'> = {
   help: 'Try the refused logins again. ssh asks for a code or a password, once for all nodes behind a jump host.',
   footer: true,
   when: ({ mode, cluster }) =>
-    mode.source !== 'past' && [...cluster.nodes.values()].some(({ link }) => needsPerson(link)),
+    mode.source !== 'past' && [...cluster.nodes.values()].some(({ link }) => canLogInAgain(link)),
   run: (state) => withTerminalLent(state, { kind: 'log-in' }),
 };
 

@@ -1,7 +1,7 @@
 /** Tests logins that need time or fail for a reason on the way: tunnels, ssh agents and tinyssh. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, chmodSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -129,6 +129,34 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a ProxyCommand', () => {
     writeFileSync(path('token'), '');
     await links.logIn({ onLine: () => {} });
     expect(link.state().state).toBe('up');
+  });
+
+  it('says how to retry after it has waited in silence, and is started by :log in but not by the prompts at startup', async () => {
+    const { configFile, configure, path } = await serve();
+    configure('ConnectTimeout 1');
+    configure(tunnel(path('tunnel'), 'until [ -e token ]; do sleep 0.1; kill -0 $PPID || exit; done'));
+    const { link, links } = linksTo(configFile, ['node01'], 1000);
+    await link.run(['true'], LIMIT);
+    expect(link.state()).toMatchObject({
+      failure: { kind: 'timeout', mayAwaitSignOn: true, remedy: expect.stringContaining(':log in') },
+    });
+    writeFileSync(path('token'), '');
+    await links.preflight({ interactive: true, write: () => {} });
+    expect([link.state().state, links.hasGivenUp()]).toEqual(['failed', false]);
+    await links.logIn({ onLine: () => {} });
+    expect([link.state().state, readFileSync(path('starts'), 'utf8')]).toEqual(['up', '\n\n']);
+  });
+
+  it('is started again at once if it is a plain relay to a host that does not answer', async () => {
+    const { configFile, configure, path } = await serve();
+    configure('ConnectTimeout 1');
+    tunnel(path('nc'), '[ -e up ] || { touch up; while kill -0 $PPID; do sleep 0.1; done; exit; }');
+    writeFileSync(path('nc'), `#!/usr/bin/env bash\n${readFileSync(path('nc'), 'utf8')}`);
+    chmodSync(path('nc'), 0o700);
+    configure(`ProxyCommand ${path('nc')} %h %p`);
+    const { link } = linksTo(configFile, ['node01'], 1000);
+    expect(await link.run(['true'], LIMIT)).toMatchObject({ failure: { kind: 'timeout' } });
+    await expect.poll(link.state).toMatchObject({ state: 'up' });
   });
 
   it('is started again if its link was only that of a manual', async () => {

@@ -135,7 +135,7 @@ describe('a journal over ssh', () => {
       expect(heard.states.at(-1)).toMatchObject({
         state: 'failed',
         detail: 'no permission to read the journal',
-        remedy: 'add the user to group adm or systemd-journal',
+        remedy: 'add the user to group systemd-journal',
       }),
     );
     expect(server.commands()).toHaveLength(1);
@@ -163,7 +163,7 @@ describe('a journal over ssh', () => {
       expect(heard.states.at(-1)).toMatchObject({
         state: 'failed',
         detail: 'no permission to read the journal',
-        remedy: 'add the user to group adm or systemd-journal, or let it sudo journalctl',
+        remedy: 'add the user to group systemd-journal, or let it sudo journalctl',
       }),
     );
   });

@@ -1,5 +1,6 @@
 /** Tests in which order the operator is asked about refused logins. */
 import { expect, it } from 'vitest';
+import { needsPerson } from '../../../../src/model/lookup.ts';
 import type { LinkState } from '../../../../src/model/observation.ts';
 import { askAll } from '../../../../src/observe/ssh/ask.ts';
 import type { Login } from '../../../../src/observe/ssh/login.ts';
@@ -30,6 +31,6 @@ it('nodes that always refuse do not keep the others from their turn', async () =
     };
     return { name, login };
   });
-  for (let round = 0; round < 3; round += 1) await askAll(nodes, () => [], { onLine: () => {} });
+  for (let round = 0; round < 3; round += 1) await askAll(nodes, () => [], { onLine: () => {} }, needsPerson);
   expect(asked).toBe('abcdeabcd');
 });

@@ -12,7 +12,7 @@ const waitsOf = (
   let tries = first;
   let atMs = nowMs;
   return kinds.map((kind) => {
-    tries = failedAgain(tries, kind, atMs);
+    tries = failedAgain(tries, { kind }, atMs);
     const waitMs = retryDelayMs(tries, atMs);
     atMs += waitMs ?? 0;
     return waitMs;
@@ -64,5 +64,23 @@ describe('the next attempt', () => {
     for (const kind of ['auth', 'host-key-changed', 'host-key-unknown', 'config', 'no-client'] as const) {
       expect(retryNow({ kind, count: 1 }, 0), kind).toBeUndefined();
     }
+  });
+});
+
+describe('a ProxyCommand that may wait for a sign-on', () => {
+  const minutesAfter = (first: Tries | undefined): readonly number[] => {
+    let tries = first;
+    return Array.from({ length: 7 }, () => {
+      tries = failedAgain(tries, { kind: 'timeout', mayAwaitSignOn: true }, 0);
+      return (retryDelayMs(tries, 0) ?? Number.NaN) / 60_000;
+    });
+  };
+
+  test('is started again after growing pauses, and is never given up', () => {
+    expect(minutesAfter(undefined)).toEqual([5, 10, 20, 40, 60, 60, 60]);
+  });
+
+  test('is started sooner after a connection has ended, because the host may reboot', () => {
+    expect(minutesAfter(failedAgain(undefined, { kind: 'closed' }, 0))).toEqual([1, 2, 4, 8, 16, 32, 60]);
   });
 });

@@ -1,0 +1,72 @@
+/**
+ * Keeps checks away from a port whose program accepts no connections, such as a port that is held as a lock. Checks
+ * would fill its accept queue, which looks like a hanging server.
+ */
+import { pause } from '../lib/pause.ts';
+import { withRemedyText } from '../model/blind-spot.ts';
+import type { CheckTarget, NodeName } from '../model/inventory.ts';
+import type { ProbeResult } from '../model/observation.ts';
+import { probeFailure } from '../observe/checks/failure.ts';
+import type { Prober } from '../observe/checks/prober.ts';
+import type { Lines } from '../observe/systemd/parts.ts';
+import { queueContentOf } from '../observe/systemd/unused-ports.ts';
+import type { ChosenCheck } from './choose-checks.ts';
+
+/** A program gets about two seconds to accept the connection. */
+const SAMPLES = 5;
+const RESAMPLE_MS = 500;
+
+/** Runs `ABANDONED_COMMAND` on a node; resolves with undefined if that fails. */
+type ListQueues = (node: NodeName) => Promise<Lines | undefined>;
+
+const HELD: ProbeResult = {
+  ok: false,
+  atMs: 0,
+  phases: { totalMs: 0 },
+  failure: probeFailure('refused', 'the program accepts no connections'),
+};
+
+const disabledCheck = (port: number): ChosenCheck => ({
+  check: { id: `port-${port}`, kind: 'tcp', port },
+  source: withRemedyText(
+    `port ${port} is not checked, because the program accepts no connections there`,
+    'restart the program if it should serve clients on that port; a port that is only a lock needs nothing',
+  ),
+  isOff: true,
+  isHeld: true,
+});
+
+/**
+ * Calls `choose` with a prober for which held ports are closed, and adds a disabled check for each of them that got no
+ * check from another node. A held port gets one empty connection, and none while an earlier one is still in its queue.
+ */
+export const avoidingHeldPorts = async (
+  prober: Prober,
+  listQueues: ListQueues,
+  choose: (prober: Prober) => Promise<readonly ChosenCheck[]>,
+): Promise<readonly ChosenCheck[]> => {
+  const held = new Set<number>();
+  const contentAt = async ({ node, port }: CheckTarget) =>
+    queueContentOf((await listQueues(node)) ?? [], port);
+  const staysQueued = async (target: CheckTarget, signal: AbortSignal): Promise<boolean> => {
+    let content = await contentAt(target);
+    for (let samples = 1; samples < SAMPLES && content !== 'empty' && !signal.aborted; samples += 1) {
+      await pause(RESAMPLE_MS, signal);
+      content = await contentAt(target);
+    }
+    return content === 'probes';
+  };
+  const probe: Prober['probe'] = async (target, signal) => {
+    // Other requests go only to ports that have passed a TCP check.
+    if (target.spec.kind !== 'tcp') return prober.probe(target, signal);
+    if ((await contentAt(target)) !== 'probes') {
+      const result = await prober.probe(target, signal);
+      if (!result.ok || !(await staysQueued(target, signal))) return result;
+    }
+    held.add(target.port);
+    return HELD;
+  };
+  const chosen = await choose({ ...prober, probe });
+  const unchecked = held.difference(new Set(chosen.map(({ check }) => check.port)));
+  return [...chosen, ...[...unchecked].map(disabledCheck)];
+};

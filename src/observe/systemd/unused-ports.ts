@@ -1,0 +1,28 @@
+/**
+ * Detects ports whose program accepts no connection, and for which no client waits. A program may listen on a port only
+ * to keep a second copy of itself from starting. A connection to such a port stays in its accept queue for ever.
+ */
+import type { Lines } from './parts.ts';
+import { parseSocketTable } from './sockets.ts';
+
+/** Lists the listening sockets, and the connections that the client has closed. Needs no rights. */
+export const ABANDONED_COMMAND = 'ss -H -n -t -e state listening state close-wait'.split(' ');
+
+/** Each discovery leaves at most one connection, but several may run at once. More are clients that have given up. */
+const OWN_CONNECTIONS_MAX = 3;
+
+/**
+ * `empty`: no connection waits to be accepted. `probes`: the few that wait were closed without any data, as plasmatop's
+ * test of a port is. `clients`: any other queue.
+ */
+export type QueueContent = 'empty' | 'probes' | 'clients';
+
+/** Classifies the accept queue of a port from the output of `ABANDONED_COMMAND`. */
+export const queueContentOf = (lines: Lines, port: number): QueueContent => {
+  const rows = parseSocketTable(lines).filter(({ local }) => local.port === port);
+  const length = rows.reduce((sum, { peer, receiveQueue }) => sum + (peer ? 0 : receiveQueue), 0);
+  if (length === 0) return 'empty';
+  // A socket has no inode until it is accepted. The client's FIN counts as one received byte.
+  const probes = rows.filter((row) => row.peer && row.detail('ino') === '0' && row.receiveQueue <= 1);
+  return length <= Math.min(probes.length, OWN_CONNECTIONS_MAX) ? 'probes' : 'clients';
+};

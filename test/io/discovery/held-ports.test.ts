@@ -1,0 +1,120 @@
+/** Tests discovery and the accept queues with a real port whose process accepts nothing, and the real `ss`. */
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { discover } from '../../../src/discovery/discover.ts';
+import type { DiscoveryResult } from '../../../src/discovery/write-files.ts';
+import { systemClock } from '../../../src/lib/clock.ts';
+import { createProber } from '../../../src/observe/checks/prober.ts';
+import type { Link } from '../../../src/observe/ssh/types.ts';
+import { linesOf } from '../../../src/observe/systemd/parts.ts';
+import { queuesCollector } from '../../../src/observe/systemd/queues.ts';
+import { ABANDONED_COMMAND, queueContentOf } from '../../../src/observe/systemd/unused-ports.ts';
+import { collectorOn } from '../../helpers/collector.ts';
+import { toolOrSkip } from '../../helpers/tool.ts';
+import { topologyOf } from '../../unit/diagnose/shop.ts';
+import { unit } from '../../unit/diagnose/world.ts';
+import { serve } from './serve.ts';
+
+const LOCK = `const server = require('net').createServer().listen(0, '127.0.0.1', () => {
+  require('fs').writeSync(1, String(server.address().port));
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+});`;
+const CGROUP = 'cgroup:/system.slice/importer.service';
+
+const lockedPort = async (): Promise<number> => {
+  const child = spawn(process.execPath, ['-e', LOCK], { stdio: ['ignore', 'pipe', 'ignore'] });
+  const ended = once(child, 'exit');
+  onTestFinished(async () => void (child.kill('SIGKILL') && (await ended)));
+  return Number(String(await once(child.stdout, 'data')));
+};
+
+const shell = (line: string): string => execFileSync('sh', ['-c', line], { encoding: 'utf8' });
+const queueLength = (port: number): number => Number(shell(`ss -Hltn sport :${port}`).split(/\s+/u)[1]);
+
+/** A node on which the port belongs to importer.service. `ss` is real, apart from the unit that it names. */
+const nodeWith = (port: number): Link => {
+  const answer = (line: string): string => {
+    if (line.startsWith('ss '))
+      return shell(`${line} | grep ':${port} ' | sed 's|$| ${CGROUP}|; s|cgroup:[^ ]* ||'`);
+    if (line.includes('--user')) return '';
+    if (line.includes('plasmatop:units'))
+      return 'plasmatop:units\nId=importer.service\nLoadState=loaded\nActiveState=active\nType=simple\n\nplasmatop:end';
+    const listener = `tcp LISTEN 0 9 0.0.0.0:${port} 0.0.0.0:* ${CGROUP}`;
+    return `plasmatop:addresses\nplasmatop:open\nplasmatop:listeners\n${listener}\nplasmatop:connections\nplasmatop:closed\nplasmatop:end`;
+  };
+  const runLine = async (line: string) => ({ ok: true, exitCode: 0, stderr: '', stdout: answer(line) });
+  const run = (command: readonly string[]) => runLine(command.join(' '));
+  return { state: () => ({ state: 'up' }), runLine, run } as unknown as Link;
+};
+
+const discoveredChecks = async (port: number) => {
+  const prober = createProber({
+    tls: { insecure: false },
+    timeoutMs: 5000,
+    clock: systemClock,
+    random: Math.random,
+  });
+  const { signal } = new AbortController();
+  const nodes = () => [{ name: 'a', address: '127.0.0.1' }];
+  let last: DiscoveryResult | undefined;
+  for await (const found of discover({ nodes, link: () => nodeWith(port), prober, signal, rounds: 1 }))
+    last = found;
+  await prober.close();
+  return last?.checks.get('importer');
+};
+
+const reportedQueues = (port: number, checks = '') => {
+  const topology = topologyOf(
+    `{ name: c, services: [{ name: importer, unit: importer.service, ${checks} }] }`,
+  );
+  const snapshot = { atMs: 0, units: [unit('importer')] };
+  let nowMs = 0;
+  const clock = { ...systemClock, now: () => (nowMs += 10_000) };
+  return collectorOn(queuesCollector, nodeWith(port), { topology, snapshot, clock })();
+};
+
+const client = async (port: number) => {
+  const socket = connect(port, '127.0.0.1').on('error', () => {});
+  onTestFinished(() => void socket.destroy());
+  await once(socket, 'connect');
+  return socket;
+};
+
+describe.skipIf(toolOrSkip('ss') !== undefined)('a port that accepts no connections', () => {
+  it('gets one connection over several discoveries, no check, and no report of its queue', async () => {
+    const port = await lockedPort();
+    for (let runs = 0; runs < 3; runs += 1)
+      expect(await discoveredChecks(port)).toMatchObject([{ isOff: true, check: { port } }]);
+    expect([queueLength(port), await reportedQueues(port)]).toEqual([1, []]);
+  });
+
+  it('differs from a port that accepts them, which gets its check', async () => {
+    const port = await serve((path) => (path === '/health' ? 200 : 404));
+    expect(await discoveredChecks(port)).toMatchObject([{ check: { kind: 'http', path: '/health' } }]);
+  });
+
+  it('is reported while a client waits, and after a client with a request has given up', async () => {
+    const port = await lockedPort();
+    await discoveredChecks(port);
+    const waiting = await client(port);
+    expect(await reportedQueues(port)).toMatchObject([{ length: 2 }]);
+    await once(waiting.end('GET / HTTP/1.0\r\n\r\n'), 'finish');
+    expect(await reportedQueues(port)).toMatchObject([{ length: 2 }]);
+  });
+
+  it('is reported after many clients have waited for its greeting in vain', async () => {
+    const port = await lockedPort();
+    for (let clients = 0; clients < 4; clients += 1) await once((await client(port)).end(), 'finish');
+    expect(await reportedQueues(port)).toMatchObject([{ length: 4 }]);
+  });
+
+  it('is reported without clients if it has a check', async () => {
+    const port = await lockedPort();
+    (await client(port)).end();
+    await expect.poll(() => queueContentOf(linesOf(shell(ABANDONED_COMMAND.join(' '))), port)).toBe('probes');
+    const checks = `checks: [{ id: port, kind: tcp, port: ${port} }]`;
+    expect(await reportedQueues(port, checks)).toMatchObject([{ length: 1 }]);
+  });
+});
