@@ -5,6 +5,7 @@ units: [haproxy]
 programs: [haproxy]
 start: 2s
 balances: true
+logsBackends: true
 rejectsEmptyRequests: true
 configuration: haproxy
 checks:
@@ -36,10 +37,6 @@ checks:
     fall: 6
     path: /stats;csv
     samples: *table
-unanswered:
-  backends: >-
-    its backends are unknown, because only root can read the stats socket. Remedy: add "stats enable" and "stats uri
-    /stats" to a frontend. With option http-ignore-probes, put that frontend on port 8404
 impact:
   - severity: lost
     text: Nobody reaches the services behind HAProxy

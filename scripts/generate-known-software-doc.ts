@@ -253,6 +253,9 @@ const section = (software: KnownSoftware): string => {
     Checks:
       checks.length === 0 ? 'none; plasmatop sends no requests to this program.' : bullets(checks, '  '),
     'Process titles': titlesText(software),
+    Backends: software.logsBackends
+      ? 'Their state is [read from the journal](topology.md#the-backends-of-haproxy).'
+      : undefined,
     Quorum: quorumText(software),
     Replication: replicationText(software),
     'Down on all members': bootstrapText(software),

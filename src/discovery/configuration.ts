@@ -16,9 +16,9 @@ const withConfiguration = async (shell: NodeShell, unit: FoundUnit): Promise<Fou
   const syntax = isLoaded(unit) ? knownSoftware(unit.unit, unit.program)?.configuration : undefined;
   const configuration = syntax && (await readConfiguration(shell, syntax, unit.unit)).configuration;
   if (configuration === undefined) return unit;
-  const { upstreams, problems } = configuration;
+  const { upstreams, problems, listeners } = configuration;
   const sites = configuration.sites.map((site) => ({ ...site, names: site.names.filter(isSiteName) }));
-  return { ...unit, configuration: { sites, upstreams, problems } };
+  return { ...unit, configuration: { sites, upstreams, problems, ...(listeners && { listeners }) } };
 };
 
 /** Runs one command for each unit with a known syntax. A unit stays as it is if the node does not answer. */

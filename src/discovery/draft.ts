@@ -17,6 +17,7 @@ import {
   isSystemDaemon,
   isWritten,
 } from './intent.ts';
+import { serversBehind } from './listeners.ts';
 import type { FoundSockets, Listener } from './node-answers.ts';
 import { type DraftStep, stepsIn, withRelationsOf } from './steps.ts';
 
@@ -202,7 +203,24 @@ const shortCallersOn = ({ units, sockets }: NodeFindings, port: number): Callers
   return { units: [...applications, ...unitsWhere(mayCall)], isGuess: true };
 };
 
-const addOpenConnections = (traffic: Traffic, { node, sockets }: NodeFindings, places: Places): void => {
+/** The units to which a load balancer passes a connection to this listener; empty for any other listener. */
+const unitsBehind = (
+  found: readonly NodeFindings[],
+  places: Places,
+  node: NodeName,
+  { unit, port }: Listener,
+) => {
+  const balancer = found.find((one) => one.node === node)?.units.find((one) => one.unit === unit);
+  const servers = serversBehind(balancer?.configuration?.listeners, port);
+  return new Set(servers.flatMap((server) => places.reached(node, server)?.listener.unit ?? []));
+};
+
+const addOpenConnections = (
+  traffic: Traffic,
+  { node, sockets }: NodeFindings,
+  places: Places,
+  found: readonly NodeFindings[],
+): void => {
   for (const { unit, local, peer } of sockets?.connections ?? []) {
     // This is the accepting end; the calling one is listed, too.
     if (places.reached(node, local)?.listener.unit === unit) continue;
@@ -212,6 +230,10 @@ const addOpenConnections = (traffic: Traffic, { node, sockets }: NodeFindings, p
     if (listener.unit !== unit) {
       countConnection(traffic, unit, listener.unit);
       if (!isLoopback(peer.host)) traffic.remote.add(`${unit} ${listener.unit}`);
+      for (const behind of unitsBehind(found, places, called.node, listener)) {
+        countConnection(traffic, unit, behind);
+        traffic.remote.add(`${unit} ${behind}`);
+      }
       const key = `${node} ${listener.unit}`;
       traffic.callers.set(key, (traffic.callers.get(key) ?? new Set()).add(unit));
     } else if (called.node !== node)
@@ -273,7 +295,7 @@ const trafficOf = (found: readonly NodeFindings[]): Traffic => {
     remote: new Set(),
     guessed: new Set(),
   };
-  for (const findings of found) addOpenConnections(traffic, findings, places);
+  for (const findings of found) addOpenConnections(traffic, findings, places, found);
   const byNode = new Map(found.map((one) => [one.node, { ...one, callers: new Map<number, Callers>() }]));
   for (const findings of found) addClosedConnections(traffic, findings, places, byNode);
   return traffic;

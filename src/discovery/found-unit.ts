@@ -1,7 +1,7 @@
 /** Defines what discovery knows about one unit of a node. `node-answers.ts` reads it from `systemctl show`. */
 
 import type { ManagerName } from '../model/observation.ts';
-import type { SiteConfiguration } from '../observe/servers/types.ts';
+import type { ServerConfiguration, SiteConfiguration } from '../observe/servers/types.ts';
 
 export type FoundUnit = {
   readonly unit: string;
@@ -49,7 +49,7 @@ export type FoundUnit = {
   /** The unit's data folder, guessed from the owners of the folders in `/var/lib`. */
   readonly dataFolder?: string;
   /** Absent if the syntax of its configuration is not known, or the configuration was not read. */
-  readonly configuration?: SiteConfiguration;
+  readonly configuration?: SiteConfiguration & Pick<ServerConfiguration, 'listeners'>;
   readonly isTransient: boolean;
   /** The timers, sockets and paths that start it. */
   readonly triggers: readonly string[];

@@ -4,6 +4,7 @@ import { baseName } from '../config/topology/known.ts';
 import type { Need } from '../config/topology/schema.ts';
 import { closure } from '../model/topology/graph.ts';
 import { fits, systemdName } from '../model/topology/service-units.ts';
+import { backendsCalledBy, backendsWith, type ServedBackend, servedBackends } from './backends.ts';
 import { configurationOn } from './configuration.ts';
 import { type Draft, type DraftService, isLoopback, type NodeFindings, placesOf } from './draft.ts';
 
@@ -93,9 +94,21 @@ const SOURCES: readonly Source[] = [
   fromClosedConnections,
 ];
 
+/** Limits a dependency of a load balancer, or on one, to the backends that it concerns. */
+const withBackends = (
+  { need, source }: FoundNeed,
+  service: DraftService,
+  balancers: ReadonlyMap<string, readonly ServedBackend[]>,
+): FoundNeed => {
+  const [own = [], called = []] = [balancers.get(service.name), balancers.get(need.service)];
+  const backends = own.length > 0 ? backendsWith(own, need.service) : backendsCalledBy(called, service);
+  return { need: backends.length > 0 ? { ...need, backends: [...backends] } : need, source };
+};
+
 /**
  * Returns the dependencies by service name, except for the units that a service already `requires`. A dependency that
- * would close a cycle is omitted, because in a cycle a symptom may be mistaken for the cause.
+ * would close a cycle is omitted, because in a cycle a symptom may be mistaken for the cause. Dependencies on a load
+ * balancer are added last, so that a service behind it keeps only its dependency on the service that it calls through it.
  */
 export const needsIn = (
   { services }: Draft,
@@ -109,16 +122,19 @@ export const needsIn = (
   const needs = new Map(services.map(({ name }): [string, FoundNeed[]] => [name, []]));
   const leadsTo = (from: string, to: string): boolean =>
     closure([from], (one) => dependencies.get(one) ?? []).includes(to);
-  for (const source of SOURCES) {
-    for (const service of services.filter(({ known }) => !known?.observes || source === fromKnownSoftware)) {
-      const { name } = service;
-      for (const one of source(service, services, nodes)) {
-        const other = one.need.service;
-        if (dependencies.get(name)?.includes(other) || leadsTo(other, name)) continue;
-        dependencies.get(name)?.push(other);
-        needs.get(name)?.push(one);
-      }
-    }
+  const { nodeAt } = placesOf(nodes);
+  const balancers = new Map(services.map((one) => [one.name, servedBackends(one, services, nodes, nodeAt)]));
+  const candidates = SOURCES.flatMap((source) =>
+    services
+      .filter(({ known }) => !known?.observes || source === fromKnownSoftware)
+      .flatMap((service) => source(service, services, nodes).map((one) => ({ service, ...one }))),
+  );
+  const isOnBalancer = ({ need }: FoundNeed): number => Math.sign(balancers.get(need.service)?.length ?? 0);
+  for (const { service, ...one } of candidates.toSorted((a, b) => isOnBalancer(a) - isOnBalancer(b))) {
+    const [name, other] = [service.name, one.need.service];
+    if (dependencies.get(name)?.includes(other) || leadsTo(other, name)) continue;
+    dependencies.get(name)?.push(other);
+    needs.get(name)?.push(withBackends(one, service, balancers));
   }
   return needs;
 };

@@ -186,7 +186,7 @@ const serviceLines = (
     ...line('after', after.map(systemdName)),
     ...line(
       'needs',
-      needs.map(({ need }) => (need.guess || need.sameNode ? need : need.service)),
+      needs.map(({ need }) => (need.guess || need.sameNode || need.backends ? need : need.service)),
       needs.map(({ need, source }) => `${need.service}: ${source}`).join('; '),
     ),
     ...line('ports', portsOf(service)),

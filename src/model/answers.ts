@@ -32,6 +32,7 @@ export const REPLACES: { readonly [Name in AnswerName]: (answer: NodeAnswers[Nam
   processStats: always,
   titles: always,
   programs: always,
+  backends: always,
   manifest: always,
   changes: always,
   blindSpots: always,

@@ -103,6 +103,8 @@ export type CheckState = {
   readonly verdict: 'ok' | 'degraded' | 'failing' | 'unknown';
   /** Set if the check shows that clients fail: a page fails to load, or a load balancer's backend has no server. */
   readonly front?: 'page' | 'no-server' | 'drained';
+  /** The backends without a server, and since when the first has none, if the load balancer's log tells. */
+  readonly lost?: { readonly backends: readonly string[]; readonly sinceMs: number };
   /** Undefined if there is nothing to report. */
   readonly reason: Reason | undefined;
 };

@@ -6,6 +6,7 @@
 import * as z from 'zod';
 import { answerSchema } from './answer-schema.ts';
 import { failedAttemptSchema } from './attempt-schema.ts';
+import { balancerReadingSchema } from './backends.ts';
 import { blindSpotSchema } from './blind-spot.ts';
 import { changesSchema } from './change.ts';
 import { diagnosticsSchema } from './diagnostics.ts';
@@ -446,6 +447,7 @@ export const nodeAnswersSchema = z.object({
   processStats: processStatsSchema,
   titles: z.array(titleReadingSchema),
   programs: z.array(programSchema),
+  backends: z.array(balancerReadingSchema),
   manifest: manifestSchema,
   changes: changesSchema,
   /** The blind spots of all collectors. */

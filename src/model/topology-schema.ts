@@ -82,6 +82,11 @@ const serviceSchema = z.object({
    * The entries of `needs` and `mayNeed` for which the service uses the instance on its own node, where there is one.
    */
   sameNode: z.array(text).optional(),
+  /**
+   * The entries of `needs` and `mayNeed` that concern only some backends of a load balancer. For a balancer, these are
+   * the backends in which the other service has its servers. For a client, they are the backends that it calls.
+   */
+  backendNeeds: z.array(z.object({ service: text, backends: z.array(text) })).optional(),
   /** The proper name: FlareDB, PlasmaVMC. */
   title: text,
   level: number,
@@ -102,6 +107,8 @@ const serviceSchema = z.object({
   checks: z.array(checkSchema),
   /** The rules for the service's process titles, from `known/`. */
   titles: titleRulesBlock(VALUES, text).optional(),
+  /** The service logs the state of its backends as HAProxy does, according to `known/`. */
+  logsBackends: z.boolean().optional(),
   /** A row with `isDerived` is not in the topology file: the loader has concluded it from the flow. */
   impact: z.array(blocks.impactBlock(VALUES).extend({ isDerived: z.boolean().exactOptional() })).default([]),
   /** The procedure for a group that is down on all its members, from `known/`. */

@@ -99,8 +99,8 @@ export const healthStatus = (
 ): UnitStatus => {
   const instance = instanceAt(cluster, { service, node });
   if (instance === undefined) return pending('not-healthy', 'plasmatop does not watch it');
-  const checks = instance.checks.map(({ id }) => cluster.facts.checks.get(id));
-  const polls = checks.length > 0 ? checks.map((check) => check?.last) : [cluster.facts.units.get(node)];
+  const checks = instance.checks.flatMap(({ id }) => cluster.facts.checks.get(id) ?? []);
+  const polls = checks.length > 0 ? checks.map((check) => check.last) : [cluster.facts.units.get(node)];
   const polledAtMs = Math.min(...polls.map((poll) => poll?.atMs ?? 0));
   if (polledAtMs < sinceMs) return pending('unknown', 'no health check since the command');
   const { verdict, reason } = instance;
@@ -111,7 +111,7 @@ export const healthStatus = (
     return { ...pending(outcome, detail), stage: `${verdict} ${reason?.kind}` };
   }
   // A verdict changes only after several failures in a row, so it may still rest on polls from before the command.
-  const failure = checks.find((check) => (check?.failuresInRow ?? 0) > 0)?.last;
+  const failure = checks.find((check) => check.failuresInRow > 0)?.last;
   if (failure === undefined) return { ...REACHED, polledAtMs };
   const why = failure.ok ? reasonText(reason) : failure.failure.detail;
   return pending(outcome, `its last health check failed: ${why}`);

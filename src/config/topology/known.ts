@@ -46,6 +46,8 @@ const knownSchema = strict({
   observes: z.boolean().exactOptional(),
   /** The program is a load balancer, and checks its servers with short-lived connections. */
   balances: z.boolean().exactOptional(),
+  /** The program logs the state of its backend servers in HAProxy's words. Applies to the units named in `units`. */
+  logsBackends: z.boolean().exactOptional(),
   /** The program's HTTP ports answer an empty connection with 400. Other ports may lead to a database, and get no HTTP. */
   rejectsEmptyRequests: z.boolean().exactOptional(),
   /** The program logs an error for each page that is forbidden or missing, so such a page is not chosen as a check. */

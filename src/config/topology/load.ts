@@ -76,13 +76,14 @@ const flowImpact = ({ name, impact }: WrittenService, topology: WrittenTopology)
       isDerived: true,
     }));
 
-/** Fills in the title, the levels, the impact of losing a cache, the rules for process titles, and the bootstrap. */
+/** Fills in the title, the levels, the impact of losing a cache, and the settings that only `known/` has. */
 const complete = (written: WrittenTopology): Topology => {
   const levels = levelsOf(written.services);
   const services = written.services.map((service) => ({
     ...service,
     ...(knownSoftware(service.unit)?.titles && { titles: knownSoftware(service.unit)?.titles }),
     ...(knownSoftware(service.unit)?.bootstrap && { bootstrap: knownSoftware(service.unit)?.bootstrap }),
+    ...(knownSoftware(service.unit)?.logsBackends && { logsBackends: true }),
     level: levels.get(service.name) ?? 1,
     impact: [...completeImpact(service), ...flowImpact(service, written)],
   }));

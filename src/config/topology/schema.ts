@@ -187,17 +187,23 @@ const ofAccount = ({ unit, after, requires, wants }: Units) => ({
 /** `sameNode`: the dependency is on the same node. `guess`: it explains failures, but predicts no effect of a stop. */
 export const needKeys = { sameNode: flag, guess: flag };
 
-const needSchema = orWord('service', strict({ service: shortNameSchema, ...needKeys }));
+/** `backends`: the dependency concerns only these backends of a load balancer, which is one of the two services. */
+const needSchema = orWord(
+  'service',
+  strict({ service: shortNameSchema, ...needKeys, backends: z.array(lineSchema).nonempty().exactOptional() }),
+);
 export type Need = Readonly<z.output<typeof needSchema>>;
 
-const ofNeeds = (all: readonly Need[]): Pick<Service, 'needs' | 'mayNeed' | 'sameNode'> => {
+const ofNeeds = (all: readonly Need[]): Pick<Service, 'needs' | 'mayNeed' | 'sameNode' | 'backendNeeds'> => {
   const names = (isMeant: (need: Need) => boolean | undefined) =>
     all.filter(isMeant).map(({ service }) => service);
   const [mayNeed, sameNode] = [names((need) => need.guess), names((need) => need.sameNode)];
+  const backendNeeds = all.flatMap(({ service, backends }) => (backends ? { service, backends } : []));
   return {
     needs: names((need) => !need.guess),
     ...(mayNeed.length > 0 && { mayNeed }),
     ...(sameNode.length > 0 && { sameNode }),
+    ...(backendNeeds.length > 0 && { backendNeeds }),
   };
 };
 

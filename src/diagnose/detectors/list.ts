@@ -1,6 +1,7 @@
 /** Lists all detectors. Add a new one to the `*_DETECTORS` array of the file for its topic, or to `DETECTORS`. */
 
 import type { Finding, Grade } from '../../model/finding.ts';
+import { backendServers } from './backends.ts';
 import { certificate } from './certificate.ts';
 import type { Detector } from './detector.ts';
 import { DIAGNOSTIC_DETECTORS } from './diagnosed.ts';
@@ -47,6 +48,7 @@ export const DETECTORS: readonly Detector[] = [
   ...TRAFFIC_DETECTORS,
   ...REQUEST_DETECTORS,
   ...PROGRESS_DETECTORS,
+  backendServers,
   logErrors,
   ...WARNING_DETECTORS,
   ...NOTICE_DETECTORS,

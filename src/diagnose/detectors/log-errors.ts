@@ -4,6 +4,7 @@
  * lines have stopped.
  */
 
+import { isAboutBackend } from '../../logs/backend-events.ts';
 import { SILENCE } from '../../logs/episodes.ts';
 import { ACCESS_STATUS, blamesPeer, isAboutRequest, severityOf } from '../../logs/error-line.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
@@ -18,6 +19,7 @@ import { serviceAt } from '../../model/topology/same-unit.ts';
 import { systemdName } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
 import { elapsedOnNode, isUp, unitIn } from '../../model/unit.ts';
+import { loggedBackends } from './backends.ts';
 import { type Detection, type Detector, suspectInstances } from './detector.ts';
 import { queuedInstances } from './queues.ts';
 import { failingRequests, instanceTraffic } from './traffic.ts';
@@ -66,6 +68,8 @@ export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
       const isRelevant = service
         ? !mayBeCausedByOurCheck(error, service)
         : foreignUnits(cluster.topology, node).includes(error.unit);
+      // The state of the backends has findings of its own, and says whether such a line still holds.
+      if (instance && isAboutBackend(error.text) && loggedBackends(cluster, instance)) return [];
       // Where requests are counted, traffic.ts judges their failure rate, so single access log lines are ignored.
       const hasTraffic = instanceTraffic(cluster).some((one) => one.instance === instance);
       if (ACCESS_STATUS.test(error.text) && (hasTraffic || failingRequests(cluster).length > 0)) return [];

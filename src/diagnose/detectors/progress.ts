@@ -188,7 +188,8 @@ const pendingText = (cluster: ClusterHealth): string | undefined => {
     const isFirstLogin = link.state === 'connecting' && link.after === undefined && link.goneMs === undefined;
     const openedMs = isFirstLogin ? link.sinceMs : facts.pushed.get(node)?.feeds.journal?.sinceMs;
     const hasTitles = facts.titles.has(node) || topology.services.every(({ titles }) => !titles);
-    const isRead = facts.logErrors.has(node) && facts.traffic.has(node) && hasTitles;
+    const hasBackends = facts.backends.has(node) || topology.services.every((one) => !one.logsBackends);
+    const isRead = facts.logErrors.has(node) && facts.traffic.has(node) && hasTitles && hasBackends;
     return !isRead && atMs - (openedMs ?? -Infinity) < JOURNAL_WAIT_MS;
   });
   return awaitsJournal ? `Checking ${where} …` : undefined;

@@ -133,13 +133,14 @@ export const CHECK_DETECTORS: readonly Detector[] = [
     kind: 'backend',
     isTransient: true,
     matches: (instance, cluster) => {
-      const { reason } = failingFronts(instance)[0] ?? {};
+      const { reason, lost } = failingFronts(instance)[0] ?? {};
       const mayBeOwn = isLostPage(reason) || (reason?.kind === 'no-answer' && reason.failure !== 'timeout');
       if (instance.verdict !== 'degraded' || reason === undefined || mayBeOwn) return false;
       return {
         reason,
+        ...(lost && lost.sinceMs < cluster.facts.startedAtMs && { brokeAtMs: lost.sinceMs }),
         leadsTo: faultBehind(instance, cluster),
-        // A load balancer's status table says why a backend is down. A failing page gives no reason.
+        // A load balancer's status table or log says why a backend is down. A failing page gives no reason.
         isUnexplained: reason.kind !== 'answer' || isRefusal(reason),
         advice: ({ nodes }) => `check the servers behind ${instance.service} on ${nodes}`,
       };

@@ -196,8 +196,8 @@ const frontOf = (
 ): CheckState['front'] => {
   if (isFrontPage(spec))
     return isRefusal(reason) || isLostPage(reason) || reason?.kind === 'no-answer' ? 'page' : undefined;
-  const isBackendTable = isHttp(spec) && spec.samples?.servers && valuesOf(last?.answer)?.[spec.samples.name];
-  if (!isBackendTable || reason?.kind !== 'answer') return undefined;
+  const hasTable = isHttp(spec) && spec.samples?.servers && valuesOf(last?.answer)?.[spec.samples.name];
+  if (!hasTable || reason?.kind !== 'answer') return undefined;
   // If the backend was never seen to serve and its servers are in maintenance, it was drained on purpose.
   const { detail = '' } = reason;
   return !lastOk && /MAINT|DRAIN/u.test(detail) && !/ DOWN/u.test(detail) ? 'drained' : 'no-server';

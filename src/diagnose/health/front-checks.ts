@@ -1,7 +1,7 @@
 /**
  * Finds out whether a service fails for its callers although its health endpoint may pass. The evidence is a front
- * check, which requests a page that users load (`page`), or reads a load balancer's table for backends without a
- * working server (`no-server`) or with all servers in maintenance (`drained`). Pure.
+ * check, which requests a page that users load (`page`), or reads a load balancer's table or log for backends
+ * without a working server (`no-server`) or with all servers in maintenance (`drained`). Pure.
  */
 import type { CheckState, InstanceState } from '../../model/cluster.ts';
 import { isStandby } from '../../model/lookup.ts';

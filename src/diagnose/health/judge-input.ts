@@ -4,6 +4,7 @@
  * is computed once per node, and is then used to judge each instance on that node.
  */
 
+import type { BalancerReading } from '../../model/backends.ts';
 import type {
   CheckFacts,
   ClockReading,
@@ -61,6 +62,8 @@ export type NodeContext = {
   readonly processes: readonly ProcessFault[];
   /** The roles and the faults inside the node's running units. */
   readonly inside: readonly TitleReading[];
+  /** The load balancers' backends that have no server, and when plasmatop started, ms. */
+  readonly lostBackends: { readonly readings: readonly BalancerReading[]; readonly startedAtMs: number };
   /** The services whose port is held by another unit, so that an answer on that port is not theirs. */
   readonly displaced: readonly ServiceName[];
   /** The services whose `port` does not answer the connection attempts of the nodes in `from`. */

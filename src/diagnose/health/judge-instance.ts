@@ -34,6 +34,7 @@ import {
 } from '../../model/unit.ts';
 import { isVotelessRole } from '../../model/votes.ts';
 import { reasonCell, reasonText } from '../reasons/text.ts';
+import { withLostBackends } from './backends.ts';
 import { type JudgedCheck, judgeCheck } from './check-verdict.ts';
 import { faultyStep } from './failed-steps.ts';
 import { readingOf, withInnerFault } from './inside.ts';
@@ -329,11 +330,12 @@ const wasNeverEnabled = (unit: UnitFacts | undefined, before: boolean | undefine
 const judgeInstance = (input: InstanceInput): JudgedInstance => {
   const { id, checkIds, service, node, nodeContext, options, nowMs } = input;
   const facts = checkIds.flatMap((check) => input.checks.get(check) ?? []);
-  const results = checkIds.map((check) => {
+  const probed = checkIds.map((check) => {
     const name = check.slice(`${id}#`.length);
     return withoutStalePass(input, judgeCheck(check, name, input.checks.get(check), options, nowMs));
   });
   const unit = unitIn(freshPoll(input.snapshot, nowMs), service.unit);
+  const results = withLostBackends(input, unit, probed);
   const fromChecks = nodeContext.reachable
     ? withStepFault(input, judgeChecksAndUnit(input, results, unit), unit)
     : plainVerdict('unknown', {
@@ -358,7 +360,7 @@ const judgeInstance = (input: InstanceInput): JudgedInstance => {
     ({ last, lastOk }) => (last?.certificate ?? lastOk?.certificate)?.notAfterMs ?? [],
   );
   const notAfterMs = expiryTimes.length === 0 ? undefined : Math.min(...expiryTimes);
-  const polled = results.filter((check) => check.status !== 'unseen');
+  const polled = probed.filter((check) => check.status !== 'unseen');
 
   const newestPollMs = highest(facts.flatMap(({ last }) => last?.atMs ?? []));
   const everyMs = signalsEveryMs(service, options);

@@ -15,6 +15,7 @@ import { dependentsOf, isHard, isSystemOrJob } from '../../model/topology/graph.
 import { type Placements, placementsIn } from '../../model/topology/placements.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { ourSideFaultOf } from '../reasons/text.ts';
+import { withoutWorkingBackends } from './backends.ts';
 import {
   blockerOf,
   isServing,
@@ -89,16 +90,18 @@ const placementReason = (running: readonly JudgedInstance[], { manager }: Placed
 /** Judges one service. `judgedSoFar` contains all services that it depends on. */
 const judgeServiceAndMembers = (
   input: JudgeInput,
-  dependencyOrder: DependencyOrder,
+  fullOrder: DependencyOrder,
   placements: Placements,
   instances: readonly JudgedInstance[],
   judgedSoFar: ReadonlyMap<ServiceName, JudgedService>,
 ): JudgedService => {
   const { topology, facts, options, nowMs, previous } = input;
-  const { service } = dependencyOrder;
+  const { service } = fullOrder;
   const serviceOf = (name: ServiceName) => judgedSoFar.get(name)?.state;
   const servicePlacements = placementsIn(placements, service.name);
   const standalone = servicePlacements.places.flatMap(({ index }) => instances[index] ?? []);
+  const membersOf = (name: ServiceName) => judgedSoFar.get(name)?.members ?? [];
+  const dependencyOrder = withoutWorkingBackends(fullOrder, standalone, membersOf);
   // Set if a cluster manager or an operator chooses the service's node, so that its stopped instances are standbys.
   const placed = placedOf(input, service, standalone);
   const compared =

@@ -15,6 +15,7 @@ import { hostFaultText } from '../reasons/host-text.ts';
 import { joined } from '../reasons/row.ts';
 import { POWER } from '../reasons/services.ts';
 import { ourSideFaultOf, reasonText } from '../reasons/text.ts';
+import { lostBackendsOn } from './backends.ts';
 import { heldPort } from './diagnostics.ts';
 import { findFailedUnits, isStepCause, joiningServices, stepsOf } from './failed-steps.ts';
 import { commonClockMs, hostFaultsOf } from './host-faults.ts';
@@ -106,6 +107,7 @@ export const contextJudge = (
       hostFaults: [slow.get(name) ?? [], hostFaultsOf(host, services, clockMs, nowMs)].flat(),
       processes: facts.processStats.get(name)?.processes ?? [],
       inside: readingsOn(facts, name),
+      lostBackends: lostBackendsOn(facts, name),
       displaced: (facts.diagnostics.get(name)?.instances ?? []).flatMap((one) =>
         heldPort(one, name, { topology, facts }) ? one.service : [],
       ),

@@ -349,3 +349,7 @@ export const valuesOf = (answer: Answer | undefined): Values | undefined =>
 /** `host:port`, with an IPv6 address in brackets. */
 export const hostPort = (host: string, port: number | string): string =>
   `${host.includes(':') ? `[${host}]` : host}:${port}`;
+
+/** Whether the check reads the state of a load balancer's backends. */
+export const isBackendTable = (spec: AnyCheck): boolean =>
+  isHttp(spec) && spec.samples?.servers !== undefined;

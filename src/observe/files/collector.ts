@@ -15,7 +15,7 @@ import {
 import type { AccessLogSetting } from '../../model/server-configuration.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { unitIn } from '../../model/unit.ts';
+import { isUp, unitIn } from '../../model/unit.ts';
 import { type CollectorRun, defineCollector } from '../systemd/collector.ts';
 import {
   holdsOnlyErrors,
@@ -288,7 +288,7 @@ export const logFilesCollector = defineCollector({
     const { shell, snapshot, topology, clock } = run;
     if (snapshot === undefined || topology.services.length === 0) return undefined;
     const owners = logOwners(topology, run.units);
-    const running = owners.units.filter((unit) => unitIn(snapshot, unit)?.active === 'active').join();
+    const running = owners.units.filter((unit) => isUp(unitIn(snapshot, unit))).join();
     const unitList = `${owners.units} ${owners.proxies} ${running}`;
     if (state.idle?.units === unitList && clock.monotonic() - state.idle.atMs < IDLE_MS) return [];
 

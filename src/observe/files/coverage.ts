@@ -130,7 +130,9 @@ const isInClosedFolder = (path: string, { files }: FoundLogs): boolean =>
 const missingFiles = (found: FoundLogs): readonly LogBlindSpot[] =>
   found.named
     .filter(({ by, access }) => by === 'topology' || access)
-    .filter(({ path }) => !found.files.some((file) => isNamedBy(path, file.path)) && !isInClosedFolder(path, found))
+    .filter(
+      ({ path }) => !found.files.some((file) => isNamedBy(path, file.path)) && !isInClosedFolder(path, found),
+    )
     .map(({ path, unit }) => ({ unit, subject: path, ...whyMissing(path, found.errors) }));
 
 /** What the listing itself has skipped. */
@@ -239,7 +241,9 @@ const isAccountedFor = ({ writers, configuration }: RunningServer, { found, qual
     ({ unit, understood, unknown }) => writers.includes(unit) && understood + unknown > 0,
   ) ||
   found.files.some(({ unit, settings }) => writers.includes(unit) && settings.length > 0) ||
-  found.named.some(({ unit, path, access }) => access && writers.includes(unit) && isInClosedFolder(path, found)) ||
+  found.named.some(
+    ({ unit, path, access }) => access && writers.includes(unit) && isInClosedFolder(path, found),
+  ) ||
   // A load balancer may have only TCP listeners.
   (configuration !== undefined &&
     requestLogsOf(configuration).length === 0 &&

@@ -2,6 +2,7 @@
 import { logFilesCollector } from '../files/collector.ts';
 
 import { hostCollector } from '../systemd/ask-host.ts';
+import { backendsCollector } from '../systemd/backends.ts';
 import { changesCollector } from '../systemd/changes.ts';
 import type { Collector } from '../systemd/collector.ts';
 import { conditionsCollector } from '../systemd/conditions.ts';
@@ -36,6 +37,7 @@ export const COLLECTORS: readonly Collector[] = [
   processStatsCollector,
   titlesCollector,
   programsCollector,
+  backendsCollector,
   rightsCollector,
   accountsCollector,
   diagnosticsCollector,

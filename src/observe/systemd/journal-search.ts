@@ -6,7 +6,7 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { LogOwners } from '../files/finder.ts';
 import { searchFiles } from '../files/read-lines.ts';
 import { EXIT_REFUSED } from './blind-spots.ts';
-import { type JournalAsk, NO_RIGHT } from './journal.ts';
+import { type JournalAsk, type JournalSelection, NO_RIGHT } from './journal.ts';
 import { entriesOf, JOURNAL_FIELDS, VIEW_CHARS } from './journal-line.ts';
 import { queryCommand, runJournalctl, troubleOfRun } from './journal-query.ts';
 import { shellOn } from './shell.ts';
@@ -14,7 +14,7 @@ import { shellOn } from './shell.ts';
 const AT_ONCE = 8;
 const SECONDS = 20;
 /** The node ends a slow search itself, so this timeout is only for a node that fails to do that. */
-const LIMITS = { timeoutMs: (SECONDS + 10) * 1000, maxBytes: 8 * 1024 ** 2 };
+export const SEARCH_LIMITS = { timeoutMs: (SECONDS + 10) * 1000, maxBytes: 8 * 1024 ** 2 };
 const NAME_CHARS = 256;
 /** The exit codes of `timeout` when the time is over: GNU's, and that of busybox. */
 const TIME_OVER = [124, 143];
@@ -57,7 +57,7 @@ export const tolerantPattern = (pattern: string): string =>
 
 /** The command for a search. Without units, it searches the whole journal. */
 export const searchCommand = (
-  { pattern, withinMs, lines, boot, priority }: JournalSearch,
+  { pattern, withinMs, lines, boot, priority, matches }: JournalSearch & Pick<JournalSelection, 'matches'>,
   units: LogPart['units'],
 ): readonly string[] => [
   // sudo passes TERM on, but not KILL.
@@ -70,13 +70,14 @@ export const searchCommand = (
     boot,
     priority,
     units,
+    matches,
   }),
   // By itself, journalctl respects case as soon as the pattern has a capital: "OOM" would miss "oom-kill".
   '--case-sensitive=false',
   `--grep=${pattern.replace(/\P{ASCII}/gu, hexEscapes)}`,
 ];
 
-const TOO_SLOW = {
+export const TOO_SLOW = {
   detail: `its search was ended after ${SECONDS} s, so lines may be missing`,
   remedy: 'name a service or a shorter time with plasmatop logs --grep',
 };
@@ -91,7 +92,7 @@ const FILTERED = {
 const FILES_FAILED = { detail: 'its log files were not searched in full', remedy: 'name a service' };
 
 /** Explains a run of `searchCommand`; undefined if it has searched everything. */
-const explain: typeof troubleOfRun = (ran) => {
+export const explainSearch: typeof troubleOfRun = (ran) => {
   if (!ran.ok) return troubleOfRun(ran);
   // sudo may complain about the host name and still work.
   const stderr = ran.stderr.replace(/^sudo: unable to resolve host.*$/gmu, '').trim();
@@ -126,15 +127,15 @@ const searchNode = async (
     return found({ node, entries: [], shed: 0 }, { state: 'failed', detail: 'no ssh', remedy: '' });
   const searchFor = (pattern: string) =>
     runJournalctl(shellOn(link, { signal }), searchCommand({ ...search, pattern }, units), {
-      ...LIMITS,
+      ...SEARCH_LIMITS,
       sudo,
-      explain,
+      explain: explainSearch,
     });
   const tolerant = await searchFor(tolerantPattern(search.pattern));
   // A command filter allows only the plain pattern. If that may miss another case, the refusal is still reported.
   const answer = tolerant.trouble?.detail === FILTERED.detail ? await searchFor(search.pattern) : tolerant;
   const ask = { ...search, units, since: `-${search.withinMs / 1000}s` };
-  const shell = shellOn(link, { signal, ...LIMITS });
+  const shell = shellOn(link, { signal, ...SEARCH_LIMITS });
   const files = owners && (await searchFiles(shell, owners(node), tolerantPattern(search.pattern), ask));
   const trouble =
     answer.trouble ??

@@ -64,6 +64,7 @@ it.each([
       { names: [], port: 8404, isTls: false, address: '127.0.0.1' },
     ],
     upstreams: ['10.77.0.11', '10.77.0.12'].map((host) => ({ host, port: 8080 })),
+    listeners: expect.arrayContaining([expect.objectContaining({ ports: [8404] })]),
   },
 ])('reads the sites and upstreams of $name, and no secret leaves the node', async ({ name, ...expected }) => {
   const { output, unit } = await read(name);

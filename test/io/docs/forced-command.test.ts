@@ -23,6 +23,7 @@ import type { Link } from '../../../src/observe/ssh/types.ts';
 import { unitLinksCommand } from '../../../src/observe/systemd/activations.ts';
 import { LIST_PROCESSES, readActivity } from '../../../src/observe/systemd/activity.ts';
 import { LOOK_PARTS } from '../../../src/observe/systemd/ask-host.ts';
+import { backendsCommand } from '../../../src/observe/systemd/backends.ts';
 import { CHANGES_COMMAND, RPM_COMMAND } from '../../../src/observe/systemd/changes.ts';
 import { diagnosticsParts } from '../../../src/observe/systemd/diagnostics.ts';
 import { planDisks } from '../../../src/observe/systemd/disk-commands.ts';
@@ -129,6 +130,11 @@ describe('the forced command', () => {
     [
       'a search for any text',
       remoteCommand(searchCommand({ pattern: literalPattern("it's; $(ü)|"), withinMs: 1, lines: 1 }, [])),
+      /ran journalctl .*--grep=/,
+    ],
+    [
+      'the backends of HAProxy',
+      remoteCommand(backendsCommand('a'.repeat(32), 1)),
       /ran journalctl .*--grep=/,
     ],
     [

@@ -169,6 +169,7 @@ it('polls failing checks at once when systemd answers for the first time', async
     ['node02#processStats'],
     ['node02#titles'],
     ['node02#programs'],
+    ['node02#backends'],
     ['node02#logErrors'],
     ['node02#traffic'],
     ['iam@node02#health'],

@@ -55,6 +55,7 @@ test('a new error is an anomaly by itself, and a warning while requests fail', (
 test("the database's error comes before the web server's, and a failed request is not quoted", () => {
   const errors = [
     error('worker', '- - "GET /pay HTTP/1.1" 500 12'),
+    error('worker', '{"msg":"handled request","size":0,"status":0}'),
     error('web', '[error] 58#58: *402 FastCGI sent in stderr: "PHP message: PHP Fatal error:  Uncaught'),
     error('database', 'ERROR:  no column'),
   ];

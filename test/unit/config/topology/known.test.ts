@@ -359,7 +359,7 @@ const readingOf = async (name: string) => {
 };
 
 const namesIn = (folder: URL): readonly string[] =>
-  readdirSync(folder).map((name) => name.replace(/\.[a-z]+$/u, ''));
+  readdirSync(folder).flatMap((name) => /^(.+)\.[a-z]+$/u.exec(name)?.[1] ?? []);
 
 /** `redis-sentinel-tilt` belongs to `redis-sentinel`, not to `redis`. */
 const fileOf = (fixture: string): string | undefined =>
@@ -431,7 +431,7 @@ describe('known software', () => {
   );
 
   it('has a file for each program', () => {
-    expect(shippedSoftware()).toHaveLength(readdirSync(KNOWN).length);
+    expect(shippedSoftware()).toHaveLength(namesIn(KNOWN).length);
   });
 
   it('names only checks that it has', () => {

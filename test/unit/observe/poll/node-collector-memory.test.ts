@@ -7,9 +7,9 @@ import { judged, looked, unit, worldOf } from '../../diagnose/world.ts';
 it('keeps the offsets of log files and the blind spots for the same connection', async () => {
   const world = looked(worldOf(1), 'node01', [unit('iam')]);
   const listing = [
-    '1:1 9 1 +0000 root /var/log/iam/a.log',
+    '1:1 9 1 +0000 root root 600 /var/log/iam/a.log',
     'readable',
-    '1:2 9 1 +0000 root /var/log/iam/b.log',
+    '1:2 9 1 +0000 root root 600 /var/log/iam/b.log',
   ];
   let readings = 0;
   const answer = (lines: readonly string[]) => ({
@@ -23,13 +23,13 @@ it('keeps the offsets of log files and the blind spots for the same connection',
     spareChannels: () => 1,
     runLine: async (line: string) =>
       answer(
-        line.includes('plasmatop:files')
-          ? ['plasmatop:files', ...listing, 'plasmatop:date', '2.0', 'plasmatop:end']
+        line.includes(' find ')
+          ? ['1798711200.0', `${listing.join('\0')}\0`]
           : ['plasmatop:all', 'plasmatop:end'],
       ),
-    run: async () => {
-      readings += 1;
-      return answer(['plasmatop:range', 'read 9 0']);
+    run: async (words: readonly string[]) => {
+      readings += Number(words.includes('/var/log/iam/a.log'));
+      return answer(['plasmatop:range', 'read 9 0 0 0 0']);
     },
   };
   const context = { node: world.inventory.nodes[0], link, topology: world.topology, clock: systemClock };

@@ -1,0 +1,156 @@
+/**
+ * Detects the backends of a load balancer that have lost some of their servers. A backend without any server fails a
+ * front check instead, see `health/backends.ts`.
+ */
+
+import { type Backend, FAILOVER_MS, type UnusableServer } from '../../model/backends.ts';
+import { fieldsOf } from '../../model/checks/kinds.ts';
+import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
+import { hasSubject, instanceSubject } from '../../model/finding.ts';
+import { isLinkUp, isOutOfReach, isUnhealthy, membersOf } from '../../model/lookup.ts';
+import { groupsOf } from '../../model/pick.ts';
+import { plural, shortList } from '../../model/text/durations.ts';
+import { allDependencies, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
+import type { Service, Topology } from '../../model/topology.ts';
+import { backendsOf } from '../health/backends.ts';
+import type { Detection, Detector } from './detector.ts';
+
+const NAMED = 3;
+
+/** What is wrong with one backend of one balancer. `text` follows the name of the balancer. */
+type Shortage = {
+  readonly role: (typeof ROLES)[number];
+  readonly text: string;
+  readonly impact: string;
+  readonly sinceMs: number;
+  readonly backend: string;
+};
+
+/** The most serious first. */
+const ROLES = ['warning', 'anomaly', 'notice'] as const;
+
+const hasRoles = ({ quorum, replication, titles, checks }: Service): boolean =>
+  Boolean(quorum ?? replication ?? titles?.roles) ||
+  checks.flatMap(fieldsOf).some(({ role }) => role === 'raft');
+
+const namesText = (backend: Backend, servers: readonly UnusableServer[]): string => {
+  const names = servers.map(({ name }) => name).toSorted();
+  return `${names.length === 1 ? 'server' : 'servers'} ${shortList(names, NAMED)} of ${backend.name}`;
+};
+
+const reasonText = (servers: readonly UnusableServer[]): string => {
+  const reason = servers.find((one) => one.reason)?.reason;
+  return reason === undefined ? '' : `: ${reason}`;
+};
+
+/** The services that the topology names for a backend; empty if it names none. */
+const servicesBehind = (topology: Topology, balancer: Service, backend: string): readonly Service[] =>
+  (balancer.backendNeeds ?? []).flatMap(({ service, backends }) =>
+    backends.includes(backend) ? (serviceByName(topology, service) ?? []) : [],
+  );
+
+/**
+ * The servers among `down` that should be up. A check may select servers by their role, such as the primary, so that the
+ * others are down by design. Such a backend is complete while it has as many servers as usual, whichever they are. The
+ * logged reason cannot tell, because a server that has once refused connections keeps that reason as a replica.
+ */
+const failedServers = (
+  { usual, usable, unusable }: Backend,
+  down: readonly UnusableServer[],
+  behind: readonly Service[],
+  { services }: Topology,
+): readonly UnusableServer[] => {
+  const missing = usual - usable - (unusable.length - down.length);
+  if (behind.length > 0 && !behind.some(hasRoles)) return down;
+  // Without roles in the cluster, only a server that answers may be a replica of a database elsewhere.
+  return down.filter(({ declines }, index) => index < missing || !(declines || services.some(hasRoles)));
+};
+
+const shortageOf = (backend: Backend, balancer: Service, cluster: ClusterHealth): Shortage | [] => {
+  const { atMs, topology } = cluster;
+  const { name, usable, unusable, flapping, lostMs } = backend;
+  const describe = (role: Shortage['role'], servers: readonly UnusableServer[], text: string): Shortage => ({
+    role,
+    text: `${text}${reasonText(servers)}`,
+    impact: `The backend ${name} has ${plural(usable, 'server')} left.`,
+    sinceMs: Math.min(atMs, ...servers.map(({ sinceMs }) => sinceMs)),
+    backend: name,
+  });
+  if (lostMs !== undefined) return [];
+  if (flapping !== undefined) {
+    const shortage = describe('warning', [flapping], `keeps losing ${namesText(backend, [flapping])}`);
+    return { ...shortage, impact: `Some requests to ${name} may fail.` };
+  }
+  if (usable === 0) {
+    const shortage = describe('anomaly', unusable.slice(0, 1), `has just lost the last server of ${name}`);
+    return { ...shortage, impact: 'It is not known yet whether that lasts.' };
+  }
+  const lasting = unusable.filter(({ sinceMs }) => atMs - sinceMs >= FAILOVER_MS);
+  const { down = [], maintenance = [] } = Object.groupBy(lasting, ({ state }) => state);
+  const failed = failedServers(backend, down, servicesBehind(topology, balancer, name), topology);
+  if (failed.length > 0) return describe('warning', failed, `has lost ${namesText(backend, failed)}`);
+  if (maintenance.length > 0)
+    return describe('notice', maintenance, `has ${namesText(backend, maintenance)} in maintenance`);
+  if (down.length === 0 || topology.services.some(hasRoles)) return [];
+  return describe('notice', down, `does not use ${namesText(backend, down)}`);
+};
+
+/** Describes a shortage that these instances of a balancer have. It is a symptom if a service behind them fails. */
+const describeShortage = (
+  { role, text, impact, sinceMs, backend }: Shortage,
+  balancer: Service,
+  instances: readonly InstanceState[],
+  cluster: ClusterHealth,
+): Detection | [] => {
+  const { topology } = cluster;
+  const named = servicesBehind(topology, balancer, backend).map(({ name }) => name);
+  const services = named.length > 0 ? named : allDependencies(topology, balancer.name);
+  const behind = role === 'warning' ? services.flatMap((name) => membersOf(cluster, name)) : [];
+  // A server that starts is expected to be down, and has a finding of its own.
+  if (behind.some(({ verdict }) => verdict === 'starting')) return [];
+  const failing = behind.filter((one) => isUnhealthy(one) || isOutOfReach(cluster, one.node));
+  return {
+    role: failing.length > 0 ? 'symptom' : role,
+    subjects: instances.map(instanceSubject),
+    summary: ({ place }) => `${serviceTitle(topology, balancer.name)} on ${place} ${text}.`,
+    reason: { kind: 'warning', text, label: 'backend' },
+    impact,
+    sinceMs,
+    isOlder: sinceMs < cluster.facts.startedAtMs,
+    changed: { fromMs: sinceMs, toMs: sinceMs },
+    mayFollowFrom: (cause) =>
+      failing.some((one) => cause.explains.includes(one.id) || hasSubject(cause, instanceSubject(one))),
+  };
+};
+
+/** The backends of an instance that have an unusable server; undefined unless it is a balancer whose log is read. */
+export const loggedBackends = (cluster: ClusterHealth, { node, unit }: InstanceState) =>
+  isLinkUp(cluster, node) ? backendsOf(cluster.facts.backends.get(node), unit) : undefined;
+
+/** The most serious shortage of an instance, because a detector has one finding for each subject. */
+const worstShortage = (instance: InstanceState, balancer: Service, cluster: ClusterHealth) => {
+  const [first, ...others] = (loggedBackends(cluster, instance) ?? [])
+    .flatMap((backend) => shortageOf(backend, balancer, cluster))
+    .toSorted((a, b) => ROLES.indexOf(a.role) - ROLES.indexOf(b.role));
+  if (first === undefined) return [];
+  const alike = others.flatMap(({ role, backend }) => (role === first.role ? backend : []));
+  const more = alike.length > 0 ? `; also in ${shortList(alike, NAMED)}` : '';
+  return { ...first, text: `${first.text}${more}`, instance };
+};
+
+export const backendServers: Detector = {
+  kind: 'backend-servers',
+  role: 'warning',
+  isTransient: true,
+  detect: (cluster) =>
+    cluster.topology.services
+      .filter(({ logsBackends }) => logsBackends)
+      .flatMap((balancer) => {
+        const all = membersOf(cluster, balancer.name).flatMap((one) => worstShortage(one, balancer, cluster));
+        return groupsOf(all, ({ text }) => text).flatMap((alike) => {
+          const [earliest] = alike.toSorted((a, b) => a.sinceMs - b.sinceMs);
+          const instances = alike.map(({ instance }) => instance);
+          return earliest ? describeShortage(earliest, balancer, instances, cluster) : [];
+        });
+      }),
+};

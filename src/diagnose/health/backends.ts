@@ -1,0 +1,107 @@
+/**
+ * Judges a load balancer by the state of its backends, as its log gives it. A backend without a server becomes a failing
+ * front check, like one that reads the balancer's stats page, so that both sources lead to the same findings. Pure.
+ */
+import type { Backend, BalancerReading } from '../../model/backends.ts';
+import { isBackendTable } from '../../model/checks/kinds.ts';
+import type { CheckState, ClusterFacts, InstanceState } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { UnitFacts } from '../../model/observation.ts';
+import { shortList } from '../../model/text/durations.ts';
+import type { DependencyOrder } from '../../model/topology/dependency-order.ts';
+import type { ServiceName } from '../../model/topology.ts';
+import { isUp } from '../../model/unit.ts';
+import type { JudgedCheck } from './check-verdict.ts';
+import type { InstanceInput } from './judge-input.ts';
+
+const CHECK_NAME = 'backends';
+const NAMED = 3;
+
+/** The backends of the unit's present run that have an unusable server; undefined if its log has not been read. */
+export const backendsOf = (readings: readonly BalancerReading[] | undefined, unit: UnitFacts | undefined) =>
+  readings?.find((one) => isUp(unit) && one.unit === unit?.unit && one.invocation === unit.invocation)
+    ?.backends;
+
+const isDrained = ({ unusable }: Backend): boolean =>
+  unusable.length > 0 &&
+  unusable.every(({ state, reason }) => state === 'maintenance' && reason === undefined);
+
+/** The readings of a node, reduced to the backends without a server. `startedAtMs` is when plasmatop started. */
+export const lostBackendsOn = ({ backends, links, startedAtMs }: ClusterFacts, node: NodeName) => ({
+  // Without ssh, the line that ends the state would be missed.
+  readings: ((links.get(node)?.state === 'up' && backends.get(node)) || []).map((reading) => ({
+    ...reading,
+    backends: reading.backends.filter(({ lostMs }) => lostMs !== undefined),
+  })),
+  startedAtMs,
+});
+
+/** "web (Layer7 wrong status, code: 503)". The reason is that of the server that went down last. */
+const backendText = (backend: Backend): string => {
+  const why = isDrained(backend)
+    ? 'all in maintenance'
+    : backend.unusable.find(({ reason }) => reason)?.reason;
+  return why === undefined ? backend.name : `${backend.name} (${why})`;
+};
+
+/**
+ * Adds the backends without a server to the results of an instance's checks. If a check reads the stats page, that page
+ * decides whether a backend is lost, and the log only supplies the reason.
+ */
+export const withLostBackends = (
+  { id, service, nodeContext }: InstanceInput,
+  unit: UnitFacts | undefined,
+  results: readonly JudgedCheck[],
+): readonly JudgedCheck[] => {
+  const { readings, startedAtMs } = nodeContext.lostBackends;
+  const lost = (backendsOf(readings, unit) ?? []).toSorted(
+    (a, b) => Number(isDrained(a)) - Number(isDrained(b)),
+  );
+  if (lost.length === 0) return results;
+  const tableName = service.checks.find(isBackendTable)?.id;
+  const table = results.find(({ state }) => state.name === tableName);
+  if (table?.status === 'passing') return results;
+  const sinceMs = Math.min(...lost.map(({ lostMs = startedAtMs }) => lostMs));
+  // As on the stats page, a backend in maintenance that was never seen to serve was drained on purpose.
+  const isIdle = lost.every((one) => isDrained(one) && (one.lostMs ?? 0) < startedAtMs);
+  const replaced = table?.state.front ? table : undefined;
+  const state: CheckState = {
+    id: `${id}#${CHECK_NAME}-log`,
+    name: CHECK_NAME,
+    verdict: 'degraded',
+    front: isIdle ? 'drained' : 'no-server',
+    ...replaced?.state,
+    reason: { kind: 'answer', flaws: [], detail: `no server for ${shortList(lost.map(backendText), NAMED)}` },
+    lost: { backends: lost.map(({ name }) => name), sinceMs },
+  };
+  const check: JudgedCheck = { status: 'answering', mayBeSymptom: true, brokenLinks: [], ...replaced, state };
+  return [check, ...results.filter((one) => one !== replaced)];
+};
+
+type Member = Pick<InstanceState, 'verdict' | 'checks'>;
+
+const lostBy = ({ checks }: Member): readonly string[] => checks.flatMap(({ lost }) => lost?.backends ?? []);
+
+/**
+ * Removes the dependencies that concern only backends which still have servers. A service behind such a backend does not
+ * explain why the balancer has lost another one, and the balancer does not fail for the clients of such a backend.
+ * `members` are the service's own instances, and `membersOf` gives those of a service that has been judged.
+ */
+export const withoutWorkingBackends = (
+  order: DependencyOrder,
+  members: readonly Member[],
+  membersOf: (name: ServiceName) => readonly Member[],
+): DependencyOrder => {
+  const { backendNeeds, logsBackends } = order.service;
+  if (backendNeeds === undefined) return order;
+  const unaffected = backendNeeds.flatMap(({ service, backends }) => {
+    const failing = (logsBackends ? members : membersOf(service)).filter(({ verdict }) => verdict !== 'ok');
+    // A failure that names no backend, such as a stopped unit, may concern all of them.
+    const isElsewhere = (one: Member) =>
+      lostBy(one).length > 0 && !lostBy(one).some((name) => backends.includes(name));
+    // A balancer that works still needs its servers, whose loss it may not have noticed yet.
+    return failing.every(isElsewhere) && (failing.length > 0 || !logsBackends) ? service : [];
+  });
+  const rest = (names: readonly ServiceName[]) => names.filter((name) => !unaffected.includes(name));
+  return { ...order, needs: rest(order.needs), guesses: rest(order.guesses), helpful: rest(order.helpful) };
+};

@@ -1,0 +1,61 @@
+/**
+ * Relates services to the backends of a load balancer. One balancer may stand in front of both an API and the database
+ * that this API calls, so a dependency on it, or of it, concerns only some of its backends. Pure.
+ */
+
+import { configurationOn } from './configuration.ts';
+import type { DraftService, NodeFindings, placesOf } from './draft.ts';
+import { soleBackendOf } from './listeners.ts';
+
+type NodeAt = ReturnType<typeof placesOf>['nodeAt'];
+
+/** A backend with the services that its servers belong to. `isSole`: it gets all connections of its listener. */
+export type ServedBackend = {
+  readonly name: string;
+  readonly services: readonly string[];
+  readonly isSole: boolean;
+};
+
+/** The backends of a service on each of its nodes; empty unless it is a balancer whose configuration was read. */
+export const servedBackends = (
+  balancer: DraftService,
+  all: readonly DraftService[],
+  nodes: readonly NodeFindings[],
+  nodeAt: NodeAt,
+): readonly ServedBackend[] =>
+  [...balancer.ports.keys()].flatMap((node) =>
+    (configurationOn(nodes, node, balancer)?.listeners ?? []).flatMap((listener) =>
+      listener.backends.flatMap((backend) => {
+        const servesAny = ({ ports }: DraftService): boolean =>
+          backend.servers.some(({ host, port }) =>
+            ports
+              .get(nodeAt(node, host) ?? '')
+              ?.some((own) => (port ? own === port : listener.ports.includes(own))),
+          );
+        const services = all.filter(servesAny).map(({ name }) => name);
+        const isSole = soleBackendOf(listener) === backend;
+        return backend.servers.length > 0 ? { name: backend.name, services, isSole } : [];
+      }),
+    ),
+  );
+
+const namesOf = (backends: readonly ServedBackend[]) =>
+  [...new Set(backends.map(({ name }) => name))].toSorted();
+
+/** The backends in which a service has its servers. */
+export const backendsWith = (backends: readonly ServedBackend[], service: string): readonly string[] =>
+  namesOf(backends.filter(({ services }) => services.includes(service)));
+
+/**
+ * The backends that a client of the balancer may call. A connection to a listener with one backend makes the client need
+ * the services behind it, so such a backend is ruled out if the client needs none of them.
+ */
+export const backendsCalledBy = (
+  backends: readonly ServedBackend[],
+  { needs }: DraftService,
+): readonly string[] =>
+  namesOf(
+    backends.filter(
+      ({ services, isSole }) => !isSole || services.length === 0 || services.some((name) => needs.has(name)),
+    ),
+  );

@@ -1,0 +1,203 @@
+/**
+ * Derives the state of HAProxy's backends from its journal entries. HAProxy logs each change of a server once, on
+ * stderr and to its `log` targets. Both copies are used: there may be no target, and journald's rate limit drops the
+ * copy on stderr together with the requests of a busy site. Each worker process starts with all servers up, so the
+ * state is kept by worker. Pure.
+ */
+import { type Backend, FAILOVER_MS, type UnusableServer } from '../model/backends.ts';
+import { sanitiseLine } from '../model/text/sanitise.ts';
+
+/** `pid` is the writer according to journald. `atMs` is by our clock. */
+export type BalancerEntry = {
+  readonly text: string;
+  readonly pid: string;
+  readonly isSyslog: boolean;
+  readonly priority: number;
+  readonly atMs: number;
+};
+
+/** The syslog priorities of changes of state. Requests are logged with others: info, or err if they have failed. */
+export const STATE_PRIORITIES = [0, 1, 5];
+/** HAProxy cuts a line at 1024 bytes, so a visitor could use a long header to remove the rest of a request's line. */
+const LINE_CHARS = 500;
+const NAME_CHARS = 60;
+const REASON_CHARS = 120;
+const MAX_BACKENDS = 500;
+const MAX_SERVERS = 200;
+const MAX_WORKERS = 4;
+/** A worker takes its servers for usable until it has checked them, so a count must last this long to be usual, ms. */
+const SETTLED_MS = 30_000;
+/** A server that has gone down this often within `FLAP_WINDOW_MS` is flapping. */
+const FALLS_TO_FLAP = 4;
+const FLAP_WINDOW_MS = 180_000;
+
+/** Versions before 2.5 put the day and the time before the process id. */
+const STDERR_PREFIX = /^\[(?:NOTICE|WARNING|ALERT)\] +(?:\d+\/\d+ )?\((\d+)\) : /u;
+const WORKER = /^(?:(?<isReady>New)|Initializing new) worker (?:#1 )?\((?<pid>\d+)\)(?: forked)?$/u;
+const LOADED = 'Loading success.';
+const NO_SERVER = /^(?:backend|proxy) '?([\w.:-]+)'? has no server available!$/u;
+const SERVER = /^(?:Backup )?Server '?([\w.:-]+)\/([\w.:-]+)'? (.+(?: in queue|\)|maintenance))\.$/u;
+/** With `option log-health-checks`, only this line has the reason. */
+const FAILED_CHECK = /^Health check for (?:backup )?server ([\w.:-]+)\/([\w.:-]+) failed(, .+ DOWN)\.$/u;
+const COUNTS = /\. (\d+) active and (\d+) backup servers /u;
+
+/** The first matching pattern gives the new state of a server. */
+const CHANGES = [
+  [
+    'maintenance',
+    /^(?:is going DOWN for|was \w+ and now enters|enters drain|is DRAIN|is stopping|remains in)/u,
+  ],
+  ['down', /^is DOWN/u],
+  ['up', /^is UP/u],
+] as const;
+
+type Server = Omit<UnusableServer, 'state'> & {
+  readonly state: (typeof CHANGES)[number][0];
+  /** The latest failures, oldest first. */
+  readonly falls: readonly UnusableServer[];
+};
+
+type History = {
+  readonly servers: Map<string, Server>;
+  /** Undefined until a line has given the count. */
+  usable?: number;
+  /** When `usable` last changed. */
+  changedMs: number;
+  usual: number;
+  /** The newest line about a failed check. */
+  failedCheck?: { readonly server: string; readonly text: string };
+};
+
+type Worker = { readonly backends: Map<string, History>; startMs?: number };
+
+/** The state of one run of the unit. `current` and `loading` are process ids of workers. */
+export type BalancerLog = { readonly workers: Map<string, Worker>; current?: string; loading?: string };
+
+export const newBalancerLog = (): BalancerLog => ({ workers: new Map() });
+
+/** Whether a line of HAProxy's log reports the state of a server or a backend. The line may be clipped. */
+export const isAboutBackend = (text: string): boolean =>
+  /(?:^|: )(?:(?:Backup |Health check for (?:backup )?)?server [\w.:-]+\/|\w+ \S+ has no server available)/iu.test(
+    text,
+  );
+
+const workerOf = ({ workers }: BalancerLog, pid: string): Worker => {
+  const worker = workers.get(pid) ?? { backends: new Map() };
+  workers.set(pid, worker);
+  return worker;
+};
+
+const historyOf = ({ backends, startMs }: Worker, name: string, atMs: number): History => {
+  const history = backends.get(name) ?? { servers: new Map(), changedMs: startMs ?? atMs, usual: 0 };
+  if (backends.size < MAX_BACKENDS) backends.set(name, history);
+  return history;
+};
+
+const usualAt = ({ usable = 0, usual, changedMs }: History, atMs: number): number =>
+  atMs - changedMs >= SETTLED_MS ? Math.max(usual, usable) : usual;
+
+const setUsable = (history: History, usable: number, atMs: number): void => {
+  if (usable !== history.usable)
+    Object.assign(history, { usual: usualAt(history, atMs), usable, changedMs: atMs });
+};
+
+/** Extracts why a server is unusable from the text after its name. The server's own words are left out if a code exists. */
+const reasonIn = (text: string): Pick<UnusableServer, 'reason' | 'declines'> => {
+  const [, check, code, info] = /, reason: ([\w /-]+)(, code: \d+)?(?:, info: "([^"]*)")?/u.exec(text) ?? [];
+  if (check === undefined) {
+    const reason =
+      /maintenance \(([^)]{1,200})\)/u.exec(text)?.[1] ?? /^is DOWN (via [\w.:/-]*\w)/u.exec(text)?.[1];
+    return reason === undefined ? {} : { reason: sanitiseLine(reason, REASON_CHARS) };
+  }
+  const reason = sanitiseLine(`${check}${code ?? (info ? `: ${info}` : '')}`, REASON_CHARS);
+  // A check of a database's role over plain TCP times out or gets an invalid response where the role differs.
+  return { reason, declines: /^(?:Layer7|External)/u.test(check) };
+};
+
+const changeServer = (history: History, name: string, text: string, atMs: number): void => {
+  const [state] = CHANGES.find(([, pattern]) => pattern.test(text)) ?? [];
+  if (state === undefined) return;
+  const before = history.servers.get(name);
+  const wasUp = (before?.state ?? 'up') === 'up';
+  const [, active, backup] = COUNTS.exec(text) ?? [];
+  if (active !== undefined) {
+    const usable = Number(active) + Number(backup);
+    history.usable ??= usable + (state === 'up' ? -1 : 1);
+    setUsable(history, usable, atMs);
+  } else if (state === 'up' && (!wasUp || history.usable === 0))
+    // The line for the end of a maintenance has no counts.
+    setUsable(history, (history.usable ?? 0) + 1, atMs);
+  if (before?.state === state || (!before && history.servers.size >= MAX_SERVERS)) return;
+  const checkText = state === 'down' && history.failedCheck?.server === name ? history.failedCheck.text : '';
+  const server = { name: sanitiseLine(name, NAME_CHARS), ...reasonIn(text + checkText), sinceMs: atMs };
+  const falls = [...(before?.falls ?? []), ...(state === 'down' && wasUp ? [{ ...server, state }] : [])];
+  history.servers.set(name, { ...server, state, falls: falls.slice(-FALLS_TO_FLAP) });
+};
+
+const addWorkerLine = (log: BalancerLog, pid: string, text: string, atMs: number): void => {
+  const [, emptied] = NO_SERVER.exec(text) ?? [];
+  const [, backend = emptied, server = '', rest = ''] = SERVER.exec(text) ?? FAILED_CHECK.exec(text) ?? [];
+  if (backend === undefined) return;
+  const history = historyOf(workerOf(log, pid), backend, atMs);
+  if (emptied !== undefined) setUsable(history, 0, atMs);
+  else if (rest.startsWith(',')) history.failedCheck = { server, text: rest };
+  else changeServer(history, server, rest, atMs);
+};
+
+/** Since version 3.1, a new worker is announced before it is known whether its configuration loads. */
+const addMasterLine = (log: BalancerLog, text: string, atMs: number): void => {
+  const { pid, isReady } = WORKER.exec(text)?.groups ?? {};
+  if (pid !== undefined) {
+    log.loading = pid;
+    workerOf(log, pid).startMs = atMs;
+  }
+  if (log.loading !== undefined && (isReady || text === LOADED)) log.current = log.loading;
+};
+
+/**
+ * Adds a journal entry of the unit. A request's line may begin with a visitor's text, so an entry counts only if the
+ * whole line has a known form, and it has either a priority that requests do not have or the id of a real process.
+ */
+export const addBalancerEntry = (log: BalancerLog, entry: BalancerEntry): void => {
+  const { text, isSyslog, priority, atMs } = entry;
+  if (text.length > LINE_CHARS) return;
+  const [prefix = '', pid = ''] = isSyslog ? ['', entry.pid] : (STDERR_PREFIX.exec(text) ?? []);
+  // An older journald attributes all lines on stderr to the master process.
+  const isGenuine = isSyslog
+    ? STATE_PRIORITIES.includes(priority)
+    : pid === entry.pid || log.workers.has(pid);
+  if (!isGenuine || pid === '') return;
+  if (!isSyslog) addMasterLine(log, text.slice(prefix.length), atMs);
+  addWorkerLine(log, pid, text.slice(prefix.length), atMs);
+  for (const old of [...log.workers.keys()].filter((one) => one !== log.current).slice(0, -MAX_WORKERS))
+    log.workers.delete(old);
+};
+
+const backendAt = (name: string, history: History, nowMs: number): Backend | [] => {
+  const { usable, changedMs } = history;
+  const servers = [...history.servers.values()].toSorted((a, b) => b.sinceMs - a.sinceMs);
+  const unusable = servers.flatMap(({ falls: _, state, ...rest }) =>
+    state === 'up' ? [] : { ...rest, state },
+  );
+  const flapping = servers
+    .map(({ falls }) => falls.at(-FALLS_TO_FLAP))
+    .find((first) => first && nowMs - first.sinceMs < FLAP_WINDOW_MS);
+  if (usable === undefined || (usable > 0 && unusable.length === 0 && !flapping)) return [];
+  return {
+    name: sanitiseLine(name, NAME_CHARS),
+    usable,
+    usual: usualAt(history, nowMs),
+    unusable,
+    ...(usable === 0 && nowMs - changedMs >= FAILOVER_MS && { lostMs: changedMs }),
+    ...(flapping && { flapping }),
+  };
+};
+
+/** The backends with an unusable or flapping server. If the worker's start was not read, the newest writer counts. */
+export const backendsAt = ({ workers, current }: BalancerLog, nowMs: number): readonly Backend[] => {
+  const newest = [...workers.values()].findLast(({ startMs }) => startMs === undefined);
+  const worker = current === undefined ? newest : workers.get(current);
+  return [...(worker?.backends ?? [])]
+    .flatMap(([name, history]) => backendAt(name, history, nowMs))
+    .toSorted((a, b) => a.name.localeCompare(b.name));
+};

@@ -1,0 +1,44 @@
+/** Defines what a load balancer's log says about its backends. A backend is a named group of equivalent servers. */
+import * as z from 'zod';
+import type { Shape } from './schema.ts';
+
+const serverSchema = z.object({
+  name: z.string(),
+  /** `maintenance` includes a drained server. */
+  state: z.enum(['down', 'maintenance']),
+  /** In the balancer's words: "Layer7 wrong status, code: 503". Absent if an operator has set the state. */
+  reason: z.string().optional(),
+  /** The server answers its check, but declines to serve, as a replica does when it is asked for the primary. */
+  declines: z.boolean().optional(),
+  /** When the state began, by our clock, ms. */
+  sinceMs: z.number(),
+});
+/** A server that gets no new connections. */
+export type UnusableServer = Shape<typeof serverSchema>;
+
+const backendSchema = z.object({
+  name: z.string(),
+  /** The number of servers that get connections or are ready to, backup servers included. */
+  usable: z.number(),
+  /** The highest value of `usable` that has lasted since the configuration was loaded; 0 if none has. */
+  usual: z.number(),
+  /** The most recent change first. */
+  unusable: z.array(serverSchema),
+  /** Since when the backend has no server, by our clock, ms. Absent until that has lasted longer than a failover. */
+  lostMs: z.number().optional(),
+  /** A server that keeps going down, with the reason and the time of its first recent failure. */
+  flapping: serverSchema.optional(),
+});
+export type Backend = Shape<typeof backendSchema>;
+
+export const balancerReadingSchema = z.object({
+  unit: z.string(),
+  /** The InvocationID of the run that was read. */
+  invocation: z.string(),
+  /** Only the backends with a server that is unusable or flapping. */
+  backends: z.array(backendSchema),
+});
+export type BalancerReading = Shape<typeof balancerReadingSchema>;
+
+/** A failover or a restart takes a server away for less than this, ms. */
+export const FAILOVER_MS = 10_000;
