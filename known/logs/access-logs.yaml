@@ -12,7 +12,8 @@
 #
 # A format has a `line` with <fields>, or the keys of `json` or of `pairs` such as status=200. A duration is read only if
 # its unit is certain. `contains` and `lacks` identify the lines. `flags` gives a letter to the lines that contain a
-# text; the letter i marks a request that is not counted.
+# text; the letter i marks a request that is not counted. With `mayOmitSuccesses`, the lines count only once the log
+# has shown a success, because programs also use the format to log nothing but their errors.
 servers:
   - programs: [caddy]
     remedy: add the directive "log" to each site in its Caddyfile
@@ -106,6 +107,7 @@ common:
     - line: 'INFO: <prefix>:<number> - "<request>" <status> <text>'
     # Caddy logs its errors with the fields of the request.
     - lacks: http.log.error
+      mayOmitSuccesses: true
       json: &keys
         status: [status, status_code, statusCode, response_code, response_status, http_status]
         path: [uri, request_uri, path, url, x-envoy-origin-path]
@@ -116,4 +118,4 @@ common:
         time: [time, timestamp, '@timestamp', ts, time_local, time_iso8601, start_time]
         client: [remote_addr, remote_ip, client, client_ip]
         agent: [http_user_agent, user_agent, agent]
-    - pairs: *keys
+    - { pairs: *keys, mayOmitSuccesses: true }

@@ -89,7 +89,8 @@ export const newRequestHistory = (): RequestHistory => ({ series: new Map(), rec
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 const total = ({ good, bad }: Counts): number => good + bad;
 const badShare = (counts: Counts): number => counts.bad / (total(counts) || 1);
-const countOf = (requests: readonly RequestCount[]): number => sum(requests.map(({ count }) => count));
+export const countOf = (requests: readonly Pick<RequestCount, 'count'>[]): number =>
+  sum(requests.map(({ count }) => count));
 const added = (all: readonly Counts[]): Counts => ({
   good: sum(all.map(({ good }) => good)),
   bad: sum(all.map(({ bad }) => bad)),
@@ -221,7 +222,7 @@ const addToSeries = (
 const hasEverWorked = ({ series }: RequestHistory, path: string): boolean =>
   series.get(`errors ${path}`)?.hasWorked === true;
 
-/** Whether the path has far fewer successes in this interval than it had before. */
+/** Whether the path has clearly fewer successes in this interval than it had before. */
 const hasLostSuccesses = (
   history: RequestHistory,
   atMs: number,
@@ -231,7 +232,9 @@ const hasLostSuccesses = (
   const series = history.series.get(`errors ${path}`);
   const rateBefore = series && (series.run ? series.run.goodRateBefore : goodRateOf(series, atMs));
   const successes = all.filter((request) => request.path === path && request.outcome === 'ok');
-  return countOf(successes) < ((rateBefore ?? 0) * INTERVAL_MS) / 2;
+  const expected = (rateBefore ?? 0) * INTERVAL_MS;
+  // The square root allows for chance.
+  return countOf(successes) < 0.85 * expected - Math.sqrt(expected);
 };
 
 /**
@@ -259,7 +262,9 @@ export const addRequests = (history: RequestHistory, atMs: number, all: readonly
   const { requests = [], single = [] } = Object.groupBy(all, (request) =>
     concernsSingleClient(history, atMs, request, all) ? 'single' : 'requests',
   );
-  const ofSingleClient = countOf(single.filter(({ outcome }) => isServerError(outcome)));
+  const ofSingleClient = countOf(
+    single.filter(({ path, outcome }) => isServerError(outcome) || hasEverWorked(history, path)),
+  );
   history.firstMs ||= atMs;
   history.recent = [...history.recent.slice(1 - INTERVALS_KEPT), { atMs, requests, ofSingleClient }];
   const add = (path: string, own: readonly RequestCount[]): void => {

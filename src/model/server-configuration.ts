@@ -6,8 +6,8 @@ export type LogSyntax = 'nginx' | 'apache' | 'haproxy';
 export type LogDestination =
   /** An absolute path. A `*` stands for a part that changes, such as a date or the name of a site. */
   | { readonly kind: 'file'; readonly path: string }
-  /** The standard output, or the syslog of the same host. */
-  | { readonly kind: 'journal' }
+  /** The standard output, or the syslog of the same host. Over UDP, only a syslog daemon receives the lines. */
+  | { readonly kind: 'journal'; readonly isUdp?: true }
   /** A place that cannot be read. `description` completes "it logs to": "the syslog server 192.0.2.9". */
   | { readonly kind: 'elsewhere'; readonly description: string }
   | { readonly kind: 'off' };

@@ -38,7 +38,7 @@ const unitTrafficSchema = z.object({
   perSecond: z.number(),
   /** The share of the latest requests that have failed, from 0 to 1. */
   failedShare: z.number(),
-  /** The share of server errors that only one client got while others were served. `failedShare` leaves them out. */
+  /** The share of failures that only one client got while others were served. `failedShare` leaves them out. */
   singleClientShare: z.number().optional(),
   /** Some of the unit's requests are not read or not understood. A blind spot says why. */
   isIncomplete: z.boolean().optional(),

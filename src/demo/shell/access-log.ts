@@ -57,6 +57,6 @@ export const readLogs = (shell: Shell, args: readonly string[]): Reply => {
   const seconds = Array.from({ length: size / BYTES_PER_SECOND }, (_, at) => first + at);
   const rows = seconds.map((second) => countsAt(shell, second, flags.includes('d'))).join('');
   const others = readLogs(shell, rest);
-  const summary = `read ${size} 0 ${seconds.length * PATHS.length} 0 0`;
+  const summary = `read ${size} 0 ${seconds.length * PATHS.length} 0 ${seconds.length} 0`;
   return done(`${marker('range')}\n${rows}${summary}\n${others.kind === 'done' ? others.out : ''}`);
 };

@@ -21,6 +21,8 @@ import type { Detection, Detector } from './detector.ts';
 export const OUTAGE_SHARE = 0.25;
 /** Failures of at least this share of an instance's requests in 30 s are reported before they are known to last. */
 const BEGINNING_SHARE = 0.05;
+/** From this share on, the failures of a single client replace "healthy", although they raise no alarm. */
+const MOST_REQUESTS = 0.5;
 const MAX_NAMED_PATHS = 2;
 
 type InstanceTraffic = UnitTraffic & { readonly instance: InstanceState };
@@ -55,6 +57,9 @@ export type FailingRequests = {
   readonly failures: readonly (RequestFailure & { readonly instance: InstanceState })[];
 };
 
+const worksSomewhere = (path: string, all: readonly UnitTraffic[]): boolean =>
+  all.some(({ workingPaths }) => workingPaths.includes(path));
+
 /** Whether a failure is an outage. A path that never worked here must work elsewhere, or fail with many requests. */
 const isOutage = (
   { standing, path, outcome }: RequestFailure,
@@ -65,7 +70,10 @@ const isOutage = (
   // A client closes the connection after every long poll.
   const minShare = outcome === 'abandoned' ? 0.9 : OUTAGE_SHARE;
   if (standing === 'new' || (standing === 'always' && own.failedShare >= minShare)) return true;
-  return all.some((other) => other !== own && other.workingPaths.includes(path));
+  return worksSomewhere(
+    path,
+    all.filter((other) => other !== own),
+  );
 };
 
 /** Whether `proxy` only passes on the failures of `server`. If no dependency is known, the smaller one is the proxy. */
@@ -82,7 +90,13 @@ const isBehind = (server: FailingRequests, proxy: FailingRequests, cluster: Clus
 export const failingRequests = oncePerCluster((cluster): readonly FailingRequests[] => {
   const failing = [...trafficByService(cluster)].flatMap(([service, all]): FailingRequests | [] => {
     const failures = all.flatMap((own) =>
-      own.failures.flatMap((one) => (isOutage(one, own, all) ? { ...one, instance: own.instance } : [])),
+      own.failures
+        .filter((one) => isOutage(one, own, all))
+        .map((one) => ({
+          ...one,
+          instance: own.instance,
+          hasNeverWorked: one.hasNeverWorked && !worksSomewhere(one.path, all),
+        })),
     );
     const sinceMs = Math.min(...failures.map((one) => one.sinceMs));
     return failures.length === 0 ? [] : { service, share: failedShareOf(all), sinceMs, failures };
@@ -106,16 +120,13 @@ const PREDICATES: ReadonlyMap<string, readonly [singular: string, plural: string
 
 /**
  * "/checkout returns 502", "/cart and /checkout time out (504)". Any visitor can put a path into a log, so one that has
- * never worked is named only in an outage, and only if no other path fails.
+ * never worked is not named.
  */
-const failuresText = (failures: readonly RequestFailure[], isOutage = false): string => {
+const failuresText = (failures: readonly RequestFailure[]): string => {
   const ranked = failures.toSorted((one, other) => other.count - one.count);
   const { outcome = '' } = ranked[0] ?? {};
   const [singular, verb] = PREDICATES.get(outcome) ?? [`returns ${outcome}`, `return ${outcome}`];
-  const proven = ranked.filter(({ path, hasNeverWorked }) => path !== '' && !hasNeverWorked);
-  const paths = [
-    ...new Set((proven.length === 0 && isOutage ? ranked : proven).flatMap(({ path }) => path || [])),
-  ];
+  const paths = [...new Set(ranked.flatMap(({ path, hasNeverWorked }) => (!hasNeverWorked && path) || []))];
   if (paths.length === 0)
     return `${ranked.some(({ hasNeverWorked }) => hasNeverWorked) ? 'unfamiliar' : 'several'} paths ${verb}`;
   const more =
@@ -135,7 +146,7 @@ export const failingRequestsText = (failing: FailingRequests, cluster: ClusterHe
   const where = `${serviceTitle(cluster.topology, service)} on ${onNodes(nodes, cluster.nodes.size)}`;
   const what = `${formatShare(share)} of requests ${isOnlySlow(failing) ? 'are slow' : 'fail'}`;
   const earlier = failures.some(({ mayBeOlder }) => mayBeOlder) ? ' or earlier' : '';
-  return `${what} since ${since}${earlier}: ${failuresText(failures, true)} (${where})`;
+  return `${what} since ${since}${earlier}: ${failuresText(failures)} (${where})`;
 };
 
 /** Says that the service that users call answers its requests; undefined if no access log shows that. */
@@ -235,13 +246,17 @@ const describeOtherErrors = (cluster: ClusterHealth): readonly Detection[] =>
     };
   });
 
-/** Server errors that one client gets while the others are served, as a crawler does at a rate limit. */
+/** Failures that one client gets while the others are served, as a crawler does at a rate limit. */
 const describeSingleClient = (cluster: ClusterHealth): readonly Detection[] =>
   instanceTraffic(cluster).flatMap(({ instance, singleClientShare = 0 }): Detection | [] => {
     if (singleClientShare < BEGINNING_SHARE) return [];
     const what = `${formatShare(singleClientShare)} of requests fail`;
-    const summary = `${instance.id}: ${what}, but only those of one client; other clients are served`;
-    return { subjects: [instanceSubject(instance)], summary };
+    const subjects = [instanceSubject(instance)];
+    const but = 'but only those of one client';
+    if (singleClientShare < MOST_REQUESTS)
+      return { subjects, summary: `${instance.id}: ${what}, ${but}; other clients are served` };
+    const impact = 'Other clients are served. It is not known whether that client is a proxy.';
+    return { subjects, role: 'anomaly', summary: `${what} on ${instance.node}, ${but}.`, impact };
   });
 
 export const TRAFFIC_DETECTORS: readonly Detector[] = [

@@ -3,14 +3,14 @@
  * them by the start of the request, or write them in another time zone. Pure.
  */
 
-import { INTERVAL_MS } from '../request-history.ts';
+import { countOf, INTERVAL_MS } from '../request-history.ts';
 
 /** All times are ms. Those of the log are on the node's wall clock, and 0 where a line has none. */
 export type Reading = {
   /** `new`: written since the last reading. `latest`: the end of a log at its first reading. `past`: an older sample. */
   readonly age: 'new' | 'latest' | 'past';
-  /** The times of the requests, and of the last line if that is a request. */
-  readonly loggedMs: readonly number[];
+  readonly requests: readonly { readonly loggedMs: number; readonly count: number }[];
+  /** The time of the last line if that is a request. */
   readonly lastLineMs: number;
   /** When the file was last written; absent for the journal, whose times are those of the writing. */
   readonly writtenMs?: number | undefined;
@@ -22,6 +22,8 @@ export type Reading = {
 
 /** New lines that are no older than this are simply dated by their arrival. */
 const FRESH_MS = 3 * INTERVAL_MS;
+/** A reading is late if at least this number and this share of its lines are older. */
+const LATE = { lines: 2, share: 0.2 };
 /** A longer delay would keep a failure on the screen long after its end. */
 export const DELAY_MAX_MS = 300_000;
 
@@ -32,16 +34,16 @@ export const DELAY_MAX_MS = 300_000;
 export const arrivalOf = (
   reading: Reading,
 ): { readonly atMsOf: (loggedMs: number) => number; readonly delayMs: number } => {
-  const { age, lastLineMs, writtenMs, nodeNowMs, nowMs, previousMs } = reading;
+  const { age, requests, lastLineMs, writtenMs, nodeNowMs, nowMs, previousMs } = reading;
   // The last line was written with the file, whatever time it shows.
   const shiftMs = writtenMs && lastLineMs ? writtenMs - lastLineMs : 0;
   const ourMs = (loggedMs: number): number =>
     Math.min(nowMs, Math.round(loggedMs + shiftMs + nowMs - nodeNowMs));
-  const oldestMs = reading.loggedMs.reduce(
-    (oldest, one) => (one ? Math.min(oldest, ourMs(one)) : oldest),
-    nowMs,
-  );
-  if (age === 'new' && nowMs - oldestMs <= FRESH_MS) return { atMsOf: () => nowMs, delayMs: 0 };
+  const old = requests.filter(({ loggedMs }) => loggedMs && nowMs - ourMs(loggedMs) > FRESH_MS);
+  // One slow request that is dated by its start does not make the whole log late.
+  const isFresh = countOf(old) < Math.max(LATE.lines, LATE.share * countOf(requests));
+  if (age === 'new' && isFresh) return { atMsOf: () => nowMs, delayMs: 0 };
+  const oldestMs = old.reduce((oldest, { loggedMs }) => Math.min(oldest, ourMs(loggedMs)), nowMs);
   const undatedMs = age === 'new' ? nowMs : 0;
   const isLate = age === 'new' && previousMs - oldestMs > INTERVAL_MS;
   return {

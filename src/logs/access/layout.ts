@@ -57,6 +57,8 @@ const OPERATIONS = {
   unit: 'U',
   /** Sets the flags of the request to the role's letter if the line contains the literal. */
   mark: 'F',
+  /** Also passes the line on as text if it has the level of an error. */
+  keepErrors: 'E',
   /** Removes the spaces from lists. */
   joinLists: 'Z',
   jsonKey: 'J',
@@ -169,11 +171,14 @@ export type Signs = {
   readonly lacks?: string | undefined;
   /** By text: the letter that becomes the flags of the lines that contain it. The letter `i` means "do not count". */
   readonly flags?: Readonly<Record<string, string>> | undefined;
+  /** Programs also use the format to log their errors, whose messages are needed as text. */
+  readonly mayOmitSuccesses?: boolean | undefined;
 };
 
-const signSteps = ({ contains, lacks, flags = {} }: Signs): readonly string[] => [
+const signSteps = ({ contains, lacks, flags = {}, mayOmitSuccesses }: Signs): readonly string[] => [
   ...(contains === undefined ? [] : [step('contains', contains)]),
   ...(lacks === undefined ? [] : [step('lacks', lacks)]),
+  ...(mayOmitSuccesses ? [step('keepErrors')] : []),
   ...Object.entries(flags).map(([text, letter]) => `${OPERATIONS.mark}${letter}${encode(text)}`),
 ];
 

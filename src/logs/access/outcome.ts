@@ -7,6 +7,9 @@ const SLOW_MS = 5000;
 /** A client that leaves sooner than this has not waited for the server, but has gone to another page, ms. */
 const PATIENCE_MS = 1000;
 
+/** Any client gets these statuses from a healthy server, with an odd method, version, URL or header. */
+const UNSUPPORTED_REQUEST = [405, 414, 431, 501, 505];
+
 /** The fields of a line that say how its request ended. A server that logs no status, or -1, has `status` 0. */
 export type LoggedResult = {
   readonly status: number;
@@ -36,7 +39,7 @@ const matches = (pattern: string | undefined, value: string): boolean =>
   pattern === undefined || new RegExp(`^(?:${pattern})$`, 'u').test(value);
 
 const byStatus = ({ status, ms = 0 }: LoggedResult): Classified => {
-  if (status === 101) return { kind: 'neutral' };
+  if (status === 101 || UNSUPPORTED_REQUEST.includes(status)) return { kind: 'neutral' };
   if (status < 200) return { kind: 'unknown' };
   if (status >= 300 && status !== 304) return { kind: 'counted', outcome: `${status}` };
   return { kind: 'counted', outcome: ms >= SLOW_MS ? 'slow' : 'ok' };

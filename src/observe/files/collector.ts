@@ -146,15 +146,23 @@ const journalUnits = (
 const noteQuality = ({ qualities }: State, { range, content }: Result): void => {
   const { unit, file, age, skipped } = range;
   const { requests, text, textCount, bytes } = content;
-  if (age === 'past') return;
   const hasSkippedRequests = requests.length > 0 && (skipped > 0 || (!file && bytes > 0.99 * RANGE_BYTES));
   const isSampled = age === 'new' && (hasSkippedRequests || textCount > text.length);
   const isUndated =
     age === 'latest' && requests.length > 0 && requests.every(({ loggedMs }) => loggedMs === 0);
-  qualities.set(
-    logOf(range),
-    qualityAfter(qualities.get(logOf(range)), content, { unit, isSampled, isUndated }),
-  );
+  const before = qualities.get(logOf(range));
+  // An old sample may have another format. It shows only whether the log holds successes.
+  if (age === 'past' && before)
+    qualities.set(logOf(range), { ...before, hasSuccesses: before.hasSuccesses || content.hasSuccesses });
+  else
+    qualities.set(
+      logOf(range),
+      qualityAfter(before, age === 'past' ? { ...content, unknown: 0 } : content, {
+        unit,
+        isSampled,
+        isUndated,
+      }),
+    );
 };
 
 /** The times of a reading, ms: on the node's wall clock and on ours, and of the reading before on ours. */
@@ -163,14 +171,7 @@ type ReadingTimes = { readonly nodeNowMs: number; readonly nowMs: number; readon
 /** The requests of a range with their times on our clock, and how late its lines are. */
 const datedRequests = ({ range, content }: Result, times: ReadingTimes) => {
   const { age, file, bytes, skipped, settings } = range;
-  const loggedMs = content.requests.map((request) => request.loggedMs);
-  const arrival = arrivalOf({
-    ...times,
-    age,
-    loggedMs,
-    lastLineMs: content.lastLineMs,
-    writtenMs: file?.writtenMs,
-  });
+  const arrival = arrivalOf({ ...times, ...content, age, writtenMs: file?.writtenMs });
   // The end of a file that grows too fast is a sample of all that was written, unless we have paused.
   const weight = times.nowMs - times.previousMs > 4 * INTERVAL_MS ? 1 : 1 + skipped / bytes;
   const requests = content.requests.map(({ path, outcome, count, othersServed, loggedMs }) => {
@@ -190,11 +191,18 @@ const addToHistory = (
     addRequests(history, Math.max(counts[0]?.atMs ?? 0, history.recent.at(-1)?.atMs ?? 0), counts);
 };
 
+/** Whether the log of this result may hold only errors, so that its requests say nothing about the share of failures. */
+const mayHoldOnlyErrors = ({ qualities }: State, { range, content }: Result): boolean => {
+  const quality = qualities.get(logOf(range));
+  const isUnproven =
+    !quality?.hasSuccesses && content.requests.every(({ mayOmitSuccesses }) => mayOmitSuccesses);
+  return isUnproven || holdsOnlyErrors(range.settings, quality);
+};
+
 /** Adds the requests of a reading to the histories of their units. */
 const countRequests = (state: State, results: readonly Result[], times: ReadingTimes): void => {
   const counted = results.filter(
-    ({ range, content }) =>
-      content.requests.length > 0 && !holdsOnlyErrors(range.settings, state.qualities.get(logOf(range))),
+    (result) => result.content.requests.length > 0 && !mayHoldOnlyErrors(state, result),
   );
   for (const [unit, unitResults] of Map.groupBy(counted, ({ range }) => range.unit)) {
     const dated = unitResults.map((result) => datedRequests(result, times));
@@ -245,7 +253,10 @@ const readLogs = async (run: CollectorRun, state: State, found: FoundLogs, journ
   const ofFiles = await readContents(run.shell, fileRanges);
   if (ofFiles === undefined) return undefined;
   for (const result of ofFiles) noteQuality(state, result);
-  state.offsets = offsetsAfter(found.files, fileRanges, ofFiles, state.offsets);
+  // The range at which the node ran out of time is skipped, so that it cannot block the others again.
+  const tooSlow = fileRanges.find((range) => !ofFiles.some((result) => result.range === range));
+  const tried = fileRanges.filter(({ file }) => file !== tooSlow?.file);
+  state.offsets = offsetsAfter(found.files, tried, ofFiles, state.offsets);
   countText(run, found, ofFiles);
 
   const journalRanges = journals.flatMap((unit) => journalRange(unit, found, state) ?? []);
@@ -256,8 +267,11 @@ const readLogs = async (run: CollectorRun, state: State, found: FoundLogs, journ
   }
   const logs = new Set([...journals, ...found.files.map(({ path }) => familyOf(path))]);
   for (const log of state.qualities.keys()) if (!logs.has(log)) state.qualities.delete(log);
-  if (ofFiles.length < fileRanges.length) run.shell.cannotSee(TOO_SLOW);
-  return [...ofFiles, ...ofJournals];
+  const results = [...ofFiles, ...ofJournals];
+  const unread = [...fileRanges, ...journalRanges].filter(
+    (range) => !results.some((result) => result.range === range),
+  );
+  return { results, unread };
 };
 
 /** Lets `listFiles` read the servers again after a start or stop, and regularly, because a reload changes no state. */
@@ -297,14 +311,17 @@ export const logFilesCollector = defineCollector({
     if (!found?.nowMs) return found && [];
     const listedAtMs = clock.now();
     const servers = runningServers(run, state);
-    const results = await readLogs(run, state, found, journalUnits(owners, servers, run, state));
-    if (results === undefined) return undefined;
+    const reading = await readLogs(run, state, found, journalUnits(owners, servers, run, state));
+    if (reading === undefined) return undefined;
     const nowMs = clock.now();
     const previousMs = nowMs - (clock.monotonic() - (state.readAtMs ?? clock.monotonic()));
-    countRequests(state, results, { nodeNowMs: found.nowMs + nowMs - listedAtMs, nowMs, previousMs });
+    countRequests(state, reading.results, { nodeNowMs: found.nowMs + nowMs - listedAtMs, nowMs, previousMs });
     state.readAtMs = clock.monotonic();
 
-    const blindSpots = logBlindSpots({ found, servers, qualities: state.qualities });
+    const blindSpots = [
+      ...logBlindSpots({ found, servers, qualities: state.qualities }),
+      ...reading.unread.map(({ unit }) => ({ unit, ...TOO_SLOW })),
+    ];
     for (const { unit: _, ...blindSpot } of blindSpots) shell.cannotSee(blindSpot);
     state.needsFullSpeed = isBusy(run, state, found);
     const isIdle = found.files.length + state.histories.size + servers.length + blindSpots.length === 0;

@@ -13,7 +13,7 @@
 # Output:
 #   requests TIME LAYOUT PATH STATUS FLAGS CLIENTS COUNT MEAN_MS     (an unknown value is "-")
 #   text LINE
-#   read BYTES TEXT_LINES UNDERSTOOD_LINES UNKNOWN_LINES TIME_OF_LAST_LINE
+#   read BYTES TEXT_LINES UNDERSTOOD_LINES UNKNOWN_LINES SUCCESSES TIME_OF_LAST_LINE
 
 BEGIN {
   TEXT_LINES = 200; PATHS_MAX = 200; SLOW_MS = 5000;
@@ -45,12 +45,19 @@ function decode(text,  at, result) {
 }
 
 # The position of the last occurrence, or 0.
-function lastIndex(text, part,  at, found) {
-  while ((at = index(substr(text, found + 1), part)) > 0) found += at;
-  return found;
+function lastIndex(text, part,  at, size) {
+  size = length(part);
+  for (at = length(text) - size + 1; at > 0; at--) if (substr(text, at, size) == part) return at;
+  return 0;
 }
 
-# The value of a JSON key. Within a string a quote is escaped, so a client cannot write a key.
+# A pattern for the end of a text would take quadratic time on a long run of spaces.
+function trimEnd(text,  size) {
+  for (size = length(text); size > 0 && index(" \r", substr(text, size, 1)); size--) continue;
+  return substr(text, 1, size);
+}
+
+# The value of a JSON key. Within a string a quote is escaped, so a client cannot write a key there.
 function jsonValue(key,  at, text) {
   if (!(at = index(line, "\"" key "\":"))) return "";
   text = substr(line, at + length(key) + 3);
@@ -60,12 +67,13 @@ function jsonValue(key,  at, text) {
 }
 
 # The value of a pair key=value that is not within quotes.
-function pairValue(key,  text, at, before) {
+function pairValue(key,  text, at, before, quotes) {
   text = " " line;
   while ((at = index(text, " " key "=")) > 0) {
-    before = before substr(text, 1, at);
+    before = substr(text, 1, at);
     text = substr(text, at + 1);
-    if (gsub(/"/, "\"", before) % 2) continue;
+    quotes += gsub(/"/, "", before);
+    if (quotes % 2) continue;
     text = substr(text, length(key) + 2);
     match(text, /^("[^"]*|[^ ]*)/);
     return substr(text, 1, RLENGTH);
@@ -114,6 +122,7 @@ function runStep(kind, what, text,  at, value) {
   if (kind == "C") return index(line, text) > 0;
   if (kind == "N") return !index(line, text);
   if (kind == "U") scale[what] = text;
+  else if (kind == "E") keepsErrors = 1;
   else if (kind == "F") { if (index(line, text)) marks = what; }
   else if (kind == "Z") { gsub(/, /, ",", rest); gsub(/ : /, ":", rest); }
   # A key may be missing, or hold something else than its name suggests.
@@ -123,14 +132,14 @@ function runStep(kind, what, text,  at, value) {
 
 # Whether the line is one of this layout. Sets the variables of the roles.
 function fits(layout,  step) {
-  rest = line;
+  rest = line; keepsErrors = 0;
   status = target = method = time = marks = client = agent = duration["d"] = duration["e"] = "";
   for (step = firstStep[layout]; step <= lastStep[layout]; step++)
     if (!runStep(operation[step], role[step], literal[step])) return 0;
   if (operation[step - 1] !~ /[JK]/) return 1;
   if (time == "") time = substr(line, 1, 40);
-  # Many other records have a field "status" or "path".
-  return status != "" && (target ~ /^(https?:|\\?\/)/ || target == "" && method ~ /^(GET|POST|PUT|HEAD|DELETE|PATCH)$/);
+  # Many other records have a field "status" or "path". A whole URL is more likely a call that the program has made.
+  return status != "" && (target ~ /^\\?\// || target == "" && method ~ /^(GET|POST|PUT|HEAD|DELETE|PATCH)$/);
 }
 
 function zoneSeconds(text) {
@@ -168,7 +177,7 @@ function parseTime(text,  part, seconds) {
 # older than the line before it.
 function writtenAt() {
   if (flags ~ /j/) return int($0);
-  if (time != parsedText) { parsedText = time; parsedTime = parseTime(time); }
+  if (time != parsedText) { parsedText = time; parsedTime = parseTime(substr(time, 1, 300)); }
   if (parsedTime > newestTime) newestTime = parsedTime;
   return parsedTime ? newestTime : 0;
 }
@@ -187,29 +196,29 @@ function section(  part, count, at, path) {
 # Whether the request is from plasmatop, a load balancer or another monitor.
 function isMonitoring() {
   if (index(line, "plasmatop") || method == "OPTIONS" || marks == "i") return 1;
-  if (target ~ /^\/([-_]\/?)?(health|ready|live|ping|metrics|stats)(z|[-_]?check|\.php)?\/?$/) return 1;
+  # A site may have a real page with one of these names.
+  if (agent !~ /^Mozilla/ && target ~ /^\/([-_]\/?)?(health|ready|live|ping|metrics|stats)(z|[-_]?check|\.php)?\/?$/) return 1;
   # Without a user agent, the requests of plasmatop are known by their address.
   return target == "/" && agent ~ /^-?$/ && (index(client " ", " " console " ") == 1 || index(client " ", " 127.0.0.1 ") == 1);
 }
 
-# Notes who was served and who was not, so that the failures of a single client can be told from those of all.
-function noteClient(path, isFailure,  who) {
-  who = client " " agent;
-  if (isFailure) {
-    failures[path]++;
-    if (++failuresOf[path, who] > mostFailures[path] + 0) { mostFailures[path] = failuresOf[path, who]; worstClient[path] = who; }
-  } else if (status < 300) {
-    noteServed(path, who); noteServed("", who);
-  }
+# Notes the result for a client, which is an address with or without a user agent. The path "" stands for all paths.
+function noteClient(path, who, isFailure) {
+  if (isFailure) { if (++failuresOf[path, who] == 3) candidates[path, ++candidateCount[path]] = who; }
+  else if (status < 300) { servedOf[path, who]++; servedOf["", who]++; }
 }
 
-function noteServed(path, who) { if (path in served && served[path] != who) served[path] = "several"; else served[path] = who; }
-
-# "path" or "log" if one client has nearly all failures of the path, while others are served on it or elsewhere.
-function singleClient(path) {
-  if (mostFailures[path] < 3 || mostFailures[path] < 0.9 * failures[path]) return "-";
-  if (path in served && served[path] != worstClient[path]) return "path";
-  return "" in served && served[""] != worstClient[path] ? "log" : "-";
+# "path" or "log" if one client has nearly all failures of the path, while others are served on it or elsewhere. A
+# monitor's few successes do not count, because the one client may be a proxy that carries all real traffic.
+function singleClient(path,  at, who, least, result) {
+  result = "-"; least = failures[path] / 10;
+  for (at = 1; at <= candidateCount[path]; at++) {
+    who = candidates[path, at];
+    if (failuresOf[path, who] < 0.9 * failures[path]) continue;
+    if (served[path] - servedOf[path, who] >= least) return "path";
+    if (served[""] - servedOf["", who] >= least) result = "log";
+  }
+  return result;
 }
 
 function countRequest(  path, ms, speed, isFailure, key) {
@@ -219,32 +228,49 @@ function countRequest(  path, ms, speed, isFailure, key) {
   # The limits between these classes are those of logs/access/outcome.ts, which judges their mean duration.
   speed = ms == "" ? "-" : (ms >= 1000) + (ms >= SLOW_MS);
   isFailure = status < 100 || status >= 400 || speed == 2;
-  noteClient(path, isFailure);
+  if (isFailure) failures[path]++; else if (status < 300) { served[path]++; served[""]++; }
+  noteClient(path, client, isFailure); noteClient(path, client "\n" agent, isFailure);
   if (marks !~ /^[-A-Za-z0-9]+$/) marks = "-";
   key = sprintf("%.0f", lastTime - lastTime % 5) " " layout " " path " " status " " marks " " isFailure " " speed;
   counts[key]++; totalMs[key] += ms;
 }
 
+function keepText() { text[texts++ % TEXT_LINES] = $0; }
+
 function handleRequest() {
   understood++;
+  # An application may log an error with the fields of its request.
+  if (flags !~ /[he]/ && keepsErrors && isErrorLine()) keepText();
   lastTime = flags ~ /d/ ? writtenAt() : 0;
   if (target == "") target = "/*";
   gsub(/\\\//, "/", target); sub(/^[a-z]+:\/\/[^\/]*$/, "/", target); sub(/^[a-z]+:\/\//, "", target); sub(/[?#; ].*/, "", target);
   # A line without a status is a TCP session, and one without a path is a malformed request.
   if (status == "" || !sub(/^[^\/]*\//, "/", target)) return;
   status = status + 0 < 100 ? 0 : status + 0;
+  if (status >= 200 && status < 400) successes++;
   if (isMonitoring()) return;
   if (flags !~ /e/) countRequest();
-  else if (status >= 500 || status == 499 || status == 0 && marks != "u") text[texts++ % TEXT_LINES] = $0;
+  else if (status >= 500 || status == 499 || status == 0 && marks != "u") keepText();
 }
 
-# Whether a line that fits no layout records a request. An error that only quotes its request does not.
-function resemblesRequest(  start) {
-  if (line ~ /\[[0-9][0-9]\/[A-Z][a-z][a-z]\/[0-9]+:/ && line !~ /\] *[A-Za-z]+ [a-z]/) return 1;
-  if (line !~ /(GET|POST|PUT|HEAD|DELETE|PATCH)[^A-Za-z_]/ || line !~ /[^0-9A-Za-z.\/][1-5][0-9][0-9]([^0-9A-Za-z.]|$)/) return 0;
-  if (line !~ /[^0-9A-Za-z\/]\/[^\/]|(GET|POST|PUT|HEAD|DELETE|PATCH) https?:/) return 0;
-  start = tolower(substr(line, 1, 100) " " jsonValue("level") " " pairValue("level"));
-  return start !~ /(^|[^a-z\/_-])(err|error|warn|warning|crit|critical|alert|emerg|fatal|exception|failed)([^a-z]|$)/;
+# Whether the line has the level of an error or a warning. The request in it is not searched, because a client wrote it.
+function isErrorLine(  start) {
+  start = substr(line, 1, 100);
+  sub(/(GET|POST|PUT|HEAD|DELETE|PATCH|OPTIONS)[^A-Za-z_].*|[ "=]\/.*/, "", start);
+  start = tolower(start " " jsonValue("level") " " pairValue("level"));
+  return start ~ /(^|[^a-z\/_-])(err|error|warn|warning|crit|critical|alert|emerg|fatal|exception|failed)([^a-z]|$)/;
+}
+
+# A line that fits no layout stays on the node if it resembles a request, unless it is an error or a viewer asks for it.
+function handleOtherLine(  hasMethod, hasPath, isRequest) {
+  if (flags ~ /h/ && flags !~ /j/) { unknown++; return; }
+  hasMethod = line ~ /(GET|POST|PUT|HEAD|DELETE|PATCH|OPTIONS)[^A-Za-z_]/;
+  hasPath = line ~ /[^0-9A-Za-z\/]\/[^\/]/;
+  isRequest = hasMethod && (hasPath || index(line, "://")) || line ~ /\[[0-9][0-9]\/[A-Z][a-z][a-z]\/[0-9]+:/ || hasPath && line ~ /[?][A-Za-z_]+=/;
+  if (isRequest && isErrorLine()) isRequest = 0;
+  # A line with only a URL is more likely a call that the program has made.
+  if (isRequest && hasMethod && hasPath && line ~ /[^0-9A-Za-z.\/][1-5][0-9][0-9]([^0-9A-Za-z.]|$)/) unknown++;
+  if (flags !~ /h/ && (!isRequest || flags ~ /e/)) keepText();
 }
 
 bytes + length($0) >= limit + 0 { exit; }
@@ -254,24 +280,25 @@ bytes + length($0) >= limit + 0 { exit; }
 NR == 1 && flags ~ /m/ { next; }
 
 {
-  $0 = substr($0, 1, 16000); line = $0; lastTime = 0;
-  sub(/[ \r]+$/, "", line);
+  $0 = substr($0, 1, 16000); line = trimEnd($0); lastTime = 0;
   # The journal and syslog put a time, a host and a program before each line.
   sub(/^([0-9]+\.[0-9]+|2[-0-9]+T[-+0-9:.Z]+|[A-Z][a-z][a-z] +[0-9]+ [0-9:]+) [^ ]+ [^ ]+: +/, "", line);
   # With escaped quotes out of the way, the next quote ends a field, whatever a client has sent.
   if (index(line, "\\")) { gsub(/\\\\/, "_", line); gsub(/\\"/, "_", line); }
-  for (layout = 1; layout <= layoutCount; layout++) if (fits(layout)) { handleRequest(); next; }
-  if (line == "") next;
-  if (flags ~ /h/ && flags !~ /j/ || resemblesRequest()) unknown++;
-  else if (flags !~ /h/) text[texts++ % TEXT_LINES] = $0;
+  # The keys of these objects are chosen by the client.
+  if (index(line, "{")) gsub(/"(query|params|args|body)": ?[{][^}]*/, "", line);
+  for (layout = 1; layout <= layoutCount; layout++) if (fits(layout)) break;
+  if (layout <= layoutCount) handleRequest();
+  else if (line != "") handleOtherLine();
 }
 
 END {
   for (key in counts) {
     split(key, part, " ");
     mean = part[7] == "-" ? "-" : sprintf("%.0f", int(totalMs[key] / counts[key]));
-    print "requests", part[1], part[2], part[3], part[4], part[5], part[6] ? singleClient(part[3]) : "-", counts[key], mean;
+    if (!(part[3] in clients)) { verdict = singleClient(part[3]); clients[part[3]] = verdict; }
+    print "requests", part[1], part[2], part[3], part[4], part[5], (part[6] ? clients[part[3]] : "-"), counts[key], mean;
   }
   for (at = texts > TEXT_LINES ? texts - TEXT_LINES : 0; at < texts; at++) print "text", substr(text[at % TEXT_LINES], 1, 2000);
-  printf "read %d %d %d %d %.0f\n", bytes, texts, understood, unknown, lastTime;
+  printf "read %d %d %d %d %d %.0f\n", bytes, texts, understood, unknown, successes, lastTime;
 }

@@ -11,9 +11,9 @@ import { formatAge } from '../../model/text/durations.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { ServerConfiguration } from '../servers/types.ts';
 import type { Blindness } from '../systemd/blind-spots.ts';
-import { isPlainPath } from '../systemd/unit-files.ts';
 import { type FoundLogs, isNamedBy } from './finder.ts';
 import { familyOf, type LogFile } from './follow.ts';
+import { FOREIGN_LINK, isSafePath } from './listing.ts';
 import type { KnownServer } from './log-formats.ts';
 import type { RangeContent } from './read-ranges.ts';
 
@@ -32,8 +32,8 @@ export type LogQuality = {
   readonly isUndated: boolean;
 };
 
-/** The weight of the earlier readings when a new one has request lines. */
-const FADING = 0.5;
+/** The weight of the earlier lines is halved after this many new ones. */
+const HALF_LIFE_LINES = 20;
 /** Any log has a few malformed lines. From this share and number on, they may hide an outage. */
 const MANY_UNKNOWN = { share: 0.1, lines: 3 };
 /** A server that holds its lines for longer than this may hide an outage, ms. */
@@ -45,13 +45,13 @@ export const qualityAfter = (
   content: RangeContent,
   reading: Pick<LogQuality, 'unit' | 'isSampled' | 'isUndated'>,
 ): LogQuality => {
-  const weight = content.understood + content.unknown > 0 ? FADING : 1;
+  const weight = 0.5 ** ((content.understood + content.unknown) / HALF_LIFE_LINES);
   return {
     ...reading,
     understood: (before?.understood ?? 0) * weight + content.understood,
     unknown: (before?.unknown ?? 0) * weight + content.unknown,
     unknownBy: content.unknown > 0 ? content.unknownBy : before?.unknownBy,
-    hasSuccesses: before?.hasSuccesses === true || content.requests.some(({ outcome }) => outcome === 'ok'),
+    hasSuccesses: before?.hasSuccesses === true || content.hasSuccesses,
   };
 };
 
@@ -101,6 +101,7 @@ const unreadableFiles = ({ files }: FoundLogs): readonly LogBlindSpot[] =>
       ({ readerGroup }) => readerGroup,
     ),
   ].map(([group, same]) => ({
+    unit: same.find(({ isAccessLog }) => isAccessLog)?.unit,
     subject: subjectOf(same.map(({ path }) => path)),
     why: group ? `only the group ${group} may read it` : 'only its owner may read it',
     remedy: group
@@ -109,7 +110,7 @@ const unreadableFiles = ({ files }: FoundLogs): readonly LogBlindSpot[] =>
   }));
 
 const whyMissing = (path: string, errors: FoundLogs['errors']): Omit<Blindness, 'subject'> => {
-  if (!isPlainPath(path.replaceAll('*', 'x')))
+  if (!isSafePath(path.replaceAll('*', 'x')))
     return { why: 'its name has unusual characters', remedy: 'rename it' };
   const [, error = ''] = [...errors].find(([start]) => path.startsWith(start)) ?? [];
   if (/denied/iu.test(error))
@@ -118,6 +119,7 @@ const whyMissing = (path: string, errors: FoundLogs['errors']): Omit<Blindness, 
       remedy: 'let the ssh account read it; see docs/rights.md',
     };
   if (/symbolic links/iu.test(error)) return { why: 'its links form a loop', remedy: 'correct the link' };
+  if (error === FOREIGN_LINK) return { why: error, remedy: 'name the file to which it leads instead' };
   const remedy = 'check the path; if the configuration has changed, reload the service';
   return { why: error === '' ? 'no such file was written lately' : error.toLowerCase(), remedy };
 };
@@ -235,7 +237,7 @@ const settingProblems = (server: RunningServer, { found, qualities }: Coverage):
     }));
 };
 
-/** A server's requests count as observed if some were read, or if its configuration names a log that was listed. */
+/** A server's requests count as observed if some were read, or if its configuration names a log that can be read. */
 const isAccountedFor = ({ writers, configuration }: RunningServer, { found, qualities }: Coverage): boolean =>
   [...qualities.values()].some(
     ({ unit, understood, unknown }) => writers.includes(unit) && understood + unknown > 0,
@@ -244,6 +246,8 @@ const isAccountedFor = ({ writers, configuration }: RunningServer, { found, qual
   found.named.some(
     ({ unit, path, access }) => access && writers.includes(unit) && isInClosedFolder(path, found),
   ) ||
+  // A syslog server on UDP may be missing, but the journal gets whatever is sent to it.
+  configuration?.accessLogs.some(({ destination }) => destination.kind === 'journal' && !destination.isUdp) ||
   // A load balancer may have only TCP listeners.
   (configuration !== undefined &&
     requestLogsOf(configuration).length === 0 &&

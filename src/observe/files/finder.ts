@@ -8,9 +8,16 @@ import type { Topology, UnitName } from '../../model/topology.ts';
 import { readServers, type Server } from '../servers/read-servers.ts';
 import type { Command } from '../systemd/parts.ts';
 import type { NodeShell } from '../systemd/shell.ts';
-import { isPlainPath } from '../systemd/unit-files.ts';
 import { familyOf, isCompressed, isNamedLikeAccessLog, type LogFile } from './follow.ts';
-import { ANY_DAYS, type ListedFile, type Listing, list, listCommand, RECENT_DAYS } from './listing.ts';
+import {
+  ANY_DAYS,
+  isSafePath,
+  type ListedFile,
+  type Listing,
+  list,
+  listCommand,
+  RECENT_DAYS,
+} from './listing.ts';
 import { configuredFormats } from './log-formats.ts';
 import { namesOf, ownerByName } from './owner.ts';
 
@@ -122,7 +129,7 @@ const commandsFor = (paths: readonly string[], folders: readonly string[]): read
       // A date in a name may also be a folder for each year and month.
       return { start, depth: Math.min(4, pattern.slice(start.length).split('/').length) };
     }),
-  ].filter(({ start }) => isPlainPath(start) && !/^\/(?:dev|proc)\/|\.\./u.test(start));
+  ].filter(({ start }) => isSafePath(start) && !/^\/(?:dev|proc)\//u.test(start));
   return [...Map.groupBy(starts, ({ depth }) => depth)].map(([depth, same]) => {
     const unique = [...new Set(same.map(({ start }) => start))].slice(0, STARTS_MAX);
     return listCommand(unique, depth, depth === 0 ? ANY_DAYS : RECENT_DAYS);
@@ -155,7 +162,7 @@ const listVarLog = async (
   };
   const first = await listWithLinks();
   const links = [...new Set(first?.links)]
-    .filter((link) => isPlainPath(link) && isWanted(link))
+    .filter((link) => isSafePath(link) && isWanted(link))
     .toSorted()
     .slice(0, STARTS_MAX);
   if (first === undefined || links.join() === (cache.links ?? []).join()) return first;
@@ -209,11 +216,11 @@ const assign = (
     const names = named.filter(({ path }) => isNamedBy(path, file.path));
     const unit = names[0]?.unit ?? guessOwner(file, hints, units);
     if (unit && (names.length > 0 || !owned.has(file.id))) owned.set(file.id, asLogFile(file, unit, names));
-    else if (!unit && isNamedLikeAccessLog(file.path) && isPlainPath(file.path) && file.bytes > 0)
+    else if (!unit && isNamedLikeAccessLog(file.path) && isSafePath(file.path) && file.bytes > 0)
       ownerless.push(file.path);
   }
   const { plain = [], odd = [] } = Object.groupBy(owned.values(), ({ path }) =>
-    isPlainPath(path) ? 'plain' : 'odd',
+    isSafePath(path) ? 'plain' : 'odd',
   );
   const newest = plain.toSorted((one, other) => other.writtenMs - one.writtenMs);
   const files = newest.filter(({ isGiven }, at) => isGiven || at < FILES_MAX);

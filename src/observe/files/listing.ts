@@ -3,6 +3,7 @@
 import { killedAfter, remoteSequence } from '../../model/text/shell-quote.ts';
 import type { Command } from '../systemd/parts.ts';
 import type { NodeShell } from '../systemd/shell.ts';
+import { isPlainPath } from '../systemd/unit-files.ts';
 
 /** A regular file, or a folder that the account may not open. */
 export type ListedFile = {
@@ -34,14 +35,14 @@ const PARSED_RECORD =
 const GROUP_MAY_READ = 0o040;
 
 /**
- * Lists the files below `starts`, which may be links. Other links are only named, and only if they belong to root: any
- * service could otherwise make the console read a file of the ssh account. A readable file is followed by `readable`.
+ * Lists the files below `starts`, which may be links. Other links are not followed, but named with the id of their
+ * owner. A readable file is followed by the record `readable`.
  */
 export const listCommand = (starts: readonly string[], depth: number, days = RECENT_DAYS): Command =>
   killedAfter(
     2,
     ...['find', '-H', ...starts, '-maxdepth', `${depth}`, '-name', 'journal', '-prune'],
-    ...['-o', '-type', 'l', '-uid', '0', '-printf', String.raw`link %p\0`],
+    ...['-o', '-type', 'l', '-printf', String.raw`link %U %p\0`],
     ...['-o', '-type', 'd', '-not', '-readable', '-printf', FOLDER_RECORD, '-prune'],
     ...[
       '-o',
@@ -70,12 +71,19 @@ const parseRecord = (record: string, next: string | undefined): ListedFile | [] 
   return { ...common, readerGroup: mayGroupRead ? group : undefined, isReadable: next === 'readable' };
 };
 
+/** Such a link is not followed, because a service could point it at a file of the ssh account. */
+export const FOREIGN_LINK = 'it is a link that does not belong to root';
+
+/** Whether the path may be sent to the node. The filter for read-only keys refuses two dots anywhere. */
+export const isSafePath = (path: string): boolean => isPlainPath(path) && !path.includes('..');
+
 export type Listing = {
   /** The node's wall clock; 0 if the node has refused the command. */
   readonly nowMs: number;
   readonly files: readonly ListedFile[];
+  /** The links that belong to root. */
   readonly links: readonly string[];
-  /** By path: the error that `find` has printed for it. */
+  /** By path: the error that `find` has printed for it, or `FOREIGN_LINK`. */
   readonly errors: ReadonlyMap<string, string>;
   /** The last command did not end in time, or printed too much. */
   readonly isIncomplete: boolean;
@@ -92,11 +100,21 @@ export const list = async (shell: NodeShell, commands: readonly Command[]): Prom
     .split('\0', 20_000)
     .slice(0, -1);
   const errors = [...ran.stderr.matchAll(/^find: [^/\n]{0,3}(\/[\w./:@+-]*)[^:\n]{0,3}: (.*)$/gmu)];
+  const links = records.flatMap((record) => {
+    const [, owner, path] = /^link (\d+) (\/.*)$/su.exec(record) ?? [];
+    return path === undefined ? [] : { path, isOfRoot: owner === '0' };
+  });
+  const foreign = new Set(links.flatMap(({ path, isOfRoot }) => (isOfRoot ? [] : path)));
   return {
     nowMs: Math.round(Number.parseFloat(date?.[1] ?? '') * 1000) || 0,
-    files: records.flatMap((record, at) => parseRecord(record, records[at + 1])),
-    links: records.flatMap((record) => (record.startsWith('link /') ? record.slice('link '.length) : [])),
-    errors: new Map(errors.map(([, path = '', error = '']) => [path, error])),
+    files: records
+      .flatMap((record, at) => parseRecord(record, records[at + 1]))
+      .filter(({ path }) => !foreign.has(path)),
+    links: links.flatMap(({ path, isOfRoot }) => (isOfRoot ? path : [])),
+    errors: new Map([
+      ...[...foreign].map((path) => [path, FOREIGN_LINK] as const),
+      ...errors.map(([, path = '', error = '']) => [path, error] as const),
+    ]),
     isIncomplete: ran.truncated || ran.exitCode === KILLED,
   };
 };

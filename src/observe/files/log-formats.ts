@@ -10,7 +10,12 @@ import { type OutcomeRule, outcomeRuleSchema } from '../../logs/access/outcome.t
 import type { LogSyntax } from '../../model/server-configuration.ts';
 
 /** A way to read a line, with the meaning of what it says. */
-export type LogFormat = { readonly layout: Layout; readonly outcomes: readonly OutcomeRule[] };
+export type LogFormat = {
+  readonly layout: Layout;
+  readonly outcomes: readonly OutcomeRule[];
+  /** Programs also use the format to log nothing but their errors. */
+  readonly mayOmitSuccesses?: boolean | undefined;
+};
 
 const fileSchema = () => {
   const keys = z.record(z.string(), z.array(z.string()));
@@ -20,6 +25,7 @@ const fileSchema = () => {
     pairs: keys.optional(),
     contains: z.string().optional(),
     lacks: z.string().optional(),
+    mayOmitSuccesses: z.boolean().optional(),
     flags: z.record(z.string(), z.string().regex(/^[a-z]$/u)).optional(),
   });
   const logging = { outcomes: z.array(outcomeRuleSchema).default([]), formats: z.array(format).default([]) };
@@ -69,7 +75,9 @@ let defaults: readonly LogFormat[] | undefined;
 /** The formats that are tried on a line for which no configuration gives one, in order. */
 export const defaultFormats = (): readonly LogFormat[] => {
   defaults ??= [...knownLogs().servers, knownLogs().common].flatMap(({ formats, outcomes }) =>
-    formats.flatMap(layoutsOfWritten).map((layout) => ({ layout, outcomes })),
+    formats.flatMap((written) =>
+      layoutsOfWritten(written).map((layout) => ({ layout, outcomes, mayOmitSuccesses: written.mayOmitSuccesses })),
+    ),
   );
   return defaults;
 };

@@ -36,6 +36,8 @@ export type LoggedRequests = RequestCount & {
   readonly loggedMs: number;
   /** The mean duration; absent if the format has none, or does not say its unit. */
   readonly meanMs?: number | undefined;
+  /** Set if the lines are in a format in which programs also log nothing but their errors. */
+  readonly mayOmitSuccesses?: boolean | undefined;
 };
 
 export type RangeContent = {
@@ -51,6 +53,8 @@ export type RangeContent = {
   readonly unknown: number;
   /** The rule by which the outcome of some lines is not known, if there is one. */
   readonly unknownBy?: OutcomeRule | undefined;
+  /** Some request has a status of 2xx or 3xx, even if it is not counted. */
+  readonly hasSuccesses: boolean;
   /** The time of the last line on the node's wall clock, ms; 0 unless that line is a dated request. */
   readonly lastLineMs: number;
 };
@@ -96,7 +100,7 @@ export const readCommand = (ranges: readonly Range[]): Command => {
 
 const REQUESTS =
   /^requests (\d{1,10}) (\d{1,4}) (\/[\w./*-]{0,100}) (\d{1,3}) ([\w-]{1,2}) (path|log|-) (\d{1,9}) (\d{1,12}|-)$/u;
-const SUMMARY = /^read (\d{1,9}) (\d{1,9}) (\d{1,9}) (\d{1,9}) (\d{1,10})$/u;
+const SUMMARY = /^read (\d{1,9}) (\d{1,9}) (\d{1,9}) (\d{1,9}) (\d{1,9}) (\d{1,10})$/u;
 const OTHERS_SERVED = { path: 'same-path', log: 'other-paths' } as const;
 
 /** Parses one line of counts, and classifies its requests by the rules of their format. */
@@ -104,19 +108,20 @@ const parseCounts = (line: string, formats: readonly LogFormat[]) => {
   const [, seconds, layout, path, status, flags = '', clients, count, mean] = REQUESTS.exec(line) ?? [];
   if (path === undefined) return [];
   const meanMs = mean === '-' ? undefined : Number(mean);
-  const { outcomes = [] } = formats[Number(layout) - 1] ?? {};
+  const { outcomes = [], mayOmitSuccesses } = formats[Number(layout) - 1] ?? {};
   return {
     result: classify({ status: Number(status), flags, ms: meanMs }, outcomes),
     path,
     count: Number(count),
     meanMs,
+    mayOmitSuccesses,
     loggedMs: Number(seconds) && Number(seconds) * 1000 + INTERVAL_MS / 2,
     othersServed: clients === 'path' || clients === 'log' ? OTHERS_SERVED[clients] : undefined,
   };
 };
 
 const parseRange = (lines: Lines, range: Range): RangeContent | undefined => {
-  const [bytes, textCount = 0, parsed = 0, unparsed = 0, lastSeconds = 0] =
+  const [bytes, textCount = 0, parsed = 0, unparsed = 0, successes = 0, lastSeconds = 0] =
     SUMMARY.exec(lines.findLast(Boolean) ?? '')
       ?.slice(1)
       .map(Number) ?? [];
@@ -137,6 +142,7 @@ const parseRange = (lines: Lines, range: Range): RangeContent | undefined => {
     understood: Math.max(0, parsed - unknownCount),
     unknown: unparsed + unknownCount,
     unknownBy: unknown.find(({ rule }) => rule)?.rule,
+    hasSuccesses: successes > 0,
     lastLineMs: lastSeconds * 1000,
   };
 };

@@ -54,7 +54,8 @@ export const elsewhere = (description: string): LogDestination => ({
 /** The destination for the address of a syslog server. */
 export const syslogAt = (word: string): LogDestination => {
   const { host, path } = parseAddress(word);
-  if (path !== undefined || /^(?:localhost|127\.[\d.]+|::1)$/u.test(host)) return JOURNAL;
+  if (path !== undefined) return JOURNAL;
+  if (/^(?:localhost|127\.[\d.]+|::1)$/u.test(host)) return { kind: 'journal', isUdp: true };
   return elsewhere(host === '' ? 'a syslog server' : `the syslog server ${host}`);
 };
 

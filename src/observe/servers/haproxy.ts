@@ -158,8 +158,10 @@ const logsOf = ({ settings }: Proxy, global: readonly Directive[]): readonly Acc
   });
   // A second target for the journal with a higher level adds no request to those of the first.
   const isComplete = ({ destination, hasOnlyErrors }: AccessLogSetting) =>
-    destination === JOURNAL && !hasOnlyErrors;
-  return logs.some(isComplete) ? logs.filter((log) => log.destination !== JOURNAL || isComplete(log)) : logs;
+    destination.kind === 'journal' && !hasOnlyErrors;
+  return logs.some(isComplete)
+    ? logs.filter((log) => log.destination.kind !== 'journal' || isComplete(log))
+    : logs;
 };
 
 const accessLogsOf = (

@@ -1,6 +1,6 @@
 /** Tests that each log that should be visible is read, or is a blind spot with a true reason. */
 
-import { chmodSync, symlinkSync, utimesSync } from 'node:fs';
+import { chmodSync, lchownSync, symlinkSync, utimesSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { combinedLine, loggingNode, nginxWith } from '../../../helpers/logging-node.ts';
 
@@ -132,4 +132,31 @@ it('expects no requests of a load balancer that has only TCP listeners', async (
     node.journal('192.0.2.7:4711 [05/Jan/2026:10:00:07.120] db db/a 1/0/9 212 -- 1/1/0/0/0 0/0'),
   );
   expect(await node.read()).toMatchObject({ traffic: undefined, blindSpots: [] });
+});
+
+it('keeps naming an unknown format on a site with few requests', async () => {
+  const node = loggingNode(nginxWith(`access_log ${ACCESS_LOG};`));
+  for (let reading = 0; reading < 8; reading += 1) {
+    node.pass(5, () => {});
+    node.write(ACCESS_LOG, '500 | /cart\n');
+    if (reading >= 3)
+      expect(await blindSpotsOf(node)).toEqual([expect.stringContaining('format is not known')]);
+    else await node.read();
+  }
+});
+
+it('has no blind spot for a server that logs to the journal and gets no requests', async () => {
+  expect(await blindSpotsOf(loggingNode(nginxWith('access_log syslog:server=unix:/dev/log;')))).toEqual([]);
+});
+
+it('does not follow a named log that is a link of another account than root', async () => {
+  const node = loggingNode(nginxWith(`access_log ${ACCESS_LOG};`));
+  node.write('/srv/other.txt', combinedLine(Date.now(), '/cart', 200));
+  node.write('/var/log/nginx/error.log', '');
+  symlinkSync(`${node.root}/srv/other.txt`, node.root + ACCESS_LOG);
+  if (process.getuid?.() === 0) lchownSync(node.root + ACCESS_LOG, 33, 33);
+  expect(await node.read()).toMatchObject({
+    traffic: undefined,
+    blindSpots: [{ why: 'it is a link that does not belong to root' }],
+  });
 });

@@ -132,6 +132,28 @@ describe('an outage is found', () => {
     expect((await node.watch(20, log(503))).at(-1)).toMatchObject({ verdict: 'down' });
   });
 
+  it('when half of the requests of a proxy fail, and a monitor gets its page', async () => {
+    const node = loggingNode(plainNginx);
+    const log = (status: number) => (atMs: number) =>
+      node.write(
+        ACCESS_LOG,
+        (combinedLine(atMs, '/cart', status) + combinedLine(atMs, '/cart', 200)).repeat(4) +
+          combinedLine(atMs, '/cart', 200, 'monitor'),
+      );
+    await node.watch(20, log(200));
+    expect((await node.watch(20, log(500))).at(-1)).toMatchObject({ verdict: 'down' });
+  });
+
+  it('that is older than the log, although a robot got one page; the path is not named', async () => {
+    const node = loggingNode(plainNginx);
+    node.pass(30, (atMs) => node.write(ACCESS_LOG, combinedLine(atMs, '/cart', 500).repeat(4)));
+    node.pass(1, (atMs) => node.write(ACCESS_LOG, combinedLine(atMs, '/robots.txt', 200, 'robot')));
+    expect(await node.read()).toMatchObject({
+      verdict: 'down',
+      sentence: expect.stringContaining('unfamiliar paths return 500'),
+    });
+  });
+
   it('after the server has moved on to the file of the next day', async () => {
     const node = loggingNode(
       apacheWith('CustomLog "|/usr/bin/rotatelogs /var/log/www/access_log.%Y%m%d 86400" combined'),
@@ -174,6 +196,14 @@ describe('late lines', () => {
       verdict: 'down',
       sentence: expect.stringContaining('/cart returns 502'),
     });
+  });
+
+  it('do not hide a silence after one long download that is dated by its start', async () => {
+    const node = loggingNode(plainNginx);
+    await node.watch(35, (atMs) => node.write(ACCESS_LOG, visits(atMs, 200)));
+    node.write(ACCESS_LOG, combinedLine(Date.now() - 290_000, '/film', 200));
+    await node.watch(5, (atMs) => node.write(ACCESS_LOG, visits(atMs, 200)));
+    expect((await node.watch(30, () => {})).at(-1)?.sentence).toContain('has logged no request since');
   });
 
   it('do not include old requests that other lines follow', async () => {
@@ -228,6 +258,17 @@ describe('the meaning of a server', () => {
     expect(await node.read()).toMatchObject({ verdict: 'down', sentence: expect.stringContaining(text) });
   });
 
+  it.each([
+    ['its errors', { level: 'error', path: '/export', status: 500 }],
+    ['the calls that it makes', { url: 'https://customer.example/hook', status: 503 }],
+  ])('does not take the JSON in which an application logs %s for its requests', async (_, fields) => {
+    const node = loggingNode({ command: '/opt/shop' });
+    node.pass(60, (atMs) =>
+      node.write('/var/log/nginx/app.log', `${JSON.stringify({ time: new Date(atMs), ...fields })}\n`),
+    );
+    expect(await node.read()).toMatchObject({ verdict: 'ok', traffic: undefined });
+  });
+
   it('claims no success while nginx logs Early Hints instead of the status', async () => {
     const node = loggingNode(plainNginx);
     expect(
@@ -275,11 +316,23 @@ describe('a visitor raises no alarm', () => {
   it.each([
     ['a redirect and then 404, as the only client', false, 301, 404],
     ['a redirect and then 503', true, 301, 503],
-    ['a page that a catch-all serves, and then 405', true, 200, 405],
+    ['a page that a catch-all serves, and then 404', true, 200, 404],
+    ['a page that a catch-all serves, and then an odd method, as the only client', false, 200, 405],
   ])('with %s', async (_, hasPeople, first, second) => {
     const results = await watchVisitor(hasPeople, stranger('/call-me', first), stranger('/call-me', second));
     expect(new Set(results.map(({ verdict }) => verdict))).toEqual(new Set(['ok']));
     expect(JSON.stringify(results.map(({ sentence, cause }) => [sentence, cause]))).not.toContain('call-me');
+  });
+
+  it('by changing its user agent with each request', async () => {
+    const disguised = (status: number) => (atMs: number) =>
+      [1, 2, 3]
+        .map((number) =>
+          combinedLine(atMs, '/call-me', status, `${atMs + number}`).replace('113.9', '113.66'),
+        )
+        .join('');
+    const results = await watchVisitor(true, disguised(200), disguised(404));
+    expect(new Set(results.map(({ verdict }) => verdict))).toEqual(new Set(['ok']));
   });
 
   it('as a crawler at a rate limit, which is only noted', async () => {

@@ -45,6 +45,12 @@ describe('the formats of access logs', () => {
       '502',
     ],
     [
+      'JSON with the keys of a query',
+      '{"time":1767607207123,"req":{"url":"/cart","query":{"status":"500"}},"res":{"statusCode":200}}\n',
+      '/cart',
+      'ok',
+    ],
+    [
       'Envoy',
       '{"start_time":"2026-01-05T10:00:07.1Z","path":"/cart?mail=a","response_code":503}\n',
       '/cart',
@@ -147,10 +153,17 @@ describe('a format from a configuration', () => {
   });
 });
 
+it('passes on an error that an application logs with the fields of its request', () => {
+  const error = '{"level":"error","path":"/export","status":500,"msg":"the disk is full"}';
+  expect(readLog(`${error}\n`)).toMatchObject({ requests: [{ outcome: '500' }], text: [error] });
+});
+
 it('keeps a request of an unknown format on the node, whatever its file is called', () => {
   const lines = [
     '203.0.113.9 | 502 | GET /cart?mail=ada@example.org',
     '{"level":"info","request":{"remote_ip":"203.0.113.9","uri":"/cart?mail=ada@example.org"},"status":0}',
+    '203.0.113.9 GET /login?error=1&mail=ada@example.org 200',
+    'Started GET "/cart?mail=ada@example.org" for 203.0.113.9',
     'http 2026-01-05T10:00:07Z 203.0.113.9:4711 200 "GET http://shop.example/?mail=ada@example.org HTTP/1.1"',
   ];
   const text = `${lines.join('\n')}\n`;
@@ -161,13 +174,18 @@ it('keeps a request of an unknown format on the node, whatever its file is calle
 it('leaves out the requests of the console and of other monitors', () => {
   const lines = [
     combined('/', 502, '"-" "plasmatop/1.0"'),
-    combined('/healthz', 200),
-    combined('/health.php', 200),
+    combined('/healthz', 200, '"-" "kube-probe/1.31"'),
+    combined('/health.php', 200, '"-" "-"'),
+    combined('/live', 200),
     haproxy(CONSOLE, '0/0/1/2/3', 200, '/'),
     haproxy('127.0.0.1', '0/0/0/0/0', 200, '/haproxy?stats;csv').replace('web/web1', 'stats/<STATS>'),
     combined('/health-insurance', 200),
   ];
-  expect(readLog(lines.join(''))?.requests).toMatchObject([{ path: '/health-insurance', count: 1 }]);
+  expect(
+    readLog(lines.join(''))
+      ?.requests.map(({ path }) => path)
+      .toSorted(),
+  ).toEqual(['/health-insurance', '/live']);
 });
 
 it('keeps client addresses, query strings and ids on the node', () => {

@@ -29,7 +29,7 @@ it('keeps the offsets of log files and the blind spots for the same connection',
       ),
     run: async (words: readonly string[]) => {
       readings += Number(words.includes('/var/log/iam/a.log'));
-      return answer(['plasmatop:range', 'read 9 0 0 0 0']);
+      return answer(['plasmatop:range', 'read 9 0 0 0 0 0']);
     },
   };
   const context = { node: world.inventory.nodes[0], link, topology: world.topology, clock: systemClock };
