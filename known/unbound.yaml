@@ -11,8 +11,9 @@ checks:
   - { id: name, kind: dns, port: 53, query: shop.example, address: 192.0.2.10 }
 unanswered:
   name: >-
-    no real name is asked, so whether it reaches other servers is unknown. Remedy: add a dns check for one of your
-    names in a topology file
+    no real name is asked, so whether it reaches other servers is unknown. Remedy: in the topology file, which
+    "plasmatop discover" writes, enable the check "name" with one of your names, and delete this entry of
+    "unanswered"
   dns: >-
     only its port is checked, because it did not give the expected answer. Remedy: allow queries from the host that
     runs plasmatop

@@ -102,7 +102,7 @@ export const chooseSites = async (
     return [];
   });
   const byName = new Map((await Promise.all(choosing)).flat().map((one) => [one.check.id, one]));
-  const source = `only the first ${SITES_ASKED} of its ${groups.length} sites are checked. Remedy: add checks for the others in a topology file`;
+  const source = `only the first ${SITES_ASKED} of its ${groups.length} sites are checked. Remedy: in the topology file, which "plasmatop discover" writes, add checks for the others, and delete this entry of "unanswered"`;
   const skipped: ChosenCheck = { check: { id: 'sites', kind: 'tcp', port: 443 }, source, isOff: true };
   return [...byName.values(), ...(groups.length > SITES_ASKED ? [skipped] : [])];
 };

@@ -9,7 +9,7 @@ import type { ProbeResult } from '../model/observation.ts';
 import { probeFailure } from '../observe/checks/failure.ts';
 import type { Prober } from '../observe/checks/prober.ts';
 import type { Lines } from '../observe/systemd/parts.ts';
-import { queueContentOf } from '../observe/systemd/unused-ports.ts';
+import { queueContentOf, waitingProbesOf } from '../observe/systemd/unused-ports.ts';
 import type { ChosenCheck } from './choose-checks.ts';
 
 /** A program gets about two seconds to accept the connection. */
@@ -30,7 +30,7 @@ const disabledCheck = (port: number): ChosenCheck => ({
   check: { id: `port-${port}`, kind: 'tcp', port },
   source: withRemedyText(
     `port ${port} is not checked, because the program accepts no connections there`,
-    'restart the program if it should serve clients on that port; a port that is only a lock needs nothing',
+    'restart the program if it should serve clients on that port. If the port is only a lock, delete this entry of "unanswered" in the topology file, which "plasmatop discover" writes',
   ),
   isOff: true,
   isHeld: true,
@@ -56,10 +56,21 @@ export const avoidingHeldPorts = async (
     }
     return content === 'probes';
   };
+  /** While clients wait too, the port may only be busy, so the same connection must stay in the queue. */
+  const holdsEarlierProbe = async ({ node, port }: CheckTarget, signal: AbortSignal): Promise<boolean> => {
+    const lines = (await listQueues(node)) ?? [];
+    if (queueContentOf(lines, port) === 'probes') return true;
+    let waiting = new Set(waitingProbesOf(lines, port));
+    for (let samples = 1; samples < SAMPLES && waiting.size > 0 && !signal.aborted; samples += 1) {
+      await pause(RESAMPLE_MS, signal);
+      waiting = waiting.intersection(new Set(waitingProbesOf((await listQueues(node)) ?? [], port)));
+    }
+    return waiting.size > 0;
+  };
   const probe: Prober['probe'] = async (target, signal) => {
     // Other requests go only to ports that have passed a TCP check.
     if (target.spec.kind !== 'tcp') return prober.probe(target, signal);
-    if ((await contentAt(target)) !== 'probes') {
+    if (!(await holdsEarlierProbe(target, signal))) {
       const result = await prober.probe(target, signal);
       if (!result.ok || !(await staysQueued(target, signal))) return result;
     }

@@ -1,8 +1,8 @@
 /**
  * Derives the state of HAProxy's backends from its journal entries. HAProxy logs each change of a server once, on
  * stderr and to its `log` targets. Both copies are used: there may be no target, and journald's rate limit drops the
- * copy on stderr together with the requests of a busy site. Each worker process starts with all servers up, so the
- * state is kept by worker. Pure.
+ * copy on stderr together with the requests of a busy site. Each worker process starts with all servers up, unless
+ * it restores them from a state file, so the state is kept by worker. Pure.
  */
 import { type Backend, FAILOVER_MS, type UnusableServer } from '../model/backends.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
@@ -31,10 +31,13 @@ const SETTLED_MS = 30_000;
 const FALLS_TO_FLAP = 4;
 const FLAP_WINDOW_MS = 180_000;
 
-/** Versions before 2.5 put the day and the time before the process id. */
-const STDERR_PREFIX = /^\[(?:NOTICE|WARNING|ALERT)\] +(?:\d+\/\d+ )?\((\d+)\) : /u;
+/** Versions before 2.5 put the day and the time before the process id. "config" marks the lines of a start or reload. */
+const STDERR_PREFIX = /^\[(?:NOTICE|WARNING|ALERT)\] +(?:\d+\/\d+ )?\((\d+)\) : (?:config : )?/u;
 const WORKER = /^(?:(?<isReady>New)|Initializing new) worker (?:#1 )?\((?<pid>\d+)\)(?: forked)?$/u;
 const LOADED = 'Loading success.';
+const RELOADING = /^(?:Reloading HAProxy|Reexecuting Master process)$/u;
+/** With `load-server-state-from-file`, a server stays down across a reload. Its line does not say why. */
+const RESTORED = 'is DOWN, changed from server-state';
 const NO_SERVER = /^(?:backend|proxy) '?([\w.:-]+)'? has no server available!$/u;
 const SERVER = /^(?:Backup )?Server '?([\w.:-]+)\/([\w.:-]+)'? (.+(?: in queue|\)|maintenance))\.$/u;
 /** With `option log-health-checks`, only this line has the reason. */
@@ -134,6 +137,19 @@ const changeServer = (history: History, name: string, text: string, atMs: number
   history.servers.set(name, { ...server, state, falls: falls.slice(-FALLS_TO_FLAP) });
 };
 
+/** Gives a restored server the state that it had in the previous worker, which may be a maintenance. */
+const keepEarlierState = (
+  history: History,
+  earlier: History | undefined,
+  name: string,
+  atMs: number,
+): void => {
+  const server = earlier?.servers.get(name);
+  if (earlier === undefined || server === undefined || server.state === 'up') return;
+  if (history.servers.has(name)) history.servers.set(name, server);
+  history.usual = usualAt(earlier, atMs);
+};
+
 const addWorkerLine = (log: BalancerLog, pid: string, text: string, atMs: number): void => {
   const [, emptied] = NO_SERVER.exec(text) ?? [];
   const [, backend = emptied, server = '', rest = ''] = SERVER.exec(text) ?? FAILED_CHECK.exec(text) ?? [];
@@ -142,15 +158,23 @@ const addWorkerLine = (log: BalancerLog, pid: string, text: string, atMs: number
   if (emptied !== undefined) setUsable(history, 0, atMs);
   else if (rest.startsWith(',')) history.failedCheck = { server, text: rest };
   else changeServer(history, server, rest, atMs);
+  if (rest.startsWith(RESTORED))
+    keepEarlierState(history, log.workers.get(log.current ?? '')?.backends.get(backend), server, atMs);
 };
 
-/** Since version 3.1, a new worker is announced before it is known whether its configuration loads. */
-const addMasterLine = (log: BalancerLog, text: string, atMs: number): void => {
+/**
+ * Since version 3.1, a new worker is announced before it is known whether its configuration loads. In earlier versions
+ * the master loads it, so the worker inherits the states that the master has restored.
+ */
+const addMasterLine = (log: BalancerLog, master: string, text: string, atMs: number): void => {
   const { pid, isReady } = WORKER.exec(text)?.groups ?? {};
   if (pid !== undefined) {
     log.loading = pid;
-    workerOf(log, pid).startMs = atMs;
+    const { backends } = Object.assign(workerOf(log, pid), { startMs: atMs });
+    for (const [name, history] of log.workers.get(master)?.backends ?? [])
+      if (!backends.has(name)) backends.set(name, history);
   }
+  if (pid !== undefined || RELOADING.test(text)) log.workers.delete(master);
   if (log.loading !== undefined && (isReady || text === LOADED)) log.current = log.loading;
 };
 
@@ -167,7 +191,7 @@ export const addBalancerEntry = (log: BalancerLog, entry: BalancerEntry): void =
     ? STATE_PRIORITIES.includes(priority)
     : pid === entry.pid || log.workers.has(pid);
   if (!isGenuine || pid === '') return;
-  if (!isSyslog) addMasterLine(log, text.slice(prefix.length), atMs);
+  if (!isSyslog) addMasterLine(log, pid, text.slice(prefix.length), atMs);
   addWorkerLine(log, pid, text.slice(prefix.length), atMs);
   for (const old of [...log.workers.keys()].filter((one) => one !== log.current).slice(0, -MAX_WORKERS))
     log.workers.delete(old);

@@ -15,8 +15,9 @@ type Rules = { readonly hint: RegExp; readonly patterns: readonly RegExp[] };
 const URLS: Rules = {
   hint: /@/u,
   patterns: [
-    // A password may hold a raw `@` or `/`. PHP escapes the slashes in JSON.
-    /(:\\?\/\\?\/[^\s/:"[]{0,128}:)(?!\d{1,5}[\s/\\?#,;)'])[^\s"]{1,256}(?=@)/gu,
+    // A password may hold a raw `@` or `/`. PHP escapes the slashes in JSON. The URLs of nginx's sockets and of
+    // container images only look alike.
+    /(:\\?\/\\?\/[^\s/:"[]{0,128}:)(?!\d{1,5}[\s/\\?#,;)']|(?<=\/unix:)\/)[^\s"]{1,256}(?=@(?!sha256:))/gu,
     /(:\\?\/\\?\/)[\w-]{20,256}(?=@)/gu,
     /(\w:)[^\s:"]{1,128}(?=@(?:tcp|unix)\()/gu,
   ],

@@ -28,7 +28,7 @@ const NAMED = [
   new RegExp(`(${NAME})(${IN_PAIR}|${ASSIGNMENT}|${AFTER_OPTION})(?:${VALUE})`, 'giu'),
   // An environment variable may have any ending, unless the ending names a setting.
   new RegExp(
-    String.raw`((?<![A-Za-z])(?:(?:PASSWORD|SECRET|TOKEN)_[A-Z\d_]{1,30}|(?<=_)(?:KEY|AUTH|COOKIE|CREDENTIALS?|SALT|PSK)))(?<!(?:PUBLIC|PUB|CACHE|PRIMARY|ROUTING|SORT)_KEY|_(?:FILE|PATH|DIR|URL|URI|NAME|TYPE|MODE|METHOD|HEADER|TTL|TIMEOUT|LIFETIME|EXPIRY|LENGTH|LIMIT|COUNT|SIZE|SECONDS|DAYS|BACKEND))(=)(?:${VALUE})`,
+    String.raw`((?<![A-Za-z])(?:(?:PASSWORD|SECRET|TOKEN)_[A-Z\d_]{1,30}|(?<=_)(?:KEY|AUTH|COOKIE|CREDENTIALS?|SALT|PSK)))(?<!(?:PUBLIC|PUB|CACHE|PRIMARY|ROUTING|SORT)_KEY|_(?:FILE|PATH|DIR|URL|URI|ENDPOINT|NAME|TYPE|MODE|METHOD|HEADER|TTL|TIMEOUT|LIFETIME|EXPIRY|LENGTH|LIMIT|COUNT|SIZE|SECONDS|DAYS|BACKEND))(=)(?:${VALUE})`,
     'gu',
   ),
   // A directive of Redis, keepalived, HAProxy or OpenLDAP, at the start of a line.
@@ -48,6 +48,9 @@ const NO_VALUE = /^(?:\$[A-Z_]{1,60}|\$\{\w{1,60}\}|--[a-z][a-z.-]{1,60}(?:=.*)?
 /** Matches prose after a colon, which is not a secret: "invalid token: expired", "secret: permission denied". */
 const PROSE =
   /(?<=[a-z] |[/(][\w.-]{0,40})(?:[\w-]+: |passwd:)(?:[a-z]{1,15}|\d{1,3}|x509)[.,:;)]*(?![^\s"'])|[\w-]+: ?(?:[a-z']{1,15}:? [a-z]+(?![\w=:])|\/[a-z]{1,9}\/)|PWD=\//iuy;
+/** Matches at a name that is followed by an error: `Post "https://host/token": EOF`, "token: ExpiredError". */
+const ERROR =
+  /(?<=:\/\/[^\s"]{1,200})[\w-]{1,40}\\?": (?!\\?["'])|[\w-]{1,40}: [A-Z][A-Za-z]{1,60}(?:Error|Exception)\b/uy;
 /** Matches at the name in an option that takes no value, such as `--no-ask-password`. */
 const SWITCH = /(?<=-(?:no|ask|skip)-?)[a-z-]{1,20} /uy;
 
@@ -61,7 +64,7 @@ const isSecret = (value: string): boolean =>
 
 const maskValues = (text: string, pattern: RegExp): string =>
   text.replace(pattern, (all, name, separator, quote = '', quoted, bare, at) => {
-    const isAssigned = !matchesAt(PROSE, text, at) && !matchesAt(SWITCH, text, at);
+    const isAssigned = ![PROSE, ERROR, SWITCH].some((other) => matchesAt(other, text, at));
     return isAssigned && isSecret(bare ?? quoted) ? `${name}${separator}${quote}***` : all;
   });
 

@@ -10,6 +10,8 @@ export const ABANDONED_COMMAND = 'ss -H -n -t -e state listening state close-wai
 
 /** Each discovery leaves at most one connection, but several may run at once. More are clients that have given up. */
 const OWN_CONNECTIONS_MAX = 3;
+/** Clients that reach an unused port by mistake, such as a port scanner. */
+const STRAY_CLIENTS_MAX = 2;
 
 /**
  * `empty`: no connection waits to be accepted. `probes`: the few that wait were closed without any data, as plasmatop's
@@ -17,12 +19,28 @@ const OWN_CONNECTIONS_MAX = 3;
  */
 export type QueueContent = 'empty' | 'probes' | 'clients';
 
+/** The connections that the client has closed before they were accepted. A socket has no inode until it is accepted. */
+const abandonedAt = (lines: Lines, port: number) =>
+  parseSocketTable(lines).filter((row) => row.local.port === port && row.peer && row.detail('ino') === '0');
+
+/** The client's FIN counts as one received byte. */
+const isEmpty = ({ receiveQueue }: { readonly receiveQueue: number }): boolean => receiveQueue <= 1;
+
+/**
+ * The client ports of the connections in the accept queue that may be earlier tests of the port. Empty once more clients
+ * have given up than a port that nobody uses would have, because the program is then a server that hangs.
+ */
+export const waitingProbesOf = (lines: Lines, port: number): readonly number[] => {
+  const abandoned = abandonedAt(lines, port);
+  if (abandoned.length > OWN_CONNECTIONS_MAX + STRAY_CLIENTS_MAX) return [];
+  return abandoned.filter(isEmpty).flatMap(({ peer }) => peer?.port ?? []);
+};
+
 /** Classifies the accept queue of a port from the output of `ABANDONED_COMMAND`. */
 export const queueContentOf = (lines: Lines, port: number): QueueContent => {
   const rows = parseSocketTable(lines).filter(({ local }) => local.port === port);
   const length = rows.reduce((sum, { peer, receiveQueue }) => sum + (peer ? 0 : receiveQueue), 0);
   if (length === 0) return 'empty';
-  // A socket has no inode until it is accepted. The client's FIN counts as one received byte.
-  const probes = rows.filter((row) => row.peer && row.detail('ino') === '0' && row.receiveQueue <= 1);
+  const probes = abandonedAt(lines, port).filter(isEmpty);
   return length <= Math.min(probes.length, OWN_CONNECTIONS_MAX) ? 'probes' : 'clients';
 };

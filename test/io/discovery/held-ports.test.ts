@@ -104,10 +104,21 @@ describe.skipIf(toolOrSkip('ss') !== undefined)('a port that accepts no connecti
     expect(await reportedQueues(port)).toMatchObject([{ length: 2 }]);
   });
 
-  it('is reported after many clients have waited for its greeting in vain', async () => {
+  it('gets no further connection when clients begin to wait', async () => {
+    const port = await lockedPort();
+    await discoveredChecks(port);
+    await client(port);
+    await once((await client(port)).end('GET / HTTP/1.0\r\n\r\n'), 'finish');
+    expect(await discoveredChecks(port)).toMatchObject([{ isOff: true, check: { port } }]);
+    expect(await reportedQueues(port)).toMatchObject([{ length: 3 }]);
+  });
+
+  it('is reported and checked after many clients have waited for its greeting in vain', async () => {
     const port = await lockedPort();
     for (let clients = 0; clients < 4; clients += 1) await once((await client(port)).end(), 'finish');
     expect(await reportedQueues(port)).toMatchObject([{ length: 4 }]);
+    for (let clients = 0; clients < 2; clients += 1) await once((await client(port)).end(), 'finish');
+    expect((await discoveredChecks(port))?.map(({ isOff }) => isOff)).toEqual([undefined]);
   });
 
   it('is reported without clients if it has a check', async () => {

@@ -58,6 +58,32 @@ describe.each(HAPROXY_VERSIONS)('HAProxy %s', (version) => {
   });
 });
 
+// Since version 3.1, a worker is announced before it has loaded its configuration.
+test.each([
+  ['web/spare is DOWN', '0 usable: spare down, web1 down, web2 down'],
+  ['web/spare enters drain', '0 usable: spare maintenance, web1 maintenance, web2 maintenance'],
+  ['Failed to load worker', '2 usable: web1 down'],
+  ['Former worker', undefined],
+])('the state of HAProxy 3.5 after "%s"', (last, expected) => {
+  expect(stateOf(entriesUntil(last, '3.5-dev5'))).toBe(expected);
+});
+
+describe.each(['2.6.12', '3.5-dev5'])('HAProxy %s with a server state file', (version) => {
+  const afterReload = entriesUntil('web/web1 is UP', `${version}-state-file`).slice(0, -1);
+
+  test('a server stays down after a reload, with its reason', () => {
+    expect(backendsAfter(afterReload).find(({ name }) => name === 'mail')).toMatchObject({
+      usable: 0,
+      unusable: [{ name: 'mx1', state: 'down', reason: expect.stringContaining('Connection refused') }],
+    });
+  });
+
+  test('a server in maintenance does not become a failed one', () => {
+    expect(stateOf(afterReload)).toContain('web1 down, web2 maintenance');
+    expect(stateOf(entriesUntil('', `${version}-state-file`))).toBe('1 usable: web2 maintenance');
+  });
+});
+
 test('a backend is lost only after it has had no server for longer than a failover', () => {
   const entries = entriesUntil('web/spare is DOWN');
   const lostAfter = (ms: number) => backendsAfter(entries, ms).find(({ name }) => name === 'web')?.lostMs;
