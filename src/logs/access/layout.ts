@@ -59,6 +59,8 @@ const OPERATIONS = {
   mark: 'F',
   /** Also passes the line on as text if it has the level of an error. */
   keepErrors: 'E',
+  /** Gives up unless a status has been found. */
+  needsStatus: 'Q',
   /** Removes the spaces from lists. */
   joinLists: 'Z',
   jsonKey: 'J',
@@ -193,11 +195,16 @@ const keySteps = (fields: readonly KeyedField[], operation: 'jsonKey' | 'pairKey
 
 /** The layout for lines of JSON or of pairs. Of several keys with the same role, the first that a line has counts. */
 export const keyedLayout = (kind: 'json' | 'pairs', fields: readonly KeyedField[], signs: Signs): Layout => {
-  const mustContain = step('contains', kind === 'json' ? '{' : '=');
+  const operation = kind === 'json' ? 'jsonKey' : 'pairKey';
+  const { status = [], other = [] } = Object.groupBy(fields, ({ role }) =>
+    role === 'status' ? role : 'other',
+  );
   return [
     ...signSteps(signs),
-    mustContain,
-    ...keySteps(fields, kind === 'json' ? 'jsonKey' : 'pairKey'),
+    step('contains', kind === 'json' ? '{' : '='),
+    ...keySteps(status, operation),
+    step('needsStatus'),
+    ...keySteps(other, operation),
   ].join(':');
 };
 

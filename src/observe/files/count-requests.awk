@@ -23,13 +23,16 @@ BEGIN {
 }
 
 # A step is one letter for the operation, one for the role of the value, and a literal with _XX for special bytes.
-function loadLayout(layout, text,  parts, count, at) {
+function loadLayout(layout, text,  parts, count, at, needed) {
   count = split(text, parts, ":");
   firstStep[layout] = stepCount + 1;
   for (at = 1; at <= count; at++) {
     operation[++stepCount] = substr(parts[at], 1, 1);
     role[stepCount] = substr(parts[at], 2, 1);
     literal[stepCount] = decode(substr(parts[at], 3));
+    # One search for the longest literal rules out most layouts, at a fraction of the cost of their steps.
+    needed = operation[stepCount] ~ /[LRPSC]/ ? trimEnd(literal[stepCount]) : "";
+    if (length(needed) > length(required[layout])) required[layout] = needed;
   }
   lastStep[layout] = stepCount;
 }
@@ -120,6 +123,7 @@ function runStep(kind, what, text,  at, value) {
   if (kind == "P") { value = substr(rest, 1, length(text)); rest = substr(rest, length(text) + 1); return value == text; }
   if (kind == "S") { at = length(rest) - length(text); value = substr(rest, at + 1); rest = substr(rest, 1, at); return value == text; }
   if (kind == "C") return index(line, text) > 0;
+  if (kind == "Q") return status != "";
   if (kind == "N") return !index(line, text);
   if (kind == "U") scale[what] = text;
   else if (kind == "E") keepsErrors = 1;
@@ -139,7 +143,7 @@ function fits(layout,  step) {
   if (operation[step - 1] !~ /[JK]/) return 1;
   if (time == "") time = substr(line, 1, 40);
   # Many other records have a field "status" or "path". A whole URL is more likely a call that the program has made.
-  return status != "" && (target ~ /^\\?\// || target == "" && method ~ /^(GET|POST|PUT|HEAD|DELETE|PATCH)$/);
+  return (target ~ /^\\?\// || target == "" && method ~ /^(GET|POST|PUT|HEAD|DELETE|PATCH)$/);
 }
 
 function zoneSeconds(text) {
@@ -264,7 +268,7 @@ function isErrorLine(  start) {
 # A line that fits no layout stays on the node if it resembles a request, unless it is an error or a viewer asks for it.
 function handleOtherLine(  hasMethod, hasPath, isRequest) {
   if (flags ~ /h/ && flags !~ /j/) { unknown++; return; }
-  hasMethod = line ~ /(GET|POST|PUT|HEAD|DELETE|PATCH|OPTIONS)[^A-Za-z_]/;
+  hasMethod = index(line, "/") && line ~ /(GET|POST|PUT|HEAD|DELETE|PATCH|OPTIONS)[^A-Za-z_]/;
   hasPath = line ~ /[^0-9A-Za-z\/]\/[^\/]/;
   isRequest = hasMethod && (hasPath || index(line, "://")) || line ~ /\[[0-9][0-9]\/[A-Z][a-z][a-z]\/[0-9]+:/ || hasPath && line ~ /[?][A-Za-z_]+=/;
   if (isRequest && isErrorLine()) isRequest = 0;
@@ -287,7 +291,8 @@ NR == 1 && flags ~ /m/ { next; }
   if (index(line, "\\")) { gsub(/\\\\/, "_", line); gsub(/\\"/, "_", line); }
   # The keys of these objects are chosen by the client.
   if (index(line, "{")) gsub(/"(query|params|args|body)": ?[{][^}]*/, "", line);
-  for (layout = 1; layout <= layoutCount; layout++) if (fits(layout)) break;
+  for (layout = 1; layout <= layoutCount; layout++)
+    if ((required[layout] == "" || index(line, required[layout])) && fits(layout)) break;
   if (layout <= layoutCount) handleRequest();
   else if (line != "") handleOtherLine();
 }

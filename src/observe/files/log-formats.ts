@@ -76,7 +76,11 @@ let defaults: readonly LogFormat[] | undefined;
 export const defaultFormats = (): readonly LogFormat[] => {
   defaults ??= [...knownLogs().servers, knownLogs().common].flatMap(({ formats, outcomes }) =>
     formats.flatMap((written) =>
-      layoutsOfWritten(written).map((layout) => ({ layout, outcomes, mayOmitSuccesses: written.mayOmitSuccesses })),
+      layoutsOfWritten(written).map((layout) => ({
+        layout,
+        outcomes,
+        mayOmitSuccesses: written.mayOmitSuccesses,
+      })),
     ),
   );
   return defaults;

@@ -168,12 +168,12 @@ describe.skipIf(toolOrSkip('haproxy'))('the backends of HAProxy', () => {
     );
   });
 
-  it('are unknown without a stats page, and the topology says how to get one', async () => {
+  it('get no check and are no blind spot without a stats page, because the journal has their state', async () => {
     const chosen = await choose(site);
     const nodes = shop();
     const checks = new Map([['haproxy', chosen]]);
     const text = topologyText({ draft: draftOf(nodes), checks, nodes, silent: [] }, 'shop');
-    expect(text).toMatch(/^ +# - .*id: backends.*stats enable/mu);
+    expect(text).not.toContain('id: backends');
     expect(loadTopology({ text })).toMatchObject({ ok: true });
   });
 });

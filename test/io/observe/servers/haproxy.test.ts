@@ -96,7 +96,7 @@ it.each([
   ['option httplog\nno log\nlog stdout local0 notice', OFF],
   [
     'option httplog\nno log\nlog 127.0.0.1:514 sample 1:10 local0',
-    [{ destination: JOURNAL, format: HTTP, isConditional: true }],
+    [{ destination: { ...JOURNAL, isUdp: true }, format: HTTP, isConditional: true }],
   ],
   ['option httplog\noption log-separate-errors', [{ destination: JOURNAL, format: HTTP }]],
   [
