@@ -86,7 +86,8 @@ servers:
     formats:
       - line: '[<time>] "<request>" <status> <word> <number> <number> <milliseconds> <number> "<client>" "<agent>" <text>'
 
-# These programs may log requests to the journal. They often run behind a web server, so no log is expected of them.
+# These programs may log requests to the journal. They often run behind a web server, so a log is expected of them
+# only on the ports 80 and 443.
 applications: (gunicorn|uwsgi|uvicorn|hypercorn|daphne|python|node|puma|bundle|ruby|java)[0-9.]*(-core)?
 
 # The formats that many programs write. They are tried last.
@@ -94,8 +95,8 @@ common:
   # The common format may come from nginx.
   outcomes: *nginx
   formats:
-    # uWSGI
-    - line: '[pid: <text>] <client> (<text>) {<text>} [<time>] <method> <path> => generated <number> bytes in <milliseconds> msecs (<word> <status>) <text>'
+    # uWSGI, which may put its memory use first
+    - line: '<text>[pid: <text>] <client> (<text>) {<text>} [<time>] <method> <path> => generated <number> bytes in <milliseconds> msecs (<word> <status>) <text>'
     # The combined format, and its extensions. The names of the pairs are those of nginx's variable.
     - line: <prefix> "<request>" <status> <number> "<text>" "<agent>"
     - line: <prefix> "<request>" <status> <number> "<text>" "<agent>"<text>

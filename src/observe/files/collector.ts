@@ -17,10 +17,12 @@ import { serviceByUnit } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isUp, unitIn } from '../../model/unit.ts';
 import { type CollectorRun, defineCollector } from '../systemd/collector.ts';
+import { findByContent, isActive, type Seeker } from './adopt.ts';
 import {
   holdsOnlyErrors,
   type LogQuality,
   logBlindSpots,
+  qualitiesOf,
   qualityAfter,
   type RunningServer,
 } from './coverage.ts';
@@ -47,6 +49,9 @@ const IDLE_MS = 60_000;
 const JOURNAL_PAST_S = 900;
 /** The share of a log's delay that remains after each reading in which its lines came sooner. */
 const DELAY_FADING = 0.9;
+/** An application on one of these ports is a web server itself. */
+const WEB_PORTS = [80, 443];
+const APPLICATION = { remedy: 'switch on its access log', loggedBy: undefined };
 const TOO_SLOW = { why: 'the node did not read them in time', remedy: 'plasmatop retries automatically' };
 
 type State = HintCache & {
@@ -60,6 +65,8 @@ type State = HintCache & {
   needsFullSpeed?: boolean;
   /** When the logs were last read, monotonic ms. */
   readAtMs?: number;
+  /** When files were last searched for missing requests, monotonic ms. */
+  searchedAtMs?: number;
   /** The units that ran when `servers` was read, and that time in monotonic ms. */
   serversRead?: { readonly running: string; readonly atMs: number };
   /** Set while the node has no logs to read: its running units at that time, and the time in monotonic ms. */
@@ -81,12 +88,15 @@ const runningServers = (
   { servers = new Map() }: State,
 ): readonly RunningServer[] =>
   [...servers].flatMap(([unit, { program, configuration }]): RunningServer | [] => {
-    const known = knownServer([program, namesOf(unit)[1] ?? '']);
+    const service = serviceByUnit(topology, unit);
+    const servesUsers =
+      runsApplications(program) && service?.checks.some(({ port }) => WEB_PORTS.includes(port));
+    const known = knownServer([program, namesOf(unit)[1] ?? '']) ?? (servesUsers ? APPLICATION : undefined);
     if (known === undefined) return [];
     const loggers = [...servers].flatMap(([other, server]) =>
       server.program === known.loggedBy ? other : [],
     );
-    const title = serviceByUnit(topology, unit)?.title ?? unit;
+    const title = service?.title ?? unit;
     return { unit, title, known, configuration, writers: [unit, ...loggers] };
   });
 
@@ -99,14 +109,26 @@ const isCoveredByFiles = (
 ): boolean =>
   files.some((file) => {
     const hasRequests = (state.qualities.get(familyOf(file.path))?.understood ?? 0) > 0;
-    return file.unit === unit && (file.settings.length > 0 ? !logsToJournal : hasRequests);
+    return (
+      file.unit === unit && (file.settings.length > 0 && !file.hasOtherLines ? !logsToJournal : hasRequests)
+    );
   });
+
+/** The settings with which a unit logs to the journal or to syslog, and their formats. */
+const journalLogging = (unit: UnitName, { servers }: State) => {
+  const configuration = servers?.get(unit)?.configuration;
+  const settings =
+    configuration?.accessLogs.filter(({ destination }) => destination.kind === 'journal') ?? [];
+  const written = [...new Set(settings.flatMap(({ format }) => format ?? []))];
+  const formats = configuration
+    ? written.flatMap((format) => configuredFormats(configuration.syntax, format))
+    : [];
+  return { settings, formats };
+};
 
 /** The range of a unit's journal that is due. Undefined if it is read only now and then, or if files cover it. */
 const journalRange = (unit: UnitName, { files, nowMs }: FoundLogs, state: State): UnitRange | undefined => {
-  const configuration = state.servers?.get(unit)?.configuration;
-  const settings =
-    configuration?.accessLogs.filter(({ destination }) => destination.kind === 'journal') ?? [];
+  const { settings, formats } = journalLogging(unit, state);
   if (!/^\w[\w.@-]*$/u.test(unit) || isCoveredByFiles(unit, files, state, settings.length > 0)) {
     state.qualities.delete(unit);
     return undefined;
@@ -114,9 +136,6 @@ const journalRange = (unit: UnitName, { files, nowMs }: FoundLogs, state: State)
   const [last, until] = [state.journalTimes.get(unit), nowMs / 1000];
   const hasRequests = (state.qualities.get(unit)?.understood ?? 0) > 0;
   if (!hasRequests && settings.length === 0 && until - (last ?? 0) < IDLE_MS / 1000) return undefined;
-  const written = [...new Set(settings.flatMap(({ format }) => format ?? []))];
-  const formats =
-    configuration && written.flatMap((format) => configuredFormats(configuration.syntax, format));
   const range = { unit, source: unit, from: last ?? until - JOURNAL_PAST_S, until, bytes: RANGE_BYTES };
   return {
     ...range,
@@ -192,11 +211,15 @@ const addToHistory = (
 };
 
 /** Whether the log of this result may hold only errors, so that its requests say nothing about the share of failures. */
-const mayHoldOnlyErrors = ({ qualities }: State, { range, content }: Result): boolean => {
+const mayHoldOnlyErrors = ({ qualities, servers }: State, { range, content }: Result): boolean => {
+  const all = servers?.get(range.unit)?.configuration?.accessLogs ?? [];
   const quality = qualities.get(logOf(range));
   const isUnproven =
     !quality?.hasSuccesses && content.requests.every(({ mayOmitSuccesses }) => mayOmitSuccesses);
-  return isUnproven || holdsOnlyErrors(range.settings, quality);
+  return (
+    isUnproven ||
+    holdsOnlyErrors(range.settings, quality, { all, qualities: qualitiesOf(range.unit, qualities) })
+  );
 };
 
 /** Adds the requests of a reading to the histories of their units. */
@@ -258,6 +281,12 @@ const readLogs = async (run: CollectorRun, state: State, found: FoundLogs, journ
   const tried = fileRanges.filter(({ file }) => file !== tooSlow?.file);
   state.offsets = offsetsAfter(found.files, tried, ofFiles, state.offsets);
   countText(run, found, ofFiles);
+  // A file that is no longer written may have been replaced by another log, which must then be searched for.
+  const current = found.files.filter(
+    (file) => isActive(file, found.nowMs) || (file.settings.length > 0 && !file.hasOtherLines),
+  );
+  const logs = new Set([...journals, ...current.map(({ path }) => familyOf(path))]);
+  for (const log of state.qualities.keys()) if (!logs.has(log)) state.qualities.delete(log);
 
   const journalRanges = journals.flatMap((unit) => journalRange(unit, found, state) ?? []);
   const ofJournals = (await readContents(run.shell, journalRanges)) ?? [];
@@ -265,13 +294,63 @@ const readLogs = async (run: CollectorRun, state: State, found: FoundLogs, journ
     noteQuality(state, result);
     state.journalTimes.set(result.range.unit, found.nowMs / 1000);
   }
-  const logs = new Set([...journals, ...found.files.map(({ path }) => familyOf(path))]);
-  for (const log of state.qualities.keys()) if (!logs.has(log)) state.qualities.delete(log);
   const results = [...ofFiles, ...ofJournals];
   const unread = [...fileRanges, ...journalRanges].filter(
     (range) => !results.some((result) => result.range === range),
   );
   return { results, unread };
+};
+
+/**
+ * The units of which no request has been found, although they may log some. Beside a web server whose requests are
+ * counted, an application is left out, because a file with requests is then more likely a copy of the server's.
+ */
+const seekersAmong = (
+  units: readonly UnitName[],
+  servers: readonly RunningServer[],
+  found: FoundLogs,
+  state: State,
+): readonly Seeker[] => {
+  const hasRequests = (unit: UnitName): boolean =>
+    qualitiesOf(unit, state.qualities).some(({ understood }) => understood > 0);
+  const hasNamedLog = (unit: UnitName): boolean => found.named.some((log) => log.unit === unit && log.access);
+  const silent = servers.filter(({ unit, writers }) => !writers.some(hasRequests) && !hasNamedLog(unit));
+  const applications = servers.length === 0 ? units.filter((unit) => !hasRequests(unit)) : [];
+  return [...silent.map(({ unit }) => unit), ...applications].map((unit) => {
+    const { settings, formats } = journalLogging(unit, state);
+    return { unit, formats, logsOverUdp: settings.some(({ destination }) => 'isUdp' in destination) };
+  });
+};
+
+/** Lists and reads the logs. Resolves without `reading` if the node refuses, and with undefined if it does not answer. */
+const listAndRead = async (run: CollectorRun, state: State, owners: LogOwners) => {
+  const { shell, clock } = run;
+  const found = await listFiles(shell, owners, state);
+  if (!found?.nowMs) return found && { found, reading: undefined };
+  const aheadMs = found.nowMs - clock.now();
+  const servers = runningServers(run, state);
+  const units = journalUnits(owners, servers, run, state);
+  const reading = await readLogs(run, state, found, units);
+  return reading && { found, reading: { ...reading, aheadMs, servers, units } };
+};
+
+/** Like `listAndRead`. Now and then it also searches for missing access logs, and reads those that it finds at once. */
+const readAll = async (run: CollectorRun, state: State, owners: LogOwners) => {
+  const first = await listAndRead(run, state, owners);
+  const isDue = run.clock.monotonic() - (state.searchedAtMs ?? -Infinity) >= IDLE_MS;
+  if (first?.reading === undefined || !isDue) return first;
+  state.searchedAtMs = run.clock.monotonic();
+  const { units, servers, results } = first.reading;
+  const adopted = await findByContent(
+    run.shell,
+    first.found,
+    seekersAmong(units, servers, first.found, state),
+  );
+  if (adopted.size === 0) return first;
+  state.adopted = new Map([...(state.adopted ?? []), ...adopted]);
+  const second = await listAndRead(run, state, owners);
+  if (second?.reading === undefined) return first;
+  return { ...second, reading: { ...second.reading, results: [...results, ...second.reading.results] } };
 };
 
 /** Lets `listFiles` read the servers again after a start or stop, and regularly, because a reload changes no state. */
@@ -307,15 +386,13 @@ export const logFilesCollector = defineCollector({
     if (state.idle?.units === unitList && clock.monotonic() - state.idle.atMs < IDLE_MS) return [];
 
     expireServers(run, state, running);
-    const found = await listFiles(shell, owners, state);
-    if (!found?.nowMs) return found && [];
-    const listedAtMs = clock.now();
-    const servers = runningServers(run, state);
-    const reading = await readLogs(run, state, found, journalUnits(owners, servers, run, state));
-    if (reading === undefined) return undefined;
+    const all = await readAll(run, state, owners);
+    if (all?.reading === undefined) return all && [];
+    const { found, reading } = all;
+    const { servers } = reading;
     const nowMs = clock.now();
     const previousMs = nowMs - (clock.monotonic() - (state.readAtMs ?? clock.monotonic()));
-    countRequests(state, reading.results, { nodeNowMs: found.nowMs + nowMs - listedAtMs, nowMs, previousMs });
+    countRequests(state, reading.results, { nodeNowMs: nowMs + reading.aheadMs, nowMs, previousMs });
     state.readAtMs = clock.monotonic();
 
     const blindSpots = [

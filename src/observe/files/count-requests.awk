@@ -4,7 +4,8 @@
 # Variables:
 #   limit    the number of bytes in the part; a last line that is incomplete is left for the next reading
 #   flags    m: the first line is incomplete; d: count by time; j: the input is from journalctl;
-#            h: pass on no other lines; e: pass on the failed requests instead of counting them
+#            a: all lines are requests; h: pass on no other lines;
+#            e: pass on the failed requests instead of counting them
 #   table    all layouts, separated by "+"; logs/access/layout.ts describes their steps
 #   layouts  the numbers of the layouts to try on each line, separated by ":"
 #   zone     the offset from UTC for times without one, such as +0100
@@ -267,7 +268,7 @@ function isErrorLine(  start) {
 
 # A line that fits no layout stays on the node if it resembles a request, unless it is an error or a viewer asks for it.
 function handleOtherLine(  hasMethod, hasPath, isRequest) {
-  if (flags ~ /h/ && flags !~ /j/) { unknown++; return; }
+  if (flags ~ /a/) { unknown++; return; }
   hasMethod = index(line, "/") && line ~ /(GET|POST|PUT|HEAD|DELETE|PATCH|OPTIONS)[^A-Za-z_]/;
   hasPath = line ~ /[^0-9A-Za-z\/]\/[^\/]/;
   isRequest = hasMethod && (hasPath || index(line, "://")) || line ~ /\[[0-9][0-9]\/[A-Z][a-z][a-z]\/[0-9]+:/ || hasPath && line ~ /[?][A-Za-z_]+=/;
@@ -287,6 +288,8 @@ NR == 1 && flags ~ /m/ { next; }
   $0 = substr($0, 1, 16000); line = trimEnd($0); lastTime = 0;
   # The journal and syslog put a time, a host and a program before each line.
   sub(/^([0-9]+\.[0-9]+|2[-0-9]+T[-+0-9:.Z]+|[A-Z][a-z][a-z] +[0-9]+ [0-9:]+) [^ ]+ [^ ]+: +/, "", line);
+  # rsyslog escapes a tab.
+  if (index(line, "#011")) gsub(/#011/, "\t", line);
   # With escaped quotes out of the way, the next quote ends a field, whatever a client has sent.
   if (index(line, "\\")) { gsub(/\\\\/, "_", line); gsub(/\\"/, "_", line); }
   # The keys of these objects are chosen by the client.

@@ -39,6 +39,9 @@ const MANY_UNKNOWN = { share: 0.1, lines: 3 };
 /** A server that holds its lines for longer than this may hide an outage, ms. */
 const LONG_BUFFER_MS = 60_000;
 
+export const qualitiesOf = (unit: UnitName, all: ReadonlyMap<string, LogQuality>): readonly LogQuality[] =>
+  [...all.values()].filter((quality) => quality.unit === unit);
+
 /** Adds a reading to the quality of its log. */
 export const qualityAfter = (
   before: LogQuality | undefined,
@@ -55,21 +58,29 @@ export const qualityAfter = (
   };
 };
 
-/** Whether the log leaves out the successful requests, so that the share of failures cannot be told from it. */
+/**
+ * Whether a log with these `settings` leaves out the successful requests, so that the share of failures cannot be told.
+ * `all` are the settings of its server, and `qualities` those of the server's logs. Conditions may also divide the
+ * requests among several logs, which together have them all.
+ */
 export const holdsOnlyErrors = (
   settings: readonly AccessLogSetting[],
   quality: LogQuality | undefined,
-): boolean =>
-  settings.length > 0 &&
-  settings.every(
-    ({ hasOnlyErrors, isConditional }) => hasOnlyErrors || (isConditional && !quality?.hasSuccesses),
-  );
+  server: { readonly all: readonly AccessLogSetting[]; readonly qualities: readonly LogQuality[] },
+): boolean => {
+  const isDivided = ({ site }: AccessLogSetting): boolean =>
+    server.all.every((other) => other.site !== site || other.isConditional) &&
+    server.qualities.some(({ hasSuccesses }) => hasSuccesses);
+  const lacksSuccesses = (one: AccessLogSetting) =>
+    one.hasOnlyErrors || (one.isConditional && !quality?.hasSuccesses && !isDivided(one));
+  return settings.length > 0 && settings.every(lacksSuccesses);
+};
 
 /** A web server or load balancer that runs on the node. */
 export type RunningServer = {
   readonly unit: UnitName;
   readonly title: string;
-  readonly known: KnownServer;
+  readonly known: Pick<KnownServer, 'remedy'>;
   readonly configuration: ServerConfiguration | undefined;
   /** The units that may write its access log: itself, and a separate logger. */
   readonly writers: readonly UnitName[];
@@ -215,7 +226,10 @@ const settingProblems = (server: RunningServer, { found, qualities }: Coverage):
     const file = found.files.find(
       ({ path }) => destination.kind === 'file' && isNamedBy(destination.path, path),
     );
-    const hasOnlyErrors = holdsOnlyErrors([setting], qualities.get(file ? familyOf(file.path) : unit));
+    const hasOnlyErrors = holdsOnlyErrors([setting], qualities.get(file ? familyOf(file.path) : unit), {
+      all: settings,
+      qualities: qualitiesOf(unit, qualities),
+    });
     const onlyErrors = {
       why: 'the log shows no successful request, so the share of failures is unknown',
       remedy: 'log all requests',
@@ -259,8 +273,9 @@ const serverProblems = (server: RunningServer, coverage: Coverage, others: reado
   const settings = settingProblems(server, coverage);
   const isExplained = [...others, ...settings].some((spot) => spot.unit === unit);
   if (isExplained || isAccountedFor(server, coverage)) return [...files, ...settings];
-  const why = 'no readable access log was found';
-  return [...files, { unit, subject: `the requests of ${title}`, why, remedy: known.remedy }];
+  const remedy = `${known.remedy}; if it has a log, name that under logs: in the topology`;
+  const why = 'no current access log was found for it';
+  return [...files, { unit, subject: `the requests of ${title}`, why, remedy }];
 };
 
 /** All blind spots of a node's logs, each once. */

@@ -1,5 +1,6 @@
 /** Finds the log files of a node's services, which are in /var/log or named by the topology or by a configuration. */
 
+import { posix } from 'node:path';
 import { isFrontPage } from '../../model/checks/kinds.ts';
 import type { AccessLogSetting, LogSyntax } from '../../model/server-configuration.ts';
 import { killedAfter } from '../../model/text/shell-quote.ts';
@@ -18,7 +19,7 @@ import {
   listCommand,
   RECENT_DAYS,
 } from './listing.ts';
-import { configuredFormats } from './log-formats.ts';
+import { configuredFormats, knownServer } from './log-formats.ts';
 import { namesOf, ownerByName } from './owner.ts';
 
 /** The units of a node that may have log files, and the paths that the topology names for them. */
@@ -26,11 +27,12 @@ export type LogOwners = Readonly<Record<'units' | 'proxies', readonly UnitName[]
 /** A clue to a unit's log files: a path, which may have `*`, or the name of an account. */
 type Hint = { readonly unit: UnitName | undefined; readonly value: string };
 
-/** A path that the topology or a server's configuration names as a log of the unit. */
+/** A path that is known to be a log of the unit. */
 export type NamedLog = {
   readonly unit: UnitName;
   readonly path: string;
-  readonly by: 'topology' | 'configuration';
+  /** `content`: the file was found to hold the unit's requests. */
+  readonly by: 'topology' | 'configuration' | 'content';
   /** Set if it is an access log. */
   readonly access?: AccessLogSetting & { readonly syntax: LogSyntax };
 };
@@ -54,6 +56,7 @@ const HINT = new RegExp(
 const LOG_OPTION = /--[\w.-]{0,20}(?:logfile|logto|filepath)[ =](\/[^\s"]+)/giu;
 /** Paths that are not read: devices, and the files of rsyslog, which repeat the journal. */
 const NO_LOG = /^\/(?:dev|proc)\/|^\/var\/log\/(?:syslog|messages|secure|(?:auth|kern|mail|daemon|user)\.)/u;
+export const isSystemLog = (path: string): boolean => NO_LOG.test(path);
 const FILES_MAX = 40;
 const STARTS_MAX = 100;
 
@@ -108,6 +111,17 @@ const namedLogs = ({ given }: LogOwners, servers: ReadonlyMap<UnitName, Server>)
   }),
 ];
 
+/** The adopted files. A unit's settings for syslog give their formats. */
+const adoptedLogs = ({ adopted = new Map(), servers }: HintCache): readonly NamedLog[] =>
+  [...adopted].flatMap(([unit, path]): readonly NamedLog[] => {
+    const { accessLogs = [], syntax } = servers?.get(unit)?.configuration ?? {};
+    const settings = accessLogs.filter(({ destination }) => destination.kind === 'journal');
+    const log = { unit, path, by: 'content' } as const;
+    return syntax && settings.length > 0
+      ? settings.map((one) => ({ ...log, access: { ...one, syntax } }))
+      : [log];
+  });
+
 /** Finds the unit of a file that no configuration names by, in this order: its name, a setting, or its account. */
 const guessOwner = (
   { path, account }: Pick<ListedFile, 'path' | 'account'>,
@@ -144,6 +158,8 @@ export type HintCache = {
   servers?: ReadonlyMap<UnitName, Server> | undefined;
   /** The links in /var/log that lead to the logs of a unit. */
   links?: readonly string[];
+  /** By unit: the file in which `findByContent` has found its requests. */
+  adopted?: Map<UnitName, string>;
 };
 
 const isInVarLog = (path: string): boolean => path.startsWith('/var/log/');
@@ -179,6 +195,8 @@ export type FoundLogs = {
   readonly errors: Listing['errors'];
   /** The paths of log files whose names are not safe to send to the node. Not sanitised. */
   readonly oddNames: readonly string[];
+  /** The files that belong to no unit. Their paths are safe to send to the node. */
+  readonly unowned: readonly ListedFile[];
   /** The path of an access log that belongs to no unit, e.g. of a web server that a cluster manager starts. */
   readonly ownerless: string | undefined;
   /** Older files were left out, or the listing did not end in time. */
@@ -199,6 +217,8 @@ const asLogFile = (file: ListedFile, unit: UnitName, names: readonly NamedLog[])
     settings,
     formats: [...written].flatMap(([format, syntax]) => configuredFormats(syntax, format)),
     isAccessLog: !isErrorLog && (settings.length > 0 || isNamedLikeAccessLog(file.path)),
+    // Syslog mixes the requests with other lines.
+    hasOtherLines: names.some(({ by }) => by === 'content'),
     isGiven: names.some(({ by }) => by === 'topology'),
   };
 };
@@ -207,17 +227,15 @@ const asLogFile = (file: ListedFile, unit: UnitName, names: readonly NamedLog[])
 const assign = (
   listings: readonly Listing[],
   named: readonly NamedLog[],
-  hints: readonly Hint[],
-  units: readonly UnitName[],
+  guess: (file: ListedFile) => UnitName | undefined,
 ) => {
   const owned = new Map<string, LogFile>();
-  const ownerless: string[] = [];
+  const unowned: ListedFile[] = [];
   for (const file of listings.flatMap(({ files }) => files).filter(({ path }) => !isCompressed(path))) {
     const names = named.filter(({ path }) => isNamedBy(path, file.path));
-    const unit = names[0]?.unit ?? guessOwner(file, hints, units);
+    const unit = names[0]?.unit ?? guess(file);
     if (unit && (names.length > 0 || !owned.has(file.id))) owned.set(file.id, asLogFile(file, unit, names));
-    else if (!unit && isNamedLikeAccessLog(file.path) && isSafePath(file.path) && file.bytes > 0)
-      ownerless.push(file.path);
+    else if (!unit && isSafePath(file.path)) unowned.push(file);
   }
   const { plain = [], odd = [] } = Object.groupBy(owned.values(), ({ path }) =>
     isSafePath(path) ? 'plain' : 'odd',
@@ -230,7 +248,10 @@ const assign = (
     files,
     listed: newest,
     oddNames: odd.map(({ path }) => path).toSorted(),
-    ownerless: ownerless.toSorted()[0],
+    unowned,
+    ownerless: unowned
+      .flatMap(({ path, bytes }) => (isNamedLikeAccessLog(path) && bytes > 0 ? path : []))
+      .toSorted()[0],
     isCut: newest.some((file) => !files.includes(file) && isRecent(file)),
   };
 };
@@ -249,8 +270,13 @@ export const listFiles = async (
   const { hints = [], servers = new Map() } = cache;
   const named = namedLogs(owners, servers);
   const paths = named.map(({ path }) => path);
+  const webServers = [...servers].flatMap(([unit, { program }]) => (knownServer([program]) ? unit : []));
+  // In the folder of a web server, a file is named after a site, which may be the name of another unit.
+  const guess = (file: Pick<ListedFile, 'path' | 'account'>) =>
+    (isInVarLog(file.path) && ownerByName(posix.dirname(file.path), webServers)) ||
+    guessOwner(file, hints, units);
   const leadsToLogs = (link: string): boolean =>
-    guessOwner({ path: link, account: '' }, hints, units) !== undefined ||
+    guess({ path: link, account: '' }) !== undefined ||
     [...paths, ...hints.map(({ value }) => value)].some((path) => `${path}/`.startsWith(`${link}/`));
   const inside = await listVarLog(shell, paths.filter(isInVarLog), leadsToLogs, cache);
   if (inside === undefined) return undefined;
@@ -263,7 +289,7 @@ export const listFiles = async (
   const commands = commandsFor(elsewhere, [...elsewhere, ...hinted]);
   const listings = [inside, ...((commands.length > 0 && [await list(shell, commands)]) || [])];
   if (!listings.every((listing) => listing !== undefined)) return undefined;
-  const { listed, isCut, ...assigned } = assign(listings, named, hints, units);
+  const { listed, isCut, ...assigned } = assign(listings, [...named, ...adoptedLogs(cache)], guess);
   return {
     ...assigned,
     // A named file that exists but is too old to be among the files is not missing.

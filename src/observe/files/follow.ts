@@ -18,6 +18,8 @@ export type LogFile = ListedFile & {
   readonly formats: readonly LogFormat[];
   /** Any line of an access log may identify a client, even if its format is unknown. */
   readonly isAccessLog: boolean;
+  /** The access log may also hold lines that are no requests. */
+  readonly hasOtherLines: boolean;
   /** The topology names the file. */
   readonly isGiven: boolean;
 };
@@ -73,7 +75,13 @@ export const rangesToRead = (files: readonly LogFile[], offsets?: Offsets): read
   const grown = readable.filter(({ id, bytes }) => bytes !== (offsets?.get(id) ?? 0));
   const limit = Math.min(RANGE_BYTES, Math.floor(READING_BYTES / (grown.length || 1)));
   return grown.flatMap((file): readonly FileRange[] => {
-    const common = { file, source: file.path, formats: file.formats, hidesText: file.isAccessLog };
+    const common = {
+      file,
+      source: file.path,
+      formats: file.formats,
+      hidesText: file.isAccessLog,
+      hasOnlyRequests: file.isAccessLog && !file.hasOtherLines,
+    };
     const tail = (age: FileRange['age'], offset: number, maxBytes: number): FileRange => {
       const from = Math.max(offset, file.bytes - maxBytes);
       const skipped = age === 'new' ? from - offset : 0;

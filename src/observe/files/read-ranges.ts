@@ -27,6 +27,8 @@ export type Range = {
   readonly isDated?: boolean;
   /** Lines that record no request stay on the node. */
   readonly hidesText?: boolean;
+  /** Every line that fits no format is a request of an unknown format. Otherwise it must resemble one. */
+  readonly hasOnlyRequests?: boolean;
   /** Requests with a server error are passed on as text, with the client's address. This is only for a viewer. */
   readonly showsFailures?: boolean;
 };
@@ -79,8 +81,22 @@ const KILL_AFTER_S = 5;
 
 const formatsOf = ({ formats = [] }: Range): readonly LogFormat[] => [...formats, ...defaultFormats()];
 
-const flagsOf = ({ source, isMidLine, isDated, hidesText, showsFailures }: Range): string => {
-  const flags = { m: isMidLine, d: isDated, h: hidesText, e: showsFailures, j: !source.startsWith('/') };
+const flagsOf = ({
+  source,
+  isMidLine,
+  isDated,
+  hidesText,
+  hasOnlyRequests,
+  showsFailures,
+}: Range): string => {
+  const flags = {
+    m: isMidLine,
+    d: isDated,
+    h: hidesText,
+    a: hasOnlyRequests,
+    e: showsFailures,
+    j: !source.startsWith('/'),
+  };
   return `_${Object.entries(flags)
     .flatMap(([letter, isSet]) => (isSet ? letter : []))
     .join('')}`;

@@ -95,7 +95,9 @@ it('names a file that the account may not read', async () => {
   const [unit] = await node.withEachAwk((shell) => withConfigurations(shell, [running('haproxy')]));
   const nodes = [nodeOf(1, [[unit as FoundUnit, 80]])];
   const { services } = describe({ draft: draftOf(nodes), checks: new Map(), nodes, silent: [] }).topology;
-  expect(services[0]?.unanswered).toContain('its sites may be unknown. Remedy: let this account read ROOT/a.cfg');
+  expect(services[0]?.unanswered).toContain(
+    'its sites may be unknown. Remedy: let this account read ROOT/a.cfg',
+  );
 });
 
 it('sends nothing to a node without a web server', async () => {

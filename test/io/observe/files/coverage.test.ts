@@ -23,7 +23,7 @@ it.each([
   [
     'goes to a syslog that does not listen',
     'access_log syslog:server=127.0.0.1;',
-    'no readable access log was found',
+    'no current access log was found',
   ],
   ['does not exist', 'access_log /srv/gone.log;', '/srv/gone.log: no such file or directory'],
   ['has a space in its name', 'access_log "/srv/a b.log";', '/srv/a b.log: its name has unusual characters'],
@@ -159,4 +159,9 @@ it('does not follow a named log that is a link of another account than root', as
     traffic: undefined,
     blindSpots: [{ why: 'it is a link that does not belong to root' }],
   });
+});
+
+it('expects the requests of an application that serves port 80 itself', async () => {
+  const node = loggingNode({ command: '/srv/venv/bin/gunicorn shop:app' });
+  expect(await blindSpotsOf(node)).toEqual(['the requests of nginx: no current access log was found for it']);
 });

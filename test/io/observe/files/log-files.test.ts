@@ -92,6 +92,12 @@ test('finds files by name, setting, logrotate, account and topology, and no othe
   expect(Object.fromEntries(listing?.files.map(({ path, unit }) => [path, unit]) ?? [])).toEqual(expected);
 });
 
+test("gives a file in a web server's folder to that server, even if it has the name of another unit", async () => {
+  const { shell } = fakeNode({ '/var/log/nginx/shop.log': 'x\n' });
+  const cache = { units: OWNERS.units.join(), servers: new Map([['nginx.service', { program: 'nginx' }]]) };
+  expect((await listFiles(shell, OWNERS, cache))?.files).toMatchObject([{ unit: 'nginx.service' }]);
+});
+
 test('follows a file once across a rename, a truncation and its deletion', async () => {
   const path = '/var/log/shop.log';
   const { shell, root, append } = fakeNode({ [path]: 'one\n', '/var/log/nginx/access.log': 'private\n' });

@@ -154,6 +154,58 @@ describe('an outage is found', () => {
     });
   });
 
+  it.each(['/var/log/central/web01/2026-12-31.log', '/var/log/syslog'])(
+    'in %s, which syslog writes',
+    async (path) => {
+      const format = String.raw`log_format ltsv "time:$time_local\treq:$request\tstatus:$status";`;
+      const node = loggingNode(nginxWith('access_log syslog:server=127.0.0.1:5140,tag=web01 ltsv;', format));
+      node.write('/var/log/other/worker.log', 'started\n');
+      const line: Line = (atMs, page, status) =>
+        `${new Date(atMs).toISOString()} node01 web01: time:${commonTime(atMs)}#011req:GET ${page} HTTP/1.1#011status:${status}\n`;
+      const log = (text: string) =>
+        node.write(path, `${text}${'cron: a line of another program\n'.repeat(3)}`);
+      expect(await afterOutage(node, log, line)).toMatchObject({ ...OUTAGE, blindSpots: [] });
+    },
+  );
+
+  it('in the journal, although the file that was used before is still there', async () => {
+    const node = loggingNode(nginxWith('access_log syslog:server=unix:/dev/log;'));
+    node.pass(5, (atMs) => node.write(ACCESS_LOG, visits(atMs, 200)));
+    node.pass(3600, () => {});
+    const log = (text: string) => text.trimEnd().split('\n').map(node.journal);
+    expect(await afterOutage(node, log)).toMatchObject(OUTAGE);
+  });
+
+  it('in a file of an application that nothing names', async () => {
+    const node = loggingNode({ command: '/usr/bin/uwsgi-core --ini /etc/store.ini' });
+    expect(await afterOutage(node, (text) => node.write('/var/log/webapps/store.log', text))).toMatchObject({
+      ...OUTAGE,
+      blindSpots: [],
+    });
+  });
+
+  it('when conditions divide the requests between two files', async () => {
+    const node = loggingNode(
+      nginxWith('access_log /srv/ok.log combined if=$ok; access_log /srv/failed.log combined if=$failed;'),
+    );
+    const log = (text: string) => {
+      for (const line of text.split(/(?<=\n)/u))
+        node.write(line.includes(' 500 ') ? '/srv/failed.log' : '/srv/ok.log', line);
+    };
+    expect(await afterOutage(node, log)).toMatchObject({ ...OUTAGE, blindSpots: [] });
+  });
+
+  it('once, although a second log repeats the errors', async () => {
+    const node = loggingNode(
+      nginxWith(`access_log ${ACCESS_LOG}; access_log /srv/failed.log combined if=$failed;`),
+    );
+    const log = (text: string) => {
+      node.write(ACCESS_LOG, text);
+      node.write('/srv/failed.log', text.replaceAll(/^.* 200 .*\n/gmu, ''));
+    };
+    expect(await afterOutage(node, log)).toMatchObject({ ...OUTAGE, blindSpots: [] });
+  });
+
   it('after the server has moved on to the file of the next day', async () => {
     const node = loggingNode(
       apacheWith('CustomLog "|/usr/bin/rotatelogs /var/log/www/access_log.%Y%m%d 86400" combined'),

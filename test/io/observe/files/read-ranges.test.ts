@@ -51,6 +51,12 @@ describe('the formats of access logs', () => {
       'ok',
     ],
     [
+      'uWSGI with its memory report',
+      '{rss usage: 10MB} [pid: 9|app: 0|req: 2/5] 203.0.113.9 () {24 vars in 329 bytes} [Mon Jan  5 05:00:07 2026] GET /cart => generated 26 bytes in 0 msecs (HTTP/1.1 500) 2 headers in 84 bytes (1 switches on core 0)\n',
+      '/cart',
+      '500',
+    ],
+    [
       'Envoy',
       '{"start_time":"2026-01-05T10:00:07.1Z","path":"/cart?mail=a","response_code":503}\n',
       '/cart',
@@ -206,7 +212,10 @@ it('keeps client addresses, query strings and ids on the node', () => {
 });
 
 it('counts the lines of an unknown format without passing them on, if asked to', () => {
-  expect(readLog('203.0.113.9|/cart|500\n', { hidesText: true })).toMatchObject({ text: [], unknown: 1 });
+  expect(readLog('203.0.113.9|/cart|500\n', { hidesText: true, hasOnlyRequests: true })).toMatchObject({
+    text: [],
+    unknown: 1,
+  });
 });
 
 it('reads only complete lines', () => {

@@ -69,7 +69,8 @@ it('shows the bootstrap after an orderly stop, with and without saved state, and
     [0, 0, 1].map((flag) => `safe_to_bootstrap: ${flag}`),
   );
   await onHost('node03', 'galera_new_cluster');
-  await screen.until(/next +restart mariadb on node01/u);
+  // The step is shown at once, but F runs it only when the first member has proved healthy.
+  await screen.until(/next +restart mariadb on node01.*F fix/u);
   await confirm(screen, 'F', 'Fix the cluster?');
   await untilClusterSize(3);
   expect(await sql('node01', 'show databases')).toContain('written_on_node03');
@@ -91,7 +92,7 @@ it('shows the bootstrap after a crash, while members hang in their start and one
   await onAll('systemctl stop --no-block mariadb; systemctl kill -s KILL mariadb; systemctl stop mariadb');
   for (const position of await onAll('galera_recovery')) expect(position).toMatch(/position=\S+:\d+/u);
   await sh('node02', `sed -i 's/safe_to_bootstrap: 0/safe_to_bootstrap: 1/' ${GRASTATE}; galera_new_cluster`);
-  await screen.until((text) => !FIND_MEMBER.test(text) && /restart mariadb on node0[13]/u.test(text));
+  await screen.until((text) => !FIND_MEMBER.test(text) && /restart mariadb on node0[13].*F fix/u.test(text));
   await confirm(screen, 'F', 'Fix the cluster?');
   await untilClusterSize(3);
 });

@@ -9,7 +9,7 @@ const put = (path: string, ...lines: readonly string[]): Promise<string> =>
 
 const startNginx = async (...lines: readonly string[]): Promise<void> => {
   await put('/etc/nginx/sites-available/default', ...lines);
-  await sh(NODE, 'SYSTEMCTL_SKIP_SYSV=1 systemctl enable -q --now nginx');
+  await sh(NODE, 'usermod -aG adm ops; SYSTEMCTL_SKIP_SYSV=1 systemctl enable -q --now nginx');
 };
 
 /** Requests both pages about three times a second. */
@@ -33,7 +33,7 @@ it('finds an outage in a buffered log of a custom format, in a folder that is a 
   await sh(NODE, 'touch /run/broken');
   await session.until(/% of requests fail .*\/cart returns 500/u);
   await sh(NODE, 'rm /run/broken');
-  await session.until(/is healthy/u);
+  await session.until(/(is|are) healthy/u);
 });
 
 it('gives the same blind spot in the console, in status and in doctor', async () => {
