@@ -28,11 +28,11 @@ export const proofText = (state: AppState): string => {
   return healthySinceMs === undefined ? proof : `Healthy since at least ${since}. ${proof}`;
 };
 
-/** Says what the access logs show, or that there are none. */
+/** Says what the access logs show, or that they have shown no request. */
 export const requestsProofText = (state: AppState): string => {
   const { cluster } = shown(state);
   const isCounted = instanceTraffic(cluster).length > 0;
-  return trafficText(cluster) ?? (isCounted ? '' : 'Real requests are not counted: no access log is read.');
+  return trafficText(cluster) ?? (isCounted ? '' : 'No real request has been counted in any access log.');
 };
 
 /** Names the certificate that expires first, among those that the health checks have seen; '' if there is none. */
