@@ -51,7 +51,7 @@ it('is rejected only at the first start, and ignores the traces of other operato
   const regular = bareDesk();
   await expectHealthy(regular);
   const first = await counts();
-  expect(first).toEqual({ foreign: 0, logins: 1, paths: 18 });
+  expect(first).toEqual({ foreign: 0, logins: 1, paths: 20 });
   for (let run = 0; run < 3; run += 1) await expectHealthy(regular);
   const screen = await regular.open(120, 40);
   await screen.until(healthyPattern({ nodes: 3 }));
@@ -59,7 +59,7 @@ it('is rejected only at the first start, and ignores the traces of other operato
 
   // Each of these operators has no memory. Together they log errors often and long enough for a warning.
   for (let run = 0; run < 8; run += 1) await expectHealthy(bareDesk());
-  expect(await counts()).toEqual({ foreign: 0, logins: 9, paths: 9 * 18 });
+  expect(await counts()).toEqual({ foreign: 0, logins: 9, paths: 9 * 20 });
   expect(screen.text()).not.toContain('logs new errors');
 
   // The same error counts if the requests are those of a real client.
