@@ -27,7 +27,8 @@ it('reboots the three members of etcd in turn, each after the one before it is b
   // The only Redis runs on node03. Apart from that, the idle hosts have nothing to warn of.
   const confirmation = plain(
     await screen.until(
-      (text) => /last instance of redis.*Type node03/su.test(text) && !/hazard|not been checked/u.test(text),
+      (text) =>
+        /last working instance of redis.*Type node03/su.test(text) && !/hazard|not been checked/u.test(text),
     ),
   );
   await screen.press(...'node03');
